@@ -1,3 +1,5 @@
+//go:build !nomanager
+
 package cmd
 
 import (
@@ -29,6 +31,8 @@ type managerFlags struct {
 	kubeconfig string
 	verbose    bool
 }
+
+func addManager(root *cobra.Command) { root.AddCommand(newManager()) }
 
 func newManager() *cobra.Command {
 	var f managerFlags

@@ -53,6 +53,7 @@ func newRoot() *cobra.Command {
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	root.AddCommand(newManager(), newRelay(), newReplay(), newFailed(), newSchema(), newValidate(), newVersion())
+	root.AddCommand(newRelay(), newReplay(), newFailed(), newSchema(), newValidate(), newVersion())
+	addManager(root)
 	return root
 }

@@ -1,9 +1,11 @@
-#!/bin/sh
+#!/usr/bin/env bash
 # Regenerates everything that is generated: deep copies, apply configurations,
 # the CRD, the roles, and the list of licences. Run from anywhere; the controller-gen of
 # hack/tools/go.mod is used, or the binary that CONTROLLER_GEN names.
-set -eu
-cd "$(dirname "$0")/.."
+. "$(dirname "$0")/lib.sh"
+cd "$ROOT"
+use_test_flags
+export GOGC=400
 : "${CONTROLLER_GEN:=go tool -modfile=hack/tools/go.mod controller-gen}"
 
 # shellcheck disable=SC2086 # CONTROLLER_GEN may be several words.

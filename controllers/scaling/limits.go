@@ -61,5 +61,5 @@ func (in input) keys() (int32, bool) {
 	if !in.looked() || in.sample.Backlog.ActiveKeys == nil {
 		return 0, false
 	}
-	return int32(min(max(1, *in.sample.Backlog.ActiveKeys), maxEnough)), true
+	return int32(min(max(1, *in.sample.Backlog.ActiveKeys), maxEnough)), true //nolint:gosec // Between 1 and maxEnough.
 }

@@ -4,6 +4,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,7 +60,7 @@ func find(name string) (running, error) {
 }
 
 func startCommand() *cobra.Command {
-	var options kafka.Options
+	options := kafka.Options{FullSpeed: true}
 	var inMemory bool
 	cmd := &cobra.Command{
 		Use:   "start",
@@ -69,7 +70,7 @@ func startCommand() *cobra.Command {
 			options.Progress = cmd.ErrOrStderr()
 			if inMemory {
 				b, err := embedded.Start(cmd.Context(), embedded.Options{
-					Name: options.Name, Port: options.Port, Netns: options.Netns, Progress: options.Progress,
+					Name: options.Name, Port: options.Port, Progress: options.Progress,
 				})
 				if err != nil {
 					return err
@@ -87,8 +88,7 @@ func startCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&options.Name, "name", "dev", "name of the cluster")
-	flags.IntVar(&options.Port, "port", 0, "port of the first broker, three in a row each; 0 takes free ones, or 9092 in a network namespace")
-	flags.StringVar(&options.Netns, "netns", "", "network namespace to run in")
+	flags.IntVar(&options.Port, "port", 0, "port of the first broker, three in a row each; 0 takes free ones")
 	flags.IntVar(&options.Count, "count", 1, "how many brokers")
 	flags.StringVar(&options.Version, "version", kafka.DefaultVersion, "version of Kafka")
 	flags.StringToStringVar(&options.Settings, "set", nil, "setting of the brokers, name=value")
@@ -137,9 +137,10 @@ func statusCommand() *cobra.Command {
 func serveCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "serve", Short: "Be an " + embedded.Notice, Args: cobra.NoArgs}
 	address := cmd.Flags().String("address", "127.0.0.1:9092", "where to listen")
+	advertised := cmd.Flags().String("advertise", "", "host:port that clients are told (default: where it listens)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		fmt.Fprintln(cmd.ErrOrStderr(), embedded.Notice)
-		return embedded.Serve(cmd.Context(), *address)
+		return embedded.Serve(cmd.Context(), *address, cmp.Or(*advertised, *address))
 	}
 	return cmd
 }
@@ -182,10 +183,7 @@ func onTopic(name *string, do func(context.Context, admin.Cluster, io.Writer, st
 func describe(out io.Writer, name string, b running) {
 	lines := [][2]string{{"NAME", name}, {"BROKERS", strings.Join(b.Addresses(), ",")}, {"RUNNING", fmt.Sprint(b.Running())}}
 	if c, ok := b.(*kafka.Cluster); ok {
-		lines = append(lines, [2]string{"VERSION", c.Options().Version}, [2]string{"NETNS", c.Options().Netns}, [2]string{"LOG_FILE", c.LogFile(0)})
-		if c.Options().Netns != "" {
-			lines = append(lines, [2]string{"POD_BROKERS", strings.Join(c.PodAddresses(), ",")})
-		}
+		lines = append(lines, [2]string{"VERSION", c.Options().Version}, [2]string{"LOG_FILE", c.LogFile(0)})
 	} else {
 		lines = append(lines, [2]string{"NOTICE", embedded.Notice})
 	}

@@ -10,7 +10,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -66,9 +65,7 @@ func startCommand() *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&options.Name, "name", "dev", "name of the server")
-	flags.IntVar(&options.Port, "port", 0, "port; 0 takes a free one, or 5432 in a network namespace")
-	flags.StringVar(&options.Netns, "netns", "", "network namespace to run in")
-	flags.StringSliceVar(&options.ListenAddresses, "listen", nil, "addresses to listen on (default loopback, or the node's in a namespace)")
+	flags.IntVar(&options.Port, "port", 0, "port; 0 takes a free one")
 	flags.IntVar(&options.Version, "version", postgres.DefaultVersion, "major version; other than the default it must be installed")
 	flags.BoolVar(&options.WithoutTLS, "without-tls", false, "speak plain text only")
 	flags.StringSliceVar(&options.Hosts, "host", nil, "further names and addresses in the certificate")
@@ -138,14 +135,9 @@ func describe(out io.Writer, server *postgres.Server, database, role string) {
 		{"DATABASE_URL", server.URL(database, role)},
 		{"ADDRESS", server.Address()},
 		{"CA_FILE", server.CAFile()},
-		{"NETNS", o.Netns},
-		{"LISTEN", strings.Join(o.ListenAddresses, ",")},
 		{"PID", fmt.Sprint(server.Process().PID)},
 		{"RUNNING", fmt.Sprint(server.Running())},
 		{"LOG_FILE", server.LogFile()},
-	}
-	if o.Netns != "" {
-		lines = append(lines, [2]string{"POD_DATABASE_URL", server.PodURL(database, role)})
 	}
 	for _, line := range lines {
 		fmt.Fprintf(out, "%s=%s\n", line[0], line[1])

@@ -1,20 +1,18 @@
-// Command demo shows Relayfleet on a real Kubernetes, PostgreSQL and Kafka, from
-// nothing: go run ./hack/demo.
+// Command demo shows Relayfleet on a real PostgreSQL and Kafka, and on Kubernetes where one can be had.
+// The script run, beside it, compiles and starts it.
 package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/signal"
 	"syscall"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/relayfleet/relayfleet/hack/broker/embedded"
-	"github.com/relayfleet/relayfleet/hack/demo/machine"
 	"github.com/relayfleet/relayfleet/hack/demo/play"
 	"github.com/relayfleet/relayfleet/hack/demo/stage"
 	"github.com/relayfleet/relayfleet/hack/service"
@@ -23,6 +21,9 @@ import (
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := command().ExecuteContext(ctx)
+	if err != nil && ctx.Err() != nil {
+		err = errors.New("interrupted. `make demo` begins again, `make cluster-down` removes what is left")
+	}
 	stop()
 	if err != nil {
 		service.Explain(os.Stderr, err)
@@ -38,10 +39,8 @@ func command() *cobra.Command {
 	}
 	root.AddCommand(
 		&cobra.Command{
-			Use: "prepare", Short: "List what this machine has, and install what is missing", Args: cobra.NoArgs,
-			RunE: func(c *cobra.Command, _ []string) error {
-				return prepare(c.Context(), c.OutOrStdout())
-			},
+			Use: "fetch", Short: "Download PostgreSQL and Kafka", Args: cobra.NoArgs,
+			RunE: func(c *cobra.Command, _ []string) error { return stage.FetchServices(c.Context(), c.ErrOrStderr()) },
 		},
 		&cobra.Command{
 			Use: "sql STATEMENTS", Short: "Run statements in the demo's database, whose outbox is the table outbox", Args: cobra.ExactArgs(1),
@@ -55,41 +54,27 @@ func command() *cobra.Command {
 	return root
 }
 
-// prepare says what was found before anything takes long.
-func prepare(ctx context.Context, w io.Writer) error {
-	found := machine.Look(ctx)
-	if !found.Has("Java") || !found.Has("Maven") {
-		if len(found.Packages()) == 0 || !found.MayInstall() {
-			fmt.Fprintf(w, "No Kafka here, hence an %s.\n", embedded.Notice)
-		}
-	}
-	fmt.Fprintln(w, "Found on this machine:")
-	found.Print(w)
-	return found.Install(ctx, w, stage.InstallPackages(w))
-}
-
-func demo(ctx context.Context, w io.Writer) error {
-	began := time.Now()
-	if err := prepare(ctx, w); err != nil {
-		return err
-	}
+func demo(ctx context.Context, w io.Writer) (err error) {
 	s, err := stage.Up(ctx, w)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(w, "The stage is up after %s.\n", time.Since(began).Round(time.Second))
-	result, err := play.Run(ctx, s, play.Usual, w)
+	defer func() { err = errors.Join(err, s.Close(context.WithoutCancel(ctx))) }()
+	result, err := play.Run(ctx, s, w)
 	if result.ExitCode != 0 {
 		fmt.Fprintf(w, "The killed relay ended with exit code %d.\n", result.ExitCode)
 	}
 	if result.Helped > 0 {
-		fmt.Fprintf(w, "More relays were decided %.1f s after the burst had begun, and the first of them published after %.1f s.\n",
-			result.Decided.Seconds(), result.Helped.Seconds())
+		fmt.Fprintf(w, "The operator added a relay %.0f s after the burst; it published after %.0f s.\n", result.Decided.Seconds(), result.Helped.Seconds())
 	}
 	if result.Verdict.Committed > 0 { // Else it has ended before.
-		fmt.Fprintf(w, "Verdict: %s; up to %d relays; %s in all.\n", result.Verdict, result.Grown, time.Since(began).Round(time.Second))
+		fmt.Fprintf(w, "Verdict: %s.\n", result.Verdict)
 	}
-	fmt.Fprintf(w, "The cluster stays up: export KUBECONFIG=%s; %s get outboxrelays -A\nmake cluster-down ends it.\n",
-		s.Kubectl.Kubeconfig, s.Kubectl.Program)
+	if s.HasCluster() {
+		fmt.Fprintf(w, "The cluster stays up until `make cluster-down`. To look at it:\n  export KUBECONFIG=%q; %q get outboxrelays -A\n",
+			s.Kubectl.Kubeconfig, s.Kubectl.Program)
+	} else {
+		fmt.Fprintln(w, "With root or a running Docker engine the demo adds Kubernetes, where the operator scales the relays out and in.")
+	}
 	return err
 }

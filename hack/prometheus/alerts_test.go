@@ -1,23 +1,15 @@
 package prometheus
 
 import (
-	"context"
 	"fmt"
-	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	monitoring "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1"
-	"github.com/prometheus/common/promslog"
-	"github.com/prometheus/prometheus/model/labels"
-	"github.com/prometheus/prometheus/promql/parser"
-	"github.com/prometheus/prometheus/promql/promqltest"
-	"github.com/prometheus/prometheus/rules"
 	"github.com/stretchr/testify/require"
 	"sigs.k8s.io/yaml"
 )
@@ -54,8 +46,9 @@ func TestEveryAlertFiresOnItsSeriesAndNotBesideThem(t *testing.T) {
 	for _, s := range stories {
 		told = append(told, s.Alert)
 		t.Run(s.Alert, func(t *testing.T) {
-			require.Equal(t, []string{fmt.Sprintf("%s %v since minute %d", s.Alert, s.For, s.Fires)}, evaluate(t, s.Series))
-			require.Empty(t, evaluate(t, s.Quiet), "series beside it")
+			output, err := promtool(t, firing(s.Series, s), firing(s.Quiet))
+			require.NoError(t, err, output)
+			requireSummary(t, s)
 		})
 	}
 	for _, group := range alerts(t).Spec.Groups {
@@ -66,59 +59,64 @@ func TestEveryAlertFiresOnItsSeriesAndNotBesideThem(t *testing.T) {
 	require.Equal(t, all, slices.Compact(told), "every alert has its stories, in the order of the rules")
 }
 
-// evaluate lets Prometheus evaluate all alerts over the series, for two hours, and
-// says which ones fired, what about, and since when.
-func evaluate(t *testing.T, series string) (fired []string) {
+type object = map[string]any
+
+// firstMinutes gives every alert that has fired within two hours, with the minute in which it first did.
+const firstMinutes = `min without (alertstate, severity) (min_over_time(timestamp(ALERTS{alertstate="firing"})[2h:1m])) / 60`
+
+// firing is a test for promtool: over these series exactly those alerts fire.
+func firing(series string, expected ...story) object {
+	samples := []object{}
+	for _, s := range expected {
+		labels := []string{fmt.Sprintf("alertname=%q", s.Alert)}
+		for name, value := range s.For {
+			labels = append(labels, fmt.Sprintf("%s=%q", name, value))
+		}
+		samples = append(samples, object{"labels": "{" + strings.Join(labels, ", ") + "}", "value": s.Fires})
+	}
+	return over(series, "promql_expr_test", object{"expr": firstMinutes, "eval_time": "119m", "exp_samples": samples})
+}
+
+// requireSummary checks the alert's templates. promtool prints annotations only of an alert that is not expected.
+func requireSummary(t *testing.T, s story) {
 	t.Helper()
-	promQL := parser.NewParser(parser.Options{})
-	series = strings.TrimSpace(series) // An empty line would end the samples.
+	output, _ := promtool(t, over(s.Series, "alert_rule_test", object{"alertname": s.Alert, "eval_time": fmt.Sprintf("%dm", s.Fires)}))
+	_, summary, found := strings.Cut(output, "summary=")
+	require.True(t, found, output)
+	require.NotContains(t, summary, "error")
+}
+
+func over(series, kind string, test object) object {
 	if !strings.Contains(series, "leader_election") {
 		series += "\n" + `leader_election_master_status{name="relayfleet-controller"} 1x120`
 	}
-	indented := regexp.MustCompile(`(?m)^(.)`).ReplaceAllString(series, "  $1")
-	loader, err := promqltest.NewLazyLoader("load 1m\n"+indented, promqltest.LazyLoaderOpts{Parser: promQL})
-	require.NoError(t, err)
-	defer func() { require.NoError(t, loader.Close()) }()
-	manager := rules.NewManager(&rules.ManagerOptions{
-		QueryFunc:    rules.EngineQueryFunc(loader.QueryEngine(), loader.Storage()),
-		AppendableV2: loader.Storage(), Context: context.Background(), Parser: promQL, Logger: promslog.NewNopLogger(),
-		NotifyFunc: func(context.Context, string, ...*rules.Alert) {},
-	})
-	groups, errs := manager.LoadGroups(time.Minute, labels.EmptyLabels(), "", nil, false, ruleFile(t))
-	require.Empty(t, errs)
-	since := map[string]int{}
-	for minute := range 120 {
-		now := time.Unix(0, 0).Add(time.Duration(minute) * time.Minute)
-		loader.WithSamplesTill(now, func(err error) { require.NoError(t, err) })
-		for _, group := range groups {
-			group.Eval(loader.Context(), now)
-			for _, rule := range group.AlertingRules() {
-				require.NoError(t, rule.LastError())
-				for _, alert := range rule.ActiveAlerts() {
-					about := alert.Labels.Map()
-					delete(about, "alertname")
-					delete(about, "severity")
-					what := fmt.Sprintf("%s %v", rule.Name(), about)
-					if _, known := since[what]; !known && alert.State == rules.StateFiring {
-						since[what] = minute
-						require.NotContains(t, alert.Annotations.Get("summary"), "error", "templates")
-					}
-				}
-			}
+	var input []object
+	for line := range strings.Lines(series) {
+		if line = strings.TrimSpace(line); line != "" {
+			end := max(strings.LastIndex(line, "}")+1, strings.Index(line, " "))
+			input = append(input, object{"series": line[:end], "values": line[end:]})
 		}
 	}
-	for _, what := range slices.Sorted(maps.Keys(since)) {
-		fired = append(fired, fmt.Sprintf("%s since minute %d", what, since[what]))
-	}
-	return fired
+	return object{"interval": "1m", "input_series": input, kind: []object{test}}
 }
 
-// ruleFile is the rules as Prometheus itself reads them.
-func ruleFile(t *testing.T) string {
+// promtool runs tests against all alerts.
+func promtool(t *testing.T, tests ...object) (string, error) {
 	t.Helper()
-	data, err := yaml.Marshal(alerts(t).Spec)
+	fetch := exec.Command("../fetch", "promtool")
+	fetch.Stderr = t.Output()
+	folder, err := fetch.Output()
 	require.NoError(t, err)
-	path := filepath.Join(t.TempDir(), "rules.yaml")
+	file := yamlFile(t, object{"rule_files": []string{yamlFile(t, alerts(t).Spec)}, "tests": tests})
+	output, err := exec.Command(filepath.Join(strings.TrimSpace(string(folder)), "promtool"), "test", "rules", file).CombinedOutput()
+	return string(output), err
+}
+
+func yamlFile(t *testing.T, content any) string {
+	t.Helper()
+	data, err := yaml.Marshal(content)
+	require.NoError(t, err)
+	path := filepath.Join(t.TempDir(), "file.yaml")
 	require.NoError(t, os.WriteFile(path, data, 0o600))
 	return path
 }

@@ -1,4 +1,4 @@
 // Package prometheus has the tests of what config/addons gives to Prometheus and
-// Grafana, in Prometheus' own parser and evaluation. It is a module of its own,
+// Grafana, with Prometheus' own parser and promtool. It is a module of its own,
 // because of what those bring along.
 package prometheus

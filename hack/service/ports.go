@@ -37,7 +37,7 @@ func FreePorts(count int) (int, error) {
 		if err != nil {
 			return 0, fmt.Errorf("note that port %d is taken: %w", port, err)
 		}
-		if taken && allFree(port, count) {
+		if taken && CheckPorts(port, count) == nil {
 			return port, nil
 		}
 	}
@@ -78,13 +78,14 @@ func take(first, count int) (bool, error) {
 	return err == nil, err
 }
 
-func allFree(first, count int) bool {
+// CheckPorts fails if a program listens on one of count ports in a row on loopback.
+func CheckPorts(first, count int) error {
 	for port := first; port < first+count; port++ {
 		l, err := net.Listen("tcp", net.JoinHostPort(Loopback, strconv.Itoa(port)))
 		if err != nil {
-			return false
+			return fmt.Errorf("port %d is not free: end the program that uses it, or choose another port: %w", port, err)
 		}
 		l.Close()
 	}
-	return true
+	return nil
 }

@@ -24,8 +24,6 @@ type Command struct {
 	Env []string
 	// LogFile gets standard output and standard error, appended.
 	LogFile string
-	// Netns is the network namespace to run in; empty means the caller's.
-	Netns string
 	// User runs it; nil means the caller.
 	User *User
 	// DeathSignal reaches the process when the caller's ends, however that ends; zero lets it live on.
@@ -56,21 +54,18 @@ func Start(command Command) (Process, error) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: command.DeathSignal}
 	cmd.SysProcAttr.Credential = command.User.credential()
 	started := make(chan error)
-	onSpareThread(func() { runAndReap(cmd, command.Netns, started) })
+	go runAndReap(cmd, started)
 	if err := <-started; err != nil {
 		return Process{}, fmt.Errorf("start %s: %w", filepath.Base(command.Args[0]), err)
 	}
 	return Find(cmd.Process.Pid)
 }
 
-// runAndReap starts cmd and reaps it when it ends. The calling thread is the process's parent: it may sit in a network
-// namespace without affecting anybody else, and it has to stay, because the kernel sends a death signal when the thread
-// that started the process ends, not when the whole program does.
-func runAndReap(cmd *exec.Cmd, netns string, started chan<- error) {
-	if err := enter(netns); err != nil {
-		started <- err
-		return
-	}
+// runAndReap starts cmd and reaps it when it ends. Its thread has to stay: the kernel sends the death signal when the
+// thread that started the process ends, not when the whole program does.
+func runAndReap(cmd *exec.Cmd, started chan<- error) {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
 	err := cmd.Start()
 	started <- err
 	if err == nil {

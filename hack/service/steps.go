@@ -7,13 +7,11 @@ import (
 	"os"
 	"strings"
 	"time"
-
-	"golang.org/x/term"
 )
 
 // Steps shows what is being done, how long it has taken and how long it is expected to take. The zero value is silent.
 type Steps struct {
-	// Out gets the lines. On a terminal the running time counts up; elsewhere a step has a line at its start and end.
+	// Out gets the lines. A step has one at its start, every 15 s and at its end, so steps may run side by side.
 	Out io.Writer
 }
 
@@ -25,42 +23,42 @@ func (s Steps) Do(name string, usual time.Duration, step func() error) error {
 	began := time.Now()
 	head := name
 	if usual > 0 {
-		head = fmt.Sprintf("%s (usually %s)", name, usual)
+		head = fmt.Sprintf("%s (usually %.0f s)", name, usual.Seconds())
 	}
-	stop := s.show(head, began)
+	fmt.Fprintf(s.Out, "%s ...\n", head)
+	stop := s.heartbeat(name, began)
 	err := step()
 	stop()
 	outcome := "done in"
 	if err != nil {
 		outcome = "FAILED after"
 	}
-	fmt.Fprintf(s.Out, "%s: %s %.1f s\n", name, outcome, time.Since(began).Seconds())
+	fmt.Fprintf(s.Out, "%s: %s %.0f s\n", name, outcome, time.Since(began).Seconds())
 	return err
 }
 
-// show prints the head of a step and, on a terminal, its running time until the returned function is called.
-func (s Steps) show(head string, began time.Time) (stop func()) {
-	f, ok := s.Out.(*os.File)
-	if !ok || !term.IsTerminal(int(f.Fd())) {
-		fmt.Fprintf(s.Out, "%s ...\n", head)
-		return func() {}
-	}
-	finish, finished := make(chan struct{}), make(chan struct{})
+// heartbeat says that a step still runs, until the returned function is called.
+func (s Steps) heartbeat(name string, began time.Time) (stop func()) {
+	finish := make(chan struct{})
 	go func() {
-		defer close(finished)
-		tick := time.NewTicker(time.Second)
-		defer tick.Stop()
 		for {
-			fmt.Fprintf(f, "\r%s ... %d s ", head, int(time.Since(began).Seconds()))
 			select {
 			case <-finish:
-				fmt.Fprint(f, "\r\x1b[K")
 				return
-			case <-tick.C:
+			case <-time.After(15 * time.Second):
+				fmt.Fprintf(s.Out, "%s: %.0f s so far\n", name, time.Since(began).Seconds())
 			}
 		}
 	}()
-	return func() { close(finish); <-finished }
+	return func() { finish <- struct{}{} }
+}
+
+// DownloadFailed adds to the error of a download what to do about it.
+func DownloadFailed(what string, err error) error {
+	return &Failure{
+		Err:   fmt.Errorf("fetch %s: %w", what, err),
+		WayOn: "Check the network and its proxy settings, then run the same command again: finished downloads are kept.",
+	}
 }
 
 // Failure is a service that did not start, with what helps to find out why.

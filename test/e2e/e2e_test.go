@@ -1,5 +1,5 @@
-// Package e2e tests the whole on a real cluster, database and broker: the demo in
-// small, and what a person does wrong and mends. It needs root.
+// Package e2e tests the whole on a real cluster, database and broker: the demo,
+// and mistakes that a user makes and corrects. It needs root or a Docker engine.
 package e2e
 
 import (
@@ -28,8 +28,7 @@ func run(m *testing.M) int {
 	ctx, cancel := context.WithTimeout(context.Background(), 40*time.Minute)
 	defer cancel()
 	wasUp := stage.IsUp(ctx)
-	var err error
-	if onStage, err = stage.Up(ctx, os.Stderr); err != nil {
+	if err := start(ctx); err != nil {
 		service.Explain(os.Stderr, err)
 		return 1
 	}
@@ -37,16 +36,25 @@ func run(m *testing.M) int {
 	if wasUp {
 		return code
 	}
-	namespace := inode(namespaceFile) // Its name goes with the cluster.
+	namespace := inode(namespaceFile)                       // Its name goes with the cluster.
+	clusterType, _ := stage.Cluster(ctx, os.Stderr, "type") // Up has asked the same.
 	if err := stage.Down(ctx, os.Stderr); err != nil {
 		fmt.Fprintln(os.Stderr, "end the cluster:", err)
 		return 1
 	}
-	if left := leftovers(namespace); len(left) > 0 {
+	if left := leftovers(namespace); clusterType == "node" && len(left) > 0 {
 		fmt.Fprintln(os.Stderr, "the cluster was ended, and left:", strings.Join(left, ", "))
 		return 1
 	}
 	return code
+}
+
+func start(ctx context.Context) (err error) {
+	if _, err := stage.Cluster(ctx, os.Stderr, "fetch"); err != nil { // It fails where no cluster can be had.
+		return err
+	}
+	onStage, err = stage.Up(ctx, os.Stderr)
+	return err
 }
 
 const namespaceFile = "/run/netns/relayfleet"
@@ -87,7 +95,7 @@ func runningPrograms(namespace uint64) ([]string, error) {
 	for _, process := range processes {
 		// A process that is gone, or dead and not reaped, has no program.
 		program, err := os.Readlink(filepath.Join(process, "exe"))
-		if err == nil && strings.HasPrefix(program, filepath.Join(cache, "bin")) && inode(filepath.Join(process, "ns/net")) == namespace {
+		if err == nil && strings.HasPrefix(program, filepath.Join(cache, "programs")) && inode(filepath.Join(process, "ns/net")) == namespace {
 			running = append(running, "a process of "+filepath.Base(program))
 		}
 	}
@@ -103,13 +111,13 @@ func inode(path string) uint64 {
 	return info.Sys().(*syscall.Stat_t).Ino
 }
 
-func TestTheDemoInSmall(t *testing.T) {
-	result, err := play.Run(t.Context(), onStage, play.Small, t.Output())
+func TestTheDemo(t *testing.T) {
+	result, err := play.Run(t.Context(), onStage, t.Output())
 	require.NoError(t, err)
 	require.Zero(t, result.Verdict.Lost)
 	require.Empty(t, result.Verdict.Unexplained())
-	require.Greater(t, result.Verdict.Committed, int64(play.Small.Burst))
-	require.Greater(t, result.Grown, 1, "the fleet has grown")
+	require.Greater(t, result.Verdict.Committed, int64(play.Burst))
+	require.Positive(t, result.Helped, "the fleet has grown")
 	t.Logf("more relays were decided %s after the burst had begun, the first of them published after %s", result.Decided, result.Helped)
 	if onStage.Database() != nil {
 		mendedByHand(t)

@@ -66,8 +66,7 @@ spec:
   kafka: {bootstrapServers: [%[2]q]}
 `, mistakes, onStage.PodBrokers[0])))
 
-	logs, err := onStage.ReadLogs(t.Context(), mistakes)
-	require.NoError(t, err)
+	logs := onStage.ReadLogs(t.Context(), mistakes)
 	t.Cleanup(logs.Stop)
 	awaitReason(t, mistakes, "DatabaseReachable", "CredentialsMissing", `Secret "db-app" with key "uri" is missing`)
 	pods := relayPods(t)

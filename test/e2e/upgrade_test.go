@@ -17,7 +17,7 @@ import (
 func upgraded(t *testing.T) {
 	t.Helper()
 	kubectl := onStage.Kubectl
-	next, err := onStage.NextVersion(t.Context(), t.Output())
+	next, err := onStage.NextVersion(t.Context())
 	require.NoError(t, err)
 	_, err = kubectl.Run(t.Context(), "set", "image", "deployment/relayfleet-manager", "manager="+next, "-n", "relayfleet-system")
 	require.NoError(t, err)

@@ -3,6 +3,7 @@ package lab
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -401,11 +402,11 @@ func (m *machine) promote(r *rapid.T) {
 	if fencedByStart && rapid.IntRange(0, 9).Draw(r, "restart") > 0 {
 		r.Skip("a restart takes long")
 	}
-	promotion := "BEGIN"
+	promotion := []string{"BEGIN"}
 	for _, table := range m.tables() {
-		promotion += fmt.Sprintf("; DELETE FROM %[1]s; INSERT INTO %[1]s OVERRIDING SYSTEM VALUE TABLE %[2]s", table.SQL(), standbyOf(table))
+		promotion = append(promotion, fmt.Sprintf("DELETE FROM %[1]s; INSERT INTO %[1]s OVERRIDING SYSTEM VALUE TABLE %[2]s", table.SQL(), standbyOf(table)))
 	}
-	database.Exec(m.t, m.Owner, promotion+"; COMMIT")
+	database.Exec(m.t, m.Owner, strings.Join(promotion, "; ")+"; COMMIT")
 	m.failOver()
 	if fencedByStart {
 		m.restart(m.t)

@@ -32,6 +32,8 @@ type Sample struct {
 	// Lost counts events whose row has been SENT, or away, for 5 s without a
 	// receipt.
 	Lost int64
+	// Lag is the age of the oldest unsent row, 0 if there is none.
+	Lag time.Duration
 }
 
 // NewLive watches these tables.
@@ -45,7 +47,7 @@ func (l *Live) Sample(ctx context.Context) (Sample, error) {
 		known             *int64
 	)
 	err := l.tables.pool.QueryRow(ctx, l.tables.sql(liveSQL), l.known).Scan(
-		&since, &s.Lost, &s.Unsent, &s.Failed, &deliveries, &s.Duplicates, &known)
+		&since, &s.Lost, &s.Unsent, &s.Lag, &s.Failed, &deliveries, &s.Duplicates, &known)
 	if err != nil {
 		return Sample{}, fmt.Errorf("look at the load: %w", err)
 	}

@@ -6,6 +6,8 @@ SELECT count(*) AS committed_since,
            CASE x.status WHEN 'SENT' THEN x.sent_at ELSE o.placed_at END) < statement_timestamp() - interval '5 seconds'
            AND (x.event_id IS NULL OR x.status = 'SENT')) AS lost,
        (SELECT count(*) FROM /*outbox*/public.outbox WHERE status IN ('READY', 'INPROGRESS')) AS unsent,
+       (SELECT GREATEST(statement_timestamp() - min(created_at), interval '0')
+        FROM /*outbox*/public.outbox WHERE status IN ('READY', 'INPROGRESS')) AS lag,
        (SELECT count(*) FROM /*outbox*/public.outbox WHERE status = 'FAILED') AS failed,
        (SELECT COALESCE(sum(deliveries), 0)::bigint FROM /*schema*/public.consumed) AS deliveries,
        (SELECT count(*) FROM /*schema*/public.repeats) AS duplicates,

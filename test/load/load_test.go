@@ -444,6 +444,9 @@ func TestTheLiveViewCountsWhatTheVerdictCounts(t *testing.T) {
 	require.NoError(t, err)
 	require.EqualValues(t, 30, s.Committed)
 	require.EqualValues(t, 30, s.Unsent)
+	later, err := live.Sample(t.Context())
+	require.NoError(t, err)
+	require.Greater(t, later.Lag, s.Lag, "every sample measures the lag anew")
 	rows := l.unsent()
 	l.publish(rows[3:]...)
 	l.publish(rows[5])
@@ -456,5 +459,6 @@ func TestTheLiveViewCountsWhatTheVerdictCounts(t *testing.T) {
 		return s.Lost == 3 && s.Received == 27 && s.Duplicates == 1
 	}, 30*time.Second, 500*time.Millisecond)
 	require.Positive(t, total)
+	require.Zero(t, s.Lag)
 	require.Zero(t, s.Unsent)
 }

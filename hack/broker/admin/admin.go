@@ -18,8 +18,6 @@ var protocol = sarama.V3_9_0_0
 type Cluster struct {
 	// Addresses are those of the brokers, numeric host and port.
 	Addresses []string
-	// Netns is the network namespace from which they are reached; empty means the caller's.
-	Netns string
 	// Configure changes the client's configuration, for TLS or a login; nil leaves it.
 	Configure func(*sarama.Config)
 }
@@ -32,10 +30,6 @@ func (c Cluster) Config() *sarama.Config {
 	config.Net.DialTimeout = 2 * time.Second
 	config.Net.ReadTimeout = 10 * time.Second
 	config.Metadata.Retry.Max = 0
-	if c.Netns != "" {
-		config.Net.Proxy.Enable = true
-		config.Net.Proxy.Dialer = service.Dialer{Netns: c.Netns}
-	}
 	if c.Configure != nil {
 		c.Configure(config)
 	}

@@ -4,18 +4,19 @@
 package embedded
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"path/filepath"
 	"runtime"
 	"strconv"
 	"syscall"
 	"time"
 
+	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/relayfleet/relayfleet/hack/broker/admin"
@@ -34,10 +35,10 @@ const (
 type Options struct {
 	// Name is what it is found by later; empty takes a name that no other has.
 	Name string
-	// Port is where it listens; 0 takes a free one, or 9092 in a namespace.
+	// Port is where it listens; 0 takes a free one.
 	Port int
-	// Netns is the network namespace to run in; empty means the caller's.
-	Netns string
+	// Pods lets a cluster's pods connect too.
+	Pods service.PodAccess
 	// Progress gets a line for each step; nil is silent.
 	Progress io.Writer `json:"-"`
 }
@@ -53,20 +54,22 @@ type state struct {
 	Process service.Process `json:"process"`
 }
 
+// advertising is a listener that names another address than its own: kfake tells clients that of its listener.
+type advertising struct {
+	net.Listener
+	address string
+}
+
+func (a advertising) Addr() net.Addr  { return a }
+func (a advertising) Network() string { return "tcp" }
+func (a advertising) String() string  { return a.address }
+
 // Serve is the broker itself. It returns when ctx ends.
-func Serve(ctx context.Context, address string) error {
-	host, port, err := net.SplitHostPort(address)
-	if err != nil {
-		return err
-	}
-	number, err := strconv.Atoi(port)
-	if err != nil {
-		return fmt.Errorf("port %q: %w", port, err)
-	}
-	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.Ports(number),
-		kfake.ListenFn(func(network, _ string) (net.Listener, error) {
-			return net.Listen(network, net.JoinHostPort(host, port))
-		}))
+func Serve(ctx context.Context, address, advertised string) error {
+	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.ListenFn(func(network, _ string) (net.Listener, error) {
+		listener, err := net.Listen(network, address)
+		return advertising{listener, advertised}, err
+	}))
 	if err != nil {
 		return err
 	}
@@ -108,9 +111,6 @@ func (o Options) defaulted() Options {
 	if o.Name == "" {
 		o.Name = service.TemporaryName()
 	}
-	if o.Port == 0 && o.Netns != "" {
-		o.Port = 9092
-	}
 	return o
 }
 
@@ -123,8 +123,8 @@ func (b *Broker) launch(ctx context.Context) (err error) {
 		return fmt.Errorf("compile the embedded broker: %w", err)
 	}
 	b.state.Process, err = service.Start(service.Command{
-		Args: []string{program, "serve", "--address", b.Addresses()[0]}, Dir: b.instance.Dir, Env: os.Environ(),
-		LogFile: b.LogFile(), Netns: b.state.Options.Netns,
+		Args: []string{program, "serve", "--address", b.Addresses()[0], "--advertise", b.PodAddresses()[0]},
+		Dir:  b.instance.Dir, LogFile: b.LogFile(),
 	})
 	if err != nil {
 		return err
@@ -164,15 +164,32 @@ func (b *Broker) Remove(ctx context.Context) error {
 	return b.instance.Remove()
 }
 
-// Addresses are the broker's, for the host and, in the node's namespace, for pods too.
-func (b *Broker) Addresses() []string {
-	return []string{net.JoinHostPort(service.HostAddress(b.state.Options.Netns), strconv.Itoa(b.state.Options.Port))}
+// Addresses are where the broker listens.
+func (b *Broker) Addresses() []string { return b.at(b.state.Options.Pods.Listen) }
+
+// PodAddresses are the broker's for pods.
+func (b *Broker) PodAddresses() []string { return b.at(b.state.Options.Pods.Host) }
+
+func (b *Broker) at(host string) []string {
+	return []string{net.JoinHostPort(cmp.Or(host, service.Loopback), strconv.Itoa(b.state.Options.Port))}
+}
+
+// fixedDialer ignores the advertised address, which only pods may be able to resolve.
+type fixedDialer string
+
+func (d fixedDialer) Dial(network, _ string) (net.Conn, error) {
+	return net.DialTimeout(network, string(d), patience)
 }
 
 // Admin makes, removes and describes topics.
 func (b *Broker) Admin() admin.Cluster {
-	return admin.Cluster{Addresses: b.Addresses(), Netns: b.state.Options.Netns}
+	return admin.Cluster{Addresses: b.Addresses(), Configure: func(config *sarama.Config) {
+		config.Net.Proxy.Enable, config.Net.Proxy.Dialer = true, fixedDialer(b.Addresses()[0])
+	}}
 }
+
+// Options are those that the broker runs with, defaults filled in.
+func (b *Broker) Options() Options { return b.state.Options }
 
 // Running tells whether the process is there.
 func (b *Broker) Running() bool { return b.state.Process.Alive() }

@@ -51,9 +51,6 @@ func Start(ctx context.Context, options Options) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := service.AllowMissingAddresses(options.Netns); err != nil {
-		return nil, err
-	}
 	if err := removeAbandoned(ctx); err != nil {
 		return nil, fmt.Errorf("clear what an earlier run left: %w", err)
 	}
@@ -119,13 +116,13 @@ func (c *Cluster) create(ctx context.Context, options Options, jars string) (err
 			return err
 		}
 	}
-	if options.Port == 0 && options.Netns != "" {
-		options.Port = defaultPort
-	}
 	if options.Port == 0 {
 		if options.Port, err = service.FreePorts(options.portsPerBroker() * options.Count); err != nil {
 			return err
 		}
+	}
+	if err := service.CheckPorts(options.Port, options.portsPerBroker()*options.Count); err != nil {
+		return err
 	}
 	c.state = state{Options: options, Libraries: jars, Brokers: make([]service.Process, options.Count)}
 	id := make([]byte, 16)
@@ -161,7 +158,11 @@ func (c *Cluster) format(ctx context.Context, broker int, id string) error {
 
 // environment keeps Kafka's logging quiet without a file of its own.
 func (c *Cluster) environment() []string {
-	return append(os.Environ(), "JAVA_TOOL_OPTIONS=-Dlog4j2.level=WARN"+c.allowKeys())
+	options := "-Dlog4j2.level=WARN" + c.allowKeys()
+	if !c.state.Options.FullSpeed {
+		options += " " + quickStart
+	}
+	return append(os.Environ(), "JAVA_TOOL_OPTIONS="+options)
 }
 
 func (c *Cluster) launch(ctx context.Context) error {
@@ -183,7 +184,7 @@ func (c *Cluster) run(broker int) (err error) {
 	}
 	command := service.Command{
 		Args: java(c.state.Libraries, c.temporaryDir(), "1g", "kafka.Kafka", c.configFile(broker)),
-		Dir:  c.instance.Dir, Env: c.environment(), LogFile: c.LogFile(broker), Netns: c.state.Options.Netns,
+		Dir:  c.instance.Dir, Env: c.environment(), LogFile: c.LogFile(broker),
 	}
 	if c.state.Options.DieWithCaller {
 		command.DeathSignal = syscall.SIGKILL
@@ -314,12 +315,12 @@ func removeAbandoned(ctx context.Context) error {
 // Addresses are the brokers' for the host.
 func (c *Cluster) Addresses() []string { return c.each(c.hostAddress) }
 
-// PodAddresses are the brokers' for pods, when they run in the node's network namespace.
+// PodAddresses are the brokers' for pods; see Options.Pods.
 func (c *Cluster) PodAddresses() []string { return c.each(c.podAddress) }
 
 // Admin makes, removes and describes topics.
 func (c *Cluster) Admin() admin.Cluster {
-	return admin.Cluster{Addresses: c.Addresses(), Netns: c.state.Options.Netns}
+	return admin.Cluster{Addresses: c.Addresses()}
 }
 
 // Running tells whether all brokers' processes are there.

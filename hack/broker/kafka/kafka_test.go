@@ -12,26 +12,6 @@ import (
 	"github.com/relayfleet/relayfleet/hack/broker/kafka"
 )
 
-func TestABrokerTakesRecordsAndKeepsThemOverAKill(t *testing.T) {
-	c := kafka.StartForTest(t, kafka.Options{})
-	require.NoError(t, c.Admin().CreateTopic(t.Context(), admin.Topic{Name: "orders", Partitions: 3, Replicas: 1}))
-	produce(t, c, "orders", "first")
-	require.NoError(t, c.KillBroker(t.Context(), 0))
-	require.False(t, c.Running())
-	require.NoError(t, c.StartBroker(t.Context(), 0))
-	produce(t, c, "orders", "second")
-	require.Equal(t, []string{"first", "second"}, consume(t, c, "orders", 2))
-}
-
-func TestNothingStays(t *testing.T) {
-	c := kafka.StartForTest(t, kafka.Options{})
-	process := c.Process(0)
-	require.True(t, process.Alive())
-	require.NoError(t, c.Remove(t.Context()))
-	require.False(t, process.Alive())
-	require.NoDirExists(t, c.Dir())
-}
-
 func TestThreeBrokersReplicate(t *testing.T) {
 	if os.Getenv("SLOW") == "" {
 		t.Skip("takes three JVMs; SLOW=1 runs it")

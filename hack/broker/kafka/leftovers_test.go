@@ -52,6 +52,11 @@ func TestNothingOutlivesAKilledTest(t *testing.T) {
 	unpacked, err := filepath.Glob(filepath.Join(c.Dir(), "tmp", "*lz4*"))
 	require.NoError(t, err)
 	require.NotEmpty(t, unpacked)
+
+	process := c.Process(0)
+	require.NoError(t, c.Remove(t.Context()))
+	require.False(t, process.Alive())
+	require.NoDirExists(t, c.Dir())
 }
 
 func TestMissingJavaIsSaid(t *testing.T) {

@@ -19,6 +19,15 @@ var ErrNoJava = errors.New("Kafka needs Java (Debian: default-jre-headless) and 
 //go:embed pom.xml
 var pom []byte
 
+// quickStart switches Java's optimising compiler off, and spares it page faults.
+const quickStart = "-XX:TieredStopAtLevel=1 -XX:+UseTransparentHugePages"
+
+// Fetch downloads the default version ahead of Start.
+func Fetch(ctx context.Context, steps service.Steps) error {
+	_, err := libraries(ctx, Options{}.defaulted().Version, steps)
+	return err
+}
+
 // libraries returns the folder of a version's jars, fetched once by Maven.
 func libraries(ctx context.Context, version string, steps service.Steps) (string, error) {
 	if err := needProgram("java"); err != nil {
@@ -44,10 +53,11 @@ func fetch(ctx context.Context, dir, version string) error {
 	if err := os.WriteFile(file, pom, 0o644); err != nil {
 		return err
 	}
-	err := service.Run(ctx, nil, dir, nil, "mvn", "-q", "-B", "-f", file, "-Dkafka.version="+version,
+	env := append(os.Environ(), "MAVEN_OPTS="+quickStart+" "+os.Getenv("MAVEN_OPTS"))
+	err := service.Run(ctx, nil, dir, env, "mvn", "-q", "-B", "-f", file, "-Dkafka.version="+version,
 		"dependency:copy-dependencies", "-DoutputDirectory="+dir, "-DincludeScope=runtime")
 	if err != nil {
-		return fmt.Errorf("fetch Kafka %s: %w", version, err)
+		return service.DownloadFailed("Kafka "+version, err)
 	}
 	return nil
 }

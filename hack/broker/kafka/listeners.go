@@ -55,7 +55,7 @@ func (c *Cluster) ListenerAddresses(name string) []string {
 
 func (c *Cluster) listenerAddress(broker, i int) string {
 	port := strconv.Itoa(c.hostPort(broker) + ownPorts + i)
-	return net.JoinHostPort(service.HostAddress(c.state.Options.Netns), port)
+	return net.JoinHostPort(service.Loopback, port)
 }
 
 func (l Listener) protocol() string {

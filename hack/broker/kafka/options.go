@@ -17,17 +17,16 @@ const DefaultVersion = "4.3.1"
 // VersionVariable names the environment variable that chooses another default version, for tests.
 const VersionVariable = "RELAYFLEET_TEST_KAFKA"
 
-// defaultPort is the first broker's in a namespace, where nobody else listens.
-const defaultPort = 9092
-
 // Options say which cluster to start. The zero value is one broker on loopback at a free port.
 type Options struct {
 	// Name is what the cluster is found by later; empty takes a name that no other has.
 	Name string
-	// Port is the first broker's; each takes three in a row, and one for each of Listeners. 0 takes free ones, or 9092 and following in a namespace.
+	// Port is the first broker's; each takes three in a row, and one for each of Listeners. 0 takes free ones.
 	Port int
-	// Netns is the network namespace to run in; empty means the caller's.
-	Netns string
+	// Pods lets a cluster's pods connect too.
+	Pods service.PodAccess
+	// FullSpeed keeps Java's optimising compiler on, for measurements. A short-lived broker spends more time on it than it gains.
+	FullSpeed bool
 	// Count is how many brokers there are; 0 means one.
 	Count int
 	// Version is Kafka's; empty means what VersionVariable says, else DefaultVersion.
@@ -61,8 +60,8 @@ func (o Options) conflict(wanted Options) string {
 	switch {
 	case wanted.Port != 0 && wanted.Port != o.Port:
 		return fmt.Sprintf("its first port is %d, not %d", o.Port, wanted.Port)
-	case wanted.Netns != o.Netns:
-		return fmt.Sprintf("it runs in network namespace %q, not %q", o.Netns, wanted.Netns)
+	case wanted.Pods != o.Pods:
+		return "it serves another cluster"
 	case wanted.Count != o.Count:
 		return fmt.Sprintf("it has %d brokers, not %d", o.Count, wanted.Count)
 	case wanted.Version != o.Version:

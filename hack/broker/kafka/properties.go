@@ -40,6 +40,8 @@ func (c *Cluster) properties(broker int) string {
 		"transaction.state.log.num.partitions":     "3",
 		"transaction.state.log.min.isr":            "1",
 		"group.initial.rebalance.delay.ms":         "0",
+		// The default takes 128 MB at every start.
+		"log.cleaner.dedupe.buffer.size": "8388608",
 		// A topic that nobody made is a mistake to be seen, not to be mended silently.
 		"auto.create.topics.enable": "false",
 	}
@@ -63,13 +65,14 @@ func (c *Cluster) voters() string {
 	return strings.Join(voters, ",")
 }
 
-// listeners has one for the host and, in the node's namespace, one for pods: each is told the address it can reach.
+// listeners has one for the host and, beside a cluster, one for pods: each is told the address it can reach.
 func (c *Cluster) listeners(broker int) map[string]string {
 	clients := []string{"HOST://" + c.hostAddress(broker)}
-	if c.state.Options.Netns != "" {
-		clients = append(clients, "PODS://"+c.podAddress(broker))
-	}
 	advertised := slices.Clone(clients)
+	if listen := c.state.Options.Pods.Listen; listen != "" {
+		clients = append(clients, "PODS://"+net.JoinHostPort(listen, strconv.Itoa(c.podPort(broker))))
+		advertised = append(advertised, "PODS://"+c.podAddress(broker))
+	}
 	protocols := []string{"HOST:PLAINTEXT", "PODS:PLAINTEXT", "CONTROLLER:PLAINTEXT"}
 	for i, l := range c.state.Options.Listeners {
 		address := c.listenerAddress(broker, i)
@@ -90,11 +93,11 @@ func (c *Cluster) listeners(broker int) map[string]string {
 }
 
 func (c *Cluster) hostAddress(broker int) string {
-	return net.JoinHostPort(service.HostAddress(c.state.Options.Netns), strconv.Itoa(c.hostPort(broker)))
+	return net.JoinHostPort(service.Loopback, strconv.Itoa(c.hostPort(broker)))
 }
 
 func (c *Cluster) podAddress(broker int) string {
-	return net.JoinHostPort(service.PodAddress, strconv.Itoa(c.podPort(broker)))
+	return net.JoinHostPort(c.state.Options.Pods.Host, strconv.Itoa(c.podPort(broker)))
 }
 
 func (c *Cluster) each(address func(broker int) string) []string {

@@ -9,18 +9,11 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
-
-	"github.com/relayfleet/relayfleet/hack/service"
 )
 
-// Connect opens a connection as the superuser, from inside the server's network namespace if it has one.
+// Connect opens a connection as the superuser.
 func (s *Server) Connect(ctx context.Context, database string) (*pgx.Conn, error) {
-	config, err := pgx.ParseConfig(s.URL(database, superuser))
-	if err != nil {
-		return nil, err
-	}
-	config.DialFunc = service.Dialer{Netns: s.state.Options.Netns}.DialContext
-	return pgx.ConnectConfig(ctx, config)
+	return pgx.Connect(ctx, s.URL(database, superuser))
 }
 
 // Ping tells whether the server answers a query.
@@ -61,7 +54,7 @@ func (s *Server) setPassword(ctx context.Context, verb, role string) error {
 
 // CreateDatabase makes a database that owner owns; one that exists is kept.
 func (s *Server) CreateDatabase(ctx context.Context, name, owner string) error {
-	err := s.execute(ctx, "CREATE DATABASE "+quote(name)+" OWNER "+quote(owner))
+	err := s.execute(ctx, "CREATE DATABASE "+quote(name)+" OWNER "+quote(owner)+" STRATEGY file_copy")
 	var refused *pgconn.PgError
 	const duplicateDatabase = "42P04"
 	if errors.As(err, &refused) && refused.Code == duplicateDatabase {
@@ -69,6 +62,14 @@ func (s *Server) CreateDatabase(ctx context.Context, name, owner string) error {
 	}
 	if err != nil {
 		return fmt.Errorf("create database %s: %w", name, err)
+	}
+	return nil
+}
+
+// DropDatabase removes a database, if it exists, and ends its sessions.
+func (s *Server) DropDatabase(ctx context.Context, name string) error {
+	if err := s.execute(ctx, "DROP DATABASE IF EXISTS "+quote(name)+" WITH (FORCE)"); err != nil {
+		return fmt.Errorf("drop database %s: %w", name, err)
 	}
 	return nil
 }

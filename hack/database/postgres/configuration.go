@@ -13,13 +13,10 @@ import (
 	"github.com/relayfleet/relayfleet/hack/service"
 )
 
-// defaultPort is that of a server in a network namespace, where nothing else of ours takes it.
-const defaultPort = 5432
-
 // configure writes all configuration files anew and records the state, so that a start with other options takes them.
 func (s *Server) configure(options Options, bin string) (err error) {
 	if options.Port == 0 {
-		if options.Port, err = choosePort(options.Netns); err != nil {
+		if options.Port, err = service.FreePorts(1); err != nil {
 			return err
 		}
 	}
@@ -39,17 +36,17 @@ func (s *Server) configure(options Options, bin string) (err error) {
 	return s.instance.SaveState(s.state)
 }
 
-func choosePort(netns string) (int, error) {
-	if netns != "" {
-		return defaultPort, nil
+func (o Options) listenAddresses() string {
+	if o.Pods.Listen == "" || o.Pods.Listen == service.Loopback {
+		return service.Loopback
 	}
-	return service.FreePorts(1)
+	return service.Loopback + "," + o.Pods.Listen
 }
 
 func (s *Server) settings() string {
 	o := s.state.Options
 	settings := map[string]string{
-		"listen_addresses":    strings.Join(o.ListenAddresses, ","),
+		"listen_addresses":    o.listenAddresses(),
 		"port":                strconv.Itoa(o.Port),
 		"cluster_name":        "relayfleet-" + s.instance.Name,
 		"password_encryption": "scram-sha-256",
@@ -86,9 +83,8 @@ func (o Options) hba() string {
 	if o.WithoutTLS {
 		connection = "host"
 	}
-	for _, network := range service.Networks {
-		lines = append(lines, connection+" all all "+network+" scram-sha-256", connection+" replication all "+network+" scram-sha-256")
-	}
+	// From any address: each type of cluster has other ones, and listen_addresses limits who gets this far.
+	lines = append(lines, connection+" all all all scram-sha-256", connection+" replication all all scram-sha-256")
 	return strings.Join(lines, "\n") + "\n"
 }
 
@@ -115,8 +111,10 @@ func (s *Server) writeCertificates() (err error) {
 // WriteCertificate gives the server a new certificate from ca and makes ca the one that CAFile names. It counts from the
 // server's next start or reload.
 func (s *Server) WriteCertificate(ca *authority.Authority) error {
-	hosts := []string{"localhost", service.Loopback, service.PodAddress, service.NodeAddress}
-	hosts = append(append(hosts, s.state.Options.ListenAddresses...), s.state.Options.Hosts...)
+	hosts := append([]string{"localhost", service.Loopback}, s.state.Options.Hosts...)
+	if host := s.state.Options.Pods.Host; host != "" {
+		hosts = append(hosts, host)
+	}
 	slices.Sort(hosts)
 	pair, err := ca.Issue(authority.Request{CommonName: "relayfleet-database-" + s.instance.Name, Hosts: slices.Compact(hosts)})
 	if err != nil {

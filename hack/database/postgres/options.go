@@ -8,7 +8,6 @@ import (
 	"os"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/relayfleet/relayfleet/hack/authority"
 	"github.com/relayfleet/relayfleet/hack/service"
@@ -24,13 +23,10 @@ const VersionVariable = "RELAYFLEET_TEST_POSTGRES"
 type Options struct {
 	// Name is what the server is found by later; empty takes a name that no other has.
 	Name string
-	// Port is where it listens; 0 takes a free one, or 5432 in a network namespace.
+	// Port is where it listens; 0 takes a free one.
 	Port int
-	// Netns is the network namespace to run in; empty means the caller's.
-	Netns string
-	// ListenAddresses are numeric; none means loopback or, in a namespace, where pods and host reach the node. The first
-	// one is that of URL.
-	ListenAddresses []string
+	// Pods lets a cluster's pods connect too.
+	Pods service.PodAccess
 	// Version is the major version: 0 means what VersionVariable says, else 18, from npm; others are taken from
 	// /usr/lib/postgresql, where Debian's packages put them.
 	Version int
@@ -62,12 +58,6 @@ func (o Options) defaulted() Options {
 	if o.Name == "" {
 		o.Name = service.TemporaryName()
 	}
-	if len(o.ListenAddresses) == 0 && o.Netns != "" {
-		o.ListenAddresses = []string{service.NodeAddress, service.PodAddress}
-	}
-	if len(o.ListenAddresses) == 0 {
-		o.ListenAddresses = []string{service.Loopback}
-	}
 	return o
 }
 
@@ -76,14 +66,12 @@ func (o Options) conflict(wanted Options) string {
 	switch {
 	case wanted.Port != 0 && wanted.Port != o.Port:
 		return fmt.Sprintf("it listens on port %d, not %d", o.Port, wanted.Port)
-	case wanted.Netns != o.Netns:
-		return fmt.Sprintf("it runs in network namespace %q, not %q", o.Netns, wanted.Netns)
+	case wanted.Pods != o.Pods:
+		return "it serves another cluster"
 	case wanted.Version != o.Version:
 		return fmt.Sprintf("it is version %d, not %d", o.Version, wanted.Version)
 	case wanted.WithoutTLS != o.WithoutTLS:
 		return "it differs in TLS"
-	case !slices.Equal(wanted.ListenAddresses, o.ListenAddresses):
-		return fmt.Sprintf("it listens on %s, not %s", strings.Join(o.ListenAddresses, ","), strings.Join(wanted.ListenAddresses, ","))
 	case !maps.Equal(wanted.Settings, o.Settings) || !slices.Equal(wanted.HBA, o.HBA) ||
 		!slices.Equal(wanted.Environment, o.Environment) || wanted.NotDurable != o.NotDurable:
 		return "it has other settings"

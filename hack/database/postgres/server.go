@@ -50,9 +50,6 @@ func Start(ctx context.Context, options Options) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := service.AllowMissingAddresses(options.Netns); err != nil {
-		return nil, err
-	}
 	if err := removeAbandoned(ctx); err != nil {
 		return nil, fmt.Errorf("clear what an earlier run left: %w", err)
 	}
@@ -125,7 +122,7 @@ func (s *Server) prepare(ctx context.Context, options Options, bin string) (kept
 	if s.state.Options.Version != options.Version {
 		return false, fmt.Errorf("database %q has data of version %d, not %d: remove it first", options.Name, s.state.Options.Version, options.Version)
 	}
-	if options.Port == 0 && options.Netns == s.state.Options.Netns {
+	if options.Port == 0 {
 		options.Port = s.state.Options.Port
 	}
 	return false, s.configure(options, bin)
@@ -184,10 +181,13 @@ func (s *Server) launch(ctx context.Context) error {
 }
 
 func (s *Server) run(ctx context.Context) (err error) {
+	if err := service.CheckPorts(s.Port(), 1); err != nil {
+		return err
+	}
 	command := service.Command{
 		Args: []string{filepath.Join(s.state.Binaries, "postgres"), "-D", s.dataDir()},
 		Dir:  s.dataDir(), Env: append(environment(), s.state.Options.Environment...), LogFile: s.LogFile(),
-		Netns: s.state.Options.Netns, User: service.Unprivileged(),
+		User: service.Unprivileged(),
 	}
 	if s.state.Options.DieWithCaller {
 		// Not SIGKILL: PostgreSQL then has no chance to take its shared memory along.
@@ -319,10 +319,9 @@ func (s *Server) Process() service.Process { return s.state.Process }
 // Options are those that the server runs with, defaults filled in.
 func (s *Server) Options() Options { return s.state.Options }
 
-// URL is the connection string of a role whose password this package knows (postgres, and those of CreateRole) at the
-// first listen address.
+// URL is the connection string of a role whose password this package knows (postgres, and those of CreateRole).
 func (s *Server) URL(database, role string) string {
-	u := s.url(s.state.Options.ListenAddresses[0], database, role)
+	u := s.url(service.Loopback, database, role)
 	if !s.state.Options.WithoutTLS {
 		u.RawQuery = url.Values{"sslmode": {"verify-full"}, "sslrootcert": {s.CAFile()}}.Encode()
 	}
@@ -331,7 +330,7 @@ func (s *Server) URL(database, role string) string {
 
 // PodURL is the connection string for a pod, which has the authority's certificate at a place of its own.
 func (s *Server) PodURL(database, role string) string {
-	u := s.url(service.PodAddress, database, role)
+	u := s.url(s.state.Options.Pods.Host, database, role)
 	if !s.state.Options.WithoutTLS {
 		u.RawQuery = "sslmode=verify-full"
 	}
@@ -347,9 +346,9 @@ func (s *Server) url(host, database, role string) *url.URL {
 	}
 }
 
-// Address is host and port at the first listen address.
+// Address is host and port on loopback.
 func (s *Server) Address() string {
-	return net.JoinHostPort(s.state.Options.ListenAddresses[0], strconv.Itoa(s.state.Options.Port))
+	return net.JoinHostPort(service.Loopback, strconv.Itoa(s.state.Options.Port))
 }
 
 // Port is where the server listens.

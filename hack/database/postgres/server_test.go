@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/x509"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -192,8 +193,12 @@ func TestStartSaysWhyItFailed(t *testing.T) {
 
 	_, err = postgres.Start(t.Context(), postgres.Options{Version: 9})
 	require.ErrorIs(t, err, postgres.ErrNotInstalled)
-	_, err = postgres.Start(t.Context(), postgres.Options{Netns: "relayfleet-no-such"})
-	require.ErrorContains(t, err, "does not exist")
+
+	taken, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer taken.Close()
+	_, err = postgres.Start(t.Context(), postgres.Options{Port: taken.Addr().(*net.TCPAddr).Port, NotDurable: true, DieWithCaller: true})
+	require.ErrorContains(t, err, "is not free: end the program that uses it")
 }
 
 func TestOldestSupportedVersion(t *testing.T) {

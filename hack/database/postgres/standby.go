@@ -28,7 +28,7 @@ func (s *Server) StartStandby(ctx context.Context) (*Server, error) {
 		options.Settings = map[string]string{}
 	}
 	options.Settings["primary_conninfo"] = fmt.Sprintf("host=%s port=%d user=%s password=%s application_name=standby sslmode=verify-full sslrootcert=%s",
-		s.state.Options.ListenAddresses[0], s.Port(), superuser, s.Password(superuser), s.CAFile())
+		service.Loopback, s.Port(), superuser, s.Password(superuser), s.CAFile())
 	standby := &Server{steps: s.steps, state: state{Passwords: maps.Clone(s.state.Passwords)}}
 	if standby.instance, err = service.OpenInstance(kind, options.Name); err != nil {
 		return nil, err

@@ -2,73 +2,32 @@ package play
 
 import (
 	"context"
-	"fmt"
-	"strings"
 
 	"github.com/relayfleet/relayfleet/hack/demo/stage"
+	"github.com/relayfleet/relayfleet/test/load"
 )
 
-// fleet is what the demo reads of an OutboxRelay: the same as `kubectl get` shows.
-type fleet struct {
-	Status struct {
-		Conditions              []struct{ Type, Status, Reason, Message string }
-		Replicas, ReadyReplicas int
-		Backlog                 struct {
-			OldestEligibleAgeSeconds *int64
-			PublishedPerMinute       *int64
-		}
-		Scaling struct {
-			DesiredReplicas int
-			Reason, Message string
-		}
-	}
+// fleet is the relays of a play: pods, or processes where there is no cluster.
+type fleet interface {
+	start(ctx context.Context, database stage.Database) error
+	state(ctx context.Context) (fleetState, error)
+	// killOne sends SIGKILL to a relay, which is then started again.
+	killOne(ctx context.Context) (exitCode int, err error)
+	close()
 }
 
-func (s *shop) fleet(ctx context.Context) (fleet, error) {
-	var f fleet
-	return f, s.stage.Kubectl.Get(ctx, &f, "outboxrelay", "orders", "-n", namespace)
+type fleetState struct {
+	ready, desired int
+	// decision is the operator's reason for the size.
+	decision string
+	// detail explains a wait that has failed.
+	detail string
 }
 
-// is says whether a condition is True, and else its reason and message.
-func (f fleet) is(condition string) (bool, string) {
-	for _, c := range f.Status.Conditions {
-		if c.Type == condition {
-			return c.Status == "True", c.Reason + ": " + c.Message
-		}
+// newFleet has the relays' logs explain duplicates to faults.
+func newFleet(ctx context.Context, s *stage.Stage, faults *load.Faults) (fleet, error) {
+	if s.HasCluster() {
+		return newPods(ctx, s, faults)
 	}
-	return false, condition + " is not reported yet"
-}
-
-// lag is the printed age of the backlog.
-func (f fleet) lag() string {
-	if age := f.Status.Backlog.OldestEligibleAgeSeconds; age != nil {
-		return fmt.Sprintf("%ds", *age)
-	}
-	return "?"
-}
-
-// pod is a relay's.
-type pod struct {
-	Metadata struct{ Name string }
-	Status   struct {
-		Conditions []struct{ Type, Status string }
-	}
-}
-
-func (p pod) ready() bool {
-	for _, c := range p.Status.Conditions {
-		if c.Type == "Ready" {
-			return c.Status == "True"
-		}
-	}
-	return false
-}
-
-func relayPods(ctx context.Context, kubectl stage.Kubectl) ([]pod, error) {
-	var list struct{ Items []pod }
-	err := kubectl.Get(ctx, &list, "pods", "-n", namespace, "-l", "app.kubernetes.io/component=relay")
-	if err != nil && strings.Contains(err.Error(), "NotFound") {
-		return nil, nil
-	}
-	return list.Items, err
+	return &processes{stage: s, faults: faults}, nil
 }

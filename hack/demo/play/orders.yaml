@@ -1,6 +1,4 @@
-# The demo's resource. One relay publishes tens of thousands of events a second,
-# so that no burst that fits into a demo would ever need a second one: the batch
-# is far too small, and the windows are far too short, on purpose.
+# The demo's resource. The batch is far too small (see slow.sql) and the windows are far too short, on purpose.
 apiVersion: outbox.relayfleet.io/v1alpha1
 kind: OutboxRelay
 metadata:
@@ -10,7 +8,7 @@ spec:
   table: relayfleet_demo.outbox
   topic: orders.events
   leaseDurationSeconds: 10
-  batchSize: 4               # 500 when unset
+  batchSize: 20              # 500 when unset
   database:
     uriFrom: {secretKeyRef: {name: orders-db-app, key: uri}}
     tls: ${TLS}
@@ -18,11 +16,11 @@ spec:
     bootstrapServers: [${BROKERS}]
   scaling:
     minReplicas: 1
-    maxReplicas: 3
-    targetBacklogAgeSeconds: 5     # 30 when unset
+    maxReplicas: 2
+    targetBacklogAgeSeconds: 2     # 30 when unset
     catchUpSeconds: 10             # 300 when unset
-    scaleUpWindowSeconds: 5        # 30 when unset
-    scaleDownWindowSeconds: 20     # 300 when unset
+    scaleUpWindowSeconds: 0        # 30 when unset
+    scaleDownWindowSeconds: 10     # 300 when unset
     cooldownSeconds: 10            # 60 when unset
   pod:
     resources:

@@ -1,15 +1,24 @@
 package stage
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"strconv"
 	"strings"
+	"syscall"
+	"time"
+
+	"github.com/relayfleet/relayfleet/hack/service"
+)
+
+// The types of cluster that get another treatment than one that hack/cluster starts.
+const (
+	noCluster       = "none"
+	existingCluster = "existing"
 )
 
 // Root is the repository's folder: where this program was compiled from.
@@ -18,83 +27,64 @@ func Root() string {
 	return filepath.Join(filepath.Dir(file), "..", "..", "..")
 }
 
-// clusterStatus is what `hack/cluster status` says of the cluster.
-type clusterStatus struct {
-	Kind             string `json:"kind"`
-	Running          bool   `json:"running"`
-	Kubeconfig       string `json:"kubeconfig"`
-	Kubectl          string `json:"kubectl"`
-	NetworkNamespace string `json:"networkNamespace"`
-	PodsReach        string `json:"podsReach"`
-	Loads            bool   `json:"loads"`
-	Kills            bool   `json:"kills"`
-}
-
-// Cluster runs a command of hack/cluster and returns its standard output. Its
-// progress goes to w.
+// Cluster runs a command of hack/cluster and returns its standard output. Its progress and its errors go to w.
 func Cluster(ctx context.Context, w io.Writer, args ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, "go", append([]string{"-C", filepath.Join(Root(), "hack", "cluster"), "run", "."}, args...)...)
-	var out bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, w
-	if err := cmd.Run(); err != nil {
-		return out.String(), fmt.Errorf("cluster %s: %w", args[0], err)
-	}
-	return strings.TrimSpace(out.String()), nil
-}
-
-// InstallPackages installs Debian packages.
-func InstallPackages(w io.Writer) func(context.Context, []string) error {
-	return func(ctx context.Context, names []string) error {
-		_, err := Cluster(ctx, w, append([]string{"packages"}, names...)...)
-		return err
-	}
-}
-
-func startCluster(ctx context.Context, w io.Writer) (clusterStatus, error) {
-	if _, err := Cluster(ctx, w, "up"); err != nil {
-		return clusterStatus{}, err
-	}
-	return askCluster(ctx)
-}
-
-func askCluster(ctx context.Context) (clusterStatus, error) {
-	out, err := Cluster(ctx, io.Discard, "status", "-o", "json")
-	var s clusterStatus
-	if jsonErr := json.Unmarshal([]byte(out), &s); jsonErr != nil {
-		return clusterStatus{}, fmt.Errorf("read the cluster's status: %w", errorOr(err, jsonErr))
-	}
-	return s, nil // A cluster that does not run says so in Running.
-}
-
-func errorOr(first, second error) error {
-	if first != nil {
-		return first
-	}
-	return second
-}
-
-// Killed is what the runtime says of a container that it killed.
-type Killed struct {
-	ExitCode int `json:"exitCode"`
-}
-
-// Kill ends a pod's container by a SIGKILL from the container runtime, and
-// returns its exit code. `kubectl delete --force` would send a SIGTERM first.
-func (s *Stage) Kill(ctx context.Context, namespace, pod string) (Killed, error) {
-	if !s.cluster.Kills {
-		return Killed{}, errCannotKill
-	}
-	var complaint bytes.Buffer
-	out, err := Cluster(ctx, &complaint, "kill", pod, "-n", namespace)
+	cmd := exec.CommandContext(ctx, filepath.Join(Root(), "hack", "cluster", "cluster"), args...)
+	cmd.Stderr = w
+	// The script's children would go on without it.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
+	out, err := cmd.Output()
 	if err != nil {
-		return Killed{}, fmt.Errorf("kill pod %s: %w: %s", pod, err, strings.TrimSpace(complaint.String()))
+		return "", fmt.Errorf("cluster %s: %w", args[0], err)
 	}
-	var k Killed
-	if err := json.Unmarshal([]byte(out), &k); err != nil {
-		return Killed{}, fmt.Errorf("kill pod %s: read %q: %w", pod, out, err)
-	}
-	return k, nil
+	return strings.TrimSpace(string(out)), nil
 }
 
-// CanKill says whether Kill works here.
-func (s *Stage) CanKill() bool { return s.cluster.Kills }
+// IsUp says whether a cluster of this checkout runs.
+func IsUp(ctx context.Context) bool {
+	_, err := Cluster(ctx, io.Discard, "status")
+	return err == nil
+}
+
+func (s *Stage) startCluster(ctx context.Context) error {
+	out, err := Cluster(ctx, s.steps.Out, "up")
+	status := map[string]string{}
+	for line := range strings.SplitSeq(out, "\n") {
+		key, value, _ := strings.Cut(line, "=")
+		status[key] = value
+	}
+	s.Kubectl = Kubectl{Program: status["KUBECTL"], Kubeconfig: status["KUBECONFIG"], noProxy: status["NO_PROXY"]}
+	s.pods = service.PodAccess{Listen: status["LISTEN"], Host: status["POD_HOST"]}
+	return err
+}
+
+// HasCluster is false where relays run as plain processes.
+func (s *Stage) HasCluster() bool { return s.clusterType != noCluster }
+
+// CanKill says whether relays can get a SIGKILL here.
+func (s *Stage) CanKill() bool { return s.clusterType != existingCluster }
+
+// Kill ends a pod's container by a SIGKILL from the container runtime, and returns the exit code that
+// the kubelet reports. `kubectl delete --force` would send a SIGTERM first.
+func (s *Stage) Kill(ctx context.Context, namespace, pod string) (exitCode int, err error) {
+	id, err := s.Kubectl.Run(ctx, "get", "pod", pod, "-n", namespace, "-o", "jsonpath={.status.containerStatuses[0].containerID}")
+	if err != nil {
+		return 0, err
+	}
+	if _, err := Cluster(ctx, s.steps.Out, "kill", strings.TrimPrefix(id, "containerd://")); err != nil {
+		return 0, err
+	}
+	const exits = `jsonpath={range .status.containerStatuses[0]..terminated}{.containerID}={.exitCode} {end}`
+	err = Await(ctx, time.Minute, "the kubelet reports the end of "+pod, func(ctx context.Context) (bool, string, error) {
+		out, err := s.Kubectl.Run(ctx, "get", "pod", pod, "-n", namespace, "-o", exits)
+		for exit := range strings.FieldsSeq(out) {
+			if code, found := strings.CutPrefix(exit, id+"="); found {
+				exitCode, err = strconv.Atoi(code)
+				return true, "", err
+			}
+		}
+		return false, "it reports none", err
+	})
+	return exitCode, err
+}

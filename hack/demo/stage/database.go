@@ -20,9 +20,9 @@ type Database struct {
 
 // Connect returns a connection to a database of the stage that is up, as its superuser.
 func Connect(ctx context.Context, database string) (*pgx.Conn, error) {
-	server, err := postgres.Find(name)
+	server, err := postgres.Find(serviceName(true))
 	if err != nil {
-		return nil, fmt.Errorf("find the demo's database, which `make demo` starts: %w", err)
+		return nil, fmt.Errorf("find the demo's database, which `make demo` leaves running beside a cluster: %w", err)
 	}
 	return server.Connect(ctx, database)
 }
@@ -33,13 +33,8 @@ func (s *Stage) FreshDatabase(ctx context.Context, database string) (Database, e
 	if s.database == nil {
 		return Database{URL: s.external, PodURL: s.external}, nil
 	}
-	conn, err := s.database.Connect(ctx, "postgres")
-	if err != nil {
+	if err := s.database.DropDatabase(ctx, database); err != nil {
 		return Database{}, err
-	}
-	defer conn.Close(ctx)
-	if _, err := conn.Exec(ctx, "DROP DATABASE IF EXISTS "+pgx.Identifier{database}.Sanitize()+" WITH (FORCE)"); err != nil {
-		return Database{}, fmt.Errorf("drop database %s: %w", database, err)
 	}
 	if err := s.database.CreateRole(ctx, database); err != nil {
 		return Database{}, err

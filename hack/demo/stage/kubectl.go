@@ -1,10 +1,12 @@
 package stage
 
 import (
-	"bytes"
+	"bufio"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"strings"
@@ -14,6 +16,7 @@ import (
 // Kubectl runs kubectl, as a person would, against one cluster.
 type Kubectl struct {
 	Program, Kubeconfig string
+	noProxy             string
 }
 
 // Run returns what kubectl prints; its error holds what kubectl complained of.
@@ -23,15 +26,36 @@ func (k Kubectl) Run(ctx context.Context, args ...string) (string, error) {
 
 // With is Run with standard input.
 func (k Kubectl) With(ctx context.Context, stdin string, args ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, k.Program, args...)
-	cmd.Env = append(os.Environ(), "KUBECONFIG="+k.Kubeconfig)
-	cmd.Stdin = strings.NewReader(stdin)
-	var out, complaint bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &complaint
-	if err := cmd.Run(); err != nil {
-		return out.String(), fmt.Errorf("kubectl %s: %w: %s", strings.Join(args, " "), err, strings.TrimSpace(complaint.String()))
+	var out strings.Builder
+	err := k.run(ctx, stdin, &out, args)
+	return out.String(), err
+}
+
+// stream hands over each whole line as kubectl prints it.
+func (k Kubectl) stream(ctx context.Context, handle func(line string), args ...string) error {
+	r, w := io.Pipe()
+	go func() { w.CloseWithError(k.run(ctx, "", w, args)) }()
+	for lines := bufio.NewReader(r); ; {
+		line, err := lines.ReadString('\n')
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		handle(line)
 	}
-	return out.String(), nil
+}
+
+func (k Kubectl) run(ctx context.Context, stdin string, stdout io.Writer, args []string) error {
+	cmd := exec.CommandContext(ctx, k.Program, args...)
+	cmd.Env = append(os.Environ(), "KUBECONFIG="+k.Kubeconfig, "NO_PROXY="+k.noProxy)
+	var complaint strings.Builder
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(stdin), stdout, &complaint
+	if err := cmd.Run(); err != nil {
+		return fmt.Errorf("kubectl %s: %w: %s", strings.Join(args, " "), err, strings.TrimSpace(complaint.String()))
+	}
+	return nil
 }
 
 // Apply applies manifests.

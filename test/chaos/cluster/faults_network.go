@@ -27,9 +27,6 @@ func networkFaults() []Fault {
 
 // losePackets lets a relay of each fleet work with a network that loses packets.
 func losePackets(ctx context.Context, s *Stage) (hits int, err error) {
-	if err := s.cluster(ctx, "packages", "iptables"); err != nil {
-		return 0, err
-	}
 	for _, f := range s.Fleets {
 		pods, err := s.pods(ctx, f)
 		if err != nil {

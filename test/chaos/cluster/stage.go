@@ -97,8 +97,8 @@ func (s *Stage) connect(ctx context.Context) error {
 	if s.API, err = client.New(config, client.Options{Scheme: scheme}); err != nil {
 		return err
 	}
-	s.logs, err = s.ReadLogs(ctx, namespace)
-	return err
+	s.logs = s.ReadLogs(ctx, namespace)
+	return nil
 }
 
 // furnishDatabase makes an empty database, the relays' role, and the Secrets that lead

@@ -1,0 +1,117 @@
+package play
+
+import (
+	"context"
+	_ "embed"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/relayfleet/relayfleet/hack/demo/stage"
+	"github.com/relayfleet/relayfleet/test/load"
+)
+
+//go:embed orders.yaml
+var ordersYAML string
+
+// pods is a fleet that the operator runs and scales.
+type pods struct {
+	stage *stage.Stage
+	logs  *stage.Logs
+}
+
+// newPods first removes the fleet of an earlier play, which would publish from the new table.
+func newPods(ctx context.Context, s *stage.Stage, faults *load.Faults) (*pods, error) {
+	if _, err := s.Kubectl.Run(ctx, "delete", "outboxrelay", "orders", "-n", namespace, "--ignore-not-found"); err != nil {
+		return nil, err
+	}
+	p := &pods{stage: s}
+	err := stage.Await(ctx, time.Minute, "the relays of an earlier play end", func(ctx context.Context) (bool, string, error) {
+		names, err := p.names(ctx)
+		return len(names) == 0, fmt.Sprintf("%d are still there", len(names)), err
+	})
+	if err != nil {
+		return nil, err
+	}
+	p.logs = s.ReadLogs(ctx, namespace)
+	faults.Listen("orders", p.logs.Of("orders"))
+	return p, nil
+}
+
+func (p *pods) start(ctx context.Context, database stage.Database) error {
+	return p.stage.Kubectl.Apply(ctx, namespaceAndSecrets(database)+"---\n"+outboxRelay(p.stage, database))
+}
+
+func (p *pods) state(ctx context.Context) (fleetState, error) {
+	var resource struct {
+		Status struct {
+			Conditions    []struct{ Type, Status, Reason, Message string }
+			ReadyReplicas int
+			Scaling       struct {
+				DesiredReplicas int
+				Reason, Message string
+			}
+		}
+	}
+	err := p.stage.Kubectl.Get(ctx, &resource, "outboxrelay", "orders", "-n", namespace)
+	status := resource.Status
+	state := fleetState{ready: status.ReadyReplicas, desired: status.Scaling.DesiredReplicas, decision: status.Scaling.Reason, detail: status.Scaling.Message}
+	for _, c := range status.Conditions {
+		if c.Type == "Ready" && c.Status != "True" {
+			state.detail = c.Reason + ": " + c.Message
+		}
+	}
+	return state, err
+}
+
+func (p *pods) names(ctx context.Context) ([]string, error) {
+	out, err := p.stage.Kubectl.Run(ctx, "get", "pods", "-n", namespace, "-o", "jsonpath={.items[*].metadata.name}",
+		"-l", "app.kubernetes.io/component=relay,app.kubernetes.io/instance=orders")
+	return strings.Fields(out), err
+}
+
+func (p *pods) killOne(ctx context.Context) (exitCode int, err error) {
+	names, err := p.names(ctx)
+	if err != nil {
+		return 0, err
+	}
+	if len(names) == 0 {
+		return 0, errors.New("there is no relay to kill")
+	}
+	return p.stage.Kill(ctx, namespace, names[0])
+}
+
+// close leaves the relays running, for the user to look at.
+func (p *pods) close() { p.logs.Stop() }
+
+// namespaceAndSecrets are as a database operator leaves them, in a namespace
+// that admits only pods of the restricted profile.
+func namespaceAndSecrets(d stage.Database) string {
+	return fmt.Sprintf(`
+apiVersion: v1
+kind: Namespace
+metadata: {name: %[1]s, labels: {pod-security.kubernetes.io/enforce: restricted}}
+---
+apiVersion: v1
+kind: Secret
+metadata: {name: orders-db-app, namespace: %[1]s}
+stringData: {uri: %[2]q}
+---
+apiVersion: v1
+kind: Secret
+metadata: {name: orders-db-ca, namespace: %[1]s}
+stringData: {ca.crt: %[3]q}
+`, namespace, d.PodURL, d.CA)
+}
+
+func outboxRelay(s *stage.Stage, d stage.Database) string {
+	tls := "{caFrom: {secretKeyRef: {name: orders-db-ca, key: ca.crt}}}"
+	switch {
+	case d.CA == "" && strings.Contains(d.PodURL, "sslmode=disable"):
+		tls = "{mode: Disable}"
+	case d.CA == "":
+		tls = "{mode: Require}"
+	}
+	return strings.NewReplacer("${BROKERS}", strings.Join(s.PodBrokers, ", "), "${TLS}", tls).Replace(ordersYAML)
+}

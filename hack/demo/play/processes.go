@@ -1,0 +1,90 @@
+package play
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+
+	"github.com/relayfleet/relayfleet/hack/demo/stage"
+	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/load"
+	"github.com/relayfleet/relayfleet/test/relays"
+)
+
+// processes is a fleet of two relays without Kubernetes.
+type processes struct {
+	stage    *stage.Stage
+	faults   *load.Faults
+	settings settings.Settings
+
+	mu      sync.Mutex
+	started []*relays.Relay
+}
+
+func (p *processes) start(_ context.Context, database stage.Database) error {
+	uri, _, _ := strings.Cut(database.URL, "?")
+	uriFile := filepath.Join(p.stage.Dir(), "uri")
+	if err := os.WriteFile(uriFile, []byte(uri), 0o600); err != nil {
+		return err
+	}
+	p.settings = settings.Settings{
+		Fleet: settings.Fleet{Namespace: namespace, Name: "orders"}, Table: settings.Table(table), Topic: topic,
+		BatchSize: batchSize, LeaseDurationSeconds: int(lease.Seconds()),
+		Database: settings.Database{URIFile: uriFile, TLS: settings.TLS{CAFile: p.stage.Database().CAFile()}},
+		Kafka:    settings.Kafka{BootstrapServers: p.stage.Admin().Addresses},
+	}
+	return errors.Join(p.add(), p.add())
+}
+
+func (p *processes) add() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	name := fmt.Sprintf("relay-%d", len(p.started)+1)
+	relay, err := relays.Start(relays.Options{Binary: p.stage.Binary, Dir: p.stage.Dir(), Name: name, Settings: p.settings})
+	if err != nil {
+		return err
+	}
+	p.faults.Listen(name, relay.Output)
+	p.started = append(p.started, relay)
+	return nil
+}
+
+func (p *processes) all() []*relays.Relay {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.started
+}
+
+func (p *processes) state(ctx context.Context) (fleetState, error) {
+	state := fleetState{desired: 2, decision: "-"}
+	for _, relay := range p.all() {
+		if ready, _ := relay.Ready(ctx); ready { // One that does not answer is not ready.
+			state.ready++
+		} else {
+			state.detail, _ = relay.Output()
+		}
+	}
+	return state, nil
+}
+
+func (p *processes) killOne(ctx context.Context) (exitCode int, err error) {
+	relay := p.all()[0]
+	if err := relay.Signal(syscall.SIGKILL); err != nil {
+		return 0, err
+	}
+	if exitCode, err = relay.Wait(ctx); err != nil {
+		return 0, err
+	}
+	return exitCode, p.add()
+}
+
+func (p *processes) close() {
+	for _, relay := range p.all() {
+		_ = relay.Signal(syscall.SIGKILL) // It ends with this process at the latest.
+	}
+}
