@@ -23,14 +23,14 @@ type contender interface {
 	// settled waits for what it has to do after all is published. It returns the
 	// rate of the whole by its own count; 0 leaves that to the topic.
 	settled(ctx context.Context, s *stage) (perSecond float64, err error)
-	// process is what start or prepare has started.
+	// process is what start or prepare has started last: before that, it may be the ended one of an earlier run.
 	process() service.Process
 	stop(ctx context.Context) error
 }
 
 // run measures a contender: how fast it drains a full table, and then how long
 // an event takes at a steady rate.
-func (b *bench) run(ctx context.Context, c contender) (r result, err error) {
+func (b *bench) run(ctx context.Context, c contender, events int) (r result, err error) {
 	s, err := b.stage(ctx, b.cluster, c.serverSettings())
 	if err != nil {
 		return r, err
@@ -47,10 +47,10 @@ func (b *bench) run(ctx context.Context, c contender) (r result, err error) {
 	if err != nil {
 		return r, err
 	}
-	if err := s.fill(ctx, c.insert(), b.events); err != nil {
+	if err := s.fill(ctx, c.insert(), events); err != nil {
 		return r, err
 	}
-	if r, err = b.drain(ctx, s, c, reader, warm); err != nil {
+	if r, err = drain(ctx, s, c, reader, warm, events); err != nil {
 		return r, err
 	}
 	late, sent, err := b.latency(ctx, s, c.insert(), reader)
@@ -66,19 +66,13 @@ func (b *bench) run(ctx context.Context, c contender) (r result, err error) {
 	if err := c.stop(ctx); err != nil {
 		return r, err
 	}
-	return r, reader.check(ctx, warm+b.events+sent)
+	return r, reader.check(ctx, warm+events+sent)
 }
 
 // drain measures from the start of c to the last event's end; the rate leaves
 // out what comes before the first event, which is the start of a process.
-func (b *bench) drain(ctx context.Context, s *stage, c contender, reader *topic, warm int) (r result, err error) {
-	used := func() (time.Duration, error) {
-		if c.process().PID == 0 {
-			return 0, nil
-		}
-		return processTime(c.process().PID)
-	}
-	before, err := s.used(used)
+func drain(ctx context.Context, s *stage, c contender, reader *topic, warm, events int) (r result, err error) {
+	before, err := s.used(func() (time.Duration, error) { return timeBeforeStart(c.process()) })
 	if err != nil {
 		return r, err
 	}
@@ -89,7 +83,7 @@ func (b *bench) drain(ctx context.Context, s *stage, c contender, reader *topic,
 	if err != nil {
 		return r, err
 	}
-	last, ended, err := reader.reach(ctx, warm+b.events)
+	last, ended, err := reader.reach(ctx, warm+events)
 	if err != nil {
 		return r, err
 	}
@@ -100,6 +94,14 @@ func (b *bench) drain(ctx context.Context, s *stage, c contender, reader *topic,
 	if perSecond == 0 {
 		perSecond = float64(last-first) / ended.Sub(began).Seconds()
 	}
-	after, err := s.used(used)
-	return newResult(c.name(), b.events, perSecond, after.since(before)), err
+	after, err := s.used(func() (time.Duration, error) { return processTime(c.process().PID) })
+	return newResult(c.name(), events, perSecond, after.since(before)), err
+}
+
+// timeBeforeStart is the processor time of a contender's warm-up; 0 for one that has no process yet.
+func timeBeforeStart(p service.Process) (time.Duration, error) {
+	if !p.Alive() {
+		return 0, nil
+	}
+	return processTime(p.PID)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"os/exec"
+	"syscall"
 	"testing"
 	"time"
 
@@ -34,4 +35,15 @@ func TestAFamilysTimeOutlivesItsChildren(t *testing.T) {
 	require.NoError(t, err)
 	require.Greater(t, after-before, 5*tick, "the child's time has gone to its parent")
 	require.Less(t, after-before, time.Minute)
+}
+
+// With BENCH_RUNS=2 a contender still names the process of its first run when the second begins.
+func TestTheProcessOfAnEarlierRunHasUsedNothing(t *testing.T) {
+	earlier, err := background(t.TempDir(), "earlier", "sleep", "60")
+	require.NoError(t, err)
+	require.NoError(t, earlier.End(t.Context(), syscall.SIGKILL, time.Minute))
+	require.Eventually(t, func() bool { _, err := processTime(earlier.PID); return err != nil }, time.Minute, time.Millisecond)
+	used, err := timeBeforeStart(earlier)
+	require.NoError(t, err)
+	require.Zero(t, used)
 }

@@ -2,8 +2,10 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"net"
 	"net/http"
+	"strings"
 
 	"github.com/relayfleet/relayfleet/hack/service"
 	"github.com/relayfleet/relayfleet/test/connect"
@@ -13,7 +15,16 @@ const (
 	connector = "bench"
 	// warmUp is how many events Debezium moves before it is measured: a virtual
 	// machine gets faster with what it has done.
-	warmUp = 50_000
+	warmUp = 500_000
+	// routedTopics is what the router puts before a row's aggregate type to get its topic.
+	routedTopics = "outbox.event."
+	// routerTable has the columns that the router expects by default.
+	routerTable = `CREATE TABLE outbox (
+		id            uuid PRIMARY KEY,
+		aggregatetype varchar(255) NOT NULL DEFAULT '%s',
+		aggregateid   varchar(255) NOT NULL,
+		type          varchar(255) NOT NULL,
+		payload       text)`
 )
 
 // debezium is Debezium's outbox event router on Kafka Connect standalone. Its
@@ -33,10 +44,14 @@ func (*debezium) name() string { return "Debezium " + connect.Version }
 
 func (*debezium) serverSettings() map[string]string { return map[string]string{"wal_level": "logical"} }
 
-func (*debezium) insert() string { return insertEvents }
+func (*debezium) insert() string {
+	return `INSERT INTO outbox (id, aggregateid, type, payload)
+		SELECT e.id, e.key, 'OrderPlaced', convert_from(e.payload, 'UTF8')
+		FROM unnest($1::uuid[], $2::text[], $3::bytea[]) AS e (id, key, payload)`
+}
 
 func (d *debezium) prepare(ctx context.Context, s *stage) (int, error) {
-	if err := s.createOutbox(ctx); err != nil {
+	if err := s.exec(ctx, fmt.Sprintf(routerTable, strings.TrimPrefix(s.topic, routedTopics))); err != nil {
 		return 0, err
 	}
 	if err := d.launch(ctx, s); err != nil {
@@ -45,10 +60,10 @@ func (d *debezium) prepare(ctx context.Context, s *stage) (int, error) {
 	if err := d.worker.Call(ctx, http.MethodPost, "/connectors", map[string]any{"name": connector, "config": d.config(s)}); err != nil {
 		return 0, err
 	}
-	if err := d.awaitSlot(ctx, s); err != nil {
+	if err := d.awaitSlot(ctx, s, true); err != nil {
 		return 0, err
 	}
-	if err := s.fill(ctx, insertEvents, warmUp); err != nil {
+	if err := s.fill(ctx, d.insert(), warmUp); err != nil {
 		return 0, err
 	}
 	reader, err := openTopic(s.cluster, s.topic)
@@ -59,7 +74,10 @@ func (d *debezium) prepare(ctx context.Context, s *stage) (int, error) {
 	if _, _, err := reader.reach(ctx, warmUp); err != nil {
 		return 0, err
 	}
-	return warmUp, d.worker.Call(ctx, http.MethodPut, "/connectors/"+connector+"/stop", nil)
+	if err := d.worker.Call(ctx, http.MethodPut, "/connectors/"+connector+"/stop", nil); err != nil {
+		return 0, err
+	}
+	return warmUp, d.awaitSlot(ctx, s, false)
 }
 
 func (d *debezium) start(ctx context.Context, _ *stage) error {
@@ -76,9 +94,9 @@ func (d *debezium) stop(ctx context.Context) error { return d.worker.Stop(ctx) }
 // and a linger of 1 ms.
 func (d *debezium) launch(ctx context.Context, s *stage) (err error) {
 	d.worker, err = connect.Start(ctx, connect.Options{
-		Libraries: d.libraries, Dir: s.dir, Bootstrap: s.cluster.Addresses()[0], Java: []string{"-Xms256m", "-Xmx1g"},
+		Libraries: d.libraries, Dir: s.dir, Bootstrap: s.cluster.Addresses()[0], Java: []string{"-Xms256m", "-Xmx2g", "-Dlog4j2.level=WARN"},
 		Worker: `key.converter=org.apache.kafka.connect.storage.StringConverter
-value.converter=org.apache.kafka.connect.converters.ByteArrayConverter
+value.converter=org.apache.kafka.connect.storage.StringConverter
 offset.flush.interval.ms=1000
 producer.linger.ms=1
 producer.batch.size=262144
@@ -97,20 +115,17 @@ func (d *debezium) config(s *stage) map[string]string {
 		"database.user": "postgres", "database.password": s.server.Password("postgres"), "database.dbname": database,
 		"topic.prefix": "bench", "table.include.list": "public.outbox", "plugin.name": "pgoutput",
 		"publication.autocreate.mode": "filtered", "snapshot.mode": "no_data", "slot.name": connector,
-		"binary.handling.mode": "bytes", "tombstones.on.delete": "false", "skipped.operations": "u,d,t",
+		"tombstones.on.delete": "false", "skipped.operations": "u,d,t",
 		"poll.interval.ms": "5", "max.batch.size": "8192", "max.queue.size": "65536",
 		"transforms": "outbox", "transforms.outbox.type": "io.debezium.transforms.outbox.EventRouter",
-		"transforms.outbox.table.field.event.id": "event_id", "transforms.outbox.table.field.event.key": "key",
-		"transforms.outbox.table.field.event.payload": "payload", "transforms.outbox.route.by.field": "key",
-		"transforms.outbox.route.topic.replacement": s.topic,
 	}
 }
 
-// awaitSlot waits until changes are followed: the connector does not see what
-// was committed before.
-func (d *debezium) awaitSlot(ctx context.Context, s *stage) error {
-	return d.worker.Await(ctx, "the connector follows changes", func() (active bool, err error) {
+// awaitSlot waits until changes are followed, or no longer: the connector does not see what
+// was committed before its first start, and must not begin on the measured events early.
+func (d *debezium) awaitSlot(ctx context.Context, s *stage, followed bool) error {
+	return d.worker.Await(ctx, "the connector has started or stopped", func() (active bool, err error) {
 		err = s.pool.QueryRow(ctx, "SELECT EXISTS (SELECT 1 FROM pg_replication_slots WHERE slot_name = $1 AND active)", connector).Scan(&active)
-		return active, err
+		return active == followed, err
 	})
 }

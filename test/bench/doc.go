@@ -12,7 +12,7 @@
 //
 //	BENCH_PEERS=1         measure Debezium and watermill too; installs them
 //	BENCH_RUNS=3          measure each thing that often, and report medians; unset: 1
-//	BENCH_EVENTS=500000   events that are drained; unset: 200000
+//	BENCH_EVENTS=500000   events that are drained; unset: 200000, and with peers 1000000 for relay and Debezium
 //	BENCH_RATE=2000       events per second while latency is measured; unset: 1000, 3000 for xmin
 //	BENCH_SECONDS=30      how long latency is measured; unset: 60, 120 for xmin
 //	BENCH_ONLY=relay      measure only what has this in its name

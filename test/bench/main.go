@@ -64,7 +64,7 @@ type bench struct {
 
 // throughput measures everything that moves events, and what bounds it.
 func (b *bench) throughput(ctx context.Context) (err error) {
-	b.cluster, err = kafka.Start(ctx, kafka.Options{DieWithCaller: true})
+	b.cluster, err = kafka.Start(ctx, kafka.Options{DieWithCaller: true, FullSpeed: true})
 	if err != nil {
 		return fmt.Errorf("start the broker: %w", err)
 	}
@@ -77,7 +77,7 @@ func (b *bench) throughput(ctx context.Context) (err error) {
 		return err
 	}
 	steps := []func() error{
-		func() error { return b.repeat(ctx, relay.name(), func() (result, error) { return b.run(ctx, relay) }) },
+		func() error { return b.contend(ctx, relay, b.comparedEvents) },
 		func() error { return b.repeat(ctx, nullName, func() (result, error) { return b.withoutBroker(ctx) }) },
 		func() error { return b.updates(ctx) },
 		func() error { return b.producers(ctx) },
@@ -89,6 +89,10 @@ func (b *bench) throughput(ctx context.Context) (err error) {
 		}
 	}
 	return b.report()
+}
+
+func (b *bench) contend(ctx context.Context, c contender, events int) error {
+	return b.repeat(ctx, c.name(), func() (result, error) { return b.run(ctx, c, events) })
 }
 
 // repeat measures something as often as is wanted, and keeps the medians.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -23,6 +24,8 @@ type options struct {
 	seconds   int
 	peers     bool
 	json      string
+	// comparedEvents is what relay and Debezium drain: over a short run Java spends its time on compiling.
+	comparedEvents int
 	// yours is nil unless a table of the user's is to be drained.
 	yours *settings.Settings
 }
@@ -49,10 +52,15 @@ func readOptions() (options, error) {
 	default:
 		return o, fmt.Errorf("BENCH=%s: there is only %s, %s, %s and %s", o.benchmark, history, heldXmin, retention, byKey)
 	}
+	compared := 200_000
+	if o.peers {
+		compared = 1_000_000
+	}
 	var err error
 	o.yours, err = readYours()
 	return o, errors.Join(err,
-		number("BENCH_EVENTS", &o.events, 200_000), number("BENCH_RUNS", &o.runs, 1),
+		cmp.Or(number("BENCH_EVENTS", &o.events, 200_000), number("BENCH_EVENTS", &o.comparedEvents, compared)),
+		number("BENCH_RUNS", &o.runs, 1),
 		number("BENCH_RATE", &o.rate, rate), number("BENCH_SECONDS", &o.seconds, seconds))
 }
 

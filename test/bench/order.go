@@ -73,7 +73,7 @@ var modes = []mode{
 
 // order measures what order by key costs.
 func (b *bench) order(ctx context.Context) (err error) {
-	b.cluster, err = kafka.Start(ctx, kafka.Options{DieWithCaller: true})
+	b.cluster, err = kafka.Start(ctx, kafka.Options{DieWithCaller: true, FullSpeed: true})
 	if err != nil {
 		return fmt.Errorf("start the broker: %w", err)
 	}

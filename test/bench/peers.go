@@ -25,12 +25,10 @@ func (b *bench) peersBeside(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, peer := range []contender{debezium, watermill} {
-		if err := b.repeat(ctx, peer.name(), func() (result, error) { return b.run(ctx, peer) }); err != nil {
-			return err
-		}
+	if err := b.contend(ctx, debezium, b.comparedEvents); err != nil {
+		return err
 	}
-	return nil
+	return b.contend(ctx, watermill, b.events)
 }
 
 // background starts a program that ends with this one at the latest.

@@ -82,7 +82,8 @@ func (o *ours) process() service.Process {
 	if o.relay == nil {
 		return service.Process{}
 	}
-	return service.Process{PID: o.relay.PID()}
+	process, _ := service.Find(o.relay.PID()) // One that has ended is none.
+	return process
 }
 
 func (o *ours) stop(ctx context.Context) error {

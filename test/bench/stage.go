@@ -92,7 +92,7 @@ func (b *bench) brokerStage(ctx context.Context) (s *stage, err error) {
 }
 
 func (s *stage) newTopic(ctx context.Context) error {
-	s.topic = filepath.Base(s.dir)
+	s.topic = routedTopics + filepath.Base(s.dir)
 	return s.cluster.Admin().CreateTopic(ctx, admin.Topic{Name: s.topic, Partitions: partitions, Replicas: 1})
 }
 
