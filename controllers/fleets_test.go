@@ -20,18 +20,19 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/test/effort"
 )
 
-const (
-	manyResources = 200
-	// atOnce is how many requests the test itself makes at a time.
-	atOnce = 8
-)
+// manyResources: two hundred cost the API server two minutes of processor time.
+var manyResources = effort.Pick(20, 200)
 
-// Two hundred resources under one operator: after its restart each of them is asked
+// atOnce is how many requests the test itself makes at a time.
+const atOnce = 8
+
+// Many resources under one operator: after its restart each of them is asked
 // and decided within two polls, although one is edited all the time; then only what
 // moves is written, and seldom.
-func TestTwoHundredResources(t *testing.T) {
+func TestManyResources(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	many := make([]*v1alpha1.OutboxRelay, manyResources)
@@ -49,7 +50,7 @@ func TestTwoHundredResources(t *testing.T) {
 			return now, nil
 		})
 	})
-	const interval = time.Minute
+	interval := effort.Pick(20*time.Second, time.Minute)
 	slowly := func(o *Options) { o.PollInterval = interval }
 	stop := w.startOperator(slowly)
 	w.allDeployed()

@@ -20,6 +20,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/controllers/upgrades"
+	"github.com/relayfleet/relayfleet/test/effort"
 )
 
 // fleets makes that many, each with relays of the image "old", and ends the operator.
@@ -55,7 +56,7 @@ func (w *world) deploymentOf(fleet string) *appsv1.Deployment {
 	return &d
 }
 
-// A new operator replaces the relays of dozens of fleets, a few fleets at a time and in
+// A new operator replaces the relays of many fleets, a few fleets at a time and in
 // their order, also when it ends in the middle. One that does not start holds up one place
 // and keeps its relays of before.
 func TestAnUpgradeReplacesAFewFleetsAtATime(t *testing.T) {
@@ -70,18 +71,19 @@ func TestAnUpgradeReplacesAFewFleetsAtATime(t *testing.T) {
 		looks[d.Name]++ // A relay takes a while to start: long enough for too many to begin.
 		return looks[d.Name] > 5 && d.Name != broken+"-relay"
 	})
-	names := w.fleets(40)
+	count := effort.Pick(20, 40)
+	names := w.fleets(count)
 	upgrade := func(o *Options) { o.RelayImage, o.Upgrades = "new", places }
 	stop := w.startOperator(upgrade)
-	require.Eventually(t, func() bool { return len(w.running("new")) >= 15 }, patience, pause)
+	require.Eventually(t, func() bool { return len(w.running("new")) >= count*3/8 }, patience, pause)
 	stop()
-	require.Less(t, len(w.running("new")), 39, "it ended in the middle")
+	require.Less(t, len(w.running("new")), count-1, "it ended in the middle")
 	w.startOperator(upgrade)
-	require.Eventually(t, func() bool { return len(w.running("new")) == 39 }, patience, pause)
+	require.Eventually(t, func() bool { return len(w.running("new")) == count-1 }, patience, pause)
 
 	atOnce, order := seen.most()
 	require.LessOrEqual(t, atOnce, places)
-	require.Len(t, order, 40, "each once")
+	require.Len(t, order, count, "each once")
 	for i, name := range order { // Those that begin together are seen in any order.
 		require.InDelta(t, slices.Index(names, strings.TrimSuffix(name, "-relay")), i, places, order)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/effort"
 )
 
 const ms = time.Millisecond
@@ -36,7 +37,7 @@ func TestTheShortestSafeLease(t *testing.T) {
 // would not do.
 func TestASlowBatchEndsWithinTheShortestSafeLease(t *testing.T) {
 	t.Parallel()
-	seed := rand.Uint64()
+	seed := effort.Seed()
 	t.Log("seed", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
 	any := func() time.Duration { return time.Duration(random.ExpFloat64()*2000+1) * ms }

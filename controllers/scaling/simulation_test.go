@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/test/effort"
 )
 
 func constant(rate float64) func(int) float64 { return func(int) float64 { return rate } }
@@ -144,7 +146,7 @@ func (t *table) add(scenario, rule string, o outcome) {
 // autoscaler on the age needs in time and in relays.
 func TestSimulationOfRandomLoads(t *testing.T) {
 	t.Parallel()
-	seed := rand.Uint64()
+	seed := effort.Seed()
 	t.Logf("seed %d", seed)
 	random, table := rand.New(rand.NewPCG(seed, 0)), newTable()
 	for i := range 5 {

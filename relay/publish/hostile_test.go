@@ -21,6 +21,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/test/effort"
 )
 
 // lie sends to the client what it likes in place of an answer of the broker's, which
@@ -172,7 +173,7 @@ var garbled = flag.Int("garbled", 50, "batches for each broker that talks nonsen
 // Whatever becomes of a broker's answers, no batch ends in a panic, and the producer goes
 // on when they are whole again.
 func TestABrokerThatTalksNonsense(t *testing.T) {
-	seed := rand.Uint64()
+	seed := effort.Seed()
 	t.Log("seed", seed)
 	for n := range 4 {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {

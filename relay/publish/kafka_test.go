@@ -32,9 +32,9 @@ func TestRealKafka(t *testing.T) {
 		{"record named by the broker", realNamedRecord},
 		{"added partitions", realAddedPartitions},
 		{"sends repeated among more partitions", realRepeatedSends},
-		{"memory", realMemory},
 		{"frozen broker", realFrozenBroker},
 		{"killed broker", realKilledBroker},
+		{"memory", realMemory}, // Last: a killed broker would have to recover its 600 MB.
 	} {
 		t.Run(part.name, func(t *testing.T) { part.run(t, cluster) })
 	}

@@ -1,7 +1,6 @@
 package chaos_test
 
 import (
-	"math/rand/v2"
 	"os"
 	"regexp"
 	"slices"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/hack/service"
 	"github.com/relayfleet/relayfleet/test/chaos"
+	"github.com/relayfleet/relayfleet/test/effort"
 )
 
 func start(t *testing.T) *chaos.Stage {
@@ -27,17 +27,17 @@ func start(t *testing.T) *chaos.Stage {
 	return stage
 }
 
-// Every cheap fault once. CHAOS_SEED repeats a run, CHAOS_FAULT has those faults alone whose
+// Every cheap fault once; at full size every fault. CHAOS_SEED repeats a run, CHAOS_FAULT has those faults alone whose
 // names match it.
 func TestNothingIsLostWhateverBreaks(t *testing.T) {
-	seed := rand.Uint64()
+	seed := effort.Seed()
 	if given, err := strconv.ParseUint(os.Getenv("CHAOS_SEED"), 10, 64); err == nil {
 		seed = given
 	}
 	only, err := regexp.Compile(os.Getenv("CHAOS_FAULT"))
 	require.NoError(t, err)
 	faults := slices.DeleteFunc(chaos.Faults(), func(f chaos.Fault) bool {
-		return !only.MatchString(f.Name) || only.String() == "" && !f.Cheap
+		return !only.MatchString(f.Name) || only.String() == "" && f.Expensive != "" && !effort.Full()
 	})
 	require.NotEmpty(t, faults)
 	stage := start(t)

@@ -14,8 +14,8 @@ import (
 type Fault struct {
 	// Name says what is done, in the words of the table.
 	Name string
-	// Cheap faults take seconds: every run of the tests has each of them once.
-	Cheap bool
+	// Expensive is the reason why only `make verify` and the soak have this fault; empty: `make test` has it too.
+	Expensive string
 	// Strike breaks something while the load goes on, waits until the relays have felt
 	// it, and mends it. It returns how often it hit: what somebody has felt, not what
 	// was tried. Everything that it chooses it takes from r, so that a seed repeats it.
@@ -25,6 +25,15 @@ type Fault struct {
 	// Harmless marks the control: whatever is wrong during it is not its doing.
 	Harmless bool
 }
+
+// Why a fault is expensive.
+const (
+	restartsBrokers    = "a broker takes 10 s of processor time to start again"
+	waitsForKafka      = "it waits until replicas, quotas or metadata have changed on all brokers"
+	needsAnotherServer = "it sets up another database server, disk or pooler"
+	waitsForTimeouts   = "it waits for time limits, and then for a lease"
+	waitsForBackOff    = "it waits until the relays' back-off has ended"
+)
 
 // control is a time in which nothing is done, and in which nothing may happen: without
 // it, every duplicate of a run could be put down to some fault.

@@ -14,12 +14,12 @@ import (
 
 func brokerFaults() []Fault {
 	return []Fault{
-		{Name: "broker killed", Strike: killBroker},
-		{Name: "broker restarted", Strike: restartBroker},
-		{Name: "broker frozen", Strike: freezeBroker},
-		{Name: "leaders moved", Cheap: true, Strike: moveLeaders},
-		{Name: "all brokers killed", Cheap: true, Strike: loseBrokers(0)},
-		{Name: "all brokers away for one to two minutes", Strike: loseBrokers(time.Minute)},
+		{Name: "broker killed", Expensive: restartsBrokers, Strike: killBroker},
+		{Name: "broker restarted", Expensive: restartsBrokers, Strike: restartBroker},
+		{Name: "broker frozen", Expensive: waitsForKafka, Strike: freezeBroker},
+		{Name: "leaders moved", Strike: moveLeaders},
+		{Name: "all brokers killed", Expensive: restartsBrokers, Strike: loseBrokers(0)},
+		{Name: "all brokers away for one to two minutes", Expensive: restartsBrokers, Strike: loseBrokers(time.Minute)},
 	}
 }
 

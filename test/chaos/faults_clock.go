@@ -13,7 +13,7 @@ import (
 
 func clockFaults() []Fault {
 	return []Fault{
-		{Name: "clock of the database stepped", Steady: true, Strike: stepDatabaseClock},
+		{Name: "clock of the database stepped", Expensive: needsAnotherServer, Steady: true, Strike: stepDatabaseClock},
 	}
 }
 

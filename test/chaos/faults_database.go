@@ -20,10 +20,10 @@ func databaseFaults() []Fault {
 
 func connectionFaults() []Fault {
 	return []Fault{
-		{Name: "database restarted", Cheap: true, Strike: restartDatabase},
-		{Name: "database crashed", Cheap: true, Strike: crashDatabase},
-		{Name: "connections of relays ended", Cheap: true, Strike: endSessions},
-		{Name: "connections of the database all taken", Cheap: true, Strike: takeConnections},
+		{Name: "database restarted", Strike: restartDatabase},
+		{Name: "database crashed", Strike: crashDatabase},
+		{Name: "connections of relays ended", Strike: endSessions},
+		{Name: "connections of the database all taken", Expensive: waitsForBackOff, Strike: takeConnections},
 	}
 }
 

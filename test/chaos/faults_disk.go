@@ -23,8 +23,8 @@ func diskFaults() []Fault {
 		return nil
 	}
 	return []Fault{
-		{Name: "disk of the database full", Strike: fillDisk},
-		{Name: "disk of the database's log full", Strike: fillLogDisk},
+		{Name: "disk of the database full", Expensive: needsAnotherServer, Strike: fillDisk},
+		{Name: "disk of the database's log full", Expensive: needsAnotherServer, Strike: fillLogDisk},
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 
 func failoverFaults() []Fault {
 	return []Fault{
-		{Name: "database failed over to a standby", Strike: failOver},
+		{Name: "database failed over to a standby", Expensive: needsAnotherServer, Strike: failOver},
 	}
 }
 

@@ -18,19 +18,19 @@ func networkFaults() []Fault {
 	reset := func(l *network.Link) error { return l.Reset(20 * time.Millisecond) }
 	tear := func(l *network.Link) error { return l.Break(3000) }
 	return []Fault{
-		{Name: "network between a relay and the database cut", Cheap: true, Strike: disturbDatabase((*network.Link).Cut)},
-		{Name: "network between a relay and the database frozen", Cheap: true, Strike: disturbDatabase((*network.Link).Freeze)},
-		{Name: "network between a relay and the database resets connections", Cheap: true, Strike: disturbDatabase(reset)},
-		{Name: "network between a relay and the database tears answers", Cheap: true, Strike: disturbDatabase(tear)},
-		{Name: "network between a relay and the database slow", Cheap: true, Strike: slowDatabase(late)},
-		{Name: "network between a relay and the brokers cut", Cheap: true, Strike: disturbBrokers((*network.Link).Cut)},
-		{Name: "network between a relay and the brokers frozen", Strike: disturbBrokers((*network.Link).Freeze)},
-		{Name: "network between a relay and the brokers resets connections", Strike: disturbBrokers(reset)},
-		{Name: "network between a relay and the brokers slow", Cheap: true, Strike: slowBrokers(late)},
-		{Name: "network of a site cut", Cheap: true, Strike: cutSite},
-		{Name: "network between the brokers cut", Strike: isolateBroker((*network.Link).Cut)},
-		{Name: "network between the brokers frozen", Strike: isolateBroker((*network.Link).Freeze)},
-		{Name: "network between the brokers slow", Strike: slowBetweenBrokers(late)},
+		{Name: "network between a relay and the database cut", Strike: disturbDatabase((*network.Link).Cut)},
+		{Name: "network between a relay and the database frozen", Strike: disturbDatabase((*network.Link).Freeze)},
+		{Name: "network between a relay and the database resets connections", Strike: disturbDatabase(reset)},
+		{Name: "network between a relay and the database tears answers", Strike: disturbDatabase(tear)},
+		{Name: "network between a relay and the database slow", Strike: slowDatabase(late)},
+		{Name: "network between a relay and the brokers cut", Strike: disturbBrokers((*network.Link).Cut)},
+		{Name: "network between a relay and the brokers frozen", Expensive: waitsForTimeouts, Strike: disturbBrokers((*network.Link).Freeze)},
+		{Name: "network between a relay and the brokers resets connections", Expensive: waitsForTimeouts, Strike: disturbBrokers(reset)},
+		{Name: "network between a relay and the brokers slow", Strike: slowBrokers(late)},
+		{Name: "network of a site cut", Strike: cutSite},
+		{Name: "network between the brokers cut", Expensive: waitsForKafka, Strike: isolateBroker((*network.Link).Cut)},
+		{Name: "network between the brokers frozen", Expensive: waitsForKafka, Strike: isolateBroker((*network.Link).Freeze)},
+		{Name: "network between the brokers slow", Expensive: waitsForKafka, Strike: slowBetweenBrokers(late)},
 	}
 }
 

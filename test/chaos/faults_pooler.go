@@ -13,7 +13,7 @@ import (
 
 func poolerFaults() []Fault {
 	return []Fault{
-		{Name: "pooler in transaction mode, restarted", Strike: restartPooler},
+		{Name: "pooler in transaction mode, restarted", Expensive: needsAnotherServer, Strike: restartPooler},
 	}
 }
 

@@ -13,11 +13,11 @@ import (
 
 func relayFaults() []Fault {
 	return []Fault{
-		{Name: "relay killed while it holds claims", Cheap: true, Steady: true, Strike: killHolding},
-		{Name: "relay frozen beyond its lease", Cheap: true, Steady: true, Strike: freezeBeyondLease},
-		{Name: "relay killed after a publication, before it is recorded", Steady: true, Strike: killBeforeSettle},
-		{Name: "relay told to end in the middle of a batch", Cheap: true, Steady: true, Strike: terminateHolding},
-		{Name: "all relays killed", Cheap: true, Steady: true, Strike: killAll},
+		{Name: "relay killed while it holds claims", Steady: true, Strike: killHolding},
+		{Name: "relay frozen beyond its lease", Steady: true, Strike: freezeBeyondLease},
+		{Name: "relay killed after a publication, before it is recorded", Expensive: waitsForTimeouts, Steady: true, Strike: killBeforeSettle},
+		{Name: "relay told to end in the middle of a batch", Steady: true, Strike: terminateHolding},
+		{Name: "all relays killed", Expensive: waitsForTimeouts, Steady: true, Strike: killAll},
 	}
 }
 

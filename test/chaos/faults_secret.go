@@ -14,10 +14,10 @@ import (
 
 func secretFaults() []Fault {
 	return []Fault{
-		{Name: "Secret deleted", Cheap: true, Strike: deleteSecret},
-		{Name: "Secret with wrong passwords", Strike: writeWrongPasswords},
-		{Name: "password for the database changed", Cheap: true, Strike: changeDatabasePassword},
-		{Name: "password for the brokers changed", Strike: changeBrokerPassword},
+		{Name: "Secret deleted", Strike: deleteSecret},
+		{Name: "Secret with wrong passwords", Expensive: waitsForBackOff, Strike: writeWrongPasswords},
+		{Name: "password for the database changed", Strike: changeDatabasePassword},
+		{Name: "password for the brokers changed", Expensive: waitsForBackOff, Strike: changeBrokerPassword},
 	}
 }
 

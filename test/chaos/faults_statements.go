@@ -14,11 +14,11 @@ import (
 // statementFaults are those of a database that answers, and does not do what it is asked.
 func statementFaults() []Fault {
 	return []Fault{
-		{Name: "outbox locked by somebody else", Cheap: true, Strike: lockTable},
-		{Name: "claimed rows locked by somebody else", Strike: lockClaimed},
-		{Name: "statements cancelled", Cheap: true, Strike: cancelStatements},
-		{Name: "statements that take too long", Strike: slowStatements},
-		{Name: "long transaction that keeps dead rows", Cheap: true, Strike: holdSnapshot},
+		{Name: "outbox locked by somebody else", Strike: lockTable},
+		{Name: "claimed rows locked by somebody else", Expensive: waitsForTimeouts, Strike: lockClaimed},
+		{Name: "statements cancelled", Strike: cancelStatements},
+		{Name: "statements that take too long", Expensive: waitsForTimeouts, Strike: slowStatements},
+		{Name: "long transaction that keeps dead rows", Strike: holdSnapshot},
 	}
 }
 

@@ -20,13 +20,13 @@ import (
 
 func topicFaults() []Fault {
 	return []Fault{
-		{Name: "topic forbidden", Cheap: true, Strike: forbidTopic},
-		{Name: "too few replicas in sync", Strike: lackReplicas},
-		{Name: "relays throttled by a quota", Strike: throttleRelays},
-		{Name: "one slow broker", Cheap: true, Strike: slowLeader},
-		{Name: "event larger than its topic takes", Cheap: true, Strike: oversizeEvent},
-		{Name: "topic deleted and made again", Strike: replaceTopic},
-		{Name: "partitions added", Strike: addPartitions},
+		{Name: "topic forbidden", Strike: forbidTopic},
+		{Name: "too few replicas in sync", Expensive: waitsForKafka, Strike: lackReplicas},
+		{Name: "relays throttled by a quota", Expensive: waitsForKafka, Strike: throttleRelays},
+		{Name: "one slow broker", Strike: slowLeader},
+		{Name: "event larger than its topic takes", Strike: oversizeEvent},
+		{Name: "topic deleted and made again", Expensive: waitsForKafka, Strike: replaceTopic},
+		{Name: "partitions added", Expensive: waitsForKafka, Strike: addPartitions},
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 var fewAttempts = settings.Retry{MaxAttempts: 3, MaxAgeSeconds: new(0), BackoffSeconds: 1, MaxBackoffSeconds: 1}
 
 func TestADatabaseThatIsRestartedTwentyTimesFailsNothing(t *testing.T) {
+	t.Parallel()
 	const restarts = 20
 	f := newFleetOn(t, postgres.StartForTest(t, postgres.Options{NotDurable: true}))
 	f.settings.Retry = fewAttempts

@@ -34,7 +34,8 @@ const (
 	// patience is how long a verdict waits for events of which none comes: longer
 	// than the longest lease and pause here.
 	patience = 30 * time.Second
-	often    = 20 * time.Millisecond
+	// often: most questions scan a table, and several tests ask at once.
+	often = 80 * time.Millisecond
 	// partitions are those of a fleet's topic.
 	partitions = 4
 )

@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/test/effort"
 	"github.com/relayfleet/relayfleet/test/load"
 )
 
@@ -19,7 +20,7 @@ func TestPayloadsInMemoryAreBoundedHoweverLargeTheBatch(t *testing.T) {
 	f.settings.BatchSize, f.settings.MaxBytesInFlight = 1000, 16*mebibyte
 	f.memory = memoryFor(f.settings.MaxBytesInFlight)
 	producer := load.NewProducer(f.tables, load.Plan{})
-	for range 300 {
+	for range effort.Pick(150, 300) { // Both are more than the limit.
 		require.NoError(t, producer.Commit(t.Context(), load.NewEvent("large", mebibyte)))
 	}
 	f.produce(3000)

@@ -16,8 +16,12 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/effort"
 	"github.com/relayfleet/relayfleet/test/network"
 )
+
+// backlog keeps a relay busy until a test has caught it in the middle of a batch.
+var backlog = effort.Pick(10_000, 20_000)
 
 func TestASIGTERMInTheMiddleOfABatchLeavesNothingToALease(t *testing.T) {
 	t.Parallel()
@@ -25,7 +29,7 @@ func TestASIGTERMInTheMiddleOfABatchLeavesNothingToALease(t *testing.T) {
 	f.consume()
 	r := f.start()
 	r.awaitRunning()
-	f.produce(20000)
+	f.produce(backlog)
 	held := r.freezeHolding(false)
 	require.NotEmpty(t, held)
 	require.NoError(t, r.Signal(syscall.SIGTERM))
@@ -47,7 +51,7 @@ func TestAKilledRelaysRowsAreTakenOverWhenTheirLeaseEnds(t *testing.T) {
 	f.consume()
 	first := f.start()
 	first.awaitRunning()
-	f.produce(20000)
+	f.produce(backlog)
 	held := first.freezeHolding(true)
 	first.kill()
 
@@ -82,7 +86,7 @@ func TestARelayFrozenBeyondItsLeaseOverwritesNothing(t *testing.T) {
 // outcomes of the frozen one were refused then.
 func (f *fleet) freezeBeyondLease(first *relay) (refused int64) {
 	f.t.Helper()
-	f.produce(20000)
+	f.produce(backlog)
 	held := first.freezeHolding(true)
 	thawed := f.faults.Begin("freeze", first.Name)
 	second := f.start()
@@ -133,7 +137,7 @@ func TestOutcomesThatArriveAfterTheLeaseOverwriteNothing(t *testing.T) {
 // holdBeyondLease returns whether outcomes of the relay have arrived late.
 func (f *fleet) holdBeyondLease(late *relay, way *network.Link) (arrived bool) {
 	f.t.Helper()
-	f.produce(20000)
+	f.produce(backlog)
 	require.NoError(f.t, way.Hold())
 	mended := f.faults.Begin("held back", late.Name)
 	f.becomesTrue("SELECT EXISTS (SELECT 1 FROM outbox JOIN receipts USING (event_id) WHERE status = 'INPROGRESS')", time.Second)
@@ -195,7 +199,7 @@ func TestALockedRowHindersNoOtherOfItsBatch(t *testing.T) {
 			f.consume()
 			r := f.start()
 			r.awaitRunning()
-			f.produce(20000)
+			f.produce(backlog)
 			held := r.freezeHolding(false)
 			somebody, err := f.owner.Begin(t.Context())
 			require.NoError(t, err)

@@ -24,9 +24,10 @@ import (
 	"github.com/relayfleet/relayfleet/hack/database/pgbouncer"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/effort"
 )
 
-var historySeed = flag.Uint64("history", 0, "the seed of the history that all setups are given; 0: a new one")
+var historySeed = flag.Uint64("history", 0, "the seed of the history that all setups are given; 0: as package effort says")
 
 // setups cover the presets, and with them each number of slots, each batch size and
 // each way to the database, with an order and without.
@@ -48,7 +49,7 @@ var setups = []setup{
 // must come out of the topic, and by key in the order of their commits where that is
 // asked for.
 func TestOneHistoryPublishesTheSameInEverySetup(t *testing.T) {
-	seed := cmp.Or(*historySeed, rand.Uint64())
+	seed := cmp.Or(*historySeed, effort.Seed())
 	t.Logf("again: go test ./test/lab -run %s -history %d", t.Name(), seed)
 	h := newHistory(seed)
 	for _, s := range setups {

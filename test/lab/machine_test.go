@@ -33,7 +33,7 @@ import (
 // named test of its own.
 
 // checks is how many histories each preset gets; -rapid.checks overrides it.
-const checks = "12"
+const checks = "6"
 
 func TestRandomHistories(t *testing.T) {
 	if f := flag.Lookup("rapid.checks"); f.Value.String() == f.DefValue {

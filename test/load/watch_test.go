@@ -29,6 +29,11 @@ func TestStaleWritesAreSeen(t *testing.T) {
 		_, err := conn.Exec(t.Context(), "SET application_name = '"+client+"'; UPDATE shop.outbox SET "+set)
 		require.NoError(t, err)
 	}
+	check := func() load.Verdict { // At once: no consumer runs whose receipts would have to be awaited.
+		v, err := load.Checker{Tables: l.tables}.Check(t.Context())
+		require.NoError(t, err)
+		return v
+	}
 	claim := func(lease string) string {
 		return "status = 'INPROGRESS', generation = generation + 1, claim_token = gen_random_uuid(), lease_until = now() + interval '" + lease + "'"
 	}
@@ -60,9 +65,9 @@ func TestStaleWritesAreSeen(t *testing.T) {
 		{"b", sent, 7},
 	} {
 		as(write.client, write.set)
-		require.Equal(t, write.stale, l.verdict().StaleWrites, "%s: %s", write.client, write.set)
+		require.Equal(t, write.stale, check().StaleWrites, "%s: %s", write.client, write.set)
 	}
-	require.ErrorContains(t, l.verdict().Err(), "7 rows were written by relays that no longer held them")
+	require.ErrorContains(t, check().Err(), "7 rows were written by relays that no longer held them")
 	wrong, err := load.Checker{Tables: l.tables}.Between(t.Context(), []time.Time{time.Now().Add(-time.Hour), time.Now()})
 	require.NoError(t, err)
 	require.Equal(t, []load.Wrong{{Lost: 1, StaleWrites: 7}, {}}, wrong)

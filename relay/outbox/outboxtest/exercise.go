@@ -11,8 +11,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// Exercise runs the suite; open makes a new, empty table for each test.
-func Exercise(t *testing.T, open func(t *testing.T) Table) {
+// Exercise runs the suite; it empties the table before each test.
+func Exercise(t *testing.T, table Table) {
 	for _, test := range []struct {
 		name string
 		run  func(t *testing.T, table Table)
@@ -44,7 +44,10 @@ func Exercise(t *testing.T, open func(t *testing.T) Table) {
 		{"the backlog counts", backlogCounts},
 		{"mistakes of the caller are errors", mistakesAreErrors},
 	} {
-		t.Run(test.name, func(t *testing.T) { test.run(t, open(t)) })
+		t.Run(test.name, func(t *testing.T) {
+			table.Empty(t)
+			test.run(t, table)
+		})
 	}
 }
 

@@ -33,7 +33,7 @@ type Abilities struct {
 	Reasons bool
 }
 
-// Table is an outbox for one test alone.
+// Table is an outbox for one run of the suite.
 type Table interface {
 	// Abilities are the same for all tables of one kind.
 	Abilities() Abilities
@@ -41,6 +41,8 @@ type Table interface {
 	Disturbances() []Disturbance
 	// Store opens one more store, as one more relay would.
 	Store(t *testing.T) Store
+	// Empty removes all events.
+	Empty(t *testing.T)
 	// Insert commits n due events, one after the other, and returns their
 	// identities, the oldest first.
 	Insert(t *testing.T, n int) []string

@@ -19,6 +19,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/test/effort"
 )
 
 // lied is a store that hears its server through a liar.
@@ -132,7 +133,7 @@ func requireWell(t *testing.T, store *rows.Store, ask event.Ask) {
 // Whatever becomes of the server's messages, no claim and no look at the backlog ends in
 // a panic, and the store goes on when they are whole again.
 func TestAServerThatTalksNonsense(t *testing.T) {
-	seed := rand.Uint64()
+	seed := effort.Seed()
 	t.Log("seed", seed)
 	for n := range 4 {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {

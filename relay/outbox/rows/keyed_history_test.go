@@ -17,6 +17,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/test/effort"
 )
 
 // mutants of the ordered claim, each without something that keeps the order. Every one
@@ -43,7 +44,9 @@ var secondLook = regexp.MustCompile(`OPERATOR\(pg_catalog\.<=\) pg_catalog\.stat
 // no event is first sent before an earlier unresolved one of its key.
 func TestAHistoryOfOrderedClaims(t *testing.T) {
 	for kind, open := range openings {
-		t.Run(kind, func(t *testing.T) { require.Empty(t, orderedHistory(t, open, 8*time.Second, nil)) })
+		t.Run(kind, func(t *testing.T) {
+			require.Empty(t, orderedHistory(t, open, effort.Pick(4*time.Second, 8*time.Second), nil))
+		})
 	}
 }
 

@@ -78,11 +78,11 @@ func (d orderedTable) storeOn(t testing.TB, db *outbox.DB) *rows.Store {
 func TestStoreThatKeepsAnOrder(t *testing.T) {
 	for name, order := range orders {
 		t.Run(name, func(t *testing.T) {
-			outboxtest.Exercise(t, func(t *testing.T) outboxtest.Table { return openOrdered(t, order) })
+			outboxtest.Exercise(t, openOrdered(t, order))
 		})
 	}
 	t.Run("partitioned", func(t *testing.T) {
-		outboxtest.Exercise(t, func(t *testing.T) outboxtest.Table { return openPartitionedOrdered(t, orders["halting"]) })
+		outboxtest.Exercise(t, openPartitionedOrdered(t, orders["halting"]))
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/test/effort"
 )
 
 // TestPlans asserts that the statements' work does not grow with the table: not
@@ -19,7 +20,7 @@ import (
 // statistics are those that mislead: they know of no INPROGRESS row.
 func TestPlans(t *testing.T) {
 	for preset, name := range presets {
-		sizes := []int{200_000}
+		sizes := []int{effort.Pick(40_000, 200_000)}
 		if preset == "Relayfleet" {
 			sizes = []int{0, 100, 3000, 200_000}
 		}
@@ -167,8 +168,9 @@ func (d table) someKeys(t *testing.T) (fence, ids, numbers string) {
 	t.Helper()
 	found, err := pgx.CollectRows(d.query(t, d.on("SELECT "+quote(d.Mapping.ID)+"::text FROM %s LIMIT 500")), pgx.RowTo[string])
 	require.NoError(t, err)
+	idType := shape(t, d.Database)[d.Mapping.ID].Type
 	for len(found) < 500 {
-		switch shape(t, d.Database)[d.Mapping.ID].Type {
+		switch idType {
 		case "bigint":
 			found = append(found, strconv.Itoa(1_000_000+len(found)))
 		default:

@@ -42,9 +42,7 @@ func TestStoreBehindPgBouncerInTransactionMode(t *testing.T) {
 	for _, preset := range []string{"Relayfleet", "Lab"} {
 		name := presets[preset]
 		t.Run(preset, func(t *testing.T) {
-			outboxtest.Exercise(t, func(t *testing.T) outboxtest.Table {
-				return openPooled(t, preset, outbox.Table{Schema: "public", Name: name})
-			})
+			outboxtest.Exercise(t, openPooled(t, preset, outbox.Table{Schema: "public", Name: name}))
 		})
 	}
 }

@@ -27,9 +27,7 @@ var presets = map[string]string{
 func TestStore(t *testing.T) {
 	for preset, name := range presets {
 		t.Run(preset, func(t *testing.T) {
-			outboxtest.Exercise(t, func(t *testing.T) outboxtest.Table {
-				return open(t, preset, outbox.Table{Schema: "public", Name: name})
-			})
+			outboxtest.Exercise(t, open(t, preset, outbox.Table{Schema: "public", Name: name}))
 		})
 	}
 }
@@ -79,12 +77,17 @@ func (d table) Store(t *testing.T) outboxtest.Store {
 	return newStore(t, d.Database)
 }
 
+func (d table) Empty(t *testing.T) {
+	t.Helper()
+	database.Exec(t, d.Owner, d.on("TRUNCATE %s RESTART IDENTITY"))
+}
+
 func (d table) Insert(t *testing.T, n int) []string {
 	t.Helper()
-	m := d.Mapping
+	m, columns := d.Mapping, shape(t, d.Database)
 	values := map[string]string{
-		m.EventID:       identities[shape(t, d.Database)[m.EventID].Type],
-		m.Payload:       payloads[shape(t, d.Database)[m.Payload].Type],
+		m.EventID:       identities[columns[m.EventID].Type],
+		m.Payload:       payloads[columns[m.Payload].Type],
 		m.NextAttemptAt: "clock_timestamp() - interval '1 second' + n * interval '1 ms'",
 	}
 	if m.Key != "" {

@@ -57,17 +57,13 @@ func ownTable(t *testing.T, ddl string, m outbox.Mapping) table {
 }
 
 func TestStoreOfATableWithOtherTypes(t *testing.T) {
-	outboxtest.Exercise(t, func(t *testing.T) outboxtest.Table {
-		return ownTable(t, enumTable, mapped("new", "busy", "done", "it's dead"))
-	})
+	outboxtest.Exercise(t, ownTable(t, enumTable, mapped("new", "busy", "done", "it's dead")))
 }
 
 func TestStoreOfAPartitionedTable(t *testing.T) {
-	outboxtest.Exercise(t, func(t *testing.T) outboxtest.Table {
-		m := mapped("0", "1", "2", "3")
-		m.CreatedAt, m.PartitionKey = "born", "born"
-		return ownTable(t, partitionedTable, m)
-	})
+	m := mapped("0", "1", "2", "3")
+	m.CreatedAt, m.PartitionKey = "born", "born"
+	outboxtest.Exercise(t, ownTable(t, partitionedTable, m))
 }
 
 // Two partitions have a row with the same id. A claim of one leaves the other

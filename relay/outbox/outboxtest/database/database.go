@@ -87,6 +87,9 @@ func NewEmpty(t testing.TB, table outbox.Table) Database {
 	d := Database{Name: name, Role: "relay_" + name, Table: table, URIFile: filepath.Join(t.TempDir(), "uri")}
 	require.NoError(t, Server.CreateRole(t.Context(), d.Role))
 	require.NoError(t, Server.CreateDatabase(t.Context(), name, Owner))
+	// Hundreds of databases would reach the disk, and take half a minute to delete. One that stays goes with the server.
+	server := Server
+	t.Cleanup(func() { _ = server.DropDatabase(context.Background(), name) })
 	d.Owner = d.Connect(t, Owner)
 	d.giveNothingAway(t)
 	Exec(t, d.Owner, "CREATE SCHEMA IF NOT EXISTS "+pgx.Identifier{table.Schema}.Sanitize())
