@@ -9,6 +9,9 @@ is_root() { [ "$(id -u)" = 0 ]; }
 
 [ "$(uname)" = Linux ] || die "demo and tests need Linux. Run them in a virtual machine, or in WSL 2 on Windows."
 shopt -s inherit_errexit
+has pgrep || die "pgrep is missing. On Debian: sudo apt-get install procps"
+unset CDPATH
+umask 022 # Under root, PostgreSQL runs as another user, who has to enter the cache.
 
 ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
 if is_root; then CACHE=/var/cache/relayfleet; else CACHE=${XDG_CACHE_HOME:-$HOME/.cache}/relayfleet; fi
@@ -18,7 +21,7 @@ ARCH=$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/')
 export RELAYFLEET_CACHE=$CACHE CGO_ENABLED=0 PATH=$PATH:/usr/sbin:/sbin
 { mkdir -p "$CACHE" 2>/dev/null && [ -w "$CACHE" ]; } || die "$CACHE is not writable. Set RELAYFLEET_CACHE to a folder of yours."
 
-NETWORK_ADVICE="Check the network and its proxy settings, then run the same command again: finished downloads are kept."
+NETWORK_ADVICE="Check the network and its proxy settings, then run the same command again."
 
 # step TITLE USUAL COMMAND... runs a command and says when it begins, that it still runs, and how long it took.
 # Do not put it before && or ||: that would switch `set -e` off for the command.
@@ -50,7 +53,7 @@ in_background() {
 	(
 		BACKGROUND=()
 		"$@"
-	) &
+	) 7>&- & # 7 is the lock of hack/demo/run.
 	BACKGROUND+=($!)
 }
 
@@ -61,10 +64,11 @@ await_background() {
 	done
 }
 
-# end_tree PID... ends processes with all their descendants.
+# end_tree PID... ends processes with all their descendants. An installation may finish: it would leave dpkg broken.
 end_tree() {
 	local pid children
 	for pid; do
+		[ "$(cat "/proc/$pid/comm" 2>/dev/null)" != apt-get ] || continue
 		read -ra children <<<"$(pgrep -d ' ' -P "$pid")"
 		kill "$pid" 2>/dev/null || true
 		end_tree "${children[@]}"

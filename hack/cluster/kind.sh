@@ -25,9 +25,10 @@ create() {
 		apiVersion: kind.x-k8s.io/v1alpha4
 		kubeadmConfigPatches: ['{"kind": "KubeletConfiguration", "syncFrequency": "2s"}']
 	EOF
-	quietly "$KIND" create cluster --name "$NAME" --config "$STATE/kind.yaml" --kubeconfig "$STATE/kubeconfig" \
-		--image "${KIND_IMAGE:-kindest/node:v1.34.3}" --wait 3m ||
-		die "kind could not create the cluster. If its node image cannot be pulled, check the network or name another one with KIND_IMAGE."
+	"$KIND" create cluster --name "$NAME" --config "$STATE/kind.yaml" --kubeconfig "$STATE/kubeconfig" \
+		--image "${KIND_IMAGE:-kindest/node:v1.34.3}" --wait 3m &>"$STATE/kind.log" && return
+	grep -i '^error' "$STATE/kind.log" >&2 || true
+	die "kind could not create the cluster; see $STATE/kind.log. If its node image cannot be pulled, check the network or set KIND_IMAGE."
 }
 
 describe() {
@@ -42,13 +43,7 @@ describe() {
 	fi
 }
 
-remove() {
-	if ! docker_answers; then
-		say "Docker does not answer, so the node stays. Once Docker runs: docker rm -fv $NODE"
-	elif docker inspect "$NODE" &>/dev/null; then
-		quietly docker rm -fv "$NODE"
-	fi
-}
+remove() { ! docker inspect "$NODE" &>/dev/null || quietly docker rm -fv "$NODE"; }
 
 do_load() { quietly "$KIND" load image-archive "${1:?name an archive}" --name "$NAME"; }
 do_kill() { docker exec "$NODE" ctr --namespace k8s.io tasks kill --signal SIGKILL "${1:?name a container}"; }

@@ -51,6 +51,7 @@ create() {
 	ln -s "$STATE" $RUN/state && ln -s "$ROOT" $RUN/checkout
 	create_network
 	create_namespaces
+	enable_cgroup_controllers
 	write_certificates
 	do_start etcd
 	do_start kube-apiserver
@@ -103,6 +104,13 @@ create_namespaces() {
 
 cgroup_roots() {
 	if [ -e /sys/fs/cgroup/cgroup.controllers ]; then echo /sys/fs/cgroup; else find /sys/fs/cgroup -mindepth 1 -maxdepth 1 -type d; fi
+}
+
+# With cgroups v2 the kubelet refuses a cgroup that lacks a controller, and names it.
+enable_cgroup_controllers() {
+	local controller file=/sys/fs/cgroup/cgroup.subtree_control
+	[ -e $file ] || return 0
+	for controller in cpu cpuset hugetlb memory pids; do echo "+$controller" 2>/dev/null >$file || true; done
 }
 
 # add_worker SUFFIX KUBELET_PORT FIRST_POD LAST_POD starts a kubelet with a containerd of its own.

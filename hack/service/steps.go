@@ -57,7 +57,7 @@ func (s Steps) heartbeat(name string, began time.Time) (stop func()) {
 func DownloadFailed(what string, err error) error {
 	return &Failure{
 		Err:   fmt.Errorf("fetch %s: %w", what, err),
-		WayOn: "Check the network and its proxy settings, then run the same command again: finished downloads are kept.",
+		WayOn: "Check the network and its proxy settings, then run the same command again.",
 	}
 }
 

@@ -65,3 +65,14 @@ func TestMissingJavaIsSaid(t *testing.T) {
 	require.ErrorIs(t, err, kafka.ErrNoJava)
 	require.ErrorContains(t, err, "java is missing")
 }
+
+func TestAnOldJavaCountsAsMissing(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("PATH", dir)
+	for _, version := range []string{"1.8.0_402", "11.0.22"} {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, "java"), []byte("#!/bin/sh\necho 'openjdk version \""+version+"\"'"), 0o755))
+		_, err := kafka.Start(t.Context(), kafka.Options{})
+		require.ErrorIs(t, err, kafka.ErrNoJava)
+		require.ErrorContains(t, err, "too old")
+	}
+}

@@ -8,19 +8,22 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"time"
 
 	"github.com/relayfleet/relayfleet/hack/service"
 )
 
 // ErrNoJava says that Kafka cannot be fetched or run here; the embedded broker can stand in for it.
-var ErrNoJava = errors.New("Kafka needs Java (Debian: default-jre-headless) and Maven (Debian: maven)")
+var ErrNoJava = errors.New("Kafka needs Java 17 or newer (Debian: default-jre-headless) and Maven (Debian: maven)")
+
+var oldJava = regexp.MustCompile(`version "(1|9|1[0-6])\b`)
 
 //go:embed pom.xml
 var pom []byte
 
-// quickStart switches Java's optimising compiler off, and spares it page faults.
-const quickStart = "-XX:TieredStopAtLevel=1 -XX:+UseTransparentHugePages"
+// quickStart switches Java's optimising compiler and its check of classes off, and spares it page faults.
+const quickStart = "-XX:TieredStopAtLevel=1 -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote"
 
 // Fetch downloads the default version ahead of Start.
 func Fetch(ctx context.Context, steps service.Steps) error {
@@ -32,6 +35,9 @@ func Fetch(ctx context.Context, steps service.Steps) error {
 func libraries(ctx context.Context, version string, steps service.Steps) (string, error) {
 	if err := needProgram("java"); err != nil {
 		return "", err
+	}
+	if said, _ := exec.CommandContext(ctx, "java", "-version").CombinedOutput(); oldJava.Match(said) {
+		return "", fmt.Errorf("%w: java is too old", ErrNoJava)
 	}
 	return service.Cached(ctx, "kafka-"+version, func(ctx context.Context, dir string) error {
 		return steps.Do("fetch Kafka "+version+" by Maven", 20*time.Second, func() error { return fetch(ctx, dir, version) })

@@ -112,7 +112,7 @@ func TestKilledServerLeavesNoSharedMemory(t *testing.T) {
 }
 
 func TestTLSIsVerifiedAndRequired(t *testing.T) {
-	server := postgres.StartForTest(t, postgres.Options{NotDurable: true, Hosts: []string{"db.example"}})
+	server := postgres.StartForTest(t, postgres.Options{NotDurable: true, Hosts: []string{"db.example"}, Pods: service.PodAccess{Host: "host.docker.internal"}})
 	url := server.URL("postgres", "postgres")
 	require.True(t, query[bool](t, url, "SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()"))
 
@@ -134,7 +134,7 @@ func TestTLSIsVerifiedAndRequired(t *testing.T) {
 		require.ErrorAs(t, err, &unknown, "%v", err)
 	})
 	t.Run("only the named hosts are valid", func(t *testing.T) {
-		for host, valid := range map[string]bool{"db.example": true, "10.244.0.1": true, "10.250.0.2": true, "elsewhere.example": false} {
+		for host, valid := range map[string]bool{"db.example": true, "host.docker.internal": true, "elsewhere.example": false} {
 			config, err := pgx.ParseConfig(url)
 			require.NoError(t, err)
 			config.TLSConfig.ServerName = host

@@ -114,7 +114,7 @@ func (p *play) perform(ctx context.Context) error {
 }
 
 func (p *play) acts(ctx context.Context) error {
-	acts := []func(context.Context) error{p.burst, p.kill, p.drain}
+	acts := []func(context.Context) error{p.burst, p.awaitBusy, p.kill, p.drain}
 	if p.stage.HasCluster() {
 		acts = []func(context.Context) error{p.burst, p.scaleOut, p.kill, p.drain, p.scaleIn}
 	}
@@ -134,6 +134,14 @@ func (p *play) burst(ctx context.Context) error {
 	}
 	p.announce("a burst of %d orders", Burst)
 	return p.producer.Burst(ctx, Burst)
+}
+
+// awaitBusy lets the kill hit a relay that holds rows.
+func (p *play) awaitBusy(ctx context.Context) error {
+	return stage.Await(ctx, patience, "the relays begin on the burst", func(ctx context.Context) (bool, string, error) {
+		sample, err := p.live.Sample(ctx)
+		return sample.Received > Burst/10, fmt.Sprintf("%d events have arrived", sample.Received), err
+	})
 }
 
 // scaleOut keeps a backlog until the fleet has grown, however long pods take to start: the kill has to hit a busy relay.
