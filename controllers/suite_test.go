@@ -46,7 +46,7 @@ import (
 const patience = 3 * time.Minute
 
 // pause is between two looks of a wait.
-const pause = 50 * time.Millisecond
+const pause = 100 * time.Millisecond
 
 var (
 	// admin may do everything; it stands for users and for Kubernetes' own

@@ -71,7 +71,7 @@ func TestAnUpgradeReplacesAFewFleetsAtATime(t *testing.T) {
 		looks[d.Name]++ // A relay takes a while to start: long enough for too many to begin.
 		return looks[d.Name] > 5 && d.Name != broken+"-relay"
 	})
-	count := effort.Pick(20, 40)
+	count := effort.Pick(16, 40)
 	names := w.fleets(count)
 	upgrade := func(o *Options) { o.RelayImage, o.Upgrades = "new", places }
 	stop := w.startOperator(upgrade)

@@ -13,7 +13,7 @@ import (
 func TestTheEnvironmentsWishes(t *testing.T) {
 	o, err := readOptions()
 	require.NoError(t, err)
-	require.Equal(t, options{events: 200_000, runs: 1, rate: 1000, seconds: 60}, o)
+	require.Equal(t, options{events: 200_000, comparedEvents: 200_000, runs: 1, rate: 1000, seconds: 60}, o)
 
 	t.Setenv("BENCH", heldXmin)
 	o, err = readOptions()

@@ -18,7 +18,7 @@ func brokerFaults() []Fault {
 		{Name: "broker restarted", Expensive: restartsBrokers, Strike: restartBroker},
 		{Name: "broker frozen", Expensive: waitsForKafka, Strike: freezeBroker},
 		{Name: "leaders moved", Strike: moveLeaders},
-		{Name: "all brokers killed", Expensive: restartsBrokers, Strike: loseBrokers(0)},
+		{Name: "all brokers killed", Strike: loseBrokers(0)},
 		{Name: "all brokers away for one to two minutes", Expensive: restartsBrokers, Strike: loseBrokers(time.Minute)},
 	}
 }

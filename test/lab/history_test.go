@@ -30,18 +30,18 @@ import (
 var historySeed = flag.Uint64("history", 0, "the seed of the history that all setups are given; 0: as package effort says")
 
 // setups cover the presets, and with them each number of slots, each batch size and
-// each way to the database, with an order and without.
+// each way to the database, with an order and without. The first five have each of these once.
 var setups = []setup{
-	{Preset: "Relayfleet", Slots: 3, Batch: 100},
 	{Preset: "Relayfleet", Slots: 1, Batch: 7, Ordered: true, Pooled: true},
 	{Preset: "Lab", Slots: 1, Batch: 1},
-	{Preset: "Lab", Slots: 6, Batch: 100, Ordered: true},
 	{Preset: "StatusCodes", Slots: 6, Batch: 7, Pooled: true},
+	{Preset: "Token", Slots: 3, Batch: 100, Pooled: true},
+	{Preset: "Debezium", Slots: 3, Batch: 7, Ordered: true},
+	{Preset: "Relayfleet", Slots: 3, Batch: 100},
+	{Preset: "Lab", Slots: 6, Batch: 100, Ordered: true},
 	{Preset: "StatusCodes", Slots: 3, Batch: 1, Ordered: true},
 	{Preset: "Token", Slots: 6, Batch: 7},
-	{Preset: "Token", Slots: 3, Batch: 100, Pooled: true},
 	{Preset: "Debezium", Slots: 1, Batch: 100, Pooled: true},
-	{Preset: "Debezium", Slots: 3, Batch: 7, Ordered: true},
 }
 
 // One history of commits, roll-backs, refusals, lost answers, deaths, freezes and
@@ -52,7 +52,7 @@ func TestOneHistoryPublishesTheSameInEverySetup(t *testing.T) {
 	seed := cmp.Or(*historySeed, effort.Seed())
 	t.Logf("again: go test ./test/lab -run %s -history %d", t.Name(), seed)
 	h := newHistory(seed)
-	for _, s := range setups {
+	for _, s := range effort.Pick(setups[:5], setups) {
 		t.Run(s.String(), func(t *testing.T) {
 			b := newBench(t, s.Preset, kindRelay, 30) // One after the other: databases have one template.
 			t.Parallel()

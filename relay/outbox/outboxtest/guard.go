@@ -68,11 +68,11 @@ func renewing(t *testing.T, store Store, b event.Batch, _ []int) event.Settled {
 // it is counted.
 func guardRefuses(t *testing.T, table Table) {
 	for _, disturbance := range table.Disturbances() {
-		for _, outcome := range append(outcomes(table), outcome{"renewed", renewing}) {
+		all := append(outcomes(table), outcome{"renewed", renewing})
+		ids, store := table.Insert(t, len(all)), table.Store(t)
+		for i, outcome := range all {
+			id, batch := ids[i], claim(t, store, 1)
 			t.Run(fmt.Sprintf("%s, then %s", disturbance, outcome.name), func(t *testing.T) {
-				id := table.Insert(t, 1)[0]
-				store := table.Store(t)
-				batch := claim(t, store, 1)
 				require.Equal(t, []string{id}, identities(batch))
 				table.Disturb(t, id, disturbance)
 				before := table.Look(t, id)

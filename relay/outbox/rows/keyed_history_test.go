@@ -52,6 +52,9 @@ func TestAHistoryOfOrderedClaims(t *testing.T) {
 
 func TestMutantsOfTheOrderedClaimBreakTheOrder(t *testing.T) {
 	for kind, open := range openings {
+		if kind != "whole" && !effort.Full() {
+			continue // The same defects take twice as long to show over partitions.
+		}
 		for name, mutate := range mutants {
 			t.Run(name+" "+kind, func(t *testing.T) {
 				require.NotEmpty(t, orderedHistory(t, open, 30*time.Second, mutate))
