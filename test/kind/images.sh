@@ -47,7 +47,8 @@ write_control_plane_image() {
 	cp "$kubernetes"/kube-{apiserver,controller-manager,scheduler} "$WORK/etcd" "$runtime/busybox" "$layer/usr/local/bin"
 	printf '#!/usr/local/bin/busybox sh\nexec busybox sleep 3650d\n' | install /dev/stdin "$layer/idle"
 	cp "$layer/idle" "$layer/usr/local/bin/kube-proxy"
-	{ ldd "$kubernetes/kube-apiserver" | grep -o '/lib[^ ]*' || true; } | xargs -r cp --parents -t "$layer"
+	# The packaged programs need the system's loader.
+	ldd /bin/sh | grep -o '/lib[^ ]*' | xargs cp --parents -t "$layer"
 	names=$("$kubernetes/kubeadm" config images list --kubernetes-version "$(<"$node/kind/version")" &&
 		sed -n 's/ *sandbox_image = "\(.*\)"/\1/p' "$node/etc/containerd/config.toml")
 	write_image_archive "$layer" "${names//$'\n'/\", \"}" '{"Entrypoint": ["/idle"], "Env": ["PATH=/usr/local/bin"]}' "$node/kind/images.tar"
@@ -81,10 +82,10 @@ configure_node() {
 # Its flags shorten the compilation; the test is about the Dockerfile.
 import_golang_image() {
 	local golang=$WORK/docker/golang
-	mkdir -p "$golang/root/go/pkg"
+	mkdir -p "$golang/root/go/pkg/mod"
 	tar -C "$golang" -xf "$WORK/debian.tar"
 	cp -rL "$(go env GOROOT)" "$golang/usr/local/go"
-	cp -rl "$WORK/modules" "$golang/root/go/pkg/mod"
+	cp -r "$WORK/modules/cache" "$golang/root/go/pkg/mod"
 	tar -C "$golang" -c . | quietly docker import --change 'ENV PATH=/usr/local/go/bin:/usr/bin:/bin GOTOOLCHAIN=local GOPROXY=off' \
 		--change 'ENV GOGC=400 GOFLAGS="-tags=nomanager -gcflags=all=-l"' - "$(grep -o 'golang:[0-9.]*' Dockerfile)"
 }

@@ -107,9 +107,6 @@ const own = "32768:65535"
 // isolateLeader lets no answer reach the leader, whoever it asks. The other one has to
 // lead, and the old one to end by itself. The hits are packets.
 func isolateLeader(ctx context.Context, s *Stage) (hits int, err error) {
-	if err := s.cluster(ctx, "packages", "iptables"); err != nil {
-		return 0, err
-	}
 	old, holder, err := s.leader(ctx)
 	if err != nil {
 		return 0, err
