@@ -23,7 +23,7 @@ check() {
 	case $CACHE in /run/* | /var/lib/* | /var/log/*) die "the node hides $CACHE. Set RELAYFLEET_CACHE to a folder outside /run, /var/lib and /var/log." ;; esac
 	# A node whose checkout or state was deleted has no owner left, and is replaced.
 	if alive && ! owned && [ -d $RUN/checkout ] && [ -d $RUN/state ]; then
-		die "this machine's node belongs to another checkout or cache. Use CLUSTER=none, or end it:" \
+		die "this machine's node belongs to another checkout or cache. The demo also runs with CLUSTER=none. To end that node:" \
 			"RELAYFLEET_CACHE=$(realpath $RUN/state/../..) make -C $(readlink $RUN/checkout) cluster-down"
 	fi
 }

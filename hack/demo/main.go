@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -71,8 +72,8 @@ func demo(ctx context.Context, w io.Writer) (err error) {
 		fmt.Fprintf(w, "Verdict: %s.\n", result.Verdict)
 	}
 	if s.HasCluster() {
-		fmt.Fprintf(w, "The cluster stays up until `make cluster-down`. To look at it:\n  export KUBECONFIG=%q; %q get outboxrelays -A\n",
-			s.Kubectl.Kubeconfig, s.Kubectl.Program)
+		fmt.Fprintf(w, "The cluster stays up until `make cluster-down`. To look at it:\n  export KUBECONFIG=%q PATH=%q; kubectl get outboxrelays -A\n",
+			s.Kubectl.Kubeconfig, filepath.Dir(s.Kubectl.Program)+":$PATH")
 	} else {
 		fmt.Fprintln(w, "With root or a running Docker engine the demo adds Kubernetes, where the operator scales the relays out and in.")
 	}

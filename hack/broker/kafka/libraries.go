@@ -40,7 +40,7 @@ func libraries(ctx context.Context, version string, steps service.Steps) (string
 		return "", fmt.Errorf("%w: java is too old", ErrNoJava)
 	}
 	return service.Cached(ctx, "kafka-"+version, func(ctx context.Context, dir string) error {
-		return steps.Do("fetch Kafka "+version+" by Maven", 20*time.Second, func() error { return fetch(ctx, dir, version) })
+		return steps.Do("fetch Kafka "+version+" by Maven", 30*time.Second, func() error { return fetch(ctx, dir, version) })
 	})
 }
 
