@@ -44,8 +44,10 @@ type Config struct {
 	// URIFile holds a PostgreSQL connection URI (postgres://user:password@host/database).
 	// It need not exist yet.
 	URIFile string
-	// TLSMode is what is asked of the server, whatever the URI says; a URI that
-	// asks for less is refused. Unset: TLSVerifyFull.
+	// Parts is used if URIFile is empty.
+	Parts Parts
+	// TLSMode is the least that is asked of the server; a URI may ask for more.
+	// Unset: TLSVerifyFull.
 	TLSMode TLSMode
 	// CAFile holds the certificates to trust, PEM. Unset: the system's.
 	CAFile string
@@ -96,8 +98,8 @@ const maxConnections = 1000
 
 func (c Config) validate() error {
 	var problems []error
-	if c.URIFile == "" {
-		problems = append(problems, errors.New("URIFile is not set"))
+	if c.URIFile == "" && !c.Parts.isComplete() {
+		problems = append(problems, errors.New("URIFile is not set and Parts is incomplete"))
 	}
 	if c.TLSMode.strength() < 0 {
 		problems = append(problems, fmt.Errorf("TLSMode %q is not known", c.TLSMode))

@@ -9,12 +9,8 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"regexp"
-	"slices"
 	"strconv"
-	"strings"
 	"time"
-	"unicode"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -26,7 +22,7 @@ type credentials struct{ uri, ca, certificate, key string }
 // readCredentials reads the files. The URI is allowed the newline that editors
 // and kubectl leave behind it.
 func (c Config) readCredentials() (credentials, error) {
-	uri, err := readFile(SlotURI, "connection URI", c.URIFile)
+	uri, err := c.loadURI()
 	if err != nil {
 		return credentials{}, err
 	}
@@ -53,58 +49,41 @@ func (c Config) readCredentials() (credentials, error) {
 // is about.
 const (
 	SlotURI         = "uri"
+	SlotUsername    = "username"
+	SlotPassword    = "password"
 	SlotCA          = "ca"
 	SlotCertificate = "certificate"
 	SlotKey         = "key"
 )
 
 func readFile(slot, what, path string) (string, error) {
+	return readTrimmed(slot, what, path, bytes.TrimSpace)
+}
+
+func readTrimmed(slot, what, path string, trim func([]byte) []byte) (string, error) {
 	data, err := os.ReadFile(path) //nolint:gosec // The path is the operator's or the user's own choice.
 	if err != nil {
 		return "", &Problem{Code: CredentialsMissing, Slots: []string{slot}, Err: fmt.Errorf("read %s: %w", what, err)}
 	}
-	content := string(bytes.TrimSpace(data))
+	content := string(trim(data))
 	if content == "" {
 		return "", &Problem{Code: CredentialsMissing, Slots: []string{slot}, Err: fmt.Errorf("read %s: %s is empty", what, path)}
 	}
 	return content, nil
 }
 
-// sslKeys are the ways in which a URI asks for TLS.
-var sslKeys = []string{"sslmode", "ssl"}
-
-// allowedKeys are what a URI may say. Not among them are the keys that make the
-// driver read files (certificates, password and service files): a URI is a
-// Secret's content, and the relay's files are not its to choose.
-var allowedKeys = []string{
-	"host", "port", "user", "password", "dbname", "connect_timeout", "target_session_attrs", "application_name",
-	"channel_binding", "require_auth", "sslnegotiation", "sslsni", "options", "client_encoding", "search_path",
-	"min_protocol_version", "max_protocol_version", "sslmode", "ssl",
-}
-
-// errURI is all that is ever said of a URI that cannot be read: the driver's
-// own error quotes it, and what it quotes may be the password.
-var errURI = &Problem{Code: CredentialsInvalid, Err: errors.New(
-	"the connection URI is not of the form postgres://user:password@host:port/database with %40 for an @ and %2F for a slash in the password, " +
-		"or has a parameter that is not supported")}
-
 // connection turns credentials into what the driver needs.
 func (c Config) connection(found credentials) (*pgx.ConnConfig, error) {
-	if !isUnambiguous(found.uri) {
-		return nil, errURI
-	}
-	parsed, err := parseURI(found.uri, allowedKeys)
-	if err != nil || !isPlausible(found.uri, parsed) {
-		return nil, errURI
-	}
-	if c.asksForLess(found.uri, parsed) {
-		return nil, &Problem{Code: TLSTooWeak, Err: fmt.Errorf("the connection URI asks for less TLS than %s", c.TLSMode)}
-	}
-	if err := c.setTLS(parsed, found); err != nil {
+	parsed, mode, err := c.readURI(found.uri)
+	if err != nil {
 		return nil, err
 	}
 	if c.TLSMode == TLSDisable && parsed.RequireAuth == "" {
 		parsed.RequireAuth = notReadable
+	}
+	c.TLSMode = mode
+	if err := c.setTLS(parsed, found); err != nil {
+		return nil, err
 	}
 	c.setSession(parsed)
 	c.bound(parsed)
@@ -124,92 +103,6 @@ func (c Config) bound(parsed *pgx.ConnConfig) {
 // ignore hears no notification. Without it the driver keeps each until somebody asks.
 func ignore(*pgconn.PgConn, *pgconn.Notification) {}
 
-func parseURI(uri string, keys []string) (*pgx.ConnConfig, error) {
-	return pgx.ParseConfigWithOptions(uri, pgx.ParseConfigOptions{
-		ParseConfigOptions: pgconn.ParseConfigOptions{ConnStringAllowedKeys: keys},
-	})
-}
-
-// isUnambiguous tells whether all of the password is where the driver looks for
-// it. A part that ended up in host, database or another parameter would be
-// printed as such. Behind the user's part, which the first @ ends unless a slash
-// comes before, another @ is left if the password holds an @ or a slash that
-// should have been encoded; among the parameters a password ends at any &.
-func isUnambiguous(uri string) bool {
-	scheme, rest, _ := strings.Cut(uri, "://")
-	if scheme != "postgres" && scheme != "postgresql" || strings.ContainsFunc(uri, unicode.IsSpace) {
-		return false
-	}
-	if end := strings.IndexAny(rest, "@/"); end >= 0 && rest[end] == '@' {
-		rest = rest[end+1:]
-	}
-	return !strings.Contains(rest, "@") && namesNone(scheme+"://"+rest, "password")
-}
-
-// isPlausible finds the URIs that the driver reads otherwise than they were
-// meant: an encoded @ is none, and a user that is not named would be the
-// process's own.
-func isPlausible(uri string, parsed *pgx.ConnConfig) bool {
-	if namesNone(uri, "user") || namesNone(uri, "host") || strings.ContainsAny(parsed.Database, "@/") {
-		return false
-	}
-	for _, host := range hosts(parsed) {
-		if network, _ := pgconn.NetworkAddress(host.Host, host.Port); network == "tcp" && !hostName.MatchString(host.Host) {
-			return false
-		}
-	}
-	return true
-}
-
-// hostName is a name or an address; an IPv6 address may have a zone.
-var hostName = regexp.MustCompile(`^[A-Za-z0-9._:-]+(%[A-Za-z0-9._-]+)?$`)
-
-// namesNone tells whether the URI says nothing under these keys. It is seen by
-// forbidding them: only the driver's own parser knows for sure what a URI says.
-func namesNone(uri string, keys ...string) bool {
-	others := slices.DeleteFunc(slices.Clone(allowedKeys), func(key string) bool { return slices.Contains(keys, key) })
-	_, err := parseURI(uri, others)
-	return err == nil
-}
-
-// hosts are those that the URI names, without the second attempts, at another
-// TLS mode, that the driver adds.
-func hosts(parsed *pgx.ConnConfig) []*pgconn.FallbackConfig {
-	list := []*pgconn.FallbackConfig{{Host: parsed.Host, Port: parsed.Port}}
-	for _, next := range parsed.Fallbacks {
-		if last := list[len(list)-1]; next.Host != last.Host || next.Port != last.Port {
-			list = append(list, &pgconn.FallbackConfig{Host: next.Host, Port: next.Port})
-		}
-	}
-	return list
-}
-
-// asksForLess tells whether the URI itself names a weaker mode than the
-// configuration.
-func (c Config) asksForLess(uri string, parsed *pgx.ConnConfig) bool {
-	return !namesNone(uri, sslKeys...) && asked(parsed).strength() < c.TLSMode.strength()
-}
-
-// asked reads the mode of a URI off what the driver made of it. The modes that
-// allow plain text, prefer and allow, count as Disable.
-func asked(parsed *pgx.ConnConfig) TLSMode {
-	settings := parsed.TLSConfig
-	for _, fallback := range parsed.Fallbacks {
-		if fallback.TLSConfig == nil {
-			settings = nil
-		}
-	}
-	switch {
-	case settings == nil:
-		return TLSDisable
-	case !settings.InsecureSkipVerify:
-		return TLSVerifyFull
-	case settings.VerifyPeerCertificate != nil:
-		return TLSVerifyCA
-	}
-	return TLSRequire
-}
-
 // setTLS replaces whatever TLS the URI led to, on every host that it names. A
 // socket in the file system has none, so it can serve TLSDisable only.
 func (c Config) setTLS(parsed *pgx.ConnConfig, found credentials) error {
@@ -224,7 +117,8 @@ func (c Config) setTLS(parsed *pgx.ConnConfig, found credentials) error {
 	named := hosts(parsed)
 	for _, host := range named {
 		if network, _ := pgconn.NetworkAddress(host.Host, host.Port); network == "unix" && c.TLSMode != TLSDisable {
-			return &Problem{Code: TLSTooWeak, Err: fmt.Errorf("the connection URI names a socket, which cannot serve %s", c.TLSMode)}
+			return &Problem{Code: TLSTooWeak, Err: fmt.Errorf(
+				"the host in the connection URI is a Unix socket, which cannot serve %s: set database.tls.mode to Disable and remove sslmode", c.TLSMode)}
 		}
 		host.TLSConfig = c.tls(host.Host, roots)
 		if host.TLSConfig != nil {

@@ -43,15 +43,8 @@ func TestURIsThatCannotBeUsed(t *testing.T) {
 		"reads a service file":   {"postgres://u:" + password + "@h/d?servicefile=/etc/passwd&service=x", "", outbox.CredentialsInvalid},
 		"unknown parameter":      {"postgres://u:" + password + "@h/d?" + password + "=" + password, "", outbox.CredentialsInvalid},
 
-		"disable under VerifyFull":   {"postgres://u:" + password + "@h/d?sslmode=disable", "", outbox.TLSTooWeak},
-		"allow under VerifyFull":     {"postgres://u:" + password + "@h/d?sslmode=allow", "", outbox.TLSTooWeak},
-		"prefer under VerifyFull":    {"postgres://u:" + password + "@h/d?sslmode=prefer", "", outbox.TLSTooWeak},
-		"require under VerifyFull":   {"postgres://u:" + password + "@h/d?sslmode=require", "", outbox.TLSTooWeak},
-		"ssl under VerifyFull":       {"postgres://u:" + password + "@h/d?ssl=true", "", outbox.TLSTooWeak},
-		"verify-ca under VerifyFull": {"postgres://u:" + password + "@h/d?sslmode=verify-ca", "", outbox.TLSTooWeak},
-		"require under VerifyCA":     {"postgres://u:" + password + "@h/d?sslmode=require", outbox.TLSVerifyCA, outbox.TLSTooWeak},
-		"prefer under Require":       {"postgres://u:" + password + "@h/d?sslmode=prefer", outbox.TLSRequire, outbox.TLSTooWeak},
-		"a socket":                   {"postgres://u:" + password + "@/d?host=/tmp", "", outbox.TLSTooWeak},
+		"disable under VerifyFull": {"postgres://u:" + password + "@h/d?sslmode=disable", "", outbox.TLSTooWeak},
+		"a socket":                 {"postgres://u:" + password + "@/d?host=/tmp", "", outbox.TLSTooWeak},
 
 		// These get as far as connecting, to a port where nobody listens.
 		"silent":                        {"postgres://u:" + password + "@127.0.0.1:1/d", "", outbox.Unreachable},
@@ -64,6 +57,13 @@ func TestURIsThatCannotBeUsed(t *testing.T) {
 		"disable under Disable":         {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=disable", outbox.TLSDisable, outbox.Unreachable},
 		"verify-ca under VerifyCA":      {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-ca", outbox.TLSVerifyCA, outbox.Unreachable},
 		"require under Require":         {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=require", outbox.TLSRequire, outbox.Unreachable},
+		"allow under VerifyFull":        {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=allow", "", outbox.Unreachable},
+		"prefer under VerifyFull":       {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=prefer", "", outbox.Unreachable},
+		"require under VerifyFull":      {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=require", "", outbox.Unreachable},
+		"ssl under VerifyFull":          {"postgres://u:" + password + "@127.0.0.1:1/d?ssl=true", "", outbox.Unreachable},
+		"verify-ca under VerifyFull":    {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-ca", "", outbox.Unreachable},
+		"require under VerifyCA":        {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=require", outbox.TLSVerifyCA, outbox.Unreachable},
+		"prefer under Require":          {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=prefer", outbox.TLSRequire, outbox.Unreachable},
 		"percent-encoded mode of less?": {"postgres://u:" + password + "@127.0.0.1:1/d?%73slmode=disable", "", outbox.TLSTooWeak},
 	} {
 		t.Run(name, func(t *testing.T) {

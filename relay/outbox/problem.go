@@ -20,7 +20,7 @@ const (
 	CredentialsMissing = "CredentialsMissing"
 	// CredentialsInvalid: a file's content is not what it should be.
 	CredentialsInvalid = "CredentialsInvalid"
-	// TLSTooWeak: the URI asks for less than Config.TLSMode; or the server wants the
+	// TLSTooWeak: the URI rules out the TLS of Config.TLSMode; or the server wants the
 	// password readable, and nothing encrypts it.
 	TLSTooWeak = "TLSTooWeak"
 	// TLSFailed: the server's certificate was not accepted, or it speaks no TLS.
@@ -90,7 +90,28 @@ func Classify(err error) *Problem {
 	if problem, ok := errors.AsType[*Problem](err); ok {
 		return &Problem{Code: problem.Code, Slots: problem.Slots, Overload: problem.Overload, Err: err}
 	}
+	if lacksSubjectAltName(err) && code(err) == TLSFailed {
+		return &Problem{Code: TLSFailed, Slots: []string{SlotNoSubjectAltName}, Err: noSubjectAltNameError{withoutConfig(err)}}
+	}
 	return &Problem{Code: code(err), Overload: isOverload(err), Err: withoutConfig(err)}
+}
+
+// SlotNoSubjectAltName marks a TLSFailed whose certificate names no host at all.
+const SlotNoSubjectAltName = "noSubjectAltName"
+
+// noSubjectAltNameError replaces Go's message, which reads as if the host were wrong.
+type noSubjectAltNameError struct{ cause error }
+
+func (e noSubjectAltNameError) Unwrap() error { return e.cause }
+
+func (noSubjectAltNameError) Error() string {
+	return "the database's certificate has no subject alternative name, and a Common Name is not enough: " +
+		"reissue it with one, or use database.tls.mode VerifyCA and no stricter sslmode"
+}
+
+func lacksSubjectAltName(err error) bool {
+	mismatch, ok := errors.AsType[x509.HostnameError](err)
+	return ok && mismatch.Certificate != nil && len(mismatch.Certificate.DNSNames)+len(mismatch.Certificate.IPAddresses) == 0
 }
 
 // withoutConfig takes the outermost part of a failed connection attempt away:

@@ -1,0 +1,51 @@
+package outbox_test
+
+import (
+	"crypto/tls"
+	"net"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/hack/authority"
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/impostor"
+)
+
+// The server accepts only TLS, and the system does not trust its CA.
+func TestStricterTLSIsEnforcedAtTheServer(t *testing.T) {
+	d := database.New(t)
+	ping := func(mode outbox.TLSMode, ca, query string) error {
+		d.WriteURI(t, d.URI(d.Role)+"?"+query)
+		return database.Open(t, outbox.Config{URIFile: d.URIFile, TLSMode: mode, CAFile: ca}).Pool().Ping(t.Context())
+	}
+	requireCode(t, outbox.TLSFailed, ping(outbox.TLSRequire, "", "sslmode=verify-full"))
+	requireCode(t, outbox.TLSFailed, ping(outbox.TLSDisable, "", "sslmode=verify-ca"))
+	requireCode(t, outbox.TLSFailed, ping("", "", "sslmode=require"))
+	require.NoError(t, ping(outbox.TLSDisable, "", "sslmode=require"))
+	require.NoError(t, ping("", database.Server.CAFile(),
+		"sslmode=require&channel_binding=require&sslrootcert=/absent&gssencmode=disable&keepalives=1&schema=public"))
+}
+
+func TestCertificateWithoutSubjectAltNameIsExplained(t *testing.T) {
+	d, server := database.New(t), impostor.New(t)
+	d.WriteURI(t, strings.Replace(d.URI(d.Role), database.Server.Address(), server.Address(), 1))
+	ca, err := database.Server.Authority()
+	require.NoError(t, err)
+	connect := func(hosts ...string) *outbox.Problem {
+		pair, err := ca.Issue(authority.Request{CommonName: "127.0.0.1", Hosts: hosts})
+		require.NoError(t, err)
+		certificate, err := tls.X509KeyPair(pair.Certificate, pair.Key)
+		require.NoError(t, err)
+		server.Answer(reply("S", func(conn net.Conn) { impostor.Encrypt(conn, &tls.Config{Certificates: []tls.Certificate{certificate}}) }))
+		err = d.Open(t).Refresh(t.Context())
+		requireCode(t, outbox.TLSFailed, err)
+		return outbox.Classify(err)
+	}
+	problem := connect()
+	require.ErrorContains(t, problem, "no subject alternative name")
+	require.Equal(t, []string{outbox.SlotNoSubjectAltName}, problem.Slots)
+	require.Empty(t, connect("other.example").Slots)
+}

@@ -1,0 +1,137 @@
+package outbox
+
+import (
+	"errors"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// errURI replaces the driver's parse error, which may quote the password.
+var errURI = &Problem{Code: CredentialsInvalid, Err: errors.New(
+	"the connection URI is not of the form postgres://user:password@host:port/database with %40 for an @ and %2F for a slash in the password")}
+
+// readURI returns the driver's configuration and the TLS mode to connect with.
+func (c Config) readURI(uri string) (*pgx.ConnConfig, TLSMode, error) {
+	base, parameters, err := splitURI(uri)
+	if err != nil {
+		return nil, "", err
+	}
+	parsed, err := parseDriverParts(base, parameters)
+	if err != nil {
+		return nil, "", err
+	}
+	for i, p := range parameters {
+		if advice := c.adviceAgainst(p); advice != "" {
+			return nil, "", refuseParameter(p.printableName(i, parsed.Password), advice)
+		}
+	}
+	mode, err := c.strictestMode(parameters)
+	return parsed, mode, err
+}
+
+// splitURI separates the query as libpq does. It refuses a URI in which part of the password
+// could be read as something printable: an unencoded @ or slash leaves an @ after the user
+// part, and a password parameter ends at any &.
+func splitURI(uri string) (base string, parameters []parameter, err error) {
+	scheme, rest, _ := strings.Cut(uri, "://")
+	if end := strings.IndexAny(rest, "@/"); end >= 0 && rest[end] == '@' {
+		rest = rest[end+1:]
+	}
+	if scheme != "postgres" && scheme != "postgresql" || strings.ContainsFunc(uri, unicode.IsSpace) || strings.Contains(rest, "@") {
+		return "", nil, errURI
+	}
+	_, query, hasQuery := strings.Cut(rest, "?")
+	if !hasQuery {
+		return uri, nil, nil
+	}
+	parameters, err = parseQuery(query)
+	return strings.TrimSuffix(uri, "?"+query), parameters, err
+}
+
+func parseQuery(query string) ([]parameter, error) {
+	var parameters []parameter
+	for pair := range strings.FieldsFuncSeq(query, func(r rune) bool { return r == '&' }) {
+		rawName, rawValue, hasValue := strings.Cut(pair, "=")
+		name, nameErr := url.PathUnescape(rawName)
+		value, valueErr := url.PathUnescape(rawValue)
+		if !hasValue || nameErr != nil || valueErr != nil {
+			return nil, errURI
+		}
+		if name == "password" || name == "sslpassword" {
+			// Stop here: the following pairs may be the rest of the secret.
+			return nil, refuseParameter(name, "remove it; the password belongs in postgres://user:password@host, and a private key must be unencrypted")
+		}
+		parameters = append(parameters, parameter{name: name, value: value, raw: pair})
+	}
+	return parameters, nil
+}
+
+// parseDriverParts parses the URI with only the parameters that the driver handles.
+func parseDriverParts(base string, parameters []parameter) (*pgx.ConnConfig, error) {
+	var pairs []string
+	for _, p := range parameters {
+		if !slices.Contains(driverKeys, p.name) {
+			continue
+		}
+		if !p.isValidForDriver() {
+			return nil, refuseParameter(p.name, "write a value that libpq accepts, percent-encoded, or remove it")
+		}
+		pairs = append(pairs, p.raw)
+	}
+	uri := base + "?" + strings.Join(pairs, "&")
+	parsed, err := parseURI(uri, driverKeys)
+	if err != nil || !isPlausible(uri, parsed) {
+		return nil, errURI
+	}
+	return parsed, nil
+}
+
+func parseURI(uri string, keys []string) (*pgx.ConnConfig, error) {
+	return pgx.ParseConfigWithOptions(uri, pgx.ParseConfigOptions{
+		ParseConfigOptions: pgconn.ParseConfigOptions{ConnStringAllowedKeys: keys},
+	})
+}
+
+// isPlausible finds the URIs that the driver reads otherwise than they were
+// meant: an encoded @ is none, and a user that is not named would be the
+// process's own.
+func isPlausible(uri string, parsed *pgx.ConnConfig) bool {
+	if namesNone(uri, "user") || namesNone(uri, "host") || strings.ContainsAny(parsed.Database, "@/") {
+		return false
+	}
+	for _, host := range hosts(parsed) {
+		if network, _ := pgconn.NetworkAddress(host.Host, host.Port); network == "tcp" && !hostName.MatchString(host.Host) {
+			return false
+		}
+	}
+	return true
+}
+
+// hostName is a name or an address; an IPv6 address may have a zone.
+var hostName = regexp.MustCompile(`^[A-Za-z0-9._:-]+(%[A-Za-z0-9._-]+)?$`)
+
+// namesNone tells whether the URI says nothing under these keys. It is seen by
+// forbidding them: only the driver's own parser knows for sure what a URI says.
+func namesNone(uri string, keys ...string) bool {
+	others := slices.DeleteFunc(slices.Clone(driverKeys), func(key string) bool { return slices.Contains(keys, key) })
+	_, err := parseURI(uri, others)
+	return err == nil
+}
+
+// hosts are those that the URI names, without the second attempts, at another
+// TLS mode, that the driver adds.
+func hosts(parsed *pgx.ConnConfig) []*pgconn.FallbackConfig {
+	list := []*pgconn.FallbackConfig{{Host: parsed.Host, Port: parsed.Port}}
+	for _, next := range parsed.Fallbacks {
+		if last := list[len(list)-1]; next.Host != last.Host || next.Port != last.Port {
+			list = append(list, &pgconn.FallbackConfig{Host: next.Host, Port: next.Port})
+		}
+	}
+	return list
+}

@@ -1,0 +1,124 @@
+package outbox
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// parameter is one name=value pair of a connection URI's query.
+type parameter struct{ name, value, raw string }
+
+// driverKeys are passed to the driver. Keys that make it read files are left out:
+// the content of a Secret must not choose which files the relay reads.
+var driverKeys = []string{
+	"host", "port", "user", "password", "dbname", "database", "connect_timeout", "target_session_attrs", "application_name",
+	"channel_binding", "require_auth", "sslnegotiation", "sslsni", "options", "client_encoding", "search_path",
+	"min_protocol_version", "max_protocol_version",
+}
+
+// ignoredKeys tune what the relay decides itself. None of them affects security.
+var ignoredKeys = []string{
+	// The relay always sends TCP keepalives and has a deadline for every statement.
+	"keepalives", "keepalives_idle", "keepalives_interval", "keepalives_count", "tcp_user_timeout", "socket_timeout",
+	"statement_timeout", "lock_timeout", "idle_in_transaction_session_timeout",
+	// Only the primary is used, and table names are always schema-qualified.
+	"load_balance_hosts", "schema", "currentSchema",
+	// Pool settings of Prisma and pgx.
+	"connection_limit", "pool_timeout", "pool_max_conns", "pool_min_conns", "pool_max_conn_lifetime", "pool_max_conn_idle_time",
+	"fallback_application_name", "TimeZone", "timezone", "sslcompression", "supa",
+}
+
+// sslModes gives the least protection that each sslmode accepts.
+var sslModes = map[string]TLSMode{
+	"disable": TLSDisable, "allow": TLSDisable, "prefer": TLSDisable,
+	"require": TLSRequire, "verify-ca": TLSVerifyCA, "verify-full": TLSVerifyFull,
+}
+
+// adviceAgainst says what to write instead of p. It is empty if p is accepted.
+func (c Config) adviceAgainst(p parameter) string {
+	unless := func(accepted bool, advice string) string {
+		if accepted {
+			return ""
+		}
+		return advice
+	}
+	switch p.name {
+	case "sslmode":
+		return unless(sslModes[p.value] != "", "write disable, allow, prefer, require, verify-ca or verify-full")
+	case "ssl":
+		return unless(p.value == "true", "write sslmode instead")
+	case "sslrootcert":
+		return unless(p.value == "system" || c.CAFile != "", "provide the certificates in database.tls.caFrom (settings file: caFile)")
+	case "sslcert", "sslkey":
+		return unless(c.CertificateFile != "",
+			"provide the pair in database.tls.clientCertificateFrom (settings file: certificateFile, privateKeyFile)")
+	case "gssencmode":
+		return unless(p.value == "disable" || p.value == "prefer", "write gssencmode=disable; the relay encrypts with TLS only")
+	case "pgbouncer":
+		return unless(p.value == "false" || c.Pooling == TransactionPooling,
+			"set database.pooling to Transaction, or remove the parameter if the pooler is in session mode")
+	default:
+		return unless(slices.Contains(driverKeys, p.name) || slices.Contains(ignoredKeys, p.name), "it is not supported; remove it")
+	}
+}
+
+// strictestMode is the strictest of Config.TLSMode and what the parameters demand.
+func (c Config) strictestMode(parameters []parameter) (TLSMode, error) {
+	mode := c.TLSMode
+	for _, p := range parameters {
+		// Every other sslmode permits verified TLS. This one contradicts it.
+		if p.name == "sslmode" && p.value == "disable" && c.TLSMode != TLSDisable {
+			return "", &Problem{Code: TLSTooWeak, Err: fmt.Errorf(
+				"sslmode=disable in the connection URI contradicts database.tls.mode %s: remove sslmode, or set the mode to Disable", c.TLSMode)}
+		}
+		if demanded := p.demandedMode(); demanded.strength() > mode.strength() {
+			mode = demanded
+		}
+	}
+	return mode, nil
+}
+
+func (p parameter) demandedMode() TLSMode {
+	if p.name == "sslmode" {
+		return sslModes[p.value]
+	}
+	switch p.name + "=" + p.value {
+	case "sslrootcert=system":
+		return TLSVerifyFull
+	case "ssl=true", "channel_binding=require", "sslnegotiation=direct":
+		return TLSRequire
+	default:
+		return TLSDisable
+	}
+}
+
+func (p parameter) isValidForDriver() bool {
+	if p.name == "port" {
+		return true // A list of ports is valid only together with its hosts.
+	}
+	_, err := parseURI("postgres://user:password@localhost/database?"+p.raw, driverKeys)
+	return err == nil
+}
+
+var parameterName = regexp.MustCompile(`^[A-Za-z_]{1,40}$`)
+
+// printableName is the parameter's name, or its position if the name could be a misplaced secret.
+func (p parameter) printableName(index int, password string) string {
+	if !parameterName.MatchString(p.name) || strings.Contains(password, p.name) {
+		return strconv.Itoa(index + 1)
+	}
+	return p.name
+}
+
+// SlotParameterPrefix, followed by a name or position, is the slot of a refused URI parameter.
+const SlotParameterPrefix = "parameter_"
+
+func refuseParameter(name, advice string) error {
+	return &Problem{
+		Code: CredentialsInvalid, Slots: []string{SlotParameterPrefix + name},
+		Err: fmt.Errorf("parameter %s of the connection URI cannot be used: %s", name, advice),
+	}
+}

@@ -1,0 +1,85 @@
+package outbox
+
+import (
+	"crypto/tls"
+	"maps"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// These tests only parse URIs. They resolve and dial nothing.
+
+func modeOf(settings *tls.Config) TLSMode {
+	switch {
+	case settings == nil:
+		return TLSDisable
+	case !settings.InsecureSkipVerify:
+		return TLSVerifyFull
+	case settings.VerifyConnection != nil:
+		return TLSVerifyCA
+	}
+	return TLSRequire
+}
+
+func TestStricterOfURIAndModeAppliesToEveryHost(t *testing.T) {
+	for query, demanded := range map[string]TLSMode{
+		"": TLSDisable, "sslmode=allow": TLSDisable, "sslmode=prefer": TLSDisable,
+		"sslmode=require": TLSRequire, "ssl=true": TLSRequire, "channel_binding=require": TLSRequire, "sslnegotiation=direct": TLSRequire,
+		"sslmode=verify-ca": TLSVerifyCA, "sslmode=verify-full": TLSVerifyFull, "sslrootcert=system": TLSVerifyFull,
+		"sslmode=verify-full&ssl=true": TLSVerifyFull, "%73slmode=verify%2Dfull&sslmode=prefer": TLSVerifyFull,
+	} {
+		for _, mode := range strengths {
+			parsed, err := Config{TLSMode: mode}.withDefaults().connection(credentials{uri: "postgres://u:p@a,b/d?" + query})
+			require.NoError(t, err, query)
+			want := strengths[max(mode.strength(), demanded.strength())]
+			require.Equal(t, want, modeOf(parsed.TLSConfig), "%s with %s", query, mode)
+			require.Len(t, parsed.Fallbacks, 1)
+			require.Equal(t, want, modeOf(parsed.Fallbacks[0].TLSConfig), "%s with %s", query, mode)
+		}
+	}
+}
+
+func TestProviderURIsAreAccepted(t *testing.T) {
+	config := Config{CAFile: "ca", CertificateFile: "crt", Pooling: TransactionPooling}.withDefaults()
+	for name, uri := range map[string]string{
+		"CloudNativePG": "postgresql://app:pw@orders-db-rw.shop:5432/app",
+		"Crunchy":       "postgresql://hippo:%7BqX%2F%3B%40%29@hippo-primary.ns.svc:5432/app",
+		"RDS":           "postgresql://u:p@db.example:5432/app?sslmode=verify-full&sslrootcert=/certs/global-bundle.pem",
+		"Azure":         "postgres://u:p@db.example:5432/app?sslmode=require",
+		"Cloud SQL":     "postgresql://u:p@192.0.2.1/app?sslmode=verify-ca&sslrootcert=server-ca.pem&sslcert=client-cert.pem&sslkey=client-key.pem",
+		"Supabase":      "postgresql://postgres.abc:pw@db.example:6543/app?pgbouncer=true&connection_limit=1&supa=base-pooler.x",
+		"Neon":          "postgresql://u:endpoint=ep-a$pw@db.example/app?sslmode=require&channel_binding=require&options=endpoint%3Dep-a",
+		"Prisma":        "postgresql://u:p@db.example/app?schema=public",
+		"keepalives":    "postgresql://u:p@db.example/app?gssencmode=disable&keepalives=1&keepalives_idle=30&tcp_user_timeout=10000",
+		"several hosts": "postgresql://u:p@/app?host=a,b&port=1,2&load_balance_hosts=random&target_session_attrs=read-write",
+	} {
+		parsed, err := config.connection(credentials{uri: uri})
+		require.NoError(t, err, name)
+		require.Equal(t, "app", parsed.Database, name)
+		require.Equal(t, TLSVerifyFull, modeOf(parsed.TLSConfig), name)
+		require.Subset(t, []string{"application_name", "client_encoding", "options"}, slices.Collect(maps.Keys(parsed.RuntimeParams)), name)
+	}
+}
+
+func TestRefusedParameterIsNamedWithAdvice(t *testing.T) {
+	for _, test := range []struct{ query, name, advice string }{
+		{"sslrootcert=/secret", "sslrootcert", "database.tls.caFrom"},
+		{"sslkey=/secret", "sslkey", "clientCertificateFrom"},
+		{"gssencmode=require", "gssencmode", "gssencmode=disable"},
+		{"pgbouncer=true", "pgbouncer", "database.pooling"},
+		{"sslmode=secret", "sslmode", "verify-full"},
+		{"ssl=1", "ssl", "sslmode"},
+		{"channel_binding=secret", "channel_binding", "libpq"},
+		{"password=a&secret=b", "password", "user:password@host"},
+		{"sslcrl=/secret", "sslcrl", "remove it"},
+		{"schema=a&secret=b", "2", "remove it"},
+	} {
+		_, err := Config{}.withDefaults().connection(credentials{uri: "postgres://u:secret@h/d?" + test.query})
+		require.ErrorContains(t, err, "parameter "+test.name+" ")
+		require.ErrorContains(t, err, test.advice)
+		require.NotContains(t, err.Error(), "secret")
+		require.Equal(t, []string{"parameter_" + test.name}, Classify(err).Slots)
+	}
+}

@@ -1,0 +1,44 @@
+package outbox_test
+
+import (
+	"net/netip"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+)
+
+func TestPartsArriveLateAndRotate(t *testing.T) {
+	d, dir := database.New(t), t.TempDir()
+	address := netip.MustParseAddrPort(database.Server.Address())
+	parts := outbox.Parts{
+		Host: address.Addr().String(), Port: int(address.Port()), Database: d.Name,
+		UsernameFile: filepath.Join(dir, "username"), PasswordFile: filepath.Join(dir, "password"),
+	}
+	db := database.Open(t, outbox.Config{Parts: parts, CAFile: database.Server.CAFile()})
+	requireUser := func(want string) {
+		var user string
+		require.NoError(t, db.Pool().QueryRow(t.Context(), "SELECT current_user").Scan(&user))
+		require.Equal(t, want, user)
+	}
+	require.Equal(t, []string{outbox.SlotUsername}, outbox.Classify(db.Refresh(t.Context())).Slots)
+	write(t, parts.UsernameFile, []byte(d.Role+"\n"))
+	require.Equal(t, []string{outbox.SlotPassword}, outbox.Classify(db.Refresh(t.Context())).Slots)
+	write(t, parts.PasswordFile, []byte("a\x00"))
+	requireCode(t, outbox.CredentialsInvalid, db.Refresh(t.Context()))
+	write(t, parts.PasswordFile, []byte(database.Server.Password(d.Role)))
+	requireUser(d.Role)
+
+	const awkward = " p@ss/w:rd?%40&#ü "
+	next := d.Role + "@next"
+	write(t, parts.UsernameFile, []byte(next))
+	write(t, parts.PasswordFile, []byte(awkward+"\n"))
+	requireCode(t, outbox.AuthenticationFailed, db.Refresh(t.Context()))
+	requireUser(d.Role)
+	database.Exec(t, d.Connect(t, "postgres"), `CREATE ROLE "`+next+`" LOGIN PASSWORD '`+awkward+`' IN ROLE `+d.Role)
+	require.NoError(t, db.Refresh(t.Context()))
+	requireUser(next)
+}
