@@ -13,6 +13,9 @@ const (
 	batchOverhead  = 61
 	recordOverhead = 36
 	headerOverhead = 10
+	// partitionOverhead bounds what a request adds to a batch: the topic's name,
+	// the partition's number and the compression frame.
+	partitionOverhead = 320
 )
 
 // chunk is a run of records of one partition that is sent as one record batch.
@@ -57,7 +60,7 @@ func recordSize(r *sarama.Record) int {
 // chunk of its own: compressed it may still fit, and else the broker's refusal hits
 // nobody else.
 func (d *delivery) cut(events []int, limit int) []*chunk {
-	limit = min(limit, roundBytes)
+	limit = min(limit, roundBytes, d.config.maxRequestBytes)
 	var chunks []*chunk
 	first, size := 0, batchOverhead
 	for i, at := range events {
@@ -95,7 +98,7 @@ func (d *delivery) chunk(events []int, size int) *chunk {
 	}
 }
 
-// compressionLevel is zstd's fastest, which also needs the least memory; LZ4 has
+// compressionLevel is the fastest of zstd and gzip, which also needs the least memory; LZ4 has
 // no levels.
 const compressionLevel = 1
 

@@ -68,9 +68,6 @@ var answers = map[sarama.KError]verdict{
 	sarama.ErrInvalidRecord: {
 		class: ClassEvent, kind: event.Rejected, reason: "the broker finds the record invalid",
 	},
-	sarama.ErrPolicyViolation: {
-		class: ClassEvent, kind: event.Rejected, reason: "the record violates a policy of the broker",
-	},
 	// The format is the topic's: an upgrade of the topic cures it.
 	sarama.ErrUnsupportedForMessageFormat: {
 		class: ClassEvent, kind: event.Refused, reason: "the topic's message format does not allow the record",
@@ -98,6 +95,8 @@ var answers = map[sarama.KError]verdict{
 	sarama.ErrOffsetsLoadInProgress:           {class: ClassBroker, code: BrokerFailed},
 	sarama.ErrConsumerCoordinatorNotAvailable: {class: ClassBroker, code: BrokerFailed},
 	sarama.ErrNotCoordinatorForConsumer:       {class: ClassBroker, code: BrokerFailed},
+	// Hosted brokers report throttling and quotas this way.
+	sarama.ErrPolicyViolation: {class: ClassBroker, code: BrokerFailed},
 
 	// Not appended: the broker has forgotten or fenced the producer id.
 	sarama.ErrOutOfOrderSequenceNumber: {class: ClassBroker, code: BrokerFailed, renew: true},
@@ -107,7 +106,6 @@ var answers = map[sarama.KError]verdict{
 
 	// Not appended: somebody has to change something.
 	sarama.ErrUnknownTopicOrPartition:    {class: ClassConfig, code: TopicMissing, again: true},
-	sarama.ErrInvalidTopic:               {class: ClassConfig, code: TopicMissing},
 	sarama.ErrTopicAuthorizationFailed:   {class: ClassConfig, code: TopicForbidden},
 	sarama.ErrClusterAuthorizationFailed: {class: ClassConfig, code: TopicForbidden},
 	sarama.ErrSASLAuthenticationFailed:   {class: ClassConfig, code: AuthenticationFailed},
@@ -118,6 +116,8 @@ var answers = map[sarama.KError]verdict{
 	sarama.ErrUnsupportedCompressionType: {class: ClassConfig, code: BrokerFailed},
 	sarama.ErrInvalidRequiredAcks:        {class: ClassConfig, code: BrokerFailed},
 	sarama.ErrInvalidRequest:             {class: ClassConfig, code: BrokerFailed},
+	// Only legal names are sent, so this is about the state of the topic, such as a migration.
+	sarama.ErrInvalidTopic: {class: ClassConfig, code: BrokerFailed},
 	// The relay stamps every record with its own clock, so a refused time is
 	// about that clock and would condemn all rows alike.
 	sarama.ErrInvalidTimestamp: {class: ClassConfig, code: BrokerFailed},

@@ -30,7 +30,7 @@ func TestClassify(t *testing.T) {
 		{sarama.ErrMessageSizeTooLarge, ClassEvent, ""},
 		{sarama.ErrMessageSetSizeTooLarge, ClassEvent, ""},
 		{sarama.ErrInvalidRecord, ClassEvent, ""},
-		{sarama.ErrPolicyViolation, ClassEvent, ""},
+		{sarama.ErrPolicyViolation, ClassBroker, BrokerFailed},
 		{sarama.ErrUnsupportedForMessageFormat, ClassEvent, ""},
 		{sarama.PacketEncodingError{Info: "too large"}, ClassEvent, ""},
 		{unsentError{sarama.PacketEncodingError{Info: "too large"}}, ClassEvent, ""},
@@ -75,7 +75,7 @@ func TestClassify(t *testing.T) {
 		{sarama.ErrClosedClient, ClassBroker, Unreachable},
 
 		{sarama.ErrUnknownTopicOrPartition, ClassConfig, TopicMissing},
-		{sarama.ErrInvalidTopic, ClassConfig, TopicMissing},
+		{sarama.ErrInvalidTopic, ClassConfig, BrokerFailed},
 		{sarama.ErrTopicAuthorizationFailed, ClassConfig, TopicForbidden},
 		{sarama.ErrClusterAuthorizationFailed, ClassConfig, TopicForbidden},
 		{sarama.ErrSASLAuthenticationFailed, ClassConfig, AuthenticationFailed},

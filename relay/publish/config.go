@@ -3,6 +3,7 @@ package publish
 import (
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -16,6 +17,8 @@ const (
 	LZ4 Compression = "lz4"
 	// Zstd makes smaller batches for more processor time and memory.
 	Zstd Compression = "zstd"
+	// Gzip is the only compression that Azure Event Hubs accepts.
+	Gzip Compression = "gzip"
 	// None sends records as they are.
 	None Compression = "none"
 )
@@ -57,6 +60,9 @@ type Config struct {
 	// MaxMessageBytes is the largest batch that a topic is taken to allow when it
 	// does not tell; unset: 1 MiB, which is Kafka's own default.
 	MaxMessageBytes int
+
+	// maxRequestBytes bounds the batches of one produce request, before compression.
+	maxRequestBytes int
 }
 
 const (
@@ -102,6 +108,10 @@ func (c Config) withDefaults() (Config, error) {
 	if c.MaxMessageBytes <= 0 {
 		c.MaxMessageBytes = defaultMessageBytes
 	}
+	c.maxRequestBytes = math.MaxInt32
+	if c.isEventHubs() {
+		c = c.withEventHubsLimits()
+	}
 	errs = append(errs, c.validateSecurity())
 	return c, errors.Join(errs...)
 }
@@ -112,12 +122,17 @@ func (c Compression) codec() (sarama.CompressionCodec, error) {
 		return sarama.CompressionLZ4, nil
 	case Zstd:
 		return sarama.CompressionZSTD, nil
+	case Gzip:
+		return sarama.CompressionGZIP, nil
 	case None:
 		return sarama.CompressionNone, nil
 	default:
 		return 0, fmt.Errorf("unknown compression %q", string(c))
 	}
 }
+
+// kafkaVersion is the oldest supported Apache Kafka. Lower request versions are negotiated.
+var kafkaVersion = sarama.V3_9_0_0
 
 // sarama returns the library's configuration for one session behind g, which
 // logs in with l. Nothing
@@ -126,7 +141,7 @@ func (c Compression) codec() (sarama.CompressionCodec, error) {
 func (c Config) sarama(g *gate, l *login) *sarama.Config {
 	s := sarama.NewConfig()
 	s.ClientID = c.ClientID
-	s.Version = sarama.V3_9_0_0 // the oldest that is supported; lower request versions are negotiated
+	s.Version = kafkaVersion
 	s.Net.Proxy.Enable = true
 	s.Net.Proxy.Dialer = g
 	s.Net.MaxOpenRequests = 1

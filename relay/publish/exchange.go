@@ -24,6 +24,8 @@ type request struct {
 	leader  *sarama.Broker
 	queues  []*queue
 	produce *sarama.ProduceRequest
+	// size is an upper bound of the batches before compression.
+	size int
 }
 
 // answer is what came back for the first chunk of a queue; err is nil when it
@@ -60,13 +62,15 @@ func (d *delivery) requests(ctx context.Context, s *session) ([]*request, []fail
 		if size > 0 && size+q.chunks[0].size > roundBytes {
 			continue
 		}
-		size += q.chunks[0].size
 		r := byLeader[leaders[i]]
 		if r == nil {
 			r = d.newRequest(leaders[i])
 			byLeader[leaders[i]] = r
 			requests = append(requests, r)
+		} else if r.size+q.chunks[0].size > d.config.maxRequestBytes {
+			continue
 		}
+		size += q.chunks[0].size
 		r.add(s, q)
 	}
 	return requests, failed
@@ -99,6 +103,7 @@ func (r *request) add(s *session, q *queue) {
 		c.batch.FirstSequence = s.next[q.target]
 	}
 	r.queues = append(r.queues, q)
+	r.size += c.size + partitionOverhead
 	r.produce.AddBatch(q.target.topic, q.target.partition, c.batch)
 }
 
@@ -115,7 +120,7 @@ func (s *session) exchange(ctx context.Context, requests []*request) []answer {
 	var answers []answer
 	for i, r := range requests {
 		got := <-replies[i]
-		answers = append(answers, r.answers(got)...)
+		answers = append(answers, r.answers(got, s.login)...)
 		if got.err != nil && ctx.Err() == nil {
 			// The connection may be out of step; the next use opens another.
 			_, _ = await(ctx, s, func() (struct{}, error) { return struct{}{}, r.leader.Close() })
@@ -173,20 +178,20 @@ func (s *session) send(ctx context.Context, r *request, after time.Time) reply {
 	}
 }
 
-func (r *request) answers(got reply) []answer {
+func (r *request) answers(got reply, l *login) []answer {
 	answers := make([]answer, len(r.queues))
 	for i, q := range r.queues {
 		a := answer{queue: q, err: got.err}
 		if got.err == nil {
 			a.block = got.response.GetBlock(q.target.topic, q.target.partition)
-			a.err = blockError(a.block)
+			a.err = blockError(a.block, l)
 		}
 		answers[i] = a
 	}
 	return answers
 }
 
-func blockError(b *sarama.ProduceResponseBlock) error {
+func blockError(b *sarama.ProduceResponseBlock, l *login) error {
 	switch {
 	case b == nil:
 		return sarama.ErrIncompleteResponse
@@ -195,7 +200,7 @@ func blockError(b *sarama.ProduceResponseBlock) error {
 		// very batch, appended by a try whose answer was lost.
 		return nil
 	default:
-		return b.Err
+		return newBatchError(b, l)
 	}
 }
 
@@ -217,7 +222,15 @@ func (d *delivery) take(s *session, a answer) error {
 			c.maybe = true
 			d.settle(c.events, event.Outcome{Kind: event.Unknown})
 		}
-	case v.class == ClassEvent && !c.maybe:
+	case c.maybe: // An earlier try may have been appended, so the batch must stay as it is.
+	case errors.Is(a.err, sarama.ErrUnsupportedForMessageFormat) && c.batch.Codec != sarama.CompressionNone:
+		s.uncompressed, d.codec = true, sarama.CompressionNone
+		q.chunks[0] = d.rechunk(c.events)
+		return nil
+	case errors.Is(a.err, sarama.ErrPolicyViolation) && len(namedRecords(a.block, len(c.events))) > 0:
+		d.isolate(q, a, event.Outcome{Kind: event.Refused, Reason: "the record violates a policy of the broker"})
+		return nil
+	case v.class == ClassEvent:
 		d.isolate(q, a, event.Outcome{Kind: v.kind, Reason: v.reason})
 		return nil
 	}
@@ -257,7 +270,7 @@ func (d *delivery) isolate(q *queue, a answer, culprit event.Outcome) {
 	var others []int
 	for i, at := range c.events {
 		if named[i] {
-			d.outcomes[at] = culprit
+			d.outcomes[at] = event.Outcome{Kind: culprit.Kind, Reason: culprit.Reason + recordDetail(a.err, i, d.records[at])}
 		} else {
 			others = append(others, at)
 		}

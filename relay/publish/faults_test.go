@@ -25,7 +25,7 @@ func TestOneFailureIsOvercome(t *testing.T) {
 	for _, answer := range []*kerr.Error{
 		kerr.RequestTimedOut, kerr.NotEnoughReplicasAfterAppend, // kfake appends before these two
 		kerr.NotLeaderForPartition, kerr.NotEnoughReplicas, kerr.KafkaStorageError, kerr.UnknownServerError,
-		kerr.UnknownTopicOrPartition, kerr.CorruptMessage, kerr.LeaderNotAvailable,
+		kerr.UnknownTopicOrPartition, kerr.CorruptMessage, kerr.LeaderNotAvailable, kerr.PolicyViolation,
 		kerr.OutOfOrderSequenceNumber, kerr.UnknownProducerID, kerr.InvalidProducerEpoch,
 	} {
 		t.Run(answer.Message, func(t *testing.T) {
@@ -180,7 +180,7 @@ func TestOrderSurvivesARetry(t *testing.T) {
 // halving, and only it is charged.
 func TestPoisonIsIsolated(t *testing.T) {
 	for answer, kind := range map[*kerr.Error]event.OutcomeKind{
-		kerr.InvalidRecord: event.Rejected, kerr.PolicyViolation: event.Rejected,
+		kerr.InvalidRecord:               event.Rejected,
 		kerr.UnsupportedForMessageFormat: event.Refused,
 	} {
 		t.Run(answer.Message, func(t *testing.T) {

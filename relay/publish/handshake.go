@@ -3,6 +3,7 @@ package publish
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -23,6 +24,8 @@ var (
 	errRejected = errors.New("the connection ended after the TLS handshake: the broker may want another client certificate")
 	errIsTLS    = errors.New("the port speaks TLS")
 	errNotKafka = errors.New("the port does not speak Kafka's protocol")
+
+	errNoSubjectAltName = errors.New("the server's certificate has no subject alternative name, and a Common Name is not enough: reissue it with one")
 )
 
 // handshake secures a connection and closes it when that fails.
@@ -35,6 +38,11 @@ func handshake(ctx context.Context, conn net.Conn, settings *tls.Config, address
 		return secure, nil
 	}
 	_ = conn.Close()
+	if lacksSubjectAltName(err) {
+		return nil, &Problem{
+			Code: TLSFailed, Slots: []string{SlotNoSubjectAltName}, Err: fmt.Errorf("%w, or set kafka.tls.mode to VerifyCA", errNoSubjectAltName),
+		}
+	}
 	if isBrokenOff(err) {
 		err = handshakeError{fmt.Errorf("%w: %w", errNoTLS, err)}
 	}
@@ -130,4 +138,12 @@ func (c *checkedConn) refuse(length uint32) error {
 		return fmt.Errorf("the broker's answer has %d bytes, which is not between %d and %d: %w", length, minAnswer, maxAnswer, io.ErrUnexpectedEOF)
 	}
 	return fmt.Errorf("%w: %w", errNotKafka, io.ErrUnexpectedEOF)
+}
+
+// SlotNoSubjectAltName marks a TLSFailed whose certificate names no host at all.
+const SlotNoSubjectAltName = "noSubjectAltName"
+
+func lacksSubjectAltName(err error) bool {
+	mismatch, ok := errors.AsType[x509.HostnameError](err)
+	return ok && mismatch.Certificate != nil && len(mismatch.Certificate.DNSNames)+len(mismatch.Certificate.IPAddresses) == 0
 }

@@ -52,7 +52,7 @@ func to(topic string) func(*publish.Config) {
 
 func realRecords(t *testing.T, c *kafka.Cluster) {
 	t.Helper()
-	for _, compression := range []publish.Compression{publish.LZ4, publish.Zstd, publish.None} {
+	for _, compression := range []publish.Compression{publish.LZ4, publish.Zstd, publish.Gzip, publish.None} {
 		topic := "records." + string(compression)
 		createTopic(t, c, admin.Topic{Name: topic, Partitions: 12})
 		p := newProducer(t, c.Addresses(), to(topic), func(c *publish.Config) { c.Compression = compression })
@@ -150,6 +150,7 @@ func realNamedRecord(t *testing.T, c *kafka.Cluster) {
 	require.NoError(t, err)
 	require.Equal(t, event.Rejected, outcomes[17].Kind)
 	require.Equal(t, event.Rejected, outcomes[71].Kind)
+	require.Contains(t, outcomes[71].Reason, "Compacted topic cannot accept message without key")
 	require.Equal(t, 98, count(outcomes, event.Published))
 	require.Len(t, consume(t, c.Addresses(), "compacted"), 98)
 }

@@ -2,6 +2,7 @@ package publish
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -22,6 +23,7 @@ const (
 	SlotUsername      = "username"
 	SlotPassword      = "password"
 	SlotClientSecret  = "clientSecret"
+	SlotToken         = "token"
 	SlotTokenCA       = "tokenCA"
 	SlotTokenEndpoint = "tokenEndpoint"
 )
@@ -29,7 +31,7 @@ const (
 // material is the files' content at one moment. It is comparable.
 type material struct {
 	ca, certificate, key           string
-	username, password             string
+	username, password, token      string
 	clientSecret, tokenCertificate string
 }
 
@@ -47,6 +49,7 @@ func (c Config) readFiles() (material, error) {
 		m.username = a.Username
 		missing.read(&m.username, SlotUsername, a.UsernameFile)
 		missing.read(&m.password, SlotPassword, a.PasswordFile)
+		missing.read(&m.token, SlotToken, a.TokenFile)
 		if a.OAuth != nil {
 			missing.read(&m.clientSecret, SlotClientSecret, a.OAuth.ClientSecretFile)
 			missing.read(&m.tokenCertificate, SlotTokenCA, a.OAuth.CAFile)
@@ -91,6 +94,8 @@ type login struct {
 	username, password string
 	scram              *scram.Client
 	tokens             *tokens
+	fileToken          string
+	extensions         map[string]string
 }
 
 // newLogin makes a login of the files' content. The error is a *Problem.
@@ -108,7 +113,7 @@ func newLogin(c Config, m material) (*login, error) {
 	l.mechanism = c.Authentication.Mechanism
 	switch l.mechanism {
 	case OAuthBearer:
-		l.tokens, err = newTokens(*c.Authentication.OAuth, m)
+		err = l.setBearer(c.Authentication, m)
 	case ScramSHA256, ScramSHA512:
 		l.scram, err = newScramClient(l.mechanism, m)
 	case Plain:
@@ -197,6 +202,16 @@ func (l *login) accepted() {
 	}
 }
 
+// secret is the password or the current token.
+func (l *login) secret() string {
+	if l.tokens == nil {
+		return cmp.Or(l.password, l.fileToken)
+	}
+	l.tokens.mu.Lock()
+	defer l.tokens.mu.Unlock()
+	return l.tokens.token
+}
+
 // configure sets how sarama logs in. TLS is the gate's.
 func (l *login) configure(s *sarama.Config) {
 	if l.mechanism == "" {
@@ -208,7 +223,7 @@ func (l *login) configure(s *sarama.Config) {
 	if l.scram != nil {
 		s.Net.SASL.SCRAMClientGeneratorFunc = func() sarama.SCRAMClient { return &conversation{client: l.scram} }
 	}
-	if l.tokens != nil {
-		s.Net.SASL.TokenProvider = l.tokens
+	if l.mechanism == OAuthBearer {
+		s.Net.SASL.TokenProvider = l
 	}
 }

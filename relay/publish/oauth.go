@@ -74,7 +74,7 @@ func newTokens(c OAuth, m material) (*tokens, error) {
 	}, nil
 }
 
-// Token is what sarama calls when it logs in.
+// Token returns the token for a login.
 func (t *tokens) Token() (*sarama.AccessToken, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), tokenPatience)
 	defer cancel()
@@ -278,6 +278,9 @@ func tokenProblem(err error) error {
 	code := Unreachable
 	if isTLS(err) {
 		code = TLSFailed
+	}
+	if lacksSubjectAltName(err) {
+		err = errNoSubjectAltName
 	}
 	return &Problem{Code: code, Slots: []string{SlotTokenEndpoint}, Err: fmt.Errorf("get a token: %w", err)}
 }

@@ -3,6 +3,7 @@ package publish
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -15,6 +16,10 @@ import (
 // plan gives every event its partition, and makes the chunks.
 func (d *delivery) plan(ctx context.Context, s *session, p *partitioner) {
 	d.records = records(d.config.Headers, d.events, d.wants)
+	d.rejectOversize()
+	if s.uncompressed {
+		d.codec = sarama.CompressionNone
+	}
 	topics := d.topics(ctx, s)
 	places := map[target][]int{}
 	var order []target
@@ -44,6 +49,17 @@ func (d *delivery) plan(ctx context.Context, s *session, p *partitioner) {
 		d.queues = append(d.queues, &queue{target: to, own: to.topic != d.config.Topic, limit: limit, chunks: d.cut(places[to], limit)})
 	}
 	d.holdBack()
+}
+
+// rejectOversize fails the records for which the broker would close the connection
+// without an answer.
+func (d *delivery) rejectOversize() {
+	for i, record := range d.records {
+		if record != nil && recordSize(record) > d.config.maxRequestBytes {
+			reason := fmt.Sprintf("the record exceeds the broker's request limit of %d bytes", d.config.maxRequestBytes)
+			d.outcomes[i] = event.Outcome{Kind: event.Rejected, Reason: reason + largeHeaderHint(record)}
+		}
+	}
 }
 
 func (d *delivery) topicOf(i int) string {
@@ -90,7 +106,7 @@ func (d *delivery) unusable(name string) (event.Outcome, bool) {
 	case name == d.config.Topic:
 		return event.Outcome{}, false
 	case !isLegalName(name):
-		return ownTopicOutcome(sarama.ErrInvalidTopic), true
+		return event.Outcome{Kind: event.Rejected, Reason: "the event's own topic has an invalid name"}, true
 	default:
 		return d.refusals.of(target{name, wholeTopic})
 	}
@@ -149,6 +165,9 @@ func isAnswer(err error) bool {
 
 // isAboutTopic: a broker has said that somebody has to do something about the topic.
 func isAboutTopic(err error) bool {
+	if errors.Is(err, sarama.ErrInvalidTopic) {
+		return true // Kafka always says so of its internal topics: rows that name one must not stop the fleet.
+	}
 	code := judge(err).code
 	return isAnswer(err) && (code == TopicMissing || code == TopicForbidden) && !errors.Is(err, sarama.ErrClusterAuthorizationFailed)
 }
@@ -158,14 +177,12 @@ func isAboutTopic(err error) bool {
 func ownTopicOutcome(err error) event.Outcome {
 	v := judge(err)
 	switch {
-	case errors.Is(err, sarama.ErrInvalidTopic):
-		return event.Outcome{Kind: event.Rejected, Reason: "the event's own topic has an invalid name"}
 	case v.code == TopicMissing:
 		return event.Outcome{Kind: event.Refused, Reason: "the event's own topic does not exist"}
 	case v.code == TopicForbidden:
 		return event.Outcome{Kind: event.Refused, Reason: "the broker does not let the relay write to the event's own topic"}
 	default:
-		return event.Outcome{Kind: event.Refused, Reason: "the event's own topic cannot be written to now"}
+		return event.Outcome{Kind: event.Refused, Reason: "the event's own topic cannot be written to now: " + brokerReason(err)}
 	}
 }
 

@@ -20,6 +20,7 @@ func realRotation(t *testing.T, s *secured) {
 	for name, run := range map[string]func(*testing.T, *secured){
 		"password": passwordIsRotated, "password before the file": passwordIsRevoked, "user": userIsRotated, "certificate": certificateIsRotated, "authority": authorityIsRotated,
 		"client secret": clientSecretIsRotated, "refused token": tokenIsRefused, "late": credentialsComeLate, "while publishing": rotationWhilePublishing,
+		"token file": tokenFileIsRotated,
 	} {
 		t.Run(name, func(t *testing.T) { run(t, s) })
 	}

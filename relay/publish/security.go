@@ -50,6 +50,10 @@ type Authentication struct {
 	PasswordFile string
 	// OAuth is for OAuthBearer only.
 	OAuth *OAuth
+	// TokenFile holds a token that another program renews; for OAuthBearer, instead of OAuth.
+	TokenFile string
+	// Extensions are the SASL extensions (KIP-342) of an OAuthBearer login.
+	Extensions map[string]string
 }
 
 // OAuth is the client credentials grant of RFC 6749, section 4.4. Client id and
@@ -91,8 +95,11 @@ func (a Authentication) validate() error {
 		}
 		return nil
 	case OAuthBearer:
+		if a.TokenFile != "" && a.OAuth == nil {
+			return nil
+		}
 		if a.OAuth == nil || a.OAuth.ClientID == "" || a.OAuth.ClientSecretFile == "" {
-			return errors.New("OAUTHBEARER needs a client id and the file of the client's secret")
+			return errors.New("OAUTHBEARER needs a token file, or a client id and the file of the client's secret")
 		}
 		return validateEndpoint(a.OAuth.TokenEndpoint)
 	default:

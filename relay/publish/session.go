@@ -31,6 +31,8 @@ type session struct {
 	topics map[string]*topic
 	// silent: the broker does not tell the settings of topics.
 	silent bool
+	// uncompressed: the broker has refused a compressed batch for its format.
+	uncompressed bool
 }
 
 // identity is a producer id with its epoch.
@@ -52,6 +54,9 @@ func newSession(c Config, l *login, p *pauses, helpers *sync.WaitGroup) (*sessio
 	if err != nil {
 		return nil, err
 	}
+	// NewClient lowers the version to 1.0 for Event Hubs host names, and sarama then
+	// refuses the request versions that it has negotiated with the service.
+	client.Config().Version = kafkaVersion
 	return &session{
 		config: c, login: l, gate: g, client: client, helpers: helpers,
 		topics: map[string]*topic{},

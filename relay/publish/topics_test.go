@@ -216,9 +216,8 @@ func TestInvalidTopicName(t *testing.T) {
 	}
 	outcomes, err := publishSoon(t, p, batch)
 	require.NoError(t, err)
-	require.Equal(t, event.Rejected, outcomes[0].Kind)
-	require.Equal(t, event.Rejected, outcomes[0].Kind, outcomes[0].Reason)
-	require.Equal(t, event.Rejected, outcomes[1].Kind, outcomes[1].Reason)
+	require.Equal(t, event.Refused, outcomes[0].Kind, "a legal name is retried")
+	requireAll(t, event.Rejected, outcomes[1:4])
 }
 
 // Some partitions have no leader: their events stay, the others go.

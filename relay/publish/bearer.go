@@ -1,0 +1,37 @@
+package publish
+
+import (
+	"errors"
+
+	"github.com/IBM/sarama"
+)
+
+// Token is what sarama calls for an OAUTHBEARER login.
+func (l *login) Token() (*sarama.AccessToken, error) {
+	if l.tokens == nil {
+		return &sarama.AccessToken{Token: l.fileToken, Extensions: l.extensions}, nil
+	}
+	token, err := l.tokens.Token()
+	if err != nil {
+		return nil, err
+	}
+	token.Extensions = l.extensions
+	return token, nil
+}
+
+// setBearer takes tokens from the token endpoint, or the one in the token file.
+func (l *login) setBearer(a *Authentication, m material) (err error) {
+	l.extensions = a.Extensions
+	if a.OAuth != nil {
+		l.tokens, err = newTokens(*a.OAuth, m)
+		return err
+	}
+	if !bearer.MatchString(m.token) {
+		return &Problem{
+			Code: CredentialsInvalid, Slots: []string{SlotToken},
+			Err: errors.New(`the token file holds no bearer token: write the token alone, without "Bearer", quotes or JSON`),
+		}
+	}
+	l.fileToken = m.token
+	return nil
+}

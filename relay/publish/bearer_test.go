@@ -1,0 +1,55 @@
+package publish_test
+
+import (
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/relayfleet/relayfleet/relay/publish"
+)
+
+var confluentExtensions = map[string]string{"logicalCluster": "lkc-1", "identityPoolId": "pool-2"}
+
+func TestExtensionsAreSentWithEveryKindOfToken(t *testing.T) {
+	cluster, ca := newCluster(t), newAuthority(t)
+	var sent atomic.Value
+	cluster.Control(func(r kmsg.Request) (kmsg.Response, error, bool) {
+		cluster.KeepControl()
+		login, isLogin := r.(*kmsg.SASLAuthenticateRequest)
+		if isLogin {
+			sent.Store(string(login.SASLAuthBytes))
+		}
+		return r.ResponseKind(), nil, isLogin || r.Key() == kmsg.SASLHandshake.Int16()
+	})
+	endpoint := &publish.OAuth{
+		TokenEndpoint: newIssuer(t, ca).URL, ClientID: clientID, ClientSecretFile: secret(t, clientSecret), CAFile: file(t, ca.PEM()),
+	}
+	for token, a := range map[string]*publish.Authentication{"from-file": {TokenFile: secret(t, "from-file")}, `ey[\w.-]+`: {OAuth: endpoint}} {
+		a.Mechanism, a.Extensions = publish.OAuthBearer, confluentExtensions
+		requirePublished(t, newProducer(t, cluster.ListenAddrs(), func(c *publish.Config) { c.Authentication = a }), numbered(1))
+		require.Regexp(t, "^n,,\x01auth=Bearer "+token+"\x01identityPoolId=pool-2\x01logicalCluster=lkc-1\x01\x01$", sent.Load())
+	}
+}
+
+func tokenFileIsRotated(t *testing.T, s *secured) {
+	t.Helper()
+	path := secret(t, s.issuer.sign(audience, time.Hour))
+	p, topic := s.producer(t, bearer, s.trusting(t),
+		&publish.Authentication{Mechanism: publish.OAuthBearer, TokenFile: path, Extensions: confluentExtensions})
+	first := session(t, s, p, topic)
+
+	remove(t, path)
+	requireSlots(t, publish.CredentialsMissing, []string{publish.SlotToken}, p.Credentials().Refresh(t.Context()))
+	rewrite(t, path, "Bearer "+secretWord)
+	requireSlots(t, publish.CredentialsInvalid, []string{publish.SlotToken}, p.Credentials().Refresh(t.Context()))
+	rewrite(t, path, s.issuer.sign(audience, -time.Hour))
+	requireRefused(t, publish.AuthenticationFailed, p.Credentials().Refresh(t.Context()))
+	require.Equal(t, first, session(t, s, p, topic), "the working token stays in use")
+
+	rewrite(t, path, s.issuer.sign(audience, time.Hour))
+	require.NoError(t, p.Credentials().Refresh(t.Context()))
+	require.NotEqual(t, first, session(t, s, p, topic))
+}

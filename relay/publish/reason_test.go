@@ -1,0 +1,63 @@
+package publish_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/publish"
+)
+
+func TestAnswersAboutTheBrokerFailNoEvent(t *testing.T) {
+	for answer, ownTopic := range map[*kerr.Error]event.OutcomeKind{kerr.PolicyViolation: event.Unsent, kerr.InvalidTopicException: event.Refused} {
+		cluster := newCluster(t, kfake.SeedTopics(1, "own"))
+		p := newProducer(t, cluster.ListenAddrs(), impatient)
+		fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Err: answer, Count: -1})
+		batch := numbered(100)
+		batch.Events[0].Topic = "own"
+		outcomes, err := publishSoon(t, p, batch)
+		requireProblem(t, publish.BrokerFailed, err)
+		require.Equal(t, ownTopic, outcomes[0].Kind, answer.Message)
+		requireAll(t, event.Unsent, outcomes[1:])
+		fault.Remove()
+		requirePublished(t, p, numbered(100))
+	}
+}
+
+func TestBrokerReasonReachesTheOutcome(t *testing.T) {
+	type refusal = kmsg.ProduceResponseTopicPartition
+	named := []kmsg.ProduceResponseTopicPartitionErrorRecord{{ErrorMessage: new("unknown schema")}}
+	hostile := "a\x00\n\xff " + secretWord + string(filler(5000))
+	for _, test := range []struct {
+		refusal refusal
+		kind    event.OutcomeKind
+		want    string
+	}{
+		{refusal{ErrorCode: kerr.InvalidRecord.Code, ErrorRecords: named, ErrorMessage: new("batch")}, event.Rejected, ": unknown schema"},
+		{refusal{ErrorCode: kerr.InvalidRecord.Code, ErrorMessage: &hostile}, event.Rejected, ": a ? [redacted]xx"},
+		{refusal{ErrorCode: kerr.InvalidRecord.Code}, event.Rejected, "it has no key"},
+		{refusal{ErrorCode: kerr.MessageTooLarge.Code}, event.Rejected, `header "baggage" has 1007 bytes`},
+		{refusal{ErrorCode: kerr.PolicyViolation.Code, ErrorRecords: named}, event.Refused, ": unknown schema"},
+		{refusal{ErrorCode: kerr.InvalidTopicException.Code, ErrorMessage: new("migrating")}, event.Refused, ": migrating"},
+	} {
+		cluster := newCluster(t, kfake.SeedTopics(1, "own"), kfake.EnableSASL(), kfake.Superuser("PLAIN", "relay", secretWord))
+		cluster.ControlKey(kmsg.Produce.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+			response := r.ResponseKind().(*kmsg.ProduceResponse)
+			response.Topics = []kmsg.ProduceResponseTopic{{Topic: "own", Partitions: []refusal{test.refusal}}}
+			return response, nil, true
+		})
+		p := newProducer(t, cluster.ListenAddrs(), uncompressed, func(c *publish.Config) {
+			c.Authentication = &publish.Authentication{Mechanism: publish.Plain, Username: "relay", PasswordFile: secret(t, secretWord)}
+		})
+		keyless := event.Event{ID: "1", Topic: "own", Headers: []event.Header{{Key: "baggage", Value: filler(1000)}}}
+		outcomes, err := publishSoon(t, p, event.Batch{Events: []event.Event{keyless}})
+		require.NoError(t, err)
+		requireAll(t, test.kind, outcomes)
+		require.Contains(t, outcomes[0].Reason, test.want)
+		require.Less(t, len(outcomes[0].Reason), 400)
+	}
+}
