@@ -236,6 +236,10 @@ func databaseConfig(s settings.Settings, name string) outbox.Config {
 		URIFile: s.Database.URIFile, TLSMode: outbox.TLSMode(s.Database.TLS.Mode), CAFile: s.Database.TLS.CAFile,
 		CertificateFile: s.Database.TLS.CertificateFile, PrivateKeyFile: s.Database.TLS.PrivateKeyFile,
 		ApplicationName: clientName(name), Pooling: outbox.Pooling(s.Database.Pooling), MaxConnections: pooled,
+		Parts: outbox.Parts{
+			Host: s.Database.Host, Port: s.Database.Port, Database: s.Database.Name,
+			UsernameFile: s.Database.UsernameFile, PasswordFile: s.Database.PasswordFile,
+		},
 	}
 }
 
@@ -260,6 +264,7 @@ func brokerConfig(s settings.Settings, name string) publish.Config {
 	if a := s.Kafka.Authentication; a != nil {
 		c.Authentication = &publish.Authentication{
 			Mechanism: publish.Mechanism(a.Type), Username: a.Username, UsernameFile: a.UsernameFile, PasswordFile: a.PasswordFile,
+			TokenFile: a.TokenFile, Extensions: a.Extensions,
 		}
 		if a.OAuth != nil {
 			c.Authentication.OAuth = new(publish.OAuth(*a.OAuth))

@@ -51,6 +51,14 @@ func TestConnectionsAreThoseOfTheSettings(t *testing.T) {
 	}, databaseConfig(s, "a"))
 }
 
+func TestPartsAndTokenFileReachTheConnections(t *testing.T) {
+	s := parse(t, "  authentication: {type: OAUTHBEARER, tokenFile: /t, extensions: {a: b}}\n")
+	require.Equal(t, &publish.Authentication{Mechanism: publish.OAuthBearer, TokenFile: "/t", Extensions: map[string]string{"a": "b"}},
+		brokerConfig(s, "").Authentication)
+	s.Database = settings.Database{Host: "db", Port: 1, Name: "shop", UsernameFile: "/u", PasswordFile: "/p"}
+	require.Equal(t, outbox.Parts{Host: "db", Port: 1, Database: "shop", UsernameFile: "/u", PasswordFile: "/p"}, databaseConfig(s, "").Parts)
+}
+
 // Every mechanism and mode that settings take is one that publish takes too.
 func TestEveryLoginCanBeOpened(t *testing.T) {
 	for _, login := range []string{
@@ -65,7 +73,7 @@ func TestEveryLoginCanBeOpened(t *testing.T) {
 			require.NoError(t, err)
 		}
 	}
-	for _, compression := range []settings.Compression{settings.LZ4, settings.Zstd, settings.CompressionNone} {
+	for _, compression := range []settings.Compression{settings.LZ4, settings.Zstd, settings.Gzip, settings.CompressionNone} {
 		s := parse(t, "")
 		s.Kafka.Compression = compression
 		_, err := publish.New(brokerConfig(s, ""))

@@ -4,8 +4,15 @@ package settings
 type Database struct {
 	// URIFile holds a PostgreSQL connection URI with its password. It is read
 	// at each new connection, and may be missing for a while.
-	URIFile string `json:"uriFile"`
-	TLS     TLS    `json:"tls,omitzero"`
+	URIFile string `json:"uriFile,omitempty"`
+	// Host, Port (unset: 5432), Name, UsernameFile and PasswordFile replace URIFile.
+	Host         string `json:"host,omitempty"`
+	Port         int    `json:"port,omitempty"`
+	Name         string `json:"name,omitempty"`
+	UsernameFile string `json:"usernameFile,omitempty"`
+	PasswordFile string `json:"passwordFile,omitempty"`
+
+	TLS TLS `json:"tls,omitzero"`
 	// Pooling is PoolingSession unless it is set.
 	Pooling Pooling `json:"pooling,omitempty"`
 }
@@ -65,6 +72,7 @@ type Compression string
 const (
 	LZ4             Compression = "LZ4"
 	Zstd            Compression = "Zstd"
+	Gzip            Compression = "Gzip"
 	CompressionNone Compression = "None"
 )
 
@@ -90,6 +98,10 @@ type Authentication struct {
 	PasswordFile string `json:"passwordFile,omitempty"`
 	// OAuth is for OAUTHBEARER only.
 	OAuth *OAuth `json:"oauth,omitempty"`
+	// TokenFile holds a token that another program renews; for OAUTHBEARER, instead of OAuth.
+	TokenFile string `json:"tokenFile,omitempty"`
+	// Extensions are the SASL extensions of an OAUTHBEARER login.
+	Extensions map[string]string `json:"extensions,omitempty"`
 }
 
 // OAuth is the client credentials grant of RFC 6749, section 4.4.

@@ -108,7 +108,7 @@ func LoadReplay(path string) (Settings, Replay, error) {
 // ParseReplay is LoadReplay for a file's content.
 func ParseReplay(data []byte) (Settings, Replay, error) {
 	var file withReplay
-	if err := yaml.UnmarshalStrict(data, &file); err != nil {
+	if err := decode(data, &file); err != nil {
 		return Settings{}, Replay{}, fmt.Errorf("parse settings: %w", err)
 	}
 	if file.Replay == nil {

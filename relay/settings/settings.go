@@ -119,7 +119,7 @@ func Load(path string) (Settings, error) {
 // Parse is Load for a file's content.
 func Parse(data []byte) (Settings, error) {
 	var s Settings
-	if err := yaml.UnmarshalStrict(data, &s); err != nil {
+	if err := decode(data, &s); err != nil {
 		return Settings{}, fmt.Errorf("parse settings: %w", err)
 	}
 	s = s.withDefaults()

@@ -1,22 +1,50 @@
 package settings
 
 import (
+	"maps"
 	"net"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 )
 
 func (p *problems) database(d Database) {
-	p.check(d.URIFile != "", "database.uriFile", "is required: the path of a file with a connection URI")
+	switch {
+	case d.Host+d.Name+d.UsernameFile+d.PasswordFile == "" && d.Port == 0:
+		p.check(d.URIFile != "", "database.uriFile",
+			"is required: the path of a file with a connection URI; or write host, name, usernameFile and passwordFile")
+	case d.URIFile != "":
+		p.check(false, "database.uriFile", "excludes host, port, name, usernameFile and passwordFile: write one form")
+	default:
+		p.databaseParts(d)
+	}
 	oneOf(p, "database.tls.mode", d.TLS.Mode, TLSVerifyFull, TLSVerifyCA, TLSRequire, TLSDisable)
 	p.certificate("database.tls", d.TLS)
 	oneOf(p, "database.pooling", d.Pooling, PoolingSession, PoolingTransaction)
 }
 
+// These patterns are the same as in the CRD.
+var (
+	databaseHost   = regexp.MustCompile(`^([a-zA-Z0-9][a-zA-Z0-9._-]*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$`)
+	extensionName  = regexp.MustCompile(`^[A-Za-z]+$`)
+	extensionValue = regexp.MustCompile(`^[ -~]+$`)
+)
+
+func (p *problems) databaseParts(d Database) {
+	p.check(databaseHost.MatchString(d.Host), "database.host", "must be a host name or an IP address, without scheme, port or brackets")
+	if d.Port != 0 {
+		between(p, "database.port", d.Port, 1, 65535)
+	}
+	p.identifier("database.name", d.Name)
+	p.check(!strings.ContainsAny(d.Name, "@/"), "database.name", "must not contain '@' or '/'")
+	p.check(d.UsernameFile != "", "database.usernameFile", "is required without uriFile")
+	p.check(d.PasswordFile != "", "database.passwordFile", "is required without uriFile")
+}
+
 func (p *problems) kafka(k Kafka) {
 	p.servers("kafka.bootstrapServers", k.BootstrapServers)
-	oneOf(p, "kafka.compression", k.Compression, LZ4, Zstd, CompressionNone)
+	oneOf(p, "kafka.compression", k.Compression, LZ4, Zstd, CompressionNone, Gzip)
 	if k.TLS != nil {
 		oneOf(p, "kafka.tls.mode", k.TLS.Mode, TLSVerifyFull, TLSVerifyCA, TLSRequire)
 		p.certificate("kafka.tls", *k.TLS)
@@ -40,16 +68,27 @@ func (p *problems) authentication(k Kafka) {
 	p.check(k.TLS != nil || a.Type == ScramSHA256 || a.Type == ScramSHA512, path,
 		"%s would send its secret readable for everybody on the way: write kafka.tls too", a.Type)
 	if a.Type == OAuthBearer {
-		p.check(a.OAuth != nil, path+".oauth", "is required with OAUTHBEARER")
-		p.check(a.Username == "" && a.UsernameFile == "" && a.PasswordFile == "", path, "OAUTHBEARER takes no username and no passwordFile")
-		if a.OAuth != nil {
-			p.oauth(path+".oauth", *a.OAuth)
-		}
+		p.bearer(path, a)
 		return
 	}
 	p.check(a.OAuth == nil, path+".oauth", "is only for OAUTHBEARER")
+	p.check(a.TokenFile == "", path+".tokenFile", "is only for OAUTHBEARER")
+	p.check(len(a.Extensions) == 0, path+".extensions", "is only for OAUTHBEARER")
 	p.check((a.Username == "") != (a.UsernameFile == ""), path, "write exactly one of username and usernameFile")
 	p.check(a.PasswordFile != "", path+".passwordFile", "is required with %s", a.Type)
+}
+
+func (p *problems) bearer(path string, a *Authentication) {
+	p.check(a.OAuth != nil || a.TokenFile != "", path+".oauth", "is required with OAUTHBEARER, unless tokenFile is set")
+	p.check(a.Username == "" && a.UsernameFile == "" && a.PasswordFile == "", path, "OAUTHBEARER takes no username and no passwordFile")
+	if a.OAuth != nil {
+		p.check(a.TokenFile == "", path, "write only one of oauth and tokenFile")
+		p.oauth(path+".oauth", *a.OAuth)
+	}
+	for _, name := range slices.Sorted(maps.Keys(a.Extensions)) {
+		p.check(extensionName.MatchString(name) && name != "auth", path+".extensions", "the name %q must have only letters and must not be auth", name)
+		p.check(extensionValue.MatchString(a.Extensions[name]), path+".extensions", "the value of %q must be printable ASCII and not empty", name)
+	}
 }
 
 func (p *problems) oauth(path string, o OAuth) {
