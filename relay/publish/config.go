@@ -41,7 +41,8 @@ type Config struct {
 	// RequestTimeout. Its answer is waited for 2 s longer.
 	ReplicationTimeout time.Duration
 	// RetryFor is how long, from its first failure, a batch is tried again
-	// within one Publish, its deadline permitting; unset: 3 s.
+	// within one Publish, its deadline permitting; unset: 3 s. The time starts anew
+	// whenever another partition recovers.
 	RetryFor time.Duration
 	// Ordered: events of a key are published in the order of their batch, or not
 	// at all.

@@ -24,6 +24,8 @@ type delivery struct {
 	stuck    []stuck
 	// isolated: since events were last held back, some were refused.
 	isolated bool
+	// recovered is when a partition last accepted a chunk after a failure.
+	recovered time.Time
 	// problem is the first that was met and not overcome.
 	problem *Problem
 	// unclean: some sequence number may or may not be used, or connections have
@@ -172,7 +174,10 @@ func (d *delivery) mayTryAgain(f failure) bool {
 		q.since = time.Now()
 	}
 	v := judge(f.err)
-	return (v.class != ClassConfig || v.again) && v.class != ClassEvent && time.Since(q.since) < d.config.RetryFor
+	// A broker takes up hundreds of partitions one by one, for longer than RetryFor.
+	// Giving up meanwhile would leave outcomes unknown and cost those rows a whole lease.
+	stalled := min(time.Since(q.since), time.Since(d.recovered))
+	return (v.class != ClassConfig || v.again) && v.class != ClassEvent && stalled < d.config.RetryFor
 }
 
 // giveUp ends a queue. What was never handed over stays Unsent, or, in the row's

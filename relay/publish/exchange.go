@@ -213,6 +213,9 @@ func (d *delivery) take(s *session, a answer) error {
 		if c.by == s.id {
 			s.next[q.target] = c.batch.FirstSequence + int32(len(c.events)) //nolint:gosec // needsNewIdentity keeps it below.
 		}
+		if q.failed > 0 {
+			d.recovered = time.Now()
+		}
 		q.advance()
 		return nil
 	}
