@@ -110,21 +110,15 @@ func says(text string) func(*v1alpha1.OutboxRelaySpec, []string) string {
 
 var databaseAdvice = map[report.Code]advice{
 	report.CredentialsMissing: {"CredentialsMissing", misconfigured, missingSources},
-	report.CredentialsInvalid: {"CredentialsInvalid", needsHuman, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return sources(spec) + " cannot be read: write a URI as postgresql://user:password@host:port/database, with %40 for an @ in the password, and certificates as PEM"
-	}},
+	report.CredentialsInvalid: {"CredentialsInvalid", needsHuman, databaseCredentialsInvalid},
 	report.TLSTooWeak: {"TLSTooWeak", needsHuman, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 		if spec.Database.TLS.Mode == v1alpha1.TLSDisable {
 			return "the database wants the password readable: set spec.database.tls.mode to VerifyFull, or let the database ask for scram-sha-256"
 		}
 		return uriSource(spec) + " asks for a weaker sslmode than spec.database.tls.mode: raise the one or lower the other"
 	}},
-	report.TLSFailed: {"DatabaseTLSFailed", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "the database's certificate is not accepted, or it speaks no TLS: check spec.database.tls and " + trust(spec)
-	}},
-	report.AuthenticationFailed: {"DatabaseAuthenticationFailed", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "the database refuses user or password: correct them in " + uriSource(spec)
-	}},
+	report.TLSFailed: {"DatabaseTLSFailed", misconfigured, databaseTLSFailed},
+	report.AuthenticationFailed: {"DatabaseAuthenticationFailed", misconfigured, databaseRefusesLogin},
 	report.Unreachable: {"DatabaseUnreachable", outage, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 		return "no connection to the database: check that it runs, host and port in " + uriSource(spec) + ", and network policies"
 	}},
@@ -179,9 +173,7 @@ var brokerAdvice = map[report.Code]advice{
 	}},
 	report.CredentialsMissing: {"BrokerCredentialsMissing", misconfigured, brokerCredentialsMissing},
 	report.CredentialsInvalid: {"BrokerCredentialsInvalid", needsHuman, brokerCredentialsInvalid},
-	report.TLSFailed: {"BrokerTLSFailed", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "no TLS connection to " + servers(spec) + ": its certificate is not accepted, or it speaks no TLS"
-	}},
+	report.TLSFailed: {"BrokerTLSFailed", misconfigured, brokerTLSFailed},
 	report.AuthenticationFailed: {"BrokerAuthenticationFailed", misconfigured, brokerRefusesLogin},
 	report.BrokerFailed: {"BrokerFailed", outage, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 		return servers(spec) + " answers and refuses: see the logs of the relays and of the broker"
@@ -209,6 +201,9 @@ func (a advice) say(spec *v1alpha1.OutboxRelaySpec, f finding) string {
 }
 
 func uriSource(spec *v1alpha1.OutboxRelaySpec) string {
+	if spec.Database.Host != "" {
+		return "spec.database"
+	}
 	return objectKey("Secret", spec.Database.URIFrom.SecretKeyRef)
 }
 

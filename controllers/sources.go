@@ -18,6 +18,7 @@ const (
 	slotUsername      = "username"
 	slotPassword      = "password"
 	slotClientSecret  = "clientSecret"
+	slotToken         = "token"
 	slotTokenCA       = "tokenCA"
 	slotTokenEndpoint = "tokenEndpoint"
 )
@@ -28,7 +29,12 @@ type credentialFile struct{ object, field string }
 
 // databaseSources are those of the database by the words of a report.
 func databaseSources(spec *v1alpha1.OutboxRelaySpec) map[string]credentialFile {
-	all := map[string]credentialFile{slotURI: {uriSource(spec), "spec.database.uriFrom"}}
+	all := map[string]credentialFile{}
+	if spec.Database.Host == "" {
+		addSecret(all, slotURI, &spec.Database.URIFrom, "spec.database.uriFrom")
+	}
+	addSecret(all, slotUsername, spec.Database.UsernameFrom, "spec.database.usernameFrom")
+	addSecret(all, slotPassword, spec.Database.PasswordFrom, "spec.database.passwordFrom")
 	addCertificates(all, spec.Database.TLS.CAFrom, spec.Database.TLS.ClientCertificateFrom, "spec.database.tls")
 	return all
 }
@@ -46,6 +52,7 @@ func brokerSources(spec *v1alpha1.OutboxRelaySpec) map[string]credentialFile {
 	const field = "spec.kafka.authentication"
 	addSecret(all, slotUsername, a.UsernameFrom, field+".usernameFrom")
 	addSecret(all, slotPassword, a.PasswordFrom, field+".passwordFrom")
+	addSecret(all, slotToken, a.TokenFrom, field+".tokenFrom")
 	if a.OAuth != nil {
 		addSecret(all, slotClientSecret, &a.OAuth.ClientSecretFrom, field+".oauth.clientSecretFrom")
 		if object := certificateObject(a.OAuth.CAFrom); object != "" {
@@ -111,6 +118,9 @@ func brokerCredentialsInvalid(spec *v1alpha1.OutboxRelaySpec, slots []string) st
 	if len(objects) == 0 {
 		return "the broker's credentials cannot be read: correct what spec.kafka names"
 	}
+	if slices.Contains(slots, slotToken) {
+		return objects[0] + ` holds no bearer token: write the token alone, without "Bearer", quotes or JSON`
+	}
 	return strings.Join(objects, " and ") + " cannot be read: certificates and keys are PEM and belong together, passwords are text"
 }
 
@@ -123,6 +133,9 @@ func brokerRefusesLogin(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
 	}
 	if spec.Kafka.Authentication == nil {
 		return "the broker refuses the connection's user: let " + servers(spec) + " allow it, or write spec.kafka.authentication"
+	}
+	if token, ok := brokerSources(spec)[slotToken]; ok {
+		return servers(spec) + " refuses the token in " + token.object + ": check that it is renewed before it expires, and its permissions"
 	}
 	return servers(spec) + " refuses user or password: correct what spec.kafka.authentication names"
 }

@@ -33,6 +33,12 @@ func TestCredentialsAreNamedAsTheSpecNamesThem(t *testing.T) {
 	oauth.Kafka.Authentication = &v1alpha1.KafkaAuthentication{OAuth: &v1alpha1.OAuth{
 		ClientSecretFrom: v1alpha1.SecretSource{SecretKeyRef: secret("oauth", "secret")}, CAFrom: ca,
 	}}
+	parts := scram
+	parts.Database = v1alpha1.Database{
+		Host: "db", UsernameFrom: scram.Kafka.Authentication.UsernameFrom, PasswordFrom: scram.Kafka.Authentication.PasswordFrom,
+	}
+	token := scram
+	token.Kafka.Authentication = &v1alpha1.KafkaAuthentication{TokenFrom: &v1alpha1.SecretSource{SecretKeyRef: secret("msk", "token")}}
 	for _, tc := range []struct {
 		spec  v1alpha1.OutboxRelaySpec
 		table map[report.Code]advice
@@ -51,6 +57,16 @@ func TestCredentialsAreNamedAsTheSpecNamesThem(t *testing.T) {
 		{oauth, brokerAdvice, report.AuthenticationFailed, []string{"tokenEndpoint"}, "the token endpoint does not give out a token"},
 		{oauth, brokerAdvice, report.CredentialsMissing, []string{"tokenCA"}, `ConfigMap "ca" with key "root.pem" is missing: create it, or correct spec.kafka.authentication.oauth.caFrom`},
 		{oauth, brokerAdvice, report.CredentialsMissing, []string{"nonsense"}, "create what spec.kafka names"},
+		{scram, databaseAdvice, report.CredentialsInvalid, []string{"parameter_pgbouncer"}, `parameter pgbouncer of the URI in Secret "db" with key "uri" cannot be used: set spec.database.pooling`},
+		{scram, databaseAdvice, report.TLSFailed, []string{"noSubjectAltName"}, "no subject alternative name"},
+		{scram, brokerAdvice, report.TLSFailed, []string{"noSubjectAltName"}, "no subject alternative name"},
+		{parts, databaseAdvice, report.CredentialsMissing, []string{"password"}, `Secret "user" with key "password" is missing: create it, or correct spec.database.passwordFrom`},
+		{parts, databaseAdvice, report.CredentialsInvalid, []string{"username"}, `Secret "user" with key "name" cannot be read: write username`},
+		{parts, databaseAdvice, report.AuthenticationFailed, nil, `in Secret "user" with key "name" and Secret "user" with key "password"`},
+		{parts, databaseAdvice, report.Unreachable, nil, "host and port in spec.database,"},
+		{token, brokerAdvice, report.CredentialsMissing, []string{"token"}, "spec.kafka.authentication.tokenFrom"},
+		{token, brokerAdvice, report.CredentialsInvalid, []string{"token"}, "holds no bearer token"},
+		{token, brokerAdvice, report.AuthenticationFailed, nil, `refuses the token in Secret "msk"`},
 	} {
 		got := adviceFor(tc.table, tc.code).say(&tc.spec, finding{slots: tc.slots, affected: 1, answered: 1})
 		require.Contains(t, got, tc.want)

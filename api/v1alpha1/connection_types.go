@@ -66,10 +66,11 @@ type KafkaTLS struct {
 
 // KafkaAuthentication says how the relays log in.
 //
-// +kubebuilder:validation:XValidation:rule="(self.type == 'OAUTHBEARER') == has(self.oauth)",message="write oauth with type OAUTHBEARER, and only with it"
+// +kubebuilder:validation:XValidation:rule="self.type == 'OAUTHBEARER' ? has(self.oauth) != has(self.tokenFrom) : !has(self.oauth) && !has(self.tokenFrom)",message="write oauth with type OAUTHBEARER, or tokenFrom instead of oauth; other types take neither"
+// +kubebuilder:validation:XValidation:rule="self.type == 'OAUTHBEARER' || !has(self.extensions)",message="extensions are only for type OAUTHBEARER"
 // +kubebuilder:validation:XValidation:rule="self.type == 'OAUTHBEARER' || has(self.username) != has(self.usernameFrom)",message="write exactly one of username and usernameFrom"
 // +kubebuilder:validation:XValidation:rule="self.type == 'OAUTHBEARER' || has(self.passwordFrom)",message="write passwordFrom: where the relays find the password"
-// +kubebuilder:validation:XValidation:rule="self.type != 'OAUTHBEARER' || !(has(self.username) || has(self.usernameFrom) || has(self.passwordFrom))",message="OAUTHBEARER takes no username and no password: write oauth alone"
+// +kubebuilder:validation:XValidation:rule="self.type != 'OAUTHBEARER' || !(has(self.username) || has(self.usernameFrom) || has(self.passwordFrom))",message="OAUTHBEARER takes no username and no password: write oauth alone, or tokenFrom"
 type KafkaAuthentication struct {
 	// type is the SASL mechanism. A change rolls the relays.
 	// +kubebuilder:validation:Enum=PLAIN;SCRAM-SHA-256;SCRAM-SHA-512;OAUTHBEARER
@@ -93,10 +94,29 @@ type KafkaAuthentication struct {
 	// +optional
 	PasswordFrom *SecretSource `json:"passwordFrom,omitempty"`
 
-	// oauth is how tokens are got. Required for OAUTHBEARER, and only for it.
+	// oauth is how tokens are got. OAUTHBEARER requires this or tokenFrom.
 	// +optional
 	OAuth *OAuth `json:"oauth,omitempty"`
+
+	// tokenFrom is where a bearer token is that another program renews, such as one
+	// for Amazon MSK with IAM. It is re-read when it changes, without a restart.
+	// OAUTHBEARER requires this or oauth.
+	// +optional
+	TokenFrom *SecretSource `json:"tokenFrom,omitempty"`
+
+	// extensions are the SASL extensions of an OAUTHBEARER login, such as Confluent
+	// Cloud's logicalCluster and identityPoolId. Unset: none. A change rolls the relays.
+	// +kubebuilder:validation:MaxProperties=10
+	// +kubebuilder:validation:XValidation:rule="self.all(k, k.matches('^[A-Za-z]+$') && k != 'auth')",message="write extension names in letters only, such as logicalCluster; auth is reserved"
+	// +optional
+	Extensions map[string]ExtensionValue `json:"extensions,omitempty"`
 }
+
+// ExtensionValue is the value of a SASL extension.
+//
+// +kubebuilder:validation:MaxLength=500
+// +kubebuilder:validation:XValidation:rule="self.matches('^[ -~]+$')",message="write an extension value in printable ASCII, not empty"
+type ExtensionValue string
 
 // OAuth is the client credentials grant of RFC 6749.
 type OAuth struct {

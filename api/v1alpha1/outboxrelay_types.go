@@ -220,11 +220,44 @@ type TableReference struct {
 }
 
 // Database says how to reach the outbox.
+//
+// +kubebuilder:validation:XValidation:rule="has(self.uriFrom) ? !(has(self.host) || has(self.port) || has(self.name) || has(self.usernameFrom) || has(self.passwordFrom)) : has(self.host) && has(self.name) && has(self.usernameFrom) && has(self.passwordFrom)",message="write either uriFrom, or host, name, usernameFrom and passwordFrom with an optional port"
 type Database struct {
 	// uriFrom is where the relays find a PostgreSQL connection URI with user
 	// and password. It is re-read when it changes, without a restart.
-	// +required
+	// Unset: host, name, usernameFrom and passwordFrom are required.
+	// +optional
 	URIFrom SecretSource `json:"uriFrom,omitzero"`
+
+	// host is the server's name or IP address, instead of uriFrom. A change rolls
+	// the relays.
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=253
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([a-zA-Z0-9][a-zA-Z0-9._-]*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$')",message="write a host name or an IP address, without scheme, port or brackets"
+	// +optional
+	Host string `json:"host,omitempty"`
+
+	// port is the server's port, with host. Unset: 5432. A change rolls the relays.
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=65535
+	// +optional
+	Port int32 `json:"port,omitempty"`
+
+	// name is the database's name, with host. A change rolls the relays.
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:XValidation:rule="!self.contains('@') && !self.contains('/')",message="write a database name without '@' and '/'"
+	// +optional
+	Name Name `json:"name,omitempty"`
+
+	// usernameFrom is where the role's name is, with host. It is re-read when it
+	// changes, without a restart.
+	// +optional
+	UsernameFrom *SecretSource `json:"usernameFrom,omitempty"`
+
+	// passwordFrom is where the role's password is, with host. It is re-read when
+	// it changes, without a restart.
+	// +optional
+	PasswordFrom *SecretSource `json:"passwordFrom,omitempty"`
 
 	// tls says what the server must prove. Unset: VerifyFull with the trusted
 	// certificates of the image.
@@ -261,7 +294,7 @@ const (
 type DatabaseTLS struct {
 	// mode is VerifyFull (certificate and host name), VerifyCA (certificate
 	// only), Require (encrypted, nothing checked) or Disable (not encrypted).
-	// The URI may ask for more, not for less. Unset: VerifyFull. A change rolls
+	// A stricter sslmode in the URI applies. Unset: VerifyFull. A change rolls
 	// the relays.
 	// +optional
 	Mode TLSMode `json:"mode,omitempty"`
@@ -338,9 +371,9 @@ type Kafka struct {
 	// +optional
 	Authentication *KafkaAuthentication `json:"authentication,omitempty"`
 
-	// compression is how batches are compressed. Unset: LZ4. A change rolls the
-	// relays.
-	// +kubebuilder:validation:Enum=LZ4;Zstd;None
+	// compression is how batches are compressed. Unset: LZ4. Azure Event Hubs gets
+	// uncompressed batches unless this is Gzip. A change rolls the relays.
+	// +kubebuilder:validation:Enum=LZ4;Zstd;None;Gzip
 	// +optional
 	Compression string `json:"compression,omitempty"`
 }

@@ -279,6 +279,16 @@ func (in *Columns) DeepCopy() *Columns {
 func (in *Database) DeepCopyInto(out *Database) {
 	*out = *in
 	out.URIFrom = in.URIFrom
+	if in.UsernameFrom != nil {
+		in, out := &in.UsernameFrom, &out.UsernameFrom
+		*out = new(SecretSource)
+		**out = **in
+	}
+	if in.PasswordFrom != nil {
+		in, out := &in.PasswordFrom, &out.PasswordFrom
+		*out = new(SecretSource)
+		**out = **in
+	}
 	in.TLS.DeepCopyInto(&out.TLS)
 }
 
@@ -409,6 +419,18 @@ func (in *KafkaAuthentication) DeepCopyInto(out *KafkaAuthentication) {
 		in, out := &in.OAuth, &out.OAuth
 		*out = new(OAuth)
 		(*in).DeepCopyInto(*out)
+	}
+	if in.TokenFrom != nil {
+		in, out := &in.TokenFrom, &out.TokenFrom
+		*out = new(SecretSource)
+		**out = **in
+	}
+	if in.Extensions != nil {
+		in, out := &in.Extensions, &out.Extensions
+		*out = make(map[string]ExtensionValue, len(*in))
+		for key, val := range *in {
+			(*out)[key] = val
+		}
 	}
 }
 

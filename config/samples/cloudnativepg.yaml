@@ -1,5 +1,5 @@
-# A database of CloudNativePG: of the Secret orders-db-app the URI, and of
-# orders-db-ca the certificate alone. Its private key is never mounted.
+# A database of CloudNativePG. orders-db-relay is the passwordSecret of a managed
+# role. Of orders-db-ca only the certificate is mounted, never its private key.
 apiVersion: outbox.relayfleet.io/v1alpha1
 kind: OutboxRelay
 metadata:
@@ -9,10 +9,17 @@ spec:
   table: public.outbox
   topic: orders.events
   database:
-    uriFrom:
+    host: orders-db-rw
+    port: 5432
+    name: shop
+    usernameFrom:
       secretKeyRef:
-        name: orders-db-app
-        key: uri
+        name: orders-db-relay
+        key: username
+    passwordFrom:
+      secretKeyRef:
+        name: orders-db-relay
+        key: password
     tls:
       mode: VerifyFull
       caFrom:

@@ -20,6 +20,9 @@ spec:
       mode: VerifyFull
     authentication:
       type: OAUTHBEARER
+      extensions: # only for Confluent Cloud
+        logicalCluster: lkc-abc123
+        identityPoolId: pool-xyz
       oauth:
         tokenEndpoint: https://login.example.com/oauth2/token
         clientID: orders

@@ -1,5 +1,5 @@
-# The least that an OutboxRelay needs. The Secret is as CloudNativePG makes it
-# for the owner of a database: its key uri holds a connection URI.
+# The least that an OutboxRelay needs. The Secret orders-db-relay holds the login
+# of a role that has only the relay's grants: see docs/first-fleet.md.
 apiVersion: outbox.relayfleet.io/v1alpha1
 kind: OutboxRelay
 metadata:
@@ -9,10 +9,16 @@ spec:
   table: public.outbox
   topic: orders.events
   database:
-    uriFrom:
+    host: orders-db-rw
+    name: shop
+    usernameFrom:
       secretKeyRef:
-        name: orders-db-app
-        key: uri
+        name: orders-db-relay
+        key: username
+    passwordFrom:
+      secretKeyRef:
+        name: orders-db-relay
+        key: password
     tls:
       caFrom:
         secretKeyRef:

@@ -185,8 +185,12 @@ func probe(path string) *applycorev1.ProbeApplyConfiguration {
 // nothing else of a Secret is mounted; and the whole directory is one volume,
 // because only that follows a change.
 func databaseFiles(database v1alpha1.Database) *applycorev1.ProjectedVolumeSourceApplyConfiguration {
+	var uri *v1alpha1.SecretSource
+	if database.Host == "" {
+		uri = &database.URIFrom
+	}
 	return files(
-		secretFile(database.URIFrom.SecretKeyRef, uriFile),
+		value(uri, uriFile), value(database.UsernameFrom, usernameFile), value(database.PasswordFrom, passwordFile),
 		certificates(database.TLS.CAFrom, caFile),
 		clientCertificate(database.TLS.ClientCertificateFrom),
 	)
@@ -199,7 +203,7 @@ func kafkaFiles(kafka v1alpha1.Kafka) *applycorev1.ProjectedVolumeSourceApplyCon
 		all = append(all, certificates(t.CAFrom, caFile), clientCertificate(t.ClientCertificateFrom))
 	}
 	if a := kafka.Authentication; a != nil {
-		all = append(all, value(a.UsernameFrom, usernameFile), value(a.PasswordFrom, passwordFile))
+		all = append(all, value(a.UsernameFrom, usernameFile), value(a.PasswordFrom, passwordFile), value(a.TokenFrom, tokenFile))
 		if a.OAuth != nil {
 			all = append(all, value(&a.OAuth.ClientSecretFrom, clientSecretFile), certificates(a.OAuth.CAFrom, tokenCAFile))
 		}

@@ -191,7 +191,7 @@ func TestSettingsAreWhatTheRelayReads(t *testing.T) {
 func TestEverySettingComesFromASpec(t *testing.T) {
 	t.Parallel()
 	set := map[string]bool{}
-	for _, name := range []string{"everything", "everything-else"} {
+	for _, name := range []string{"everything", "everything-else", "cloudnativepg", "oauth", "msk"} {
 		s, err := RenderSettings(relay(sample(t, name)))
 		require.NoError(t, err)
 		var content map[string]any

@@ -23,6 +23,7 @@ const (
 	privateKeyFile    = "tls.key"
 	usernameFile      = "username"
 	passwordFile      = "password"
+	tokenFile         = "token"
 	clientSecretFile  = "client-secret"
 	tokenCAFile       = "token-ca.crt" //nolint:gosec // A name of a file.
 )
@@ -104,12 +105,18 @@ func settingsOf(relay *v1alpha1.OutboxRelay) settings.Settings {
 }
 
 func databaseOf(database v1alpha1.Database) settings.Database {
-	return settings.Database{
-		URIFile: databaseDirectory + "/" + uriFile,
+	d := settings.Database{
 		TLS: tlsOf(databaseDirectory, settings.TLSMode(database.TLS.Mode), database.TLS.CAFrom,
 			database.TLS.ClientCertificateFrom),
 		Pooling: settings.Pooling(database.Pooling),
 	}
+	if database.Host == "" {
+		d.URIFile = databaseDirectory + "/" + uriFile
+		return d
+	}
+	d.Host, d.Port, d.Name = database.Host, int(database.Port), database.Name
+	d.UsernameFile, d.PasswordFile = databaseDirectory+"/"+usernameFile, databaseDirectory+"/"+passwordFile
+	return d
 }
 
 // tlsOf names the files that files mounts in a directory.
@@ -138,7 +145,10 @@ func kafkaOf(kafka v1alpha1.Kafka) settings.Kafka {
 }
 
 func authenticationOf(a *v1alpha1.KafkaAuthentication) *settings.Authentication {
-	read := &settings.Authentication{Type: settings.Mechanism(a.Type), Username: a.Username}
+	read := &settings.Authentication{Type: settings.Mechanism(a.Type), Username: a.Username, Extensions: values(a.Extensions)}
+	if a.TokenFrom != nil {
+		read.TokenFile = kafkaDirectory + "/" + tokenFile
+	}
 	if a.UsernameFrom != nil {
 		read.UsernameFile = kafkaDirectory + "/" + usernameFile
 	}

@@ -14,7 +14,7 @@ const (
 	CredentialsMissing Code = "CredentialsMissing"
 	// CredentialsInvalid: what the Secret holds cannot be read as what it should be.
 	CredentialsInvalid Code = "CredentialsInvalid"
-	// TLSTooWeak: the connection URI asks for less than the resource's TLS mode, or
+	// TLSTooWeak: the connection URI rules out the resource's TLS mode, or
 	// the server wants the password readable without any.
 	TLSTooWeak Code = "TLSTooWeak"
 	// TLSFailed: the server's certificate was not accepted, or it speaks no TLS.

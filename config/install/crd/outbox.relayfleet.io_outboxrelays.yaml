@@ -129,6 +129,67 @@ spec:
               database:
                 description: database says how to reach the outbox.
                 properties:
+                  host:
+                    description: |-
+                      host is the server's name or IP address, instead of uriFrom. A change rolls
+                      the relays.
+                    maxLength: 253
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write a host name or an IP address, without scheme,
+                        port or brackets
+                      rule: self.matches('^([a-zA-Z0-9][a-zA-Z0-9._-]*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$')
+                  name:
+                    description: name is the database's name, with host. A change
+                      rolls the relays.
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write a database name without '@' and '/'
+                      rule: '!self.contains(''@'') && !self.contains(''/'')'
+                    - message: 'write at most 63 bytes: PostgreSQL cuts longer names,
+                        and letters outside ASCII take several bytes'
+                      rule: size(bytes(self)) <= 63
+                    - message: 'write a name without NUL: PostgreSQL has no such character'
+                      rule: '!self.contains(''\u0000'')'
+                  passwordFrom:
+                    description: |-
+                      passwordFrom is where the role's password is, with host. It is re-read when
+                      it changes, without a restart.
+                    properties:
+                      secretKeyRef:
+                        description: secretKeyRef names the Secret and the key in
+                          it.
+                        properties:
+                          key:
+                            description: key is the key in the object's data.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'write a key of the object''s data: letters,
+                                digits, ''-'', ''_'' and ''.'', not starting with
+                                two dots'
+                              rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                && self != '.'
+                          name:
+                            description: name is the object's name.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'write the name of an object in this namespace:
+                                lower case letters, digits, ''-'' and ''.'''
+                              rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                        required:
+                        - key
+                        - name
+                        type: object
+                    required:
+                    - secretKeyRef
+                    type: object
                   pooling:
                     description: |-
                       pooling is Session, or Transaction where a pooler stands in between that
@@ -138,6 +199,13 @@ spec:
                     - Session
                     - Transaction
                     type: string
+                  port:
+                    description: 'port is the server''s port, with host. Unset: 5432.
+                      A change rolls the relays.'
+                    format: int32
+                    maximum: 65535
+                    minimum: 1
+                    type: integer
                   tls:
                     description: |-
                       tls says what the server must prove. Unset: VerifyFull with the trusted
@@ -258,7 +326,7 @@ spec:
                         description: |-
                           mode is VerifyFull (certificate and host name), VerifyCA (certificate
                           only), Require (encrypted, nothing checked) or Disable (not encrypted).
-                          The URI may ask for more, not for less. Unset: VerifyFull. A change rolls
+                          A stricter sslmode in the URI applies. Unset: VerifyFull. A change rolls
                           the relays.
                         enum:
                         - VerifyFull
@@ -280,6 +348,7 @@ spec:
                     description: |-
                       uriFrom is where the relays find a PostgreSQL connection URI with user
                       and password. It is re-read when it changes, without a restart.
+                      Unset: host, name, usernameFrom and passwordFrom are required.
                     properties:
                       secretKeyRef:
                         description: secretKeyRef names the Secret and the key in
@@ -312,9 +381,50 @@ spec:
                     required:
                     - secretKeyRef
                     type: object
-                required:
-                - uriFrom
+                  usernameFrom:
+                    description: |-
+                      usernameFrom is where the role's name is, with host. It is re-read when it
+                      changes, without a restart.
+                    properties:
+                      secretKeyRef:
+                        description: secretKeyRef names the Secret and the key in
+                          it.
+                        properties:
+                          key:
+                            description: key is the key in the object's data.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'write a key of the object''s data: letters,
+                                digits, ''-'', ''_'' and ''.'', not starting with
+                                two dots'
+                              rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                && self != '.'
+                          name:
+                            description: name is the object's name.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'write the name of an object in this namespace:
+                                lower case letters, digits, ''-'' and ''.'''
+                              rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                        required:
+                        - key
+                        - name
+                        type: object
+                    required:
+                    - secretKeyRef
+                    type: object
                 type: object
+                x-kubernetes-validations:
+                - message: write either uriFrom, or host, name, usernameFrom and passwordFrom
+                    with an optional port
+                  rule: 'has(self.uriFrom) ? !(has(self.host) || has(self.port) ||
+                    has(self.name) || has(self.usernameFrom) || has(self.passwordFrom))
+                    : has(self.host) && has(self.name) && has(self.usernameFrom) &&
+                    has(self.passwordFrom)'
               image:
                 description: |-
                   image pins the relays' image. Unset: the operator's own, which then
@@ -332,9 +442,27 @@ spec:
                     description: 'authentication is how the relays log in. Unset:
                       not at all.'
                     properties:
+                      extensions:
+                        additionalProperties:
+                          description: ExtensionValue is the value of a SASL extension.
+                          maxLength: 500
+                          type: string
+                          x-kubernetes-validations:
+                          - message: write an extension value in printable ASCII,
+                              not empty
+                            rule: self.matches('^[ -~]+$')
+                        description: |-
+                          extensions are the SASL extensions of an OAUTHBEARER login, such as Confluent
+                          Cloud's logicalCluster and identityPoolId. Unset: none. A change rolls the relays.
+                        maxProperties: 10
+                        type: object
+                        x-kubernetes-validations:
+                        - message: write extension names in letters only, such as
+                            logicalCluster; auth is reserved
+                          rule: self.all(k, k.matches('^[A-Za-z]+$') && k != 'auth')
                       oauth:
-                        description: oauth is how tokens are got. Required for OAUTHBEARER,
-                          and only for it.
+                        description: oauth is how tokens are got. OAUTHBEARER requires
+                          this or tokenFrom.
                         properties:
                           audience:
                             description: 'audience is asked for when it is set. Unset:
@@ -512,6 +640,43 @@ spec:
                         required:
                         - secretKeyRef
                         type: object
+                      tokenFrom:
+                        description: |-
+                          tokenFrom is where a bearer token is that another program renews, such as one
+                          for Amazon MSK with IAM. It is re-read when it changes, without a restart.
+                          OAUTHBEARER requires this or oauth.
+                        properties:
+                          secretKeyRef:
+                            description: secretKeyRef names the Secret and the key
+                              in it.
+                            properties:
+                              key:
+                                description: key is the key in the object's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the object''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                description: name is the object's name.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of an object in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            required:
+                            - key
+                            - name
+                            type: object
+                        required:
+                        - secretKeyRef
+                        type: object
                       type:
                         description: type is the SASL mechanism. A change rolls the
                           relays.
@@ -568,14 +733,18 @@ spec:
                     - type
                     type: object
                     x-kubernetes-validations:
-                    - message: write oauth with type OAUTHBEARER, and only with it
-                      rule: (self.type == 'OAUTHBEARER') == has(self.oauth)
+                    - message: write oauth with type OAUTHBEARER, or tokenFrom instead
+                        of oauth; other types take neither
+                      rule: 'self.type == ''OAUTHBEARER'' ? has(self.oauth) != has(self.tokenFrom)
+                        : !has(self.oauth) && !has(self.tokenFrom)'
+                    - message: extensions are only for type OAUTHBEARER
+                      rule: self.type == 'OAUTHBEARER' || !has(self.extensions)
                     - message: write exactly one of username and usernameFrom
                       rule: self.type == 'OAUTHBEARER' || has(self.username) != has(self.usernameFrom)
                     - message: 'write passwordFrom: where the relays find the password'
                       rule: self.type == 'OAUTHBEARER' || has(self.passwordFrom)
                     - message: 'OAUTHBEARER takes no username and no password: write
-                        oauth alone'
+                        oauth alone, or tokenFrom'
                       rule: self.type != 'OAUTHBEARER' || !(has(self.username) ||
                         has(self.usernameFrom) || has(self.passwordFrom))
                   bootstrapServers:
@@ -596,12 +765,13 @@ spec:
                     x-kubernetes-list-type: atomic
                   compression:
                     description: |-
-                      compression is how batches are compressed. Unset: LZ4. A change rolls the
-                      relays.
+                      compression is how batches are compressed. Unset: LZ4. Azure Event Hubs gets
+                      uncompressed batches unless this is Gzip. A change rolls the relays.
                     enum:
                     - LZ4
                     - Zstd
                     - None
+                    - Gzip
                     type: string
                   tls:
                     description: |-

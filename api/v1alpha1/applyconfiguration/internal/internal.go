@@ -169,13 +169,28 @@ var schemaYAML = typed.YAMLObject(`types:
 - name: com.github.relayfleet.relayfleet.api.v1alpha1.Database
   map:
     fields:
+    - name: host
+      type:
+        scalar: string
+    - name: name
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.Name
+    - name: passwordFrom
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.SecretSource
     - name: pooling
       type:
         namedType: com.github.relayfleet.relayfleet.api.v1alpha1.Pooling
+    - name: port
+      type:
+        scalar: numeric
     - name: tls
       type:
         namedType: com.github.relayfleet.relayfleet.api.v1alpha1.DatabaseTLS
     - name: uriFrom
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.SecretSource
+    - name: usernameFrom
       type:
         namedType: com.github.relayfleet.relayfleet.api.v1alpha1.SecretSource
 - name: com.github.relayfleet.relayfleet.api.v1alpha1.DatabaseTLS
@@ -232,6 +247,8 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: value
       type:
         scalar: string
+- name: com.github.relayfleet.relayfleet.api.v1alpha1.ExtensionValue
+  scalar: string
 - name: com.github.relayfleet.relayfleet.api.v1alpha1.HeaderColumn
   map:
     fields:
@@ -262,10 +279,18 @@ var schemaYAML = typed.YAMLObject(`types:
 - name: com.github.relayfleet.relayfleet.api.v1alpha1.KafkaAuthentication
   map:
     fields:
+    - name: extensions
+      type:
+        map:
+          elementType:
+            namedType: com.github.relayfleet.relayfleet.api.v1alpha1.ExtensionValue
     - name: oauth
       type:
         namedType: com.github.relayfleet.relayfleet.api.v1alpha1.OAuth
     - name: passwordFrom
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.SecretSource
+    - name: tokenFrom
       type:
         namedType: com.github.relayfleet.relayfleet.api.v1alpha1.SecretSource
     - name: type

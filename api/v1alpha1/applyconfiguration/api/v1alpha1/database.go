@@ -13,7 +13,21 @@ import (
 type DatabaseApplyConfiguration struct {
 	// uriFrom is where the relays find a PostgreSQL connection URI with user
 	// and password. It is re-read when it changes, without a restart.
+	// Unset: host, name, usernameFrom and passwordFrom are required.
 	URIFrom *SecretSourceApplyConfiguration `json:"uriFrom,omitempty"`
+	// host is the server's name or IP address, instead of uriFrom. A change rolls
+	// the relays.
+	Host *string `json:"host,omitempty"`
+	// port is the server's port, with host. Unset: 5432. A change rolls the relays.
+	Port *int32 `json:"port,omitempty"`
+	// name is the database's name, with host. A change rolls the relays.
+	Name *string `json:"name,omitempty"`
+	// usernameFrom is where the role's name is, with host. It is re-read when it
+	// changes, without a restart.
+	UsernameFrom *SecretSourceApplyConfiguration `json:"usernameFrom,omitempty"`
+	// passwordFrom is where the role's password is, with host. It is re-read when
+	// it changes, without a restart.
+	PasswordFrom *SecretSourceApplyConfiguration `json:"passwordFrom,omitempty"`
 	// tls says what the server must prove. Unset: VerifyFull with the trusted
 	// certificates of the image.
 	TLS *DatabaseTLSApplyConfiguration `json:"tls,omitempty"`
@@ -34,6 +48,46 @@ func Database() *DatabaseApplyConfiguration {
 // If called multiple times, the URIFrom field is set to the value of the last call.
 func (b *DatabaseApplyConfiguration) WithURIFrom(value *SecretSourceApplyConfiguration) *DatabaseApplyConfiguration {
 	b.URIFrom = value
+	return b
+}
+
+// WithHost sets the Host field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Host field is set to the value of the last call.
+func (b *DatabaseApplyConfiguration) WithHost(value string) *DatabaseApplyConfiguration {
+	b.Host = &value
+	return b
+}
+
+// WithPort sets the Port field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Port field is set to the value of the last call.
+func (b *DatabaseApplyConfiguration) WithPort(value int32) *DatabaseApplyConfiguration {
+	b.Port = &value
+	return b
+}
+
+// WithName sets the Name field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Name field is set to the value of the last call.
+func (b *DatabaseApplyConfiguration) WithName(value string) *DatabaseApplyConfiguration {
+	b.Name = &value
+	return b
+}
+
+// WithUsernameFrom sets the UsernameFrom field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the UsernameFrom field is set to the value of the last call.
+func (b *DatabaseApplyConfiguration) WithUsernameFrom(value *SecretSourceApplyConfiguration) *DatabaseApplyConfiguration {
+	b.UsernameFrom = value
+	return b
+}
+
+// WithPasswordFrom sets the PasswordFrom field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the PasswordFrom field is set to the value of the last call.
+func (b *DatabaseApplyConfiguration) WithPasswordFrom(value *SecretSourceApplyConfiguration) *DatabaseApplyConfiguration {
+	b.PasswordFrom = value
 	return b
 }
 

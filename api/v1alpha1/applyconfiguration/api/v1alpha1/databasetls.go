@@ -13,7 +13,7 @@ import (
 type DatabaseTLSApplyConfiguration struct {
 	// mode is VerifyFull (certificate and host name), VerifyCA (certificate
 	// only), Require (encrypted, nothing checked) or Disable (not encrypted).
-	// The URI may ask for more, not for less. Unset: VerifyFull. A change rolls
+	// A stricter sslmode in the URI applies. Unset: VerifyFull. A change rolls
 	// the relays.
 	Mode *apiv1alpha1.TLSMode `json:"mode,omitempty"`
 	// caFrom is where the relays find the PEM certificates to trust. Unset:

@@ -15,8 +15,8 @@ type KafkaApplyConfiguration struct {
 	TLS *KafkaTLSApplyConfiguration `json:"tls,omitempty"`
 	// authentication is how the relays log in. Unset: not at all.
 	Authentication *KafkaAuthenticationApplyConfiguration `json:"authentication,omitempty"`
-	// compression is how batches are compressed. Unset: LZ4. A change rolls the
-	// relays.
+	// compression is how batches are compressed. Unset: LZ4. Azure Event Hubs gets
+	// uncompressed batches unless this is Gzip. A change rolls the relays.
 	Compression *string `json:"compression,omitempty"`
 }
 

@@ -2,6 +2,10 @@
 
 package v1alpha1
 
+import (
+	apiv1alpha1 "github.com/relayfleet/relayfleet/api/v1alpha1"
+)
+
 // KafkaAuthenticationApplyConfiguration represents a declarative configuration of the KafkaAuthentication type for use
 // with apply.
 //
@@ -18,8 +22,15 @@ type KafkaAuthenticationApplyConfiguration struct {
 	// passwordFrom is where the password is; read again when it changes, without
 	// a restart. Required, but for OAUTHBEARER, which does not take it.
 	PasswordFrom *SecretSourceApplyConfiguration `json:"passwordFrom,omitempty"`
-	// oauth is how tokens are got. Required for OAUTHBEARER, and only for it.
+	// oauth is how tokens are got. OAUTHBEARER requires this or tokenFrom.
 	OAuth *OAuthApplyConfiguration `json:"oauth,omitempty"`
+	// tokenFrom is where a bearer token is that another program renews, such as one
+	// for Amazon MSK with IAM. It is re-read when it changes, without a restart.
+	// OAUTHBEARER requires this or oauth.
+	TokenFrom *SecretSourceApplyConfiguration `json:"tokenFrom,omitempty"`
+	// extensions are the SASL extensions of an OAUTHBEARER login, such as Confluent
+	// Cloud's logicalCluster and identityPoolId. Unset: none. A change rolls the relays.
+	Extensions map[string]apiv1alpha1.ExtensionValue `json:"extensions,omitempty"`
 }
 
 // KafkaAuthenticationApplyConfiguration constructs a declarative configuration of the KafkaAuthentication type for use with
@@ -65,5 +76,27 @@ func (b *KafkaAuthenticationApplyConfiguration) WithPasswordFrom(value *SecretSo
 // If called multiple times, the OAuth field is set to the value of the last call.
 func (b *KafkaAuthenticationApplyConfiguration) WithOAuth(value *OAuthApplyConfiguration) *KafkaAuthenticationApplyConfiguration {
 	b.OAuth = value
+	return b
+}
+
+// WithTokenFrom sets the TokenFrom field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the TokenFrom field is set to the value of the last call.
+func (b *KafkaAuthenticationApplyConfiguration) WithTokenFrom(value *SecretSourceApplyConfiguration) *KafkaAuthenticationApplyConfiguration {
+	b.TokenFrom = value
+	return b
+}
+
+// WithExtensions puts the entries into the Extensions field in the declarative configuration
+// and returns the receiver, so that objects can be build by chaining "With" function invocations.
+// If called multiple times, the entries provided by each call will be put on the Extensions field,
+// overwriting an existing map entries in Extensions field with the same key.
+func (b *KafkaAuthenticationApplyConfiguration) WithExtensions(entries map[string]apiv1alpha1.ExtensionValue) *KafkaAuthenticationApplyConfiguration {
+	if b.Extensions == nil && len(entries) > 0 {
+		b.Extensions = make(map[string]apiv1alpha1.ExtensionValue, len(entries))
+	}
+	for k, v := range entries {
+		b.Extensions[k] = v
+	}
 	return b
 }
