@@ -47,7 +47,11 @@ func databaseTLSFailed(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
 	if slices.Contains(slots, slotNoSubjectAltName) {
 		return "the database's certificate has no subject alternative name: reissue it with one, or use spec.database.tls.mode VerifyCA and no stricter sslmode"
 	}
-	return "the database's certificate is not accepted, or it speaks no TLS: check spec.database.tls and " + trust(spec)
+	text := "the database's certificate is not accepted, or it speaks no TLS: check spec.database.tls and " + trust(spec)
+	if mode := spec.Database.TLS.Mode; spec.Database.Host == "" && mode != "" && mode != v1alpha1.TLSVerifyFull {
+		text += "; a stricter sslmode in the URI overrides mode " + string(mode)
+	}
+	return text
 }
 
 func brokerTLSFailed(spec *v1alpha1.OutboxRelaySpec, slots []string) string {

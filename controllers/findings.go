@@ -117,7 +117,7 @@ var databaseAdvice = map[report.Code]advice{
 		}
 		return uriSource(spec) + " asks for a weaker sslmode than spec.database.tls.mode: raise the one or lower the other"
 	}},
-	report.TLSFailed: {"DatabaseTLSFailed", misconfigured, databaseTLSFailed},
+	report.TLSFailed:            {"DatabaseTLSFailed", misconfigured, databaseTLSFailed},
 	report.AuthenticationFailed: {"DatabaseAuthenticationFailed", misconfigured, databaseRefusesLogin},
 	report.Unreachable: {"DatabaseUnreachable", outage, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 		return "no connection to the database: check that it runs, host and port in " + uriSource(spec) + ", and network policies"
@@ -171,9 +171,9 @@ var brokerAdvice = map[report.Code]advice{
 	report.TopicForbidden: {"TopicForbidden", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 		return "the broker does not allow writing to " + topic(spec) + ": grant Write and Describe on it"
 	}},
-	report.CredentialsMissing: {"BrokerCredentialsMissing", misconfigured, brokerCredentialsMissing},
-	report.CredentialsInvalid: {"BrokerCredentialsInvalid", needsHuman, brokerCredentialsInvalid},
-	report.TLSFailed: {"BrokerTLSFailed", misconfigured, brokerTLSFailed},
+	report.CredentialsMissing:   {"BrokerCredentialsMissing", misconfigured, brokerCredentialsMissing},
+	report.CredentialsInvalid:   {"BrokerCredentialsInvalid", needsHuman, brokerCredentialsInvalid},
+	report.TLSFailed:            {"BrokerTLSFailed", misconfigured, brokerTLSFailed},
 	report.AuthenticationFailed: {"BrokerAuthenticationFailed", misconfigured, brokerRefusesLogin},
 	report.BrokerFailed: {"BrokerFailed", outage, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 		return servers(spec) + " answers and refuses: see the logs of the relays and of the broker"

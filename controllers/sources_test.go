@@ -37,6 +37,8 @@ func TestCredentialsAreNamedAsTheSpecNamesThem(t *testing.T) {
 	parts.Database = v1alpha1.Database{
 		Host: "db", UsernameFrom: scram.Kafka.Authentication.UsernameFrom, PasswordFrom: scram.Kafka.Authentication.PasswordFrom,
 	}
+	lax := scram
+	lax.Database.TLS = v1alpha1.DatabaseTLS{Mode: v1alpha1.TLSRequire}
 	token := scram
 	token.Kafka.Authentication = &v1alpha1.KafkaAuthentication{TokenFrom: &v1alpha1.SecretSource{SecretKeyRef: secret("msk", "token")}}
 	for _, tc := range []struct {
@@ -60,6 +62,7 @@ func TestCredentialsAreNamedAsTheSpecNamesThem(t *testing.T) {
 		{scram, databaseAdvice, report.CredentialsInvalid, []string{"parameter_pgbouncer"}, `parameter pgbouncer of the URI in Secret "db" with key "uri" cannot be used: set spec.database.pooling`},
 		{scram, databaseAdvice, report.TLSFailed, []string{"noSubjectAltName"}, "no subject alternative name"},
 		{scram, brokerAdvice, report.TLSFailed, []string{"noSubjectAltName"}, "no subject alternative name"},
+		{lax, databaseAdvice, report.TLSFailed, nil, "sslmode in the URI overrides mode Require"},
 		{parts, databaseAdvice, report.CredentialsMissing, []string{"password"}, `Secret "user" with key "password" is missing: create it, or correct spec.database.passwordFrom`},
 		{parts, databaseAdvice, report.CredentialsInvalid, []string{"username"}, `Secret "user" with key "name" cannot be read: write username`},
 		{parts, databaseAdvice, report.AuthenticationFailed, nil, `in Secret "user" with key "name" and Secret "user" with key "password"`},

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"strings"
@@ -90,10 +91,17 @@ func Classify(err error) *Problem {
 	if problem, ok := errors.AsType[*Problem](err); ok {
 		return &Problem{Code: problem.Code, Slots: problem.Slots, Overload: problem.Overload, Err: err}
 	}
-	if lacksSubjectAltName(err) && code(err) == TLSFailed {
-		return &Problem{Code: TLSFailed, Slots: []string{SlotNoSubjectAltName}, Err: noSubjectAltNameError{withoutConfig(err)}}
+	if code(err) == TLSFailed {
+		return tlsProblem(withoutConfig(err))
 	}
 	return &Problem{Code: code(err), Overload: isOverload(err), Err: withoutConfig(err)}
+}
+
+func tlsProblem(err error) *Problem {
+	if lacksSubjectAltName(err) {
+		return &Problem{Code: TLSFailed, Slots: []string{SlotNoSubjectAltName}, Err: noSubjectAltNameError{err}}
+	}
+	return &Problem{Code: TLSFailed, Err: fmt.Errorf("%w (the stricter of database.tls.mode and a URI's sslmode applies)", err)}
 }
 
 // SlotNoSubjectAltName marks a TLSFailed whose certificate names no host at all.

@@ -24,6 +24,7 @@ func TestStricterTLSIsEnforcedAtTheServer(t *testing.T) {
 	requireCode(t, outbox.TLSFailed, ping(outbox.TLSRequire, "", "sslmode=verify-full"))
 	requireCode(t, outbox.TLSFailed, ping(outbox.TLSDisable, "", "sslmode=verify-ca"))
 	requireCode(t, outbox.TLSFailed, ping("", "", "sslmode=require"))
+	require.ErrorContains(t, ping(outbox.TLSDisable, "", "sslmode=verify-full"), "sslmode")
 	require.NoError(t, ping(outbox.TLSDisable, "", "sslmode=require"))
 	require.NoError(t, ping("", database.Server.CAFile(),
 		"sslmode=require&channel_binding=require&sslrootcert=/absent&gssencmode=disable&keepalives=1&schema=public"))
