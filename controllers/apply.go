@@ -62,7 +62,7 @@ type written struct{ intent, uid, version string }
 
 // apply makes the object as the configuration wants it and leaves it in object,
 // as it is then. An object of the same name that is not the owner's is refused,
-// never taken over.
+// unless it is the owner's orphan.
 func (a *applier) apply(
 	ctx context.Context, owner client.Object, config runtime.ApplyConfiguration, object client.Object,
 ) error {
@@ -72,7 +72,7 @@ func (a *applier) apply(
 		return err
 	}
 	if exists {
-		if err := a.checkOwner(owner, id, object); err != nil {
+		if err := a.ensureOwner(ctx, owner, id, object); err != nil {
 			return err
 		}
 	}
@@ -109,12 +109,16 @@ func (a *applier) find(ctx context.Context, id child, object client.Object) (boo
 	return false, nil
 }
 
-func (a *applier) checkOwner(owner client.Object, id child, object client.Object) error {
+// ensureOwner adopts the owner's orphan, and refuses an object that is not the owner's.
+func (a *applier) ensureOwner(ctx context.Context, owner client.Object, id child, object client.Object) error {
+	if err := a.adopt(ctx, owner, object); err != nil {
+		return err
+	}
 	of := metav1.GetControllerOf(object)
 	switch {
 	case metav1.IsControlledBy(object, owner) && object.GetDeletionTimestamp() == nil:
 		return nil
-	case of != nil && of.Kind == kindOf(owner) && of.Name == owner.GetName():
+	case resources.IsOrphanOf(owner, object), of != nil && of.Kind == kindOf(owner) && of.Name == owner.GetName():
 		return &waitingError{reasonChildTerminating, fmt.Sprintf("%s %q of before is being removed", id.kind, id.key.Name)}
 	default:
 		return &blockedError{reasonForeignObject, fmt.Sprintf(

@@ -17,6 +17,7 @@ import (
 const (
 	reasonSuspended         = "Suspended"
 	reasonSuspending        = "Suspending"
+	reasonUnmanagedRelays   = "UnmanagedRelays"
 	reasonManual            = "Manual"
 	reasonFollowingBacklog  = "FollowingBacklog"
 	reasonWithinLimits      = "WithinLimits"
@@ -37,13 +38,16 @@ func (s *scope) setAvailable(status *v1alpha1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
 		s.set(status, v1alpha1.ConditionAvailable, value, reason, message)
 	}
+	ready := s.deployment != nil && s.deployment.Status.ReadyReplicas > 0
 	switch {
+	case ready:
+		set(metav1.ConditionTrue, reasonRelaysRunning, "at least one relay is ready")
+	case s.unmanagedPod != "":
+		set(metav1.ConditionUnknown, reasonUnmanagedRelays, s.aboutUnmanagedPod())
 	case s.relay.Spec.Suspend:
 		set(metav1.ConditionTrue, reasonSuspended, "no relay shall run")
 	case s.deployment == nil:
 		set(metav1.ConditionUnknown, reasonWaitingForRelays, "the relays have not been made yet")
-	case s.deployment.Status.ReadyReplicas > 0:
-		set(metav1.ConditionTrue, reasonRelaysRunning, "at least one relay is ready")
 	default:
 		set(metav1.ConditionFalse, reasonRelaysNotReady, fmt.Sprintf("no relay is ready: look at the pods of Deployment %q", s.deployment.Name))
 	}
@@ -171,5 +175,5 @@ func (s *scope) setFailedEvents(status *v1alpha1.OutboxRelayStatus) {
 // isSuspended says whether the last relay has been told to end.
 func (s *scope) isSuspended() bool {
 	d := s.deployment
-	return d != nil && d.Status.ObservedGeneration >= d.Generation && d.Status.Replicas == 0
+	return d != nil && d.Status.ObservedGeneration >= d.Generation && d.Status.Replicas == 0 && s.unmanagedPod == ""
 }

@@ -65,6 +65,8 @@ type track struct {
 	// made are the Deployment's annotations as they were applied last.
 	made  map[string]string
 	lease lease.Memory
+	// adoptedRelaysSeen is when relays of an earlier resource of this name last ran.
+	adoptedRelaysSeen time.Time
 	// monitoring is nil until a PodMonitor was made sure of, or its absence.
 	monitoring *monitoring
 

@@ -37,6 +37,9 @@ func (r *OutboxRelayReconciler) applyNetworkPolicy(ctx context.Context, s *scope
 
 // remove deletes a child that is not wanted any more, and nothing of others.
 func (r *OutboxRelayReconciler) remove(ctx context.Context, relay *v1alpha1.OutboxRelay, object client.Object) error {
+	if err := r.applier.adopt(ctx, relay, object); err != nil {
+		return err
+	}
 	if !resources.Owns(relay, object) || object.GetDeletionTimestamp() != nil {
 		return nil
 	}
@@ -99,7 +102,7 @@ func (r *OutboxRelayReconciler) makeSureOf(
 		return r.remove(ctx, relay, existing)
 	case err == nil:
 		id := child{kind: monitor.GetKind(), key: client.ObjectKeyFromObject(monitor)}
-		if err := r.applier.checkOwner(relay, id, existing); err != nil {
+		if err := r.applier.ensureOwner(ctx, relay, id, existing); err != nil {
 			return err
 		}
 	}

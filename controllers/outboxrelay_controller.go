@@ -78,6 +78,10 @@ type scope struct {
 	// deployment is nil until it exists; refused: the API server does not take the one that is wanted.
 	deployment *appsv1.Deployment
 	refused    bool
+	// hasAdoptedRelays: the Deployment runs relays of an earlier resource of this name.
+	hasAdoptedRelays bool
+	// unmanagedPod names a relay pod that the resource's Deployment does not control.
+	unmanagedPod string
 	// owner is the resource of this namespace that has the table instead; empty: none is known.
 	owner string
 	// unsettledFor is for how long a condition holds that then passes by itself.
@@ -111,6 +115,8 @@ func (r *OutboxRelayReconciler) Reconcile(ctx context.Context, request reconcile
 	}
 	for _, phase := range []func(context.Context, *scope) error{
 		r.observe,
+		r.findAdoptedRelays,
+		r.adoptChildren,
 		r.checkRoom,
 		r.findOwner,
 		r.decide,
@@ -174,7 +180,7 @@ func (r *OutboxRelayReconciler) observe(ctx context.Context, s *scope) error {
 	var deployment appsv1.Deployment
 	err := r.client.Get(ctx, types.NamespacedName{Namespace: s.relay.Namespace, Name: resources.Name(s.relay)}, &deployment)
 	switch {
-	case err == nil && resources.Owns(s.relay, &deployment):
+	case err == nil && (resources.Owns(s.relay, &deployment) || resources.IsOrphanOf(s.relay, &deployment)):
 		s.deployment = &deployment
 	case client.IgnoreNotFound(err) != nil:
 		return fmt.Errorf("get Deployment: %w", err)
@@ -213,7 +219,7 @@ func (r *OutboxRelayReconciler) applySettings(ctx context.Context, s *scope) err
 }
 
 func (r *OutboxRelayReconciler) applyDeployment(ctx context.Context, s *scope) error {
-	fleet := resources.Fleet{Replicas: s.decision.Desired, Image: r.imageOf(s.relay), Settings: s.settings.Name}
+	fleet := resources.Fleet{Replicas: s.decision.Desired, Image: r.imageOf(s.relay), Settings: s.settings.Name, ReplaceAtOnce: s.hasAdoptedRelays}
 	wanted := resources.Deployment(s.relay, fleet)
 	if now, err := r.takeTurn(ctx, s, wanted); err != nil {
 		return err

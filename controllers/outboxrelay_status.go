@@ -185,6 +185,8 @@ func (s *scope) setBacklogKnown(status *v1alpha1.OutboxRelayStatus) {
 	case s.observation.Running > 0:
 		set(metav1.ConditionFalse, reasonNoRelayAnswers,
 			"no running relay "+silence(s.observation.Failure)+lastKnown(status.Backlog))
+	case s.hasAdoptedRelays || s.unmanagedPod != "":
+		set(metav1.ConditionUnknown, reasonWaitingForRelays, "the running relays do not report to this resource")
 	case s.relay.Spec.Suspend:
 		set(metav1.ConditionUnknown, reasonSuspended, "no relay runs that could look at the table")
 	default:
@@ -242,7 +244,7 @@ func (s *scope) setReconciling(status *v1alpha1.OutboxRelayStatus) {
 	case s.problem != nil:
 		set(reasonRetrying, "the last pass failed and is tried again: see the operator's log")
 	case s.relay.Spec.Suspend && !s.isSuspended():
-		set(reasonSuspending, "spec.suspend is true: the relays give back what they have claimed and end")
+		set(reasonSuspending, s.aboutSuspension())
 	case s.waitsForRelaysOfBefore():
 		set(reasonRelaysOfBefore, aboutTable(&s.relay.Spec, finding{code: report.RelaysOfBefore}))
 	case s.relay.Spec.Suspend || isRolledOut(s.deployment, s.track.templateGeneration):
@@ -275,7 +277,7 @@ func (s *scope) setReady(status *v1alpha1.OutboxRelayStatus) {
 		return
 	}
 	if s.relay.Spec.Suspend {
-		set(metav1.ConditionTrue, reasonSuspended, "spec.suspend is true: no relay runs and nothing is published")
+		set(metav1.ConditionTrue, reasonSuspended, s.aboutSuspension())
 		return
 	}
 	ready := s.deployment != nil && s.deployment.Status.ReadyReplicas > 0

@@ -118,11 +118,15 @@ func (r *OutboxReplayReconciler) Reconcile(ctx context.Context, request reconcil
 		}
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
-	if !replay.DeletionTimestamp.IsZero() || isOver(&replay) {
+	if !replay.DeletionTimestamp.IsZero() {
 		return reconcile.Result{}, nil
 	}
 	s := &replayScope{replay: &replay, track: r.memory.of(request.NamespacedName, replay.UID), now: r.now()}
+	if isOver(&replay) {
+		return reconcile.Result{}, r.adoptChildren(ctx, s)
+	}
 	for _, phase := range []func(context.Context, *replayScope) error{
+		r.adoptChildren,
 		r.findRelay,
 		r.findJob,
 		r.steer,
@@ -189,10 +193,14 @@ func (r *OutboxReplayReconciler) findJob(ctx context.Context, s *replayScope) er
 	if err != nil || !exists {
 		return err
 	}
-	if err := r.applier.checkOwner(s.replay, id, &job); err != nil {
+	if err := r.applier.ensureOwner(ctx, s.replay, id, &job); err != nil {
 		return err
 	}
 	s.job = &job
+	// An adopted Job may have had another selection, so its result does not count.
+	if !isMadeFor(s.replay, job.Spec.Template.Labels) && !isDone(s.replay) {
+		return r.beginAgain(ctx, s)
+	}
 	return nil
 }
 

@@ -55,6 +55,8 @@ func (s *scope) tableFinding() finding {
 		f.slots = nil
 		if s.owner != "" {
 			f.slots = []string{s.owner}
+		} else if s.isInHandover() {
+			f.code = report.RelaysOfBefore
 		}
 	default: // Trouble with the database, which has conditions of its own.
 		f.code, f.slots = report.TableNotOwned, nil

@@ -119,8 +119,8 @@ func restored(t *testing.T, file string) (deployments []appsv1.Deployment) {
 	return deployments
 }
 
-// What the version before has left goes on: nothing is replaced that a new image does not
-// ask for, nothing twice, and every fleet keeps its size although no relay answers.
+// What the version before has left goes on: each fleet gets this version's pod template
+// in one rollout, and every fleet keeps its size although no relay answers.
 func TestTheFleetsOfThePreviousVersionAreTakenOver(t *testing.T) {
 	t.Parallel()
 	w := newWorldIn(t, "previous")
@@ -136,14 +136,16 @@ func TestTheFleetsOfThePreviousVersionAreTakenOver(t *testing.T) {
 		}
 		var d appsv1.Deployment
 		require.Eventually(t, func() bool {
-			return admin.Get(t.Context(), client.ObjectKeyFromObject(&old), &d) == nil && image(d.Spec) == wanted && d.Annotations[annotationTemplate] != ""
+			return admin.Get(t.Context(), client.ObjectKeyFromObject(&old), &d) == nil && image(d.Spec) == wanted &&
+				d.Annotations[annotationTemplate] != old.Annotations[annotationTemplate]
 		}, patience, pause, old.Name)
 		require.Equal(t, old.UID, d.UID)
+		require.Equal(t, old.Spec.Strategy, d.Spec.Strategy)
+		w.requireRestorable(d.Spec.Template)
 	}
 	require.Eventually(t, func() bool { return w.get().Status.Image == "relayfleet:test" && w.kstatus() == status.CurrentStatus }, patience, pause)
 	for _, old := range before {
 		require.Equal(t, []int32{*old.Spec.Replicas}, seen.sizes(old.Name), old.Name)
 		require.LessOrEqual(t, len(seen.templates(old.Name)), 2, "%s: the one of before and one more", old.Name)
 	}
-	require.Len(t, seen.templates("pinned-relay"), 1)
 }

@@ -52,6 +52,7 @@ func (r *OutboxRelayReconciler) takeTurn(ctx context.Context, s *scope, wanted *
 		case made[annotationTemplate] == template:
 			s.upgrade.Begun = begun
 		case s.changedByUser(made[annotationSpec], spec) || valueOf(s.deployment.Spec.Replicas) == 0:
+		case !isMadeFor(s.relay, s.deployment.Spec.Template.Labels): // Adopted relays do not report to this resource.
 		default:
 			s.upgrade.Waits, s.upgrade.Begun = true, begun
 			if !r.upgrades.Begin(ctx, s.now, s.upgrade) {

@@ -50,6 +50,8 @@ type Fleet struct {
 	Image string
 	// Settings is the name of their ConfigMap.
 	Settings string
+	// ReplaceAtOnce ends the old relays without waiting for a new one to be ready.
+	ReplaceAtOnce bool
 }
 
 // Deployment runs the relays.
@@ -61,21 +63,25 @@ func Deployment(relay *v1alpha1.OutboxRelay, fleet Fleet) *applyappsv1.Deploymen
 			WithReplicas(fleet.Replicas).
 			WithRevisionHistoryLimit(keptReplicaSets).
 			WithSelector(applymetav1.LabelSelector().WithMatchLabels(Selector(relay))).
-			WithStrategy(rollout()).
+			WithStrategy(rollout(fleet)).
 			WithTemplate(applycorev1.PodTemplateSpec().
 				WithLabels(labels.Merge(values(relay.Spec.Pod.Labels),
-					labels.Merge(childLabels(relay), labels.Set{LabelResource: string(relay.UID)}))).
+					labels.Merge(childLabels(relay), labels.Set{LabelResource: string(relay.UID), labelRevision: revision(relay, fleet)}))).
 				WithAnnotations(values(relay.Spec.Pod.Annotations)).
 				WithSpec(pod(relay, fleet))))
 }
 
 // rollout takes no old relay away before a new one is ready: relays that cannot
 // start, because of a wrong Secret say, stop the rollout and change nothing.
-func rollout() *applyappsv1.DeploymentStrategyApplyConfiguration {
+func rollout(fleet Fleet) *applyappsv1.DeploymentStrategyApplyConfiguration {
+	unavailable := intstr.FromInt32(0)
+	if fleet.ReplaceAtOnce {
+		unavailable = intstr.FromString("100%")
+	}
 	return applyappsv1.DeploymentStrategy().
 		WithType(appsv1.RollingUpdateDeploymentStrategyType).
 		WithRollingUpdate(applyappsv1.RollingUpdateDeployment().
-			WithMaxUnavailable(intstr.FromInt32(0)).
+			WithMaxUnavailable(unavailable).
 			WithMaxSurge(intstr.FromString("25%")))
 }
 
@@ -93,7 +99,7 @@ func pod(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecApplyConf
 	for _, secret := range relay.Spec.Pod.ImagePullSecrets {
 		spec.WithImagePullSecrets(applycorev1.LocalObjectReference().WithName(secret.Name))
 	}
-	schedule(spec, relay)
+	schedule(spec, relay, fleet)
 	return spec
 }
 

@@ -24,6 +24,9 @@ const (
 	// ReplayContainer is the replay's container in its pod.
 	ReplayContainer = "replay"
 
+	replaySuffix = "-replay"
+	dryRunSuffix = "-dry-run"
+
 	terminationLog = "/dev/termination-log"
 
 	defaultReplayDeadlineSeconds = 86400
@@ -42,9 +45,19 @@ const (
 // ReplayName is the name of the Job of a replay: looking and doing are two Jobs.
 func ReplayName(replay *v1alpha1.OutboxReplay) string {
 	if replay.Spec.Execute {
-		return replay.Name + "-replay"
+		return replay.Name + replaySuffix
 	}
-	return replay.Name + "-dry-run"
+	return replay.Name + dryRunSuffix
+}
+
+// ReplayNames are the names of both Jobs that a replay can have.
+func ReplayNames(replay *v1alpha1.OutboxReplay) []string {
+	return []string{replay.Name + dryRunSuffix, replay.Name + replaySuffix}
+}
+
+// ReplaySettingsPrefix is the name of a replay's ConfigMaps without the hash.
+func ReplaySettingsPrefix(replay *v1alpha1.OutboxReplay) string {
+	return replay.Name + replaySuffix + "-"
 }
 
 // ReplayRequest tells in the audit table what a replay has done already.
@@ -74,7 +87,7 @@ func RenderReplay(relay *v1alpha1.OutboxRelay, replay *v1alpha1.OutboxReplay) (S
 		return Settings{}, err
 	}
 	hash := settings.Hash(content)
-	return Settings{Name: replay.Name + "-replay-" + hash, Hash: hash, Content: content}, nil
+	return Settings{Name: ReplaySettingsPrefix(replay) + hash, Hash: hash, Content: content}, nil
 }
 
 func requestOf(replay *v1alpha1.OutboxReplay) settings.Replay {

@@ -1,23 +1,36 @@
 package resources
 
 import (
+	"encoding/json"
+
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	applycorev1 "k8s.io/client-go/applyconfigurations/core/v1"
 	applymetav1 "k8s.io/client-go/applyconfigurations/meta/v1"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
+
+// labelRevision lets a rollout spread the new pods without counting the old ones. matchLabelKeys
+// would too, but the API server copies its keys into a pod's selector and then refuses to restore that pod.
+const labelRevision = "outbox.relayfleet.io/revision"
+
+func revision(relay *v1alpha1.OutboxRelay, fleet Fleet) string {
+	data, _ := json.Marshal([]any{fleet.Image, fleet.Settings, relay.Spec.Pod}) // API types always encode.
+	return settings.Hash(data)
+}
 
 // schedule spreads the pods where that is possible, and puts them where the user
 // wants them.
-func schedule(spec *applycorev1.PodSpecApplyConfiguration, relay *v1alpha1.OutboxRelay) {
+func schedule(spec *applycorev1.PodSpecApplyConfiguration, relay *v1alpha1.OutboxRelay, fleet Fleet) {
+	peers := labels.Merge(Selector(relay), labels.Set{labelRevision: revision(relay, fleet)})
 	for _, topology := range []string{corev1.LabelTopologyZone, corev1.LabelHostname} {
 		spec.WithTopologySpreadConstraints(applycorev1.TopologySpreadConstraint().
 			WithMaxSkew(1).
 			WithTopologyKey(topology).
 			WithWhenUnsatisfiable(corev1.ScheduleAnyway).
-			WithLabelSelector(applymetav1.LabelSelector().WithMatchLabels(Selector(relay))).
-			WithMatchLabelKeys("pod-template-hash"))
+			WithLabelSelector(applymetav1.LabelSelector().WithMatchLabels(peers)))
 	}
 	wanted := relay.Spec.Pod.Scheduling
 	if len(wanted.NodeSelector) > 0 {

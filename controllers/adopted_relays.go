@@ -1,0 +1,65 @@
+package controllers
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/relayfleet/relayfleet/controllers/resources"
+)
+
+// The database tells fleets apart by the resource's uid, which a restore changes. Adopted
+// relays therefore hold the table against their replacements, which never become ready.
+
+// handoverWindow covers the 30 s until a relay takes over a free table, and the polls around them.
+const handoverWindow = 90 * time.Second
+
+// findAdoptedRelays looks for relay pods of this name that do not run for this resource.
+func (r *OutboxRelayReconciler) findAdoptedRelays(ctx context.Context, s *scope) error {
+	var list corev1.PodList
+	err := r.client.List(ctx, &list, client.InNamespace(s.relay.Namespace),
+		client.MatchingLabels(resources.Selector(s.relay)), client.UnsafeDisableDeepCopy)
+	if err != nil {
+		return fmt.Errorf("list pods: %w", err)
+	}
+	for i := range list.Items {
+		switch pod := &list.Items[i]; {
+		case pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded:
+		case s.deployment == nil || metav1.GetControllerOfNoCopy(pod) == nil:
+			s.unmanagedPod = max(s.unmanagedPod, pod.Name) // The cache's order changes; a message must not.
+		case !isMadeFor(s.relay, pod.Labels) && pod.DeletionTimestamp == nil:
+			s.hasAdoptedRelays, s.track.adoptedRelaysSeen = true, s.now
+		}
+	}
+	return nil
+}
+
+// isMadeFor tells the owner's pods from those of an earlier resource of the same name.
+func isMadeFor(owner client.Object, podLabels map[string]string) bool {
+	return podLabels[resources.LabelResource] == string(owner.GetUID())
+}
+
+// isInHandover says whether the fleet that holds the table is taken to be the adopted relays.
+func (s *scope) isInHandover() bool {
+	return s.now.Sub(s.track.adoptedRelaysSeen) < handoverWindow
+}
+
+func (s *scope) aboutUnmanagedPod() string {
+	return fmt.Sprintf("relay pod %q is not controlled by this resource and may be publishing: delete the pod or its owner", s.unmanagedPod)
+}
+
+// aboutSuspension says how far spec.suspend has taken effect.
+func (s *scope) aboutSuspension() string {
+	switch {
+	case s.unmanagedPod != "":
+		return "spec.suspend is true, but " + s.aboutUnmanagedPod()
+	case s.deployment != nil && !s.isSuspended():
+		return "spec.suspend is true: the relays give back what they have claimed and end"
+	default:
+		return "spec.suspend is true: no relay runs and nothing is published"
+	}
+}
