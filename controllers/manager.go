@@ -122,11 +122,14 @@ func NewManager(ctx context.Context, config *rest.Config, o Options) (manager.Ma
 	if o.Reader == nil {
 		o.Reader = backlog.NewHTTPReader()
 	}
+	if o.Metrics == nil {
+		o.Metrics = metrics.Registry
+	}
 	lands, err := addTerritory(m, o)
 	if err != nil {
 		return nil, err
 	}
-	return m, errors.Join(addOutboxRelays(ctx, m, o, lands), addOutboxReplays(m, o, lands))
+	return m, errors.Join(addOutboxRelays(ctx, m, o, lands), addOutboxReplays(m, o, lands), addUndecodableObjects(ctx, m, o))
 }
 
 func managerOptions(scheme *runtime.Scheme, o Options) manager.Options {
@@ -134,7 +137,8 @@ func managerOptions(scheme *runtime.Scheme, o Options) manager.Options {
 	pods := ours
 	pods.Transform = leanPod
 	return manager.Options{
-		Scheme: scheme,
+		Scheme:   scheme,
+		NewCache: newTolerantCache,
 		Cache: cache.Options{
 			DefaultTransform: cache.TransformStripManagedFields(),
 			ByObject: map[client.Object]cache.ByObject{
@@ -205,9 +209,6 @@ func addOutboxRelays(ctx context.Context, m manager.Manager, o Options, lands *t
 		if _, err := m.GetCache().GetInformer(ctx, object, cache.BlockUntilSynced(false)); err != nil {
 			return fmt.Errorf("watch what the poller reads: %w", err)
 		}
-	}
-	if o.Metrics == nil {
-		o.Metrics = metrics.Registry
 	}
 	fleets := newFleetMetrics()
 	if err := o.Metrics.Register(fleets); err != nil {

@@ -84,6 +84,7 @@ func TestTheReferenceListsEveryMetricOfTheOperator(t *testing.T) {
 		described = append(described, regexp.MustCompile(`relayfleet_[a-z_]+`).FindString(d.String()))
 		require.Contains(t, d.String(), "variableLabels: {namespace,name}")
 	}
+	described = append(described, regexp.MustCompile(`relayfleet_[a-z_]+`).FindString(undecodableMetric.String()))
 	slices.Sort(documented)
 	slices.Sort(described)
 	require.Equal(t, described, documented)

@@ -107,6 +107,9 @@ func (r *OutboxRelayReconciler) Reconcile(ctx context.Context, request reconcile
 		r.upgrades.Forget(request.NamespacedName) // It may linger for long, and those behind it would wait.
 		return reconcile.Result{}, nil            // The garbage collector takes the children.
 	}
+	if problem := undecodable(&relay); problem != nil {
+		return reconcile.Result{}, r.stall(ctx, &relay, problem)
+	}
 	s := &scope{relay: &relay, track: r.memory.of(request.NamespacedName, relay.UID), now: r.now()}
 	if s.observation = r.poller.Observation(s.now, relay.UID); s.observation.At.IsZero() && relay.Status.ObservedGeneration > 0 {
 		// A new leader has asked nobody yet, and status knows more. The first poll,

@@ -36,7 +36,7 @@ func (r *OutboxRelayReconciler) watch(m manager.Manager, o Options) error {
 	backoff := workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](firstBackoff, lastBackoff)
 	err := builder.ControllerManagedBy(m).
 		Named("outboxrelay").
-		For(&v1alpha1.OutboxRelay{}, builder.WithPredicates(predicate.GenerationChangedPredicate{})).
+		For(&v1alpha1.OutboxRelay{}, builder.WithPredicates(specChanged())).
 		Owns(&appsv1.Deployment{}, builder.WithPredicates(deploymentChanged())).
 		Owns(&corev1.ConfigMap{}).
 		Owns(&corev1.ServiceAccount{}).

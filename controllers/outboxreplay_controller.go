@@ -24,7 +24,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
-	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
@@ -65,8 +64,9 @@ type replayScope struct {
 	replay *v1alpha1.OutboxReplay
 	track  *replayTrack
 	now    time.Time
-	// relay is nil when there is none.
-	relay *v1alpha1.OutboxRelay
+	// relay is nil when there is none, or when relayProblem says why it is unusable.
+	relay        *v1alpha1.OutboxRelay
+	relayProblem *blockedError
 	// job is nil until it exists.
 	job *batchv1.Job
 	// progress is what the replay has said last; nil: nothing lately.
@@ -89,7 +89,7 @@ func addOutboxReplays(m manager.Manager, o Options, lands *territory.Territory) 
 	}
 	err := builder.ControllerManagedBy(m).
 		Named("outboxreplay").
-		For(&v1alpha1.OutboxReplay{}, builder.WithPredicates(predicate.GenerationChangedPredicate{})).
+		For(&v1alpha1.OutboxReplay{}, builder.WithPredicates(specChanged())).
 		Owns(&batchv1.Job{}).
 		WithOptions(controller.Options{
 			MaxConcurrentReconciles: o.Workers,
@@ -120,6 +120,9 @@ func (r *OutboxReplayReconciler) Reconcile(ctx context.Context, request reconcil
 	}
 	if !replay.DeletionTimestamp.IsZero() {
 		return reconcile.Result{}, nil
+	}
+	if problem := undecodable(&replay); problem != nil {
+		return reconcile.Result{}, r.stall(ctx, &replay, problem)
 	}
 	s := &replayScope{replay: &replay, track: r.memory.of(request.NamespacedName, replay.UID), now: r.now()}
 	if isOver(&replay) {
@@ -180,7 +183,8 @@ func (r *OutboxReplayReconciler) findRelay(ctx context.Context, s *replayScope) 
 	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("get the relay: %w", err)
 	}
-	if err == nil && relay.DeletionTimestamp.IsZero() {
+	s.relayProblem = undecodable(&relay)
+	if err == nil && relay.DeletionTimestamp.IsZero() && s.relayProblem == nil {
 		s.relay = &relay
 	}
 	return nil
@@ -243,6 +247,9 @@ func (r *OutboxReplayReconciler) beginAgain(ctx context.Context, s *replayScope)
 func (r *OutboxReplayReconciler) start(ctx context.Context, s *replayScope) error {
 	if s.job != nil || s.replay.Spec.Suspend || isDone(s.replay) {
 		return nil
+	}
+	if s.relayProblem != nil {
+		return s.relayProblem
 	}
 	if s.relay == nil {
 		return &waitingError{reasonRelayMissing, fmt.Sprintf(

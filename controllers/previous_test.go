@@ -107,16 +107,20 @@ func restored(t *testing.T, file string) (deployments []appsv1.Deployment) {
 			require.NoError(t, json.Unmarshal(stored, &d))
 			deployments = append(deployments, d)
 		}
-		request, err := json.Marshal(map[string][]byte{
-			"key": []byte("/registry/" + folder + "/" + object.Namespace + "/" + object.Name), "value": stored,
-		})
-		require.NoError(t, err)
-		response, err := http.Post(etcd+"/v3/kv/put", "application/json", bytes.NewReader(request))
-		require.NoError(t, err)
-		require.NoError(t, response.Body.Close())
-		require.Equal(t, http.StatusOK, response.StatusCode)
+		putInEtcd(t, folder+"/"+object.Namespace+"/"+object.Name, stored)
 	}
 	return deployments
+}
+
+// putInEtcd stores an object in the suite's etcd, without admission.
+func putInEtcd(t *testing.T, key string, stored []byte) {
+	t.Helper()
+	request, err := json.Marshal(map[string][]byte{"key": []byte("/registry/" + key), "value": stored})
+	require.NoError(t, err)
+	response, err := http.Post(etcd+"/v3/kv/put", "application/json", bytes.NewReader(request))
+	require.NoError(t, err)
+	require.NoError(t, response.Body.Close())
+	require.Equal(t, http.StatusOK, response.StatusCode)
 }
 
 // What the version before has left goes on: each fleet gets this version's pod template

@@ -83,7 +83,8 @@ spec:
           timeoutSeconds: 2
         readinessProbe:
           httpGet:
-            path: /readyz
+            # One undecodable resource must not block a rollout or a roll-back of the manager.
+            path: /readyz?exclude=decoding
             port: probes
           periodSeconds: 5
           timeoutSeconds: 2
