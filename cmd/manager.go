@@ -3,6 +3,7 @@
 package cmd
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"time"
@@ -67,7 +68,9 @@ func runManager(c *cobra.Command, f managerFlags) error {
 	if err != nil {
 		return err
 	}
-	f.options.Pod.Name, f.options.Pod.Namespace = os.Getenv("POD_NAME"), os.Getenv("POD_NAMESPACE")
+	if err := f.locate(); err != nil {
+		return err
+	}
 	m, err := controllers.NewManager(c.Context(), config, f.options)
 	if err != nil {
 		return err
@@ -77,6 +80,23 @@ func runManager(c *cobra.Command, f managerFlags) error {
 		return fmt.Errorf("run the manager: %w", err)
 	}
 	log.Info("Manager has ended")
+	return nil
+}
+
+// namespaceFile holds the namespace of a pod's service account.
+const namespaceFile = "/var/run/secrets/kubernetes.io/serviceaccount/namespace"
+
+// locate finds out where the manager runs, which decides its identity among other managers.
+func (f *managerFlags) locate() error {
+	o := &f.options
+	o.Pod.Name, o.Pod.Namespace, o.OutOfCluster = os.Getenv("POD_NAME"), os.Getenv("POD_NAMESPACE"), f.kubeconfig != ""
+	if o.Pod.Namespace == "" && (o.LeaderElection || !o.OutOfCluster) {
+		namespace, _ := os.ReadFile(namespaceFile) // There is none outside a pod.
+		o.Pod.Namespace = string(namespace)
+	}
+	if o.Pod.Namespace == "" && o.LeaderElection {
+		return errors.New("--leader-elect needs the installation's namespace: set POD_NAMESPACE")
+	}
 	return nil
 }
 

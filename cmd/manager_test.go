@@ -20,3 +20,12 @@ func TestThePageOfInstallationHasEveryFlag(t *testing.T) {
 	}
 	require.ElementsMatch(t, defined, documented)
 }
+
+func TestKubeconfigMeansOutOfCluster(t *testing.T) {
+	t.Setenv("POD_NAMESPACE", "relayfleet-system")
+	for kubeconfig, outside := range map[string]bool{"": false, "admin.conf": true} {
+		f := managerFlags{kubeconfig: kubeconfig}
+		require.NoError(t, f.locate())
+		require.Equal(t, outside, f.options.OutOfCluster)
+	}
+}

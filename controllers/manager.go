@@ -50,6 +50,8 @@ type Options struct {
 	RelayImage string
 	// Pod is the manager's own pod.
 	Pod types.NamespacedName
+	// OutOfCluster says that the manager connects through a kubeconfig file.
+	OutOfCluster bool
 	// LeaderElection lets one of several managers work at a time; its lease is
 	// in the namespace of Pod.
 	LeaderElection bool
@@ -174,8 +176,12 @@ func namespaces(names []string) map[string]cache.Config {
 }
 
 func addTerritory(m manager.Manager, o Options) (*territory.Territory, error) {
+	holder, err := o.identity()
+	if err != nil {
+		return nil, err
+	}
 	lands := territory.New(territory.Options{
-		Client: m.GetClient(), Live: m.GetAPIReader(), Holder: cmp.Or(o.Pod.Namespace, installNamespace), Namespaces: o.Namespaces,
+		Client: m.GetClient(), Live: m.GetAPIReader(), Holder: holder, Standalone: !o.isInstalled(), Namespaces: o.Namespaces,
 		Events: newRecorder(m), Log: m.GetLogger().WithName("territory"),
 	})
 	if err := m.Add(lands); err != nil {

@@ -58,6 +58,8 @@ type Options struct {
 	Live client.Reader
 	// Holder names this installation.
 	Holder string
+	// Standalone says that no replica follows this manager, so its namespaces are free when it ends.
+	Standalone bool
 	// Namespaces are those that the operator was told to work in; none: all.
 	Namespaces []string
 	Events     events.EventRecorder
@@ -232,10 +234,18 @@ func (t *Territory) leave(ctx context.Context) {
 		var lease coordinationv1.Lease
 		err := t.Live.Get(ctx, types.NamespacedName{Namespace: name, Name: LeaseName}, &lease)
 		if err == nil && ptr.Deref(lease.Spec.HolderIdentity, "") == t.Holder {
-			err = t.write(ctx, &lease, time.Now(), grace)
+			err = t.release(ctx, &lease)
 		}
 		if client.IgnoreNotFound(err) != nil {
 			t.Log.Info("A namespace is not given away, so that another operator has to wait for it", "namespace", name, "error", err.Error())
 		}
 	}
+}
+
+func (t *Territory) release(ctx context.Context, lease *coordinationv1.Lease) error {
+	if !t.Standalone {
+		return t.write(ctx, lease, time.Now(), grace)
+	}
+	lease.Spec.HolderIdentity = nil
+	return t.Client.Update(ctx, lease)
 }

@@ -1,0 +1,56 @@
+package controllers
+
+import (
+	"os"
+	"strconv"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	coordinationv1 "k8s.io/api/coordination/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/controllers/territory"
+)
+
+func TestOutOfClusterManagerLeavesInstalledOneAlone(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.create(w.outbox())
+	w.startOperator(func(o *Options) { o.Pod.Namespace = installNamespace })
+	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonRelaysNotReady)
+	before := w.deployment()
+	w.startOperator(func(o *Options) { o.OutOfCluster, o.RelayImage = true, "v2" })
+	require.Equal(t, 1, w.events("HeldByAnotherOperator"))
+	require.Equal(t, before.Generation, w.deployment().Generation)
+}
+
+func TestStandaloneManagerFreesItsNamespaces(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.create(w.outbox())
+	stop := w.startOperator()
+	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonRelaysNotReady)
+	stop()
+	var lease coordinationv1.Lease
+	require.NoError(t, admin.Get(t.Context(), client.ObjectKey{Namespace: w.namespace, Name: territory.LeaseName}, &lease))
+	require.Nil(t, lease.Spec.HolderIdentity)
+}
+
+func TestOnlyReplicasShareAnIdentity(t *testing.T) {
+	t.Parallel()
+	identity := func(o Options) string {
+		name, err := o.identity()
+		require.NoError(t, err)
+		return name
+	}
+	pod := client.ObjectKey{Namespace: installNamespace}
+	require.Equal(t, installNamespace, identity(Options{Pod: pod}))
+	require.Equal(t, installNamespace, identity(Options{Pod: pod, OutOfCluster: true, LeaderElection: true}))
+	require.NotEqual(t, installNamespace, identity(Options{Pod: pod, OutOfCluster: true}))
+	require.NotEqual(t, identity(Options{ProbeAddress: ":8081"}), identity(Options{ProbeAddress: ":8082"}))
+	for _, shared := range []string{"0", ":0", ""} {
+		require.Contains(t, identity(Options{ProbeAddress: shared}), strconv.Itoa(os.Getpid()))
+	}
+}
