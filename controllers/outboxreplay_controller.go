@@ -69,6 +69,10 @@ type replayScope struct {
 	relayProblem *blockedError
 	// job is nil until it exists.
 	job *batchv1.Job
+	// pod is the Job's pod that has succeeded, or else its newest; nil: it has none.
+	pod *corev1.Pod
+	// exit is how the replay's container has ended; nil: it has not, or the Job decides.
+	exit *corev1.ContainerStateTerminated
 	// progress is what the replay has said last; nil: nothing lately.
 	progress *report.Replay
 	// problem is what ended the pass early.
@@ -126,16 +130,18 @@ func (r *OutboxReplayReconciler) Reconcile(ctx context.Context, request reconcil
 	}
 	s := &replayScope{replay: &replay, track: r.memory.of(request.NamespacedName, replay.UID), now: r.now()}
 	if isOver(&replay) {
-		return reconcile.Result{}, r.adoptChildren(ctx, s)
+		return reconcile.Result{}, errors.Join(r.adoptChildren(ctx, s), r.removeHeldJobs(ctx, s))
 	}
 	for _, phase := range []func(context.Context, *replayScope) error{
 		r.adoptChildren,
 		r.findRelay,
 		r.findJob,
+		r.findExit,
 		r.steer,
 		r.start,
 		r.listen,
 		r.renew,
+		r.removeHeldJobs,
 	} {
 		if s.problem = phase(ctx, s); s.problem != nil {
 			break
@@ -171,6 +177,8 @@ func (s *replayScope) result(interval time.Duration) (reconcile.Result, error) {
 		after = retryWaiting
 	case s.problem != nil:
 		after = retryBlocked
+	case s.hasSucceeded() && !isEnded(s.job): // removeHeldJobs waits for the status of this pass.
+		after = retryOutdated
 	case s.job != nil && !isEnded(s.job) && !s.replay.Spec.Suspend:
 		after = interval
 	}
@@ -212,10 +220,10 @@ func (r *OutboxReplayReconciler) findJob(ctx context.Context, s *replayScope) er
 // changes, so one that begins again, after a pause or a failure, is made anew. One
 // that somebody else has suspended, as a queue for Jobs does, is theirs to resume.
 func (r *OutboxReplayReconciler) steer(ctx context.Context, s *replayScope) error {
-	if s.job == nil || isComplete(s.job) {
+	if s.job == nil || s.hasSucceeded() {
 		return nil
 	}
-	failed, suspended := isEnded(s.job), isSuspended(s.job)
+	failed, suspended := s.hasEnded(), isSuspended(s.job)
 	isOfAnotherSpec := s.job.Annotations[resources.AnnotationGeneration] != strconv.FormatInt(s.replay.Generation, 10)
 	if !s.replay.Spec.Suspend && isOfAnotherSpec && (suspended || failed) {
 		return r.beginAgain(ctx, s)
@@ -235,12 +243,19 @@ func (r *OutboxReplayReconciler) steer(ctx context.Context, s *replayScope) erro
 // beginAgain removes the Job; the next pass makes another one, which goes on with the
 // rest.
 func (r *OutboxReplayReconciler) beginAgain(ctx context.Context, s *replayScope) error {
-	err := r.client.Delete(ctx, s.job, client.Preconditions{UID: &s.job.UID}, client.PropagationPolicy(metav1.DeletePropagationBackground))
-	if client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("delete the Job of before: %w", err)
+	if err := r.deleteJob(ctx, s.job); err != nil {
+		return err
 	}
 	s.job = nil
 	return &waitingError{reasonStarting, "the Job of before is being removed, and a new one goes on with the rest"}
+}
+
+func (r *OutboxReplayReconciler) deleteJob(ctx context.Context, job *batchv1.Job) error {
+	err := r.client.Delete(ctx, job, client.Preconditions{UID: &job.UID}, client.PropagationPolicy(metav1.DeletePropagationBackground))
+	if client.IgnoreNotFound(err) != nil {
+		return applyError(child{kind: kindOf(job)}, err)
+	}
+	return nil
 }
 
 // start makes the Job, from the relay as it is now.
@@ -293,7 +308,7 @@ func (r *OutboxReplayReconciler) wantedJob(s *replayScope, rendered resources.Se
 // renew gives a Job that gets nowhere what has changed since it was made: the relay may
 // name the right Secret by now. One that is at work goes on as it is.
 func (r *OutboxReplayReconciler) renew(ctx context.Context, s *replayScope) error {
-	if s.job == nil || s.relay == nil || isEnded(s.job) || isSuspended(s.job) || s.isAtWork() {
+	if s.job == nil || s.relay == nil || s.hasEnded() || isSuspended(s.job) || s.isAtWork() {
 		return nil
 	}
 	rendered, err := resources.RenderReplay(s.relay, s.replay)
@@ -327,12 +342,8 @@ func (r *OutboxReplayReconciler) listen(ctx context.Context, s *replayScope) err
 	if s.job == nil {
 		return nil
 	}
-	pods, err := r.pods(ctx, s)
-	if err != nil {
-		return err
-	}
-	if len(pods) > 0 {
-		if said, known := r.ask(ctx, s, &pods[0]); known {
+	if s.pod != nil {
+		if said, known := r.ask(ctx, s, s.pod); known {
 			s.track.hear(s.job.UID, backlog.ClampReplay(said), s.now)
 		}
 	}
@@ -344,13 +355,13 @@ func (r *OutboxReplayReconciler) listen(ctx context.Context, s *replayScope) err
 }
 
 // pods are those of the Job, the newest first.
-func (r *OutboxReplayReconciler) pods(ctx context.Context, s *replayScope) ([]corev1.Pod, error) {
+func (r *OutboxReplayReconciler) pods(ctx context.Context, replay *v1alpha1.OutboxReplay, job *batchv1.Job) ([]corev1.Pod, error) {
 	var list corev1.PodList
-	err := r.client.List(ctx, &list, client.InNamespace(s.replay.Namespace), client.MatchingLabels{resources.LabelResource: string(s.replay.UID)})
+	err := r.client.List(ctx, &list, client.InNamespace(replay.Namespace), client.MatchingLabels(resources.ChildLabels(replay)))
 	if err != nil {
 		return nil, fmt.Errorf("list pods: %w", err)
 	}
-	pods := slices.DeleteFunc(list.Items, func(p corev1.Pod) bool { return !metav1.IsControlledBy(&p, s.job) })
+	pods := slices.DeleteFunc(list.Items, func(p corev1.Pod) bool { return !metav1.IsControlledBy(&p, job) })
 	slices.SortFunc(pods, func(a, b corev1.Pod) int {
 		return cmp.Or(b.CreationTimestamp.Compare(a.CreationTimestamp.Time), strings.Compare(a.Name, b.Name))
 	})
@@ -359,11 +370,9 @@ func (r *OutboxReplayReconciler) pods(ctx context.Context, s *replayScope) ([]co
 
 // ask returns what a pod says of itself, or has said at last.
 func (r *OutboxReplayReconciler) ask(ctx context.Context, s *replayScope, pod *corev1.Pod) (report.Replay, bool) {
-	for _, c := range pod.Status.ContainerStatuses {
-		if c.Name == resources.ReplayContainer && c.State.Terminated != nil {
-			said, err := report.DecodeReplay(c.State.Terminated.Message)
-			return said, err == nil
-		}
+	if exit := exitOf(*pod); exit != nil {
+		said, err := report.DecodeReplay(exit.Message)
+		return said, err == nil
 	}
 	if pod.Status.Phase != corev1.PodRunning || pod.Status.PodIP == "" {
 		return report.Replay{}, false

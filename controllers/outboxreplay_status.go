@@ -71,7 +71,7 @@ func (s *replayScope) verdict() verdict {
 		return verdict{onItsWay, waiting.reason, waiting.message}
 	case s.problem != nil:
 		return verdict{onItsWay, reasonRetrying, "the last pass failed and is tried again: see the operator's log"}
-	case s.job != nil && isEnded(s.job):
+	case s.hasEnded():
 		return s.ended()
 	case s.replay.Spec.Suspend && s.job != nil && s.job.Status.Active > 0:
 		return verdict{onItsWay, reasonSuspending, "spec.suspend is true: the replay ends its batch and stops"}
@@ -89,11 +89,16 @@ func (s *replayScope) verdict() verdict {
 }
 
 func (s *replayScope) ended() verdict {
-	if isComplete(s.job) {
+	if s.hasSucceeded() {
 		if s.replay.Spec.Execute {
 			return verdict{done, reasonReplayed, "nothing is left to be done: status.replayed says how many rows wait for publication again, or have been published"}
 		}
 		return verdict{looked, reasonDryRun, "status.selected says how many rows it would be: write execute: true to do it"}
+	}
+	if s.exit != nil {
+		return verdict{stalled, reasonReplayFailed, fmt.Sprintf(
+			"the replay exited with code %d, and a sidecar keeps pod %q running: see its log, and delete Job %q to go on with the rest",
+			s.exit.ExitCode, s.pod.Name, s.job.Name)}
 	}
 	for _, c := range s.job.Status.Conditions {
 		if c.Type == batchv1.JobFailed && c.Reason == batchv1.JobReasonDeadlineExceeded {
@@ -174,7 +179,9 @@ func (s *replayScope) setNumbers(status *v1alpha1.OutboxReplayStatus) {
 		status.StartedAt = s.job.Status.StartTime
 	}
 	status.FinishedAt = nil
-	if isEnded(s.job) {
+	if s.exit != nil && !s.exit.FinishedAt.IsZero() {
+		status.FinishedAt = &s.exit.FinishedAt
+	} else if s.hasEnded() {
 		status.FinishedAt = endOf(s.job, s.now)
 	}
 }
