@@ -88,7 +88,7 @@ func (a *applier) adopt(ctx context.Context, owner, object client.Object) error 
 		return fmt.Errorf("adopt %s: %w", kindOf(object), err)
 	}
 	if err := a.client.Patch(ctx, object, patch, client.FieldOwner(resources.FieldOwner)); err != nil {
-		return applyError(child{kind: kindOf(object)}, err)
+		return writeError(kindOf(object), err)
 	}
 	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"strings"
@@ -85,7 +84,7 @@ func (a *applier) apply(
 	}
 	// The configuration holds the server's answer afterwards.
 	if err := a.client.Apply(ctx, config, client.FieldOwner(resources.FieldOwner), client.ForceOwnership); err != nil {
-		return applyError(id, err)
+		return writeError(id.kind, err)
 	}
 	if err := convert(config, object); err != nil {
 		return err
@@ -220,37 +219,6 @@ func convert(config runtime.ApplyConfiguration, object client.Object) error {
 		return fmt.Errorf("read the applied object: %w", err)
 	}
 	return nil
-}
-
-// applyError keeps names and times out of what becomes a condition's message: a
-// message that differs each time would be written each time.
-func applyError(id child, err error) error {
-	switch {
-	case apierrors.IsInvalid(err), isDenied(err):
-		return &blockedError{reasonChildRejected, fmt.Sprintf("the API server refuses the %s: %s", id.kind, cause(err))}
-	case apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
-		return &waitingError{reasonChildTerminating, "the namespace is being removed"}
-	default:
-		return fmt.Errorf("apply %s: %w", id.kind, err)
-	}
-}
-
-// isDenied says whether a policy of the cluster is against it. A webhook may answer with
-// any code, so that only the API server's own words tell.
-func isDenied(err error) bool {
-	return strings.Contains(err.Error(), "denied the request")
-}
-
-func cause(err error) string {
-	var status apierrors.APIStatus
-	if !errors.As(err, &status) {
-		return "see the operator's log"
-	}
-	if details := status.Status().Details; details != nil && len(details.Causes) > 0 {
-		first := details.Causes[0]
-		return shortened(strings.TrimPrefix(first.Field+": "+first.Message, ": "), maxCauseLength)
-	}
-	return shortened(status.Status().Message, maxCauseLength)
 }
 
 func shortened(text string, length int) string {

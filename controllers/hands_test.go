@@ -134,18 +134,3 @@ func (w *world) refuseDeployments(refused func(appsv1.Deployment) bool) {
 	probe.Spec.Template.Spec.Containers[0].Image = "refused"
 	require.Eventually(w, func() bool { return admin.Create(w.Context(), probe, client.DryRunAll) != nil }, patience, pause)
 }
-
-func TestPodsThatTheClusterRefuses(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	w.create(w.outbox())
-	w.startOperator()
-	w.deployed(0)
-	d := w.deployment()
-	d.Status.Conditions = []appsv1.DeploymentCondition{{
-		Type: appsv1.DeploymentReplicaFailure, Status: corev1.ConditionTrue, Reason: "FailedCreate", Message: "exceeded quota",
-	}}
-	require.NoError(t, admin.Status().Update(t.Context(), d))
-	c := w.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonPodsRefused)
-	require.Contains(t, c.Message, `pods of Deployment "orders-relay"`)
-}

@@ -108,7 +108,7 @@ func (r *OutboxRelayReconciler) makeSureOf(
 	}
 	err = r.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(monitor), client.FieldOwner(resources.FieldOwner), client.ForceOwnership)
 	if err != nil {
-		return applyError(child{kind: monitor.GetKind()}, err)
+		return writeError(monitor.GetKind(), err)
 	}
 	return nil
 }

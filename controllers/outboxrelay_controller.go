@@ -1,6 +1,7 @@
 package controllers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -92,7 +93,9 @@ type scope struct {
 
 // Reconcile is one pass over one resource.
 func (r *OutboxRelayReconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
-	if held, err := r.territory.Holds(ctx, request.Namespace); !held {
+	held, err := r.territory.Holds(ctx, request.Namespace)
+	refusal := leaseRefusal(err)
+	if !held && refusal == nil {
 		r.forget(request.NamespacedName) // Another operator may change what is remembered.
 		return reconcile.Result{RequeueAfter: territory.Retry, Priority: new(0)}, err
 	}
@@ -107,8 +110,8 @@ func (r *OutboxRelayReconciler) Reconcile(ctx context.Context, request reconcile
 		r.upgrades.Forget(request.NamespacedName) // It may linger for long, and those behind it would wait.
 		return reconcile.Result{}, nil            // The garbage collector takes the children.
 	}
-	if problem := undecodable(&relay); problem != nil {
-		return reconcile.Result{}, r.stall(ctx, &relay, problem)
+	if problem := cmp.Or(refusal, undecodable(&relay)); problem != nil {
+		return retryStalled(r.stall(ctx, &relay, problem))
 	}
 	s := &scope{relay: &relay, track: r.memory.of(request.NamespacedName, relay.UID), now: r.now()}
 	if s.observation = r.poller.Observation(s.now, relay.UID); s.observation.At.IsZero() && relay.Status.ObservedGeneration > 0 {

@@ -242,7 +242,7 @@ func (s *scope) setReconciling(status *v1alpha1.OutboxRelayStatus) {
 	case errors.As(s.problem, &waiting):
 		set(waiting.reason, waiting.message)
 	case s.problem != nil:
-		set(reasonRetrying, "the last pass failed and is tried again: see the operator's log")
+		set(reasonRetrying, aboutRetry(s.problem))
 	case s.relay.Spec.Suspend && !s.isSuspended():
 		set(reasonSuspending, s.aboutSuspension())
 	case s.waitsForRelaysOfBefore():
@@ -289,7 +289,7 @@ func (s *scope) setReady(status *v1alpha1.OutboxRelayStatus) {
 	}
 	switch {
 	case ready:
-		set(metav1.ConditionTrue, reasonRelaysRunning, "relays are running")
+		set(metav1.ConditionTrue, reasonRelaysRunning, aboutRunning(s.deployment))
 	case s.deployment != nil && arePodsRefused(s.deployment):
 		set(metav1.ConditionFalse, reasonPodsRefused, podsRefused(s.deployment))
 	case s.deployment != nil && isStuck(s.deployment):
@@ -300,6 +300,15 @@ func (s *scope) setReady(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
+// aboutRunning also names what would hold up a change, since no other condition does without one.
+func aboutRunning(deployment *appsv1.Deployment) string {
+	message := "relays are running"
+	if arePodsRefused(deployment) {
+		message += "; " + podsRefused(deployment)
+	}
+	return message
+}
+
 func isStuck(deployment *appsv1.Deployment) bool {
 	return deploymentSays(deployment, appsv1.DeploymentProgressing, corev1.ConditionFalse)
 }
@@ -307,10 +316,6 @@ func isStuck(deployment *appsv1.Deployment) bool {
 // arePodsRefused says whether the cluster does not even let the pods be made.
 func arePodsRefused(deployment *appsv1.Deployment) bool {
 	return deployment != nil && deploymentSays(deployment, appsv1.DeploymentReplicaFailure, corev1.ConditionTrue)
-}
-
-func podsRefused(deployment *appsv1.Deployment) string {
-	return fmt.Sprintf("the cluster refuses pods of Deployment %q, because of a quota or a policy: its condition ReplicaFailure says which", deployment.Name)
 }
 
 func deploymentSays(deployment *appsv1.Deployment, kind appsv1.DeploymentConditionType, value corev1.ConditionStatus) bool {

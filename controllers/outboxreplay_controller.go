@@ -73,6 +73,8 @@ type replayScope struct {
 	pod *corev1.Pod
 	// exit is how the replay's container has ended; nil: it has not, or the Job decides.
 	exit *corev1.ContainerStateTerminated
+	// refusal says why the cluster creates no pod for the Job.
+	refusal string
 	// progress is what the replay has said last; nil: nothing lately.
 	progress *report.Replay
 	// problem is what ended the pass early.
@@ -110,7 +112,9 @@ func addOutboxReplays(m manager.Manager, o Options, lands *territory.Territory) 
 
 // Reconcile is one pass over one replay.
 func (r *OutboxReplayReconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
-	if held, err := r.territory.Holds(ctx, request.Namespace); !held {
+	held, err := r.territory.Holds(ctx, request.Namespace)
+	refusal := leaseRefusal(err)
+	if !held && refusal == nil {
 		r.memory.forget(request.NamespacedName)
 		return reconcile.Result{RequeueAfter: territory.Retry, Priority: new(0)}, err
 	}
@@ -125,8 +129,8 @@ func (r *OutboxReplayReconciler) Reconcile(ctx context.Context, request reconcil
 	if !replay.DeletionTimestamp.IsZero() {
 		return reconcile.Result{}, nil
 	}
-	if problem := undecodable(&replay); problem != nil {
-		return reconcile.Result{}, r.stall(ctx, &replay, problem)
+	if problem := cmp.Or(refusal, undecodable(&replay)); problem != nil {
+		return retryStalled(r.stall(ctx, &replay, problem))
 	}
 	s := &replayScope{replay: &replay, track: r.memory.of(request.NamespacedName, replay.UID), now: r.now()}
 	if isOver(&replay) {
@@ -141,6 +145,7 @@ func (r *OutboxReplayReconciler) Reconcile(ctx context.Context, request reconcil
 		r.start,
 		r.listen,
 		r.renew,
+		r.findRefusal,
 		r.removeHeldJobs,
 	} {
 		if s.problem = phase(ctx, s); s.problem != nil {
@@ -235,7 +240,7 @@ func (r *OutboxReplayReconciler) steer(ctx context.Context, s *replayScope) erro
 	before := s.job.DeepCopy()
 	s.job.Spec.Suspend, s.job.Spec.ActiveDeadlineSeconds = &suspend, &deadline
 	if err := r.client.Patch(ctx, s.job, client.MergeFrom(before), client.FieldOwner(resources.FieldOwner)); err != nil {
-		return fmt.Errorf("change the Job: %w", err)
+		return writeError(kindOf(s.job), err)
 	}
 	return nil
 }
@@ -253,7 +258,7 @@ func (r *OutboxReplayReconciler) beginAgain(ctx context.Context, s *replayScope)
 func (r *OutboxReplayReconciler) deleteJob(ctx context.Context, job *batchv1.Job) error {
 	err := r.client.Delete(ctx, job, client.Preconditions{UID: &job.UID}, client.PropagationPolicy(metav1.DeletePropagationBackground))
 	if client.IgnoreNotFound(err) != nil {
-		return applyError(child{kind: kindOf(job)}, err)
+		return writeError(kindOf(job), err)
 	}
 	return nil
 }

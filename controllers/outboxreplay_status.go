@@ -70,7 +70,7 @@ func (s *replayScope) verdict() verdict {
 	case errors.As(s.problem, &waiting):
 		return verdict{onItsWay, waiting.reason, waiting.message}
 	case s.problem != nil:
-		return verdict{onItsWay, reasonRetrying, "the last pass failed and is tried again: see the operator's log"}
+		return verdict{onItsWay, reasonRetrying, aboutRetry(s.problem)}
 	case s.hasEnded():
 		return s.ended()
 	case s.replay.Spec.Suspend && s.job != nil && s.job.Status.Active > 0:
@@ -79,6 +79,8 @@ func (s *replayScope) verdict() verdict {
 		return verdict{paused, reasonSuspended, "spec.suspend is true: what is done stays done, and false goes on with the rest"}
 	case s.job != nil && isSuspended(s.job):
 		return verdict{onItsWay, reasonStarting, fmt.Sprintf("somebody else has suspended Job %q, as a queue for Jobs does: the replay goes on when they let it", s.job.Name)}
+	case s.refusal != "":
+		return verdict{onItsWay, reasonPodsRefused, s.refusal}
 	case s.progress != nil && s.progress.Waiting != nil:
 		return s.waits(*s.progress.Waiting)
 	case s.progress == nil && (s.job == nil || s.job.Status.Ready == nil || *s.job.Status.Ready == 0):

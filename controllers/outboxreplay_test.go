@@ -441,6 +441,7 @@ func TestThePageOfRepairsHasEveryReason(t *testing.T) {
 	reasons := []string{
 		reasonRelayMissing, reasonStarting, reasonRunning, reasonDryRun, reasonReplayed, reasonDeadlineExceeded, reasonReplayFailed,
 		reasonNotRecorded, reasonChildTerminating, reasonRetrying, reasonSuspending, reasonSuspended, reasonForeignObject, reasonChildRejected, reasonSettingsInvalid,
+		reasonPodsRefused, reasonUndecodable,
 	}
 	for _, a := range replayAdvice {
 		reasons = append(reasons, a.reason)

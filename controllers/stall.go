@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
@@ -31,6 +32,13 @@ func (r *OutboxReplayReconciler) stall(ctx context.Context, replay *v1alpha1.Out
 		return nil
 	}
 	return writeStalled(ctx, r.client, r.events, replay, replay.Status.Conditions, problem)
+}
+
+func retryStalled(err error) (reconcile.Result, error) {
+	if err != nil {
+		return reconcile.Result{Priority: new(0)}, err
+	}
+	return reconcile.Result{RequeueAfter: retryBlocked, Priority: new(0)}, nil
 }
 
 func stalledConditions(object client.Object, problem *blockedError) []metav1.Condition {

@@ -2,7 +2,6 @@ package controllers
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	applyappsv1 "k8s.io/client-go/applyconfigurations/apps/v1"
@@ -101,7 +100,7 @@ func (r *OutboxRelayReconciler) applySize(ctx context.Context, s *scope) error {
 	sized := s.deployment.DeepCopy()
 	sized.Spec.Replicas = new(s.decision.Desired)
 	if err := r.client.Patch(ctx, sized, client.MergeFrom(s.deployment), client.FieldOwner(resources.FieldOwner)); err != nil {
-		return fmt.Errorf("change the size of Deployment: %w", err)
+		return writeError(kindOf(sized), err)
 	}
 	s.deployment = sized
 	return nil
