@@ -70,12 +70,13 @@ func (r *OutboxRelayReconciler) applyPodMonitor(ctx context.Context, s *scope) e
 	if last := s.track.monitoring; last != nil && last.intent == intent && (!wanted || s.now.Unix()-last.at < int64(safetyNet.Seconds())) {
 		return nil
 	}
+	s.track.monitoring = nil
 	err := r.makeSureOf(ctx, s.relay, monitor, wanted)
 	if meta.IsNoMatchError(err) && !wanted {
 		err = nil
 	}
 	switch {
-	case meta.IsNoMatchError(err):
+	case meta.IsNoMatchError(err), apierrors.IsNotFound(err): // The client remembers a kind whose CRD was removed.
 		return &blockedError{
 			reasonPodMonitorUnknown,
 			"the cluster has no kind PodMonitor: install the Prometheus operator, or leave spec.podMonitor out; the relays run all the same",

@@ -137,6 +137,17 @@ func TestAPodMonitorComesAndGoesWithTheSpec(t *testing.T) {
 		return o.Status.ObservedGeneration == o.Generation && w.conditionOf(o, v1alpha1.ConditionStalled) == nil
 	})
 
+	w.orphan(monitor)
+	o := w.change(func(s *v1alpha1.OutboxRelaySpec) { s.PodMonitor.IntervalSeconds = 20 })
+	require.Eventually(t, func() bool { return w.child(monitor) && metav1.IsControlledBy(monitor, o) }, patience, pause)
+
+	require.NoError(t, definitions.Delete(t.Context(), podMonitors()))
+	require.Eventually(t, func() bool { return !served() }, patience, pause)
+	w.change(func(s *v1alpha1.OutboxRelaySpec) { s.PodMonitor.IntervalSeconds = 30 })
+	w.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, reasonPodMonitorUnknown)
+	require.NoError(t, definitions.Create(t.Context(), podMonitors()))
+	require.Eventually(t, func() bool { return w.child(monitor) }, patience, pause)
+
 	w.change(func(s *v1alpha1.OutboxRelaySpec) { s.PodMonitor = v1alpha1.PodMonitor{} })
 	require.Eventually(t, func() bool { return !w.child(monitor) }, patience, pause)
 }
