@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"encoding/pem"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -16,6 +17,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
@@ -133,4 +135,22 @@ func (w *world) refuseDeployments(refused func(appsv1.Deployment) bool) {
 	probe := w.theirDeployment("probe")
 	probe.Spec.Template.Spec.Containers[0].Image = "refused"
 	require.Eventually(w, func() bool { return admin.Create(w.Context(), probe, client.DryRunAll) != nil }, patience, pause)
+}
+
+func TestPausedRolloutIsNamed(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.create(w.outbox())
+	w.startOperator()
+	w.deployed(1)
+	setPaused := func(paused bool) {
+		require.NoError(t, admin.Patch(t.Context(), w.deployment(), client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"paused":%t}}`, paused))))
+	}
+	const advice = "rollout resume deployment/orders-relay"
+	setPaused(true)
+	w.waitForText(v1alpha1.ConditionReady, reasonRelaysRunning, advice)
+	w.change(func(s *v1alpha1.OutboxRelaySpec) { s.BatchSize = 7 })
+	w.waitForText(v1alpha1.ConditionReconciling, reasonRolloutPaused, advice)
+	setPaused(false)
+	w.waitFor(v1alpha1.ConditionReconciling, metav1.ConditionTrue, reasonRolloutInProgress)
 }

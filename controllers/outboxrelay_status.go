@@ -26,6 +26,7 @@ const (
 	reasonRelaysNotReady    = "RelaysNotReady"
 	reasonPodsRefused       = "PodsRefused"
 	reasonRolloutInProgress = "RolloutInProgress"
+	reasonRolloutPaused     = "RolloutPaused"
 	reasonRetrying          = "Retrying"
 	reasonNotReported       = "NotReported"
 	reasonReachable         = "Reachable"
@@ -245,6 +246,8 @@ func (s *scope) setReconciling(status *v1alpha1.OutboxRelayStatus) {
 		set(reasonRetrying, aboutRetry(s.problem))
 	case s.relay.Spec.Suspend && !s.isSuspended():
 		set(reasonSuspending, s.aboutSuspension())
+	case s.isHeldByPause():
+		set(reasonRolloutPaused, rolloutPaused(s.deployment))
 	case s.waitsForRelaysOfBefore():
 		set(reasonRelaysOfBefore, aboutTable(&s.relay.Spec, finding{code: report.RelaysOfBefore}))
 	case s.relay.Spec.Suspend || isRolledOut(s.deployment, s.track.templateGeneration):
@@ -254,6 +257,15 @@ func (s *scope) setReconciling(status *v1alpha1.OutboxRelayStatus) {
 	default:
 		set(reasonRolloutInProgress, "the relays are being replaced by ones of the current template")
 	}
+}
+
+func (s *scope) isHeldByPause() bool {
+	return s.deployment != nil && s.deployment.Spec.Paused && !s.relay.Spec.Suspend && !isRolledOut(s.deployment, s.track.templateGeneration)
+}
+
+func rolloutPaused(deployment *appsv1.Deployment) string {
+	return fmt.Sprintf("the rollout is paused, so changes do not reach the relays: run kubectl -n %s rollout resume deployment/%s",
+		deployment.Namespace, deployment.Name)
 }
 
 // isRolledOut does not ask whether the size is reached, or even noticed: a
@@ -305,6 +317,9 @@ func aboutRunning(deployment *appsv1.Deployment) string {
 	message := "relays are running"
 	if arePodsRefused(deployment) {
 		message += "; " + podsRefused(deployment)
+	}
+	if deployment.Spec.Paused {
+		message += "; " + rolloutPaused(deployment)
 	}
 	return message
 }
