@@ -8,6 +8,15 @@ use_test_flags
 export GOGC=400
 : "${CONTROLLER_GEN:=go tool -modfile=hack/tools/go.mod controller-gen}"
 
+# No marker reaches the values of a corev1.ResourceList.
+replace_quantity_schema() {
+	awk 'NR == FNR { if (!/^#/) schema[++lines] = $0; next }
+		/^ *anyOf:$/ { indent = $0; sub(/anyOf:/, "", indent); for (i = 1; i <= lines; i++) print indent schema[i] }
+		/^ *anyOf:$/, /x-kubernetes-int-or-string/ { next }
+		{ print }' hack/quantity-schema.yaml "$1" >"$1.new"
+	mv "$1.new" "$1"
+}
+
 # shellcheck disable=SC2086 # CONTROLLER_GEN may be several words.
 {
 	$CONTROLLER_GEN object paths=./api/...
@@ -18,4 +27,5 @@ export GOGC=400
 	$CONTROLLER_GEN rbac:roleName=relayfleet-manager,fileName=zz_generated.roles.yaml \
 		paths=./cmd/... output:rbac:dir=config/install/rbac
 }
+replace_quantity_schema config/install/crd/outbox.relayfleet.io_outboxrelays.yaml
 go -C hack/licences run .

@@ -142,19 +142,16 @@ type Toleration struct {
 	TolerationSeconds *int64 `json:"tolerationSeconds,omitempty"`
 }
 
-// Resources are a container's, by name of the resource. The schema's pattern of a
-// quantity takes what Go cannot read, or reads for minutes: one such object would keep
-// the operator from reading any. So exponents are short here.
+// Resources are a container's, by name of the resource. hack/quantity-schema.yaml
+// validates the quantities.
 type Resources struct {
 	// requests are what the scheduler sets aside. Unset: 100m CPU, 128Mi memory.
 	// +kubebuilder:validation:MaxProperties=5
-	// +kubebuilder:validation:XValidation:rule="self.all(name, type(self[name]) == int ? self[name] >= 0 : !self[name].matches('-|[eE]...') && isQuantity(self[name]))",message="write a quantity as 500m, 2 or 1Gi"
 	// +optional
 	Requests corev1.ResourceList `json:"requests,omitempty"`
 
 	// limits are what the container cannot exceed. Unset: 512Mi memory.
 	// +kubebuilder:validation:MaxProperties=5
-	// +kubebuilder:validation:XValidation:rule="self.all(name, type(self[name]) == int ? self[name] >= 0 : !self[name].matches('-|[eE]...') && isQuantity(self[name]))",message="write a quantity as 500m, 2 or 1Gi"
 	// +optional
 	Limits corev1.ResourceList `json:"limits,omitempty"`
 }
