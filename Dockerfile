@@ -4,7 +4,8 @@
 # BASE is what the image stands on. The binary is static and needs nothing.
 ARG BASE=scratch
 
-FROM golang:1.26 AS build
+# Go cross-compiles, so `docker buildx build --platform linux/amd64,linux/arm64` needs no emulator.
+FROM --platform=${BUILDPLATFORM:-linux} golang:1.26 AS build
 ARG VERSION=v0.0.0-dev
 ARG TARGETOS=linux
 ARG TARGETARCH

@@ -46,6 +46,7 @@ func newManager() *cobra.Command {
 	o := &f.options
 	c.Flags().DurationVar(&o.PollInterval, "poll-interval", 15*time.Second, "how often relays are asked for their report; at least 5s")
 	c.Flags().StringVar(&o.RelayImage, "relay-image", "", "the relays' image (default: that of the manager's own pod)")
+	c.Flags().StringSliceVar(&o.RelayPullSecrets, "relay-image-pull-secrets", nil, "Secrets, in the namespace of each fleet, that all relays pull their image with")
 	c.Flags().BoolVar(&o.LeaderElection, "leader-elect", false, "let one of several managers work at a time")
 	c.Flags().StringSliceVar(&o.Namespaces, "namespaces", nil, "the namespaces to work in (default: all)")
 	c.Flags().IntVar(&o.Limits.Fleets, "max-relays-per-namespace", 0, "how many OutboxRelays of one namespace get relays, the oldest first; 0: all")

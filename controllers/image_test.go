@@ -63,3 +63,33 @@ func TestAnImageThatIsTooOldForTheSpec(t *testing.T) {
 	w.change(func(s *v1alpha1.OutboxRelaySpec) { s.Image, s.BatchSize = "", 7 })
 	w.wait("no Stalled any more", func(o *v1alpha1.OutboxRelay) bool { return w.conditionOf(o, v1alpha1.ConditionStalled) == nil })
 }
+
+func TestPodsGetPlatformAndPullSecretsOfTheInstallation(t *testing.T) {
+	t.Parallel()
+	w := newReplays(t)
+	template := managerTemplate(t)
+	template.Spec.NodeSelector[corev1.LabelArchStable] = "arm64"
+	manager := w.podOf(template)
+	w.create(w.outbox(func(o *v1alpha1.OutboxRelay) {
+		o.Spec.Pod.ImagePullSecrets = []v1alpha1.ObjectReference{{Name: "team"}, {Name: "both"}}
+	}))
+	w.startOperator(func(o *Options) {
+		o.RelayImage, o.Pod, o.RelayPullSecrets = "", client.ObjectKeyFromObject(manager), []string{"both", "installation"}
+	})
+	w.deployed(1)
+	platform := map[string]string{corev1.LabelOSStable: "linux", corev1.LabelArchStable: "arm64"}
+	require.Equal(t, platform, manager.Spec.NodeSelector)
+	for _, pod := range []corev1.PodSpec{w.deployment().Spec.Template.Spec, w.job("again-dry-run", "").Spec.Template.Spec} {
+		require.Equal(t, platform, pod.NodeSelector)
+		require.Equal(t, []corev1.LocalObjectReference{{Name: "team"}, {Name: "both"}, {Name: "installation"}}, pod.ImagePullSecrets)
+	}
+	w.world.change(func(s *v1alpha1.OutboxRelaySpec) { s.Image = "pinned" })
+	w.wait("the pinned image", func(o *v1alpha1.OutboxRelay) bool { return o.Status.Image == "pinned" })
+	require.Equal(t, map[string]string{corev1.LabelOSStable: "linux"}, w.deployment().Spec.Template.Spec.NodeSelector)
+}
+
+func TestInvalidPullSecretNameIsRefused(t *testing.T) {
+	t.Parallel()
+	_, err := findRelayImage(t.Context(), admin, Options{RelayImage: "image", RelayPullSecrets: []string{"shop/registry"}})
+	require.ErrorContains(t, err, `--relay-image-pull-secrets has "shop/registry"`)
+}

@@ -48,6 +48,8 @@ type Options struct {
 	PollInterval time.Duration
 	// RelayImage is the relays' image; empty: that of the pod named by Pod.
 	RelayImage string
+	// RelayPullSecrets name Secrets, in the namespace of each fleet, that all relays pull with.
+	RelayPullSecrets []string
 	// Pod is the manager's own pod.
 	Pod types.NamespacedName
 	// OutOfCluster says that the manager connects through a kubeconfig file.
@@ -116,10 +118,9 @@ func NewManager(ctx context.Context, config *rest.Config, o Options) (manager.Ma
 	if err := m.AddReadyzCheck("cache", cacheSynced(m.GetCache())); err != nil {
 		return nil, fmt.Errorf("readiness: %w", err)
 	}
-	if o.RelayImage == "" {
-		if o.RelayImage, err = ownImage(ctx, m.GetAPIReader(), o.Pod); err != nil {
-			return nil, err
-		}
+	image, err := findRelayImage(ctx, m.GetAPIReader(), o)
+	if err != nil {
+		return nil, err
 	}
 	if o.Reader == nil {
 		o.Reader = backlog.NewHTTPReader()
@@ -131,7 +132,7 @@ func NewManager(ctx context.Context, config *rest.Config, o Options) (manager.Ma
 	if err != nil {
 		return nil, err
 	}
-	return m, errors.Join(addOutboxRelays(ctx, m, o, lands), addOutboxReplays(m, o, lands), addUndecodableObjects(ctx, m, o))
+	return m, errors.Join(addOutboxRelays(ctx, m, o, lands, image), addOutboxReplays(m, o, lands, image), addUndecodableObjects(ctx, m, o))
 }
 
 func managerOptions(scheme *runtime.Scheme, o Options) manager.Options {
@@ -193,7 +194,7 @@ func addTerritory(m manager.Manager, o Options) (*territory.Territory, error) {
 	return lands, nil
 }
 
-func addOutboxRelays(ctx context.Context, m manager.Manager, o Options, lands *territory.Territory) error {
+func addOutboxRelays(ctx context.Context, m manager.Manager, o Options, lands *territory.Territory, image relayImage) error {
 	if o.Upgrades < 1 {
 		return fmt.Errorf("%d upgrades at once: the least is 1", o.Upgrades)
 	}
@@ -229,7 +230,7 @@ func addOutboxRelays(ctx context.Context, m manager.Manager, o Options, lands *t
 		metrics: fleets,
 		limits:  o.Limits, territory: lands,
 		upgrades: upgrades.NewQueue(o.Upgrades, fleetsIn(m.GetClient(), lands)),
-		image:    o.RelayImage, namespace: cmp.Or(o.Pod.Namespace, installNamespace),
+		image:    image, namespace: cmp.Or(o.Pod.Namespace, installNamespace),
 		now: time.Now,
 	}
 	return r.watch(m, o)

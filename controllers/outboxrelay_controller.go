@@ -56,7 +56,7 @@ type OutboxRelayReconciler struct {
 	territory *territory.Territory
 	upgrades  *upgrades.Queue
 	// image is the relays' image where the resource names none.
-	image string
+	image relayImage
 	// namespace is the operator's own.
 	namespace string
 	now       func() time.Time
@@ -225,7 +225,8 @@ func (r *OutboxRelayReconciler) applySettings(ctx context.Context, s *scope) err
 }
 
 func (r *OutboxRelayReconciler) applyDeployment(ctx context.Context, s *scope) error {
-	fleet := resources.Fleet{Replicas: s.decision.Desired, Image: r.imageOf(s.relay), Settings: s.settings.Name, ReplaceAtOnce: s.hasAdoptedRelays}
+	fleet := r.image.fleet(s.relay, s.settings)
+	fleet.Replicas, fleet.ReplaceAtOnce = s.decision.Desired, s.hasAdoptedRelays
 	wanted := resources.Deployment(s.relay, fleet)
 	if now, err := r.takeTurn(ctx, s, wanted); err != nil {
 		return err
@@ -256,13 +257,6 @@ func (r *OutboxRelayReconciler) endRelays(ctx context.Context, s *scope) error {
 	}
 	s.decision = scaling.Suspend()
 	return r.applySize(ctx, s)
-}
-
-func (r *OutboxRelayReconciler) imageOf(relay *v1alpha1.OutboxRelay) string {
-	if relay.Spec.Image != "" {
-		return relay.Spec.Image
-	}
-	return r.image
 }
 
 // removeOldSettings keeps the newest few, to which somebody may roll back. While a

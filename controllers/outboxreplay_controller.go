@@ -53,7 +53,7 @@ type OutboxReplayReconciler struct {
 	// territory says in which namespaces the operator works.
 	territory *territory.Territory
 	// image is the relays' image where the relay names none.
-	image string
+	image relayImage
 	// interval is the time between two questions to a replay.
 	interval time.Duration
 	now      func() time.Time
@@ -83,14 +83,14 @@ type replayScope struct {
 	outdated bool
 }
 
-func addOutboxReplays(m manager.Manager, o Options, lands *territory.Territory) error {
+func addOutboxReplays(m manager.Manager, o Options, lands *territory.Territory, image relayImage) error {
 	r := &OutboxReplayReconciler{
 		client:  m.GetClient(),
 		applier: &applier{client: m.GetClient(), live: m.GetAPIReader(), written: map[child]written{}},
 		reader:  o.Reader, questions: make(chan struct{}, max(1, o.Workers/2)),
 		events: newRecorder(m),
 		memory: newMemory[replayTrack](),
-		image:  o.RelayImage, territory: lands,
+		image:  image, territory: lands,
 		interval: o.PollInterval, now: time.Now,
 	}
 	err := builder.ControllerManagedBy(m).
@@ -305,7 +305,7 @@ func (r *OutboxReplayReconciler) start(ctx context.Context, s *replayScope) erro
 // wantedJob is the Job that the relay and the replay ask for now, and what tells its
 // template from others.
 func (r *OutboxReplayReconciler) wantedJob(s *replayScope, rendered resources.Settings) (*applybatchv1.JobApplyConfiguration, string, error) {
-	job := resources.ReplayJob(s.relay, s.replay, cmp.Or(s.relay.Spec.Image, r.image), rendered)
+	job := resources.ReplayJob(s.relay, s.replay, r.image.fleet(s.relay, rendered))
 	template, err := hashOf(job.Spec.Template)
 	return job, template, err
 }

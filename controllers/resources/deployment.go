@@ -48,6 +48,10 @@ type Fleet struct {
 	Replicas int32
 	// Image is the relays' image.
 	Image string
+	// Architecture is the only one that Image runs on; empty: any.
+	Architecture string
+	// PullSecrets are the installation's, in addition to those of the spec.
+	PullSecrets []string
 	// Settings is the name of their ConfigMap.
 	Settings string
 	// ReplaceAtOnce ends the old relays without waiting for a new one to be ready.
@@ -96,11 +100,24 @@ func pod(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecApplyConf
 			WithSeccompProfile(applycorev1.SeccompProfile().WithType(corev1.SeccompProfileTypeRuntimeDefault))).
 		WithContainers(container(relay, fleet)).
 		WithVolumes(volumes(relay, fleet)...)
-	for _, secret := range relay.Spec.Pod.ImagePullSecrets {
-		spec.WithImagePullSecrets(applycorev1.LocalObjectReference().WithName(secret.Name))
+	for _, name := range pullSecrets(relay, fleet) {
+		spec.WithImagePullSecrets(applycorev1.LocalObjectReference().WithName(name))
 	}
 	schedule(spec, relay, fleet)
 	return spec
+}
+
+// pullSecrets names each Secret once: server-side apply refuses duplicates.
+func pullSecrets(relay *v1alpha1.OutboxRelay, fleet Fleet) (names []string) {
+	for _, secret := range relay.Spec.Pod.ImagePullSecrets {
+		names = append(names, secret.Name)
+	}
+	for _, name := range fleet.PullSecrets {
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 func volumes(relay *v1alpha1.OutboxRelay, fleet Fleet) []*applycorev1.VolumeApplyConfiguration {

@@ -115,7 +115,7 @@ func ReplayConfigMap(replay *v1alpha1.OutboxReplay, s Settings) *applycorev1.Con
 // ReplayJob runs a replay with the image and the database files of its relay. A new
 // pod comes only after the one of before has ended; a pod that was evicted, or ended
 // because the Job was suspended, is no failure.
-func ReplayJob(relay *v1alpha1.OutboxRelay, replay *v1alpha1.OutboxReplay, image string, s Settings) *applybatchv1.JobApplyConfiguration {
+func ReplayJob(relay *v1alpha1.OutboxRelay, replay *v1alpha1.OutboxReplay, fleet Fleet) *applybatchv1.JobApplyConfiguration {
 	onExit := func(action batchv1.PodFailurePolicyAction, status int32) *applybatchv1.PodFailurePolicyRuleApplyConfiguration {
 		return applybatchv1.PodFailurePolicyRule().WithAction(action).WithOnExitCodes(
 			applybatchv1.PodFailurePolicyOnExitCodesRequirement().WithContainerName(ReplayContainer).
@@ -139,7 +139,7 @@ func ReplayJob(relay *v1alpha1.OutboxRelay, replay *v1alpha1.OutboxReplay, image
 				WithLabels(labels.Merge(values(relay.Spec.Pod.Labels),
 					labels.Merge(replayLabels(replay), labels.Set{LabelResource: string(replay.UID)}))).
 				WithAnnotations(values(relay.Spec.Pod.Annotations)).
-				WithSpec(replayPod(relay, Fleet{Image: image, Settings: s.Name}))))
+				WithSpec(replayPod(relay, fleet))))
 }
 
 // replayPod is the pod of a relay without what only a relay needs: the broker, metrics,

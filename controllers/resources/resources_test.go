@@ -137,7 +137,7 @@ func TestReplaysAreAsInTheGoldenFiles(t *testing.T) {
 			require.Equal(t, asked.Spec.Execute, request.Execute)
 			require.Equal(t, ReplayRequest(asked), hex.EncodeToString(request.Request(read.Fleet)),
 				"the operator and the replay must mean the same record")
-			golden(t, "replay-"+name, ReplayConfigMap(asked, s), ReplayJob(r, asked, "registry.example.com/relayfleet:v1", s))
+			golden(t, "replay-"+name, ReplayConfigMap(asked, s), ReplayJob(r, asked, Fleet{Image: "registry.example.com/relayfleet:v1", Settings: s.Name}))
 		})
 	}
 }

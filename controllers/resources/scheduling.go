@@ -33,9 +33,11 @@ func schedule(spec *applycorev1.PodSpecApplyConfiguration, relay *v1alpha1.Outbo
 			WithLabelSelector(applymetav1.LabelSelector().WithMatchLabels(peers)))
 	}
 	wanted := relay.Spec.Pod.Scheduling
-	if len(wanted.NodeSelector) > 0 {
-		spec.WithNodeSelector(values(wanted.NodeSelector))
+	platform := labels.Set{corev1.LabelOSStable: string(corev1.Linux)}
+	if fleet.Architecture != "" {
+		platform[corev1.LabelArchStable] = fleet.Architecture
 	}
+	spec.WithNodeSelector(labels.Merge(platform, values(wanted.NodeSelector)))
 	if wanted.PriorityClassName != "" {
 		spec.WithPriorityClassName(wanted.PriorityClassName)
 	}

@@ -30,6 +30,8 @@ spec:
         runAsNonRoot: true
         seccompProfile:
           type: RuntimeDefault
+      nodeSelector:
+        kubernetes.io/os: linux
       topologySpreadConstraints:
       - topologyKey: kubernetes.io/hostname
         maxSkew: 1

@@ -1,0 +1,2 @@
+resources: [../../../namespaced]
+components: [../../private-registry]
