@@ -19,13 +19,11 @@ import (
 )
 
 // What a manager needs wherever it works: its own pod, which names the relays' image,
-// the lease of the leader, and whom to ask who may read metrics.
+// and the lease of the leader.
 //
 // +kubebuilder:rbac:groups="",resources=pods,verbs=get,namespace=relayfleet-system
 // +kubebuilder:rbac:groups="",resources=events,verbs=create;patch,namespace=relayfleet-system
 // +kubebuilder:rbac:groups=coordination.k8s.io,resources=leases,verbs=get;create;update,namespace=relayfleet-system
-// +kubebuilder:rbac:groups=authentication.k8s.io,resources=tokenreviews,verbs=create,roleName=relayfleet-metrics-authentication
-// +kubebuilder:rbac:groups=authorization.k8s.io,resources=subjectaccessreviews,verbs=create,roleName=relayfleet-metrics-authentication
 
 type managerFlags struct {
 	options    controllers.Options

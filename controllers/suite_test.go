@@ -109,18 +109,12 @@ func runSuite(m *testing.M) (code int, err error) {
 // installation is the account that the manager of an installation runs as, once the
 // roles and bindings of a folder of config are applied. Its managers have exactly those.
 func installation(ctx context.Context, folder string) (*rest.Config, error) {
-	kubectl := exec.CommandContext(ctx, filepath.Join(os.Getenv("KUBEBUILDER_ASSETS"), "kubectl"), "kustomize", "../config/"+folder)
-	kubectl.Stderr = os.Stderr
-	manifests, err := kubectl.Output()
+	objects, err := render(ctx, folder)
 	if err != nil {
-		return nil, fmt.Errorf("render %s: %w", folder, err)
+		return nil, err
 	}
 	account := ""
-	for document := range strings.SplitSeq(string(manifests), "\n---\n") {
-		var object unstructured.Unstructured
-		if err := yaml.Unmarshal([]byte(document), &object); err != nil {
-			return nil, err
-		}
+	for _, object := range objects {
 		switch object.GetKind() {
 		case "ServiceAccount":
 			account = "system:serviceaccount:" + object.GetNamespace() + ":" + object.GetName()
@@ -133,6 +127,24 @@ func installation(ctx context.Context, folder string) (*rest.Config, error) {
 	config := rest.CopyConfig(adminConfig)
 	config.Impersonate.UserName = account
 	return config, nil
+}
+
+// render returns the objects of a folder of config.
+func render(ctx context.Context, folder string) (objects []unstructured.Unstructured, err error) {
+	kubectl := exec.CommandContext(ctx, filepath.Join(os.Getenv("KUBEBUILDER_ASSETS"), "kubectl"), "kustomize", "../config/"+folder)
+	kubectl.Stderr = os.Stderr
+	manifests, err := kubectl.Output()
+	if err != nil {
+		return nil, fmt.Errorf("render %s: %w", folder, err)
+	}
+	for document := range strings.SplitSeq(string(manifests), "\n---\n") {
+		var object unstructured.Unstructured
+		if err := yaml.Unmarshal([]byte(document), &object); err != nil {
+			return nil, err
+		}
+		objects = append(objects, object)
+	}
+	return objects, nil
 }
 
 // world is a namespace with an operator of its own in it.

@@ -4,10 +4,8 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: relayfleet-system
 resources:
-- crd
-- rbac
-- rbac/everywhere
-- manager
+- shared
+- operator
 images:
 - name: relayfleet
   newName: relayfleet

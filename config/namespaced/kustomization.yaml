@@ -2,10 +2,10 @@
 # `shop`; for more, copy folder shop, and name them here and in the argument.
 # Managers in namespaces of their own can stand side by side, as long as none works where
 # another does: copy this folder, and change both names in manager/.
+# Apply config/install/shared first. It is not listed here, so that deleting this folder leaves other installations alone.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
-- ../install/crd
 - manager
 - shop
 patches:

@@ -4,4 +4,3 @@ resources:
 - serviceaccount.yaml
 - zz_generated.roles.yaml
 - bindings.yaml
-- users.yaml

@@ -1,0 +1,48 @@
+package controllers
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// rendered returns the objects of a folder of config, by kind, namespace and name.
+func rendered(t *testing.T, folder string) map[string]unstructured.Unstructured {
+	t.Helper()
+	objects, err := render(t.Context(), folder)
+	require.NoError(t, err)
+	byName := map[string]unstructured.Unstructured{}
+	for _, object := range objects {
+		byName[object.GetKind()+" "+client.ObjectKeyFromObject(&object).String()] = object
+	}
+	return byName
+}
+
+// `kubectl delete -k` deletes exactly what a folder renders.
+func TestInstallationsHaveNoObjectInCommon(t *testing.T) {
+	t.Parallel()
+	folders := map[string]string{}
+	for _, folder := range []string{"install/shared", "install/operator", "namespaced"} {
+		for name, object := range rendered(t, folder) {
+			require.Empty(t, folders[name], "%s is in %s too", name, folder)
+			folders[name] = folder
+			if folder == "namespaced" {
+				require.Contains(t, name, "shop", "a copy for another namespace would share it")
+			}
+			if object.GetKind() == "CustomResourceDefinition" {
+				require.Equal(t, "install/shared", folder)
+			}
+		}
+	}
+	require.NotContains(t, folders, "Namespace /shop")
+	require.Equal(t, "install/shared", folders["ClusterRole /relayfleet-metrics-authentication"])
+}
+
+func TestPrivateRegistryAddon(t *testing.T) {
+	t.Parallel()
+	manager := rendered(t, "addons/testdata/private-registry")["Deployment relayfleet-shop/relayfleet-manager"].Object
+	require.Equal(t, "relayfleet-registry", at(manager, "spec.template.spec.imagePullSecrets.name"))
+	require.Contains(t, at(manager, "spec.template.spec.containers.args"), "--relay-image-pull-secrets=relayfleet-registry")
+}
