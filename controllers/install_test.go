@@ -1,11 +1,15 @@
 package controllers
 
 import (
+	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	utilversion "k8s.io/apimachinery/pkg/util/version"
+	"k8s.io/client-go/discovery"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
 )
 
 // rendered returns the objects of a folder of config, by kind, namespace and name.
@@ -45,4 +49,22 @@ func TestPrivateRegistryAddon(t *testing.T) {
 	manager := rendered(t, "addons/testdata/private-registry")["Deployment relayfleet-shop/relayfleet-manager"].Object
 	require.Equal(t, "relayfleet-registry", at(manager, "spec.template.spec.imagePullSecrets.name"))
 	require.Contains(t, at(manager, "spec.template.spec.containers.args"), "--relay-image-pull-secrets=relayfleet-registry")
+}
+
+func TestSupportedVersionsAreTheTestedOnes(t *testing.T) {
+	t.Parallel()
+	var supported map[string]struct{ Oldest, Newest string }
+	require.NoError(t, yaml.UnmarshalStrict(must(os.ReadFile("../config/supported-versions.yaml")), &supported))
+	oldest, newest := supported["kubernetes"].Oldest, supported["kubernetes"].Newest
+	for file, pattern := range map[string]string{
+		"hack/fetch":                   `kubernetes\)\s+version=` + oldest + `\.`,
+		"hack/tools/kubernetes/go.mod": `k8s.io/kubernetes v` + newest + `\.`,
+		"docs/operate/install.md":      "Kubernetes " + oldest + " to " + newest,
+	} {
+		require.Regexp(t, pattern, string(must(os.ReadFile("../"+file))), file)
+	}
+	server, err := discovery.NewDiscoveryClientForConfigOrDie(adminConfig).ServerVersion()
+	require.NoError(t, err)
+	running := utilversion.MustParseGeneric(server.GitVersion).WithPatch(0)
+	require.False(t, running.LessThan(utilversion.MustParseGeneric(oldest)) || running.GreaterThan(utilversion.MustParseGeneric(newest)), server.GitVersion)
 }
