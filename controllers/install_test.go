@@ -1,10 +1,13 @@
 package controllers
 
 import (
+	"fmt"
 	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	authorizationv1 "k8s.io/api/authorization/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	utilversion "k8s.io/apimachinery/pkg/util/version"
 	"k8s.io/client-go/discovery"
@@ -67,4 +70,37 @@ func TestSupportedVersionsAreTheTestedOnes(t *testing.T) {
 	require.NoError(t, err)
 	running := utilversion.MustParseGeneric(server.GitVersion).WithPatch(0)
 	require.False(t, running.LessThan(utilversion.MustParseGeneric(oldest)) || running.GreaterThan(utilversion.MustParseGeneric(newest)), server.GitVersion)
+}
+
+func TestPrometheusAddonGrantsScrapingAndDiscovery(t *testing.T) {
+	t.Parallel()
+	_, err := installation(t.Context(), "addons/prometheus")
+	require.NoError(t, err)
+	requireAllowed := func(spec authorizationv1.SubjectAccessReviewSpec) {
+		require.Eventually(t, func() bool {
+			review := &authorizationv1.SubjectAccessReview{Spec: spec}
+			return admin.Create(t.Context(), review) == nil && review.Status.Allowed
+		}, patience, pause, spec.String())
+	}
+	objects := rendered(t, "addons/prometheus")
+	monitor := objects["ServiceMonitor relayfleet-system/relayfleet-manager"].Object
+	require.NotContains(t, fmt.Sprint(monitor), "File", "OpenShift refuses a monitor that reads a file")
+	token := objects[fmt.Sprint("Secret relayfleet-system/", at(monitor, "spec.endpoints.authorization.credentials.name"))]
+	account := token.GetAnnotations()[corev1.ServiceAccountNameKey]
+	require.Contains(t, objects, "ServiceAccount relayfleet-system/"+account)
+	requireAllowed(authorizationv1.SubjectAccessReviewSpec{
+		User:                  "system:serviceaccount:relayfleet-system:" + account,
+		NonResourceAttributes: &authorizationv1.NonResourceAttributes{Verb: "get", Path: "/metrics"},
+	})
+	for _, target := range []authorizationv1.ResourceAttributes{
+		{Namespace: "shop", Resource: "pods"},
+		{Namespace: installNamespace, Resource: "services"},
+		{Namespace: installNamespace, Resource: "endpoints"},
+		{Namespace: installNamespace, Resource: "endpointslices", Group: "discovery.k8s.io"},
+	} {
+		for _, verb := range []string{"list", "watch"} {
+			target.Verb = verb
+			requireAllowed(authorizationv1.SubjectAccessReviewSpec{User: "system:serviceaccount:monitoring:prometheus-k8s", ResourceAttributes: &target})
+		}
+	}
 }

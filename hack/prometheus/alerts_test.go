@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -46,7 +47,7 @@ func TestEveryAlertFiresOnItsSeriesAndNotBesideThem(t *testing.T) {
 	for _, s := range stories {
 		told = append(told, s.Alert)
 		t.Run(s.Alert, func(t *testing.T) {
-			output, err := promtool(t, firing(s.Series, s), firing(s.Quiet))
+			output, err := promtool(t, firing(s.Series, s), firing(s.Quiet), firing(onOpenShift(s.Series), s))
 			require.NoError(t, err, output)
 			requireSummary(t, s)
 		})
@@ -59,10 +60,15 @@ func TestEveryAlertFiresOnItsSeriesAndNotBesideThem(t *testing.T) {
 	require.Equal(t, all, slices.Compact(told), "every alert has its stories, in the order of the rules")
 }
 
+// onOpenShift labels the operator's series as overrideHonorLabels and enforcedNamespaceLabel do.
+func onOpenShift(series string) string {
+	return regexp.MustCompile(`(relayfleet_fleet_\w+\{)namespace=`).ReplaceAllString(series, `${1}namespace="relayfleet-system", exported_namespace=`)
+}
+
 type object = map[string]any
 
 // firstMinutes gives every alert that has fired within two hours, with the minute in which it first did.
-const firstMinutes = `min without (alertstate, severity) (min_over_time(timestamp(ALERTS{alertstate="firing"})[2h:1m])) / 60`
+const firstMinutes = `min without (alertstate, severity, exported_namespace) (min_over_time(timestamp(ALERTS{alertstate="firing"})[2h:1m])) / 60`
 
 // firing is a test for promtool: over these series exactly those alerts fire.
 func firing(series string, expected ...story) object {

@@ -62,7 +62,7 @@ func requireMetrics(t *testing.T, expression string) {
 		}
 		require.NotNil(t, known[name], "no metric %q: %s", name, expression)
 		for _, matcher := range selector {
-			if slices.Contains([]string{model.MetricNameLabel, "namespace"}, matcher.Name) || matcher.Name == "name" && known[name]["name"] == nil {
+			if slices.Contains([]string{model.MetricNameLabel, "namespace", "exported_namespace"}, matcher.Name) || matcher.Name == "name" && known[name]["name"] == nil {
 				continue
 			}
 			require.Contains(t, known[name], matcher.Name, expression)
@@ -112,6 +112,9 @@ func TestTheDashboardAsksForMetricsThatExist(t *testing.T) {
 		}
 		for _, target := range p.Targets {
 			requireMetrics(t, filledIn.Replace(target.Expr))
+			if strings.Contains(target.Expr, "relayfleet_fleet_") {
+				require.Contains(t, target.Expr, "exported_namespace", "where OpenShift has the fleet's namespace")
+			}
 		}
 	}
 	require.NotEmpty(t, ids)

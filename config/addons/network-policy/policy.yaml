@@ -17,6 +17,9 @@ spec:
     - namespaceSelector:
         matchLabels:
           kubernetes.io/metadata.name: monitoring
+    - namespaceSelector:
+        matchLabels:
+          kubernetes.io/metadata.name: openshift-user-workload-monitoring
   egress:
   # The API server. Its address is different in every cluster: name it here with `to` and an ipBlock, if it is fixed.
   - ports:

@@ -7,10 +7,15 @@ metadata:
 spec:
   groups:
   # What the operator knows of each fleet. One leader at a time has these metrics; `max by` spares the change of leaders.
+  # OpenShift moves the fleet's namespace to exported_namespace; label_replace brings it back.
   - name: relayfleet-fleets
     rules:
     - alert: RelayfleetFailedEvents
-      expr: max by (namespace, name) (relayfleet_fleet_failed_rows) > 0
+      expr: |-
+        max by (namespace, exported_namespace, name) (label_replace(
+          relayfleet_fleet_failed_rows,
+          "namespace", "$1", "exported_namespace", "(.+)"
+        )) > 0
       for: 1m
       labels:
         severity: warning
@@ -20,10 +25,11 @@ spec:
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetfailedevents
     - alert: RelayfleetBacklogOverTarget
       expr: |-
-        max by (namespace, name) (
+        max by (namespace, exported_namespace, name) (label_replace(
           relayfleet_fleet_backlog_age_seconds
-          and relayfleet_fleet_backlog_within_target == 0
-        )
+          and relayfleet_fleet_backlog_within_target == 0,
+          "namespace", "$1", "exported_namespace", "(.+)"
+        ))
       for: 15m
       labels:
         severity: warning
@@ -32,7 +38,11 @@ spec:
         description: The backlog has been older than its target for a quarter of an hour, and growing has not helped.
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetbacklogovertarget
     - alert: RelayfleetBacklogOverLimit
-      expr: max by (namespace, name) (relayfleet_fleet_backlog_over_limit) == 1
+      expr: |-
+        max by (namespace, exported_namespace, name) (label_replace(
+          relayfleet_fleet_backlog_over_limit,
+          "namespace", "$1", "exported_namespace", "(.+)"
+        )) == 1
       for: 5m
       labels:
         severity: warning
@@ -41,10 +51,11 @@ spec:
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetbacklogoverlimit
     - alert: RelayfleetNoRelayAnswers
       expr: |-
-        max by (namespace, name) (
+        max by (namespace, exported_namespace, name) (label_replace(
           relayfleet_fleet_backlog_known == 0
-          unless (relayfleet_fleet_database_reachable == 0 or relayfleet_fleet_schema_valid == 0)
-        )
+          unless (relayfleet_fleet_database_reachable == 0 or relayfleet_fleet_schema_valid == 0),
+          "namespace", "$1", "exported_namespace", "(.+)"
+        ))
       for: 10m
       labels:
         severity: warning
@@ -53,7 +64,11 @@ spec:
         description: Events may be published all the same, but nobody knows, and the size of the fleet is held.
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetnorelayanswers
     - alert: RelayfleetDatabaseUnreachable
-      expr: max by (namespace, name) (relayfleet_fleet_database_reachable) == 0
+      expr: |-
+        max by (namespace, exported_namespace, name) (label_replace(
+          relayfleet_fleet_database_reachable,
+          "namespace", "$1", "exported_namespace", "(.+)"
+        )) == 0
       for: 5m
       labels:
         severity: critical
@@ -61,7 +76,11 @@ spec:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: relays cannot use the database'
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetdatabaseunreachable
     - alert: RelayfleetBrokerUnreachable
-      expr: max by (namespace, name) (relayfleet_fleet_broker_reachable) == 0
+      expr: |-
+        max by (namespace, exported_namespace, name) (label_replace(
+          relayfleet_fleet_broker_reachable,
+          "namespace", "$1", "exported_namespace", "(.+)"
+        )) == 0
       for: 5m
       labels:
         severity: critical
@@ -71,10 +90,11 @@ spec:
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetbrokerunreachable
     - alert: RelayfleetNotReady
       expr: |-
-        max by (namespace, name) (
+        max by (namespace, exported_namespace, name) (label_replace(
           relayfleet_fleet_ready == 0
-          unless (relayfleet_fleet_database_reachable == 0 or relayfleet_fleet_broker_reachable == 0)
-        )
+          unless (relayfleet_fleet_database_reachable == 0 or relayfleet_fleet_broker_reachable == 0),
+          "namespace", "$1", "exported_namespace", "(.+)"
+        ))
       for: 15m
       labels:
         severity: critical
@@ -82,7 +102,11 @@ spec:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: no relay can work, or the resource needs a correction'
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetnotready
     - alert: RelayfleetChangeStuck
-      expr: max by (namespace, name) (relayfleet_fleet_reconciling) == 1
+      expr: |-
+        max by (namespace, exported_namespace, name) (label_replace(
+          relayfleet_fleet_reconciling,
+          "namespace", "$1", "exported_namespace", "(.+)"
+        )) == 1
       for: 30m
       labels:
         severity: warning
@@ -91,7 +115,11 @@ spec:
         description: The relays of before go on as they are.
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetchangestuck
     - alert: RelayfleetLeaseUnsafe
-      expr: max by (namespace, name) (relayfleet_fleet_lease_safe) == 0
+      expr: |-
+        max by (namespace, exported_namespace, name) (label_replace(
+          relayfleet_fleet_lease_safe,
+          "namespace", "$1", "exported_namespace", "(.+)"
+        )) == 0
       for: 15m
       labels:
         severity: warning
@@ -171,8 +199,8 @@ spec:
     - alert: RelayfleetUpgradeStuck
       # As many fleets wait as half an hour ago. One that does not get there gives up its place after an hour.
       expr: |-
-        count(max by (namespace, name) (relayfleet_fleet_outdated) == 1)
-        >= count(max by (namespace, name) (relayfleet_fleet_outdated offset 30m) == 1)
+        count(max by (namespace, exported_namespace, name) (relayfleet_fleet_outdated) == 1)
+        >= count(max by (namespace, exported_namespace, name) (relayfleet_fleet_outdated offset 30m) == 1)
       for: 15m
       labels:
         severity: warning

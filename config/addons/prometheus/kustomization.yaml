@@ -6,4 +6,6 @@ kind: Kustomization
 namespace: relayfleet-system
 resources:
 - alerts.yaml
+- discovery.yaml
+- scraper.yaml
 - servicemonitor.yaml

@@ -1,4 +1,3 @@
-# Prometheus reads the metrics as itself: bind ClusterRole relayfleet-metrics-reader to its service account.
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
@@ -12,9 +11,15 @@ spec:
   endpoints:
   - port: metrics
     scheme: https
-    bearerTokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token
+    authorization:
+      credentials: {name: relayfleet-scraper-token, key: token}
     # The namespace of a metric is the fleet's, not the operator's.
     honorLabels: true
+    # The same where Prometheus has overrideHonorLabels.
+    metricRelabelings:
+    - sourceLabels: [exported_namespace]
+      regex: (.+)
+      targetLabel: namespace
     tlsConfig:
       # The certificate is self-signed until `--metrics-cert-dir` names another.
       insecureSkipVerify: true
