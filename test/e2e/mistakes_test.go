@@ -96,6 +96,7 @@ spec:
 	brokerDown(t, checker)
 	require.Equal(t, pods, relayPods(t), "the same pod, never restarted")
 	reordered(t, checker)
+	restored(t, checker)
 	repaired(t, pool)
 	require.Empty(t, secrecy.Found(everythingSaid(t, mistakes), odd+"Wrong", password(t, database.PodURL)))
 }
