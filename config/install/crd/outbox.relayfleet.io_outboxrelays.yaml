@@ -1506,34 +1506,30 @@ spec:
                     properties:
                       limits:
                         additionalProperties:
-                          anyOf:
-                          - type: integer
-                          - type: string
-                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
-                          x-kubernetes-int-or-string: true
+                          x-kubernetes-preserve-unknown-fields: true
+                          minimum: 0
+                          pattern: '^(write a quantity as 500m, 2 or 1Gi){0}\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE]\+?[0-9]{1,2})?$'
+                          maxProperties: 0
+                          maxItems: 0
+                          not:
+                            enum: [true, false, {}, []]
                         description: 'limits are what the container cannot exceed.
                           Unset: 512Mi memory.'
                         maxProperties: 5
                         type: object
-                        x-kubernetes-validations:
-                        - message: write a quantity as 500m, 2 or 1Gi
-                          rule: 'self.all(name, type(self[name]) == int ? self[name]
-                            >= 0 : !self[name].matches(''-|[eE]...'') && isQuantity(self[name]))'
                       requests:
                         additionalProperties:
-                          anyOf:
-                          - type: integer
-                          - type: string
-                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
-                          x-kubernetes-int-or-string: true
+                          x-kubernetes-preserve-unknown-fields: true
+                          minimum: 0
+                          pattern: '^(write a quantity as 500m, 2 or 1Gi){0}\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE]\+?[0-9]{1,2})?$'
+                          maxProperties: 0
+                          maxItems: 0
+                          not:
+                            enum: [true, false, {}, []]
                         description: 'requests are what the scheduler sets aside.
                           Unset: 100m CPU, 128Mi memory.'
                         maxProperties: 5
                         type: object
-                        x-kubernetes-validations:
-                        - message: write a quantity as 500m, 2 or 1Gi
-                          rule: 'self.all(name, type(self[name]) == int ? self[name]
-                            >= 0 : !self[name].matches(''-|[eE]...'') && isQuantity(self[name]))'
                     type: object
                   scheduling:
                     description: |-

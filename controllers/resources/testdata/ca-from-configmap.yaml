@@ -96,6 +96,7 @@ spec:
         app.kubernetes.io/name: relayfleet
         app.kubernetes.io/part-of: relayfleet
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
+        outbox.relayfleet.io/revision: f177f53d5d
     spec:
       automountServiceAccountToken: false
       containers:
@@ -159,6 +160,8 @@ spec:
           name: database
           readOnly: true
       enableServiceLinks: false
+      nodeSelector:
+        kubernetes.io/os: linux
       securityContext:
         runAsNonRoot: true
         seccompProfile:
@@ -171,8 +174,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-        matchLabelKeys:
-        - pod-template-hash
+            outbox.relayfleet.io/revision: f177f53d5d
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -181,8 +183,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-        matchLabelKeys:
-        - pod-template-hash
+            outbox.relayfleet.io/revision: f177f53d5d
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway

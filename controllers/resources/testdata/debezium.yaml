@@ -97,6 +97,7 @@ spec:
         app.kubernetes.io/name: relayfleet
         app.kubernetes.io/part-of: relayfleet
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
+        outbox.relayfleet.io/revision: d5e1fb346a
     spec:
       automountServiceAccountToken: false
       containers:
@@ -160,6 +161,8 @@ spec:
           name: database
           readOnly: true
       enableServiceLinks: false
+      nodeSelector:
+        kubernetes.io/os: linux
       securityContext:
         runAsNonRoot: true
         seccompProfile:
@@ -172,8 +175,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-        matchLabelKeys:
-        - pod-template-hash
+            outbox.relayfleet.io/revision: d5e1fb346a
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -182,8 +184,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-        matchLabelKeys:
-        - pod-template-hash
+            outbox.relayfleet.io/revision: d5e1fb346a
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway

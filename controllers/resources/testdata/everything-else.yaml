@@ -110,6 +110,7 @@ spec:
         app.kubernetes.io/name: relayfleet
         app.kubernetes.io/part-of: relayfleet
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
+        outbox.relayfleet.io/revision: dec33fa1c4
     spec:
       automountServiceAccountToken: false
       containers:
@@ -176,6 +177,8 @@ spec:
           name: kafka
           readOnly: true
       enableServiceLinks: false
+      nodeSelector:
+        kubernetes.io/os: linux
       securityContext:
         runAsNonRoot: true
         seccompProfile:
@@ -188,8 +191,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-        matchLabelKeys:
-        - pod-template-hash
+            outbox.relayfleet.io/revision: dec33fa1c4
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -198,8 +200,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-        matchLabelKeys:
-        - pod-template-hash
+            outbox.relayfleet.io/revision: dec33fa1c4
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway

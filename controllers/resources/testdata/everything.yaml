@@ -171,6 +171,7 @@ spec:
         app.kubernetes.io/part-of: relayfleet
         example.com/team: payments
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
+        outbox.relayfleet.io/revision: 0e31403d0e
     spec:
       automountServiceAccountToken: false
       containers:
@@ -243,6 +244,7 @@ spec:
       - name: registry
       nodeSelector:
         example.com/pool: relays
+        kubernetes.io/os: linux
       priorityClassName: business-critical
       securityContext:
         runAsNonRoot: true
@@ -262,8 +264,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-        matchLabelKeys:
-        - pod-template-hash
+            outbox.relayfleet.io/revision: 0e31403d0e
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -272,8 +273,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-        matchLabelKeys:
-        - pod-template-hash
+            outbox.relayfleet.io/revision: 0e31403d0e
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway

@@ -94,6 +94,7 @@ spec:
         app.kubernetes.io/name: relayfleet
         app.kubernetes.io/part-of: relayfleet
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
+        outbox.relayfleet.io/revision: 7c196aff9e
     spec:
       automountServiceAccountToken: false
       containers:
@@ -157,6 +158,8 @@ spec:
           name: database
           readOnly: true
       enableServiceLinks: false
+      nodeSelector:
+        kubernetes.io/os: linux
       securityContext:
         runAsNonRoot: true
         seccompProfile:
@@ -169,8 +172,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-        matchLabelKeys:
-        - pod-template-hash
+            outbox.relayfleet.io/revision: 7c196aff9e
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -179,8 +181,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-        matchLabelKeys:
-        - pod-template-hash
+            outbox.relayfleet.io/revision: 7c196aff9e
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway

@@ -106,6 +106,7 @@ spec:
         app.kubernetes.io/name: relayfleet
         app.kubernetes.io/part-of: relayfleet
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
+        outbox.relayfleet.io/revision: 47387c6348
     spec:
       automountServiceAccountToken: false
       containers:
@@ -172,6 +173,8 @@ spec:
           name: kafka
           readOnly: true
       enableServiceLinks: false
+      nodeSelector:
+        kubernetes.io/os: linux
       securityContext:
         runAsNonRoot: true
         seccompProfile:
@@ -184,8 +187,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-        matchLabelKeys:
-        - pod-template-hash
+            outbox.relayfleet.io/revision: 47387c6348
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -194,8 +196,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-        matchLabelKeys:
-        - pod-template-hash
+            outbox.relayfleet.io/revision: 47387c6348
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway

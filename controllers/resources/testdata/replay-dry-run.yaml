@@ -140,6 +140,8 @@ spec:
           name: database
           readOnly: true
       enableServiceLinks: false
+      nodeSelector:
+        kubernetes.io/os: linux
       restartPolicy: Never
       securityContext:
         runAsNonRoot: true

@@ -233,6 +233,7 @@ spec:
       - name: registry
       nodeSelector:
         example.com/pool: relays
+        kubernetes.io/os: linux
       priorityClassName: business-critical
       restartPolicy: Never
       securityContext:

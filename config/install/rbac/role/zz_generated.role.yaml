@@ -70,6 +70,7 @@ rules:
   - events
   verbs:
   - create
+  - list
   - patch
 - apiGroups:
   - monitoring.coreos.com

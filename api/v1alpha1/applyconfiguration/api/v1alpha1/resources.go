@@ -9,9 +9,8 @@ import (
 // ResourcesApplyConfiguration represents a declarative configuration of the Resources type for use
 // with apply.
 //
-// Resources are a container's, by name of the resource. The schema's pattern of a
-// quantity takes what Go cannot read, or reads for minutes: one such object would keep
-// the operator from reading any. So exponents are short here.
+// Resources are a container's, by name of the resource. hack/quantity-schema.yaml
+// validates the quantities.
 type ResourcesApplyConfiguration struct {
 	// requests are what the scheduler sets aside. Unset: 100m CPU, 128Mi memory.
 	Requests *v1.ResourceList `json:"requests,omitempty"`
