@@ -59,6 +59,7 @@ func writeStalled(
 		was.Message == problem.message && was.ObservedGeneration == object.GetGeneration() {
 		return nil
 	}
+	// The event comes first: the API server refuses the status if a rule of the CRD cannot read the spec.
 	recorder.Eventf(object, nil, corev1.EventTypeWarning, problem.reason, "Reconcile", "%s", problem.message)
 	set := func(path string, value any) any { return map[string]any{"op": "add", "path": path, "value": value} }
 	var patch []any

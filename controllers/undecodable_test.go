@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
+	eventsv1 "k8s.io/api/events/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
@@ -109,7 +111,12 @@ func TestObjectBecomesUndecodableWhileWatched(t *testing.T) {
 	w.change(func(s *v1alpha1.OutboxReplaySpec) { s.Suspend = false })
 	w.waitUntilUndecodable(r, "OutboxRelay "+w.namespace+"/orders")
 	w.storeWith(r, "soon", "spec", "selection", "failedBefore")
-	w.waitUntilUndecodable(r, `"soon" must be a time`)
+	require.Eventually(t, func() bool {
+		var list eventsv1.EventList
+		return admin.List(t.Context(), &list, client.InNamespace(w.namespace)) == nil && slices.ContainsFunc(list.Items, func(e eventsv1.Event) bool {
+			return e.Regarding.UID == r.UID && strings.Contains(e.Note, `"soon" must be a time`)
+		})
+	}, patience, pause, "the event comes although the API server refuses the status")
 	require.Equal(t, before.Generation, w.deployment().Generation, "a placeholder's empty spec is never applied")
 }
 
