@@ -47,7 +47,11 @@ func TestEveryAlertFiresOnItsSeriesAndNotBesideThem(t *testing.T) {
 	for _, s := range stories {
 		told = append(told, s.Alert)
 		t.Run(s.Alert, func(t *testing.T) {
-			output, err := promtool(t, firing(s.Series, s), firing(s.Quiet), firing(onOpenShift(s.Series), s))
+			tests := []object{firing(s.Series, s), firing(s.Quiet)}
+			if relabelled := onOpenShift(s.Series); relabelled != s.Series {
+				tests = append(tests, firing(relabelled, s))
+			}
+			output, err := promtool(t, tests...)
 			require.NoError(t, err, output)
 			requireSummary(t, s)
 		})
