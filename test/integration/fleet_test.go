@@ -57,6 +57,8 @@ type fleet struct {
 	// secrets are what no output may hold.
 	secrets []string
 	relays  int
+	// burst is how many events produce has committed last.
+	burst int
 	// memory is the relays' limit, in bytes; 0: none.
 	memory int64
 }
@@ -166,6 +168,7 @@ func (f *fleet) count(where string, args ...any) (n int64) {
 // produce commits events, and rolls others back.
 func (f *fleet) produce(events int) {
 	f.t.Helper()
+	f.burst = events
 	plan := load.Plan{RollBack: 0.2, Keys: 200}
 	require.NoError(f.t, load.NewProducer(f.tables, plan).Burst(f.t.Context(), events))
 }
@@ -327,6 +330,10 @@ func (r *relay) freezeHolding(delivered bool) (held []int64) {
 			held, err = pgx.CollectRows(rows, pgx.RowTo[int64])
 			require.NoError(r.f.t, err)
 			return held
+		}
+		// A relay that keeps up with the writers may have emptied the table before the first try.
+		if r.f.burst > 0 && r.f.count("status = 'READY'") == 0 {
+			r.f.produce(r.f.burst)
 		}
 		require.NoError(r.f.t, r.Thaw())
 		time.Sleep(5 * time.Millisecond) // Let it come to another moment.
