@@ -34,7 +34,7 @@ func TestRowsThatCannotBeSentFailAloneAndVisibly(t *testing.T) {
 	require.EqualValues(t, 4, f.count("status = 'SENT'"))
 	require.EqualValues(t, 1, f.count("status = 'ready' AND generation = 0"))
 	for payload, reason := range map[string]string{
-		"array": "headers is not a JSON object", "number": "headers has a value that is not a string",
+		"array": "headers is not a JSON object", "number": `headers has a value that is not a string: "x"`,
 		"nothing": "headers is not a JSON object", "no identity": "the event has no identity: a consumer could not recognise a duplicate",
 	} {
 		require.EqualValues(t, 1, f.count("status = 'FAILED' AND payload = $1::text::bytea AND last_error = $2", payload, reason), payload)

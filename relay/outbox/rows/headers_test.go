@@ -12,16 +12,41 @@ import (
 )
 
 // Whatever the column of headers holds, the same headers come of it each time, or a reason
-// that quotes nothing of it.
+// that quotes a name at most.
 func FuzzHeaders(f *testing.F) {
 	for _, text := range []string{`{}`, `{"b":"1","a":"2"}`, `{"a":null}`, `{"a":{"b":1}}`, `[1]`, `null`, `{"a":"1","a":"2"}`, strings.Repeat("[", 20000), `{"\ud800":"\u0000"}`} {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		headers, invalid := rows.ParseHeaders(data)
-		require.Contains(t, []string{"", "headers is not a JSON object", "headers has a value that is not a string"}, invalid)
+		require.Regexp(t, `^(|headers is not a JSON object|headers has a [a-zU, ]+: "[ -~]{0,640}")$`, invalid)
 		require.True(t, slices.IsSortedFunc(headers, func(a, b event.Header) int { return strings.Compare(a.Key, b.Key) }))
 		again, _ := rows.ParseHeaders(data)
 		require.Equal(t, headers, again)
 	})
+}
+
+func TestHeadersArriveUnchanged(t *testing.T) {
+	headers, invalid := rows.ParseHeaders([]byte(`{"tag": "two", "a": "\ud83c\uDF89 \\ud83d \ufffd \u0000", "tag": "one"}`))
+	require.Empty(t, invalid)
+	require.Equal(t, []event.Header{
+		{Key: "a", Value: []byte("🎉 \\ud83d \ufffd \x00")}, {Key: "tag", Value: []byte("two")}, {Key: "tag", Value: []byte("one")},
+	}, headers)
+}
+
+func TestRefusedHeaderIsNamedWithoutItsValue(t *testing.T) {
+	for member, reason := range map[string]string{
+		`"b": ["secret"]`:       `not a string: "b"`,
+		`"b": null, "b": "x"`:   `not a string: "b"`,
+		`"b": "secret\ud83d"`:   `invalid Unicode: "b"`,
+		`"b": "\uDF89\ud83c"`:   `invalid Unicode: "b"`,
+		`"b": "\ud83c\u0041"`:   `invalid Unicode: "b"`,
+		`"b\ud83d": "secret"`:   `invalid Unicode: "b\ufffd"`,
+		`"b": "` + "\xff" + `"`: `invalid Unicode: "b"`,
+	} {
+		headers, invalid := rows.ParseHeaders([]byte(`{"a": "fine", ` + member + `}`))
+		require.Empty(t, headers, member)
+		require.Contains(t, invalid, reason, member)
+		require.NotContains(t, invalid, "secret")
+	}
 }
