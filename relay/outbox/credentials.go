@@ -2,15 +2,11 @@ package outbox
 
 import (
 	"bytes"
-	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
-	"strconv"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -187,65 +183,3 @@ func verifyChain(state tls.ConnectionState, roots *x509.CertPool) error {
 	_, err := state.PeerCertificates[0].Verify(options)
 	return err
 }
-
-// setSession sets what every session of the relay runs with, whatever the
-// defaults of role and database are. A pooler in transaction mode refuses such
-// parameters, and would apply them to others' sessions.
-func (c Config) setSession(parsed *pgx.ConnConfig) {
-	parsed.ConnectTimeout = c.ConnectTimeout
-	parsed.ValidateConnect = takesWrites
-	parsed.RuntimeParams["application_name"] = c.ApplicationName
-	// Statements and payloads are UTF-8, whatever the URI or the role says.
-	parsed.RuntimeParams["client_encoding"] = "UTF8"
-	if c.Pooling == TransactionPooling {
-		parsed.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
-		return
-	}
-	parsed.DefaultQueryExecMode = pgx.QueryExecModeCacheStatement
-	maps.Copy(parsed.RuntimeParams, c.sessionSettings())
-}
-
-// takesWrites refuses a standby. The driver's own function does the same, and panics when
-// the server does not answer what it is asked.
-func takesWrites(ctx context.Context, conn *pgconn.PgConn) error {
-	answers, err := conn.Exec(ctx, "SHOW transaction_read_only").ReadAll()
-	switch {
-	case err != nil:
-		return err
-	case len(answers) != 1 || len(answers[0].Rows) != 1 || len(answers[0].Rows[0]) != 1:
-		return errors.New("the server does not say whether it takes writes")
-	case string(answers[0].Rows[0][0]) == "on":
-		return pgconn.ErrReadOnlyConnection
-	}
-	return nil
-}
-
-// sessionSettings are what every statement of the relay runs with.
-func (c Config) sessionSettings() map[string]string {
-	return map[string]string{
-		"statement_timeout":                   milliseconds(c.StatementTimeout),
-		"lock_timeout":                        milliseconds(c.LockTimeout),
-		"idle_in_transaction_session_timeout": milliseconds(c.StatementTimeout),
-		"default_transaction_isolation":       "read committed",
-		// Keys and header columns travel as text, which must not depend on the role.
-		"TimeZone": "UTC", "DateStyle": "ISO",
-		// The statements are written for one plan each: keys looked up one by
-		// one, and the queue read in its index's order. The planner does not
-		// always know: it keeps the plan of a day on which the table was small,
-		// or believes in statistics from before a burst, and then reads all of
-		// the table, or all that is due, for a claim of a few rows.
-		"enable_seqscan":    "off",
-		"enable_bitmapscan": "off",
-		"enable_sort":       "off",
-		"enable_hashjoin":   "off",
-		"enable_mergejoin":  "off",
-		// Compiling a statement that takes milliseconds takes longer than it.
-		"jit": "off",
-		// Results are read by a relay that may be stopped in the middle: a
-		// server that cannot get rid of one must not hold locks or a snapshot
-		// for ever.
-		"tcp_user_timeout": milliseconds(c.StatementTimeout),
-	}
-}
-
-func milliseconds(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(), 10) }

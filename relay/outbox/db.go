@@ -186,7 +186,7 @@ func (db *DB) try(ctx context.Context, connection *pgx.ConnConfig) error {
 func (db *DB) Failed(err error) error {
 	problem := Classify(err)
 	var server *pgconn.PgError
-	if problem.Code == ReadOnly || (errors.As(err, &server) && problem.Code == Unreachable) {
+	if problem.Code == ReadOnly || problem.Code == PoolingMismatch || (errors.As(err, &server) && problem.Code == Unreachable) {
 		db.Reconnect()
 	}
 	return problem

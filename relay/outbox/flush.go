@@ -2,9 +2,6 @@ package outbox
 
 import (
 	"context"
-	"maps"
-	"slices"
-	"strings"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -39,9 +36,5 @@ const idle = 'I'
 func (db *DB) localSettings() string {
 	values := db.config.sessionSettings()
 	delete(values, "default_transaction_isolation") // BEGIN has said it.
-	var calls []string
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		calls = append(calls, "pg_catalog.set_config('"+name+"', '"+values[name]+"', true)")
-	}
-	return "SELECT " + strings.Join(calls, ", ")
+	return setConfig(values, true)
 }

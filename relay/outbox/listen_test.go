@@ -108,3 +108,14 @@ func TestAListenerBehindPgBouncerInTransactionModeSaysSo(t *testing.T) {
 	requireTold(t, told, false)
 	require.False(t, l.Working())
 }
+
+func TestListenerOutlivesTheRolesIdleSessionTimeout(t *testing.T) {
+	t.Parallel()
+	d := database.New(t)
+	database.Exec(t, d.Connect(t, "postgres"), "ALTER ROLE "+d.Role+" SET idle_session_timeout = '1s'")
+	_, told := listening(t, d.Open(t), "outbox")
+	requireTold(t, told, true)
+	// The server ends a younger session of the role.
+	require.ErrorContains(t, d.Connect(t, d.Role).PgConn().WaitForNotification(t.Context()), "idle-session timeout")
+	require.Empty(t, told)
+}

@@ -43,6 +43,8 @@ const (
 	ColumnsMissing = "ColumnsMissing"
 	// ColumnsMistyped: columns have a type that cannot serve.
 	ColumnsMistyped = "ColumnsMistyped"
+	// SequenceBehind: with ordering by key, new rows get lower numbers than rows that wait.
+	SequenceBehind = "SequenceBehind"
 	// PermissionDenied: the role lacks a grant.
 	PermissionDenied = "PermissionDenied"
 	// AuditTableMissing: there is no table that replays are recorded in, or the role
@@ -89,7 +91,7 @@ func Classify(err error) *Problem {
 		return nil
 	}
 	if problem, ok := errors.AsType[*Problem](err); ok {
-		return &Problem{Code: problem.Code, Slots: problem.Slots, Overload: problem.Overload, Err: err}
+		return &Problem{Code: problem.Code, Slots: problem.Slots, Overload: problem.Overload, Err: withoutConfig(err)}
 	}
 	if code(err) == TLSFailed {
 		return tlsProblem(withoutConfig(err))
@@ -138,7 +140,7 @@ func code(err error) string {
 	var server *pgconn.PgError
 	switch {
 	case errors.As(err, &server) && server.Code == protocolViolation && strings.Contains(server.Message, "startup parameter"):
-		return PoolingMismatch // A pooler refuses what it could not keep.
+		return CredentialsInvalid // A pooler, in any mode, refuses a parameter of the URI and names it.
 	case errors.As(err, &server):
 		return codeOfState(server.Code)
 	case errors.Is(err, pgconn.ErrReadOnlyConnection):

@@ -36,8 +36,6 @@ type Options struct {
 	Mode string
 	// PoolSize is how many connections to the server each role has for a database; unset: 20.
 	PoolSize int
-	// Ignored are startup parameters that are dropped instead of refused.
-	Ignored []string
 }
 
 // Pooler is a running PgBouncer.
@@ -139,14 +137,13 @@ default_pool_size = %d
 max_client_conn = 500
 auth_type = scram-sha-256
 auth_file = %s
-ignore_startup_parameters = %s
 client_tls_sslmode = require
 client_tls_cert_file = %s
 client_tls_key_file = %s
 server_tls_sslmode = verify-full
 server_tls_ca_file = %s
 `, service.Loopback, p.server.Port(), service.Loopback, p.port, o.Mode, o.PoolSize, p.instance.Path("users"),
-		strings.Join(o.Ignored, ","), p.instance.Path("crt"), p.instance.Path("key"), p.server.CAFile())
+		p.instance.Path("crt"), p.instance.Path("key"), p.server.CAFile())
 }
 
 func (p *Pooler) launch(ctx context.Context, program string) (err error) {

@@ -54,11 +54,9 @@ type Ownership struct {
 	db     *outbox.DB
 	config Config
 	// conn is the session that has the locks, or waits for them; nil: there is none.
-	conn *pgx.Conn
-	pid  int32
-	// isShared: behind a pooler the connection was seen to change its session.
-	isShared bool
-	waiting  waiting
+	conn    *pgx.Conn
+	pid     int32
+	waiting waiting
 	// held is the number of the session that has the locks; 0: it has none.
 	held uint32
 	// proof is the same for Guard, until a claim finds that session gone.
@@ -139,14 +137,10 @@ func (o *Ownership) beat(ctx context.Context) error {
 		return err
 	}
 	if pid != o.pid {
-		o.isShared = true
-		return errShared
+		return outbox.ErrSharedSession
 	}
 	return nil
 }
-
-var errShared = &outbox.Problem{Code: outbox.PoolingMismatch, Err: errors.New(
-	"a connection does not keep its session from one transaction to the next: there is a pooler in transaction mode in between")}
 
 func (o *Ownership) connect(ctx context.Context) error {
 	if o.conn != nil {
@@ -160,16 +154,8 @@ func (o *Ownership) connect(ctx context.Context) error {
 		return err
 	}
 	o.conn = conn
-	// Not at the start of the session: a pooler in between may drop that.
-	err = conn.QueryRow(ctx, "SELECT pg_catalog.pg_backend_pid(), pg_catalog.set_config('idle_session_timeout', $1, false)",
+	return conn.QueryRow(ctx, "SELECT pg_catalog.pg_backend_pid(), pg_catalog.set_config('idle_session_timeout', $1, false)",
 		fmt.Sprintf("%dms", idleLimit.Milliseconds())).Scan(&o.pid, nil)
-	if err != nil {
-		return err
-	}
-	if o.isShared && uint32(o.pid) != conn.PgConn().PID() { //nolint:gosec // Both are ids of processes.
-		return errShared // Locks would stay behind in sessions of others.
-	}
-	return nil
 }
 
 // isFull: the server gives the role, or anybody, no further connection.

@@ -21,73 +21,40 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 )
 
-// asked are all parameters that a relay asks for at the start of a session.
-func asked(t *testing.T, d database.Database) []string {
-	t.Helper()
-	found, err := d.Open(t).Pool().Query(t.Context(), "SELECT name FROM pg_settings WHERE source = 'client'")
-	require.NoError(t, err)
-	names, err := pgx.CollectRows(found, pgx.RowTo[string])
-	require.NoError(t, err)
-	require.Contains(t, names, "statement_timeout")
-	return names
-}
-
-// pretend gives the role the settings that a relay asks for, so that nobody
-// misses them whom they are not sent to.
-func pretend(t *testing.T, d database.Database) {
-	t.Helper()
-	found, err := d.Open(t).Pool().Query(t.Context(), "SELECT format('ALTER ROLE %I SET %I = %L', $1::text, name, setting) "+
-		"FROM pg_settings WHERE source = 'client' AND name NOT IN ('application_name', 'client_encoding')", d.Role)
-	require.NoError(t, err)
-	statements, err := pgx.CollectRows(found, pgx.RowTo[string])
-	require.NoError(t, err)
-	admin := d.Connect(t, "postgres")
-	for _, statement := range statements {
-		database.Exec(t, admin, statement)
-	}
-}
-
 func TestAPoolerInTransactionModeIsFoundOut(t *testing.T) {
-	for _, test := range []struct {
-		name              string
-		ignores, pretends bool
-		poolSize          int
-		message           string
-	}{
-		{"that refuses what it does not know", false, false, 5, "unsupported startup parameter"},
-		{"that drops what it does not know", true, false, 5, "statement_timeout is 0"},
-		{"with one session for two connections", true, true, 1, "does not keep its session"},
-		{"with a session for each connection", true, true, 5, "does not keep its session"},
-	} {
-		t.Run(test.name, func(t *testing.T) {
+	for name, poolSize := range map[string]int{"with one session for two connections": 1, "with a session for each connection": 5} {
+		t.Run(name, func(t *testing.T) {
 			d := database.New(t)
-			o := pgbouncer.Options{Roles: []string{d.Role}, PoolSize: test.poolSize}
-			if test.ignores {
-				o.Ignored = asked(t, d)
-			}
-			if test.pretends {
-				pretend(t, d)
-			}
+			o := pgbouncer.Options{Roles: []string{d.Role}, PoolSize: poolSize}
 			d.WriteURI(t, pgbouncer.StartForTest(t, database.Server, o).URI(d.Name, d.Role))
 			err := doctor(d, d.Open(t)).Check(t.Context())
 			requireProblem(t, err, outbox.PoolingMismatch)
-			require.ErrorContains(t, err, test.message)
+			require.ErrorContains(t, err, "does not keep its session")
 
 			config := d.Config()
 			config.Pooling = outbox.TransactionPooling
-			told := schema.New(database.Open(t, config), d.Table, d.Mapping, schema.Use{Pooling: outbox.TransactionPooling})
+			db := database.Open(t, config)
+			var scans string
+			require.NoError(t, db.Pool().QueryRow(t.Context(), "SHOW enable_seqscan").Scan(&scans))
+			require.Equal(t, "on", scans, "the refused relay has left its settings in a shared session")
+			told := schema.New(db, d.Table, d.Mapping, schema.Use{Pooling: outbox.TransactionPooling})
 			require.NoError(t, told.Check(t.Context()))
 			require.Empty(t, examine(t, told).Findings)
 		})
 	}
 }
 
-func TestAPoolerInSessionModeIsNone(t *testing.T) {
-	d := database.New(t)
-	pretend(t, d)
-	o := pgbouncer.Options{Roles: []string{d.Role}, Mode: "session", Ignored: asked(t, d)}
-	d.WriteURI(t, pgbouncer.StartForTest(t, database.Server, o).URI(d.Name, d.Role))
-	require.NoError(t, doctor(d, d.Open(t)).Check(t.Context()))
+func TestPgBouncerInSessionModeNeedsNoSettings(t *testing.T) {
+	for name, poolSize := range map[string]int{"with free sessions": 20, "with one session": 1} {
+		t.Run(name, func(t *testing.T) {
+			d := database.New(t)
+			o := pgbouncer.Options{Roles: []string{d.Role}, Mode: "session", PoolSize: poolSize}
+			d.WriteURI(t, pgbouncer.StartForTest(t, database.Server, o).URI(d.Name, d.Role)+"?search_path=public")
+			report := examine(t, doctor(d, d.Open(t)))
+			require.Empty(t, report.Findings)
+			require.Equal(t, "5s", report.Server.StatementTimeout)
+		})
+	}
 }
 
 // A role that may connect once is not refused for it.
