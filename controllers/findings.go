@@ -136,12 +136,16 @@ var databaseAdvice = map[report.Code]advice{
 
 var schemaAdvice = map[report.Code]advice{
 	report.TableMissing: {"TableMissing", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "table " + table(spec) + " does not exist: create it, correct spec.table, or grant USAGE on its schema"
+		return "table " + table(spec) + " does not exist: create it, correct spec.table (a view cannot serve), or grant USAGE on its schema"
 	}},
 	report.ColumnsMissing: {"ColumnsMissing", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
 		return "table " + table(spec) + " lacks columns" + named(slots) + ": add them"
 	}},
 	report.ColumnsMistyped: {"ColumnsMistyped", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
+		if isAboutSequence(spec, slots) {
+			return "ordering by key needs a NOT NULL integer in table " + table(spec) +
+				" that one rising sequence fills, with CACHE 1 and NO CYCLE: relayfleet schema check says what to change"
+		}
 		return "table " + table(spec) + " has columns of a type that cannot serve" + named(slots) + ": change their types"
 	}},
 	report.PermissionDenied: {"PermissionDenied", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
@@ -151,10 +155,14 @@ var schemaAdvice = map[report.Code]advice{
 		return "table " + table(spec) + " has columns that a claim cannot write" + named(slots) + ": they are generated, or refuse NULL"
 	}},
 	report.IDNotUnique: {"IDNotUnique", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "nothing keeps the ids of table " + table(spec) + " apart: make the id its primary key"
+		return "nothing keeps the ids of table " + table(spec) + " apart: make the id its primary key, or map the key's second column as partitionKey; relayfleet schema check says how"
 	}},
 	report.StatusNotAllowed: {"StatusNotAllowed", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 		return "table " + table(spec) + " refuses a status of spec.mapping, by the column's type or by a CHECK: let it take the value, or correct the mapping"
+	}},
+	report.SequenceBehind: {"SequenceBehind", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+		return "the sequence of table " + table(spec) + " is below the numbers of unpublished rows, so relays claim nothing: " +
+			"relayfleet schema check prints the statement that restores the order"
 	}},
 	report.RowSecurity: {"RowSecurity", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 		return "row security decides which rows of table " + table(spec) + " the database user sees: let it pass over the policies, or disable them"

@@ -2,12 +2,14 @@ package controllers
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 // The reasons of KeyOrderKept beside reasonNotReported.
@@ -15,6 +17,8 @@ const (
 	reasonPartitionsUnchanged = "PartitionsUnchanged"
 	reasonPartitionsAdded     = "PartitionsAdded"
 	reasonTopicsOfRows        = "TopicsOfRows"
+	reasonSequenceNotRising   = "SequenceNotRising"
+	reasonSequenceUnreadable  = "SequenceUnreadable"
 )
 
 // orderUnsettled is for how long consumers may still have events to read that were
@@ -43,8 +47,8 @@ func (s *scope) setTopic(status *v1alpha1.OutboxRelayStatus) {
 	status.Topic.Partitions = &now
 }
 
-// setKeyOrderKept says when keys may have moved. It is about consumers, so nothing
-// else follows from it.
+// setKeyOrderKept says when the numbers that order events do not rise, or keys may have
+// moved to other partitions.
 func (s *scope) setKeyOrderKept(status *v1alpha1.OutboxRelayStatus) {
 	if s.relay.Spec.Ordering.Mode != v1alpha1.OrderingKey {
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionKeyOrderKept)
@@ -53,8 +57,11 @@ func (s *scope) setKeyOrderKept(status *v1alpha1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
 		s.set(status, v1alpha1.ConditionKeyOrderKept, value, reason, message)
 	}
-	t := status.Topic
+	t, schema := status.Topic, schemaFinding(s.observation)
 	switch {
+	case schema.code == report.SequenceBehind || schema.code == report.ColumnsMistyped && isAboutSequence(&s.relay.Spec, schema.slots):
+		set(metav1.ConditionFalse, reasonSequenceNotRising, "the numbers that order the events of table "+table(&s.relay.Spec)+
+			" may not rise, so relays claim nothing: see the condition SchemaValid")
 	case s.relay.Spec.Topic == "":
 		set(metav1.ConditionUnknown, reasonTopicsOfRows, "rows name their topics, and nobody watches how many partitions those have")
 	case t == nil:
@@ -65,8 +72,16 @@ func (s *scope) setKeyOrderKept(status *v1alpha1.OutboxRelayStatus) {
 			"%s has grown from %d to %d partitions, so keys may have moved to other ones: a consumer that lags may read a newer event of "+
 				"a key before an older one; let consumers catch up (this is said for an hour)",
 			topic(&s.relay.Spec), valueOf(t.PartitionsBefore), valueOf(t.Partitions)))
+	case slices.Contains(s.observation.Findings(), report.SequenceUnreadable):
+		set(metav1.ConditionUnknown, reasonSequenceUnreadable, "the database user may not read the sequence of table "+table(&s.relay.Spec)+
+			", so relays cannot tell whether its numbers rise: grant SELECT on it, as relayfleet schema apply --role does")
 	default:
 		set(metav1.ConditionTrue, reasonPartitionsUnchanged, fmt.Sprintf(
 			"%s has %d partitions, and none was added within the last hour", topic(&s.relay.Spec), valueOf(t.Partitions)))
 	}
+}
+
+// isAboutSequence: ColumnsMistyped means the column that orders the events of a key.
+func isAboutSequence(spec *v1alpha1.OutboxRelaySpec, slots []string) bool {
+	return spec.Ordering.Mode == v1alpha1.OrderingKey && slices.Equal(slots, []string{"sequence"})
 }

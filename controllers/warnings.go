@@ -10,6 +10,12 @@ import (
 // schemaWarnings are what relays find at their table that stops nothing, each as
 // a part of a sentence.
 var schemaWarnings = map[report.Code]string{
+	report.Unlogged:           "it is UNLOGGED, so a crash of the database loses events",
+	report.ChildTables:        "tables inherit from it, whose rows are published only if partitionKey is mapped",
+	report.SequenceReused:     "its sequence is below the ids of published rows",
+	report.SequenceUnreadable: "SELECT on its sequence is not granted",
+	report.IndexLimitsKeys:    "an index rejects the INSERT of a long key",
+	report.VirtualKey:         "the key is a virtual column",
 	report.RowsWithoutLease:   "claimed rows without a lease, which no relay takes",
 	report.RowsWithoutDueTime: "waiting rows without a due time, which no relay takes",
 	report.RowsVanish:         "rows are deleted before a relay can claim them",

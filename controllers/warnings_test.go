@@ -26,7 +26,7 @@ func TestWarningsAreFew(t *testing.T) {
 	t.Parallel()
 	require.Empty(t, warned(nil))
 	require.Equal(t, "; to be mended: an index is missing (IndexMissing); relayfleet schema check says how", warned([]report.Code{report.IndexMissing}))
-	require.Contains(t, warned(report.FindingCodes()), "and 14 more")
+	require.Contains(t, warned(report.FindingCodes()), "and 20 more")
 }
 
 // What stops nothing is in the message, and changes no condition.

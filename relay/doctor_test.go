@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -27,6 +28,7 @@ func TestEveryWarningCanBeReported(t *testing.T) {
 		schema.IndexDifferent, schema.PlanUnsuitable, schema.DeleteDenied, schema.ForeignKeys, schema.UpdateTriggers,
 		schema.RowsWithoutLease, schema.RowsWithoutDueTime, schema.StrayLeases, schema.RowsVanish, schema.AutovacuumSlow,
 		schema.OldSnapshot, schema.AsynchronousCommit, schema.AuditTableMissing,
+		schema.Unlogged, schema.ChildTables, schema.SequenceReused, schema.SequenceUnreadable, schema.IndexLimitsKeys, schema.VirtualKey,
 	}
 	known := []string{}
 	for _, code := range report.FindingCodes() {
@@ -78,7 +80,7 @@ func TestTheDoctorOfSettings(t *testing.T) {
 	doctor, end, err := OpenDoctor(parse(t, "retention: {policy: Delete}\nordering: {mode: Key}\n"), "")
 	require.NoError(t, err)
 	defer end()
-	require.Contains(t, doctor.Grants("relay"), "GRANT DELETE")
+	require.Contains(t, doctor.Grants("relay", rows.Sequence{}), "GRANT DELETE")
 	_, _, err = OpenDoctor(settings.Settings{Mapping: settings.Mapping{Preset: "Other"}}, "")
 	require.Error(t, err)
 }

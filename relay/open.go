@@ -72,13 +72,13 @@ func Open(s settings.Settings, o Options) (*Opened, error) {
 	owned := ownership.New(db, ownership.Config{
 		Table: table, Fleet: s.FleetTag(), Contract: config.Contract(), Absence: absence, Claims: config.ClaimedUntil,
 	})
-	config.Guard = owned.Guard
+	doctor := newDoctor(s, db, mapping)
+	config.Guard, config.Check = owned.Guard, doctor.Check
 	store, err := rows.New(db, config)
 	if err != nil {
 		db.Close()
 		return nil, fmt.Errorf("open store: %w", err)
 	}
-	doctor := newDoctor(s, db, mapping)
 	events := Tee(o.Events)
 	producers, err := newProducers(brokerConfig(s, o.Name), events.Partitioned)
 	if err != nil {

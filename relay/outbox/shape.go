@@ -15,26 +15,34 @@ var shapeSQL string
 
 // Column is what the catalogue says of one, and what this role may do with it.
 type Column struct {
-	// Type is as PostgreSQL's format_type names it, without length; "enum" for
-	// every enum.
-	Type     string
+	// Type is the base type, beneath all domains, as PostgreSQL's format_type names it
+	// without a length; "enum" for every enum. Base is its qualified name for a cast.
+	Type, Base string
+	// Domain: the column's own type is a domain. DomainNotNull: one of its domains refuses NULL.
+	Domain, DomainNotNull bool
+	// Length is how many characters it holds; 0: any number.
+	Length   int32
 	NotNull  bool
 	Readable bool
 	Writable bool
-	// Scattered: the table is partitioned and does not draw the column from one
-	// sequence, so that a row of one partition may have a smaller number than an
-	// earlier one of another.
-	Scattered bool
-	// Shuffled: a sequence of the column falls, or hands out numbers to each
-	// session in blocks, so that a row may have a smaller number than an earlier
-	// one.
-	Shuffled bool
-	// Length is how many characters it holds; 0: any number.
-	Length int32
+	// Unpartitioned: it is a column of an ordinary table.
+	Unpartitioned bool
+	// Virtual is the expression of a virtual generated column.
+	Virtual string
 }
 
 // Shape are the columns of a table by name.
 type Shape map[string]Column
+
+// Comparable is a column as it must stand in a comparison: PostgreSQL has no operators
+// for a domain over an enum.
+func (s Shape) Comparable(name string) string {
+	quoted := pgx.Identifier{name}.Sanitize()
+	if column := s[name]; column.Domain && column.Type == "enum" {
+		return quoted + "::" + column.Base
+	}
+	return quoted
+}
 
 // Querier is a connection, or a pool of them.
 type Querier interface {
@@ -49,11 +57,10 @@ func ReadShape(ctx context.Context, q Querier, table Table) (Shape, error) {
 		return nil, fmt.Errorf("read the columns of the table: %w", err)
 	}
 	type entry struct {
-		Name, Type                                       *string
-		NotNull, Readable, Writable, Scattered, Shuffled *bool
-		Length                                           *int32
+		Name string
+		Column
 	}
-	entries, err := pgx.CollectRows(found, pgx.RowToStructByPos[entry])
+	entries, err := pgx.CollectRows(found, pgx.RowToStructByName[entry])
 	if err != nil {
 		return nil, fmt.Errorf("read the columns of the table: %w", err)
 	}
@@ -62,11 +69,8 @@ func ReadShape(ctx context.Context, q Querier, table Table) (Shape, error) {
 	}
 	shape := Shape{}
 	for _, e := range entries {
-		if e.Name != nil {
-			shape[*e.Name] = Column{
-				Type: *e.Type, NotNull: *e.NotNull, Readable: *e.Readable, Writable: *e.Writable,
-				Scattered: *e.Scattered, Shuffled: *e.Shuffled, Length: *e.Length,
-			}
+		if e.Name != "" {
+			shape[e.Name] = e.Column
 		}
 	}
 	return shape, nil

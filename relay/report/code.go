@@ -50,6 +50,8 @@ const (
 	StatusNotAllowed Code = "StatusNotAllowed"
 	// RowSecurity: policies decide which rows the role sees.
 	RowSecurity Code = "RowSecurity"
+	// SequenceBehind: with ordering by key, new rows get lower numbers than rows that wait.
+	SequenceBehind Code = "SequenceBehind"
 
 	// TooEarly: the time before which rows must have failed is still to come.
 	TooEarly Code = "TooEarly"
@@ -75,7 +77,7 @@ func Codes() []Code {
 	return []Code{
 		OK, Unchecked, CredentialsMissing, CredentialsInvalid, TLSTooWeak, TLSFailed, AuthenticationFailed, Unreachable,
 		DatabaseMissing, PoolingMismatch, ReadOnly, DatabaseFailed, TableMissing, ColumnsMissing, ColumnsMistyped, PermissionDenied,
-		ColumnsUnwritable, IDNotUnique, StatusNotAllowed, RowSecurity, AuditTableMissing, TooEarly,
+		ColumnsUnwritable, IDNotUnique, StatusNotAllowed, RowSecurity, SequenceBehind, AuditTableMissing, TooEarly,
 		TableOwnedBy, RelaysOfBefore, TableNotOwned,
 		TopicMissing, TopicForbidden, BrokerFailed,
 	}
@@ -83,6 +85,18 @@ func Codes() []Code {
 
 // The codes of Findings: what a relay has found at its table that stops nothing.
 const (
+	// Unlogged: a crash of the server empties the table.
+	Unlogged Code = "Unlogged"
+	// ChildTables: other tables inherit from the table.
+	ChildTables Code = "ChildTables"
+	// SequenceUnreadable: SequenceBehind cannot be detected.
+	SequenceUnreadable Code = "SequenceUnreadable"
+	// SequenceReused: the sequence is below the ids of published rows.
+	SequenceReused Code = "SequenceReused"
+	// IndexLimitsKeys: an index rejects the INSERT of a long key.
+	IndexLimitsKeys Code = "IndexLimitsKeys"
+	// VirtualKey: the key is a virtual generated column.
+	VirtualKey Code = "VirtualKey"
 	// ColumnsNullable: rows may lack what a claim needs.
 	ColumnsNullable Code = "ColumnsNullable"
 	// LeaseUnchecked and FailedUnchecked: a CHECK that others could break is missing.
@@ -127,8 +141,9 @@ const (
 // reader passes over others.
 func FindingCodes() []Code {
 	return []Code{
+		Unlogged, ChildTables, SequenceReused, SequenceUnreadable, IndexLimitsKeys,
 		RowsWithoutLease, RowsWithoutDueTime, RowsVanish, IndexMissing, IndexInvalid, IndexDifferent, PlanUnsuitable,
 		OldSnapshot, AutovacuumSlow, AuditTableMissing, UpdateTriggers, ForeignKeys, DeleteDenied, AsynchronousCommit, ColumnsNullable,
-		LeaseUnchecked, FailedUnchecked, StrayLeases,
+		LeaseUnchecked, FailedUnchecked, StrayLeases, VirtualKey,
 	}
 }

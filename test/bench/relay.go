@@ -25,7 +25,7 @@ func (s *stage) createOutbox(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.exec(ctx, ddl, schema.Grants(outboxTable, outbox.Relayfleet(), relayRole))
+	return s.exec(ctx, ddl, schema.Grants(outboxTable, outbox.Relayfleet(), relayRole), "GRANT SELECT ON SEQUENCE outbox_id_seq TO "+relayRole)
 }
 
 // ours is one relay process.

@@ -12,7 +12,6 @@ import (
 	"github.com/relayfleet/relayfleet/hack/service"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
-	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/load"
 	"github.com/relayfleet/relayfleet/test/relays"
@@ -76,7 +75,7 @@ func (s *Stage) furnish(ctx context.Context, f *Fleet) error {
 	if err := f.Tables.Create(ctx); err != nil {
 		return err
 	}
-	if _, err := s.Owner.Exec(ctx, schema.Grants(f.Tables.Outbox(), outbox.Relayfleet(), f.Name)); err != nil {
+	if _, err := s.Owner.Exec(ctx, f.Tables.Grants(f.Name)); err != nil {
 		return err
 	}
 	// Without them claims in order take seconds as soon as there is a backlog.

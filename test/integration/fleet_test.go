@@ -19,7 +19,6 @@ import (
 	"github.com/relayfleet/relayfleet/hack/broker/admin"
 	"github.com/relayfleet/relayfleet/hack/database/postgres"
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/load"
@@ -110,7 +109,7 @@ func (f *fleet) createDatabase() {
 	// The role has what the docs say and nothing else: no right that everybody gets in a new database.
 	f.exec("REVOKE ALL ON DATABASE " + f.name + " FROM PUBLIC; REVOKE ALL ON SCHEMA public FROM PUBLIC; " +
 		"GRANT CONNECT ON DATABASE " + f.name + " TO " + f.role)
-	f.exec(schema.Grants(f.tables.Outbox(), outbox.Relayfleet(), f.role))
+	f.exec(f.tables.Grants(f.role))
 }
 
 func (f *fleet) createTopic() {
@@ -321,6 +320,9 @@ func (r *relay) freezeHolding(delivered bool) (held []int64) {
 	if delivered {
 		caught = "SELECT EXISTS (SELECT 1 FROM outbox JOIN receipts USING (event_id) WHERE status = 'INPROGRESS')"
 	}
+	if r.f.burst > 0 {
+		caught += " AND EXISTS (SELECT 1 FROM outbox WHERE status = 'READY' OFFSET 500)"
+	}
 	until := time.Now().Add(soon)
 	for time.Now().Before(until) {
 		require.NoError(r.f.t, r.Freeze(r.f.t.Context()))
@@ -332,7 +334,7 @@ func (r *relay) freezeHolding(delivered bool) (held []int64) {
 			return held
 		}
 		// A relay that keeps up with the writers may have emptied the table before the first try.
-		if r.f.burst > 0 && r.f.count("status = 'READY'") == 0 {
+		if r.f.burst > 0 && r.f.count("status <> 'SENT'") == 0 {
 			r.f.produce(r.f.burst)
 		}
 		require.NoError(r.f.t, r.Thaw())

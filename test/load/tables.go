@@ -43,6 +43,12 @@ func (t Tables) Create(ctx context.Context) error {
 	return nil
 }
 
+// Grants are what the relays' role needs, with or without ordering by key.
+func (t Tables) Grants(role string) string {
+	return schema.Grants(t.outbox, outbox.Relayfleet(), role) +
+		"GRANT SELECT ON SEQUENCE " + pgx.Identifier{t.outbox.Schema, t.outbox.Name + "_id_seq"}.Sanitize() + " TO " + pgx.Identifier{role}.Sanitize()
+}
+
 func (t Tables) schema() string { return pgx.Identifier{t.outbox.Schema}.Sanitize() }
 
 // sql puts the real names in place of those that a statement stands with.

@@ -17,7 +17,7 @@ WITH RECURSIVE due AS MATERIALIZED (
         SELECT p.key, pg_catalog.min(p.since) AS since, pg_catalog.count(*) AS waiting
         FROM (
             (SELECT /*due:*/(CASE WHEN o.status OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o.lease_until ELSE o.next_attempt_at END)/*:due*/ AS since,
-                    o.key AS key
+                    /*orderkey*/o.key AS key
              FROM /*table*/public.outbox AS o
              WHERE /*queued:*/o.status OPERATOR(pg_catalog.=) ANY ('{READY,INPROGRESS}')
       AND (o.status OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o.attempts OPERATOR(pg_catalog.<) 2)/*:queued*/
@@ -26,7 +26,7 @@ WITH RECURSIVE due AS MATERIALIZED (
              ORDER BY /*due:*/(CASE WHEN o.status OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o.lease_until ELSE o.next_attempt_at END)/*:due*/, /*order*/o.id
              LIMIT /*cap*/10000)
             UNION ALL
-            (SELECT o.lease_until, o.key
+            (SELECT o.lease_until, /*orderkey*/o.key
              FROM /*table*/public.outbox AS o
              WHERE /*suspected:*/o.status OPERATOR(pg_catalog.=) 'INPROGRESS'
       AND o.attempts OPERATOR(pg_catalog.>=) 2/*:suspected*/
@@ -40,35 +40,35 @@ WITH RECURSIVE due AS MATERIALIZED (
            OPERATOR(pg_catalog.>) pg_catalog.statement_timestamp() AND (o.status OPERATOR(pg_catalog.=) 'INPROGRESS') IS NOT TRUE, true)/*:waits*/ AS waits,
                /*order*/o.id AS place
         FROM /*table*/public.outbox AS o
-        WHERE o.key OPERATOR(pg_catalog.>=) k.key AND o.status OPERATOR(pg_catalog.=) ANY (/*unresolved*/'{READY,INPROGRESS}')
-        ORDER BY o.key, /*order*/o.id
+        WHERE /*orderkey*/o.key OPERATOR(pg_catalog.>=) k.key AND o.status OPERATOR(pg_catalog.=) ANY (/*unresolved*/'{READY,INPROGRESS}')
+        ORDER BY /*orderkey*/o.key, /*order*/o.id
         LIMIT 1
     ) AS head ON true/*if halt*/
     LEFT JOIN LATERAL (
-        SELECT o.key AS key, /*order*/o.id AS place
+        SELECT /*orderkey*/o.key AS key, /*order*/o.id AS place
         FROM /*table*/public.outbox AS o
-        WHERE o.key OPERATOR(pg_catalog.>=) k.key AND o.status OPERATOR(pg_catalog.=) /*failed*/'FAILED'
-        ORDER BY o.key, /*order*/o.id
+        WHERE /*orderkey*/o.key OPERATOR(pg_catalog.>=) k.key AND o.status OPERATOR(pg_catalog.=) /*failed*/'FAILED'
+        ORDER BY /*orderkey*/o.key, /*order*/o.id
         LIMIT 1
     ) AS halt ON halt.key OPERATOR(pg_catalog.=) k.key AND halt.place OPERATOR(pg_catalog.<) head.place/*end*/
 ), heads AS (
-    (SELECT o.key AS key, /*order*/o.id AS place, /*due:*/(CASE WHEN o.status OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o.lease_until ELSE o.next_attempt_at END)/*:due*/ AS since,
+    (SELECT /*orderkey*/o.key AS key, /*order*/o.id AS place, /*due:*/(CASE WHEN o.status OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o.lease_until ELSE o.next_attempt_at END)/*:due*/ AS since,
             /*waits:*/COALESCE((CASE WHEN o.status OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o.lease_until ELSE o.next_attempt_at END)
            OPERATOR(pg_catalog.>) pg_catalog.statement_timestamp() AND (o.status OPERATOR(pg_catalog.=) 'INPROGRESS') IS NOT TRUE, true)/*:waits*/ AS waits, 1 AS nth
      FROM /*table*/public.outbox AS o
-     WHERE o.status OPERATOR(pg_catalog.=) ANY (/*unresolved*/'{READY,INPROGRESS}') AND o.key IS NOT NULL
-     ORDER BY o.key, /*order*/o.id
+     WHERE o.status OPERATOR(pg_catalog.=) ANY (/*unresolved*/'{READY,INPROGRESS}') AND /*orderkey*/o.key IS NOT NULL
+     ORDER BY /*orderkey*/o.key, /*order*/o.id
      LIMIT 1)
     UNION ALL
     SELECT n.key, n.place, n.since, n.waits, h.nth OPERATOR(pg_catalog.+) 1
     FROM heads AS h
     CROSS JOIN LATERAL (
-        SELECT o.key AS key, /*order*/o.id AS place, /*due:*/(CASE WHEN o.status OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o.lease_until ELSE o.next_attempt_at END)/*:due*/ AS since,
+        SELECT /*orderkey*/o.key AS key, /*order*/o.id AS place, /*due:*/(CASE WHEN o.status OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o.lease_until ELSE o.next_attempt_at END)/*:due*/ AS since,
                /*waits:*/COALESCE((CASE WHEN o.status OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o.lease_until ELSE o.next_attempt_at END)
            OPERATOR(pg_catalog.>) pg_catalog.statement_timestamp() AND (o.status OPERATOR(pg_catalog.=) 'INPROGRESS') IS NOT TRUE, true)/*:waits*/ AS waits
         FROM /*table*/public.outbox AS o
-        WHERE o.status OPERATOR(pg_catalog.=) ANY (/*unresolved*/'{READY,INPROGRESS}') AND o.key OPERATOR(pg_catalog.>) h.key
-        ORDER BY o.key, /*order*/o.id
+        WHERE o.status OPERATOR(pg_catalog.=) ANY (/*unresolved*/'{READY,INPROGRESS}') AND /*orderkey*/o.key OPERATOR(pg_catalog.>) h.key
+        ORDER BY /*orderkey*/o.key, /*order*/o.id
         LIMIT 1
     ) AS n
     WHERE h.nth OPERATOR(pg_catalog.<) 1000
@@ -76,10 +76,10 @@ WITH RECURSIVE due AS MATERIALIZED (
     SELECT h.since, h.since OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp() AS due
     FROM heads AS h/*if halt*/
     LEFT JOIN LATERAL (
-        SELECT o.key AS key, /*order*/o.id AS place
+        SELECT /*orderkey*/o.key AS key, /*order*/o.id AS place
         FROM /*table*/public.outbox AS o
-        WHERE o.key OPERATOR(pg_catalog.>=) h.key AND o.status OPERATOR(pg_catalog.=) /*failed*/'FAILED'
-        ORDER BY o.key, /*order*/o.id
+        WHERE /*orderkey*/o.key OPERATOR(pg_catalog.>=) h.key AND o.status OPERATOR(pg_catalog.=) /*failed*/'FAILED'
+        ORDER BY /*orderkey*/o.key, /*order*/o.id
         LIMIT 1
     ) AS halt ON halt.key OPERATOR(pg_catalog.=) h.key AND halt.place OPERATOR(pg_catalog.<) h.place/*end*/
     WHERE NOT h.waits/*if halt*/ AND halt.key IS NULL/*end*/

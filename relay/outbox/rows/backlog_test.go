@@ -125,8 +125,10 @@ func TestRowsThatAreHeldBackHideNoOthers(t *testing.T) {
 	require.Zero(t, b.OldestEligible)
 	require.Equal(t, b.Cap, b.HeldBack)
 
-	d.put(t, "free", -60_000)
-	d.put(t, "free", -1000)
+	// The look goes through the first 1,000 keys of the index.
+	free := database.Query[string](t, d.Owner, "SELECT n::text FROM generate_series(1, 1000) AS n ORDER BY hashtextextended(n::text, 0) LIMIT 1")
+	d.put(t, free, -60_000)
+	d.put(t, free, -1000)
 	b = look(t, store)
 	require.Positive(t, b.Eligible)
 	require.InDelta(t, 60, b.OldestEligible.Seconds(), 30)

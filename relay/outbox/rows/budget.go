@@ -66,7 +66,7 @@ func (s *Store) giveBack(ctx context.Context, conn *pgxpool.Conn, all *statement
 		return nil
 	}
 	dueNow := false
-	_, err := s.run(ctx, conn, all.release, append(c.args(allOf(c), all.keys), dueNow)...)
+	_, err := s.run(ctx, conn, all.release, append(c.args(allOf(c), all), dueNow)...)
 	s.lookSince(c.oldest)
 	return err
 }

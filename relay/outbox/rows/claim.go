@@ -33,6 +33,9 @@ type claim struct {
 	partitions []string
 	// oldest is the earliest due time.
 	oldest time.Time
+	// tableOID is set for a table without a token. Another table that takes its name may have
+	// other events under the same ids and generations.
+	tableOID string
 }
 
 func (c *claim) key(row int) Key { return Key{c.ids[row], c.partitions[row]} }
@@ -62,14 +65,33 @@ func (s *Store) Claim(ctx context.Context, ask event.Ask) (event.Batch, error) {
 		return event.Batch{}, fmt.Errorf("claim: %d rows are not a positive number", ask.Rows)
 	}
 	var batch event.Batch
-	err := s.with(context.WithoutCancel(ctx), func(ctx context.Context, conn *pgxpool.Conn, all *statements) (err error) {
-		if err := s.recoverLost(ctx, conn, all); err != nil {
-			return fmt.Errorf("give back a claim whose answer was lost: %w", err)
+	sent := context.WithoutCancel(ctx)
+	err := retryOn(errUnchecked, func() error {
+		if err := s.recheck(sent); err != nil {
+			return err
 		}
-		batch, err = s.claim(ctx, conn, all, ask)
-		return err
+		return s.with(sent, func(ctx context.Context, conn *pgxpool.Conn, all *statements) (err error) {
+			if err := s.beforeClaim(ctx, conn, all); err != nil {
+				return err
+			}
+			batch, err = s.claim(ctx, conn, all, ask)
+			return err
+		})
 	})
 	return batch, s.failed(ctx, claiming, err)
+}
+
+func (s *Store) beforeClaim(ctx context.Context, conn *pgxpool.Conn, all *statements) error {
+	if err := s.recoverLost(ctx, conn, all); err != nil {
+		return fmt.Errorf("give back a claim whose answer was lost: %w", err)
+	}
+	switch {
+	case s.unchecked.Load():
+		return errUnchecked
+	case all.orderProblem != nil:
+		return all.orderProblem
+	}
+	return nil
 }
 
 func (s *Store) claim(ctx context.Context, conn *pgxpool.Conn, all *statements, ask event.Ask) (event.Batch, error) {
@@ -81,6 +103,12 @@ func (s *Store) claim(ctx context.Context, conn *pgxpool.Conn, all *statements, 
 	}
 	if err != nil {
 		if maybeCommitted(err) {
+			s.remember(begun)
+		}
+		return event.Batch{}, err
+	}
+	if err := s.checkSequence(ctx, conn, all, begun); err != nil {
+		if s.giveBack(ctx, conn, all, newClaim(s.fence(begun), begun.taken)) != nil {
 			s.remember(begun)
 		}
 		return event.Batch{}, err
@@ -147,6 +175,8 @@ type taking struct {
 	isPartial bool
 	// walks: one by key that does not look everywhere, and may walk by keys.
 	walks bool
+	// position is that of the table's sequence after the claim; see sequence_position.sql.
+	position int64
 }
 
 // lone is the token of a claim that takes a single suspect: version 8 instead of 4.
@@ -202,7 +232,10 @@ func (s *Store) take(ctx context.Context, conn *pgxpool.Conn, all *statements, t
 		args := do.args(t.token.String(), s.config.Lease, since(look.low), look.reached, look.outages, look.walks)
 		flush.Queue(do.sql, args...).Query(t.collect)
 	}
-	if err := s.db.Flush(ctx, conn, flush); err != nil {
+	if do := all.sequencePosition; do.sql != "" {
+		flush.Queue(do.sql).QueryRow(func(row pgx.Row) error { return row.Scan(&t.position) })
+	}
+	if err := s.flush(ctx, conn, flush, all.rendering.version); err != nil {
 		s.lookedInVain(t, look.reach, err)
 		return err
 	}
@@ -250,6 +283,10 @@ func (s *Store) looked(t *taking, r reach) {
 	if !t.ask.Suspects {
 		s.mu.watermark.advance(t, r)
 		s.mu.reached = t.reached
+	}
+	// Claims by key find overdue rows by their keys, and look far to pass over old ones.
+	if !t.ask.Suspects && !s.config.Order.ByKey {
+		s.mu.watermark.lookback.finished(r, t.started, time.Since(t.started))
 	}
 }
 

@@ -2,7 +2,7 @@
 -- key up to which the walk by keys has come, $6 whether there may be such a walk. An event is never taken before an earlier
 -- unresolved one of its key, whatever their due times say, and all of a key's events are in one claim at a time. Runs behind
 -- lock_ordered.sql in one transaction: one such claim at a time, each with a snapshot that is newer than what the one before has
--- done.
+-- done. A key stands here as the index has it: as a hash, unless the table has only the indexes on the key itself.
 --
 -- What waits behind an event that is in flight, is due later, waits for somebody or has FAILED can be any number of rows, and
 -- so can be what they wait for. So nothing here reads all of either, and each part has a limit of its own.
@@ -25,7 +25,7 @@
 -- have no order. The walk by keys never meets them, so that it has loose beside it: the first of them, for half of a claim that
 -- looks at all that is due. Where ids are unique only within a partition, its key goes with them all the way.
 WITH RECURSIVE page AS MATERIALIZED (
-    SELECT o.id AS id,/*if whole*//*else o.partition_key AS partition_key,*/ o.key AS key, /*order*/o.id AS place,
+    SELECT o.id AS id,/*if whole*//*else o.partition_key AS partition_key,*/ /*orderkey*/o.key AS key, /*order*/o.id AS place,
            /*due:*/(CASE WHEN o.status OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o.lease_until ELSE o.next_attempt_at END)/*:due*/ AS due
     FROM /*table*/public.outbox AS o
     WHERE /*takable:*/o.status OPERATOR(pg_catalog.=) ANY ('{READY,INPROGRESS}')
@@ -46,15 +46,15 @@ WITH RECURSIVE page AS MATERIALIZED (
       AND (CASE WHEN o.status OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o.lease_until ELSE o.next_attempt_at END)
           OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()/*:takable*/ AS takable
         FROM /*table*/public.outbox AS o
-        WHERE o.key OPERATOR(pg_catalog.>=) k.key AND o.status OPERATOR(pg_catalog.=) ANY (/*unresolved*/'{READY,INPROGRESS}')
-        ORDER BY o.key, /*order*/o.id
+        WHERE /*orderkey*/o.key OPERATOR(pg_catalog.>=) k.key AND o.status OPERATOR(pg_catalog.=) ANY (/*unresolved*/'{READY,INPROGRESS}')
+        ORDER BY /*orderkey*/o.key, /*order*/o.id
         LIMIT 1
     ) AS head
     CROSS JOIN LATERAL (SELECT /*if halt*/COALESCE((
-        SELECT CASE WHEN o.key OPERATOR(pg_catalog.=) k.key THEN /*order*/o.id END
+        SELECT CASE WHEN /*orderkey*/o.key OPERATOR(pg_catalog.=) k.key THEN /*order*/o.id END
         FROM /*table*/public.outbox AS o
-        WHERE o.key OPERATOR(pg_catalog.>=) k.key AND o.status OPERATOR(pg_catalog.=) /*failed*/'FAILED'
-        ORDER BY o.key, /*order*/o.id
+        WHERE /*orderkey*/o.key OPERATOR(pg_catalog.>=) k.key AND o.status OPERATOR(pg_catalog.=) /*failed*/'FAILED'
+        ORDER BY /*orderkey*/o.key, /*order*/o.id
         LIMIT 1), 9223372036854775807)/*else 9223372036854775807*/ AS upto OFFSET 0) AS h
     WHERE head.takable AND h.upto OPERATOR(pg_catalog.>) head.place
 ), jam AS MATERIALIZED (
@@ -64,38 +64,38 @@ WITH RECURSIVE page AS MATERIALIZED (
        AND ($3::pg_catalog.timestamptz OPERATOR(pg_catalog.>) '-infinity'
             OR (SELECT pg_catalog.count(*) FROM page) OPERATOR(pg_catalog.=) /*limit*/500) AS there
 ), heads AS (
-    (SELECT o.key AS key, /*order*/o.id AS place, /*takable:*/o.status OPERATOR(pg_catalog.=) ANY ('{READY,INPROGRESS}')
+    (SELECT /*orderkey*/o.key AS key, /*order*/o.id AS place, /*takable:*/o.status OPERATOR(pg_catalog.=) ANY ('{READY,INPROGRESS}')
       AND (o.status OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o.attempts OPERATOR(pg_catalog.<) 2)
       AND (CASE WHEN o.status OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o.lease_until ELSE o.next_attempt_at END)
           OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()/*:takable*/ AS takable, 1 AS nth
      FROM /*table*/public.outbox AS o
      WHERE (SELECT there FROM jam) AND o.status OPERATOR(pg_catalog.=) ANY (/*unresolved*/'{READY,INPROGRESS}')
-       AND o.key OPERATOR(pg_catalog.>=) COALESCE($4::pg_catalog.text::/*keytype*/pg_catalog.text,
-               (SELECT o.key FROM /*table*/public.outbox AS o WHERE o.status OPERATOR(pg_catalog.=) ANY (/*unresolved*/'{READY,INPROGRESS}')
-                ORDER BY o.key, /*order*/o.id LIMIT 1))
-     ORDER BY o.key, /*order*/o.id
+       AND /*orderkey*/o.key OPERATOR(pg_catalog.>=) COALESCE($4::pg_catalog.text::/*keytype*/pg_catalog.text,
+               (SELECT /*orderkey*/o.key FROM /*table*/public.outbox AS o WHERE o.status OPERATOR(pg_catalog.=) ANY (/*unresolved*/'{READY,INPROGRESS}')
+                ORDER BY /*orderkey*/o.key, /*order*/o.id LIMIT 1))
+     ORDER BY /*orderkey*/o.key, /*order*/o.id
      LIMIT 1)
     UNION ALL
     SELECT n.key, n.place, n.takable, h.nth OPERATOR(pg_catalog.+) 1
     FROM heads AS h
     CROSS JOIN LATERAL (
-        SELECT o.key AS key, /*order*/o.id AS place, /*takable:*/o.status OPERATOR(pg_catalog.=) ANY ('{READY,INPROGRESS}')
+        SELECT /*orderkey*/o.key AS key, /*order*/o.id AS place, /*takable:*/o.status OPERATOR(pg_catalog.=) ANY ('{READY,INPROGRESS}')
       AND (o.status OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o.attempts OPERATOR(pg_catalog.<) 2)
       AND (CASE WHEN o.status OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o.lease_until ELSE o.next_attempt_at END)
           OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()/*:takable*/ AS takable
         FROM /*table*/public.outbox AS o
-        WHERE o.status OPERATOR(pg_catalog.=) ANY (/*unresolved*/'{READY,INPROGRESS}') AND o.key OPERATOR(pg_catalog.>) h.key
-        ORDER BY o.key, /*order*/o.id
+        WHERE o.status OPERATOR(pg_catalog.=) ANY (/*unresolved*/'{READY,INPROGRESS}') AND /*orderkey*/o.key OPERATOR(pg_catalog.>) h.key
+        ORDER BY /*orderkey*/o.key, /*order*/o.id
         LIMIT 1
     ) AS n
     WHERE h.nth OPERATOR(pg_catalog.<=) /*window*/2000
 ), open AS MATERIALIZED (
     SELECT w.* FROM (
         SELECT h.key, h.place, h.nth, /*if halt*/COALESCE((
-            SELECT CASE WHEN o.key OPERATOR(pg_catalog.=) h.key THEN /*order*/o.id END
+            SELECT CASE WHEN /*orderkey*/o.key OPERATOR(pg_catalog.=) h.key THEN /*order*/o.id END
             FROM /*table*/public.outbox AS o
-            WHERE o.key OPERATOR(pg_catalog.>=) h.key AND o.status OPERATOR(pg_catalog.=) /*failed*/'FAILED'
-            ORDER BY o.key, /*order*/o.id
+            WHERE /*orderkey*/o.key OPERATOR(pg_catalog.>=) h.key AND o.status OPERATOR(pg_catalog.=) /*failed*/'FAILED'
+            ORDER BY /*orderkey*/o.key, /*order*/o.id
             LIMIT 1), 9223372036854775807)/*else 9223372036854775807*/ AS upto
         FROM heads AS h
         WHERE h.takable AND h.nth OPERATOR(pg_catalog.<=) /*window*/2000
@@ -125,8 +125,8 @@ WITH RECURSIVE page AS MATERIALIZED (
           OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()/*:takable*/ AS takable
           FROM /*table*/public.outbox AS o
           WHERE (SELECT there FROM jam) AND $3::pg_catalog.timestamptz OPERATOR(pg_catalog.=) '-infinity'
-            AND o.key IS NULL AND o.status OPERATOR(pg_catalog.=) ANY (/*unresolved*/'{READY,INPROGRESS}')
-          ORDER BY o.key, /*order*/o.id
+            AND /*orderkey*/o.key IS NULL AND o.status OPERATOR(pg_catalog.=) ANY (/*unresolved*/'{READY,INPROGRESS}')
+          ORDER BY /*orderkey*/o.key, /*order*/o.id
           LIMIT /*window*/2000) AS w
     WHERE w.takable
     LIMIT /*half*/250
@@ -149,22 +149,22 @@ WITH RECURSIVE page AS MATERIALIZED (
     FROM top AS t
     CROSS JOIN LATERAL (
         SELECT n.*, pg_catalog.bool_and(n.takable) OVER (ORDER BY n.key, n.place) AS follows
-        FROM (SELECT o.id AS id,/*if whole*//*else o.partition_key AS partition_key,*/ o.key AS key, /*order*/o.id AS place,
+        FROM (SELECT o.id AS id,/*if whole*//*else o.partition_key AS partition_key,*/ /*orderkey*/o.key AS key, /*order*/o.id AS place,
                      (/*takable:*/o.status OPERATOR(pg_catalog.=) ANY ('{READY,INPROGRESS}')
       AND (o.status OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o.attempts OPERATOR(pg_catalog.<) 2)
       AND (CASE WHEN o.status OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o.lease_until ELSE o.next_attempt_at END)
           OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()/*:takable*/) IS TRUE AS takable
               FROM /*table*/public.outbox AS o
-              WHERE o.key OPERATOR(pg_catalog.>=) t.key AND (o.key, /*order*/o.id) OPERATOR(pg_catalog.<=) (t.key, t.upto)
+              WHERE /*orderkey*/o.key OPERATOR(pg_catalog.>=) t.key AND (/*orderkey*/o.key, /*order*/o.id) OPERATOR(pg_catalog.<=) (t.key, t.upto)
                 AND o.status OPERATOR(pg_catalog.=) ANY (/*unresolved*/'{READY,INPROGRESS}')
-              ORDER BY o.key, /*order*/o.id
+              ORDER BY /*orderkey*/o.key, /*order*/o.id
               LIMIT t.most) AS n
     ) AS r
     WHERE r.follows
     ORDER BY r.place
     LIMIT (SELECT /*limit*/500 OPERATOR(pg_catalog.-) pg_catalog.count(*) FROM free)
 ), locked AS MATERIALIZED (
-    SELECT o.id AS id,/*if whole*//*else o.partition_key AS partition_key,*/ o.key::pg_catalog.text AS key, /*order*/o.id AS place,
+    SELECT o.id AS id,/*if whole*//*else o.partition_key AS partition_key,*/ (/*orderkey*/o.key)::pg_catalog.text AS key, /*order*/o.id AS place,
            /*claimed:*/o.status OPERATOR(pg_catalog.=) 'INPROGRESS'/*:claimed*/ AS reclaimed
     FROM /*table*/public.outbox AS o
     /*if whole*/WHERE o.id OPERATOR(pg_catalog.=) ANY (ARRAY(SELECT c.id FROM closure AS c))/*else JOIN closure AS c

@@ -269,6 +269,7 @@ func TestWatermark(t *testing.T) {
 	insertOld := "INSERT INTO outbox (event_id, next_attempt_at) VALUES (gen_random_uuid(), now() - interval '1 hour')"
 	store := newStore(t, d)
 	require.Empty(t, claim(t, store, 10).Events)
+	store.LookingBackIsExpensive()
 	database.Exec(t, d.Owner, insertOld)
 	require.Empty(t, claim(t, store, 10).Events)
 	store.SweepIsDue()
@@ -306,6 +307,8 @@ func TestASweepThatIsGivenUpHoldsUpNothingNew(t *testing.T) {
 
 // sweepsAreGivenUp makes whoever claims stop for a minute at what was due over an hour ago.
 func sweepsAreGivenUp(t *testing.T, d orderedTable) {
+	// Under a policy, only leakproof functions can be conditions of an index scan.
+	database.Exec(t, d.Connect(t, "postgres"), "ALTER FUNCTION hashtextextended LEAKPROOF")
 	database.Exec(t, d.Owner, `CREATE FUNCTION is_quick(due timestamptz) RETURNS boolean LANGUAGE plpgsql AS $$ BEGIN
 			IF current_query() LIKE '%SKIP LOCKED%' AND due < now() - interval '1 hour' THEN PERFORM pg_sleep(60); END IF;
 			RETURN true;

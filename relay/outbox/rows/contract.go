@@ -49,7 +49,11 @@ func signed(token uuid.UUID, contract uint32) uuid.UUID {
 // zero: there are none. A table without a token does not say who has made a claim:
 // there all of them count, if others are known to have claimed.
 func (c Config) ClaimedUntil(ctx context.Context, q outbox.Querier, known bool) (now, until time.Time, err error) {
-	look := claimedUntil(c.Table, c.Mapping)
+	shape, err := outbox.ReadShape(ctx, q, c.Table)
+	if err != nil {
+		return now, until, err
+	}
+	look := newRendering(c.Table, c.Mapping, shape).render("claimed_until")
 	found, err := q.Query(ctx, look.sql, look.args(fmt.Sprintf("%08x", c.Contract()), known)...)
 	if err != nil {
 		return now, until, fmt.Errorf("look for claims of others: %w", err)
@@ -60,8 +64,4 @@ func (c Config) ClaimedUntil(ctx context.Context, q outbox.Querier, known bool) 
 		return now, until, fmt.Errorf("look for claims of others: %w", err)
 	}
 	return now, latest.Time, nil
-}
-
-func claimedUntil(table outbox.Table, m outbox.Mapping) statement {
-	return newRendering(table, m, nil).render("claimed_until")
 }

@@ -28,12 +28,12 @@ func Statements(table outbox.Table, m outbox.Mapping, shape outbox.Shape, limit 
 
 // OrderedStatements are those of a store with an order.
 func OrderedStatements(table outbox.Table, m outbox.Mapping, shape outbox.Shape, limit int, o Order) map[string]Statement {
-	s := newStatements(table, m, shape, o)
+	s := newStatements(Config{Table: table, Mapping: m, Order: o, Retention: &Retention{}}, Layout{Shape: shape}, version{})
 	all := map[string]statement{
 		"durable": s.durable, "claim": s.limited(o.claimStatement(everywhere), limit), "read": s.read, "settle_sent": s.settleSent,
 		"settle_retry": s.settleRetry, "release": s.release, "uncharge": s.uncharge, "renew": s.renew, "refused": s.refused,
-		"claimed_until": claimedUntil(table, m), "recover": s.recover, "recover_suspects": s.recoverSuspects, "backlog": s.backlog,
-		"backlog_room": s.backlogRoom,
+		"claimed_until": s.rendering.render("claimed_until"), "recover": s.recover, "recover_suspects": s.recoverSuspects, "backlog": s.backlog,
+		"backlog_room": s.backlogRoom, "version": s.rendering.render("version"),
 	}
 	if o.ByKey {
 		all["lock_ordered"], all["backlog_ordered"] = s.lockOrdered, s.backlogOrdered
@@ -49,7 +49,6 @@ func OrderedStatements(table outbox.Table, m outbox.Mapping, shape outbox.Shape,
 		all["suspects"] = s.limited("suspects", limit)
 	}
 	if m.PartitionKey == "" {
-		s.setRetention(Retention{}, m)
 		all["retention"], all["referenced"] = s.retention, s.referenced
 	}
 	if canAbandon(m) {
@@ -126,6 +125,27 @@ func (s *Store) AWalkWasGivenUp() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.mu.watermark.walkedAt = time.Now()
+}
+
+// LooksBackWithoutLimit: a far look has no lower end.
+func (s *Store) LooksBackWithoutLimit() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.mu.watermark.low(far).IsZero()
+}
+
+// LookingBackIsExpensive keeps far looks at their least depth, as beside a long-held snapshot.
+func (s *Store) LookingBackIsExpensive() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.mu.watermark.lookback.failed(time.Now(), time.Hour)
+}
+
+// OrderedClaim is the statement that the store claims by key with at present.
+func (s *Store) OrderedClaim() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.mu.statements.limited("claim_ordered", 500).sql
 }
 
 // Close ends the store's connections.

@@ -46,10 +46,13 @@ func openPartitionedOrdered(t *testing.T, o rows.Order) orderedTable {
 }
 
 // openings are the tables that an order is kept over.
-var openings = map[string]func(*testing.T, rows.Order) orderedTable{"whole": openOrdered, "partitioned": openPartitionedOrdered}
+var openings = map[string]func(*testing.T, rows.Order) orderedTable{
+	"whole": openOrdered, "partitioned": openPartitionedOrdered, "with indexes on the key itself": openPlainKeys,
+}
 
 func (d orderedTable) createIndexes(t *testing.T) {
 	t.Helper()
+	database.Exec(t, d.Owner, "GRANT SELECT ON ALL SEQUENCES IN SCHEMA public TO "+d.Role)
 	for _, index := range rows.OrderIndexes(d.Table, d.Mapping, d.order) {
 		database.Exec(t, d.Owner, index.Create)
 	}
@@ -267,7 +270,7 @@ func testALockedRowEndsItsPrefix(t *testing.T, open func(*testing.T, rows.Order)
 func TestALockedRowIsKnownByItsPartitionToo(t *testing.T) {
 	d := openPartitionedOrdered(t, rows.Order{ByKey: true})
 	database.Exec(t, d.Owner, `INSERT INTO outbox (id, event_id, key, next_attempt_at) SELECT id, gen_random_uuid(), key, now() - interval '1 s'
-		FROM (VALUES (1, 'a'), (1, 'b'), (2, 'b')) AS v (id, key)`)
+		FROM (VALUES (1, 'a'), (1, 'b'), (2, 'b')) AS v (id, key); SELECT setval('ids', 2)`)
 	tx, err := d.Connect(t, database.Owner).Begin(t.Context())
 	require.NoError(t, err)
 	_, err = tx.Exec(t.Context(), "SELECT FROM outbox WHERE id = 1 AND key = 'b' FOR UPDATE")
@@ -407,6 +410,7 @@ func TestAClaimIsCompletedByLookingUpItsKeys(t *testing.T) {
 				closure, locked, _ := strings.Cut(closure, "CTE locked")
 				locked, _, _ = strings.Cut(locked, "CTE missed")
 				require.Contains(t, locked, "Index Scan using outbox_pkey")
+				closure = strings.ReplaceAll(closure, "hashtextextended(key, '0'::bigint)", "key")
 				require.Regexp(t, `Scan using outbox_ordered on outbox .*\n +Index Cond: \(\(key >= t_\d+.key\) AND \(ROW\(key, id\) <= ROW\(t_\d+.key, t_\d+.upto\)\)\)`, closure)
 			})
 		}

@@ -60,27 +60,37 @@ func TestClaimWhoseAnswerIsLost(t *testing.T) {
 	require.Equal(t, event.Settled{Sent: 1}, settled, "the claims of others are left alone")
 }
 
+// withPublicClaimColumns makes a table on which the role, without pg_read_all_data, can claim rows
+// and not read them. A REVOKE on the table itself would count as a change and undo the claim.
+func withPublicClaimColumns(t *testing.T) database.Database {
+	t.Helper()
+	d := database.New(t)
+	database.Exec(t, d.Owner, "GRANT SELECT (id, status, generation, claim_token, attempts, lease_until, next_attempt_at, payload) ON outbox TO PUBLIC")
+	database.Exec(t, d.Connect(t, "postgres"), "REVOKE SELECT ON outbox FROM "+d.Role+"; GRANT pg_read_all_data TO "+d.Role)
+	return d
+}
+
 // Rows whose content cannot be read after the claim are given back as well.
 func TestClaimWhoseRowsCannotBeRead(t *testing.T) {
-	d := database.New(t)
+	d := withPublicClaimColumns(t)
 	store := newStore(t, d)
 	require.Empty(t, claim(t, store, 10).Events, "the table could be read when it was looked at")
-	database.Exec(t, d.Owner, "REVOKE SELECT ON outbox FROM "+d.Role)
-	database.Exec(t, d.Owner, "GRANT SELECT (id, status, generation, claim_token, attempts, lease_until, next_attempt_at, payload) ON outbox TO "+d.Role)
+	database.Exec(t, d.Connect(t, "postgres"), "REVOKE pg_read_all_data FROM "+d.Role)
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) VALUES (gen_random_uuid())")
 	for range 3 {
 		_, err := store.Claim(t.Context(), event.Ask{Rows: 10})
 		require.Equal(t, outbox.PermissionDenied, outbox.Classify(err).Code)
 	}
-	database.Exec(t, d.Owner, "GRANT SELECT ON outbox TO "+d.Role)
+	database.Exec(t, d.Connect(t, "postgres"), "GRANT pg_read_all_data TO "+d.Role)
 	batch := claim(t, store, 10)
 	require.Len(t, batch.Events, 1)
 	require.Equal(t, 1, batch.Events[0].Attempts)
+	require.Greater(t, batch.Events[0].Generation, int64(1), "it had been claimed")
 }
 
 // A lost claim of suspects is given back, and no suspect that another relay holds.
 func TestALostClaimOfSuspectsLeavesThoseOfOthersAlone(t *testing.T) {
-	d := database.New(t)
+	d := withPublicClaimColumns(t)
 	store, others := newStore(t, d), newStore(t, d)
 	require.Empty(t, claim(t, store, 10).Events, "the table could be read when it was looked at")
 	database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, status, attempts, generation, claim_token, lease_until)
@@ -90,11 +100,10 @@ func TestALostClaimOfSuspectsLeavesThoseOfOthersAlone(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, theirs.Events, 1)
 
-	database.Exec(t, d.Owner, "REVOKE SELECT ON outbox FROM "+d.Role)
-	database.Exec(t, d.Owner, "GRANT SELECT (id, status, generation, claim_token, attempts, lease_until, next_attempt_at, payload) ON outbox TO "+d.Role)
+	database.Exec(t, d.Connect(t, "postgres"), "REVOKE pg_read_all_data FROM "+d.Role)
 	_, err = store.Claim(t.Context(), suspects)
 	require.Equal(t, outbox.PermissionDenied, outbox.Classify(err).Code)
-	database.Exec(t, d.Owner, "GRANT SELECT ON outbox TO "+d.Role)
+	database.Exec(t, d.Connect(t, "postgres"), "GRANT pg_read_all_data TO "+d.Role)
 	ours := claim(t, store, 10)
 	require.Len(t, ours.Events, 1)
 	require.Equal(t, 3, ours.Events[0].Attempts)

@@ -23,8 +23,8 @@ func (o Order) validate(m outbox.Mapping) error {
 
 // Problem says what the table cannot do: order needs a number that rises with
 // every insert.
-func (o Order) Problem(m outbox.Mapping, shape outbox.Shape) *outbox.Problem {
-	column := shape[m.Order()]
+func (o Order) Problem(m outbox.Mapping, l Layout) *outbox.Problem {
+	column, sequence := l.Shape[m.Order()], l.Sequence
 	var why string
 	switch {
 	case !o.ByKey:
@@ -33,11 +33,18 @@ func (o Order) Problem(m outbox.Mapping, shape outbox.Shape) *outbox.Problem {
 		why = fmt.Sprintf("is of type %s: map columns.sequence", column.Type)
 	case !column.NotNull:
 		why = "may be NULL: forbid it"
-	case column.Scattered:
+	case sequence.OID == 0 && column.Unpartitioned:
+		why = "is not drawn from a sequence: add an identity column and map it as columns.sequence, " +
+			"or name the sequence that a trigger or the application draws from by ALTER SEQUENCE ... OWNED BY"
+	case sequence.OID == 0:
 		why = "is not drawn from one sequence over all partitions: make it an identity of the partitioned table, " +
 			"or let the table and its partitions have the same sequence for a default"
-	case column.Shuffled:
+	case sequence.Cache > 1 || sequence.Increment < 0:
 		why = "has a sequence that falls, or that hands out numbers in blocks to each session: give it CACHE 1 and a positive INCREMENT"
+	case !sequence.Automatic && sequence.Increment > 1:
+		why = "has a sequence from which the application draws numbers in blocks: add an identity column and map it as columns.sequence"
+	case sequence.Cycles:
+		why = "has a sequence that starts again at its end: give it NO CYCLE"
 	default:
 		return nil
 	}

@@ -1,10 +1,6 @@
 package rows
 
-import (
-	"time"
-
-	"github.com/relayfleet/relayfleet/relay/outbox"
-)
+import "time"
 
 // Probe is a statement as a relay sends it, with arguments that match no row:
 // something to have a plan explained of, never to be run.
@@ -22,8 +18,8 @@ type Probe struct {
 }
 
 // Probes are the statements whose work must not grow with the table.
-func Probes(table outbox.Table, m outbox.Mapping, shape outbox.Shape, order Order, retention *Retention) []Probe {
-	s := newStatements(table, m, shape, order)
+func (c Config) Probes(l Layout) []Probe {
+	m, order, s := c.Mapping, c.Order, newStatements(c, l, version{})
 	const batch = 500
 	token := newToken().String()
 	lease := 30 * time.Second
@@ -35,7 +31,7 @@ func Probes(table outbox.Table, m outbox.Mapping, shape outbox.Shape, order Orde
 	claim := order.claimStatement(everywhere)
 	probe := func(name string, do statement, indexes []string, ordered bool, args ...any) Probe {
 		for i, suffix := range indexes {
-			indexes[i] = indexName(table, suffix)
+			indexes[i] = indexName(c.Table, suffix)
 		}
 		return Probe{Name: name, SQL: do.sql, Args: do.args(args...), Indexes: indexes, Ordered: ordered}
 	}
@@ -48,9 +44,8 @@ func Probes(table outbox.Table, m outbox.Mapping, shape outbox.Shape, order Orde
 		probes = append(probes, probe("suspects", s.limited("suspects", batch), append(order.relyOn(), "suspects"), true,
 			token, lease, token, int64(1), noOutages))
 	}
-	if retention != nil {
-		s.setRetention(*retention, m)
-		probes = append(probes, probe("retention", s.retention, []string{"retention"}, true, retention.Window))
+	if c.Retention != nil {
+		probes = append(probes, probe("retention", s.retention, []string{"retention"}, true, c.Retention.Window))
 	}
 	return probes
 }
@@ -67,6 +62,6 @@ func (o Order) relyOn() []string {
 }
 
 // Stranded is the text of stranded.sql for a table.
-func Stranded(table outbox.Table, m outbox.Mapping) string {
-	return newRendering(table, m, nil).render("stranded").sql
+func (c Config) Stranded(l Layout) string {
+	return c.rendering(l).render("stranded").sql
 }

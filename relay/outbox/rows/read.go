@@ -38,7 +38,11 @@ func (s *Store) read(
 		}
 		rest = rest[n:]
 	}
-	b.Events, b.Claim = events, newClaim(s.fence(t), found)
+	c := newClaim(s.fence(t), found)
+	if s.config.Mapping.ClaimToken == "" {
+		c.tableOID = all.read.version.tableOID()
+	}
+	b.Events, b.Claim = events, c
 	return nil
 }
 
@@ -65,7 +69,7 @@ func (s *Store) readChunk(
 	events := make([]event.Event, len(c.ids))
 	extras := len(extraColumns(s.config.Mapping))
 	flush := &pgx.Batch{}
-	flush.Queue(all.read.sql, all.read.args(c.args(allOf(c), all.keys)...)...).Query(func(found pgx.Rows) error {
+	flush.Queue(all.read.sql, all.read.args(c.args(allOf(c), all)...)...).Query(func(found pgx.Rows) error {
 		var row content
 		_, err := pgx.ForEachRow(found, []any{
 			&row.id, &row.partition, &row.identity, &row.topic, &row.eventKey, &row.payload, &row.headers, &row.created, &row.contentType, &row.extra,
@@ -80,7 +84,7 @@ func (s *Store) readChunk(
 		})
 		return err
 	})
-	return events, s.db.Flush(ctx, conn, flush)
+	return events, s.flush(ctx, conn, flush, all.read.version)
 }
 
 func (r content) event(m outbox.Mapping, now time.Time) event.Event {

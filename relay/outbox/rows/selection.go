@@ -71,7 +71,7 @@ func scan[T any](
 		found, err = pgx.CollectRows(rows, row)
 		return err
 	})
-	return found, s.db.Flush(ctx, conn, flush)
+	return found, s.flush(ctx, conn, flush, do.version)
 }
 
 // possible are those that can be ids of the table at all.

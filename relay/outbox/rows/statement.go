@@ -1,7 +1,6 @@
 package rows
 
 import (
-	"fmt"
 	"maps"
 	"strconv"
 	"strings"
@@ -20,8 +19,12 @@ type statements struct {
 	settleSent, settleRetry, settleFailed, release, uncharge, renew statement
 	abandon, retention, referenced, lockOrdered                     statement
 	backlogRoom, backlogOrdered                                     statement
+	// sequencePosition and sequenceBehind are empty unless the role may read the sequence.
+	sequencePosition, sequenceBehind statement
 
 	order Order
+	// orderProblem stops claims. Rows that are claimed already are still settled.
+	orderProblem *outbox.Problem
 	// byLimit keeps rendered claims; mu guards it.
 	mu      sync.Mutex
 	byLimit map[limitedName]statement
@@ -50,13 +53,15 @@ type Order struct {
 	OldestPercent int
 }
 
-func newStatements(table outbox.Table, m outbox.Mapping, shape outbox.Shape, o Order) *statements {
-	r := newRendering(table, m, shape).ordered(table, m, shape, o)
+func newStatements(c Config, l Layout, v version) *statements {
+	m, o, r := c.Mapping, c.Order, c.rendering(l)
+	r.version = v
 	s := &statements{
 		rendering:    r,
-		keys:         keyTypeOf(shape[m.ID].Type),
+		keys:         keyTypeOf(l.Shape[m.ID].Type),
 		byLimit:      map[limitedName]statement{},
 		order:        o,
+		orderProblem: o.Problem(m, l),
 		durable:      r.render("durable"),
 		read:         r.render("read"),
 		refused:      r.render("refused"),
@@ -78,6 +83,12 @@ func newStatements(table outbox.Table, m outbox.Mapping, shape outbox.Shape, o O
 		s.lockOrdered = r.render("lock_ordered")
 		s.backlogOrdered = r.render("backlog_ordered")
 	}
+	if l.Sequence.Readable {
+		s.sequencePosition, s.sequenceBehind = r.render("sequence_position"), r.render("sequence_behind")
+	}
+	if c.Retention != nil {
+		s.retention, s.referenced = r.with("limit", strconv.Itoa(purgeRows)).render("retention"), r.render("referenced")
+	}
 	if m.Attempts != "" {
 		s.uncharge = r.render("uncharge")
 	}
@@ -87,17 +98,28 @@ func newStatements(table outbox.Table, m outbox.Mapping, shape outbox.Shape, o O
 	return s
 }
 
-// ordered adds what the order of claims asks for.
-func (r rendering) ordered(table outbox.Table, m outbox.Mapping, shape outbox.Shape, o Order) rendering {
+// rendering adds to newRendering what order and retention ask for.
+func (c Config) rendering(l Layout) rendering {
+	m, o := c.Mapping, c.Order
+	r := newRendering(c.Table, m, l.Shape)
+	if c.Retention != nil {
+		r.values["deletable"] = literal(arrayOf(c.Retention.statuses(m)...))
+	}
 	r.can["unordered"], r.can["halt"] = !o.ByKey, o.Halt && m.Failed != ""
+	keyOf := func(alias string) string { return l.orderKey(alias + "." + quoted(m.Key)) }
+	r.values["orderkey"], r.values["earlierkey"], r.values["earlierstatus"] = keyOf("o"), keyOf("e"), "e."+r.columns["status"]
 	r.values["haltedfirst"] = ""
 	if r.can["halt"] {
-		r.values["haltedfirst"] = `AND NOT EXISTS (SELECT FROM ` + table.SQL() + ` AS f
-                      WHERE f.` + quoted(m.Key) + ` OPERATOR(pg_catalog.=) o.` + quoted(m.Key) +
+		r.values["haltedfirst"] = `AND NOT EXISTS (SELECT FROM ` + r.values["table"] + ` AS f
+                      WHERE ` + keyOf("f") + ` OPERATOR(pg_catalog.=) ` + keyOf("o") +
 			` AND f.` + quoted(m.Order()) + ` OPERATOR(pg_catalog.<) o.` + quoted(m.Order()) + `
-                        AND f.` + quoted(m.Status) + ` OPERATOR(pg_catalog.=) ` + literal(m.Failed) + `)`
+                        AND f.` + r.columns["status"] + ` OPERATOR(pg_catalog.=) ` + literal(m.Failed) + `)`
 	}
-	r.values["keytype"] = castName(shape[m.Key].Type)
+	r.values["keytype"] = castName("bigint")
+	if l.PlainKeys {
+		r.values["keytype"] = castName(l.Shape[m.Key].Type)
+	}
+	r.values["sequencename"], r.values["sequenceoid"] = l.Sequence.Name, literal(strconv.FormatUint(uint64(l.Sequence.OID), 10))
 	r.values["orderclass"] = orderClass
 	r.values["ordervalue"] = "o." + quoted(m.Order()) + "::pg_catalog.int8"
 	return r
@@ -111,11 +133,6 @@ const (
 	lockClass  = "1919249785::pg_catalog.int8" // "rfly", in ASCII
 	orderClass = "1919249775::pg_catalog.int8" // "rflo"
 )
-
-func (s *statements) setRetention(r Retention, m outbox.Mapping) {
-	with := s.rendering.with("deletable", literal(arrayOf(r.statuses(m)...))).with("limit", strconv.Itoa(purgeRows))
-	s.retention, s.referenced = with.render("retention"), with.render("referenced")
-}
 
 // abandonRows is how many suspects one claim ends as FAILED at most.
 const abandonRows = 500
@@ -167,7 +184,7 @@ func newRendering(table outbox.Table, m outbox.Mapping, shape outbox.Shape) rend
 		columns: map[string]string{},
 	}
 	r.values = map[string]string{
-		"table":    table.SQL(),
+		"table":    Target(table, m, shape),
 		"regclass": literal(table.SQL()),
 		"queue":    quoted(indexName(table, "queue")), "suspects": quoted(indexName(table, "suspects")),
 		"failedindex": quoted(indexName(table, "failed")), "retention": quoted(indexName(table, "retention")),
@@ -207,29 +224,22 @@ func newRendering(table outbox.Table, m outbox.Mapping, shape outbox.Shape) rend
 			r.values[s.Name] = quoted(s.Column)
 		}
 	}
+	r.columns["status"] = shape.Comparable(m.Status)
 	return r
 }
 
-// indexName keeps within PostgreSQL's limit for names.
-func indexName(table outbox.Table, suffix string) string {
-	const longest = 63 - len("_suspects")
-	name := table.Name
-	if len(name) > longest {
-		name = strings.ToValidUTF8(name[:longest], "")
+// Target is the table as statements name it. Tables that inherit from it are left out, since
+// they may hold copies of its rows, unless the mapping calls them partitions.
+func Target(table outbox.Table, m outbox.Mapping, shape outbox.Shape) string {
+	if shape[m.ID].Unpartitioned && m.PartitionKey == "" {
+		return "ONLY " + table.SQL()
 	}
-	return name + "_" + suffix
+	return table.SQL()
 }
 
 func quoted(name string) string { return pgx.Identifier{name}.Sanitize() }
 
-// literal is a string constant; its type follows from where it stands, so that
-// it fits text, numbers and enums alike.
-func literal(value string) string {
-	if strings.Contains(value, `\`) {
-		return `E'` + strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace(value) + `'`
-	}
-	return `'` + strings.ReplaceAll(value, `'`, `''`) + `'`
-}
+var literal = outbox.Literal
 
 // arrayOf is the text of an array of the values that are not empty.
 func arrayOf(values ...string) string {
@@ -334,56 +344,4 @@ func extraValues(m outbox.Mapping) string {
 		return "NULL::pg_catalog.text[]"
 	}
 	return "ARRAY[" + strings.Join(values, ", ") + "]"
-}
-
-// Index is an index that a statement relies on.
-type Index struct {
-	// Name is its name, not quoted; Create the statement that makes it.
-	Name, Create string
-	// Serves says which statements need it, in one phrase.
-	Serves string
-}
-
-// Indexes are those without which a statement reads all of the table.
-func Indexes(table outbox.Table, m outbox.Mapping) []Index {
-	r := newRendering(table, m, nil)
-	indexes := []Index{{indexName(table, "queue"), r.render("index").sql, "claims and the backlog"}}
-	if m.Counter() != "" {
-		indexes = append(indexes, Index{indexName(table, "suspects"), r.render("index_suspects").sql, "claims of suspects"})
-	}
-	if m.Failed != "" {
-		indexes = append(indexes, Index{indexName(table, "failed"), r.render("index_failed").sql, "FAILED rows"})
-	}
-	return indexes
-}
-
-// RetentionIndex is what Purge relies on.
-func RetentionIndex(table outbox.Table, m outbox.Mapping, r Retention) Index {
-	rendered := newRendering(table, m, nil).with("deletable", literal(arrayOf(r.statuses(m)...))).render("index_retention")
-	return Index{indexName(table, "retention"), rendered.sql, "the deletion of published rows"}
-}
-
-// OrderIndexes are what claims in an order rely on beside Indexes.
-func OrderIndexes(table outbox.Table, m outbox.Mapping, o Order) []Index {
-	r := newRendering(table, m, nil)
-	var indexes []Index
-	if o.ByKey {
-		indexes = append(indexes, Index{indexName(table, "ordered"), r.render("index_ordered").sql, "claims in the order of keys"})
-	}
-	if o.ByKey && o.Halt && m.Failed != "" {
-		indexes = append(indexes, Index{indexName(table, "halted"), r.render("index_halted").sql, "keys that a FAILED event halts"})
-	}
-	if o.ByPriority {
-		indexes = append(indexes, Index{indexName(table, "priority"), r.render("index_priority").sql, "claims by priority"})
-	}
-	return indexes
-}
-
-// CreateIndexes are the statements of Indexes.
-func CreateIndexes(table outbox.Table, m outbox.Mapping) string {
-	var text strings.Builder
-	for _, index := range Indexes(table, m) {
-		fmt.Fprintf(&text, "%s\n", index.Create)
-	}
-	return text.String()
 }

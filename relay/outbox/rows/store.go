@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -29,6 +29,8 @@ type Config struct {
 	// Guard queues what makes a transaction fail that must not claim any more, in
 	// front of each that makes or extends claims; nil: nobody else wants the table.
 	Guard func(flush *pgx.Batch)
+	// Check says why the table cannot serve. It runs between a change of the table and the next claim; it may be nil.
+	Check func(context.Context) error
 }
 
 // Store keeps claims in the rows of one table. It may be used by several
@@ -38,14 +40,17 @@ type Store struct {
 	config Config
 	// contract is that of config.
 	contract uint32
+	// unchecked: the table has changed since Config.Check last passed.
+	unchecked atomic.Bool
 
 	mu struct {
 		sync.Mutex
 		// statements are made when the types of the columns are known; nil until
-		// then, and again after an error that may mean that they have changed.
+		// then, and again after the table has changed.
 		statements *statements
 		watermark  watermark
 		outages    outages
+		sequence   sequenceWatch
 		lost       []lostClaim
 		reached    *string // see taking
 		rowsFit    int     // how many rows fit last time; 0: it did not matter
@@ -90,34 +95,6 @@ func (s *Store) acquire(ctx context.Context) (*pgxpool.Conn, error) {
 	return s.db.Pool().Acquire(ctx)
 }
 
-// prepared returns the statements, which need the types of the columns.
-func (s *Store) prepared(ctx context.Context, conn *pgxpool.Conn) (*statements, error) {
-	s.mu.Lock()
-	known := s.mu.statements
-	s.mu.Unlock()
-	if known != nil {
-		return known, nil
-	}
-	shape, err := outbox.ReadShape(ctx, conn, s.config.Table)
-	if err != nil {
-		return nil, err
-	}
-	if problem := s.config.Mapping.Find(shape); problem != nil {
-		return nil, problem
-	}
-	if problem := s.config.Order.Problem(s.config.Mapping, shape); problem != nil {
-		return nil, problem
-	}
-	made := newStatements(s.config.Table, s.config.Mapping, shape, s.config.Order)
-	if s.config.Retention != nil {
-		made.setRetention(*s.config.Retention, s.config.Mapping)
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.mu.statements = made
-	return made, nil
-}
-
 // failed says what was being done, once, for every exported method.
 func (s *Store) failed(ctx context.Context, doing string, err error) error {
 	if err == nil {
@@ -130,9 +107,6 @@ func (s *Store) failed(ctx context.Context, doing string, err error) error {
 	// A caller's time that is up says nothing of the database: a row may be what took it.
 	if (isOutage(code) || doing == claiming && isLockedOut(err)) && ctx.Err() == nil {
 		s.mu.outages.met = true
-	}
-	if slices.Contains([]string{outbox.TableMissing, outbox.ColumnsMissing, outbox.ColumnsMistyped}, code) {
-		s.mu.statements, s.mu.reached = nil, nil
 	}
 	return fmt.Errorf("%s: %w", doing, problem)
 }
@@ -157,8 +131,13 @@ func (s *Store) exec(ctx context.Context, do change, args func(*statements) []an
 	return changed, err
 }
 
-// with gives do a connection and the statements, for a bounded time.
+// with gives do a connection and the statements, for a bounded time. If the table has
+// changed, do runs again with new statements.
 func (s *Store) with(ctx context.Context, do func(context.Context, *pgxpool.Conn, *statements) error) error {
+	return retryOn(errTableChanged, func() error { return s.withOnce(ctx, do) })
+}
+
+func (s *Store) withOnce(ctx context.Context, do func(context.Context, *pgxpool.Conn, *statements) error) error {
 	conn, err := s.acquire(ctx)
 	if err != nil {
 		return err
@@ -170,7 +149,15 @@ func (s *Store) with(ctx context.Context, do func(context.Context, *pgxpool.Conn
 	if err != nil {
 		return err
 	}
-	return do(ctx, conn, all)
+	err = do(ctx, conn, all)
+	if isOutdated(ctx, conn, all.rendering.version, err) {
+		s.forget(all)
+		return errTableChanged
+	}
+	if isAboutLayout(err) {
+		s.forget(all)
+	}
+	return err
 }
 
 func (s *Store) guard(flush *pgx.Batch) {
@@ -190,7 +177,7 @@ func (s *Store) runIn(ctx context.Context, conn *pgxpool.Conn, flush *pgx.Batch,
 		tag = t
 		return nil
 	})
-	return tag, s.db.Flush(ctx, conn, flush)
+	return tag, s.flush(ctx, conn, flush, do.version)
 }
 
 // query runs one statement in a transaction of its own and collects its rows.
@@ -200,7 +187,7 @@ func query[T any](ctx context.Context, s *Store, conn *pgxpool.Conn, scan pgx.Ro
 		found, err = pgx.CollectRows(rows, scan)
 		return err
 	})
-	return found, s.db.Flush(ctx, conn, flush)
+	return found, s.flush(ctx, conn, flush, do.version)
 }
 
 // queryOne is query for a statement that always returns one row.

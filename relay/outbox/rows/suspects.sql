@@ -14,9 +14,9 @@ WITH head AS MATERIALIZED (
       AND o.attempts OPERATOR(pg_catalog.>=) 2/*:suspected*/
       AND o.lease_until OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()/*if unordered*//*else
       AND (SELECT true FROM {table} AS e
-           WHERE e.{key} OPERATOR(pg_catalog.=) o.{key} AND e.{ordername} OPERATOR(pg_catalog.<) o.{ordername}
-             AND e.{status} OPERATOR(pg_catalog.=) ANY ({unresolved})
-           ORDER BY e.{key} DESC, e.{ordername} DESC LIMIT 1) IS NULL
+           WHERE {earlierkey} OPERATOR(pg_catalog.=) {orderkey} AND e.{ordername} OPERATOR(pg_catalog.<) o.{ordername}
+             AND {earlierstatus} OPERATOR(pg_catalog.=) ANY ({unresolved})
+           ORDER BY {earlierkey} DESC, e.{ordername} DESC LIMIT 1) IS NULL
       {haltedfirst}*/
     ORDER BY /*counter*/o.attempts DESC, o.lease_until, /*order*/o.id
     LIMIT 1
@@ -28,9 +28,9 @@ WITH head AS MATERIALIZED (
       AND /*counter*/o.attempts OPERATOR(pg_catalog.=) (SELECT tries FROM head)
       AND o.lease_until OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()/*if unordered*//*else
       AND (SELECT true FROM {table} AS e
-           WHERE e.{key} OPERATOR(pg_catalog.=) o.{key} AND e.{ordername} OPERATOR(pg_catalog.<) o.{ordername}
-             AND e.{status} OPERATOR(pg_catalog.=) ANY ({unresolved})
-           ORDER BY e.{key} DESC, e.{ordername} DESC LIMIT 1) IS NULL
+           WHERE {earlierkey} OPERATOR(pg_catalog.=) {orderkey} AND e.{ordername} OPERATOR(pg_catalog.<) o.{ordername}
+             AND {earlierstatus} OPERATOR(pg_catalog.=) ANY ({unresolved})
+           ORDER BY {earlierkey} DESC, e.{ordername} DESC LIMIT 1) IS NULL
       {haltedfirst}*/
     ORDER BY o.lease_until, /*order*/o.id
     LIMIT (SELECT CASE WHEN tries OPERATOR(pg_catalog.>=) $4::pg_catalog.int8 THEN 1

@@ -33,13 +33,16 @@ type rendering struct {
 	values map[string]string
 	// columns are the quoted names of columns by their names in the Relayfleet table.
 	columns map[string]string
+	// version is that of the table which the values are for.
+	version version
 }
 
 // statement is a rendered statement. Its parameters are numbered anew, because
 // what a table cannot do leaves gaps; params are the numbers in the file.
 type statement struct {
-	sql    string
-	params []int
+	sql     string
+	params  []int
+	version version
 }
 
 // args picks from all parameters of the file, in its numbering, those that the
@@ -58,7 +61,7 @@ func (r rendering) render(name string) statement {
 	text := r.decide(expand(fragment, read(name+".sql")))
 	text = r.decide(expand(reference, text))
 	s := renumber(strings.TrimSpace(blank.ReplaceAllString(text, "\n")))
-	s.sql = r.fill(s.sql)
+	s.sql, s.version = r.fill(s.sql), r.version
 	return s
 }
 

@@ -13,7 +13,7 @@ const (
 	// near passes over what an ordinary writer's row is never behind.
 	near reach = iota
 	// far also sees the rows of writers that took their time, or whose clock is
-	// behind, and what others had locked.
+	// behind, and what others had locked; lookback says how far.
 	far
 	// everywhere has no lower end.
 	everywhere
@@ -27,7 +27,7 @@ const (
 	farShare = 20
 	// farEvery is the longest wait for a far look, sweepEvery for a sweep that is
 	// cheap, rarely for any other.
-	farEvery   = time.Second
+	farEvery   = 500 * time.Millisecond
 	sweepEvery = 15 * time.Second
 	rarely     = 5 * time.Minute
 	// walkEvery is the wait after a walk by keys that was given up.
@@ -60,6 +60,7 @@ type watermark struct {
 	// failing: the last claim was given up. vain: the last look everywhere was. narrowed: so
 	// was a narrower one, and none has been finished since.
 	failing, vain, narrowed bool
+	lookback                lookback
 }
 
 // next is how far a claim that starts now looks.
@@ -115,7 +116,7 @@ func (w *watermark) low(r reach) time.Time {
 	case near:
 		return w.mark.Add(-nearSlack)
 	case far:
-		return w.mark.Add(-farSlack)
+		return w.lookback.below(w.mark)
 	case everywhere:
 	}
 	return time.Time{}
@@ -161,6 +162,9 @@ func (w *watermark) spent(t *taking, r reach) {
 func (w *watermark) gaveUp(t *taking, r reach, byKey bool) {
 	w.spent(t, r)
 	w.failing, w.crowded = true, false
+	if r != everywhere || w.lookback.depth >= unlimited {
+		w.lookback.failed(t.started, time.Since(t.started))
+	}
 	switch {
 	case r == everywhere:
 		w.vain, w.sweepCost = true, max(w.sweepCost, dear)

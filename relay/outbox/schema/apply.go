@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
 // lockPatience is how long a change of the table waits for its lock: everybody
@@ -58,14 +59,17 @@ func (d *Doctor) Apply(ctx context.Context, c Changes) (Report, error) {
 	if c.Role == "" {
 		return report, nil
 	}
-	return report, d.run(ctx, []string{d.Grants(c.Role)}, c)
+	return report, d.run(ctx, []string{d.Grants(c.Role, report.sequence)}, c)
 }
 
 // Grants are what a relay's role needs, for what is asked of the table.
-func (d *Doctor) Grants(role string) string {
+func (d *Doctor) Grants(role string, sequence rows.Sequence) string {
 	text := Grants(d.table, d.mapping, role)
 	if d.use.Retention != nil {
 		text += fmt.Sprintf("GRANT DELETE ON TABLE %s TO %s;\n", d.table.SQL(), quoted(role))
+	}
+	if sequence.Name != "" {
+		text += d.grantSequence(sequence, role)
 	}
 	return text
 }
@@ -77,7 +81,7 @@ func (c Changes) creations(r Report, done map[string]bool) (statements []string)
 			continue
 		}
 		for _, statement := range f.Statements {
-			if f.creates && !done[statement] {
+			if f.creates && !done[statement] && !strings.HasPrefix(statement, "UPDATE ") {
 				statements, done[statement] = append(statements, statement), true
 			}
 		}

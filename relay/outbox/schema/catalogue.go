@@ -17,17 +17,21 @@ func question(name string) string {
 // The answers of the questions of the same names.
 type (
 	relation struct {
-		OID                                 int64
-		Partitioned, RowSecurity, MayDelete bool
+		OID                                              int64
+		Partitioned, IsPartition, RowSecurity, MayDelete bool
+		// Root is the table whose columns can be altered: not a partition.
+		Root     string
+		Children []string
 	}
 	column struct {
-		Name, Type, Base   string
-		NotNull, Generated bool
+		Name, Type          string
+		Generated, Identity bool
 	}
 	check struct {
 		Name, Expression string
 		Validated        bool
 		Columns          []string
+		DefinedOn        string
 	}
 	index struct {
 		Name          string
@@ -39,11 +43,12 @@ type (
 		Columns       []string
 	}
 	leaf struct {
-		Schema, Name               string
-		Level                      int32
-		Vacuumed                   bool
-		Scale, Threshold           float64
-		Inserted, Updated, Deleted int64
+		Schema, Name                 string
+		Level                        int32
+		Vacuumed                     bool
+		Scale, Threshold             float64
+		Inserted, Updated, Deleted   int64
+		Unlogged, ReferencesUnlogged bool
 	}
 	holder struct {
 		Kind, Name   string

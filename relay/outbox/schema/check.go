@@ -56,6 +56,11 @@ func New(db *outbox.DB, table outbox.Table, m outbox.Mapping, use Use) *Doctor {
 	return &Doctor{db: db, table: table, mapping: m, use: use}
 }
 
+// store is the configuration of the store that would serve the table.
+func (d *Doctor) store() rows.Config {
+	return rows.Config{Table: d.table, Mapping: d.mapping, Order: d.use.Order, Retention: d.use.Retention}
+}
+
 // Server says how the relay's statements run.
 type Server struct {
 	Role              string `json:"role"`
@@ -70,6 +75,9 @@ type Server struct {
 type Report struct {
 	Server   Server    `json:"server"`
 	Findings []Finding `json:"findings"`
+
+	// sequence orders the events of a key, if there is such an order.
+	sequence rows.Sequence
 }
 
 // Check looks whether the table can serve, and returns an *outbox.Problem when
@@ -127,7 +135,7 @@ func (d *Doctor) examine(ctx context.Context, look func(*examination, context.Co
 	if err := look(e, ctx); err != nil {
 		return Report{}, d.db.Failed(err)
 	}
-	return Report{Server: e.server, Findings: e.findings}, nil
+	return Report{Server: e.server, Findings: e.findings, sequence: e.layout.Sequence}, nil
 }
 
 // examination is one look, on one connection.
@@ -135,7 +143,7 @@ type examination struct {
 	*Doctor
 	conn     *pgxpool.Conn
 	server   Server
-	shape    outbox.Shape
+	layout   rows.Layout
 	relation relation
 	leaves   []leaf
 	columns  []column
@@ -145,10 +153,23 @@ type examination struct {
 	sound []string
 	// queueEmpty: nothing waits and nothing is claimed, as far as was looked.
 	queueEmpty bool
-	findings   []Finding
+	// lacking are the names of the wanted indexes that the table does not have.
+	lacking []string
+	// advised are the names that this examination has given to new indexes.
+	advised  []outbox.Table
+	findings []Finding
 }
 
 func (e *examination) find(f Finding) { e.findings = append(e.findings, f) }
+
+// target is the table, and status its status column, as the relay's statements name them.
+func (e *examination) target() string { return rows.Target(e.table, e.mapping, e.layout.Shape) }
+func (e *examination) status() string { return e.layout.Shape.Comparable(e.mapping.Status) }
+
+// sample is a FROM item with some columns of the first rows: a check must not read all of a large table.
+func (e *examination) sample(columns string) string {
+	return fmt.Sprintf("(SELECT %s FROM %s LIMIT 10000) AS sample", columns, e.target())
+}
 
 func (e *examination) blocked() bool { return Blocks(e.findings) != nil }
 
@@ -156,7 +177,7 @@ func (e *examination) blocked() bool { return Blocks(e.findings) != nil }
 // on what the earlier ones have seen.
 func (e *examination) blocking(ctx context.Context) error {
 	for _, look := range []func(context.Context) error{
-		e.lookAtServer, e.lookForPooler, e.lookAtTable, e.lookAtColumns, e.lookAtKey, e.lookAtStatuses,
+		e.lookAtServer, e.lookForPooler, e.lookAtTable, e.lookAtColumns, e.lookAtKey, e.lookAtStatuses, e.checkSequence,
 	} {
 		if err := look(ctx); err != nil || e.blocked() {
 			return err
@@ -168,10 +189,10 @@ func (e *examination) blocking(ctx context.Context) error {
 // warnings runs the other checks; some of them can say something even of a
 // table that cannot serve.
 func (e *examination) warnings(ctx context.Context) error {
-	looks := []func(context.Context) error{e.lookAround, e.lookAtVacuum, e.lookAtHolders}
+	looks := []func(context.Context) error{e.checkLogging, e.checkChildren, e.lookAround, e.lookAtVacuum, e.lookAtHolders}
 	if !e.blocked() {
 		looks = append([]func(context.Context) error{
-			e.lookAtConstraints, e.lookAtIndexes, e.lookAtPlans, e.lookForStranded, e.lookForAudit,
+			e.checkNullable, e.checkSequenceRisks, e.lookAtConstraints, e.lookAtIndexes, e.checkVirtualKey, e.lookAtPlans, e.lookForStranded, e.lookForAudit,
 		}, looks...)
 	}
 	for _, look := range looks {

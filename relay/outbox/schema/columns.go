@@ -2,57 +2,23 @@ package schema
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-func (e *examination) lookAtTable(ctx context.Context) error {
-	found, err := ask[relation](ctx, e, question("table"), e.table.Schema, e.table.Name)
+func (e *examination) lookAtColumns(ctx context.Context) (err error) {
+	e.layout, err = e.store().ReadLayout(ctx, e.conn)
+	if problem, ok := errors.AsType[*outbox.Problem](err); ok && e.layout.Shape != nil {
+		return e.columnsWrong(ctx, problem)
+	}
 	if err != nil {
 		return err
 	}
-	if len(found) == 0 {
-		e.find(e.tableMissing())
-		return nil
-	}
-	e.relation = found[0]
-	if e.leaves, err = ask[leaf](ctx, e, question("leaves"), e.relation.OID); err != nil {
-		return err
-	}
-	if e.relation.RowSecurity {
-		e.find(Finding{
-			Code: RowSecurity, Severity: Blocking,
-			Message:    "row security applies to the role: policies decide which events it sees, and those that it does not see are never published",
-			Advice:     "let the role pass over it, or switch it off for the table",
-			Statements: []string{"ALTER TABLE " + e.table.SQL() + " DISABLE ROW LEVEL SECURITY;"},
-		})
-	}
-	return nil
-}
-
-func (e *examination) tableMissing() Finding {
-	f := Finding{
-		Code: outbox.TableMissing, Severity: Blocking,
-		Message: "there is no table " + e.table.SQL(),
-		Advice:  "create it, or name another",
-	}
-	if ddl, err := DDL(e.use.Preset, e.table); err == nil {
-		f.Statements, f.creates = []string{ddl}, true
-	}
-	return f
-}
-
-func (e *examination) lookAtColumns(ctx context.Context) (err error) {
-	if e.shape, err = outbox.ReadShape(ctx, e.conn, e.table); err != nil {
-		return err
-	}
-	if problem := e.mapping.Find(e.shape); problem != nil {
-		e.find(e.columnsWrong(problem))
-		return nil
-	}
-	if problem := e.use.Order.Problem(e.mapping, e.shape); problem != nil {
+	if problem := e.use.Order.Problem(e.mapping, e.layout); problem != nil {
 		e.find(Finding{
 			Code: problem.Code, Severity: Blocking, Slots: problem.Slots, Message: problem.Error(),
 			Advice: "change the column, or publish without an order",
@@ -63,12 +29,11 @@ func (e *examination) lookAtColumns(ctx context.Context) (err error) {
 		return err
 	}
 	e.unwritable()
-	e.nullable()
 	return nil
 }
 
-// columnsWrong says how to mend what outbox.Mapping.Find has found.
-func (e *examination) columnsWrong(problem *outbox.Problem) Finding {
+// columnsWrong says how to fix what outbox.Mapping.Find has found.
+func (e *examination) columnsWrong(ctx context.Context, problem *outbox.Problem) error {
 	f := Finding{Code: problem.Code, Severity: Blocking, Slots: problem.Slots, Message: problem.Error()}
 	switch problem.Code {
 	case outbox.ColumnsMissing:
@@ -81,9 +46,18 @@ func (e *examination) columnsWrong(problem *outbox.Problem) Finding {
 		f.Advice = "change their types, or map them to others; docs/tables.md says which types can serve"
 	case outbox.PermissionDenied:
 		f.Advice = "grant what is missing"
-		f.Statements = []string{Grants(e.table, e.mapping, e.server.Role)}
+		hasAudit, err := e.isTaken(ctx, rows.AuditTable(e.table))
+		if err != nil {
+			return err
+		}
+		granted := e.mapping
+		if !hasAudit {
+			granted.Failed = ""
+		}
+		f.Statements = []string{Grants(e.table, granted, e.server.Role)}
 	}
-	return f
+	e.find(f)
+	return nil
 }
 
 // additions are the columns that can be added to a table with rows: what they
@@ -102,7 +76,7 @@ func (e *examination) missingColumns(slots []string) (statements []string, all b
 		if !slices.Contains(slots, slot.Name) {
 			continue
 		}
-		if _, there := e.shape[slot.Column]; there {
+		if _, there := e.layout.Shape[slot.Column]; there {
 			continue
 		}
 		definition, ok := additions[slot.Name]
@@ -110,7 +84,7 @@ func (e *examination) missingColumns(slots []string) (statements []string, all b
 			all = false
 			continue
 		}
-		statements = append(statements, fmt.Sprintf("ALTER TABLE %s ADD COLUMN %s %s;", e.table.SQL(), quoted(slot.Column), definition))
+		statements = append(statements, fmt.Sprintf("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s %s;", e.relation.Root, quoted(slot.Column), definition))
 	}
 	return statements, all
 }
@@ -131,12 +105,17 @@ func (e *examination) unwritable() {
 		if !slices.Contains(e.mapping.WrittenColumns(), slot.Column) {
 			continue
 		}
-		c := e.column(slot.Column)
+		c, shape := e.column(slot.Column), e.layout.Shape[slot.Column]
+		alter := fmt.Sprintf("ALTER TABLE %s ALTER %s ", e.relation.Root, quoted(c.Name))
+		needsNull := slot.Name == "lease_until" || slot.Name == "claim_token"
 		switch {
+		case shape.Virtual != "" || needsNull && shape.DomainNotNull: // Views and other columns may depend on these.
 		case c.Generated:
-			statements = append(statements, fmt.Sprintf("ALTER TABLE %s ALTER %s DROP EXPRESSION;", e.table.SQL(), quoted(c.Name)))
-		case c.NotNull && (slot.Name == "lease_until" || slot.Name == "claim_token"):
-			statements = append(statements, fmt.Sprintf("ALTER TABLE %s ALTER %s DROP NOT NULL;", e.table.SQL(), quoted(c.Name)))
+			statements = append(statements, alter+"DROP EXPRESSION;")
+		case c.Identity:
+			statements = append(statements, alter+"SET GENERATED BY DEFAULT;")
+		case needsNull && shape.NotNull:
+			statements = append(statements, alter+"DROP NOT NULL;")
 		default:
 			continue
 		}
@@ -146,21 +125,31 @@ func (e *examination) unwritable() {
 		e.find(Finding{
 			Code: ColumnsUnwritable, Severity: Blocking, Slots: slots, Statements: statements,
 			Message: "columns that a claim and a settle write are generated, or refuse NULL: " + list(columns),
-			Advice:  "let them be written",
+			Advice:  "let them be written: replace a virtual column by an ordinary one, and a domain that refuses NULL by its base type",
 		})
 	}
 }
 
-// nullable: a row that is NULL there is seen by nobody, or was claimed less often
+// missingValues are what a NULL can safely be replaced with, by slot.
+var missingValues = map[string]string{
+	"generation": "0", "attempts": "0", "next_attempt_at": "statement_timestamp()", "failed_at": "statement_timestamp()",
+	"lease_until": "statement_timestamp() + interval '15 minutes'",
+}
+
+// checkNullable: a row that is NULL there is never claimed, or was claimed less often
 // than it says.
-func (e *examination) nullable() {
+func (e *examination) checkNullable(ctx context.Context) error {
 	var slots, columns, statements []string
 	for _, slot := range e.mapping.Slots() {
-		if !slices.Contains([]string{"status", "next_attempt_at", "generation", "attempts", "event_id"}, slot.Name) || e.column(slot.Column).NotNull {
+		c := e.layout.Shape[slot.Column]
+		if !slices.Contains([]string{"status", "next_attempt_at", "generation", "attempts", "event_id"}, slot.Name) || c.NotNull || c.DomainNotNull {
 			continue
 		}
-		slots, columns = append(slots, slot.Name), append(columns, slot.Column)
-		statements = append(statements, fmt.Sprintf("ALTER TABLE %s ALTER %s SET NOT NULL;", e.table.SQL(), quoted(slot.Column)))
+		more, err := e.forbidNull(ctx, slot)
+		if err != nil {
+			return err
+		}
+		slots, columns, statements = append(slots, slot.Name), append(columns, slot.Column), append(statements, more...)
 	}
 	if len(slots) > 0 {
 		e.find(Finding{
@@ -169,40 +158,19 @@ func (e *examination) nullable() {
 			Advice:  "find such rows, correct them, and forbid NULL; each statement reads the table once under a lock",
 		})
 	}
-}
-
-// lookAtKey asks for an index that keeps ids apart. Of a partitioned table it
-// has the partition's key as well.
-func (e *examination) lookAtKey(ctx context.Context) (err error) {
-	if e.indexes, err = ask[index](ctx, e, question("indexes"), e.relation.OID); err != nil {
-		return err
-	}
-	if slices.ContainsFunc(e.indexes, e.keepsApart) {
-		return nil
-	}
-	columns := quoted(e.mapping.ID)
-	if e.mapping.PartitionKey != "" {
-		columns += ", " + quoted(e.mapping.PartitionKey)
-	}
-	e.find(Finding{
-		Code: IDNotUnique, Severity: Blocking, Slots: []string{"id"},
-		Message: fmt.Sprintf("no primary key or unique index keeps the values of %s apart, so that a settle could change others' rows and would read the whole table", quoted(e.mapping.ID)),
-		Advice:  "make it the primary key",
-		Statements: []string{
-			fmt.Sprintf("ALTER TABLE %s ADD PRIMARY KEY (%s);", e.table.SQL(), columns),
-		},
-	})
 	return nil
 }
 
-func (e *examination) keepsApart(i index) bool {
-	if !i.Unique || !i.Valid || i.Predicate != "true" || len(i.Columns) != len(i.Keys) || !slices.Contains(i.Columns, e.mapping.ID) {
-		return false
+// forbidNull has no statement while rows lack a value that only the application knows.
+func (e *examination) forbidNull(ctx context.Context, slot outbox.Slot) ([]string, error) {
+	name := quoted(slot.Column)
+	forbid := fmt.Sprintf("ALTER TABLE %s ALTER %s SET NOT NULL;", e.target(), name)
+	if value, ok := missingValues[slot.Name]; ok {
+		return []string{fmt.Sprintf("UPDATE %s SET %s = %s WHERE %[2]s IS NULL;", e.target(), name, value), forbid}, nil
 	}
-	for _, c := range i.Columns {
-		if c != e.mapping.ID && c != e.mapping.PartitionKey {
-			return false
-		}
+	hasNull, err := askWhether(ctx, e, fmt.Sprintf("SELECT EXISTS (SELECT FROM %s WHERE %s IS NULL)", e.sample(name), name))
+	if hasNull || err != nil {
+		return nil, err
 	}
-	return true
+	return []string{forbid}, nil
 }

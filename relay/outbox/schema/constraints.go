@@ -62,7 +62,7 @@ func (e *examination) lookAtChecks(ctx context.Context) (err error) {
 			return err
 		}
 		if refused := e.shutOut(admitted); known && len(refused) > 0 {
-			e.find(e.statusRefused(refused, "the constraint "+quoted(c.Name), fmt.Sprintf("ALTER TABLE %s DROP CONSTRAINT %s;", e.table.SQL(), quoted(c.Name))))
+			e.find(e.statusRefused(refused, "the constraint "+quoted(c.Name), fmt.Sprintf("ALTER TABLE %s DROP CONSTRAINT %s;", c.DefinedOn, quoted(c.Name))))
 			return nil
 		}
 	}
@@ -140,16 +140,21 @@ func (e *examination) lookAtConstraints(ctx context.Context) error {
 // moves a claimed row on, and leaves the lease behind.
 func (e *examination) unchecked(code string, slots []string, status, column, message string) Finding {
 	name := clip(e.table.Name, "_"+slots[1]+"_check")
-	add := fmt.Sprintf("ALTER TABLE %s ADD CONSTRAINT %s CHECK (%s <> %s OR %s IS NOT NULL) NOT VALID;",
-		e.table.SQL(), quoted(name), quoted(e.mapping.Status), typed(status), quoted(column))
+	inheritance := ""
+	if len(e.relation.Children) > 0 && e.mapping.PartitionKey == "" {
+		inheritance = " NO INHERIT"
+	}
+	add := fmt.Sprintf("ALTER TABLE %s ADD CONSTRAINT %s CHECK (%s <> %s OR %s IS NOT NULL)%s NOT VALID;",
+		e.table.SQL(), quoted(name), e.status(), typed(status), quoted(column), inheritance)
+	update := fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s = %s AND %[2]s IS NULL;", e.target(), quoted(column), missingValues[slots[1]], e.status(), typed(status))
 	validate := fmt.Sprintf("ALTER TABLE %s VALIDATE CONSTRAINT %s;", e.table.SQL(), quoted(name))
 	f := Finding{
 		Code: code, Severity: Warning, Slots: slots, Message: message, creates: true,
-		Advice:     "add the constraint; to validate it reads the table once without blocking anybody, and fails if there are such rows",
-		Statements: []string{add, validate},
+		Advice:     "correct such rows (schema apply changes none) and add the constraint; its validation reads the table once and blocks no writer",
+		Statements: []string{update, add, validate},
 	}
 	if slices.ContainsFunc(e.checks, func(c check) bool { return c.Name == name }) {
-		f.Statements = []string{validate} // It was added before, and rows of then were in the way.
+		f.Statements = []string{update, validate} // It was added before, and rows of then were in the way.
 	}
 	return f
 }

@@ -23,8 +23,12 @@ func DDL(preset string, table outbox.Table) (string, error) {
 	if !ok {
 		return "", fmt.Errorf("there is no preset %q", preset)
 	}
+	return createTable(preset, table) + rows.CreateIndexes(table, m) + AuditTable(table, m), nil
+}
+
+func createTable(preset string, table outbox.Table) string {
 	create := fill(strings.ToLower(preset)+".sql", map[string]string{"table": table.SQL()})
-	return create + "ALTER TABLE " + table.SQL() + " SET (" + vacuuming + ");\n" + rows.CreateIndexes(table, m) + AuditTable(table, m), nil
+	return create + "ALTER TABLE " + table.SQL() + " SET (" + vacuuming + ");\n"
 }
 
 // AuditTable makes the table that replays of table are recorded in, unless it is
@@ -64,10 +68,15 @@ func Print(preset string, table outbox.Table, role string, use Use) (string, err
 	}
 	mapping, _ := outbox.Preset(preset) // DDL has found it.
 	d := New(nil, table, mapping, use)
-	for _, index := range d.wanted()[len(rows.Indexes(table, mapping)):] {
+	for _, index := range d.store().Indexes(rows.Layout{})[len(rows.Indexes(table, mapping)):] {
 		ddl += index.Create + "\n"
 	}
-	return ddl + "\n" + d.Grants(role), nil
+	var sequence rows.Sequence
+	if use.Order.ByKey && strings.Contains(ddl, " AS IDENTITY") {
+		// The name that PostgreSQL gives the sequence of an identity.
+		sequence.Name = outbox.Table{Schema: table.Schema, Name: clip(table.Name, "_"+mapping.Order()+"_seq")}.SQL()
+	}
+	return ddl + "\n" + d.Grants(role, sequence), nil
 }
 
 func quoted(name string) string { return pgx.Identifier{name}.Sanitize() }

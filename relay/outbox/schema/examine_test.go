@@ -45,6 +45,7 @@ func TestOrderedTablesHaveNoFindings(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := database.New(t)
+			database.Exec(t, d.Owner, "GRANT SELECT ON outbox_id_seq TO "+d.Role)
 			for _, index := range rows.OrderIndexes(d.Table, d.Mapping, order) {
 				database.Exec(t, d.Owner, index.Create)
 			}
@@ -70,6 +71,15 @@ var illnesses = []illness{
 		name: "an order without a number that rises", code: outbox.ColumnsMistyped, severity: schema.Blocking, slots: []string{"sequence"}, message: "CACHE 1",
 		use: schema.Use{Order: rows.Order{ByKey: true}}, harm: "CREATE INDEX ON outbox (key, id) WHERE status IN ('READY', 'INPROGRESS'); ALTER TABLE outbox ALTER id SET CACHE 50",
 		mend: "ALTER TABLE outbox ALTER id SET CACHE 1",
+	}, {
+		name: "an unlogged table", code: schema.Unlogged, severity: schema.Warning, harm: "ALTER TABLE outbox SET UNLOGGED", message: "crash",
+	}, {
+		name: "no grant on the sequence", code: schema.SequenceUnreadable, severity: schema.Warning, slots: []string{"sequence"},
+		use: schema.Use{Order: rows.Order{ByKey: true}}, message: "public.outbox_id_seq",
+	}, {
+		name: "a sequence below published rows", code: schema.SequenceReused, severity: schema.Warning, slots: []string{"sequence"},
+		use:  schema.Use{Order: rows.Order{ByKey: true}},
+		harm: "GRANT SELECT ON outbox_id_seq TO %role; INSERT INTO outbox (event_id, status) VALUES (gen_random_uuid(), 'SENT'); ALTER TABLE outbox ALTER id RESTART",
 	}, {
 		name: "no grant", code: outbox.PermissionDenied, severity: schema.Blocking, slots: []string{"status", "lease_until"},
 		harm: "REVOKE UPDATE (status, lease_until) ON outbox FROM %role",
@@ -143,7 +153,7 @@ var illnesses = []illness{
 	}, {
 		name: "no index for what is halted", code: schema.IndexMissing, severity: schema.Warning, message: "halts",
 		use:  schema.Use{Order: rows.Order{ByKey: true, Halt: true}},
-		harm: "CREATE INDEX ON outbox (key, id) WHERE status IN ('READY', 'INPROGRESS')",
+		harm: "CREATE INDEX ON outbox (hashtextextended(key, 0), id) WHERE status IN ('READY', 'INPROGRESS')",
 	}, {
 		name: "no index for claims by priority", code: schema.IndexMissing, severity: schema.Warning, message: "priority",
 		use: schema.Use{Order: rows.Order{ByPriority: true, OldestPercent: 10}},
@@ -236,6 +246,7 @@ func (ill illness) test(t *testing.T) {
 	}
 
 	if ill.mend != "" {
+		exec("BEGIN; " + strings.Join(found.Statements, "\n") + " ROLLBACK") // They do not suffice here, and must run all the same.
 		exec(ill.mend)
 		db.Reconnect()
 	} else {

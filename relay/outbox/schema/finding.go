@@ -31,6 +31,18 @@ const (
 	StatusNotAllowed = "StatusNotAllowed"
 	// RowSecurity: policies decide which rows the role sees. Blocking.
 	RowSecurity = "RowSecurity"
+	// Unlogged: a crash of the server empties the table.
+	Unlogged = "Unlogged"
+	// ChildTables: other tables inherit from the table.
+	ChildTables = "ChildTables"
+	// SequenceUnreadable: the role may not read the sequence, so outbox.SequenceBehind would go unnoticed.
+	SequenceUnreadable = "SequenceUnreadable"
+	// SequenceReused: the sequence is below the ids of published rows.
+	SequenceReused = "SequenceReused"
+	// IndexLimitsKeys: an index on the key itself rejects the INSERT of a long key.
+	IndexLimitsKeys = "IndexLimitsKeys"
+	// VirtualKey: the key is computed again for each look-up of an ordered claim.
+	VirtualKey = "VirtualKey"
 	// ColumnsNullable: a row with NULL there is never claimed, or never seen.
 	ColumnsNullable = "ColumnsNullable"
 	// LeaseUnchecked: no CHECK says that claimed rows have a lease.

@@ -4,37 +4,55 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
-
-// wanted are the indexes that the relay's statements rely on.
-func (d *Doctor) wanted() []rows.Index {
-	indexes := append(rows.Indexes(d.table, d.mapping), rows.OrderIndexes(d.table, d.mapping, d.use.Order)...)
-	if d.use.Retention != nil {
-		indexes = append(indexes, rows.RetentionIndex(d.table, d.mapping, *d.use.Retention))
-	}
-	return indexes
-}
 
 // lookAtIndexes compares what there is with what is wanted, by what it does and
 // not by its name or its text.
 func (e *examination) lookAtIndexes(ctx context.Context) error {
-	for _, w := range e.wanted() {
-		served, err := e.isServed(ctx, w)
+	wanted := e.layout
+	if wanted.PlainKeys {
+		// Indexes on the key itself serve where they are complete, and are never advised.
+		missing, err := e.missing(ctx, e.store().KeyIndexes(wanted))
 		if err != nil {
 			return err
 		}
-		if !served {
-			e.find(e.indexFinding(w))
-		}
+		wanted.PlainKeys = len(missing) == 0
 	}
-	return nil
+	missing, err := e.missing(ctx, e.store().Indexes(wanted))
+	if err != nil {
+		return err
+	}
+	for _, w := range missing {
+		f := e.indexFinding(w)
+		if f.Statements, err = e.create(ctx, w); err != nil {
+			return err
+		}
+		e.lacking = append(e.lacking, w.Name)
+		e.find(f)
+	}
+	return e.checkKeyLength(ctx, wanted.PlainKeys)
 }
 
-// isServed: a usable index does the same.
-func (e *examination) isServed(ctx context.Context, w rows.Index) (bool, error) {
+func (e *examination) missing(ctx context.Context, wanted []rows.Index) (missing []rows.Index, err error) {
+	for _, w := range wanted {
+		name, err := e.serving(ctx, w)
+		if err != nil {
+			return nil, err
+		}
+		if name == "" {
+			missing = append(missing, w)
+		}
+	}
+	return missing, nil
+}
+
+// serving names a usable index that does the same as w; empty: there is none.
+func (e *examination) serving(ctx context.Context, w rows.Index) (string, error) {
 	d := definitionOf(w.Create, e.table.SQL())
 	for _, i := range e.indexes {
 		if !i.Valid || i.Method != "btree" || !slices.Equal(i.Options, d.options) {
@@ -42,10 +60,10 @@ func (e *examination) isServed(ctx context.Context, w rows.Index) (bool, error) 
 		}
 		same, err := e.doesTheSame(ctx, i, d)
 		if same || err != nil {
-			return same, err
+			return i.Name, err
 		}
 	}
-	return false, nil
+	return "", nil
 }
 
 // doesTheSame tries both over the made-up rows: the same rows are in them, under
@@ -71,46 +89,73 @@ func (e *examination) indexFinding(w rows.Index) Finding {
 		f.Code = IndexMissing
 		f.Message = fmt.Sprintf("there is no index for %s: they read far more than they take", w.Serves)
 		f.Advice = "create it; writers go on meanwhile"
-		f.Statements = e.create(w)
 	case !e.indexes[at].Valid:
 		f.Code = IndexInvalid
 		f.Message = fmt.Sprintf("index %s, for %s, is not valid: a CREATE INDEX CONCURRENTLY that made it has failed, or is under way", name, w.Serves)
 		f.Advice = "drop it and make it anew; writers go on meanwhile"
-		f.Statements = append([]string{e.drop(w)}, e.create(w)...)
 	default:
 		f.Code = IndexDifferent
 		f.Message = fmt.Sprintf("index %s, for %s, has other keys or another predicate than the statements rely on", name, w.Serves)
-		f.Advice = "drop it and make it anew, unless something else uses it: then rename it first; writers go on meanwhile"
-		f.Statements = append([]string{e.drop(w)}, e.create(w)...)
+		f.Advice = "create the right one, and drop the other unless something else uses it; writers go on meanwhile"
 		f.creates = false // Somebody may have had a reason.
 	}
 	return f
 }
 
-// create does not block writers. Of a partitioned table it makes one index after
-// the other: a whole one cannot be made that way.
-func (e *examination) create(w rows.Index) []string {
-	const begin = "CREATE INDEX "
-	table := " ON " + e.table.SQL()
-	if !e.relation.Partitioned {
-		return []string{strings.Replace(w.Create, begin, begin+"CONCURRENTLY ", 1)}
+// create builds an index without blocking writers, in the place of an invalid one if there is one.
+func (e *examination) create(ctx context.Context, w rows.Index) (statements []string, err error) {
+	name, err := e.freeName(ctx, e.table.Schema, w.Name)
+	if err != nil {
+		return nil, err
 	}
-	if slices.ContainsFunc(e.leaves, func(l leaf) bool { return l.Level != 1 }) {
-		return []string{w.Create} // Partitions of partitions: all at once, and writers wait.
+	if e.isInvalid(name) {
+		statements = append(statements, e.drop(name.Name))
 	}
-	statements := []string{strings.Replace(w.Create, table, " ON ONLY "+e.table.SQL(), 1)}
-	suffix := strings.TrimPrefix(w.Name, e.table.Name)
+	switch {
+	case !e.relation.Partitioned:
+		return append(statements, e.createAs(w, "CONCURRENTLY "+quoted(name.Name), e.table.SQL())), nil
+	case slices.ContainsFunc(e.leaves, func(l leaf) bool { return l.Level != 1 }):
+		// Partitions of partitions: all at once, and writers wait.
+		return append(statements, e.createAs(w, quoted(name.Name), e.table.SQL())), nil
+	}
+	// CONCURRENTLY works only partition by partition.
+	statements = append(statements, e.createAs(w, quoted(name.Name), "ONLY "+e.table.SQL()))
+	suffix := w.Name[strings.LastIndex(w.Name, "_"):]
 	for _, l := range e.leaves {
-		name := quoted(clip(l.Name, suffix))
-		made := strings.Replace(w.Create, begin+quoted(w.Name)+table, begin+"CONCURRENTLY IF NOT EXISTS "+name+" ON "+quoted(l.Schema)+"."+quoted(l.Name), 1)
-		statements = append(statements, made,
-			fmt.Sprintf("ALTER INDEX %s.%s ATTACH PARTITION %s.%s;", quoted(e.table.Schema), quoted(w.Name), quoted(l.Schema), name))
+		part, err := e.freeName(ctx, l.Schema, clip(l.Name, suffix))
+		if err != nil {
+			return nil, err
+		}
+		statements = append(statements,
+			e.createAs(w, "CONCURRENTLY "+quoted(part.Name), outbox.Table{Schema: l.Schema, Name: l.Name}.SQL()),
+			fmt.Sprintf("ALTER INDEX %s ATTACH PARTITION %s;", name.SQL(), part.SQL()))
 	}
-	return statements
+	return statements, nil
 }
 
-func (e *examination) drop(w rows.Index) string {
-	name := quoted(e.table.Schema) + "." + quoted(w.Name)
+func (e *examination) createAs(w rows.Index, name, table string) string {
+	return strings.Replace(w.Create, quoted(w.Name)+" ON "+e.table.SQL(), name+" ON "+table, 1)
+}
+
+// freeName numbers a name that is taken, as by an index of a renamed table.
+func (e *examination) freeName(ctx context.Context, schema, wanted string) (outbox.Table, error) {
+	name := outbox.Table{Schema: schema, Name: clip(wanted, "")}
+	for n := 1; ; n++ {
+		taken, err := e.isTaken(ctx, name)
+		if err != nil || (!taken || e.isInvalid(name)) && !slices.Contains(e.advised, name) {
+			e.advised = append(e.advised, name)
+			return name, err
+		}
+		name.Name = clip(wanted, strconv.Itoa(n))
+	}
+}
+
+func (e *examination) isInvalid(name outbox.Table) bool {
+	return name.Schema == e.table.Schema && slices.ContainsFunc(e.indexes, func(i index) bool { return i.Name == name.Name && !i.Valid })
+}
+
+func (e *examination) drop(index string) string {
+	name := outbox.Table{Schema: e.table.Schema, Name: index}.SQL()
 	if e.relation.Partitioned {
 		return "DROP INDEX " + name + ";"
 	}

@@ -15,10 +15,9 @@ import (
 // lookAtPlans has the relay's own statements explained, as the relay's role and
 // with its settings. What lacks its index has been told of already.
 func (e *examination) lookAtPlans(ctx context.Context) error {
-	lacking := e.lacking()
 	var unsuitable, how []string
-	for _, p := range rows.Probes(e.table, e.mapping, e.shape, e.use.Order, e.use.Retention) {
-		lacks := slices.ContainsFunc(p.Indexes, func(name string) bool { return slices.Contains(lacking, name) })
+	for _, p := range e.store().Probes(e.layout) {
+		lacks := slices.ContainsFunc(p.Indexes, func(name string) bool { return slices.Contains(e.lacking, name) })
 		if lacks || p.Name == "retention" && !e.relation.MayDelete {
 			continue
 		}
@@ -39,22 +38,6 @@ func (e *examination) lookAtPlans(ctx context.Context) error {
 		})
 	}
 	return nil
-}
-
-// lacking are the indexes of which there is a finding.
-func (e *examination) lacking() []string {
-	var names []string
-	for _, f := range e.findings {
-		if !slices.Contains([]string{IndexMissing, IndexInvalid, IndexDifferent}, f.Code) {
-			continue
-		}
-		for _, w := range e.wanted() {
-			if strings.Contains(list(f.Statements), quoted(w.Name)) {
-				names = append(names, w.Name)
-			}
-		}
-	}
-	return names
 }
 
 // node is a step of a plan, as far as it matters here.

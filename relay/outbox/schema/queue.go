@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
 // stranded is what stranded.sql counts.
@@ -20,17 +18,17 @@ const enough = 1000
 // lookForStranded looks for rows that no claim takes. It needs the indexes that
 // every table has but for that of FAILED rows, or it would read all of the table.
 func (e *examination) lookForStranded(ctx context.Context) error {
-	for _, name := range e.lacking() {
+	for _, name := range e.lacking {
 		if strings.HasSuffix(name, "_queue") || strings.HasSuffix(name, "_suspects") {
 			return nil
 		}
 	}
-	s, err := one[stranded](ctx, e, rows.Stranded(e.table, e.mapping))
+	s, err := one[stranded](ctx, e, e.store().Stranded(e.layout))
 	if err != nil {
 		return err
 	}
 	e.queueEmpty = s.QueueEmpty
-	m, table := e.mapping, e.table.SQL()
+	m, table := e.mapping, e.target()
 	claimed, waiting := e.claimedIs(), e.waitingIs()
 	lease, due := quoted(m.LeaseUntil), quoted(m.NextAttemptAt)
 	if s.WithoutLease > 0 {
@@ -72,17 +70,17 @@ func count(n int64) string {
 func (e *examination) claimedIs() string {
 	m := e.mapping
 	if m.InProgress == "" {
-		return fmt.Sprintf("%s = %s AND %s IS NOT NULL", quoted(m.Status), typed(m.Ready), quoted(m.ClaimToken))
+		return fmt.Sprintf("%s = %s AND %s IS NOT NULL", e.status(), typed(m.Ready), quoted(m.ClaimToken))
 	}
-	return fmt.Sprintf("%s = %s", quoted(m.Status), typed(m.InProgress))
+	return fmt.Sprintf("%s = %s", e.status(), typed(m.InProgress))
 }
 
 func (e *examination) waitingIs() string {
 	m := e.mapping
 	if m.InProgress == "" {
-		return fmt.Sprintf("%s = %s AND %s IS NULL", quoted(m.Status), typed(m.Ready), quoted(m.ClaimToken))
+		return fmt.Sprintf("%s = %s AND %s IS NULL", e.status(), typed(m.Ready), quoted(m.ClaimToken))
 	}
-	return fmt.Sprintf("%s = %s", quoted(m.Status), typed(m.Ready))
+	return fmt.Sprintf("%s = %s", e.status(), typed(m.Ready))
 }
 
 // counters are how often rows of the table were ever inserted, updated and deleted.

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
 )
 
 // Made-up values of the columns that a relay writes.
@@ -25,11 +27,11 @@ func (e *examination) world() string {
 	for i, c := range e.columns {
 		values := e.valuesOf(c.Name)
 		if len(values) < 2 {
-			columns = append(columns, fmt.Sprintf("%s::%s AS %s", values[0], c.Base, quoted(c.Name)))
+			columns = append(columns, fmt.Sprintf("%s::%s AS %s", values[0], e.layout.Shape[c.Name].Base, quoted(c.Name)))
 			continue
 		}
 		lists = append(lists, fmt.Sprintf("(VALUES (%s)) AS l%d (v)", strings.Join(values, "), ("), i))
-		columns = append(columns, fmt.Sprintf("l%d.v::%s AS %s", i, c.Base, quoted(c.Name)))
+		columns = append(columns, fmt.Sprintf("l%d.v::%s AS %s", i, e.layout.Shape[c.Name].Base, quoted(c.Name)))
 	}
 	return "FROM (SELECT " + strings.Join(columns, ", ") + " FROM " + strings.Join(lists, " CROSS JOIN ") + ") AS world"
 }
@@ -64,7 +66,7 @@ func (e *examination) valuesOf(name string) []string {
 }
 
 func (e *examination) someKey(column, text, uuid string) string {
-	if e.shape[column].Type == "uuid" {
+	if e.layout.Shape[column].Type == "uuid" {
 		return uuid
 	}
 	return text
@@ -116,10 +118,4 @@ func cannotSay(err error) bool {
 	return errors.As(err, &server) && !slices.Contains([]string{"57", "08", "53", "58", "XX"}, server.Code[:2])
 }
 
-// typed is a literal that stands for a value of any type.
-func typed(value string) string {
-	if strings.Contains(value, `\`) {
-		return `E'` + strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace(value) + `'`
-	}
-	return `'` + strings.ReplaceAll(value, `'`, `''`) + `'`
-}
+var typed = outbox.Literal

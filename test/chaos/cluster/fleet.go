@@ -14,7 +14,6 @@ import (
 	"github.com/relayfleet/relayfleet/hack/broker/admin"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
-	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/test/load"
 )
 
@@ -62,7 +61,7 @@ func (s *Stage) createTables(ctx context.Context, f *Fleet) error {
 	if err := f.Tables.Create(ctx); err != nil {
 		return err
 	}
-	statements := []string{schema.Grants(f.Tables.Outbox(), outbox.Relayfleet(), relayRole)}
+	statements := []string{f.Tables.Grants(relayRole)}
 	if f.Name == ordered {
 		for _, index := range rows.OrderIndexes(f.Tables.Outbox(), outbox.Relayfleet(), rows.Order{ByKey: true, Halt: true}) {
 			statements = append(statements, index.Create)

@@ -161,6 +161,12 @@ func Query[T any](t testing.TB, conn *pgx.Conn, sql string, args ...any) T {
 	return value
 }
 
+// HasVirtualColumns: the server is PostgreSQL 18 or newer.
+func (d Database) HasVirtualColumns(t testing.TB) bool {
+	t.Helper()
+	return Query[bool](t, d.Owner, "SELECT current_setting('server_version_num')::int >= 180000")
+}
+
 // keeping are the sessions that keep a table for their relays.
 const keeping = `WITH keeping AS MATERIALIZED (SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND objsubid = 2 AND mode = 'ExclusiveLock'
 	AND database = (SELECT oid FROM pg_database WHERE datname = current_database())) `

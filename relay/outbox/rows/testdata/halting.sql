@@ -6,8 +6,8 @@ WITH RECURSIVE due AS MATERIALIZED (
         SELECT p.key, pg_catalog.min(p.since) AS since, pg_catalog.count(*) AS waiting
         FROM (
             (SELECT (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since,
-                    o."key" AS key
-             FROM "public"."outbox" AS o
+                    pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AS key
+             FROM ONLY "public"."outbox" AS o
              WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
       AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."attempts" OPERATOR(pg_catalog.<) 2)
                AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
@@ -15,8 +15,8 @@ WITH RECURSIVE due AS MATERIALIZED (
              ORDER BY (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id"
              LIMIT 10000)
             UNION ALL
-            (SELECT o."lease_until", o."key"
-             FROM "public"."outbox" AS o
+            (SELECT o."lease_until", pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0)
+             FROM ONLY "public"."outbox" AS o
              WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
       AND o."attempts" OPERATOR(pg_catalog.>=) 2
                AND o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
@@ -28,36 +28,36 @@ WITH RECURSIVE due AS MATERIALIZED (
         SELECT COALESCE((CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
            OPERATOR(pg_catalog.>) pg_catalog.statement_timestamp() AND (o."status" OPERATOR(pg_catalog.=) 'INPROGRESS') IS NOT TRUE, true) AS waits,
                o."id" AS place
-        FROM "public"."outbox" AS o
-        WHERE o."key" OPERATOR(pg_catalog.>=) k.key AND o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-        ORDER BY o."key", o."id"
+        FROM ONLY "public"."outbox" AS o
+        WHERE pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.>=) k.key AND o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
+        ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
         LIMIT 1
     ) AS head ON true
     LEFT JOIN LATERAL (
-        SELECT o."key" AS key, o."id" AS place
-        FROM "public"."outbox" AS o
-        WHERE o."key" OPERATOR(pg_catalog.>=) k.key AND o."status" OPERATOR(pg_catalog.=) 'FAILED'
-        ORDER BY o."key", o."id"
+        SELECT pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AS key, o."id" AS place
+        FROM ONLY "public"."outbox" AS o
+        WHERE pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.>=) k.key AND o."status" OPERATOR(pg_catalog.=) 'FAILED'
+        ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
         LIMIT 1
     ) AS halt ON halt.key OPERATOR(pg_catalog.=) k.key AND halt.place OPERATOR(pg_catalog.<) head.place
 ), heads AS (
-    (SELECT o."key" AS key, o."id" AS place, (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since,
+    (SELECT pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AS key, o."id" AS place, (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since,
             COALESCE((CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
            OPERATOR(pg_catalog.>) pg_catalog.statement_timestamp() AND (o."status" OPERATOR(pg_catalog.=) 'INPROGRESS') IS NOT TRUE, true) AS waits, 1 AS nth
-     FROM "public"."outbox" AS o
-     WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}') AND o."key" IS NOT NULL
-     ORDER BY o."key", o."id"
+     FROM ONLY "public"."outbox" AS o
+     WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}') AND pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) IS NOT NULL
+     ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
      LIMIT 1)
     UNION ALL
     SELECT n.key, n.place, n.since, n.waits, h.nth OPERATOR(pg_catalog.+) 1
     FROM heads AS h
     CROSS JOIN LATERAL (
-        SELECT o."key" AS key, o."id" AS place, (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since,
+        SELECT pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AS key, o."id" AS place, (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since,
                COALESCE((CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
            OPERATOR(pg_catalog.>) pg_catalog.statement_timestamp() AND (o."status" OPERATOR(pg_catalog.=) 'INPROGRESS') IS NOT TRUE, true) AS waits
-        FROM "public"."outbox" AS o
-        WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}') AND o."key" OPERATOR(pg_catalog.>) h.key
-        ORDER BY o."key", o."id"
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}') AND pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.>) h.key
+        ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
         LIMIT 1
     ) AS n
     WHERE h.nth OPERATOR(pg_catalog.<) 1000
@@ -65,10 +65,10 @@ WITH RECURSIVE due AS MATERIALIZED (
     SELECT h.since, h.since OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp() AS due
     FROM heads AS h
     LEFT JOIN LATERAL (
-        SELECT o."key" AS key, o."id" AS place
-        FROM "public"."outbox" AS o
-        WHERE o."key" OPERATOR(pg_catalog.>=) h.key AND o."status" OPERATOR(pg_catalog.=) 'FAILED'
-        ORDER BY o."key", o."id"
+        SELECT pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AS key, o."id" AS place
+        FROM ONLY "public"."outbox" AS o
+        WHERE pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.>=) h.key AND o."status" OPERATOR(pg_catalog.=) 'FAILED'
+        ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
         LIMIT 1
     ) AS halt ON halt.key OPERATOR(pg_catalog.=) h.key AND halt.place OPERATOR(pg_catalog.<) h.place
     WHERE NOT h.waits AND halt.key IS NULL
@@ -86,9 +86,9 @@ SELECT LEAST((SELECT pg_catalog.min(d.since) FROM due AS d WHERE NOT d.held),
 
 -- claim, parameters 1 2 3 4 5 6
 WITH RECURSIVE page AS MATERIALIZED (
-    SELECT o."id" AS id, o."key" AS key, o."id" AS place,
+    SELECT o."id" AS id, pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AS key, o."id" AS place,
            (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS due
-    FROM "public"."outbox" AS o
+    FROM ONLY "public"."outbox" AS o
     WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
       AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."attempts" OPERATOR(pg_catalog.<) 2)
       AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
@@ -106,16 +106,16 @@ WITH RECURSIVE page AS MATERIALIZED (
       AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."attempts" OPERATOR(pg_catalog.<) 2)
       AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
           OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp() AS takable
-        FROM "public"."outbox" AS o
-        WHERE o."key" OPERATOR(pg_catalog.>=) k.key AND o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-        ORDER BY o."key", o."id"
+        FROM ONLY "public"."outbox" AS o
+        WHERE pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.>=) k.key AND o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
+        ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
         LIMIT 1
     ) AS head
     CROSS JOIN LATERAL (SELECT COALESCE((
-        SELECT CASE WHEN o."key" OPERATOR(pg_catalog.=) k.key THEN o."id" END
-        FROM "public"."outbox" AS o
-        WHERE o."key" OPERATOR(pg_catalog.>=) k.key AND o."status" OPERATOR(pg_catalog.=) 'FAILED'
-        ORDER BY o."key", o."id"
+        SELECT CASE WHEN pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.=) k.key THEN o."id" END
+        FROM ONLY "public"."outbox" AS o
+        WHERE pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.>=) k.key AND o."status" OPERATOR(pg_catalog.=) 'FAILED'
+        ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
         LIMIT 1), 9223372036854775807) AS upto OFFSET 0) AS h
     WHERE head.takable AND h.upto OPERATOR(pg_catalog.>) head.place
 ), jam AS MATERIALIZED (
@@ -125,38 +125,38 @@ WITH RECURSIVE page AS MATERIALIZED (
        AND ($3::pg_catalog.timestamptz OPERATOR(pg_catalog.>) '-infinity'
             OR (SELECT pg_catalog.count(*) FROM page) OPERATOR(pg_catalog.=) 25) AS there
 ), heads AS (
-    (SELECT o."key" AS key, o."id" AS place, o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
+    (SELECT pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AS key, o."id" AS place, o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
       AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."attempts" OPERATOR(pg_catalog.<) 2)
       AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
           OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp() AS takable, 1 AS nth
-     FROM "public"."outbox" AS o
+     FROM ONLY "public"."outbox" AS o
      WHERE (SELECT there FROM jam) AND o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-       AND o."key" OPERATOR(pg_catalog.>=) COALESCE($4::pg_catalog.text::pg_catalog.text,
-               (SELECT o."key" FROM "public"."outbox" AS o WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-                ORDER BY o."key", o."id" LIMIT 1))
-     ORDER BY o."key", o."id"
+       AND pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.>=) COALESCE($4::pg_catalog.text::pg_catalog.int8,
+               (SELECT pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) FROM ONLY "public"."outbox" AS o WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
+                ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id" LIMIT 1))
+     ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
      LIMIT 1)
     UNION ALL
     SELECT n.key, n.place, n.takable, h.nth OPERATOR(pg_catalog.+) 1
     FROM heads AS h
     CROSS JOIN LATERAL (
-        SELECT o."key" AS key, o."id" AS place, o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
+        SELECT pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AS key, o."id" AS place, o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
       AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."attempts" OPERATOR(pg_catalog.<) 2)
       AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
           OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp() AS takable
-        FROM "public"."outbox" AS o
-        WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}') AND o."key" OPERATOR(pg_catalog.>) h.key
-        ORDER BY o."key", o."id"
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}') AND pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.>) h.key
+        ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
         LIMIT 1
     ) AS n
     WHERE h.nth OPERATOR(pg_catalog.<=) 500
 ), open AS MATERIALIZED (
     SELECT w.* FROM (
         SELECT h.key, h.place, h.nth, COALESCE((
-            SELECT CASE WHEN o."key" OPERATOR(pg_catalog.=) h.key THEN o."id" END
-            FROM "public"."outbox" AS o
-            WHERE o."key" OPERATOR(pg_catalog.>=) h.key AND o."status" OPERATOR(pg_catalog.=) 'FAILED'
-            ORDER BY o."key", o."id"
+            SELECT CASE WHEN pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.=) h.key THEN o."id" END
+            FROM ONLY "public"."outbox" AS o
+            WHERE pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.>=) h.key AND o."status" OPERATOR(pg_catalog.=) 'FAILED'
+            ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
             LIMIT 1), 9223372036854775807) AS upto
         FROM heads AS h
         WHERE h.takable AND h.nth OPERATOR(pg_catalog.<=) 500
@@ -184,10 +184,10 @@ WITH RECURSIVE page AS MATERIALIZED (
       AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."attempts" OPERATOR(pg_catalog.<) 2)
       AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
           OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp() AS takable
-          FROM "public"."outbox" AS o
+          FROM ONLY "public"."outbox" AS o
           WHERE (SELECT there FROM jam) AND $3::pg_catalog.timestamptz OPERATOR(pg_catalog.=) '-infinity'
-            AND o."key" IS NULL AND o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-          ORDER BY o."key", o."id"
+            AND pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) IS NULL AND o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
+          ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
           LIMIT 500) AS w
     WHERE w.takable
     LIMIT 13
@@ -198,7 +198,7 @@ WITH RECURSIVE page AS MATERIALIZED (
 ), free AS MATERIALIZED (
     SELECT o."id" AS id,
            o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' AS reclaimed
-    FROM "public"."outbox" AS o
+    FROM ONLY "public"."outbox" AS o
     WHERE o."id" OPERATOR(pg_catalog.=) ANY (ARRAY(SELECT u.id FROM unkeyed AS u))
       AND (o."status"::pg_catalog.text OPERATOR(pg_catalog.||) '') OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
       AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
@@ -209,24 +209,24 @@ WITH RECURSIVE page AS MATERIALIZED (
     FROM top AS t
     CROSS JOIN LATERAL (
         SELECT n.*, pg_catalog.bool_and(n.takable) OVER (ORDER BY n.key, n.place) AS follows
-        FROM (SELECT o."id" AS id, o."key" AS key, o."id" AS place,
+        FROM (SELECT o."id" AS id, pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AS key, o."id" AS place,
                      (o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
       AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."attempts" OPERATOR(pg_catalog.<) 2)
       AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
           OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()) IS TRUE AS takable
-              FROM "public"."outbox" AS o
-              WHERE o."key" OPERATOR(pg_catalog.>=) t.key AND (o."key", o."id") OPERATOR(pg_catalog.<=) (t.key, t.upto)
+              FROM ONLY "public"."outbox" AS o
+              WHERE pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.>=) t.key AND (pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id") OPERATOR(pg_catalog.<=) (t.key, t.upto)
                 AND o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-              ORDER BY o."key", o."id"
+              ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
               LIMIT t.most) AS n
     ) AS r
     WHERE r.follows
     ORDER BY r.place
     LIMIT (SELECT 25 OPERATOR(pg_catalog.-) pg_catalog.count(*) FROM free)
 ), locked AS MATERIALIZED (
-    SELECT o."id" AS id, o."key"::pg_catalog.text AS key, o."id" AS place,
+    SELECT o."id" AS id, (pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0))::pg_catalog.text AS key, o."id" AS place,
            o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' AS reclaimed
-    FROM "public"."outbox" AS o
+    FROM ONLY "public"."outbox" AS o
     WHERE o."id" OPERATOR(pg_catalog.=) ANY (ARRAY(SELECT c.id FROM closure AS c))
       AND (o."status"::pg_catalog.text OPERATOR(pg_catalog.||) '') OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
       AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
@@ -243,7 +243,7 @@ WITH RECURSIVE page AS MATERIALIZED (
     SELECT l.id, l.reclaimed FROM locked AS l
     WHERE COALESCE(((SELECT firsts FROM missed) OPERATOR(pg_catalog.->) l.key)::pg_catalog.int8 OPERATOR(pg_catalog.>) l.place, true)
 ), taken AS (
-UPDATE "public"."outbox" AS o
+UPDATE ONLY "public"."outbox" AS o
 SET "status" = 'INPROGRESS',
     "generation" = COALESCE(o."generation", 0) OPERATOR(pg_catalog.+) 1,
     "attempts" = LEAST(COALESCE(o."attempts", 0), 32766) OPERATOR(pg_catalog.+) (CASE WHEN (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" END)
@@ -274,32 +274,32 @@ SELECT pg_catalog.pg_advisory_xact_lock(
 -- suspects, parameters 1 2 3 4 5
 WITH head AS MATERIALIZED (
     SELECT o."attempts" AS tries
-    FROM "public"."outbox" AS o
+    FROM ONLY "public"."outbox" AS o
     WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
       AND o."attempts" OPERATOR(pg_catalog.>=) 2
       AND o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
-      AND (SELECT true FROM "public"."outbox" AS e
-           WHERE e."key" OPERATOR(pg_catalog.=) o."key" AND e."id" OPERATOR(pg_catalog.<) o."id"
+      AND (SELECT true FROM ONLY "public"."outbox" AS e
+           WHERE pg_catalog.hashtextextended(e."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.=) pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AND e."id" OPERATOR(pg_catalog.<) o."id"
              AND e."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-           ORDER BY e."key" DESC, e."id" DESC LIMIT 1) IS NULL
-      AND NOT EXISTS (SELECT FROM "public"."outbox" AS f
-                      WHERE f."key" OPERATOR(pg_catalog.=) o."key" AND f."id" OPERATOR(pg_catalog.<) o."id"
+           ORDER BY pg_catalog.hashtextextended(e."key"::pg_catalog.text, 0) DESC, e."id" DESC LIMIT 1) IS NULL
+      AND NOT EXISTS (SELECT FROM ONLY "public"."outbox" AS f
+                      WHERE pg_catalog.hashtextextended(f."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.=) pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AND f."id" OPERATOR(pg_catalog.<) o."id"
                         AND f."status" OPERATOR(pg_catalog.=) 'FAILED')
     ORDER BY o."attempts" DESC, o."lease_until", o."id"
     LIMIT 1
 ), candidate AS MATERIALIZED (
     SELECT o."id" AS id, o."lease_until" AS due
-    FROM "public"."outbox" AS o
+    FROM ONLY "public"."outbox" AS o
     WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
       AND o."attempts" OPERATOR(pg_catalog.>=) 2
       AND o."attempts" OPERATOR(pg_catalog.=) (SELECT tries FROM head)
       AND o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
-      AND (SELECT true FROM "public"."outbox" AS e
-           WHERE e."key" OPERATOR(pg_catalog.=) o."key" AND e."id" OPERATOR(pg_catalog.<) o."id"
+      AND (SELECT true FROM ONLY "public"."outbox" AS e
+           WHERE pg_catalog.hashtextextended(e."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.=) pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AND e."id" OPERATOR(pg_catalog.<) o."id"
              AND e."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-           ORDER BY e."key" DESC, e."id" DESC LIMIT 1) IS NULL
-      AND NOT EXISTS (SELECT FROM "public"."outbox" AS f
-                      WHERE f."key" OPERATOR(pg_catalog.=) o."key" AND f."id" OPERATOR(pg_catalog.<) o."id"
+           ORDER BY pg_catalog.hashtextextended(e."key"::pg_catalog.text, 0) DESC, e."id" DESC LIMIT 1) IS NULL
+      AND NOT EXISTS (SELECT FROM ONLY "public"."outbox" AS f
+                      WHERE pg_catalog.hashtextextended(f."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.=) pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AND f."id" OPERATOR(pg_catalog.<) o."id"
                         AND f."status" OPERATOR(pg_catalog.=) 'FAILED')
     ORDER BY o."lease_until", o."id"
     LIMIT (SELECT CASE WHEN tries OPERATOR(pg_catalog.>=) $4::pg_catalog.int8 THEN 1
@@ -307,7 +307,7 @@ WITH head AS MATERIALIZED (
            FROM head)
     FOR UPDATE SKIP LOCKED
 )
-UPDATE "public"."outbox" AS o
+UPDATE ONLY "public"."outbox" AS o
 SET "generation" = COALESCE(o."generation", 0) OPERATOR(pg_catalog.+) 1,
     "attempts" = LEAST(COALESCE(o."attempts", 0), 32766) OPERATOR(pg_catalog.+) (CASE WHEN (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" END)
           OPERATOR(pg_catalog.<@) (SELECT $5::pg_catalog.text::pg_catalog.tstzmultirange)
@@ -322,6 +322,22 @@ RETURNING o."id", o."generation", o."attempts"::pg_catalog.int8, o."next_attempt
           (SELECT pg_catalog.min(w.due) FROM candidate AS w),
           true;
 
+-- version, parameters 1
+SELECT v.version,
+       (CASE WHEN $1::pg_catalog.text OPERATOR(pg_catalog.=) ANY (ARRAY['', v.version]) THEN '0'
+             ELSE 'the table has changed, and the relay reads its definition again' END)::pg_catalog.int4
+FROM (
+    SELECT pg_catalog.concat_ws(' ', t::pg_catalog.oid,
+        ARRAY(SELECT a.xmin FROM pg_catalog.pg_attribute AS a
+              WHERE a.attrelid OPERATOR(pg_catalog.=) t AND a.attnum OPERATOR(pg_catalog.>) 0 ORDER BY a.attnum) ,
+        (SELECT pg_catalog.sum(i.indexrelid::pg_catalog.int8) FROM pg_catalog.pg_index AS i
+         WHERE i.indrelid OPERATOR(pg_catalog.=) t AND i.indisvalid),
+        (SELECT s.xmin FROM pg_catalog.pg_sequence AS s WHERE s.seqrelid OPERATOR(pg_catalog.=) '0'),
+        (SELECT c.xmin FROM pg_catalog.pg_class AS c WHERE c.oid OPERATOR(pg_catalog.=) '0')) AS version
+    FROM pg_catalog.to_regclass('"public"."outbox"') AS t
+    OFFSET 0
+) AS v;
+
 -- indexes
-CREATE INDEX "outbox_ordered" ON "public"."outbox" ("key", "id") WHERE "status" = ANY ('{"READY","INPROGRESS"}');
-CREATE INDEX "outbox_halted" ON "public"."outbox" ("key", "id") WHERE "status" = 'FAILED';
+CREATE INDEX "outbox_ordered" ON "public"."outbox" (pg_catalog.hashtextextended("key"::pg_catalog.text, 0), "id") WHERE "status" = ANY ('{"READY","INPROGRESS"}');
+CREATE INDEX "outbox_halted" ON "public"."outbox" (pg_catalog.hashtextextended("key"::pg_catalog.text, 0), "id") WHERE "status" = 'FAILED';

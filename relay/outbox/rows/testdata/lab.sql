@@ -2,7 +2,7 @@
 WITH due AS MATERIALIZED (
     SELECT o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' AS claimed, NULL::pg_catalog.timestamptz AS created,
            (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since
-    FROM "public"."outbox_lab" AS o
+    FROM ONLY "public"."outbox_lab" AS o
     WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
       AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."generation" OPERATOR(pg_catalog.<) 2)
       AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
@@ -11,7 +11,7 @@ WITH due AS MATERIALIZED (
     LIMIT 10000
 ), later AS MATERIALIZED (
     SELECT o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' AS claimed, NULL::pg_catalog.timestamptz AS created
-    FROM "public"."outbox_lab" AS o
+    FROM ONLY "public"."outbox_lab" AS o
     WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
       AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."generation" OPERATOR(pg_catalog.<) 2)
       AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
@@ -21,7 +21,7 @@ WITH due AS MATERIALIZED (
 ), suspect AS MATERIALIZED (
     SELECT o."lease_until" AS since, NULL::pg_catalog.timestamptz AS created,
            o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp() AS expired
-    FROM "public"."outbox_lab" AS o
+    FROM ONLY "public"."outbox_lab" AS o
     WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
       AND o."generation" OPERATOR(pg_catalog.>=) 2
     LIMIT 10000
@@ -66,7 +66,7 @@ WITH candidate AS MATERIALIZED (
     SELECT o."id" AS id,
            (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS due,
            o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' AS reclaimed
-    FROM "public"."outbox_lab" AS o
+    FROM ONLY "public"."outbox_lab" AS o
     WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
       AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."generation" OPERATOR(pg_catalog.<) 2)
       AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
@@ -78,7 +78,7 @@ WITH candidate AS MATERIALIZED (
     LIMIT 25
     FOR UPDATE SKIP LOCKED
 )
-UPDATE "public"."outbox_lab" AS o
+UPDATE ONLY "public"."outbox_lab" AS o
 SET "status" = 'INPROGRESS',
     "generation" = COALESCE(o."generation", 0) OPERATOR(pg_catalog.+) 1,
     "lease_until" = pg_catalog.statement_timestamp() OPERATOR(pg_catalog.+) $1::pg_catalog.interval
@@ -92,7 +92,7 @@ RETURNING o."id", o."generation", o."generation"::pg_catalog.int8, o."next_attem
 -- claimed_until, parameters 2
 SELECT pg_catalog.statement_timestamp(), GREATEST((
     SELECT pg_catalog.max(o."lease_until")
-    FROM "public"."outbox_lab" AS o
+    FROM ONLY "public"."outbox_lab" AS o
     WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
       AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."generation" OPERATOR(pg_catalog.<) 2)
       AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
@@ -103,7 +103,7 @@ SELECT pg_catalog.statement_timestamp(), GREATEST((
       AND  $1::pg_catalog.bool
 ), (
     SELECT pg_catalog.max(o."lease_until")
-    FROM "public"."outbox_lab" AS o
+    FROM ONLY "public"."outbox_lab" AS o
     WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
       AND o."generation" OPERATOR(pg_catalog.>=) 2
       AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.statement_timestamp()
@@ -115,7 +115,7 @@ SELECT pg_catalog.statement_timestamp(), GREATEST((
 SELECT pg_catalog.statement_timestamp(),
        pg_catalog.pg_postmaster_start_time()::pg_catalog.text,
        EXISTS (
-           SELECT FROM "public"."outbox_lab" AS o
+           SELECT FROM ONLY "public"."outbox_lab" AS o
            WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
       AND o."generation" OPERATOR(pg_catalog.>=) 2
              AND o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()),
@@ -127,7 +127,7 @@ SELECT pg_catalog.statement_timestamp(),
 SELECT o."id", NULL::pg_catalog.text, o."event_id"::pg_catalog.text, NULL::pg_catalog.text, o."aggregate_key"::pg_catalog.text,
        o."payload", NULL::pg_catalog.text, NULL::pg_catalog.timestamptz,
        NULL::pg_catalog.text, NULL::pg_catalog.text[]
-FROM "public"."outbox_lab" AS o
+FROM ONLY "public"."outbox_lab" AS o
 WHERE  o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
   AND ((o."id", o."generation") OPERATOR(pg_catalog.=) ANY (
           SELECT c.id, c.generation
@@ -149,11 +149,11 @@ LIMIT 10;
 -- refused, parameters 2
 SELECT o."id", NULL::pg_catalog.text, o."status"::pg_catalog.text, o."generation", NULL::pg_catalog.text,
        0::pg_catalog.int8
-FROM "public"."outbox_lab" AS o
+FROM ONLY "public"."outbox_lab" AS o
 WHERE o."id" OPERATOR(pg_catalog.=) ANY ($1::pg_catalog.int8[]);
 
 -- release, parameters 1 2 3 5
-UPDATE "public"."outbox_lab" AS o
+UPDATE ONLY "public"."outbox_lab" AS o
 SET "status" = 'READY', "lease_until" = NULL,
     "next_attempt_at" = CASE WHEN $4::pg_catalog.bool THEN pg_catalog.statement_timestamp() ELSE o."next_attempt_at" END
 WHERE o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
@@ -167,7 +167,7 @@ WHERE o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
   AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp();
 
 -- renew, parameters 1 2 3 5
-UPDATE "public"."outbox_lab" AS o
+UPDATE ONLY "public"."outbox_lab" AS o
 SET "lease_until" = pg_catalog.clock_timestamp() OPERATOR(pg_catalog.+) $4::pg_catalog.interval
 WHERE o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
   AND ((o."id", o."generation") OPERATOR(pg_catalog.=) ANY (
@@ -182,7 +182,7 @@ WHERE o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
 -- retention, parameters 1
 WITH old AS MATERIALIZED (
     SELECT o."id" AS id
-    FROM "public"."outbox_lab" AS o
+    FROM ONLY "public"."outbox_lab" AS o
     WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"SENT"}')
       AND o."status" OPERATOR(pg_catalog.<>) ALL ('{"READY","INPROGRESS"}')
       AND o."next_attempt_at" OPERATOR(pg_catalog.<) (pg_catalog.statement_timestamp() OPERATOR(pg_catalog.-) $1::pg_catalog.interval)
@@ -193,12 +193,12 @@ WITH old AS MATERIALIZED (
     LIMIT 1000
     FOR UPDATE SKIP LOCKED
 )
-DELETE FROM "public"."outbox_lab" AS o
+DELETE FROM ONLY "public"."outbox_lab" AS o
 USING old AS d
 WHERE o."id" OPERATOR(pg_catalog.=) d.id;
 
 -- settle_retry, parameters 1 2 3 5
-UPDATE "public"."outbox_lab" AS o
+UPDATE ONLY "public"."outbox_lab" AS o
 SET "status" = 'READY', "lease_until" = NULL,
     "next_attempt_at" = pg_catalog.clock_timestamp() OPERATOR(pg_catalog.+) (
         ($4::pg_catalog.jsonb OPERATOR(pg_catalog.->>) o."id"::pg_catalog.text)::pg_catalog.float8
@@ -214,7 +214,7 @@ WHERE o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
   AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp();
 
 -- settle_sent, parameters 1 2 3
-UPDATE "public"."outbox_lab" AS o
+UPDATE ONLY "public"."outbox_lab" AS o
 SET "status" = 'SENT', "lease_until" = NULL, "next_attempt_at" = pg_catalog.statement_timestamp()
 WHERE o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
   AND ((o."id", o."generation") OPERATOR(pg_catalog.=) ANY (
@@ -229,7 +229,7 @@ WHERE o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
 -- suspects, parameters 2 4
 WITH head AS MATERIALIZED (
     SELECT o."generation" AS tries
-    FROM "public"."outbox_lab" AS o
+    FROM ONLY "public"."outbox_lab" AS o
     WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
       AND o."generation" OPERATOR(pg_catalog.>=) 2
       AND o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
@@ -237,7 +237,7 @@ WITH head AS MATERIALIZED (
     LIMIT 1
 ), candidate AS MATERIALIZED (
     SELECT o."id" AS id, o."lease_until" AS due
-    FROM "public"."outbox_lab" AS o
+    FROM ONLY "public"."outbox_lab" AS o
     WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
       AND o."generation" OPERATOR(pg_catalog.>=) 2
       AND o."generation" OPERATOR(pg_catalog.=) (SELECT tries FROM head)
@@ -248,7 +248,7 @@ WITH head AS MATERIALIZED (
            FROM head)
     FOR UPDATE SKIP LOCKED
 )
-UPDATE "public"."outbox_lab" AS o
+UPDATE ONLY "public"."outbox_lab" AS o
 SET "generation" = COALESCE(o."generation", 0) OPERATOR(pg_catalog.+) 1,
     "lease_until" = pg_catalog.statement_timestamp() OPERATOR(pg_catalog.+) $1::pg_catalog.interval
 FROM candidate AS c
@@ -257,6 +257,18 @@ RETURNING o."id", o."generation", o."generation"::pg_catalog.int8, o."next_attem
           COALESCE(pg_catalog.octet_length(o."payload"), 0), NULL::pg_catalog.text,
           (SELECT pg_catalog.min(w.due) FROM candidate AS w),
           true;
+
+-- version, parameters 1
+SELECT v.version,
+       (CASE WHEN $1::pg_catalog.text OPERATOR(pg_catalog.=) ANY (ARRAY['', v.version]) THEN '0'
+             ELSE 'the table has changed, and the relay reads its definition again' END)::pg_catalog.int4
+FROM (
+    SELECT pg_catalog.concat_ws(' ', t::pg_catalog.oid,
+        ARRAY(SELECT a.xmin FROM pg_catalog.pg_attribute AS a
+              WHERE a.attrelid OPERATOR(pg_catalog.=) t AND a.attnum OPERATOR(pg_catalog.>) 0 ORDER BY a.attnum)) AS version
+    FROM pg_catalog.to_regclass('"public"."outbox_lab"') AS t
+    OFFSET 0
+) AS v;
 
 -- indexes
 CREATE INDEX "outbox_lab_queue" ON "public"."outbox_lab"

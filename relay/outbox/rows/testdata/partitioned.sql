@@ -465,6 +465,18 @@ WHERE o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
   AND o."attempts"::pg_catalog.text OPERATOR(pg_catalog.=) ($5::pg_catalog.jsonb OPERATOR(pg_catalog.->>) o."id"::pg_catalog.text)
   AND o."attempts" OPERATOR(pg_catalog.>) 0;
 
+-- version, parameters 1
+SELECT v.version,
+       (CASE WHEN $1::pg_catalog.text OPERATOR(pg_catalog.=) ANY (ARRAY['', v.version]) THEN '0'
+             ELSE 'the table has changed, and the relay reads its definition again' END)::pg_catalog.int4
+FROM (
+    SELECT pg_catalog.concat_ws(' ', t::pg_catalog.oid,
+        ARRAY(SELECT a.xmin FROM pg_catalog.pg_attribute AS a
+              WHERE a.attrelid OPERATOR(pg_catalog.=) t AND a.attnum OPERATOR(pg_catalog.>) 0 ORDER BY a.attnum)) AS version
+    FROM pg_catalog.to_regclass('"public"."outbox"') AS t
+    OFFSET 0
+) AS v;
+
 -- indexes
 CREATE INDEX "outbox_queue" ON "public"."outbox"
     ((CASE WHEN "status" = 'INPROGRESS' THEN "lease_until" ELSE "next_attempt_at" END), "id")

@@ -3,7 +3,7 @@ WITH aged AS MATERIALIZED (
     SELECT o."id" AS id,
            (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS due,
            o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' AS reclaimed
-    FROM "public"."outbox" AS o
+    FROM ONLY "public"."outbox" AS o
     WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
       AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."attempts" OPERATOR(pg_catalog.<) 2)
       AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
@@ -15,7 +15,7 @@ WITH aged AS MATERIALIZED (
     SELECT o."id" AS id,
            (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS due,
            o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' AS reclaimed
-    FROM "public"."outbox" AS o
+    FROM ONLY "public"."outbox" AS o
     WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
       AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."attempts" OPERATOR(pg_catalog.<) 2)
       AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
@@ -29,7 +29,7 @@ WITH aged AS MATERIALIZED (
 ), candidate AS MATERIALIZED (
     SELECT * FROM aged UNION ALL SELECT * FROM urgent
 )
-UPDATE "public"."outbox" AS o
+UPDATE ONLY "public"."outbox" AS o
 SET "status" = 'INPROGRESS',
     "generation" = COALESCE(o."generation", 0) OPERATOR(pg_catalog.+) 1,
     "attempts" = LEAST(COALESCE(o."attempts", 0), 32766) OPERATOR(pg_catalog.+) (CASE WHEN (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" END)

@@ -1,7 +1,7 @@
 -- abandon, parameters 1 5
 WITH candidate AS MATERIALIZED (
     SELECT o."event_id" AS id
-    FROM "public"."delivery_outbox" AS o
+    FROM ONLY "public"."delivery_outbox" AS o
     WHERE o."status" OPERATOR(pg_catalog.=)  'PENDING' AND o."claim_token" IS NOT NULL
       AND o."attempts" OPERATOR(pg_catalog.>=) 2
       AND o."attempts" OPERATOR(pg_catalog.>=) $1::pg_catalog.int8
@@ -12,7 +12,7 @@ WITH candidate AS MATERIALIZED (
     LIMIT 500
     FOR UPDATE SKIP LOCKED
 )
-UPDATE "public"."delivery_outbox" AS o
+UPDATE ONLY "public"."delivery_outbox" AS o
 SET "status" = 'FAILED', "lease_until" = NULL,
     "last_error" = pg_catalog.left('abandoned: its relays ended, or could record no outcome, while they held this event, the last one while it held nothing else; it may have been published', 500),
     "next_attempt_at" = pg_catalog.statement_timestamp()
@@ -23,7 +23,7 @@ WHERE o."event_id" OPERATOR(pg_catalog.=) c.id;
 WITH due AS MATERIALIZED (
     SELECT  o."claim_token" IS NOT NULL AS claimed, o."created_at" AS created,
            (CASE WHEN  o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END) AS since
-    FROM "public"."delivery_outbox" AS o
+    FROM ONLY "public"."delivery_outbox" AS o
     WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"PENDING"}')
       AND ( o."claim_token" IS NULL OR o."attempts" OPERATOR(pg_catalog.<) 2)
       AND (CASE WHEN  o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END)
@@ -32,7 +32,7 @@ WITH due AS MATERIALIZED (
     LIMIT 10000
 ), later AS MATERIALIZED (
     SELECT  o."claim_token" IS NOT NULL AS claimed, o."created_at" AS created
-    FROM "public"."delivery_outbox" AS o
+    FROM ONLY "public"."delivery_outbox" AS o
     WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"PENDING"}')
       AND ( o."claim_token" IS NULL OR o."attempts" OPERATOR(pg_catalog.<) 2)
       AND (CASE WHEN  o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END)
@@ -42,12 +42,12 @@ WITH due AS MATERIALIZED (
 ), suspect AS MATERIALIZED (
     SELECT o."lease_until" AS since, o."created_at" AS created,
            o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp() AS expired
-    FROM "public"."delivery_outbox" AS o
+    FROM ONLY "public"."delivery_outbox" AS o
     WHERE o."status" OPERATOR(pg_catalog.=)  'PENDING' AND o."claim_token" IS NOT NULL
       AND o."attempts" OPERATOR(pg_catalog.>=) 2
     LIMIT 10000
 ), failed AS MATERIALIZED (
-    SELECT FROM "public"."delivery_outbox" AS o WHERE o."status" OPERATOR(pg_catalog.=) 'FAILED' LIMIT 10000
+    SELECT FROM ONLY "public"."delivery_outbox" AS o WHERE o."status" OPERATOR(pg_catalog.=) 'FAILED' LIMIT 10000
 )
 SELECT pg_catalog.statement_timestamp() AS sampled_at,
        LEAST((SELECT pg_catalog.min(since) FROM due), (SELECT pg_catalog.min(since) FROM suspect WHERE expired)) AS oldest_eligible,
@@ -89,7 +89,7 @@ WITH candidate AS MATERIALIZED (
     SELECT o."event_id" AS id,
            (CASE WHEN  o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END) AS due,
             o."claim_token" IS NOT NULL AS reclaimed
-    FROM "public"."delivery_outbox" AS o
+    FROM ONLY "public"."delivery_outbox" AS o
     WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"PENDING"}')
       AND ( o."claim_token" IS NULL OR o."attempts" OPERATOR(pg_catalog.<) 2)
       AND (CASE WHEN  o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END)
@@ -102,7 +102,7 @@ WITH candidate AS MATERIALIZED (
     LIMIT 25
     FOR UPDATE SKIP LOCKED
 )
-UPDATE "public"."delivery_outbox" AS o
+UPDATE ONLY "public"."delivery_outbox" AS o
 SET
     "attempts" = LEAST(COALESCE(o."attempts", 0), 32766) OPERATOR(pg_catalog.+) (CASE WHEN (CASE WHEN  o."claim_token" IS NOT NULL THEN o."lease_until" END)
           OPERATOR(pg_catalog.<@) (SELECT $4::pg_catalog.text::pg_catalog.tstzmultirange)
@@ -119,7 +119,7 @@ RETURNING o."event_id", 0::pg_catalog.int8, o."attempts"::pg_catalog.int8, o."ne
 -- claimed_until, parameters 1
 SELECT pg_catalog.statement_timestamp(), GREATEST((
     SELECT pg_catalog.max(o."lease_until")
-    FROM "public"."delivery_outbox" AS o
+    FROM ONLY "public"."delivery_outbox" AS o
     WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"PENDING"}')
       AND ( o."claim_token" IS NULL OR o."attempts" OPERATOR(pg_catalog.<) 2)
       AND (CASE WHEN  o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END)
@@ -130,7 +130,7 @@ SELECT pg_catalog.statement_timestamp(), GREATEST((
       AND pg_catalog.left(o."claim_token"::pg_catalog.text, 8) IS DISTINCT FROM $1::pg_catalog.text
 ), (
     SELECT pg_catalog.max(o."lease_until")
-    FROM "public"."delivery_outbox" AS o
+    FROM ONLY "public"."delivery_outbox" AS o
     WHERE o."status" OPERATOR(pg_catalog.=)  'PENDING' AND o."claim_token" IS NOT NULL
       AND o."attempts" OPERATOR(pg_catalog.>=) 2
       AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.statement_timestamp()
@@ -142,7 +142,7 @@ SELECT pg_catalog.statement_timestamp(), GREATEST((
 SELECT pg_catalog.statement_timestamp(),
        pg_catalog.pg_postmaster_start_time()::pg_catalog.text,
        EXISTS (
-           SELECT FROM "public"."delivery_outbox" AS o
+           SELECT FROM ONLY "public"."delivery_outbox" AS o
            WHERE o."status" OPERATOR(pg_catalog.=)  'PENDING' AND o."claim_token" IS NOT NULL
       AND o."attempts" OPERATOR(pg_catalog.>=) 2
              AND o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()),
@@ -154,12 +154,12 @@ SELECT pg_catalog.statement_timestamp(),
 SELECT o."event_id", NULL::pg_catalog.text, o."event_id"::pg_catalog.text, NULL::pg_catalog.text, o."aggregate_key"::pg_catalog.text,
        o."payload"::pg_catalog.text, NULL::pg_catalog.text, o."created_at",
        'text/plain; charset=utf-8'::pg_catalog.text, NULL::pg_catalog.text[]
-FROM "public"."delivery_outbox" AS o
+FROM ONLY "public"."delivery_outbox" AS o
 WHERE o."event_id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.text[])
   AND o."claim_token" OPERATOR(pg_catalog.=) (SELECT $1::pg_catalog.text::pg_catalog.text);
 
 -- recover, parameters 1 2 3
-UPDATE "public"."delivery_outbox" AS o
+UPDATE ONLY "public"."delivery_outbox" AS o
 SET  "lease_until" = NULL,
     "attempts" = GREATEST(o."attempts" OPERATOR(pg_catalog.-) 1, 0),
     "claim_token" = NULL
@@ -174,7 +174,7 @@ WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"PENDING"}')
   AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp();
 
 -- recover_suspects, parameters 1 2 3
-UPDATE "public"."delivery_outbox" AS o
+UPDATE ONLY "public"."delivery_outbox" AS o
 SET  "lease_until" = NULL,
     "attempts" = GREATEST(o."attempts" OPERATOR(pg_catalog.-) 1, 0),
     "claim_token" = NULL
@@ -196,11 +196,11 @@ LIMIT 10;
 -- refused, parameters 2
 SELECT o."event_id", NULL::pg_catalog.text, o."status"::pg_catalog.text, 0::pg_catalog.int8, o."claim_token"::pg_catalog.text,
        o."attempts"::pg_catalog.int8
-FROM "public"."delivery_outbox" AS o
+FROM ONLY "public"."delivery_outbox" AS o
 WHERE o."event_id" OPERATOR(pg_catalog.=) ANY ($1::pg_catalog.text[]);
 
 -- release, parameters 1 2 5
-UPDATE "public"."delivery_outbox" AS o
+UPDATE ONLY "public"."delivery_outbox" AS o
 SET  "lease_until" = NULL,
     "claim_token" = NULL,
     "attempts" = GREATEST(o."attempts" OPERATOR(pg_catalog.-) 1, 0),
@@ -211,7 +211,7 @@ WHERE o."event_id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.text[])
   AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp();
 
 -- renew, parameters 1 2 5
-UPDATE "public"."delivery_outbox" AS o
+UPDATE ONLY "public"."delivery_outbox" AS o
 SET "lease_until" = pg_catalog.clock_timestamp() OPERATOR(pg_catalog.+) $3::pg_catalog.interval
 WHERE o."event_id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.text[])
   AND (o."status"::pg_catalog.text OPERATOR(pg_catalog.||) '') OPERATOR(pg_catalog.=) 'PENDING'
@@ -220,7 +220,7 @@ WHERE o."event_id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.text[])
 
 -- replay, parameters 1 2 5 6 7
 WITH replayed AS (
-    UPDATE "public"."delivery_outbox" AS o
+    UPDATE ONLY "public"."delivery_outbox" AS o
     SET "status" = 'PENDING', "lease_until" = NULL,
         "claim_token" = NULL,
         "attempts" = 0,
@@ -255,7 +255,7 @@ WHERE n.nspname OPERATOR(pg_catalog.=) $1::pg_catalog.text;
 -- replay_count, parameters 1 2 5 6 7 8
 SELECT pg_catalog.count(*)
 FROM (
-    SELECT FROM "public"."delivery_outbox" AS o
+    SELECT FROM ONLY "public"."delivery_outbox" AS o
     WHERE o."status" OPERATOR(pg_catalog.=) 'FAILED'
   AND (o."next_attempt_at" OPERATOR(pg_catalog.<) $3::pg_catalog.timestamptz) IS NOT FALSE
   AND o."event_id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.text[])
@@ -271,7 +271,7 @@ FROM (
 
 -- replay_find, parameters 1 2 5 6 7 8
 SELECT o."event_id", NULL::pg_catalog.text
-FROM "public"."delivery_outbox" AS o
+FROM ONLY "public"."delivery_outbox" AS o
 WHERE o."status" OPERATOR(pg_catalog.=) 'FAILED'
   AND (o."next_attempt_at" OPERATOR(pg_catalog.<) $3::pg_catalog.timestamptz) IS NOT FALSE
   AND o."event_id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.text[])
@@ -289,7 +289,7 @@ LIMIT $6::pg_catalog.int8;
 SELECT o."event_id", NULL::pg_catalog.text, o."event_id"::pg_catalog.text, NULL::pg_catalog.text, o."aggregate_key"::pg_catalog.text,
        o."attempts"::pg_catalog.int8, o."created_at", o."next_attempt_at", o."last_error"::pg_catalog.text,
        NULL::pg_catalog.text, pg_catalog.octet_length(o."payload"::pg_catalog.text), o."payload"::pg_catalog.text
-FROM "public"."delivery_outbox" AS o
+FROM ONLY "public"."delivery_outbox" AS o
 WHERE o."status" OPERATOR(pg_catalog.=) 'FAILED'
   AND (o."next_attempt_at" OPERATOR(pg_catalog.<) $2::pg_catalog.timestamptz) IS NOT FALSE
   AND o."event_id" OPERATOR(pg_catalog.=) ANY ($1::pg_catalog.text[])
@@ -310,7 +310,7 @@ SELECT pg_catalog.set_config('enable_seqscan', 'on', true), pg_catalog.set_confi
 -- retention, parameters 1
 WITH old AS MATERIALIZED (
     SELECT o."event_id" AS id
-    FROM "public"."delivery_outbox" AS o
+    FROM ONLY "public"."delivery_outbox" AS o
     WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"SENT"}')
       AND o."status" OPERATOR(pg_catalog.<>) ALL ('{"PENDING","FAILED"}')
       AND o."next_attempt_at" OPERATOR(pg_catalog.<) (pg_catalog.statement_timestamp() OPERATOR(pg_catalog.-) $1::pg_catalog.interval)
@@ -321,12 +321,12 @@ WITH old AS MATERIALIZED (
     LIMIT 1000
     FOR UPDATE SKIP LOCKED
 )
-DELETE FROM "public"."delivery_outbox" AS o
+DELETE FROM ONLY "public"."delivery_outbox" AS o
 USING old AS d
 WHERE o."event_id" OPERATOR(pg_catalog.=) d.id;
 
 -- settle_failed, parameters 1 2 5
-UPDATE "public"."delivery_outbox" AS o
+UPDATE ONLY "public"."delivery_outbox" AS o
 SET "status" = 'FAILED', "lease_until" = NULL,
     "last_error" = pg_catalog.left($3::pg_catalog.jsonb OPERATOR(pg_catalog.->>) o."event_id"::pg_catalog.text, 500),
     "next_attempt_at" = pg_catalog.statement_timestamp()
@@ -336,7 +336,7 @@ WHERE o."event_id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.text[])
   AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp();
 
 -- settle_retry, parameters 1 2 5 6
-UPDATE "public"."delivery_outbox" AS o
+UPDATE ONLY "public"."delivery_outbox" AS o
 SET  "lease_until" = NULL,
     "claim_token" = NULL,
     "last_error" = pg_catalog.left($4::pg_catalog.jsonb OPERATOR(pg_catalog.->>) o."event_id"::pg_catalog.text, 500),
@@ -349,7 +349,7 @@ WHERE o."event_id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.text[])
   AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp();
 
 -- settle_sent, parameters 1 2
-UPDATE "public"."delivery_outbox" AS o
+UPDATE ONLY "public"."delivery_outbox" AS o
 SET "status" = 'SENT', "lease_until" = NULL, "next_attempt_at" = pg_catalog.statement_timestamp()
 WHERE o."event_id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.text[])
   AND (o."status"::pg_catalog.text OPERATOR(pg_catalog.||) '') OPERATOR(pg_catalog.=) 'PENDING'
@@ -359,7 +359,7 @@ WHERE o."event_id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.text[])
 -- suspects, parameters 1 2 3 4 5
 WITH head AS MATERIALIZED (
     SELECT o."attempts" AS tries
-    FROM "public"."delivery_outbox" AS o
+    FROM ONLY "public"."delivery_outbox" AS o
     WHERE o."status" OPERATOR(pg_catalog.=)  'PENDING' AND o."claim_token" IS NOT NULL
       AND o."attempts" OPERATOR(pg_catalog.>=) 2
       AND o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
@@ -367,7 +367,7 @@ WITH head AS MATERIALIZED (
     LIMIT 1
 ), candidate AS MATERIALIZED (
     SELECT o."event_id" AS id, o."lease_until" AS due
-    FROM "public"."delivery_outbox" AS o
+    FROM ONLY "public"."delivery_outbox" AS o
     WHERE o."status" OPERATOR(pg_catalog.=)  'PENDING' AND o."claim_token" IS NOT NULL
       AND o."attempts" OPERATOR(pg_catalog.>=) 2
       AND o."attempts" OPERATOR(pg_catalog.=) (SELECT tries FROM head)
@@ -378,7 +378,7 @@ WITH head AS MATERIALIZED (
            FROM head)
     FOR UPDATE SKIP LOCKED
 )
-UPDATE "public"."delivery_outbox" AS o
+UPDATE ONLY "public"."delivery_outbox" AS o
 SET
     "attempts" = LEAST(COALESCE(o."attempts", 0), 32766) OPERATOR(pg_catalog.+) (CASE WHEN (CASE WHEN  o."claim_token" IS NOT NULL THEN o."lease_until" END)
           OPERATOR(pg_catalog.<@) (SELECT $5::pg_catalog.text::pg_catalog.tstzmultirange)
@@ -394,7 +394,7 @@ RETURNING o."event_id", 0::pg_catalog.int8, o."attempts"::pg_catalog.int8, o."ne
           true;
 
 -- uncharge, parameters 1 2 5
-UPDATE "public"."delivery_outbox" AS o
+UPDATE ONLY "public"."delivery_outbox" AS o
 SET "attempts" = o."attempts" OPERATOR(pg_catalog.-) 1
 WHERE o."event_id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.text[])
   AND (o."status"::pg_catalog.text OPERATOR(pg_catalog.||) '') OPERATOR(pg_catalog.=) 'PENDING'
@@ -402,6 +402,18 @@ WHERE o."event_id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.text[])
   AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp()
   AND o."attempts"::pg_catalog.text OPERATOR(pg_catalog.=) ($3::pg_catalog.jsonb OPERATOR(pg_catalog.->>) o."event_id"::pg_catalog.text)
   AND o."attempts" OPERATOR(pg_catalog.>) 0;
+
+-- version, parameters 1
+SELECT v.version,
+       (CASE WHEN $1::pg_catalog.text OPERATOR(pg_catalog.=) ANY (ARRAY['', v.version]) THEN '0'
+             ELSE 'the table has changed, and the relay reads its definition again' END)::pg_catalog.int4
+FROM (
+    SELECT pg_catalog.concat_ws(' ', t::pg_catalog.oid,
+        ARRAY(SELECT a.xmin FROM pg_catalog.pg_attribute AS a
+              WHERE a.attrelid OPERATOR(pg_catalog.=) t AND a.attnum OPERATOR(pg_catalog.>) 0 ORDER BY a.attnum)) AS version
+    FROM pg_catalog.to_regclass('"public"."delivery_outbox"') AS t
+    OFFSET 0
+) AS v;
 
 -- indexes
 CREATE INDEX "delivery_outbox_queue" ON "public"."delivery_outbox"

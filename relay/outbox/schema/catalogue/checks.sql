@@ -4,7 +4,11 @@ SELECT c.conname::text AS name,
        pg_get_expr(c.conbin, c.conrelid) AS expression,
        c.convalidated AS validated,
        ARRAY(SELECT a.attname::text FROM pg_attribute AS a
-             WHERE a.attrelid = c.conrelid AND a.attnum = ANY (c.conkey)) AS columns
+             WHERE a.attrelid = c.conrelid AND a.attnum = ANY (c.conkey)) AS columns,
+       -- An inherited constraint can be dropped only where it was defined.
+       (WITH RECURSIVE line AS (SELECT c.conrelid AS oid UNION SELECT i.inhparent FROM pg_inherits AS i JOIN line ON i.inhrelid = line.oid)
+        SELECT min(p.conrelid::regclass::text) FROM line JOIN pg_constraint AS p ON p.conrelid = line.oid
+        WHERE p.conname = c.conname AND p.coninhcount = 0) AS defined_on
 FROM pg_constraint AS c
 WHERE c.conrelid = $1::int8::oid AND c.contype = 'c'
   AND COALESCE((to_jsonb(c) ->> 'conenforced')::boolean, true)

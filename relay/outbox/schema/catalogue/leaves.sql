@@ -11,9 +11,13 @@ SELECT n.nspname::text AS schema,
        COALESCE(o.enabled::boolean, true) AND current_setting('autovacuum')::boolean AS vacuumed,
        COALESCE(o.scale, current_setting('autovacuum_vacuum_scale_factor'))::float8 AS scale,
        COALESCE(o.threshold, current_setting('autovacuum_vacuum_threshold'))::float8 AS threshold,
-       COALESCE(s.n_tup_ins, 0) AS inserted, COALESCE(s.n_tup_upd, 0) AS updated, COALESCE(s.n_tup_del, 0) AS deleted
+       COALESCE(s.n_tup_ins, 0) AS inserted, COALESCE(s.n_tup_upd, 0) AS updated, COALESCE(s.n_tup_del, 0) AS deleted,
+       c.relpersistence = 'u' AS unlogged,
+       c.relpersistence = 'u' AND EXISTS (
+           SELECT FROM pg_constraint AS k JOIN pg_class AS r ON r.oid = k.confrelid
+           WHERE k.conrelid = c.oid AND r.oid <> c.oid AND r.relpersistence = 'u') AS references_unlogged
 FROM leaf AS l
-JOIN pg_class AS c ON c.oid = l.relid
+JOIN pg_class AS c ON c.oid = l.relid AND c.relkind = 'r'
 JOIN pg_namespace AS n ON n.oid = c.relnamespace
 LEFT JOIN pg_stat_all_tables AS s ON s.relid = l.relid
 CROSS JOIN LATERAL (

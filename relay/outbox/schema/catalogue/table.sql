@@ -1,8 +1,11 @@
 -- What the catalogue says of a table as a whole: $1 is its schema, $2 its name.
 SELECT c.oid::int8 AS oid,
        c.relkind::text = 'p' AS partitioned,
+       c.relispartition AS is_partition,
        row_security_active(c.oid) AS row_security,
-       has_table_privilege(c.oid, 'DELETE') AS may_delete
+       has_table_privilege(c.oid, 'DELETE') AS may_delete,
+       COALESCE(pg_partition_root(c.oid), c.oid::regclass)::text AS root,
+       ARRAY(SELECT i.inhrelid::regclass::text FROM pg_inherits AS i WHERE i.inhparent = c.oid AND c.relkind = 'r' ORDER BY 1 LIMIT 10) AS children
 FROM pg_class AS c
 JOIN pg_namespace AS n ON n.oid = c.relnamespace
 WHERE n.nspname = $1::text AND c.relname = $2::text AND c.relkind IN ('r', 'p');

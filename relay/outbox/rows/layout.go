@@ -1,0 +1,62 @@
+package rows
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+)
+
+// Layout is what the statements of a table depend on beside the configuration.
+type Layout struct {
+	Shape outbox.Shape
+	// Sequence fills the column that orders the events of a key. It is read only for ordering by key.
+	Sequence Sequence
+	// PlainKeys: the table has indexes on the key itself and lacks those on its hash.
+	PlainKeys bool
+}
+
+// ReadLayout reads the catalog. The error is an *outbox.Problem if the columns do not fit the
+// mapping; the layout then has the shape alone.
+func (c Config) ReadLayout(ctx context.Context, q outbox.Querier) (l Layout, err error) {
+	if l.Shape, err = outbox.ReadShape(ctx, q, c.Table); err != nil {
+		return l, err
+	}
+	if problem := c.Mapping.Find(l.Shape); problem != nil {
+		return l, problem
+	}
+	if !c.Order.ByKey {
+		return l, nil
+	}
+	r := newRendering(c.Table, c.Mapping, l.Shape)
+	sequences, err := collect[Sequence](ctx, q, r.render("sequence_source"), c.Mapping.Order())
+	if err != nil {
+		return l, fmt.Errorf("read the sequence of the table: %w", err)
+	}
+	l.Sequence = onlySequence(sequences)
+	l.PlainKeys, err = c.hasPlainKeys(ctx, q, r)
+	return l, err
+}
+
+// hasPlainKeys stays true until all hash indexes are built, so that claims have an index throughout a migration.
+func (c Config) hasPlainKeys(ctx context.Context, q outbox.Querier, r rendering) (bool, error) {
+	type keyIndexes struct {
+		Plain  bool
+		Hashed int
+	}
+	found, err := collect[keyIndexes](ctx, q, r.render("key_indexes"), c.Mapping.Key)
+	if err != nil {
+		return false, fmt.Errorf("read the indexes of the table: %w", err)
+	}
+	return len(found) == 1 && found[0].Plain && found[0].Hashed < len(c.KeyIndexes(Layout{})), nil
+}
+
+func collect[T any](ctx context.Context, q outbox.Querier, do statement, args ...any) ([]T, error) {
+	found, err := q.Query(ctx, do.sql, args...)
+	if err != nil {
+		return nil, err
+	}
+	return pgx.CollectRows(found, pgx.RowToStructByName[T])
+}

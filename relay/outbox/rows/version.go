@@ -1,0 +1,141 @@
+package rows
+
+import (
+	"context"
+	"errors"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+)
+
+// errTableChanged says that statements were made for another definition of the table.
+var errTableChanged = errors.New("the definition of the table has changed")
+
+// version identifies the definition of the table that statements were made for; see version.sql.
+type version struct{ sql, value string }
+
+func (v version) current(ctx context.Context, conn *pgxpool.Conn) (value string, err error) {
+	err = conn.QueryRow(ctx, v.sql, "").Scan(&value, nil)
+	return value, err
+}
+
+// tableOID differs after another table has taken the name.
+func (v version) tableOID() string {
+	oid, _, _ := strings.Cut(v.value, " ")
+	return oid
+}
+
+// flush runs a transaction that commits only if the table still has version v.
+func (s *Store) flush(ctx context.Context, conn *pgxpool.Conn, transaction *pgx.Batch, v version) error {
+	transaction.Queue(v.sql, v.value).QueryRow(func(row pgx.Row) error {
+		const invalidText = "22P02"
+		err := row.Scan(nil, nil)
+		if server, ok := errors.AsType[*pgconn.PgError](err); ok && server.Code == invalidText {
+			return errTableChanged
+		}
+		return err
+	})
+	return s.db.Flush(ctx, conn, transaction)
+}
+
+// prepared returns the statements for the table as it was last seen.
+func (s *Store) prepared(ctx context.Context, conn *pgxpool.Conn) (*statements, error) {
+	s.mu.Lock()
+	known := s.mu.statements
+	s.mu.Unlock()
+	if known != nil {
+		return known, nil
+	}
+	made, err := s.prepare(ctx, conn)
+	if err != nil {
+		return nil, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.mu.statements = made
+	return made, nil
+}
+
+// prepare reads the layout before and after its version, so that both belong together.
+func (s *Store) prepare(ctx context.Context, conn *pgxpool.Conn) (*statements, error) {
+	layout, err := s.config.ReadLayout(ctx, conn)
+	if err != nil {
+		return nil, err
+	}
+	v := version{sql: s.config.rendering(layout).render("version").sql}
+	if v.value, err = v.current(ctx, conn); err != nil {
+		return nil, err
+	}
+	again, err := s.config.ReadLayout(ctx, conn)
+	if err != nil {
+		return nil, err
+	}
+	if !reflect.DeepEqual(layout, again) {
+		return nil, errTableChanged
+	}
+	return newStatements(s.config, layout, v), nil
+}
+
+// isOutdated tells whether a change of the table explains err. An outdated statement may
+// fail in any way before the check behind it runs.
+func isOutdated(ctx context.Context, conn *pgxpool.Conn, v version, err error) bool {
+	if err == nil || errors.Is(err, errTableChanged) {
+		return err != nil
+	}
+	current, err := v.current(ctx, conn)
+	return err == nil && current != v.value
+}
+
+// isAboutLayout: the cause may be a change that the version does not cover, such as a renamed type.
+func isAboutLayout(err error) bool {
+	codes := []string{outbox.TableMissing, outbox.ColumnsMissing, outbox.ColumnsMistyped, outbox.PermissionDenied}
+	const undefinedObject = "42704"
+	server, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && server.Code == undefinedObject || err != nil && slices.Contains(codes, outbox.Classify(err).Code)
+}
+
+// forget drops outdated statements, and the connections on which they are prepared.
+func (s *Store) forget(outdated *statements) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.mu.statements != outdated {
+		return
+	}
+	s.mu.statements, s.mu.reached = nil, nil
+	s.mu.watermark, s.mu.sequence = watermark{}, sequenceWatch{}
+	s.unchecked.Store(true)
+	s.db.Reconnect()
+}
+
+// errUnchecked stops a claim on a table that has changed since Config.Check last passed.
+var errUnchecked = errors.New("the table has changed since its last check")
+
+// recheck runs Config.Check if the table has changed.
+func (s *Store) recheck(ctx context.Context) error {
+	if !s.unchecked.Swap(false) || s.config.Check == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.patience())
+	defer cancel()
+	err := s.config.Check(ctx)
+	if err != nil {
+		s.unchecked.Store(true)
+	}
+	return err
+}
+
+// retryOn repeats do while it fails with target.
+func retryOn(target error, do func() error) (err error) {
+	for range maxTries {
+		if err = do(); !errors.Is(err, target) {
+			break
+		}
+	}
+	return err
+}

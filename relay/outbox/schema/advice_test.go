@@ -1,0 +1,117 @@
+package schema_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+)
+
+const (
+	renamed     = "ALTER TABLE outbox RENAME TO old;"
+	likeOld     = "(LIKE old INCLUDING DEFAULTS INCLUDING IDENTITY)"
+	partitioned = renamed + "CREATE TABLE outbox " + likeOld + " PARTITION BY RANGE (created_at); CREATE UNLOGGED TABLE part PARTITION OF outbox DEFAULT;"
+	tenants     = "ALTER TABLE outbox ADD tenant integer NOT NULL DEFAULT 1, DROP CONSTRAINT outbox_pkey, ADD PRIMARY KEY (tenant, id);"
+	sameIDs     = "INSERT INTO outbox (tenant, id, event_id, status) OVERRIDING SYSTEM VALUE VALUES (1, 0, gen_random_uuid(), 'SENT'), (2, 0, gen_random_uuid(), 'SENT')"
+	unchecked   = "ALTER TABLE outbox DROP CONSTRAINT outbox_status_check, DROP CONSTRAINT outbox_check, DROP CONSTRAINT outbox_check1;"
+)
+
+// unusualTables end without a finding when the printed statements are run, or with the one whose text has remains.
+var unusualTables = map[string]struct{ ddl, partitionKey, remains string }{
+	"a composite key":             {ddl: tenants},
+	"ids per tenant":              {ddl: tenants + sameIDs, remains: `map columns.partitionKey to "tenant"`},
+	"ids per tenant, mapped":      {ddl: tenants + sameIDs, partitionKey: "tenant"},
+	"partitions":                  {ddl: partitioned, remains: `map columns.partitionKey to "created_at"`},
+	"partitions, mapped":          {ddl: partitioned + "CREATE INDEX part_queue ON old (id)", partitionKey: "created_at"},
+	"partitions by an expression": {ddl: renamed + "CREATE TABLE outbox " + likeOld + " PARTITION BY LIST (lower(topic))", remains: "one plain column"},
+	"itself a partition": {ddl: renamed + `CREATE TABLE root (LIKE old INCLUDING DEFAULTS, CHECK (status <> 'FAILED')) PARTITION BY RANGE (created_at);
+		CREATE SEQUENCE ids; ALTER TABLE root DROP last_error, ALTER claim_token SET NOT NULL, ALTER id SET DEFAULT nextval('ids');
+		CREATE TABLE outbox PARTITION OF root DEFAULT`},
+	"a view":                          {ddl: renamed + "CREATE VIEW outbox AS SELECT * FROM old", remains: "is a view, and relays need a table: name the table behind it: public.old"},
+	"renamed away":                    {ddl: renamed},
+	"replaced, without indexes":       {ddl: renamed + "CREATE TABLE outbox " + likeOld + "; DROP TABLE relayfleet_replay"},
+	"no schema":                       {ddl: "DROP SCHEMA public CASCADE"},
+	"a constraint with an index name": {ddl: "DROP INDEX outbox_queue; ALTER TABLE outbox ADD CONSTRAINT outbox_queue UNIQUE (event_id)"},
+	"an identity as generation":       {ddl: "ALTER TABLE outbox DROP generation, ADD generation bigint GENERATED ALWAYS AS IDENTITY"},
+	"a token that cannot be NULL":     {ddl: "CREATE DOMAIN a AS uuid NOT NULL; CREATE DOMAIN b AS a; ALTER TABLE outbox ALTER claim_token TYPE b", remains: "its base type"},
+	"a virtual key":                   {ddl: "ALTER TABLE outbox DROP key, ADD key text GENERATED ALWAYS AS (headers ->> 'k') VIRTUAL", remains: "STORED"},
+	"a virtual last_error":            {ddl: "ALTER TABLE outbox DROP last_error, ADD last_error text GENERATED ALWAYS AS (status) VIRTUAL", remains: "replace a virtual column"},
+	"a domain over an enum": {ddl: unchecked + `DROP INDEX outbox_queue, outbox_suspects, outbox_failed;
+		CREATE TYPE state AS ENUM ('READY', 'INPROGRESS', 'SENT', 'FAILED'); CREATE DOMAIN progress AS state;
+		ALTER TABLE outbox ALTER status DROP DEFAULT, ALTER status TYPE progress USING status::state;
+		INSERT INTO outbox (id, event_id, status, lease_until) OVERRIDING SYSTEM VALUE VALUES (99, gen_random_uuid(), 'READY', now())`},
+	"rows that break the constraints": {ddl: unchecked + `ALTER TABLE outbox ALTER attempts DROP NOT NULL, ALTER event_id DROP NOT NULL;
+		INSERT INTO outbox (status, attempts) VALUES ('INPROGRESS', NULL), ('FAILED', 1)`, remains: "columns may be NULL: event_id."},
+	"a child table": {
+		ddl:     unchecked + "CREATE TABLE versions () INHERITS (outbox); INSERT INTO versions (id, event_id, status) VALUES (1, gen_random_uuid(), 'FAILED')",
+		remains: "not published: public.versions",
+	},
+	"an unlogged reference": {
+		ddl:     "CREATE UNLOGGED TABLE orders (key text UNIQUE); ALTER TABLE outbox SET UNLOGGED; ALTER TABLE outbox ADD FOREIGN KEY (key) REFERENCES orders (key)",
+		remains: "after the tables that it references",
+	},
+	"a sequence in another schema": {ddl: "CREATE SCHEMA common; CREATE SEQUENCE common.ids; ALTER TABLE outbox ALTER id DROP IDENTITY; ALTER TABLE outbox ALTER id SET DEFAULT nextval('common.ids')"},
+}
+
+func TestEveryPrintedStatementRuns(t *testing.T) {
+	for name, test := range unusualTables {
+		t.Run(name, func(t *testing.T) {
+			d := database.New(t)
+			if strings.HasSuffix(test.ddl, "VIRTUAL") && !d.HasVirtualColumns(t) {
+				test.ddl, test.remains = strings.Replace(test.ddl, "VIRTUAL", "STORED", 1), ""
+			}
+			d.Mapping.PartitionKey = test.partitionKey
+			database.Exec(t, d.Owner, test.ddl)
+			left := followAdvice(t, d, schema.Use{Preset: "Relayfleet", Order: rows.Order{ByKey: true, Halt: true}})
+			if test.remains == "" {
+				require.Empty(t, left)
+				return
+			}
+			require.Len(t, left, 1)
+			require.Contains(t, left[0].Message+": "+left[0].Advice, test.remains)
+		})
+	}
+}
+
+// followAdvice runs what the check prints, as the table's owner, until it prints no statement.
+func followAdvice(t *testing.T, d database.Database, use schema.Use) []schema.Finding {
+	t.Helper()
+	check := schema.New(d.Open(t), d.Table, d.Mapping, use)
+	for round := 0; ; round++ {
+		findings, printed := examine(t, check).Findings, false
+		require.Less(t, round, 10, "the statements do not help: %v", findings)
+		for _, f := range findings {
+			for _, statement := range f.Statements {
+				_, err := d.Owner.Exec(t.Context(), statement)
+				require.NoError(t, err, "%s: %s", f.Code, statement)
+				printed = true
+			}
+		}
+		if !printed {
+			return findings
+		}
+	}
+}
+
+func TestPrintedOrderedTablesHaveNoFindings(t *testing.T) {
+	for preset, name := range map[string]string{"Relayfleet": strings.Repeat("ä", 31), "Debezium": `$renumber$ "x`} {
+		d := database.NewEmpty(t, outbox.Table{Schema: "Shop", Name: name})
+		d.Mapping, _ = outbox.Preset(preset)
+		use := schema.Use{Order: rows.Order{ByKey: true, Halt: true}}
+		ddl, err := schema.Print(preset, d.Table, d.Role, use)
+		require.NoError(t, err)
+		database.Exec(t, d.Owner, ddl)
+		require.Empty(t, examine(t, schema.New(d.Open(t), d.Table, d.Mapping, use)).Findings)
+		if preset == "Debezium" {
+			database.Exec(t, d.Owner, "INSERT INTO "+d.Table.SQL()+` (id, aggregatetype, aggregateid, type, seq) OVERRIDING SYSTEM VALUE
+				VALUES (gen_random_uuid(), '', '', 'made', 99), (gen_random_uuid(), '', '', 'paid', DEFAULT)`)
+			require.Empty(t, followAdvice(t, d, use))
+			require.Equal(t, "made paid", database.Query[string](t, d.Owner, "SELECT string_agg(type, ' ' ORDER BY seq) FROM "+d.Table.SQL()))
+		}
+	}
+}

@@ -1,0 +1,39 @@
+package integration
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/hack/database/pgbouncer"
+	"github.com/relayfleet/relayfleet/relay/report"
+)
+
+// A relay process behind PgBouncer, as it comes, publishes while the payload's column
+// changes its type and the table is replaced by one that cannot serve at first.
+func TestTableChangesBehindASessionPooler(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t)
+	func() {
+		changing.Lock()
+		defer changing.Unlock()
+		f.write("uri", pgbouncer.StartForTest(t, database, pgbouncer.Options{Roles: []string{f.role}, Mode: "session"}).URI(f.name, f.role))
+	}()
+	f.consume()
+	f.produce(200)
+	f.exec("ALTER TABLE outbox ALTER payload TYPE text USING convert_from(payload, 'UTF8')")
+	r := f.start()
+	require.True(t, f.becomesTrue("SELECT EXISTS (SELECT FROM receipts)", soon))
+	f.exec("ALTER TABLE outbox ALTER payload TYPE bytea USING convert_to(payload, 'UTF8')")
+	f.produce(200)
+	f.verdict()
+
+	f.exec(`ALTER TABLE outbox RENAME TO old; CREATE TABLE outbox (LIKE old INCLUDING ALL EXCLUDING INDEXES);
+		INSERT INTO outbox OVERRIDING SYSTEM VALUE SELECT * FROM old; ALTER TABLE outbox ALTER id RESTART 100000;
+		GRANT SELECT, UPDATE ON outbox TO PUBLIC`)
+	f.produce(200)
+	r.await("the missing primary key", func(c report.Report) bool { return c.Schema.Code == report.IDNotUnique })
+	require.Zero(t, f.count("id >= 100000 AND generation > 0"))
+	f.exec("ALTER TABLE outbox ADD PRIMARY KEY (id)")
+	require.Empty(t, f.verdict().Duplicates)
+}
