@@ -26,13 +26,16 @@ func (c Config) readURI(uri string) (*pgx.ConnConfig, TLSMode, error) {
 	if err != nil {
 		return nil, "", err
 	}
+	mode, err := c.strictestMode(parameters)
+	if err != nil {
+		return nil, "", err
+	}
 	for i, p := range parameters {
-		if advice := c.adviceAgainst(p); advice != "" {
+		if advice := c.adviceAgainst(p, mode); advice != "" {
 			return nil, "", refuseParameter(p.printableName(i, parsed.Password), advice)
 		}
 	}
-	mode, err := c.strictestMode(parameters)
-	return parsed, mode, err
+	return parsed, mode, nil
 }
 
 // splitURI separates the query as libpq does. It refuses a URI in which part of the password

@@ -38,7 +38,7 @@ var sslModes = map[string]TLSMode{
 }
 
 // adviceAgainst says what to write instead of p. It is empty if p is accepted.
-func (c Config) adviceAgainst(p parameter) string {
+func (c Config) adviceAgainst(p parameter, mode TLSMode) string {
 	unless := func(accepted bool, advice string) string {
 		if accepted {
 			return ""
@@ -51,9 +51,10 @@ func (c Config) adviceAgainst(p parameter) string {
 	case "ssl":
 		return unless(p.value == "true", "write sslmode instead")
 	case "sslrootcert":
-		return unless(p.value == "system" || c.CAFile != "", "provide the certificates in database.tls.caFrom (settings file: caFile)")
+		return unless(mode == TLSDisable || p.value == "system" || c.CAFile != "",
+			"provide the certificates in database.tls.caFrom (settings file: caFile)")
 	case "sslcert", "sslkey":
-		return unless(c.CertificateFile != "",
+		return unless(mode == TLSDisable || c.CertificateFile != "",
 			"provide the pair in database.tls.clientCertificateFrom (settings file: certificateFile, privateKeyFile)")
 	case "gssencmode":
 		return unless(p.value == "disable" || p.value == "prefer", "write gssencmode=disable; the relay encrypts with TLS only")

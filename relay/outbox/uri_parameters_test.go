@@ -83,3 +83,12 @@ func TestRefusedParameterIsNamedWithAdvice(t *testing.T) {
 		require.Equal(t, []string{"parameter_" + test.name}, Classify(err).Slots)
 	}
 }
+
+func TestCertificatePathsAreIgnoredOnlyWithoutTLS(t *testing.T) {
+	config := Config{TLSMode: TLSDisable}.withDefaults()
+	const uri = "postgres://u:p@h/d?sslrootcert=/absent&sslcert=/absent&sslmode="
+	_, err := config.connection(credentials{uri: uri + "disable"})
+	require.NoError(t, err)
+	_, err = config.connection(credentials{uri: uri + "require"})
+	require.ErrorContains(t, err, "parameter sslrootcert")
+}
