@@ -114,7 +114,7 @@ func (p parameter) printableName(index int, password string) string {
 	return p.name
 }
 
-// SlotParameterPrefix, followed by a name or position, is the slot of a refused URI parameter.
+// SlotParameterPrefix and a name or position make up the slot of a refused URI parameter.
 const SlotParameterPrefix = "parameter_"
 
 func refuseParameter(name, advice string) error {

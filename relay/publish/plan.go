@@ -175,11 +175,10 @@ func isAboutTopic(err error) bool {
 // ownTopicOutcome is what becomes of an event whose own topic cannot be used: it
 // waits, as the topic may appear, and the others go on.
 func ownTopicOutcome(err error) event.Outcome {
-	v := judge(err)
-	switch {
-	case v.code == TopicMissing:
+	switch judge(err).code {
+	case TopicMissing:
 		return event.Outcome{Kind: event.Refused, Reason: "the event's own topic does not exist"}
-	case v.code == TopicForbidden:
+	case TopicForbidden:
 		return event.Outcome{Kind: event.Refused, Reason: "the broker does not let the relay write to the event's own topic"}
 	default:
 		return event.Outcome{Kind: event.Refused, Reason: "the event's own topic cannot be written to now: " + brokerReason(err)}

@@ -78,7 +78,7 @@ func changeUnderLoad(t *testing.T, d database.Database, config outbox.Config, ch
 	for range 3 {
 		workers.Go(func() {
 			for settled.Load() < 2*half && ctx.Err() == nil && !t.Failed() {
-				settled.Add(int64(claimAndSettle(t, store)))
+				settled.Add(int64(claimAndSettle(ctx, t, store)))
 			}
 		})
 	}
@@ -90,15 +90,15 @@ func changeUnderLoad(t *testing.T, d database.Database, config outbox.Config, ch
 	require.Equal(t, 2*half, database.Query[int](t, d.Owner, "SELECT count(*) FROM outbox WHERE status IN ('SENT', 'FAILED') AND attempts = 1"))
 }
 
-func claimAndSettle(t *testing.T, store *rows.Store) int {
+func claimAndSettle(ctx context.Context, t *testing.T, store *rows.Store) int {
 	t.Helper()
-	b, claimErr := store.Claim(t.Context(), event.Ask{Rows: 10})
+	b, claimErr := store.Claim(ctx, event.Ask{Rows: 10})
 	settlements := make([]event.Settlement, len(b.Events))
 	for i, e := range b.Events {
 		assert.Equal(t, string(e.Key), string(e.Payload))
 		settlements[i] = event.Settlement{Action: []event.Action{event.Sent, event.Fail}[i%2], Reason: "a reason of more than ten characters"}
 	}
-	settled, err := store.Settle(t.Context(), b, settlements)
+	settled, err := store.Settle(ctx, b, settlements)
 	assert.NoError(t, errors.Join(claimErr, err))
 	return settled.Sent + settled.Failed
 }

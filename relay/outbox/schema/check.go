@@ -216,8 +216,8 @@ func askNames(ctx context.Context, e *examination, sql string, args ...any) ([]s
 }
 
 // askWhether is ask for what is true or false.
-func askWhether(ctx context.Context, e *examination, sql string, args ...any) (bool, error) {
-	found, err := askBy(ctx, e, pgx.RowTo[bool], sql, args...)
+func askWhether(ctx context.Context, e *examination, sql string) (bool, error) {
+	found, err := askBy(ctx, e, pgx.RowTo[bool], sql)
 	return len(found) == 1 && found[0], err
 }
 

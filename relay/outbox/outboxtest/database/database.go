@@ -161,7 +161,7 @@ func Query[T any](t testing.TB, conn *pgx.Conn, sql string, args ...any) T {
 	return value
 }
 
-// HasVirtualColumns: the server is PostgreSQL 18 or newer.
+// HasVirtualColumns says whether the server is PostgreSQL 18 or newer.
 func (d Database) HasVirtualColumns(t testing.TB) bool {
 	t.Helper()
 	return Query[bool](t, d.Owner, "SELECT current_setting('server_version_num')::int >= 180000")
