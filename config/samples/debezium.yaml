@@ -14,7 +14,7 @@ spec:
   database:
     uriFrom:
       secretKeyRef:
-        name: orders-db-app
+        name: orders-db-relay
         key: uri
   kafka:
     bootstrapServers:

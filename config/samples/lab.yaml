@@ -13,7 +13,7 @@ spec:
   database:
     uriFrom:
       secretKeyRef:
-        name: orders-db-app
+        name: orders-db-relay
         key: uri
   kafka:
     bootstrapServers:
