@@ -109,7 +109,7 @@ type KafkaAuthentication struct {
 	// +kubebuilder:validation:MaxProperties=10
 	// +kubebuilder:validation:XValidation:rule="self.all(k, k.matches('^[A-Za-z]+$') && k != 'auth')",message="write extension names in letters only, such as logicalCluster; auth is reserved"
 	// +optional
-	Extensions map[string]ExtensionValue `json:"extensions,omitempty"`
+	Extensions *map[string]ExtensionValue `json:"extensions,omitempty"` // A pointer keeps this struct comparable.
 }
 
 // ExtensionValue is the value of a SASL extension.

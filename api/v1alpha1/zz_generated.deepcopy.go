@@ -427,9 +427,13 @@ func (in *KafkaAuthentication) DeepCopyInto(out *KafkaAuthentication) {
 	}
 	if in.Extensions != nil {
 		in, out := &in.Extensions, &out.Extensions
-		*out = make(map[string]ExtensionValue, len(*in))
-		for key, val := range *in {
-			(*out)[key] = val
+		*out = new(map[string]ExtensionValue)
+		if **in != nil {
+			in, out := *in, *out
+			*out = make(map[string]ExtensionValue, len(*in))
+			for key, val := range *in {
+				(*out)[key] = val
+			}
 		}
 	}
 }

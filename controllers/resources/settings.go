@@ -145,7 +145,10 @@ func kafkaOf(kafka v1alpha1.Kafka) settings.Kafka {
 }
 
 func authenticationOf(a *v1alpha1.KafkaAuthentication) *settings.Authentication {
-	read := &settings.Authentication{Type: settings.Mechanism(a.Type), Username: a.Username, Extensions: values(a.Extensions)}
+	read := &settings.Authentication{Type: settings.Mechanism(a.Type), Username: a.Username}
+	if a.Extensions != nil {
+		read.Extensions = values(*a.Extensions)
+	}
 	if a.TokenFrom != nil {
 		read.TokenFile = kafkaDirectory + "/" + tokenFile
 	}

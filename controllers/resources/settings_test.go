@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/yaml"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
@@ -26,7 +27,7 @@ func TestSettingsNameExactlyTheMountedFiles(t *testing.T) {
 		require.NoError(t, err)
 		require.ElementsMatch(t, projectedFiles(&r), path.FindAllString(string(s.Content), -1), sample)
 		if a := r.Spec.Kafka.Authentication; a != nil {
-			for name, value := range a.Extensions {
+			for name, value := range ptr.Deref(a.Extensions, nil) {
 				require.Contains(t, string(s.Content), name+": "+string(value))
 			}
 		}

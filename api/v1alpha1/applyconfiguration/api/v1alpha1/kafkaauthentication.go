@@ -30,7 +30,7 @@ type KafkaAuthenticationApplyConfiguration struct {
 	TokenFrom *SecretSourceApplyConfiguration `json:"tokenFrom,omitempty"`
 	// extensions are the SASL extensions of an OAUTHBEARER login, such as Confluent
 	// Cloud's logicalCluster and identityPoolId. Unset: none. A change rolls the relays.
-	Extensions map[string]apiv1alpha1.ExtensionValue `json:"extensions,omitempty"`
+	Extensions *map[string]apiv1alpha1.ExtensionValue `json:"extensions,omitempty"`
 }
 
 // KafkaAuthenticationApplyConfiguration constructs a declarative configuration of the KafkaAuthentication type for use with
@@ -87,16 +87,10 @@ func (b *KafkaAuthenticationApplyConfiguration) WithTokenFrom(value *SecretSourc
 	return b
 }
 
-// WithExtensions puts the entries into the Extensions field in the declarative configuration
-// and returns the receiver, so that objects can be build by chaining "With" function invocations.
-// If called multiple times, the entries provided by each call will be put on the Extensions field,
-// overwriting an existing map entries in Extensions field with the same key.
-func (b *KafkaAuthenticationApplyConfiguration) WithExtensions(entries map[string]apiv1alpha1.ExtensionValue) *KafkaAuthenticationApplyConfiguration {
-	if b.Extensions == nil && len(entries) > 0 {
-		b.Extensions = make(map[string]apiv1alpha1.ExtensionValue, len(entries))
-	}
-	for k, v := range entries {
-		b.Extensions[k] = v
-	}
+// WithExtensions sets the Extensions field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Extensions field is set to the value of the last call.
+func (b *KafkaAuthenticationApplyConfiguration) WithExtensions(value map[string]apiv1alpha1.ExtensionValue) *KafkaAuthenticationApplyConfiguration {
+	b.Extensions = &value
 	return b
 }
