@@ -199,7 +199,7 @@ spec:
               items:
               - key: uri
                 path: uri
-              name: orders-db-app
+              name: orders-db-relay
               optional: true
 ---
 apiVersion: policy/v1
