@@ -16,7 +16,7 @@ const (
 
 // parameterAdvice says what to write instead of a refused URI parameter.
 var parameterAdvice = map[string]string{
-	"sslrootcert": "provide the certificates in spec.database.tls.caFrom",
+	"sslrootcert": "provide the certificates in spec.database.tls.caFrom, with mode VerifyCA or VerifyFull",
 	"sslcert":     "provide the pair in spec.database.tls.clientCertificateFrom",
 	"sslkey":      "provide the pair in spec.database.tls.clientCertificateFrom",
 	"gssencmode":  "write gssencmode=disable",

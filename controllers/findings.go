@@ -148,7 +148,10 @@ var schemaAdvice = map[report.Code]advice{
 		}
 		return "table " + table(spec) + " has columns of a type that cannot serve" + named(slots) + ": change their types"
 	}},
-	report.PermissionDenied: {"PermissionDenied", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+	report.PermissionDenied: {"PermissionDenied", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
+		if isAboutSequence(spec, slots) {
+			return "the database user may not read the sequence that orders table " + table(spec) + ": grant SELECT on it"
+		}
 		return "the database user may not use table " + table(spec) + ": grant SELECT and UPDATE on it, USAGE on its schema, and CONNECT on the database"
 	}},
 	report.ColumnsUnwritable: {"ColumnsUnwritable", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
@@ -162,7 +165,7 @@ var schemaAdvice = map[report.Code]advice{
 	}},
 	report.SequenceBehind: {"SequenceBehind", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 		return "the sequence of table " + table(spec) + " is below the numbers of unpublished rows, so relays claim nothing: " +
-			"relayfleet schema check prints the statement that restores the order"
+			"relayfleet schema check says how to restore the order"
 	}},
 	report.RowSecurity: {"RowSecurity", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 		return "row security decides which rows of table " + table(spec) + " the database user sees: let it pass over the policies, or disable them"

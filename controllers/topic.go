@@ -18,7 +18,7 @@ const (
 	reasonPartitionsAdded     = "PartitionsAdded"
 	reasonTopicsOfRows        = "TopicsOfRows"
 	reasonSequenceNotRising   = "SequenceNotRising"
-	reasonSequenceUnreadable  = "SequenceUnreadable"
+	reasonSequenceUnverified  = "SequenceUnverified"
 )
 
 // orderUnsettled is for how long consumers may still have events to read that were
@@ -72,16 +72,16 @@ func (s *scope) setKeyOrderKept(status *v1alpha1.OutboxRelayStatus) {
 			"%s has grown from %d to %d partitions, so keys may have moved to other ones: a consumer that lags may read a newer event of "+
 				"a key before an older one; let consumers catch up (this is said for an hour)",
 			topic(&s.relay.Spec), valueOf(t.PartitionsBefore), valueOf(t.Partitions)))
-	case slices.Contains(s.observation.Findings(), report.SequenceUnreadable):
-		set(metav1.ConditionUnknown, reasonSequenceUnreadable, "the database user may not read the sequence of table "+table(&s.relay.Spec)+
-			", so relays cannot tell whether its numbers rise: grant SELECT on it, as relayfleet schema apply --role does")
+	case slices.Contains(s.observation.Findings(), report.SequenceUnverified):
+		set(metav1.ConditionUnknown, reasonSequenceUnverified, "relays cannot verify that the numbers of table "+table(&s.relay.Spec)+
+			" rise: grant SELECT on its sequence, and see relayfleet schema check")
 	default:
 		set(metav1.ConditionTrue, reasonPartitionsUnchanged, fmt.Sprintf(
 			"%s has %d partitions, and none was added within the last hour", topic(&s.relay.Spec), valueOf(t.Partitions)))
 	}
 }
 
-// isAboutSequence: ColumnsMistyped means the column that orders the events of a key.
+// isAboutSequence: a finding means the column that orders the events of a key.
 func isAboutSequence(spec *v1alpha1.OutboxRelaySpec, slots []string) bool {
 	return spec.Ordering.Mode == v1alpha1.OrderingKey && slices.Equal(slots, []string{"sequence"})
 }

@@ -27,7 +27,7 @@ func TestSequenceThatDoesNotRiseIsInBothConditions(t *testing.T) {
 		require.Contains(t, w.waitFor(v1alpha1.ConditionKeyOrderKept, metav1.ConditionFalse, reasonSequenceNotRising).Message, "claim nothing")
 	}
 	w.says(o, pod, func(r *report.Report) {
-		r.Settings, r.Partitions, r.Findings = settings.Hash, 4, []report.Code{report.SequenceUnreadable}
+		r.Settings, r.Partitions, r.Findings = settings.Hash, 4, []report.Code{report.SequenceUnverified}
 	})
-	require.Contains(t, w.waitFor(v1alpha1.ConditionKeyOrderKept, metav1.ConditionUnknown, reasonSequenceUnreadable).Message, "grant SELECT")
+	require.Contains(t, w.waitFor(v1alpha1.ConditionKeyOrderKept, metav1.ConditionUnknown, reasonSequenceUnverified).Message, "grant SELECT")
 }

@@ -13,7 +13,7 @@ var schemaWarnings = map[report.Code]string{
 	report.Unlogged:           "it is UNLOGGED, so a crash of the database loses events",
 	report.ChildTables:        "tables inherit from it, whose rows are published only if partitionKey is mapped",
 	report.SequenceReused:     "its sequence is below the ids of published rows",
-	report.SequenceUnreadable: "SELECT on its sequence is not granted",
+	report.SequenceUnverified: "relays cannot verify that its numbers rise",
 	report.IndexLimitsKeys:    "an index rejects the INSERT of a long key",
 	report.VirtualKey:         "the key is a virtual column",
 	report.RowsWithoutLease:   "claimed rows without a lease, which no relay takes",

@@ -28,7 +28,7 @@ func TestEveryWarningCanBeReported(t *testing.T) {
 		schema.IndexDifferent, schema.PlanUnsuitable, schema.DeleteDenied, schema.ForeignKeys, schema.UpdateTriggers,
 		schema.RowsWithoutLease, schema.RowsWithoutDueTime, schema.StrayLeases, schema.RowsVanish, schema.AutovacuumSlow,
 		schema.OldSnapshot, schema.AsynchronousCommit, schema.AuditTableMissing,
-		schema.Unlogged, schema.ChildTables, schema.SequenceReused, schema.SequenceUnreadable, schema.IndexLimitsKeys, schema.VirtualKey,
+		schema.Unlogged, schema.ChildTables, schema.SequenceReused, schema.SequenceUnverified, schema.IndexLimitsKeys, schema.VirtualKey,
 	}
 	known := []string{}
 	for _, code := range report.FindingCodes() {

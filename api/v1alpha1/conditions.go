@@ -37,7 +37,7 @@ const (
 	// it has, so that keys may have moved to other partitions, where a consumer
 	// that lags reads newer events before older ones. Unknown: no relay has said
 	// how many partitions there are. It is also False while the table's sequence does
-	// not rise, and Unknown while relays may not read it. Present only in ordering mode Key.
+	// not rise, and Unknown while relays cannot verify it. Present only in ordering mode Key.
 	ConditionKeyOrderKept = "KeyOrderKept"
 	// ConditionNotificationsHeard: the relays hear notifications of wakeUp.channel,
 	// and new rows come with one. False: the table is polled as in mode Poll.

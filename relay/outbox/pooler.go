@@ -3,7 +3,9 @@ package outbox
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -24,15 +26,25 @@ const (
 	poolerRounds = 3
 )
 
+// poolerProbe tests the connections that are made with one configuration.
+type poolerProbe struct {
+	config *pgconn.Config
+	// passed: an earlier test has found session mode, so the last session of a full pool is trusted.
+	passed atomic.Bool
+}
+
 // requireOwnSession returns ErrSharedSession if conn shares its server session with other clients.
-func requireOwnSession(ctx context.Context, conn *pgconn.PgConn, config *pgconn.Config) error {
+func (p *poolerProbe) requireOwnSession(ctx context.Context, conn *pgconn.PgConn) error {
 	pid, err := queryValue(ctx, conn, pinSession+"; "+backendPID)
 	if err != nil || pid == strconv.FormatUint(uint64(conn.PID()), 10) {
 		return err // A pooler announces a process id of its own at login.
 	}
-	second, ok := connectSecond(ctx, config)
-	if !ok {
-		return nil // A pooler in transaction mode would have had our idle session to give.
+	second, err := connectSecond(ctx, p.config)
+	switch {
+	case second == nil && p.passed.Load():
+		return nil
+	case err != nil:
+		return fmt.Errorf("the pooler has no second session free, so its mode is not known; enlarge its pool: %w", withoutConfig(err))
 	}
 	defer func() { _ = second.Close(ctx) }()
 	for range poolerRounds {
@@ -40,16 +52,16 @@ func requireOwnSession(ctx context.Context, conn *pgconn.PgConn, config *pgconn.
 			return err
 		}
 	}
+	p.passed.Store(true)
 	return nil
 }
 
-func connectSecond(ctx context.Context, config *pgconn.Config) (_ *pgconn.PgConn, ok bool) {
+func connectSecond(ctx context.Context, config *pgconn.Config) (*pgconn.PgConn, error) {
 	ctx, cancel := context.WithTimeout(ctx, secondSessionTimeout)
 	defer cancel()
 	config = config.Copy()
 	config.AfterConnect = nil
-	conn, err := pgconn.ConnectConfig(ctx, config)
-	return conn, err == nil
+	return pgconn.ConnectConfig(ctx, config)
 }
 
 // compareSessions opens a transaction on second. A pooler in transaction mode gives it the

@@ -32,11 +32,12 @@ func (c Config) setSession(parsed *pgx.ConnConfig) {
 		settings["search_path"] = path
 		delete(parsed.RuntimeParams, "search_path")
 	}
+	probe := &poolerProbe{config: &parsed.Config}
 	parsed.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
 		ctx, cancel := context.WithTimeout(ctx, c.ConnectTimeout)
 		defer cancel()
 		// First, or the settings would stay behind in sessions that other clients use.
-		if err := requireOwnSession(ctx, conn, &parsed.Config); err != nil {
+		if err := probe.requireOwnSession(ctx, conn); err != nil {
 			return err
 		}
 		return conn.Exec(ctx, setConfig(settings, false)).Close()

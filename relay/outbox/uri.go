@@ -14,7 +14,7 @@ import (
 
 // errURI replaces the driver's parse error, which may quote the password.
 var errURI = &Problem{Code: CredentialsInvalid, Err: errors.New(
-	"the connection URI is not of the form postgres://user:password@host:port/database with %40 for an @ and %2F for a slash in the password")}
+	"the connection URI is not of the form postgres://user:password@host:port/database with %40 for an @ and %2F for a slash in the password, and %40 for an @ in a parameter")}
 
 // readURI returns the driver's configuration and the TLS mode to connect with.
 func (c Config) readURI(uri string) (*pgx.ConnConfig, TLSMode, error) {

@@ -52,7 +52,7 @@ func (c Config) adviceAgainst(p parameter, mode TLSMode) string {
 		return unless(p.value == "true", "write sslmode instead")
 	case "sslrootcert":
 		return unless(mode == TLSDisable || p.value == "system" || c.CAFile != "",
-			"provide the certificates in database.tls.caFrom (settings file: caFile)")
+			"provide the certificates in database.tls.caFrom (settings file: caFile), with mode VerifyCA or VerifyFull")
 	case "sslcert", "sslkey":
 		return unless(mode == TLSDisable || c.CertificateFile != "",
 			"provide the pair in database.tls.clientCertificateFrom (settings file: certificateFile, privateKeyFile)")

@@ -89,8 +89,8 @@ const (
 	Unlogged Code = "Unlogged"
 	// ChildTables: other tables inherit from the table.
 	ChildTables Code = "ChildTables"
-	// SequenceUnreadable: SequenceBehind cannot be detected.
-	SequenceUnreadable Code = "SequenceUnreadable"
+	// SequenceUnverified: SequenceBehind cannot be detected.
+	SequenceUnverified Code = "SequenceUnverified"
 	// SequenceReused: the sequence is below the ids of published rows.
 	SequenceReused Code = "SequenceReused"
 	// IndexLimitsKeys: an index rejects the INSERT of a long key.
@@ -141,7 +141,7 @@ const (
 // reader passes over others.
 func FindingCodes() []Code {
 	return []Code{
-		Unlogged, ChildTables, SequenceReused, SequenceUnreadable, IndexLimitsKeys,
+		Unlogged, ChildTables, SequenceReused, SequenceUnverified, IndexLimitsKeys,
 		RowsWithoutLease, RowsWithoutDueTime, RowsVanish, IndexMissing, IndexInvalid, IndexDifferent, PlanUnsuitable,
 		OldSnapshot, AutovacuumSlow, AuditTableMissing, UpdateTriggers, ForeignKeys, DeleteDenied, AsynchronousCommit, ColumnsNullable,
 		LeaseUnchecked, FailedUnchecked, StrayLeases, VirtualKey,

@@ -22,10 +22,15 @@ type Sequence struct {
 	// OfRoot: it belongs to the table itself, not to a partition.
 	OfRoot bool
 	// Automatic: it is the column's identity or default.
-	Automatic        bool
+	Automatic bool
+	// Computed: the default is an expression over the sequence, so its position says nothing of the rows.
+	Computed         bool
 	Cache, Increment int64
 	Cycles           bool
 }
+
+// IsWatched says whether relays compare its position with the numbers of the rows.
+func (s Sequence) IsWatched() bool { return s.Readable && !s.Computed }
 
 // onlySequence is the one sequence that the table and all its partitions draw from.
 func onlySequence(found []Sequence) Sequence {

@@ -19,7 +19,7 @@ type statements struct {
 	settleSent, settleRetry, settleFailed, release, uncharge, renew statement
 	abandon, retention, referenced, lockOrdered                     statement
 	backlogRoom, backlogOrdered                                     statement
-	// sequencePosition and sequenceBehind are empty unless the role may read the sequence.
+	// sequencePosition and sequenceBehind are empty unless the sequence is watched.
 	sequencePosition, sequenceBehind statement
 
 	order Order
@@ -83,7 +83,7 @@ func newStatements(c Config, l Layout, v version) *statements {
 		s.lockOrdered = r.render("lock_ordered")
 		s.backlogOrdered = r.render("backlog_ordered")
 	}
-	if l.Sequence.Readable {
+	if l.Sequence.IsWatched() {
 		s.sequencePosition, s.sequenceBehind = r.render("sequence_position"), r.render("sequence_behind")
 	}
 	if c.Retention != nil {

@@ -55,6 +55,11 @@ var unusualTables = map[string]struct{ ddl, partitionKey, remains string }{
 		ddl:     "CREATE UNLOGGED TABLE orders (key text UNIQUE); ALTER TABLE outbox SET UNLOGGED; ALTER TABLE outbox ADD FOREIGN KEY (key) REFERENCES orders (key)",
 		remains: "after the tables that it references",
 	},
+	"ids computed from a sequence": {ddl: `CREATE SEQUENCE ids; GRANT SELECT ON ids TO PUBLIC; ALTER TABLE outbox ALTER id DROP IDENTITY;
+		ALTER TABLE outbox ALTER id SET DEFAULT nextval('ids') * 1000; INSERT INTO outbox (event_id) VALUES (gen_random_uuid())`, remains: "computed from"},
+	"ids in steps of 50": {ddl: "ALTER TABLE outbox ALTER id SET INCREMENT 50", remains: "in blocks"},
+	"a sequence behind, and a foreign key": {ddl: `INSERT INTO outbox (id, event_id) OVERRIDING SYSTEM VALUE VALUES (9, gen_random_uuid()), (DEFAULT, gen_random_uuid());
+		CREATE TABLE audit (id bigint REFERENCES outbox); INSERT INTO audit VALUES (1)`, remains: "suspend the fleet"},
 	"a sequence in another schema": {ddl: "CREATE SCHEMA common; CREATE SEQUENCE common.ids; ALTER TABLE outbox ALTER id DROP IDENTITY; ALTER TABLE outbox ALTER id SET DEFAULT nextval('common.ids')"},
 }
 
@@ -99,7 +104,7 @@ func followAdvice(t *testing.T, d database.Database, use schema.Use) []schema.Fi
 }
 
 func TestPrintedOrderedTablesHaveNoFindings(t *testing.T) {
-	for preset, name := range map[string]string{"Relayfleet": strings.Repeat("ä", 31), "Debezium": `$renumber$ "x`} {
+	for preset, name := range map[string]string{"Relayfleet": strings.Repeat("ä", 31), "Debezium": `Out "box"`} {
 		d := database.NewEmpty(t, outbox.Table{Schema: "Shop", Name: name})
 		d.Mapping, _ = outbox.Preset(preset)
 		use := schema.Use{Order: rows.Order{ByKey: true, Halt: true}}
@@ -107,11 +112,5 @@ func TestPrintedOrderedTablesHaveNoFindings(t *testing.T) {
 		require.NoError(t, err)
 		database.Exec(t, d.Owner, ddl)
 		require.Empty(t, examine(t, schema.New(d.Open(t), d.Table, d.Mapping, use)).Findings)
-		if preset == "Debezium" {
-			database.Exec(t, d.Owner, "INSERT INTO "+d.Table.SQL()+` (id, aggregatetype, aggregateid, type, seq) OVERRIDING SYSTEM VALUE
-				VALUES (gen_random_uuid(), '', '', 'made', 99), (gen_random_uuid(), '', '', 'paid', DEFAULT)`)
-			require.Empty(t, followAdvice(t, d, use))
-			require.Equal(t, "made paid", database.Query[string](t, d.Owner, "SELECT string_agg(type, ' ' ORDER BY seq) FROM "+d.Table.SQL()))
-		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -31,6 +32,8 @@ type Doctor struct {
 	table   outbox.Table
 	mapping outbox.Mapping
 	use     Use
+	// watchedSequence: an earlier check could read the table's sequence.
+	watchedSequence atomic.Bool
 
 	mu struct {
 		sync.Mutex
@@ -177,7 +180,8 @@ func (e *examination) blocked() bool { return Blocks(e.findings) != nil }
 // on what the earlier ones have seen.
 func (e *examination) blocking(ctx context.Context) error {
 	for _, look := range []func(context.Context) error{
-		e.lookAtServer, e.lookForPooler, e.lookAtTable, e.lookAtColumns, e.lookAtKey, e.lookAtStatuses, e.checkSequence,
+		e.lookAtServer, e.lookForPooler, e.lookAtTable, e.lookAtColumns, e.lookAtKey, e.lookAtStatuses,
+		e.checkSequenceGrant, e.checkSequence, e.checkRepeatedNumbers,
 	} {
 		if err := look(ctx); err != nil || e.blocked() {
 			return err
@@ -192,7 +196,8 @@ func (e *examination) warnings(ctx context.Context) error {
 	looks := []func(context.Context) error{e.checkLogging, e.checkChildren, e.lookAround, e.lookAtVacuum, e.lookAtHolders}
 	if !e.blocked() {
 		looks = append([]func(context.Context) error{
-			e.checkNullable, e.checkSequenceRisks, e.lookAtConstraints, e.lookAtIndexes, e.checkVirtualKey, e.lookAtPlans, e.lookForStranded, e.lookForAudit,
+			e.checkNullable, e.checkSequenceVerified, e.checkSequenceReuse,
+			e.lookAtConstraints, e.lookAtIndexes, e.checkVirtualKey, e.lookAtPlans, e.lookForStranded, e.lookForAudit,
 		}, looks...)
 	}
 	for _, look := range looks {

@@ -93,3 +93,11 @@ func TestFindings(t *testing.T) {
 		})
 	}
 }
+
+func TestStatusTypeInASchemaWithoutUsageNamesTheSchema(t *testing.T) {
+	d := database.New(t)
+	database.Exec(t, d.Owner, "CREATE SCHEMA types; CREATE DOMAIN types.state AS text; ALTER TABLE outbox ALTER status TYPE types.state")
+	err := doctor(d, d.Open(t)).Check(t.Context())
+	requireProblem(t, err, outbox.PermissionDenied)
+	require.ErrorContains(t, err, "schema types")
+}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
 )
 
 // lookAtStatuses tries the mapping's values: against the type of the column, an
@@ -43,7 +45,7 @@ func (e *examination) statuses() []string {
 // fits tells whether a type holds a value as it is: a shorter varchar would cut it.
 func (e *examination) fits(ctx context.Context, value, kind string) (bool, error) {
 	fits, err := askWhether(ctx, e, fmt.Sprintf("SELECT (%s::%s)::text = %s", typed(value), kind, typed(value)))
-	if cannotSay(err) {
+	if cannotSay(err) && outbox.Classify(err).Code != outbox.PermissionDenied { // That error names the type's schema.
 		return false, nil
 	}
 	return fits, err

@@ -74,7 +74,7 @@ var illnesses = []illness{
 	}, {
 		name: "an unlogged table", code: schema.Unlogged, severity: schema.Warning, harm: "ALTER TABLE outbox SET UNLOGGED", message: "crash",
 	}, {
-		name: "no grant on the sequence", code: schema.SequenceUnreadable, severity: schema.Warning, slots: []string{"sequence"},
+		name: "no grant on the sequence", code: schema.SequenceUnverified, severity: schema.Warning, slots: []string{"sequence"},
 		use: schema.Use{Order: rows.Order{ByKey: true}}, message: "public.outbox_id_seq",
 	}, {
 		name: "a sequence below published rows", code: schema.SequenceReused, severity: schema.Warning, slots: []string{"sequence"},

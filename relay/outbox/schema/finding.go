@@ -35,8 +35,8 @@ const (
 	Unlogged = "Unlogged"
 	// ChildTables: other tables inherit from the table.
 	ChildTables = "ChildTables"
-	// SequenceUnreadable: the role may not read the sequence, so outbox.SequenceBehind would go unnoticed.
-	SequenceUnreadable = "SequenceUnreadable"
+	// SequenceUnverified: numbers that do not rise would go unnoticed.
+	SequenceUnverified = "SequenceUnverified"
 	// SequenceReused: the sequence is below the ids of published rows.
 	SequenceReused = "SequenceReused"
 	// IndexLimitsKeys: an index on the key itself rejects the INSERT of a long key.

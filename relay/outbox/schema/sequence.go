@@ -9,19 +9,59 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
+// checkSequenceGrant blocks when a running relay loses sight of the sequence. A table that is
+// replaced comes with a new one, which starts at 1.
+func (e *examination) checkSequenceGrant(context.Context) error {
+	switch sequence := e.layout.Sequence; {
+	case sequence.IsWatched():
+		e.watchedSequence.Store(true)
+	case !sequence.Computed && e.watchedSequence.Load():
+		e.find(Finding{
+			Code: outbox.PermissionDenied, Severity: Blocking, Slots: []string{"sequence"},
+			Message: "the role lacks SELECT on sequence " + sequence.Name + ", by which the relay verifies the order of keys",
+			Advice:  "grant it", Statements: []string{e.grantSequence(sequence, e.server.Role)},
+		})
+	}
+	return nil
+}
+
+const renumberByHand = "suspend the fleet, move the sequence above the highest number, and give the rows that were inserted " +
+	"since it fell behind new numbers, in their order"
+
 // checkSequence blocks while new rows get lower numbers than unpublished ones.
 func (e *examination) checkSequence(ctx context.Context) error {
-	if !e.layout.Sequence.Readable {
+	if !e.layout.Sequence.IsWatched() {
 		return nil
 	}
 	position, query := e.store().SequenceQueries(e.layout)
-	behind, err := e.search(ctx, query)
-	if behind {
-		problem := e.store().SequenceBehind()
+	if behind, err := e.search(ctx, query); !behind {
+		return err
+	}
+	problem := e.store().SequenceBehind()
+	f := Finding{Code: problem.Code, Severity: Blocking, Slots: problem.Slots, Message: problem.Error(), Advice: renumberByHand}
+	references, err := askNames(ctx, e, question("references"), e.relation.OID)
+	// Only the time tells new rows from old ones, and a foreign key would refuse a new id.
+	if e.mapping.CreatedAt != "" && len(references) == 0 {
+		f.Advice = "move the sequence above the highest number and renumber the rows inserted since it fell behind; setval alone leaves those out of order"
+		f.Statements = []string{e.renumber(position)}
+	}
+	e.find(f)
+	return err
+}
+
+// checkRepeatedNumbers keeps blocking after a sequence has caught up by itself, which it can
+// where the column is not unique.
+func (e *examination) checkRepeatedNumbers(ctx context.Context) error {
+	m := e.mapping
+	if !e.use.Order.ByKey || m.Order() == m.ID {
+		return nil
+	}
+	repeated, err := e.search(ctx, fmt.Sprintf("SELECT count(*) > count(DISTINCT n) FROM (SELECT %s FROM %s WHERE %s = %s LIMIT 10000) AS sample (n)",
+		quoted(m.Order()), e.target(), e.status(), typed(m.Ready)))
+	if repeated {
 		e.find(Finding{
-			Code: problem.Code, Severity: Blocking, Slots: problem.Slots, Message: problem.Error(),
-			Advice:     "move the sequence above the highest number and renumber the rows inserted since it fell behind; setval alone leaves those out of order",
-			Statements: []string{e.renumber(position)},
+			Code: outbox.SequenceBehind, Severity: Blocking, Slots: []string{"sequence"}, Advice: renumberByHand,
+			Message: fmt.Sprintf("unpublished rows have the same number in column %s: its sequence was restarted or not restored", quoted(m.Order())),
 		})
 	}
 	return err
@@ -39,23 +79,19 @@ func (e *examination) search(ctx context.Context, sql string) (bool, error) {
 // renumber is renumber.sql for the table.
 func (e *examination) renumber(position string) string {
 	m, sequence := e.mapping, e.layout.Sequence
-	number := "o." + quoted(m.Order())
 	var unpublished []string
 	for _, status := range e.statuses() {
 		if status != m.Sent {
 			unpublished = append(unpublished, typed(status))
 		}
 	}
-	late := fmt.Sprintf("o.%s IN (%s) AND %s <= reached", e.status(), list(unpublished), number)
-	if m.CreatedAt != "" {
-		late += fmt.Sprintf("\n          AND o.%s >= (SELECT min(o.%[1]s) FROM %s AS o WHERE %s > reached)", quoted(m.CreatedAt), e.target(), number)
-	}
 	next := "DEFAULT"
 	if !sequence.Automatic {
 		next = "nextval(" + typed(sequence.Name) + ")"
 	}
 	body := fill("renumber.sql", map[string]string{
-		"table": e.target(), "column": quoted(m.Order()), "sequence": typed(sequence.Name), "late": late, "next": next,
+		"table": e.target(), "column": quoted(m.Order()), "sequence": typed(sequence.Name), "next": next,
+		"created": quoted(m.CreatedAt), "unpublished": fmt.Sprintf("o.%s IN (%s)", e.status(), list(unpublished)),
 		"position": strings.TrimSuffix(strings.TrimPrefix(position, "SELECT "), ";"),
 	})
 	tag := "$renumber$"
@@ -65,18 +101,31 @@ func (e *examination) renumber(position string) string {
 	return "DO " + tag + "\n" + body + tag + ";"
 }
 
-// checkSequenceRisks finds what breaks no order yet.
-func (e *examination) checkSequenceRisks(ctx context.Context) error {
-	sequence := e.layout.Sequence
-	if sequence.Name != "" && !sequence.Readable {
-		e.find(Finding{
-			Code: SequenceUnreadable, Severity: Warning, Slots: []string{"sequence"},
-			Message:    "the role may not read sequence " + sequence.Name + ": if it is behind, as after a restore, the order of keys breaks unnoticed",
-			Advice:     "grant it",
-			Statements: []string{e.grantSequence(sequence, e.server.Role)},
-		})
+// checkSequenceVerified says where relays cannot tell whether the numbers rise.
+func (e *examination) checkSequenceVerified(context.Context) error {
+	f := Finding{
+		Code: SequenceUnverified, Severity: Warning, Slots: []string{"sequence"},
+		Advice: "unless the numbers rise with every insert, add an identity column and map it as columns.sequence",
 	}
-	if !sequence.Readable || e.mapping.Order() != e.mapping.ID { // Only the id has an index for its maximum.
+	switch sequence := e.layout.Sequence; {
+	case sequence.Computed:
+		f.Message = "the numbers that order events are computed from sequence " + sequence.Name + ", so relays cannot tell whether it is behind"
+	case sequence.Name != "" && !sequence.Readable:
+		f.Message = "the role may not read sequence " + sequence.Name + ": if it is behind, as after a restore, the order of keys breaks unnoticed"
+		f.Advice, f.Statements = "grant it", []string{e.grantSequence(sequence, e.server.Role)}
+	case sequence.Increment > 1:
+		f.Message = "sequence " + sequence.Name + " has an increment above 1: an application that takes ids in blocks, as Hibernate does, breaks the order of keys"
+	default:
+		return nil
+	}
+	e.find(f)
+	return nil
+}
+
+// checkSequenceReuse finds a sequence that is behind and breaks no order.
+func (e *examination) checkSequenceReuse(ctx context.Context) error {
+	sequence := e.layout.Sequence
+	if !sequence.IsWatched() || e.mapping.Order() != e.mapping.ID { // Only the id has an index for its maximum.
 		return nil
 	}
 	position, _ := e.store().SequenceQueries(e.layout)

@@ -45,16 +45,21 @@ func TestAPoolerInTransactionModeIsFoundOut(t *testing.T) {
 }
 
 func TestPgBouncerInSessionModeNeedsNoSettings(t *testing.T) {
-	for name, poolSize := range map[string]int{"with free sessions": 20, "with one session": 1} {
-		t.Run(name, func(t *testing.T) {
-			d := database.New(t)
-			o := pgbouncer.Options{Roles: []string{d.Role}, Mode: "session", PoolSize: poolSize}
-			d.WriteURI(t, pgbouncer.StartForTest(t, database.Server, o).URI(d.Name, d.Role)+"?search_path=public")
-			report := examine(t, doctor(d, d.Open(t)))
-			require.Empty(t, report.Findings)
-			require.Equal(t, "5s", report.Server.StatementTimeout)
-		})
-	}
+	t.Parallel()
+	d := database.New(t)
+	o := pgbouncer.Options{Roles: []string{d.Role}, Mode: "session", PoolSize: 2}
+	d.WriteURI(t, pgbouncer.StartForTest(t, database.Server, o).URI(d.Name, d.Role)+"?search_path=public")
+	db := d.Open(t)
+	first, err := db.Connect(t.Context())
+	require.NoError(t, err)
+	defer first.Close(t.Context())
+
+	// A busy pooler in transaction mode looks the same to a relay that has not seen more.
+	require.ErrorContains(t, doctor(d, d.Open(t)).Check(t.Context()), "no second session")
+
+	report := examine(t, doctor(d, db))
+	require.Empty(t, report.Findings)
+	require.Equal(t, "5s", report.Server.StatementTimeout)
 }
 
 // A role that may connect once is not refused for it.
