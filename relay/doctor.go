@@ -13,7 +13,7 @@ import (
 // examineEvery is how often the table is looked at as a whole.
 const examineEvery = 5 * time.Minute
 
-// examine looks at the table as soon as it can be used, and then every few
+// examine looks at the table as soon as it can be used, after it has changed, and every few
 // minutes. What it finds stops nothing: what does is checked at the gate.
 func (o *Opened) examine(ctx context.Context) {
 	for o.database.wait(ctx, true) == nil {
@@ -24,9 +24,25 @@ func (o *Opened) examine(ctx context.Context) {
 		case ctx.Err() == nil:
 			o.events.Warned("examine the table", err)
 		}
-		if sleep(ctx, examineEvery) != nil {
-			return
+		select {
+		case <-time.After(jittered(examineEvery)):
+		case <-o.tableChanged:
+		case <-ctx.Done():
 		}
+	}
+}
+
+// checkAndSignal returns the check that a changed table must pass before the next claim.
+func checkAndSignal(doctor *schema.Doctor, passed chan<- struct{}) func(context.Context) error {
+	return func(ctx context.Context) error {
+		if err := doctor.Check(ctx); err != nil {
+			return err
+		}
+		select {
+		case passed <- struct{}{}:
+		default: // A signal is pending.
+		}
+		return nil
 	}
 }
 

@@ -41,6 +41,8 @@ type Opened struct {
 	events    Events
 	// watchesTopic: added partitions are to be noticed soon.
 	watchesTopic bool
+	// tableChanged asks for a full schema check before its time.
+	tableChanged <-chan struct{}
 }
 
 // slots is how many batches are sent side by side: while the broker works on
@@ -73,7 +75,8 @@ func Open(s settings.Settings, o Options) (*Opened, error) {
 		Table: table, Fleet: s.FleetTag(), Contract: config.Contract(), Absence: absence, Claims: config.ClaimedUntil,
 	})
 	doctor := newDoctor(s, db, mapping)
-	config.Guard, config.Check = owned.Guard, doctor.Check
+	tableChanged := make(chan struct{}, 1)
+	config.Guard, config.Check = owned.Guard, checkAndSignal(doctor, tableChanged)
 	store, err := rows.New(db, config)
 	if err != nil {
 		db.Close()
@@ -86,6 +89,7 @@ func Open(s settings.Settings, o Options) (*Opened, error) {
 		return nil, fmt.Errorf("open broker: %w", err)
 	}
 	opened := &Opened{db: db, owned: owned, doctor: doctor, producers: producers, events: events, watchesTopic: s.Ordering.Mode == settings.OrderKey && s.Topic != ""}
+	opened.tableChanged = tableChanged
 	c := Config{
 		Store: store, Abilities: store.Abilities(),
 		CheckDatabase: func(ctx context.Context) error { return checkDatabase(ctx, db, doctor) },

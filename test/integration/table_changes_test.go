@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -36,4 +37,5 @@ func TestTableChangesBehindASessionPooler(t *testing.T) {
 	require.Zero(t, f.count("id >= 100000 AND generation > 0"))
 	f.exec("ALTER TABLE outbox ADD PRIMARY KEY (id)")
 	require.Empty(t, f.verdict().Duplicates)
+	r.await("the new table's findings", func(c report.Report) bool { return slices.Contains(c.Findings, report.IndexMissing) })
 }
