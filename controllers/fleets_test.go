@@ -150,6 +150,7 @@ func (w *world) allDeployed() {
 	}
 	each(list.Items, func(i int) {
 		d := &list.Items[i]
+		d.ResourceVersion = "" // The operator may be writing the spec.
 		n := *d.Spec.Replicas
 		d.Status = appsv1.DeploymentStatus{
 			ObservedGeneration: d.Generation, Replicas: n, UpdatedReplicas: n, ReadyReplicas: n, AvailableReplicas: n,

@@ -97,7 +97,7 @@ func TestTroublesFromAReport(t *testing.T) {
 		"missing table": {
 			schema(report.TableMissing), v1alpha1.ConditionSchemaValid,
 			"TableMissing",
-			`table "public.outbox" does not exist: create it, correct spec.table, or grant USAGE on its schema`,
+			`table "public.outbox" does not exist: create it, correct spec.table (a view cannot serve), or grant USAGE on its schema`,
 			"TableMissing", status.InProgressStatus,
 		},
 		"missing columns": {

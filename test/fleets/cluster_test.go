@@ -80,7 +80,9 @@ func startCluster(t *testing.T) *cluster {
 	c.run(t, os.Getenv("KUBE_CONTROLLER_MANAGER"), "--kubeconfig="+admin, "--bind-address=127.0.0.1", "--cert-dir="+c.dir,
 		"--leader-elect=false", "--controllers=deployment-controller,replicaset-controller,disruption-controller",
 		"--kube-api-qps=1000", "--kube-api-burst=1000")
-	c.run(t, os.Getenv("KWOK"), "--kubeconfig="+admin, "--config=testdata/stages.yaml", "--manage-all-nodes")
+	// The packaged etcd cannot stream a first list, and kwok does not fall back to an ordinary one.
+	c.run(t, "env", "KUBE_FEATURE_WatchListClient=false",
+		os.Getenv("KWOK"), "--kubeconfig="+admin, "--config=testdata/stages.yaml", "--manage-all-nodes")
 
 	require.NoError(t, c.admin.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}))
 	require.NoError(t, c.admin.Create(t.Context(), &corev1.Node{
