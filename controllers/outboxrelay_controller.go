@@ -221,7 +221,11 @@ func (r *OutboxRelayReconciler) applySettings(ctx context.Context, s *scope) err
 	if s.settings, err = resources.RenderSettings(s.relay); err != nil {
 		return &blockedError{reasonSettingsInvalid, shortened("the relays would refuse their "+strings.ReplaceAll(err.Error(), "\n", "; "), maxCauseLength)}
 	}
-	return r.applier.apply(ctx, s.relay, resources.ConfigMap(s.relay, s.settings), &corev1.ConfigMap{})
+	err = r.applier.apply(ctx, s.relay, resources.ConfigMap(s.relay, s.settings), &corev1.ConfigMap{})
+	if _, refused := errors.AsType[*blockedError](err); refused && s.deployment != nil {
+		return errors.Join(err, r.applySize(ctx, s)) // The relays can still follow the backlog with their settings.
+	}
+	return err
 }
 
 func (r *OutboxRelayReconciler) applyDeployment(ctx context.Context, s *scope) error {

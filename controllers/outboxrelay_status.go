@@ -330,7 +330,7 @@ func isStuck(deployment *appsv1.Deployment) bool {
 
 // arePodsRefused says whether the cluster does not even let the pods be made.
 func arePodsRefused(deployment *appsv1.Deployment) bool {
-	return deployment != nil && deploymentSays(deployment, appsv1.DeploymentReplicaFailure, corev1.ConditionTrue)
+	return deployment != nil && podsRefused(deployment) != ""
 }
 
 func deploymentSays(deployment *appsv1.Deployment, kind appsv1.DeploymentConditionType, value corev1.ConditionStatus) bool {

@@ -67,7 +67,7 @@ func cause(err error) string {
 
 func podsRefused(deployment *appsv1.Deployment) string {
 	for _, c := range deployment.Status.Conditions {
-		if c.Type == appsv1.DeploymentReplicaFailure {
+		if c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue || c.Reason == "ReplicaSetCreateError" {
 			return aboutRefusedPods(deployment, c.Message)
 		}
 	}

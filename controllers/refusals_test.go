@@ -53,6 +53,16 @@ func TestQuotaRefusalIsQuoted(t *testing.T) {
 		require.NoError(t, admin.Delete(t.Context(), quota))
 	}
 	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonRelaysNotReady)
+
+	// New settings are refused, and the size still follows the spec.
+	quota := w.forbidByQuota("configmaps")
+	probe := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: "probe"}}
+	require.Eventually(t, func() bool { return apierrors.IsForbidden(admin.Create(t.Context(), probe.DeepCopy(), client.DryRunAll)) }, patience, pause)
+	w.change(func(s *v1alpha1.OutboxRelaySpec) {
+		s.Topic, s.Scaling.Mode, s.Replicas = "another", v1alpha1.ScalingManual, new(int32(2))
+	})
+	w.waitForText(v1alpha1.ConditionStalled, reasonChildRejected, "exceeded quota: "+quota.Name)
+	require.EqualValues(t, 2, *w.deployment().Spec.Replicas)
 }
 
 func TestAdmissionPolicyRefusalIsQuoted(t *testing.T) {
@@ -109,6 +119,13 @@ func TestRefusedPodsAreQuoted(t *testing.T) {
 		require.NoError(t, admin.Status().Update(t.Context(), d))
 		w.waitForText(v1alpha1.ConditionReady, reason, `pods of Deployment "orders-relay": exceeded quota: team`)
 	}
+	w.deployed(0)
+	d := w.deployment()
+	d.Status.Conditions = []appsv1.DeploymentCondition{{
+		Type: appsv1.DeploymentProgressing, Status: corev1.ConditionFalse, Reason: "ReplicaSetCreateError", Message: "exceeded quota: replica sets",
+	}}
+	require.NoError(t, admin.Status().Update(t.Context(), d))
+	w.waitForText(v1alpha1.ConditionReady, reasonPodsRefused, "exceeded quota: replica sets")
 	c := meta.FindStatusCondition(w.waitFor(reasonPodsRefused).Status.Conditions, v1alpha1.ConditionReady)
 	require.Equal(t, `the cluster refuses pods of Job "again-dry-run": exceeded quota: team`, c.Message)
 	w.runs(job, report.Replay{})
