@@ -57,7 +57,9 @@ func TestQuotaRefusalIsQuoted(t *testing.T) {
 	// New settings are refused, and the size still follows the spec.
 	quota := w.forbidByQuota("configmaps")
 	probe := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: "probe"}}
-	require.Eventually(t, func() bool { return apierrors.IsForbidden(admin.Create(t.Context(), probe.DeepCopy(), client.DryRunAll)) }, patience, pause)
+	require.Eventually(t, func() bool {
+		return apierrors.IsForbidden(admin.Create(t.Context(), probe.DeepCopy(), client.DryRunAll))
+	}, patience, pause)
 	w.change(func(s *v1alpha1.OutboxRelaySpec) {
 		s.Topic, s.Scaling.Mode, s.Replicas = "another", v1alpha1.ScalingManual, new(int32(2))
 	})
