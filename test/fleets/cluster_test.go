@@ -59,6 +59,8 @@ func startCluster(t *testing.T) *cluster {
 		Set("audit-policy-file", c.write(t, "policy.yaml", []byte(auditPolicy))).
 		Set("audit-log-path", c.audit).
 		Set("audit-log-maxsize", "1000").
+		// With the packaged etcd, this feature ends every watch that names no resource version.
+		Set("feature-gates", "WatchList=false").
 		Set("advertise-address", "192.0.2.1") // Nobody uses it, and there is no route to find one by.
 	config, err := environment.Start()
 	require.NoError(t, err)
@@ -80,9 +82,7 @@ func startCluster(t *testing.T) *cluster {
 	c.run(t, os.Getenv("KUBE_CONTROLLER_MANAGER"), "--kubeconfig="+admin, "--bind-address=127.0.0.1", "--cert-dir="+c.dir,
 		"--leader-elect=false", "--controllers=deployment-controller,replicaset-controller,disruption-controller",
 		"--kube-api-qps=1000", "--kube-api-burst=1000")
-	// The packaged etcd cannot stream a first list, and kwok does not fall back to an ordinary one.
-	c.run(t, "env", "KUBE_FEATURE_WatchListClient=false",
-		os.Getenv("KWOK"), "--kubeconfig="+admin, "--config=testdata/stages.yaml", "--manage-all-nodes")
+	c.run(t, os.Getenv("KWOK"), "--kubeconfig="+admin, "--config=testdata/stages.yaml", "--manage-all-nodes")
 
 	require.NoError(t, c.admin.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}}))
 	require.NoError(t, c.admin.Create(t.Context(), &corev1.Node{
