@@ -197,6 +197,26 @@ var mutations = []mutation{
 		test{store, "TestWhatItsOwnerSettlesMeanwhileIsNotClaimed/whole"},
 	},
 	{
+		"a changed table that is not noticed",
+		overlay.Change{File: store + "/version.go", Old: `transaction.Queue(v.sql, v.value)`, New: `transaction.Queue(v.sql, "")`},
+		test{store, "TestTableChangesUnderLoad/text_becomes_bytea"},
+	},
+	{
+		"statements that reach into child tables",
+		overlay.Change{File: store + "/statement.go", Old: `return "ONLY " + table.SQL()`, New: `return table.SQL()`},
+		test{store, "TestRowsOfChildTablesAreLeftAlone"},
+	},
+	{
+		"a sequence that falls unnoticed",
+		overlay.Change{File: store + "/sequence.go", Old: `t.position < w.position || `, New: ``},
+		test{store, "TestSequenceBehindStopsClaimsUntilItIsRepaired"},
+	},
+	{
+		"a claim above the sequence that is not noticed",
+		overlay.Change{File: store + "/sequence.go", Old: `row.place.Int64 > t.position`, New: `row.place.Int64 < 0`},
+		test{store, "TestSequenceBehindStopsClaimsUntilItIsRepaired"},
+	},
+	{
 		"an ordered claim that leaves earlier rows of its keys",
 		overlay.Change{File: ordered, Old: `OPERATOR(pg_catalog.<=) (t.key, t.upto)`, New: `OPERATOR(pg_catalog.=) (t.key, t.upto)`},
 		test{store, "TestAClaimTakesPrefixesOfKeys/whole"},
