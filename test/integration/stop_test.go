@@ -117,6 +117,11 @@ func TestOutcomesThatArriveAfterTheLeaseOverwriteNothing(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.consume()
+	// A statement trigger fires also for a settle whose guard refuses every row.
+	f.exec(`CREATE TABLE settles (at timestamptz);
+		CREATE FUNCTION note_settle() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER
+			AS 'BEGIN INSERT INTO public.settles VALUES (clock_timestamp()); RETURN NULL; END';
+		CREATE TRIGGER note_settle AFTER UPDATE OF sent_at ON outbox EXECUTE FUNCTION note_settle()`)
 	direct := f.settings.Database.URIFile
 	way := f.link()
 	f.settings.Database.URIFile = filepath.Join(f.dir, "uri-by-link")
@@ -138,9 +143,10 @@ func TestOutcomesThatArriveAfterTheLeaseOverwriteNothing(t *testing.T) {
 func (f *fleet) holdBeyondLease(late *relay, way *network.Link) (arrived bool) {
 	f.t.Helper()
 	f.produce(backlog)
+	late.freezeHolding(true) // Its next step is a settle.
 	require.NoError(f.t, way.Hold())
+	require.NoError(f.t, late.Thaw())
 	mended := f.faults.Begin("held back", late.Name)
-	f.becomesTrue("SELECT EXISTS (SELECT 1 FROM outbox JOIN receipts USING (event_id) WHERE status = 'INPROGRESS')", time.Second)
 	time.Sleep(inFlight)
 	require.NoError(f.t, late.Freeze(f.t.Context()))
 
@@ -154,9 +160,7 @@ func (f *fleet) holdBeyondLease(late *relay, way *network.Link) (arrived bool) {
 	require.NoError(f.t, f.owner.QueryRow(f.t.Context(), "SELECT clock_timestamp()").Scan(&released))
 	require.NoError(f.t, way.Mend(f.t.Context()))
 	mended()
-	arrived = f.becomesTrue(fmt.Sprintf("SELECT EXISTS (SELECT 1 FROM pg_stat_activity "+
-		"WHERE usename = '%s' AND query LIKE '%%''SENT''%%sent_at%%' AND query_start > '%s' AND state = 'idle')",
-		f.role, released.Format(time.RFC3339Nano)), time.Second)
+	arrived = f.becomesTrue(fmt.Sprintf("SELECT EXISTS (SELECT FROM settles WHERE at > '%s')", released.Format(time.RFC3339Nano)), time.Second)
 	require.Equal(f.t, recorded, f.recorded(), "the table is as the other relay left it")
 	require.NoError(f.t, late.Thaw())
 	late.awaitRunning()

@@ -276,6 +276,8 @@ func TestWatermark(t *testing.T) {
 	batch := claim(t, store, 10)
 	require.Len(t, batch.Events, 1)
 
+	store.LookingBackIsExpensive()
+
 	// What is only a little late waits for a far look, which comes soon.
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id, next_attempt_at) VALUES (gen_random_uuid(), now() - interval '1 second')")
 	require.Eventually(t, func() bool { return len(claim(t, store, 10).Events) == 1 }, patience, time.Millisecond)
@@ -348,5 +350,6 @@ func TestTheWatermarkStaysBelowWhatIsLeft(t *testing.T) {
 	store := newStore(t, d)
 	for range 3 {
 		require.Len(t, claim(t, store, 1).Events, 1)
+		store.LookingBackIsExpensive()
 	}
 }

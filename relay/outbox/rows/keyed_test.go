@@ -81,11 +81,11 @@ func (d orderedTable) storeOn(t testing.TB, db *outbox.DB) *rows.Store {
 func TestStoreThatKeepsAnOrder(t *testing.T) {
 	for name, order := range orders {
 		t.Run(name, func(t *testing.T) {
-			outboxtest.Exercise(t, openOrdered(t, order))
+			openOrdered(t, order).exercise(t)
 		})
 	}
 	t.Run("partitioned", func(t *testing.T) {
-		outboxtest.Exercise(t, openPartitionedOrdered(t, orders["halting"]))
+		openPartitionedOrdered(t, orders["halting"]).exercise(t)
 	})
 }
 

@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
@@ -74,7 +73,7 @@ func TestStoreOfATableWithNestedDomains(t *testing.T) {
 	require.EqualValues(t, 300, shape(t, d.Database)["last_error"].Length)
 	require.Empty(t, d.apply(t))
 	d.dropChecks(t)
-	outboxtest.Exercise(t, d)
+	d.exercise(t)
 }
 
 // longKey does not fit into an index entry, even compressed.

@@ -42,7 +42,7 @@ func TestStoreBehindPgBouncerInTransactionMode(t *testing.T) {
 	for _, preset := range []string{"Relayfleet", "Lab"} {
 		name := presets[preset]
 		t.Run(preset, func(t *testing.T) {
-			outboxtest.Exercise(t, openPooled(t, preset, outbox.Table{Schema: "public", Name: name}))
+			openPooled(t, preset, outbox.Table{Schema: "public", Name: name}).exercise(t)
 		})
 	}
 }

@@ -117,6 +117,7 @@ func TestAReplayedEventIsAboveAllWatermarks(t *testing.T) {
 	database.Exec(t, d.Owner, "UPDATE outbox SET next_attempt_at = now() - interval '1 hour'")
 	other := newStore(t, d.Database)
 	require.Empty(t, claim(t, other, 1).Events)
+	other.LookingBackIsExpensive()
 	_, err := store.Replay(t.Context(), replayBefore(time.Hour), keys)
 	require.NoError(t, err)
 	require.Len(t, claim(t, other, 1).Events, 1)

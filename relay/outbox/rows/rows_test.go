@@ -27,7 +27,7 @@ var presets = map[string]string{
 func TestStore(t *testing.T) {
 	for preset, name := range presets {
 		t.Run(preset, func(t *testing.T) {
-			outboxtest.Exercise(t, open(t, preset, outbox.Table{Schema: "public", Name: name}))
+			open(t, preset, outbox.Table{Schema: "public", Name: name}).exercise(t)
 		})
 	}
 }
@@ -213,4 +213,20 @@ func (d table) query(t *testing.T, sql string, args ...any) pgx.Rows {
 	found, err := d.Owner.Query(t.Context(), sql, args...)
 	require.NoError(t, err)
 	return found
+}
+
+// onOnePool makes all stores of the suite on one pool: to connect costs more than most of its cases.
+type onOnePool struct {
+	orderedTable
+	db *outbox.DB
+}
+
+func (d onOnePool) Store(t *testing.T) outboxtest.Store { return d.storeOn(t, d.db) }
+
+func (d table) exercise(t *testing.T) { orderedTable{table: d}.exercise(t) }
+
+func (d orderedTable) exercise(t *testing.T) { outboxtest.Exercise(t, onOnePool{d, d.Open(t)}) }
+
+func (p pooled) exercise(t *testing.T) {
+	outboxtest.Exercise(t, onOnePool{orderedTable{table: p.table}, database.Open(t, p.config)})
 }

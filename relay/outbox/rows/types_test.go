@@ -57,13 +57,13 @@ func ownTable(t *testing.T, ddl string, m outbox.Mapping) table {
 }
 
 func TestStoreOfATableWithOtherTypes(t *testing.T) {
-	outboxtest.Exercise(t, ownTable(t, enumTable, mapped("new", "busy", "done", "it's dead")))
+	ownTable(t, enumTable, mapped("new", "busy", "done", "it's dead")).exercise(t)
 }
 
 func TestStoreOfAPartitionedTable(t *testing.T) {
 	m := mapped("0", "1", "2", "3")
 	m.CreatedAt, m.PartitionKey = "born", "born"
-	outboxtest.Exercise(t, ownTable(t, partitionedTable, m))
+	ownTable(t, partitionedTable, m).exercise(t)
 }
 
 // Two partitions have a row with the same id. A claim of one leaves the other
