@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/test/effort"
 )
 
 // orderedTable is a Relayfleet table whose stores keep an order.
@@ -393,7 +394,7 @@ func TestAnOldEventIsDelayedByABoundedNumberOfClaims(t *testing.T) {
 // and was when the plan was made.
 func TestAClaimIsCompletedByLookingUpItsKeys(t *testing.T) {
 	const oneKey = 20_000 // That many rows wait, all of one key.
-	for _, size := range []int{0, 100, 3000, 200_000, oneKey} {
+	for _, size := range []int{0, 100, 3000, effort.Pick(40_000, 200_000), oneKey} {
 		d := openOrdered(t, rows.Order{ByKey: true})
 		if d.fill(t, size); size == oneKey {
 			database.Exec(t, d.Owner, "UPDATE outbox SET status = 'READY', key = 'hot', failed_at = NULL")

@@ -10,12 +10,13 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/test/effort"
 )
 
 // Statements over the same rows lock them in the order of their keys, in
 // whatever order a batch has its events.
 func TestOverlapsInAnyOrderDoNotDeadlock(t *testing.T) {
-	const events, rounds = 2000, 30
+	events, rounds := 2000, effort.Pick[int64](10, 30)
 	d := database.New(t)
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) SELECT gen_random_uuid() FROM generate_series(1, $1::int)", events)
 	database.Exec(t, d.Owner, "VACUUM ANALYZE outbox")

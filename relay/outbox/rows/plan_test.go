@@ -22,7 +22,7 @@ func TestPlans(t *testing.T) {
 	for preset, name := range presets {
 		sizes := []int{effort.Pick(40_000, 200_000)}
 		if preset == "Relayfleet" {
-			sizes = []int{0, 100, 3000, 200_000}
+			sizes = append(sizes, 0, 100, 3000)
 		}
 		for _, size := range sizes {
 			t.Run(fmt.Sprintf("%s with %d rows", preset, size), func(t *testing.T) {
@@ -137,7 +137,7 @@ func testPlans(t *testing.T, d table, size int) {
 // partition's own indexes.
 func TestPlansOfAnOrderOverPartitions(t *testing.T) {
 	d := openPartitionedOrdered(t, orders["halting"])
-	d.fill(t, 100_000)
+	d.fill(t, effort.Pick(30_000, 100_000))
 	relays, err := d.Open(t).Pool().Acquire(t.Context())
 	require.NoError(t, err)
 	defer relays.Release()
