@@ -25,8 +25,8 @@ WITH candidate AS MATERIALIZED (
       AND /*due:*/(CASE WHEN o.status OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o.lease_until ELSE o.next_attempt_at END)/*:due*/
           OPERATOR(pg_catalog.>=) $3::pg_catalog.timestamptz/*if inprogress*//*else
       AND o.next_attempt_at OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()*/
-    ORDER BY /*due:*/(CASE WHEN o.status OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o.lease_until ELSE o.next_attempt_at END)/*:due*/,
-             /*order*/o.id
+    ORDER BY /*due:*/(CASE WHEN o.status OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o.lease_until ELSE o.next_attempt_at END)/*:due*//*if tiebreak*/,
+             /*order*/o.id/*end*/
     LIMIT /*limit*/500
     FOR UPDATE SKIP LOCKED
 )

@@ -12,7 +12,7 @@ WITH aged AS MATERIALIZED (
       AND /*due:*/(CASE WHEN o.status OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o.lease_until ELSE o.next_attempt_at END)/*:due*/
           OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()/*if inprogress*//*else
       AND o.next_attempt_at OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()*/
-    ORDER BY /*due:*/(CASE WHEN o.status OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o.lease_until ELSE o.next_attempt_at END)/*:due*/, /*order*/o.id
+    ORDER BY /*due:*/(CASE WHEN o.status OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o.lease_until ELSE o.next_attempt_at END)/*:due*//*if tiebreak*/, /*order*/o.id/*end*/
     LIMIT /*agedlimit*/50
     FOR UPDATE SKIP LOCKED
 ), urgent AS MATERIALIZED (
@@ -28,7 +28,7 @@ WITH aged AS MATERIALIZED (
       AND NOT COALESCE((SELECT pg_catalog.jsonb_object_agg(a.id::pg_catalog.text, true) FROM aged AS a)
                        OPERATOR(pg_catalog.?) o.id::pg_catalog.text, false)
     ORDER BY o.priority DESC,
-             /*due:*/(CASE WHEN o.status OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o.lease_until ELSE o.next_attempt_at END)/*:due*/, /*order*/o.id
+             /*due:*/(CASE WHEN o.status OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o.lease_until ELSE o.next_attempt_at END)/*:due*//*if tiebreak*/, /*order*/o.id/*end*/
     LIMIT (SELECT /*limit*/500 OPERATOR(pg_catalog.-) pg_catalog.count(*) FROM aged)
     FOR UPDATE SKIP LOCKED
 ), candidate AS MATERIALIZED (

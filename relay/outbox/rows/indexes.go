@@ -18,6 +18,9 @@ type Index struct {
 
 // Indexes are all that the statements rely on. The zero Layout stands for a preset's table.
 func (c Config) Indexes(l Layout) []Index {
+	if l.Shape == nil && c.Mapping.InProgress == "" { // Token is the only preset with a text id.
+		l.Shape = outbox.Shape{c.Mapping.ID: {Type: "text"}}
+	}
 	indexes := []Index{c.index(l, "index", "queue", "claims and the backlog")}
 	if c.Mapping.Counter() != "" {
 		indexes = append(indexes, c.index(l, "index_suspects", "suspects", "claims of suspects"))
@@ -61,6 +64,14 @@ func (l Layout) orderKey(key string) string {
 		return key
 	}
 	return "pg_catalog.hashtextextended(" + key + "::pg_catalog.text, 0)"
+}
+
+// MayOverflowIndex says whether a value of the column can be too long for an index entry. Such an id
+// stays out of our indexes: beside their other columns it would overflow before the primary key does.
+func MayOverflowIndex(column outbox.Column) bool {
+	const alwaysFit = 650 // characters of four bytes
+	isText := column.Type == "text" || column.Type == "character varying"
+	return isText && (column.Length <= 0 || column.Length > alwaysFit)
 }
 
 // indexable is a column, or the expression that the planner puts in the place of a virtual

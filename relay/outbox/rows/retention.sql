@@ -10,7 +10,7 @@ WITH old AS MATERIALIZED (
       AND (SELECT pg_catalog.pg_try_advisory_xact_lock(
               (/*lockclass*/1919249785::pg_catalog.int8 OPERATOR(pg_catalog.<<) 32)
               OPERATOR(pg_catalog.|) /*regclass*/'public.outbox'::pg_catalog.regclass::pg_catalog.oid::pg_catalog.int8))
-    ORDER BY /*sentvalue*/o.sent_at, /*order*/o.id
+    ORDER BY /*sentvalue*/o.sent_at/*if tiebreak*/, /*order*/o.id/*end*/
     LIMIT /*limit*/1000
     FOR UPDATE SKIP LOCKED
 )

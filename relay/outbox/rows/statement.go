@@ -180,6 +180,7 @@ func newRendering(table outbox.Table, m outbox.Mapping, shape outbox.Shape) rend
 			"inprogress": m.InProgress != "", "generation": m.Generation != "", "token": m.ClaimToken != "",
 			"attempts": m.Attempts != "", "counted": m.Counter() != "", "failed": m.Failed != "", "failedat": m.FailedAt != "",
 			"lasterror": m.LastError != "", "whole": m.PartitionKey == "", "sentat": m.SentAt != "",
+			"tiebreak": !MayOverflowIndex(shape[m.Order()]),
 		},
 		columns: map[string]string{},
 	}

@@ -18,7 +18,7 @@ WITH head AS MATERIALIZED (
              AND {earlierstatus} OPERATOR(pg_catalog.=) ANY ({unresolved})
            ORDER BY {earlierkey} DESC, e.{ordername} DESC LIMIT 1) IS NULL
       {haltedfirst}*/
-    ORDER BY /*counter*/o.attempts DESC, o.lease_until, /*order*/o.id
+    ORDER BY /*counter*/o.attempts DESC, o.lease_until/*if tiebreak*/, /*order*/o.id/*end*/
     LIMIT 1
 ), candidate AS MATERIALIZED (
     SELECT o.id AS id,/*if whole*//*else o.partition_key AS partition_key,*/ o.lease_until AS due
@@ -32,7 +32,7 @@ WITH head AS MATERIALIZED (
              AND {earlierstatus} OPERATOR(pg_catalog.=) ANY ({unresolved})
            ORDER BY {earlierkey} DESC, e.{ordername} DESC LIMIT 1) IS NULL
       {haltedfirst}*/
-    ORDER BY o.lease_until, /*order*/o.id
+    ORDER BY o.lease_until/*if tiebreak*/, /*order*/o.id/*end*/
     LIMIT (SELECT CASE WHEN tries OPERATOR(pg_catalog.>=) $4::pg_catalog.int8 THEN 1
                        ELSE GREATEST(/*limit*/500 OPERATOR(pg_catalog.>>) LEAST(tries OPERATOR(pg_catalog.-) 1, 30)::pg_catalog.int4, 1) END
            FROM head)

@@ -55,7 +55,8 @@ func (e *examination) missing(ctx context.Context, wanted []rows.Index) (missing
 func (e *examination) serving(ctx context.Context, w rows.Index) (string, error) {
 	d := definitionOf(w.Create, e.table.SQL())
 	for _, i := range e.indexes {
-		if !i.Valid || i.Method != "btree" || !slices.Equal(i.Options, d.options) {
+		// Further keys do no harm; indexes of older versions end in a text id.
+		if !i.Valid || i.Method != "btree" || !slices.Equal(i.Options[:min(len(i.Options), len(d.options))], d.options) {
 			continue
 		}
 		same, err := e.doesTheSame(ctx, i, d)

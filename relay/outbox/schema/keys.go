@@ -8,9 +8,6 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// longestIndexedKey is how many characters of four bytes always fit into an index entry.
-const longestIndexedKey = 650
-
 // checkKeyLength advises to replace indexes on the key itself, in two findings: Apply builds
 // the new ones, and the user drops the old ones when no relay of an older version needs them.
 func (e *examination) checkKeyLength(ctx context.Context, inUse bool) error {
@@ -43,7 +40,7 @@ func (e *examination) checkKeyLength(ctx context.Context, inUse bool) error {
 // limitingIndexes are looked for whatever the ordering is: an unused index rejects rows too.
 func (e *examination) limitingIndexes(ctx context.Context) (names []string, err error) {
 	key := e.layout.Shape[e.mapping.Key]
-	if key.Type != "text" && key.Type != "character varying" || key.Virtual != "" || key.Length > 0 && key.Length <= longestIndexedKey {
+	if !rows.MayOverflowIndex(key) || key.Virtual != "" {
 		return nil, nil
 	}
 	if !slices.ContainsFunc(e.indexes, func(i index) bool { return slices.Contains(i.Columns, e.mapping.Key) }) {

@@ -28,7 +28,7 @@ WITH due AS MATERIALIZED (
       AND ( o."claim_token" IS NULL OR o."attempts" OPERATOR(pg_catalog.<) 2)
       AND (CASE WHEN  o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END)
           OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
-    ORDER BY (CASE WHEN  o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END), o."event_id"
+    ORDER BY (CASE WHEN  o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END)
     LIMIT 10000
 ), later AS MATERIALIZED (
     SELECT  o."claim_token" IS NOT NULL AS claimed, o."created_at" AS created
@@ -37,7 +37,7 @@ WITH due AS MATERIALIZED (
       AND ( o."claim_token" IS NULL OR o."attempts" OPERATOR(pg_catalog.<) 2)
       AND (CASE WHEN  o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END)
           OPERATOR(pg_catalog.>) pg_catalog.statement_timestamp()
-    ORDER BY (CASE WHEN  o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END), o."event_id"
+    ORDER BY (CASE WHEN  o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END)
     LIMIT 10000
 ), suspect AS MATERIALIZED (
     SELECT o."lease_until" AS since, o."created_at" AS created,
@@ -97,8 +97,7 @@ WITH candidate AS MATERIALIZED (
       AND (CASE WHEN  o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END)
           OPERATOR(pg_catalog.>=) $3::pg_catalog.timestamptz
       AND o."next_attempt_at" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
-    ORDER BY (CASE WHEN  o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END),
-             o."event_id"
+    ORDER BY (CASE WHEN  o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END)
     LIMIT 25
     FOR UPDATE SKIP LOCKED
 )
@@ -317,7 +316,7 @@ WITH old AS MATERIALIZED (
       AND (SELECT pg_catalog.pg_try_advisory_xact_lock(
               (1919249785::pg_catalog.int8 OPERATOR(pg_catalog.<<) 32)
               OPERATOR(pg_catalog.|) '"public"."delivery_outbox"'::pg_catalog.regclass::pg_catalog.oid::pg_catalog.int8))
-    ORDER BY o."next_attempt_at", o."event_id"
+    ORDER BY o."next_attempt_at"
     LIMIT 1000
     FOR UPDATE SKIP LOCKED
 )
@@ -363,7 +362,7 @@ WITH head AS MATERIALIZED (
     WHERE o."status" OPERATOR(pg_catalog.=)  'PENDING' AND o."claim_token" IS NOT NULL
       AND o."attempts" OPERATOR(pg_catalog.>=) 2
       AND o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
-    ORDER BY o."attempts" DESC, o."lease_until", o."event_id"
+    ORDER BY o."attempts" DESC, o."lease_until"
     LIMIT 1
 ), candidate AS MATERIALIZED (
     SELECT o."event_id" AS id, o."lease_until" AS due
@@ -372,7 +371,7 @@ WITH head AS MATERIALIZED (
       AND o."attempts" OPERATOR(pg_catalog.>=) 2
       AND o."attempts" OPERATOR(pg_catalog.=) (SELECT tries FROM head)
       AND o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
-    ORDER BY o."lease_until", o."event_id"
+    ORDER BY o."lease_until"
     LIMIT (SELECT CASE WHEN tries OPERATOR(pg_catalog.>=) $4::pg_catalog.int8 THEN 1
                        ELSE GREATEST(25 OPERATOR(pg_catalog.>>) LEAST(tries OPERATOR(pg_catalog.-) 1, 30)::pg_catalog.int4, 1) END
            FROM head)
@@ -417,8 +416,8 @@ FROM (
 
 -- indexes
 CREATE INDEX "delivery_outbox_queue" ON "public"."delivery_outbox"
-    ((CASE WHEN  "claim_token" IS NOT NULL THEN "lease_until" ELSE "next_attempt_at" END), "event_id")
+    ((CASE WHEN  "claim_token" IS NOT NULL THEN "lease_until" ELSE "next_attempt_at" END))
     WHERE "status" = ANY ('{"PENDING"}') AND ( "claim_token" IS NULL OR "attempts" < 2);
-CREATE INDEX "delivery_outbox_suspects" ON "public"."delivery_outbox" ("attempts" DESC, "lease_until", "event_id")
+CREATE INDEX "delivery_outbox_suspects" ON "public"."delivery_outbox" ("attempts" DESC, "lease_until")
     WHERE "status" =  'PENDING' AND "claim_token" IS NOT NULL AND "attempts" >= 2;
-CREATE INDEX "delivery_outbox_failed" ON "public"."delivery_outbox" ("next_attempt_at", "event_id") WHERE "status" = 'FAILED';
+CREATE INDEX "delivery_outbox_failed" ON "public"."delivery_outbox" ("next_attempt_at") WHERE "status" = 'FAILED';
