@@ -94,7 +94,7 @@ func apiFields(t *testing.T, resource string) (names []string) {
 func conditionReasons(t *testing.T) []string {
 	t.Helper()
 	names := captures("replay reason ", `reason\w+ += "(\w+)"`, fileText(t, "../controllers/outboxreplay_status.go"))
-	for section := range strings.SplitSeq(fileText(t, "../docs/operate/conditions.md"), "\n## ") {
+	for section := range strings.SplitSeq(fileText(t, "../docs/operations/troubleshooting.md"), "\n## ") {
 		condition, table, _ := strings.Cut(section, "\n")
 		names = append(names, captures("condition "+condition+" ", `(?m)^\| (\w+) \| (True|False|Unknown) \|`, table)...)
 	}

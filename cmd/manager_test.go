@@ -9,7 +9,7 @@ import (
 )
 
 func TestThePageOfInstallationHasEveryFlag(t *testing.T) {
-	page, err := os.ReadFile("../docs/operate/install.md")
+	page, err := os.ReadFile("../docs/operations/install.md")
 	require.NoError(t, err)
 	var documented, defined []string
 	for _, row := range regexp.MustCompile("(?m)^\\| `--([a-z-]+)`").FindAllStringSubmatch(string(page), -1) {

@@ -56,7 +56,7 @@ func documented(t *testing.T, part string) []string {
 
 func TestTheReferenceHasEveryDecision(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../docs/reference/scaling.md")
+	text, err := os.ReadFile("../docs/guides/scaling.md")
 	require.NoError(t, err)
 	var decisions []string
 	for name, decision := range stringsOf(parsed(t, "scaling")) {

@@ -21,7 +21,7 @@ const maxReviews = 4
 
 // metricsAccess asks the API server who may read metrics. controller-runtime has a filter
 // that does, and brings so much of the API server along that every relay, which is the
-// same program, would hold 18 MB more: docs/decisions/0007-metrics-access.md.
+// same program, would hold 18 MB more: docs/contributing/decisions/0007-metrics-access.md.
 type metricsAccess struct {
 	tokens  authentication.TokenReviewInterface
 	access  authorization.SubjectAccessReviewInterface

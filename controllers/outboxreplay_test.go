@@ -436,7 +436,7 @@ func TestReplaysThatCannotBe(t *testing.T) {
 // The page of repairs says what to do about each reason that a replay alone has.
 func TestThePageOfRepairsHasEveryReason(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../docs/operate/failed-events.md")
+	page, err := os.ReadFile("../docs/operations/failed-events.md")
 	require.NoError(t, err)
 	reasons := []string{
 		reasonRelayMissing, reasonStarting, reasonRunning, reasonDryRun, reasonReplayed, reasonDeadlineExceeded, reasonReplayFailed,

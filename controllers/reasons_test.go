@@ -32,7 +32,7 @@ func TestThePageOfConditionsHasEveryReason(t *testing.T) {
 // documentedReasons are the rows of the page, by its headings.
 func documentedReasons(t *testing.T) map[string][]string {
 	t.Helper()
-	page, err := os.ReadFile("../docs/operate/conditions.md")
+	page, err := os.ReadFile("../docs/operations/troubleshooting.md")
 	require.NoError(t, err)
 	reasons, condition := map[string][]string{}, ""
 	row := regexp.MustCompile(`^\| ([A-Z]\w+) \| (True|False|Unknown) \|`)

@@ -75,7 +75,7 @@ func TestTwoOperatorsDoNotWorkInOneNamespace(t *testing.T) {
 	require.NoError(t, admin.Get(t.Context(), types.NamespacedName{Namespace: w.namespace, Name: territory.LeaseName}, &lease))
 	require.Equal(t, "team-a", *lease.Spec.HolderIdentity)
 	require.EqualValues(t, 60, *lease.Spec.LeaseDurationSeconds, "a successor of the first one would come first")
-	require.Equal(t, resources.FieldOwner, lease.Labels[resources.LabelManagedBy], "by which docs/operate/install.md removes it")
+	require.Equal(t, resources.FieldOwner, lease.Labels[resources.LabelManagedBy], "by which docs/operations/install.md removes it")
 	before := lease.DeepCopy()
 	lease.Spec.RenewTime = new(metav1.NewMicroTime(time.Now().Add(-time.Minute)))
 	require.NoError(t, admin.Patch(t.Context(), &lease, client.MergeFrom(before)))

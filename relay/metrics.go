@@ -72,7 +72,7 @@ func NewMetrics() *Metrics {
 	m.bytes = m.gauge("payload_bytes_in_flight", "Payload bytes that this relay holds.")
 	m.table = m.tableGauges()
 	m.findings = prometheus.NewGaugeVec(prometheus.GaugeOpts{
-		Name: metricsPrefix + "table_findings", Help: "Whether the last look at the table as a whole has found this; see docs/tables.md.",
+		Name: metricsPrefix + "table_findings", Help: "Whether the last look at the table as a whole has found this; see docs/guides/tables.md.",
 	}, []string{"code"})
 	m.registry.MustRegister(m.findings)
 	m.setFindings(func(report.Code) float64 { return math.NaN() })

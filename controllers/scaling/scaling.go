@@ -6,7 +6,7 @@
 // from what arrives, what waits, and what one relay is known to publish. What is
 // unknown holds the size, and so does all that more relays cannot mend: see
 // gates.go. Relays that were added and did not help are taken away again: see
-// effect.go. docs/reference/scaling.md says the same to users, and a simulation
+// effect.go. docs/guides/scaling.md says the same to users, and a simulation
 // in the tests holds it to its promises.
 package scaling
 

@@ -110,9 +110,9 @@ func TestSimulation(t *testing.T) {
 		}
 	}
 	t.Log(table)
-	page, err := os.ReadFile("../../docs/reference/scaling.md")
+	page, err := os.ReadFile("../../docs/guides/scaling.md")
 	require.NoError(t, err)
-	require.Contains(t, string(page), table.String(), "docs/reference/scaling.md has another table")
+	require.Contains(t, string(page), table.String(), "docs/guides/scaling.md has another table")
 }
 
 func (o outcome) figures() []float64 {
@@ -127,7 +127,7 @@ func rounded(figure int, value float64) float64 {
 	return math.Round(value)
 }
 
-// table is Markdown, as docs/reference/scaling.md has it.
+// table is Markdown, as docs/guides/scaling.md has it.
 type table struct{ strings.Builder }
 
 func newTable() *table {

@@ -130,7 +130,7 @@ func TestThePrometheusOperatorKnowsTheServiceMonitor(t *testing.T) {
 
 // Every alert has its section in the runbook, to which it leads, and there is no other.
 func TestEveryAlertHasItsRunbook(t *testing.T) {
-	page, err := os.ReadFile("../../docs/operate/alerts.md")
+	page, err := os.ReadFile("../../docs/operations/alerts.md")
 	require.NoError(t, err)
 	var sections, named []string
 	for _, heading := range regexp.MustCompile(`(?m)^### (.*)$`).FindAllStringSubmatch(string(page), -1) {
@@ -139,7 +139,7 @@ func TestEveryAlertHasItsRunbook(t *testing.T) {
 	for _, group := range alerts(t).Spec.Groups {
 		for _, rule := range group.Rules {
 			named = append(named, rule.Alert)
-			require.True(t, strings.HasSuffix(rule.Annotations["runbook_url"], "/docs/operate/alerts.md#"+strings.ToLower(rule.Alert)), rule.Alert)
+			require.True(t, strings.HasSuffix(rule.Annotations["runbook_url"], "/docs/operations/alerts.md#"+strings.ToLower(rule.Alert)), rule.Alert)
 		}
 	}
 	require.Equal(t, named, sections)

@@ -59,7 +59,7 @@ type Mapping struct {
 // HeaderColumn makes a header of a column; NULL is none.
 type HeaderColumn struct{ Name, Column string }
 
-// Relayfleet is the preset of our own table; see docs/tables.md for all presets.
+// Relayfleet is the preset of our own table; see docs/guides/tables.md for all presets.
 func Relayfleet() Mapping {
 	return Mapping{
 		ID: "id", EventID: "event_id", Topic: "topic", Key: "key", Payload: "payload", Headers: "headers", Priority: "priority",

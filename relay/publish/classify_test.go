@@ -101,7 +101,7 @@ func TestClassify(t *testing.T) {
 
 // Who repairs FAILED events finds them by these words.
 func TestThePageOfFailedEventsKnowsTheWords(t *testing.T) {
-	page, err := os.ReadFile("../../docs/operate/failed-events.md")
+	page, err := os.ReadFile("../../docs/operations/failed-events.md")
 	require.NoError(t, err)
 	patterns := regexp.MustCompile(`['"]%(.+?)%['"]`).FindAllStringSubmatch(string(page), -1)
 	require.NotEmpty(t, patterns)

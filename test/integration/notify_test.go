@@ -19,7 +19,7 @@ const apart = 400 * time.Millisecond
 // trigger is the one that the documentation gives.
 func trigger(t *testing.T) string {
 	t.Helper()
-	_, rest, found := strings.Cut(read(t, "../../docs/tables.md"), "\n## Notifications\n")
+	_, rest, found := strings.Cut(read(t, "../../docs/guides/tables.md"), "\n## Notifications\n")
 	require.True(t, found)
 	_, rest, _ = strings.Cut(rest, "```sql\n")
 	statements, _, found := strings.Cut(rest, "```")

@@ -1,4 +1,4 @@
-# Every alert has its section in docs/operate/alerts.md, and is tested in hack/prometheus.
+# Every alert has its section in docs/operations/alerts.md, and is tested in hack/prometheus.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -22,7 +22,7 @@ spec:
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: {{ $value }} events are FAILED'
         description: They will not be published until somebody decides about them.
-        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetfailedevents
+        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetfailedevents
     - alert: RelayfleetBacklogOverTarget
       expr: |-
         max by (namespace, exported_namespace, name) (label_replace(
@@ -36,7 +36,7 @@ spec:
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: an event has been waiting for {{ $value | humanizeDuration }}'
         description: The backlog has been older than its target for a quarter of an hour, and growing has not helped.
-        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetbacklogovertarget
+        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetbacklogovertarget
     - alert: RelayfleetBacklogOverLimit
       expr: |-
         max by (namespace, exported_namespace, name) (label_replace(
@@ -48,7 +48,7 @@ spec:
         severity: warning
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: the outbox is larger than spec.backlog allows'
-        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetbacklogoverlimit
+        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetbacklogoverlimit
     - alert: RelayfleetNoRelayAnswers
       expr: |-
         max by (namespace, exported_namespace, name) (label_replace(
@@ -62,7 +62,7 @@ spec:
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: relays run, and none tells of the backlog'
         description: Events may be published all the same, but nobody knows, and the size of the fleet is held.
-        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetnorelayanswers
+        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetnorelayanswers
     - alert: RelayfleetDatabaseUnreachable
       expr: |-
         max by (namespace, exported_namespace, name) (label_replace(
@@ -74,7 +74,7 @@ spec:
         severity: critical
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: relays cannot use the database'
-        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetdatabaseunreachable
+        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetdatabaseunreachable
     - alert: RelayfleetBrokerUnreachable
       expr: |-
         max by (namespace, exported_namespace, name) (label_replace(
@@ -87,7 +87,7 @@ spec:
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: relays cannot publish to the broker'
         description: 'Nothing is lost: events wait in the outbox.'
-        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetbrokerunreachable
+        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetbrokerunreachable
     - alert: RelayfleetNotReady
       expr: |-
         max by (namespace, exported_namespace, name) (label_replace(
@@ -100,7 +100,7 @@ spec:
         severity: critical
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: no relay can work, or the resource needs a correction'
-        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetnotready
+        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetnotready
     - alert: RelayfleetChangeStuck
       expr: |-
         max by (namespace, exported_namespace, name) (label_replace(
@@ -113,7 +113,7 @@ spec:
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: a change does not get through'
         description: The relays of before go on as they are.
-        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetchangestuck
+        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetchangestuck
     - alert: RelayfleetLeaseUnsafe
       expr: |-
         max by (namespace, exported_namespace, name) (label_replace(
@@ -125,7 +125,7 @@ spec:
         severity: warning
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: leaseDurationSeconds is too short for what relays need'
-        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetleaseunsafe
+        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetleaseunsafe
   # What the relays know: they need `podMonitor.mode: Create`, or labels namespace and name by another way.
   - name: relayfleet-relays
     rules:
@@ -137,7 +137,7 @@ spec:
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: relays lose their claims before they have recorded what they sent'
         description: Those events are published twice.
-        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetstalerecords
+        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetstalerecords
     - alert: RelayfleetManyReclaims
       expr: |-
         sum by (namespace, name) (rate(relayfleet_reclaimed_events_total[10m]))
@@ -148,7 +148,7 @@ spec:
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: more than 1 of 100 events had to be claimed again'
         description: Relays die with their claims, or their leases run out.
-        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetmanyreclaims
+        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetmanyreclaims
     - alert: RelayfleetOldSnapshot
       expr: max by (namespace, name) (relayfleet_table_findings{code="OldSnapshot"}) == 1
       for: 15m
@@ -157,7 +157,7 @@ spec:
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: something keeps VACUUM from removing dead rows of the outbox'
         description: Claims slow down and the table grows until it is ended.
-        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetoldsnapshot
+        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetoldsnapshot
     - alert: RelayfleetRowsNobodyTakes
       expr: |-
         max by (namespace, name, code) (relayfleet_table_findings{code=~"RowsWithoutLease|RowsWithoutDueTime|RowsVanish"}) == 1
@@ -166,7 +166,7 @@ spec:
         severity: critical
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: the outbox has rows that no relay will ever publish ({{ $labels.code }})'
-        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetrowsnobodytakes
+        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetrowsnobodytakes
     - alert: RelayfleetRetentionStopped
       expr: max by (namespace, name, code) (relayfleet_table_findings{code=~"ForeignKeys|DeleteDenied"}) == 1
       for: 1h
@@ -174,7 +174,7 @@ spec:
         severity: warning
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: published rows are not deleted ({{ $labels.code }})'
-        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetretentionstopped
+        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetretentionstopped
     - alert: RelayfleetIndexUnusable
       expr: |-
         max by (namespace, name, code) (relayfleet_table_findings{code=~"IndexMissing|IndexInvalid|IndexDifferent|PlanUnsuitable"}) == 1
@@ -183,7 +183,7 @@ spec:
         severity: warning
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: claims read more than they take ({{ $labels.code }})'
-        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetindexunusable
+        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetindexunusable
   # Without a leader nobody sizes the fleets, and the first group above is silent.
   - name: relayfleet-operator
     rules:
@@ -195,7 +195,7 @@ spec:
       annotations:
         summary: no operator of Relayfleet is at work, or Prometheus cannot read its metrics
         description: Relays go on publishing; nobody changes their number or tells how they are.
-        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetnooperator
+        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetnooperator
     - alert: RelayfleetUpgradeStuck
       # As many fleets wait as half an hour ago. One that does not get there gives up its place after an hour.
       expr: |-
@@ -206,4 +206,4 @@ spec:
         severity: warning
       annotations:
         summary: '{{ $value }} fleets wait for the relays of this version of the operator, and none has got them for half an hour'
-        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operate/alerts.md#relayfleetupgradestuck
+        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetupgradestuck

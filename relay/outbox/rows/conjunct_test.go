@@ -50,7 +50,7 @@ func without(t *testing.T, statement, from, to string) string {
 // TestEveryConjunctOfTheGuardIsNeeded takes each conjunct away from each guarded
 // statement and shows a stale write that the whole guard refuses. The table has
 // no CHECK constraints, which would make some of them redundant: see
-// docs/tables.md for which.
+// docs/guides/tables.md for which.
 func TestEveryConjunctOfTheGuardIsNeeded(t *testing.T) {
 	d := open(t, "Relayfleet", outbox.Table{Schema: "public", Name: "outbox"})
 	statements := rows.Statements(d.Table, d.Mapping, shape(t, d.Database), 10)

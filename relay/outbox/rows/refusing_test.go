@@ -14,7 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// docs/tables.md: varchar is as good as text. One suspect that is given up must not hold up the others because its
+// docs/guides/tables.md: varchar is as good as text. One suspect that is given up must not hold up the others because its
 // reason has no room.
 func TestAShortColumnForErrorsHoldsUpNoSuspect(t *testing.T) {
 	d := openOrdered(t, rows.Order{})

@@ -73,7 +73,7 @@ func TestARowWithAnUnknownStatusIsNobodys(t *testing.T) {
 	require.Equal(t, before.All, d.Look(t, ids[0]).All)
 }
 
-// docs/tables.md says that the constraint of status and lease holds what the
+// docs/guides/tables.md says that the constraint of status and lease holds what the
 // guard's status holds.
 func TestWhatTheConstraintMakesRedundant(t *testing.T) {
 	d := table{database.New(t)} // With its constraints.

@@ -43,7 +43,7 @@ func (e *examination) columnsWrong(ctx context.Context, problem *outbox.Problem)
 			f.Advice += "; those that hold what the application says, and the status, are for it to fill before a relay runs"
 		}
 	case outbox.ColumnsMistyped:
-		f.Advice = "change their types, or map them to others; docs/tables.md says which types can serve"
+		f.Advice = "change their types, or map them to others; docs/guides/tables.md says which types can serve"
 	case outbox.PermissionDenied:
 		f.Advice = "grant what is missing"
 		hasAudit, err := e.isTaken(ctx, rows.AuditTable(e.table))

@@ -12,7 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write the tables into docs/tables.md instead of comparing with them")
+var rewrite = flag.Bool("rewrite", false, "write the tables into docs/guides/tables.md instead of comparing with them")
 
 // names are the tables as the docs show them.
 var names = map[string]string{
@@ -21,7 +21,7 @@ var names = map[string]string{
 
 // The docs show what the code makes.
 func TestTheDocsShowTheTablesAsTheyAre(t *testing.T) {
-	const file = "../../../docs/tables.md"
+	const file = "../../../docs/guides/tables.md"
 	data, err := os.ReadFile(file)
 	require.NoError(t, err)
 	text := string(data)
