@@ -18,31 +18,31 @@ func Exercise(t *testing.T, table Table) {
 		run  func(t *testing.T, table Table)
 	}{
 		{"a claim takes the oldest rows and charges an attempt", claimTakesOldest},
-		{"an empty claim is an empty batch", claimOfNothing},
+		{"an empty claim is an empty batch", emptyClaim},
 		{"concurrent claims are disjoint and complete", claimsAreDisjoint},
-		{"a claim passes over a row that an open transaction holds", claimSkipsLocked},
-		{"an ended lease is claimed again, as the same event", endedLeaseIsReclaimed},
-		{"a living lease is not claimed", livingLeaseIsKept},
+		{"a claim skips a locked row", claimSkipsLocked},
+		{"an expired lease is reclaimed as the same event", expiredLeaseIsReclaimed},
+		{"an unexpired lease is not claimed", unexpiredLeaseIsKept},
 		{"a settle records each kind of outcome", settleRecords},
 		{"a settle that is repeated changes nothing", settleIsIdempotent},
 		{"a retry is not claimed early", retryWaits},
-		{"a failed event is seen and not claimed", failedIsVisible},
-		{"a release gives the attempt back", releaseGivesBack},
-		{"a release at shutdown is due now, in an outage as before", releaseDue},
-		{"an unanswered event keeps its claim and gets its attempt back once", unansweredKeepsClaim},
-		{"a release gives back only what is named", releaseIsSelective},
-		{"a renewal makes the lease begin anew", renewalExtends},
-		{"a guard refuses whatever is not its own", guardRefuses},
-		{"a guard leaves rows of the same claim alone that are not named", guardNamesRows},
+		{"a failed event is counted and not claimed", failedIsVisible},
+		{"a release refunds the attempt", releaseRefundsAttempt},
+		{"a release resets the due time at shutdown but not in an outage", releaseSetsDueTime},
+		{"an unknown outcome keeps the claim and refunds the attempt once", unknownOutcomeKeepsClaim},
+		{"a release affects only the listed events", releaseIsSelective},
+		{"a renewal extends the lease", renewalExtends},
+		{"the guard rejects a stale claim", guardRejectsStaleClaim},
+		{"an outcome affects only the listed rows of a claim", outcomeIsSelective},
 		{"renewals and settles of the same rows do not deadlock", overlapsDoNotDeadlock},
-		{"suspects are claimed apart, ever fewer at a time", suspectsAreHalved},
-		{"only a suspect that was alone is abandoned", aLoneSuspectIsAbandoned},
-		{"a suspect that has attempts left is claimed again", aSuspectKeepsItsAttempts},
-		{"a suspect that survives is settled as any other", suspectsAreSettled},
-		{"a row that was refused often is no suspect", aWaitingRowIsNoSuspect},
-		{"suspects are in the backlog", suspectsAreInTheBacklog},
-		{"the backlog counts", backlogCounts},
-		{"mistakes of the caller are errors", mistakesAreErrors},
+		{"suspected poison events are claimed in shrinking batches", poisonBatchesAreHalved},
+		{"a suspected poison event is abandoned only after a claim of its own", isolatedPoisonIsAbandoned},
+		{"a suspected poison event with attempts left is reclaimed", poisonUsesAllAttempts},
+		{"a suspected poison event can be settled", suspectedPoisonIsSettled},
+		{"retries do not make an event suspected poison", retriedEventIsNotSuspected},
+		{"suspected poison events count as backlog", suspectedPoisonIsInBacklog},
+		{"the backlog counts events by state", backlogCounts},
+		{"invalid arguments are errors", invalidArgumentsAreErrors},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			table.Empty(t)
@@ -55,7 +55,7 @@ func claimTakesOldest(t *testing.T, table Table) {
 	ids := table.Insert(t, 5)
 	before := time.Now()
 	batch := claim(t, table.Store(t), 3)
-	require.Equal(t, ids[:3], identities(batch))
+	require.Equal(t, ids[:3], eventIDs(batch))
 	require.NotZero(t, batch.Token)
 	require.Equal(t, Lease, batch.Lease)
 	require.WithinRange(t, batch.Started, before, time.Now())
@@ -74,7 +74,7 @@ func claimTakesOldest(t *testing.T, table Table) {
 	require.Equal(t, Ready, table.Look(t, ids[3]).Status)
 }
 
-func claimOfNothing(t *testing.T, table Table) {
+func emptyClaim(t *testing.T, table Table) {
 	store := table.Store(t)
 	batch := claim(t, store, 10)
 	require.Empty(t, batch.Events)
@@ -110,7 +110,7 @@ func claimsAreDisjoint(t *testing.T, table Table) {
 					t.Errorf("%d events for a limit of %d", len(batch.Events), limit)
 				}
 				mu.Lock()
-				taken = append(taken, identities(batch)...)
+				taken = append(taken, eventIDs(batch)...)
 				complete := len(taken) >= events
 				mu.Unlock()
 				if complete {
@@ -128,19 +128,19 @@ func claimSkipsLocked(t *testing.T, table Table) {
 	ids := table.Insert(t, 2)
 	store := table.Store(t)
 	unlock := table.Lock(t, ids[0])
-	require.Equal(t, ids[1:], identities(claim(t, store, 2)))
+	require.Equal(t, ids[1:], eventIDs(claim(t, store, 2)))
 	unlock()
-	require.Equal(t, ids[:1], identities(claim(t, store, 2)))
+	require.Equal(t, ids[:1], eventIDs(claim(t, store, 2)))
 }
 
-func endedLeaseIsReclaimed(t *testing.T, table Table) {
+func expiredLeaseIsReclaimed(t *testing.T, table Table) {
 	ids := table.Insert(t, 2)
 	first := claim(t, table.Store(t), 1)
 	table.Disturb(t, ids[0], LeaseEnded)
 	second := claim(t, table.Store(t), 2)
-	require.ElementsMatch(t, ids, identities(second))
+	require.ElementsMatch(t, ids, eventIDs(second))
 	require.Equal(t, 1, second.Reclaimed)
-	again := second.Events[slices.Index(identities(second), ids[0])]
+	again := second.Events[slices.Index(eventIDs(second), ids[0])]
 	require.Equal(t, 2, again.Attempts)
 	require.Equal(t, first.Events[0].Row, again.Row)
 	require.Equal(t, first.Events[0].Payload, again.Payload)
@@ -149,7 +149,7 @@ func endedLeaseIsReclaimed(t *testing.T, table Table) {
 	require.Equal(t, 2, table.Look(t, ids[0]).Attempts)
 }
 
-func livingLeaseIsKept(t *testing.T, table Table) {
+func unexpiredLeaseIsKept(t *testing.T, table Table) {
 	table.Insert(t, 3)
 	require.Len(t, claim(t, table.Store(t), 10).Events, 3)
 	require.Empty(t, claim(t, table.Store(t), 10).Events)
@@ -162,7 +162,7 @@ func settleRecords(t *testing.T, table Table) {
 	settled, err := store.Settle(t.Context(), batch, []event.Settlement{
 		{Action: event.Sent},
 		{Action: event.Retry, Delay: time.Hour, Reason: "refused\x00 for now"},
-		{Action: failing(table), Reason: "refused for good"},
+		{Action: failIfSupported(table), Reason: "refused for good"},
 		{Action: event.Leave},
 	})
 	require.NoError(t, err)
@@ -189,8 +189,8 @@ func settleRecords(t *testing.T, table Table) {
 	requireGeneration(t, table, 1, ids...)
 }
 
-// failing is Fail, or nothing where the table cannot say it.
-func failing(table Table) event.Action {
+// failIfSupported returns Leave for a table without a FAILED status.
+func failIfSupported(table Table) event.Action {
 	if table.Abilities().Failed {
 		return event.Fail
 	}
@@ -211,22 +211,22 @@ func settleIsIdempotent(t *testing.T, table Table) {
 	store := table.Store(t)
 	batch := claim(t, store, 4)
 	settlements := []event.Settlement{
-		{Action: event.Sent}, {Action: event.Retry, Delay: time.Hour}, {Action: failing(table)}, {Action: event.Leave},
+		{Action: event.Sent}, {Action: event.Retry, Delay: time.Hour}, {Action: failIfSupported(table)}, {Action: event.Leave},
 	}
 	_, err := store.Settle(t.Context(), batch, settlements)
 	require.NoError(t, err)
-	before := looks(t, table, ids)
+	before := rowTexts(t, table, ids)
 	settled, err := store.Settle(t.Context(), batch, settlements)
 	require.NoError(t, err)
 	want := event.Settled{AlreadyMine: 2}
 	if table.Abilities().Failed {
 		want.AlreadyMine++
 	}
-	if !table.Abilities().Generation { // Of a row that waits nothing tells whose retry it was.
+	if !table.Abilities().Generation { // Only the generation shows which claim scheduled a retry.
 		want.AlreadyMine, want.Stale = want.AlreadyMine-1, 1
 	}
 	require.Equal(t, want, settled)
-	require.Equal(t, before, looks(t, table, ids))
+	require.Equal(t, before, rowTexts(t, table, ids))
 }
 
 func retryWaits(t *testing.T, table Table) {
@@ -238,7 +238,7 @@ func retryWaits(t *testing.T, table Table) {
 	})
 	require.NoError(t, err)
 	again := claim(t, store, 2)
-	require.Equal(t, ids[1:], identities(again))
+	require.Equal(t, ids[1:], eventIDs(again))
 	require.Equal(t, 2, again.Events[0].Attempts)
 }
 
@@ -258,7 +258,7 @@ func failedIsVisible(t *testing.T, table Table) {
 	require.Zero(t, backlog.Eligible+backlog.InFlight)
 }
 
-func releaseGivesBack(t *testing.T, table Table) {
+func releaseRefundsAttempt(t *testing.T, table Table) {
 	ids := table.Insert(t, 2)
 	store := table.Store(t)
 	for _, cause := range []event.ReleaseCause{event.Stopping, event.Outage} {
@@ -284,7 +284,7 @@ func releaseGivesBack(t *testing.T, table Table) {
 	requireGeneration(t, table, 2, ids[0])
 }
 
-func releaseDue(t *testing.T, table Table) {
+func releaseSetsDueTime(t *testing.T, table Table) {
 	ids := table.Insert(t, 1)
 	store := table.Store(t)
 	due := func() time.Duration { return table.Look(t, ids[0]).DueIn }
@@ -292,14 +292,14 @@ func releaseDue(t *testing.T, table Table) {
 	_, err := store.Release(t.Context(), claim(t, store, 1), []int{0}, event.Outage)
 	require.NoError(t, err)
 	kept := due()
-	require.LessOrEqual(t, kept, inserted, "the age of an event goes on through an outage")
+	require.LessOrEqual(t, kept, inserted, "an outage does not reset the age of an event")
 	_, err = store.Release(t.Context(), claim(t, store, 1), []int{0}, event.Stopping)
 	require.NoError(t, err)
 	require.Greater(t, due(), kept)
 	require.Len(t, claim(t, table.Store(t), 1).Events, 1)
 }
 
-func unansweredKeepsClaim(t *testing.T, table Table) {
+func unknownOutcomeKeepsClaim(t *testing.T, table Table) {
 	ids := table.Insert(t, 1)
 	store := table.Store(t)
 	claim(t, store, 1)
@@ -375,7 +375,7 @@ func backlogCounts(t *testing.T, table Table) {
 	store := table.Store(t)
 	batch := claim(t, store, 4)
 	_, err := store.Settle(t.Context(), batch, []event.Settlement{
-		{Action: event.Sent}, {Action: failing(table)}, {Action: event.Leave}, {Action: event.Leave},
+		{Action: event.Sent}, {Action: failIfSupported(table)}, {Action: event.Leave}, {Action: event.Leave},
 	})
 	require.NoError(t, err)
 	table.Disturb(t, ids[3], LeaseEnded)
@@ -395,13 +395,13 @@ func backlogCounts(t *testing.T, table Table) {
 	require.Greater(t, backlog.Cap, 6)
 	require.Positive(t, backlog.TableBytes)
 	require.Positive(t, backlog.SpareConnections)
-	if backlog.ActiveKeys != nil { // The store keeps an order of keys: each event has one of its own, and a FAILED one has no other.
+	if backlog.ActiveKeys != nil { // Set only with ordering by key.
 		require.Positive(t, *backlog.ActiveKeys)
 	}
 	require.Zero(t, backlog.HeldBack)
 }
 
-func mistakesAreErrors(t *testing.T, table Table) {
+func invalidArgumentsAreErrors(t *testing.T, table Table) {
 	table.Insert(t, 2)
 	store := table.Store(t)
 	_, err := store.Claim(t.Context(), event.Ask{})
@@ -426,7 +426,7 @@ func claim(t *testing.T, store Store, limit int) event.Batch {
 	return batch
 }
 
-func identities(b event.Batch) []string {
+func eventIDs(b event.Batch) []string {
 	ids := make([]string, len(b.Events))
 	for i, e := range b.Events {
 		ids[i] = e.ID
@@ -438,7 +438,7 @@ func all(b event.Batch, s event.Settlement) []event.Settlement {
 	return slices.Repeat([]event.Settlement{s}, len(b.Events))
 }
 
-func looks(t *testing.T, table Table, ids []string) []string {
+func rowTexts(t *testing.T, table Table, ids []string) []string {
 	t.Helper()
 	list := make([]string, len(ids))
 	for i, id := range ids {

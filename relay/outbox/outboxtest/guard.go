@@ -28,7 +28,7 @@ func outcomes(table Table) []outcome {
 		all = append(all, outcome{"failed", settling(event.Settlement{Action: event.Fail})})
 	}
 	if table.Abilities().Attempts {
-		all = append(all, outcome{"unanswered", releasing(event.Unanswered)})
+		all = append(all, outcome{"unknown outcome", releasing(event.Unanswered)})
 	}
 	return all
 }
@@ -55,7 +55,7 @@ func releasing(cause event.ReleaseCause) func(*testing.T, Store, event.Batch, []
 	}
 }
 
-// renewing always names the whole batch.
+// renewing ignores the indexes: a renewal covers the whole batch.
 func renewing(t *testing.T, store Store, b event.Batch, _ []int) event.Settled {
 	t.Helper()
 	settled, err := store.Renew(t.Context(), b)
@@ -63,59 +63,58 @@ func renewing(t *testing.T, store Store, b event.Batch, _ []int) event.Settled {
 	return settled
 }
 
-// guardRefuses goes through everything that may have happened to a row and
-// everything that its former owner may still want of it: nothing changes, and
-// it is counted.
-func guardRefuses(t *testing.T, table Table) {
+// guardRejectsStaleClaim tries every outcome after every concurrent change. The row must stay unchanged, and the
+// rejection must be counted.
+func guardRejectsStaleClaim(t *testing.T, table Table) {
 	for _, disturbance := range table.Disturbances() {
 		all := append(outcomes(table), outcome{"renewed", renewing})
 		ids, store := table.Insert(t, len(all)), table.Store(t)
 		for i, outcome := range all {
 			id, batch := ids[i], claim(t, store, 1)
 			t.Run(fmt.Sprintf("%s, then %s", disturbance, outcome.name), func(t *testing.T) {
-				require.Equal(t, []string{id}, identities(batch))
+				require.Equal(t, []string{id}, eventIDs(batch))
 				table.Disturb(t, id, disturbance)
 				before := table.Look(t, id)
 				settled := outcome.do(t, store, batch, []int{0})
-				require.Equal(t, before, notLater(table.Look(t, id), before))
+				require.Equal(t, before, ignoreDueIn(table.Look(t, id), before))
 				require.Equal(t, 1, settled.Refused(), "%+v", settled)
 				require.Zero(t, settled.Sent+settled.Retried+settled.Failed+settled.Released+settled.Renewed)
 				if disturbance == Consumed {
 					require.Equal(t, 1, settled.Overtaken, "%+v", settled)
 				}
-				retire(t, table, id)
+				remove(t, table, id)
 			})
 		}
 	}
 }
 
-// notLater takes the passing of time out of a look.
-func notLater(row, before Row) Row {
+// ignoreDueIn makes two readings comparable: DueIn changes with the clock.
+func ignoreDueIn(row, before Row) Row {
 	row.DueIn = before.DueIn
 	return row
 }
 
-// retire keeps an event from being claimed by the next case.
-func retire(t *testing.T, table Table, id string) {
+// remove keeps the next case from claiming the event.
+func remove(t *testing.T, table Table, id string) {
 	t.Helper()
 	table.Disturb(t, id, Removed)
 }
 
-func guardNamesRows(t *testing.T, table Table) {
+func outcomeIsSelective(t *testing.T, table Table) {
 	for _, outcome := range outcomes(table) {
 		t.Run(outcome.name, func(t *testing.T) {
 			ids := table.Insert(t, 3)
 			store := table.Store(t)
 			batch := claim(t, store, 3)
-			before := looks(t, table, ids)
+			before := rowTexts(t, table, ids)
 			settled := outcome.do(t, store, batch, []int{1})
 			require.Zero(t, settled.Refused())
-			after := looks(t, table, ids)
+			after := rowTexts(t, table, ids)
 			require.Equal(t, before[0], after[0])
 			require.NotEqual(t, before[1], after[1])
 			require.Equal(t, before[2], after[2])
 			for _, id := range ids {
-				retire(t, table, id)
+				remove(t, table, id)
 			}
 		})
 	}

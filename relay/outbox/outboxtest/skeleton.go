@@ -2,8 +2,8 @@ package outboxtest
 
 import "strings"
 
-// Skeleton is a statement without what stands in quotes. Two statements with one skeleton
-// do the same to what they name. One that ends within quotes is marked as broken.
+// Skeleton empties all quoted identifiers and literals, so that tests can compare the structure of statements. It
+// marks a statement with an unterminated quote as BROKEN.
 func Skeleton(sql string) string {
 	var out strings.Builder
 	for i := 0; i < len(sql); i++ {
@@ -22,7 +22,7 @@ func Skeleton(sql string) string {
 			out.WriteByte(c)
 			out.WriteByte(c)
 			i = end
-		case strings.HasPrefix(sql[i:], "--"): // Quotes mean nothing there.
+		case strings.HasPrefix(sql[i:], "--"): // Quotes in comments do not count.
 			line, _, _ := strings.Cut(sql[i:], "\n")
 			out.WriteString(line)
 			i += len(line) - 1
@@ -33,7 +33,7 @@ func Skeleton(sql string) string {
 	return out.String()
 }
 
-// quotedEnd finds the quote that ends what begins at start. A doubled one is part of it.
+// quotedEnd finds the closing quote for the one at start, skipping doubled quotes.
 func quotedEnd(sql string, start int, escapes bool) (end int, closed bool) {
 	for i := start + 1; i < len(sql); i++ {
 		switch {

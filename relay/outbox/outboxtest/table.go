@@ -1,6 +1,5 @@
-// Package outboxtest is the one suite that every store must pass, over every
-// table that it claims to serve. The suite knows no SQL and no column: what it
-// does behind the stores' backs it asks of a Table.
+// Package outboxtest is the conformance suite that every store must pass on every table it supports. The suite
+// contains no SQL: it reads and changes rows through a Table.
 package outboxtest
 
 import (
@@ -11,7 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// Store is what the pipeline needs of an outbox; package relay says the same.
+// Store mirrors the interface that the pipeline requires of an outbox.
 type Store interface {
 	Claim(ctx context.Context, ask event.Ask) (event.Batch, error)
 	Settle(ctx context.Context, b event.Batch, settlements []event.Settlement) (event.Settled, error)
@@ -20,16 +19,15 @@ type Store interface {
 	Backlog(ctx context.Context) (event.Backlog, error)
 }
 
-// Lease is how long the stores of a Table have to claim: far longer than a test
-// takes, so that a lease ends only where the suite ends it.
+// Lease is the lease that the stores of a Table must use. It is so long that only the suite expires it.
 const Lease = 10 * time.Minute
 
-// Abilities are what a table can record, as far as the suite can see it.
+// Abilities lists the optional features of a table.
 type Abilities struct {
 	event.Abilities
-	// Generation: it counts claims.
+	// Generation is true if the table counts claims.
 	Generation bool
-	// Reasons: it keeps why an event was refused.
+	// Reasons is true if the table stores the last error.
 	Reasons bool
 }
 
@@ -37,33 +35,31 @@ type Abilities struct {
 type Table interface {
 	// Abilities are the same for all tables of one kind.
 	Abilities() Abilities
-	// Disturbances are those that can happen to this kind of table.
+	// Disturbances lists the concurrent changes that are possible on this table.
 	Disturbances() []Disturbance
 	// Store opens one more store, as one more relay would.
 	Store(t *testing.T) Store
 	// Empty removes all events.
 	Empty(t *testing.T)
-	// Insert commits n due events, one after the other, and returns their
-	// identities, the oldest first.
+	// Insert commits n due events and returns their IDs, oldest first.
 	Insert(t *testing.T, n int) []string
-	// Look returns how an event is recorded.
+	// Look reads the row of an event.
 	Look(t *testing.T, id string) Row
-	// Disturb changes what is recorded of an event, as others would.
+	// Disturb changes the row of an event, as another relay or the application would.
 	Disturb(t *testing.T, id string, d Disturbance)
 	// Lock holds an event in an open transaction until unlock is called.
 	Lock(t *testing.T, id string) (unlock func())
 }
 
-// Row is how an event is recorded.
+// Row is the stored state of an event.
 type Row struct {
 	Status     Status
 	Generation int64
 	Attempts   int
-	// DueIn is when it can be claimed, from now on the database's clock; of a
-	// claimed one, when its lease ends.
+	// DueIn is the time until the event is due or, if it is claimed, until its lease expires.
 	DueIn time.Duration
 	Error string
-	// All is everything that is recorded, to tell whether anything was changed.
+	// All is the whole row as text, to detect any change.
 	All string
 }
 
@@ -78,8 +74,7 @@ const (
 	Failed     Status = "FAILED"
 )
 
-// Disturbance is something that happens to a claimed event. Each changes one
-// thing that the guard asks for and leaves the others as they are.
+// Disturbance is a concurrent change to a claimed row. Each one violates exactly one condition of the guard.
 type Disturbance string
 
 // The disturbances.
@@ -89,7 +84,7 @@ const (
 	AnotherToken      Disturbance = "another token"
 	AlreadySent       Disturbance = "already sent"
 	AlreadyReady      Disturbance = "already ready"
-	// Consumed: a consumer has moved it to a state of its own.
+	// Consumed means that a consumer has set a status of its own.
 	Consumed Disturbance = "taken by a consumer"
 	Removed  Disturbance = "removed"
 )

@@ -21,9 +21,8 @@ func look(t *testing.T, store *rows.Store) event.Backlog {
 	return b
 }
 
-// What waits for an earlier row of its key is no work for anybody.
-func TestTheOrderOfKeysHoldsRowsBack(t *testing.T) {
-	for kind, open := range openings {
+func TestBacklogExcludesBlockedRows(t *testing.T) {
+	for kind, open := range orderedLayouts {
 		t.Run(kind, func(t *testing.T) {
 			d := open(t, orders["halting"])
 			store := d.store(t)
@@ -41,7 +40,7 @@ func TestTheOrderOfKeysHoldsRowsBack(t *testing.T) {
 			b := look(t, store)
 			require.Equal(t, 2, b.HeldBack)
 			require.Zero(t, b.Eligible)
-			require.Zero(t, b.OldestEligible, "it would grow for ever")
+			require.Zero(t, b.OldestEligible, "the age of a blocked row would grow without limit")
 			require.Zero(t, *b.ActiveKeys)
 
 			d.put(t, "hot", -60_000)
@@ -77,7 +76,6 @@ func TestTheOrderOfKeysHoldsRowsBack(t *testing.T) {
 	})
 }
 
-// A key with very many rows hides no other, and costs no more than a small one.
 func TestKeysAreCountedWithoutReadingTheirRows(t *testing.T) {
 	d := openOrdered(t, orders["halting"])
 	const many = 200_000
@@ -90,7 +88,7 @@ func TestKeysAreCountedWithoutReadingTheirRows(t *testing.T) {
 	b := look(t, store)
 	require.Equal(t, 3, *b.ActiveKeys)
 	require.Equal(t, b.Cap, b.Eligible)
-	store.Close() // A session hands its statistics in when it ends.
+	store.Close() // Sessions flush their statistics when they end.
 	read := "SELECT idx_tup_read FROM pg_stat_user_indexes WHERE indexrelname = "
 	require.Eventually(t, func() bool { return database.Query[int64](t, d.Owner, read+"'outbox_ordered'") > 0 }, patience, 10*time.Millisecond)
 	require.Less(t, database.Query[int64](t, d.Owner, read+"'outbox_ordered'"), int64(20))
@@ -107,9 +105,8 @@ func TestKeysAreCountedWithoutReadingTheirRows(t *testing.T) {
 	}
 }
 
-// More rows than are looked at wait behind FAILED ones: those behind them are told
-// of all the same, and none of the others is taken for work.
-func TestRowsThatAreHeldBackHideNoOthers(t *testing.T) {
+// The blocked rows exceed the backlog query's cap.
+func TestBacklogFindsEligibleRowsBehindBlockedRows(t *testing.T) {
 	d := openOrdered(t, orders["halting"])
 	insert := func(keys string, n int) {
 		database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, key, next_attempt_at, status, failed_at) SELECT gen_random_uuid(), `+keys+`,
@@ -125,7 +122,7 @@ func TestRowsThatAreHeldBackHideNoOthers(t *testing.T) {
 	require.Zero(t, b.OldestEligible)
 	require.Equal(t, b.Cap, b.HeldBack)
 
-	// The look goes through the first 1,000 keys of the index.
+	// The backlog query samples the first 1,000 keys of the index.
 	free := database.Query[string](t, d.Owner, "SELECT n::text FROM generate_series(1, 1000) AS n ORDER BY hashtextextended(n::text, 0) LIMIT 1")
 	d.put(t, free, -60_000)
 	d.put(t, free, -1000)
@@ -134,7 +131,7 @@ func TestRowsThatAreHeldBackHideNoOthers(t *testing.T) {
 	require.InDelta(t, 60, b.OldestEligible.Seconds(), 30)
 }
 
-func TestRoom(t *testing.T) {
+func TestBacklogReportsTableSizeAndSpareConnections(t *testing.T) {
 	for preset, name := range presets {
 		t.Run(preset, func(t *testing.T) {
 			d := open(t, preset, outbox.Table{Schema: "public", Name: name})
@@ -169,8 +166,8 @@ func TestRoom(t *testing.T) {
 	})
 }
 
-// Suspects that a FAILED event halts wait for somebody, as what a poison has taken along does.
-func TestSuspectsThatAreHeldBackAreNoWork(t *testing.T) {
+// A poison event makes the later events of its batch suspected too, and blocks them once it is FAILED.
+func TestBacklogExcludesBlockedSuspectedPoison(t *testing.T) {
 	d := openOrdered(t, orders["halting"])
 	store := d.store(t)
 	poison := d.put(t, "a", -2000)
@@ -186,5 +183,5 @@ func TestSuspectsThatAreHeldBackAreNoWork(t *testing.T) {
 	b = look(t, store)
 	require.Zero(t, b.Eligible)
 	require.Equal(t, 1, b.HeldBack)
-	require.Zero(t, b.OldestEligible, "it would grow for ever")
+	require.Zero(t, b.OldestEligible, "the age of a blocked row would grow without limit")
 }

@@ -13,8 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// BenchmarkClaimAndSettle is the database's side of a relay alone: what a relay
-// could publish if the broker took no time. An operation is a batch.
+// BenchmarkClaimAndSettle measures the database work of a relay without a broker. One operation is one batch.
 func BenchmarkClaimAndSettle(b *testing.B) {
 	const batch = 500
 	d := database.New(b)
@@ -38,8 +37,7 @@ func BenchmarkClaimAndSettle(b *testing.B) {
 	b.ReportMetric(float64(b.N*batch)/b.Elapsed().Seconds(), "events/s")
 }
 
-// BenchmarkEmptyClaim is what an idle relay asks of the database, with and without
-// the proof that the table is its own.
+// BenchmarkEmptyClaim measures an idle relay's poll, with and without the table ownership check.
 func BenchmarkEmptyClaim(b *testing.B) {
 	for _, guarded := range []bool{false, true} {
 		b.Run(map[bool]string{false: "alone", true: "guarded"}[guarded], func(b *testing.B) {

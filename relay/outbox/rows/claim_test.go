@@ -26,7 +26,7 @@ func openStore(t testing.TB, d database.Database, config outbox.Config) *rows.St
 	return store
 }
 
-// shape is what the catalogue says of a table.
+// shape reads the table's columns from the catalog.
 func shape(t testing.TB, d database.Database) outbox.Shape {
 	t.Helper()
 	found, err := outbox.ReadShape(t.Context(), d.Owner, d.Table)
@@ -41,7 +41,7 @@ func claim(t *testing.T, store *rows.Store, limit int) event.Batch {
 	return batch
 }
 
-func TestClaimReadsAllOfARow(t *testing.T) {
+func TestClaimReadsAllColumns(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, topic, key, payload, headers, created_at) VALUES
 		('01890a5d-ac96-774b-bcce-b302099a8057', 'own', 'k', '\x00ff', '{"b": "2", "a": "1"}', clock_timestamp() - interval '1 hour'),
@@ -96,9 +96,8 @@ func TestHeaders(t *testing.T) {
 	}
 }
 
-// At the very moment at which a lease ends, a claim succeeds and a settle does
-// not: there is no instant with two owners, and none without.
-func TestTheInstantAtWhichALeaseEnds(t *testing.T) {
+// At the instant of expiry a claim succeeds and a settle does not, so a row never has two owners.
+func TestLeaseExpiryBoundary(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) VALUES (gen_random_uuid())")
 	batch := claim(t, newStore(t, d), 1)
@@ -134,9 +133,8 @@ func TestTheInstantAtWhichALeaseEnds(t *testing.T) {
 	require.Equal(t, int64(1), tag.RowsAffected())
 }
 
-// By its own clock, which is the server's here, a relay takes its lease for ended no
-// later than the database does.
-func TestTheRelayNeverBelievesInALongerLease(t *testing.T) {
+// The relay and the server share a clock here, so their times are comparable.
+func TestLeaseExpiresInRelayNoLaterThanInDatabase(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) VALUES (gen_random_uuid())")
 	batch := claim(t, newStore(t, d), 1)
@@ -144,7 +142,7 @@ func TestTheRelayNeverBelievesInALongerLease(t *testing.T) {
 	require.False(t, batch.Started.Add(batch.Lease).After(end), "%s and %s", batch.Started, end)
 }
 
-func TestRenewalNamesItsRows(t *testing.T) {
+func TestRenewalAffectsOnlyListedRows(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) SELECT gen_random_uuid() FROM generate_series(1, 3)")
 	store := newStore(t, d)
@@ -160,8 +158,7 @@ func TestRenewalNamesItsRows(t *testing.T) {
 	require.Equal(t, before[2], after[2])
 }
 
-// Whatever the role's default is, the claim's commit is durable, and one that
-// is stronger stays so.
+// A claim raises synchronous_commit to "on" and keeps a stronger setting.
 func TestClaimIsDurable(t *testing.T) {
 	for level, want := range map[string]string{
 		"off": "on", "local": "on", "remote_write": "on", "on": "on", "remote_apply": "remote_apply",
@@ -200,15 +197,14 @@ func TestPayloadsAreBounded(t *testing.T) {
 		for _, e := range batch.Events {
 			bytes += len(e.Payload)
 			taken = append(taken, e.Row)
-			require.Equal(t, 1, e.Attempts, "what did not fit got its attempt back")
+			require.Equal(t, 1, e.Attempts, "rows over the budget get their attempt refunded")
 		}
 		require.LessOrEqual(t, bytes, budget)
 	}
 	require.Equal(t, []string{"1", "2", "3", "4", "5", "6"}, taken)
 }
 
-// Rows that take longer to read than there is time for are read fewer at a time.
-func TestRowsThatAreReadSlowlyAreClaimedFewerAtATime(t *testing.T) {
+func TestReadTimeoutShrinksClaims(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Owner, `CREATE FUNCTION comes_slowly() RETURNS boolean LANGUAGE plpgsql AS $$ BEGIN
 			IF current_query() LIKE '%o."headers"%' THEN PERFORM pg_sleep(0.25); END IF;
@@ -228,8 +224,7 @@ func TestRowsThatAreReadSlowlyAreClaimedFewerAtATime(t *testing.T) {
 	require.Less(t, got, 8)
 }
 
-// A single row that takes longer to read than there is time for waits for its lease alone.
-func TestALargeRowThatIsReadTooSlowlyStopsNobody(t *testing.T) {
+func TestSlowLargeRowDoesNotBlockOthers(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Owner, `CREATE FUNCTION comes_slowly(payload bytea) RETURNS boolean LANGUAGE plpgsql AS $$ BEGIN
 			IF current_query() LIKE '%o."headers"%' AND length(payload) > 0 THEN PERFORM pg_sleep(60); END IF;
@@ -248,8 +243,8 @@ func TestALargeRowThatIsReadTooSlowlyStopsNobody(t *testing.T) {
 	}, patience, often)
 }
 
-// Documents are measured as text, which takes the server time.
-func TestDocumentsThatTakeLongToMeasureAreClaimedFewerAtATime(t *testing.T) {
+// The server converts jsonb to text to compute its size, which is slow.
+func TestSlowJSONSizingShrinksClaims(t *testing.T) {
 	d := database.NewPreset(t, "Debezium", outbox.Table{Schema: "public", Name: "outbox"})
 	database.Exec(t, d.Owner, `ALTER TABLE outbox ALTER payload SET STORAGE EXTERNAL;
 		INSERT INTO outbox (id, aggregatetype, aggregateid, type, payload)
@@ -263,7 +258,7 @@ func TestDocumentsThatTakeLongToMeasureAreClaimedFewerAtATime(t *testing.T) {
 	}, patience, often)
 }
 
-// A claim does not look below its watermark, except now and then.
+// Only a periodic full scan finds rows far below the watermark.
 func TestWatermark(t *testing.T) {
 	d := database.New(t)
 	insertOld := "INSERT INTO outbox (event_id, next_attempt_at) VALUES (gen_random_uuid(), now() - interval '1 hour')"
@@ -278,27 +273,25 @@ func TestWatermark(t *testing.T) {
 
 	store.LookingBackIsExpensive()
 
-	// What is only a little late waits for a far look, which comes soon.
+	// The more frequent lookback finds a row that is only slightly late.
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id, next_attempt_at) VALUES (gen_random_uuid(), now() - interval '1 second')")
 	require.Eventually(t, func() bool { return len(claim(t, store, 10).Events) == 1 }, patience, time.Millisecond)
 
-	// Nothing is due any more, so the watermark moves up; rows that are released
-	// in an outage keep their due time, and are found all the same.
+	// An empty claim raises the watermark. A row released in an outage keeps its old due time and must still be found.
 	require.Empty(t, claim(t, store, 10).Events)
 	_, err := store.Release(t.Context(), batch, []int{0}, event.Outage)
 	require.NoError(t, err)
 	require.Len(t, claim(t, store, 10).Events, 1)
 }
 
-// While a snapshot is held for hours a look at everything takes longer than the server
-// allows. What becomes due meanwhile is published all the same.
-func TestASweepThatIsGivenUpHoldsUpNothingNew(t *testing.T) {
+// A snapshot that is held for hours can make a full scan exceed the statement timeout.
+func TestFullScanTimeoutDoesNotBlockNewEvents(t *testing.T) {
 	for name, order := range map[string]rows.Order{"any order": {}, "by key": orders["halting"], "by priority": orders["priority"]} {
 		t.Run(name, func(t *testing.T) {
 			d := openOrdered(t, order)
-			waits := d.put(t, "a", -30_000) // Nobody has been there to claim it.
+			waits := d.put(t, "a", -30_000) // Due before the relay starts.
 			t.Parallel()
-			sweepsAreGivenUp(t, d)
+			slowDownFullScans(t, d)
 			store := d.store(t)
 			_, err := store.Claim(t.Context(), event.Ask{Rows: 10})
 			require.True(t, outbox.Classify(err).Overload, err)
@@ -307,8 +300,8 @@ func TestASweepThatIsGivenUpHoldsUpNothingNew(t *testing.T) {
 	}
 }
 
-// sweepsAreGivenUp makes whoever claims stop for a minute at what was due over an hour ago.
-func sweepsAreGivenUp(t *testing.T, d orderedTable) {
+// slowDownFullScans makes a claim sleep for a minute on a row that was due over an hour ago.
+func slowDownFullScans(t *testing.T, d orderedTable) {
 	// Under a policy, only leakproof functions can be conditions of an index scan.
 	database.Exec(t, d.Connect(t, "postgres"), "ALTER FUNCTION hashtextextended LEAKPROOF")
 	database.Exec(t, d.Owner, `CREATE FUNCTION is_quick(due timestamptz) RETURNS boolean LANGUAGE plpgsql AS $$ BEGIN
@@ -320,8 +313,8 @@ func sweepsAreGivenUp(t *testing.T, d orderedTable) {
 		INSERT INTO outbox (event_id, next_attempt_at) VALUES (gen_random_uuid(), now() - interval '1 day')`)
 }
 
-// An outage of the broker in that time does not hide what was claimed in it, nor what came.
-func TestAnOutageBesideAHeldSnapshotHidesNothing(t *testing.T) {
+// Rows released or inserted during a broker outage must be found without a full scan.
+func TestRowsFromOutageAreClaimedDespiteFullScanTimeout(t *testing.T) {
 	for name, order := range map[string]rows.Order{"any order": {}, "by key": orders["halting"], "by priority": orders["priority"]} {
 		t.Run(name, func(t *testing.T) {
 			d := openOrdered(t, order)
@@ -330,20 +323,19 @@ func TestAnOutageBesideAHeldSnapshotHidesNothing(t *testing.T) {
 			store := d.store(t)
 			b := claim(t, store, 10)
 			require.Len(t, b.Events, 1)
-			sweepsAreGivenUp(t, d)
+			slowDownFullScans(t, d)
 			store.SweepIsDue()
 			_, err := store.Claim(t.Context(), event.Ask{Rows: 10})
 			require.True(t, outbox.Classify(err).Overload, err)
-			came := d.put(t, "b", -30_000)
+			inserted := d.put(t, "b", -30_000)
 			_, err = store.Release(t.Context(), b, []int{0}, event.Outage)
 			require.NoError(t, err)
-			require.ElementsMatch(t, texts(held, came), taken(t, store, event.Ask{Rows: 10}))
+			require.ElementsMatch(t, texts(held, inserted), taken(t, store, event.Ask{Rows: 10}))
 		})
 	}
 }
 
-// What a claim leaves behind, because its limit is reached, the next one finds.
-func TestTheWatermarkStaysBelowWhatIsLeft(t *testing.T) {
+func TestWatermarkStaysBelowUnclaimedRows(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, next_attempt_at)
 		SELECT gen_random_uuid(), now() - interval '1 hour' FROM generate_series(1, 3)`)

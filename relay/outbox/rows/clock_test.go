@@ -18,21 +18,20 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 )
 
-// clock is that of a whole PostgreSQL server.
+// clock is the adjustable clock of a PostgreSQL server.
 type clock struct {
 	*postgres.Clock
 	server *postgres.Server
 }
 
-// set moves it away from the true time; what runs sees it at once.
+// set changes the offset from real time, also for running sessions.
 func (c clock) set(t *testing.T, offset time.Duration) {
 	t.Helper()
 	require.NoError(t, c.Step(offset))
 }
 
-// serverWithAClock starts a server with a clock of its own, and skips the test where
-// that cannot be had.
-func serverWithAClock(t *testing.T) clock {
+// startServerWithClock skips the test if libfaketime is missing.
+func startServerWithClock(t *testing.T) clock {
 	t.Helper()
 	own, err := postgres.NewClock()
 	if errors.Is(err, postgres.ErrNoFaketime) {
@@ -56,11 +55,10 @@ func (c clock) store(t *testing.T) *rows.Store {
 	return store
 }
 
-// The database's clock alone decides. When it is a day off, or steps by a day,
-// rows come later or again; none is lost, and none is settled by a claim that has
-// ended. This process's clock, which says another time, does not matter.
-func TestADatabaseWhoseClockIsADayOff(t *testing.T) {
-	c := serverWithAClock(t)
+// Only the database's clock decides leases. An offset or a step may delay or duplicate events, but loses none and
+// lets no expired claim settle.
+func TestDatabaseClockOffsetAndSteps(t *testing.T) {
+	c := startServerWithClock(t)
 	conn, err := c.server.Connect(t.Context(), "postgres")
 	require.NoError(t, err)
 	defer conn.Close(t.Context())
@@ -78,14 +76,14 @@ func TestADatabaseWhoseClockIsADayOff(t *testing.T) {
 		insert()
 		store := c.store(t)
 		b := claim(t, store, 10)
-		require.Len(t, b.Events, 1, "a clock that is off by %s, for all that matters, is right", offset)
+		require.Len(t, b.Events, 1, "a constant offset of %s has no effect", offset)
 		require.Less(t, b.Events[0].Age, time.Hour)
 		settled, err := store.Settle(t.Context(), b, sent)
 		require.NoError(t, err)
 		require.Equal(t, 1, settled.Sent)
 	}
 
-	// It steps forward: the lease has ended, another takes the row, and the first one's outcome is refused.
+	// A step forward expires the lease: a second relay takes the row, and the first relay's outcome is rejected.
 	c.set(t, -day)
 	insert()
 	first, second := c.store(t), c.store(t)
@@ -99,8 +97,7 @@ func TestADatabaseWhoseClockIsADayOff(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, event.Settled{Stale: 1}, settled)
 
-	// It steps back: the lease lasts longer, its owner's outcome counts, and a row that was inserted before waits for its
-	// time to come again.
+	// A step back extends the lease and delays rows that were inserted before the step.
 	insert()
 	c.set(t, -day)
 	require.Empty(t, claim(t, first, 10).Events)

@@ -15,15 +15,14 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// What relays must have in common is what decides which rows they claim, and no more.
-func TestTheContractOfAClaim(t *testing.T) {
+func TestContractCoversOnlySettingsThatAffectClaims(t *testing.T) {
 	t.Parallel()
 	base := func() rows.Config {
 		return rows.Config{Table: outbox.Table{Schema: "public", Name: "outbox"}, Mapping: outbox.Relayfleet(), Lease: time.Minute}
 	}
 	for change, do := range map[string]func(*rows.Config){
 		"the lease":         func(c *rows.Config) { c.Lease = time.Hour },
-		"what is published": func(c *rows.Config) { c.Mapping.Payload, c.Mapping.TopicTemplate = "body", "{kind}" },
+		"payload and topic": func(c *rows.Config) { c.Mapping.Payload, c.Mapping.TopicTemplate = "body", "{kind}" },
 		"a priority":        func(c *rows.Config) { c.Order = rows.Order{ByPriority: true, OldestPercent: 10} },
 		"a retention":       func(c *rows.Config) { c.Retention = &rows.Retention{Window: time.Hour} },
 		"an unused key":     func(c *rows.Config) { c.Mapping.Key = "customer" },
@@ -50,9 +49,7 @@ func TestTheContractOfAClaim(t *testing.T) {
 	}
 }
 
-// The table says until when relays with another contract hold rows, whatever kind of
-// rows these are.
-func TestClaimsOfAnotherContractAreSeen(t *testing.T) {
+func TestClaimsOfAnotherContractAreDetected(t *testing.T) {
 	for preset, name := range presets {
 		t.Run(preset, func(t *testing.T) {
 			d := open(t, preset, outbox.Table{Schema: "public", Name: name})
@@ -67,7 +64,7 @@ func TestClaimsOfAnotherContractAreSeen(t *testing.T) {
 				t.Helper()
 				require.InDelta(t, outboxtest.Lease.Seconds(), claimedUntil(t, d, other, true).Seconds(), 60)
 				if d.Mapping.ClaimToken == "" {
-					require.Zero(t, claimedUntil(t, d, same, false), "nobody else is known to have claimed")
+					require.Zero(t, claimedUntil(t, d, same, false), "no other contract is known to have claimed")
 					return
 				}
 				require.Equal(t, claimedUntil(t, d, other, true) > 0, claimedUntil(t, d, other, false) > 0)
@@ -75,7 +72,7 @@ func TestClaimsOfAnotherContractAreSeen(t *testing.T) {
 			}
 			requireSeen()
 			if counter := d.Mapping.Counter(); counter != "" {
-				database.Exec(t, d.Owner, d.on("UPDATE %s SET "+quote(counter)+" = 5")) // Suspects have an index of their own.
+				database.Exec(t, d.Owner, d.on("UPDATE %s SET "+quote(counter)+" = 5")) // Suspected poison events are in a separate index.
 				requireSeen()
 				database.Exec(t, d.Owner, d.on("UPDATE %s SET "+quote(counter)+" = 1"))
 			}
@@ -86,7 +83,7 @@ func TestClaimsOfAnotherContractAreSeen(t *testing.T) {
 	}
 }
 
-// claimedUntil is how long claims of others last from now; 0: there are none.
+// claimedUntil returns the longest remaining lease under another contract, or 0.
 func claimedUntil(t *testing.T, d table, c rows.Config, known bool) time.Duration {
 	t.Helper()
 	conn, err := pgx.Connect(t.Context(), database.Server.URL(d.Name, d.Role))

@@ -10,9 +10,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 )
 
-// An outbox is empty on its first day. The plans of that day must not be kept
-// for the day of the first burst: nothing has analysed the table by then.
-func TestABurstIntoASmallTableIsNotReadWhole(t *testing.T) {
+// Plans cached while the table was small must still use indexes after a burst, before any ANALYZE.
+func TestBurstIntoSmallTableAvoidsFullScans(t *testing.T) {
 	const burst = 100_000
 	d := database.New(t)
 	database.Exec(t, d.Owner, "ALTER TABLE outbox SET (autovacuum_enabled = false)")
@@ -29,7 +28,7 @@ func TestABurstIntoASmallTableIsNotReadWhole(t *testing.T) {
 		})
 		require.NoError(t, err)
 	}
-	for range 10 { // More often than a session plans a prepared statement anew.
+	for range 10 { // Enough executions for PostgreSQL to switch to a generic plan.
 		insert(4)
 		work()
 	}
@@ -39,7 +38,7 @@ func TestABurstIntoASmallTableIsNotReadWhole(t *testing.T) {
 	}
 	_, err := store.Backlog(t.Context())
 	require.NoError(t, err)
-	store.Close() // A session hands its statistics in when it ends.
+	store.Close() // Sessions flush their statistics when they end.
 	require.Eventually(t, func() bool {
 		return database.Query[int64](t, d.Owner, "SELECT n_tup_upd FROM pg_stat_user_tables WHERE relname = 'outbox'") >= 20*4*2
 	}, time.Minute, 100*time.Millisecond)

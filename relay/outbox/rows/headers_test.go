@@ -11,8 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// Whatever the column of headers holds, the same headers come of it each time, or a reason
-// that quotes a name at most.
+// Parsing is deterministic, and an error quotes at most a header name.
 func FuzzHeaders(f *testing.F) {
 	for _, text := range []string{`{}`, `{"b":"1","a":"2"}`, `{"a":null}`, `{"a":{"b":1}}`, `[1]`, `null`, `{"a":"1","a":"2"}`, strings.Repeat("[", 20000), `{"\ud800":"\u0000"}`} {
 		f.Add([]byte(text))

@@ -22,21 +22,21 @@ import (
 	"github.com/relayfleet/relayfleet/test/effort"
 )
 
-// lied is a store that hears its server through a liar.
-func lied(t *testing.T) (table, *database.Liar, *rows.Store) {
+// openWithFaultyServer connects a store through a proxy that can rewrite the server's messages.
+func openWithFaultyServer(t *testing.T) (table, *database.Liar, *rows.Store) {
 	t.Helper()
 	d := open(t, "Relayfleet", outbox.Table{Schema: "public", Name: "outbox"})
-	liar := database.NewLiar(t, database.Server.Address())
-	d.WriteURI(t, liar.URI(d.URI(d.Role)))
+	proxy := database.NewLiar(t, database.Server.Address())
+	d.WriteURI(t, proxy.URI(d.URI(d.Role)))
 	db := database.Open(t, outbox.Config{
 		URIFile: d.URIFile, TLSMode: outbox.TLSDisable, StatementTimeout: 500 * time.Millisecond, MaxAnswerBytes: 4 << 20,
 	})
 	store, err := rows.New(db, rows.Config{Table: d.Table, Mapping: d.Mapping, Lease: outboxtest.Lease})
 	require.NoError(t, err)
-	return d, liar, store
+	return d, proxy, store
 }
 
-// endless sends the same for as long as somebody listens, each time changed a little.
+// endless sends messages of one kind until the client disconnects.
 func endless(kind byte, body func(n int) []byte) database.Lie {
 	return func(client io.Writer, _ database.Message) error {
 		var many bytes.Buffer
@@ -51,19 +51,19 @@ func endless(kind byte, body func(n int) []byte) database.Lie {
 	}
 }
 
-// on lies instead of the first message of a kind.
-func on(kind byte, lie database.Lie) database.Lie {
+// on applies the fault only to messages of one kind.
+func on(kind byte, fault database.Lie) database.Lie {
 	return func(client io.Writer, m database.Message) error {
 		if m.Kind != kind {
 			return m.Send(client)
 		}
-		return lie(client, m)
+		return fault(client, m)
 	}
 }
 
-// A server that floods a relay, or promises it a gigabyte, costs it little memory and no
-// more time than one that is silent; when the server is well again, so is the store.
-func TestAHostileServerIsBounded(t *testing.T) {
+// A server that floods the relay or announces a 1 GiB message costs bounded memory and time. The store recovers
+// afterwards.
+func TestFaultyServerCostsBoundedMemory(t *testing.T) {
 	text := bytes.Repeat([]byte("x"), 1000)
 	huge := func(kind byte) database.Lie {
 		return func(client io.Writer, _ database.Message) error {
@@ -75,17 +75,17 @@ func TestAHostileServerIsBounded(t *testing.T) {
 			}
 		}
 	}
-	for name, lie := range map[string]database.Lie{
-		"notices":         endless('N', func(int) []byte { return append(append([]byte{'M'}, text...), 0, 0) }),
-		"notifications":   endless('A', func(int) []byte { return append(append([]byte{0, 0, 0, 1, 'c', 0}, text...), 0) }),
-		"parameters":      endless('S', func(n int) []byte { return append(fmt.Appendf(nil, "%d\x00", n), append(text, 0)...) }),
-		"a huge row":      on('D', huge('D')),
-		"a huge error":    huge('E'),
-		"a huge anything": huge('K'),
+	for name, fault := range map[string]database.Lie{
+		"notices":       endless('N', func(int) []byte { return append(append([]byte{'M'}, text...), 0, 0) }),
+		"notifications": endless('A', func(int) []byte { return append(append([]byte{0, 0, 0, 1, 'c', 0}, text...), 0) }),
+		"parameters":    endless('S', func(n int) []byte { return append(fmt.Appendf(nil, "%d\x00", n), append(text, 0)...) }),
+		"a huge row":    on('D', huge('D')),
+		"a huge error":  huge('E'),
+		"huge key data": huge('K'),
 		"endless rows": on('D', func(client io.Writer, m database.Message) error {
 			return endless('D', func(int) []byte { return m.Body })(client, m)
 		}),
-		"no sense": endless('?', func(int) []byte { return text }),
+		"unknown message type": endless('?', func(int) []byte { return text }),
 		"slow bytes": func(client io.Writer, m database.Message) error {
 			var whole bytes.Buffer
 			_ = m.Send(&whole)
@@ -99,12 +99,12 @@ func TestAHostileServerIsBounded(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			d, liar, store := lied(t)
+			d, proxy, store := openWithFaultyServer(t)
 			t.Parallel()
 			d.Insert(t, 3)
-			requireWell(t, store, event.Ask{Rows: 1})
+			awaitClaim(t, store, event.Ask{Rows: 1})
 
-			liar.Tell(lie)
+			proxy.Tell(fault)
 			begin := time.Now()
 			_, err := store.Claim(t.Context(), event.Ask{Rows: 1})
 			require.Error(t, err)
@@ -114,15 +114,15 @@ func TestAHostileServerIsBounded(t *testing.T) {
 			runtime.ReadMemStats(&m)
 			require.Less(t, m.HeapInuse, uint64(300<<20), "all of these tests together")
 
-			liar.Tell(nil)
-			liar.Cut()
-			requireWell(t, store, event.Ask{Rows: 10})
+			proxy.Tell(nil)
+			proxy.Cut()
+			awaitClaim(t, store, event.Ask{Rows: 10})
 		})
 	}
 }
 
-// requireWell waits until a claim succeeds: a busy server may let the first time out.
-func requireWell(t *testing.T, store *rows.Store, ask event.Ask) {
+// awaitClaim retries, because the first claim may time out on a busy machine.
+func awaitClaim(t *testing.T, store *rows.Store, ask event.Ask) {
 	t.Helper()
 	require.Eventually(t, func() bool {
 		b, err := store.Claim(t.Context(), ask)
@@ -130,18 +130,16 @@ func requireWell(t *testing.T, store *rows.Store, ask event.Ask) {
 	}, time.Minute, 10*time.Millisecond)
 }
 
-// Whatever becomes of the server's messages, no claim and no look at the backlog ends in
-// a panic, and the store goes on when they are whole again.
-func TestAServerThatTalksNonsense(t *testing.T) {
+func TestStoreSurvivesCorruptServerMessages(t *testing.T) {
 	seed := effort.Seed()
 	t.Log("seed", seed)
 	for n := range 4 {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
-			d, liar, store := lied(t)
+			d, proxy, store := openWithFaultyServer(t)
 			t.Parallel()
 			random := rand.New(rand.NewPCG(seed, uint64(n)))
 			d.Insert(t, 500)
-			liar.Tell(garble(random))
+			proxy.Tell(garble(random))
 			failed := 0
 			for range *garbled {
 				batch, err := store.Claim(t.Context(), event.Ask{Rows: 3})
@@ -153,8 +151,8 @@ func TestAServerThatTalksNonsense(t *testing.T) {
 				_, _ = store.Backlog(t.Context())
 			}
 			require.Positive(t, failed)
-			liar.Tell(nil)
-			liar.Cut()
+			proxy.Tell(nil)
+			proxy.Cut()
 			require.Eventually(t, func() bool {
 				_, err := store.Backlog(t.Context())
 				return err == nil
@@ -163,13 +161,12 @@ func TestAServerThatTalksNonsense(t *testing.T) {
 	}
 }
 
-// sent records a whole batch as published.
+// sent returns settlements that mark a whole batch as published.
 func sent(b event.Batch) []event.Settlement {
 	return slices.Repeat([]event.Settlement{{Action: event.Sent}}, len(b.Events))
 }
 
-// garbled is how many claims each of the garbled servers gets.
-var garbled = flag.Int("garbled", 30, "claims for each server that talks nonsense")
+var garbled = flag.Int("garbled", 30, "number of claims against each server that corrupts messages")
 
 // garble changes one message in twenty.
 func garble(random *rand.Rand) database.Lie {
@@ -177,14 +174,14 @@ func garble(random *rand.Rand) database.Lie {
 		if random.IntN(20) > 0 {
 			return m.Send(client)
 		}
-		// The relay may be waiting for more now, for as long as for any silent server.
+		// The relay may wait for missing bytes. Closing saves the test that timeout.
 		time.AfterFunc(100*time.Millisecond, func() { _ = client.(io.Closer).Close() })
 		switch random.IntN(6) {
-		case 0: // It is lost.
+		case 0: // Drop.
 			return nil
-		case 1: // It comes twice.
+		case 1: // Duplicate.
 			_ = m.Send(client)
-		case 2: // It is cut.
+		case 2: // Truncate.
 			m.Body = m.Body[:random.IntN(len(m.Body)+1)]
 		case 3:
 			m.Kind = "123ACDEGHIKNRSTVWZcdnstv"[random.IntN(24)]
@@ -197,9 +194,8 @@ func garble(random *rand.Rand) database.Lie {
 	}
 }
 
-// A row that no relay can hold is read by none: it ends as one that kills relays does,
-// without killing any, and the others do not wait for it.
-func TestARowThatNoRelayCanHoldFailsAlone(t *testing.T) {
+// A row over the response limit ends FAILED like a poison event, but without crashing a relay.
+func TestOversizedRowFailsAlone(t *testing.T) {
 	d := open(t, "Relayfleet", outbox.Table{Schema: "public", Name: "outbox"})
 	config := d.Config()
 	config.MaxAnswerBytes = 2 << 20

@@ -9,9 +9,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 )
 
-// PostgreSQL knows infinities that Go does not: such a row is one event, not the
-// end of the fleet.
-func TestInfiniteTimesStopNobody(t *testing.T) {
+// Go's time.Time cannot represent PostgreSQL's infinite timestamps.
+func TestInfiniteTimestampsDoNotBlockClaims(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, next_attempt_at, created_at) VALUES
 		(gen_random_uuid(), '-infinity', now()), (gen_random_uuid(), now(), '-infinity'),
@@ -31,11 +30,11 @@ func TestInfiniteTimesStopNobody(t *testing.T) {
 	require.Equal(t, 4, settled.Sent)
 
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) VALUES (gen_random_uuid())")
-	require.Len(t, claim(t, store, 10).Events, 1, "and the watermark goes on")
+	require.Len(t, claim(t, store, 10).Events, 1, "the watermark is still usable")
 }
 
-// A table whose columns may be NULL although ours may not.
-func TestARowWithoutIdentityFailsAlone(t *testing.T) {
+// A user's table may allow NULL where the preset does not.
+func TestRowWithoutEventIDFailsAlone(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Owner, "ALTER TABLE outbox ALTER event_id DROP NOT NULL, ALTER created_at DROP NOT NULL")
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id, created_at) VALUES (NULL, now()), (gen_random_uuid(), NULL)")

@@ -12,14 +12,13 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// A new event of a free key does not wait until the walk by keys has passed by all that
-// wait before it.
-func TestAnEventOvertakesWhatWaitsForOtherKeys(t *testing.T) {
+// The event must not wait until the scan by key has passed all blocked keys.
+func TestNewEventOvertakesBlockedKeys(t *testing.T) {
 	const keys, limit = 3000, 10
 	d := openOrdered(t, orders["halting"])
 	database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, key, next_attempt_at)
 		SELECT gen_random_uuid(), 'key ' || n, now() + i * interval '1 hour' FROM unnest('{1,-1}'::int[]) AS i, generate_series(1, $1::int) AS n`, keys)
-	store := d.patientStore(t)
+	store := d.storeWithLongTimeouts(t)
 	for n := range 3 {
 		require.Empty(t, taken(t, store, event.Ask{Rows: limit}))
 		free := d.put(t, fmt.Sprint("zero ", n), 0)
@@ -31,9 +30,8 @@ func TestAnEventOvertakesWhatWaitsForOtherKeys(t *testing.T) {
 	}
 }
 
-// A transaction that has locked more rows than a claim takes, such as somebody's bulk
-// update, holds up their keys and no others.
-func TestRowsThatOthersHaveLockedHoldUpNobodyElse(t *testing.T) {
+// A bulk update can lock more rows than one claim takes.
+func TestLockedRowsDoNotBlockOtherKeys(t *testing.T) {
 	const locked, others, limit = 50, 50, 10
 	d := openOrdered(t, orders["halting"])
 	database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, key, next_attempt_at)
@@ -41,17 +39,16 @@ func TestRowsThatOthersHaveLockedHoldUpNobodyElse(t *testing.T) {
 	holder := d.Connect(t, database.Owner)
 	database.Exec(t, holder, "BEGIN")
 	database.Exec(t, holder, "SELECT FROM outbox WHERE id <= $1 FOR UPDATE", locked)
-	store, got := d.patientStore(t), 0
+	store, got := d.storeWithLongTimeouts(t), 0
 	for claims := 0; got < others; claims++ {
 		require.Less(t, claims, 4*(locked+others)/limit, "%d of %d", got, others)
 		got += len(taken(t, store, event.Ask{Rows: limit}))
 	}
 }
 
-// While somebody holds a snapshot the server removes nothing, and whoever looks for the first
-// event of a key steps over all that was published of it. A claim does so a few times, and
-// not for each event.
-func TestAHotKeyBesideAHeldSnapshot(t *testing.T) {
+// A held snapshot prevents vacuum, so finding a key's first event reads the dead index entries of all its published
+// events. A claim may do that a few times, but not once per event.
+func TestHotKeyUnderHeldSnapshot(t *testing.T) {
 	const published, waiting, limit, claims = 5000, 1000, 100, 5
 	d := openOrdered(t, orders["halting"])
 	insert := func(key string, n int) {
@@ -59,7 +56,7 @@ func TestAHotKeyBesideAHeldSnapshot(t *testing.T) {
 			SELECT gen_random_uuid(), `+key+`, now() - interval '1 minute' FROM generate_series(1, $1::int) AS n`, n)
 	}
 	publishAll := func() { database.Exec(t, d.Owner, "UPDATE outbox SET status = 'SENT' WHERE status = 'READY'") }
-	insert("'key ' || n", published) // So the server believes that each key is rare.
+	insert("'key ' || n", published) // Makes the planner assume that every key is rare.
 	publishAll()
 	database.Exec(t, d.Owner, "VACUUM ANALYZE outbox")
 	holder := d.Connect(t, database.Owner)
@@ -69,7 +66,7 @@ func TestAHotKeyBesideAHeldSnapshot(t *testing.T) {
 	publishAll()
 	insert("'hot'", waiting)
 
-	store := d.patientStore(t)
+	store := d.storeWithLongTimeouts(t)
 	for range claims {
 		b := claim(t, store, limit)
 		require.Len(t, b.Events, limit)
@@ -77,21 +74,19 @@ func TestAHotKeyBesideAHeldSnapshot(t *testing.T) {
 		require.Equal(t, 1, *look(t, store).ActiveKeys)
 	}
 	store.Close()
-	requireReadOfKeys(t, d, claims*published, claims*published*limit/10)
+	requireKeyIndexReads(t, d, claims*published, claims*published*limit/10)
 }
 
-// Events without a key have no order, and wait for nobody: also not behind a key that a FAILED
-// event halts.
-func TestEventsWithoutAKeyWaitForNoKey(t *testing.T) {
+func TestEventsWithoutKeyAreNeverBlocked(t *testing.T) {
 	const limit = 10
-	for kind, open := range openings {
+	for kind, open := range orderedLayouts {
 		t.Run(kind, func(t *testing.T) {
 			d := open(t, orders["halting"])
 			database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, key, next_attempt_at)
 				SELECT gen_random_uuid(), 'halted', now() - interval '1 hour' FROM generate_series(1, $1::int)`, 1+limit)
 			database.Exec(t, d.Owner, "UPDATE outbox SET status = 'FAILED', failed_at = now() WHERE id = (SELECT min(id) FROM outbox)")
 			free := d.put(t, nil, -60_000)
-			store := d.patientStore(t)
+			store := d.storeWithLongTimeouts(t)
 			got := taken(t, store, event.Ask{Rows: limit})
 			if len(got) == 0 {
 				got = taken(t, store, event.Ask{Rows: limit})
@@ -101,9 +96,8 @@ func TestEventsWithoutAKeyWaitForNoKey(t *testing.T) {
 	}
 }
 
-// Once looks everywhere have become dear beside a held snapshot, no claim steps over all that
-// was published since, by due times or by keys.
-func TestAClaimBesideAHeldSnapshotLooksAtWhatIsNew(t *testing.T) {
+// Once full scans are expensive, claims avoid the dead entries of both the due-time index and the key index.
+func TestClaimUnderHeldSnapshotScansOnlyNewRows(t *testing.T) {
 	const published, claims = 5000, 10
 	d := openOrdered(t, orders["halting"])
 	holder := d.Connect(t, database.Owner)
@@ -112,7 +106,7 @@ func TestAClaimBesideAHeldSnapshotLooksAtWhatIsNew(t *testing.T) {
 	database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, key, next_attempt_at)
 		SELECT gen_random_uuid(), 'key ' || n % 1000, now() - interval '1 minute' FROM generate_series(1, $1::int) AS n`, published)
 	database.Exec(t, d.Owner, "UPDATE outbox SET status = 'SENT'")
-	store := d.patientStore(t)
+	store := d.storeWithLongTimeouts(t)
 	require.Empty(t, taken(t, store, event.Ask{Rows: 100}))
 	store.SweepsAreDear()
 	store.AWalkWasGivenUp()
@@ -120,12 +114,11 @@ func TestAClaimBesideAHeldSnapshotLooksAtWhatIsNew(t *testing.T) {
 		require.Equal(t, texts(d.put(t, fmt.Sprint("key ", n), 0)), taken(t, store, event.Ask{Rows: 100}))
 	}
 	store.Close()
-	requireReadOfKeys(t, d, claims, published)
+	requireKeyIndexReads(t, d, claims, published)
 }
 
-// requireReadOfKeys bounds how many entries of the index by keys were read. A session hands
-// its statistics in when it ends.
-func requireReadOfKeys(t *testing.T, d orderedTable, least, most int64) {
+// requireKeyIndexReads bounds the entries read from the key index. Close the store first to flush its statistics.
+func requireKeyIndexReads(t *testing.T, d orderedTable, least, most int64) {
 	t.Helper()
 	read := func() int64 {
 		return database.Query[int64](t, d.Owner, "SELECT idx_tup_read FROM pg_stat_user_indexes WHERE indexrelname = 'outbox_ordered'")
@@ -134,9 +127,8 @@ func requireReadOfKeys(t *testing.T, d orderedTable, least, most int64) {
 	require.Less(t, read(), most)
 }
 
-// While looks everywhere are dear a backlog is published all the same: behind keys that are in
-// flight, and beyond what a batch may weigh.
-func TestABacklogByKeyWhileLooksEverywhereAreDear(t *testing.T) {
+// Claims must return to rows that they skipped because the key was in flight or the byte budget was used up.
+func TestOrderedBacklogDrainsWithoutFullScans(t *testing.T) {
 	const limit = 10
 	for name, c := range map[string]struct {
 		keys, rows int
@@ -150,7 +142,7 @@ func TestABacklogByKeyWhileLooksEverywhereAreDear(t *testing.T) {
 			database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, key, payload, next_attempt_at)
 				SELECT gen_random_uuid(), 'key ' || n % $1::int, convert_to(repeat('x', 1000), 'UTF8'), now() - interval '1 hour' + n * interval '10 s'
 				FROM generate_series(1, $2::int) AS n`, c.keys, c.rows)
-			store := d.patientStore(t)
+			store := d.storeWithLongTimeouts(t)
 			ask := event.Ask{Rows: limit, Bytes: c.bytes}
 			before, err := store.Claim(t.Context(), ask)
 			require.NoError(t, err)

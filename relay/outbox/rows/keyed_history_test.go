@@ -20,9 +20,8 @@ import (
 	"github.com/relayfleet/relayfleet/test/effort"
 )
 
-// mutants of the ordered claim, each without something that keeps the order. Every one
-// must be caught by the history below: it shows that this is needed and that the history
-// can fail.
+// mutants each remove one safeguard from the ordered claim. The random history must catch every one, which shows that
+// the safeguard is needed and that the test can fail.
 var mutants = map[string]func(claim, lock string) (string, string){
 	"without the closure": func(claim, lock string) (string, string) {
 		return strings.Replace(claim, `OPERATOR(pg_catalog.<=) (t.key, t.upto)`, `OPERATOR(pg_catalog.=) (t.key, t.upto)`, 1), lock
@@ -39,11 +38,10 @@ var mutants = map[string]func(claim, lock string) (string, string){
 // secondLook is where a claim looks whether rows are still due that it has just locked.
 var secondLook = regexp.MustCompile(`OPERATOR\(pg_catalog\.<=\) pg_catalog\.statement_timestamp\(\)\S*\s+FOR UPDATE`)
 
-// Four relays with writers that are serialised per key, due times that do not
-// rise, refusals, releases in either order, deaths and pauses beyond the lease:
-// no event is first sent before an earlier unresolved one of its key.
-func TestAHistoryOfOrderedClaims(t *testing.T) {
-	for kind, open := range openings {
+// Four relays run with unordered due times, rejections, releases, crashes and stalls beyond the lease. No event may
+// first be sent before an earlier unresolved event of its key.
+func TestOrderedClaimsInRandomHistory(t *testing.T) {
+	for kind, open := range orderedLayouts {
 		t.Run(kind, func(t *testing.T) {
 			require.Empty(t, orderedHistory(t, open, effort.Pick(4*time.Second, 8*time.Second), nil))
 		})
@@ -51,7 +49,7 @@ func TestAHistoryOfOrderedClaims(t *testing.T) {
 }
 
 func TestMutantsOfTheOrderedClaimBreakTheOrder(t *testing.T) {
-	for kind, open := range openings {
+	for kind, open := range orderedLayouts {
 		if kind != "whole" && !effort.Full() {
 			continue // The same defects take twice as long to show over partitions.
 		}
@@ -63,15 +61,15 @@ func TestMutantsOfTheOrderedClaimBreakTheOrder(t *testing.T) {
 	}
 }
 
-// history is a log of first appearances beside the order of commits.
+// history compares the order of first sends with the order of commits.
 type history struct {
 	mu sync.Mutex
 	// committed are the events of each key in the order of their commits.
 	committed map[string][]string
-	// appeared are those that were sent at least once.
+	// appeared holds the events that were sent at least once, by key.
 	appeared map[string]map[string]bool
 	wrong    []string
-	// ended are the tokens of claims whose relays died, or paused past their leases.
+	// ended holds the claim tokens of relays that crashed or stalled beyond their lease.
 	ended []uuid.UUID
 }
 
@@ -81,7 +79,7 @@ func (h *history) commit(key, id string) {
 	h.committed[key] = append(h.committed[key], id)
 }
 
-// send notes that events appear, one after the other.
+// send records a violation for each event that overtakes an earlier one of its key.
 func (h *history) send(events []event.Event) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -109,7 +107,7 @@ func (h *history) violations() []string {
 	return h.wrong
 }
 
-// orderedHistory runs for a while, or until something is wrong.
+// orderedHistory runs for span or until the first violation, and returns the violations.
 func orderedHistory(
 	t *testing.T, open func(*testing.T, rows.Order) orderedTable, span time.Duration, mutate func(claim, lock string) (string, string),
 ) []string {
@@ -150,7 +148,7 @@ func orderedHistory(
 	return h.violations()
 }
 
-// endLeases lets the claims of the dead and of the paused run out.
+// endLeases expires the claims of crashed and stalled relays.
 func (h *history) endLeases(ctx context.Context, t *testing.T, conn *pgx.Conn) {
 	t.Helper()
 	for ; ctx.Err() == nil; time.Sleep(time.Duration(rand.IntN(20)) * time.Millisecond) {
@@ -173,29 +171,29 @@ func (h *history) end(token [16]byte) {
 	h.ended = append(h.ended, token)
 }
 
-// relay claims, sends and settles until ctx ends or an order is broken. Of each
-// key it sends a prefix: behind an event that is refused the rest is given back.
+// relay claims, sends and settles until ctx ends or ordering is violated. After a rejected event it releases the
+// later events of the same key.
 func (h *history) relay(ctx context.Context, t *testing.T, store *rows.Store, broken func()) {
 	t.Helper()
-	whole := context.WithoutCancel(ctx) // What was begun is ended.
+	uncanceled := context.WithoutCancel(ctx) // Lets the last round finish.
 	for n := 0; ctx.Err() == nil; n++ {
-		b, err := store.Claim(whole, event.Ask{Rows: 20, Suspects: n%5 == 4, MaxAttempts: 1000})
+		b, err := store.Claim(uncanceled, event.Ask{Rows: 20, Suspects: n%5 == 4, MaxAttempts: 1000})
 		if err != nil {
 			t.Error(err)
 			return
 		}
 		if rand.IntN(40) == 0 {
-			h.end(b.Token) // It dies before it sends: what outlives its lease sends nothing.
+			h.end(b.Token) // Crash before sending.
 			continue
 		}
-		time.Sleep(time.Duration(rand.IntN(4)) * time.Millisecond) // The way to the broker.
-		settlements, back := make([]event.Settlement, len(b.Events)), []int{}
+		time.Sleep(time.Duration(rand.IntN(4)) * time.Millisecond) // Broker latency.
+		settlements, released := make([]event.Settlement, len(b.Events)), []int{}
 		refused := map[string]bool{}
 		var sent []event.Event
 		for i, e := range b.Events {
 			switch key := string(e.Key); {
 			case refused[key]:
-				back = append(back, i)
+				released = append(released, i)
 			case rand.IntN(40) == 0:
 				refused[key] = true
 				settlements[i] = event.Settlement{Action: event.Retry, Delay: time.Duration(rand.IntN(50)) * time.Millisecond}
@@ -210,16 +208,16 @@ func (h *history) relay(ctx context.Context, t *testing.T, store *rows.Store, br
 			return
 		}
 		switch rand.IntN(40) {
-		case 0: // It dies before it settles.
+		case 0: // Crash before settling.
 			h.end(b.Token)
 			continue
-		case 1: // It pauses beyond its lease, and settles then.
+		case 1: // Stall beyond the lease, then settle.
 			h.end(b.Token)
 			time.Sleep(30 * time.Millisecond)
 		}
 		record := []func() error{
-			func() error { _, err := store.Settle(whole, b, settlements); return err },
-			func() error { _, err := store.Release(whole, b, back, event.Outage); return err },
+			func() error { _, err := store.Settle(uncanceled, b, settlements); return err },
+			func() error { _, err := store.Release(uncanceled, b, released, event.Outage); return err },
 		}
 		if rand.IntN(2) == 0 {
 			record[0], record[1] = record[1], record[0]

@@ -11,16 +11,16 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 )
 
-// A lease ends, and a claim finds its rows. Before it has locked them the last write of
-// their owner is committed, which was in time. They are not the claim's any more.
-func TestWhatItsOwnerSettlesMeanwhileIsNotClaimed(t *testing.T) {
+// A claim finds expired rows. Before it locks them, their previous owner commits a write that it made within the
+// lease.
+func TestConcurrentlySettledRowIsNotClaimed(t *testing.T) {
 	writes := []string{
 		"status = 'SENT', lease_until = NULL, sent_at = now()",
 		"status = 'FAILED', lease_until = NULL, failed_at = now()",
 		"status = 'READY', lease_until = NULL, next_attempt_at = now() + interval '1 hour'",
 		"lease_until = now() + interval '1 hour'",
 	}
-	for kind, open := range openings {
+	for kind, open := range orderedLayouts {
 		t.Run(kind, func(t *testing.T) {
 			d := open(t, orders["halting"])
 			for _, write := range writes {
@@ -29,12 +29,12 @@ func TestWhatItsOwnerSettlesMeanwhileIsNotClaimed(t *testing.T) {
 			}
 			require.Len(t, taken(t, d.store(t), event.Ask{Rows: 10}), 2*len(writes))
 			database.Exec(t, d.Owner, "UPDATE outbox SET lease_until = now()")
-			owner, gate := d.Connect(t, database.Owner), d.holdClaims(t)
+			owner, resumeClaims := d.Connect(t, database.Owner), d.holdClaims(t)
 			database.Exec(t, owner, "BEGIN")
 			for i, write := range writes {
 				database.Exec(t, owner, "UPDATE outbox SET "+write+" WHERE id IN ($1, $2)", 2*i+1, 2*i+2)
 			}
-			store := d.patientStore(t)
+			store := d.storeWithLongTimeouts(t)
 			claimed := make(chan event.Batch, 1)
 			go func() {
 				b, err := store.Claim(context.WithoutCancel(t.Context()), event.Ask{Rows: 10})
@@ -43,16 +43,16 @@ func TestWhatItsOwnerSettlesMeanwhileIsNotClaimed(t *testing.T) {
 				}
 				claimed <- b
 			}()
-			require.Eventually(t, func() bool { return isWaiting(t, d.Owner) }, patience, often)
+			require.Eventually(t, func() bool { return hasLockWaiter(t, d.Owner) }, patience, often)
 			database.Exec(t, owner, "COMMIT")
-			gate()
+			resumeClaims()
 			require.Empty(t, (<-claimed).Events)
 			require.Equal(t, 2*len(writes), database.Query[int](t, d.Owner, "SELECT count(*)::int FROM outbox WHERE generation = 1"))
 		})
 	}
 }
 
-// holdClaims makes every claim wait at the first row that it looks at, until open is called.
+// holdClaims blocks every claim at its first row until open is called.
 func (d orderedTable) holdClaims(t *testing.T) (open func()) {
 	t.Helper()
 	database.Exec(t, d.Owner, `CREATE FUNCTION pass() RETURNS boolean LANGUAGE plpgsql AS $$ BEGIN
@@ -66,8 +66,8 @@ func (d orderedTable) holdClaims(t *testing.T) (open func()) {
 	return func() { database.Exec(t, holder, "SELECT pg_advisory_unlock(1)") }
 }
 
-// A collation can take different keys for equal. Each of them keeps its own order all the same.
-func TestKeysThatACollationTakesForEqual(t *testing.T) {
+// A nondeterministic collation treats different keys as equal. Each key must still keep its order.
+func TestOrderingWithCaseInsensitiveCollation(t *testing.T) {
 	d := openOrdered(t, orders["halting"])
 	database.Exec(t, d.Owner, `CREATE COLLATION caseless (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
 		ALTER TABLE outbox ALTER key TYPE text COLLATE caseless`)

@@ -16,7 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/test/effort"
 )
 
-// orderedTable is a Relayfleet table whose stores keep an order.
+// orderedTable is a Relayfleet table whose stores use an ordering mode.
 type orderedTable struct {
 	table
 	order rows.Order
@@ -46,8 +46,8 @@ func openPartitionedOrdered(t *testing.T, o rows.Order) orderedTable {
 	return d
 }
 
-// openings are the tables that an order is kept over.
-var openings = map[string]func(*testing.T, rows.Order) orderedTable{
+// orderedLayouts are the table layouts on which ordering is tested.
+var orderedLayouts = map[string]func(*testing.T, rows.Order) orderedTable{
 	"whole": openOrdered, "partitioned": openPartitionedOrdered, "with indexes on the key itself": openPlainKeys,
 }
 
@@ -66,10 +66,10 @@ func (d orderedTable) store(t testing.TB) *rows.Store {
 	return d.storeOn(t, d.Open(t))
 }
 
-// patientStore's statements take as long as a test may.
-func (d orderedTable) patientStore(t testing.TB) *rows.Store {
+// storeWithLongTimeouts returns a store whose statements do not time out on a busy machine.
+func (d orderedTable) storeWithLongTimeouts(t testing.TB) *rows.Store {
 	t.Helper()
-	return d.storeOn(t, database.Open(t, patient(d.Database)))
+	return d.storeOn(t, database.Open(t, withLongTimeouts(d.Database)))
 }
 
 func (d orderedTable) storeOn(t testing.TB, db *outbox.DB) *rows.Store {
@@ -79,7 +79,7 @@ func (d orderedTable) storeOn(t testing.TB, db *outbox.DB) *rows.Store {
 	return store
 }
 
-func TestStoreThatKeepsAnOrder(t *testing.T) {
+func TestStoreWithOrdering(t *testing.T) {
 	for name, order := range orders {
 		t.Run(name, func(t *testing.T) {
 			openOrdered(t, order).exercise(t)
@@ -90,7 +90,7 @@ func TestStoreThatKeepsAnOrder(t *testing.T) {
 	})
 }
 
-func TestOrderThatCannotBeKept(t *testing.T) {
+func TestOrderingRejectsUnsuitableConfig(t *testing.T) {
 	m := outbox.Relayfleet()
 	_, err := rows.New(nil, rows.Config{Mapping: m, Order: rows.Order{ByKey: true, ByPriority: true}})
 	require.ErrorContains(t, err, "contradicts")
@@ -108,24 +108,23 @@ func TestOrderThatCannotBeKept(t *testing.T) {
 	require.ErrorContains(t, err, "map columns.sequence")
 }
 
-// Numbers that may fall from one insert to the next are no order: of partitions
-// with sequences of their own, or without any, and of sequences in blocks.
-func TestNumbersThatDoNotRiseAreNoOrder(t *testing.T) {
+// Sequence numbers can fall between inserts if they are cached, or if partitions do not share one sequence.
+func TestOrderingRequiresIncreasingSequence(t *testing.T) {
 	for name, test := range map[string]struct{ ddl, refused string }{
 		"an identity":              {"", ""},
-		"an identity in blocks":    {"ALTER TABLE own ALTER no SET CACHE 20", "CACHE 1"},
-		"an identity that falls":   {"ALTER TABLE own ALTER no SET INCREMENT -1 SET MINVALUE -9 SET START 0", "positive INCREMENT"},
+		"a cached identity":        {"ALTER TABLE own ALTER no SET CACHE 20", "CACHE 1"},
+		"a descending identity":    {"ALTER TABLE own ALTER no SET INCREMENT -1 SET MINVALUE -9 SET START 0", "positive INCREMENT"},
 		"a default":                {"ALTER TABLE own ALTER no DROP IDENTITY; CREATE SEQUENCE ids; ALTER TABLE own ALTER no SET DEFAULT nextval('ids')", ""},
 		"a partition with its own": {"CREATE SEQUENCE ids; ALTER TABLE own ALTER no DROP IDENTITY; ALTER TABLE own ALTER no SET DEFAULT nextval('ids'); CREATE SEQUENCE others; ALTER TABLE today ALTER no SET DEFAULT nextval('others')", "over all partitions"},
 		"a default of partitions":  {"ALTER TABLE own ALTER no DROP IDENTITY; CREATE SEQUENCE ids; ALTER TABLE ONLY today ALTER no SET DEFAULT nextval('ids')", "over all partitions"},
-		"the application's":        {"ALTER TABLE own ALTER no DROP IDENTITY", "over all partitions"},
-		"a column beside it":       {`ALTER TABLE own ALTER no DROP IDENTITY; CREATE SEQUENCE ids; ALTER TABLE own ADD seq bigint NOT NULL DEFAULT nextval('ids'); GRANT SELECT ON own TO PUBLIC`, ""},
-		"a column with gaps":       {`ALTER TABLE own ALTER no DROP IDENTITY; CREATE SEQUENCE ids; ALTER TABLE own ADD seq bigint DEFAULT nextval('ids'); GRANT SELECT ON own TO PUBLIC`, "may be NULL"},
+		"set by the application":   {"ALTER TABLE own ALTER no DROP IDENTITY", "over all partitions"},
+		"a separate column":        {`ALTER TABLE own ALTER no DROP IDENTITY; CREATE SEQUENCE ids; ALTER TABLE own ADD seq bigint NOT NULL DEFAULT nextval('ids'); GRANT SELECT ON own TO PUBLIC`, ""},
+		"a nullable column":        {`ALTER TABLE own ALTER no DROP IDENTITY; CREATE SEQUENCE ids; ALTER TABLE own ADD seq bigint DEFAULT nextval('ids'); GRANT SELECT ON own TO PUBLIC`, "may be NULL"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m := mapped("0", "1", "2", "3")
+			m := customMapping("0", "1", "2", "3")
 			m.PartitionKey = "born"
-			d := orderedTable{ownTable(t, partitionedTable, m), rows.Order{ByKey: true}}
+			d := orderedTable{customTable(t, partitionedTable, m), rows.Order{ByKey: true}}
 			database.Exec(t, d.Owner, test.ddl)
 			if strings.Contains(test.ddl, "ADD seq") {
 				d.Mapping.Sequence = "seq"
@@ -143,13 +142,14 @@ func TestNumbersThatDoNotRiseAreNoOrder(t *testing.T) {
 	}
 }
 
-// put inserts an event of a key; due is from now on, in milliseconds.
+// put inserts an event that is due in the given number of milliseconds.
 func (d orderedTable) put(t *testing.T, key any, due int) (id int64) {
 	t.Helper()
 	return database.Query[int64](t, d.Owner, `INSERT INTO outbox (event_id, key, next_attempt_at)
 		VALUES (gen_random_uuid(), $1, clock_timestamp() + $2 * interval '1 ms') RETURNING id`, key, due)
 }
 
+// taken claims a batch and returns its row ids.
 func taken(t *testing.T, store *rows.Store, ask event.Ask) []string {
 	t.Helper()
 	b, err := store.Claim(t.Context(), ask)
@@ -169,16 +169,15 @@ func texts(ids ...int64) []string {
 	return list
 }
 
-// A due time that is later than a younger row's does not change the order, an
-// earlier row that is not due holds the later ones, and rows without a key are
-// held by nobody.
-func TestAClaimTakesPrefixesOfKeys(t *testing.T) {
-	for kind, open := range openings {
-		t.Run(kind, func(t *testing.T) { testAClaimTakesPrefixesOfKeys(t, open) })
+// Due times do not reorder a key. A row that is not due blocks the later rows of its key. Rows without a key are
+// never blocked.
+func TestClaimTakesPrefixesOfKeys(t *testing.T) {
+	for kind, open := range orderedLayouts {
+		t.Run(kind, func(t *testing.T) { testClaimTakesPrefixesOfKeys(t, open) })
 	}
 }
 
-func testAClaimTakesPrefixesOfKeys(t *testing.T, open func(*testing.T, rows.Order) orderedTable) {
+func testClaimTakesPrefixesOfKeys(t *testing.T, open func(*testing.T, rows.Order) orderedTable) {
 	const hour = 3_600_000
 	d := open(t, rows.Order{ByKey: true, Halt: true})
 	a1, a2 := d.put(t, "a", -100), d.put(t, "a", -5000)
@@ -187,7 +186,7 @@ func testAClaimTakesPrefixesOfKeys(t *testing.T, open func(*testing.T, rows.Orde
 	d.put(t, nil, hour)
 	store := d.store(t)
 	require.Equal(t, texts(a1, a2, free), taken(t, store, event.Ask{Rows: 10}))
-	require.Empty(t, taken(t, store, event.Ask{Rows: 10}), "what is in flight holds its key")
+	require.Empty(t, taken(t, store, event.Ask{Rows: 10}), "an event in flight blocks its key")
 	a3 := d.put(t, "a", -1)
 	require.Empty(t, taken(t, store, event.Ask{Rows: 10}))
 	database.Exec(t, d.Owner, "UPDATE outbox SET status = 'SENT', lease_until = NULL WHERE id IN ($1, $2)", a1, a2)
@@ -195,13 +194,13 @@ func testAClaimTakesPrefixesOfKeys(t *testing.T, open func(*testing.T, rows.Orde
 	require.Equal(t, texts(waits, held, a3), taken(t, store, event.Ask{Rows: 10}))
 }
 
-// A claim sees what the one before has taken: it waits for its end, and looks then.
+// A claim takes its snapshot after the previous claim has committed.
 func TestOrderedClaimsWaitForEachOther(t *testing.T) {
 	d := openOrdered(t, rows.Order{ByKey: true})
 	first := d.put(t, "a", -2)
 	d.put(t, "a", -1)
 	database.Exec(t, d.Owner, "BEGIN; "+rows.Raw("lock_ordered"))
-	store := d.patientStore(t)
+	store := d.storeWithLongTimeouts(t)
 	claimed := make(chan error, 1)
 	var batch event.Batch
 	go func() {
@@ -209,8 +208,8 @@ func TestOrderedClaimsWaitForEachOther(t *testing.T) {
 		batch, err = store.Claim(t.Context(), event.Ask{Rows: 10})
 		claimed <- err
 	}()
-	looking := d.Connect(t, database.Owner)
-	require.Eventually(t, func() bool { return len(claimed) > 0 || isWaiting(t, looking) }, patience, often)
+	observer := d.Connect(t, database.Owner)
+	require.Eventually(t, func() bool { return len(claimed) > 0 || hasLockWaiter(t, observer) }, patience, often)
 	require.Empty(t, claimed, "it did not wait")
 	database.Exec(t, d.Owner, "UPDATE outbox SET status = 'INPROGRESS', lease_until = now() + interval '1 hour' WHERE id = $1", first)
 	database.Exec(t, d.Owner, "COMMIT")
@@ -218,15 +217,14 @@ func TestOrderedClaimsWaitForEachOther(t *testing.T) {
 	require.Empty(t, batch.Events)
 }
 
-// The limit cuts by order: what is taken of a key is always its beginning, also
-// when the oldest due row is not its first.
-func TestALimitLeavesPrefixes(t *testing.T) {
-	for kind, open := range openings {
-		t.Run(kind, func(t *testing.T) { testALimitLeavesPrefixes(t, open) })
+// A claim takes the first rows of a key, even if a later row has been due for longer.
+func TestClaimLimitKeepsPrefixes(t *testing.T) {
+	for kind, open := range orderedLayouts {
+		t.Run(kind, func(t *testing.T) { testClaimLimitKeepsPrefixes(t, open) })
 	}
 }
 
-func testALimitLeavesPrefixes(t *testing.T, open func(*testing.T, rows.Order) orderedTable) {
+func testClaimLimitKeepsPrefixes(t *testing.T, open func(*testing.T, rows.Order) orderedTable) {
 	d := open(t, rows.Order{ByKey: true})
 	first, second, third := d.put(t, "a", -1), d.put(t, "a", -2), d.put(t, "a", -9000)
 	require.Equal(t, texts(first), taken(t, d.store(t), event.Ask{Rows: 1}))
@@ -234,7 +232,7 @@ func testALimitLeavesPrefixes(t *testing.T, open func(*testing.T, rows.Order) or
 	require.Equal(t, texts(second, third), taken(t, d.store(t), event.Ask{Rows: 2}))
 }
 
-func TestAFailedEventHaltsItsKeyOrIsSkipped(t *testing.T) {
+func TestFailedEventHaltsItsKeyOrIsSkipped(t *testing.T) {
 	for halt, want := range map[bool]struct{ before, after int }{true: {0, 2}, false: {1, 1}} {
 		d := openOrdered(t, rows.Order{ByKey: true, Halt: halt})
 		failed := d.put(t, "a", -2)
@@ -246,14 +244,13 @@ func TestAFailedEventHaltsItsKeyOrIsSkipped(t *testing.T) {
 	}
 }
 
-// A row locked by others ends its key's prefix: nothing behind it is taken.
-func TestALockedRowEndsItsPrefix(t *testing.T) {
-	for kind, open := range openings {
-		t.Run(kind, func(t *testing.T) { testALockedRowEndsItsPrefix(t, open) })
+func TestLockedRowBlocksLaterRowsOfItsKey(t *testing.T) {
+	for kind, open := range orderedLayouts {
+		t.Run(kind, func(t *testing.T) { testLockedRowBlocksLaterRowsOfItsKey(t, open) })
 	}
 }
 
-func testALockedRowEndsItsPrefix(t *testing.T, open func(*testing.T, rows.Order) orderedTable) {
+func testLockedRowBlocksLaterRowsOfItsKey(t *testing.T, open func(*testing.T, rows.Order) orderedTable) {
 	d := open(t, rows.Order{ByKey: true})
 	first, locked, behind := d.put(t, "a", -3), d.put(t, "a", -2), d.put(t, "a", -1)
 	holder := d.Connect(t, database.Owner)
@@ -267,8 +264,7 @@ func testALockedRowEndsItsPrefix(t *testing.T, open func(*testing.T, rows.Order)
 	require.NoError(t, tx.Rollback(t.Context()))
 }
 
-// What is locked is one row, not every row of its id.
-func TestALockedRowIsKnownByItsPartitionToo(t *testing.T) {
+func TestLockedRowDoesNotBlockSameIDInOtherPartition(t *testing.T) {
 	d := openPartitionedOrdered(t, rows.Order{ByKey: true})
 	database.Exec(t, d.Owner, `INSERT INTO outbox (id, event_id, key, next_attempt_at) SELECT id, gen_random_uuid(), key, now() - interval '1 s'
 		FROM (VALUES (1, 'a'), (1, 'b'), (2, 'b')) AS v (id, key); SELECT setval('ids', 2)`)
@@ -280,8 +276,7 @@ func TestALockedRowIsKnownByItsPartitionToo(t *testing.T) {
 	require.NoError(t, tx.Rollback(t.Context()))
 }
 
-// A FAILED event holds the suspects of its key as it holds all others.
-func TestAFailedEventHaltsTheSuspectsOfItsKey(t *testing.T) {
+func TestFailedEventBlocksSuspectedPoisonOfItsKey(t *testing.T) {
 	for halt, want := range map[bool]int{true: 0, false: 1} {
 		d := openOrdered(t, rows.Order{ByKey: true, Halt: halt})
 		first := d.put(t, "a", -2)
@@ -295,14 +290,14 @@ func TestAFailedEventHaltsTheSuspectsOfItsKey(t *testing.T) {
 	}
 }
 
-// Suspects hold their key, and only the first of a key is claimed as one.
-func TestSuspectsKeepTheOrder(t *testing.T) {
-	for kind, open := range openings {
-		t.Run(kind, func(t *testing.T) { testSuspectsKeepTheOrder(t, open) })
+// Only the first event of a key can be claimed as suspected poison.
+func TestSuspectedPoisonKeepsOrdering(t *testing.T) {
+	for kind, open := range orderedLayouts {
+		t.Run(kind, func(t *testing.T) { testSuspectedPoisonKeepsOrdering(t, open) })
 	}
 }
 
-func testSuspectsKeepTheOrder(t *testing.T, open func(*testing.T, rows.Order) orderedTable) {
+func testSuspectedPoisonKeepsOrdering(t *testing.T, open func(*testing.T, rows.Order) orderedTable) {
 	d := open(t, rows.Order{ByKey: true})
 	store := d.store(t)
 	first, second := d.put(t, "a", -2), d.put(t, "a", -1)
@@ -311,15 +306,13 @@ func testSuspectsKeepTheOrder(t *testing.T, open func(*testing.T, rows.Order) or
 		database.Exec(t, d.Owner, "UPDATE outbox SET lease_until = clock_timestamp() WHERE status = 'INPROGRESS'")
 	}
 	d.put(t, "a", -1)
-	require.Empty(t, taken(t, store, event.Ask{Rows: 10}), "a suspect holds what comes after it")
+	require.Empty(t, taken(t, store, event.Ask{Rows: 10}), "a suspected poison event blocks the later events of its key")
 	require.Equal(t, texts(first), taken(t, store, event.Ask{Rows: 10, Suspects: true, MaxAttempts: 10}))
 	require.Empty(t, taken(t, store, event.Ask{Rows: 10, Suspects: true, MaxAttempts: 10}))
 }
 
-// A row that nobody will ever take, because it has no lease or no due time, holds
-// its key, and is not taken along with it.
-func TestARowWithoutATimeHoldsItsKey(t *testing.T) {
-	for kind, open := range openings {
+func TestRowWithoutLeaseOrDueTimeBlocksItsKey(t *testing.T) {
+	for kind, open := range orderedLayouts {
 		for what, change := range map[string]string{
 			"lease": "status = 'INPROGRESS', lease_until = NULL", "due time": "next_attempt_at = NULL",
 		} {
@@ -335,8 +328,7 @@ func TestARowWithoutATimeHoldsItsKey(t *testing.T) {
 	}
 }
 
-// The larger priority first, and a share for those that have waited longest.
-func TestPriorityAndItsShareForTheOldest(t *testing.T) {
+func TestPriorityReservesShareForOldestEvents(t *testing.T) {
 	d := openOrdered(t, rows.Order{ByPriority: true, OldestPercent: 20})
 	old := d.put(t, "old", -60_000)
 	urgent := make([]int64, 20)
@@ -347,27 +339,24 @@ func TestPriorityAndItsShareForTheOldest(t *testing.T) {
 	usual := d.put(t, "usual", -500)
 	got := taken(t, d.store(t), event.Ask{Rows: 10})
 	require.Len(t, got, 10)
-	require.Equal(t, fmt.Sprint(old), got[9], "last of the claim, but of it")
+	require.Equal(t, fmt.Sprint(old), got[9], "the oldest event is included, in last place")
 	require.Equal(t, texts(urgent[:9]...), got[:9])
 	require.NotContains(t, got, fmt.Sprint(usual))
 }
 
-// A claim that was slow once does not let urgent events wait behind a backlog.
-func TestPriorityOutlivesASlowClaim(t *testing.T) {
+func TestPriorityStillAppliesAfterSlowClaim(t *testing.T) {
 	d := openOrdered(t, orders["priority"])
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id, next_attempt_at) SELECT gen_random_uuid(), now() - interval '1 hour' FROM generate_series(1, 100)")
-	store := d.patientStore(t)
+	store := d.storeWithLongTimeouts(t)
 	require.Len(t, claim(t, store, 10).Events, 10)
 	store.SweepsAreDear()
 	urgent := database.Query[int64](t, d.Owner, "INSERT INTO outbox (event_id, priority) VALUES (gen_random_uuid(), 9) RETURNING id")
 	require.Contains(t, taken(t, store, event.Ask{Rows: 10}), texts(urgent)[0])
 }
 
-// Constant urgent load that the relay cannot keep up with delays an old event
-// by no more than the share allows: each claim takes its part of the oldest
-// rows, so an event waits for at most (rows due before it) / (share of a claim)
-// claims, however much comes after it.
-func TestAnOldEventIsDelayedByABoundedNumberOfClaims(t *testing.T) {
+// Under constant high-priority overload, an event waits for at most (rows due before it) / (rows per claim reserved
+// for the oldest) claims.
+func TestPriorityDoesNotStarveOldEvents(t *testing.T) {
 	const before, batch, percent = 100, 20, 10
 	d := openOrdered(t, rows.Order{ByPriority: true, OldestPercent: percent})
 	store := d.store(t)
@@ -390,9 +379,8 @@ func TestAnOldEventIsDelayedByABoundedNumberOfClaims(t *testing.T) {
 	}
 }
 
-// The rows that complete a claim are looked up by key, however large the table is
-// and was when the plan was made.
-func TestAClaimIsCompletedByLookingUpItsKeys(t *testing.T) {
+// The plan must use the key index at every table size.
+func TestOrderedClaimFindsEarlierRowsByIndex(t *testing.T) {
 	const oneKey = 20_000 // That many rows wait, all of one key.
 	for _, size := range []int{0, 100, 3000, effort.Pick(40_000, 200_000), oneKey} {
 		d := openOrdered(t, rows.Order{ByKey: true})
@@ -418,11 +406,9 @@ func TestAClaimIsCompletedByLookingUpItsKeys(t *testing.T) {
 	}
 }
 
-// However many rows wait for one of their key, and however many keys have such a
-// row, the others are found behind them, and each key keeps its order.
-func TestWhatWaitsForItsKeyHoldsUpNobodyElse(t *testing.T) {
+func TestBlockedKeysDoNotBlockOtherKeys(t *testing.T) {
 	const limit, window = 10, 500 // See rows.window.
-	for kind, open := range openings {
+	for kind, open := range orderedLayouts {
 		t.Run(kind, func(t *testing.T) {
 			d := open(t, orders["halting"])
 			put := func(from, to, each int, more string) {
@@ -439,7 +425,7 @@ func TestWhatWaitsForItsKeyHoldsUpNobodyElse(t *testing.T) {
 			put(4*window+1, 4*window+5, 7, "")
 			store, last, got := d.store(t), map[string]int64{}, 0
 			for claims := 0; got < 5*7; claims++ {
-				require.Less(t, claims, 5*4, "twice as often as it takes to come by every key and to take them")
+				require.Less(t, claims, 5*4, "twice the claims needed to visit every key and take the rows")
 				b := claim(t, store, limit)
 				settlements := make([]event.Settlement, len(b.Events))
 				for i, e := range b.Events {
@@ -456,8 +442,7 @@ func TestWhatWaitsForItsKeyHoldsUpNobodyElse(t *testing.T) {
 	}
 }
 
-// A claim by key does not read what has FAILED, nor what is due later.
-func TestAClaimByKeyCostsWhatItTakes(t *testing.T) {
+func TestOrderedClaimDoesNotReadFailedOrFutureRows(t *testing.T) {
 	const many, limit = 20_000, 50
 	d := openOrdered(t, orders["halting"])
 	database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, key, status, failed_at, next_attempt_at)
@@ -469,7 +454,7 @@ func TestAClaimByKeyCostsWhatItTakes(t *testing.T) {
 	for range 5 {
 		require.Len(t, claim(t, store, limit).Events, limit)
 	}
-	store.Close() // A session hands its statistics in when it ends.
+	store.Close() // Sessions flush their statistics when they end.
 	read := `SELECT sum(idx_tup_read)::bigint FROM pg_stat_user_indexes WHERE relname = 'outbox'`
 	require.Eventually(t, func() bool { return database.Query[int64](t, d.Owner, read) >= 5*limit }, patience, 10*time.Millisecond)
 	require.Less(t, database.Query[int64](t, d.Owner, read), int64(many/2))

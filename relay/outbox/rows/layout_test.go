@@ -53,7 +53,7 @@ func TestRowsOfChildTablesAreLeftAlone(t *testing.T) {
 	}
 }
 
-func TestChildTablesArePartitionsIfTheMappingSaysSo(t *testing.T) {
+func TestChildTablesArePartitionsWithPartitionKey(t *testing.T) {
 	d := database.New(t)
 	d.Mapping.PartitionKey = "created_at"
 	database.Exec(t, d.Owner, "CREATE TABLE today () INHERITS (outbox); INSERT INTO today (id, event_id) VALUES (1, gen_random_uuid())")
@@ -61,7 +61,7 @@ func TestChildTablesArePartitionsIfTheMappingSaysSo(t *testing.T) {
 	require.Equal(t, 1, publish(t, store, claim(t, store, 10)))
 }
 
-func TestStoreOfATableWithNestedDomains(t *testing.T) {
+func TestStoreWithNestedDomains(t *testing.T) {
 	d := orderedTable{open(t, "Relayfleet", plainTable), orders["halting"]}
 	database.Exec(t, d.Owner, `CREATE TYPE "State" AS ENUM ('READY', 'INPROGRESS', 'SENT', 'FAILED');
 		CREATE DOMAIN stage AS "State"; CREATE DOMAIN progress AS stage;

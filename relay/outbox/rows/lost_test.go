@@ -14,14 +14,13 @@ import (
 )
 
 const (
-	// patience is how long a condition may take on a busy machine, often how soon it
-	// is looked at again.
+	// patience and often are the timeout and the polling interval for awaited conditions.
 	patience = 30 * time.Second
 	often    = 10 * time.Millisecond
 )
 
-// A claim whose answer is lost has happened. It costs no attempt and no lease.
-func TestClaimWhoseAnswerIsLost(t *testing.T) {
+// The claim has committed. Recovering it costs no attempt and does not wait for the lease.
+func TestClaimWithLostResponseIsRecovered(t *testing.T) {
 	direct := database.New(t)
 	d := direct
 	d.URIFile = filepath.Join(t.TempDir(), "uri")
@@ -70,11 +69,10 @@ func withPublicClaimColumns(t *testing.T) database.Database {
 	return d
 }
 
-// Rows whose content cannot be read after the claim are given back as well.
-func TestClaimWhoseRowsCannotBeRead(t *testing.T) {
+func TestClaimIsReleasedWhenReadFails(t *testing.T) {
 	d := withPublicClaimColumns(t)
 	store := newStore(t, d)
-	require.Empty(t, claim(t, store, 10).Events, "the table could be read when it was looked at")
+	require.Empty(t, claim(t, store, 10).Events, "the table is readable at first")
 	database.Exec(t, d.Connect(t, "postgres"), "REVOKE pg_read_all_data FROM "+d.Role)
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) VALUES (gen_random_uuid())")
 	for range 3 {
@@ -88,20 +86,19 @@ func TestClaimWhoseRowsCannotBeRead(t *testing.T) {
 	require.Greater(t, batch.Events[0].Generation, int64(1), "it had been claimed")
 }
 
-// A lost claim of suspects is given back, and no suspect that another relay holds.
-func TestALostClaimOfSuspectsLeavesThoseOfOthersAlone(t *testing.T) {
+func TestLostPoisonClaimReleasesOnlyItsOwnRows(t *testing.T) {
 	d := withPublicClaimColumns(t)
 	store, others := newStore(t, d), newStore(t, d)
-	require.Empty(t, claim(t, store, 10).Events, "the table could be read when it was looked at")
+	require.Empty(t, claim(t, store, 10).Events, "the table is readable at first")
 	database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, status, attempts, generation, claim_token, lease_until)
 		SELECT gen_random_uuid(), 'INPROGRESS', 2, 2, gen_random_uuid(), now() - interval '1 s' FROM generate_series(1, 2)`)
-	suspects := event.Ask{Rows: 2, Suspects: true, MaxAttempts: 10}
-	theirs, err := others.Claim(t.Context(), suspects)
+	suspectedPoison := event.Ask{Rows: 2, Suspects: true, MaxAttempts: 10}
+	theirs, err := others.Claim(t.Context(), suspectedPoison)
 	require.NoError(t, err)
 	require.Len(t, theirs.Events, 1)
 
 	database.Exec(t, d.Connect(t, "postgres"), "REVOKE pg_read_all_data FROM "+d.Role)
-	_, err = store.Claim(t.Context(), suspects)
+	_, err = store.Claim(t.Context(), suspectedPoison)
 	require.Equal(t, outbox.PermissionDenied, outbox.Classify(err).Code)
 	database.Exec(t, d.Connect(t, "postgres"), "GRANT pg_read_all_data TO "+d.Role)
 	ours := claim(t, store, 10)
@@ -112,7 +109,7 @@ func TestALostClaimOfSuspectsLeavesThoseOfOthersAlone(t *testing.T) {
 	require.Equal(t, event.Settled{Sent: 1}, settled)
 }
 
-// A claim that the server has undone is not looked for, and nothing is held.
+// The server rolls the claim back, so there is nothing to recover.
 func TestClaimThatTimesOutHoldsNothing(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Owner, `CREATE FUNCTION wait() RETURNS trigger LANGUAGE plpgsql AS

@@ -11,9 +11,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// A table may allow NULL where the presets do not. A row without a count is
-// counted from the claim on; one without a status or a due time is nobody's. None
-// of them keeps the others.
+// A user's table may allow NULL where the presets do not. A NULL counter counts as 0. Relays ignore a row without a
+// status or due time. Neither blocks other rows.
 func TestRowsWithNULLs(t *testing.T) {
 	for column, claimed := range map[string]bool{
 		"generation": true, "attempts": true, "created_at": true, "headers": true, "key": true, "status": false, "next_attempt_at": false,
@@ -47,7 +46,7 @@ func TestRowsWithNULLs(t *testing.T) {
 	}
 }
 
-func TestARowWithoutAPriorityIsClaimed(t *testing.T) {
+func TestRowWithoutPriorityIsClaimed(t *testing.T) {
 	d := openOrdered(t, rows.Order{ByPriority: true, OldestPercent: 10})
 	database.Exec(t, d.Owner, "ALTER TABLE outbox ALTER priority DROP NOT NULL")
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id, priority) VALUES (gen_random_uuid(), 1), (gen_random_uuid(), NULL)")

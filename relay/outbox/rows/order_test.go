@@ -13,9 +13,8 @@ import (
 	"github.com/relayfleet/relayfleet/test/effort"
 )
 
-// Statements over the same rows lock them in the order of their keys, in
-// whatever order a batch has its events.
-func TestOverlapsInAnyOrderDoNotDeadlock(t *testing.T) {
+// Statements lock rows in primary key order, regardless of the order in the batch.
+func TestOverlappingRenewalsDoNotDeadlock(t *testing.T) {
 	events, rounds := 2000, effort.Pick[int64](10, 30)
 	d := database.New(t)
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) SELECT gen_random_uuid() FROM generate_series(1, $1::int)", events)
@@ -39,7 +38,7 @@ func TestOverlapsInAnyOrderDoNotDeadlock(t *testing.T) {
 		})
 	}
 	done.Wait()
-	// The sessions report what they have counted when they end.
+	// Sessions flush their statistics when they end.
 	store.Close()
 	require.Eventually(t, func() bool {
 		return database.Query[int64](t, d.Owner, "SELECT xact_commit FROM pg_stat_database WHERE datname = current_database()") > 2*rounds

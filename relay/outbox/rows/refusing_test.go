@@ -14,9 +14,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// docs/guides/tables.md: varchar is as good as text. One suspect that is given up must not hold up the others because its
-// reason has no room.
-func TestAShortColumnForErrorsHoldsUpNoSuspect(t *testing.T) {
+// The reason for abandoning a poison event is longer than this last_error column.
+func TestShortErrorColumnDoesNotBlockPoisonClaims(t *testing.T) {
 	d := openOrdered(t, rows.Order{})
 	database.Exec(t, d.Owner, "ALTER TABLE outbox ALTER last_error TYPE varchar(100)")
 	poison, other := d.put(t, nil, -2000), d.put(t, nil, -1000)
@@ -30,8 +29,8 @@ func TestAShortColumnForErrorsHoldsUpNoSuspect(t *testing.T) {
 	require.Len(t, b.Events, 1)
 }
 
-// An event that has been refused for months must not end all publication.
-func TestAttemptsThatNoColumnHoldsStopNobody(t *testing.T) {
+// An event that is rejected for months can reach the maximum of a smallint.
+func TestAttemptsOverflowDoesNotBlockClaims(t *testing.T) {
 	d := openOrdered(t, rows.Order{})
 	database.Exec(t, d.Owner, "ALTER TABLE outbox ALTER attempts TYPE smallint")
 	refused, other := d.put(t, nil, -2000), d.put(t, nil, -1000)
@@ -39,14 +38,13 @@ func TestAttemptsThatNoColumnHoldsStopNobody(t *testing.T) {
 	require.Equal(t, texts(refused, other), taken(t, d.store(t), event.Ask{Rows: 10}))
 }
 
-// A row that nobody can update, here because a constraint came later than it, must not end all publication.
-func TestARowThatCannotBeUpdatedStopsNobody(t *testing.T) {
+func TestRowThatRejectsUpdatesDoesNotBlockOthers(t *testing.T) {
 	const trigger = `CREATE FUNCTION look() RETURNS trigger LANGUAGE plpgsql AS $$ DECLARE n int; BEGIN %s; RETURN NEW; END $$;
 		CREATE TRIGGER look BEFORE UPDATE ON outbox FOR EACH ROW EXECUTE FUNCTION look()`
 	for name, refusal := range map[string]string{
-		"by a constraint":              "ALTER TABLE outbox ADD CHECK (octet_length(payload) < 10) NOT VALID",
-		"by a trigger that misses one": fmt.Sprintf(trigger, "SELECT 1 INTO STRICT n WHERE octet_length(NEW.payload) > 10 IS NOT TRUE"),
-		"by a trigger's own code":      fmt.Sprintf(trigger, "IF octet_length(NEW.payload) > 10 THEN RAISE 'too large' USING ERRCODE = '45000'; END IF"),
+		"by a constraint":             "ALTER TABLE outbox ADD CHECK (octet_length(payload) < 10) NOT VALID",
+		"by a trigger's failed query": fmt.Sprintf(trigger, "SELECT 1 INTO STRICT n WHERE octet_length(NEW.payload) > 10 IS NOT TRUE"),
+		"by a custom error code":      fmt.Sprintf(trigger, "IF octet_length(NEW.payload) > 10 THEN RAISE 'too large' USING ERRCODE = '45000'; END IF"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := openOrdered(t, rows.Order{})
@@ -66,9 +64,8 @@ func TestARowThatCannotBeUpdatedStopsNobody(t *testing.T) {
 	}
 }
 
-// What the server cannot say in UTF-8 is found among others, comes alone from then on, and
-// ends as FAILED; the others are published.
-func TestARowThatCannotBeReadFailsAlone(t *testing.T) {
+// The server cannot convert this row to UTF-8, which fails the read of every batch that contains it.
+func TestUnreadableRowFailsAlone(t *testing.T) {
 	d := open(t, "Relayfleet", outbox.Table{Schema: "public", Name: "outbox"})
 	super, err := database.Server.Connect(t.Context(), d.Name)
 	require.NoError(t, err)

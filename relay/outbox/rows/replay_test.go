@@ -29,16 +29,16 @@ func forEachTable(t *testing.T, test func(*testing.T, table)) {
 		})
 	}
 	t.Run("partitioned", func(t *testing.T) {
-		m := mapped("0", "1", "2", "3")
+		m := customMapping("0", "1", "2", "3")
 		m.PartitionKey = "born"
-		test(t, ownTable(t, partitionedTable, m))
+		test(t, customTable(t, partitionedTable, m))
 	})
 }
 
-// replayBefore is a replay of all that has failed until the given time from now.
+// replayBefore selects all events that failed before now + fromNow.
 func replayBefore(fromNow time.Duration) rows.Replay {
 	return rows.Replay{
-		Selection: rows.Selection{Before: time.Now().Add(fromNow)}, Request: []byte("a request"), Reason: "mended", RequestedBy: "somebody",
+		Selection: rows.Selection{Before: time.Now().Add(fromNow)}, Request: []byte("a request"), Reason: "fixed", RequestedBy: "alice",
 	}
 }
 
@@ -59,7 +59,7 @@ func testReplay(t *testing.T, d table) {
 	}
 	_, err := store.Settle(t.Context(), batch, settlements)
 	require.NoError(t, err)
-	others := looks(t, d, ids[1:])
+	others := rowTexts(t, d, ids[1:])
 
 	replayed, err := store.Replay(t.Context(), replayBefore(-time.Hour), keys)
 	require.NoError(t, err)
@@ -71,26 +71,26 @@ func testReplay(t *testing.T, d table) {
 	require.Equal(t, outboxtest.Ready, row.Status)
 	require.Zero(t, row.Attempts)
 	if d.Mapping.Generation != "" {
-		require.Equal(t, int64(2), row.Generation, "as the relay that failed it must not take it for a row that it has released")
+		require.Equal(t, int64(2), row.Generation, "the relay that failed the row must not mistake it for one that it released")
 	}
-	require.Equal(t, others, looks(t, d, ids[1:]))
-	require.Equal(t, ids[0]+" refused: mended, somebody", database.Query[string](t, d.Owner,
+	require.Equal(t, others, rowTexts(t, d, ids[1:]))
+	require.Equal(t, ids[0]+" refused: fixed, alice", database.Query[string](t, d.Owner,
 		"SELECT event || ' ' || previous_error || ': ' || reason || ', ' || requested_by FROM relayfleet_replay WHERE outbox = $1::text::regclass", d.Table.SQL()))
 
 	replayed, err = store.Replay(t.Context(), replayBefore(time.Hour), keys)
 	require.NoError(t, err)
-	require.Empty(t, replayed, "it was done")
+	require.Empty(t, replayed, "already replayed")
 	settled, err := store.Settle(t.Context(), batch, settlements)
 	require.NoError(t, err)
-	require.Zero(t, settled.Failed, "who failed it does not own it any more")
+	require.Zero(t, settled.Failed, "the relay that failed the row no longer owns it")
 	require.Equal(t, row.All, d.Look(t, ids[0]).All)
-	// It is not below the watermark of a relay that has seen nothing due for a while.
+	// The replayed row is above the watermark.
 	again := claim(t, store, 5)
 	require.Len(t, again.Events, 2)
 	require.Contains(t, []string{again.Events[0].ID, again.Events[1].ID}, ids[0])
 	require.Equal(t, 1, d.Look(t, ids[0]).Attempts)
 
-	// It fails once more, even before the time of the selection: the same request has done it, another one may.
+	// The event fails again within the selection. Only a different request may replay it again.
 	of := slices.IndexFunc(again.Events, func(e event.Event) bool { return e.ID == ids[0] })
 	settlements = slices.Repeat([]event.Settlement{{Action: event.Leave}}, 2)
 	settlements[of] = event.Settlement{Action: event.Fail, Reason: "refused again"}
@@ -109,11 +109,10 @@ func testReplay(t *testing.T, d table) {
 	require.Equal(t, keys[:1], replayed)
 }
 
-// Relays that have seen nothing due for a while do not look at where the event stood
-// when it failed.
-func TestAReplayedEventIsAboveAllWatermarks(t *testing.T) {
+// Idle relays have raised their watermarks past the event's original due time.
+func TestReplayedEventIsAboveAllWatermarks(t *testing.T) {
 	d := open(t, "Relayfleet", outbox.Table{Schema: "public", Name: "outbox"})
-	store, keys := failedTable(t, d, "refused")
+	store, keys := insertFailed(t, d, "refused")
 	database.Exec(t, d.Owner, "UPDATE outbox SET next_attempt_at = now() - interval '1 hour'")
 	other := newStore(t, d.Database)
 	require.Empty(t, claim(t, other, 1).Events)
@@ -123,8 +122,8 @@ func TestAReplayedEventIsAboveAllWatermarks(t *testing.T) {
 	require.Len(t, claim(t, other, 1).Events, 1)
 }
 
-// failedTable has n FAILED rows, the oldest first, with the error that is given to each.
-func failedTable(t *testing.T, d table, reasons ...string) (store *rows.Store, keys []rows.Key) {
+// insertFailed adds one FAILED row per reason, oldest first.
+func insertFailed(t *testing.T, d table, reasons ...string) (store *rows.Store, keys []rows.Key) {
 	t.Helper()
 	store = newStore(t, d.Database)
 	ids := d.Insert(t, len(reasons))
@@ -136,12 +135,12 @@ func failedTable(t *testing.T, d table, reasons ...string) (store *rows.Store, k
 	return store, d.keys(t, ids)
 }
 
-func TestWhatASelectionSelects(t *testing.T) {
+func TestReplaySelection(t *testing.T) {
 	forEachTable(t, func(t *testing.T, d table) {
 		if d.Mapping.Failed == "" {
 			return
 		}
-		store, keys := failedTable(t, d, `100% too large`, `a\b`, `too large`, `unknown`)
+		store, keys := insertFailed(t, d, `100% too large`, `a\b`, `too large`, `unknown`)
 		sent := d.Insert(t, 1)
 		batch := claim(t, store, 1)
 		_, err := store.Settle(t.Context(), batch, []event.Settlement{{Action: event.Sent}})
@@ -152,17 +151,17 @@ func TestWhatASelectionSelects(t *testing.T) {
 			change func(*rows.Selection)
 			want   []rows.Key
 		}{
-			"everything":          {func(*rows.Selection) {}, keys},
-			"ids":                 {func(s *rows.Selection) { s.IDs = []string{keys[2].ID, keys[0].ID, "7777777"} }, []rows.Key{keys[0], keys[2]}},
-			"what can be no id":   {func(s *rows.Selection) { s.IDs = []string{"", "' OR true", "99999999999999999999", "-"} }, nil},
-			"keys":                {func(s *rows.Selection) { s.Keys = []string{ofSecond, "another"} }, keys[1:2]},
-			"an error":            {func(s *rows.Selection) { s.ErrorPattern = "%too large" }, []rows.Key{keys[0], keys[2]}},
-			"one character":       {func(s *rows.Selection) { s.ErrorPattern = "unknow_" }, keys[3:]},
-			"a backslash":         {func(s *rows.Selection) { s.ErrorPattern = `a\b` }, keys[1:2]},
-			"a backslash at last": {func(s *rows.Selection) { s.ErrorPattern = `a\` }, nil},
-			"all of it":           {func(s *rows.Selection) { s.ErrorPattern, s.IDs = "%large", []string{keys[2].ID} }, keys[2:3]},
-			"republish":           {func(s *rows.Selection) { s.Republish = true }, published},
-			"earlier":             {func(s *rows.Selection) { s.Before = time.Now().Add(-time.Hour) }, nil},
+			"everything":         {func(*rows.Selection) {}, keys},
+			"ids":                {func(s *rows.Selection) { s.IDs = []string{keys[2].ID, keys[0].ID, "7777777"} }, []rows.Key{keys[0], keys[2]}},
+			"invalid ids":        {func(s *rows.Selection) { s.IDs = []string{"", "' OR true", "99999999999999999999", "-"} }, nil},
+			"keys":               {func(s *rows.Selection) { s.Keys = []string{ofSecond, "another"} }, keys[1:2]},
+			"an error":           {func(s *rows.Selection) { s.ErrorPattern = "%too large" }, []rows.Key{keys[0], keys[2]}},
+			"one character":      {func(s *rows.Selection) { s.ErrorPattern = "unknow_" }, keys[3:]},
+			"a backslash":        {func(s *rows.Selection) { s.ErrorPattern = `a\b` }, keys[1:2]},
+			"trailing backslash": {func(s *rows.Selection) { s.ErrorPattern = `a\` }, nil},
+			"combined filters":   {func(s *rows.Selection) { s.ErrorPattern, s.IDs = "%large", []string{keys[2].ID} }, keys[2:3]},
+			"republish":          {func(s *rows.Selection) { s.Republish = true }, published},
+			"earlier":            {func(s *rows.Selection) { s.Before = time.Now().Add(-time.Hour) }, nil},
 		} {
 			r := replayBefore(time.Minute)
 			test.change(&r.Selection)
@@ -188,14 +187,13 @@ func TestWhatASelectionSelects(t *testing.T) {
 	})
 }
 
-// SENT rows are published once more only by a replay that says so, and claimed ones
-// by none.
-func TestOnlyARepublishTakesPublishedRows(t *testing.T) {
+// No replay changes a claimed row.
+func TestOnlyRepublishReplaysSentRows(t *testing.T) {
 	forEachTable(t, func(t *testing.T, d table) {
 		if d.Mapping.Failed == "" {
 			return
 		}
-		store, keys := failedTable(t, d, "refused")
+		store, keys := insertFailed(t, d, "refused")
 		sent, held := d.Insert(t, 1), ""
 		batch := claim(t, store, 1)
 		_, err := store.Settle(t.Context(), batch, []event.Settlement{{Action: event.Sent}})
@@ -217,12 +215,11 @@ func TestOnlyARepublishTakesPublishedRows(t *testing.T) {
 	})
 }
 
-// Several runs of one replay at once, as of a pod on a lost node and its successor, do
-// each row once, also where rows can fail again before the time of the selection.
-func TestRunsOfOneReplayDoEachRowOnce(t *testing.T) {
+// A pod on a lost node and its replacement can run the same replay at once, while rows fail again.
+func TestConcurrentRunsReplayEachRowOnce(t *testing.T) {
 	d := open(t, "Relayfleet", outbox.Table{Schema: "public", Name: "outbox"})
 	database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, status, failed_at) SELECT gen_random_uuid(), 'FAILED', now() - n * interval '1 ms' FROM generate_series(1, 2000) AS n`)
-	// What a relay would do, at once and in the same transaction: the row is FAILED again.
+	// The trigger stands in for a relay that fails each replayed row immediately.
 	database.Exec(t, d.Owner, `CREATE TABLE replays (event uuid);
 		GRANT INSERT ON replays TO PUBLIC;
 		CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS $$
@@ -250,7 +247,7 @@ func TestRunsOfOneReplayDoEachRowOnce(t *testing.T) {
 	require.EqualValues(t, 2000, done)
 }
 
-func TestAReplayThatCannotBegin(t *testing.T) {
+func TestReplayPreconditions(t *testing.T) {
 	d := open(t, "Relayfleet", outbox.Table{Schema: "public", Name: "outbox"})
 	store := newStore(t, d.Database)
 	_, err := store.Begin(t.Context(), replayBefore(time.Hour))
@@ -264,12 +261,10 @@ func TestAReplayThatCannotBegin(t *testing.T) {
 	require.Equal(t, outbox.AuditTableMissing, outbox.Classify(err).Code)
 	require.ErrorContains(t, err, "relayfleet schema apply")
 	_, err = store.List(t.Context(), replayBefore(0).Selection, 1, false)
-	require.NoError(t, err, "to look needs no record")
+	require.NoError(t, err, "listing needs no audit table")
 }
 
-// Two rows of one event, and one without an identity, hold up no replay and are all
-// done, whether they are in one batch or not.
-func TestAReplayOfRowsWithoutAnIdentityOfTheirOwn(t *testing.T) {
+func TestReplayWithDuplicateOrMissingEventIDs(t *testing.T) {
 	d := open(t, "Relayfleet", outbox.Table{Schema: "public", Name: "outbox"})
 	database.Exec(t, d.Owner, `ALTER TABLE outbox ALTER event_id DROP NOT NULL;
 		INSERT INTO outbox (event_id, status, failed_at)
@@ -290,9 +285,8 @@ func TestAReplayOfRowsWithoutAnIdentityOfTheirOwn(t *testing.T) {
 	require.Zero(t, database.Query[int](t, d.Owner, "SELECT count(*)::int FROM outbox WHERE status = 'FAILED'"))
 }
 
-// A table without our constraints can have FAILED rows that do not say since when. They
-// are counted as FAILED, so they have to be found and repaired too.
-func TestAFailedRowWithoutATimeIsFoundAndReplayed(t *testing.T) {
+// Without the preset's constraints, failed_at can be NULL. The backlog counts such rows, so a replay must find them.
+func TestFailedRowWithoutTimestampIsReplayed(t *testing.T) {
 	d := open(t, "Relayfleet", outbox.Table{Schema: "public", Name: "outbox"})
 	database.Exec(t, d.Owner, `CREATE TABLE free (LIKE outbox INCLUDING DEFAULTS INCLUDING IDENTITY INCLUDING INDEXES);
 		DROP TABLE outbox; ALTER TABLE free RENAME TO outbox; GRANT SELECT, UPDATE ON outbox TO `+d.Role+`;
@@ -309,7 +303,7 @@ func TestAFailedRowWithoutATimeIsFoundAndReplayed(t *testing.T) {
 	require.Len(t, replayed, 1)
 }
 
-// keys are the rows of events.
+// keys returns the primary keys of the events' rows.
 func (d table) keys(t *testing.T, events []string) []rows.Key {
 	t.Helper()
 	partition := "''"
@@ -326,8 +320,8 @@ func (d table) keys(t *testing.T, events []string) []rows.Key {
 	return keys
 }
 
-// looks is how events are recorded.
-func looks(t *testing.T, d table, ids []string) []string {
+// rowTexts returns each event's whole row as text.
+func rowTexts(t *testing.T, d table, ids []string) []string {
 	t.Helper()
 	var all []string
 	for _, id := range ids {

@@ -15,14 +15,14 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-func retaining(t *testing.T, d database.Database, r rows.Retention) *rows.Store {
+func storeWithRetention(t *testing.T, d database.Database, r rows.Retention) *rows.Store {
 	t.Helper()
 	store, err := rows.New(d.Open(t), rows.Config{Table: d.Table, Mapping: d.Mapping, Lease: outboxtest.Lease, Retention: &r})
 	require.NoError(t, err)
 	return store
 }
 
-// purgeAll purges until nothing is left to delete, and returns how many went.
+// purgeAll purges until nothing is left and returns the number of deleted rows.
 func purgeAll(t *testing.T, store *rows.Store) int {
 	t.Helper()
 	total := 0
@@ -34,9 +34,7 @@ func purgeAll(t *testing.T, store *rows.Store) int {
 	return total
 }
 
-// Only rows that were published long enough ago go, and never one that waits, is
-// claimed or has FAILED.
-func TestPurgeDeletesOnlyWhatIsDone(t *testing.T) {
+func TestPurgeDeletesOnlyOldSentRows(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Owner, "GRANT DELETE ON outbox TO "+d.Role)
 	database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, status, sent_at, failed_at, lease_until, next_attempt_at)
@@ -44,28 +42,26 @@ func TestPurgeDeletesOnlyWhatIsDone(t *testing.T) {
 		       CASE WHEN s = 'INPROGRESS' THEN now() - a END, now() - a
 		FROM unnest('{READY,INPROGRESS,SENT,FAILED}'::text[]) AS s, unnest('{1 minute,2 hours}'::interval[]) AS a,
 		     generate_series(1, 1500)`)
-	store := retaining(t, d, rows.Retention{Window: time.Hour})
+	store := storeWithRetention(t, d, rows.Retention{Window: time.Hour})
 	require.Equal(t, 1500, purgeAll(t, store))
 	require.Equal(t, int64(7*1500), database.Query[int64](t, d.Owner, "SELECT count(*) FROM outbox"))
 	require.Zero(t, database.Query[int64](t, d.Owner, "SELECT count(*) FROM outbox WHERE status = 'SENT' AND sent_at < now() - interval '1 hour'"))
 }
 
-// A consumer's receipts count from when the row was published, and what it has
-// not consumed yet stays.
-func TestPurgeOfStatusesOfAConsumer(t *testing.T) {
+// Retention of consumed rows counts from publication. Rows that are not yet consumed stay.
+func TestPurgeOfConsumerStatuses(t *testing.T) {
 	d := database.NewPreset(t, "StatusCodes", outbox.Table{Schema: "public", Name: "notification_outbox"})
 	database.Exec(t, d.Owner, "GRANT DELETE ON notification_outbox TO "+d.Role)
 	database.Exec(t, d.Owner, `INSERT INTO notification_outbox (event_id, send_status, payload, next_attempt_at, lease_until)
 		SELECT gen_random_uuid(), s, '{}', now() - interval '2 hours', CASE WHEN s = 1 THEN now() END FROM generate_series(0, 5) AS s`)
-	store := retaining(t, d, rows.Retention{Window: time.Hour, Statuses: []string{"4", "03", "+0"}})
+	store := storeWithRetention(t, d, rows.Retention{Window: time.Hour, Statuses: []string{"4", "03", "+0"}})
 	require.Equal(t, 1, purgeAll(t, store), "3 has failed and 0 waits, however they are written")
 	require.Zero(t, database.Query[int64](t, d.Owner, "SELECT count(*) FROM notification_outbox WHERE send_status = 4"))
 	_, err := rows.New(d.Open(t), rows.Config{Table: d.Table, Mapping: d.Mapping, Retention: &rows.Retention{Statuses: []string{"3"}}})
 	require.ErrorContains(t, err, "must not be deleted")
 }
 
-// What somebody holds is passed over, and goes another time.
-func TestPurgePassesOverWhatIsLocked(t *testing.T) {
+func TestPurgeSkipsLockedRows(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Owner, "GRANT DELETE ON outbox TO "+d.Role)
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id, status, sent_at) SELECT gen_random_uuid(), 'SENT', now() - interval '1 day' FROM generate_series(1, 3)")
@@ -73,18 +69,18 @@ func TestPurgePassesOverWhatIsLocked(t *testing.T) {
 	require.NoError(t, err)
 	_, err = tx.Exec(t.Context(), "SELECT FROM outbox ORDER BY id LIMIT 1 FOR UPDATE")
 	require.NoError(t, err)
-	store := retaining(t, d, rows.Retention{Window: time.Hour})
+	store := storeWithRetention(t, d, rows.Retention{Window: time.Hour})
 	require.Equal(t, 2, purgeAll(t, store))
 	require.NoError(t, tx.Rollback(t.Context()))
 	require.Equal(t, 1, purgeAll(t, store))
 }
 
-func TestPurgeIsRefusedWhereAForeignKeyPointsHere(t *testing.T) {
+func TestPurgeRefusesTableReferencedByForeignKey(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Owner, "GRANT DELETE ON outbox TO "+d.Role)
 	database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, status, sent_at) VALUES (gen_random_uuid(), 'SENT', now() - interval '1 day');
 		CREATE TABLE receipts (event bigint REFERENCES outbox ON DELETE CASCADE)`)
-	store := retaining(t, d, rows.Retention{Window: time.Hour})
+	store := storeWithRetention(t, d, rows.Retention{Window: time.Hour})
 	_, _, err := store.Purge(t.Context())
 	require.ErrorIs(t, err, rows.ErrReferenced)
 	require.Equal(t, int64(1), database.Query[int64](t, d.Owner, "SELECT count(*) FROM outbox"))
@@ -92,8 +88,7 @@ func TestPurgeIsRefusedWhereAForeignKeyPointsHere(t *testing.T) {
 	require.Equal(t, 1, purgeAll(t, store))
 }
 
-// Whoever has the lock deletes; the others do not wait for it, and nobody has to
-// give it back.
+// Relays do not wait for the purge lock, which ends with its transaction.
 func TestOneRelayDeletesAtATime(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Owner, "GRANT DELETE ON outbox TO "+d.Role)
@@ -104,14 +99,13 @@ func TestOneRelayDeletesAtATime(t *testing.T) {
 	require.NoError(t, err)
 	_, err = tx.Exec(t.Context(), "SELECT pg_advisory_xact_lock((1919249785::bigint << 32) | 'outbox'::regclass::oid::bigint)")
 	require.NoError(t, err)
-	store := retaining(t, d, rows.Retention{Window: time.Hour})
+	store := storeWithRetention(t, d, rows.Retention{Window: time.Hour})
 	require.Zero(t, purgeAll(t, store))
 	require.NoError(t, tx.Rollback(t.Context()))
 	require.Equal(t, 10, purgeAll(t, store))
 }
 
-// Claims and settles go on beside a purge, and neither costs the other a row.
-func TestClaimsGoOnBesideAPurge(t *testing.T) {
+func TestClaimsContinueDuringPurge(t *testing.T) {
 	const done, waiting = 20_000, 2000
 	d := database.New(t)
 	database.Exec(t, d.Owner, rows.RetentionIndex(d.Table, d.Mapping, rows.Retention{}).Create)
@@ -121,7 +115,7 @@ func TestClaimsGoOnBesideAPurge(t *testing.T) {
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) SELECT gen_random_uuid() FROM generate_series(1, $1::int)", waiting)
 	var working sync.WaitGroup
 	for range 3 {
-		purger := retaining(t, d, rows.Retention{Window: time.Hour})
+		purger := storeWithRetention(t, d, rows.Retention{Window: time.Hour})
 		working.Go(func() {
 			for more := true; more; {
 				_, again, err := purger.Purge(context.WithoutCancel(t.Context()))
@@ -146,7 +140,7 @@ func TestClaimsGoOnBesideAPurge(t *testing.T) {
 		sent += settled.Sent
 	}
 	working.Wait()
-	purgeAll(t, retaining(t, d, rows.Retention{Window: time.Hour}))
+	purgeAll(t, storeWithRetention(t, d, rows.Retention{Window: time.Hour}))
 	require.Equal(t, int64(waiting), database.Query[int64](t, d.Owner, "SELECT count(*) FROM outbox"))
 	require.Zero(t, database.Query[int64](t, d.Owner, "SELECT deadlocks FROM pg_stat_database WHERE datname = current_database()"))
 }

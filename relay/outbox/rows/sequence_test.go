@@ -24,7 +24,7 @@ func requireRefused(t *testing.T, store *rows.Store, code, text string) {
 
 func TestSequenceBehindStopsClaimsUntilItIsRepaired(t *testing.T) {
 	const made = "INSERT INTO outbox (event_id, key, payload) VALUES (gen_random_uuid(), 'a', 'made');"
-	for name, harm := range map[string]string{
+	for name, change := range map[string]string{
 		"restarted":      made + "ALTER TABLE outbox ALTER id RESTART",
 		"set back":       made + "UPDATE outbox SET next_attempt_at = 'infinity'; SELECT setval('outbox_id_seq', 5)",
 		"an explicit id": "INSERT INTO outbox (id, event_id, key, payload) OVERRIDING SYSTEM VALUE VALUES (9000, gen_random_uuid(), 'a', 'made')",
@@ -35,7 +35,7 @@ func TestSequenceBehindStopsClaimsUntilItIsRepaired(t *testing.T) {
 			running := d.store(t)
 			require.Empty(t, claim(t, running, 10).Events)
 			database.Exec(t, d.Owner, "INSERT INTO outbox (event_id, key, payload) VALUES (gen_random_uuid(), 'a', 'drafted')")
-			database.Exec(t, d.Owner, harm)
+			database.Exec(t, d.Owner, change)
 			database.Exec(t, d.Owner, "INSERT INTO outbox (event_id, key, payload) VALUES (gen_random_uuid(), 'a', 'paid'), (gen_random_uuid(), 'a', 'sent')")
 			requireRefused(t, running, outbox.SequenceBehind, "would overtake")
 			requireRefused(t, d.store(t), outbox.SequenceBehind, "would overtake")
@@ -60,8 +60,8 @@ func TestSequenceBehindPublishedRowsStopsNothing(t *testing.T) {
 	require.Equal(t, texts(d.put(t, "a", 0)), taken(t, d.store(t), event.Ask{Rows: 10}))
 }
 
-func TestNumberingThatChangesWhileRunningStopsClaimsAndNotSettles(t *testing.T) {
-	for refusal, test := range map[string]struct{ harm, fix string }{
+func TestSequenceChangeStopsClaimsButNotSettles(t *testing.T) {
+	for refusal, test := range map[string]struct{ change, fix string }{
 		"NO CYCLE":                  {"ALTER TABLE outbox ALTER id SET CYCLE", "ALTER TABLE outbox ALTER id SET NO CYCLE"},
 		"CACHE 1":                   {"ALTER SEQUENCE outbox_id_seq CACHE 20", "ALTER SEQUENCE outbox_id_seq CACHE 1"},
 		"not drawn from a sequence": {"ALTER TABLE outbox ALTER id DROP IDENTITY", "CREATE SEQUENCE ids START 10 OWNED BY outbox.id"},
@@ -72,7 +72,7 @@ func TestNumberingThatChangesWhileRunningStopsClaimsAndNotSettles(t *testing.T) 
 			store := d.store(t)
 			d.Insert(t, 2)
 			inFlight := claim(t, store, 1)
-			database.Exec(t, d.Owner, test.harm)
+			database.Exec(t, d.Owner, test.change)
 			requireRefused(t, store, outbox.ColumnsMistyped, refusal)
 			require.Equal(t, 1, publish(t, store, inFlight))
 			database.Exec(t, d.Owner, test.fix)

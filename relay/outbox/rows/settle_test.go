@@ -16,26 +16,25 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// isWaiting: some session of the database waits for a lock.
-func isWaiting(t *testing.T, conn *pgx.Conn) bool {
+// hasLockWaiter reports whether a session of this database waits for a lock.
+func hasLockWaiter(t *testing.T, conn *pgx.Conn) bool {
 	t.Helper()
 	return database.Query[bool](t, conn, `SELECT EXISTS (
 		SELECT FROM pg_locks AS l JOIN pg_stat_activity AS a USING (pid) WHERE NOT l.granted AND a.datname = current_database())`)
 }
 
-// patient is the configuration of relays that wait for locks as long as a test may take.
-func patient(d database.Database) outbox.Config {
+// withLongTimeouts returns a configuration whose lock and statement timeouts outlast the test.
+func withLongTimeouts(d database.Database) outbox.Config {
 	config := d.Config()
 	config.LockTimeout, config.StatementTimeout = patience, patience
 	return config
 }
 
-// A settle may have to wait for somebody who holds its row. What counts is the
-// moment at which it has got it.
-func TestALeaseThatEndsWhileASettleWaits(t *testing.T) {
+// A settle checks the lease after it has obtained the row lock.
+func TestLeaseExpiresWhileSettleWaitsForLock(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) VALUES (gen_random_uuid())")
-	store := openStore(t, d, patient(d))
+	store := openStore(t, d, withLongTimeouts(d))
 	batch := claim(t, store, 1)
 	database.Exec(t, d.Owner, "BEGIN; UPDATE outbox SET headers = headers")
 	type answer struct {
@@ -47,14 +46,14 @@ func TestALeaseThatEndsWhileASettleWaits(t *testing.T) {
 		settled, err := store.Settle(t.Context(), batch, []event.Settlement{{Action: event.Sent}})
 		answered <- answer{settled, err}
 	}()
-	looking := d.Connect(t, database.Owner)
-	require.Eventually(t, func() bool { return isWaiting(t, looking) }, patience, often)
+	observer := d.Connect(t, database.Owner)
+	require.Eventually(t, func() bool { return hasLockWaiter(t, observer) }, patience, often)
 	database.Exec(t, d.Owner, "UPDATE outbox SET lease_until = clock_timestamp(); COMMIT")
 	require.Equal(t, answer{settled: event.Settled{Stale: 1}}, <-answered)
 }
 
-// What the broker has is recorded although the rest of the batch cannot be.
-func TestWhatIsPublishedIsRecordedFirst(t *testing.T) {
+// Published events are recorded even if the rest of the batch cannot be.
+func TestSettleRecordsSentEventsFirst(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Owner, `CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE EXCEPTION 'no'; END $$;
 		CREATE TRIGGER refuse BEFORE UPDATE ON outbox FOR EACH ROW WHEN (NEW.status IN ('READY', 'FAILED')) EXECUTE FUNCTION refuse();
@@ -66,16 +65,16 @@ func TestWhatIsPublishedIsRecordedFirst(t *testing.T) {
 	require.Equal(t, int64(1), database.Query[int64](t, d.Owner, "SELECT count(*) FROM outbox WHERE status = 'SENT'"))
 }
 
-func TestWhenFewerRowsMayDo(t *testing.T) {
+func TestErrorsThatSmallerBatchesMayAvoid(t *testing.T) {
 	for code, may := range map[string]bool{
-		"55P03": true,  // somebody has a row
-		"57014": true,  // there was no time for all
-		"23514": true,  // a constraint refuses a row
-		"MY001": true,  // a trigger does, with a code of its own
+		"55P03": true,  // lock timeout
+		"57014": true,  // statement timeout
+		"23514": true,  // check violation
+		"MY001": true,  // a trigger's custom code
 		"53300": false, // too many connections
 		"57P01": false, // the server is shutting down
 		"42P01": false, // there is no such table
-		"25006": false, // it takes no writes
+		"25006": false, // read-only transaction
 	} {
 		err := fmt.Errorf("settle: %w", &pgconn.PgError{Code: code})
 		require.Equal(t, may, rows.FewerMayDo(err), code)
@@ -83,8 +82,7 @@ func TestWhenFewerRowsMayDo(t *testing.T) {
 	require.False(t, rows.FewerMayDo(context.DeadlineExceeded))
 }
 
-// Who has lost the table ends what it has, and makes no claim last longer.
-func TestWhoHasLostTheTableRenewsNothing(t *testing.T) {
+func TestLostOwnershipAllowsOnlySettles(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) VALUES (gen_random_uuid())")
 	isLost := false

@@ -47,7 +47,7 @@ func TestTableChangesUnderLoad(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			d := database.New(t)
 			database.Exec(t, d.Owner, test.before)
-			changeUnderLoad(t, d, patient(d), test.change)
+			changeUnderLoad(t, d, withLongTimeouts(d), test.change)
 		})
 	}
 	t.Run("behind a pooler in transaction mode", func(t *testing.T) {
@@ -105,9 +105,9 @@ func claimAndSettle(ctx context.Context, t *testing.T, store *rows.Store) int {
 
 func TestChangedTableIsCheckedBeforeTheNextClaim(t *testing.T) {
 	d := table{database.New(t)}
-	verdict := errors.New("the new table cannot serve")
+	checkErr := errors.New("the new table cannot serve")
 	store, err := rows.New(d.Open(t), rows.Config{
-		Table: d.Table, Mapping: d.Mapping, Lease: outboxtest.Lease, Check: func(context.Context) error { return verdict },
+		Table: d.Table, Mapping: d.Mapping, Lease: outboxtest.Lease, Check: func(context.Context) error { return checkErr },
 	})
 	require.NoError(t, err)
 	require.Empty(t, claim(t, store, 1).Events)
@@ -115,9 +115,9 @@ func TestChangedTableIsCheckedBeforeTheNextClaim(t *testing.T) {
 	d.Insert(t, 1)
 	for range 2 {
 		_, err = store.Claim(t.Context(), event.Ask{Rows: 1})
-		require.ErrorIs(t, err, verdict)
+		require.ErrorIs(t, err, checkErr)
 	}
-	verdict = nil
+	checkErr = nil
 	require.EqualValues(t, 1, claim(t, store, 1).Events[0].Generation)
 }
 
