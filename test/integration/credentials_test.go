@@ -13,10 +13,8 @@ import (
 	"github.com/relayfleet/relayfleet/test/volume"
 )
 
-// The Secret is deleted under a running relay, and made again with other credentials:
-// the relay goes on with what it has, for new connections too, and then takes up the
-// new ones.
-func TestASecretThatIsDeletedAndMadeAgainStopsNobody(t *testing.T) {
+// Without the Secret, the relay keeps using its last credentials, also for new connections.
+func TestRelaySurvivesDeletedAndRecreatedSecret(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.consume()
@@ -24,7 +22,7 @@ func TestASecretThatIsDeletedAndMadeAgainStopsNobody(t *testing.T) {
 	r.awaitRunning()
 	stop := f.produceSteadily(100)
 	require.NoError(t, volume.Remove(f.dir))
-	r.awaitText("read connection URI")
+	r.awaitLog("read connection URI")
 	f.endSessions()
 	r.awaitPublishing()
 
@@ -37,12 +35,11 @@ func TestASecretThatIsDeletedAndMadeAgainStopsNobody(t *testing.T) {
 	f.awaitOtherSessions(before)
 	r.awaitPublishing()
 	stop()
-	require.Empty(t, f.verdict().Duplicates)
+	require.Empty(t, f.requireDelivered().Duplicates)
 	require.Equal(t, report.Running, r.report().State)
 }
 
-// A wrong password in the Secret is tried beside the sessions that there are, and said.
-func TestAWrongNewPasswordEndsNoSession(t *testing.T) {
+func TestWrongNewPasswordKeepsExistingSessions(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.consume()
@@ -51,14 +48,14 @@ func TestAWrongNewPasswordEndsNoSession(t *testing.T) {
 	stop := f.produceSteadily(100)
 	r.awaitPublishing()
 	before := f.sessions()
-	f.secrets = append(f.secrets, odd+"Unknown")
-	f.write("uri", f.rotatedURI(odd+"Unknown"))
-	r.awaitText("password authentication failed")
+	f.secrets = append(f.secrets, secretPrefix+"Unknown")
+	f.write("uri", f.rotatedURI(secretPrefix+"Unknown"))
+	r.awaitLog("password authentication failed")
 	r.awaitPublishing()
 	require.Subset(t, f.sessions(), before, "the old sessions stay")
 	require.Equal(t, report.OK, r.report().Database.Code)
 
-	// A new user is taken up like a new password.
+	// A changed user is picked up like a changed password.
 	const another = "another_user"
 	f.exec("CREATE ROLE " + another + "_" + f.name + " LOGIN PASSWORD 'of-another-user' IN ROLE " + f.role)
 	f.secrets = append(f.secrets, "of-another-user")
@@ -66,11 +63,11 @@ func TestAWrongNewPasswordEndsNoSession(t *testing.T) {
 	f.awaitOtherSessions(before)
 	r.awaitPublishing()
 	stop()
-	require.Empty(t, f.verdict().Duplicates)
+	require.Empty(t, f.requireDelivered().Duplicates)
 }
 
-// sessions are those that the relay works with. The one that keeps the table for it
-// stays until it is ended.
+// sessions returns the pids of the relay's pool. It leaves out the table ownership session, which a rotation does not
+// replace.
 func (f *fleet) sessions() []int {
 	f.t.Helper()
 	rows, err := f.owner.Query(f.t.Context(), `SELECT pid FROM pg_stat_activity a
@@ -87,7 +84,7 @@ func (f *fleet) endSessions() {
 	f.exec("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '" + f.role + "'")
 }
 
-// awaitOtherSessions waits until the relay has sessions, and none of before.
+// awaitOtherSessions waits until the relay has replaced all the given sessions.
 func (f *fleet) awaitOtherSessions(before []int) {
 	f.t.Helper()
 	require.Eventually(f.t, func() bool {
@@ -104,8 +101,8 @@ func (r *relay) awaitPublishing() {
 	require.Eventually(r.f.t, func() bool { return r.f.count("status = 'SENT' AND id > $1", newest) > 10 }, soon, often)
 }
 
-// awaitText waits until the relay has said something.
-func (r *relay) awaitText(part string) {
+// awaitLog waits until the relay's log contains part.
+func (r *relay) awaitLog(part string) {
 	r.f.t.Helper()
-	require.Eventually(r.f.t, func() bool { return strings.Contains(r.text(), part) }, soon, often, part)
+	require.Eventually(r.f.t, func() bool { return strings.Contains(r.log(), part) }, soon, often, part)
 }

@@ -1,7 +1,5 @@
-// Package integration runs real relay processes against a real PostgreSQL and a
-// real Kafka, each of its own on loopback, and holds what the relays report, and
-// what became of every event, against what is promised.
+// Package integration runs relay processes against a real PostgreSQL and a real Kafka on loopback. It checks the
+// relays' reports and the delivery of every event against docs/guarantees.md.
 //
-// Tests that stop a shared server come first, one after the other; all others
-// run beside each other.
+// Tests that stop a shared server run first, one at a time. The others run in parallel.
 package integration

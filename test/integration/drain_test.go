@@ -10,13 +10,13 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-func TestEverythingCommittedArrivesOnceAndNothingElse(t *testing.T) {
+func TestOnlyCommittedEventsAreDeliveredOnce(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.produce(5000)
 	f.consume()
 	r := f.start()
-	v := f.verdict()
+	v := f.requireDelivered()
 	require.EqualValues(t, 5000, v.Received)
 	require.Empty(t, v.Duplicates)
 	require.EqualValues(t, 5000, f.count("status = 'SENT' AND attempts = 1 AND generation = 1 AND lease_until IS NULL"))
@@ -32,7 +32,7 @@ func TestEverythingCommittedArrivesOnceAndNothingElse(t *testing.T) {
 	require.True(t, ready)
 }
 
-func TestARecordIsWhatTheRowSays(t *testing.T) {
+func TestRecordMatchesRow(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.exec(`INSERT INTO outbox (event_id, key, payload, headers, created_at)
@@ -64,7 +64,7 @@ func TestTwoRelaysShareATableAndSendEveryEventOnce(t *testing.T) {
 	first.awaitRunning()
 	second.awaitRunning()
 	f.produce(10000)
-	v := f.verdict()
+	v := f.requireDelivered()
 	require.Empty(t, v.Duplicates)
 	require.EqualValues(t, 10000, f.count("status = 'SENT' AND attempts = 1 AND generation = 1"))
 	one, two := first.report().Rates, second.report().Rates

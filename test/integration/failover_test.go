@@ -19,7 +19,7 @@ import (
 // fewAttempts would be used up soon, if an outage used any.
 var fewAttempts = settings.Retry{MaxAttempts: 3, MaxAgeSeconds: new(0), BackoffSeconds: 1, MaxBackoffSeconds: 1}
 
-func TestADatabaseThatIsRestartedTwentyTimesFailsNothing(t *testing.T) {
+func TestDatabaseRestartsFailNoEvent(t *testing.T) {
 	t.Parallel()
 	const restarts = 20
 	f := newFleetOn(t, postgres.StartForTest(t, postgres.Options{NotDurable: true}))
@@ -31,7 +31,7 @@ func TestADatabaseThatIsRestartedTwentyTimesFailsNothing(t *testing.T) {
 	stop := f.produceSteadily(300)
 	for i := range restarts {
 		f.awaitProgress()
-		back := f.faults.Begin("database restarted", "database")
+		endFault := f.faults.Begin("database restarted", "database")
 		end := f.server.Stop
 		if i%2 == 1 {
 			end = f.server.StopImmediate
@@ -40,18 +40,17 @@ func TestADatabaseThatIsRestartedTwentyTimesFailsNothing(t *testing.T) {
 		require.NoError(t, f.server.Resume(t.Context()))
 		first.awaitRunning()
 		second.awaitRunning()
-		back()
+		endFault()
 	}
 	stop()
-	f.verdict()
+	f.requireDelivered()
 	require.Zero(t, f.count("status = 'FAILED'"))
 	require.Zero(t, f.count("attempts > 3"))
 	t.Logf("of %d events %d needed a second claim", f.count("true"), f.count("attempts > 1"))
 }
 
-// The relays hold claims when the database goes, and it stays away until these
-// have ended.
-func TestADatabaseThatIsAwayForLongerThanALeaseCostsNoAttempt(t *testing.T) {
+// A trigger delays settles, so that the relays hold claims when the database stops.
+func TestDatabaseOutageLongerThanLeaseCostsNoAttempt(t *testing.T) {
 	t.Parallel()
 	f := newFleetOn(t, postgres.StartForTest(t, postgres.Options{NotDurable: true}))
 	f.settings.Retry = fewAttempts
@@ -69,26 +68,25 @@ func TestADatabaseThatIsAwayForLongerThanALeaseCostsNoAttempt(t *testing.T) {
 		f.exec("INSERT INTO slow DEFAULT VALUES")
 		require.Eventually(t, func() bool { return f.count("status = 'INPROGRESS'") > 20 }, soon, often)
 		f.exec("DELETE FROM slow")
-		back := f.faults.Begin("database away", "database")
+		endFault := f.faults.Begin("database away", "database")
 		require.NoError(t, f.server.StopImmediate(t.Context()))
 		time.Sleep(f.lease)
 		require.NoError(t, f.server.Resume(t.Context()))
 		first.awaitRunning()
 		second.awaitRunning()
-		back()
+		endFault()
 	}
 	stop()
-	f.verdict()
+	f.requireDelivered()
 	require.Greater(t, f.count("generation > 1"), int64(20), "leases have ended")
-	require.Zero(t, f.count("attempts > 1"), "no record was to blame")
+	require.Zero(t, f.count("attempts > 1"), "an outage costs no attempt")
 }
 
-// awaitProgress waits until the relays have published since it was called, so
-// that the next fault meets them at work.
+// awaitProgress waits for a new publication, so that the next fault hits working relays.
 func (f *fleet) awaitProgress() {
 	f.t.Helper()
 	sent := func() (n int64) {
-		// The connections that a restart has ended are found one by one.
+		// The pool may still hold connections that a restart has closed.
 		if f.owner.QueryRow(f.t.Context(), "SELECT count(*) FROM outbox WHERE status = 'SENT'").Scan(&n) != nil {
 			return -1
 		}
@@ -104,16 +102,15 @@ func (f *fleet) awaitProgress() {
 	}, soon, often)
 }
 
-// The primary takes no writes any more, its standby is promoted, and then the old
-// one dies: the relays find the new one by themselves, while the old one answers. What they held on
-// the old server is given up; no event is lost, and none has FAILED.
-func TestAFailOverFailsNothing(t *testing.T) {
+// The primary becomes read-only, the standby is promoted, and then the primary stops. A relay must find the new
+// primary while the old one still responds.
+func TestFailoverFailsNoEvent(t *testing.T) {
 	primary := postgres.StartForTest(t, postgres.Options{NotDurable: true})
 	f := newFleetOn(t, primary)
 	standby, err := primary.StartStandby(t.Context())
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, standby.Remove(context.Background())) })
-	// A fail-over that may lose commits loses events with them; this one may not.
+	// Asynchronous replication could lose committed events.
 	f.exec("ALTER SYSTEM SET synchronous_standby_names = 'standby'")
 	f.exec("SELECT pg_reload_conf()")
 
@@ -131,7 +128,7 @@ func TestAFailOverFailsNothing(t *testing.T) {
 	stop := f.produceSteadily(300)
 	f.awaitProgress()
 
-	back := f.faults.Begin("fail-over", "database")
+	endFault := f.faults.Begin("fail-over", "database")
 	f.exec("ALTER SYSTEM SET default_transaction_read_only = on")
 	f.exec("SELECT pg_reload_conf()")
 	first.await("a server that takes writes", func(c report.Report) bool {
@@ -142,9 +139,9 @@ func TestAFailOverFailsNothing(t *testing.T) {
 	require.NoError(t, primary.StopImmediate(t.Context()))
 	second.awaitRunning()
 	f.awaitProgress()
-	back()
+	endFault()
 	stop()
-	f.verdict()
+	f.requireDelivered()
 	require.Zero(t, f.count("status = 'FAILED'"))
 	require.Zero(t, f.count("attempts > 3"))
 }

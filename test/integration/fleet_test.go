@@ -28,14 +28,13 @@ import (
 )
 
 const (
-	// soon is far more than anything here takes on a busy machine.
+	// soon bounds every wait for a condition, with a wide margin for a busy machine.
 	soon = 60 * time.Second
-	// patience is how long a verdict waits for events of which none comes: longer
-	// than the longest lease and pause here.
-	patience = 30 * time.Second
-	// often: most questions scan a table, and several tests ask at once.
+	// progressTimeout is how long a delivery check waits without progress. It covers the longest lease and stall.
+	progressTimeout = 30 * time.Second
+	// often is this long because most polls scan a table and several tests poll at once.
 	often = 80 * time.Millisecond
-	// partitions are those of a fleet's topic.
+	// partitions is the partition count of a fleet's topic.
 	partitions = 4
 )
 
@@ -51,12 +50,12 @@ type fleet struct {
 	settings settings.Settings
 	faults   load.Faults
 	lease    time.Duration
-	// binary is what start starts.
+	// binary is the path of the relay executable.
 	binary string
-	// secrets are what no output may hold.
+	// secrets must not appear in any output.
 	secrets []string
 	relays  int
-	// burst is how many events produce has committed last.
+	// burst is the size of the last call to produce.
 	burst int
 	// memory is the relays' limit, in bytes; 0: none.
 	memory int64
@@ -70,7 +69,7 @@ func newFleet(t *testing.T) *fleet {
 	return newFleetOn(t, database)
 }
 
-// newFleetOn is newFleet on a server of its own.
+// newFleetOn is newFleet on the given server.
 func newFleetOn(t *testing.T, server *postgres.Server) *fleet {
 	t.Helper()
 	f := &fleet{t: t, server: server, dir: t.TempDir(), name: "fleet" + strconv.FormatInt(fleets.Add(1), 10), lease: 5 * time.Second, binary: binary}
@@ -94,8 +93,8 @@ func newFleetOn(t *testing.T, server *postgres.Server) *fleet {
 }
 
 func (f *fleet) createDatabase() {
-	changing.Lock()
-	defer changing.Unlock()
+	databaseMu.Lock()
+	defer databaseMu.Unlock()
 	ctx := f.t.Context()
 	require.NoError(f.t, f.server.CreateRole(ctx, f.role))
 	require.NoError(f.t, f.server.CreateDatabase(ctx, f.name, "postgres"))
@@ -106,7 +105,7 @@ func (f *fleet) createDatabase() {
 	f.owner = pool
 	f.tables = load.NewTables(pool, outbox.Table{Schema: "public", Name: "outbox"})
 	require.NoError(f.t, f.tables.Create(ctx))
-	// The role has what the docs say and nothing else: no right that everybody gets in a new database.
+	// The role gets only the documented grants, without the defaults of PUBLIC.
 	f.exec("REVOKE ALL ON DATABASE " + f.name + " FROM PUBLIC; REVOKE ALL ON SCHEMA public FROM PUBLIC; " +
 		"GRANT CONNECT ON DATABASE " + f.name + " TO " + f.role)
 	f.exec(f.tables.Grants(f.role))
@@ -119,8 +118,8 @@ func (f *fleet) createTopic() {
 
 // uri is the connection URI as a Secret has it: without TLS parameters.
 func (f *fleet) uri() string {
-	changing.Lock()
-	defer changing.Unlock()
+	databaseMu.Lock()
+	defer databaseMu.Unlock()
 	uri, _, _ := strings.Cut(f.server.URL(f.name, f.role), "?")
 	return uri
 }
@@ -174,11 +173,11 @@ func (f *fleet) produce(events int) {
 
 // produceSteadily commits events until stop is called.
 func (f *fleet) produceSteadily(perSecond float64) (stop func() load.Produced) {
-	return f.produceAs(load.Plan{RollBack: 0.1, Keys: 200}, perSecond)
+	return f.produceWith(load.Plan{RollBack: 0.1, Keys: 200}, perSecond)
 }
 
-// produceAs is produceSteadily by a plan.
-func (f *fleet) produceAs(plan load.Plan, perSecond float64) (stop func() load.Produced) {
+// produceWith is produceSteadily with a custom plan.
+func (f *fleet) produceWith(plan load.Plan, perSecond float64) (stop func() load.Produced) {
 	producer := load.NewProducer(f.tables, plan)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan struct{})
@@ -202,20 +201,20 @@ func (f *fleet) consumeFrom(cluster admin.Cluster) {
 	})
 }
 
-// verdict waits for the end of the load and acquits it.
-func (f *fleet) verdict() load.Verdict {
+// requireDelivered waits until all events are delivered and fails the test on any violation.
+func (f *fleet) requireDelivered() load.Verdict {
 	f.t.Helper()
-	v := f.look(0)
+	v := f.awaitVerdict(0)
 	require.NoError(f.t, v.Err(), "%s", v)
 	f.t.Log(v)
 	return v
 }
 
-// look waits for the end of the load, of which some rows may be FAILED.
-func (f *fleet) look(mayFail int64) load.Verdict {
+// awaitVerdict waits until all events are delivered or FAILED. The verdict allows mayFail FAILED rows.
+func (f *fleet) awaitVerdict(mayFail int64) load.Verdict {
 	f.t.Helper()
 	checker := load.Checker{Tables: f.tables, Faults: &f.faults, Lease: f.lease, MayFail: mayFail}
-	v, err := checker.Await(f.t.Context(), patience)
+	v, err := checker.Await(f.t.Context(), progressTimeout)
 	require.NoError(f.t, err)
 	return v
 }
@@ -226,8 +225,7 @@ type relay struct {
 	f *fleet
 }
 
-// start starts a relay that is stopped with the test; then everything that it
-// has ever said is searched for secrets.
+// start starts a relay. The test's cleanup kills it and searches its log for secrets.
 func (f *fleet) start() *relay {
 	f.t.Helper()
 	f.relays++
@@ -239,9 +237,9 @@ func (f *fleet) start() *relay {
 	f.t.Cleanup(func() {
 		_ = r.Signal(syscall.SIGKILL)
 		_, _ = r.Wait(context.Background())
-		output := r.text()
+		output := r.log()
 		if f.t.Failed() {
-			f.t.Logf("%s said:\n%s", name, output[max(0, len(output)-4000):])
+			f.t.Logf("log of %s:\n%s", name, output[max(0, len(output)-4000):])
 		}
 		f.requireNoSecret(output)
 	})
@@ -253,7 +251,7 @@ func (f *fleet) requireNoSecret(text string) {
 	require.Empty(f.t, secrecy.Found(text, f.secrets...))
 }
 
-func (r *relay) text() string {
+func (r *relay) log() string {
 	output, err := r.Output()
 	require.NoError(r.f.t, err)
 	return output
@@ -271,7 +269,7 @@ func (r *relay) report() (current report.Report) {
 	return current
 }
 
-// await waits for a report that is as wanted.
+// await polls the relay's report until wanted returns true.
 func (r *relay) await(what string, wanted func(report.Report) bool) {
 	r.f.t.Helper()
 	var last report.Report
@@ -292,7 +290,7 @@ func (r *relay) awaitRunning() {
 	r.await("state Running", func(c report.Report) bool { return c.State == report.Running })
 }
 
-// awaitExit waits for the end of the process.
+// awaitExit returns the exit code.
 func (r *relay) awaitExit() int {
 	r.f.t.Helper()
 	ctx, cancel := context.WithTimeout(r.f.t.Context(), soon)
@@ -302,7 +300,7 @@ func (r *relay) awaitExit() int {
 	return code
 }
 
-// kill ends the process without a word, and notes it for the verdict.
+// kill sends SIGKILL and records the fault, which may explain duplicates.
 func (r *relay) kill() {
 	r.f.t.Helper()
 	r.f.faults.Record("kill", r.Name)
@@ -310,9 +308,8 @@ func (r *relay) kill() {
 	require.Equal(r.f.t, 137, r.awaitExit())
 }
 
-// freezeHolding stops the process at a moment at which it holds claims and, if
-// delivered is set, the consumer has got some of their events already: between
-// the broker's answer and the settle. It returns the rows that are held.
+// freezeHolding freezes the relay while it holds claims, and returns their row ids. With delivered, it freezes the
+// relay between the broker's acknowledgement and the settle.
 func (r *relay) freezeHolding(delivered bool) (held []int64) {
 	r.f.t.Helper()
 	wanted := "SELECT id FROM outbox WHERE status = 'INPROGRESS' ORDER BY id"
@@ -338,28 +335,28 @@ func (r *relay) freezeHolding(delivered bool) (held []int64) {
 			r.f.produce(r.f.burst)
 		}
 		require.NoError(r.f.t, r.Thaw())
-		time.Sleep(5 * time.Millisecond) // Let it come to another moment.
+		time.Sleep(5 * time.Millisecond) // Let the relay advance.
 	}
 	require.Fail(r.f.t, "the relay was never caught in the middle of a batch")
 	return nil
 }
 
-// inFlight is enough for a statement that the server had got before the freeze.
+// inFlight is enough time for a statement sent before a freeze to finish.
 const inFlight = 200 * time.Millisecond
 
-// staysTrue asks again after a while.
-func (f *fleet) staysTrue(question string, after time.Duration) bool {
+// staysTrue evaluates a boolean query after a delay.
+func (f *fleet) staysTrue(query string, after time.Duration) bool {
 	f.t.Helper()
 	time.Sleep(after)
-	return f.becomesTrue(question, 0)
+	return f.becomesTrue(query, 0)
 }
 
-// becomesTrue asks the database until the answer is yes or the time is over.
-func (f *fleet) becomesTrue(question string, within time.Duration) bool {
+// becomesTrue polls a boolean query until it is true or the time is up.
+func (f *fleet) becomesTrue(query string, within time.Duration) bool {
 	f.t.Helper()
 	for until := time.Now().Add(within); ; time.Sleep(often) {
 		var yes bool
-		require.NoError(f.t, f.owner.QueryRow(f.t.Context(), question).Scan(&yes))
+		require.NoError(f.t, f.owner.QueryRow(f.t.Context(), query).Scan(&yes))
 		if yes || time.Now().After(until) {
 			return yes
 		}

@@ -11,21 +11,20 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// A relay whose database floods it says so, stays within its memory, and does its work when
-// the database is well again.
-func TestARelayOutlivesAHostileDatabase(t *testing.T) {
+// The relay reports the problem, stays within its memory limit and recovers.
+func TestRelaySurvivesOversizedDatabaseResponse(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.produce(200)
 	f.consume()
-	liar := wire.NewLiar(t, f.server.Address())
+	proxy := wire.NewLiar(t, f.server.Address())
 	f.settings.Database.TLS = settings.TLS{Mode: settings.TLSDisable}
-	f.write("uri", liar.URI(f.uri()))
-	liar.Tell(func(client io.Writer, m wire.Message) error {
+	f.write("uri", proxy.URI(f.uri()))
+	proxy.Tell(func(client io.Writer, m wire.Message) error {
 		if m.Kind != 'D' {
 			return m.Send(client)
 		}
-		// A row as large as a message can be, of which every byte comes.
+		// A data row of the protocol's maximum size, sent in full.
 		_, err := client.Write([]byte{'D', 0x3f, 0xff, 0xff, 0xf0})
 		for much := make([]byte, 1<<20); err == nil; {
 			_, err = client.Write(much)
@@ -33,45 +32,44 @@ func TestARelayOutlivesAHostileDatabase(t *testing.T) {
 		return err
 	})
 	r := f.start()
-	r.await("the trouble", func(c report.Report) bool {
-		// The next connection may find nothing but a closed one.
+	r.await("a database failure", func(c report.Report) bool {
+		// The relay may see only a closed connection.
 		return c.State == report.Waiting && (c.Database.Code == report.DatabaseFailed || c.Database.Code == report.Unreachable)
 	})
-	liar.Tell(nil)
-	liar.Cut()
+	proxy.Tell(nil)
+	proxy.Cut()
 	r.awaitRunning()
-	f.verdict()
-	r.requireModest()
+	f.requireDelivered()
+	r.requireWithinDefaultMemory()
 }
 
-// The same with a broker that floods it, at first and in the middle of its work.
-func TestARelayOutlivesAHostileBroker(t *testing.T) {
+// The broker floods the relay at startup and again while it publishes.
+func TestRelaySurvivesOversizedBrokerResponse(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.produce(200)
 	f.consume()
-	liar := newLink(t, broker.Addresses()[0], &produceFaults{counts: map[fate]int{}})
-	f.settings.Kafka.BootstrapServers = []string{liar.address()}
-	defer f.faults.Begin("answers that nobody can read", "broker")()
-	liar.flooding.Store(true)
+	proxy := newLink(t, broker.Addresses()[0], &produceFaults{counts: map[fate]int{}})
+	f.settings.Kafka.BootstrapServers = []string{proxy.address()}
+	defer f.faults.Begin("oversized responses", "broker")()
+	proxy.flooding.Store(true)
 	r := f.start()
 	for range 2 {
-		r.await("the trouble", func(c report.Report) bool { return c.State == report.Waiting && c.Broker.Code != report.OK })
-		liar.flooding.Store(false)
+		r.await("a broker failure", func(c report.Report) bool { return c.State == report.Waiting && c.Broker.Code != report.OK })
+		proxy.flooding.Store(false)
 		r.awaitRunning()
 		f.produce(200)
-		f.verdict()
-		liar.flooding.Store(true)
+		f.requireDelivered()
+		proxy.flooding.Store(true)
 		f.produce(200)
 	}
-	r.await("the trouble", func(c report.Report) bool { return c.State == report.Waiting && c.Broker.Code != report.OK })
-	liar.flooding.Store(false)
-	f.verdict()
-	r.requireModest()
+	r.await("a broker failure", func(c report.Report) bool { return c.State == report.Waiting && c.Broker.Code != report.OK })
+	proxy.flooding.Store(false)
+	f.requireDelivered()
+	r.requireWithinDefaultMemory()
 }
 
-// requireModest: the relay has never needed more than its limit is by default.
-func (r *relay) requireModest() {
+func (r *relay) requireWithinDefaultMemory() {
 	r.f.t.Helper()
 	peak, err := r.MaxResident()
 	require.NoError(r.f.t, err)

@@ -18,51 +18,51 @@ import (
 	"github.com/relayfleet/relayfleet/test/volume"
 )
 
-// wrong is one bad input: how it comes, what is reported of it, and how it goes.
-type wrong struct {
+// badInput is one misconfiguration, its fix and the codes that the relay must report.
+type badInput struct {
 	input    string
 	breakIt  func(f *fleet)
-	mend     func(f *fleet)
+	fix      func(f *fleet)
 	database report.Code
 	schema   report.Code
 	broker   report.Code
-	slots    []string
+	columns  []string
 }
 
 func badURI(content func(f *fleet) string) func(*fleet) {
 	return func(f *fleet) { f.write("uri", content(f)) }
 }
 
-func mendURI(f *fleet) { f.write("uri", f.uri()) }
+func restoreURI(f *fleet) { f.write("uri", f.uri()) }
 
-func wrongs(t *testing.T) []wrong {
+func badInputs(t *testing.T) []badInput {
 	t.Helper()
 	port := freePort(t)
-	way := impostor.New(t)
-	return []wrong{
+	proxy := impostor.New(t)
+	return []badInput{
 		{
 			input:    "the file with the URI is missing",
 			breakIt:  func(f *fleet) { require.NoError(f.t, volume.Remove(f.dir, "uri")) },
-			mend:     mendURI,
+			fix:      restoreURI,
 			database: report.CredentialsMissing, broker: report.OK,
 		}, {
 			input:    "the file with the URI is empty",
 			breakIt:  badURI(func(*fleet) string { return "" }),
-			mend:     mendURI,
+			fix:      restoreURI,
 			database: report.CredentialsMissing, broker: report.OK,
 		}, {
 			input: "the URI is garbage with a password in it",
 			breakIt: badURI(func(f *fleet) string {
 				return f.changedURI(func(u *url.URL) { u.Host = "host with spaces:port"; u.RawQuery = "%zz" })
 			}),
-			mend:     mendURI,
+			fix:      restoreURI,
 			database: report.CredentialsInvalid, broker: report.OK,
 		}, {
 			input: "the database cannot be reached",
 			breakIt: badURI(func(f *fleet) string {
 				return f.changedURI(func(u *url.URL) { u.Host = net.JoinHostPort(service.Loopback, strconv.Itoa(port)) })
 			}),
-			mend:     func(f *fleet) { forward(f.t, port, database.Address()) },
+			fix:      func(f *fleet) { forward(f.t, port, database.Address()) },
 			database: report.Unreachable, broker: report.OK,
 		}, {
 			input: "the password is wrong",
@@ -70,12 +70,12 @@ func wrongs(t *testing.T) []wrong {
 				f.secrets = append(f.secrets, "not-the-password")
 				return f.changedURI(func(u *url.URL) { u.User = url.UserPassword(f.role, "not-the-password") })
 			}),
-			mend:     func(f *fleet) { f.exec("ALTER ROLE " + f.role + " PASSWORD 'not-the-password'") },
+			fix:      func(f *fleet) { f.exec("ALTER ROLE " + f.role + " PASSWORD 'not-the-password'") },
 			database: report.AuthenticationFailed, broker: report.OK,
 		}, {
 			input:    "the server has no such database",
 			breakIt:  badURI(func(f *fleet) string { return f.changedURI(func(u *url.URL) { u.Path = "/elsewhere" }) }),
-			mend:     mendURI,
+			fix:      restoreURI,
 			database: report.DatabaseMissing, broker: report.OK,
 		}, {
 			input: "the server's certificate is of another authority",
@@ -84,84 +84,84 @@ func wrongs(t *testing.T) []wrong {
 				require.NoError(f.t, err)
 				f.write("ca.crt", string(other.PEM()))
 			},
-			mend:     func(f *fleet) { f.write("ca.crt", read(f.t, database.CAFile())) },
+			fix:      func(f *fleet) { f.write("ca.crt", read(f.t, database.CAFile())) },
 			database: report.TLSFailed, broker: report.OK,
 		}, {
-			input: "somebody in between says that the server speaks no TLS",
+			input: "a proxy claims that the server does not support TLS",
 			breakIt: func(f *fleet) {
-				way.Answer(func(conn net.Conn) {
+				proxy.Answer(func(conn net.Conn) {
 					_, _ = conn.Write([]byte("N"))
 					impostor.Listen(conn)
 				})
-				f.write("uri", f.changedURI(func(u *url.URL) { u.Host = way.Address() }))
+				f.write("uri", f.changedURI(func(u *url.URL) { u.Host = proxy.Address() }))
 			},
-			mend: func(f *fleet) {
-				f.requireNoSecret(way.Heard())
-				way.Answer(impostor.Forward(database.Address()))
+			fix: func(f *fleet) {
+				f.requireNoSecret(proxy.Heard())
+				proxy.Answer(impostor.Forward(database.Address()))
 			},
 			database: report.TLSFailed, broker: report.OK,
 		}, {
 			input:    "the table does not exist",
 			breakIt:  func(f *fleet) { f.exec("ALTER TABLE outbox RENAME TO hidden") },
-			mend:     func(f *fleet) { f.exec("ALTER TABLE hidden RENAME TO outbox") },
+			fix:      func(f *fleet) { f.exec("ALTER TABLE hidden RENAME TO outbox") },
 			database: report.OK, schema: report.TableMissing, broker: report.OK,
 		}, {
 			input:    "the table lacks columns",
 			breakIt:  func(f *fleet) { f.exec("ALTER TABLE outbox RENAME claim_token TO hidden") },
-			mend:     func(f *fleet) { f.exec("ALTER TABLE outbox RENAME hidden TO claim_token") },
-			database: report.OK, schema: report.ColumnsMissing, broker: report.OK, slots: []string{"claim_token"},
+			fix:      func(f *fleet) { f.exec("ALTER TABLE outbox RENAME hidden TO claim_token") },
+			database: report.OK, schema: report.ColumnsMissing, broker: report.OK, columns: []string{"claim_token"},
 		}, {
 			input: "the role lacks grants",
 			breakIt: func(f *fleet) {
 				f.exec("REVOKE ALL ON TABLE outbox FROM " + f.role)
 				f.exec("REVOKE UPDATE (status, generation, claim_token, attempts, lease_until, next_attempt_at, sent_at, failed_at, last_error) ON TABLE outbox FROM " + f.role)
 			},
-			mend:     func(f *fleet) { f.exec(schema.Grants(f.tables.Outbox(), outbox.Relayfleet(), f.role)) },
+			fix:      func(f *fleet) { f.exec(schema.Grants(f.tables.Outbox(), outbox.Relayfleet(), f.role)) },
 			database: report.OK, schema: report.PermissionDenied, broker: report.OK,
 		}, {
 			input:    "the table refuses a status of the mapping",
 			breakIt:  func(f *fleet) { f.exec("ALTER TABLE outbox ADD CONSTRAINT own CHECK (status <> 'FAILED')") },
-			mend:     func(f *fleet) { f.exec("ALTER TABLE outbox DROP CONSTRAINT own") },
-			database: report.OK, schema: report.StatusNotAllowed, broker: report.OK, slots: []string{"status"},
+			fix:      func(f *fleet) { f.exec("ALTER TABLE outbox DROP CONSTRAINT own") },
+			database: report.OK, schema: report.StatusNotAllowed, broker: report.OK, columns: []string{"status"},
 		}, {
 			input:    "row security hides the rows",
 			breakIt:  func(f *fleet) { f.exec("ALTER TABLE outbox ENABLE ROW LEVEL SECURITY") },
-			mend:     func(f *fleet) { f.exec("ALTER TABLE outbox DISABLE ROW LEVEL SECURITY") },
+			fix:      func(f *fleet) { f.exec("ALTER TABLE outbox DISABLE ROW LEVEL SECURITY") },
 			database: report.OK, schema: report.RowSecurity, broker: report.OK,
 		}, {
 			input:    "the id is not unique",
 			breakIt:  func(f *fleet) { f.exec("ALTER TABLE outbox DROP CONSTRAINT outbox_pkey CASCADE") },
-			mend:     func(f *fleet) { f.exec("ALTER TABLE outbox ADD PRIMARY KEY (id)") },
-			database: report.OK, schema: report.IDNotUnique, broker: report.OK, slots: []string{"id"},
+			fix:      func(f *fleet) { f.exec("ALTER TABLE outbox ADD PRIMARY KEY (id)") },
+			database: report.OK, schema: report.IDNotUnique, broker: report.OK, columns: []string{"id"},
 		}, {
 			input: "a pooler in transaction mode that the settings do not know of",
 			breakIt: func(f *fleet) {
-				changing.Lock()
-				defer changing.Unlock()
+				databaseMu.Lock()
+				defer databaseMu.Unlock()
 				pooler := pgbouncer.StartForTest(f.t, database, pgbouncer.Options{Roles: []string{f.role}})
 				f.write("uri", pooler.URI(f.name, f.role))
 			},
-			mend:     mendURI,
+			fix:      restoreURI,
 			database: report.PoolingMismatch, broker: report.OK,
 		}, {
 			input: "the broker cannot be reached",
 			breakIt: func(f *fleet) {
 				f.settings.Kafka.BootstrapServers = []string{net.JoinHostPort(service.Loopback, strconv.Itoa(port+1))}
 			},
-			mend:     func(f *fleet) { forward(f.t, port+1, broker.Addresses()[0]) },
+			fix:      func(f *fleet) { forward(f.t, port+1, broker.Addresses()[0]) },
 			database: report.OK, schema: report.OK, broker: report.Unreachable,
 		}, {
 			input:    "the topic does not exist",
 			breakIt:  func(f *fleet) { require.NoError(f.t, broker.Admin().DeleteTopic(f.t.Context(), f.name)) },
-			mend:     func(f *fleet) { f.createTopic() },
+			fix:      func(f *fleet) { f.createTopic() },
 			database: report.OK, schema: report.OK, broker: report.TopicMissing,
 		},
 	}
 }
 
-func TestBadInputIsNamedLosesNothingAndIsMendedWithoutARestart(t *testing.T) {
+func TestBadInputIsReportedAndFixedWithoutRestart(t *testing.T) {
 	t.Parallel()
-	for _, w := range wrongs(t) {
+	for _, w := range badInputs(t) {
 		t.Run(w.input, func(t *testing.T) {
 			t.Parallel()
 			f := newFleet(t)
@@ -169,10 +169,10 @@ func TestBadInputIsNamedLosesNothingAndIsMendedWithoutARestart(t *testing.T) {
 			w.breakIt(f)
 			r := f.start()
 			requireReported(t, r, w)
-			w.mend(f)
+			w.fix(f)
 			r.awaitRunning()
 			f.consume()
-			v := f.verdict()
+			v := f.requireDelivered()
 			require.Empty(t, v.Duplicates)
 			require.EqualValues(t, 200, f.count("status = 'SENT' AND attempts = 1 AND generation = 1"))
 			require.True(t, r.Running())
@@ -180,7 +180,7 @@ func TestBadInputIsNamedLosesNothingAndIsMendedWithoutARestart(t *testing.T) {
 	}
 }
 
-func requireReported(t *testing.T, r *relay, w wrong) {
+func requireReported(t *testing.T, r *relay, w badInput) {
 	t.Helper()
 	schemaCode := w.schema
 	if schemaCode == "" {
@@ -192,8 +192,8 @@ func requireReported(t *testing.T, r *relay, w wrong) {
 		})
 	got := r.report()
 	require.Equal(t, report.Waiting, got.State)
-	if w.slots != nil {
-		require.Equal(t, w.slots, got.Schema.Slots)
+	if w.columns != nil {
+		require.Equal(t, w.columns, got.Schema.Slots)
 	}
 	if w.schema == report.OK {
 		r.await("the backlog", func(c report.Report) bool { return c.Backlog != nil && c.Backlog.Eligible == 200 })

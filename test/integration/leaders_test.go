@@ -12,8 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// Leaders of three brokers are killed, and frozen, under load: the relay waits
-// for new ones or pauses, but blames no event.
+// The relay waits for a new partition leader or opens its circuit breaker. No event is charged for the outage.
 func TestLeadersThatDieOrFreezeFailNothing(t *testing.T) {
 	cluster := kafka.StartForTest(t, kafka.Options{Count: 3})
 	f := newFleet(t)
@@ -29,7 +28,7 @@ func TestLeadersThatDieOrFreezeFailNothing(t *testing.T) {
 		require.Eventually(t, func() bool { return f.count("status = 'SENT'") > before+3000 }, soon, often)
 	}
 	awaitProgress()
-	mended := f.faults.Begin("leaders die and freeze", "brokers")
+	endFault := f.faults.Begin("leaders die and freeze", "brokers")
 	for victim := range 3 {
 		require.NoError(t, cluster.KillBroker(t.Context(), victim))
 		awaitProgress()
@@ -40,9 +39,9 @@ func TestLeadersThatDieOrFreezeFailNothing(t *testing.T) {
 		require.NoError(t, cluster.ResumeBroker(victim))
 		awaitProgress()
 	}
-	mended()
+	endFault()
 	stop()
-	f.verdict()
+	f.requireDelivered()
 	t.Logf("%d of %d events were charged more than once", f.count("attempts > 1"), f.count("true"))
 	require.Zero(t, f.count("attempts > 2"))
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/lease"
 )
 
-// adviser makes of a relay's reports what the operator makes of them, in less time.
+// adviser computes the operator's lease recommendation from a relay's reports, on a faster clock.
 type adviser struct {
 	*relay
 	now    time.Time
@@ -24,7 +24,7 @@ func (a *adviser) next() time.Duration {
 	return lease.ShortestSafe(a.memory.Slowest())
 }
 
-func (a *adviser) awaits(why string, wanted func(time.Duration) bool) time.Duration {
+func (a *adviser) awaitAdvice(why string, wanted func(time.Duration) bool) time.Duration {
 	a.f.t.Helper()
 	var last time.Duration
 	for until := time.Now().Add(2 * soon); time.Now().Before(until); time.Sleep(500 * time.Millisecond) {
@@ -36,9 +36,8 @@ func (a *adviser) awaits(why string, wanted func(time.Duration) bool) time.Durat
 	return 0
 }
 
-// A broker that takes 5 s, and then a relay that is frozen for 3 s, make the shortest
-// safe lease longer; when both are over it is as before. Nothing is sent twice.
-func TestSlowSendsAndPausesRaiseTheShortestSafeLease(t *testing.T) {
+// The recommendation rises with a 5 s broker delay and a 3 s process stall, and falls again afterwards.
+func TestSlowSendsAndStallsRaiseShortestSafeLease(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.lease = 30 * time.Second
@@ -51,22 +50,22 @@ func TestSlowSendsAndPausesRaiseTheShortestSafeLease(t *testing.T) {
 	stop := f.produceSteadily(50)
 	a := &adviser{relay: r, now: time.Now()}
 	isShort := func(d time.Duration) bool { return d < 10*time.Second }
-	a.awaits("a calm start", isShort)
+	a.awaitAdvice("a calm start", isShort)
 
 	l.delay(5 * time.Second)
 	// Each batch may have to wait for another one, so it is 10 s and a margin.
-	slow := a.awaits("a slow broker", func(d time.Duration) bool { return d >= 12*time.Second })
+	slow := a.awaitAdvice("a slow broker", func(d time.Duration) bool { return d >= 12*time.Second })
 	require.NoError(t, r.Freeze(t.Context()))
 	time.Sleep(3 * time.Second)
 	require.NoError(t, r.Thaw())
-	// The broker alone may raise it that far too, before the relay has reported the pause.
-	a.awaits("a pause", func(d time.Duration) bool {
+	// The broker delay alone may reach this value before the relay reports the stall.
+	a.awaitAdvice("a process stall", func(d time.Duration) bool {
 		return a.memory.Slowest().Pause >= 2900*time.Millisecond && d >= slow+3*time.Second
 	})
 
 	l.delay(0)
-	a.awaits("the end of both", isShort)
+	a.awaitAdvice("the end of both", isShort)
 	stop()
-	require.Empty(t, f.verdict().Duplicates)
+	require.Empty(t, f.requireDelivered().Duplicates)
 	require.Zero(t, f.count("attempts > 1"))
 }

@@ -16,15 +16,15 @@ import (
 	"github.com/relayfleet/relayfleet/test/relays"
 )
 
-// What all tests share, from TestMain on.
+// TestMain sets these up for all tests.
 var (
 	binary string
 	broker *kafka.Cluster
 	// trusted has signed the broker's certificate, and signs those of its clients.
 	trusted *authority.Authority
-	// database is for one goroutine at a time: whoever changes it holds changing.
-	database *postgres.Server
-	changing sync.Mutex
+	// database is not safe for concurrent changes: hold databaseMu.
+	database   *postgres.Server
+	databaseMu sync.Mutex
 )
 
 func TestMain(m *testing.M) { os.Exit(run(m)) }
@@ -63,7 +63,7 @@ func start(ctx context.Context) error {
 	return errors.Join(buildErr, brokerErr, databaseErr)
 }
 
-// Listeners of the broker beside the one without TLS and login.
+// Names of the broker's authenticated listeners.
 const (
 	passwords    = "PASSWORDS"
 	certificates = "CERTIFICATES"

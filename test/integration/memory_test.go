@@ -11,8 +11,7 @@ import (
 
 const mebibyte = 1 << 20
 
-// A thousand such rows are a gigabyte: without its budget a relay would hold several
-// batches of that. The limit is what the reference of maxBytesInFlight asks for.
+// Without the byte budget, one batch of such rows could be 1 GiB.
 func TestPayloadsInMemoryAreBoundedHoweverLargeTheBatch(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
@@ -26,14 +25,13 @@ func TestPayloadsInMemoryAreBoundedHoweverLargeTheBatch(t *testing.T) {
 	f.produce(3000)
 	f.consume()
 	r := f.start()
-	f.verdict()
+	f.requireDelivered()
 	r.requireWithinMemory()
 }
 
-// memoryFor is the limit that a relay needs, by the reference of maxBytesInFlight.
+// memoryFor returns the memory limit that the documentation of maxBytesInFlight recommends.
 func memoryFor(bytesInFlight int64) int64 { return 3*bytesInFlight + 64*mebibyte }
 
-// requireWithinMemory: the process has never had as much as its limit.
 func (r *relay) requireWithinMemory() {
 	r.f.t.Helper()
 	peak, err := r.MaxMemory()

@@ -12,12 +12,11 @@ import (
 	"github.com/relayfleet/relayfleet/test/load"
 )
 
-// apart is how far apart commits are, so that the relay waits for each: after
-// activity it asks the table ever less often, and a wait of this length has begun.
-const apart = 400 * time.Millisecond
+// commitGap is long enough for the relay's polling to back off before each commit.
+const commitGap = 400 * time.Millisecond
 
-// trigger is the one that the documentation gives.
-func trigger(t *testing.T) string {
+// documentedTrigger returns the NOTIFY trigger from the guide.
+func documentedTrigger(t *testing.T) string {
 	t.Helper()
 	_, rest, found := strings.Cut(read(t, "../../docs/guides/tables.md"), "\n## Notifications\n")
 	require.True(t, found)
@@ -31,14 +30,14 @@ func newNotifiedFleet(t *testing.T) *fleet {
 	t.Helper()
 	f := newFleet(t)
 	f.settings.WakeUp = settings.WakeUp{Mode: settings.WakeUpNotify, Channel: "outbox"}
-	f.exec(trigger(t))
+	f.exec(documentedTrigger(t))
 	return f
 }
 
 // commit commits one event and waits until it is published.
 func (f *fleet) commit() {
 	f.t.Helper()
-	time.Sleep(apart)
+	time.Sleep(commitGap)
 	require.NoError(f.t, load.NewProducer(f.tables, load.Plan{}).Burst(f.t.Context(), 1))
 	f.awaitSent()
 }
@@ -53,8 +52,7 @@ func (r *relay) awaitNotifications(want report.Code) {
 	r.await("notifications "+string(want), func(c report.Report) bool { return c.Notifications == want })
 }
 
-// Commits that come one by one are published because a notification has ended the
-// wait for them, not because it was over.
+// Rates.Hinted counts the waits that a notification ended early.
 func TestNotificationsWakeARelay(t *testing.T) {
 	t.Parallel()
 	f := newNotifiedFleet(t)
@@ -68,12 +66,12 @@ func TestNotificationsWakeARelay(t *testing.T) {
 	hinted := r.report().Rates.Hinted
 	require.GreaterOrEqual(t, hinted, int64(commits/2), "a timer may be faster now and then")
 	require.LessOrEqual(t, hinted, int64(commits))
-	require.Contains(t, r.text(), "Notifications are heard")
-	f.verdict()
+	require.Contains(t, r.log(), "Notifications are heard")
+	f.requireDelivered()
 
-	// A poller is never woken, and says nothing of notifications.
+	// A relay in polling mode ignores notifications and reports no state for them.
 	g := newFleet(t)
-	g.exec(trigger(t))
+	g.exec(documentedTrigger(t))
 	g.consume()
 	poller := g.start()
 	poller.awaitRunning()
@@ -82,12 +80,11 @@ func TestNotificationsWakeARelay(t *testing.T) {
 	}
 	require.Zero(t, poller.report().Rates.Hinted)
 	require.Empty(t, poller.report().Notifications)
-	g.verdict()
+	g.requireDelivered()
 }
 
-// Without the trigger nothing comes, though the relay could hear it. It finds that
-// out by the rows that it finds, and polls, until a notification comes again.
-func TestARelayWhoseTriggerIsDroppedPollsAndSaysSo(t *testing.T) {
+// The relay detects the missing trigger when polling finds rows without a notification.
+func TestDroppedNotifyTriggerIsReportedAndFallsBackToPolling(t *testing.T) {
 	t.Parallel()
 	f := newNotifiedFleet(t)
 	f.consume()
@@ -95,11 +92,11 @@ func TestARelayWhoseTriggerIsDroppedPollsAndSaysSo(t *testing.T) {
 	r.awaitNotifications(report.OK)
 	f.exec("DROP TRIGGER outbox_notify ON outbox; DROP FUNCTION outbox_notify")
 	f.commitUntil(r, report.NotAnnounced)
-	require.Contains(t, r.text(), "New rows come without a notification")
+	require.Contains(t, r.log(), "New rows come without a notification")
 	require.Equal(t, report.Running, r.report().State)
-	f.exec(trigger(t))
+	f.exec(documentedTrigger(t))
 	f.commitUntil(r, report.OK)
-	f.verdict()
+	f.requireDelivered()
 }
 
 func (f *fleet) commitUntil(r *relay, want report.Code) {
@@ -113,9 +110,7 @@ func (f *fleet) commitUntil(r *relay, want report.Code) {
 	require.Fail(f.t, "waited too long for "+string(want))
 }
 
-// A connection that listens is ended by the server: the relay says so, goes on by
-// polling, and listens again.
-func TestARelayThatIsCutOffFromNotificationsPollsAndSaysSo(t *testing.T) {
+func TestLostListenConnectionIsReportedAndFallsBackToPolling(t *testing.T) {
 	t.Parallel()
 	f := newNotifiedFleet(t)
 	f.consume()
@@ -126,19 +121,19 @@ func TestARelayThatIsCutOffFromNotificationsPollsAndSaysSo(t *testing.T) {
 	for range 3 {
 		f.commit()
 	}
-	require.Contains(t, r.text(), "Notifications are not heard")
+	require.Contains(t, r.log(), "Notifications are not heard")
 	r.awaitNotifications(report.OK)
 	f.commit()
-	f.verdict()
+	f.requireDelivered()
 }
 
-// Behind a pooler that passes no notifications on, they cannot be asked for.
+// A pooler in transaction mode does not forward notifications.
 func TestNotificationsThroughAPoolerAreRefused(t *testing.T) {
 	t.Parallel()
 	f := newNotifiedFleet(t)
-	f.settings.Fleet.UID = "" // Nobody asks for its reports.
+	f.settings.Fleet.UID = "" // Without an operator to report to, the relay exits.
 	f.settings.Database.Pooling = settings.PoolingTransaction
 	r := f.start()
 	require.Equal(t, 1, r.awaitExit())
-	require.Contains(t, r.text(), "such a pooler passes no notifications on")
+	require.Contains(t, r.log(), "such a pooler passes no notifications on")
 }

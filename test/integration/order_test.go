@@ -17,10 +17,8 @@ import (
 	"github.com/relayfleet/relayfleet/test/load"
 )
 
-// Four relay processes publish by key while produce requests fail in every way,
-// relays are killed, frozen beyond their lease and stopped, some rows are due
-// late, and FAILED ones are repaired: no event first appears after a later one of
-// its key, and none is passed by.
+// Four relays publish by key while produce requests fail, relays are killed, frozen and stopped, and FAILED events
+// are replayed. No event may be overtaken by a later one of its key.
 func TestOrderByKeyThatHalts(t *testing.T) {
 	t.Parallel()
 	o := newOrdered(t, settings.Halt)
@@ -33,13 +31,13 @@ func TestOrderByKeyThatHalts(t *testing.T) {
 		o.kill(3)
 	}
 	o.end()
-	v := o.verdict()
+	v := o.requireDelivered()
 	require.Zero(t, v.Failed+v.Skipped)
 	require.Positive(t, o.replayed)
 	o.requireFaults()
 }
 
-// The same, where FAILED events may be passed by, and are.
+// The same faults with onFailed: Skip, where later events do overtake FAILED ones.
 func TestOrderByKeyThatSkips(t *testing.T) {
 	t.Parallel()
 	o := newOrdered(t, settings.Skip)
@@ -51,31 +49,30 @@ func TestOrderByKeyThatSkips(t *testing.T) {
 		o.kill(3)
 	}
 	o.end()
-	v := o.verdict()
+	v := o.requireDelivered()
 	require.Positive(t, v.Skipped)
 	o.requireFaults()
 }
 
-// ordered is a fleet of four relays that keep an order, each with a link to the
-// broker of its own.
+// ordered is a fleet of four relays with ordering by key. Each has its own proxy to the broker.
 type ordered struct {
 	*fleet
 	halt   bool
 	links  []*link
 	relays []*relay
 	sends  produceFaults
-	// stop ends the load; stopReplay the repairs.
+	// stop ends the load.
 	stop       func() load.Produced
 	stopReplay func()
-	// calmed ends the recorded fault of the produce requests.
-	calmed   func()
-	replayed int
-	struck   map[string]int
+	// endFault ends the recorded fault of the produce requests.
+	endFault    func()
+	replayed    int
+	relayFaults map[string]int
 }
 
 func newOrdered(t *testing.T, onFailed settings.OnFailed) *ordered {
 	t.Helper()
-	o := &ordered{fleet: newFleet(t), halt: onFailed == settings.Halt, struck: map[string]int{}, stopReplay: func() {}}
+	o := &ordered{fleet: newFleet(t), halt: onFailed == settings.Halt, relayFaults: map[string]int{}, stopReplay: func() {}}
 	o.settings.Ordering = settings.Ordering{Mode: settings.OrderKey, OnFailed: onFailed}
 	o.settings.BatchSize = 40
 	o.settings.Retry = settings.Retry{MaxAttempts: 1000, BackoffSeconds: 1, MaxBackoffSeconds: 2}
@@ -100,14 +97,14 @@ func (o *ordered) begin() {
 		r.awaitRunning()
 	}
 	o.consume()
-	o.stop = o.produceAs(load.Plan{
+	o.stop = o.produceWith(load.Plan{
 		Keys: 100, Hot: 0.3, Delayed: 0.05, MaxDelay: time.Second, EventsPerTransaction: 3, Writers: 3, RollBack: 0.1,
 	}, 300)
-	o.calmed = o.faults.Begin("produce requests fail", "all")
+	o.endFault = o.faults.Begin("produce requests fail", "all")
 	o.sends.set(fates{cutBefore: 2, cutAfter: 2, refused: 3, rejected: 2})
 }
 
-// launch starts the relay at place i.
+// launch starts relay i.
 func (o *ordered) launch(i int) {
 	o.t.Helper()
 	o.settings.Kafka.BootstrapServers = []string{o.links[i].address()}
@@ -118,20 +115,20 @@ func (o *ordered) launch(i int) {
 func (o *ordered) end() {
 	o.stop()
 	o.sends.set(nil)
-	o.calmed()
+	o.endFault()
 }
 
-// verdict waits for the end of the load. What is FAILED is repaired before, or may stay.
-func (o *ordered) verdict() load.Verdict {
+// requireDelivered also checks ordering. With Halt, it first waits until all FAILED events are replayed.
+func (o *ordered) requireDelivered() load.Verdict {
 	o.t.Helper()
 	if o.halt {
 		o.becomesTrue("SELECT NOT EXISTS (SELECT 1 FROM outbox WHERE status <> 'SENT')", soon)
 		o.stopReplay()
 	}
 	checker := o.checker()
-	v, err := checker.Await(o.t.Context(), patience)
+	v, err := checker.Await(o.t.Context(), progressTimeout)
 	require.NoError(o.t, err)
-	v.MayFail = partitions * int64(o.sends.count(rejected)) // Each names a record of each partition.
+	v.MayFail = partitions * int64(o.sends.count(rejected)) // Each rejection fails one record per partition.
 	o.t.Log(v)
 	require.NoError(o.t, v.Err())
 	return v
@@ -141,10 +138,10 @@ func (o *ordered) checker() load.Checker {
 	return load.Checker{Tables: o.tables, Faults: &o.faults, Lease: o.lease, Ordered: true, MaySkip: !o.halt}
 }
 
-// requireFaults: everything that was to happen has happened.
+// requireFaults asserts that every kind of produce failure occurred.
 func (o *ordered) requireFaults() {
 	o.t.Helper()
-	o.t.Logf("produce requests: %v; relays: %v; repaired: %d; tried again: %d; claimed again: %d", o.sends.counts, o.struck,
+	o.t.Logf("produce requests: %v; relays: %v; repaired: %d; tried again: %d; claimed again: %d", o.sends.counts, o.relayFaults,
 		o.replayed, o.count("attempts > 1"), o.count("generation > 1"))
 	for _, f := range []fate{cutBefore, cutAfter, refused, rejected} {
 		require.Positive(o.t, o.sends.count(f), "%s", f)
@@ -152,34 +149,33 @@ func (o *ordered) requireFaults() {
 	require.Positive(o.t, o.count("attempts > 1"))
 }
 
-// kill ends a relay by SIGKILL while the broker's answer is on its way, and starts another.
+// kill sends SIGKILL to relay i while an acknowledgement is pending, and replaces the relay.
 func (o *ordered) kill(i int) {
 	o.t.Helper()
 	release := o.links[i].catch(o.t)
 	o.relays[i].kill()
 	release()
-	o.struck["killed"]++
+	o.relayFaults["killed"]++
 	o.launch(i)
 }
 
-// terminate ends a relay by SIGTERM while the broker's answer is on its way, and starts another.
+// terminate is kill with SIGTERM.
 func (o *ordered) terminate(i int) {
 	o.t.Helper()
 	release := o.links[i].catch(o.t)
 	require.NoError(o.t, o.relays[i].Signal(syscall.SIGTERM))
 	release()
 	require.Zero(o.t, o.relays[i].awaitExit())
-	o.struck["terminated"]++
+	o.relayFaults["terminated"]++
 	o.launch(i)
 }
 
-// freeze stops a relay, while the broker's answer is on its way, until others
-// have taken over all that it held, and thaws it.
+// freeze stops relay i while an acknowledgement is pending, until other relays have taken over its claims.
 func (o *ordered) freeze(i int) {
 	o.t.Helper()
 	release := o.links[i].catch(o.t)
 	require.NoError(o.t, o.relays[i].Freeze(o.t.Context()))
-	thawed := o.faults.Begin("freeze", o.relays[i].Name)
+	endFault := o.faults.Begin("freeze", o.relays[i].Name)
 	release()
 	var held []string
 	require.NoError(o.t, o.owner.QueryRow(o.t.Context(),
@@ -189,11 +185,11 @@ func (o *ordered) freeze(i int) {
 		return o.count("status = 'INPROGRESS' AND claim_token = ANY ($1::text[]::uuid[])", held) == 0
 	}, soon, often)
 	require.NoError(o.t, o.relays[i].Thaw())
-	thawed()
-	o.struck["frozen"]++
+	endFault()
+	o.relayFaults["frozen"]++
 }
 
-// replay repairs what has FAILED, as an operator does, again and again.
+// replay replays FAILED events in the background until stopReplay is called.
 func (o *ordered) replay() {
 	o.t.Helper()
 	db, err := outbox.Open(outbox.Config{URIFile: filepath.Join(o.dir, "uri"), CAFile: filepath.Join(o.dir, "ca.crt")})
@@ -220,7 +216,7 @@ func (o *ordered) replay() {
 func (o *ordered) replayFailed(store *rows.Store) {
 	found, err := o.owner.Query(context.Background(), "SELECT id::text, '', now() FROM outbox WHERE status = 'FAILED'")
 	if err != nil {
-		return // The test ends; what stays FAILED is seen.
+		return // The final check finds any rows that stay FAILED.
 	}
 	var failed []rows.Key
 	var key rows.Key
@@ -232,7 +228,7 @@ func (o *ordered) replayFailed(store *rows.Store) {
 	if err != nil {
 		return
 	}
-	// Each is a replay of its own: what fails again is repaired again.
+	// A new request each time, so that an event that fails again is replayed again.
 	r := rows.Replay{Selection: rows.Selection{Before: by}, Request: []byte(by.String()), Reason: "repaired", RequestedBy: "the test"}
 	if replayed, err := store.Replay(context.Background(), r, failed); err == nil {
 		o.replayed += len(replayed)

@@ -10,9 +10,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// The tests of this file stop what all tests share, so they are not parallel.
+// Tests that stop a shared server must not call t.Parallel.
 
-func TestABrokerThatIsAwayCostsNoAttempt(t *testing.T) {
+func TestBrokerOutageCostsNoAttempt(t *testing.T) {
 	f := newFleet(t)
 	f.consume()
 	r := f.start()
@@ -20,22 +20,22 @@ func TestABrokerThatIsAwayCostsNoAttempt(t *testing.T) {
 	stop := f.produceSteadily(500)
 	require.Eventually(t, func() bool { return f.count("status = 'SENT'") > 200 }, soon, often)
 
-	back := f.faults.Begin("broker down", "broker")
+	endFault := f.faults.Begin("broker down", "broker")
 	require.NoError(t, broker.KillBroker(t.Context(), 0))
 	r.await("the broker's absence", func(c report.Report) bool {
 		return c.State == report.Waiting && c.Broker.Code == report.Unreachable && c.Database.Code == report.OK
 	})
-	f.requireStandstill()
+	f.awaitClaimsStopped()
 	require.NoError(t, broker.StartBroker(t.Context(), 0))
 	r.awaitRunning()
-	back()
+	endFault()
 	stop()
-	f.verdict()
-	require.Positive(t, f.count("generation > 1"), "some were claimed in vain")
-	require.Zero(t, f.count("attempts > 1"), "no record was to blame")
+	f.requireDelivered()
+	require.Positive(t, f.count("generation > 1"), "some events were claimed during the outage")
+	require.Zero(t, f.count("attempts > 1"), "an outage costs no attempt")
 }
 
-func TestADatabaseThatCrashesCostsNoAttempt(t *testing.T) {
+func TestDatabaseCrashCostsNoAttempt(t *testing.T) {
 	f := newFleet(t)
 	f.consume()
 	r := f.start()
@@ -43,17 +43,17 @@ func TestADatabaseThatCrashesCostsNoAttempt(t *testing.T) {
 	stop := f.produceSteadily(500)
 	require.Eventually(t, func() bool { return f.count("status = 'SENT'") > 200 }, soon, often)
 
-	back := f.faults.Begin("database down", "database")
+	endFault := f.faults.Begin("database down", "database")
 	require.NoError(t, database.StopImmediate(t.Context()))
 	r.await("the database's absence", func(c report.Report) bool {
 		return c.State == report.Waiting && c.Database.Code == report.Unreachable && c.Broker.Code == report.OK
 	})
 	require.NoError(t, database.Resume(t.Context()))
 	r.awaitRunning()
-	back()
+	endFault()
 	stop()
-	f.verdict()
-	require.Zero(t, f.count("attempts > 1"), "no record was to blame")
+	f.requireDelivered()
+	require.Zero(t, f.count("attempts > 1"), "an outage costs no attempt")
 }
 
 // While sends hang, the relay holds claims and no transaction.
@@ -65,7 +65,7 @@ func TestNoTransactionIsOpenWhileTheBrokerIsSilent(t *testing.T) {
 	stop := f.produceSteadily(500)
 	require.Eventually(t, func() bool { return f.count("status = 'SENT'") > 200 }, soon, often)
 
-	back := f.faults.Begin("broker frozen", "broker")
+	endFault := f.faults.Begin("broker frozen", "broker")
 	require.NoError(t, broker.PauseBroker(t.Context(), 0))
 	defer broker.ResumeBroker(0) //nolint:errcheck // It is only for a test that has failed.
 	require.Eventually(t, func() bool { return f.count("status = 'INPROGRESS'") > 0 }, soon, often)
@@ -78,14 +78,13 @@ func TestNoTransactionIsOpenWhileTheBrokerIsSilent(t *testing.T) {
 	}
 	require.Positive(t, f.count("status = 'INPROGRESS'"), "it held claims all the time")
 	require.NoError(t, broker.ResumeBroker(0))
-	back()
+	endFault()
 	stop()
-	f.verdict()
+	f.requireDelivered()
 }
 
-// requireStandstill waits until nothing is claimed any more: what an outage of
-// the broker leaves INPROGRESS is what has no answer, and that stays so.
-func (f *fleet) requireStandstill() {
+// awaitClaimsStopped waits for a second without any new claim.
+func (f *fleet) awaitClaimsStopped() {
 	f.t.Helper()
 	ctx, cancel := context.WithTimeout(f.t.Context(), soon)
 	defer cancel()

@@ -19,7 +19,7 @@ func (r *relay) awaitTable(code report.Code) {
 	r.await("table "+string(code), func(c report.Report) bool { return c.Table.Code == code })
 }
 
-// recordClaims notes whose contract each claim has, in the claim's own transaction.
+// recordClaims logs the contract of each claim, within the claim's transaction.
 func (f *fleet) recordClaims() {
 	f.exec(`CREATE TABLE claimed_by (contract text, at timestamptz);
 		CREATE FUNCTION record_claim() RETURNS trigger SECURITY DEFINER LANGUAGE plpgsql AS $$ BEGIN
@@ -31,23 +31,23 @@ func (f *fleet) recordClaims() {
 			FOR EACH STATEMENT EXECUTE FUNCTION record_claim()`)
 }
 
-// turns are the contracts in the order in which they have claimed, without repetitions.
-func (f *fleet) turns() (contracts []string) {
+// contractSequence returns the contracts in the order of their claims, without consecutive repeats.
+func (f *fleet) contractSequence() (contracts []string) {
 	f.t.Helper()
 	require.NoError(f.t, f.owner.QueryRow(f.t.Context(),
 		"SELECT coalesce(array_agg(contract ORDER BY at), '{}') FROM claimed_by").Scan(&contracts))
 	return slices.Compact(contracts)
 }
 
-// aliveUntil is when the last claim ends that is alive now.
-func (f *fleet) aliveUntil() (until time.Time) {
+// lastLeaseEnd returns the latest expiry of the current claims.
+func (f *fleet) lastLeaseEnd() (until time.Time) {
 	f.t.Helper()
 	require.NoError(f.t, f.owner.QueryRow(f.t.Context(), "SELECT max(lease_until) FROM outbox WHERE status = 'INPROGRESS'").Scan(&until))
 	return until
 }
 
-// requireTurnAfter wants the newest turn to have begun after that moment.
-func (f *fleet) requireTurnAfter(end time.Time) {
+// requireHandoverAfter asserts that the current contract started claiming after end.
+func (f *fleet) requireHandoverAfter(end time.Time) {
 	f.t.Helper()
 	var begun time.Time
 	require.NoError(f.t, f.owner.QueryRow(f.t.Context(), `SELECT min(at) FROM claimed_by WHERE at > (SELECT max(at) FROM claimed_by
@@ -55,9 +55,7 @@ func (f *fleet) requireTurnAfter(end time.Time) {
 	require.True(f.t, begun.After(end), "a claim at %s, while others were alive until %s", begun, end)
 }
 
-// A second fleet on a table publishes nothing, says so, and takes over by itself when
-// the first has gone.
-func TestASecondFleetWaitsUntilTheFirstHasGone(t *testing.T) {
+func TestSecondFleetWaitsUntilFirstIsGone(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.consume()
@@ -69,25 +67,24 @@ func TestASecondFleetWaitsUntilTheFirstHasGone(t *testing.T) {
 	second := f.start()
 	second.awaitTable(report.TableOwnedBy)
 	f.produce(2000)
-	require.Empty(t, f.verdict().Duplicates)
-	told := second.report()
-	require.Equal(t, report.Waiting, told.State)
-	require.Zero(t, told.Rates.Published)
-	require.NotNil(t, told.Backlog, "it may look")
+	require.Empty(t, f.requireDelivered().Duplicates)
+	reported := second.report()
+	require.Equal(t, report.Waiting, reported.State)
+	require.Zero(t, reported.Rates.Published)
+	require.NotNil(t, reported.Backlog, "a waiting relay still reports the backlog")
 	ready, err := second.Ready(t.Context())
 	require.NoError(t, err)
-	require.False(t, ready, "a roll-out to a table of others does not go on")
+	require.False(t, ready, "a rollout onto another fleet's table must not proceed")
 
 	first.kill()
 	second.awaitTable(report.OK)
 	third := f.start()
-	third.awaitTable(report.OK) // It is of the second fleet.
+	third.awaitTable(report.OK) // It belongs to the second fleet.
 }
 
-// A roll-out to another order while relays are stopped, killed and frozen in the
-// middle of batches: relays of before and of now never claim side by side, nor while
-// a claim of the others is alive.
-func TestRelaysOfBeforeAndOfNowNeverClaimTogether(t *testing.T) {
+// The ordering mode changes while relays are stopped, killed and frozen in the middle of batches. Relays with one
+// configuration must wait until all claims of the other have expired.
+func TestPreviousAndNewConfigurationNeverClaimTogether(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.recordClaims()
@@ -101,8 +98,8 @@ func TestRelaysOfBeforeAndOfNowNeverClaimTogether(t *testing.T) {
 		r.awaitRunning()
 	}
 	f.settings.Ordering = settings.Ordering{Mode: settings.OrderKey}
-	now := []*relay{f.start(), f.start()}
-	for _, r := range now {
+	updated := []*relay{f.start(), f.start()}
+	for _, r := range updated {
 		r.awaitTable(report.RelaysOfBefore)
 		require.Eventually(t, func() bool { ready, err := r.Ready(t.Context()); return err == nil && ready }, soon, often,
 			"the roll-out takes the old ones away only when the new ones are ready")
@@ -110,28 +107,28 @@ func TestRelaysOfBeforeAndOfNowNeverClaimTogether(t *testing.T) {
 
 	require.NoError(t, old[1].Signal(syscall.SIGTERM))
 	require.Zero(t, old[1].awaitExit())
-	thawed := f.faults.Begin("freeze", old[0].Name)
-	old[0].freezeHolding(false) // Alone, so that what is held is its own.
-	end := f.aliveUntil()
-	for _, r := range now {
+	endFault := f.faults.Begin("freeze", old[0].Name)
+	old[0].freezeHolding(false) // It is the only relay that claims, so all claims are its own.
+	end := f.lastLeaseEnd()
+	for _, r := range updated {
 		r.awaitRunning() // The server has ended the frozen one's session.
 	}
 	require.NoError(t, old[0].Thaw())
-	thawed()
+	endFault()
 	old[0].awaitTable(report.RelaysOfBefore)
 	require.True(t, f.becomesTrue("SELECT count(DISTINCT contract) = 2 FROM claimed_by", soon))
-	require.Len(t, f.turns(), 2, "the frozen one has claimed again")
-	f.requireTurnAfter(end)
+	require.Len(t, f.contractSequence(), 2, "the frozen one has claimed again")
+	f.requireHandoverAfter(end)
 
-	// And back, after a kill: whoever comes next finds nobody and a claim that is alive.
-	now[0].kill()
-	now[1].freezeHolding(false)
-	now[1].kill()
-	end = f.aliveUntil()
+	// Roll back after a kill: the table has no owner, but still has unexpired claims.
+	updated[0].kill()
+	updated[1].freezeHolding(false)
+	updated[1].kill()
+	end = f.lastLeaseEnd()
 	old[0].awaitRunning()
 	require.True(t, f.becomesTrue("SELECT (SELECT contract FROM claimed_by ORDER BY at DESC LIMIT 1) = (SELECT contract FROM claimed_by ORDER BY at LIMIT 1)", soon))
-	require.Len(t, f.turns(), 3)
-	f.requireTurnAfter(end)
+	require.Len(t, f.contractSequence(), 3)
+	f.requireHandoverAfter(end)
 	stop()
-	f.verdict()
+	f.requireDelivered()
 }

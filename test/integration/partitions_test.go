@@ -12,8 +12,8 @@ import (
 	"github.com/relayfleet/relayfleet/test/load"
 )
 
-// keyInversions counts the events that were sent before an earlier one of their
-// key, in whichever partitions: relays of one machine have one clock.
+// keyInversions counts the events sent before an earlier one of their key, across partitions. Record timestamps are
+// comparable because all relays share this machine's clock.
 const keyInversions = `
 SELECT count(*) FROM (
     SELECT r.published_at, max(r.published_at) OVER (PARTITION BY o.key ORDER BY o.id
@@ -32,7 +32,7 @@ func TestPartitionsThatAreAddedUnderLoad(t *testing.T) {
 		f.exec(index.Create)
 	}
 	f.consume()
-	stop := f.produceAs(load.Plan{Keys: 100, Writers: 2, RollBack: 0.1}, 200)
+	stop := f.produceWith(load.Plan{Keys: 100, Writers: 2, RollBack: 0.1}, 200)
 	both := []*relay{f.start(), f.start()}
 	for _, r := range both {
 		r.await("4 partitions", func(c report.Report) bool { return c.Partitions == 4 && c.Rates.Published > 0 })
@@ -46,13 +46,13 @@ func TestPartitionsThatAreAddedUnderLoad(t *testing.T) {
 	require.True(t, f.becomesTrue(added, soon))
 	stop()
 	checker := load.Checker{Tables: f.tables, Faults: &f.faults, Lease: f.lease, Ordered: true, Repartitioned: 1}
-	v, err := checker.Await(t.Context(), patience)
+	v, err := checker.Await(t.Context(), progressTimeout)
 	require.NoError(t, err)
 	require.NoError(t, v.Err(), "%s", v)
 	var inversions int
 	require.NoError(t, f.owner.QueryRow(t.Context(), keyInversions).Scan(&inversions))
 	require.Zero(t, inversions)
 	for _, r := range both {
-		require.Contains(t, r.text(), "The topic has another number of partitions")
+		require.Contains(t, r.log(), "The topic has another number of partitions")
 	}
 }

@@ -19,38 +19,37 @@ func (f *fleet) addPoison() string {
 	return poison.ID.String()
 }
 
-// A relay that claims the poison is killed by SIGKILL before it can record
-// anything of its batch.
-func TestAPoisonThatKillsItsRelaysTakesNoOtherAlong(t *testing.T) {
+// Every relay that claims the poison event gets SIGKILL.
+func TestPoisonEventThatCrashesRelaysFailsAlone(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.settings.Retry = settings.Retry{MaxAttempts: 3}
 	f.produce(2500)
 	poison := f.addPoison()
 	f.produce(2500)
-	// Nothing of a batch that holds the poison is recorded until its relay dies.
+	// The trigger keeps the relay from settling the poison event before the kill.
 	f.exec(`CREATE FUNCTION deadly() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE EXCEPTION 'deadly'; END $$`)
 	f.exec(`CREATE TRIGGER deadly BEFORE UPDATE ON outbox FOR EACH ROW
 		WHEN (NEW.status = 'SENT' AND NEW.event_id = '` + poison + `') EXECUTE FUNCTION deadly()`)
 	holds := "event_id = $1 AND status = 'INPROGRESS' AND generation > $2"
 
-	deaths := 0
+	kills := 0
 	for r := f.start(); f.count("status IN ('READY', 'INPROGRESS')") > 0; time.Sleep(often) {
-		if f.count(holds, poison, deaths) > 0 {
+		if f.count(holds, poison, kills) > 0 {
 			require.NoError(t, r.Signal(syscall.SIGKILL))
 			require.Equal(t, 137, r.awaitExit())
-			deaths++
-			require.LessOrEqual(t, deaths, 10)
+			kills++
+			require.LessOrEqual(t, kills, 10)
 			r = f.start()
 		}
 	}
-	require.GreaterOrEqual(t, deaths, 3)
+	require.GreaterOrEqual(t, kills, 3)
 	require.EqualValues(t, 5000, f.count("status = 'SENT'"))
 	require.EqualValues(t, 1, f.count("status = 'FAILED' AND event_id = $1 AND last_error LIKE '%may have been published%'", poison))
 }
 
-// A record on which the broker drops the connection, each time.
-func TestARecordThatTheBrokerNeverAnswersFailsAloneAndStopsNobody(t *testing.T) {
+// The broker drops every connection that carries the record.
+func TestNeverAcknowledgedRecordFailsAlone(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.produce(1000)
@@ -64,10 +63,10 @@ func TestARecordThatTheBrokerNeverAnswersFailsAloneAndStopsNobody(t *testing.T) 
 	defer f.faults.Begin("a record that the broker does not answer", "broker")()
 	r := f.start()
 
-	v := f.look(1)
+	v := f.awaitVerdict(1)
 	require.NoError(t, v.Err())
 	require.EqualValues(t, 2000, f.count("status = 'SENT'"))
 	require.EqualValues(t, 1, f.count("status = 'FAILED' AND event_id = $1 AND last_error LIKE '%may have been published%'", poison))
 	require.GreaterOrEqual(t, sends.count(cutBefore), 3)
-	require.NotContains(t, r.text(), "Claiming pauses", "the broker is well")
+	require.NotContains(t, r.log(), "Claiming pauses", "the circuit breaker must stay closed")
 }

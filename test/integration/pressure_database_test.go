@@ -20,11 +20,10 @@ import (
 	"github.com/relayfleet/relayfleet/test/load"
 )
 
-// Claims in every order, the look at the backlog and retention do not feel a million FAILED
-// rows, of which none is deleted.
+// A million FAILED rows slow down neither claims in any ordering mode nor retention, which must keep them all.
 func TestPressureOfAMillionFailedRows(t *testing.T) {
 	const failed = 1_000_000
-	f := newPressed(t)
+	f := newPressureFleet(t)
 	f.consume()
 	before := f.drainInEveryOrder()
 	f.exec(fmt.Sprintf(`INSERT INTO outbox (event_id, key, payload, status, attempts, failed_at, next_attempt_at, priority)
@@ -43,7 +42,7 @@ func TestPressureOfAMillionFailedRows(t *testing.T) {
 	f.start()
 	require.True(t, f.becomesTrue("SELECT NOT EXISTS (SELECT FROM outbox WHERE status = 'SENT')", 5*soon))
 	require.EqualValues(t, failed, f.count("status = 'FAILED'"))
-	v := f.look(failed)
+	v := f.awaitVerdict(failed)
 	t.Log(v)
 	require.NoError(t, v.Err())
 }
@@ -84,8 +83,7 @@ func (f *fleet) drain() report.Latency {
 	return *claims
 }
 
-// Three hundred connections write at once, one event in each transaction. The relays get
-// their turn.
+// Writers that commit one event per transaction must not starve the relays.
 func TestPressureOfThreeHundredWriters(t *testing.T) {
 	const writers = 300
 	server, err := postgres.Start(t.Context(), postgres.Options{
@@ -93,8 +91,8 @@ func TestPressureOfThreeHundredWriters(t *testing.T) {
 	})
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = server.Remove(context.Background()) })
-	f := newPressedOn(t, server)
-	f.lease = 20 * time.Second // Beside so many others a statement takes seconds; the default is longer still.
+	f := newPressureFleetOn(t, server)
+	f.lease = 20 * time.Second // Under this contention a statement takes seconds. The default lease is longer still.
 	f.settings.LeaseDurationSeconds = 20
 	f.consume()
 	first, second := f.start(), f.start()
@@ -107,16 +105,16 @@ func TestPressureOfThreeHundredWriters(t *testing.T) {
 	require.NoError(t, err)
 	t.Cleanup(pool.Close)
 	f.tables = load.NewTables(pool, f.tables.Outbox())
-	stop := f.produceAs(load.Plan{Writers: writers, Keys: 3000, EventsPerTransaction: 1, RollBack: 0.1}, 2000)
+	stop := f.produceWith(load.Plan{Writers: writers, Keys: 3000, EventsPerTransaction: 1, RollBack: 0.1}, 2000)
 	time.Sleep(30 * time.Second)
 	require.EqualValues(t, writers, pool.Stat().TotalConns())
 	stop()
 
-	f.verdict()
-	rest := f.longestRest()
-	t.Logf("the longest time without a publication was %s; %d events were claimed again", rest, f.count("generation > 1"))
-	require.Less(t, rest, 2*f.lease)
-	age.requireTrue()
+	f.requireDelivered()
+	gap := f.longestGap()
+	t.Logf("the longest time without a publication was %s; %d events were claimed again", gap, f.count("generation > 1"))
+	require.Less(t, gap, 2*f.lease)
+	age.requireAccurate()
 	first.requireWithinMemory()
 	second.requireWithinMemory()
 }

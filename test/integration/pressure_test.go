@@ -21,17 +21,15 @@ import (
 	"github.com/relayfleet/relayfleet/test/load"
 )
 
-// The tests of this file take minutes together and say nothing of speed: what they ask for are
-// counts, and ratios within one run. All relays have the memory that the reference asks for.
+// These tests take minutes. They assert counts and ratios within one run, never absolute speed.
 
-// newPressed is a fleet whose relays are to be watched, with the indexes of every order.
-func newPressed(t *testing.T) *fleet {
+// newPressureFleet adds the recommended memory limit, the indexes of all ordering modes and stale write detection.
+func newPressureFleet(t *testing.T) *fleet {
 	t.Helper()
-	return newPressedOn(t, database)
+	return newPressureFleetOn(t, database)
 }
 
-// newPressedOn is newPressed on a server of its own.
-func newPressedOn(t *testing.T, server *postgres.Server) *fleet {
+func newPressureFleetOn(t *testing.T, server *postgres.Server) *fleet {
 	t.Helper()
 	f := newFleetOn(t, server)
 	f.settings.BatchSize, f.settings.MaxBytesInFlight = 500, 32*mebibyte
@@ -45,17 +43,16 @@ func newPressedOn(t *testing.T, server *postgres.Server) *fleet {
 	return f
 }
 
-// onInsert lets every row pass through an assignment before it is inserted.
+// onInsert runs PL/pgSQL assignments on every new row.
 func (f *fleet) onInsert(assign string) {
 	f.t.Helper()
 	f.exec(`CREATE FUNCTION arrange() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN ` + assign + ` RETURN NEW; END $$;
 		CREATE TRIGGER arrange BEFORE INSERT ON outbox FOR EACH ROW EXECUTE FUNCTION arrange()`)
 }
 
-// Three events in a hundred cannot be published, each for a reason of its own. Nothing of
-// that touches the others: each of them is sent by its first claim.
+// 3% of the events cannot be published, for three different reasons. All others must be sent on their first claim.
 func TestPressureOfBadEventsAmongGoodOnes(t *testing.T) {
-	f := newPressed(t)
+	f := newPressureFleet(t)
 	require.NoError(t, broker.Admin().ConfigureTopic(f.name, map[string]string{"max.message.bytes": "20000"}))
 	f.onInsert(`NEW.priority := trunc(random() * 100);
 		CASE NEW.priority
@@ -74,20 +71,19 @@ func TestPressureOfBadEventsAmongGoodOnes(t *testing.T) {
 	stop()
 	bad := f.count("priority IN (1, 2, 3)")
 	require.Greater(t, bad, int64(100))
-	v := f.look(bad)
+	v := f.awaitVerdict(bad)
 	t.Log(v)
 	require.NoError(t, v.Err())
 	require.Equal(t, bad, f.count("status = 'FAILED' AND priority IN (1, 2, 3)"))
 	require.Zero(t, f.count("status = 'SENT' AND generation > 1"), "a good event that was claimed twice")
-	age.requireTrue()
+	age.requireAccurate()
 	first.requireWithinMemory()
 	second.requireWithinMemory()
 }
 
-// An event kills whoever holds it, three times and more, under load. The other relays go on,
-// and it ends alone.
-func TestPressureOfAPoisonThatKillsItsRelays(t *testing.T) {
-	f := newPressed(t)
+// Every relay that claims the poison event is killed. The others keep publishing, and only that event fails.
+func TestPressureOfPoisonEvent(t *testing.T) {
+	f := newPressureFleet(t)
 	f.settings.Retry = settings.Retry{MaxAttempts: 3}
 	f.exec("CREATE TABLE holders (at timestamptz DEFAULT clock_timestamp(), relay text)")
 	f.consume()
@@ -101,7 +97,7 @@ func TestPressureOfAPoisonThatKillsItsRelays(t *testing.T) {
 	}
 	stop := f.produceSteadily(500)
 	poison := f.addPoison()
-	// Whoever claims the event is noted with the claim, and cannot record it.
+	// The triggers record which relay claims the event and keep it from settling.
 	f.exec(`CREATE FUNCTION hold() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$ BEGIN
 			INSERT INTO public.holders (relay) VALUES (current_setting('application_name')); RETURN NULL; END $$;
 		CREATE FUNCTION deadly() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE EXCEPTION 'deadly'; END $$;
@@ -113,37 +109,37 @@ func TestPressureOfAPoisonThatKillsItsRelays(t *testing.T) {
 		f.exec("UPDATE outbox SET status = 'READY', sent_at = NULL WHERE event_id = '" + poison + "'")
 		f.faults.Record("the event is put back", poison)
 	}
-	deaths := 0
+	kills := 0
 	for f.count("event_id = $1 AND status = 'FAILED'", poison) == 0 {
 		var holder string
-		err := f.owner.QueryRow(t.Context(), "SELECT relay FROM holders ORDER BY at OFFSET $1 LIMIT 1", deaths).Scan(&holder)
+		err := f.owner.QueryRow(t.Context(), "SELECT relay FROM holders ORDER BY at OFFSET $1 LIMIT 1", kills).Scan(&holder)
 		if err != nil {
 			time.Sleep(often)
 			continue
 		}
 		require.NotNil(t, pods[holder], holder)
 		pods[holder].kill()
-		deaths++
-		require.LessOrEqual(t, deaths, 10)
+		kills++
+		require.LessOrEqual(t, kills, 10)
 		launch()
 	}
 	stop()
-	v := f.look(1)
+	v := f.awaitVerdict(1)
 	t.Log(v)
 	require.NoError(t, v.Err())
-	rest := f.longestRest()
+	gap := f.longestGap()
 	t.Logf("%d relays were killed; the longest time without a publication was %s; neighbours were claimed up to %d times",
-		deaths, rest, f.largest("generation", "status = 'SENT'"))
-	require.GreaterOrEqual(t, deaths, 3)
-	require.Less(t, rest, 2*f.lease, "the others go on")
+		kills, gap, f.largest("generation", "status = 'SENT'"))
+	require.GreaterOrEqual(t, kills, 3)
+	require.Less(t, gap, 2*f.lease, "the others go on")
 }
 
-// longestRest is the longest time between two publications.
-func (f *fleet) longestRest() (rest time.Duration) {
+// longestGap returns the longest time between two publications.
+func (f *fleet) longestGap() (gap time.Duration) {
 	f.t.Helper()
 	require.NoError(f.t, f.owner.QueryRow(f.t.Context(), `SELECT max(gap) FROM (
-		SELECT sent_at - lag(sent_at) OVER (ORDER BY sent_at) AS gap FROM outbox WHERE status = 'SENT') AS g`).Scan(&rest))
-	return rest
+		SELECT sent_at - lag(sent_at) OVER (ORDER BY sent_at) AS gap FROM outbox WHERE status = 'SENT') AS g`).Scan(&gap))
+	return gap
 }
 
 func (f *fleet) largest(column, where string) (n int64) {
@@ -152,11 +148,11 @@ func (f *fleet) largest(column, where string) (n int64) {
 	return n
 }
 
-// A hundred thousand keys, and one with a third of all events, whose first one has FAILED: it
-// holds back what comes after it, and nothing else. Repaired, it catches up in order.
+// One of 100,000 keys has a third of all events, and its first event is FAILED. Only that key is blocked, and it
+// catches up in order after the fix.
 func TestPressureOfManyKeysAndAHotOne(t *testing.T) {
 	const events = 160_000
-	f := newPressed(t)
+	f := newPressureFleet(t)
 	f.settings.Ordering = settings.Ordering{Mode: settings.OrderKey, OnFailed: settings.Halt}
 	require.NoError(t, load.NewProducer(f.tables, load.Plan{Writers: 1, Keys: 1_000_000, Hot: 0.33}).Burst(t.Context(), events))
 	f.exec("CREATE TABLE hot AS SELECT key, count(*), min(id) AS first FROM outbox GROUP BY key ORDER BY count(*) DESC LIMIT 1")
@@ -174,7 +170,7 @@ func TestPressureOfManyKeysAndAHotOne(t *testing.T) {
 	})
 	stop()
 	f.exec("UPDATE outbox SET status = 'READY', failed_at = NULL WHERE id = (SELECT first FROM hot)")
-	f.verdictInOrder()
+	f.requireDeliveredInOrder()
 	var keys int64
 	require.NoError(t, f.owner.QueryRow(t.Context(), "SELECT count(DISTINCT key) FROM outbox").Scan(&keys))
 	require.Greater(t, keys, int64(100_000))
@@ -183,21 +179,19 @@ func TestPressureOfManyKeysAndAHotOne(t *testing.T) {
 	second.requireWithinMemory()
 }
 
-// verdictInOrder is verdict, and asks for the order of each key, too.
-func (f *fleet) verdictInOrder() {
+func (f *fleet) requireDeliveredInOrder() {
 	f.t.Helper()
 	checker := load.Checker{Tables: f.tables, Faults: &f.faults, Lease: f.lease, Ordered: true}
-	v, err := checker.Await(f.t.Context(), patience)
+	v, err := checker.Await(f.t.Context(), progressTimeout)
 	require.NoError(f.t, err)
 	f.t.Log(v)
 	require.NoError(f.t, v.Err())
 }
 
-// Urgent events never run out, and the others are not forgotten: each waits for no more
-// publications than its turn among the oldest allows.
+// High-priority events never run out. The share reserved for the oldest events must bound the wait of the others.
 func TestPressureOfUrgentEvents(t *testing.T) {
 	const backlog, percent = 60_000, 10
-	f := newPressed(t)
+	f := newPressureFleet(t)
 	f.settings.Priority = settings.Priority{Enabled: true, OldestPercent: percent}
 	f.onInsert("NEW.priority := CASE WHEN random() < 0.002 THEN 0 ELSE 9 END;")
 	f.produce(backlog)
@@ -210,36 +204,36 @@ func TestPressureOfUrgentEvents(t *testing.T) {
 	require.Positive(t, urgent, "urgent events ran out")
 	require.Greater(t, f.count("status = 'SENT' AND priority = 0"), int64(20))
 	stop()
-	f.verdict()
-	// passed: what was published between its insert and its publication; ahead: what was due before it then.
+	f.requireDelivered()
+	// For each low-priority event, passed counts publications while it waited, and ahead counts unsent events that were
+	// due earlier.
 	var usual, worst int64
 	require.NoError(t, f.owner.QueryRow(t.Context(), fmt.Sprintf(`SELECT count(*), COALESCE(max(passed - ahead * 100 / %d), 0) FROM (
 		SELECT (SELECT count(*) FROM outbox AS p WHERE p.sent_at > o.created_at AND p.sent_at < o.sent_at) AS passed,
 		       (SELECT count(*) FROM outbox AS a WHERE a.sent_at > o.created_at AND (a.next_attempt_at, a.id) <= (o.next_attempt_at, o.id)) AS ahead
 		FROM outbox AS o WHERE o.priority = 0) AS w`, percent)).Scan(&usual, &worst))
-	t.Logf("%d usual events among %d; %d urgent ones were still waiting at half of them; %d publications beyond a usual one's turn", usual, f.count("true"), urgent, worst)
-	// Ahead of it may go what was claimed before it was there, and what is claimed beside it.
+	t.Logf("%d low-priority events among %d; %d urgent events waited at half time; at most %d publications over the bound", usual, f.count("true"), urgent, worst)
+	// Earlier and concurrent claims may also be published first.
 	inFlight := int64(2 * 4 * f.settings.BatchSize)
-	require.Less(t, worst, 2*inFlight, "publications beyond a usual event's turn")
-	age.requireTrue()
+	require.Less(t, worst, 2*inFlight, "publications over a low-priority event's bound")
+	age.requireAccurate()
 }
 
-// Half of the keys belong to a topic that does not exist for a while: their events are refused
-// by the thousands, and wait. The other half does not.
+// Half of the keys go to a missing topic. Their thousands of retries must not delay the other half.
 func TestPressureOfARetryStorm(t *testing.T) {
 	t.Run("any order", func(t *testing.T) {
-		f := newPressed(t)
-		f.storm(func() { f.verdict() })
+		f := newPressureFleet(t)
+		f.retryStorm(func() { f.requireDelivered() })
 	})
 	t.Run("by key", func(t *testing.T) {
-		f := newPressed(t)
+		f := newPressureFleet(t)
 		f.settings.Ordering = settings.Ordering{Mode: settings.OrderKey, OnFailed: settings.Halt}
-		f.storm(f.verdictInOrder)
+		f.retryStorm(f.requireDeliveredInOrder)
 	})
 }
 
-// storm passes when the topic is made; then all events are due a verdict.
-func (f *fleet) storm(verdict func()) {
+// retryStorm ends by creating the missing topic and checking delivery.
+func (f *fleet) retryStorm(requireDelivered func()) {
 	f.t.Helper()
 	late := f.name + "-late"
 	f.settings.Retry = settings.Retry{MaxAttempts: 1000, BackoffSeconds: 1, MaxBackoffSeconds: 5}
@@ -248,7 +242,7 @@ func (f *fleet) storm(verdict func()) {
 	f.exec("VACUUM ANALYZE outbox")
 	f.consume()
 	first, second := f.start(), f.start()
-	stop := f.produceAs(load.Plan{Keys: 5000}, 300)
+	stop := f.produceWith(load.Plan{Keys: 5000}, 300)
 	require.Eventually(f.t, func() bool { return f.count("status <> 'SENT' AND topic IS NULL AND id <= 40000") == 0 }, 5*soon, 10*often)
 	require.Zero(f.t, f.count("status = 'SENT' AND topic IS NULL AND attempts > 1"))
 	require.Eventually(f.t, func() bool { return f.count("attempts > 1") > 5000 }, 5*soon, 10*often)
@@ -256,7 +250,7 @@ func (f *fleet) storm(verdict func()) {
 	require.NoError(f.t, broker.Admin().CreateTopic(f.t.Context(), admin.Topic{Name: late, Partitions: 4, Replicas: 1}))
 	f.consumeTopic(late)
 	stop()
-	verdict()
+	requireDelivered()
 	first.requireWithinMemory()
 	second.requireWithinMemory()
 }
@@ -269,21 +263,19 @@ func (f *fleet) consumeTopic(topic string) {
 	f.name = own
 }
 
-// ages are how old the backlog was: by the database, again and again, and by the relays.
-type ages struct {
-	f *fleet
-	// due are the oldest due times by when they were looked up, told those of reports.
-	due, told []oldest
-	stop      func()
+// ageSamples holds the backlog's age as queried from the database and as reported by relays.
+type ageSamples struct {
+	f                 *fleet
+	queried, reported []oldest
+	stop              func()
 }
 
 type oldest struct{ at, due time.Time }
 
-// watchAge compares, until requireTrue, what relays tell of the backlog's age with what the
-// database says.
-func (f *fleet) watchAge(watched ...*relay) *ages {
+// watchAge collects samples until requireAccurate is called.
+func (f *fleet) watchAge(watched ...*relay) *ageSamples {
 	f.t.Helper()
-	a := &ages{f: f}
+	a := &ageSamples{f: f}
 	pool, err := pgxpool.New(f.t.Context(), f.server.URL(f.name, "postgres"))
 	require.NoError(f.t, err)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -292,9 +284,9 @@ func (f *fleet) watchAge(watched ...*relay) *ages {
 		defer close(ended)
 		defer pool.Close()
 		for ; ctx.Err() == nil; time.Sleep(5 * often) {
-			a.look(ctx, pool)
+			a.sampleDatabase(ctx, pool)
 			for _, r := range watched {
-				a.ask(ctx, r)
+				a.sampleReport(ctx, r)
 			}
 		}
 	}()
@@ -303,45 +295,45 @@ func (f *fleet) watchAge(watched ...*relay) *ages {
 	return a
 }
 
-func (a *ages) look(ctx context.Context, pool *pgxpool.Pool) {
+func (a *ageSamples) sampleDatabase(ctx context.Context, pool *pgxpool.Pool) {
 	var o oldest
 	const due = "(CASE WHEN status = 'INPROGRESS' THEN lease_until ELSE next_attempt_at END)"
 	err := pool.QueryRow(ctx, strings.ReplaceAll(`SELECT statement_timestamp(), COALESCE((SELECT <due> FROM outbox
 		WHERE status IN ('READY', 'INPROGRESS') AND (status <> 'INPROGRESS' OR attempts < 2) AND <due> <= statement_timestamp()
 		ORDER BY <due>, id LIMIT 1), statement_timestamp())`, "<due>", due)).Scan(&o.at, &o.due)
 	if err == nil {
-		a.due = append(a.due, o)
+		a.queried = append(a.queried, o)
 	}
 }
 
-func (a *ages) ask(ctx context.Context, r *relay) {
+func (a *ageSamples) sampleReport(ctx context.Context, r *relay) {
 	c, err := r.Report(ctx)
 	if err != nil || c.Backlog == nil {
 		return
 	}
 	age := time.Duration(c.Backlog.OldestEligibleAgeSeconds * float64(time.Second))
-	a.told = append(a.told, oldest{c.Backlog.SampledAt, c.Backlog.SampledAt.Add(-age)})
+	a.reported = append(a.reported, oldest{c.Backlog.SampledAt, c.Backlog.SampledAt.Add(-age)})
 }
 
-// requireTrue: what is due longest only ever becomes younger, so that each report has to lie
-// between the looks before and after it. Rows become visible when they are committed.
-func (a *ages) requireTrue() {
+// requireAccurate asserts that each report lies between the database samples around it, since the oldest due time
+// only rises. The margin covers rows that were not yet committed.
+func (a *ageSamples) requireAccurate() {
 	a.f.t.Helper()
 	a.stop()
 	const commits = time.Second
-	compared, eldest := 0, time.Duration(0)
-	for _, told := range a.told {
-		for i := 1; i < len(a.due); i++ {
-			before, after := a.due[i-1], a.due[i]
-			if told.at.Before(before.at) || !told.at.Before(after.at) {
+	compared, maxAge := 0, time.Duration(0)
+	for _, reported := range a.reported {
+		for i := 1; i < len(a.queried); i++ {
+			before, after := a.queried[i-1], a.queried[i]
+			if reported.at.Before(before.at) || !reported.at.Before(after.at) {
 				continue
 			}
 			compared++
-			eldest = max(eldest, told.at.Sub(told.due))
-			require.False(a.f.t, told.due.Before(before.due.Add(-commits)), "told %v, found %v", told, before)
-			require.False(a.f.t, told.due.After(after.due.Add(commits)), "told %v, found %v", told, after)
+			maxAge = max(maxAge, reported.at.Sub(reported.due))
+			require.False(a.f.t, reported.due.Before(before.due.Add(-commits)), "reported %v, queried %v", reported, before)
+			require.False(a.f.t, reported.due.After(after.due.Add(commits)), "reported %v, queried %v", reported, after)
 		}
 	}
-	a.f.t.Logf("%d reports told the age of the backlog, up to %s, as the database does", compared, eldest.Round(time.Millisecond))
+	a.f.t.Logf("%d reports of the backlog's age, up to %s, match the database", compared, maxAge.Round(time.Millisecond))
 	require.Positive(a.f.t, compared)
 }

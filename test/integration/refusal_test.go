@@ -8,7 +8,7 @@ import (
 	"github.com/relayfleet/relayfleet/test/load"
 )
 
-func TestARecordThatTheBrokerRefusesFailsAloneAndVisibly(t *testing.T) {
+func TestRejectedRecordFailsAlone(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	require.NoError(t, broker.Admin().ConfigureTopic(f.name, map[string]string{"max.message.bytes": "20000"}))
@@ -18,7 +18,7 @@ func TestARecordThatTheBrokerRefusesFailsAloneAndVisibly(t *testing.T) {
 	f.produce(300)
 	f.consume()
 	r := f.start()
-	v := f.look(1)
+	v := f.awaitVerdict(1)
 	require.NoError(t, v.Err())
 	require.EqualValues(t, 1, v.Failed)
 	require.EqualValues(t, 600, f.count("status = 'SENT'"))

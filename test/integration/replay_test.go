@@ -15,9 +15,8 @@ import (
 	"github.com/relayfleet/relayfleet/test/load"
 )
 
-// Events that the topic is too small for fail; it is made larger, and a replay that dies
-// in the middle and is run again gets each of them to the consumer once.
-func TestFailedEventsAreRepairedOnceByAReplayThatDies(t *testing.T) {
+// Events fail as too large, and the topic's limit is raised. The replay is killed, stopped and run again.
+func TestInterruptedReplayDeliversEachEventOnce(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	require.NoError(t, broker.Admin().ConfigureTopic(f.name, map[string]string{"max.message.bytes": "20000"}))
@@ -47,14 +46,14 @@ func TestFailedEventsAreRepairedOnceByAReplayThatDies(t *testing.T) {
 	require.True(t, f.becomesTrue("SELECT count(*) > 15 FROM relayfleet_replay", soon))
 	require.NoError(t, ended.Process.Signal(syscall.SIGTERM))
 	require.Error(t, ended.Wait())
-	require.Equal(t, 143, ended.ProcessState.ExitCode(), "so that its Job does not take it for done")
+	require.Equal(t, 143, ended.ProcessState.ExitCode(), "the Job must not count as complete")
 	require.False(t, f.result().Done)
 	require.NoError(t, replay().Wait())
 
 	result := f.result()
 	require.True(t, result.Done)
 	require.Equal(t, failed, *result.Replayed)
-	f.verdict()
+	f.requireDelivered()
 	var received, distinct int64
 	require.NoError(t, f.owner.QueryRow(t.Context(), "SELECT count(*), count(DISTINCT event_id) FROM receipts JOIN relayfleet_replay ON event = event_id::text").Scan(&received, &distinct))
 	require.Equal(t, failed, distinct)
@@ -62,7 +61,7 @@ func TestFailedEventsAreRepairedOnceByAReplayThatDies(t *testing.T) {
 	require.Zero(t, f.count("status = 'FAILED'"))
 }
 
-// commitLarge commits an event that the topic does not take at first.
+// commitLarge commits an event over the topic's initial size limit.
 func (f *fleet) commitLarge() (id string) {
 	f.t.Helper()
 	large := load.NewEvent("order-large", 100_000)
@@ -77,7 +76,7 @@ func (f *fleet) isRefused(id string) bool {
 	return f.count("status = 'FAILED' AND event_id = $1", id) > 0
 }
 
-// replay writes the file of a replay and returns what starts a process of it.
+// replay writes a replay's settings and returns a function that starts its process.
 func (f *fleet) replay(r settings.Replay) (start func() *exec.Cmd) {
 	f.t.Helper()
 	data, err := settings.RenderReplay(f.settings, r)
@@ -87,11 +86,11 @@ func (f *fleet) replay(r settings.Replay) (start func() *exec.Cmd) {
 	output, err := os.Create(filepath.Join(f.dir, "replay.log"))
 	require.NoError(f.t, err)
 	f.t.Cleanup(func() {
-		said := read(f.t, output.Name())
+		printed := read(f.t, output.Name())
 		if f.t.Failed() {
-			f.t.Logf("the replays said:\n%s", said)
+			f.t.Logf("log of the replays:\n%s", printed)
 		}
-		f.requireNoSecret(said)
+		f.requireNoSecret(printed)
 		_ = output.Close()
 	})
 	return func() *exec.Cmd {

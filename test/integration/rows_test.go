@@ -11,10 +11,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// Rows that say what cannot be sent fail alone, with a reason; a row that is
-// nobody's stays as it is; a row without a key goes anywhere. None of them keeps
-// another.
-func TestRowsThatCannotBeSentFailAloneAndVisibly(t *testing.T) {
+// Invalid rows fail with a reason, a row with an unmapped status is ignored, and a row without a key is published.
+func TestInvalidRowsFailAlone(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.exec("ALTER TABLE outbox DROP CONSTRAINT outbox_headers_check, DROP CONSTRAINT outbox_status_check, ALTER headers DROP NOT NULL, ALTER event_id DROP NOT NULL")
@@ -39,7 +37,7 @@ func TestRowsThatCannotBeSentFailAloneAndVisibly(t *testing.T) {
 	} {
 		require.EqualValues(t, 1, f.count("status = 'FAILED' AND payload = $1::text::bytea AND last_error = $2", payload, reason), payload)
 	}
-	r.await("what failed", func(c report.Report) bool { return c.Backlog != nil && c.Backlog.Failed == 4 })
+	r.await("the FAILED rows", func(c report.Report) bool { return c.Backlog != nil && c.Backlog.Failed == 4 })
 
 	client, err := kgo.NewClient(kgo.SeedBrokers(broker.Addresses()...), kgo.ConsumeTopics(f.name), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	require.NoError(t, err)
@@ -59,8 +57,7 @@ func TestRowsThatCannotBeSentFailAloneAndVisibly(t *testing.T) {
 	require.Equal(t, map[string]*string{"no key": nil, "an empty key": new(""), "no headers": new("e"), "": new("f")}, keys)
 }
 
-// What stops nothing is reported, and the relay works.
-func TestWhatIsFoundAtTheTableIsReported(t *testing.T) {
+func TestSchemaWarningsAreReportedWhilePublishing(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.exec("DROP INDEX outbox_suspects; ALTER TABLE outbox DROP CONSTRAINT outbox_check")
@@ -71,22 +68,21 @@ func TestWhatIsFoundAtTheTableIsReported(t *testing.T) {
 	r.await("findings", func(c report.Report) bool { return len(c.Findings) > 0 })
 	require.Equal(t, []report.Code{"LeaseUnchecked", "IndexMissing"}, r.report().Findings)
 	require.True(t, f.becomesTrue("SELECT count(*) = 200 FROM outbox WHERE status = 'SENT'", soon))
-	require.Contains(t, r.text(), "CREATE INDEX CONCURRENTLY")
+	require.Contains(t, r.log(), "CREATE INDEX CONCURRENTLY")
 }
 
-// A relay behind PgBouncer in transaction mode that is told of it.
-func TestARelayBehindAPoolerInTransactionMode(t *testing.T) {
+func TestRelayBehindTransactionPooler(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
-	changing.Lock()
+	databaseMu.Lock()
 	pooler := pgbouncer.StartForTest(t, database, pgbouncer.Options{Roles: []string{f.role}, PoolSize: 4})
-	changing.Unlock()
+	databaseMu.Unlock()
 	f.write("uri", pooler.URI(f.name, f.role))
 	f.settings.Database.Pooling = settings.PoolingTransaction
 	f.produce(2000)
 	f.consume()
 	first, second := f.start(), f.start()
-	require.Empty(t, f.verdict().Duplicates)
+	require.Empty(t, f.requireDelivered().Duplicates)
 	first.awaitRunning()
 	second.awaitRunning()
 	require.EqualValues(t, 2000, f.count("status = 'SENT' AND attempts = 1"))

@@ -23,7 +23,7 @@ import (
 // backlog keeps a relay busy until a test has caught it in the middle of a batch.
 var backlog = effort.Pick(10_000, 20_000)
 
-func TestASIGTERMInTheMiddleOfABatchLeavesNothingToALease(t *testing.T) {
+func TestSIGTERMDuringBatchLeavesNoClaims(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.consume()
@@ -42,10 +42,10 @@ func TestASIGTERMInTheMiddleOfABatchLeavesNothingToALease(t *testing.T) {
 	require.Zero(t, f.count("status = 'SENT' AND attempts <> 1"))
 	require.Positive(t, f.count("status = 'READY'"), "it was stopped in the middle")
 	f.start()
-	require.Empty(t, f.verdict().Duplicates)
+	require.Empty(t, f.requireDelivered().Duplicates)
 }
 
-func TestAKilledRelaysRowsAreTakenOverWhenTheirLeaseEnds(t *testing.T) {
+func TestKilledRelaysRowsAreReclaimedAfterLease(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.consume()
@@ -57,62 +57,60 @@ func TestAKilledRelaysRowsAreTakenOverWhenTheirLeaseEnds(t *testing.T) {
 
 	second := f.start()
 	second.awaitReclaimed(len(held))
-	v := f.verdict()
+	v := f.requireDelivered()
 	require.NotEmpty(t, v.Duplicates, "some of them had been delivered before the kill")
 	require.LessOrEqual(t, len(v.Duplicates), len(held))
 	require.EqualValues(t, len(held), f.count("id = ANY ($1) AND status = 'SENT' AND generation = 2 AND attempts = 2", held),
-		"the claim of the dead counts as an attempt")
+		"the killed relay's claim counts as an attempt")
 	require.EqualValues(t, len(held), f.count("generation > 1"))
 }
 
-func TestARelayFrozenBeyondItsLeaseOverwritesNothing(t *testing.T) {
+func TestRelayFrozenBeyondLeaseOverwritesNothing(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.consume()
 	first := f.start()
 	first.awaitRunning()
-	// A relay that is frozen while it asks the database finds the time for that over and
-	// gives up, so that the guard has nothing to refuse. Then it is frozen once more.
+	// A relay that is frozen during a query times out and sends no settle for the guard to reject, so retry.
 	for range 10 {
 		if f.freezeBeyondLease(first) > 0 {
-			require.NotEmpty(t, f.verdict().Duplicates)
+			require.NotEmpty(t, f.requireDelivered().Duplicates)
 			return
 		}
 	}
 	require.Fail(t, "the relay was never frozen before a settle")
 }
 
-// freezeBeyondLease has another relay take over what one holds, and returns how many
-// outcomes of the frozen one were refused then.
+// freezeBeyondLease lets a second relay take over the first one's claims. It returns how many late outcomes the guard
+// rejected.
 func (f *fleet) freezeBeyondLease(first *relay) (refused int64) {
 	f.t.Helper()
 	f.produce(backlog)
 	held := first.freezeHolding(true)
-	thawed := f.faults.Begin("freeze", first.Name)
+	endFault := f.faults.Begin("freeze", first.Name)
 	second := f.start()
 	second.awaitReclaimed(len(held))
 	require.Eventually(f.t, func() bool { return f.count("status <> 'SENT'") == 0 }, soon, often)
-	recorded := f.recorded()
+	digest := f.tableDigest()
 
 	const gaveUp = "Outcomes could not be recorded"
-	before := strings.Count(first.text(), gaveUp)
+	before := strings.Count(first.log(), gaveUp)
 	require.NoError(f.t, first.Thaw())
-	thawed()
+	endFault()
 	first.await("refused outcomes", func(c report.Report) bool {
 		refused = c.Rates.Stale
-		return refused > 0 || strings.Count(first.text(), gaveUp) > before
+		return refused > 0 || strings.Count(first.log(), gaveUp) > before
 	})
 	require.LessOrEqual(f.t, refused, int64(len(held)), "a claim that it had not yet read is not settled")
 	first.awaitRunning()
-	require.Equal(f.t, recorded, f.recorded(), "the table is as the second relay left it")
+	require.Equal(f.t, digest, f.tableDigest(), "the table is as the second relay left it")
 	require.EqualValues(f.t, len(held), f.count("id = ANY ($1) AND generation = 2", held))
 	require.NoError(f.t, second.Signal(syscall.SIGTERM))
 	require.Zero(f.t, second.awaitExit())
 	return refused
 }
 
-// What a relay has sent to the database arrives when its lease is over and another relay has
-// published the rows.
+// The network delays a settle until another relay has published the rows.
 func TestOutcomesThatArriveAfterTheLeaseOverwriteNothing(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
@@ -123,16 +121,16 @@ func TestOutcomesThatArriveAfterTheLeaseOverwriteNothing(t *testing.T) {
 			AS 'BEGIN INSERT INTO public.settles VALUES (clock_timestamp()); RETURN NULL; END';
 		CREATE TRIGGER note_settle AFTER UPDATE OF sent_at ON outbox EXECUTE FUNCTION note_settle()`)
 	direct := f.settings.Database.URIFile
-	way := f.link()
+	proxy := f.link()
 	f.settings.Database.URIFile = filepath.Join(f.dir, "uri-by-link")
-	f.write("uri-by-link", f.changedURI(func(u *url.URL) { u.Host = way.Address() }))
+	f.write("uri-by-link", f.changedURI(func(u *url.URL) { u.Host = proxy.Address() }))
 	late := f.start()
 	late.awaitRunning()
 	f.settings.Database.URIFile = direct
-	// It may be frozen before it has sent any. Then it is frozen once more.
+	// The relay may be frozen before it sends the settle, so retry.
 	for range 10 {
-		if f.holdBeyondLease(late, way) {
-			require.NotEmpty(t, f.verdict().Duplicates)
+		if f.holdBeyondLease(late, proxy) {
+			require.NotEmpty(t, f.requireDelivered().Duplicates)
 			return
 		}
 	}
@@ -140,13 +138,13 @@ func TestOutcomesThatArriveAfterTheLeaseOverwriteNothing(t *testing.T) {
 }
 
 // holdBeyondLease returns whether outcomes of the relay have arrived late.
-func (f *fleet) holdBeyondLease(late *relay, way *network.Link) (arrived bool) {
+func (f *fleet) holdBeyondLease(late *relay, proxy *network.Link) (arrived bool) {
 	f.t.Helper()
 	f.produce(backlog)
 	late.freezeHolding(true) // Its next step is a settle.
-	require.NoError(f.t, way.Hold())
+	require.NoError(f.t, proxy.Hold())
 	require.NoError(f.t, late.Thaw())
-	mended := f.faults.Begin("held back", late.Name)
+	endFault := f.faults.Begin("network delay", late.Name)
 	time.Sleep(inFlight)
 	require.NoError(f.t, late.Freeze(f.t.Context()))
 
@@ -154,21 +152,21 @@ func (f *fleet) holdBeyondLease(late *relay, way *network.Link) (arrived bool) {
 	require.Eventually(f.t, func() bool { return f.count("status <> 'SENT'") == 0 }, soon, often)
 	require.NoError(f.t, other.Signal(syscall.SIGTERM))
 	require.Zero(f.t, other.awaitExit())
-	recorded := f.recorded()
+	digest := f.tableDigest()
 
 	var released time.Time
 	require.NoError(f.t, f.owner.QueryRow(f.t.Context(), "SELECT clock_timestamp()").Scan(&released))
-	require.NoError(f.t, way.Mend(f.t.Context()))
-	mended()
+	require.NoError(f.t, proxy.Mend(f.t.Context()))
+	endFault()
 	arrived = f.becomesTrue(fmt.Sprintf("SELECT EXISTS (SELECT FROM settles WHERE at > '%s')", released.Format(time.RFC3339Nano)), time.Second)
-	require.Equal(f.t, recorded, f.recorded(), "the table is as the other relay left it")
+	require.Equal(f.t, digest, f.tableDigest(), "the table is as the other relay left it")
 	require.NoError(f.t, late.Thaw())
 	late.awaitRunning()
-	require.Equal(f.t, recorded, f.recorded(), "the table is as the other relay left it")
+	require.Equal(f.t, digest, f.tableDigest(), "the table is as the other relay left it")
 	return arrived
 }
 
-// link makes a way to the fleet's database that can be disturbed.
+// link starts a fault-injecting proxy to the fleet's database.
 func (f *fleet) link() *network.Link {
 	f.t.Helper()
 	l, err := network.NewLink("database")
@@ -180,15 +178,14 @@ func (f *fleet) link() *network.Link {
 	return l
 }
 
-// awaitReclaimed waits for the report that says so; it tells of the last minute only.
+// awaitReclaimed must be called promptly: a report covers only the last minute.
 func (r *relay) awaitReclaimed(rows int) {
 	r.f.t.Helper()
 	r.await("reclaimed rows", func(c report.Report) bool { return c.Rates.Reclaimed == int64(rows) })
 }
 
-// Somebody has one of the rows open in a transaction of his own. Only the later events of
-// its key wait with it, and only where order counts.
-func TestALockedRowHindersNoOtherOfItsBatch(t *testing.T) {
+// With ordering by key, the later events of the locked row's key wait too.
+func TestLockedRowDoesNotBlockItsBatch(t *testing.T) {
 	t.Parallel()
 	for name, mode := range map[string]settings.OrderingMode{"in any order": settings.OrderNone, "by key": settings.OrderKey} {
 		t.Run(name, func(t *testing.T) {
@@ -205,11 +202,11 @@ func TestALockedRowHindersNoOtherOfItsBatch(t *testing.T) {
 			r.awaitRunning()
 			f.produce(backlog)
 			held := r.freezeHolding(false)
-			somebody, err := f.owner.Begin(t.Context())
+			locker, err := f.owner.Begin(t.Context())
 			require.NoError(t, err)
-			defer func() { _ = somebody.Rollback(context.WithoutCancel(t.Context())) }()
+			defer func() { _ = locker.Rollback(context.WithoutCancel(t.Context())) }()
 			var token, key string
-			require.NoError(t, somebody.QueryRow(t.Context(),
+			require.NoError(t, locker.QueryRow(t.Context(),
 				"SELECT claim_token, key FROM outbox WHERE id = $1 FOR UPDATE", held[len(held)/2]).Scan(&token, &key))
 			others := func(status string) int64 {
 				return f.count("claim_token = $1 AND key <> $2 AND generation = 1 AND status = $3", token, key, status)
@@ -219,21 +216,21 @@ func TestALockedRowHindersNoOtherOfItsBatch(t *testing.T) {
 
 			require.Eventually(t, func() bool { return others("INPROGRESS") == 0 }, soon, often)
 			require.Positive(t, others("SENT"))
-			require.NoError(t, somebody.Commit(t.Context()))
-			require.Empty(t, f.verdict().Duplicates)
+			require.NoError(t, locker.Commit(t.Context()))
+			require.Empty(t, f.requireDelivered().Duplicates)
 		})
 	}
 }
 
-// recorded is a digest of everything that the table says.
-func (f *fleet) recorded() (digest string) {
+// tableDigest returns a hash of all rows.
+func (f *fleet) tableDigest() (digest string) {
 	f.t.Helper()
 	require.NoError(f.t, f.owner.QueryRow(f.t.Context(),
 		"SELECT md5(string_agg(o::text, '|' ORDER BY o.id)) FROM outbox AS o").Scan(&digest))
 	return digest
 }
 
-func TestAReadyRelayStaysReadyAndAliveThroughAnOutage(t *testing.T) {
+func TestRelayStaysReadyDuringOutage(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	r := f.start()
@@ -247,11 +244,11 @@ func TestAReadyRelayStaysReadyAndAliveThroughAnOutage(t *testing.T) {
 	require.True(t, ready, "readiness is latched")
 	f.createTopic()
 	f.consume()
-	f.verdict()
+	f.requireDelivered()
 	require.EqualValues(t, 100, f.count("status = 'SENT' AND attempts = 1"), "an outage costs no attempt")
 }
 
-func TestARotatedPasswordIsTakenUpWithoutARestart(t *testing.T) {
+func TestRotatedPasswordNeedsNoRestart(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.consume()
@@ -263,21 +260,21 @@ func TestARotatedPasswordIsTakenUpWithoutARestart(t *testing.T) {
 	const rotated = "a-new-password"
 	f.secrets = append(f.secrets, rotated)
 	f.exec("ALTER ROLE " + f.role + " PASSWORD '" + rotated + "'")
-	healed := f.faults.Begin("sessions ended", f.role)
+	endFault := f.faults.Begin("sessions ended", f.role)
 	f.exec("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '" + f.role + "'")
 	r.await("the refused password", func(c report.Report) bool { return c.Database.Code == report.AuthenticationFailed })
 	f.write("uri", f.rotatedURI(rotated))
 	r.awaitRunning()
-	healed()
+	endFault()
 	sent := f.count("status = 'SENT'")
 	require.Eventually(t, func() bool { return f.count("status = 'SENT'") > sent+100 }, soon, often)
 	stop()
-	f.verdict()
+	f.requireDelivered()
 	require.True(t, r.Running())
 	require.Zero(t, f.count("attempts > 1"))
 }
 
-func TestAPasswordRotatedInTimeIsNotNoticed(t *testing.T) {
+func TestTimelyPasswordRotationCausesNoLoginFailure(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.consume()
@@ -287,12 +284,12 @@ func TestAPasswordRotatedInTimeIsNotNoticed(t *testing.T) {
 	require.Eventually(t, func() bool { return f.count("status <> 'SENT'") == 0 }, soon, often)
 	const rotated = "another-new-password"
 	f.secrets = append(f.secrets, rotated)
-	require.NoError(t, r.Freeze(t.Context())) // At rest it has all its sessions, and now it opens none between the two changes.
+	require.NoError(t, r.Freeze(t.Context())) // Keeps the relay from connecting between the two changes.
 	f.exec("ALTER ROLE " + f.role + " PASSWORD '" + rotated + "'")
 	f.write("uri", f.rotatedURI(rotated))
 	require.NoError(t, r.Thaw())
 	f.exec("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '" + f.role + "'")
 	f.produce(500)
-	require.Empty(t, f.verdict().Duplicates)
-	require.NotContains(t, r.text(), "password authentication failed")
+	require.Empty(t, f.requireDelivered().Duplicates)
+	require.NotContains(t, r.log(), "password authentication failed")
 }

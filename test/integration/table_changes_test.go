@@ -10,14 +10,14 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// A relay process behind PgBouncer, as it comes, publishes while the payload's column
-// changes its type and the table is replaced by one that cannot serve at first.
+// The payload column changes its type, and then the table is replaced by one without a primary key. PgBouncer has its
+// default settings.
 func TestTableChangesBehindASessionPooler(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	func() {
-		changing.Lock()
-		defer changing.Unlock()
+		databaseMu.Lock()
+		defer databaseMu.Unlock()
 		f.write("uri", pgbouncer.StartForTest(t, database, pgbouncer.Options{Roles: []string{f.role}, Mode: "session"}).URI(f.name, f.role))
 	}()
 	f.consume()
@@ -27,7 +27,7 @@ func TestTableChangesBehindASessionPooler(t *testing.T) {
 	require.True(t, f.becomesTrue("SELECT EXISTS (SELECT FROM receipts)", soon))
 	f.exec("ALTER TABLE outbox ALTER payload TYPE bytea USING convert_to(payload, 'UTF8')")
 	f.produce(200)
-	f.verdict()
+	f.requireDelivered()
 
 	f.exec(`ALTER TABLE outbox RENAME TO old; CREATE TABLE outbox (LIKE old INCLUDING ALL EXCLUDING INDEXES);
 		INSERT INTO outbox OVERRIDING SYSTEM VALUE SELECT * FROM old; ALTER TABLE outbox ALTER id RESTART 100000;
@@ -36,6 +36,6 @@ func TestTableChangesBehindASessionPooler(t *testing.T) {
 	r.await("the missing primary key", func(c report.Report) bool { return c.Schema.Code == report.IDNotUnique })
 	require.Zero(t, f.count("id >= 100000 AND generation > 0"))
 	f.exec("ALTER TABLE outbox ADD PRIMARY KEY (id)")
-	require.Empty(t, f.verdict().Duplicates)
+	require.Empty(t, f.requireDelivered().Duplicates)
 	r.await("the new table's findings", func(c report.Report) bool { return slices.Contains(c.Findings, report.IndexMissing) })
 }

@@ -18,18 +18,18 @@ import (
 const (
 	kindPublisher = "publisher"
 	topic         = "lab.events"
-	// ownTopic is where the Debezium table's events say that they go.
-	ownTopic = "outbox.event.order"
+	// debeziumTopic is where the Debezium preset's topic template routes these events.
+	debeziumTopic = "outbox.event.order"
 )
 
 func topicOf(preset string) string {
 	if preset == "Debezium" {
-		return ownTopic
+		return debeziumTopic
 	}
 	return topic
 }
 
-// headersOf are what records of a preset's events get, and the one that tells events apart.
+// headersOf returns a preset's header style and the name of its event ID header.
 func headersOf(preset string) (style publish.HeaderStyle, identity string) {
 	if preset == "Debezium" {
 		return publish.Debezium, publish.DebeziumIDHeader
@@ -62,22 +62,20 @@ func (w *publishing) claim(ctx context.Context) (string, error) {
 	return id, err
 }
 
-// What the database cannot know: a publisher is killed after the broker's
-// acknowledgment and before it has recorded SENT. The event is published again,
-// under the same identity; that is the duplicate that nobody can rule out, and
-// how a consumer recognises it.
-func TestAKillBetweenAcknowledgmentAndSentIsADuplicateWithTheSameIdentity(t *testing.T) {
+// A kill between the broker's acknowledgement and the settle causes an unavoidable duplicate. Consumers recognise it
+// by its event ID.
+func TestKillBeforeSettleDuplicatesWithSameEventID(t *testing.T) {
 	cluster := kafka.StartForTest(t, kafka.Options{})
-	for _, name := range []string{topic, ownTopic} {
+	for _, name := range []string{topic, debeziumTopic} {
 		require.NoError(t, cluster.Admin().CreateTopic(t.Context(), admin.Topic{Name: name, Partitions: 1, Replicas: 1}))
 	}
 	t.Setenv("LAB_KAFKA", cluster.Addresses()[0])
 	for preset := range presets {
 		t.Run(preset, func(t *testing.T) {
-			b := newBench(t, preset, kindPublisher, 30)
+			b := newFixture(t, preset, kindPublisher, 30)
 			id := b.insert(t, 1)[0]
-			require.Equal(t, id, b.killed(t))
-			require.Equal(t, "INPROGRESS", b.look(t, id).status, "acknowledged, and not recorded")
+			require.Equal(t, id, b.claimAndKill(t))
+			require.Equal(t, "INPROGRESS", b.readState(t, id).status, "acknowledged, and not recorded")
 
 			b.expire(t, id)
 			w, err := newGuarded(b.Open(t), b.Table, b.Mapping)
@@ -91,14 +89,14 @@ func TestAKillBetweenAcknowledgmentAndSentIsADuplicateWithTheSameIdentity(t *tes
 			accepted, err := next.sent(t.Context())
 			require.NoError(t, err)
 			require.True(t, accepted)
-			require.Equal(t, "SENT", b.look(t, id).status)
-			require.Len(t, appearances(t, cluster, preset, id), 2)
+			require.Equal(t, "SENT", b.readState(t, id).status)
+			require.Len(t, offsetsOf(t, cluster, preset, id), 2)
 		})
 	}
 }
 
-// appearances are the offsets at which the preset's topic has the event.
-func appearances(t *testing.T, cluster *kafka.Cluster, preset, id string) (offsets []int64) {
+// offsetsOf returns the offsets of an event's records.
+func offsetsOf(t *testing.T, cluster *kafka.Cluster, preset, id string) (offsets []int64) {
 	t.Helper()
 	topic := topicOf(preset)
 	_, identity := headersOf(preset)

@@ -1,16 +1,9 @@
-// Package lab holds the recovery experiment from which the protocol comes, run
-// over every preset: a worker that is killed after its committed claim, an open
-// claim that is rolled back, and four ways in which an owner can come too late.
+// Package lab tests the claim protocol on every preset.
 //
-// Each scenario runs for two workers: the store of the project, which passes all
-// of them, and an intentionally unsafe baseline, which claims READY rows only and
-// guards its updates by id and status alone. The baseline fails exactly the
-// scenarios that leases and generations are for; so the scenarios can fail.
+// recovery_test.go has the six scenarios from which the protocol was derived. Each runs with the real store and with
+// an unsafe baseline that ignores leases and generations. The baseline must fail four of them, which shows that the
+// scenarios can fail.
 //
-// Beyond the six: what the database cannot know, a worker that stops between the
-// broker's acknowledgment and its own SENT; the publisher's life cycle with a
-// consumer's states; the token protocol; random histories of workers beside a model
-// (machine_test.go, model_test.go), whose counterexamples become scenarios of their
-// own; and one history that has to publish the same whichever way relays are set up
-// (history_test.go).
+// lifecycle_test.go and duplicate_test.go follow single events. machine_test.go compares random histories with an
+// in-memory model. history_test.go checks that one fault history publishes the same events in every relay setup.
 package lab

@@ -27,36 +27,33 @@ import (
 	"github.com/relayfleet/relayfleet/test/effort"
 )
 
-var historySeed = flag.Uint64("history", 0, "the seed of the history that all setups are given; 0: as package effort says")
+var historySeed = flag.Uint64("history", 0, "seed of the history for all setups; 0 uses effort.Seed")
 
-// setups cover the presets, and with them each number of slots, each batch size and
-// each way to the database, with an order and without. The first five have each of these once.
+// setups combine presets, worker counts, batch sizes, pooling and ordering. The first five cover every value.
 var setups = []setup{
-	{Preset: "Relayfleet", Slots: 1, Batch: 7, Ordered: true, Pooled: true},
-	{Preset: "Lab", Slots: 1, Batch: 1},
-	{Preset: "StatusCodes", Slots: 6, Batch: 7, Pooled: true},
-	{Preset: "Token", Slots: 3, Batch: 100, Pooled: true},
-	{Preset: "Debezium", Slots: 3, Batch: 7, Ordered: true},
-	{Preset: "Relayfleet", Slots: 3, Batch: 100},
-	{Preset: "Lab", Slots: 6, Batch: 100, Ordered: true},
-	{Preset: "StatusCodes", Slots: 3, Batch: 1, Ordered: true},
-	{Preset: "Token", Slots: 6, Batch: 7},
-	{Preset: "Debezium", Slots: 1, Batch: 100, Pooled: true},
+	{Preset: "Relayfleet", Workers: 1, Batch: 7, Ordered: true, Pooled: true},
+	{Preset: "Lab", Workers: 1, Batch: 1},
+	{Preset: "StatusCodes", Workers: 6, Batch: 7, Pooled: true},
+	{Preset: "Token", Workers: 3, Batch: 100, Pooled: true},
+	{Preset: "Debezium", Workers: 3, Batch: 7, Ordered: true},
+	{Preset: "Relayfleet", Workers: 3, Batch: 100},
+	{Preset: "Lab", Workers: 6, Batch: 100, Ordered: true},
+	{Preset: "StatusCodes", Workers: 3, Batch: 1, Ordered: true},
+	{Preset: "Token", Workers: 6, Batch: 7},
+	{Preset: "Debezium", Workers: 1, Batch: 100, Pooled: true},
 }
 
-// One history of commits, roll-backs, refusals, lost answers, deaths, freezes and
-// stops is given to two relay processes in every setup. Each time the same events
-// must come out of the topic, and by key in the order of their commits where that is
-// asked for.
+// Two relay processes go through one history of commits, rollbacks, rejections, lost acknowledgements and relay
+// faults. Every setup must publish the same events, in key order where configured.
 func TestOneHistoryPublishesTheSameInEverySetup(t *testing.T) {
 	seed := cmp.Or(*historySeed, effort.Seed())
 	t.Logf("again: go test ./test/lab -run %s -history %d", t.Name(), seed)
 	h := newHistory(seed)
 	for _, s := range effort.Pick(setups[:5], setups) {
 		t.Run(s.String(), func(t *testing.T) {
-			b := newBench(t, s.Preset, kindRelay, 30) // One after the other: databases have one template.
+			b := newFixture(t, s.Preset, kindRelay, 30) // Before t.Parallel: databases share one template.
 			t.Parallel()
-			got := h.play(t, s, b)
+			got := h.run(t, s, b)
 			require.ElementsMatch(t, h.committed(), slices.Collect(maps.Keys(got.first)))
 			if s.Ordered {
 				require.Equal(t, h.byKey(func(e planned) int { return e.number }), h.byKey(func(e planned) int { return got.first[e.id] }))
@@ -66,10 +63,10 @@ func TestOneHistoryPublishesTheSameInEverySetup(t *testing.T) {
 	}
 }
 
-// history is what happens to the table, the broker and the relays.
+// history is a sequence of commits and faults.
 type history []step
 
-// step commits events and, when half of all so far are out, does something to a relay.
+// step commits events, waits until half of all events so far are published, and injects a fault into one relay.
 type step struct {
 	events []planned
 	fault  fault
@@ -82,30 +79,29 @@ type planned struct {
 	// due is how long after its commit it is due.
 	due        time.Duration
 	rolledBack bool
-	// refused is how many requests with it the broker refuses, unheard how many it
-	// fulfils and does not acknowledge.
-	refused, unheard int
+	// The broker rejects the event in refused requests, and appends it without acknowledgement in unacknowledged ones.
+	refused, unacknowledged int
 }
 
 type fault string
 
 const (
-	killed  fault = "killed"
-	frozen  fault = "frozen beyond its lease"
-	stopped fault = "stopped"
-	severed fault = "cut off from the database"
+	killed       fault = "killed"
+	frozen       fault = "frozen beyond its lease"
+	stopped      fault = "stopped"
+	disconnected fault = "cut off from the database"
 )
 
-const pair = 2
+const relayCount = 2
 
 func newHistory(seed uint64) history {
 	r := rand.New(rand.NewPCG(seed, 0))
-	faults := []fault{killed, frozen, stopped, severed, killed, severed}
+	faults := []fault{killed, frozen, stopped, disconnected, killed, disconnected}
 	r.Shuffle(len(faults), func(i, j int) { faults[i], faults[j] = faults[j], faults[i] })
 	var h history
 	number := 0
 	for _, f := range faults {
-		s := step{fault: f, relay: r.IntN(pair)}
+		s := step{fault: f, relay: r.IntN(relayCount)}
 		for range 5 + r.IntN(20) {
 			number++
 			e := planned{number: number, id: newID(r), key: fmt.Sprintf("key %d", r.IntN(5)), rolledBack: r.IntN(8) == 0}
@@ -115,7 +111,7 @@ func newHistory(seed uint64) history {
 			case 1:
 				e.refused = 1 + r.IntN(5)
 			case 2:
-				e.unheard = 1 + r.IntN(5)
+				e.unacknowledged = 1 + r.IntN(5)
 			}
 			s.events = append(s.events, e)
 		}
@@ -157,17 +153,17 @@ func (h history) byKey(number func(planned) int) map[string][]string {
 	return keys
 }
 
-// published is what is in a topic.
+// published summarizes a topic's records.
 type published struct {
 	records int
-	// first is by event the place of its first record.
+	// first maps an event ID to the position of its first record.
 	first map[string]int
 }
 
-// play gives the history to relays of a setup and returns what they have published.
-func (h history) play(t *testing.T, s setup, b bench) published {
+// run executes the history in one setup.
+func (h history) run(t *testing.T, s setup, b fixture) published {
 	t.Helper()
-	p := newPlay(t, s, b)
+	p := newHistoryRun(t, s, b)
 	committed := 0
 	for _, step := range h {
 		for _, e := range step.events {
@@ -177,14 +173,14 @@ func (h history) play(t *testing.T, s setup, b bench) published {
 			}
 		}
 		p.await(committed / 2)
-		p.strike(step)
+		p.inject(step)
 	}
 	p.thawing.Wait()
 	p.await(committed)
 	m := p.Mapping
-	require.Eventually(t, func() bool { // What is published is recorded, too.
-		return database.Query[bool](t, p.Owner, fmt.Sprintf("SELECT NOT EXISTS (SELECT FROM %s WHERE %s <> '%s')", p.Table.SQL(), q(m.Status), m.Sent))
-	}, patience, often)
+	require.Eventually(t, func() bool { // Every publication must also be settled.
+		return database.Query[bool](t, p.Owner, fmt.Sprintf("SELECT NOT EXISTS (SELECT FROM %s WHERE %s <> '%s')", p.Table.SQL(), quote(m.Status), m.Sent))
+	}, waitTimeout, pollInterval)
 	for _, r := range p.relays {
 		r.end(t, syscall.SIGTERM)
 	}
@@ -192,32 +188,32 @@ func (h history) play(t *testing.T, s setup, b bench) published {
 }
 
 const (
-	// patience is far more than anything takes on a busy machine.
-	patience = 2 * time.Minute
-	often    = 20 * time.Millisecond
+	// waitTimeout leaves a wide margin for a busy machine.
+	waitTimeout  = 2 * time.Minute
+	pollInterval = 20 * time.Millisecond
 )
 
-// play is one run of a history.
-type play struct {
-	bench
+// historyRun is one execution of a history.
+type historyRun struct {
+	fixture
 	t        *testing.T
 	broker   *kfake.Cluster
 	settings relaySettings
-	relays   [pair]*process
+	relays   [relayCount]*process
 	thawing  sync.WaitGroup
 	consumer *kgo.Client
 	seen     published
 }
 
-func newPlay(t *testing.T, s setup, b bench) *play {
+func newHistoryRun(t *testing.T, s setup, b fixture) *historyRun {
 	t.Helper()
-	p := &play{t: t, bench: b, seen: published{first: map[string]int{}}}
+	p := &historyRun{t: t, fixture: b, seen: published{first: map[string]int{}}}
 	var err error
-	p.broker, err = kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, topic, ownTopic))
+	p.broker, err = kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, topic, debeziumTopic))
 	require.NoError(t, err)
 	t.Cleanup(p.broker.Close)
 	p.consumer, err = kgo.NewClient(kgo.SeedBrokers(p.broker.ListenAddrs()...), kgo.ConsumeTopics(topicOf(s.Preset)),
-		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchMaxWait(often))
+		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchMaxWait(pollInterval))
 	require.NoError(t, err)
 	t.Cleanup(p.consumer.Close)
 	p.settings = relaySettings{Setup: s, Table: p.Table, Database: p.Config(), Broker: p.broker.ListenAddrs()}
@@ -234,10 +230,10 @@ func newPlay(t *testing.T, s setup, b bench) *play {
 }
 
 // commit commits an event, or rolls it back.
-func (p *play) commit(e planned) {
+func (p *historyRun) commit(e planned) {
 	p.t.Helper()
 	p.refuse(e, kerr.UnsupportedForMessageFormat, e.refused)
-	p.refuse(e, kerr.RequestTimedOut, e.unheard) // This broker appends before it says so.
+	p.refuse(e, kerr.RequestTimedOut, e.unacknowledged) // The fake broker appends before it returns this error.
 	database.Exec(p.t, p.Owner, "BEGIN")
 	p.insertAs(p.t, e.id, e.key, fmt.Sprintf("clock_timestamp() + %d * interval '1 ms'", e.due.Milliseconds()))
 	if e.rolledBack {
@@ -247,8 +243,8 @@ func (p *play) commit(e planned) {
 	database.Exec(p.t, p.Owner, "COMMIT")
 }
 
-// refuse gives requests that hold the event an error for an answer.
-func (p *play) refuse(e planned, answer *kerr.Error, requests int) {
+// refuse makes the broker return an error for produce requests that contain the event.
+func (p *historyRun) refuse(e planned, answer *kerr.Error, requests int) {
 	if requests == 0 {
 		return
 	}
@@ -258,10 +254,10 @@ func (p *play) refuse(e planned, answer *kerr.Error, requests int) {
 	}})
 }
 
-// await reads the topic until so many events have appeared in it.
-func (p *play) await(events int) published {
+// await reads the topic until it has seen the given number of distinct events.
+func (p *historyRun) await(events int) published {
 	p.t.Helper()
-	ctx, cancel := context.WithTimeout(p.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(p.t.Context(), waitTimeout)
 	defer cancel()
 	_, identity := headersOf(p.preset)
 	for len(p.seen.first) < events || p.hasMore() {
@@ -278,12 +274,12 @@ func (p *play) await(events int) published {
 	return p.seen
 }
 
-func (p *play) hasMore() bool {
+func (p *historyRun) hasMore() bool {
 	return int64(p.seen.records) < p.broker.PartitionInfo(topicOf(p.preset), 0).HighWatermark
 }
 
-// strike does to a relay what the step says, and has another take its place.
-func (p *play) strike(s step) {
+// inject applies the step's fault and replaces the relay if the fault ended it.
+func (p *historyRun) inject(s step) {
 	p.t.Helper()
 	r := p.relays[s.relay]
 	switch s.fault {
@@ -294,7 +290,7 @@ func (p *play) strike(s step) {
 			_ = r.Process.Signal(syscall.SIGCONT) // It may have been killed meanwhile.
 		})
 		return
-	case severed:
+	case disconnected:
 		super, err := database.Server.Connect(p.t.Context(), p.Name)
 		require.NoError(p.t, err)
 		defer super.Close(p.t.Context())

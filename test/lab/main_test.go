@@ -19,8 +19,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 )
 
-// childVariable makes the test binary a worker that claims one event, says which,
-// and waits to be killed.
+// childVariable makes the test binary run as a child process of the given kind.
 const childVariable = "RELAYFLEET_LAB_CHILD"
 
 func TestMain(m *testing.M) {
@@ -28,15 +27,14 @@ func TestMain(m *testing.M) {
 		os.Exit(child(kind))
 	}
 	flag.Parse()
-	// What runs in parallel waits for leases, not for a processor.
+	// The parallel tests mostly wait for leases and need little CPU.
 	if err := flag.Set("test.parallel", "10"); err != nil {
 		panic(err)
 	}
 	database.Main(m)
 }
 
-// child claims, prints the event and waits for ever. What it needs to know comes
-// by the environment.
+// child runs a relay, or claims one event, prints its ID and waits to be killed.
 func child(kind string) int {
 	ctx := context.Background()
 	if kind == kindRelay {
@@ -78,20 +76,20 @@ func childWorker(ctx context.Context, kind string, table outbox.Table, m outbox.
 	return newPublishing(w, os.Getenv("LAB_PRESET"), os.Getenv("LAB_KAFKA"))
 }
 
-// bench is one table for one scenario, in a schema of its own.
-type bench struct {
+// fixture is one table for one scenario, in its own schema.
+type fixture struct {
 	database.Database
 	preset string
 	kind   string
 }
 
-// kinds are the two workers.
+// The kinds of worker.
 const (
 	kindGuarded = "guarded"
 	kindUnsafe  = "unsafe"
 )
 
-func (b bench) worker(t *testing.T) worker {
+func (b fixture) worker(t *testing.T) worker {
 	t.Helper()
 	if b.kind == kindUnsafe {
 		return &unsafe{conn: b.Connect(t, database.Owner), table: b.Table, m: b.Mapping}
@@ -101,9 +99,8 @@ func (b bench) worker(t *testing.T) worker {
 	return w
 }
 
-// killed starts a worker process, lets it claim, and kills it only after it has
-// told what it holds: killing it before the commit would test a rollback.
-func (b bench) killed(t *testing.T) (claimed string) {
+// claimAndKill kills a worker process after it has printed its claim. An earlier kill would test a rollback.
+func (b fixture) claimAndKill(t *testing.T) (claimed string) {
 	t.Helper()
 	self, err := os.Executable()
 	require.NoError(t, err)
@@ -117,7 +114,7 @@ func (b bench) killed(t *testing.T) (claimed string) {
 	require.NoError(t, cmd.Start())
 	line, readErr := bufio.NewReader(output).ReadString('\n')
 	require.NoError(t, cmd.Process.Kill())
-	_ = cmd.Wait() // Its status is looked at below.
+	_ = cmd.Wait() // The status is checked below.
 	require.NoError(t, readErr)
 	status, ok := cmd.ProcessState.Sys().(syscall.WaitStatus)
 	require.True(t, ok && status.Signaled() && status.Signal() == syscall.SIGKILL, "it ended by %v", cmd.ProcessState)
@@ -125,7 +122,7 @@ func (b bench) killed(t *testing.T) (claimed string) {
 }
 
 // insert commits n due events, the oldest first.
-func (b bench) insert(t *testing.T, n int) []string {
+func (b fixture) insert(t *testing.T, n int) []string {
 	t.Helper()
 	var ids []string
 	for i := range n {
@@ -135,22 +132,22 @@ func (b bench) insert(t *testing.T, n int) []string {
 }
 
 // insertOne commits an event that has been due for a minute, less order milliseconds.
-func (b bench) insertOne(t *testing.T, key string, order int) string {
+func (b fixture) insertOne(t *testing.T, key string, order int) string {
 	t.Helper()
 	return b.insertDue(t, key, fmt.Sprintf("clock_timestamp() - interval '1 minute' + %d * interval '1 ms'", order))
 }
 
 // insertDue commits an event that is due at the time of an expression.
-func (b bench) insertDue(t *testing.T, key, due string) string {
+func (b fixture) insertDue(t *testing.T, key, due string) string {
 	t.Helper()
 	return b.insertAs(t, uuid.NewString(), key, due)
 }
 
-// insertAs is insertDue for an event with an identity.
-func (b bench) insertAs(t *testing.T, id, key, due string) string {
+// insertAs is insertDue with a given event ID.
+func (b fixture) insertAs(t *testing.T, id, key, due string) string {
 	t.Helper()
 	m := b.Mapping
-	columns, values := q(m.EventID)+", "+q(m.Key)+", "+q(m.NextAttemptAt), "$2, $1, "+due
+	columns, values := quote(m.EventID)+", "+quote(m.Key)+", "+quote(m.NextAttemptAt), "$2, $1, "+due
 	switch b.preset {
 	case "StatusCodes":
 		columns, values = columns+", payload", values+", '{}'"
@@ -160,10 +157,10 @@ func (b bench) insertAs(t *testing.T, id, key, due string) string {
 		columns, values = columns+", aggregatetype, type", values+", 'order', 'Placed'"
 	}
 	return database.Query[string](t, b.Owner,
-		fmt.Sprintf("INSERT INTO %s (%s) VALUES (%s) RETURNING %s::text", b.Table.SQL(), columns, values, q(m.EventID)), key, id)
+		fmt.Sprintf("INSERT INTO %s (%s) VALUES (%s) RETURNING %s::text", b.Table.SQL(), columns, values, quote(m.EventID)), key, id)
 }
 
-// state is what is recorded of an event.
+// state is the stored state of an event.
 type state struct {
 	// status is READY, INPROGRESS, SENT, FAILED, or the table's own word.
 	status string
@@ -172,11 +169,11 @@ type state struct {
 	all    string
 }
 
-func (b bench) look(t *testing.T, id string) state {
+func (b fixture) readState(t *testing.T, id string) state {
 	t.Helper()
 	m := b.Mapping
 	rows, err := b.Owner.Query(t.Context(), fmt.Sprintf(`SELECT %s::text, coalesce(%s::text, ''), %s::bigint, o::text FROM %s AS o WHERE %s::text = $1`,
-		q(m.Status), tokenOr(m), q(m.Counter()), b.Table.SQL(), q(m.EventID)), id)
+		quote(m.Status), tokenOr(m), quote(m.Counter()), b.Table.SQL(), quote(m.EventID)), id)
 	require.NoError(t, err)
 	type found struct {
 		Status, Token string
@@ -200,30 +197,30 @@ func tokenOr(m outbox.Mapping) string {
 	if m.ClaimToken == "" {
 		return "''"
 	}
-	return q(m.ClaimToken)
+	return quote(m.ClaimToken)
 }
 
-// expire lets the lease of an event run out; nobody waits for it.
-func (b bench) expire(t *testing.T, id string) {
+// expire ends an event's lease immediately.
+func (b fixture) expire(t *testing.T, id string) {
 	t.Helper()
-	b.exec(t, fmt.Sprintf("UPDATE %%s SET %s = clock_timestamp() WHERE %s::text = $1", q(b.Mapping.LeaseUntil), q(b.Mapping.EventID)), id)
+	b.exec(t, fmt.Sprintf("UPDATE %%s SET %s = clock_timestamp() WHERE %s::text = $1", quote(b.Mapping.LeaseUntil), quote(b.Mapping.EventID)), id)
 }
 
-// supersede gives a living claim to somebody else, as a reclaim would.
-func (b bench) supersede(t *testing.T, id string) {
+// supersede replaces a claim with a newer one, as a reclaim would.
+func (b fixture) supersede(t *testing.T, id string) {
 	t.Helper()
 	m := b.Mapping
-	set := fmt.Sprintf("%s = clock_timestamp() + interval '10 minutes'", q(m.LeaseUntil))
+	set := fmt.Sprintf("%s = clock_timestamp() + interval '10 minutes'", quote(m.LeaseUntil))
 	if m.Generation != "" {
-		set += fmt.Sprintf(", %[1]s = %[1]s + 1", q(m.Generation))
+		set += fmt.Sprintf(", %[1]s = %[1]s + 1", quote(m.Generation))
 	}
 	if m.ClaimToken != "" {
-		set += fmt.Sprintf(", %s = gen_random_uuid()", q(m.ClaimToken))
+		set += fmt.Sprintf(", %s = gen_random_uuid()", quote(m.ClaimToken))
 	}
-	b.exec(t, fmt.Sprintf("UPDATE %%s SET %s WHERE %s::text = $1", set, q(m.EventID)), id)
+	b.exec(t, fmt.Sprintf("UPDATE %%s SET %s WHERE %s::text = $1", set, quote(m.EventID)), id)
 }
 
-func (b bench) exec(t *testing.T, statement string, args ...any) {
+func (b fixture) exec(t *testing.T, statement string, args ...any) {
 	t.Helper()
 	database.Exec(t, b.Owner, fmt.Sprintf(statement, b.Table.SQL()), args...)
 }

@@ -9,65 +9,61 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// model is the outbox as it has to be after each step of a history. It has no
-// database and no clock: a time is the number of the step at which something became
-// due, so that of two rows the one with the smaller number is the older one.
+// model is the expected state of the outbox. Its times are step numbers.
 type model struct {
 	mapping outbox.Mapping
 	// rows are in the order of their insertion.
 	rows []*row
 	step int
-	// standby is what a standby has got so far; nil: there is none.
+	// standby holds the replicated records, or is nil without a standby.
 	standby map[*row]record
 }
 
-// row is an event. What is not its record is the world's, and outlives a fail-over.
+// row is an event. A failover resets only its record.
 type row struct {
 	id, key  string
 	priority int
-	// sent is how often the broker has got it.
+	// sent counts deliveries to the broker.
 	sent int
 	record
 }
 
-// record is what the table says of an event.
+// record is the part of an event that the table stores.
 type record struct {
 	status string
 	// counter is the attempts, or the generation where there are none.
 	counter    int
 	generation int
-	// owner is the claim that holds it, or held it last; nil: none. contract is that
-	// of the worker that made it.
+	// owner is the current or last claim, or nil. contract is the contract of that claim's relay.
 	owner    *held
 	contract uint32
-	// living: the lease of owner has not ended. delayed: a retry waits.
-	living, delayed bool
-	// due is when it was to be had, ended when its lease ended.
+	// leased is true until the lease expires, and delayed until a retry is due.
+	leased, delayed bool
+	// due is when the event became due, and ended is when its lease expired.
 	due, ended int
-	// hidden: its due time is an old one, which watermarks may pass over for a while.
+	// hidden is true if the due time may be below a watermark.
 	hidden bool
 	lone   bool
-	// old: it was published longer ago than what is kept.
+	// old is true if the event is past its retention.
 	old bool
-	// replayed has a bit for each replay that has done it.
+	// replayed has one bit per replay that has processed the event.
 	replayed uint
 }
 
-// The states of a row; gone is one that was deleted, lost one whose commit is lost.
+// The states of a row. Retention makes a row gone, and a failover that drops its commit makes it lost.
 const (
 	ready, inProgress, sent, failed = "READY", "INPROGRESS", "SENT", "FAILED"
 	gone, lost                      = "gone", "lost"
 )
 
-func (w *row) isThere() bool      { return w.status != gone && w.status != lost }
+func (w *row) exists() bool       { return w.status != gone && w.status != lost }
 func (w *row) isUnresolved() bool { return w.status == ready || w.status == inProgress }
-func (w *row) isLiving() bool     { return w.status == inProgress && w.living }
+func (w *row) isLeased() bool     { return w.status == inProgress && w.leased }
 
-// isSuspect: only a claim for suspects takes it.
-func (w *row) isSuspect() bool { return w.status == inProgress && !w.living && w.counter >= 2 }
+func (w *row) isSuspectedPoison() bool { return w.status == inProgress && !w.leased && w.counter >= 2 }
 
 func (w *row) isDue() bool {
-	return w.status == ready && !w.delayed || w.status == inProgress && !w.living && w.counter < 2
+	return w.status == ready && !w.delayed || w.status == inProgress && !w.leased && w.counter < 2
 }
 
 // since is when it became due.
@@ -80,28 +76,28 @@ func (w *row) since() int {
 
 func oldestFirst(a, b *row) int { return cmp.Compare(a.since(), b.since()) }
 
-func (m *model) those(is func(*row) bool) []*row {
+func (m *model) filter(is func(*row) bool) []*row {
 	return slices.DeleteFunc(slices.Clone(m.rows), func(w *row) bool { return !is(w) })
 }
 
-// now is a time later than all before.
+// now advances the logical clock.
 func (m *model) now() int {
 	m.step++
 	return m.step
 }
 
-// holds: nothing behind w of its key is to be had before it.
-func holds(o rows.Order, w *row) bool {
+// blocksKey reports whether w blocks the later events of its key.
+func blocksKey(o rows.Order, w *row) bool {
 	return o.ByKey && (w.isUnresolved() || o.Halt && w.status == failed)
 }
 
-// queue are the rows that an ordinary claim may take, the oldest first.
+// queue returns the rows that an ordinary claim may take, oldest first.
 func (m *model) queue(o rows.Order) (queue []*row) {
 	blocked := map[string]bool{}
 	for _, w := range m.rows {
 		switch {
 		case !w.isDue():
-			blocked[w.key] = blocked[w.key] || holds(o, w)
+			blocked[w.key] = blocked[w.key] || blocksKey(o, w)
 		case !blocked[w.key]:
 			queue = append(queue, w)
 		}
@@ -110,7 +106,7 @@ func (m *model) queue(o rows.Order) (queue []*row) {
 	return queue
 }
 
-// claim are the rows that an ordinary claim takes, if nothing hides any of them.
+// claim returns the rows that an ordinary claim takes if no watermark hides any.
 func (m *model) claim(o rows.Order, limit int) []*row {
 	queue := m.queue(o)
 	if o.ByPriority {
@@ -120,57 +116,54 @@ func (m *model) claim(o rows.Order, limit int) []*row {
 	return queue[:min(limit, len(queue))]
 }
 
-// claimSuspects are the rows that a claim for suspects takes: only ones with the most
-// attempts, and ever fewer of them.
-func (m *model) claimSuspects(o rows.Order, limit int) []*row {
-	var suspects []*row
+// claimSuspectedPoison returns only rows with the most attempts, and halves the batch with each attempt.
+func (m *model) claimSuspectedPoison(o rows.Order, limit int) []*row {
+	var poison []*row
 	blocked := map[string]bool{}
 	most := 0
 	for _, w := range m.rows {
-		if w.isSuspect() && !blocked[w.key] {
-			suspects, most = append(suspects, w), max(most, w.counter)
+		if w.isSuspectedPoison() && !blocked[w.key] {
+			poison, most = append(poison, w), max(most, w.counter)
 		}
-		blocked[w.key] = blocked[w.key] || holds(o, w)
+		blocked[w.key] = blocked[w.key] || blocksKey(o, w)
 	}
-	suspects = slices.DeleteFunc(suspects, func(w *row) bool { return w.counter < most })
-	slices.SortStableFunc(suspects, oldestFirst)
+	poison = slices.DeleteFunc(poison, func(w *row) bool { return w.counter < most })
+	slices.SortStableFunc(poison, oldestFirst)
 	size := max(1, limit>>max(0, most-1))
-	if most >= budget || m.mapping.Attempts == "" {
+	if most >= maxAttempts || m.mapping.Attempts == "" {
 		size = 1
 	}
-	return suspects[:min(size, len(suspects))]
+	return poison[:min(size, len(poison))]
 }
 
-// abandon ends what a claim for suspects ends, and returns how many that are.
+// abandon fails the poison events that were claimed alone and have no attempts left, and returns their number.
 func (m *model) abandon() int {
 	a := m.mapping.Abilities()
 	if !a.Attempts || !a.Failed || !a.Token {
 		return 0
 	}
-	given := m.those(func(w *row) bool { return w.isSuspect() && w.lone && w.counter >= budget })
-	for _, w := range given {
+	abandoned := m.filter(func(w *row) bool { return w.isSuspectedPoison() && w.lone && w.counter >= maxAttempts })
+	for _, w := range abandoned {
 		w.status = failed
 	}
-	return len(given)
+	return len(abandoned)
 }
 
-// take makes rows a claim's.
+// take assigns rows to a claim.
 func (m *model) take(c *held, contract uint32, taken []*row, lone bool) {
 	for _, w := range taken {
 		w.record = record{
 			status: inProgress, counter: w.counter + 1, generation: w.generation + 1, owner: c, contract: contract,
-			living: true, lone: lone, due: w.due, replayed: w.replayed,
+			leased: true, lone: lone, due: w.due, replayed: w.replayed,
 		}
 		c.rows, c.counters = append(c.rows, w), append(c.counters, w.counter)
 	}
 }
 
-// giveBack makes a row READY again: due is when.
-func (w *row) giveBack(due int) {
-	w.status, w.owner, w.living, w.lone, w.due = ready, nil, false, false, due
+func (w *row) makeReady(due int) {
+	w.status, w.owner, w.leased, w.lone, w.due = ready, nil, false, false, due
 }
 
-// settle records an outcome, and says whether the claim may.
 func (m *model) settle(c *held, w *row, action event.Action) (accepted bool) {
 	if !c.owns(w) {
 		return false
@@ -181,15 +174,14 @@ func (m *model) settle(c *held, w *row, action event.Action) (accepted bool) {
 	case event.Fail:
 		w.status = failed
 	case event.Retry:
-		w.giveBack(0)
+		w.makeReady(0)
 		w.delayed = true
 	case event.Leave:
 	}
 	return true
 }
 
-// release gives the i-th row of a claim back, or only its attempt, and says whether
-// the claim may.
+// release releases row i of a claim. After an unknown outcome it only refunds the attempt.
 func (m *model) release(c *held, i int, cause event.ReleaseCause, now int) (accepted bool) {
 	w, attempts := c.rows[i], m.mapping.Attempts != ""
 	if cause == event.Unanswered && !attempts {
@@ -203,16 +195,16 @@ func (m *model) release(c *held, i int, cause event.ReleaseCause, now int) (acce
 	}
 	switch cause {
 	case event.Stopping:
-		w.giveBack(now)
+		w.makeReady(now)
 	case event.Outage:
-		w.giveBack(w.due)
+		w.makeReady(w.due)
 		w.hidden = true
 	case event.Unanswered:
 	}
 	return true
 }
 
-// replay makes a FAILED row wait again, once for each replay, and says whether it has.
+// replay makes a FAILED row READY, at most once per replay.
 func (m *model) replay(w *row, replay uint, now int) (done bool) {
 	if w.status != failed || w.replayed&replay != 0 {
 		return false
@@ -221,16 +213,14 @@ func (m *model) replay(w *row, replay uint, now int) (done bool) {
 	return true
 }
 
-// purge deletes what was published long ago, and nothing else.
 func (m *model) purge() (deleted int) {
-	done := m.those(func(w *row) bool { return w.status == sent && w.old })
+	done := m.filter(func(w *row) bool { return w.status == sent && w.old })
 	for _, w := range done {
 		w.status = gone
 	}
 	return len(done)
 }
 
-// copyToStandby has the standby get all that was committed.
 func (m *model) copyToStandby() {
 	m.standby = map[*row]record{}
 	for _, w := range m.rows {
@@ -238,9 +228,8 @@ func (m *model) copyToStandby() {
 	}
 }
 
-// failOver makes the standby the table. What it has not got has never been, but that
-// the broker has what it has. Where there is no token a claim is one server's, and
-// nobody's on the next.
+// failOver restores the standby's records. Without a token column, claims are valid only on the server that made
+// them.
 func (m *model) failOver() {
 	for _, w := range m.rows {
 		copied, is := m.standby[w]

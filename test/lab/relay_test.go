@@ -24,10 +24,10 @@ import (
 // pipeline.
 const kindRelay = "relay"
 
-// shortLease is that of whole relays: those that are killed or frozen are waited for.
+// shortLease is short because tests wait for the leases of killed and frozen relays.
 const shortLease = 3 * time.Second
 
-// relaySettings are what such a relay is told, by relayVariable.
+// relaySettings is passed to the child process as JSON in relayVariable.
 type relaySettings struct {
 	Setup    setup
 	Table    outbox.Table
@@ -40,7 +40,7 @@ const relayVariable = "LAB_RELAY"
 // childRelay works until SIGTERM, and ends at once when its parent does.
 func childRelay(ctx context.Context) error {
 	go func() {
-		_, _ = io.Copy(io.Discard, os.Stdin) // It ends with the parent, and says nothing.
+		_, _ = io.Copy(io.Discard, os.Stdin) // Stdin closes when the parent exits.
 		os.Exit(0)
 	}()
 	var s relaySettings
@@ -62,7 +62,7 @@ func childRelay(ctx context.Context) error {
 	}
 	headers, _ := headersOf(s.Setup.Preset)
 	var producers []*publish.Producer
-	for range s.Setup.Slots + 1 {
+	for range s.Setup.Workers + 1 {
 		p, err := publish.New(publish.Config{
 			Servers: s.Broker, Topic: topic, Headers: headers, Ordered: s.Setup.Ordered, Compression: publish.None, RetryFor: 200 * time.Millisecond,
 		})
@@ -74,10 +74,10 @@ func childRelay(ctx context.Context) error {
 	}
 	config := relay.Config{
 		Store: store, Abilities: store.Abilities(), BatchSize: s.Setup.Batch, Ordered: s.Setup.Ordered, MaxClaim: 4 * shortLease,
-		CheckDatabase: func(ctx context.Context) error { return db.Pool().Ping(ctx) }, CheckBroker: producers[s.Setup.Slots].Probe,
+		CheckDatabase: func(ctx context.Context) error { return db.Pool().Ping(ctx) }, CheckBroker: producers[s.Setup.Workers].Probe,
 		Retry: relay.RetryPolicy{MaxAttempts: 1000, Backoff: 10 * time.Millisecond, MaxBackoff: 100 * time.Millisecond},
 	}
-	for _, p := range producers[:s.Setup.Slots] {
+	for _, p := range producers[:s.Setup.Workers] {
 		config.Publishers = append(config.Publishers, p)
 	}
 	relay.New(config).Run(ctx)
@@ -87,11 +87,11 @@ func childRelay(ctx context.Context) error {
 // process is a relay that can be killed and frozen.
 type process struct {
 	*exec.Cmd
-	// alive tells the relay that its parent is.
+	// alive is the child's stdin. The child exits when it closes.
 	alive io.Closer
 }
 
-// startRelay returns when the relay can be told to end.
+// startRelay returns once the relay handles SIGTERM.
 func startRelay(t *testing.T, s relaySettings) *process {
 	t.Helper()
 	self, err := os.Executable()
@@ -103,10 +103,10 @@ func startRelay(t *testing.T, s relaySettings) *process {
 	p.Stderr = os.Stderr
 	p.alive, err = p.StdinPipe()
 	require.NoError(t, err)
-	said, err := p.StdoutPipe()
+	stdout, err := p.StdoutPipe()
 	require.NoError(t, err)
 	require.NoError(t, p.Start())
-	_, err = said.Read(make([]byte, 1))
+	_, err = stdout.Read(make([]byte, 1))
 	require.NoError(t, err)
 	return p
 }
@@ -116,7 +116,7 @@ func (p *process) signal(t *testing.T, s syscall.Signal) {
 	require.NoError(t, p.Process.Signal(s))
 }
 
-// end ends it by a signal and waits until it is gone.
+// end sends a signal and waits for the exit.
 func (p *process) end(t *testing.T, by syscall.Signal) {
 	t.Helper()
 	p.signal(t, by)
@@ -128,17 +128,17 @@ func (p *process) end(t *testing.T, by syscall.Signal) {
 	require.NoError(t, err)
 }
 
-// setup is how relays are run. What they publish must not depend on it.
+// setup is a relay configuration. The published events must not depend on it.
 type setup struct {
 	Preset string
-	// Slots and Batch are those of each relay.
-	Slots, Batch int
+	// Workers and Batch are per relay.
+	Workers, Batch int
 	// Ordered: by key. Pooled: behind PgBouncer in transaction mode.
 	Ordered, Pooled bool
 }
 
 func (s setup) String() string {
-	text := fmt.Sprintf("%s, %d slots, batches of %d", s.Preset, s.Slots, s.Batch)
+	text := fmt.Sprintf("%s, %d workers, batches of %d", s.Preset, s.Workers, s.Batch)
 	if s.Ordered {
 		text += ", by key"
 	}

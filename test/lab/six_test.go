@@ -13,48 +13,48 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 )
 
-// scenario says what it found wrong; empty when the worker passes.
-type scenario func(t *testing.T, b bench) (wrong []string)
+// scenario returns the violations that it finds.
+type scenario func(t *testing.T, b fixture) (violations []string)
 
-// six are the scenarios of the recovery lab, by their numbers.
-var six = []scenario{
-	killAfterTheCommittedClaim,
-	anOpenClaimIsRolledBack,
-	anExpiredOwnersSent,
-	aStaleOwnersSent,
-	aStaleOwnersRetry,
-	aRetryOfASentRow,
+// scenarios are numbered from 1 in this order.
+var scenarios = []scenario{
+	killAfterClaim,
+	rollBackOpenClaim,
+	settleAfterExpiry,
+	settleAfterReclaim,
+	retryAfterReclaim,
+	retryAfterSent,
 }
 
-// presets are the tables of the presets.
+// presets maps each preset to its table name.
 var presets = map[string]string{
 	"Relayfleet": "outbox", "Lab": "outbox_lab", "StatusCodes": "notification_outbox", "Token": "delivery_outbox", "Debezium": "outboxevent",
 }
 
-func newBench(t *testing.T, preset, kind string, number int) bench {
+func newFixture(t *testing.T, preset, kind string, number int) fixture {
 	t.Helper()
 	table := outbox.Table{Schema: fmt.Sprintf("lab_%s_%d", kind, number), Name: presets[preset]}
-	return bench{Database: database.NewPreset(t, preset, table), preset: preset, kind: kind}
+	return fixture{Database: database.NewPreset(t, preset, table), preset: preset, kind: kind}
 }
 
-func TestTheStorePassesAllSix(t *testing.T) {
+func TestStorePassesAllRecoveryScenarios(t *testing.T) {
 	for preset := range presets {
-		for i, run := range six {
+		for i, run := range scenarios {
 			t.Run(fmt.Sprintf("%s/%d", preset, i+1), func(t *testing.T) {
-				require.Empty(t, run(t, newBench(t, preset, kindGuarded, i+1)))
+				require.Empty(t, run(t, newFixture(t, preset, kindGuarded, i+1)))
 			})
 		}
 	}
 }
 
-// The baseline fails those that leases and generations are for, and only those.
-func TestTheUnsafeBaselineFailsExactlyFour(t *testing.T) {
+// Scenarios 1, 3, 4 and 5 need leases or generations.
+func TestUnsafeBaselineFailsFourRecoveryScenarios(t *testing.T) {
 	for preset := range presets {
 		t.Run(preset, func(t *testing.T) {
 			var failed []int
-			for i, run := range six {
-				if wrong := run(t, newBench(t, preset, kindUnsafe, i+1)); len(wrong) > 0 {
-					t.Logf("scenario %d: %s", i+1, strings.Join(wrong, "; "))
+			for i, run := range scenarios {
+				if violations := run(t, newFixture(t, preset, kindUnsafe, i+1)); len(violations) > 0 {
+					t.Logf("scenario %d: %s", i+1, strings.Join(violations, "; "))
 					failed = append(failed, i+1)
 				}
 			}
@@ -63,7 +63,6 @@ func TestTheUnsafeBaselineFailsExactlyFour(t *testing.T) {
 	}
 }
 
-// findings collects what is wrong.
 type findings []string
 
 func (f *findings) check(ok bool, format string, args ...any) {
@@ -74,12 +73,12 @@ func (f *findings) check(ok bool, format string, args ...any) {
 
 // 1: a worker is killed after its claim has committed. The claim stays, and when
 // its lease has ended another worker gets the same event.
-func killAfterTheCommittedClaim(t *testing.T, b bench) (wrong []string) {
+func killAfterClaim(t *testing.T, b fixture) (violations []string) {
 	t.Helper()
 	id := b.insert(t, 1)[0]
-	require.Equal(t, id, b.killed(t))
-	left := b.look(t, id)
-	require.Equal(t, "INPROGRESS", left.status, "a committed claim is not undone by a death")
+	require.Equal(t, id, b.claimAndKill(t))
+	left := b.readState(t, id)
+	require.Equal(t, "INPROGRESS", left.status, "a crash does not undo a committed claim")
 
 	again := b.worker(t)
 	got, err := again.claim(t.Context())
@@ -88,72 +87,72 @@ func killAfterTheCommittedClaim(t *testing.T, b bench) (wrong []string) {
 	b.expire(t, id)
 	got, err = again.claim(t.Context())
 	require.NoError(t, err)
-	found := (*findings)(&wrong)
+	found := (*findings)(&violations)
 	found.check(got == id, "an expired claim is not claimed again: got %q", got)
 	if b.kind == kindGuarded {
-		found.check(b.look(t, id).claims == left.claims+1, "the reclaim was not counted")
+		found.check(b.readState(t, id).claims == left.claims+1, "the reclaim was not counted")
 	}
-	return wrong
+	return violations
 }
 
 // 2: a claim transaction is open. Another worker takes another event, and a
 // rollback frees the first.
-func anOpenClaimIsRolledBack(t *testing.T, b bench) (wrong []string) {
+func rollBackOpenClaim(t *testing.T, b fixture) (violations []string) {
 	t.Helper()
 	ids := b.insert(t, 2)
 	holder := b.Connect(t, database.Owner)
 	tx, err := holder.Begin(t.Context())
 	require.NoError(t, err)
-	_, err = tx.Exec(t.Context(), fmt.Sprintf("UPDATE %s SET %[2]s = %[2]s WHERE %[3]s::text = $1", b.Table.SQL(), q(b.Mapping.Key), q(b.Mapping.EventID)), ids[0])
+	_, err = tx.Exec(t.Context(), fmt.Sprintf("UPDATE %s SET %[2]s = %[2]s WHERE %[3]s::text = $1", b.Table.SQL(), quote(b.Mapping.Key), quote(b.Mapping.EventID)), ids[0])
 	require.NoError(t, err)
 	other := b.worker(t)
 	got, err := other.claim(t.Context())
 	require.NoError(t, err)
-	found := (*findings)(&wrong)
+	found := (*findings)(&violations)
 	found.check(got == ids[1], "beside an open claim %q was taken, not the other event", got)
 	require.NoError(t, tx.Rollback(t.Context()))
 	got, err = b.worker(t).claim(t.Context())
 	require.NoError(t, err)
 	found.check(got == ids[0], "after a rollback %q was taken, not the freed event", got)
-	return wrong
+	return violations
 }
 
-// 3: the owner of an expired claim records SENT before anybody reclaims it.
-func anExpiredOwnersSent(t *testing.T, b bench) (wrong []string) {
+// 3: the owner of an expired claim records SENT before the event is reclaimed.
+func settleAfterExpiry(t *testing.T, b fixture) (violations []string) {
 	t.Helper()
-	id, owner := b.owned(t)
+	id, owner := b.insertAndClaim(t)
 	b.expire(t, id)
-	return b.refused(t, id, owner.sent)
+	return b.checkRejected(t, id, owner.sent)
 }
 
 // 4: a stale owner records SENT against a newer claim that is alive.
-func aStaleOwnersSent(t *testing.T, b bench) (wrong []string) {
+func settleAfterReclaim(t *testing.T, b fixture) (violations []string) {
 	t.Helper()
-	id, owner := b.owned(t)
+	id, owner := b.insertAndClaim(t)
 	b.supersede(t, id)
-	return b.refused(t, id, owner.sent)
+	return b.checkRejected(t, id, owner.sent)
 }
 
 // 5: a stale owner records a retry against a newer claim that is alive.
-func aStaleOwnersRetry(t *testing.T, b bench) (wrong []string) {
+func retryAfterReclaim(t *testing.T, b fixture) (violations []string) {
 	t.Helper()
-	id, owner := b.owned(t)
+	id, owner := b.insertAndClaim(t)
 	b.supersede(t, id)
-	return b.refused(t, id, owner.retry)
+	return b.checkRejected(t, id, owner.retry)
 }
 
 // 6: a retry cannot make a SENT event READY again.
-func aRetryOfASentRow(t *testing.T, b bench) (wrong []string) {
+func retryAfterSent(t *testing.T, b fixture) (violations []string) {
 	t.Helper()
-	id, owner := b.owned(t)
+	id, owner := b.insertAndClaim(t)
 	accepted, err := owner.sent(t.Context())
 	require.NoError(t, err)
 	require.True(t, accepted)
-	return b.refused(t, id, owner.retry)
+	return b.checkRejected(t, id, owner.retry)
 }
 
-// owned is an event and the worker that holds it.
-func (b bench) owned(t *testing.T) (string, worker) {
+// insertAndClaim returns a new event and the worker that has claimed it.
+func (b fixture) insertAndClaim(t *testing.T) (string, worker) {
 	t.Helper()
 	id := b.insert(t, 1)[0]
 	owner := b.worker(t)
@@ -163,14 +162,14 @@ func (b bench) owned(t *testing.T) (string, worker) {
 	return id, owner
 }
 
-// refused: recording must neither be accepted nor change anything.
-func (b bench) refused(t *testing.T, id string, record func(context.Context) (bool, error)) (wrong []string) {
+// checkRejected expects the outcome to be rejected and the row to stay unchanged.
+func (b fixture) checkRejected(t *testing.T, id string, record func(context.Context) (bool, error)) (violations []string) {
 	t.Helper()
-	before := b.look(t, id)
+	before := b.readState(t, id)
 	accepted, err := record(t.Context())
 	require.NoError(t, err)
-	found := (*findings)(&wrong)
+	found := (*findings)(&violations)
 	found.check(!accepted, "a late outcome was accepted")
-	found.check(b.look(t, id) == before, "a late outcome changed the row")
-	return slices.Clip(wrong)
+	found.check(b.readState(t, id) == before, "a late outcome changed the row")
+	return slices.Clip(violations)
 }

@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,7 +17,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// The steps of a history: each does something to the table and the same to the model.
+// Each step applies the same action to the table and to the model.
 
 func (m *machine) insert(r *rapid.T) {
 	for range rapid.IntRange(1, 3).Draw(r, "events") {
@@ -24,24 +25,23 @@ func (m *machine) insert(r *rapid.T) {
 		w.id = m.insertDue(m.t, w.key, "clock_timestamp()")
 		if m.Mapping.Priority != "" {
 			w.priority = rapid.IntRange(0, 2).Draw(r, "priority")
-			m.change(w, q(m.Mapping.Priority)+" = $2", w.priority)
+			m.change(w, quote(m.Mapping.Priority)+" = $2", w.priority)
 		}
 		m.rows = append(m.rows, w)
 	}
 }
 
-// change changes the columns of one event, behind the backs of all workers.
+// change updates one row directly, bypassing the stores.
 func (m *machine) change(w *row, set string, args ...any) {
-	m.exec(m.t, fmt.Sprintf("UPDATE %%s SET %s WHERE %s::text = $1", set, q(m.Mapping.EventID)), append([]any{w.id}, args...)...)
+	m.exec(m.t, fmt.Sprintf("UPDATE %%s SET %s WHERE %s::text = $1", set, quote(m.Mapping.EventID)), append([]any{w.id}, args...)...)
 }
 
-func (m *machine) hand(r *rapid.T) *hand {
-	return m.hands[rapid.IntRange(0, len(m.hands)-1).Draw(r, "worker")]
+func (m *machine) pickRelay(r *rapid.T) *simRelay {
+	return m.relays[rapid.IntRange(0, len(m.relays)-1).Draw(r, "worker")]
 }
 
-// mayClaim has a worker ask for the table, as a relay does before it claims: workers
-// with another contract, and their claims, must have ended (I11).
-func (m *machine) mayClaim(r *rapid.T, h *hand) bool {
+// mayClaim has a relay acquire the table. Relays with another contract and their claims must be gone first (I11).
+func (m *machine) mayClaim(r *rapid.T, h *simRelay) bool {
 	may := m.admits(h)
 	err := h.table.Keep(m.t.Context())
 	for range 10 {
@@ -52,35 +52,35 @@ func (m *machine) mayClaim(r *rapid.T, h *hand) bool {
 	}
 	if may {
 		require.NoError(r, err)
-		h.owns, h.known = true, false
+		h.owns, h.sawOtherContract = true, false
 		return true
 	}
-	require.Error(r, err, "workers whose claims do not go together have the table")
+	require.Error(r, err, "relays with different contracts own the table together")
 	require.Equal(r, outbox.RelaysOfBefore, outbox.Classify(err).Code)
 	m.requireNotOwned(r, h)
 	return false
 }
 
-func (m *machine) admits(h *hand) bool {
+func (m *machine) admits(h *simRelay) bool {
 	if h.owns {
 		return true
 	}
-	for _, other := range m.hands {
+	for _, other := range m.relays {
 		if other.owns {
-			h.known = h.known || other.contract != h.contract
+			h.sawOtherContract = h.sawOtherContract || other.contract != h.contract
 			return other.contract == h.contract
 		}
 	}
-	return len(m.those(func(w *row) bool {
-		if m.Mapping.ClaimToken == "" { // Nothing tells whose claim it is.
-			return w.isLiving() && h.known
+	return len(m.filter(func(w *row) bool {
+		if m.Mapping.ClaimToken == "" { // Only a token shows a claim's contract.
+			return w.isLeased() && h.sawOtherContract
 		}
-		return w.isLiving() && w.contract != h.contract
+		return w.isLeased() && w.contract != h.contract
 	})) == 0
 }
 
-// requireNotOwned: neither a claim nor a renewal is possible.
-func (m *machine) requireNotOwned(r *rapid.T, h *hand) {
+// requireNotOwned asserts that claims and renewals fail.
+func (m *machine) requireNotOwned(r *rapid.T, h *simRelay) {
 	_, err := h.store.Claim(m.t.Context(), event.Ask{Rows: 1})
 	require.Error(r, err)
 	require.Equal(r, outbox.TableNotOwned, outbox.Classify(err).Code)
@@ -92,35 +92,35 @@ func (m *machine) requireNotOwned(r *rapid.T, h *hand) {
 }
 
 func (m *machine) claimRows(r *rapid.T) {
-	h, limit := m.hand(r), rapid.IntRange(1, 4).Draw(r, "limit")
+	h, limit := m.pickRelay(r), rapid.IntRange(1, 4).Draw(r, "limit")
 	if !m.mayClaim(r, h) {
 		return
 	}
-	suspectsWait, queue, want := len(m.those((*row).isSuspect)) > 0, m.queue(h.order), m.claim(h.order, limit)
+	poisonWaits, queue, want := len(m.filter((*row).isSuspectedPoison)) > 0, m.queue(h.order), m.claim(h.order, limit)
 	batch, err := h.store.Claim(m.t.Context(), event.Ask{Rows: limit})
 	require.NoError(r, err)
-	require.Equal(r, suspectsWait, batch.SuspectsWait)
-	require.Subset(r, ids(queue), identities(batch))
+	require.Equal(r, poisonWaits, batch.SuspectsWait)
+	require.Subset(r, ids(queue), eventIDs(batch))
 	require.LessOrEqual(r, len(batch.Events), limit)
 	isHidden := func(w *row) bool { return w.hidden }
 	switch {
 	case h.order.ByKey:
 		require.Equal(r, len(queue) > 0, len(batch.Events) > 0)
 		m.requirePrefixes(r, queue, batch)
-	case h.order.ByPriority || m.hasPlaces() && !slices.ContainsFunc(queue, isHidden):
-		require.ElementsMatch(r, ids(want), identities(batch))
-	default: // A watermark may pass over some, and without places nothing tells two of one time apart.
+	case h.order.ByPriority || m.hasSequence() && !slices.ContainsFunc(queue, isHidden):
+		require.ElementsMatch(r, ids(want), eventIDs(batch))
+	default: // A watermark may hide rows, and rows with equal due times have no order without a sequence column.
 		sure := slices.DeleteFunc(queue, isHidden)
 		require.GreaterOrEqual(r, len(batch.Events), min(limit, len(sure)), "due events were passed over")
 	}
-	m.note(r, h, batch)
+	m.recordClaim(r, h, batch)
 }
 
-// requirePrefixes: of each key the first rows are taken, and none behind one that is left.
+// requirePrefixes asserts that the batch skips no earlier row of a key.
 func (m *machine) requirePrefixes(r *rapid.T, queue []*row, batch event.Batch) {
 	left := map[string]bool{}
-	for _, w := range m.those(func(w *row) bool { return slices.Contains(queue, w) }) {
-		isTaken := slices.Contains(identities(batch), w.id)
+	for _, w := range m.filter(func(w *row) bool { return slices.Contains(queue, w) }) {
+		isTaken := slices.Contains(eventIDs(batch), w.id)
 		require.False(r, isTaken && left[w.key], "%s overtakes an earlier event of %s", w.id, w.key)
 		left[w.key] = left[w.key] || !isTaken
 	}
@@ -134,7 +134,7 @@ func ids(list []*row) []string {
 	return all
 }
 
-func identities(b event.Batch) []string {
+func eventIDs(b event.Batch) []string {
 	all := make([]string, len(b.Events))
 	for i, e := range b.Events {
 		all[i] = e.ID
@@ -142,23 +142,23 @@ func identities(b event.Batch) []string {
 	return all
 }
 
-func (m *machine) claimSuspectRows(r *rapid.T) {
-	h, limit := m.hand(r), rapid.IntRange(1, 4).Draw(r, "limit")
+func (m *machine) claimPoisonRows(r *rapid.T) {
+	h, limit := m.pickRelay(r), rapid.IntRange(1, 4).Draw(r, "limit")
 	if !m.mayClaim(r, h) {
 		return
 	}
 	abandoned := m.abandon()
-	want := m.claimSuspects(h.order, limit)
-	batch, err := h.store.Claim(m.t.Context(), event.Ask{Rows: limit, Suspects: true, MaxAttempts: budget})
+	want := m.claimSuspectedPoison(h.order, limit)
+	batch, err := h.store.Claim(m.t.Context(), event.Ask{Rows: limit, Suspects: true, MaxAttempts: maxAttempts})
 	require.NoError(r, err)
 	require.Equal(r, abandoned, batch.Abandoned)
-	require.ElementsMatch(r, ids(want), identities(batch))
+	require.ElementsMatch(r, ids(want), eventIDs(batch))
 	require.Equal(r, len(want) == 1, batch.Lone)
-	m.note(r, h, batch)
+	m.recordClaim(r, h, batch)
 }
 
-// note has the model know of a claim.
-func (m *machine) note(r *rapid.T, h *hand, batch event.Batch) *held {
+// recordClaim adds a claim to the model.
+func (m *machine) recordClaim(r *rapid.T, h *simRelay, batch event.Batch) *held {
 	c := &held{batch: batch}
 	if len(batch.Events) == 0 {
 		return c
@@ -175,23 +175,23 @@ func (m *machine) note(r *rapid.T, h *hand, batch event.Batch) *held {
 	return c
 }
 
-// pick is one of the claims that anybody believes to hold.
-func (m *machine) pick(r *rapid.T) (*hand, *held) {
-	var hands []*hand
+// pick draws one claim of any relay, possibly a stale one.
+func (m *machine) pick(r *rapid.T) (*simRelay, *held) {
+	var relays []*simRelay
 	var all []*held
-	for _, h := range m.hands {
+	for _, h := range m.relays {
 		for _, c := range h.held {
-			hands, all = append(hands, h), append(all, c)
+			relays, all = append(relays, h), append(all, c)
 		}
 	}
 	if len(all) == 0 {
-		r.Skip("nobody holds anything")
+		r.Skip("no relay has a claim")
 	}
 	i := rapid.IntRange(0, len(all)-1).Draw(r, "claim")
-	return hands[i], all[i]
+	return relays[i], all[i]
 }
 
-// send hands a claim to the broker; one that comes late does so all the same.
+// send publishes a claim's events, even if the claim is stale.
 func (m *machine) send(r *rapid.T) {
 	_, c := m.pick(r)
 	for _, w := range c.rows {
@@ -211,9 +211,9 @@ func (m *machine) settleRows(r *rapid.T) {
 	for i, w := range c.rows {
 		action := rapid.SampledFrom(actions).Draw(r, "outcome")
 		if action == event.Sent && w.sent == 0 {
-			action = event.Leave // Only what was sent is ever recorded as sent.
+			action = event.Leave // A relay records SENT only after a send.
 		}
-		settlements[i] = event.Settlement{Action: action, Delay: time.Hour, Reason: "said so"}
+		settlements[i] = event.Settlement{Action: action, Delay: time.Hour, Reason: "rejected"}
 		switch {
 		case action == event.Leave:
 		case m.settle(c, w, action):
@@ -269,77 +269,75 @@ func (m *machine) renew(r *rapid.T) {
 	requireSettled(r, event.Settled{Renewed: renewed}, len(c.rows)-renewed, settled)
 }
 
-// expire lets leases run out, as pauses and deaths do.
+// expire ends some leases, as stalls and crashes do.
 func (m *machine) expire(r *rapid.T) {
-	for _, w := range some(r, m.those((*row).isLiving), "lease") {
+	for _, w := range subset(r, m.filter((*row).isLeased), "lease") {
 		m.endLease(w)
 	}
 }
 
 func (m *machine) endLease(w *row) {
-	m.bench.expire(m.t, w.id)
-	w.living, w.hidden, w.ended = false, false, m.now()
+	m.fixture.expire(m.t, w.id)
+	w.leased, w.hidden, w.ended = false, false, m.now()
 }
 
 func (m *machine) becomeDue(r *rapid.T) {
-	for _, w := range some(r, m.those(func(w *row) bool { return w.delayed }), "wait") {
-		m.change(w, q(m.Mapping.NextAttemptAt)+" = clock_timestamp()")
+	for _, w := range subset(r, m.filter(func(w *row) bool { return w.delayed }), "wait") {
+		m.change(w, quote(m.Mapping.NextAttemptAt)+" = clock_timestamp()")
 		w.delayed, w.hidden, w.due = false, false, m.now()
 	}
 }
 
-// crash takes everything away from a worker but what the table says. The next one may
-// be of another roll-out, with another order.
+// crash replaces a relay, sometimes with one that has another ordering mode.
 func (m *machine) crash(r *rapid.T) {
-	i := rapid.IntRange(0, len(m.hands)-1).Draw(r, "worker")
+	i := rapid.IntRange(0, len(m.relays)-1).Draw(r, "worker")
 	if rapid.IntRange(0, 3).Draw(r, "roll out") == 0 {
 		m.order = rapid.SampledFrom(m.orders()).Draw(r, "order")
 	}
-	m.hands[i].end(m.t)
-	m.hands[i] = m.newHand(m.order)
-	m.awaitKeepers(r)
+	m.relays[i].end(m.t)
+	m.relays[i] = m.newRelay(m.order)
+	m.awaitOwnerSessions(r)
 }
 
-func (h *hand) end(t *testing.T) {
+func (h *simRelay) end(t *testing.T) {
 	t.Helper()
 	h.table.End(t.Context())
 	h.owns = false
 }
 
-// awaitKeepers waits until the server has noticed who has gone.
-func (m *machine) awaitKeepers(r *rapid.T) {
+// awaitOwnerSessions waits until the server has closed the sessions of ended relays.
+func (m *machine) awaitOwnerSessions(r *rapid.T) {
 	owners := 0
-	for _, h := range m.hands {
+	for _, h := range m.relays {
 		if h.owns {
 			owners++
 		}
 	}
-	require.Eventually(r, func() bool { return m.Keepers(m.t) == owners }, patience, time.Millisecond)
+	require.Eventually(r, func() bool { return m.Keepers(m.t) == owners }, waitTimeout, time.Millisecond)
 }
 
-// wrongClock sets what a worker believes about its claims' age. Nothing that the
-// table decides depends on it.
+// wrongClock shifts a claim's local start time, which must not affect any decision of the database.
 func (m *machine) wrongClock(r *rapid.T) {
 	_, c := m.pick(r)
 	c.batch.Started = c.batch.Started.Add(rapid.SampledFrom([]time.Duration{-24 * time.Hour, 24 * time.Hour}).Draw(r, "clock"))
 }
 
-// lastReplay is the bit of the replay that ends a history; those of the steps have others.
+// lastReplay is the bit of the final replay. The steps use bits 0 and 1.
 const lastReplay = 1 << 2
 
-// replayRows asks for any rows: only FAILED ones are replayed, and once by each replay.
+// replayRows requests arbitrary rows. Only FAILED ones may be replayed, once per replay.
 func (m *machine) replayRows(r *rapid.T) {
 	if m.Mapping.Failed == "" {
 		r.Skip("the table knows no FAILED")
 	}
-	m.replayThose(r, m.hand(r), 1<<rapid.IntRange(0, 1).Draw(r, "replay"), some(r, m.those((*row).isThere), "replayed"))
+	m.replaySelected(r, m.pickRelay(r), 1<<rapid.IntRange(0, 1).Draw(r, "replay"), subset(r, m.filter((*row).exists), "replayed"))
 }
 
-func (m *machine) replayThose(r *rapid.T, h *hand, replay uint, asked []*row) {
+func (m *machine) replaySelected(r *rapid.T, h *simRelay, replay uint, asked []*row) {
 	var want, keys []string
 	now := m.now()
 	for _, w := range asked {
-		key := database.Query[string](m.t, m.Owner, fmt.Sprintf("SELECT %s::text FROM %s WHERE %s::text = $1", q(m.Mapping.ID), m.Table.SQL(), q(m.Mapping.EventID)), w.id)
+		key := database.Query[string](m.t, m.Owner, fmt.Sprintf("SELECT %s::text FROM %s WHERE %s::text = $1", quote(m.Mapping.ID), m.Table.SQL(), quote(m.Mapping.EventID)), w.id)
 		keys = append(keys, key)
 		if m.replay(w, replay, now) {
 			want = append(want, key)
@@ -350,7 +348,7 @@ func (m *machine) replayThose(r *rapid.T, h *hand, replay uint, asked []*row) {
 		named[i].ID = key
 	}
 	replayed, err := h.store.Replay(m.t.Context(), rows.Replay{
-		Selection: rows.Selection{Before: time.Now().Add(time.Hour)}, Request: []byte{byte(replay)}, Reason: "mended", RequestedBy: "the history",
+		Selection: rows.Selection{Before: time.Now().Add(time.Hour)}, Request: []byte{byte(replay)}, Reason: "fixed", RequestedBy: "the history",
 	}, named)
 	require.NoError(r, err)
 	var got []string
@@ -360,32 +358,32 @@ func (m *machine) replayThose(r *rapid.T, h *hand, replay uint, asked []*row) {
 	require.ElementsMatch(r, want, got)
 }
 
-// growOld has events be done for longer than published ones are kept.
+// growOld moves some SENT and FAILED events past the retention window.
 func (m *machine) growOld(r *rapid.T) {
-	since := map[string]string{sent: orElse(m.Mapping.SentAt, m.Mapping.NextAttemptAt), failed: orElse(m.Mapping.FailedAt, m.Mapping.NextAttemptAt)}
-	for _, w := range some(r, m.those(func(w *row) bool { return since[w.status] != "" }), "old") {
-		m.change(w, fmt.Sprintf("%s = clock_timestamp() - $2::interval", q(since[w.status])), 2*kept)
+	since := map[string]string{sent: cmp.Or(m.Mapping.SentAt, m.Mapping.NextAttemptAt), failed: cmp.Or(m.Mapping.FailedAt, m.Mapping.NextAttemptAt)}
+	for _, w := range subset(r, m.filter(func(w *row) bool { return since[w.status] != "" }), "old") {
+		m.change(w, fmt.Sprintf("%s = clock_timestamp() - $2::interval", quote(since[w.status])), 2*retention)
 		w.old = true
 	}
 }
 
 func (m *machine) purgeRows(r *rapid.T) {
-	deleted, more, err := m.hand(r).store.Purge(m.t.Context())
+	deleted, more, err := m.pickRelay(r).store.Purge(m.t.Context())
 	require.NoError(r, err)
 	require.False(r, more)
 	require.Equal(r, m.purge(), deleted)
 }
 
-// endSessions takes the table from everybody: nobody claims who has not got it again.
+// endSessions ends all ownership sessions, so relays must acquire the table again.
 func (m *machine) endSessions(r *rapid.T) {
 	m.EndKeepers(m.t)
-	for _, h := range m.hands {
+	for _, h := range m.relays {
 		h.owns = false
 	}
-	m.requireNotOwned(r, m.hand(r))
+	m.requireNotOwned(r, m.pickRelay(r))
 }
 
-// catchUp has the standby get all that was committed.
+// catchUp replicates all commits to the standby.
 func (m *machine) catchUp(*rapid.T) {
 	for _, table := range m.tables() {
 		database.Exec(m.t, m.Owner, fmt.Sprintf("TRUNCATE %[1]s; INSERT INTO %[1]s TABLE %[2]s", standbyOf(table), table.SQL()))
@@ -393,7 +391,7 @@ func (m *machine) catchUp(*rapid.T) {
 	m.copyToStandby()
 }
 
-// promote fails over to the standby; see ground.
+// promote fails over to the standby; see replicatedTable.
 func (m *machine) promote(r *rapid.T) {
 	if m.standby == nil {
 		r.Skip("there is no standby")
@@ -410,8 +408,8 @@ func (m *machine) promote(r *rapid.T) {
 	m.failOver()
 	if fencedByStart {
 		m.restart(m.t)
-		for _, h := range m.hands {
-			h.end(m.t) // Else whoever waits for the table hears first that its connection is gone.
+		for _, h := range m.relays {
+			h.end(m.t) // Otherwise a waiting relay would first get a connection error.
 		}
 	}
 	m.endSessions(r)

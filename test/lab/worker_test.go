@@ -13,8 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// lease is how long claims hold: far longer than a test, so that they end only
-// where a scenario ends them.
+// lease is so long that only a scenario expires it.
 const lease = 10 * time.Minute
 
 // worker is one owner of claims, of one row at a time.
@@ -57,8 +56,7 @@ func (w *guarded) retry(ctx context.Context) (bool, error) {
 	return settled.Retried == 1, err
 }
 
-// unsafe is the baseline: it never takes an expired claim, and any row with its
-// id and the right status is good enough for it.
+// unsafe is the baseline. It never reclaims an expired lease and guards updates only by id and status.
 type unsafe struct {
 	conn  *pgx.Conn
 	table outbox.Table
@@ -69,20 +67,20 @@ type unsafe struct {
 func (w *unsafe) claim(ctx context.Context) (string, error) {
 	claimed, set := w.claimed(), ""
 	if w.m.InProgress != "" {
-		set = fmt.Sprintf(", %s = '%s'", q(w.m.Status), w.m.InProgress)
+		set = fmt.Sprintf(", %s = '%s'", quote(w.m.Status), w.m.InProgress)
 	}
 	if w.m.Generation != "" {
-		set += fmt.Sprintf(", %[1]s = o.%[1]s + 1", q(w.m.Generation))
+		set += fmt.Sprintf(", %[1]s = o.%[1]s + 1", quote(w.m.Generation))
 	}
 	if w.m.ClaimToken != "" {
-		set += fmt.Sprintf(", %s = gen_random_uuid()", q(w.m.ClaimToken))
+		set += fmt.Sprintf(", %s = gen_random_uuid()", quote(w.m.ClaimToken))
 	}
 	statement := fmt.Sprintf(`WITH candidate AS (
 			SELECT %[1]s AS id FROM %[2]s WHERE %[3]s = '%[4]s' AND NOT (%[5]s) AND %[6]s <= statement_timestamp()
 			ORDER BY %[6]s LIMIT 1 FOR UPDATE SKIP LOCKED)
 		UPDATE %[2]s AS o SET %[7]s = statement_timestamp() + interval '10 minutes'%[8]s
 		FROM candidate AS c WHERE o.%[1]s = c.id RETURNING o.%[1]s::text, o.%[9]s::text`,
-		q(w.m.ID), w.table.SQL(), q(w.m.Status), w.m.Ready, claimed, q(w.m.NextAttemptAt), q(w.m.LeaseUntil), set, q(w.m.EventID))
+		quote(w.m.ID), w.table.SQL(), quote(w.m.Status), w.m.Ready, claimed, quote(w.m.NextAttemptAt), quote(w.m.LeaseUntil), set, quote(w.m.EventID))
 	var event string
 	err := w.conn.QueryRow(ctx, statement).Scan(&w.id, &event)
 	if errors.Is(err, pgx.ErrNoRows) {
@@ -91,23 +89,23 @@ func (w *unsafe) claim(ctx context.Context) (string, error) {
 	return event, err
 }
 
-// claimed is the condition by which the table tells a claimed row.
+// claimed returns the SQL condition for a claimed row.
 func (w *unsafe) claimed() string {
 	if w.m.InProgress != "" {
-		return fmt.Sprintf("%s = '%s'", q(w.m.Status), w.m.InProgress)
+		return fmt.Sprintf("%s = '%s'", quote(w.m.Status), w.m.InProgress)
 	}
-	return q(w.m.ClaimToken) + " IS NOT NULL"
+	return quote(w.m.ClaimToken) + " IS NOT NULL"
 }
 
 func (w *unsafe) sent(ctx context.Context) (bool, error) {
-	return w.update(ctx, fmt.Sprintf("%s = '%s', %s = NULL", q(w.m.Status), w.m.Sent, q(w.m.LeaseUntil)))
+	return w.update(ctx, fmt.Sprintf("%s = '%s', %s = NULL", quote(w.m.Status), w.m.Sent, quote(w.m.LeaseUntil)))
 }
 
 func (w *unsafe) retry(ctx context.Context) (bool, error) {
 	set := fmt.Sprintf("%s = '%s', %s = NULL, %s = statement_timestamp() + interval '1 minute'",
-		q(w.m.Status), w.m.Ready, q(w.m.LeaseUntil), q(w.m.NextAttemptAt))
+		quote(w.m.Status), w.m.Ready, quote(w.m.LeaseUntil), quote(w.m.NextAttemptAt))
 	if w.m.InProgress == "" {
-		set += ", " + q(w.m.ClaimToken) + " = NULL"
+		set += ", " + quote(w.m.ClaimToken) + " = NULL"
 	}
 	return w.update(ctx, set)
 }
@@ -115,8 +113,8 @@ func (w *unsafe) retry(ctx context.Context) (bool, error) {
 func (w *unsafe) update(ctx context.Context, set string) (bool, error) {
 	status := w.m.ClaimedStatus()
 	tag, err := w.conn.Exec(ctx, fmt.Sprintf("UPDATE %s SET %s WHERE %s::text = $1 AND %s = '%s'",
-		w.table.SQL(), set, q(w.m.ID), q(w.m.Status), status), w.id)
+		w.table.SQL(), set, quote(w.m.ID), quote(w.m.Status), status), w.id)
 	return tag.RowsAffected() == 1, err
 }
 
-func q(name string) string { return pgx.Identifier{name}.Sanitize() }
+func quote(name string) string { return pgx.Identifier{name}.Sanitize() }

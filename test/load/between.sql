@@ -1,5 +1,5 @@
--- How many events that were placed, and how many stale writes that were made, belong to each span of time and are wrong: $1
--- are the beginnings of the spans, rising. What came before the first counts as the first's.
+-- Counts lost events and stale writes per time span. $1 holds the ascending start times. The first span also covers
+-- everything before it.
 WITH span AS (
     SELECT number, CASE number WHEN 1 THEN '-infinity' ELSE began END AS began,
            lead(began, 1, 'infinity') OVER (ORDER BY number) AS ended

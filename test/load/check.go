@@ -22,31 +22,29 @@ var (
 	orderSQL string
 )
 
-// Checker says what became of every event.
+// Checker compares the committed events with the received ones.
 type Checker struct {
 	Tables Tables
-	// Faults, and what relays say to them, explain duplicates; nil explains none.
+	// Faults explains duplicates. If it is nil, every duplicate is a violation.
 	Faults *Faults
-	// Lease is that of the relays: a fault explains only what was sent within a
-	// lease of it.
+	// Lease is the relays' lease. A fault explains only events sent within a lease of it.
 	Lease time.Duration
-	// MaxClaim is how long a relay may hold a row, renewals included, and so how long
-	// after its delivery a fault may keep it from being recorded; unset: a lease.
+	// MaxClaim is how long a relay may hold a row, including renewals. A fault that long after a delivery can still
+	// prevent the settle. The default is Lease.
 	MaxClaim time.Duration
 	// Ordered makes the order within each key part of the verdict.
 	Ordered bool
-	// Repartitioned is how often the topic has got another number of partitions, which
-	// leads keys to other ones.
+	// Repartitioned counts changes of the topic's partition count. Each may move a key to another partition.
 	Repartitioned int
-	// MayFail is how many FAILED rows are right.
+	// MayFail is the number of FAILED rows allowed.
 	MayFail int64
-	// MaySkip says that, in order, FAILED events may be passed by.
+	// MaySkip allows later events of a key to overtake FAILED ones.
 	MaySkip bool
 }
 
-// Verdict is what became of every event.
+// Verdict is the result of a check.
 type Verdict struct {
-	// Committed and Received count events, rolled-back ones not among the first.
+	// Committed and Received count distinct events.
 	Committed, Received int64
 	// Lost events are committed and neither received nor unsent nor FAILED.
 	Lost       int64
@@ -54,36 +52,32 @@ type Verdict struct {
 	// Phantoms were received and never committed.
 	Phantoms      int64
 	PhantomEvents []string // a few of them
-	// Unsent rows are READY or INPROGRESS: nothing can be said of them yet.
+	// Unsent rows are READY or INPROGRESS.
 	Unsent int64
-	// Failed rows are FAILED, MayFail of them rightly.
+	// Failed counts FAILED rows, of which MayFail are allowed.
 	Failed, MayFail int64
-	// Misnamed records carry another identity in the header than in the payload, or a
-	// payload that is not whole.
-	Misnamed int64
-	// StaleWrites were made by relays that no longer held the row, where Tables.Watch looks for them.
+	// Corrupt records have a damaged payload, or different event IDs in header and payload.
+	Corrupt int64
+	// StaleWrites counts updates by relays that no longer held the row. It needs Tables.Watch.
 	StaleWrites int64
 	// Duplicates are deliveries of events that had been delivered before.
 	Duplicates []Duplicate
-	// OutOfOrder counts events that came after a later one of their key, PassedBy
-	// those that have not come, and are not FAILED, though a later one has, and
-	// Skipped those that are FAILED; where the checker was asked for the order.
+	// With Checker.Ordered, these count events that a later event of their key overtook. OutOfOrder events arrived
+	// afterwards, PassedBy events have not arrived, and Skipped events are FAILED.
 	OutOfOrder, PassedBy, Skipped int64
 	// Scattered keys are in several partitions, between which there is no order.
 	Scattered int64
-	// Overtaken is by how much an event was published after a later one, at the most, of
-	// whatever key. Nothing is promised about that.
+	// Overtaken is the longest time by which an event trailed a later one of any key. No guarantee limits it.
 	Overtaken time.Duration
-	// MaySkip is the checker's.
+	// MaySkip is copied from the Checker.
 	MaySkip bool
 }
 
-// Check looks once. It is for a system at rest: what was sent and not yet
-// received would be taken for lost. See Await.
+// Check needs an idle system, because events in transit would count as lost. See Await.
 func (c Checker) Check(ctx context.Context) (Verdict, error) {
 	v := Verdict{MayFail: c.MayFail, MaySkip: c.MaySkip}
 	err := c.Tables.pool.QueryRow(ctx, c.Tables.sql(checkSQL)).Scan(&v.Committed, &v.Received, &v.Lost, &v.LostEvents,
-		&v.Phantoms, &v.PhantomEvents, &v.Unsent, &v.Failed, &v.Misnamed, &v.StaleWrites, &v.Overtaken)
+		&v.Phantoms, &v.PhantomEvents, &v.Unsent, &v.Failed, &v.Corrupt, &v.StaleWrites, &v.Overtaken)
 	if err != nil {
 		return Verdict{}, fmt.Errorf("check: %w", err)
 	}
@@ -115,8 +109,8 @@ func (c Checker) duplicates(ctx context.Context) ([]Duplicate, error) {
 		d.Because = faults.explain(d, c.Lease, claim)
 		return d, err
 	})
-	isOpen := func(d Duplicate) bool { return d.Because.Kind == "" }
-	if err != nil || !slices.ContainsFunc(duplicates, isOpen) {
+	isUnexplained := func(d Duplicate) bool { return d.Because.Kind == "" }
+	if err != nil || !slices.ContainsFunc(duplicates, isUnexplained) {
 		return duplicates, err
 	}
 	within := claim + c.Lease
@@ -125,13 +119,11 @@ func (c Checker) duplicates(ctx context.Context) ([]Duplicate, error) {
 	return duplicates, err
 }
 
-// awaitEvery is how often Await looks.
 const awaitEvery = 200 * time.Millisecond
 
-// Await waits until every committed event is received or FAILED and returns the
-// verdict; after patience without any progress it returns the verdict as it is.
-// Databases that cannot be reached are waited for.
-func (c Checker) Await(ctx context.Context, patience time.Duration) (Verdict, error) {
+// Await waits until every committed event is received or FAILED, or until nothing has progressed for timeout, and
+// returns the verdict. It retries database errors.
+func (c Checker) Await(ctx context.Context, timeout time.Duration) (Verdict, error) {
 	var seen [2]int64
 	since := time.Now()
 	for {
@@ -139,10 +131,10 @@ func (c Checker) Await(ctx context.Context, patience time.Duration) (Verdict, er
 		if err == nil && now != seen {
 			seen, since = now, time.Now()
 		}
-		tired := time.Since(since) > patience
-		if unsent := now[0]; tired || (err == nil && unsent == 0) {
+		timedOut := time.Since(since) > timeout
+		if unsent := now[0]; timedOut || (err == nil && unsent == 0) {
 			v, checkErr := c.Check(ctx)
-			if tired || (checkErr == nil && v.Lost == 0 && v.Unsent == 0) {
+			if timedOut || (checkErr == nil && v.Lost == 0 && v.Unsent == 0) {
 				return v, checkErr
 			}
 		}
@@ -152,7 +144,7 @@ func (c Checker) Await(ctx context.Context, patience time.Duration) (Verdict, er
 	}
 }
 
-// progress returns how many rows are unsent and how many records have come.
+// progress counts unsent rows and received records.
 func (c Checker) progress(ctx context.Context) (unsentAndReceived [2]int64, err error) {
 	err = c.Tables.pool.QueryRow(ctx, c.Tables.sql(`
 		SELECT (SELECT count(*) FROM /*outbox*/public.outbox WHERE status IN ('READY', 'INPROGRESS')),
@@ -174,24 +166,24 @@ func (v Verdict) Disordered() int64 {
 	return v.OutOfOrder + v.PassedBy + v.Skipped
 }
 
-// Err is nil when everything is as it must be, and else names all that is not.
+// Err lists all violations, or is nil.
 func (v Verdict) Err() error {
 	var errs []error
-	wrong := func(n int64, format string, args ...any) {
+	add := func(n int64, format string, args ...any) {
 		if n > 0 {
 			errs = append(errs, fmt.Errorf("%d %s", n, fmt.Sprintf(format, args...)))
 		}
 	}
-	wrong(v.Lost, "events are lost: %s", strings.Join(v.LostEvents, ", "))
-	wrong(v.Phantoms, "events were received that nobody committed: %s", strings.Join(v.PhantomEvents, ", "))
-	wrong(v.Misnamed, "records name another event in the header than in the payload, or are not whole")
-	wrong(v.StaleWrites, "rows were written by relays that no longer held them: see the table stale_writes")
-	wrong(v.Disordered(), "events came after a later one of their key, or not at all")
-	wrong(v.Scattered, "keys are in several partitions")
-	wrong(v.Unsent, "rows are not sent yet")
-	wrong(v.Failed-v.MayFail, "rows are FAILED that should not be")
+	add(v.Lost, "events are lost: %s", strings.Join(v.LostEvents, ", "))
+	add(v.Phantoms, "events were received but never committed: %s", strings.Join(v.PhantomEvents, ", "))
+	add(v.Corrupt, "records have a wrong event ID header or a damaged payload")
+	add(v.StaleWrites, "rows were written by relays that no longer held them: see the table stale_writes")
+	add(v.Disordered(), "events came after a later one of their key, or not at all")
+	add(v.Scattered, "keys are in several partitions")
+	add(v.Unsent, "rows are not sent yet")
+	add(v.Failed-v.MayFail, "rows are FAILED that should not be")
 	unexplained := v.Unexplained()
-	wrong(int64(len(unexplained)), "duplicates are not explained by a fault: %s", examples(unexplained))
+	add(int64(len(unexplained)), "duplicates are not explained by a fault: %s", examples(unexplained))
 	return errors.Join(errs...)
 }
 
@@ -213,7 +205,7 @@ func (v Verdict) String() string {
 	for _, more := range []struct {
 		count int64
 		what  string
-	}{{v.Unsent, "unsent"}, {v.Failed, "FAILED"}, {v.Misnamed, "misnamed"}, {v.StaleWrites, "stale writes"}, {v.OutOfOrder, "out of order"}, {v.PassedBy, "passed by"}, {v.Skipped, "skipped"}, {v.Scattered, "scattered keys"}} {
+	}{{v.Unsent, "unsent"}, {v.Failed, "FAILED"}, {v.Corrupt, "corrupt"}, {v.StaleWrites, "stale writes"}, {v.OutOfOrder, "out of order"}, {v.PassedBy, "passed by"}, {v.Skipped, "skipped"}, {v.Scattered, "scattered keys"}} {
 		if more.count > 0 {
 			fmt.Fprintf(&text, ", %s %d", more.what, more.count)
 		}
@@ -224,10 +216,10 @@ func (v Verdict) String() string {
 	return text.String()
 }
 
-// noticeable is longer than batches that are under way at the same time are apart.
+// noticeable exceeds the usual skew between concurrent batches.
 const noticeable = time.Second
 
-// causes counts the duplicates by what explains them.
+// causes counts the duplicates per kind of fault.
 func (v Verdict) causes() string {
 	if len(v.Duplicates) == 0 {
 		return ""

@@ -1,4 +1,4 @@
--- What became of every event. Each line is one finding and how often it is there, with a few examples.
+-- Compares orders, outbox and receipts. Returns a count per finding and a few example events.
 WITH unresolved AS MATERIALIZED (
     SELECT event_id, status FROM /*outbox*/public.outbox WHERE status IN ('READY', 'INPROGRESS', 'FAILED')
 ), lost AS MATERIALIZED (
@@ -11,7 +11,7 @@ WITH unresolved AS MATERIALIZED (
     FROM /*schema*/public.receipts AS r
     WHERE NOT EXISTS (SELECT 1 FROM /*schema*/public.orders AS o WHERE o.event_id = r.event_id)
 ), overtaken AS MATERIALIZED (
-    -- By how much an event was published after the first of those that were committed after it, whatever their keys.
+    -- How long each event was published after the earliest of all later-committed events, across keys.
     SELECT r.published_at - min(r.published_at) OVER (ORDER BY o.id DESC ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS by
     FROM /*schema*/public.orders AS o
     JOIN /*schema*/public.receipts AS r USING (event_id)
@@ -24,6 +24,6 @@ SELECT (SELECT count(*) FROM /*schema*/public.orders) AS committed,
        (SELECT COALESCE(array_agg(event_id), '{}') FROM (SELECT event_id::text FROM phantom LIMIT 10) AS p) AS phantom_events,
        (SELECT count(*) FROM unresolved WHERE status <> 'FAILED') AS unsent,
        (SELECT count(*) FROM unresolved WHERE status = 'FAILED') AS failed,
-       (SELECT count(*) FROM /*schema*/public.misnamed) AS misnamed,
+       (SELECT count(*) FROM /*schema*/public.corrupt) AS corrupt,
        (SELECT count(*) FROM /*schema*/public.stale_writes) AS stale_writes,
        (SELECT GREATEST(max(by), '0') FROM overtaken) AS overtaken;

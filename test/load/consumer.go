@@ -19,24 +19,20 @@ import (
 //go:embed receive.sql
 var receiveSQL string
 
-// Consumer writes a receipt for every record of a topic, from the oldest on. It
-// goes on where the receipts end, so it may be stopped and started again. A topic
-// that was deleted and made again is another one, which it reads from its beginning;
-// while it runs it may notice that too late. Only one at a time may run per table.
+// Consumer writes a receipt for every record of a topic and resumes from the receipts after a restart. It reads a
+// recreated topic from the start, but may notice the change too late while it runs. Run only one per table.
 type Consumer struct {
 	tables  Tables
 	cluster admin.Cluster
 	topic   string
 
-	deliveries, duplicates, misnamed atomic.Int64
+	deliveries, duplicates, corrupt atomic.Int64
 }
 
-// Consumed counts what a Consumer has received since it was made.
+// Consumed counts the records that a Consumer has received.
 type Consumed struct {
-	// Deliveries counts records, Duplicates those whose event had come before,
-	// Misnamed those whose header does not name the event in the payload, or whose
-	// payload is not whole.
-	Deliveries, Duplicates, Misnamed int64
+	// Deliveries includes Duplicates and Corrupt records; see Verdict.
+	Deliveries, Duplicates, Corrupt int64
 }
 
 const (
@@ -44,7 +40,7 @@ const (
 	flushRecords = 5000
 	// lastFlush bounds the flush after the consumer was stopped.
 	lastFlush = 10 * time.Second
-	// retryWait is how long an unreachable broker or database is left alone.
+	// retryWait is the delay after a broker or database error.
 	retryWait = 200 * time.Millisecond
 	// partitionsEvery is how often new partitions are looked for.
 	partitionsEvery = 2 * time.Second
@@ -55,25 +51,24 @@ func NewConsumer(tables Tables, cluster admin.Cluster, topic string) *Consumer {
 	return &Consumer{tables: tables, cluster: cluster, topic: topic}
 }
 
-// Consumed counts what was received and written down so far.
+// Consumed returns the counts of stored receipts.
 func (c *Consumer) Consumed() Consumed {
-	return Consumed{Deliveries: c.deliveries.Load(), Duplicates: c.duplicates.Load(), Misnamed: c.misnamed.Load()}
+	return Consumed{Deliveries: c.deliveries.Load(), Duplicates: c.duplicates.Load(), Corrupt: c.corrupt.Load()}
 }
 
-// Run consumes until ctx ends, which is no error. Outages of broker and database
-// are waited for.
+// Run consumes until ctx ends and then returns nil. It retries during broker and database outages.
 func (c *Consumer) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		err := c.session(ctx)
 		if err != nil && !errors.Is(err, errTryAgain) && ctx.Err() == nil {
 			return err
 		}
-		_ = sleep(ctx, retryWait) // Ends with ctx, which the loop asks.
+		_ = sleep(ctx, retryWait) // The loop checks ctx.
 	}
 	return nil
 }
 
-// errTryAgain: the session has ended because of something that may pass.
+// errTryAgain marks a session error that may be temporary.
 var errTryAgain = errors.New("try again")
 
 // session consumes with one client until ctx ends or a partition has to be
@@ -93,7 +88,7 @@ func (c *Consumer) session(ctx context.Context) error {
 		return fmt.Errorf("consume: %w", err)
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	r := &reading{c: c, topic: id, client: client, consumer: consumer, cancel: cancel, records: make(chan *sarama.ConsumerMessage, flushRecords)}
+	r := &topicReader{c: c, topic: id, client: client, consumer: consumer, cancel: cancel, records: make(chan *sarama.ConsumerMessage, flushRecords)}
 	opened := make(chan error, 1)
 	go func() { opened <- r.follow(ctx) }()
 	err = r.collect(ctx)
@@ -111,8 +106,8 @@ func (c *Consumer) config() *sarama.Config {
 	return config
 }
 
-// collect writes records down until ctx ends; what has come by then, too.
-func (r *reading) collect(ctx context.Context) error {
+// collect stores records in batches, with a last flush when ctx ends.
+func (r *topicReader) collect(ctx context.Context) error {
 	tick := time.NewTicker(flushEvery)
 	defer tick.Stop()
 	var waiting []*sarama.ConsumerMessage
@@ -135,8 +130,7 @@ func (r *reading) collect(ctx context.Context) error {
 	}
 }
 
-// flush writes records down. A failure ends the session: whether it was written
-// or not, the next one begins where the database says.
+// flush stores receipts. After an error, the next session resumes from the offsets in the database.
 func (c *Consumer) flush(ctx context.Context, topic [16]byte, records []*sarama.ConsumerMessage) error {
 	if len(records) == 0 {
 		return nil
@@ -146,33 +140,33 @@ func (c *Consumer) flush(ctx context.Context, topic [16]byte, records []*sarama.
 		partitions = make([]int32, 0, len(records))
 		offsets    = make([]int64, 0, len(records))
 		times      = make([]time.Time, 0, len(records))
-		misnamed   [][]any
+		corrupt    [][]any
 	)
 	for _, record := range records {
 		header, inPayload := identityHeader(record), payloadID(record.Value)
 		id, err := uuid.Parse(header)
 		if err != nil || header != inPayload {
-			misnamed = append(misnamed, []any{header, inPayload, record.Partition, record.Offset})
+			corrupt = append(corrupt, []any{header, inPayload, record.Partition, record.Offset})
 		}
 		ids, partitions = append(ids, id), append(partitions, record.Partition)
 		offsets, times = append(offsets, record.Offset), append(times, record.Timestamp)
 	}
-	duplicates, err := c.write(ctx, misnamed, topic, ids, partitions, offsets, times)
+	duplicates, err := c.write(ctx, corrupt, topic, ids, partitions, offsets, times)
 	if err != nil {
 		return errors.Join(errTryAgain, err)
 	}
 	c.deliveries.Add(int64(len(records)))
 	c.duplicates.Add(duplicates)
-	c.misnamed.Add(int64(len(misnamed)))
+	c.corrupt.Add(int64(len(corrupt)))
 	return nil
 }
 
-func (c *Consumer) write(ctx context.Context, misnamed [][]any, args ...any) (duplicates int64, err error) {
+func (c *Consumer) write(ctx context.Context, corrupt [][]any, args ...any) (duplicates int64, err error) {
 	err = pgx.BeginFunc(ctx, c.tables.pool, func(tx pgx.Tx) error {
-		if len(misnamed) > 0 {
-			table := pgx.Identifier{c.tables.outbox.Schema, "misnamed"}
+		if len(corrupt) > 0 {
+			table := pgx.Identifier{c.tables.outbox.Schema, "corrupt"}
 			columns := []string{"header", "payload", "partition", "offset"}
-			if _, err := tx.CopyFrom(ctx, table, columns, pgx.CopyFromRows(misnamed)); err != nil {
+			if _, err := tx.CopyFrom(ctx, table, columns, pgx.CopyFromRows(corrupt)); err != nil {
 				return err
 			}
 		}
@@ -184,7 +178,7 @@ func (c *Consumer) write(ctx context.Context, misnamed [][]any, args ...any) (du
 	return duplicates, nil
 }
 
-// next is where each partition of a topic is to be read on.
+// next returns the next offset of each partition.
 func (c *Consumer) next(ctx context.Context, topic [16]byte) (map[int32]int64, error) {
 	rows, err := c.tables.pool.Query(ctx,
 		c.tables.sql("SELECT partition, next_offset FROM /*schema*/public.consumed WHERE topic = $1"), topic)

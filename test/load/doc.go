@@ -1,15 +1,10 @@
-// Package load is the verifying load: it puts known events into an outbox, takes
-// them out of the topic, and says what became of each.
+// Package load writes known events to an outbox, reads them from the topic and verifies their delivery.
 //
-// A Producer commits business rows (orders) and outbox rows in one transaction,
-// and rolls some transactions back. A Consumer reads the topic and writes a
-// receipt by event id. A Checker compares orders, outbox and receipts: an order
-// without a receipt is lost, a receipt without an order is a phantom, and a
-// second delivery is a duplicate, which a recorded fault explains or does not.
-// Where nobody has done anything, only a relay's own word does: that the database or
-// the broker has not answered in time for so many events.
+// A Producer commits business rows (orders) and outbox rows in one transaction, and rolls some transactions back. A
+// Consumer writes a receipt per event ID. A Checker compares them: an order without a receipt is lost, and a receipt
+// without an order is a phantom. Every duplicate must be explained by an injected fault or by a timeout in a relay's
+// log.
 //
-// All that is known stands in the database, in tables beside the outbox. So
-// memory stays small however long a run is, and producer, consumer and checker
-// may be different processes and may be restarted.
+// All state is in tables next to the outbox. Memory use is therefore constant, and producer, consumer and checker can
+// be separate, restartable processes.
 package load

@@ -12,11 +12,10 @@ import (
 
 // Event is one event of the load.
 type Event struct {
-	// ID is a uuid of version 7: the identity.
+	// ID is a version 7 UUID.
 	ID  uuid.UUID
 	Key string
-	// Payload begins with the identity, so that a consumer can compare it with the
-	// header, and ends with a sum of itself, so that a consumer sees what is missing.
+	// Payload starts with the ID and ends with a checksum, so that a consumer detects mixed-up or damaged records.
 	Payload []byte
 	// Due is how long after its insert it may be published.
 	Due time.Duration
@@ -28,7 +27,7 @@ const (
 	payloadEnd   = `","sum":"%08x"}`
 	endLength    = len(payloadEnd) - len("%08x") + 8
 	idLength     = 36
-	// minPayload is what an event's payload has besides its filling.
+	// minPayload is the size of a payload without filling.
 	minPayload = len(payloadStart) + idLength + len(payloadFill) + endLength
 )
 
@@ -41,8 +40,7 @@ var filling = func() []byte {
 	return b.Bytes()
 }()
 
-// NewEvent makes an event with a new identity and a payload of that many bytes,
-// or a few more where that is too small for the identity.
+// NewEvent returns an event with a new ID. Its payload has payloadBytes bytes, or the minimum for ID and checksum.
 func NewEvent(key string, payloadBytes int) Event {
 	id := uuid.Must(uuid.NewV7())
 	fill := max(0, payloadBytes-minPayload)
@@ -56,8 +54,7 @@ func NewEvent(key string, payloadBytes int) Event {
 	return Event{ID: id, Key: key, Payload: fmt.Appendf(payload, payloadEnd, crc32.ChecksumIEEE(payload))}
 }
 
-// payloadID is the identity in a payload, or the payload's beginning when it is
-// none of this package's, or not whole.
+// payloadID returns the event ID in a payload, or the first bytes of a damaged or foreign payload.
 func payloadID(payload []byte) string {
 	body := payload[:max(0, len(payload)-endLength)]
 	if id, ours := bytes.CutPrefix(body, []byte(payloadStart)); ours && len(id) >= idLength &&

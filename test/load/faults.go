@@ -6,12 +6,11 @@ import (
 	"time"
 )
 
-// Fault is something that was done to the system on purpose.
+// Fault is an injected failure.
 type Fault struct {
-	// Kind says what, in a word or two; Target to whom.
+	// Kind is a short description, and Target is the affected component.
 	Kind, Target string
-	// Began and Ended are equal for what takes no time, like a kill. A fault
-	// that still goes on has no end.
+	// Began equals Ended for an instant fault such as a kill. Ended is zero while a fault lasts.
 	Began, Ended time.Time
 }
 
@@ -23,13 +22,13 @@ type Faults struct {
 	sources []source
 }
 
-// Record notes a fault of this moment.
+// Record records an instant fault.
 func (f *Faults) Record(kind, target string) {
 	now := time.Now()
 	f.Add(Fault{Kind: kind, Target: target, Began: now, Ended: now})
 }
 
-// Begin notes a fault that lasts until end is called.
+// Begin records a fault that lasts until end is called.
 func (f *Faults) Begin(kind, target string) (end func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -42,14 +41,14 @@ func (f *Faults) Begin(kind, target string) (end func()) {
 	}
 }
 
-// Add notes a fault that somebody else has timed.
+// Add records a fault with the caller's times.
 func (f *Faults) Add(fault Fault) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.list = append(f.list, fault)
 }
 
-// List returns what was recorded, in that order.
+// List returns the faults in the order in which they were recorded.
 func (f *Faults) List() []Fault {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -59,17 +58,15 @@ func (f *Faults) List() []Fault {
 // Duplicate is one delivery of an event that had been delivered before.
 type Duplicate struct {
 	EventID string
-	// Earlier and Again are when the two records were sent: the record's own time.
+	// Earlier and Again are the timestamps of the two records.
 	Earlier, Again time.Time
 	// Because is the fault that explains it; its Kind is empty if none does.
 	Because Fault
 }
 
-// explain finds the fault that kept the earlier delivery from being recorded.
-// A relay records while its claim holds, so a fault counts only if it was there
-// within that time after the earlier delivery, or within a lease before it, and had
-// begun before the event came again. Records tell their time in whole milliseconds, and
-// a batch that is sent again keeps the time of its first try.
+// explain finds a fault that could have prevented the settle of the earlier delivery. The fault must overlap that
+// claim and begin before the second delivery. Record timestamps are whole milliseconds, and a resent batch keeps the
+// timestamp of its first try.
 func (f *Faults) explain(d Duplicate, lease, claim time.Duration) Fault {
 	from, to, again := d.Earlier.Add(-lease), d.Earlier.Add(claim), d.Again.Add(time.Millisecond)
 	if d.Again.Equal(d.Earlier) {

@@ -10,12 +10,10 @@ import (
 //go:embed live.sql
 var liveSQL string
 
-// Live tells how a load is doing while it runs, cheaply enough to be asked every
-// second. It is for one goroutine.
+// Live samples a running load, cheaply enough for once a second. It is not safe for concurrent use.
 type Live struct {
 	tables Tables
-	// known is the order up to which all are received, and knownCount how many
-	// those are: they are not looked at again.
+	// All knownCount orders up to the id known are received, so samples skip them.
 	known, knownCount int64
 	last              Sample
 }
@@ -29,8 +27,7 @@ type Sample struct {
 	PerSecond float64
 	// Unsent and Failed count rows of the outbox.
 	Unsent, Failed int64
-	// Lost counts events whose row has been SENT, or away, for 5 s without a
-	// receipt.
+	// Lost counts events without a receipt whose row has been SENT or deleted for 5 s.
 	Lost int64
 	// Lag is the age of the oldest unsent row, 0 if there is none.
 	Lag time.Duration
@@ -39,7 +36,7 @@ type Sample struct {
 // NewLive watches these tables.
 func NewLive(tables Tables) *Live { return &Live{tables: tables} }
 
-// Sample looks now.
+// Sample returns the current state.
 func (l *Live) Sample(ctx context.Context) (Sample, error) {
 	var (
 		s                 = Sample{At: time.Now()}
@@ -49,7 +46,7 @@ func (l *Live) Sample(ctx context.Context) (Sample, error) {
 	err := l.tables.pool.QueryRow(ctx, l.tables.sql(liveSQL), l.known).Scan(
 		&since, &s.Lost, &s.Unsent, &s.Lag, &s.Failed, &deliveries, &s.Duplicates, &known)
 	if err != nil {
-		return Sample{}, fmt.Errorf("look at the load: %w", err)
+		return Sample{}, fmt.Errorf("sample the load: %w", err)
 	}
 	s.Committed, s.Received = l.knownCount+since, deliveries-s.Duplicates
 	if !l.last.At.IsZero() {
@@ -59,7 +56,7 @@ func (l *Live) Sample(ctx context.Context) (Sample, error) {
 	return s, l.advance(ctx, known)
 }
 
-// advance moves what need not be looked at again up to the order known.
+// advance raises the id up to which samples skip orders.
 func (l *Live) advance(ctx context.Context, known *int64) error {
 	if known == nil || *known <= l.known {
 		return nil

@@ -1,7 +1,5 @@
--- Counts the events that came first after a later event of their key, and those that have not come though a later one has,
--- apart from those that have FAILED. Orders rise per key as they were committed. Within a partition the offset is the order;
--- a key is in one partition unless partitions were added, or the topic was deleted and made again: last it counts the keys
--- that are in more partitions than $1 such changes can lead to.
+-- Counts ordering violations; see Verdict. Per key, orders.id is the commit order, and per partition the offset is
+-- the delivery order. Each of the $1 changes of the partition count may add one partition to a key.
 WITH first_seen AS (
     SELECT o.id, o.key, o.event_id, r.event_id IS NOT NULL AS seen,
            max(o.id) FILTER (WHERE r.event_id IS NOT NULL) OVER (PARTITION BY o.key) AS latest,

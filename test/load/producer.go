@@ -21,7 +21,7 @@ var (
 	placeEventsSQL string
 )
 
-// Plan says what a Producer writes. The zero value is usable.
+// Plan configures a Producer. The zero value is usable.
 type Plan struct {
 	// Keys is how many keys the events are spread over; unset: 100.
 	Keys int
@@ -30,11 +30,9 @@ type Plan struct {
 	// EventsPerTransaction is how many orders a transaction of Run places;
 	// unset: 5.
 	EventsPerTransaction int
-	// RollBack is the share of transactions that are rolled back, 0 to 0.9. As
-	// soon as it is not 0, the first transaction is followed by one that is.
+	// RollBack is the share of transactions that are rolled back, 0 to 0.9. Any positive value rolls back the second one.
 	RollBack float64
-	// Hot is the share of events, 0 to 1, that go to the first of each writer's
-	// keys, beside its usual turn.
+	// Hot is the extra share of events, 0 to 1, that go to each writer's first key.
 	Hot float64
 	// Delayed is the share of events, 0 to 1, that are due only later, by up to
 	// MaxDelay: due times then do not rise with the ids.
@@ -64,10 +62,8 @@ func setDefault(field *int, value int) {
 
 // Producer commits orders and their events, and rolls some back.
 //
-// A key belongs to one writer of one call, which commits its events one
-// transaction after the other: that is what makes "the order of the commits" a
-// fact, which the checker holds the consumer's order against. Only a transaction
-// whose end nobody knows may still commit beside the next one.
+// Each key has one writer, which commits sequentially, so the key's commit order is well defined. Only a transaction
+// with an unknown outcome may overlap the next one.
 type Producer struct {
 	tables Tables
 	plan   Plan
@@ -75,12 +71,11 @@ type Producer struct {
 	committed, rolledBack, failed atomic.Int64
 }
 
-// Produced counts what a Producer has done.
+// Produced counts a Producer's events.
 type Produced struct {
 	// Committed and RolledBack count events.
 	Committed, RolledBack int64
-	// Failed counts events of transactions whose end nobody knows, because the
-	// database failed: the orders tell.
+	// Failed counts events whose transaction has an unknown outcome. The orders table shows whether they committed.
 	Failed int64
 }
 
@@ -89,7 +84,7 @@ func NewProducer(tables Tables, plan Plan) *Producer {
 	return &Producer{tables: tables, plan: plan.withDefaults()}
 }
 
-// Produced counts what was done so far.
+// Produced returns the counts so far.
 func (p *Producer) Produced() Produced {
 	return Produced{Committed: p.committed.Load(), RolledBack: p.rolledBack.Load(), Failed: p.failed.Load()}
 }
@@ -112,13 +107,12 @@ func (p *Producer) Burst(ctx context.Context, events int) error {
 	})
 }
 
-// Run commits events at that rate until ctx ends, which is no error. An error of
-// the database costs the transaction, and Run goes on.
+// Run commits events at the given rate until ctx ends. It continues after database errors.
 func (p *Producer) Run(ctx context.Context, perSecond float64) {
-	_ = p.write(ctx, func(ctx context.Context, w *writer, _ int) error { // It ends with ctx alone.
+	_ = p.write(ctx, func(ctx context.Context, w *writer, _ int) error { // The only error is that of ctx.
 		size := p.plan.EventsPerTransaction
 		every := time.Duration(float64(size*p.plan.Writers) / perSecond * float64(time.Second))
-		for next := time.Now(); ; next = laterOf(next.Add(every), time.Now().Add(-maxArrears)) {
+		for next := time.Now(); ; next = laterOf(next.Add(every), time.Now().Add(-maxCatchUp)) {
 			if err := sleepUntil(ctx, next); err != nil {
 				return err
 			}
@@ -130,9 +124,9 @@ func (p *Producer) Run(ctx context.Context, perSecond float64) {
 }
 
 const (
-	// maxArrears is how far Run catches up after the database was slow.
-	maxArrears = time.Second
-	// afterFailure is how long Run leaves a database alone that has failed.
+	// maxCatchUp is how far Run catches up after the database was slow.
+	maxCatchUp = time.Second
+	// afterFailure is the delay after a database error.
 	afterFailure = 200 * time.Millisecond
 )
 
@@ -163,7 +157,7 @@ type writer struct {
 	owed float64
 }
 
-// place commits n events, and rolls back what is owed beside them.
+// place commits n events and adds rolled-back transactions to keep Plan.RollBack.
 func (w *writer) place(ctx context.Context, n int) error {
 	if err := w.transaction(ctx, w.events(n), true); err != nil {
 		return err
@@ -180,7 +174,7 @@ func (w *writer) place(ctx context.Context, n int) error {
 	return nil
 }
 
-// events are the next n of this writer, over its share of the keys.
+// events returns the writer's next n events, spread over its keys.
 func (w *writer) events(n int) []Event {
 	keys := max(1, w.plan.Keys/w.plan.Writers)
 	events := make([]Event, n)

@@ -9,10 +9,10 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// reading is one session's way from the partitions to one channel.
-type reading struct {
+// topicReader merges the partitions of one consumer session into a channel.
+type topicReader struct {
 	c *Consumer
-	// topic is its id.
+	// topic is the topic's ID.
 	topic    [16]byte
 	client   sarama.Client
 	consumer sarama.Consumer
@@ -23,7 +23,7 @@ type reading struct {
 
 // follow opens every partition, and those that are added later, and reads them
 // until ctx ends. It returns when the last reader has ended.
-func (r *reading) follow(ctx context.Context) error {
+func (r *topicReader) follow(ctx context.Context) error {
 	defer r.cancel()
 	var readers sync.WaitGroup
 	defer readers.Wait()
@@ -52,7 +52,7 @@ func (r *reading) follow(ctx context.Context) error {
 	}
 }
 
-func (r *reading) open(ctx context.Context, next map[int32]int64, opened map[int32]bool, readers *sync.WaitGroup) error {
+func (r *topicReader) open(ctx context.Context, next map[int32]int64, opened map[int32]bool, readers *sync.WaitGroup) error {
 	partitions, err := r.client.Partitions(r.c.topic)
 	if err != nil {
 		return nil //nolint:nilerr // The topic may come later.
@@ -71,9 +71,9 @@ func (r *reading) open(ctx context.Context, next map[int32]int64, opened map[int
 	return nil
 }
 
-// partition opens one where the receipts end, or at its beginning. An offset that
-// the partition does not have is that of records which a fail-over has lost.
-func (r *reading) partition(id int32, next map[int32]int64) (sarama.PartitionConsumer, error) {
+// partition opens a partition where its receipts end. If a failover has lost that offset, it starts from the oldest
+// record.
+func (r *topicReader) partition(id int32, next map[int32]int64) (sarama.PartitionConsumer, error) {
 	offset, known := next[id]
 	if !known {
 		offset = sarama.OffsetOldest
@@ -88,9 +88,9 @@ func (r *reading) partition(id int32, next map[int32]int64) (sarama.PartitionCon
 	return partition, nil
 }
 
-// read passes records on until ctx ends. The library waits for a broker that is
-// away; a partition that it gives up ends the session.
-func (r *reading) read(ctx context.Context, partition sarama.PartitionConsumer) {
+// read forwards records until ctx ends. Sarama retries during a broker outage; if it closes the partition, the
+// session ends.
+func (r *topicReader) read(ctx context.Context, partition sarama.PartitionConsumer) {
 	defer partition.AsyncClose()
 	for {
 		select {

@@ -1,6 +1,5 @@
--- Writes down what the consumer received, in the order in which it did: $1 is the topic's id; $2 are the identities, $3 the
--- partitions, $4 the offsets, $5 the records' times. The parts of the statement see the table as it was before, so an
--- event that comes twice in one flush is told by its place.
+-- Stores received records. $1 is the topic's ID; $2 to $5 are the event IDs, partitions, offsets and timestamps. All
+-- CTEs see the same snapshot, so row_number detects duplicates within one call.
 WITH arrived AS MATERIALIZED (
     SELECT a.*, row_number() OVER (PARTITION BY a.event_id ORDER BY a.place) AS nth
     FROM unnest($2::uuid[], $3::integer[], $4::bigint[], $5::timestamptz[])

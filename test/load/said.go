@@ -8,39 +8,37 @@ import (
 	"time"
 )
 
-// source is a relay that says itself which of its events may be published again.
+// source is the log of one relay.
 type source struct {
-	relay string
-	said  func() (string, error)
+	relay   string
+	readLog func() (string, error)
 }
 
-// Listen has duplicates explained by what a relay logs, too, where no recorded fault does:
-// on a machine that is too busy, database and broker answer too late although nobody has
-// done anything to them. said returns all that the relay has logged.
-func (f *Faults) Listen(relay string, said func() (string, error)) {
+// Listen lets a relay's log explain duplicates too: on a busy machine, the database or the broker can time out
+// without an injected fault. readLog returns the whole log.
+func (f *Faults) Listen(relay string, readLog func() (string, error)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.sources = append(f.sources, source{relay, said})
+	f.sources = append(f.sources, source{relay, readLog})
 }
 
-// notice is a relay's word that some events of one batch may be published again, and why.
-// It explains so many duplicates and no more.
+// notice is a log entry that warns of duplicates. It explains at most as many as it has events.
 type notice struct {
 	fault  Fault
 	events int
 }
 
-// notices are those of all relays, the earliest first. A relay says something within that
-// time of its cause.
+// notices returns the notices of all relays, oldest first. within is the longest delay between a cause and its log
+// entry.
 func (f *Faults) notices(within time.Duration) ([]notice, error) {
 	f.mu.Lock()
 	sources := slices.Clone(f.sources)
 	f.mu.Unlock()
 	var all []notice
 	for _, s := range sources {
-		text, err := s.said()
+		text, err := s.readLog()
 		if err != nil {
-			return nil, fmt.Errorf("read what relay %s has logged: %w", s.relay, err)
+			return nil, fmt.Errorf("read the log of relay %s: %w", s.relay, err)
 		}
 		all = append(all, noticesIn(text, s.relay, within)...)
 	}
@@ -48,7 +46,7 @@ func (f *Faults) notices(within time.Duration) ([]notice, error) {
 	return all, nil
 }
 
-// entry is what counts of a line of relay.Logs.
+// entry holds the relevant fields of a log line.
 type entry struct {
 	Time       time.Time
 	Msg, Error string
@@ -57,11 +55,10 @@ type entry struct {
 	Stale      int
 }
 
-// noticesIn finds three lines: the database did not take outcomes in time, the broker did not
-// answer, and a claim was over when its outcomes came. The last counts only after a line that
-// says what has taken the time; without one it would be the relay's own fault.
+// noticesIn finds settle timeouts, missing acknowledgements and stale settles. A stale settle counts only after a
+// process stall or an open circuit breaker; otherwise it is a bug in the relay.
 func noticesIn(text, relay string, within time.Duration) (found []notice) {
-	var hindered time.Time
+	var lastDelay time.Time
 	for line := range strings.Lines(text) {
 		var e entry
 		if !strings.HasPrefix(line, "{") || json.Unmarshal([]byte(line), &e) != nil {
@@ -69,15 +66,15 @@ func noticesIn(text, relay string, within time.Duration) (found []notice) {
 		}
 		kind, events := "", 0
 		switch {
-		// Rows that could not be given back were not published, or have a line of their own.
+		// A failed release does not count: its rows were not published, or have their own entry.
 		case strings.HasPrefix(e.Msg, "Outcomes could not be recorded") && strings.HasPrefix(e.Error, "settle: "):
 			kind, events = "outcomes not recorded in time", e.Rows
 		case e.Msg == "Part of a batch was not published":
-			kind, events = "no answer of the broker in time", e.Unanswered
-		case e.Msg == "Part of a batch was not recorded as sent" && e.Time.Sub(hindered) < within:
-			kind, events = "claim over before its outcomes came", e.Stale
+			kind, events = "acknowledgement missing", e.Unanswered
+		case e.Msg == "Part of a batch was not recorded as sent" && e.Time.Sub(lastDelay) < within:
+			kind, events = "lease expired before settle", e.Stale
 		case strings.HasPrefix(e.Msg, "The relay did not run for a while") || e.Msg == "Claiming pauses":
-			hindered = e.Time
+			lastDelay = e.Time
 		}
 		if events > 0 {
 			found = append(found, notice{Fault{Kind: kind, Target: relay, Began: e.Time, Ended: e.Time}, events})
@@ -86,8 +83,7 @@ func noticesIn(text, relay string, within time.Duration) (found []notice) {
 	return found
 }
 
-// explainByNotices gives what is unexplained to the notices: to each what was sent before
-// it, within the time in which a claim can end and a busy relay say so.
+// explainByNotices assigns each unexplained duplicate to a notice logged at most within after its earlier delivery.
 func explainByNotices(duplicates []Duplicate, notices []notice, within time.Duration) {
 	var open []*Duplicate
 	for i := range duplicates {

@@ -22,15 +22,13 @@ type Tables struct {
 	outbox outbox.Table
 }
 
-// NewTables names tables; it asks the database nothing. The pool's role must be
-// able to read and write them.
+// NewTables does not access the database. The pool's role must be able to read and write the tables.
 func NewTables(pool *pgxpool.Pool, table outbox.Table) Tables { return Tables{pool, table} }
 
 // Outbox is the table that the relays drain.
 func (t Tables) Outbox() outbox.Table { return t.outbox }
 
-// Create makes the schema, if it is missing, and the tables of this package,
-// and the outbox beside them.
+// Create creates the outbox, this package's tables and, if it is missing, their schema.
 func (t Tables) Create(ctx context.Context) error {
 	table, err := schema.DDL("Relayfleet", t.outbox)
 	if err != nil {
@@ -43,7 +41,7 @@ func (t Tables) Create(ctx context.Context) error {
 	return nil
 }
 
-// Grants are what the relays' role needs, with or without ordering by key.
+// Grants returns the GRANT statements for the relays' role, with or without ordering by key.
 func (t Tables) Grants(role string) string {
 	return schema.Grants(t.outbox, outbox.Relayfleet(), role) +
 		"GRANT SELECT ON SEQUENCE " + pgx.Identifier{t.outbox.Schema, t.outbox.Name + "_id_seq"}.Sanitize() + " TO " + pgx.Identifier{role}.Sanitize()
@@ -51,7 +49,7 @@ func (t Tables) Grants(role string) string {
 
 func (t Tables) schema() string { return pgx.Identifier{t.outbox.Schema}.Sanitize() }
 
-// sql puts the real names in place of those that a statement stands with.
+// sql replaces the placeholder names in a statement.
 func (t Tables) sql(text string) string {
 	return strings.NewReplacer("/*outbox*/public.outbox", t.outbox.SQL(), "/*schema*/public", t.schema()).Replace(text)
 }

@@ -9,7 +9,7 @@ CREATE TABLE /*schema*/public.orders (
 -- The first delivery of every event that the consumer has seen.
 CREATE TABLE /*schema*/public.receipts (
     event_id     uuid        PRIMARY KEY,
-    topic        uuid        NOT NULL,                               -- its id: a topic that is made again has another
+    topic        uuid        NOT NULL,                               -- the topic's ID, which changes when it is recreated
     partition    integer     NOT NULL,
     "offset"     bigint      NOT NULL,
     published_at timestamptz NOT NULL,                               -- the record's own time: when a relay sent it
@@ -25,15 +25,15 @@ CREATE TABLE /*schema*/public.repeats (
     received_at  timestamptz NOT NULL DEFAULT statement_timestamp()
 );
 
--- Records whose identity header is not the identity in their payload, or whose payload is not whole.
-CREATE TABLE /*schema*/public.misnamed (
+-- Records with a damaged payload, or with different event IDs in header and payload.
+CREATE TABLE /*schema*/public.corrupt (
     header    text    NOT NULL,
     payload   text    NOT NULL,
     partition integer NOT NULL,
     "offset"  bigint  NOT NULL
 );
 
--- How far the consumer is; written with the receipts, so that a restarted one misses and repeats nothing.
+-- The consumer's offsets. They commit with the receipts, so that a restart misses and repeats nothing.
 CREATE TABLE /*schema*/public.consumed (
     topic       uuid    NOT NULL,
     partition   integer NOT NULL,
@@ -42,7 +42,7 @@ CREATE TABLE /*schema*/public.consumed (
     PRIMARY KEY (topic, partition)
 );
 
--- Which client has made a claim, and the writes of relays that no rule allows: see watch.sql.
+-- The client of each claim, and the forbidden writes of relays; see watch.sql.
 CREATE TABLE /*schema*/public.claims (
     claim_token uuid PRIMARY KEY,
     client      text NOT NULL

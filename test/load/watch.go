@@ -16,9 +16,8 @@ var (
 	betweenSQL string
 )
 
-// Watch has the database itself note every stale write from now on: Verdict.StaleWrites
-// counts them. It costs each statement of a relay a part of its time. The relays must not
-// own the table.
+// Watch installs a trigger that records stale writes for Verdict.StaleWrites. It slows the relays' updates. The
+// relays' role must not own the table.
 func (t Tables) Watch(ctx context.Context) error {
 	if _, err := t.pool.Exec(ctx, t.sql(watchSQL)); err != nil {
 		return fmt.Errorf("watch the outbox: %w", err)
@@ -26,22 +25,22 @@ func (t Tables) Watch(ctx context.Context) error {
 	return nil
 }
 
-// Wrong is what must never be, in a span of time.
+// Wrong counts the broken guarantees in a time span.
 type Wrong struct {
 	// Lost counts events by when they were placed, StaleWrites by when they happened.
 	Lost, StaleWrites int64
 }
 
-// Between tells what was wrong in each span of time: from one of begins, which rise, to
-// the next, and from the last to now. Like Check it is for a system at rest.
+// Between returns the violations from each of the ascending start times to the next. Like Check, it needs an idle
+// system.
 func (c Checker) Between(ctx context.Context, begins []time.Time) ([]Wrong, error) {
 	rows, err := c.Tables.pool.Query(ctx, c.Tables.sql(betweenSQL), begins)
 	if err != nil {
-		return nil, fmt.Errorf("look for what was wrong when: %w", err)
+		return nil, fmt.Errorf("count violations per time span: %w", err)
 	}
-	wrong, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Wrong])
+	violations, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Wrong])
 	if err != nil {
-		return nil, fmt.Errorf("look for what was wrong when: %w", err)
+		return nil, fmt.Errorf("count violations per time span: %w", err)
 	}
-	return wrong, nil
+	return violations, nil
 }

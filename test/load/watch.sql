@@ -1,11 +1,11 @@
--- Notes every write of a relay that a stale one could make. The relays' own guard is not asked: what a row was before and
--- after tells whether somebody could have written who no longer held it. Owners of the table may write what they like.
+-- Records stale writes by comparing old and new rows, independently of the relays' guard. The table's owner is
+-- exempt.
 --
--- A claim takes a READY row, or one whose lease has ended, and raises the generation by one. So does a replay, which makes a
--- FAILED row READY. Everything else keeps the generation and comes from the client that made the claim, while its lease
--- holds; but for a row whose relays have died, which ends as FAILED after its lease.
+-- A claim of a READY or expired row and a replay of a FAILED row raise the generation by one. Every other write keeps
+-- the generation and must come from the claiming client within its lease. The exception is abandoning a poison event,
+-- which happens after the lease.
 --
--- Relays' sessions switch hash joins off: without them each row would be compared with each.
+-- Relay sessions disable hash joins, without which these joins are quadratic.
 CREATE FUNCTION /*schema*/public.watch() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET enable_hashjoin = on AS $$
 DECLARE
     this_client text := current_setting('application_name');

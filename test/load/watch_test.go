@@ -10,17 +10,15 @@ import (
 	"github.com/relayfleet/relayfleet/test/load"
 )
 
-// Every write that only a relay can make that no longer holds the row is noted, and none
-// that a relay may make.
-func TestStaleWritesAreSeen(t *testing.T) {
-	l := newLab(t)
-	require.NoError(t, l.tables.Watch(t.Context()))
-	require.NoError(t, load.NewProducer(l.tables, load.Plan{}).Burst(t.Context(), 1))
+func TestStaleWritesAreDetected(t *testing.T) {
+	f := newFixture(t)
+	require.NoError(t, f.tables.Watch(t.Context()))
+	require.NoError(t, load.NewProducer(f.tables, load.Plan{}).Burst(t.Context(), 1))
 	name := "relay" + time.Now().Format("150405000000")
 	require.NoError(t, server.CreateRole(t.Context(), name))
-	_, err := l.pool.Exec(t.Context(), `GRANT USAGE ON SCHEMA shop TO `+name+`; GRANT SELECT, UPDATE ON shop.outbox TO `+name)
+	_, err := f.pool.Exec(t.Context(), `GRANT USAGE ON SCHEMA shop TO `+name+`; GRANT SELECT, UPDATE ON shop.outbox TO `+name)
 	require.NoError(t, err)
-	config := l.pool.Config().ConnConfig.Copy()
+	config := f.pool.Config().ConnConfig.Copy()
 	config.User, config.Password = name, server.Password(name)
 	conn, err := pgx.ConnectConfig(t.Context(), config)
 	require.NoError(t, err)
@@ -29,8 +27,8 @@ func TestStaleWritesAreSeen(t *testing.T) {
 		_, err := conn.Exec(t.Context(), "SET application_name = '"+client+"'; UPDATE shop.outbox SET "+set)
 		require.NoError(t, err)
 	}
-	check := func() load.Verdict { // At once: no consumer runs whose receipts would have to be awaited.
-		v, err := load.Checker{Tables: l.tables}.Check(t.Context())
+	check := func() load.Verdict { // Not Await: no consumer runs.
+		v, err := load.Checker{Tables: f.tables}.Check(t.Context())
 		require.NoError(t, err)
 		return v
 	}
@@ -52,10 +50,10 @@ func TestStaleWritesAreSeen(t *testing.T) {
 		{"a", claim("1 hour"), 0},
 		{"a", fail, 0},
 		{"b", ready + ", failed_at = NULL, generation = generation + 1", 0}, // A replay.
-		{"b", sent, 1}, // Nobody holds it.
+		{"b", sent, 1}, // The row is not claimed.
 		{"b", ready, 2},
 		{"a", claim("1 hour"), 2},
-		{"b", "lease_until = now() + interval '1 minute'", 3}, // It is a's.
+		{"b", "lease_until = now() + interval '1 minute'", 3}, // Client a holds the claim.
 		{"b", claim("1 hour"), 4},
 		{"b", claim("-1 s"), 5},
 		{"b", sent, 6}, // The lease has ended.
@@ -68,7 +66,7 @@ func TestStaleWritesAreSeen(t *testing.T) {
 		require.Equal(t, write.stale, check().StaleWrites, "%s: %s", write.client, write.set)
 	}
 	require.ErrorContains(t, check().Err(), "7 rows were written by relays that no longer held them")
-	wrong, err := load.Checker{Tables: l.tables}.Between(t.Context(), []time.Time{time.Now().Add(-time.Hour), time.Now()})
+	violations, err := load.Checker{Tables: f.tables}.Between(t.Context(), []time.Time{time.Now().Add(-time.Hour), time.Now()})
 	require.NoError(t, err)
-	require.Equal(t, []load.Wrong{{Lost: 1, StaleWrites: 7}, {}}, wrong)
+	require.Equal(t, []load.Wrong{{Lost: 1, StaleWrites: 7}, {}}, violations)
 }

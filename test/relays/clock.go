@@ -17,7 +17,7 @@ import (
 // is left alone.
 type Clock struct{ file string }
 
-// NewClock makes a clock that is right, with a file of its own in a folder that stays.
+// NewClock returns a clock without an offset. dir must outlive the relays.
 func NewClock(dir string) (Clock, error) {
 	c := Clock{filepath.Join(dir, "clock")}
 	return c, os.WriteFile(c.file, make([]byte, 8), 0o600)
@@ -26,7 +26,7 @@ func NewClock(dir string) (Clock, error) {
 // Environment is for Options.Environment.
 func (c Clock) Environment() []string { return []string{clockVariable + "=" + c.file} }
 
-// Step puts the clock that far away from the true time, forward or back, at once.
+// Step sets the clock's offset from real time, with immediate effect.
 func (c Clock) Step(offset time.Duration) error {
 	file, err := os.OpenFile(c.file, os.O_WRONLY, 0)
 	if err != nil {
@@ -39,11 +39,11 @@ func (c Clock) Step(offset time.Duration) error {
 // clockVariable names the file that says by how many seconds the clock is off.
 const clockVariable = "RELAYFLEET_TEST_CLOCK"
 
-// now is where the standard library asks for the time.
+// now is the line of time.Now that reads the clock.
 const now = "sec, nsec, mono := runtimeNow()\n"
 
-// stepped reads from memory that it shares with the test: some ask for the time where no
-// system call is possible.
+// stepped is appended to package time. It uses shared memory, because some callers of time.Now cannot make system
+// calls.
 const stepped = `
 var steps = shared()
 
@@ -73,9 +73,8 @@ import "github.com/spf13/cobra"
 func newManager() *cobra.Command { return &cobra.Command{Use: "manager"} }
 `
 
-// BuildWithClock is Build for relays whose wall clock can be stepped; what takes time takes
-// as long as ever. The standard library is compiled anew, and all that rests on it, which
-// takes minutes where Go has not kept the results.
+// BuildWithClock builds relays with an adjustable wall clock; the monotonic clock is unchanged. It recompiles package
+// time and all its dependents, which takes minutes without a build cache.
 func BuildWithClock(ctx context.Context, dir string) (path string, err error) {
 	found, err := exec.CommandContext(ctx, "go", "list", "-f", "{{.Dir}}", "time", "github.com/relayfleet/relayfleet/cmd").Output()
 	if err != nil {
@@ -89,7 +88,7 @@ func BuildWithClock(ctx context.Context, dir string) (path string, err error) {
 	}
 	changed := strings.Replace(string(code), now, now+"\tsec += stepped()\n", 1)
 	if changed == string(code) {
-		return "", errors.New("the standard library asks for the time in another way")
+		return "", errors.New("cannot patch time.Now: its source has changed")
 	}
 	changed = strings.Replace(changed, "import (\n", "import (\n\t\"syscall\"\n", 1) + stepped
 	replace := map[string]string{}

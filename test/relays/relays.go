@@ -24,8 +24,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// Build builds the binary into dir and returns its path; flags are further ones
-// of go build.
+// Build builds the binary into dir and returns its path. It passes flags to go build.
 func Build(ctx context.Context, dir string, flags ...string) (string, error) {
 	binary := filepath.Join(dir, "relayfleet")
 	args := slices.Concat([]string{"build", "-o", binary}, flags, []string{"github.com/relayfleet/relayfleet"})
@@ -38,23 +37,22 @@ func Build(ctx context.Context, dir string, flags ...string) (string, error) {
 
 // Options say which relay to start. Binary, Dir, Name and Settings are required.
 type Options struct {
-	// Binary is what Build returned.
+	// Binary is the path that Build returned.
 	Binary string
 	// Dir takes the relay's settings file and its output.
 	Dir string
-	// Name tells it from other relays in Dir; it is POD_NAME and POD_UID too.
+	// Name must be unique in Dir. POD_NAME and POD_UID are derived from it.
 	Name     string
 	Settings settings.Settings
 	// Environment are further variables, name=value.
 	Environment []string
 	// Grace is how long sends may go on after SIGTERM; unset: the relay's default.
 	Grace time.Duration
-	// MemoryLimit is the container's, in bytes: nothing enforces it, and Go is told of it
-	// as the operator does. Unset: none.
+	// MemoryLimit is a container limit in bytes, or 0. It only sets GOMEMLIMIT, as the operator does.
 	MemoryLimit int64
 }
 
-// memoryTargetPercent is that of controllers/resources.
+// memoryTargetPercent matches the value in controllers/resources.
 const memoryTargetPercent = 90
 
 // Relay is a relay process, running or not.
@@ -119,7 +117,7 @@ func (r *Relay) start(cmd *exec.Cmd) error {
 		r.process = cmd.Process
 		started <- err
 		if err == nil {
-			_ = cmd.Wait() // The exit code says it all.
+			_ = cmd.Wait() // ProcessState has the result.
 			r.exitCode = exitCode(cmd.ProcessState)
 			r.used = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 			close(r.ended)
@@ -148,7 +146,7 @@ func (r *Relay) Signal(signal syscall.Signal) error {
 	return nil
 }
 
-// Freeze stops the process as it stands, by SIGSTOP, and returns when it does.
+// Freeze sends SIGSTOP and waits until the process has stopped.
 func (r *Relay) Freeze(ctx context.Context) error {
 	process, err := service.Find(r.PID())
 	if err == nil {
@@ -160,7 +158,7 @@ func (r *Relay) Freeze(ctx context.Context) error {
 	return nil
 }
 
-// Thaw lets a frozen process go on.
+// Thaw resumes a frozen process.
 func (r *Relay) Thaw() error { return r.Signal(syscall.SIGCONT) }
 
 // Running tells whether the process has not ended.
@@ -184,15 +182,13 @@ func (r *Relay) Wait(ctx context.Context) (int, error) {
 	}
 }
 
-// ProcessorTime is how long a process that has ended kept processors busy; to be
-// asked after Wait.
+// ProcessorTime returns the CPU time of the process. Call it after Wait.
 func (r *Relay) ProcessorTime() time.Duration { return r.used }
 
 // MaxResident is the most memory, in bytes, that the running process has had.
 func (r *Relay) MaxResident() (int64, error) { return r.memory("VmHWM:") }
 
-// MaxMemory is MaxResident without the pages of the binary, which the kernel takes back
-// before it ends a container for lack of memory.
+// MaxMemory is MaxResident without file-backed pages, which the kernel reclaims before an OOM kill.
 func (r *Relay) MaxMemory() (int64, error) {
 	peak, err := r.MaxResident()
 	if err != nil {
@@ -221,10 +217,10 @@ func (r *Relay) Output() (string, error) {
 	return string(text), err
 }
 
-// answer bounds a request to a relay: a frozen one gives no answer.
-const answer = 2 * time.Second
+// requestTimeout is needed because a frozen relay does not respond.
+const requestTimeout = 2 * time.Second
 
-// Report asks the relay how it is.
+// Report fetches the relay's report.
 func (r *Relay) Report(ctx context.Context) (report.Report, error) {
 	_, body, err := r.get(ctx, report.Path)
 	if err != nil {
@@ -240,7 +236,7 @@ func (r *Relay) Ready(ctx context.Context) (bool, error) {
 }
 
 func (r *Relay) get(ctx context.Context, path string) (status int, body []byte, err error) {
-	ctx, cancel := context.WithTimeout(ctx, answer)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+r.address+path, http.NoBody)
 	if err != nil {

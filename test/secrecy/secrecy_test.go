@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestASecretIsFoundHoweverItIsPrinted(t *testing.T) {
+func TestSecretIsFoundInEveryEncoding(t *testing.T) {
 	const secret, other = `p"ä ss/w&rd<%`, "another one"
 	inJSON, err := json.Marshal(map[string]string{"error": "no such password: " + secret})
 	require.NoError(t, err)
@@ -35,7 +35,7 @@ func TestASecretIsFoundHoweverItIsPrinted(t *testing.T) {
 	require.Equal(t, []string{nested}, Found(string(twice), nested))
 }
 
-func TestALineOfAKeyIsEnough(t *testing.T) {
+func TestOneLineOfKeyIsFound(t *testing.T) {
 	const key = "-----BEGIN PRIVATE KEY-----\nMIGHAgEAMBMGByqGSM49\nAgEGCCqGSM49AwEHBG0w\n-----END PRIVATE KEY-----\n"
 	require.Equal(t, []string{key}, Found("cannot parse AgEGCCqGSM49AwEHBG0w", key))
 	require.Empty(t, Found("-----BEGIN PRIVATE KEY----- is missing", key))

@@ -1,6 +1,5 @@
-// Package volume makes files appear, change and vanish as those of a mounted Secret
-// do. What a program opens is a link into the folder ..data, which is itself a link,
-// and is replaced: so all files change at the same moment, and none is ever written.
+// Package volume updates files as the kubelet updates a mounted Secret. Each file is a symlink into ..data, and
+// replacing that symlink changes all files atomically.
 package volume
 
 import (
@@ -15,7 +14,7 @@ const (
 	next = "..data_tmp"
 )
 
-// Write gives one file of the volume in dir another content; the others stay.
+// Write sets one file of the volume in dir and keeps the others.
 func Write(dir, name, content string) error {
 	return change(dir, func(files map[string]string) { files[name] = content })
 }
@@ -80,7 +79,7 @@ func read(dir string) (map[string]string, error) {
 	return files, nil
 }
 
-// replace makes a folder of its own for the files, and then lets the link lead there.
+// replace writes the files to a new directory and points ..data at it.
 func replace(dir string, files map[string]string) error {
 	folder, err := os.MkdirTemp(dir, "..")
 	if err != nil {
