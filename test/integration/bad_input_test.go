@@ -203,3 +203,31 @@ func requireReported(t *testing.T, r *relay, w badInput) {
 	require.NoError(t, err)
 	require.False(t, ready)
 }
+
+func TestSchemaWarningsAreReportedWhilePublishing(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t)
+	f.exec("DROP INDEX outbox_suspects; ALTER TABLE outbox DROP CONSTRAINT outbox_check")
+	f.exec("INSERT INTO outbox (event_id, status) VALUES (gen_random_uuid(), 'INPROGRESS')")
+	f.produce(200)
+	f.consume()
+	r := f.start()
+	r.await("findings", func(c report.Report) bool { return len(c.Findings) > 0 })
+	require.Equal(t, []report.Code{"LeaseUnchecked", "IndexMissing"}, r.report().Findings)
+	require.True(t, f.becomesTrue("SELECT count(*) = 200 FROM outbox WHERE status = 'SENT'", soon))
+	require.Contains(t, r.log(), "CREATE INDEX CONCURRENTLY")
+}
+
+func TestInvalidSettingsExitWithEveryProblem(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t)
+	f.settings.Fleet.UID = "" // Without an operator to report to, the relay exits.
+	f.settings.BatchSize = 20000
+	f.settings.Topic = "orders events"
+	f.settings.Kafka.BootstrapServers = []string{"kafka"}
+	r := f.start()
+	require.Equal(t, 1, r.awaitExit())
+	for _, problem := range []string{"batchSize:", "topic:", "kafka.bootstrapServers[0]:"} {
+		require.Contains(t, r.log(), problem)
+	}
+}

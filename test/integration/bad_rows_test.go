@@ -1,14 +1,17 @@
 package integration
 
 import (
+	"context"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/relayfleet/relayfleet/hack/database/pgbouncer"
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/load"
 )
 
 // Invalid rows fail with a reason, a row with an unmapped status is ignored, and a row without a key is published.
@@ -57,33 +60,61 @@ func TestInvalidRowsFailAlone(t *testing.T) {
 	require.Equal(t, map[string]*string{"no key": nil, "an empty key": new(""), "no headers": new("e"), "": new("f")}, keys)
 }
 
-func TestSchemaWarningsAreReportedWhilePublishing(t *testing.T) {
+// With ordering by key, the later events of the locked row's key wait too.
+func TestLockedRowDoesNotBlockItsBatch(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t)
-	f.exec("DROP INDEX outbox_suspects; ALTER TABLE outbox DROP CONSTRAINT outbox_check")
-	f.exec("INSERT INTO outbox (event_id, status) VALUES (gen_random_uuid(), 'INPROGRESS')")
-	f.produce(200)
-	f.consume()
-	r := f.start()
-	r.await("findings", func(c report.Report) bool { return len(c.Findings) > 0 })
-	require.Equal(t, []report.Code{"LeaseUnchecked", "IndexMissing"}, r.report().Findings)
-	require.True(t, f.becomesTrue("SELECT count(*) = 200 FROM outbox WHERE status = 'SENT'", soon))
-	require.Contains(t, r.log(), "CREATE INDEX CONCURRENTLY")
+	for name, mode := range map[string]settings.OrderingMode{"in any order": settings.OrderNone, "by key": settings.OrderKey} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := newFleet(t)
+			f.lease = soon
+			f.settings.LeaseDurationSeconds = int(f.lease.Seconds())
+			f.settings.Ordering.Mode = mode
+			for _, index := range rows.OrderIndexes(f.tables.Outbox(), outbox.Relayfleet(), rows.Order{ByKey: mode == settings.OrderKey, Halt: true}) {
+				f.exec(index.Create)
+			}
+			f.consume()
+			r := f.start()
+			r.awaitRunning()
+			f.produce(backlog)
+			held := r.freezeHolding(false)
+			locker, err := f.owner.Begin(t.Context())
+			require.NoError(t, err)
+			defer func() { _ = locker.Rollback(context.WithoutCancel(t.Context())) }()
+			var token, key string
+			require.NoError(t, locker.QueryRow(t.Context(),
+				"SELECT claim_token, key FROM outbox WHERE id = $1 FOR UPDATE", held[len(held)/2]).Scan(&token, &key))
+			others := func(status string) int64 {
+				return f.count("claim_token = $1 AND key <> $2 AND generation = 1 AND status = $3", token, key, status)
+			}
+			require.Greater(t, others("INPROGRESS"), int64(10))
+			require.NoError(t, r.Thaw())
+
+			require.Eventually(t, func() bool { return others("INPROGRESS") == 0 }, soon, often)
+			require.Positive(t, others("SENT"))
+			require.NoError(t, locker.Commit(t.Context()))
+			require.Empty(t, f.requireDelivered().Duplicates)
+		})
+	}
 }
 
-func TestRelayBehindTransactionPooler(t *testing.T) {
+func TestRejectedRecordFailsAlone(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
-	databaseMu.Lock()
-	pooler := pgbouncer.StartForTest(t, database, pgbouncer.Options{Roles: []string{f.role}, PoolSize: 4})
-	databaseMu.Unlock()
-	f.write("uri", pooler.URI(f.name, f.role))
-	f.settings.Database.Pooling = settings.PoolingTransaction
-	f.produce(2000)
+	require.NoError(t, broker.Admin().ConfigureTopic(f.name, map[string]string{"max.message.bytes": "20000"}))
+	f.produce(300)
+	large := load.NewEvent("order-large", 100_000)
+	require.NoError(t, load.NewProducer(f.tables, load.Plan{}).Commit(t.Context(), large))
+	f.produce(300)
 	f.consume()
-	first, second := f.start(), f.start()
-	require.Empty(t, f.requireDelivered().Duplicates)
-	first.awaitRunning()
-	second.awaitRunning()
-	require.EqualValues(t, 2000, f.count("status = 'SENT' AND attempts = 1"))
+	r := f.start()
+	v := f.awaitVerdict(1)
+	require.NoError(t, v.Err())
+	require.EqualValues(t, 1, v.Failed)
+	require.EqualValues(t, 600, f.count("status = 'SENT'"))
+	var reason string
+	require.NoError(t, f.owner.QueryRow(t.Context(),
+		"SELECT last_error FROM outbox WHERE status = 'FAILED' AND event_id = $1 AND failed_at IS NOT NULL", large.ID.String()).Scan(&reason))
+	require.Equal(t, "the record is larger than the topic allows", reason)
+	require.EqualValues(t, 1, r.report().Rates.Failed)
 }

@@ -3,7 +3,6 @@ package integration
 import (
 	"net/url"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
@@ -93,16 +92,48 @@ func (f *fleet) awaitOtherSessions(before []int) {
 	}, soon, often)
 }
 
-// awaitPublishing waits until events that are committed from now on are published.
-func (r *relay) awaitPublishing() {
-	r.f.t.Helper()
-	var newest int64
-	require.NoError(r.f.t, r.f.owner.QueryRow(r.f.t.Context(), "SELECT coalesce(max(id), 0) FROM outbox").Scan(&newest))
-	require.Eventually(r.f.t, func() bool { return r.f.count("status = 'SENT' AND id > $1", newest) > 10 }, soon, often)
+func TestRotatedPasswordNeedsNoRestart(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t)
+	f.consume()
+	r := f.start()
+	r.awaitRunning()
+	stop := f.produceSteadily(300)
+	require.Eventually(t, func() bool { return f.count("status = 'SENT'") > 100 }, soon, often)
+
+	const rotated = "a-new-password"
+	f.secrets = append(f.secrets, rotated)
+	f.exec("ALTER ROLE " + f.role + " PASSWORD '" + rotated + "'")
+	endFault := f.faults.Begin("sessions ended", f.role)
+	f.exec("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '" + f.role + "'")
+	r.await("the refused password", func(c report.Report) bool { return c.Database.Code == report.AuthenticationFailed })
+	f.write("uri", f.rotatedURI(rotated))
+	r.awaitRunning()
+	endFault()
+	sent := f.count("status = 'SENT'")
+	require.Eventually(t, func() bool { return f.count("status = 'SENT'") > sent+100 }, soon, often)
+	stop()
+	f.requireDelivered()
+	require.True(t, r.Running())
+	require.Zero(t, f.count("attempts > 1"))
 }
 
-// awaitLog waits until the relay's log contains part.
-func (r *relay) awaitLog(part string) {
-	r.f.t.Helper()
-	require.Eventually(r.f.t, func() bool { return strings.Contains(r.log(), part) }, soon, often, part)
+func TestTimelyPasswordRotationCausesNoLoginFailure(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t)
+	f.consume()
+	r := f.start()
+	r.awaitRunning()
+	f.produce(500)
+	require.Eventually(t, func() bool { return f.count("status <> 'SENT'") == 0 }, soon, often)
+	const rotated = "another-new-password"
+	f.secrets = append(f.secrets, rotated)
+	require.NoError(t, r.Freeze(t.Context())) // Keeps the relay from connecting between the two changes.
+	f.exec("ALTER ROLE " + f.role + " PASSWORD '" + rotated + "'")
+	f.write("uri", f.rotatedURI(rotated))
+	require.NoError(t, r.Thaw())
+	f.exec("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '" + f.role + "'")
+	f.produce(500)
+	require.Empty(t, f.requireDelivered().Duplicates)
+	require.NotContains(t, r.log(), "password authentication failed")
 }

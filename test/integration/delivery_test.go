@@ -6,8 +6,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/relayfleet/relayfleet/hack/database/pgbouncer"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 func TestOnlyCommittedEventsAreDeliveredOnce(t *testing.T) {
@@ -72,4 +74,21 @@ func TestTwoRelaysShareATableAndSendEveryEventOnce(t *testing.T) {
 	require.Positive(t, two.Published)
 	require.EqualValues(t, 10000, one.Published+two.Published)
 	require.Zero(t, one.Stale+two.Stale)
+}
+
+func TestRelayBehindTransactionPooler(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t)
+	databaseMu.Lock()
+	pooler := pgbouncer.StartForTest(t, database, pgbouncer.Options{Roles: []string{f.role}, PoolSize: 4})
+	databaseMu.Unlock()
+	f.write("uri", pooler.URI(f.name, f.role))
+	f.settings.Database.Pooling = settings.PoolingTransaction
+	f.produce(2000)
+	f.consume()
+	first, second := f.start(), f.start()
+	require.Empty(t, f.requireDelivered().Duplicates)
+	first.awaitRunning()
+	second.awaitRunning()
+	require.EqualValues(t, 2000, f.count("status = 'SENT' AND attempts = 1"))
 }

@@ -8,21 +8,17 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/hack/broker/admin"
 	"github.com/relayfleet/relayfleet/hack/database/postgres"
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/load"
-	"github.com/relayfleet/relayfleet/test/relays"
 	"github.com/relayfleet/relayfleet/test/secrecy"
 	"github.com/relayfleet/relayfleet/test/volume"
 )
@@ -219,130 +215,10 @@ func (f *fleet) awaitVerdict(mayFail int64) load.Verdict {
 	return v
 }
 
-// relay is one process of a fleet.
-type relay struct {
-	*relays.Relay
-	f *fleet
-}
-
-// start starts a relay. The test's cleanup kills it and searches its log for secrets.
-func (f *fleet) start() *relay {
-	f.t.Helper()
-	f.relays++
-	name := f.name + "-" + strconv.Itoa(f.relays)
-	started, err := relays.Start(relays.Options{Binary: f.binary, Dir: f.dir, Name: name, Settings: f.settings, MemoryLimit: f.memory})
-	require.NoError(f.t, err)
-	r := &relay{started, f}
-	f.faults.Listen(name, r.Output)
-	f.t.Cleanup(func() {
-		_ = r.Signal(syscall.SIGKILL)
-		_, _ = r.Wait(context.Background())
-		output := r.log()
-		if f.t.Failed() {
-			f.t.Logf("log of %s:\n%s", name, output[max(0, len(output)-4000):])
-		}
-		f.requireNoSecret(output)
-	})
-	return r
-}
-
 func (f *fleet) requireNoSecret(text string) {
 	f.t.Helper()
 	require.Empty(f.t, secrecy.Found(text, f.secrets...))
 }
-
-func (r *relay) log() string {
-	output, err := r.Output()
-	require.NoError(r.f.t, err)
-	return output
-}
-
-// report asks for the report until there is one.
-func (r *relay) report() (current report.Report) {
-	r.f.t.Helper()
-	r.await("a report", func(report.Report) bool { return true })
-	current, err := r.Report(r.f.t.Context())
-	require.NoError(r.f.t, err)
-	data, err := report.Encode(current)
-	require.NoError(r.f.t, err)
-	r.f.requireNoSecret(string(data))
-	return current
-}
-
-// await polls the relay's report until wanted returns true.
-func (r *relay) await(what string, wanted func(report.Report) bool) {
-	r.f.t.Helper()
-	var last report.Report
-	for until := time.Now().Add(soon); time.Now().Before(until); time.Sleep(often) {
-		current, err := r.Report(r.f.t.Context())
-		if err == nil && wanted(current) {
-			return
-		}
-		if err == nil {
-			last = current
-		}
-	}
-	require.Fail(r.f.t, "waited too long for "+what, "%+v", last)
-}
-
-func (r *relay) awaitRunning() {
-	r.f.t.Helper()
-	r.await("state Running", func(c report.Report) bool { return c.State == report.Running })
-}
-
-// awaitExit returns the exit code.
-func (r *relay) awaitExit() int {
-	r.f.t.Helper()
-	ctx, cancel := context.WithTimeout(r.f.t.Context(), soon)
-	defer cancel()
-	code, err := r.Wait(ctx)
-	require.NoError(r.f.t, err)
-	return code
-}
-
-// kill sends SIGKILL and records the fault, which may explain duplicates.
-func (r *relay) kill() {
-	r.f.t.Helper()
-	r.f.faults.Record("kill", r.Name)
-	require.NoError(r.f.t, r.Signal(syscall.SIGKILL))
-	require.Equal(r.f.t, 137, r.awaitExit())
-}
-
-// freezeHolding freezes the relay while it holds claims, and returns their row ids. With delivered, it freezes the
-// relay between the broker's acknowledgement and the settle.
-func (r *relay) freezeHolding(delivered bool) (held []int64) {
-	r.f.t.Helper()
-	wanted := "SELECT id FROM outbox WHERE status = 'INPROGRESS' ORDER BY id"
-	caught := "SELECT EXISTS (SELECT 1 FROM outbox WHERE status = 'INPROGRESS')"
-	if delivered {
-		caught = "SELECT EXISTS (SELECT 1 FROM outbox JOIN receipts USING (event_id) WHERE status = 'INPROGRESS')"
-	}
-	if r.f.burst > 0 {
-		caught += " AND EXISTS (SELECT 1 FROM outbox WHERE status = 'READY' OFFSET 500)"
-	}
-	until := time.Now().Add(soon)
-	for time.Now().Before(until) {
-		require.NoError(r.f.t, r.Freeze(r.f.t.Context()))
-		if r.f.becomesTrue(caught, 250*time.Millisecond) && r.f.staysTrue(caught, inFlight) {
-			rows, err := r.f.owner.Query(r.f.t.Context(), wanted)
-			require.NoError(r.f.t, err)
-			held, err = pgx.CollectRows(rows, pgx.RowTo[int64])
-			require.NoError(r.f.t, err)
-			return held
-		}
-		// A relay that keeps up with the writers may have emptied the table before the first try.
-		if r.f.burst > 0 && r.f.count("status <> 'SENT'") == 0 {
-			r.f.produce(r.f.burst)
-		}
-		require.NoError(r.f.t, r.Thaw())
-		time.Sleep(5 * time.Millisecond) // Let the relay advance.
-	}
-	require.Fail(r.f.t, "the relay was never caught in the middle of a batch")
-	return nil
-}
-
-// inFlight is enough time for a statement sent before a freeze to finish.
-const inFlight = 200 * time.Millisecond
 
 // staysTrue evaluates a boolean query after a delay.
 func (f *fleet) staysTrue(query string, after time.Duration) bool {

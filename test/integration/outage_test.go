@@ -98,3 +98,21 @@ func (f *fleet) awaitClaimsStopped() {
 		return generations() == before
 	}, soon, often)
 }
+
+func TestRelayStaysReadyDuringOutage(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t)
+	r := f.start()
+	r.awaitRunning()
+	require.Eventually(t, func() bool { ready, err := r.Ready(t.Context()); return err == nil && ready }, soon, often)
+	require.NoError(t, broker.Admin().DeleteTopic(t.Context(), f.name))
+	f.produce(100)
+	r.await("the missing topic", func(c report.Report) bool { return c.Broker.Code == report.TopicMissing })
+	ready, err := r.Ready(t.Context())
+	require.NoError(t, err)
+	require.True(t, ready, "readiness is latched")
+	f.createTopic()
+	f.consume()
+	f.requireDelivered()
+	require.EqualValues(t, 100, f.count("status = 'SENT' AND attempts = 1"), "an outage costs no attempt")
+}

@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"context"
 	"fmt"
 	"net/url"
 	"path/filepath"
@@ -12,10 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/report"
-	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/effort"
 	"github.com/relayfleet/relayfleet/test/network"
 )
@@ -184,112 +180,10 @@ func (r *relay) awaitReclaimed(rows int) {
 	r.await("reclaimed rows", func(c report.Report) bool { return c.Rates.Reclaimed == int64(rows) })
 }
 
-// With ordering by key, the later events of the locked row's key wait too.
-func TestLockedRowDoesNotBlockItsBatch(t *testing.T) {
-	t.Parallel()
-	for name, mode := range map[string]settings.OrderingMode{"in any order": settings.OrderNone, "by key": settings.OrderKey} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			f := newFleet(t)
-			f.lease = soon
-			f.settings.LeaseDurationSeconds = int(f.lease.Seconds())
-			f.settings.Ordering.Mode = mode
-			for _, index := range rows.OrderIndexes(f.tables.Outbox(), outbox.Relayfleet(), rows.Order{ByKey: mode == settings.OrderKey, Halt: true}) {
-				f.exec(index.Create)
-			}
-			f.consume()
-			r := f.start()
-			r.awaitRunning()
-			f.produce(backlog)
-			held := r.freezeHolding(false)
-			locker, err := f.owner.Begin(t.Context())
-			require.NoError(t, err)
-			defer func() { _ = locker.Rollback(context.WithoutCancel(t.Context())) }()
-			var token, key string
-			require.NoError(t, locker.QueryRow(t.Context(),
-				"SELECT claim_token, key FROM outbox WHERE id = $1 FOR UPDATE", held[len(held)/2]).Scan(&token, &key))
-			others := func(status string) int64 {
-				return f.count("claim_token = $1 AND key <> $2 AND generation = 1 AND status = $3", token, key, status)
-			}
-			require.Greater(t, others("INPROGRESS"), int64(10))
-			require.NoError(t, r.Thaw())
-
-			require.Eventually(t, func() bool { return others("INPROGRESS") == 0 }, soon, often)
-			require.Positive(t, others("SENT"))
-			require.NoError(t, locker.Commit(t.Context()))
-			require.Empty(t, f.requireDelivered().Duplicates)
-		})
-	}
-}
-
 // tableDigest returns a hash of all rows.
 func (f *fleet) tableDigest() (digest string) {
 	f.t.Helper()
 	require.NoError(f.t, f.owner.QueryRow(f.t.Context(),
 		"SELECT md5(string_agg(o::text, '|' ORDER BY o.id)) FROM outbox AS o").Scan(&digest))
 	return digest
-}
-
-func TestRelayStaysReadyDuringOutage(t *testing.T) {
-	t.Parallel()
-	f := newFleet(t)
-	r := f.start()
-	r.awaitRunning()
-	require.Eventually(t, func() bool { ready, err := r.Ready(t.Context()); return err == nil && ready }, soon, often)
-	require.NoError(t, broker.Admin().DeleteTopic(t.Context(), f.name))
-	f.produce(100)
-	r.await("the missing topic", func(c report.Report) bool { return c.Broker.Code == report.TopicMissing })
-	ready, err := r.Ready(t.Context())
-	require.NoError(t, err)
-	require.True(t, ready, "readiness is latched")
-	f.createTopic()
-	f.consume()
-	f.requireDelivered()
-	require.EqualValues(t, 100, f.count("status = 'SENT' AND attempts = 1"), "an outage costs no attempt")
-}
-
-func TestRotatedPasswordNeedsNoRestart(t *testing.T) {
-	t.Parallel()
-	f := newFleet(t)
-	f.consume()
-	r := f.start()
-	r.awaitRunning()
-	stop := f.produceSteadily(300)
-	require.Eventually(t, func() bool { return f.count("status = 'SENT'") > 100 }, soon, often)
-
-	const rotated = "a-new-password"
-	f.secrets = append(f.secrets, rotated)
-	f.exec("ALTER ROLE " + f.role + " PASSWORD '" + rotated + "'")
-	endFault := f.faults.Begin("sessions ended", f.role)
-	f.exec("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '" + f.role + "'")
-	r.await("the refused password", func(c report.Report) bool { return c.Database.Code == report.AuthenticationFailed })
-	f.write("uri", f.rotatedURI(rotated))
-	r.awaitRunning()
-	endFault()
-	sent := f.count("status = 'SENT'")
-	require.Eventually(t, func() bool { return f.count("status = 'SENT'") > sent+100 }, soon, often)
-	stop()
-	f.requireDelivered()
-	require.True(t, r.Running())
-	require.Zero(t, f.count("attempts > 1"))
-}
-
-func TestTimelyPasswordRotationCausesNoLoginFailure(t *testing.T) {
-	t.Parallel()
-	f := newFleet(t)
-	f.consume()
-	r := f.start()
-	r.awaitRunning()
-	f.produce(500)
-	require.Eventually(t, func() bool { return f.count("status <> 'SENT'") == 0 }, soon, often)
-	const rotated = "another-new-password"
-	f.secrets = append(f.secrets, rotated)
-	require.NoError(t, r.Freeze(t.Context())) // Keeps the relay from connecting between the two changes.
-	f.exec("ALTER ROLE " + f.role + " PASSWORD '" + rotated + "'")
-	f.write("uri", f.rotatedURI(rotated))
-	require.NoError(t, r.Thaw())
-	f.exec("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '" + f.role + "'")
-	f.produce(500)
-	require.Empty(t, f.requireDelivered().Duplicates)
-	require.NotContains(t, r.log(), "password authentication failed")
 }

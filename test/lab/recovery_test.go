@@ -9,7 +9,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 )
 
@@ -29,12 +28,6 @@ var scenarios = []scenario{
 // presets maps each preset to its table name.
 var presets = map[string]string{
 	"Relayfleet": "outbox", "Lab": "outbox_lab", "StatusCodes": "notification_outbox", "Token": "delivery_outbox", "Debezium": "outboxevent",
-}
-
-func newFixture(t *testing.T, preset, kind string, number int) fixture {
-	t.Helper()
-	table := outbox.Table{Schema: fmt.Sprintf("lab_%s_%d", kind, number), Name: presets[preset]}
-	return fixture{Database: database.NewPreset(t, preset, table), preset: preset, kind: kind}
 }
 
 func TestStorePassesAllRecoveryScenarios(t *testing.T) {
