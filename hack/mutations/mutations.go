@@ -28,49 +28,49 @@ var mutations = []mutation{
 	{
 		"a guard without the generation",
 		overlay.Change{File: guard, Old: `)) IS TRUE/*end*//*if whole*/`, New: `)) IS NOT NULL/*end*//*if whole*/`},
-		every("a guard refuses whatever is not its own"),
+		every("the guard rejects a stale claim"),
 	},
 	{
 		"a guard without the status",
 		overlay.Change{File: guard, Old: `AND (o.status::pg_catalog.text OPERATOR(pg_catalog.||) '') OPERATOR(pg_catalog.=) /*claimedstatus*/'INPROGRESS'`},
-		every("a guard refuses whatever is not its own"),
+		every("the guard rejects a stale claim"),
 	},
 	{
 		"a guard without the token",
 		overlay.Change{File: guard, Old: `o.claim_token OPERATOR(pg_catalog.=) (SELECT $1::pg_catalog.text::/*tokentype*/pg_catalog.uuid)`, New: `true`},
-		every("a guard refuses whatever is not its own"),
+		every("the guard rejects a stale claim"),
 	},
 	{
 		"a guard without the lease",
 		overlay.Change{File: guard, Old: `AND o.lease_until OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp()`},
-		every("a guard refuses whatever is not its own"),
+		every("the guard rejects a stale claim"),
 	},
 	{
 		"a guard that lets the lease's last instant count",
 		overlay.Change{File: guard, Old: `o.lease_until OPERATOR(pg_catalog.>)`, New: `o.lease_until OPERATOR(pg_catalog.>=)`},
-		test{store, "TestTheInstantAtWhichALeaseEnds"},
+		test{store, "TestLeaseExpiryBoundary"},
 	},
 	{
 		"a guard that looks at the clock before it waits for the row",
 		overlay.Change{File: guard, Old: `pg_catalog.clock_timestamp()`, New: `pg_catalog.statement_timestamp()`},
-		test{store, "TestALeaseThatEndsWhileASettleWaits"},
+		test{store, "TestLeaseExpiresWhileSettleWaitsForLock"},
 	},
 	{
 		"a guard that does not tell one server from the next",
 		overlay.Change{File: guard, Old: `pg_catalog.pg_postmaster_start_time() OPERATOR(pg_catalog.=)`, New: `pg_catalog.pg_postmaster_start_time() OPERATOR(pg_catalog.>=)`},
-		test{"test/lab", "TestALostCommitIsFencedByTheServersStart"},
+		test{"test/lab", "TestLostCommitIsFencedByServerStartTime"},
 	},
 
 	// The claim.
 	{
 		"a claim that takes living leases",
 		overlay.Change{File: store + "/fragments/due.sql", Old: `THEN o.lease_until ELSE`, New: `THEN o.next_attempt_at ELSE`},
-		every("a living lease is not claimed"),
+		every("an unexpired lease is not claimed"),
 	},
 	{
 		"a claim that leaves ended leases alone",
 		overlay.Change{File: store + "/fragments/queued.sql", Old: `/*unresolved*/'{READY,INPROGRESS}'`, New: `'{READY}'`},
-		every("an ended lease is claimed again, as the same event"),
+		every("an expired lease is reclaimed as the same event"),
 	},
 	{
 		"a claim without a new generation",
@@ -90,7 +90,7 @@ var mutations = []mutation{
 	{
 		"a claim that waits for rows that others hold",
 		overlay.Change{File: claim, Old: `FOR UPDATE SKIP LOCKED`, New: `FOR UPDATE`},
-		every("a claim passes over a row that an open transaction holds"),
+		every("a claim skips a locked row"),
 	},
 	{
 		"a claim that takes any rows first",
@@ -105,41 +105,41 @@ var mutations = []mutation{
 	{
 		"a claim whose lease is counted from its answer",
 		overlay.Change{File: store + "/claim.go", Old: `Lone: t.isLone(), Started: t.started,`, New: `Lone: t.isLone(), Started: time.Now(),`},
-		test{store, "TestTheRelayNeverBelievesInALongerLease"},
+		test{store, "TestLeaseExpiresInRelayNoLaterThanInDatabase"},
 	},
 	{
 		"a lost claim that nobody looks for",
 		overlay.Change{File: store + "/claim.go", Old: `return !pgconn.SafeToRetry(err)`, New: `return false`},
-		test{store, "TestClaimWhoseAnswerIsLost"},
+		test{store, "TestClaimWithLostResponseIsRecovered"},
 	},
 	{
 		"a lost claim that takes others' rows along",
 		overlay.Change{File: store + "/recover.sql", Old: `AND o.claim_token OPERATOR(pg_catalog.=) $1::pg_catalog.text::/*tokentype*/pg_catalog.uuid`},
-		test{store, "TestClaimWhoseAnswerIsLost"},
+		test{store, "TestClaimWithLostResponseIsRecovered"},
 	},
 
 	// Suspects.
 	{
 		"an ordinary claim that takes suspects",
 		overlay.Change{File: store + "/fragments/queued.sql", Old: `/*counter*/o.attempts OPERATOR(pg_catalog.<) 2`, New: `true`},
-		every("suspects are claimed apart, ever fewer at a time"),
+		every("suspected poison events are claimed in shrinking batches"),
 	},
 	{
 		"suspects that come all at once",
 		overlay.Change{File: suspects, Old: `OPERATOR(pg_catalog.>>) LEAST(tries OPERATOR(pg_catalog.-) 1, 30)::pg_catalog.int4`},
-		every("suspects are claimed apart, ever fewer at a time"),
+		every("suspected poison events are claimed in shrinking batches"),
 	},
 	{
 		"suspects that are given up with their neighbours",
 		overlay.Change{File: store + "/abandon.sql", Old: `AND pg_catalog.substr(o.claim_token::pg_catalog.text, 15, 1) OPERATOR(pg_catalog.=) '8'`},
-		every("only a suspect that was alone is abandoned"),
+		every("a suspected poison event is abandoned only after a claim of its own"),
 	},
 
 	// The settle.
 	{
 		"a settle that records refusals before what is published",
 		overlay.Change{File: store + "/settle.go", Old: `{event.Sent, event.Retry, event.Fail}`, New: `{event.Retry, event.Fail, event.Sent}`},
-		test{store, "TestWhatIsPublishedIsRecordedFirst"},
+		test{store, "TestSettleRecordsSentEventsFirst"},
 	},
 	{
 		"a retry that does not wait",
@@ -149,17 +149,17 @@ var mutations = []mutation{
 	{
 		"a release that keeps the attempt",
 		overlay.Change{File: store + "/release.sql", Old: `GREATEST(o.attempts OPERATOR(pg_catalog.-) 1, 0)`, New: `o.attempts`},
-		every("a release gives the attempt back"),
+		every("a release refunds the attempt"),
 	},
 	{
 		"a release in an outage that makes the event young again",
 		overlay.Change{File: store + "/settle.go", Old: `dueNow := cause == event.Stopping`, New: `dueNow := true`},
-		every("a release at shutdown is due now, in an outage as before"),
+		every("a release resets the due time at shutdown but not in an outage"),
 	},
 	{
 		"an unanswered event that gets two attempts back",
 		overlay.Change{File: store + "/uncharge.sql", Old: `AND o.attempts::pg_catalog.text OPERATOR(pg_catalog.=) ($5::pg_catalog.jsonb OPERATOR(pg_catalog.->>) o.id::pg_catalog.text)`},
-		every("an unanswered event keeps its claim and gets its attempt back once"),
+		every("an unknown outcome keeps the claim and refunds the attempt once"),
 	},
 	{
 		"a settle that is given up after one try",
@@ -189,12 +189,12 @@ var mutations = []mutation{
 	{
 		"an ordered claim that takes what cannot be taken",
 		overlay.Change{File: store + "/fragments/takable.sql", Old: `OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()`, New: `IS NOT NULL`},
-		test{store, "TestWhatWaitsForItsKeyHoldsUpNobodyElse/whole"},
+		test{store, "TestBlockedKeysDoNotBlockOtherKeys/whole"},
 	},
 	{
 		"an ordered claim that takes what its owner has settled meanwhile",
 		overlay.Change{File: store + "/fragments/still.sql", Old: `OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()`, New: `IS NOT NULL`},
-		test{store, "TestWhatItsOwnerSettlesMeanwhileIsNotClaimed/whole"},
+		test{store, "TestConcurrentlySettledRowIsNotClaimed/whole"},
 	},
 	{
 		"a changed table that is not noticed",
@@ -219,17 +219,17 @@ var mutations = []mutation{
 	{
 		"an ordered claim that leaves earlier rows of its keys",
 		overlay.Change{File: ordered, Old: `OPERATOR(pg_catalog.<=) (t.key, t.upto)`, New: `OPERATOR(pg_catalog.=) (t.key, t.upto)`},
-		test{store, "TestAClaimTakesPrefixesOfKeys/whole"},
+		test{store, "TestClaimTakesPrefixesOfKeys/whole"},
 	},
 	{
 		"an ordered claim that steps over a locked row",
 		overlay.Change{File: ordered, Old: `WHERE COALESCE(((SELECT firsts FROM missed)`, New: `WHERE true OR COALESCE(((SELECT firsts FROM missed)`},
-		test{store, "TestALockedRowEndsItsPrefix/whole"},
+		test{store, "TestLockedRowBlocksLaterRowsOfItsKey/whole"},
 	},
 	{
 		"an ordered claim that a FAILED event does not halt",
 		overlay.Change{File: ordered, Old: `OPERATOR(pg_catalog.=) k.key THEN`, New: `IS NULL THEN`},
-		test{store, "TestAFailedEventHaltsItsKeyOrIsSkipped"},
+		test{store, "TestFailedEventHaltsItsKeyOrIsSkipped"},
 	},
 	{
 		"ordered claims that run side by side",
@@ -239,7 +239,7 @@ var mutations = []mutation{
 	{
 		"events without a key that wait behind a halted one",
 		overlay.Change{File: ordered, Old: `(SELECT there FROM jam) AND $3`, New: `false AND $3`},
-		test{store, "TestEventsWithoutAKeyWaitForNoKey"},
+		test{store, "TestEventsWithoutKeyAreNeverBlocked"},
 	},
 	{
 		"a release that moves the due time of an ordered event",
@@ -256,7 +256,7 @@ var mutations = []mutation{
 	{
 		"a watermark above what is due",
 		overlay.Change{File: store + "/watermark.go", Old: `w.mark = t.mark`, New: `w.mark = t.now`},
-		test{store, "TestTheWatermarkStaysBelowWhatIsLeft"},
+		test{store, "TestWatermarkStaysBelowUnclaimedRows"},
 	},
 	{
 		"a watermark that hides what was released in an outage",
@@ -266,7 +266,7 @@ var mutations = []mutation{
 	{
 		"a replay below the watermarks of others",
 		overlay.Change{File: store + "/replay.sql", Old: `/*next_attempt_at*/next_attempt_at = pg_catalog.statement_timestamp()`, New: `/*next_attempt_at*/next_attempt_at = o.next_attempt_at`},
-		test{store, "TestAReplayedEventIsAboveAllWatermarks"},
+		test{store, "TestReplayedEventIsAboveAllWatermarks"},
 	},
 
 	// The deadline: the end of the lease, and its renewal.
@@ -308,7 +308,7 @@ var mutations = []mutation{
 	{
 		"a renewal by who has lost the table",
 		overlay.Change{File: store + "/settle.go", Old: `args: []any{s.config.Lease}, extends: true,`, New: `args: []any{s.config.Lease},`},
-		test{store, "TestWhoHasLostTheTableRenewsNothing"},
+		test{store, "TestLostOwnershipAllowsOnlySettles"},
 	},
 	{
 		"a roll-out that does not wait for the claims of before",
