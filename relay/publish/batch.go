@@ -9,38 +9,37 @@ import (
 )
 
 const (
-	// batchOverhead and recordOverhead are upper bounds of what the format adds.
+	// Upper bounds of the bytes that Kafka's record format adds.
 	batchOverhead  = 61
 	recordOverhead = 36
 	headerOverhead = 10
-	// partitionOverhead bounds what a request adds to a batch: the topic's name,
-	// the partition's number and the compression frame.
+	// partitionOverhead covers the topic name, the partition number and the compression frame.
 	partitionOverhead = 320
 )
 
 // chunk is a run of records of one partition that is sent as one record batch.
 type chunk struct {
-	// events are places in the delivery.
+	// events are indexes into delivery.events.
 	events []int
 	batch  *sarama.RecordBatch
 	// size is an upper bound of the batch before compression.
 	size int
-	// by is the producer id under which it was sent first.
-	by identity
-	// maybe: a try of it may have been appended. From then on it keeps producer
-	// id and sequence, by which the broker recognises it.
-	maybe bool
+	// producer is the producer id that the batch carries.
+	producer producerID
+	// mayBeAppended is set by an attempt with an unknown outcome. Retries then keep the producer id and sequence
+	// number, so that the broker can deduplicate them.
+	mayBeAppended bool
 }
 
-// records builds the record of every event that is wanted.
-func records(style HeaderStyle, events []event.Event, wanted func(int) bool) []*sarama.Record {
-	headers := newHeaderSlab(style, events)
+// buildRecords returns one entry per event, nil for events that are not wanted.
+func buildRecords(style HeaderStyle, events []event.Event, wanted func(int) bool) []*sarama.Record {
+	headers := newHeaderBuilder(style, events)
 	slab := make([]sarama.Record, len(events))
 	all := make([]*sarama.Record, len(events))
 	for i := range events {
 		if wanted(i) {
 			e := &events[i]
-			slab[i] = sarama.Record{Key: e.Key, Value: e.Payload, Headers: headers.of(e)}
+			slab[i] = sarama.Record{Key: e.Key, Value: e.Payload, Headers: headers.build(e)}
 			all[i] = &slab[i]
 		}
 	}
@@ -55,28 +54,26 @@ func recordSize(r *sarama.Record) int {
 	return size
 }
 
-// cut makes chunks of at most limit bytes, and of no more than a round takes, of
-// the events, keeping their order. A record that is too large by itself gets a
-// chunk of its own: compressed it may still fit, and else the broker's refusal hits
-// nobody else.
-func (d *delivery) cut(events []int, limit int) []*chunk {
+// makeChunks splits events, in order, into chunks of at most limit bytes. An oversize record gets its own chunk:
+// it may fit once compressed, and otherwise it fails alone.
+func (d *delivery) makeChunks(events []int, limit int) []*chunk {
 	limit = min(limit, roundBytes, d.config.maxRequestBytes)
 	var chunks []*chunk
 	first, size := 0, batchOverhead
 	for i, at := range events {
 		record := recordSize(d.records[at])
 		if i > first && size+record > limit {
-			chunks = append(chunks, d.chunk(events[first:i], size))
+			chunks = append(chunks, d.newChunk(events[first:i], size))
 			first, size = i, batchOverhead
 		}
 		size += record
 	}
-	return append(chunks, d.chunk(events[first:], size))
+	return append(chunks, d.newChunk(events[first:], size))
 }
 
-// chunk makes one chunk. Records are stamped with the time of sending: with the
-// time of the row, a topic's retention would drop what is published late.
-func (d *delivery) chunk(events []int, size int) *chunk {
+// newChunk stamps the records with the send time. With the row's time, topic retention would delete events that
+// are published late.
+func (d *delivery) newChunk(events []int, size int) *chunk {
 	now := time.Now()
 	if now.Unix() < 0 {
 		now = time.Unix(0, 0) // A clock before 1970 cannot be encoded.
@@ -102,11 +99,10 @@ func (d *delivery) chunk(events []int, size int) *chunk {
 // no levels.
 const compressionLevel = 1
 
-// rechunk makes a new chunk of some events of an old one.
 func (d *delivery) rechunk(events []int) *chunk {
 	size := batchOverhead
 	for _, at := range events {
 		size += recordSize(d.records[at])
 	}
-	return d.chunk(events, size)
+	return d.newChunk(events, size)
 }

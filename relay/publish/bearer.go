@@ -6,7 +6,7 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// Token is what sarama calls for an OAUTHBEARER login.
+// Token implements sarama.AccessTokenProvider.
 func (l *login) Token() (*sarama.AccessToken, error) {
 	if l.tokens == nil {
 		return &sarama.AccessToken{Token: l.fileToken, Extensions: l.extensions}, nil
@@ -19,11 +19,10 @@ func (l *login) Token() (*sarama.AccessToken, error) {
 	return token, nil
 }
 
-// setBearer takes tokens from the token endpoint, or the one in the token file.
-func (l *login) setBearer(a *Authentication, m material) (err error) {
+func (l *login) setBearer(a *Authentication, m fileContents) (err error) {
 	l.extensions = a.Extensions
 	if a.OAuth != nil {
-		l.tokens, err = newTokens(*a.OAuth, m)
+		l.tokens, err = newTokenSource(*a.OAuth, m)
 		return err
 	}
 	if !bearer.MatchString(m.token) {

@@ -34,12 +34,12 @@ func TestExtensionsAreSentWithEveryKindOfToken(t *testing.T) {
 	}
 }
 
-func tokenFileIsRotated(t *testing.T, s *secured) {
+func tokenFileIsRotated(t *testing.T, s *secureCluster) {
 	t.Helper()
 	path := secret(t, s.issuer.sign(audience, time.Hour))
 	p, topic := s.producer(t, bearer, s.trusting(t),
 		&publish.Authentication{Mechanism: publish.OAuthBearer, TokenFile: path, Extensions: confluentExtensions})
-	first := session(t, s, p, topic)
+	first := sessionID(t, s, p, topic)
 
 	remove(t, path)
 	requireSlots(t, publish.CredentialsMissing, []string{publish.SlotToken}, p.Credentials().Refresh(t.Context()))
@@ -47,9 +47,9 @@ func tokenFileIsRotated(t *testing.T, s *secured) {
 	requireSlots(t, publish.CredentialsInvalid, []string{publish.SlotToken}, p.Credentials().Refresh(t.Context()))
 	rewrite(t, path, s.issuer.sign(audience, -time.Hour))
 	requireRefused(t, publish.AuthenticationFailed, p.Credentials().Refresh(t.Context()))
-	require.Equal(t, first, session(t, s, p, topic), "the working token stays in use")
+	require.Equal(t, first, sessionID(t, s, p, topic), "the working token stays in use")
 
 	rewrite(t, path, s.issuer.sign(audience, time.Hour))
 	require.NoError(t, p.Credentials().Refresh(t.Context()))
-	require.NotEqual(t, first, session(t, s, p, topic))
+	require.NotEqual(t, first, sessionID(t, s, p, topic))
 }

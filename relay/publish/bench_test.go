@@ -17,21 +17,20 @@ import (
 	"github.com/relayfleet/relayfleet/relay/publish"
 )
 
-// BenchmarkPublish sends batches of 500 events of 512 bytes with 10,000 keys.
-// BENCH_SERVER names a broker with a topic "bench" of 12 partitions; without it
-// the embedded broker answers, which says nothing of Kafka's speed.
+// BenchmarkPublish sends batches of 500 events of 512 bytes with 10,000 keys. BENCH_SERVER names a broker with a
+// topic "bench" of 12 partitions. The default is a fake broker, which does not reflect Kafka's speed.
 func BenchmarkPublish(b *testing.B) {
 	server := os.Getenv("BENCH_SERVER")
-	for _, slots := range []int{1, 2, 4} {
+	for _, workers := range []int{1, 2, 4} {
 		for _, compression := range []publish.Compression{publish.LZ4, publish.Zstd, publish.None} {
-			b.Run(fmt.Sprintf("slots=%d/%s", slots, compression), func(b *testing.B) {
-				benchmarkPublish(b, server, slots, compression)
+			b.Run(fmt.Sprintf("workers=%d/%s", workers, compression), func(b *testing.B) {
+				benchmarkPublish(b, server, workers, compression)
 			})
 		}
 	}
 }
 
-func benchmarkPublish(b *testing.B, server string, slots int, compression publish.Compression) {
+func benchmarkPublish(b *testing.B, server string, workers int, compression publish.Compression) {
 	b.Helper()
 	const size = 500
 	servers, topic := []string{server}, "bench"
@@ -42,21 +41,21 @@ func benchmarkPublish(b *testing.B, server string, slots int, compression publis
 	for i := range batches {
 		batches[i] = randomBatch(size)
 	}
-	producers := make(chan *publish.Producer, slots)
-	for range slots {
+	producers := make(chan *publish.Producer, workers)
+	for range workers {
 		p := newProducer(b, servers, func(c *publish.Config) { c.Topic, c.Compression = topic, compression })
 		require.NoError(b, p.Probe(b.Context()))
 		producers <- p
 	}
 	var next atomic.Int64
 	b.ReportAllocs()
-	b.SetParallelism(slots)
+	b.SetParallelism(workers)
 	b.ResetTimer()
 	begin, used := time.Now(), processorTime(b)
 	b.RunParallel(func(pb *testing.PB) {
 		for pb.Next() {
 			p := <-producers
-			outcomes, err := p.Publish(context.Background(), batches[next.Add(1)%16], event.NewDeadline(time.Now().Add(soon)))
+			outcomes, err := p.Publish(context.Background(), batches[next.Add(1)%16], event.NewDeadline(time.Now().Add(timeout)))
 			producers <- p
 			if err != nil || outcomes[0].Kind != event.Published {
 				b.Error(err)
@@ -68,7 +67,6 @@ func benchmarkPublish(b *testing.B, server string, slots int, compression publis
 	b.ReportMetric(float64((processorTime(b)-used).Nanoseconds())/float64(b.N*size), "cpu-ns/event")
 }
 
-// processorTime is what this process has used so far.
 func processorTime(b *testing.B) time.Duration {
 	b.Helper()
 	var usage syscall.Rusage

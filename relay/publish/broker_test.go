@@ -17,10 +17,10 @@ import (
 
 const (
 	fleetTopic = "orders.events"
-	// soon is far more than anything here takes on a busy machine.
-	soon = 30 * time.Second
-	// inTime is how late something may be that heeds its deadline, and waits for no answer.
-	inTime = soon / 2
+	// timeout is generous, for busy machines.
+	timeout = 30 * time.Second
+	// deadlineSlack is how late a call may return after its deadline. Waiting for a response would take longer.
+	deadlineSlack = timeout / 2
 )
 
 func newCluster(tb testing.TB, options ...kfake.Opt) *kfake.Cluster {
@@ -33,7 +33,7 @@ func newCluster(tb testing.TB, options ...kfake.Opt) *kfake.Cluster {
 
 func newProducer(tb testing.TB, servers []string, change ...func(*publish.Config)) *publish.Producer {
 	tb.Helper()
-	config := publish.Config{Servers: servers, Topic: fleetTopic, RequestTimeout: soon}
+	config := publish.Config{Servers: servers, Topic: fleetTopic, RequestTimeout: timeout}
 	for _, c := range change {
 		c(&config)
 	}
@@ -43,11 +43,10 @@ func newProducer(tb testing.TB, servers []string, change ...func(*publish.Config
 	return p
 }
 
-// byDefault has the time limits that a relay has, where a broker goes away: one that starts takes
-// connections long before it answers.
-func byDefault(c *publish.Config) { c.RequestTimeout = 0 }
+// defaultTimeouts is for tests that restart a broker, which accepts connections long before it responds.
+func defaultTimeouts(c *publish.Config) { c.RequestTimeout = 0 }
 
-// numbered are n small events with a key each.
+// numbered returns n small events with distinct keys.
 func numbered(n int) event.Batch {
 	events := make([]event.Event, n)
 	for i := range events {
@@ -57,16 +56,16 @@ func numbered(n int) event.Batch {
 	return event.Batch{Events: events}
 }
 
-func publishSoon(tb testing.TB, p *publish.Producer, b event.Batch) ([]event.Outcome, error) {
+func publishBatch(tb testing.TB, p *publish.Producer, b event.Batch) ([]event.Outcome, error) {
 	tb.Helper()
-	outcomes, err := p.Publish(tb.Context(), b, event.NewDeadline(time.Now().Add(soon)))
+	outcomes, err := p.Publish(tb.Context(), b, event.NewDeadline(time.Now().Add(timeout)))
 	require.Len(tb, outcomes, len(b.Events))
 	return outcomes, err
 }
 
 func requirePublished(tb testing.TB, p *publish.Producer, b event.Batch) {
 	tb.Helper()
-	outcomes, err := publishSoon(tb, p, b)
+	outcomes, err := publishBatch(tb, p, b)
 	require.NoError(tb, err)
 	requireAll(tb, event.Published, outcomes)
 }
@@ -95,10 +94,10 @@ func requireProblem(tb testing.TB, code string, err error) {
 	require.Equal(tb, code, problem.Code, "%v", err)
 }
 
-// consume reads, with another client library, everything that the topic holds now.
+// consume reads the whole topic with an independent client library.
 func consume(tb testing.TB, servers []string, topic string) []*kgo.Record {
 	tb.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), soon)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	client, err := kgo.NewClient(kgo.SeedBrokers(servers...), kgo.ConsumeTopics(topic),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchMaxWait(100*time.Millisecond))

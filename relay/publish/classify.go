@@ -11,54 +11,43 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// Class answers the question that an error of the broker raises: what became of
-// the records, and who has to do something about it.
+// Class groups broker errors by their effect on the records and by how the relay reacts.
 type Class int
 
 const (
-	// ClassUnknown: the records may have been appended. A delivery sends the same
-	// batch with the same sequence again, which the broker recognises; without a
-	// clear answer in the end the rows keep their lease. It is the class of every
-	// error that the table does not know.
+	// ClassUnknown: the records may have been appended. The batch is retried with the same sequence number. If the
+	// outcome stays unknown, the rows keep their lease. Unlisted errors have this class.
 	ClassUnknown Class = iota
-	// ClassEvent: nothing was appended, because of a record. A delivery looks for the
-	// culprit; only it is charged.
+	// ClassEvent: a bad record prevented the append. Only that record's event uses up an attempt.
 	ClassEvent
-	// ClassBroker: nothing was appended, because of the state of the cluster. A
-	// delivery tries again for a while; then the rows are given back uncharged
-	// and the relay pauses and probes.
+	// ClassBroker: the cluster could not append. The batch is retried for RetryFor. Then the rows are released without
+	// using up an attempt, and the relay's circuit breaker opens.
 	ClassBroker
-	// ClassConfig: nothing was appended, and nothing will be until somebody changes
-	// something. For the fleet's topic as ClassBroker, but without trying again; for
-	// the row's own topic the row is refused and the others go on.
+	// ClassConfig: appends fail until the configuration is fixed. For the fleet's topic this is ClassBroker without
+	// retries. For an event topic only the events of that topic are refused.
 	ClassConfig
 )
 
-// Classify says what err means. It is about an error of the broker or of the
-// way to it, never about a context.
-func Classify(err error) Class { return judge(err).class }
+// Classify returns the class of a broker or network error. It is not meant for context errors.
+func Classify(err error) Class { return classify(err).class }
 
-// verdict is a row of the table.
-type verdict struct {
+type classification struct {
 	class Class
-	// code is that of the Problem, where it becomes one.
+	// code becomes Problem.Code.
 	code string
-	// kind and reason are the culprit's outcome, in ClassEvent.
+	// kind and reason are the bad record's outcome in ClassEvent.
 	kind   event.OutcomeKind
 	reason string
-	// renew: the broker accepts nothing more from this producer id.
-	renew bool
-	// again: the answer may come from a broker that has not heard the news, so
-	// that even ClassConfig is tried again.
-	again bool
+	// newProducerID is set if the broker no longer accepts the current producer id.
+	newProducerID bool
+	// retry overrides ClassConfig where stale broker metadata can cause the error.
+	retry bool
 }
 
-// answers holds a row for each answer of a broker that means something here.
-// Where Kafka can give the same answer before and after it has appended, the row
-// says ClassUnknown: a sequence number that may be used is never used for other
-// records, or the broker would drop those as duplicates.
-var answers = map[sarama.KError]verdict{
-	// About a record.
+// errorCodes classifies Kafka's error codes. A code that can also follow an append must be ClassUnknown: otherwise
+// its sequence numbers would be reused, and the broker would drop new records as duplicates.
+var errorCodes = map[sarama.KError]classification{
+	// Caused by a record.
 	sarama.ErrMessageSizeTooLarge: {
 		class: ClassEvent, kind: event.Rejected, reason: "the record is larger than the topic allows",
 	},
@@ -68,13 +57,13 @@ var answers = map[sarama.KError]verdict{
 	sarama.ErrInvalidRecord: {
 		class: ClassEvent, kind: event.Rejected, reason: "the broker finds the record invalid",
 	},
-	// The format is the topic's: an upgrade of the topic cures it.
+	// Retried later, because upgrading the topic's format fixes it.
 	sarama.ErrUnsupportedForMessageFormat: {
 		class: ClassEvent, kind: event.Refused, reason: "the topic's message format does not allow the record",
 	},
 
-	// Appended or not: nobody knows. The first three also come from a leader that
-	// had appended and lost its role, its log or its followers while it waited.
+	// Unknown outcome. A leader also returns the first three if it appended and then lost its leadership, its log or
+	// its followers.
 	sarama.ErrNotLeaderForPartition:        {class: ClassUnknown, code: BrokerFailed},
 	sarama.ErrKafkaStorageError:            {class: ClassUnknown, code: BrokerFailed},
 	sarama.ErrNotEnoughReplicasAfterAppend: {class: ClassUnknown, code: BrokerFailed},
@@ -82,7 +71,7 @@ var answers = map[sarama.KError]verdict{
 	sarama.ErrUnknown:                      {class: ClassUnknown, code: BrokerFailed},
 	sarama.ErrNetworkException:             {class: ClassUnknown, code: Unreachable},
 
-	// Not appended: the cluster is not able to.
+	// Not appended: the cluster is unavailable.
 	sarama.ErrNotEnoughReplicas:               {class: ClassBroker, code: BrokerFailed},
 	sarama.ErrLeaderNotAvailable:              {class: ClassBroker, code: BrokerFailed},
 	sarama.ErrReplicaNotAvailable:             {class: ClassBroker, code: BrokerFailed},
@@ -99,13 +88,13 @@ var answers = map[sarama.KError]verdict{
 	sarama.ErrPolicyViolation: {class: ClassBroker, code: BrokerFailed},
 
 	// Not appended: the broker has forgotten or fenced the producer id.
-	sarama.ErrOutOfOrderSequenceNumber: {class: ClassBroker, code: BrokerFailed, renew: true},
-	sarama.ErrUnknownProducerID:        {class: ClassBroker, code: BrokerFailed, renew: true},
-	sarama.ErrInvalidProducerEpoch:     {class: ClassBroker, code: BrokerFailed, renew: true},
-	sarama.ErrProducerFenced:           {class: ClassBroker, code: BrokerFailed, renew: true},
+	sarama.ErrOutOfOrderSequenceNumber: {class: ClassBroker, code: BrokerFailed, newProducerID: true},
+	sarama.ErrUnknownProducerID:        {class: ClassBroker, code: BrokerFailed, newProducerID: true},
+	sarama.ErrInvalidProducerEpoch:     {class: ClassBroker, code: BrokerFailed, newProducerID: true},
+	sarama.ErrProducerFenced:           {class: ClassBroker, code: BrokerFailed, newProducerID: true},
 
-	// Not appended: somebody has to change something.
-	sarama.ErrUnknownTopicOrPartition:    {class: ClassConfig, code: TopicMissing, again: true},
+	// Not appended: the configuration needs a fix.
+	sarama.ErrUnknownTopicOrPartition:    {class: ClassConfig, code: TopicMissing, retry: true},
 	sarama.ErrTopicAuthorizationFailed:   {class: ClassConfig, code: TopicForbidden},
 	sarama.ErrClusterAuthorizationFailed: {class: ClassConfig, code: TopicForbidden},
 	sarama.ErrSASLAuthenticationFailed:   {class: ClassConfig, code: AuthenticationFailed},
@@ -118,49 +107,47 @@ var answers = map[sarama.KError]verdict{
 	sarama.ErrInvalidRequest:             {class: ClassConfig, code: BrokerFailed},
 	// Only legal names are sent, so this is about the state of the topic, such as a migration.
 	sarama.ErrInvalidTopic: {class: ClassConfig, code: BrokerFailed},
-	// The relay stamps every record with its own clock, so a refused time is
-	// about that clock and would condemn all rows alike.
+	// Timestamps come from the relay's clock, so no single event is at fault.
 	sarama.ErrInvalidTimestamp: {class: ClassConfig, code: BrokerFailed},
 }
 
-// unsentError wraps what happened before a request was complete on the wire: a
-// broker acts on complete requests only.
+// unsentError marks a failure before the request was fully written. Brokers ignore incomplete requests.
 type unsentError struct{ error }
 
 func (e unsentError) Unwrap() error { return e.error }
 
-func judge(err error) verdict {
+func classify(err error) classification {
 	var unsent unsentError
 	var encoding sarama.PacketEncodingError
 	var credentials *Problem
-	var answer sarama.KError
+	var code sarama.KError
 	switch {
 	case errors.As(err, &credentials):
-		return credentials.verdict()
+		return credentials.classification()
 	case isRefusedLogin(err):
-		return answers[sarama.ErrSASLAuthenticationFailed]
-	case errors.As(err, &answer):
-		if v, ok := answers[answer]; ok {
+		return errorCodes[sarama.ErrSASLAuthenticationFailed]
+	case errors.As(err, &code):
+		if v, ok := errorCodes[code]; ok {
 			return v
 		}
-		return verdict{class: ClassUnknown, code: BrokerFailed}
+		return classification{class: ClassUnknown, code: BrokerFailed}
 	case isTLS(err):
-		return verdict{class: ClassConfig, code: TLSFailed}
+		return classification{class: ClassConfig, code: TLSFailed}
 	case errors.As(err, new(handshakeError)):
-		return verdict{class: ClassBroker, code: TLSFailed}
+		return classification{class: ClassBroker, code: TLSFailed}
 	case errors.As(err, &encoding):
-		return verdict{class: ClassEvent, kind: event.Rejected, reason: "the record does not fit into a request"}
-	case errors.As(err, &unsent), isBeforeSending(err):
-		return verdict{class: ClassBroker, code: Unreachable}
+		return classification{class: ClassEvent, kind: event.Rejected, reason: "the record does not fit into a request"}
+	case errors.As(err, &unsent), isConnectError(err):
+		return classification{class: ClassBroker, code: Unreachable}
 	case errors.Is(err, sarama.ErrIncompleteResponse):
-		return verdict{class: ClassUnknown, code: BrokerFailed}
+		return classification{class: ClassUnknown, code: BrokerFailed}
 	default:
-		return verdict{class: ClassUnknown, code: Unreachable}
+		return classification{class: ClassUnknown, code: Unreachable}
 	}
 }
 
-// isRefusedLogin: with a broker's answer to a login, and no other, sarama keeps the broker's own
-// words. Then errors.As does not find the answer, but errors.Is does.
+// isRefusedLogin relies on how sarama wraps the error code of a login response, and of no other response:
+// errors.Is finds the code, but errors.As does not.
 func isRefusedLogin(err error) bool {
 	if errors.Is(err, sarama.ErrSASLAuthenticationFailed) {
 		return true
@@ -168,23 +155,23 @@ func isRefusedLogin(err error) bool {
 	if _, visible := errors.AsType[sarama.KError](err); visible {
 		return false
 	}
-	for answer := sarama.ErrUnknown; answer <= lastAnswer; answer++ {
-		if answer != sarama.ErrNoError && errors.Is(err, answer) {
+	for code := sarama.ErrUnknown; code <= maxErrorCode; code++ {
+		if code != sarama.ErrNoError && errors.Is(err, code) {
 			return true
 		}
 	}
 	return false
 }
 
-// lastAnswer is not below any that Kafka has given a meaning.
-const lastAnswer sarama.KError = 200
+// maxErrorCode is an upper bound of Kafka's error codes.
+const maxErrorCode sarama.KError = 200
 
-// verdict is about a connection that could not be made.
-func (p *Problem) verdict() verdict {
+// classification treats the problem as a failure to connect.
+func (p *Problem) classification() classification {
 	if p.Code == Unreachable {
-		return verdict{class: ClassBroker, code: p.Code}
+		return classification{class: ClassBroker, code: p.Code}
 	}
-	return verdict{class: ClassConfig, code: p.Code}
+	return classification{class: ClassConfig, code: p.Code}
 }
 
 func isTLS(err error) bool {
@@ -198,20 +185,19 @@ func isTLS(err error) bool {
 		op        *net.OpError
 	)
 	if errors.As(err, &op) && op.Op == "remote error" {
-		return true // The other side's alert, which has no type of its own.
+		return true // A TLS alert from the peer has no exported type.
 	}
 	return errors.As(err, &record) || errors.As(err, &alert) || errors.As(err, &verify) ||
 		errors.As(err, &authority) || errors.As(err, &host) || errors.As(err, &invalid)
 }
 
-// isBeforeSending: there was no connection, so nothing can have been sent.
-func isBeforeSending(err error) bool {
+func isConnectError(err error) bool {
 	var op *net.OpError
 	if errors.As(err, &op) && op.Op == "dial" {
 		return true
 	}
 	for _, before := range []error{
-		errCut, sarama.ErrOutOfBrokers, sarama.ErrNotConnected, sarama.ErrBrokerNotFound, sarama.ErrClosedClient,
+		errDialerClosed, sarama.ErrOutOfBrokers, sarama.ErrNotConnected, sarama.ErrBrokerNotFound, sarama.ErrClosedClient,
 	} {
 		if errors.Is(err, before) {
 			return true

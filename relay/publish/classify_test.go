@@ -18,7 +18,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// Each row of the table, named, so that a change of one is a decision.
+// Repeats the table on purpose, so that an accidental change fails.
 func TestClassify(t *testing.T) {
 	refused := &net.OpError{Op: "dial", Err: errors.New("connection refused")}
 	reset := &net.OpError{Op: "read", Err: errors.New("connection reset")}
@@ -47,7 +47,7 @@ func TestClassify(t *testing.T) {
 		{io.EOF, ClassUnknown, Unreachable},
 		{reset, ClassUnknown, Unreachable},
 		{context.DeadlineExceeded, ClassUnknown, Unreachable},
-		{errNoAnswer, ClassUnknown, Unreachable},
+		{errTimeout, ClassUnknown, Unreachable},
 		{errors.New("never heard of"), ClassUnknown, Unreachable},
 
 		{sarama.ErrNotEnoughReplicas, ClassBroker, BrokerFailed},
@@ -68,7 +68,7 @@ func TestClassify(t *testing.T) {
 		{sarama.ErrProducerFenced, ClassBroker, BrokerFailed},
 		{refused, ClassBroker, Unreachable},
 		{unsentError{reset}, ClassBroker, Unreachable},
-		{errCut, ClassBroker, Unreachable},
+		{errDialerClosed, ClassBroker, Unreachable},
 		{sarama.ErrOutOfBrokers, ClassBroker, Unreachable},
 		{sarama.ErrNotConnected, ClassBroker, Unreachable},
 		{sarama.ErrBrokerNotFound, ClassBroker, Unreachable},
@@ -95,30 +95,29 @@ func TestClassify(t *testing.T) {
 	} {
 		wrapped := fmt.Errorf("around: %w", errors.Join(errors.New("beside"), row.err))
 		require.Equal(t, row.class, Classify(wrapped), "%v", row.err)
-		require.Equal(t, row.code, judge(wrapped).code, "%v", row.err)
+		require.Equal(t, row.code, classify(wrapped).code, "%v", row.err)
 	}
 }
 
-// Who repairs FAILED events finds them by these words.
-func TestThePageOfFailedEventsKnowsTheWords(t *testing.T) {
+// Users select FAILED events with the patterns of that page.
+func TestDocumentedPatternsMatchOversizeReason(t *testing.T) {
 	page, err := os.ReadFile("../../docs/operations/failed-events.md")
 	require.NoError(t, err)
 	patterns := regexp.MustCompile(`['"]%(.+?)%['"]`).FindAllStringSubmatch(string(page), -1)
 	require.NotEmpty(t, patterns)
 	for _, pattern := range patterns {
-		require.Contains(t, answers[sarama.ErrMessageSizeTooLarge].reason, pattern[1])
+		require.Contains(t, errorCodes[sarama.ErrMessageSizeTooLarge].reason, pattern[1])
 	}
 }
 
-// Every verdict can be carried out: a culprit has an outcome, the rest a code.
-func TestVerdictsAreWhole(t *testing.T) {
-	for answer, v := range answers {
+func TestClassificationsAreComplete(t *testing.T) {
+	for code, v := range errorCodes {
 		if v.class == ClassEvent {
-			require.Contains(t, []event.OutcomeKind{event.Refused, event.Rejected}, v.kind, "%v", answer)
-			require.NotEmpty(t, v.reason, "%v", answer)
+			require.Contains(t, []event.OutcomeKind{event.Refused, event.Rejected}, v.kind, "%v", code)
+			require.NotEmpty(t, v.reason, "%v", code)
 		} else {
-			require.NotEmpty(t, v.code, "%v", answer)
+			require.NotEmpty(t, v.code, "%v", code)
 		}
-		require.True(t, !v.renew || v.class == ClassBroker, "%v", answer)
+		require.True(t, !v.newProducerID || v.class == ClassBroker, "%v", code)
 	}
 }

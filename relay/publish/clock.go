@@ -22,8 +22,6 @@ const (
 	maxBackoff = time.Second
 )
 
-// backoff is the wait before the try that follows so many failed ones: it
-// doubles up to a second.
 func backoff(failed int) time.Duration {
 	return min(minBackoff<<min(max(failed-1, 0), 10), maxBackoff)
 }

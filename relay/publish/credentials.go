@@ -9,114 +9,105 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// Credentials are what the producers of a relay secure their connections and log
-// in with. They share one, so that a changed file is tried once and a token
-// serves all.
+// Credentials hold the TLS settings and login that all producers of a relay share.
 //
-// Credentials are files, which may come late and change. They are read at every
-// new session and by Refresh. Content is tried on a connection of its own before
-// any producer uses it, and what has worked stays in use until something else
-// has worked too: a file that vanishes, is emptied or is wrong takes nothing away.
+// The files are read for every new session and by Refresh. New content is tested on a separate connection and
+// replaces the current credentials only if it works, so a missing or wrong file causes no outage.
 type Credentials struct {
 	config Config
-	// turn is held by who tries new content.
-	turn    chan struct{}
-	helpers sync.WaitGroup
+	// lock serializes reloads. It is a channel so that a context can end the wait.
+	lock       chan struct{}
+	background sync.WaitGroup
 
 	mu struct {
 		sync.Mutex
-		// used is what sessions are opened with; nil until something has worked.
-		used *candidate
-		// failed is what did not work last.
+		// current is nil until a login has succeeded.
+		current *candidate
+		// failed is the candidate that failed most recently.
 		failed *candidate
 	}
 }
 
-// candidate is content of the files.
+// candidate is one version of the credential files.
 type candidate struct {
-	material material
-	login    *login
-	// failedAt is when it was last tried in vain.
-	failedAt time.Time
+	fileContents fileContents
+	login        *login
+	failedAt     time.Time
 }
 
-// NewCredentials checks the configuration. It reads no file and connects to
-// nothing. It is given to each producer by Config.Credentials, whose servers,
-// topic, TLS and Authentication must be the same.
+// NewCredentials validates c without reading files or connecting. Producers that share the result must have the
+// same servers, topic, TLS and authentication.
 func NewCredentials(c Config) (*Credentials, error) {
 	c, err := c.withDefaults()
 	if err != nil {
 		return nil, fmt.Errorf("configure the credentials: %w", err)
 	}
-	return &Credentials{config: c, turn: make(chan struct{}, 1)}, nil
+	return &Credentials{config: c, lock: make(chan struct{}, 1)}, nil
 }
 
-// Refresh reads the files and, if they have changed, tries what they say on a
-// connection of its own; when that works, each producer connects anew before its
-// next batch. It also renews a token in time. It is to be called every few
-// seconds. The error, a *Problem or what ended ctx, says what is wrong with the
-// files or the new credentials; those in use stay. nil says nothing about the
-// broker, only that there is nothing new to say about the credentials.
+// Refresh tests and adopts changed files and renews the OAuth token when due. Call it every few seconds. After a
+// change, each producer reconnects before its next batch.
+//
+// The error is a *Problem or the cause of ctx, and the current credentials stay in use. A nil error does not mean
+// that the broker is reachable.
 func (c *Credentials) Refresh(ctx context.Context) error {
 	if !c.config.needsCredentials() {
 		return nil
 	}
-	err := c.adopt(ctx, 0)
-	if used := c.inUse(); err == nil && used != nil && used.tokens != nil {
-		err = used.tokens.renew(ctx)
+	err := c.reload(ctx, 0)
+	if current := c.inUse(); err == nil && current != nil && current.tokens != nil {
+		err = current.tokens.renew(ctx)
 	}
 	return err
 }
 
-// Close waits for trials that are still ending. They are bounded.
-func (c *Credentials) Close() { waitAtMost(c.config.RequestTimeout, &c.helpers) }
+// Close waits, for at most RequestTimeout, for test connections to end.
+func (c *Credentials) Close() { waitAtMost(c.config.RequestTimeout, &c.background) }
 
 func (c Config) needsCredentials() bool { return c.TLS != nil || c.Authentication != nil }
 
-// retryAfter is how long content that has failed is not tried again by sessions
-// that have something better.
-const retryAfter = 5 * time.Second
+// retestInterval limits how often new sessions test failed files while working credentials exist.
+const retestInterval = 5 * time.Second
 
-// login is what a new session is to use.
+// login returns the login for a new session.
 func (c *Credentials) login(ctx context.Context) (*login, error) {
 	if !c.config.needsCredentials() {
 		return &login{}, nil
 	}
-	err := c.adopt(ctx, retryAfter)
-	used := c.inUse()
-	if used == nil {
+	err := c.reload(ctx, retestInterval)
+	current := c.inUse()
+	if current == nil {
 		return nil, err
 	}
-	return used, used.prepare(ctx)
+	return current, current.prepare(ctx)
 }
 
-// inUse is the login of a session that is up to date; nil before any has worked.
+// inUse returns nil until a login has succeeded.
 func (c *Credentials) inUse() *login {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.mu.used == nil {
+	if c.mu.current == nil {
 		return nil
 	}
-	return c.mu.used.login
+	return c.mu.current.login
 }
 
-// isStale tells whether a session should make room for one with a newer login.
 func (c *Credentials) isStale(l *login) bool { return c.config.needsCredentials() && c.inUse() != l }
 
-// adopt makes the files' content the one in use, if it works. Where other content
-// is in use, what failed less than pause ago is not tried again.
-func (c *Credentials) adopt(ctx context.Context, pause time.Duration) error {
+// reload adopts the files' content if it works. While working credentials exist, failed content is retested at
+// most once per interval.
+func (c *Credentials) reload(ctx context.Context, interval time.Duration) error {
 	select {
-	case c.turn <- struct{}{}:
-		defer func() { <-c.turn }()
+	case c.lock <- struct{}{}:
+		defer func() { <-c.lock }()
 	case <-ctx.Done():
-		return fmt.Errorf("try credentials: %w", context.Cause(ctx))
+		return fmt.Errorf("test credentials: %w", context.Cause(ctx))
 	}
 	found, err := c.config.readFiles()
 	if err != nil {
 		return err
 	}
-	next := c.candidate(found, pause)
+	next := c.candidate(found, interval)
 	if next == nil {
 		return nil
 	}
@@ -125,77 +116,74 @@ func (c *Credentials) adopt(ctx context.Context, pause time.Duration) error {
 			return err
 		}
 	}
-	err = c.try(ctx, next.login)
-	c.settle(next, err)
+	err = c.test(ctx, next.login)
+	c.recordTest(next, err)
 	if ctx.Err() != nil {
-		return fmt.Errorf("try credentials: %w", context.Cause(ctx))
+		return fmt.Errorf("test credentials: %w", context.Cause(ctx))
 	}
 	return err
 }
 
-// candidate is what is to be tried: nil for content that is in use, or has failed
-// a moment ago.
-func (c *Credentials) candidate(found material, pause time.Duration) *candidate {
+// candidate returns nil if the content is already in use or failed within interval.
+func (c *Credentials) candidate(found fileContents, interval time.Duration) *candidate {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if used := c.mu.used; used != nil && used.material == found {
+	if current := c.mu.current; current != nil && current.fileContents == found {
 		c.mu.failed = nil
 		return nil
 	}
-	if failed := c.mu.failed; failed != nil && failed.material == found {
-		if c.mu.used != nil && time.Since(failed.failedAt) < pause {
+	if failed := c.mu.failed; failed != nil && failed.fileContents == found {
+		if c.mu.current != nil && time.Since(failed.failedAt) < interval {
 			return nil
 		}
 		return failed
 	}
-	return &candidate{material: found}
+	return &candidate{fileContents: found}
 }
 
-func (c *Credentials) settle(tried *candidate, err error) {
+func (c *Credentials) recordTest(tried *candidate, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err == nil {
-		c.mu.used, c.mu.failed = tried, nil
+		c.mu.current, c.mu.failed = tried, nil
 		return
 	}
 	tried.failedAt = time.Now()
 	c.mu.failed = tried
 }
 
-// try asks a broker for the fleet's topic on a connection of its own. Whatever it
-// answers, it has let the relay in.
-func (c *Credentials) try(ctx context.Context, l *login) error {
+// test requests metadata on a separate connection. Any response proves that the login works.
+func (c *Credentials) test(ctx context.Context, l *login) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*(c.config.RequestTimeout+answerMargin))
 	defer cancel()
 	if err := l.prepare(ctx); err != nil {
 		return err
 	}
-	s, err := newSession(c.config, l, new(pauses), &c.helpers)
+	s, err := newSession(c.config, l, new(throttles), &c.background)
 	if err != nil {
-		return problemOf("try credentials", err)
+		return problemOf("test credentials", err)
 	}
 	defer s.close()
 	at, _ := ctx.Deadline()
-	s.gate.arm(event.NewDeadline(at))
-	_, err = await(ctx, s, func() (struct{}, error) { return struct{}{}, s.knock() })
+	s.dialer.setDeadline(event.NewDeadline(at))
+	_, err = await(ctx, s, func() (struct{}, error) { return struct{}{}, s.probeServers() })
 	if err == nil {
 		l.accepted()
 		return nil
 	}
-	problem := problemOf("try credentials", err)
+	problem := problemOf("test credentials", err)
 	if problem.Code == AuthenticationFailed {
 		l.refused()
 	}
 	return problem
 }
 
-// waitAtMost waits for the helpers. Only a broker's throttling, or a frozen token
-// endpoint, keeps one longer; it ends by itself and has no connection to do
-// anything with.
-func waitAtMost(d time.Duration, helpers *sync.WaitGroup) {
+// waitAtMost abandons goroutines that are stuck, for example on a token endpoint. They have no broker connection
+// left and end by themselves.
+func waitAtMost(d time.Duration, background *sync.WaitGroup) {
 	ended := make(chan struct{})
 	go func() {
-		helpers.Wait()
+		background.Wait()
 		close(ended)
 	}()
 	select {

@@ -11,45 +11,42 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// delivery is one Publish: the events of a batch on their way to one outcome
-// each. It goes in rounds; a round sends at most one chunk to each partition.
+// delivery is the state of one Publish call. It sends in rounds of at most one chunk per partition.
 type delivery struct {
-	config   Config
-	codec    sarama.CompressionCodec
-	events   []event.Event
-	outcomes []event.Outcome
-	records  []*sarama.Record
-	queues   []*queue
-	refusals refusedTopics
-	stuck    []stuck
-	// isolated: since events were last held back, some were refused.
-	isolated bool
+	config        Config
+	codec         sarama.CompressionCodec
+	events        []event.Event
+	outcomes      []event.Outcome
+	records       []*sarama.Record
+	queues        []*queue
+	refusals      refusedTopics
+	topicFailures []topicFailure
+	// newlyRefused is set if events were refused since the last removeBlocked.
+	newlyRefused bool
 	// recovered is when a partition last accepted a chunk after a failure.
 	recovered time.Time
-	// problem is the first that was met and not overcome.
+	// problem is the first failure that retries did not resolve.
 	problem *Problem
-	// unclean: some sequence number may or may not be used, or connections have
-	// died. The session must not be used again.
-	unclean bool
+	// discardSession is set if a sequence number may have been used, or a connection has failed.
+	discardSession bool
 }
 
-// queue is what is still to go to one partition, in order.
+// queue holds the remaining chunks of one partition, in order.
 type queue struct {
-	target target
-	// own: it is a row's own topic, not the fleet's.
-	own bool
-	// limit is the largest batch that the topic takes, in bytes.
+	target topicPartition
+	// isEventTopic is false for the fleet's topic.
+	isEventTopic bool
+	// limit is the topic's maximum batch size in bytes.
 	limit  int
 	chunks []*chunk
-	// failed counts the failures in a row of the first chunk; the first was at
-	// since, the last was err.
-	failed int
-	since  time.Time
-	err    error
+	// Consecutive failures of the first chunk: their count, the time of the first and the error of the last.
+	failures     int
+	firstFailure time.Time
+	err          error
 }
 
-func newDelivery(c Config, events []event.Event, known refusedTopics) *delivery {
-	d := &delivery{config: c, events: events, outcomes: make([]event.Outcome, len(events)), refusals: known}
+func newDelivery(c Config, events []event.Event, refusals refusedTopics) *delivery {
+	d := &delivery{config: c, events: events, outcomes: make([]event.Outcome, len(events)), refusals: refusals}
 	d.codec, _ = c.Compression.codec() // New has checked it.
 	for i := range events {
 		d.outcomes[i].Kind = event.Unsent
@@ -60,31 +57,30 @@ func newDelivery(c Config, events []event.Event, known refusedTopics) *delivery 
 	return d
 }
 
-func (d *delivery) wants(i int) bool { return d.outcomes[i].Kind == event.Unsent }
+func (d *delivery) isUnsent(i int) bool { return d.outcomes[i].Kind == event.Unsent }
 
-// isDone: no event is left that could be sent.
 func (d *delivery) isDone() bool {
 	for i := range d.outcomes {
-		if d.wants(i) {
+		if d.isUnsent(i) {
 			return false
 		}
 	}
 	return true
 }
 
-// meet notes a problem. The first stays: what follows is mostly its consequence.
-func (d *delivery) meet(doing string, err error) {
-	d.unclean = true
+// recordProblem keeps only the first problem, because later ones usually follow from it.
+func (d *delivery) recordProblem(operation string, err error) {
+	d.discardSession = true
 	if d.problem == nil {
-		d.problem = problemOf(doing, err)
+		d.problem = problemOf(operation, err)
 	}
 }
 
-// run sends until every event has an outcome, or no more can be done in time.
+// run sends until every queue is empty or the deadline passes.
 func (d *delivery) run(ctx context.Context, s *session) {
-	for d.dropEmpty(); len(d.queues) > 0 && ctx.Err() == nil && s.gate.isOpen(); d.dropEmpty() {
+	for d.dropEmpty(); len(d.queues) > 0 && ctx.Err() == nil && s.dialer.isOpen(); d.dropEmpty() {
 		if failed := d.round(ctx, s); len(failed) > 0 {
-			d.recover(ctx, s, failed)
+			d.prepareRetries(ctx, s, failed)
 		}
 	}
 	for _, q := range d.queues {
@@ -92,7 +88,7 @@ func (d *delivery) run(ctx context.Context, s *session) {
 			d.giveUp(failure{q, q.err})
 		}
 	}
-	d.conclude()
+	d.resolveTopicFailures()
 }
 
 func (d *delivery) dropEmpty() {
@@ -105,19 +101,18 @@ func (d *delivery) dropEmpty() {
 	d.queues = live
 }
 
-// round sends the first chunk of each queue and returns the queues that failed.
-// Events are held back only when every answer has been taken: until then the
-// first chunk of a queue is what its answer is about.
+// round sends the first chunk of each queue and returns the queues that failed. Results refer to those first
+// chunks, so blocked events are removed only after all results are applied.
 func (d *delivery) round(ctx context.Context, s *session) []failure {
 	requests, failed := d.requests(ctx, s)
-	for _, a := range s.exchange(ctx, requests) {
-		if err := d.take(s, a); err != nil {
-			failed = append(failed, failure{a.queue, err})
+	for _, result := range s.sendAll(ctx, requests) {
+		if err := d.applyResult(s, result); err != nil {
+			failed = append(failed, failure{result.queue, err})
 		}
 	}
-	if d.isolated {
-		d.isolated = false
-		d.holdBack()
+	if d.newlyRefused {
+		d.newlyRefused = false
+		d.removeBlocked()
 	}
 	return failed
 }
@@ -128,92 +123,90 @@ type failure struct {
 	err   error
 }
 
-// recover decides which of the failed queues are tried again, and prepares that.
-func (d *delivery) recover(ctx context.Context, s *session, failed []failure) {
-	renew, most := false, 0
-	var again []*queue
+// prepareRetries gives up the queues that cannot be retried, then backs off and refreshes metadata for the rest.
+func (d *delivery) prepareRetries(ctx context.Context, s *session, failed []failure) {
+	renew, maxFailures := false, 0
+	var retries []*queue
 	for _, f := range failed {
-		if !d.mayTryAgain(f) {
+		if !d.shouldRetry(f) {
 			d.giveUp(f)
 			continue
 		}
-		again = append(again, f.queue)
-		renew = renew || judge(f.err).renew
-		most = max(most, f.queue.failed)
+		retries = append(retries, f.queue)
+		renew = renew || classify(f.err).newProducerID
+		maxFailures = max(maxFailures, f.queue.failures)
 	}
-	if len(again) == 0 || sleep(ctx, backoff(most)) != nil {
+	if len(retries) == 0 || sleep(ctx, backoff(maxFailures)) != nil {
 		return
 	}
-	d.askAgain(ctx, s, again)
+	d.refreshTopics(ctx, s, retries)
 	if renew {
-		if err := s.identify(ctx); err != nil {
+		if err := s.initProducerID(ctx); err != nil {
 			d.abandon("renew the producer id", err)
 		}
 	}
 }
 
-// askAgain looks up the topics of queues that have failed. What is still wrong
-// the next round says, unless an own topic is gone: then the others need not wait.
-func (d *delivery) askAgain(ctx context.Context, s *session, queues []*queue) {
+// refreshTopics gives up at once on missing or forbidden event topics, so that they do not delay other topics.
+func (d *delivery) refreshTopics(ctx context.Context, s *session, queues []*queue) {
 	names := map[string]bool{}
 	for _, q := range queues {
 		names[q.target.topic] = true
 	}
 	failed := s.refresh(ctx, slices.Sorted(maps.Keys(names)))
 	for _, q := range queues {
-		if err := failed[q.target.topic]; q.own && err != nil && isAboutTopic(err) {
+		if err := failed[q.target.topic]; q.isEventTopic && err != nil && isTopicError(err) {
 			d.giveUp(failure{q, err})
 		}
 	}
 }
 
-func (d *delivery) mayTryAgain(f failure) bool {
+func (d *delivery) shouldRetry(f failure) bool {
 	q := f.queue
 	q.err = f.err
-	if q.failed++; q.failed == 1 {
-		q.since = time.Now()
+	if q.failures++; q.failures == 1 {
+		q.firstFailure = time.Now()
 	}
-	v := judge(f.err)
-	// A broker takes up hundreds of partitions one by one, for longer than RetryFor.
-	// Giving up meanwhile would leave outcomes unknown and cost those rows a whole lease.
-	stalled := min(time.Since(q.since), time.Since(d.recovered))
-	return (v.class != ClassConfig || v.again) && v.class != ClassEvent && stalled < d.config.RetryFor
+	v := classify(f.err)
+	// A broker brings hundreds of partitions online one by one, for longer than RetryFor. Giving up meanwhile would
+	// leave outcomes unknown and cost those rows a whole lease.
+	stalled := min(time.Since(q.firstFailure), time.Since(d.recovered))
+	return (v.class != ClassConfig || v.retry) && v.class != ClassEvent && stalled < d.config.RetryFor
 }
 
-// giveUp ends a queue. What was never handed over stays Unsent, or, in the row's
-// own topic, may be refused.
+// giveUp empties a queue. Its unsent events stay Unsent, unless the broker refused their event topic.
 func (d *delivery) giveUp(f failure) {
-	rest := d.end(f.queue)
-	if f.queue.own && isAnswer(f.err) && judge(f.err).class != ClassEvent {
-		d.refuse(f.queue.target, rest, f.err)
+	unsent := d.drain(f.queue)
+	if f.queue.isEventTopic && isBrokerError(f.err) && classify(f.err).class != ClassEvent {
+		d.refuse(f.queue.target, unsent, f.err)
 	} else {
-		d.meet("send", f.err)
+		d.recordProblem("send", f.err)
 	}
 }
 
-// abandon ends all queues for a reason that is none of theirs.
-func (d *delivery) abandon(doing string, err error) {
-	d.meet(doing, err)
+// abandon empties all queues after a failure of the whole session.
+func (d *delivery) abandon(operation string, err error) {
+	d.recordProblem(operation, err)
 	for _, q := range d.queues {
-		d.end(q)
+		d.drain(q)
 	}
 }
 
-// end empties a queue and returns the events that were never handed over.
-func (d *delivery) end(q *queue) (rest []int) {
+// drain empties a queue and returns the events that were certainly not appended.
+func (d *delivery) drain(q *queue) (unsent []int) {
 	for i, c := range q.chunks {
-		if i == 0 && c.maybe {
-			d.settle(c.events, event.Outcome{Kind: event.Unknown})
-			d.unclean = true
+		if i == 0 && c.mayBeAppended {
+			d.setOutcome(c.events, event.Outcome{Kind: event.Unknown})
+			d.discardSession = true
 		} else {
-			rest = append(rest, c.events...)
+			unsent = append(unsent, c.events...)
 		}
 	}
 	q.chunks, q.err = nil, nil
-	return rest
+	return unsent
 }
 
-func (d *delivery) settle(events []int, o event.Outcome) {
+func (d *delivery) setOutcome(events []int, o event.Outcome) {
 	for _, i := range events {
 		d.outcomes[i] = o
 	}

@@ -1,95 +1,51 @@
-// Package publish sends claimed batches to Kafka and says what became of each
-// event. It holds every call to sarama.
+// Package publish sends claimed batches to Kafka and returns an outcome for each event. It contains all calls to
+// sarama.
 //
-// # The life of one Publish
+// # One Publish call
 //
-// A Producer belongs to one slot and keeps a session: a gate, which is the
-// session's only dialer; a sarama client behind it; a producer id, and for every
-// partition the sequence number that comes next. Publish arms the gate with the
-// deadline, looks up the topics that it does not know (they are never created),
-// gives each event its partition, and cuts what goes to a partition into record
-// batches below the topic's limit: one per partition, unless the payloads are
-// large. Then it goes in rounds. A round sends the first batch of each
-// partition, in one request per leader, waits for all answers and reads them:
+// Each worker has a Producer (producer.go) with a session: connections, a producer id and the next sequence number
+// of each partition (session.go). Publish looks up the topics, assigns the partitions and splits each partition's
+// events into chunks below the topic's size limit (plan.go). It then sends in rounds (delivery.go). A round sends
+// one chunk per partition, in one request per leader (request.go), and applies the results (result.go):
 //
-//   - appended: the events are Published, and the partition's next batch may go;
-//   - refused because of a record: the broker names it, or halves of the batch
-//     are tried down to a single record; the culprit is Rejected or Refused, the
-//     others go on;
-//   - anything else: the partition waits a moment, asks for the leader anew and
-//     sends the same batch again, until RetryFor or the deadline is used up.
+//   - Appended: the events are Published.
+//   - Refused because of a record: the broker names the record, or the chunk is bisected to find it. That event is
+//     Rejected or Refused, and the others are sent again.
+//   - Any other error: the chunk is retried with fresh metadata until RetryFor or the deadline ends.
 //
-// A batch's partitions are chosen once, also when its sends are repeated after the
-// topic has grown: only later batches count the new partitions.
+// Retries keep their partitions, even if the topic has grown.
 //
-// # What is known when
+// # Unknown outcomes
 //
-// A broker acts on complete requests only. So until the last byte of a request
-// is given to the kernel its events are Unsent, and an error of the write leaves
-// them so. From then on an event is Unknown until an answer is believed. Some
-// answers say that nothing was appended, others can come from a broker that had
-// appended before it failed (that it is not the leader any more, for one); the
-// table in classify.go tells them apart. A batch of which any try may have been
-// appended keeps its producer id and its sequence numbers in every further try,
-// by which a broker recognises what it already has and acknowledges it without
-// appending twice; so most unknown outcomes become known within milliseconds.
-// Sequence numbers that may have been used are never given to other records, or
-// the broker would take those for duplicates and drop them: when an outcome
-// stays Unknown the session ends, and the next has a new producer id and new
-// connections. Events of an Unknown outcome may then appear a second time when
-// their rows are claimed again, with the same event id.
+// Brokers ignore incomplete requests, so events are Unsent until the last byte is written. From then on they are
+// Unknown until a response shows whether they were appended (classify.go). A chunk that may have been appended is
+// retried with the same producer id and sequence number, which the broker deduplicates.
 //
-// At the deadline the gate is cut: connections are reset, so that not even what
-// the kernel still holds goes out, and Publish returns. Calls into sarama that
-// are still under way then have no connection left and end by themselves. The
-// gate also asks the clock at every write, for a process that was stopped, or
-// whose machine was suspended, wakes up past its deadline before its timers do.
+// Those sequence numbers must never be used for other records, which the broker would drop as duplicates. So if an
+// outcome stays Unknown, the session is discarded. The events may be published again, with the same event id.
 //
-// # Whose fault it is
+// At the deadline all connections are reset and Publish returns (dialer.go).
 //
-// Outcomes tell about events, the error tells about the broker or the fleet's
-// topic, as a Problem with a code. An event whose own topic is missing, forbidden
-// or unable to take records is Refused, and says nothing about the fleet. Nothing
-// that is the broker's fault is ever an outcome Refused or Rejected.
+// # Event failures and broker failures
 //
-// A topic that is missing or forbidden is asked for once in five seconds, however
-// many events name it. Other refusals of an own topic charge its events only when
-// the cluster took records for another topic in the same Publish; else the cluster
-// is to blame. Topics are never created: no request of ours allows it.
+// Outcomes describe events. The error, a Problem, describes the broker or the fleet's topic. A broker failure never
+// makes an event Refused or Rejected. An event topic is a topic that a row names instead of the fleet's. If it is
+// missing or forbidden, only its events are Refused (event_topics.go). Topics are never created.
 //
-// # What it takes
+// # Memory
 //
-// A round is bounded to 4 MiB for all leaders together, or one larger record, because
-// encoding holds up to four times what is sent. So three slots with payloads of 32 MiB
-// in flight, the default budget, use less than 80 MiB, and 96 MiB with zstd, whose
-// tables stay; see TestRealKafka/memory.
+// A round sends at most 4 MiB, or one larger record. With the default budget of 32 MiB of payloads in flight, three
+// workers use less than 80 MiB, or 96 MiB with zstd. See TestRealKafka/memory.
 //
-// # Who may connect
+// # Credentials
 //
-// Credentials are files, shared by all producers of a relay and read at every new
-// session and by Credentials.Refresh. Content that is new is tried on a connection
-// of its own, through a gate of its own; only what a broker has let in is used,
-// and it stays in use until something else has been let in. So a file that
-// vanishes, a certificate whose key has not arrived yet or a password that the
-// broker does not know yet takes nothing away. A session keeps the login that it
-// began with; when another is in use it ends before its next batch. Brokers that
-// limit the life of a login (KIP-368) are logged in to again by sarama, before the
-// request that would come too late, with the session's login or, for OAUTHBEARER,
-// the newest token. A token is asked for once for all sessions, renewed after four
-// fifths of its life or when a broker refuses it, and never asked for in a loop.
-//
-// The gate makes TLS, not sarama: there the handshake is bounded, and it is known
-// that a connection ended in it, which is all that a port without TLS tells. What
-// a broker or a token endpoint says about a login never becomes part of an error,
-// because it may quote what it was sent.
+// Changed credential files are tested before they are used (credentials.go). If a broker limits the lifetime of a
+// login (KIP-368), sarama reauthenticates with the session's login or the newest token (oauth.go). Errors never
+// quote a login response, because it may echo the secret.
 //
 // # Why not sarama's AsyncProducer
 //
-// It knows no deadline. On a frozen link it held a batch for more than nine
-// minutes and delivered it after it had been given up; messages that its caller
-// had abandoned after half a second arrived two seconds later. It reorders a key
-// when one of its sets uses up its retries, fails all messages of a batch for
-// one that is too large, and does not tell which one the broker named. Client
-// and Broker of the same library do all that is hard (connections, logins,
-// versions, metadata) and leave the decisions to the caller.
+// It has no deadline: on a stalled connection it held a batch for over nine minutes and then delivered it. It
+// reorders a key when retries run out, fails a whole batch for one oversize record, and hides which record the
+// broker named. sarama's Client and Broker handle connections, logins, versions and metadata without these faults.
 package publish

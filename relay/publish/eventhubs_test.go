@@ -43,9 +43,9 @@ func newEventHubs(t *testing.T, options ...kfake.Opt) *kfake.Cluster {
 	cluster := newCluster(t, append(options, kfake.MaxVersions(versions))...)
 	cluster.ControlKey(kmsg.Produce.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		cluster.KeepControl()
-		size, timeout := len(new(kmsg.RequestFormatter).AppendRequest(nil, r, 0)), r.(*kmsg.ProduceRequest).TimeoutMillis
-		if size >= 1_046_528 || timeout <= 20_000 || slices.Max(codecs(r)) > codecGzip {
-			t.Errorf("request of %d bytes with timeout %d ms and codecs %v", size, timeout, codecs(r))
+		size, millis := len(new(kmsg.RequestFormatter).AppendRequest(nil, r, 0)), r.(*kmsg.ProduceRequest).TimeoutMillis
+		if size >= 1_046_528 || millis <= 20_000 || slices.Max(codecs(r)) > codecGzip {
+			t.Errorf("request of %d bytes with timeout %d ms and codecs %v", size, millis, codecs(r))
 			return nil, net.ErrClosed, true
 		}
 		return nil, nil, false
@@ -67,9 +67,9 @@ func TestEventHubsLimitsAreKept(t *testing.T) {
 	} {
 		t.Run(host, func(t *testing.T) {
 			cluster := newEventHubs(t)
-			p := newProducer(t, []string{host + ":9093"}, byDefault, func(c *publish.Config) { c.Compression = compression })
-			require.NoError(t, p.Redirect(t.Context(), cluster.ListenAddrs(), event.NewDeadline(time.Now().Add(soon))))
-			outcomes, err := publishSoon(t, p, batch)
+			p := newProducer(t, []string{host + ":9093"}, defaultTimeouts, func(c *publish.Config) { c.Compression = compression })
+			require.NoError(t, p.Redirect(t.Context(), cluster.ListenAddrs(), event.NewDeadline(time.Now().Add(timeout))))
+			outcomes, err := publishBatch(t, p, batch)
 			require.NoError(t, err)
 			require.Equal(t, event.Rejected, outcomes[0].Kind)
 			require.Contains(t, outcomes[0].Reason, "request limit")
@@ -81,7 +81,7 @@ func TestEventHubsLimitsAreKept(t *testing.T) {
 
 func TestEventHubsIsRecognisedByItsUsername(t *testing.T) {
 	cluster := newEventHubs(t, kfake.EnableSASL(), kfake.Superuser("PLAIN", "$ConnectionString", secretWord))
-	requirePublished(t, newProducer(t, cluster.ListenAddrs(), byDefault, func(c *publish.Config) {
+	requirePublished(t, newProducer(t, cluster.ListenAddrs(), defaultTimeouts, func(c *publish.Config) {
 		c.Authentication = &publish.Authentication{Mechanism: publish.Plain, Username: "$ConnectionString", PasswordFile: secret(t, secretWord)}
 	}), numbered(500))
 }

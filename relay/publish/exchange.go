@@ -13,10 +13,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// roundBytes bounds what a slot sends at a time, to all leaders together, so that
-// what encoding takes stays small beside the payloads: sending holds up to four
-// times as much (records, compressed records, the request). What does not fit goes
-// in the next round; a single larger record goes alone.
+// roundBytes limits one round across all leaders, because encoding needs up to four times the bytes sent. A single
+// larger record is sent alone.
 const roundBytes = 4 << 20
 
 // request is one produce request, to the leader of all its queues.
@@ -28,9 +26,8 @@ type request struct {
 	size int
 }
 
-// answer is what came back for the first chunk of a queue; err is nil when it
-// was appended.
-type answer struct {
+// chunkResult is the result for the first chunk of a queue. err is nil if the chunk was appended.
+type chunkResult struct {
 	queue *queue
 	block *sarama.ProduceResponseBlock
 	err   error
@@ -38,13 +35,13 @@ type answer struct {
 
 // requests groups the first chunks by leader, as many as fit into a round.
 func (d *delivery) requests(ctx context.Context, s *session) ([]*request, []failure) {
-	targets := make([]target, len(d.queues))
+	targets := make([]topicPartition, len(d.queues))
 	for i, q := range d.queues {
 		targets[i] = q.target
 	}
 	leaders, errs, err := s.leaders(ctx, targets)
-	if err == nil && d.needsNewIdentity(s) {
-		err = s.identify(ctx)
+	if err == nil && d.sequenceWouldOverflow(s) {
+		err = s.initProducerID(ctx)
 	}
 	if err != nil {
 		d.abandon("find the leaders", err)
@@ -76,10 +73,9 @@ func (d *delivery) requests(ctx context.Context, s *session) ([]*request, []fail
 	return requests, failed
 }
 
-// needsNewIdentity: the sequence numbers of a partition are about to run out.
-func (d *delivery) needsNewIdentity(s *session) bool {
+func (d *delivery) sequenceWouldOverflow(s *session) bool {
 	for _, q := range d.queues {
-		if int64(s.next[q.target])+int64(len(q.chunks[0].events)) > math.MaxInt32 {
+		if int64(s.nextSequence[q.target])+int64(len(q.chunks[0].events)) > math.MaxInt32 {
 			return true
 		}
 	}
@@ -93,59 +89,56 @@ func (d *delivery) newRequest(leader *sarama.Broker) *request {
 	}}
 }
 
-// add puts the first chunk of a queue into the request, numbered to follow what
-// the partition has of this producer id.
+// add appends the queue's first chunk with the partition's next sequence number.
 func (r *request) add(s *session, q *queue) {
 	c := q.chunks[0]
-	if !c.maybe {
-		c.by = s.id
-		c.batch.ProducerID, c.batch.ProducerEpoch = s.id.id, s.id.epoch
-		c.batch.FirstSequence = s.next[q.target]
+	if !c.mayBeAppended {
+		c.producer = s.producer
+		c.batch.ProducerID, c.batch.ProducerEpoch = s.producer.id, s.producer.epoch
+		c.batch.FirstSequence = s.nextSequence[q.target]
 	}
 	r.queues = append(r.queues, q)
 	r.size += c.size + partitionOverhead
 	r.produce.AddBatch(q.target.topic, q.target.partition, c.batch)
 }
 
-// exchange sends the requests side by side and returns an answer for each chunk.
-func (s *session) exchange(ctx context.Context, requests []*request) []answer {
-	s.gate.bePatient(s.config.ReplicationTimeout + answerMargin)
-	defer s.gate.bePatient(0)
+// sendAll sends the requests concurrently and returns one result per chunk.
+func (s *session) sendAll(ctx context.Context, requests []*request) []chunkResult {
+	s.dialer.setReadTimeout(s.config.ReplicationTimeout + answerMargin)
+	defer s.dialer.setReadTimeout(0)
 	replies := make([]chan reply, len(requests))
 	for i, r := range requests {
 		replies[i] = make(chan reply, 1)
-		after := s.gate.pauses.end(r.leader.Addr())
-		s.helpers.Go(func() { replies[i] <- s.send(ctx, r, after) })
+		throttledUntil := s.dialer.throttles.end(r.leader.Addr())
+		s.background.Go(func() { replies[i] <- s.send(ctx, r, throttledUntil) })
 	}
-	var answers []answer
+	var results []chunkResult
 	for i, r := range requests {
 		got := <-replies[i]
-		answers = append(answers, r.answers(got, s.login)...)
+		results = append(results, r.results(got, s.login)...)
 		if got.err != nil && ctx.Err() == nil {
-			// The connection may be out of step; the next use opens another.
+			// A late response could be matched to the next request, so reconnect.
 			_, _ = await(ctx, s, func() (struct{}, error) { return struct{}{}, r.leader.Close() })
 		}
 	}
-	return answers
+	return results
 }
 
-// reply is the end of a request: a response, or why there is none.
 type reply struct {
 	response *sarama.ProduceResponse
 	err      error
 }
 
-// send hands one request over and waits for its response, until ctx ends. An
-// error that is not an unsentError leaves open whether the broker has acted.
-func (s *session) send(ctx context.Context, r *request, after time.Time) reply {
-	// Sent in its pause, the request would not be read, and its outcome be unknown.
-	if wait := time.Until(after); wait > 0 && sleep(ctx, wait) != nil {
+// send writes one request and waits for its response. Any error but an unsentError is an unknown outcome.
+func (s *session) send(ctx context.Context, r *request, throttledUntil time.Time) reply {
+	// A throttling broker would not read the request, which would leave its outcome unknown.
+	if wait := time.Until(throttledUntil); wait > 0 && sleep(ctx, wait) != nil {
 		return reply{err: unsentError{errors.New("throttled by the broker")}}
 	}
 	done := make(chan reply, 1)
 	address := r.leader.Addr()
 	var begun atomic.Bool
-	s.helpers.Go(func() {
+	s.background.Go(func() {
 		if err := connected(r.leader); err != nil {
 			done <- reply{err: err}
 			return
@@ -153,42 +146,41 @@ func (s *session) send(ctx context.Context, r *request, after time.Time) reply {
 		begun.Store(true)
 		err := r.leader.AsyncProduce(r.produce, func(response *sarama.ProduceResponse, err error) {
 			if err != nil {
-				s.gate.pauses.forget(address)
+				s.dialer.throttles.forget(address)
 			}
 			done <- reply{response, err}
 		})
 		if err != nil {
-			// The request did not get out, or not all of it.
 			done <- reply{err: unsentError{err}}
 		}
 	})
 	select {
 	case got := <-done:
-		if !s.gate.isOpen() {
-			s.gate.cut()
-			return reply{err: errNoAnswer} // Too late to count.
+		if !s.dialer.isOpen() {
+			s.dialer.close()
+			return reply{err: errTimeout} // Responses after the deadline are ignored.
 		}
 		return got
 	case <-ctx.Done():
-		s.gate.cut() // Before begun is read: what has not begun cannot begin any more.
+		s.dialer.close() // Close first, so that the write cannot start after begun is read.
 		if !begun.Load() {
-			return reply{err: unsentError{errNoAnswer}}
+			return reply{err: unsentError{errTimeout}}
 		}
-		return reply{err: errNoAnswer}
+		return reply{err: errTimeout}
 	}
 }
 
-func (r *request) answers(got reply, l *login) []answer {
-	answers := make([]answer, len(r.queues))
+func (r *request) results(got reply, l *login) []chunkResult {
+	results := make([]chunkResult, len(r.queues))
 	for i, q := range r.queues {
-		a := answer{queue: q, err: got.err}
+		result := chunkResult{queue: q, err: got.err}
 		if got.err == nil {
-			a.block = got.response.GetBlock(q.target.topic, q.target.partition)
-			a.err = blockError(a.block, l)
+			result.block = got.response.GetBlock(q.target.topic, q.target.partition)
+			result.err = blockError(result.block, l)
 		}
-		answers[i] = a
+		results[i] = result
 	}
-	return answers
+	return results
 }
 
 func blockError(b *sarama.ProduceResponseBlock, l *login) error {
@@ -196,69 +188,66 @@ func blockError(b *sarama.ProduceResponseBlock, l *login) error {
 	case b == nil:
 		return sarama.ErrIncompleteResponse
 	case errors.Is(b.Err, sarama.ErrNoError), errors.Is(b.Err, sarama.ErrDuplicateSequenceNumber):
-		// No sequence number is ever used for two batches, so a duplicate is this
-		// very batch, appended by a try whose answer was lost.
+		// Sequence numbers are never reused, so a duplicate is this batch, appended by an earlier attempt.
 		return nil
 	default:
 		return newBatchError(b, l)
 	}
 }
 
-// take applies an answer, and returns an error when the first chunk of the queue
-// is still without an outcome.
-func (d *delivery) take(s *session, a answer) error {
-	q, c := a.queue, a.queue.chunks[0]
-	if a.err == nil {
-		d.settle(c.events, event.Outcome{Kind: event.Published})
-		if c.by == s.id {
-			s.next[q.target] = c.batch.FirstSequence + int32(len(c.events)) //nolint:gosec // needsNewIdentity keeps it below.
+// applyResult returns an error if the chunk failed and has to be retried or given up.
+func (d *delivery) applyResult(s *session, result chunkResult) error {
+	q, c := result.queue, result.queue.chunks[0]
+	if result.err == nil {
+		d.setOutcome(c.events, event.Outcome{Kind: event.Published})
+		if c.producer == s.producer {
+			s.nextSequence[q.target] = c.batch.FirstSequence + int32(len(c.events)) //nolint:gosec // sequenceWouldOverflow prevents an overflow.
 		}
-		if q.failed > 0 {
+		if q.failures > 0 {
 			d.recovered = time.Now()
 		}
 		q.advance()
 		return nil
 	}
-	switch v := judge(a.err); {
+	switch v := classify(result.err); {
 	case v.class == ClassUnknown:
-		if !c.maybe {
-			c.maybe = true
-			d.settle(c.events, event.Outcome{Kind: event.Unknown})
+		if !c.mayBeAppended {
+			c.mayBeAppended = true
+			d.setOutcome(c.events, event.Outcome{Kind: event.Unknown})
 		}
-	case c.maybe: // An earlier try may have been appended, so the batch must stay as it is.
-	case errors.Is(a.err, sarama.ErrUnsupportedForMessageFormat) && c.batch.Codec != sarama.CompressionNone:
+	case c.mayBeAppended: // The batch must not change, or the broker could not deduplicate it.
+	case errors.Is(result.err, sarama.ErrUnsupportedForMessageFormat) && c.batch.Codec != sarama.CompressionNone:
 		s.uncompressed, d.codec = true, sarama.CompressionNone
 		q.chunks[0] = d.rechunk(c.events)
 		return nil
-	case errors.Is(a.err, sarama.ErrPolicyViolation) && len(namedRecords(a.block, len(c.events))) > 0:
-		d.isolate(q, a, event.Outcome{Kind: event.Refused, Reason: "the record violates a policy of the broker"})
+	case errors.Is(result.err, sarama.ErrPolicyViolation) && len(namedRecords(result.block, len(c.events))) > 0:
+		d.isolate(q, result, event.Outcome{Kind: event.Refused, Reason: "the record violates a policy of the broker"})
 		return nil
 	case v.class == ClassEvent:
-		d.isolate(q, a, event.Outcome{Kind: v.kind, Reason: v.reason})
+		d.isolate(q, result, event.Outcome{Kind: v.kind, Reason: v.reason})
 		return nil
 	}
-	return a.err
+	return result.err
 }
 
 func (q *queue) advance() {
-	q.chunks[0] = nil // It holds what it was encoded to.
+	q.chunks[0] = nil // Frees the encoded batch.
 	q.chunks = q.chunks[1:]
-	q.failed, q.err = 0, nil
+	q.failures, q.err = 0, nil
 }
 
-// isolate finds the records that a chunk was refused for: the broker names them,
-// or the chunk is a single one, or its parts are tried. Nothing of the chunk
-// was appended, so that its sequence numbers are free again.
-func (d *delivery) isolate(q *queue, a answer, culprit event.Outcome) {
+// isolate gives the records that the broker names the outcome refusal. If it names none, the chunk is split and
+// sent again. Nothing was appended, so the sequence numbers can be reused.
+func (d *delivery) isolate(q *queue, result chunkResult, refusal event.Outcome) {
 	c := q.chunks[0]
 	q.advance()
-	if q.mayFitAsItIs(c) && errors.Is(a.err, sarama.ErrMessageSizeTooLarge) {
+	if q.mayFitUncompressed(c) && errors.Is(result.err, sarama.ErrMessageSizeTooLarge) {
 		plain := d.rechunk(c.events)
 		plain.batch.Codec = sarama.CompressionNone
 		q.chunks = append([]*chunk{plain}, q.chunks...)
 		return
 	}
-	named := namedRecords(a.block, len(c.events))
+	named := namedRecords(result.block, len(c.events))
 	if len(c.events) == 1 {
 		named = map[int]bool{0: true}
 	}
@@ -273,7 +262,7 @@ func (d *delivery) isolate(q *queue, a answer, culprit event.Outcome) {
 	var others []int
 	for i, at := range c.events {
 		if named[i] {
-			d.outcomes[at] = event.Outcome{Kind: culprit.Kind, Reason: culprit.Reason + recordDetail(a.err, i, d.records[at])}
+			d.outcomes[at] = event.Outcome{Kind: refusal.Kind, Reason: refusal.Reason + recordDetail(result.err, i, d.records[at])}
 		} else {
 			others = append(others, at)
 		}
@@ -281,17 +270,15 @@ func (d *delivery) isolate(q *queue, a answer, culprit event.Outcome) {
 	if len(others) > 0 {
 		q.chunks = append([]*chunk{d.rechunk(others)}, q.chunks...)
 	}
-	d.isolated = true
+	d.newlyRefused = true
 }
 
-// mayFitAsItIs: it is compression that makes a lone record, which cannot be
-// compressed, a little larger than its topic allows.
-func (q *queue) mayFitAsItIs(c *chunk) bool {
+// mayFitUncompressed detects a single incompressible record that exceeds the limit only by compression overhead.
+func (q *queue) mayFitUncompressed(c *chunk) bool {
 	return len(c.events) == 1 && c.batch.Codec != sarama.CompressionNone && c.size <= q.limit+batchOverhead+recordOverhead
 }
 
-// split makes halves of a chunk, or sets a record apart that is larger than all
-// others together: most likely it is what was refused.
+// split halves a chunk. A record larger than all others together is the likely cause and is separated instead.
 func (d *delivery) split(c *chunk) [][]int {
 	for i, at := range c.events {
 		if 2*recordSize(d.records[at]) > c.size {
@@ -302,8 +289,7 @@ func (d *delivery) split(c *chunk) [][]int {
 	return [][]int{c.events[:middle], c.events[middle:]}
 }
 
-// namedRecords are the places in the batch that the broker names (KIP-467); it
-// may name none, and nonsense is ignored.
+// namedRecords returns the valid batch indexes that the broker reports errors for (KIP-467).
 func namedRecords(b *sarama.ProduceResponseBlock, count int) map[int]bool {
 	if b == nil {
 		return nil

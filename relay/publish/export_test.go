@@ -6,11 +6,10 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// Redirect opens a session that is set up for the configured servers but connects
-// to others. The configured names are never resolved: an unarmed gate dials nothing,
-// and they are replaced before it is armed.
+// Redirect opens a session that is configured for Config.Servers but connects to servers. The configured names are
+// never resolved: they are replaced before the dialer gets a deadline, and it does not dial without one.
 func (p *Producer) Redirect(ctx context.Context, servers []string, deadline *event.Deadline) error {
-	s, err := newSession(p.config, &login{}, &p.pauses, &p.helpers)
+	s, err := newSession(p.config, &login{}, &p.throttles, &p.background)
 	if err != nil {
 		return err
 	}
@@ -18,9 +17,9 @@ func (p *Producer) Redirect(ctx context.Context, servers []string, deadline *eve
 	if err := s.client.RefreshBrokers(servers); err != nil {
 		return err
 	}
-	s.gate.arm(deadline)
-	if err := s.begin(ctx); err != nil {
+	s.dialer.setDeadline(deadline)
+	if err := s.bootstrap(ctx); err != nil {
 		return err
 	}
-	return s.identify(ctx)
+	return s.initProducerID(ctx)
 }

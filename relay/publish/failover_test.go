@@ -20,8 +20,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/publish"
 )
 
-// What only several brokers can show. The parts share three brokers; each has a
-// topic of its own, and the last leaves only one broker.
+// The subtests share three brokers and use separate topics.
 func TestFailover(t *testing.T) {
 	cluster := kafka.StartForTest(t, kafka.Options{Count: 3})
 	a, err := sarama.NewClusterAdmin(cluster.Addresses(), cluster.Admin().Config())
@@ -33,7 +32,7 @@ func TestFailover(t *testing.T) {
 	}{
 		{"leaders move", leadersMove},
 		{"partitions are added", partitionsAdded},
-		{"topic made anew", topicMadeAnew},
+		{"topic recreated", topicRecreated},
 		{"quota", quota},
 		{"restarts while idle", restartsWhileIdle},
 		{"leader killed", leaderKilled},
@@ -43,8 +42,7 @@ func TestFailover(t *testing.T) {
 	}
 }
 
-// load publishes batches with several producers until it is stopped, and notes
-// what became of each event.
+// load publishes with several producers until it is stopped, and records each outcome.
 type load struct {
 	topic string
 	stop  chan struct{}
@@ -56,13 +54,13 @@ type load struct {
 	batches  int
 }
 
-const loadSlots = 3
+const loadWorkers = 3
 
 func startLoad(t *testing.T, c *kafka.Cluster, topic string, change ...func(*publish.Config)) *load {
 	t.Helper()
 	l := &load{topic: topic, stop: make(chan struct{}), outcomes: map[string]event.OutcomeKind{}}
-	for slot := range loadSlots {
-		p := newProducer(t, c.Addresses(), append([]func(*publish.Config){to(topic), byDefault}, change...)...)
+	for worker := range loadWorkers {
+		p := newProducer(t, c.Addresses(), append([]func(*publish.Config){to(topic), defaultTimeouts}, change...)...)
 		require.NoError(t, p.Probe(t.Context()))
 		l.done.Go(func() {
 			for n := 0; ; n++ {
@@ -70,7 +68,7 @@ func startLoad(t *testing.T, c *kafka.Cluster, topic string, change ...func(*pub
 				case <-l.stop:
 					return
 				default:
-					l.send(p, fmt.Sprintf("%d-%d", slot, n))
+					l.send(p, fmt.Sprintf("%d-%d", worker, n))
 				}
 			}
 		})
@@ -85,7 +83,7 @@ func (l *load) send(p *publish.Producer, name string) {
 		id := fmt.Sprintf("%s-%d", name, i)
 		batch.Events = append(batch.Events, event.Event{ID: id, Key: []byte(id), Payload: filler(300)})
 	}
-	outcomes, err := p.Publish(context.Background(), batch, event.NewDeadline(time.Now().Add(soon)))
+	outcomes, err := p.Publish(context.Background(), batch, event.NewDeadline(time.Now().Add(timeout)))
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.batches++
@@ -97,7 +95,7 @@ func (l *load) send(p *publish.Producer, name string) {
 	}
 }
 
-// during lets the load go on for some batches, before and after what is done.
+// during publishes some batches before and after do.
 func (l *load) during(t *testing.T, do func()) {
 	t.Helper()
 	l.more(t)
@@ -108,7 +106,7 @@ func (l *load) during(t *testing.T, do func()) {
 func (l *load) more(t *testing.T) {
 	t.Helper()
 	before := l.count()
-	require.Eventually(t, func() bool { return l.count() >= before+20 }, 2*soon, 10*time.Millisecond)
+	require.Eventually(t, func() bool { return l.count() >= before+20 }, 2*timeout, 10*time.Millisecond)
 }
 
 func (l *load) count() int {
@@ -126,9 +124,9 @@ func (l *load) end() {
 	l.done.Wait()
 }
 
-// requireTruth ends the load and compares the topic: what is called published is
-// there once, and beside it nothing but what is called unknown.
-func (l *load) requireTruth(t *testing.T, c *kafka.Cluster) {
+// requireOutcomesMatchTopic stops the load. Published events must be in the topic once, Unknown ones at most once,
+// and others not at all.
+func (l *load) requireOutcomesMatchTopic(t *testing.T, c *kafka.Cluster) {
 	t.Helper()
 	l.end()
 	seen := map[string]int{}
@@ -153,10 +151,8 @@ func replicated(t *testing.T, c *kafka.Cluster, name string, partitions int32) {
 	createTopic(t, c, admin.Topic{Name: name, Partitions: partitions, Replicas: 3, Config: map[string]string{"min.insync.replicas": "2"}})
 }
 
-func patient(c *publish.Config) { c.RetryFor = soon }
+func longRetries(c *publish.Config) { c.RetryFor = timeout }
 
-// Partitions get other preferred leaders, and these are elected, several times:
-// nobody notices.
 func leadersMove(t *testing.T, c *kafka.Cluster, a sarama.ClusterAdmin) {
 	t.Helper()
 	replicated(t, c, "moves", 6)
@@ -179,13 +175,13 @@ func leadersMove(t *testing.T, c *kafka.Cluster, a sarama.ClusterAdmin) {
 					}
 				}
 				return true
-			}, soon, 100*time.Millisecond)
+			}, timeout, 100*time.Millisecond)
 			if round > 0 {
 				require.NotEqual(t, before, leadersOf(t, c, "moves"))
 			}
 		})
 	}
-	l.requireTruth(t, c)
+	l.requireOutcomesMatchTopic(t, c)
 	require.Empty(t, l.problems)
 }
 
@@ -200,7 +196,6 @@ func leadersOf(t *testing.T, c *kafka.Cluster, topic string) []int32 {
 	return leaders
 }
 
-// Partitions are added: nobody notices, and who looks again uses them.
 func partitionsAdded(t *testing.T, c *kafka.Cluster, a sarama.ClusterAdmin) {
 	t.Helper()
 	replicated(t, c, "grows", 3)
@@ -218,17 +213,15 @@ func partitionsAdded(t *testing.T, c *kafka.Cluster, a sarama.ClusterAdmin) {
 			used[r.Partition] = true
 		}
 		return len(used) == 9
-	}, soon, 100*time.Millisecond)
+	}, timeout, 100*time.Millisecond)
 }
 
-// The topic is deleted under load and made anew: meanwhile it is missing, and no
-// event is charged; then everything goes on by itself.
-func topicMadeAnew(t *testing.T, c *kafka.Cluster, _ sarama.ClusterAdmin) {
+func topicRecreated(t *testing.T, c *kafka.Cluster, _ sarama.ClusterAdmin) {
 	t.Helper()
-	replicated(t, c, "anew", 3)
-	l := startLoad(t, c, "anew", impatient)
+	replicated(t, c, "recreated", 3)
+	l := startLoad(t, c, "recreated", shortRetries)
 	l.more(t)
-	require.NoError(t, c.Admin().DeleteTopic(t.Context(), "anew"))
+	require.NoError(t, c.Admin().DeleteTopic(t.Context(), "recreated"))
 	l.more(t) // Some of these may still have found it.
 	require.Eventually(t, func() bool {
 		l.mu.Lock()
@@ -239,8 +232,8 @@ func topicMadeAnew(t *testing.T, c *kafka.Cluster, _ sarama.ClusterAdmin) {
 			}
 		}
 		return false
-	}, soon, 10*time.Millisecond)
-	replicated(t, c, "anew", 3)
+	}, timeout, 10*time.Millisecond)
+	replicated(t, c, "recreated", 3)
 	require.Eventually(t, func() bool {
 		l.mu.Lock()
 		l.problems, l.outcomes = nil, map[string]event.OutcomeKind{}
@@ -249,10 +242,10 @@ func topicMadeAnew(t *testing.T, c *kafka.Cluster, _ sarama.ClusterAdmin) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		return len(l.problems) == 0
-	}, 2*soon, 10*time.Millisecond)
+	}, 2*timeout, 10*time.Millisecond)
 	l.end()
 	seen := map[string]int{}
-	for _, id := range ids(consume(t, c.Addresses(), "anew")) {
+	for _, id := range ids(consume(t, c.Addresses(), "recreated")) {
 		seen[id]++
 	}
 	require.NotEmpty(t, l.outcomes)
@@ -262,8 +255,6 @@ func topicMadeAnew(t *testing.T, c *kafka.Cluster, _ sarama.ClusterAdmin) {
 	}
 }
 
-// A quota slows the relay down: it waits as long as the broker says, loses no
-// outcome, and is back at the deadline even so.
 func quota(t *testing.T, c *kafka.Cluster, a sarama.ClusterAdmin) {
 	t.Helper()
 	const rate = 200 << 10
@@ -286,7 +277,7 @@ func quota(t *testing.T, c *kafka.Cluster, a sarama.ClusterAdmin) {
 			}
 			deadline := time.Now().Add(each)
 			outcomes, _ := p.Publish(t.Context(), batch, event.NewDeadline(deadline))
-			require.WithinDuration(t, deadline, time.Now(), each+inTime)
+			require.WithinDuration(t, deadline, time.Now(), each+deadlineSlack)
 			require.Len(t, outcomes, 20)
 			for _, o := range outcomes {
 				kinds[o.Kind]++
@@ -295,11 +286,11 @@ func quota(t *testing.T, c *kafka.Cluster, a sarama.ClusterAdmin) {
 		}
 	}
 	begin := time.Now()
-	publishFor("patient", soon, 16)
+	publishFor("long-deadline", timeout, 16)
 	require.Equal(t, 320, kinds[event.Published])
-	// The quota looks at eleven seconds and lets the first of them through.
+	// Kafka measures the quota over eleven seconds and allows an initial burst.
 	require.Greater(t, time.Since(begin), 320*10<<10/rate*time.Second/4)
-	publishFor("hasty", 300*time.Millisecond, 10)
+	publishFor("short-deadline", 300*time.Millisecond, 10)
 	t.Logf("published, unsent and unknown: %d, %d, %d", kinds[event.Published], kinds[event.Unsent], kinds[event.Unknown])
 	require.Positive(t, kinds[event.Unsent])
 	require.Equal(t, sent, kinds[event.Published]+kinds[event.Unsent]+kinds[event.Unknown])
@@ -309,8 +300,6 @@ func quota(t *testing.T, c *kafka.Cluster, a sarama.ClusterAdmin) {
 	require.LessOrEqual(t, got, kinds[event.Published]+kinds[event.Unknown])
 }
 
-// All brokers restart one after the other while nothing is sent: the next batch
-// goes out on new connections, and a probe finds that out at once.
 func restartsWhileIdle(t *testing.T, c *kafka.Cluster, _ sarama.ClusterAdmin) {
 	t.Helper()
 	replicated(t, c, "idle", 6)
@@ -342,51 +331,48 @@ func requireLeaders(t *testing.T, c *kafka.Cluster, topic string) {
 			}
 		}
 		return err == nil && len(partitions) > 0
-	}, 2*soon, 100*time.Millisecond)
+	}, 2*timeout, 100*time.Millisecond)
 }
 
-// A broker that leads is killed under load, and comes back.
 func leaderKilled(t *testing.T, c *kafka.Cluster, _ sarama.ClusterAdmin) {
 	t.Helper()
 	replicated(t, c, "killed.leader", 6)
-	l := startLoad(t, c, "killed.leader", patient)
+	l := startLoad(t, c, "killed.leader", longRetries)
 	l.during(t, func() { require.NoError(t, c.KillBroker(t.Context(), 0)) })
 	require.NotContains(t, leadersOf(t, c, "killed.leader"), int32(1))
 	l.during(t, func() { require.NoError(t, c.StartBroker(t.Context(), 0)) })
 	requireLeaders(t, c, "killed.leader")
-	l.requireTruth(t, c)
+	l.requireOutcomesMatchTopic(t, c)
 }
 
-// With fewer replicas in sync than the topic demands nothing is appended, and
-// nothing charged; with two of three brokers gone neither.
 func tooFewReplicas(t *testing.T, c *kafka.Cluster, _ sarama.ClusterAdmin) {
 	t.Helper()
 	createTopic(t, c, admin.Topic{Name: "strict", Partitions: 6, Replicas: 3, Config: map[string]string{"min.insync.replicas": "3"}})
-	replicated(t, c, "lonely", 6)
-	strict := newProducer(t, c.Addresses(), to("strict"), impatient, byDefault)
-	lonely := newProducer(t, c.Addresses(), to("lonely"), impatient, byDefault)
+	replicated(t, c, "tolerant", 6)
+	strict := newProducer(t, c.Addresses(), to("strict"), shortRetries, defaultTimeouts)
+	tolerant := newProducer(t, c.Addresses(), to("tolerant"), shortRetries, defaultTimeouts)
 	requirePublished(t, strict, numbered(100))
-	requirePublished(t, lonely, numbered(100))
+	requirePublished(t, tolerant, numbered(100))
 
 	require.NoError(t, c.StopBroker(t.Context(), 2))
-	// Another one, that holds no connection to the broker that has gone.
-	outcomes, err := publishSoon(t, newProducer(t, c.Addresses(), to("strict"), impatient, byDefault), numbered(100))
+	// A new producer has no connection to the stopped broker.
+	outcomes, err := publishBatch(t, newProducer(t, c.Addresses(), to("strict"), shortRetries, defaultTimeouts), numbered(100))
 	requireProblem(t, publish.BrokerFailed, err)
 	requireAll(t, event.Unsent, outcomes)
-	requireUsable(t, lonely)
-	requirePublished(t, lonely, numbered(100))
+	requireUsable(t, tolerant)
+	requirePublished(t, tolerant, numbered(100))
 
 	require.NoError(t, c.StopBroker(t.Context(), 1))
 	for range 2 {
-		outcomes, err = publishSoon(t, lonely, numbered(100))
+		outcomes, err = publishBatch(t, tolerant, numbered(100))
 		require.Error(t, err)
 		t.Logf("one broker left: %v; unsent: %d", err, count(outcomes, event.Unsent))
 		require.Equal(t, 100, count(outcomes, event.Unsent)+count(outcomes, event.Unknown))
 	}
 	require.NoError(t, c.StartBroker(t.Context(), 1))
 	require.NoError(t, c.StartBroker(t.Context(), 2))
-	requireLeaders(t, c, "lonely") // Brokers answer before they lead, for longer than these two repeat a batch.
-	requirePublished(t, lonely, numbered(100))
+	requireLeaders(t, c, "tolerant") // Leader election can take longer than these producers retry.
+	requirePublished(t, tolerant, numbered(100))
 	requireLeaders(t, c, "strict")
 	requirePublished(t, strict, numbered(100))
 	seen := map[string]int{}
@@ -394,6 +380,6 @@ func tooFewReplicas(t *testing.T, c *kafka.Cluster, _ sarama.ClusterAdmin) {
 		seen[id]++
 	}
 	for id, times := range seen {
-		require.Equal(t, 2, times, "%s, which was refused for want of replicas, is there", strings.TrimSpace(id))
+		require.Equal(t, 2, times, "%s was appended despite too few replicas", strings.TrimSpace(id))
 	}
 }

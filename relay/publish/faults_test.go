@@ -20,19 +20,18 @@ import (
 
 var produceRequests = []kmsg.Key{kmsg.Produce}
 
-// Whatever a broker answers once, the events end published, and once each.
-func TestOneFailureIsOvercome(t *testing.T) {
-	for _, answer := range []*kerr.Error{
+func TestTransientErrorIsRetriedWithoutDuplicates(t *testing.T) {
+	for _, code := range []*kerr.Error{
 		kerr.RequestTimedOut, kerr.NotEnoughReplicasAfterAppend, // kfake appends before these two
 		kerr.NotLeaderForPartition, kerr.NotEnoughReplicas, kerr.KafkaStorageError, kerr.UnknownServerError,
 		kerr.UnknownTopicOrPartition, kerr.CorruptMessage, kerr.LeaderNotAvailable, kerr.PolicyViolation,
 		kerr.OutOfOrderSequenceNumber, kerr.UnknownProducerID, kerr.InvalidProducerEpoch,
 	} {
-		t.Run(answer.Message, func(t *testing.T) {
+		t.Run(code.Message, func(t *testing.T) {
 			cluster := newCluster(t)
 			p := newProducer(t, cluster.ListenAddrs(), uncompressed)
 			requirePublished(t, p, event.Batch{Events: numbered(40).Events[:20]})
-			fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Topic: fleetTopic, Err: answer})
+			fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Topic: fleetTopic, Err: code})
 			requirePublished(t, p, event.Batch{Events: numbered(40).Events[20:]})
 			require.Equal(t, 1, fault.Hits())
 			require.ElementsMatch(t, eventIDs(numbered(40)), ids(consume(t, cluster.ListenAddrs(), fleetTopic)))
@@ -42,18 +41,17 @@ func TestOneFailureIsOvercome(t *testing.T) {
 
 func uncompressed(c *publish.Config) { c.Compression = publish.None }
 
-func impatient(c *publish.Config) { c.RetryFor = 200 * time.Millisecond }
+func shortRetries(c *publish.Config) { c.RetryFor = 200 * time.Millisecond }
 
-// An answer that leaves it open whether the records are in stays so, and the
-// next batch, under another producer id, is not taken for a duplicate.
+// The next batch gets a new producer id, so the broker does not drop it as a duplicate.
 func TestUnknownOutcomeStaysUnknown(t *testing.T) {
-	for _, answer := range []*kerr.Error{kerr.RequestTimedOut, kerr.NotLeaderForPartition} {
-		t.Run(answer.Message, func(t *testing.T) {
+	for _, code := range []*kerr.Error{kerr.RequestTimedOut, kerr.NotLeaderForPartition} {
+		t.Run(code.Message, func(t *testing.T) {
 			cluster := newCluster(t)
-			p := newProducer(t, cluster.ListenAddrs(), impatient)
+			p := newProducer(t, cluster.ListenAddrs(), shortRetries)
 			first, second := numbered(40).Events[:20], numbered(40).Events[20:]
-			fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Err: answer, Count: -1})
-			outcomes, err := publishSoon(t, p, event.Batch{Events: first})
+			fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Err: code, Count: -1})
+			outcomes, err := publishBatch(t, p, event.Batch{Events: first})
 			requireProblem(t, publish.BrokerFailed, err)
 			requireAll(t, event.Unknown, outcomes)
 			fault.Remove()
@@ -65,13 +63,11 @@ func TestUnknownOutcomeStaysUnknown(t *testing.T) {
 	}
 }
 
-// A batch that may be in keeps its identity, even when the session has to take a
-// new producer id before the next try.
-func TestUnknownBatchKeepsItsIdentity(t *testing.T) {
+func TestUnknownBatchKeepsItsProducerID(t *testing.T) {
 	cluster := newCluster(t)
 	p := newProducer(t, cluster.ListenAddrs())
 	cluster.Fault(
-		kfake.Fault{Keys: produceRequests, Err: kerr.RequestTimedOut}, // kfake appends all the same
+		kfake.Fault{Keys: produceRequests, Err: kerr.RequestTimedOut}, // kfake appends despite the error
 		kfake.Fault{Keys: produceRequests, Err: kerr.OutOfOrderSequenceNumber},
 	)
 	batch := event.Batch{Events: []event.Event{{ID: "once", Key: []byte("k")}}}
@@ -79,19 +75,18 @@ func TestUnknownBatchKeepsItsIdentity(t *testing.T) {
 	require.Equal(t, []string{"once"}, ids(consume(t, cluster.ListenAddrs(), fleetTopic)))
 }
 
-// "Duplicate" is said of a batch that is in already: it is published.
-func TestADuplicateIsPublished(t *testing.T) {
+func TestDuplicateSequenceCountsAsPublished(t *testing.T) {
 	cluster := newCluster(t)
-	p := newProducer(t, cluster.ListenAddrs(), impatient)
+	p := newProducer(t, cluster.ListenAddrs(), shortRetries)
 	cluster.Fault(
-		kfake.Fault{Keys: produceRequests, Err: kerr.RequestTimedOut}, // kfake appends all the same
+		kfake.Fault{Keys: produceRequests, Err: kerr.RequestTimedOut}, // kfake appends despite the error
 		kfake.Fault{Keys: produceRequests, Err: kerr.DuplicateSequenceNumber, Count: -1},
 	)
 	requirePublished(t, p, event.Batch{Events: []event.Event{{ID: "once", Key: []byte("k")}}})
 	require.Equal(t, []string{"once"}, ids(consume(t, cluster.ListenAddrs(), fleetTopic)))
 }
 
-// A refusal of the record says nothing about an earlier try that may have passed.
+// The earlier attempt may have been appended despite the later refusal.
 func TestRefusalAfterUnknownIsUnknown(t *testing.T) {
 	cluster := newCluster(t)
 	p := newProducer(t, cluster.ListenAddrs())
@@ -99,17 +94,16 @@ func TestRefusalAfterUnknownIsUnknown(t *testing.T) {
 		kfake.Fault{Keys: produceRequests, Err: kerr.RequestTimedOut},
 		kfake.Fault{Keys: produceRequests, Err: kerr.InvalidRecord},
 	)
-	outcomes, err := publishSoon(t, p, event.Batch{Events: []event.Event{{ID: "once", Key: []byte("k")}}})
+	outcomes, err := publishBatch(t, p, event.Batch{Events: []event.Event{{ID: "once", Key: []byte("k")}}})
 	requireProblem(t, publish.BrokerFailed, err)
 	requireAll(t, event.Unknown, outcomes)
 }
 
-// The cluster says clearly that it has not appended: nothing was handed over.
 func TestNotAppendedIsUnsent(t *testing.T) {
 	cluster := newCluster(t)
-	p := newProducer(t, cluster.ListenAddrs(), impatient)
+	p := newProducer(t, cluster.ListenAddrs(), shortRetries)
 	fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Err: kerr.NotEnoughReplicas, Count: -1})
-	outcomes, err := publishSoon(t, p, numbered(20))
+	outcomes, err := publishBatch(t, p, numbered(20))
 	requireProblem(t, publish.BrokerFailed, err)
 	requireAll(t, event.Unsent, outcomes)
 	fault.Remove()
@@ -117,8 +111,6 @@ func TestNotAppendedIsUnsent(t *testing.T) {
 	require.Len(t, consume(t, cluster.ListenAddrs(), fleetTopic), 20)
 }
 
-// The broker appends, and its answer is lost with the connection: the same batch
-// goes out again and is recognised.
 func TestLostAcknowledgementMakesNoDuplicate(t *testing.T) {
 	cluster := newCluster(t)
 	proxy := newProxy(t, cluster.ListenAddrs()[0])
@@ -142,7 +134,6 @@ func TestDroppedConnection(t *testing.T) {
 	require.Len(t, consume(t, cluster.ListenAddrs(), fleetTopic), 20)
 }
 
-// A leader moves between two batches, so that the first send goes astray.
 func TestLeaderMoves(t *testing.T) {
 	cluster := newCluster(t, kfake.NumBrokers(3))
 	p := newProducer(t, cluster.ListenAddrs())
@@ -155,8 +146,7 @@ func TestLeaderMoves(t *testing.T) {
 	require.ElementsMatch(t, eventIDs(numbered(40)), ids(consume(t, cluster.ListenAddrs(), fleetTopic)))
 }
 
-// One request fails in the middle of a run of batches: each partition's log is
-// in the order of sending all the same (sarama's own producer reordered here).
+// sarama's own producer reorders in this case.
 func TestOrderSurvivesARetry(t *testing.T) {
 	cluster := newCluster(t)
 	p := newProducer(t, cluster.ListenAddrs())
@@ -176,36 +166,34 @@ func TestOrderSurvivesARetry(t *testing.T) {
 	require.Equal(t, want, ids(consume(t, cluster.ListenAddrs(), fleetTopic)))
 }
 
-// A poison makes the broker refuse every batch that holds it; it is found by
-// halving, and only it is charged.
 func TestPoisonIsIsolated(t *testing.T) {
-	for answer, kind := range map[*kerr.Error]event.OutcomeKind{
+	for code, kind := range map[*kerr.Error]event.OutcomeKind{
 		kerr.InvalidRecord:               event.Rejected,
 		kerr.UnsupportedForMessageFormat: event.Refused,
 	} {
-		t.Run(answer.Message, func(t *testing.T) {
+		t.Run(code.Message, func(t *testing.T) {
 			cluster := newCluster(t)
 			p := newProducer(t, cluster.ListenAddrs(), uncompressed)
 			batch := numbered(100)
 			for i := range batch.Events {
-				batch.Events[i].Key = []byte("one key") // A fault that looks at a request answers all its partitions.
+				batch.Events[i].Key = []byte("one key") // A fault with When fails all partitions of the request.
 			}
 			batch.Events[17].Payload = []byte("POISON")
 			batch.Events[62].Payload = []byte("POISON")
-			cluster.Fault(kfake.Fault{Keys: produceRequests, Err: answer, Count: -1, When: holdsPoison})
-			outcomes, err := publishSoon(t, p, batch)
+			cluster.Fault(kfake.Fault{Keys: produceRequests, Err: code, Count: -1, When: containsPoison})
+			outcomes, err := publishBatch(t, p, batch)
 			require.NoError(t, err)
 			require.Equal(t, 98, count(outcomes, event.Published))
-			for _, guilty := range []int{17, 62} {
-				require.Equal(t, kind, outcomes[guilty].Kind)
-				require.NotEmpty(t, outcomes[guilty].Reason)
+			for _, poison := range []int{17, 62} {
+				require.Equal(t, kind, outcomes[poison].Kind)
+				require.NotEmpty(t, outcomes[poison].Reason)
 			}
 			require.Len(t, consume(t, cluster.ListenAddrs(), fleetTopic), 98)
 		})
 	}
 }
 
-func holdsPoison(r kmsg.Request) bool {
+func containsPoison(r kmsg.Request) bool {
 	for _, topic := range r.(*kmsg.ProduceRequest).Topics {
 		for _, partition := range topic.Partitions {
 			if bytes.Contains(partition.Records, []byte("POISON")) {
@@ -217,7 +205,7 @@ func holdsPoison(r kmsg.Request) bool {
 }
 
 // KIP-467: the broker names the record, so that one more request is enough.
-func TestNamedRecordIsBelieved(t *testing.T) {
+func TestNamedRecordNeedsNoBisecting(t *testing.T) {
 	cluster := newCluster(t)
 	p := newProducer(t, cluster.ListenAddrs())
 	requests := 0
@@ -226,26 +214,25 @@ func TestNamedRecordIsBelieved(t *testing.T) {
 		if requests++; requests > 1 {
 			return nil, nil, false
 		}
-		return nameThird(r.(*kmsg.ProduceRequest)), nil, true
+		return refuseRecordThree(r.(*kmsg.ProduceRequest)), nil, true
 	})
 	batch := numbered(8)
 	for i := range batch.Events {
 		batch.Events[i].Key = []byte("one key")
 	}
-	outcomes, err := publishSoon(t, p, batch)
+	outcomes, err := publishBatch(t, p, batch)
 	require.NoError(t, err)
 	require.Equal(t, event.Rejected, outcomes[3].Kind)
 	require.Equal(t, 7, count(outcomes, event.Published))
 	require.Equal(t, 2, requests)
 }
 
-// nameThird refuses everything because of the record at index 3, and of one that
-// is not there.
-func nameThird(r *kmsg.ProduceRequest) kmsg.Response {
+// refuseRecordThree names the record at index 3, and an index that is out of range.
+func refuseRecordThree(r *kmsg.ProduceRequest) kmsg.Response {
 	response := r.ResponseKind().(*kmsg.ProduceResponse)
 	for _, topic := range r.Topics {
-		answered := kmsg.NewProduceResponseTopic()
-		answered.Topic = topic.Topic
+		result := kmsg.NewProduceResponseTopic()
+		result.Topic = topic.Topic
 		for _, partition := range topic.Partitions {
 			p := kmsg.NewProduceResponseTopicPartition()
 			p.Partition, p.ErrorCode = partition.Partition, kerr.InvalidRecord.Code
@@ -254,24 +241,24 @@ func nameThird(r *kmsg.ProduceRequest) kmsg.Response {
 				named.RelativeOffset = index
 				p.ErrorRecords = append(p.ErrorRecords, named)
 			}
-			answered.Partitions = append(answered.Partitions, p)
+			result.Partitions = append(result.Partitions, p)
 		}
-		response.Topics = append(response.Topics, answered)
+		response.Topics = append(response.Topics, result)
 	}
 	return response
 }
 
 func TestOneOversizeAmongAHundred(t *testing.T) {
 	cluster := newCluster(t)
-	for name, tell := range map[string]bool{"the topic tells its limit": true, "only the refusal tells": false} {
+	for name, limitKnown := range map[string]bool{"limit known": true, "limit unknown": false} {
 		t.Run(name, func(t *testing.T) {
-			if !tell {
+			if !limitKnown {
 				cluster.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.DescribeConfigs}, Err: kerr.TopicAuthorizationFailed, Count: -1})
 			}
 			p := newProducer(t, cluster.ListenAddrs(), uncompressed)
 			batch := numbered(100)
 			batch.Events[40].Payload = filler(2 << 20)
-			outcomes, err := publishSoon(t, p, batch)
+			outcomes, err := publishBatch(t, p, batch)
 			require.NoError(t, err)
 			require.Equal(t, event.Rejected, outcomes[40].Kind)
 			require.Equal(t, 99, count(outcomes, event.Published))
@@ -279,7 +266,7 @@ func TestOneOversizeAmongAHundred(t *testing.T) {
 	}
 }
 
-// A broker that has just started has no producer ids to give yet.
+// A starting broker issues no producer ids.
 func TestProducerIDIsWaitedFor(t *testing.T) {
 	cluster := newCluster(t)
 	fault := cluster.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.InitProducerID}, Err: kerr.CoordinatorLoadInProgress, Count: 3})
@@ -289,8 +276,7 @@ func TestProducerIDIsWaitedFor(t *testing.T) {
 	requirePublished(t, p, numbered(20))
 }
 
-// A broker that takes longer than the deadline: Publish returns at the deadline,
-// and what was never handed over never appears.
+// Publish returns at the deadline, and events reported as Unsent never reach the topic.
 func TestSlowBroker(t *testing.T) {
 	cluster := newCluster(t)
 	p := newProducer(t, cluster.ListenAddrs())
@@ -302,14 +288,14 @@ func TestSlowBroker(t *testing.T) {
 		cluster.SleepControl(func() { <-slow })
 		return nil, nil, false
 	})
-	// One key, so that only the first mebibyte is handed over in the first round.
+	// With one key, the first round sends only the first mebibyte.
 	batch := event.Batch{}
 	for i := range 40 {
 		batch.Events = append(batch.Events, event.Event{ID: fmt.Sprint("slow-", i), Key: []byte("one key"), Payload: filler(100 << 10)})
 	}
 	deadline := time.Now().Add(500 * time.Millisecond)
 	outcomes, err := p.Publish(t.Context(), batch, event.NewDeadline(deadline))
-	require.WithinDuration(t, deadline, time.Now(), inTime)
+	require.WithinDuration(t, deadline, time.Now(), deadlineSlack)
 	requireProblem(t, publish.Unreachable, err)
 	unknown := count(outcomes, event.Unknown)
 	require.Positive(t, unknown)
@@ -319,20 +305,20 @@ func TestSlowBroker(t *testing.T) {
 	requirePublished(t, p, numbered(1))
 	for _, id := range ids(consume(t, cluster.ListenAddrs(), fleetTopic)) {
 		for i := unknown; i < len(batch.Events); i++ {
-			require.NotEqual(t, batch.Events[i].ID, id, "an event that was called unsent was delivered")
+			require.NotEqual(t, batch.Events[i].ID, id, "an Unsent event was delivered")
 		}
 	}
 }
 
-// A broker that replicates slowly is waited for, and not sent the same again.
+// The producer waits for slow replication instead of resending.
 func TestSlowReplication(t *testing.T) {
 	cluster := newCluster(t)
 	p := newProducer(t, cluster.ListenAddrs(), func(c *publish.Config) {
-		c.RequestTimeout, c.ReplicationTimeout = 100*time.Millisecond, soon
+		c.RequestTimeout, c.ReplicationTimeout = 100*time.Millisecond, timeout
 	})
 	requirePublished(t, p, numbered(1))
 	cluster.ControlKey(int16(kmsg.Produce), func(kmsg.Request) (kmsg.Response, error, bool) {
-		cluster.SleepControl(func() { time.Sleep(2500 * time.Millisecond) }) // Other answers have 2.1 s.
+		cluster.SleepControl(func() { time.Sleep(2500 * time.Millisecond) }) // Other requests time out after 2.1 s.
 		return nil, nil, false
 	})
 	produced := cluster.Fault(kfake.Fault{Keys: produceRequests, Observe: true, Count: -1})
@@ -348,14 +334,14 @@ func TestCancelledPublish(t *testing.T) {
 	arrived := false
 	cluster.ControlKey(int16(kmsg.Produce), func(kmsg.Request) (kmsg.Response, error, bool) {
 		if arrived {
-			return nil, nil, false // The next request can come while this one's answer is kept back.
+			return nil, nil, false // The next request can arrive while the first is still delayed.
 		}
 		arrived = true
 		cancel()
 		cluster.SleepControl(func() { <-ctx.Done() })
 		return nil, nil, true
 	})
-	outcomes, err := p.Publish(ctx, numbered(10), event.NewDeadline(time.Now().Add(soon)))
+	outcomes, err := p.Publish(ctx, numbered(10), event.NewDeadline(time.Now().Add(timeout)))
 	require.ErrorIs(t, err, context.Canceled)
 	requireAll(t, event.Unknown, outcomes)
 	requirePublished(t, p, numbered(10))
@@ -374,14 +360,14 @@ func TestClose(t *testing.T) {
 	})
 	published := make(chan []event.Outcome, 1)
 	go func() {
-		outcomes, _ := p.Publish(context.Background(), numbered(10), event.NewDeadline(time.Now().Add(soon)))
+		outcomes, _ := p.Publish(context.Background(), numbered(10), event.NewDeadline(time.Now().Add(timeout)))
 		published <- outcomes
 	}()
 	<-arrived
 	p.Close()
 	requireAll(t, event.Unknown, <-published)
 
-	outcomes, err := p.Publish(t.Context(), numbered(10), event.NewDeadline(time.Now().Add(soon)))
+	outcomes, err := p.Publish(t.Context(), numbered(10), event.NewDeadline(time.Now().Add(timeout)))
 	require.Error(t, err)
 	requireAll(t, event.Unsent, outcomes)
 	require.Error(t, p.Probe(t.Context()))

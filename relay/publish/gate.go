@@ -11,61 +11,57 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-var errCut = errors.New("connection refused by the gate")
+var errDialerClosed = errors.New("the session is closed or past its deadline")
 
-// gate is the dialer of one session, and its only way to the network. Once it is
-// cut, or past its deadline, nothing leaves the process through it any more. A
-// gate that is cut stays so: who holds a part of a dead session can do no harm.
-type gate struct {
+// dialer opens all connections of a session and enforces its deadline. After the deadline or close, every dial and
+// write fails. Closing is final, so leftover sarama goroutines cannot send anything.
+type dialer struct {
 	timeout time.Duration
-	// tls is what connections are secured with; nil: nothing.
-	tls    *tls.Config
-	pauses *pauses
+	// tls is nil for plaintext connections.
+	tls       *tls.Config
+	throttles *throttles
 
-	mu       sync.Mutex
-	closed   bool
-	deadline *event.Deadline
-	patience time.Duration
-	conns    map[*gatedConn]struct{}
-	dials    map[*context.CancelFunc]struct{}
+	mu          sync.Mutex
+	closed      bool
+	deadline    *event.Deadline
+	readTimeout time.Duration
+	conns       map[*deadlineConn]struct{}
+	dials       map[*context.CancelFunc]struct{}
 }
 
-func newGate(timeout time.Duration, settings *tls.Config, p *pauses) *gate {
-	return &gate{timeout: timeout, tls: settings, pauses: p, conns: map[*gatedConn]struct{}{}, dials: map[*context.CancelFunc]struct{}{}}
+func newDialer(timeout time.Duration, settings *tls.Config, p *throttles) *dialer {
+	return &dialer{timeout: timeout, tls: settings, throttles: p, conns: map[*deadlineConn]struct{}{}, dials: map[*context.CancelFunc]struct{}{}}
 }
 
-// arm sets until when the gate lets anything through.
-func (g *gate) arm(deadline *event.Deadline) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.deadline = deadline
+func (d *dialer) setDeadline(deadline *event.Deadline) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.deadline = deadline
 }
 
-// bePatient has answers waited for that long, instead of what sarama wants: it knows
-// only one time for all requests. 0 ends that.
-func (g *gate) bePatient(patience time.Duration) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.patience = patience
+// setReadTimeout overrides sarama's read timeout, which is the same for all request types. 0 removes the override.
+func (d *dialer) setReadTimeout(readTimeout time.Duration) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.readTimeout = readTimeout
 }
 
-func (g *gate) isOpen() bool {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return !g.closed && !g.isOver()
+func (d *dialer) isOpen() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return !d.closed && !d.isExpired()
 }
 
-// isOver: a gate that nobody has armed lets nothing through.
-func (g *gate) isOver() bool { return g.deadline == nil || g.deadline.Passed() }
+func (d *dialer) isExpired() bool { return d.deadline == nil || d.deadline.Passed() }
 
-// cut ends all connections at once. What the kernel has not sent yet is thrown
-// away, or a link that was frozen would still deliver it when it thaws.
-func (g *gate) cut() {
-	g.mu.Lock()
-	g.closed = true
-	conns, dials := g.conns, g.dials
-	g.conns, g.dials = nil, nil
-	g.mu.Unlock()
+// close resets all connections. The reset discards the kernel's send buffers, which a stalled network would
+// otherwise deliver after the deadline.
+func (d *dialer) close() {
+	d.mu.Lock()
+	d.closed = true
+	conns, dials := d.conns, d.dials
+	d.conns, d.dials = nil, nil
+	d.mu.Unlock()
 	for cancel := range dials {
 		(*cancel)()
 	}
@@ -77,85 +73,86 @@ func (g *gate) cut() {
 	}
 }
 
-// Dial is what sarama calls for every connection. TLS is made here too, where it
-// is bounded and its failures can be told from others.
-func (g *gate) Dial(network, address string) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), g.timeout)
+// Dial implements sarama's proxy dialer. It also does the TLS handshake, to limit its time and identify its
+// errors.
+func (d *dialer) Dial(network, address string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), d.timeout)
 	defer cancel()
-	g.mu.Lock()
-	if g.closed || g.isOver() {
-		g.mu.Unlock()
-		return nil, errCut
+	d.mu.Lock()
+	if d.closed || d.isExpired() {
+		d.mu.Unlock()
+		return nil, errDialerClosed
 	}
-	g.dials[&cancel] = struct{}{}
-	g.mu.Unlock()
-	defer g.forget(&cancel)
+	d.dials[&cancel] = struct{}{}
+	d.mu.Unlock()
+	defer d.forget(&cancel)
 
-	conn, err := g.connect(ctx, network, address)
+	conn, err := d.connect(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}
-	if g.tls != nil {
-		if conn, err = handshake(ctx, conn, g.tls, address); err != nil {
+	if d.tls != nil {
+		if conn, err = handshake(ctx, conn, d.tls, address); err != nil {
 			return nil, err
 		}
 	}
-	found := func(d time.Duration) { g.pauses.add(address, d) }
-	return &checkedConn{Conn: conn, secure: g.tls != nil, pauses: pauseCutter{found: found}}, nil
+	onThrottle := func(wait time.Duration) { d.throttles.add(address, wait) }
+	return &checkedConn{Conn: conn, secure: d.tls != nil, filter: throttleFilter{onThrottle: onThrottle}}, nil
 }
 
-func (g *gate) forget(dial *context.CancelFunc) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	delete(g.dials, dial)
+func (d *dialer) forget(dial *context.CancelFunc) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	delete(d.dials, dial)
 }
 
-func (g *gate) connect(ctx context.Context, network, address string) (net.Conn, error) {
+func (d *dialer) connect(ctx context.Context, network, address string) (net.Conn, error) {
 	raw, err := (&net.Dialer{}).DialContext(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.closed {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.closed {
 		_ = raw.Close()
-		return nil, errCut
+		return nil, errDialerClosed
 	}
-	c := &gatedConn{Conn: raw, gate: g, address: address}
-	g.conns[c] = struct{}{}
+	c := &deadlineConn{Conn: raw, dialer: d, address: address}
+	d.conns[c] = struct{}{}
 	return c, nil
 }
 
-type gatedConn struct {
+type deadlineConn struct {
 	net.Conn
-	gate    *gate
+	dialer  *dialer
 	address string
 }
 
-// Write asks the clock again: a process that was stopped and goes on after its
-// deadline may come here before any timer has fired.
-func (c *gatedConn) Write(p []byte) (int, error) {
-	if !c.gate.isOpen() {
-		return 0, errCut
+// Write checks the clock itself: after a process stall it may run before any timer has fired.
+func (c *deadlineConn) Write(p []byte) (int, error) {
+	if !c.dialer.isOpen() {
+		return 0, errDialerClosed
 	}
 	return c.Conn.Write(p)
 }
 
-func (c *gatedConn) SetReadDeadline(t time.Time) error {
-	c.gate.mu.Lock()
-	patience := c.gate.patience
-	c.gate.mu.Unlock()
-	if patience > 0 {
-		t = time.Now().Add(patience)
+func (c *deadlineConn) SetReadDeadline(t time.Time) error {
+	c.dialer.mu.Lock()
+	readTimeout := c.dialer.readTimeout
+	c.dialer.mu.Unlock()
+	if readTimeout > 0 {
+		t = time.Now().Add(readTimeout)
 	}
-	// A request that was sent in a pause is read when it ends.
-	t = t.Add(max(0, time.Until(c.gate.pauses.end(c.address))))
+	// The broker reads the request only when its throttling ends.
+	t = t.Add(max(0, time.Until(c.dialer.throttles.end(c.address))))
 	return c.Conn.SetReadDeadline(t)
 }
 
-func (c *gatedConn) Close() error {
-	c.gate.mu.Lock()
-	delete(c.gate.conns, c)
-	c.gate.mu.Unlock()
+func (c *deadlineConn) Close() error {
+	c.dialer.mu.Lock()
+	delete(c.dialer.conns, c)
+	c.dialer.mu.Unlock()
 	return c.Conn.Close()
 }
+
+type gate = dialer

@@ -19,61 +19,61 @@ func listen(t *testing.T) net.Listener {
 	return listener
 }
 
-func dialThrough(t *testing.T, g *gate, listener net.Listener) (near, far net.Conn) {
+func dialThrough(t *testing.T, d *dialer, listener net.Listener) (client, server net.Conn) {
 	t.Helper()
-	near, err := g.Dial("tcp", listener.Addr().String())
+	client, err := d.Dial("tcp", listener.Addr().String())
 	require.NoError(t, err)
-	far, err = listener.Accept()
+	server, err = listener.Accept()
 	require.NoError(t, err)
-	t.Cleanup(func() { near.Close(); far.Close() })
-	return near, far
+	t.Cleanup(func() { client.Close(); server.Close() })
+	return client, server
 }
 
-func TestCutGate(t *testing.T) {
-	g, listener := newGate(time.Second, nil, new(pauses)), listen(t)
-	g.arm(event.NewDeadline(time.Now().Add(time.Hour)))
-	near, far := dialThrough(t, g, listener)
-	_, err := near.Write([]byte("before"))
+func TestClosedDialerSendsNothing(t *testing.T) {
+	d, listener := newDialer(time.Second, nil, new(throttles)), listen(t)
+	d.setDeadline(event.NewDeadline(time.Now().Add(time.Hour)))
+	client, server := dialThrough(t, d, listener)
+	_, err := client.Write([]byte("before"))
 	require.NoError(t, err)
-	require.True(t, g.isOpen())
+	require.True(t, d.isOpen())
 
-	g.cut()
-	require.False(t, g.isOpen())
-	_, err = near.Write([]byte("after"))
-	require.ErrorIs(t, err, errCut)
-	_, err = near.Read(make([]byte, 1))
+	d.close()
+	require.False(t, d.isOpen())
+	_, err = client.Write([]byte("after"))
+	require.ErrorIs(t, err, errDialerClosed)
+	_, err = client.Read(make([]byte, 1))
 	require.Error(t, err)
-	_, err = g.Dial("tcp", listener.Addr().String())
-	require.ErrorIs(t, err, errCut)
-	got, _ := io.ReadAll(far)
+	_, err = d.Dial("tcp", listener.Addr().String())
+	require.ErrorIs(t, err, errDialerClosed)
+	got, _ := io.ReadAll(server)
 	require.NotContains(t, string(got), "after")
 
-	g.arm(event.NewDeadline(time.Now().Add(time.Hour)))
-	require.False(t, g.isOpen(), "a gate that was cut must stay so")
-	g.cut()
+	d.setDeadline(event.NewDeadline(time.Now().Add(time.Hour)))
+	require.False(t, d.isOpen(), "closing is final")
+	d.close()
 }
 
 // No timer is needed for the deadline to hold.
-func TestGatePastItsDeadline(t *testing.T) {
-	g, listener := newGate(time.Second, nil, new(pauses)), listen(t)
-	g.arm(event.NewDeadline(time.Now().Add(time.Hour)))
-	near, _ := dialThrough(t, g, listener)
-	g.arm(event.NewDeadline(time.Now().Add(-time.Nanosecond)))
-	_, err := near.Write([]byte("late"))
-	require.ErrorIs(t, err, errCut)
-	_, err = g.Dial("tcp", listener.Addr().String())
-	require.ErrorIs(t, err, errCut)
+func TestDialerSendsNothingAfterDeadline(t *testing.T) {
+	d, listener := newDialer(time.Second, nil, new(throttles)), listen(t)
+	d.setDeadline(event.NewDeadline(time.Now().Add(time.Hour)))
+	client, _ := dialThrough(t, d, listener)
+	d.setDeadline(event.NewDeadline(time.Now().Add(-time.Nanosecond)))
+	_, err := client.Write([]byte("late"))
+	require.ErrorIs(t, err, errDialerClosed)
+	_, err = d.Dial("tcp", listener.Addr().String())
+	require.ErrorIs(t, err, errDialerClosed)
 
-	g.arm(event.NewDeadline(time.Now().Add(time.Hour)))
-	_, err = near.Write([]byte("the next batch"))
+	d.setDeadline(event.NewDeadline(time.Now().Add(time.Hour)))
+	_, err = client.Write([]byte("the next batch"))
 	require.NoError(t, err)
 }
 
-func TestGateForgetsClosedConnections(t *testing.T) {
-	g, listener := newGate(time.Second, nil, new(pauses)), listen(t)
-	g.arm(event.NewDeadline(time.Now().Add(time.Hour)))
-	near, _ := dialThrough(t, g, listener)
-	require.NoError(t, near.Close())
-	require.Empty(t, g.conns)
-	require.Empty(t, g.dials)
+func TestDialerForgetsClosedConnections(t *testing.T) {
+	d, listener := newDialer(time.Second, nil, new(throttles)), listen(t)
+	d.setDeadline(event.NewDeadline(time.Now().Add(time.Hour)))
+	client, _ := dialThrough(t, d, listener)
+	require.NoError(t, client.Close())
+	require.Empty(t, d.conns)
+	require.Empty(t, d.dials)
 }

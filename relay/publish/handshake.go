@@ -12,18 +12,16 @@ import (
 	"os"
 )
 
-// handshakeError wraps what happened to a connection that ended, or went wrong,
-// before the broker's first answer where TLS is the likely reason. Nothing was
-// sent that a broker acts on.
+// handshakeError marks a failure before the broker's first response whose likely cause is TLS.
 type handshakeError struct{ error }
 
 func (e handshakeError) Unwrap() error { return e.error }
 
 var (
-	errNoTLS    = errors.New("the connection ended in the TLS handshake: the port may not speak TLS")
-	errRejected = errors.New("the connection ended after the TLS handshake: the broker may want another client certificate")
-	errIsTLS    = errors.New("the port speaks TLS")
-	errNotKafka = errors.New("the port does not speak Kafka's protocol")
+	errNoTLS             = errors.New("the connection ended in the TLS handshake: the port may not use TLS")
+	errClientCertificate = errors.New("the connection ended after the TLS handshake: the broker may have refused the client certificate")
+	errTLSRequired       = errors.New("the port requires TLS")
+	errNotKafka          = errors.New("the port does not use the Kafka protocol")
 
 	errNoSubjectAltName = errors.New("the server's certificate has no subject alternative name, and a Common Name is not enough: reissue it with one")
 )
@@ -43,44 +41,41 @@ func handshake(ctx context.Context, conn net.Conn, settings *tls.Config, address
 			Code: TLSFailed, Slots: []string{SlotNoSubjectAltName}, Err: fmt.Errorf("%w, or set kafka.tls.mode to VerifyCA", errNoSubjectAltName),
 		}
 	}
-	if isBrokenOff(err) {
+	if isClosedByPeer(err) {
 		err = handshakeError{fmt.Errorf("%w: %w", errNoTLS, err)}
 	}
 	return nil, err
 }
 
-// isBrokenOff: the other side ended the connection, without saying why.
-func isBrokenOff(err error) bool {
+func isClosedByPeer(err error) bool {
 	var op *net.OpError
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) ||
 		errors.As(err, &op) && (op.Op == "read" || op.Op == "write") && !op.Timeout() && !errors.Is(err, net.ErrClosed)
 }
 
-// checkedConn looks at the length in front of each answer, and cuts out its pause. Any
-// length would be believed, and that much memory be taken.
+// checkedConn validates the length prefix of each response, because sarama allocates any length that it reads. It
+// also passes the responses through a throttleFilter.
 type checkedConn struct {
 	net.Conn
 	secure bool
-	pauses pauseCutter
-	// head is the part of a length that has arrived, and rest what is still to come of
-	// the answer behind it. heard: there was an answer before.
-	head  []byte
-	rest  int
-	heard bool
-	err   error
+	filter throttleFilter
+	// prefix is the partly read length prefix, and remaining counts the unread bytes of the current response.
+	prefix      []byte
+	remaining   int
+	sawResponse bool
+	err         error
 }
 
 const (
-	// lengthBytes is the length of the length in front of every answer, and minAnswer
-	// the shortest answer: the number of its request.
-	lengthBytes = 4
-	minAnswer   = 4
-	// maxAnswer is what brokers say of some 200,000 partitions.
-	maxAnswer = 16 << 20
+	// A response starts with its length and a correlation id.
+	lengthBytes      = 4
+	minResponseBytes = 4
+	// maxResponseBytes fits the metadata of about 200,000 partitions.
+	maxResponseBytes = 16 << 20
 )
 
 func (c *checkedConn) Write(p []byte) (int, error) {
-	c.pauses.ask(p)
+	c.filter.trackRequest(p)
 	return c.Conn.Write(p)
 }
 
@@ -89,53 +84,53 @@ func (c *checkedConn) Read(p []byte) (int, error) {
 		return 0, c.err
 	}
 	n, err := c.Conn.Read(p)
-	if n == 0 && c.secure && !c.heard && len(c.head) == 0 && err != nil && isBrokenOff(err) {
-		c.err = handshakeError{fmt.Errorf("%w: %w", errRejected, err)}
+	if n == 0 && c.secure && !c.sawResponse && len(c.prefix) == 0 && err != nil && isClosedByPeer(err) {
+		c.err = handshakeError{fmt.Errorf("%w: %w", errClientCertificate, err)}
 	} else {
-		c.err = c.look(p[:n])
+		c.err = c.scan(p[:n])
 	}
 	if c.err != nil {
 		return 0, c.err
 	}
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		// sarama would ask again on this connection, and take the late answer for the next.
+		// After a plain timeout sarama would reuse the connection and match the late response to its next request.
 		err = fmt.Errorf("%w: %w", err, io.ErrUnexpectedEOF)
 	}
 	return n, err
 }
 
-// look follows the answers in what has arrived.
-func (c *checkedConn) look(p []byte) error {
+// scan tracks response boundaries across reads.
+func (c *checkedConn) scan(p []byte) error {
 	for len(p) > 0 {
-		if c.rest > 0 {
-			n := min(c.rest, len(p))
-			c.pauses.cut(p[:n])
-			c.rest, p = c.rest-n, p[n:]
+		if c.remaining > 0 {
+			n := min(c.remaining, len(p))
+			c.filter.strip(p[:n])
+			c.remaining, p = c.remaining-n, p[n:]
 			continue
 		}
-		n := min(lengthBytes-len(c.head), len(p))
-		c.head, p = append(c.head, p[:n]...), p[n:]
-		if len(c.head) >= 2 && c.head[0] == 21 && c.head[1] == 3 { // An alert of TLS, as a length of more than 300 MiB.
-			return handshakeError{fmt.Errorf("%w: %w", errIsTLS, io.ErrUnexpectedEOF)}
+		n := min(lengthBytes-len(c.prefix), len(p))
+		c.prefix, p = append(c.prefix, p[:n]...), p[n:]
+		if len(c.prefix) >= 2 && c.prefix[0] == 21 && c.prefix[1] == 3 { // A TLS alert. As a length it would exceed 300 MiB.
+			return handshakeError{fmt.Errorf("%w: %w", errTLSRequired, io.ErrUnexpectedEOF)}
 		}
-		if len(c.head) < lengthBytes {
+		if len(c.prefix) < lengthBytes {
 			return nil
 		}
-		length := binary.BigEndian.Uint32(c.head)
-		if length < minAnswer || length > maxAnswer {
-			return c.refuse(length)
+		length := binary.BigEndian.Uint32(c.prefix)
+		if length < minResponseBytes || length > maxResponseBytes {
+			return c.lengthError(length)
 		}
-		c.head, c.rest, c.heard = c.head[:0], int(length), true
-		if !c.pauses.begin(c.rest) {
-			return fmt.Errorf("the broker answers what it was not asked: %w", io.ErrUnexpectedEOF)
+		c.prefix, c.remaining, c.sawResponse = c.prefix[:0], int(length), true
+		if !c.filter.beginResponse(c.remaining) {
+			return fmt.Errorf("unsolicited response from the broker: %w", io.ErrUnexpectedEOF)
 		}
 	}
 	return nil
 }
 
-func (c *checkedConn) refuse(length uint32) error {
-	if c.heard {
-		return fmt.Errorf("the broker's answer has %d bytes, which is not between %d and %d: %w", length, minAnswer, maxAnswer, io.ErrUnexpectedEOF)
+func (c *checkedConn) lengthError(length uint32) error {
+	if c.sawResponse {
+		return fmt.Errorf("the broker's response has %d bytes, which is not between %d and %d: %w", length, minResponseBytes, maxResponseBytes, io.ErrUnexpectedEOF)
 	}
 	return fmt.Errorf("%w: %w", errNotKafka, io.ErrUnexpectedEOF)
 }

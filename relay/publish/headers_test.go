@@ -14,9 +14,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/publish"
 )
 
-// full is an event of which everything is known, and whose row has a header of
-// every name that is ours beside its own.
-func full() event.Event {
+// fullEvent has every field set, and row headers that collide with each of the relay's.
+func fullEvent() event.Event {
 	created := time.Date(2026, 2, 3, 4, 5, 6, 7_999_999, time.FixedZone("", 3600))
 	return event.Event{
 		ID: "e1", Row: "42", Generation: 3, CreatedAt: created, ContentType: "application/json", Key: []byte("k"), Payload: []byte("{}"),
@@ -49,18 +48,18 @@ func TestHeaders(t *testing.T) {
 		}
 		return headers
 	}
-	bare := event.Event{ID: "e2", Headers: full().Headers[3:5]}
+	bare := event.Event{ID: "e2", Headers: fullEvent().Headers[3:5]}
 	largest := event.Event{ID: "e3", Row: "r", Generation: math.MinInt64, CreatedAt: time.Date(99999, 1, 1, 0, 0, 0, 0, time.UTC)}
 	for name, test := range map[string]struct {
 		style publish.HeaderStyle
 		event event.Event
 		want  []kgo.RecordHeader
 	}{
-		"all of ours": {publish.Standard, full(), append(text("event-id", "e1", "generation", "3", "row-id", "42",
+		"all standard headers": {publish.Standard, fullEvent(), append(text("event-id", "e1", "generation", "3", "row-id", "42",
 			"created-at", "2026-02-03T03:05:06.007Z", "content-type", "application/json", "id", "7"), traced...)},
-		"what we do not know is the row's": {publish.Standard, bare, text("event-id", "e2", "created-at", "never", "content-type", "text/plain")},
-		"the longest numbers":              {publish.Standard, largest, text("event-id", "e3", "generation", "-9223372036854775808", "row-id", "r", "created-at", "99999-01-01T00:00:00.000Z")},
-		"Debezium's": {publish.Debezium, full(), append(text("id", "e1", "event-id", "forged", "generation", "99", "row-id", "1",
+		"row headers fill unset fields": {publish.Standard, bare, text("event-id", "e2", "created-at", "never", "content-type", "text/plain")},
+		"the longest numbers":           {publish.Standard, largest, text("event-id", "e3", "generation", "-9223372036854775808", "row-id", "r", "created-at", "99999-01-01T00:00:00.000Z")},
+		"Debezium's": {publish.Debezium, fullEvent(), append(text("id", "e1", "event-id", "forged", "generation", "99", "row-id", "1",
 			"created-at", "never", "content-type", "text/plain"), traced...)},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -73,7 +72,7 @@ func TestHeaders(t *testing.T) {
 	}
 }
 
-// Times that share a second, and others, are each their own.
+// Covers the cache of the formatted second.
 func TestCreatedAt(t *testing.T) {
 	cluster := newCluster(t, kfake.SeedTopics(1, "times"))
 	p := newProducer(t, cluster.ListenAddrs(), to("times"))

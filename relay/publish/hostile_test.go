@@ -26,15 +26,15 @@ import (
 
 // lie sends to the client what it likes in place of an answer of the broker's, which
 // begins with the number of its request. An error ends the connection.
-type lie func(client net.Conn, answer []byte) error
+type lie func(client net.Conn, response []byte) error
 
-func truth(client net.Conn, answer []byte) error {
-	_, err := client.Write(framed(answer))
+func truth(client net.Conn, response []byte) error {
+	_, err := client.Write(framed(response))
 	return err
 }
 
-func framed(answer []byte) []byte {
-	return append(binary.BigEndian.AppendUint32(nil, uint32(len(answer))), answer...)
+func framed(response []byte) []byte {
+	return append(binary.BigEndian.AppendUint32(nil, uint32(len(response))), response...)
 }
 
 // liar stands between a producer and its broker.
@@ -45,7 +45,7 @@ type liar struct {
 	conns   []net.Conn
 }
 
-func (l *liar) tell(what lie) { l.lie.Store(&what) }
+func (l *liar) tell(handler lie) { l.lie.Store(&handler) }
 
 func (l *liar) cut() {
 	l.mu.Lock()
@@ -93,18 +93,17 @@ func (l *liar) serve(client net.Conn, address string) {
 		if _, err = io.ReadFull(broker, length); err != nil {
 			return
 		}
-		answer := make([]byte, binary.BigEndian.Uint32(length))
-		if _, err = io.ReadFull(broker, answer); err == nil {
-			err = (*l.lie.Load())(client, answer)
+		response := make([]byte, binary.BigEndian.Uint32(length))
+		if _, err = io.ReadFull(broker, response); err == nil {
+			err = (*l.lie.Load())(client, response)
 		}
 	}
 }
 
-// flood sends a length, and then bytes for as long as somebody listens.
 func flood(length uint32) lie {
-	return func(client net.Conn, answer []byte) error {
+	return func(client net.Conn, response []byte) error {
 		_, err := client.Write(binary.BigEndian.AppendUint32(nil, length))
-		for rest := append(answer[:4:4], make([]byte, 1<<16)...); err == nil; rest = rest[4:] {
+		for rest := append(response[:4:4], make([]byte, 1<<16)...); err == nil; rest = rest[4:] {
 			if _, err = client.Write(rest); len(rest) < 8 {
 				rest = make([]byte, 1<<16)
 			}
@@ -113,19 +112,18 @@ func flood(length uint32) lie {
 	}
 }
 
-// A broker that promises a gigabyte, or never ends, costs little memory and no more time
-// than the deadline; when it is well again, so is the producer.
-func TestAHostileBrokerIsBounded(t *testing.T) {
-	for name, what := range map[string]lie{
-		"a huge answer":       flood(1 << 30),
-		"a length of nothing": flood(0),
-		"the most there is":   flood(16 << 20),
-		"a wrong number": func(client net.Conn, answer []byte) error {
-			answer[3]++
-			return truth(client, answer)
+// The producer keeps its deadline and memory bound, and recovers with the broker.
+func TestMalformedResponsesUseBoundedTimeAndMemory(t *testing.T) {
+	for name, handler := range map[string]lie{
+		"huge response":  flood(1 << 30),
+		"zero length":    flood(0),
+		"maximum length": flood(16 << 20),
+		"wrong correlation id": func(client net.Conn, response []byte) error {
+			response[3]++
+			return truth(client, response)
 		},
-		"slow bytes": func(client net.Conn, answer []byte) error {
-			for _, b := range framed(answer) {
+		"slow bytes": func(client net.Conn, response []byte) error {
+			for _, b := range framed(response) {
 				if _, err := client.Write([]byte{b}); err != nil {
 					return err
 				}
@@ -141,10 +139,10 @@ func TestAHostileBrokerIsBounded(t *testing.T) {
 				if connected {
 					requirePublished(t, p, numbered(1))
 				}
-				liar.tell(what)
+				liar.tell(handler)
 				deadline := time.Now().Add(2 * time.Second)
 				outcomes, err := p.Publish(t.Context(), numbered(10), event.NewDeadline(deadline))
-				require.Less(t, time.Since(deadline), inTime)
+				require.Less(t, time.Since(deadline), deadlineSlack)
 				require.Error(t, err)
 				t.Log(err)
 				require.Less(t, len(err.Error()), 2000)
@@ -163,16 +161,14 @@ func TestAHostileBrokerIsBounded(t *testing.T) {
 func requireRecovers(t *testing.T, p *publish.Producer) {
 	t.Helper()
 	require.Eventually(t, func() bool {
-		outcomes, err := publishSoon(t, p, numbered(10))
+		outcomes, err := publishBatch(t, p, numbered(10))
 		return err == nil && count(outcomes, event.Published) == 10
 	}, time.Minute, 10*time.Millisecond)
 }
 
-var garbled = flag.Int("garbled", 50, "batches for each broker that talks nonsense")
+var garbled = flag.Int("garbled", 50, "batches per subtest with corrupt responses")
 
-// Whatever becomes of a broker's answers, no batch ends in a panic, and the producer goes
-// on when they are whole again.
-func TestABrokerThatTalksNonsense(t *testing.T) {
+func TestProducerRecoversFromCorruptResponses(t *testing.T) {
 	seed := effort.Seed()
 	t.Log("seed", seed)
 	for n := range 4 {
@@ -191,66 +187,65 @@ func TestABrokerThatTalksNonsense(t *testing.T) {
 	}
 }
 
-// garble changes one answer in five.
+// garble corrupts one response in five.
 func garble(random *rand.Rand) lie {
 	var mu sync.Mutex // A producer has several connections.
-	return func(client net.Conn, answer []byte) error {
+	return func(client net.Conn, response []byte) error {
 		mu.Lock()
 		defer mu.Unlock()
 		if random.IntN(5) > 0 {
-			return truth(client, answer)
+			return truth(client, response)
 		}
-		const number = 4 // Without its number an answer is not read any further.
-		const pause = 4  // At its end may be a pause, in which nothing would be sent.
+		const correlationID = 4 // Kept, or the rest would not be parsed.
+		const throttleTime = 4  // Kept, or the producer would stop sending.
 		switch random.IntN(4) {
 		case 0:
-			answer = answer[:number+random.IntN(len(answer)-number+1)]
+			response = response[:correlationID+random.IntN(len(response)-correlationID+1)]
 		case 1:
-			answer = append(answer, answer[number:]...)
+			response = append(response, response[correlationID:]...)
 		default:
 			for range 1 + random.IntN(4) {
-				answer[number+random.IntN(max(1, len(answer)-number-pause))] = byte(random.Uint32())
+				response[correlationID+random.IntN(max(1, len(response)-correlationID-throttleTime))] = byte(random.Uint32())
 			}
 		}
-		return truth(client, answer)
+		return truth(client, response)
 	}
 }
 
-// A broker that answers before it is asked, or one request late, cannot hide a pause that
-// way: sarama would sleep through it for 24 days.
-func TestAnswersOutOfTurn(t *testing.T) {
-	for name, second := range map[string]func(client net.Conn, answer []byte, n int) error{
-		"early": func(client net.Conn, answer []byte, n int) error {
+// An early or late response must not get a throttle time past the filter: sarama would sleep for 24 days.
+func TestOutOfOrderResponsesCannotThrottle(t *testing.T) {
+	for name, second := range map[string]func(client net.Conn, response []byte, n int) error{
+		"early": func(client net.Conn, response []byte, n int) error {
 			if n > 1 {
-				return truth(client, answer)
+				return truth(client, response)
 			}
-			_, err := client.Write(append(framed(answer), framed(pauseOfDays(1))...))
+			_, err := client.Write(append(framed(response), framed(maxThrottleResponse(1))...))
 			return err
 		},
-		"late": func(client net.Conn, answer []byte, n int) error {
+		"late": func(client net.Conn, response []byte, n int) error {
 			switch n {
 			case 1:
-				time.Sleep(2300 * time.Millisecond) // After 2.1 s sarama asks again, for an older version.
-				answer = make([]byte, 10)
+				time.Sleep(2300 * time.Millisecond) // After 2.1 s sarama retries with an older version.
+				response = make([]byte, 10)
 			case 2:
-				answer = pauseOfDays(2)
+				response = maxThrottleResponse(2)
 			}
-			return truth(client, answer)
+			return truth(client, response)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			leavesNothing(t)
+			checkGoroutineLeaks(t)
 			liar, p := lied(t, func(c *publish.Config) { c.RequestTimeout = 100 * time.Millisecond })
 			var mu sync.Mutex
-			answers := map[net.Conn]int{}
-			liar.tell(func(client net.Conn, answer []byte) error {
+			responses := map[net.Conn]int{}
+			liar.tell(func(client net.Conn, response []byte) error {
 				mu.Lock()
 				defer mu.Unlock()
-				answers[client]++
-				if len(answers) == 2 { // The first connection only learns where the broker is.
-					return second(client, answer, answers[client])
+				responses[client]++
+				if len(responses) == 2 { // The first connection only fetches metadata.
+					return second(client, response, responses[client])
 				}
-				return truth(client, answer)
+				return truth(client, response)
 			})
 			_, err := p.Publish(t.Context(), numbered(1), event.NewDeadline(time.Now().Add(4*time.Second)))
 			t.Log(err)
@@ -258,23 +253,20 @@ func TestAnswersOutOfTurn(t *testing.T) {
 	}
 }
 
-// leavesNothing fails the test when goroutines are left at its end.
-func leavesNothing(t *testing.T) {
+func checkGoroutineLeaks(t *testing.T) {
 	t.Helper()
 	before := goleak.IgnoreCurrent()
 	t.Cleanup(func() { goleak.VerifyNone(t, append(ignored, before)...) })
 }
 
-// pauseOfDays answers the request of that number.
-func pauseOfDays(number uint32) []byte {
+func maxThrottleResponse(correlationID uint32) []byte {
 	r := kmsg.NewPtrDescribeConfigsResponse()
 	r.SetVersion(2)
 	r.ThrottleMillis = math.MaxInt32
-	return r.AppendTo(binary.BigEndian.AppendUint32(nil, number))
+	return r.AppendTo(binary.BigEndian.AppendUint32(nil, correlationID))
 }
 
-// A topic of more partitions and replicas than any cluster has is refused, before it is read.
-func TestEndlessMetadata(t *testing.T) {
+func TestOversizeMetadataIsRefused(t *testing.T) {
 	cluster := newCluster(t)
 	cluster.ControlKey(int16(kmsg.Metadata), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		cluster.KeepControl()

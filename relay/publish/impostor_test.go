@@ -15,9 +15,8 @@ import (
 	"github.com/relayfleet/relayfleet/test/impostor"
 )
 
-// A broker that does not prove who it is, or speaks no TLS, is told nothing. As soon as
-// the right one answers the same producer works.
-func TestImpostorsAreToldNothing(t *testing.T) {
+// The same producer works once the real broker is back.
+func TestUntrustedBrokerReceivesNoCredentials(t *testing.T) {
 	ca := newAuthority(t)
 	pair := issue(t, ca, authority.Request{Hosts: []string{"127.0.0.1"}})
 	own, err := tls.X509KeyPair(pair.Certificate, pair.Key)
@@ -25,7 +24,7 @@ func TestImpostorsAreToldNothing(t *testing.T) {
 	broker := newCluster(t, kfake.TLS(&tls.Config{Certificates: []tls.Certificate{own}, MinVersion: tls.VersionTLS12}),
 		kfake.EnableSASL(), kfake.Superuser("PLAIN", "relay", password))
 	way := impostor.New(t)
-	answers := map[string]func(net.Conn){
+	handlers := map[string]func(net.Conn){
 		"no TLS": func(conn net.Conn) {
 			_, _ = conn.Read(make([]byte, 1))
 			_, _ = io.WriteString(conn, "\x00\x00\x00\x04\x00\x00\x00\x00")
@@ -33,14 +32,14 @@ func TestImpostorsAreToldNothing(t *testing.T) {
 		},
 	}
 	for name, settings := range impostor.Unacceptable(t, ca) {
-		answers[name] = func(conn net.Conn) { impostor.Encrypt(conn, settings) }
+		handlers[name] = func(conn net.Conn) { impostor.Encrypt(conn, settings) }
 	}
-	for name, answer := range answers {
+	for name, response := range handlers {
 		t.Run(name, func(t *testing.T) {
 			p := newProducer(t, []string{way.Address()}, func(c *publish.Config) {
 				c.TLS, c.Authentication = &publish.TLS{CAFile: file(t, ca.PEM())}, plain(t, password)
 			})
-			way.Answer(answer)
+			way.Answer(response)
 			requireRefused(t, publish.TLSFailed, p.Probe(t.Context()))
 			require.NotContains(t, way.Heard(), "PLAIN")
 			require.NotContains(t, way.Heard(), password)
@@ -50,22 +49,22 @@ func TestImpostorsAreToldNothing(t *testing.T) {
 	}
 }
 
-// A broker may quote what it was sent, whatever code it gives for an answer.
-func TestWhatABrokerSaysOfALoginIsNotRepeated(t *testing.T) {
+// A broker may echo the credentials with any error code.
+func TestLoginErrorOmitsBrokerMessage(t *testing.T) {
 	ca := newAuthority(t)
 	pair := issue(t, ca, authority.Request{Hosts: []string{"127.0.0.1"}})
 	own, err := tls.X509KeyPair(pair.Certificate, pair.Key)
 	require.NoError(t, err)
-	const policyViolation = 44 // Of a record it would mean that nobody ever takes it.
+	const policyViolation = 44 // Has another meaning in produce responses.
 	for _, code := range []int16{-1, 34, policyViolation, 58} {
 		broker := newCluster(t, kfake.TLS(&tls.Config{Certificates: []tls.Certificate{own}, MinVersion: tls.VersionTLS12}),
 			kfake.EnableSASL(), kfake.Superuser("PLAIN", "relay", password))
 		broker.ControlKey(int16(kmsg.SASLAuthenticate), func(r kmsg.Request) (kmsg.Response, error, bool) {
 			broker.KeepControl()
 			request := r.(*kmsg.SASLAuthenticateRequest)
-			answer := request.ResponseKind().(*kmsg.SASLAuthenticateResponse)
-			answer.ErrorCode, answer.ErrorMessage = code, new(string(request.SASLAuthBytes))
-			return answer, nil, true
+			response := request.ResponseKind().(*kmsg.SASLAuthenticateResponse)
+			response.ErrorCode, response.ErrorMessage = code, new(string(request.SASLAuthBytes))
+			return response, nil, true
 		})
 		p := newProducer(t, broker.ListenAddrs(), func(c *publish.Config) {
 			c.TLS, c.Authentication = &publish.TLS{CAFile: file(t, ca.PEM())}, plain(t, password)

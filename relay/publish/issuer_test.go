@@ -34,12 +34,10 @@ const (
 // issuer is a token endpoint over TLS, whose signed tokens a real broker checks.
 type issuer struct {
 	*httptest.Server
-	key *rsa.PrivateKey
-	// life is that of a token; issued counts them.
-	life   atomic.Int64
-	issued atomic.Int64
-	// wrong: the tokens are for nobody.
-	wrong atomic.Bool
+	key           *rsa.PrivateKey
+	life          atomic.Int64
+	issued        atomic.Int64
+	wrongAudience atomic.Bool
 }
 
 func newIssuer(t *testing.T, ca *authority.Authority) *issuer {
@@ -67,8 +65,8 @@ func (i *issuer) serve(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	life, audience := time.Duration(i.life.Load()), r.PostFormValue("audience")
-	if i.wrong.Load() {
-		audience = "nobody"
+	if i.wrongAudience.Load() {
+		audience = "none"
 	}
 	_ = json.NewEncoder(w).Encode(map[string]any{
 		"access_token": i.sign(audience, life), "token_type": "bearer", "expires_in": life.Seconds(),
@@ -90,7 +88,7 @@ func (i *issuer) sign(audience string, life time.Duration) string {
 	return text + "." + base64.RawURLEncoding.EncodeToString(signature)
 }
 
-// tokens is what the broker is told.
+// tokens returns the broker's settings for verifying this issuer's tokens.
 func (i *issuer) tokens() kafka.Tokens {
 	encode := base64.RawURLEncoding.EncodeToString
 	keys, _ := json.Marshal(map[string]any{"keys": []any{map[string]any{

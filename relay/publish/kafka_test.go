@@ -15,7 +15,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/publish"
 )
 
-// What a real broker does; the parts share one, and each has topics of its own.
+// The subtests share one broker and use separate topics.
 func TestRealKafka(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a real broker")
@@ -25,13 +25,13 @@ func TestRealKafka(t *testing.T) {
 		name string
 		run  func(*testing.T, *kafka.Cluster)
 	}{
-		{"records arrive as they are", realRecords},
+		{"records arrive unchanged", realRecords},
 		{"topic appears", realTopicAppears},
 		{"oversize", realOversize},
-		{"filled to the brim", realBrim},
+		{"exact size limit", realExactLimit},
 		{"record named by the broker", realNamedRecord},
 		{"added partitions", realAddedPartitions},
-		{"sends repeated among more partitions", realRepeatedSends},
+		{"retries keep their partitions", realRetriesKeepPartitions},
 		{"frozen broker", realFrozenBroker},
 		{"killed broker", realKilledBroker},
 		{"memory", realMemory}, // Last: a killed broker would have to recover its 600 MB.
@@ -84,7 +84,7 @@ func realTopicAppears(t *testing.T, c *kafka.Cluster) {
 	t.Helper()
 	p := newProducer(t, c.Addresses(), to("appears"))
 	requireProblem(t, publish.TopicMissing, p.Probe(t.Context()))
-	outcomes, err := publishSoon(t, p, numbered(10))
+	outcomes, err := publishBatch(t, p, numbered(10))
 	requireProblem(t, publish.TopicMissing, err)
 	requireAll(t, event.Unsent, outcomes)
 	createTopic(t, c, admin.Topic{Name: "appears", Partitions: 3})
@@ -100,53 +100,50 @@ func realOversize(t *testing.T, c *kafka.Cluster) {
 	batch := numbered(100)
 	batch.Events[40].Payload = filler(4000)
 	for range 2 {
-		outcomes, err := publishSoon(t, p, batch)
+		outcomes, err := publishBatch(t, p, batch)
 		require.NoError(t, err)
 		require.Equal(t, event.Rejected, outcomes[40].Kind)
 		require.Equal(t, 99, count(outcomes, event.Published))
-		// The second time the limit is another than the producer believes.
+		// Makes the producer's cached limit stale for the second batch.
 		require.NoError(t, c.Admin().ConfigureTopic("narrow", map[string]string{"max.message.bytes": "1000"}))
 	}
 	require.Len(t, consume(t, c.Addresses(), "narrow"), 2*99)
 }
 
-// What fits into a topic with no byte to spare is published, whatever compression
-// makes of it, and what is one byte larger is not; neither harms the others.
-func realBrim(t *testing.T, c *kafka.Cluster) {
+// A record of exactly the limit is published with every compression. One more byte fails that record only.
+func realExactLimit(t *testing.T, c *kafka.Cluster) {
 	t.Helper()
 	const limit, value = 100_000, 99_800
-	createTopic(t, c, admin.Topic{Name: "brim", Partitions: 1, Config: map[string]string{"max.message.bytes": strconv.Itoa(limit)}})
-	plain := newProducer(t, c.Addresses(), to("brim"), uncompressed)
+	createTopic(t, c, admin.Topic{Name: "exact", Partitions: 1, Config: map[string]string{"max.message.bytes": strconv.Itoa(limit)}})
+	plain := newProducer(t, c.Addresses(), to("exact"), uncompressed)
 	fits := sort.Search(limit, func(n int) bool { return !publishes(t, plain, value+n) }) - 1
 	require.Positive(t, fits)
 	for _, compression := range []publish.Compression{publish.LZ4, publish.Zstd} {
-		p := newProducer(t, c.Addresses(), to("brim"), func(c *publish.Config) { c.Compression = compression })
+		p := newProducer(t, c.Addresses(), to("exact"), func(c *publish.Config) { c.Compression = compression })
 		require.True(t, publishes(t, p, value+fits), compression)
 		require.False(t, publishes(t, p, value+fits+1), compression)
 	}
 }
 
-// publishes tells whether a value of so many bytes, among a thousand small ones, is
-// published.
+// publishes reports whether a value of size bytes is published among a thousand small ones.
 func publishes(t *testing.T, p *publish.Producer, size int) bool {
 	t.Helper()
 	batch := numbered(1000)
 	batch.Events[500].Payload = noise(size)
-	outcomes, err := publishSoon(t, p, batch)
+	outcomes, err := publishBatch(t, p, batch)
 	require.NoError(t, err)
 	require.GreaterOrEqual(t, count(outcomes, event.Published), 999)
 	return outcomes[500].Kind == event.Published
 }
 
-// A compacted topic takes no record without a key, and Kafka names those that it
-// refuses a batch for.
+// A compacted topic refuses keyless records, and Kafka names them.
 func realNamedRecord(t *testing.T, c *kafka.Cluster) {
 	t.Helper()
 	createTopic(t, c, admin.Topic{Name: "compacted", Partitions: 1, Config: map[string]string{"cleanup.policy": "compact"}})
 	p := newProducer(t, c.Addresses(), to("compacted"))
 	batch := numbered(100)
 	batch.Events[17].Key, batch.Events[71].Key = nil, nil
-	outcomes, err := publishSoon(t, p, batch)
+	outcomes, err := publishBatch(t, p, batch)
 	require.NoError(t, err)
 	require.Equal(t, event.Rejected, outcomes[17].Kind)
 	require.Equal(t, event.Rejected, outcomes[71].Kind)
@@ -155,24 +152,23 @@ func realNamedRecord(t *testing.T, c *kafka.Cluster) {
 	require.Len(t, consume(t, c.Addresses(), "compacted"), 98)
 }
 
-// The broker stands still beyond the deadline, and goes on.
 func realFrozenBroker(t *testing.T, c *kafka.Cluster) {
 	t.Helper()
 	createTopic(t, c, admin.Topic{Name: "frozen", Partitions: 3})
-	p := newProducer(t, c.Addresses(), to("frozen"), byDefault)
+	p := newProducer(t, c.Addresses(), to("frozen"), defaultTimeouts)
 	requirePublished(t, p, event.Batch{Events: numbered(1).Events})
-	t.Cleanup(func() { _ = c.ResumeBroker(0) }) // Others use it after a failure.
+	t.Cleanup(func() { _ = c.ResumeBroker(0) }) // Later subtests need the broker even if this one fails.
 	require.NoError(t, c.PauseBroker(t.Context(), 0))
 	var outcomes []event.Outcome
 	var err error
 	for range 3 {
 		deadline := time.Now().Add(300 * time.Millisecond)
 		outcomes, err = p.Publish(t.Context(), numbered(100), event.NewDeadline(deadline))
-		require.WithinDuration(t, deadline, time.Now(), inTime)
+		require.WithinDuration(t, deadline, time.Now(), deadlineSlack)
 		requireProblem(t, publish.Unreachable, err)
 		require.Zero(t, count(outcomes, event.Published))
 	}
-	requireAll(t, event.Unsent, outcomes) // By now there is no connection to hand anything over to.
+	requireAll(t, event.Unsent, outcomes) // No connection is left by the third batch.
 	require.NoError(t, c.ResumeBroker(0))
 	requireUsable(t, p)
 	requirePublished(t, p, numbered(100))
@@ -180,18 +176,15 @@ func realFrozenBroker(t *testing.T, c *kafka.Cluster) {
 	require.LessOrEqual(t, len(consume(t, c.Addresses(), "frozen")), 1+100+100)
 }
 
-// requireUsable probes until the broker has found itself again.
 func requireUsable(t *testing.T, p *publish.Producer) {
 	t.Helper()
-	require.Eventually(t, func() bool { return p.Probe(t.Context()) == nil }, 2*soon, 20*time.Millisecond)
+	require.Eventually(t, func() bool { return p.Probe(t.Context()) == nil }, 2*timeout, 20*time.Millisecond)
 }
 
-// The broker is killed and comes back, while batches are sent one after another:
-// what is called published is there, and nothing has to be done by hand.
 func realKilledBroker(t *testing.T, c *kafka.Cluster) {
 	t.Helper()
 	createTopic(t, c, admin.Topic{Name: "killed", Partitions: 6})
-	p := newProducer(t, c.Addresses(), to("killed"), byDefault)
+	p := newProducer(t, c.Addresses(), to("killed"), defaultTimeouts)
 	var published, uncertain []string
 	send := func(n int) (problem error) {
 		batch := event.Batch{}
@@ -199,7 +192,7 @@ func realKilledBroker(t *testing.T, c *kafka.Cluster) {
 			id := fmt.Sprintf("%d-%d", n, i)
 			batch.Events = append(batch.Events, event.Event{ID: id, Key: []byte(id), Payload: filler(200)})
 		}
-		outcomes, err := publishSoon(t, p, batch)
+		outcomes, err := publishBatch(t, p, batch)
 		for i, o := range outcomes {
 			switch o.Kind {
 			case event.Published:
@@ -218,8 +211,8 @@ func realKilledBroker(t *testing.T, c *kafka.Cluster) {
 	requireProblem(t, publish.Unreachable, send(2))
 	require.NoError(t, c.StartBroker(t.Context(), 0))
 	requireUsable(t, p)
-	// It answers before it leads its partitions, on a busy machine for longer than a batch is repeated.
-	next, until := 3, time.Now().Add(2*soon)
+	// On a busy machine, leader election takes longer than the producer retries.
+	next, until := 3, time.Now().Add(2*timeout)
 	for ; send(next) != nil; next++ {
 		require.Less(t, time.Now(), until, "nothing can be sent")
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/publish"
 )
 
-// A real broker that would create topics, and has rules of who may write: events
-// whose own topic is missing or forbidden wait, nothing is created, the others go.
+// With automatic topic creation and ACLs on, only events of missing or forbidden topics are refused, and no topic
+// is created.
 func TestRealTopics(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a real broker")
@@ -30,7 +30,7 @@ func TestRealTopics(t *testing.T) {
 	for _, topic := range []string{fleetTopic, "secret", "readonly"} {
 		createTopic(t, cluster, admin.Topic{Name: topic, Partitions: 3})
 	}
-	allow(t, a, "secret", "User:somebody", sarama.AclOperationAll)
+	allow(t, a, "secret", "User:other", sarama.AclOperationAll)
 	allow(t, a, "readonly", "User:ANONYMOUS", sarama.AclOperationDescribe)
 
 	p := newProducer(t, cluster.Addresses())
@@ -43,7 +43,7 @@ func TestRealTopics(t *testing.T) {
 		"": event.Published, "not.there": event.Refused, "secret": event.Refused, "readonly": event.Refused, "not/a/name": event.Rejected,
 	}
 	for range 20 {
-		outcomes, err := publishSoon(t, p, batch)
+		outcomes, err := publishBatch(t, p, batch)
 		require.NoError(t, err)
 		for i, o := range outcomes {
 			require.Equal(t, want[topics[i%len(topics)]], o.Kind, "%s: %s", topics[i%len(topics)], o.Reason)
@@ -54,7 +54,7 @@ func TestRealTopics(t *testing.T) {
 	// The fleet's own topic is not created either, nor any by a probe without one.
 	absent := newProducer(t, cluster.Addresses(), to("absent"))
 	requireProblem(t, publish.TopicMissing, absent.Probe(t.Context()))
-	_, err = publishSoon(t, absent, numbered(1))
+	_, err = publishBatch(t, absent, numbered(1))
 	requireProblem(t, publish.TopicMissing, err)
 	require.NoError(t, newProducer(t, cluster.Addresses(), to("")).Probe(t.Context()))
 	there, err := a.ListTopics()
@@ -63,19 +63,19 @@ func TestRealTopics(t *testing.T) {
 		require.NotContains(t, there, missing)
 	}
 
-	// What appears, or is allowed, is written to.
+	// Publishing resumes once a topic is created or allowed.
 	createTopic(t, cluster, admin.Topic{Name: "not.there", Partitions: 1})
 	allow(t, a, "readonly", "User:ANONYMOUS", sarama.AclOperationWrite)
 	require.Eventually(t, func() bool {
-		outcomes, err := publishSoon(t, p, batch)
+		outcomes, err := publishBatch(t, p, batch)
 		return err == nil && count(outcomes, event.Published) == 300
-	}, soon, 200*time.Millisecond)
+	}, timeout, 200*time.Millisecond)
 }
 
-func allow(t *testing.T, a sarama.ClusterAdmin, topic, who string, operation sarama.AclOperation) {
+func allow(t *testing.T, a sarama.ClusterAdmin, topic, principal string, operation sarama.AclOperation) {
 	t.Helper()
 	require.NoError(t, a.CreateACLs([]*sarama.ResourceAcls{{
 		Resource: sarama.Resource{ResourceType: sarama.AclResourceTopic, ResourceName: topic, ResourcePatternType: sarama.AclPatternLiteral},
-		Acls:     []*sarama.Acl{{Principal: who, Host: "*", Operation: operation, PermissionType: sarama.AclPermissionAllow}},
+		Acls:     []*sarama.Acl{{Principal: principal, Host: "*", Operation: operation, PermissionType: sarama.AclPermissionAllow}},
 	}}))
 }

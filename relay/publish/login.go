@@ -15,7 +15,7 @@ import (
 	"github.com/xdg-go/scram"
 )
 
-// The slots of a Problem: which of the credentials it is about.
+// Values of Problem.Slots. Each names one credential.
 const (
 	SlotCA            = "ca"
 	SlotCertificate   = "certificate"
@@ -28,8 +28,8 @@ const (
 	SlotTokenEndpoint = "tokenEndpoint"
 )
 
-// material is the files' content at one moment. It is comparable.
-type material struct {
+// fileContents is a comparable snapshot of the credential files.
+type fileContents struct {
 	ca, certificate, key           string
 	username, password, token      string
 	clientSecret, tokenCertificate string
@@ -37,9 +37,9 @@ type material struct {
 
 // readFiles reads all files that are configured. The error is a *Problem that
 // names every one that is missing.
-func (c Config) readFiles() (material, error) {
-	var m material
-	var missing reader
+func (c Config) readFiles() (fileContents, error) {
+	var m fileContents
+	var missing fileReader
 	if t := c.TLS; t != nil {
 		missing.read(&m.ca, SlotCA, t.CAFile)
 		missing.read(&m.certificate, SlotCertificate, t.CertificateFile)
@@ -56,20 +56,19 @@ func (c Config) readFiles() (material, error) {
 		}
 	}
 	if len(missing.slots) > 0 {
-		return material{}, &Problem{Code: CredentialsMissing, Slots: missing.slots, Err: errors.Join(missing.errs...)}
+		return fileContents{}, &Problem{Code: CredentialsMissing, Slots: missing.slots, Err: errors.Join(missing.errs...)}
 	}
 	return m, nil
 }
 
-// reader collects what cannot be read.
-type reader struct {
+// fileReader collects the errors of several reads.
+type fileReader struct {
 	slots []string
 	errs  []error
 }
 
-// read leaves content alone when there is no path. A file may end in the newline
-// that editors leave behind.
-func (r *reader) read(content *string, slot, path string) {
+// read does nothing for an empty path. It trims the trailing newline that editors add.
+func (r *fileReader) read(content *string, slot, path string) {
 	if path == "" {
 		return
 	}
@@ -85,21 +84,20 @@ func (r *reader) read(content *string, slot, path string) {
 	*content = string(data)
 }
 
-// login is what a session secures its connections and logs in with. It does not
-// change; other credentials are another login.
+// login is the parsed TLS and SASL configuration of a session. It is immutable: a rotation creates a new one.
 type login struct {
 	// tls is nil for connections that are not encrypted.
 	tls                *tls.Config
 	mechanism          Mechanism
 	username, password string
 	scram              *scram.Client
-	tokens             *tokens
+	tokens             *tokenSource
 	fileToken          string
 	extensions         map[string]string
 }
 
-// newLogin makes a login of the files' content. The error is a *Problem.
-func newLogin(c Config, m material) (*login, error) {
+// newLogin parses the files' content. The error is a *Problem.
+func newLogin(c Config, m fileContents) (*login, error) {
 	l := &login{username: m.username, password: m.password}
 	var err error
 	if c.TLS != nil {
@@ -117,7 +115,7 @@ func newLogin(c Config, m material) (*login, error) {
 	case ScramSHA256, ScramSHA512:
 		l.scram, err = newScramClient(l.mechanism, m)
 	case Plain:
-		if strings.ContainsRune(m.username+m.password, 0) { // It would end one and begin the other.
+		if strings.ContainsRune(m.username+m.password, 0) { // PLAIN separates its fields with NUL.
 			err = &Problem{
 				Code: CredentialsInvalid, Slots: []string{SlotUsername, SlotPassword}, Err: errors.New("user name or password holds a NUL"),
 			}
@@ -126,8 +124,8 @@ func newLogin(c Config, m material) (*login, error) {
 	return l, err
 }
 
-// settings are those of each connection, but for the name of the server.
-func (t TLS) settings(m material) (*tls.Config, error) {
+// settings leaves ServerName unset, because it differs per connection.
+func (t TLS) settings(m fileContents) (*tls.Config, error) {
 	roots, err := certificates(SlotCA, m.ca)
 	if err != nil {
 		return nil, err
@@ -147,7 +145,7 @@ func (t TLS) settings(m material) (*tls.Config, error) {
 		if err != nil {
 			return nil, &Problem{
 				Code: CredentialsInvalid, Slots: []string{SlotCertificate, SlotKey},
-				Err: errors.New("certificate and key cannot be read, or do not belong together"),
+				Err: errors.New("certificate and key cannot be read, or do not match"),
 			}
 		}
 		s.Certificates = []tls.Certificate{pair}
@@ -155,7 +153,7 @@ func (t TLS) settings(m material) (*tls.Config, error) {
 	return s, nil
 }
 
-// certificates parses PEM; nil, the system's, for none.
+// certificates parses PEM. For empty input it returns nil, which selects the system roots.
 func certificates(slot, ca string) (*x509.CertPool, error) {
 	if ca == "" {
 		return nil, nil
@@ -178,8 +176,7 @@ func verifyChain(state tls.ConnectionState, roots *x509.CertPool) error {
 	return err
 }
 
-// prepare gets what a connection needs beforehand, while there is a context that
-// bounds it.
+// prepare fetches the token ahead of connecting, because sarama's token callback has no context.
 func (l *login) prepare(ctx context.Context) error {
 	if l.tokens == nil {
 		return nil
@@ -188,14 +185,12 @@ func (l *login) prepare(ctx context.Context) error {
 	return err
 }
 
-// refused is to be told when a broker has refused the login.
 func (l *login) refused() {
 	if l.tokens != nil {
 		l.tokens.refused()
 	}
 }
 
-// accepted is to be told when a broker has accepted it.
 func (l *login) accepted() {
 	if l.tokens != nil {
 		l.tokens.accepted()
@@ -212,7 +207,7 @@ func (l *login) secret() string {
 	return l.tokens.token
 }
 
-// configure sets how sarama logs in. TLS is the gate's.
+// configure sets up SASL. The dialer handles TLS.
 func (l *login) configure(s *sarama.Config) {
 	if l.mechanism == "" {
 		return

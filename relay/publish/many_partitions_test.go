@@ -36,11 +36,11 @@ func TestRetriesContinueWhilePartitionsRecover(t *testing.T) {
 		ready += 80
 		topic := kmsg.ProduceResponseTopic{Topic: "wide"}
 		for _, partition := range r.(*kmsg.ProduceRequest).Topics[0].Partitions {
-			answer := kmsg.ProduceResponseTopicPartition{Partition: partition.Partition}
+			result := kmsg.ProduceResponseTopicPartition{Partition: partition.Partition}
 			if partition.Partition >= ready {
-				answer.ErrorCode = kerr.NotLeaderForPartition.Code
+				result.ErrorCode = kerr.NotLeaderForPartition.Code
 			}
-			topic.Partitions = append(topic.Partitions, answer)
+			topic.Partitions = append(topic.Partitions, result)
 		}
 		response := r.ResponseKind().(*kmsg.ProduceResponse)
 		response.Topics = append(response.Topics, topic)

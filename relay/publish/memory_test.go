@@ -19,31 +19,30 @@ import (
 	"github.com/relayfleet/relayfleet/relay/publish"
 )
 
-// Three slots send 210 payloads of a mebibyte that cannot be compressed, of which
-// a relay's default budget of 32 MiB is in flight: all that is in use stays below
-// two and a half times the budget, or three times where zstd keeps its tables.
+// Three workers send 210 incompressible payloads of 1 MiB, with the default budget of 32 MiB in flight. The heap
+// stays below 2.5 times the budget, or 3 times with zstd's tables.
 func realMemory(t *testing.T, c *kafka.Cluster) {
 	t.Helper()
-	const slots, rows, rounds, budget = 3, 10, 7, 32 << 20
+	const workers, rows, rounds, budget = 3, 10, 7, 32 << 20
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(2 * budget))
 	createTopic(t, c, admin.Topic{Name: "memory", Partitions: 48})
 	runtime.GC()
-	var before runtime.MemStats // What other tests of this process have left is not the publisher's.
+	var before runtime.MemStats // Excludes memory that other tests left.
 	runtime.ReadMemStats(&before)
 	for compression, most := range map[publish.Compression]int64{
 		publish.None: budget * 5 / 2, publish.LZ4: budget * 5 / 2, publish.Zstd: budget * 3,
 	} {
-		var slot sync.WaitGroup
-		for n := range slots {
+		var running sync.WaitGroup
+		for n := range workers {
 			p := newProducer(t, c.Addresses(), to("memory"), func(c *publish.Config) { c.Compression = compression })
 			batch := event.Batch{Events: make([]event.Event, rows)}
 			for i := range batch.Events {
 				id := fmt.Sprint(n, "-", i)
 				batch.Events[i] = event.Event{ID: id, Row: id, Key: []byte(id), Payload: noise(1<<20 - 1000)}
 			}
-			slot.Go(func() {
+			running.Go(func() {
 				for range rounds {
-					outcomes, err := p.Publish(context.Background(), batch, event.NewDeadline(time.Now().Add(2*soon)))
+					outcomes, err := p.Publish(context.Background(), batch, event.NewDeadline(time.Now().Add(2*timeout)))
 					if err != nil || count(outcomes, event.Published) != rows {
 						t.Error("publish: ", err)
 					}
@@ -51,7 +50,7 @@ func realMemory(t *testing.T, c *kafka.Cluster) {
 			})
 		}
 		peak, end := watchMemory()
-		slot.Wait()
+		running.Wait()
 		end()
 		used := peak.Load() - int64(before.HeapInuse)
 		t.Logf("%s: %d MiB at most, beside %d MiB of others", compression, used>>20, before.HeapInuse>>20)
@@ -59,7 +58,7 @@ func realMemory(t *testing.T, c *kafka.Cluster) {
 	}
 }
 
-// watchMemory notes the most heap that is in use at one time.
+// watchMemory samples the peak heap size.
 func watchMemory() (peak *atomic.Int64, end func()) {
 	peak = &atomic.Int64{}
 	stop := make(chan struct{})

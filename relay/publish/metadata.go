@@ -14,35 +14,32 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// What the broker said of a topic is believed for so long; a failure to send makes
-// it ask at once. It bounds how long added partitions stay unused, and with an
-// order of keys for how long two relays may send one key to two partitions.
+// Topic metadata is cached this long, or until a send fails. The age limits how long new partitions stay unused
+// and, with ordering, how long two relays may send one key to different partitions.
 const (
 	metadataAge        = 5 * time.Minute
 	orderedMetadataAge = 15 * time.Second
 )
 
-// legalName is Kafka's rule for the names of topics. A broker is not even asked
-// for another one, which could be of any length.
+// legalName is Kafka's rule for topic names. Other names can have any length and are never sent to a broker.
 var legalName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
 
 func isLegalName(topic string) bool {
 	return legalName.MatchString(topic) && topic != "." && topic != ".."
 }
 
-// topic is what the broker says of a topic.
+// topic is the cached metadata of a topic.
 type topic struct {
-	// partitions are all, in ascending order: a key counts them.
+	// partitions lists all partitions in ascending order, for hashing keys.
 	partitions []int32
-	// writable are those that had a leader.
+	// writable lists the partitions with a leader.
 	writable []int32
-	// limit is the largest record batch that it takes, in bytes.
-	limit int
-	asked time.Time
+	// limit is the maximum batch size in bytes.
+	limit     int
+	fetchedAt time.Time
 }
 
-// topicsNamed returns what is known of the topics, and why nothing is of the
-// others. It asks for all of which too little is known at once.
+// topicsNamed returns metadata or an error for each topic. It refreshes all outdated topics in one request.
 func (s *session) topicsNamed(ctx context.Context, names []string) (map[string]*topic, map[string]error) {
 	var unknown []string
 	for _, name := range names {
@@ -65,12 +62,11 @@ func (s *session) isOutdated(name string) bool {
 	if s.config.Ordered {
 		age = orderedMetadataAge
 	}
-	return t == nil || time.Since(t.asked) > age || name == s.config.Topic && s.config.Partitions.contradict(len(t.partitions))
+	return t == nil || time.Since(t.fetchedAt) > age || name == s.config.Topic && s.config.Partitions.differsFrom(len(t.partitions))
 }
 
-// refresh asks the broker for topics, and returns why some are not known now. A
-// topic of which some partitions have no leader is good enough: the others can be
-// written to.
+// refresh fetches metadata and returns the errors by topic. Leaderless partitions are not an error, because the
+// other partitions are still writable.
 func (s *session) refresh(ctx context.Context, names []string) map[string]error {
 	if len(names) == 0 {
 		return nil
@@ -78,34 +74,33 @@ func (s *session) refresh(ctx context.Context, names []string) map[string]error 
 	for _, name := range names {
 		delete(s.topics, name)
 	}
-	a, err := await(ctx, s, func() (answered, error) { return s.lookUp(names), nil })
+	result, err := await(ctx, s, func() (lookupResult, error) { return s.lookUp(names), nil })
 	if err != nil {
-		a.failed = map[string]error{}
+		result.failed = map[string]error{}
 		for _, name := range names {
-			a.failed[name] = err
+			result.failed[name] = err
 		}
 	}
-	for name, err := range a.failed {
-		a.failed[name] = fmt.Errorf("look up topic %q: %w", name, err)
+	for name, err := range result.failed {
+		result.failed[name] = fmt.Errorf("look up topic %q: %w", name, err)
 	}
-	s.setLimits(ctx, a.found)
-	maps.Copy(s.topics, a.found)
-	if t := a.found[s.config.Topic]; t != nil {
-		s.config.Partitions.learn(len(t.partitions))
+	s.setLimits(ctx, result.found)
+	maps.Copy(s.topics, result.found)
+	if t := result.found[s.config.Topic]; t != nil {
+		s.config.Partitions.update(len(t.partitions))
 	}
-	return a.failed
+	return result.failed
 }
 
-// answered is what a broker said of topics.
-type answered struct {
+type lookupResult struct {
 	found  map[string]*topic
 	failed map[string]error
 }
 
-func (s *session) lookUp(names []string) answered {
-	a := answered{map[string]*topic{}, map[string]error{}}
+func (s *session) lookUp(names []string) lookupResult {
+	result := lookupResult{map[string]*topic{}, map[string]error{}}
 	err := s.client.RefreshMetadata(names...)
-	each := byTopic(err)
+	each := errorsByTopic(err)
 	for _, name := range names {
 		reason := each[name]
 		if len(each) == 0 {
@@ -114,32 +109,31 @@ func (s *session) lookUp(names []string) answered {
 		if reason == nil || errors.Is(reason, sarama.ErrLeaderNotAvailable) {
 			var t *topic
 			if t, reason = s.partitions(name); reason == nil {
-				a.found[name] = t
+				result.found[name] = t
 				continue
 			}
 		}
-		a.failed[name] = reason
+		result.failed[name] = reason
 	}
-	return a
+	return result
 }
 
-// byTopic takes apart an answer about several topics. sarama gives each a line
-// that begins with its name, and nothing else to tell them by.
-func byTopic(err error) map[string]error {
+// errorsByTopic splits a metadata error. sarama identifies each topic only by a prefix in the message.
+func errorsByTopic(err error) map[string]error {
 	var several interface{ Unwrap() []error }
 	if !errors.As(err, &several) {
 		return nil
 	}
 	each := map[string]error{}
 	for _, one := range several.Unwrap() {
-		if name, _, found := strings.Cut(one.Error(), ": "); found && isAnswer(one) && isLegalName(name) {
+		if name, _, found := strings.Cut(one.Error(), ": "); found && isBrokerError(one) && isLegalName(name) {
 			each[name] = one
 		}
 	}
 	return each
 }
 
-// partitions reads what the client has learned of a topic.
+// partitions reads a topic from sarama's metadata cache.
 func (s *session) partitions(name string) (*topic, error) {
 	all, err := s.client.Partitions(name)
 	if err != nil {
@@ -152,21 +146,21 @@ func (s *session) partitions(name string) (*topic, error) {
 	if len(all) == 0 {
 		return nil, sarama.ErrLeaderNotAvailable
 	}
-	return &topic{partitions: all, writable: writable, asked: time.Now()}, nil
+	return &topic{partitions: all, writable: writable, fetchedAt: time.Now()}, nil
 }
 
-// setLimits needs a grant that few relays have; without it the broker's own
-// refusal finds the limit, at the price of some requests.
+// setLimits needs the DescribeConfigs permission, which few relays have. Without it, oversize batches are refused
+// and split, which costs some requests.
 func (s *session) setLimits(ctx context.Context, topics map[string]*topic) {
 	for _, t := range topics {
 		t.limit = s.config.MaxMessageBytes
 	}
-	if s.silent || len(topics) == 0 {
+	if s.limitsUnavailable || len(topics) == 0 {
 		return
 	}
 	names := slices.Sorted(maps.Keys(topics))
-	limits, err := await(ctx, s, func() (map[string]int, error) { return s.askForLimits(names) })
-	s.silent = err != nil
+	limits, err := await(ctx, s, func() (map[string]int, error) { return s.fetchLimits(names) })
+	s.limitsUnavailable = err != nil
 	for name, limit := range limits {
 		if t := topics[name]; t != nil {
 			t.limit = limit
@@ -174,8 +168,7 @@ func (s *session) setLimits(ctx context.Context, topics map[string]*topic) {
 	}
 }
 
-// askForLimits fails when no topic tells its limit.
-func (s *session) askForLimits(names []string) (map[string]int, error) {
+func (s *session) fetchLimits(names []string) (map[string]int, error) {
 	const setting = "max.message.bytes"
 	broker := s.client.LeastLoadedBroker()
 	if broker == nil {
@@ -200,17 +193,16 @@ func (s *session) askForLimits(names []string) (map[string]int, error) {
 		}
 	}
 	if len(limits) == 0 {
-		return nil, errors.New("no topic tells its limit")
+		return nil, errors.New("the broker returned no max.message.bytes")
 	}
 	return limits, nil
 }
 
-// meetBrokers learns which brokers there are, where no topic is to be asked for.
-// The library could only ask for all topics; a name that no topic can have makes
-// the broker name the brokers alone.
-func (s *session) meetBrokers(ctx context.Context) error {
+// discoverBrokers requests metadata for an invalid topic name, which returns only the brokers. Without a name
+// sarama would fetch all topics.
+func (s *session) discoverBrokers(ctx context.Context) error {
 	_, err := await(ctx, s, func() (struct{}, error) { return struct{}{}, s.client.RefreshMetadata(noTopic) })
-	if err != nil && !isAnswer(err) {
+	if err != nil && !isBrokerError(err) {
 		return fmt.Errorf("find the brokers: %w", err)
 	}
 	return nil
@@ -218,8 +210,8 @@ func (s *session) meetBrokers(ctx context.Context) error {
 
 const noTopic = "."
 
-// leaders finds the leader of each target, and why there is none.
-func (s *session) leaders(ctx context.Context, targets []target) ([]*sarama.Broker, []error, error) {
+// leaders returns a leader or an error for each partition.
+func (s *session) leaders(ctx context.Context, targets []topicPartition) ([]*sarama.Broker, []error, error) {
 	type found struct {
 		brokers []*sarama.Broker
 		errs    []error
@@ -234,23 +226,22 @@ func (s *session) leaders(ctx context.Context, targets []target) ([]*sarama.Brok
 	return f.brokers, f.errs, err
 }
 
-// check answers whether the topic could be written to now: it is there, each of
-// its partitions has a leader, and each leader takes connections. Without a topic
-// it is enough that a broker gives out a producer id.
+// check verifies that the topic exists and that each partition has a reachable leader. Without a topic it verifies
+// that a broker issues a producer id.
 func (s *session) check(ctx context.Context, name string) error {
 	if name == "" {
-		if err := s.meetBrokers(ctx); err != nil {
+		if err := s.discoverBrokers(ctx); err != nil {
 			return err
 		}
-		return s.identify(ctx)
+		return s.initProducerID(ctx)
 	}
 	if err := s.refresh(ctx, []string{name})[name]; err != nil {
 		return err
 	}
 	t := s.topics[name]
-	targets := make([]target, len(t.partitions))
+	targets := make([]topicPartition, len(t.partitions))
 	for i, partition := range t.partitions {
-		targets[i] = target{name, partition}
+		targets[i] = topicPartition{name, partition}
 	}
 	brokers, errs, err := s.leaders(ctx, targets)
 	if err := errors.Join(append(errs, err)...); err != nil {
@@ -272,7 +263,7 @@ func connect(brokers []*sarama.Broker) error {
 	return nil
 }
 
-// connected waits until a connection that is being made is there.
+// connected waits for a pending connection attempt.
 func connected(broker *sarama.Broker) error {
 	ok, err := broker.Connected()
 	if err == nil && !ok {

@@ -30,36 +30,33 @@ func freePort(tb testing.TB) int {
 	return listener.Addr().(*net.TCPAddr).Port
 }
 
-// A broker that is away, comes, goes and comes again: nothing is lost or called
-// sent, and nobody has to do anything.
-func TestBrokerAway(t *testing.T) {
+func TestProducerRecoversFromBrokerOutage(t *testing.T) {
 	port, data := freePort(t), t.TempDir()
 	start := func() *kfake.Cluster { return newCluster(t, kfake.Ports(port), kfake.DataDir(data)) }
 	servers := []string{(&net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port}).String()}
-	p := newProducer(t, servers, impatient)
+	p := newProducer(t, servers, shortRetries)
 
-	away := func() {
-		outcomes, err := publishSoon(t, p, numbered(10))
+	requireUnreachable := func() {
+		outcomes, err := publishBatch(t, p, numbered(10))
 		requireProblem(t, publish.Unreachable, err)
 		requireAll(t, event.Unsent, outcomes)
 		requireProblem(t, publish.Unreachable, p.Probe(t.Context()))
 	}
-	away()
+	requireUnreachable()
 	cluster := start()
 	require.NoError(t, p.Probe(t.Context()))
 	requirePublished(t, p, numbered(10))
 	cluster.Close()
 	// The first batch may have been on the dying connection.
-	outcomes, err := publishSoon(t, p, numbered(10))
+	outcomes, err := publishBatch(t, p, numbered(10))
 	requireProblem(t, publish.Unreachable, err)
 	require.Equal(t, 10, count(outcomes, event.Unsent)+count(outcomes, event.Unknown))
-	away()
+	requireUnreachable()
 	start()
 	requirePublished(t, p, numbered(10))
 }
 
-// The link freezes with a batch on it, and thaws after the deadline.
-func TestFrozenLink(t *testing.T) {
+func TestDeadlineHoldsOnFrozenConnection(t *testing.T) {
 	cluster := newCluster(t)
 	proxy := newProxy(t, cluster.ListenAddrs()[0])
 	advertise(cluster, proxy)
@@ -83,13 +80,12 @@ func TestFrozenLink(t *testing.T) {
 	} {
 		deadline := time.Now().Add(400 * time.Millisecond)
 		requireProblem(t, publish.Unreachable, send(deadline))
-		require.WithinDuration(t, deadline, time.Now(), inTime, name)
+		require.WithinDuration(t, deadline, time.Now(), deadlineSlack, name)
 	}
 	thaw()
 	requirePublished(t, p, numbered(10))
 }
 
-// A server that takes connections and never says a word.
 func TestSilentServer(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -97,7 +93,7 @@ func TestSilentServer(t *testing.T) {
 	p := newProducer(t, []string{listener.Addr().String()})
 	deadline := time.Now().Add(300 * time.Millisecond)
 	outcomes, err := p.Publish(t.Context(), numbered(10), event.NewDeadline(deadline))
-	require.WithinDuration(t, deadline, time.Now(), inTime)
+	require.WithinDuration(t, deadline, time.Now(), deadlineSlack)
 	requireProblem(t, publish.Unreachable, err)
 	requireAll(t, event.Unsent, outcomes)
 }
@@ -118,7 +114,7 @@ func TestDeadlineHasPassed(t *testing.T) {
 	require.Zero(t, produced.Hits())
 }
 
-// The broker asks for a pause: it is kept, unless the deadline comes first.
+// The producer waits out the throttle time, unless the deadline comes first.
 func TestThrottling(t *testing.T) {
 	cluster := newCluster(t)
 	p := newProducer(t, cluster.ListenAddrs())
@@ -128,70 +124,67 @@ func TestThrottling(t *testing.T) {
 	begin := time.Now()
 	deadline := begin.Add(300 * time.Millisecond)
 	outcomes, err := p.Publish(t.Context(), numbered(1), event.NewDeadline(deadline))
-	require.WithinDuration(t, deadline, time.Now(), inTime)
+	require.WithinDuration(t, deadline, time.Now(), deadlineSlack)
 	require.Error(t, err)
 	requireAll(t, event.Unsent, outcomes)
 	requirePublished(t, p, numbered(1))
-	require.GreaterOrEqual(t, time.Since(begin), long, "the next batch keeps it, too")
+	require.GreaterOrEqual(t, time.Since(begin), long, "the next batch waits too")
 
-	const pause = 400 * time.Millisecond
-	throttle(cluster, pause)
+	const throttleTime = 400 * time.Millisecond
+	throttle(cluster, throttleTime)
 	begin = time.Now()
 	requirePublished(t, p, numbered(1))
-	require.GreaterOrEqual(t, time.Since(begin), pause)
+	require.GreaterOrEqual(t, time.Since(begin), throttleTime)
 }
 
-// A pause of days in an answer about anything else holds up nothing.
-func TestAPauseOfDays(t *testing.T) {
+func TestNonProduceThrottlingIsIgnored(t *testing.T) {
 	cluster := newCluster(t)
-	paused := 0
+	throttled := 0
 	cluster.ControlKey(int16(kmsg.InitProducerID), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		response := r.ResponseKind().(*kmsg.InitProducerIDResponse)
 		response.ThrottleMillis, response.ErrorCode = math.MaxInt32, kerr.CoordinatorLoadInProgress.Code
-		paused++
+		throttled++
 		return response, nil, true
 	})
 	requirePublished(t, newProducer(t, cluster.ListenAddrs()), numbered(10))
-	require.Equal(t, 1, paused)
+	require.Equal(t, 1, throttled)
 }
 
-// A broker that keeps the pause that it asked for is not taken for one that has gone, when
-// something else is asked for meanwhile.
-func TestLookingUpATopicInAPause(t *testing.T) {
+func TestMetadataRequestWaitsOutThrottling(t *testing.T) {
 	liar, p := lied(t, func(c *publish.Config) { c.RequestTimeout = 100 * time.Millisecond })
 	requirePublished(t, p, numbered(1))
-	const pause = 4 * time.Second // Answers have 2.1 s.
+	const throttleTime = 4 * time.Second // Requests time out after 2.1 s.
 	var once sync.Once
-	liar.tell(func(client net.Conn, answer []byte) error {
-		kept := time.Duration(0)
+	liar.tell(func(client net.Conn, response []byte) error {
+		delay := time.Duration(0)
 		once.Do(func() {
-			binary.BigEndian.PutUint32(answer[len(answer)-4:], uint32(pause.Milliseconds()))
-			kept = pause
+			binary.BigEndian.PutUint32(response[len(response)-4:], uint32(throttleTime.Milliseconds()))
+			delay = throttleTime
 		})
-		defer time.Sleep(kept)
-		return truth(client, answer)
+		defer time.Sleep(delay)
+		return truth(client, response)
 	})
 	requirePublished(t, p, numbered(1))
 	batch := numbered(2)
 	batch.Events[1].Topic = "another"
-	_, err := publishSoon(t, p, batch)
+	_, err := publishBatch(t, p, batch)
 	require.NoError(t, err)
 }
 
-// throttle answers the next produce request with a pause and a failure.
+// throttle fails the next produce request with a throttle time.
 func throttle(c *kfake.Cluster, d time.Duration) {
 	c.ControlKey(int16(kmsg.Produce), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		response := r.ResponseKind().(*kmsg.ProduceResponse)
 		response.ThrottleMillis = int32(d.Milliseconds())
 		for _, topic := range r.(*kmsg.ProduceRequest).Topics {
-			answered := kmsg.NewProduceResponseTopic()
-			answered.Topic = topic.Topic
+			result := kmsg.NewProduceResponseTopic()
+			result.Topic = topic.Topic
 			for _, partition := range topic.Partitions {
 				p := kmsg.NewProduceResponseTopicPartition()
 				p.Partition, p.ErrorCode = partition.Partition, kerr.NotEnoughReplicas.Code
-				answered.Partitions = append(answered.Partitions, p)
+				result.Partitions = append(result.Partitions, p)
 			}
-			response.Topics = append(response.Topics, answered)
+			response.Topics = append(response.Topics, result)
 		}
 		return response, nil, true
 	})

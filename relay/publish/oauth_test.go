@@ -18,22 +18,22 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-const word = "hunter2"
+const secretWord = "hunter2"
 
-// endpoint is a token endpoint of a test's making.
+// endpoint is a token endpoint with a replaceable handler.
 type endpoint struct {
 	*httptest.Server
-	asked  atomic.Int64
-	answer atomic.Pointer[http.HandlerFunc]
+	requests atomic.Int64
+	response atomic.Pointer[http.HandlerFunc]
 }
 
-func newEndpoint(t *testing.T, answer http.HandlerFunc) *endpoint {
+func newEndpoint(t *testing.T, response http.HandlerFunc) *endpoint {
 	t.Helper()
 	e := &endpoint{}
-	e.set(answer)
+	e.set(response)
 	e.Server = httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		e.asked.Add(1)
-		(*e.answer.Load())(w, r)
+		e.requests.Add(1)
+		(*e.response.Load())(w, r)
 	}))
 	e.Config.ErrorLog = log.New(io.Discard, "", 0)
 	e.StartTLS()
@@ -41,17 +41,16 @@ func newEndpoint(t *testing.T, answer http.HandlerFunc) *endpoint {
 	return e
 }
 
-func (e *endpoint) set(answer http.HandlerFunc) { e.answer.Store(&answer) }
+func (e *endpoint) set(response http.HandlerFunc) { e.response.Store(&response) }
 
-func (e *endpoint) tokens(t *testing.T) *tokens {
+func (e *endpoint) tokens(t *testing.T) *tokenSource {
 	t.Helper()
-	tokens, err := newTokens(OAuth{TokenEndpoint: e.URL, ClientID: "relay"}, material{clientSecret: word})
+	tokens, err := newTokenSource(OAuth{TokenEndpoint: e.URL, ClientID: "relay"}, fileContents{clientSecret: secretWord})
 	require.NoError(t, err)
 	tokens.client.Transport.(*http.Transport).TLSClientConfig = e.Client().Transport.(*http.Transport).TLSClientConfig
 	return tokens
 }
 
-// numberedTokens gives out another one each time.
 func numberedTokens() http.HandlerFunc {
 	var n atomic.Int64
 	return func(w http.ResponseWriter, _ *http.Request) {
@@ -59,14 +58,14 @@ func numberedTokens() http.HandlerFunc {
 	}
 }
 
-func says(status int, body string) http.HandlerFunc {
+func respond(status int, body string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(status)
 		_, _ = io.WriteString(w, body)
 	}
 }
 
-func TestOneTokenServesAll(t *testing.T) {
+func TestConcurrentLoginsShareOneToken(t *testing.T) {
 	e := newEndpoint(t, numberedTokens())
 	tokens := e.tokens(t)
 	var group sync.WaitGroup
@@ -79,11 +78,10 @@ func TestOneTokenServesAll(t *testing.T) {
 		})
 	}
 	group.Wait()
-	require.EqualValues(t, 1, e.asked.Load())
+	require.EqualValues(t, 1, e.requests.Load())
 }
 
-// A token is renewed after four fifths of its life, and what is left of it is
-// used when that is in vain.
+// Renewal is due after 80% of the lifetime. If it fails, the token stays in use until it expires.
 func TestTokenIsRenewedInTime(t *testing.T) {
 	e := newEndpoint(t, numberedTokens())
 	tokens := e.tokens(t)
@@ -97,12 +95,12 @@ func TestTokenIsRenewedInTime(t *testing.T) {
 	require.WithinDuration(t, time.Now().Add(48*time.Minute), tokens.renewAt, time.Minute)
 	require.WithinDuration(t, time.Now().Add(time.Hour), tokens.expires, time.Minute)
 
-	e.set(says(http.StatusInternalServerError, word))
+	e.set(respond(http.StatusInternalServerError, secretWord))
 	age(tokens, 50*time.Minute)
 	for range 100 {
 		get("token-1")
 	}
-	require.EqualValues(t, 2, e.asked.Load(), "the endpoint is not asked in a loop")
+	require.EqualValues(t, 2, e.requests.Load(), "the endpoint is not asked in a loop")
 	requireTokenProblem(t, Unreachable, SlotTokenEndpoint, tokens.renew(t.Context()))
 
 	age(tokens, 20*time.Minute)
@@ -114,14 +112,14 @@ func TestTokenIsRenewedInTime(t *testing.T) {
 	require.NoError(t, tokens.renew(t.Context()))
 }
 
-// age lets time pass for the tokens.
-func age(t *tokens, d time.Duration) {
+// age simulates the passing of d.
+func age(t *tokenSource, d time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.renewAt, t.expires, t.earliest = t.renewAt.Add(-d), t.expires.Add(-d), t.earliest.Add(-d)
+	t.renewAt, t.expires, t.nextRequest = t.renewAt.Add(-d), t.expires.Add(-d), t.nextRequest.Add(-d)
 }
 
-func TestEndpointThatIsDown(t *testing.T) {
+func TestTokenEndpointDown(t *testing.T) {
 	e := newEndpoint(t, nil)
 	tokens := e.tokens(t)
 	e.Close()
@@ -132,7 +130,7 @@ func TestEndpointThatIsDown(t *testing.T) {
 	require.Less(t, tokens.failures, 10)
 }
 
-func TestEndpointThatHangs(t *testing.T) {
+func TestTokenEndpointHangs(t *testing.T) {
 	ended := make(chan struct{})
 	e := newEndpoint(t, func(_ http.ResponseWriter, r *http.Request) {
 		select {
@@ -142,7 +140,7 @@ func TestEndpointThatHangs(t *testing.T) {
 	})
 	defer close(ended)
 	tokens := e.tokens(t)
-	for range 2 { // An interruption says nothing about the endpoint.
+	for range 2 { // A cancellation is no failure of the endpoint.
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		_, err := tokens.get(ctx)
 		cancel()
@@ -155,8 +153,7 @@ func TestEndpointThatHangs(t *testing.T) {
 	require.Equal(t, 1, tokens.failures)
 }
 
-// A token that the broker does not take is replaced at once; when it takes no
-// token, the endpoint is asked less and less often.
+// The first refused token is replaced at once, further ones with backoff.
 func TestRefusedToken(t *testing.T) {
 	e := newEndpoint(t, numberedTokens())
 	tokens := e.tokens(t)
@@ -173,49 +170,49 @@ func TestRefusedToken(t *testing.T) {
 		tokens.refused()
 		get()
 	}
-	require.LessOrEqual(t, e.asked.Load(), int64(4))
+	require.LessOrEqual(t, e.requests.Load(), int64(4))
 	age(tokens, maxTokenBackoff)
 	tokens.accepted()
 	tokens.refused()
-	before := e.asked.Load()
+	before := e.requests.Load()
 	get()
-	require.Equal(t, before+1, e.asked.Load())
+	require.Equal(t, before+1, e.requests.Load())
 }
 
-func TestAnswersOfTheEndpoint(t *testing.T) {
+func TestTokenEndpointResponses(t *testing.T) {
 	token := func(text string) string { return `{"access_token": "` + text + `"}` }
 	for name, test := range map[string]struct {
-		answer http.HandlerFunc
-		code   string // empty: a token
-		slot   string
-		life   time.Duration
+		response http.HandlerFunc
+		code     string // empty: a token
+		slot     string
+		life     time.Duration
 	}{
-		"minimal":          {says(200, token("a.b-c_d~e+f/g==")), "", "", defaultTokenLife},
-		"life as a string": {says(200, `{"access_token": "a", "expires_in": "90"}`), "", "", 90 * time.Second},
-		"a fraction":       {says(200, `{"access_token": "a", "expires_in": 90.5}`), "", "", 90500 * time.Millisecond},
-		"for ever":         {says(200, `{"access_token": "a", "expires_in": 1e300}`), "", "", maxTokenLife},
-		"no life":          {says(200, `{"access_token": "a", "expires_in": -1}`), "", "", 0},
+		"minimal":           {respond(200, token("a.b-c_d~e+f/g==")), "", "", defaultTokenLife},
+		"life as a string":  {respond(200, `{"access_token": "a", "expires_in": "90"}`), "", "", 90 * time.Second},
+		"a fraction":        {respond(200, `{"access_token": "a", "expires_in": 90.5}`), "", "", 90500 * time.Millisecond},
+		"for ever":          {respond(200, `{"access_token": "a", "expires_in": 1e300}`), "", "", maxTokenLife},
+		"negative lifetime": {respond(200, `{"access_token": "a", "expires_in": -1}`), "", "", 0},
 
-		"wrong secret":         {says(400, `{"error": "invalid_client", "error_description": "`+word+`"}`), AuthenticationFailed, SlotClientSecret, 0},
-		"401":                  {says(401, word), AuthenticationFailed, SlotClientSecret, 0},
-		"scope":                {says(400, `{"error": "invalid_scope"}`), AuthenticationFailed, SlotTokenEndpoint, 0},
-		"words of its own":     {says(403, `{"error": "`+word+`"}`), AuthenticationFailed, SlotTokenEndpoint, 0},
-		"not there":            {says(404, word), AuthenticationFailed, SlotTokenEndpoint, 0},
-		"busy":                 {says(429, word), Unreachable, SlotTokenEndpoint, 0},
-		"broken":               {says(503, word), Unreachable, SlotTokenEndpoint, 0},
-		"no JSON":              {says(200, "<html>"+word), AuthenticationFailed, SlotTokenEndpoint, 0},
-		"nothing":              {says(200, ""), AuthenticationFailed, SlotTokenEndpoint, 0},
-		"no token":             {says(200, `{"error": "`+word+`"}`), AuthenticationFailed, SlotTokenEndpoint, 0},
-		"another type":         {says(200, `{"access_token": "a", "token_type": "mac"}`), AuthenticationFailed, SlotTokenEndpoint, 0},
-		"more than a token":    {says(200, token(`a\u0001auth=`+word)), AuthenticationFailed, SlotTokenEndpoint, 0},
-		"too much":             {says(200, token(strings.Repeat("a", maxTokenResponse))), AuthenticationFailed, SlotTokenEndpoint, 0},
-		"hangs up":             {func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, Unreachable, SlotTokenEndpoint, 0},
-		"sends somewhere else": {http.RedirectHandler("/elsewhere?"+word, http.StatusTemporaryRedirect).ServeHTTP, AuthenticationFailed, SlotTokenEndpoint, 0},
+		"wrong secret":      {respond(400, `{"error": "invalid_client", "error_description": "`+secretWord+`"}`), AuthenticationFailed, SlotClientSecret, 0},
+		"401":               {respond(401, secretWord), AuthenticationFailed, SlotClientSecret, 0},
+		"scope":             {respond(400, `{"error": "invalid_scope"}`), AuthenticationFailed, SlotTokenEndpoint, 0},
+		"nonstandard error": {respond(403, `{"error": "`+secretWord+`"}`), AuthenticationFailed, SlotTokenEndpoint, 0},
+		"not found":         {respond(404, secretWord), AuthenticationFailed, SlotTokenEndpoint, 0},
+		"busy":              {respond(429, secretWord), Unreachable, SlotTokenEndpoint, 0},
+		"broken":            {respond(503, secretWord), Unreachable, SlotTokenEndpoint, 0},
+		"no JSON":           {respond(200, "<html>"+secretWord), AuthenticationFailed, SlotTokenEndpoint, 0},
+		"nothing":           {respond(200, ""), AuthenticationFailed, SlotTokenEndpoint, 0},
+		"no token":          {respond(200, `{"error": "`+secretWord+`"}`), AuthenticationFailed, SlotTokenEndpoint, 0},
+		"another type":      {respond(200, `{"access_token": "a", "token_type": "mac"}`), AuthenticationFailed, SlotTokenEndpoint, 0},
+		"field injection":   {respond(200, token(`a\u0001auth=`+secretWord)), AuthenticationFailed, SlotTokenEndpoint, 0},
+		"too large":         {respond(200, token(strings.Repeat("a", maxTokenResponse))), AuthenticationFailed, SlotTokenEndpoint, 0},
+		"hangs up":          {func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, Unreachable, SlotTokenEndpoint, 0},
+		"redirect":          {http.RedirectHandler("/elsewhere?"+secretWord, http.StatusTemporaryRedirect).ServeHTTP, AuthenticationFailed, SlotTokenEndpoint, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			e := newEndpoint(t, test.answer)
-			_, life, err := e.tokens(t).ask(t.Context())
-			require.EqualValues(t, 1, e.asked.Load())
+			e := newEndpoint(t, test.response)
+			_, life, err := e.tokens(t).fetch(t.Context())
+			require.EqualValues(t, 1, e.requests.Load())
 			if test.code == "" {
 				require.NoError(t, err)
 				require.Equal(t, test.life, life)
@@ -232,18 +229,18 @@ func requireTokenProblem(t *testing.T, code, slot string, err error) {
 	require.ErrorAs(t, err, &problem)
 	require.Equal(t, code, problem.Code, err)
 	require.Equal(t, []string{slot}, problem.Slots)
-	require.NotContains(t, fmt.Sprintf("%+v", err), word)
+	require.NotContains(t, fmt.Sprintf("%+v", err), secretWord)
 }
 
-func TestEndpointThatIsNotTrusted(t *testing.T) {
+func TestUntrustedTokenEndpoint(t *testing.T) {
 	e := newEndpoint(t, numberedTokens())
-	tokens, err := newTokens(OAuth{TokenEndpoint: e.URL, ClientID: "relay"}, material{clientSecret: word})
+	tokens, err := newTokenSource(OAuth{TokenEndpoint: e.URL, ClientID: "relay"}, fileContents{clientSecret: secretWord})
 	require.NoError(t, err)
 	_, err = tokens.get(t.Context())
 	requireTokenProblem(t, TLSFailed, SlotTokenEndpoint, err)
-	_, err = newTokens(OAuth{TokenEndpoint: e.URL}, material{tokenCertificate: "no certificate"})
+	_, err = newTokenSource(OAuth{TokenEndpoint: e.URL}, fileContents{tokenCertificate: "no certificate"})
 	requireTokenProblem(t, CredentialsInvalid, SlotTokenCA, err)
-	require.Zero(t, e.asked.Load())
+	require.Zero(t, e.requests.Load())
 }
 
 func TestSecurityThatCannotBeConfigured(t *testing.T) {
@@ -259,13 +256,13 @@ func TestSecurityThatCannotBeConfigured(t *testing.T) {
 		"no password":       {Authentication: &Authentication{Mechanism: ScramSHA256, Username: "u"}},
 		"no endpoint":       {Authentication: oauth("")},
 		"readable endpoint": {Authentication: oauth("http://example.com/token")},
-		"user in endpoint":  {Authentication: oauth("https://u:" + word + "@example.com/token")},
+		"user in endpoint":  {Authentication: oauth("https://u:" + secretWord + "@example.com/token")},
 		"no OAuth":          {Authentication: &Authentication{Mechanism: OAuthBearer}},
 	} {
 		c.Servers, c.Topic = []string{"127.0.0.1:1"}, "t"
 		_, err := New(c)
 		require.Error(t, err, name)
-		require.NotContains(t, err.Error(), word)
+		require.NotContains(t, err.Error(), secretWord)
 		c.TLS, c.Authentication = nil, oauth("http://127.0.0.1:1/token")
 		_, err = New(c)
 		require.NoError(t, err)
@@ -273,35 +270,33 @@ func TestSecurityThatCannotBeConfigured(t *testing.T) {
 }
 
 func TestPasswordWithNUL(t *testing.T) {
-	_, err := newLogin(Config{Authentication: &Authentication{Mechanism: Plain}}, material{username: "u", password: "\x00" + word})
+	_, err := newLogin(Config{Authentication: &Authentication{Mechanism: Plain}}, fileContents{username: "u", password: "\x00" + secretWord})
 	require.Equal(t, CredentialsInvalid, problemOf("log in", err).Code)
-	require.NotContains(t, err.Error(), word)
+	require.NotContains(t, err.Error(), secretWord)
 }
 
-// A broker cannot make the relay compute for hours, nor quote itself.
-func TestBrokersPartOfSCRAM(t *testing.T) {
-	client, err := newScramClient(ScramSHA512, material{username: "u", password: word})
+func TestInvalidSCRAMChallengeIsRefused(t *testing.T) {
+	client, err := newScramClient(ScramSHA512, fileContents{username: "u", password: secretWord})
 	require.NoError(t, err)
-	for _, challenge := range []string{"", word, "r=,s=c2FsdA==,i=4096", "r=%s,s=c2FsdA==,i=999999999999", "r=%s,s=c2FsdA==,i=1", "e=" + word} {
+	for _, challenge := range []string{"", secretWord, "r=,s=c2FsdA==,i=4096", "r=%s,s=c2FsdA==,i=999999999999", "r=%s,s=c2FsdA==,i=1", "e=" + secretWord} {
 		c := &conversation{client: client}
 		require.NoError(t, c.Begin("", "", ""))
 		first, err := c.Step("")
 		require.NoError(t, err)
 		_, nonce, _ := strings.Cut(first, "r=")
 		_, err = c.Step(strings.ReplaceAll(challenge, "%s", nonce+"x"))
-		require.ErrorIs(t, err, errNoScram)
-		require.NotContains(t, err.Error(), word)
-		require.Equal(t, AuthenticationFailed, judge(err).code)
+		require.ErrorIs(t, err, errInvalidScram)
+		require.NotContains(t, err.Error(), secretWord)
+		require.Equal(t, AuthenticationFailed, classify(err).code)
 	}
 }
 
-// A web server in the broker's place is found out before anybody believes that
-// its answer is a gigabyte long.
-func TestPortThatIsNotKafkas(t *testing.T) {
+// Read as a length prefix, "HTTP" is more than a gigabyte.
+func TestNonKafkaPortIsDetected(t *testing.T) {
 	server := httptest.NewServer(nil)
 	defer server.Close()
 	file := filepath.Join(t.TempDir(), "password")
-	require.NoError(t, os.WriteFile(file, []byte(word), 0o600))
+	require.NoError(t, os.WriteFile(file, []byte(secretWord), 0o600))
 	for _, login := range []*Authentication{nil, {Mechanism: Plain, Username: "u", PasswordFile: file}} {
 		p, err := New(Config{Servers: []string{server.Listener.Addr().String()}, Topic: "t", Authentication: login})
 		require.NoError(t, err)

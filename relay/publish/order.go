@@ -6,19 +6,13 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// Order of a key's events within a topic: one that is not published holds back
-// the later ones of its key in the same batch. They stay Unsent, so that they are
-// given back, and are claimed again behind it.
+// With ordering, an unpublished event blocks the later events of its key in the batch. They stay Unsent and are
+// claimed again after it. A rejected event blocks too: it may be retried until the store records it as FAILED.
 //
-// Between batches the store sees to it: a key's events are in one batch at a time.
-// Within a partition chunks go one after another, and what follows a chunk without
-// a clear answer is never sent.
+// Across batches the store keeps the order, because a key is in one batch at a time. Within a partition, a chunk
+// is sent only after the previous chunk has a known outcome.
 
-// Whether a FAILED event lets later ones pass is for the store to say, once it is
-// recorded: until then the event may yet be tried again.
-
-// holds tells whether an outcome holds back later events of its key.
-func (c Config) holds(o event.Outcome) bool {
+func (c Config) blocksKey(o event.Outcome) bool {
 	switch o.Kind {
 	case event.Refused, event.Unknown, event.Rejected:
 		return c.Ordered
@@ -27,14 +21,14 @@ func (c Config) holds(o event.Outcome) bool {
 	return false
 }
 
-// holdBack takes events out of the queues that others hold back.
-func (d *delivery) holdBack() {
+// removeBlocked removes events that are blocked by an earlier event of their key from the queues.
+func (d *delivery) removeBlocked() {
 	if !d.config.Ordered {
 		return
 	}
-	first := map[string]int{} // by key, the first event that holds others back
+	first := map[string]int{} // index of each key's first blocking event
 	for i := range d.events {
-		if key := d.events[i].Key; key != nil && d.config.holds(d.outcomes[i]) {
+		if key := d.events[i].Key; key != nil && d.config.blocksKey(d.outcomes[i]) {
 			if _, known := first[string(key)]; !known {
 				first[string(key)] = i
 			}
@@ -43,25 +37,25 @@ func (d *delivery) holdBack() {
 	if len(first) == 0 {
 		return
 	}
-	isHeld := func(i int) bool {
-		holder, held := first[string(d.events[i].Key)]
-		return held && d.events[i].Key != nil && holder < i
+	isBlocked := func(i int) bool {
+		blocker, blocked := first[string(d.events[i].Key)]
+		return blocked && d.events[i].Key != nil && blocker < i
 	}
 	for _, q := range d.queues {
-		q.chunks = d.without(q.chunks, isHeld)
+		q.chunks = d.without(q.chunks, isBlocked)
 	}
 }
 
-// without makes chunks anew that have events which are held back. One that may
-// have been appended keeps what it has: the broker knows it by that.
-func (d *delivery) without(chunks []*chunk, isHeld func(int) bool) []*chunk {
+// without rebuilds chunks without their blocked events. A chunk that may be appended must not change, or the
+// broker could not deduplicate it.
+func (d *delivery) without(chunks []*chunk, isBlocked func(int) bool) []*chunk {
 	var kept []*chunk
 	for _, c := range chunks {
-		if c.maybe || !slices.ContainsFunc(c.events, isHeld) {
+		if c.mayBeAppended || !slices.ContainsFunc(c.events, isBlocked) {
 			kept = append(kept, c)
 			continue
 		}
-		if events := slices.DeleteFunc(slices.Clone(c.events), isHeld); len(events) > 0 {
+		if events := slices.DeleteFunc(slices.Clone(c.events), isBlocked); len(events) > 0 {
 			kept = append(kept, d.rechunk(events))
 		}
 	}

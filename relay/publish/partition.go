@@ -2,18 +2,16 @@ package publish
 
 import "github.com/IBM/sarama"
 
-// stickyBytes is how much goes to one partition before the next event without a
-// key takes another: few small batches, yet no single large one.
+// stickyBytes of keyless events go to one partition before the next is chosen, which gives medium-sized batches.
 const stickyBytes = 64 << 10
 
-// partitioner chooses partitions as Java's producer does: keys by murmur2 over
-// all partitions, events without a key in runs over those that have a leader. A
-// producer keeps it for life, so that short batches also go round.
+// partitioner matches the Java producer: murmur2 over all partitions for keys, and sticky round robin over
+// writable partitions for keyless events. Its state spans batches, so small batches are spread too.
 type partitioner struct {
-	murmur2 sarama.Partitioner
-	message sarama.ProducerMessage
-	turn    int
-	run     int
+	murmur2  sarama.Partitioner
+	message  sarama.ProducerMessage
+	index    int
+	runBytes int
 }
 
 func newPartitioner() *partitioner {
@@ -25,7 +23,7 @@ func (p *partitioner) choose(key []byte, size int, t *topic) (int32, error) {
 		return p.spread(size, t), nil
 	}
 	p.message.Key = sarama.ByteEncoder(key)
-	at, err := p.murmur2.Partition(&p.message, int32(len(t.partitions))) //nolint:gosec // Kafka counts partitions so.
+	at, err := p.murmur2.Partition(&p.message, int32(len(t.partitions))) //nolint:gosec // Partition counts are int32 in Kafka.
 	if err != nil {
 		return 0, err
 	}
@@ -33,17 +31,17 @@ func (p *partitioner) choose(key []byte, size int, t *topic) (int32, error) {
 }
 
 func (p *partitioner) spread(size int, t *topic) int32 {
-	if p.run += size; p.run > stickyBytes {
+	if p.runBytes += size; p.runBytes > stickyBytes {
 		p.nextRun(size)
 	}
 	choice := t.writable
 	if len(choice) == 0 {
 		choice = t.partitions
 	}
-	return choice[p.turn%len(choice)]
+	return choice[p.index%len(choice)]
 }
 
 func (p *partitioner) nextRun(size int) {
-	p.run = size
-	p.turn = (p.turn + 1) & 0xffff
+	p.runBytes = size
+	p.index = (p.index + 1) & 0xffff
 }

@@ -2,35 +2,32 @@ package publish
 
 import "sync"
 
-// Partitions is how many partitions the fleet's topic has, as the producers of one
-// relay know it together: when one of them is told another number, each of the
-// others asks before its next batch, so that they do not disagree about keys for
-// longer than that.
+// Partitions is the partition count of the fleet's topic, shared by a relay's producers. When one producer sees a
+// change, the others refresh before their next batch, so that all map keys to the same partitions.
 type Partitions struct {
-	told func(now, before int)
+	onChange func(current, previous int)
 
 	mu    sync.Mutex
-	known int
+	count int
 }
 
-// NewPartitions knows nothing yet. told is called, by whichever producer learns
-// it, when the number is another than before; before is 0 the first time.
-func NewPartitions(told func(now, before int)) *Partitions {
-	return &Partitions{told: told}
+// NewPartitions returns an empty count that calls onChange for each change. The first call has previous 0.
+func NewPartitions(onChange func(current, previous int)) *Partitions {
+	return &Partitions{onChange: onChange}
 }
 
-func (p *Partitions) learn(now int) {
+func (p *Partitions) update(current int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	before := p.known
-	p.known = now
-	if now != before && p.told != nil {
-		p.told(now, before)
+	previous := p.count
+	p.count = current
+	if current != previous && p.onChange != nil {
+		p.onChange(current, previous)
 	}
 }
 
-func (p *Partitions) contradict(n int) bool {
+func (p *Partitions) differsFrom(n int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.known != n
+	return p.count != n
 }

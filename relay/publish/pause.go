@@ -6,50 +6,47 @@ import (
 	"time"
 )
 
-// A broker whose quota is used up answers at once, and names a pause in which it reads
-// no further request (KIP-219). sarama would sleep through it in whatever it does next,
-// even after its session has ended, and a hostile broker could make that 24 days. So
-// connections cut pauses out of answers. Those after records are kept before the next
-// records are sent; others are rare, and only make the next answer come later.
+// A broker over its quota responds with a throttle time, during which it reads no requests (KIP-219). sarama would
+// sleep for that time, up to 24 days, even after its session has ended. So connections zero the field before
+// sarama sees it. The producer itself waits out the throttle time of produce responses. Throttling of other
+// requests is rare and only delays the next response.
 
-// maxPause is what a broker's wish is worth, at most. Kafka asks for more only when many
-// times the quota was used.
-const maxPause = 2 * time.Minute
+// maxThrottle caps the throttle time. Kafka asks for more only if the quota was exceeded many times over.
+const maxThrottle = 2 * time.Minute
 
-// pauses are until when brokers want no requests, by their addresses. They outlive
-// connections.
-type pauses struct {
+// throttles records, by broker address, when throttling ends. It outlives connections.
+type throttles struct {
 	mu   sync.Mutex
 	ends map[string]time.Time
 }
 
-func (p *pauses) add(address string, d time.Duration) {
+func (t *throttles) add(address string, d time.Duration) {
 	if d <= 0 {
 		return
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.ends == nil {
-		p.ends = map[string]time.Time{}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.ends == nil {
+		t.ends = map[string]time.Time{}
 	}
-	p.ends[address] = time.Now().Add(min(d, maxPause))
+	t.ends[address] = time.Now().Add(min(d, maxThrottle))
 }
 
-// forget is for a pause in an answer that turned out to be no good.
-func (p *pauses) forget(address string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	delete(p.ends, address)
+// forget drops a throttle time that came from an invalid response.
+func (t *throttles) forget(address string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.ends, address)
 }
 
-func (p *pauses) end(address string) time.Time {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.ends[address]
+func (t *throttles) end(address string) time.Time {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.ends[address]
 }
 
-// question is the kind of a request, which says how its answer is read.
-type question struct{ api, version int16 }
+// requestType determines the layout of the response.
+type requestType struct{ api, version int16 }
 
 // The numbers are those of https://kafka.apache.org/protocol.
 const (
@@ -58,97 +55,95 @@ const (
 	apiInitProducerID  = 22
 	apiDescribeConfigs = 32
 
-	// produceVersion is the last one whose answer ends with the pause.
+	// produceVersion is the last version whose response ends with the throttle time.
 	produceVersion = 8
 
-	// pauseBytes is the length of a pause, in milliseconds.
-	pauseBytes = 4
+	// throttleBytes is the size of the field throttle_time_ms.
+	throttleBytes = 4
 )
 
-// pauseAt returns where the pause of an answer begins; -1: it has none. Behind a
-// header with room for fields it stands a byte later; sarama refuses a header with any.
-func (q question) pauseAt(length int) int {
-	var since, fieldsSince int16
-	switch q.api {
+// throttleOffset returns the position of the throttle time in a response, or -1. Flexible versions have one more
+// header byte for tagged fields. It is never more, because sarama refuses headers with tags.
+func (r requestType) throttleOffset(length int) int {
+	var since, flexibleSince int16
+	switch r.api {
 	case apiProduce:
-		if q.version < 1 || q.version > produceVersion {
+		if r.version < 1 || r.version > produceVersion {
 			return -1
 		}
-		return length - pauseBytes
+		return length - throttleBytes
 	case apiMetadata:
-		since, fieldsSince = 3, 9
+		since, flexibleSince = 3, 9
 	case apiInitProducerID:
-		since, fieldsSince = 0, 2
+		since, flexibleSince = 0, 2
 	case apiDescribeConfigs:
-		since, fieldsSince = 0, 4
+		since, flexibleSince = 0, 4
 	default:
 		return -1
 	}
 	switch {
-	case q.version < since:
+	case r.version < since:
 		return -1
-	case q.version < fieldsSince:
-		return minAnswer
+	case r.version < flexibleSince:
+		return minResponseBytes
 	default:
-		return minAnswer + 1
+		return minResponseBytes + 1
 	}
 }
 
-// pauseCutter takes the pauses out of the answers on one connection.
-type pauseCutter struct {
-	// found is told those after records.
-	found func(time.Duration)
+// throttleFilter zeroes the throttle time in the responses of one connection.
+type throttleFilter struct {
+	// onThrottle receives the throttle time of each produce response.
+	onThrottle func(time.Duration)
 
 	mu sync.Mutex
-	// asked are the requests that have no answer yet, in their order.
-	asked []question
+	// pending lists the requests that await a response, oldest first.
+	pending []requestType
 
-	// now is what the present answer is to, seen how much of it has passed, and at where
-	// its pause begins.
-	now      question
-	seen, at int
-	pause    uint32
+	// The response being read: its type, the bytes seen, and the position and value of its throttle time.
+	current      requestType
+	seen, offset int
+	millis       uint32
 }
 
-// ask notes a request. sarama writes each as a whole.
-func (c *pauseCutter) ask(request []byte) {
+// trackRequest relies on sarama writing each request in one call.
+func (f *throttleFilter) trackRequest(request []byte) {
 	if len(request) < lengthBytes+4 {
 		return
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.asked = append(c.asked, question{
-		api:     int16(binary.BigEndian.Uint16(request[lengthBytes:])),   //nolint:gosec // It is one.
-		version: int16(binary.BigEndian.Uint16(request[lengthBytes+2:])), //nolint:gosec // It is one.
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.pending = append(f.pending, requestType{
+		api:     int16(binary.BigEndian.Uint16(request[lengthBytes:])),   //nolint:gosec // The field is signed.
+		version: int16(binary.BigEndian.Uint16(request[lengthBytes+2:])), //nolint:gosec // The field is signed.
 	})
 }
 
-// begin is told the length of the next answer. It is false when there was no request for
-// it: a broker that guesses the next one could have its pause believed.
-func (c *pauseCutter) begin(length int) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if len(c.asked) == 0 {
+// beginResponse returns false for an unsolicited response, whose throttle time could otherwise reach sarama.
+func (f *throttleFilter) beginResponse(length int) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if len(f.pending) == 0 {
 		return false
 	}
-	c.now, c.asked = c.asked[0], c.asked[1:]
-	c.seen, c.at, c.pause = 0, c.now.pauseAt(length), 0
+	f.current, f.pending = f.pending[0], f.pending[1:]
+	f.seen, f.offset, f.millis = 0, f.current.throttleOffset(length), 0
 	return true
 }
 
-// cut sets the pause to zero in the next part of the answer.
-func (c *pauseCutter) cut(part []byte) {
-	from := c.seen
-	c.seen += len(part)
-	end := c.at + pauseBytes
-	if c.at < 0 || end <= from || c.seen <= c.at {
+// strip zeroes the bytes of the throttle time in the next part of the response.
+func (f *throttleFilter) strip(part []byte) {
+	from := f.seen
+	f.seen += len(part)
+	end := f.offset + throttleBytes
+	if f.offset < 0 || end <= from || f.seen <= f.offset {
 		return
 	}
-	for i := max(c.at, from); i < min(end, c.seen); i++ {
-		c.pause = c.pause<<8 | uint32(part[i-from])
+	for i := max(f.offset, from); i < min(end, f.seen); i++ {
+		f.millis = f.millis<<8 | uint32(part[i-from])
 		part[i-from] = 0
 	}
-	if c.seen >= end && c.now.api == apiProduce {
-		c.found(time.Duration(int32(c.pause)) * time.Millisecond) //nolint:gosec // It is one.
+	if f.seen >= end && f.current.api == apiProduce {
+		f.onThrottle(time.Duration(int32(f.millis)) * time.Millisecond) //nolint:gosec // The field is signed.
 	}
 }

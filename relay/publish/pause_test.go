@@ -13,16 +13,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-func TestAPauseHasAnEnd(t *testing.T) {
-	var p pauses
+func TestThrottleTimeIsCapped(t *testing.T) {
+	var p throttles
 	p.add("broker", 24*24*time.Hour)
-	require.LessOrEqual(t, time.Until(p.end("broker")), maxPause)
+	require.LessOrEqual(t, time.Until(p.end("broker")), maxThrottle)
 	require.Zero(t, p.end("another"))
 }
 
-// Whatever the version of an answer, and however it is cut into reads, its pause becomes
-// zero, and nothing else in it changes. The pause after records is told.
-func TestPausesAreCutOutOfAnswers(t *testing.T) {
+// For every version and read boundary, only the throttle time changes. It is reported for produce responses.
+func TestThrottleTimeIsStrippedFromResponses(t *testing.T) {
 	produced := kmsg.NewPtrProduceResponse()
 	produced.Topics = []kmsg.ProduceResponseTopic{{Topic: "orders", Partitions: make([]kmsg.ProduceResponseTopicPartition, 2)}}
 	metadata := kmsg.NewPtrMetadataResponse()
@@ -38,23 +37,23 @@ func TestPausesAreCutOutOfAnswers(t *testing.T) {
 		for version := range a.last + 1 {
 			t.Run(fmt.Sprintf("%T %d", a.response, version), func(t *testing.T) {
 				a.response.SetVersion(version)
-				expected := append(answerOf(a.response, 0), answerOf(a.response, 0)...)
-				const pause = 1<<24 + 2<<16 + 3<<8 + 4
-				answers := append(answerOf(a.response, pause), answerOf(a.response, pause)...)
+				expected := append(encodeResponse(a.response, 0), encodeResponse(a.response, 0)...)
+				const throttleTime = 1<<24 + 2<<16 + 3<<8 + 4
+				responses := append(encodeResponse(a.response, throttleTime), encodeResponse(a.response, throttleTime)...)
 				for _, cut := range []func(io.Reader) io.Reader{iotest.OneByteReader, iotest.HalfReader, iotest.DataErrReader} {
 					var found []time.Duration
 					c := &checkedConn{
-						Conn:   said{Reader: cut(bytes.NewReader(answers))},
-						pauses: pauseCutter{found: func(d time.Duration) { found = append(found, d) }},
+						Conn:   readerConn{Reader: cut(bytes.NewReader(responses))},
+						filter: throttleFilter{onThrottle: func(d time.Duration) { found = append(found, d) }},
 					}
 					for range 2 {
-						c.pauses.ask(binary.BigEndian.AppendUint16(binary.BigEndian.AppendUint16(make([]byte, lengthBytes), uint16(a.response.Key())), uint16(version)))
+						c.filter.trackRequest(binary.BigEndian.AppendUint16(binary.BigEndian.AppendUint16(make([]byte, lengthBytes), uint16(a.response.Key())), uint16(version)))
 					}
 					got, err := io.ReadAll(c)
 					require.NoError(t, err)
 					require.Equal(t, expected, got)
 					if a.response.Key() == apiProduce && version > 0 {
-						require.Equal(t, []time.Duration{pause * time.Millisecond, pause * time.Millisecond}, found)
+						require.Equal(t, []time.Duration{throttleTime * time.Millisecond, throttleTime * time.Millisecond}, found)
 					} else {
 						require.Empty(t, found)
 					}
@@ -64,9 +63,8 @@ func TestPausesAreCutOutOfAnswers(t *testing.T) {
 	}
 }
 
-// answerOf is what a broker sends.
-func answerOf(r kmsg.Response, pause int32) []byte {
-	r.(kmsg.SetThrottleResponse).SetThrottle(pause)
+func encodeResponse(r kmsg.Response, throttleTime int32) []byte {
+	r.(kmsg.SetThrottleResponse).SetThrottle(throttleTime)
 	body := []byte{0, 0, 0, 1}
 	if r.IsFlexible() {
 		body = append(body, 0)

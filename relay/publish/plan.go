@@ -15,44 +15,43 @@ import (
 
 // plan gives every event its partition, and makes the chunks.
 func (d *delivery) plan(ctx context.Context, s *session, p *partitioner) {
-	d.records = records(d.config.Headers, d.events, d.wants)
+	d.records = buildRecords(d.config.Headers, d.events, d.isUnsent)
 	d.rejectOversize()
 	if s.uncompressed {
 		d.codec = sarama.CompressionNone
 	}
 	topics := d.topics(ctx, s)
-	places := map[target][]int{}
-	var order []target
+	indexes := map[topicPartition][]int{}
+	var order []topicPartition
 	for i := range d.events {
 		name := d.topicOf(i)
 		t := topics[name]
-		if t == nil || !d.wants(i) {
+		if t == nil || !d.isUnsent(i) {
 			continue
 		}
 		partition, err := p.choose(d.events[i].Key, recordSize(d.records[i]), t)
 		if err != nil {
-			d.meet("choose a partition", err)
+			d.recordProblem("choose a partition", err)
 			continue
 		}
-		to := target{name, partition}
+		to := topicPartition{name, partition}
 		if outcome, refused := d.refusals.of(to); refused {
 			d.outcomes[i] = outcome
 			continue
 		}
-		if places[to] == nil {
+		if indexes[to] == nil {
 			order = append(order, to)
 		}
-		places[to] = append(places[to], i)
+		indexes[to] = append(indexes[to], i)
 	}
 	for _, to := range order {
 		limit := topics[to.topic].limit
-		d.queues = append(d.queues, &queue{target: to, own: to.topic != d.config.Topic, limit: limit, chunks: d.cut(places[to], limit)})
+		d.queues = append(d.queues, &queue{target: to, isEventTopic: to.topic != d.config.Topic, limit: limit, chunks: d.makeChunks(indexes[to], limit)})
 	}
-	d.holdBack()
+	d.removeBlocked()
 }
 
-// rejectOversize fails the records for which the broker would close the connection
-// without an answer.
+// rejectOversize fails the records for which the broker would close the connection without a response.
 func (d *delivery) rejectOversize() {
 	for i, record := range d.records {
 		if record != nil && recordSize(record) > d.config.maxRequestBytes {
@@ -63,18 +62,17 @@ func (d *delivery) rejectOversize() {
 }
 
 func (d *delivery) topicOf(i int) string {
-	if own := d.events[i].Topic; own != "" {
-		return own
+	if name := d.events[i].Topic; name != "" {
+		return name
 	}
 	return d.config.Topic
 }
 
-// topics looks up all topics of the events at once. Those that cannot be used are
-// not among them; what that means for their events is noted.
+// topics returns the usable topics of the batch. For the others it records outcomes or a problem.
 func (d *delivery) topics(ctx context.Context, s *session) map[string]*topic {
 	events := map[string][]int{}
 	for i := range d.events {
-		if d.wants(i) {
+		if d.isUnsent(i) {
 			name := d.topicOf(i)
 			events[name] = append(events[name], i)
 		}
@@ -82,23 +80,23 @@ func (d *delivery) topics(ctx context.Context, s *session) map[string]*topic {
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(events)) {
 		if outcome, unusable := d.unusable(name); unusable {
-			d.settle(events[name], outcome)
+			d.setOutcome(events[name], outcome)
 		} else {
 			names = append(names, name)
 		}
 	}
 	found, failed := s.topicsNamed(ctx, names)
 	for _, name := range slices.Sorted(maps.Keys(failed)) {
-		if err := failed[name]; name != d.config.Topic && isAnswer(err) {
-			d.refuse(target{name, wholeTopic}, events[name], err)
+		if err := failed[name]; name != d.config.Topic && isBrokerError(err) {
+			d.refuse(topicPartition{name, wholeTopic}, events[name], err)
 		} else {
-			d.meet("find the topic", err)
+			d.recordProblem("find the topic", err)
 		}
 	}
 	return found
 }
 
-// unusable tells, without a broker, that an event's own topic cannot be written to.
+// unusable returns the outcome for a topic whose name is invalid or that the broker refused recently.
 func (d *delivery) unusable(name string) (event.Outcome, bool) {
 	switch {
 	case name == "":
@@ -108,46 +106,44 @@ func (d *delivery) unusable(name string) (event.Outcome, bool) {
 	case !isLegalName(name):
 		return event.Outcome{Kind: event.Rejected, Reason: "the event's own topic has an invalid name"}, true
 	default:
-		return d.refusals.of(target{name, wholeTopic})
+		return d.refusals.of(topicPartition{name, wholeTopic})
 	}
 }
 
-// refuse notes that events cannot go to their own topic. If it is missing or
-// forbidden that is theirs alone. Other answers can mean that the cluster is ill:
-// they wait for conclude.
-func (d *delivery) refuse(to target, events []int, err error) {
-	if !isAboutTopic(err) {
-		d.stuck = append(d.stuck, stuck{to, events, err})
+// refuse handles a broker error for an event topic. A missing or forbidden topic refuses its events at once. Other
+// errors may affect the whole cluster and are left to resolveTopicFailures.
+func (d *delivery) refuse(to topicPartition, events []int, err error) {
+	if !isTopicError(err) {
+		d.topicFailures = append(d.topicFailures, topicFailure{to, events, err})
 		return
 	}
-	outcome := ownTopicOutcome(err)
-	d.settle(events, outcome)
-	d.refusals.add(target{to.topic, wholeTopic}, outcome)
+	outcome := eventTopicOutcome(err)
+	d.setOutcome(events, outcome)
+	d.refusals.add(topicPartition{to.topic, wholeTopic}, outcome)
 }
 
-// stuck is the rest of a queue of an own topic that could not be written to.
-type stuck struct {
-	target target
+// topicFailure holds the unsent events of an event topic until the cause of the failure is known.
+type topicFailure struct {
+	target topicPartition
 	events []int
 	err    error
 }
 
-// conclude decides about own topics that could not be written to: when the
-// cluster took records for other topics meanwhile these alone are ill, and else
-// the cluster is, for which no event is charged.
-func (d *delivery) conclude() {
-	for _, f := range d.stuck {
-		if !d.wroteBeside(f.target.topic) {
-			d.meet("send", f.err)
+// resolveTopicFailures refuses a failed topic's events only if another topic accepted records. Otherwise the
+// failure counts as a cluster outage, which uses up no attempts.
+func (d *delivery) resolveTopicFailures() {
+	for _, f := range d.topicFailures {
+		if !d.publishedToOtherTopic(f.target.topic) {
+			d.recordProblem("send", f.err)
 			continue
 		}
-		outcome := ownTopicOutcome(f.err)
-		d.settle(f.events, outcome)
+		outcome := eventTopicOutcome(f.err)
+		d.setOutcome(f.events, outcome)
 		d.refusals.add(f.target, outcome)
 	}
 }
 
-func (d *delivery) wroteBeside(topic string) bool {
+func (d *delivery) publishedToOtherTopic(topic string) bool {
 	for i, o := range d.outcomes {
 		if o.Kind == event.Published && d.topicOf(i) != topic {
 			return true
@@ -156,26 +152,23 @@ func (d *delivery) wroteBeside(topic string) bool {
 	return false
 }
 
-// isAnswer: a broker has said so. Without an answer the trouble is the way to
-// the broker, whichever topic it was for.
-func isAnswer(err error) bool {
-	var answer sarama.KError
-	return errors.As(err, &answer) && judge(err).code != AuthenticationFailed
+// isBrokerError reports whether err is a Kafka error code, as opposed to a connection or login failure.
+func isBrokerError(err error) bool {
+	var code sarama.KError
+	return errors.As(err, &code) && classify(err).code != AuthenticationFailed
 }
 
-// isAboutTopic: a broker has said that somebody has to do something about the topic.
-func isAboutTopic(err error) bool {
+func isTopicError(err error) bool {
 	if errors.Is(err, sarama.ErrInvalidTopic) {
-		return true // Kafka always says so of its internal topics: rows that name one must not stop the fleet.
+		return true // Kafka returns this for its internal topics. Rows that name one must not stop the fleet.
 	}
-	code := judge(err).code
-	return isAnswer(err) && (code == TopicMissing || code == TopicForbidden) && !errors.Is(err, sarama.ErrClusterAuthorizationFailed)
+	code := classify(err).code
+	return isBrokerError(err) && (code == TopicMissing || code == TopicForbidden) && !errors.Is(err, sarama.ErrClusterAuthorizationFailed)
 }
 
-// ownTopicOutcome is what becomes of an event whose own topic cannot be used: it
-// waits, as the topic may appear, and the others go on.
-func ownTopicOutcome(err error) event.Outcome {
-	switch judge(err).code {
+// eventTopicOutcome is always Refused, which is retried later: the topic may yet be created or fixed.
+func eventTopicOutcome(err error) event.Outcome {
+	switch classify(err).code {
 	case TopicMissing:
 		return event.Outcome{Kind: event.Refused, Reason: "the event's own topic does not exist"}
 	case TopicForbidden:
@@ -186,25 +179,23 @@ func ownTopicOutcome(err error) event.Outcome {
 }
 
 const (
-	// refusedFor is how long a refusal of an own topic is believed. Meanwhile its
-	// events cost the broker and the others nothing.
+	// refusedFor is how long a refusal is cached, so that its events cause no further requests.
 	refusedFor = 5 * time.Second
-	// maxRefusals bounds what rows that name ever new topics can make a relay remember.
+	// maxRefusals bounds the cache if rows keep naming new topics.
 	maxRefusals = 10_000
 	// wholeTopic stands for all partitions in a refusal.
 	wholeTopic = -1
 )
 
-// refusedTopics remembers the own topics, or partitions of them, that could not be
-// written to a moment ago. The fleet's own is never among them.
-type refusedTopics map[target]refusedTopic
+// refusedTopics caches recent refusals of event topics or their partitions, never of the fleet's topic.
+type refusedTopics map[topicPartition]refusedTopic
 
 type refusedTopic struct {
 	outcome event.Outcome
 	until   time.Time
 }
 
-func (r refusedTopics) of(to target) (event.Outcome, bool) {
+func (r refusedTopics) of(to topicPartition) (event.Outcome, bool) {
 	known, ok := r[to]
 	if !ok || time.Now().After(known.until) {
 		return event.Outcome{}, false
@@ -212,7 +203,7 @@ func (r refusedTopics) of(to target) (event.Outcome, bool) {
 	return known.outcome, true
 }
 
-func (r refusedTopics) add(to target, o event.Outcome) {
+func (r refusedTopics) add(to topicPartition, o event.Outcome) {
 	if len(r) >= maxRefusals {
 		clear(r)
 	}

@@ -8,25 +8,23 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// Codes of a Problem. They are the words in which a relay reports the state of
-// its broker.
+// Values of Problem.Code. A relay reports them as the state of its broker.
 const (
-	// Unreachable: no connection, or it broke, or no answer came.
+	// Unreachable: the connection failed or timed out.
 	Unreachable = "Unreachable"
-	// CredentialsMissing: a file with credentials is not there, or is empty.
+	// CredentialsMissing: a credential file is missing or empty.
 	CredentialsMissing = "CredentialsMissing"
-	// CredentialsInvalid: a file's content is not what it should be.
+	// CredentialsInvalid: a credential file cannot be parsed.
 	CredentialsInvalid = "CredentialsInvalid"
-	// TLSFailed: the broker's certificate was not accepted, or it speaks no TLS.
+	// TLSFailed: a certificate was refused, or only one side uses TLS.
 	TLSFailed = "TLSFailed"
-	// AuthenticationFailed: the broker refused the login, or the token endpoint the
-	// client.
+	// AuthenticationFailed: the broker or the token endpoint refused the credentials.
 	AuthenticationFailed = "AuthenticationFailed"
-	// TopicMissing: the broker knows no topic of that name.
+	// TopicMissing: the topic does not exist.
 	TopicMissing = "TopicMissing"
 	// TopicForbidden: the broker does not let the relay write to the topic.
 	TopicForbidden = "TopicForbidden"
-	// BrokerFailed: the broker answers and refuses for another reason.
+	// BrokerFailed: the broker returned any other error.
 	BrokerFailed = "BrokerFailed"
 )
 
@@ -35,9 +33,9 @@ const (
 type Problem struct {
 	// Code is one of the codes of this package.
 	Code string
-	// Slots name the credentials that the code is about, as far as that is known.
+	// Slots name the affected credentials, if known.
 	Slots []string
-	// Err is what was met.
+	// Err is the cause.
 	Err error
 }
 
@@ -45,12 +43,12 @@ func (p *Problem) Error() string { return fmt.Sprintf("%s: %v", p.Code, p.Err) }
 
 func (p *Problem) Unwrap() error { return p.Err }
 
-func problemOf(doing string, err error) *Problem {
+func problemOf(operation string, err error) *Problem {
 	if inner, ok := errors.AsType[*Problem](err); ok {
-		return &Problem{Code: inner.Code, Slots: inner.Slots, Err: fmt.Errorf("%s: %w", doing, inner.Err)}
+		return &Problem{Code: inner.Code, Slots: inner.Slots, Err: fmt.Errorf("%s: %w", operation, inner.Err)}
 	}
 	if isRefusedLogin(err) {
-		err = sarama.ErrSASLAuthenticationFailed // The broker's own words could quote what it was sent.
+		err = sarama.ErrSASLAuthenticationFailed // The broker's message could echo the credentials.
 	}
-	return &Problem{Code: cmp.Or(judge(err).code, BrokerFailed), Err: fmt.Errorf("%s: %w", doing, err)}
+	return &Problem{Code: cmp.Or(classify(err).code, BrokerFailed), Err: fmt.Errorf("%s: %w", operation, err)}
 }

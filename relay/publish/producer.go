@@ -12,23 +12,22 @@ import (
 
 var errClosed = errors.New("the producer is closed")
 
-// Producer publishes the batches of one slot, one after another. Its methods may
-// be called at any time; Publish and Probe wait for each other.
+// Producer publishes the batches of one worker. It is safe for concurrent use, and runs one Publish or Probe at a
+// time.
 type Producer struct {
 	config      Config
 	partitioner *partitioner
 	refusals    refusedTopics
-	pauses      pauses
-	// turn is held by whoever uses session.
-	turn    chan struct{}
-	session *session
-	helpers sync.WaitGroup
-	// owned: nobody else has the credentials.
-	owned bool
+	throttles   throttles
+	// lock guards session. It is a channel so that a context can end the wait.
+	lock            chan struct{}
+	session         *session
+	background      sync.WaitGroup
+	ownsCredentials bool
 
 	mu     sync.Mutex
 	closed bool
-	// interrupt ends what is under way.
+	// interrupt cancels the running Publish or Probe.
 	interrupt context.CancelCauseFunc
 }
 
@@ -36,11 +35,11 @@ type Producer struct {
 func New(c Config) (*Producer, error) {
 	c, err := c.withDefaults()
 	if err == nil {
-		// Whatever sarama dislikes is found now and not at the first batch.
-		err = c.sarama(newGate(c.RequestTimeout, nil, nil), &login{}).Validate()
+		// Report sarama's configuration errors at startup instead of at the first batch.
+		err = c.sarama(newDialer(c.RequestTimeout, nil, nil), &login{}).Validate()
 	}
-	owned := c.Credentials == nil
-	if err == nil && owned {
+	ownsCredentials := c.Credentials == nil
+	if err == nil && ownsCredentials {
 		c.Credentials, err = NewCredentials(c)
 	}
 	if err != nil {
@@ -48,85 +47,79 @@ func New(c Config) (*Producer, error) {
 	}
 	return &Producer{
 		config: c, partitioner: newPartitioner(), refusals: refusedTopics{},
-		turn: make(chan struct{}, 1), owned: owned,
+		lock: make(chan struct{}, 1), ownsCredentials: ownsCredentials,
 	}, nil
 }
 
-// Credentials are those of the configuration, or the producer's own. Somebody has
-// to call their Refresh.
+// Credentials returns the credentials in use. The caller must call their Refresh periodically.
 func (p *Producer) Credentials() *Credentials { return p.config.Credentials }
 
-// Publish sends the events and returns one outcome for each, in their order. It
-// returns at the deadline at the latest, whatever the network does, and writes
-// nothing after it. When ctx ends first, that is as if the deadline had passed.
+// Publish sends the events and returns one outcome for each, in order. It returns by the deadline and writes
+// nothing after it. Cancelling ctx has the same effect as the deadline.
 //
-// The error is nil when the broker is not to blame: everything is published, or
-// only records were refused, no time was left to begin, or this process stood still
-// beyond the deadline. It is a *Problem when the broker or the fleet's topic is, and
-// otherwise says why ctx ended.
+// The error is a *Problem if the broker or the fleet's topic failed, or else the cause of a cancellation. Refused
+// records, a deadline that had already passed and a process stall are not errors.
 func (p *Producer) Publish(ctx context.Context, b event.Batch, deadline *event.Deadline) ([]event.Outcome, error) {
 	d := newDelivery(p.config, b.Events, p.refusals)
 	if d.isDone() || deadline.Passed() {
 		return d.outcomes, nil
 	}
-	bounded, end, err := p.begin(ctx, deadline)
+	bounded, release, err := p.acquire(ctx, deadline)
 	if err == nil {
 		p.deliver(bounded, d, deadline)
 		err = context.Cause(bounded)
-		end()
+		release()
 	}
 	if err != nil && !errors.Is(err, context.DeadlineExceeded) {
 		return d.outcomes, fmt.Errorf("publish: %w", err)
 	}
-	if d.problem != nil && !overslept(deadline) {
+	if d.problem != nil && !stalledPast(deadline) {
 		return d.outcomes, d.problem
 	}
 	return d.outcomes, nil
 }
 
-// tooLate is far more than it takes to return after a deadline.
-const tooLate = time.Second
+// stallThreshold is far more than Publish needs to return after a deadline.
+const stallThreshold = time.Second
 
-// overslept: the deadline is so long over that the process must have been stopped
-// meanwhile. What it meets when it goes on says nothing about the broker.
-func overslept(deadline *event.Deadline) bool {
-	return time.Now().Round(0).Sub(deadline.Time().Round(0)) > tooLate
+// stalledPast detects a process stall. Timeouts after a stall are not the broker's fault.
+func stalledPast(deadline *event.Deadline) bool {
+	return time.Now().Round(0).Sub(deadline.Time().Round(0)) > stallThreshold
 }
 
 func (p *Producer) deliver(ctx context.Context, d *delivery, deadline *event.Deadline) {
 	if err := p.open(ctx, deadline); err != nil {
-		d.meet("connect", err)
-		p.hear(d.problem)
+		d.recordProblem("connect", err)
+		p.noteRefusedLogin(d.problem)
 		p.discard()
 		return
 	}
 	d.plan(ctx, p.session, p.partitioner)
 	d.run(ctx, p.session)
-	p.hear(d.problem)
-	if d.unclean || !p.session.gate.isOpen() {
+	p.noteRefusedLogin(d.problem)
+	if d.discardSession || !p.session.dialer.isOpen() {
 		p.discard()
 	}
 }
 
-// Probe answers whether a batch could be published now, connecting when that is
-// needed: the fleet's topic is there, its leaders can be reached, and the broker
-// gives out producer ids. The error is a *Problem, or says why ctx ended.
+// Probe checks that the fleet's topic exists, its leaders are reachable and the broker issues producer ids. The
+// error is a *Problem or the cause of a cancellation.
 func (p *Producer) Probe(ctx context.Context) error {
 	at, ok := ctx.Deadline()
 	if !ok {
 		at = time.Now().Add(p.config.RequestTimeout + answerMargin)
 	}
 	deadline := event.NewDeadline(at)
-	bounded, end, err := p.begin(ctx, deadline)
+	bounded, release, err := p.acquire(ctx, deadline)
 	if err != nil {
 		return problemOf("probe", err)
 	}
-	defer end()
+	defer release()
 
 	used := p.session != nil
 	err = p.probe(bounded, deadline)
-	if err != nil && used && !isAnswer(err) && bounded.Err() == nil {
-		// The old connections may have died with a broker that is back long since.
+	if err != nil && used && !isBrokerError(err) && bounded.Err() == nil {
+		// The connections may predate a broker restart.
 		p.discard()
 		err = p.probe(bounded, deadline)
 	}
@@ -134,7 +127,7 @@ func (p *Producer) Probe(ctx context.Context) error {
 		return nil
 	}
 	problem := problemOf("probe", err)
-	p.hear(problem)
+	p.noteRefusedLogin(problem)
 	p.discard()
 	if cause := context.Cause(bounded); cause != nil && !errors.Is(cause, context.DeadlineExceeded) {
 		return fmt.Errorf("probe: %w", cause)
@@ -149,14 +142,13 @@ func (p *Producer) probe(ctx context.Context, deadline *event.Deadline) error {
 	return p.session.check(ctx, p.config.Topic)
 }
 
-// hear tells the session's login what the broker thinks of it.
-func (p *Producer) hear(problem *Problem) {
+func (p *Producer) noteRefusedLogin(problem *Problem) {
 	if p.session != nil && problem != nil && problem.Code == AuthenticationFailed {
 		p.session.login.refused()
 	}
 }
 
-// Close ends what is under way, as if its deadline had come, and the connections.
+// Close interrupts a running Publish or Probe and closes the connections.
 func (p *Producer) Close() {
 	p.mu.Lock()
 	p.closed = true
@@ -164,21 +156,20 @@ func (p *Producer) Close() {
 		p.interrupt(errClosed)
 	}
 	p.mu.Unlock()
-	p.turn <- struct{}{}
+	p.lock <- struct{}{}
 	p.discard()
-	<-p.turn
-	waitAtMost(p.config.RequestTimeout, &p.helpers)
-	if p.owned {
+	<-p.lock
+	waitAtMost(p.config.RequestTimeout, &p.background)
+	if p.ownsCredentials {
 		p.config.Credentials.Close()
 	}
 }
 
-// begin waits for the turn; end gives it back. The context that it returns ends
-// at the deadline, with ctx, and with Close.
-func (p *Producer) begin(ctx context.Context, deadline *event.Deadline) (context.Context, func(), error) {
+// acquire takes the lock and returns a function that releases it. The context ends at the deadline or on Close.
+func (p *Producer) acquire(ctx context.Context, deadline *event.Deadline) (context.Context, func(), error) {
 	bounded, cancel := deadline.Context(ctx)
 	select {
-	case p.turn <- struct{}{}:
+	case p.lock <- struct{}{}:
 	case <-bounded.Done():
 		cancel()
 		return nil, nil, fmt.Errorf("wait for the producer: %w", context.Cause(bounded))
@@ -193,41 +184,41 @@ func (p *Producer) begin(ctx context.Context, deadline *event.Deadline) (context
 	return bounded, func() {
 		interrupt(nil)
 		cancel()
-		<-p.turn
+		<-p.lock
 	}, nil
 }
 
-// open makes sure of a session with a producer id, usable until the deadline.
+// open ensures a session with a producer id, usable until the deadline.
 func (p *Producer) open(ctx context.Context, deadline *event.Deadline) error {
 	if p.session != nil && p.config.Credentials.isStale(p.session.login) {
 		p.discard()
 	}
 	if p.session != nil {
-		p.session.gate.arm(deadline)
+		p.session.dialer.setDeadline(deadline)
 		return nil
 	}
 	l, err := p.config.Credentials.login(ctx)
 	if err != nil {
 		return err
 	}
-	s, err := newSession(p.config, l, &p.pauses, &p.helpers)
+	s, err := newSession(p.config, l, &p.throttles, &p.background)
 	if err != nil {
 		return err
 	}
 	p.session = s
-	s.gate.arm(deadline)
-	if err := s.begin(ctx); err != nil {
+	s.dialer.setDeadline(deadline)
+	if err := s.bootstrap(ctx); err != nil {
 		return err
 	}
-	if err := s.identify(ctx); err != nil {
+	if err := s.initProducerID(ctx); err != nil {
 		return err
 	}
 	l.accepted()
 	return nil
 }
 
-// discard ends the session. The next one has new connections and a new producer
-// id: whatever of the old one may still be on its way counts for itself.
+// discard ends the session. The next one has a new producer id, so its sequence numbers cannot collide with
+// requests that are still in flight.
 func (p *Producer) discard() {
 	if p.session != nil {
 		p.session.close()

@@ -33,8 +33,8 @@ func TestPublishAndReadBack(t *testing.T) {
 	}
 }
 
-// The hashes are those that Kafka's own tests of its Java client state.
-func TestPartitionsAreJavas(t *testing.T) {
+// The hashes come from the tests of Kafka's Java client.
+func TestPartitionsMatchJavaProducer(t *testing.T) {
 	const partitions = 12
 	cluster := newCluster(t, kfake.SeedTopics(partitions, "wide"))
 	p := newProducer(t, cluster.ListenAddrs(), func(c *publish.Config) { c.Topic = "wide" })
@@ -53,7 +53,7 @@ func TestPartitionsAreJavas(t *testing.T) {
 	}
 }
 
-func TestRecordsArriveAsTheyAre(t *testing.T) {
+func TestRecordsArriveUnchanged(t *testing.T) {
 	cluster := newCluster(t, kfake.SeedTopics(1, "single"))
 	p := newProducer(t, cluster.ListenAddrs(), func(c *publish.Config) { c.Topic = "single" })
 	headers := []event.Header{{Key: "a", Value: []byte("1")}, {Key: "b"}, {Key: "a", Value: []byte{}}, {Value: []byte("no name")}}
@@ -84,21 +84,19 @@ func TestInvalidEventsAreNotSent(t *testing.T) {
 	p := newProducer(t, cluster.ListenAddrs())
 	batch := numbered(10)
 	batch.Events[3].Invalid = "the headers are not an object of strings"
-	outcomes, err := publishSoon(t, p, batch)
+	outcomes, err := publishBatch(t, p, batch)
 	require.NoError(t, err)
 	require.Equal(t, event.Outcome{Kind: event.Rejected, Reason: batch.Events[3].Invalid}, outcomes[3])
 	require.Equal(t, 9, count(outcomes, event.Published))
 	require.Len(t, consume(t, cluster.ListenAddrs(), fleetTopic), 9)
 
-	// Nothing to send needs no broker.
+	// A batch of only invalid events needs no broker.
 	alone := newProducer(t, []string{"127.0.0.1:1"})
-	outcomes, err = publishSoon(t, alone, event.Batch{Events: batch.Events[3:4]})
+	outcomes, err = publishBatch(t, alone, event.Batch{Events: batch.Events[3:4]})
 	require.NoError(t, err)
 	require.Equal(t, event.Rejected, outcomes[0].Kind)
 }
 
-// Payloads of a mebibyte each, one of them as large as fits, go in batches that
-// stay below the topic's limit.
 func TestLargePayloads(t *testing.T) {
 	cluster := newCluster(t, kfake.BrokerConfigs(map[string]string{"message.max.bytes": "1048588"}))
 	p := newProducer(t, cluster.ListenAddrs(), uncompressed)
@@ -110,8 +108,6 @@ func TestLargePayloads(t *testing.T) {
 	require.Len(t, consume(t, cluster.ListenAddrs(), fleetTopic), 40)
 }
 
-// A slot sends a few mebibytes at a time, however much its batch holds and a topic
-// allows, and a larger record alone.
 func TestRoundsAreBounded(t *testing.T) {
 	const most = 4 << 20
 	cluster := newCluster(t, kfake.NumBrokers(3), kfake.SeedTopics(12, "wide"), kfake.BrokerConfigs(map[string]string{"message.max.bytes": "16777216"}))
@@ -148,7 +144,7 @@ func TestRoundsAreBounded(t *testing.T) {
 	require.Len(t, consume(t, cluster.ListenAddrs(), "wide"), 100)
 }
 
-// What is too large only before compression is still published.
+// The topic's limit applies after compression.
 func TestCompressibleOversize(t *testing.T) {
 	cluster := newCluster(t)
 	p := newProducer(t, cluster.ListenAddrs())
@@ -157,20 +153,19 @@ func TestCompressibleOversize(t *testing.T) {
 	requirePublished(t, p, batch)
 
 	batch.Events[0].Payload = noise(3 << 20)
-	outcomes, err := publishSoon(t, p, batch)
+	outcomes, err := publishBatch(t, p, batch)
 	require.NoError(t, err)
 	require.Equal(t, event.Rejected, outcomes[0].Kind)
 	require.Equal(t, event.Published, outcomes[1].Kind)
 }
 
-// A record that fits into no request is refused here: a broker would only close
-// the connection.
-func TestBeyondEveryRequest(t *testing.T) {
+// The producer must reject the record itself, because a broker would only close the connection.
+func TestRecordAboveRequestLimitIsRejected(t *testing.T) {
 	cluster := newCluster(t)
 	p := newProducer(t, cluster.ListenAddrs(), uncompressed)
 	batch := numbered(2)
 	batch.Events[1].Payload = make([]byte, 101<<20)
-	outcomes, err := publishSoon(t, p, batch)
+	outcomes, err := publishBatch(t, p, batch)
 	require.NoError(t, err)
 	require.Equal(t, event.Published, outcomes[0].Kind)
 	require.Equal(t, event.Rejected, outcomes[1].Kind)
@@ -192,8 +187,6 @@ func TestKeylessEventsSpread(t *testing.T) {
 	require.Len(t, used, 4)
 }
 
-// One record over the limit among a thousand costs little more than the others do,
-// also where the broker does not tell the limit.
 func TestOversizeCostsFewRequests(t *testing.T) {
 	for _, compression := range []publish.Compression{publish.LZ4, publish.Zstd, publish.None} {
 		for size, most := range map[int]int{150_000: 20, 600_000: 5} { // Less and more than all others together.
@@ -206,7 +199,7 @@ func TestOversizeCostsFewRequests(t *testing.T) {
 					batch.Events[i].Payload = filler(200)
 				}
 				batch.Events[437].Payload = noise(size)
-				outcomes, err := publishSoon(t, p, batch)
+				outcomes, err := publishBatch(t, p, batch)
 				require.NoError(t, err)
 				require.Equal(t, event.Rejected, outcomes[437].Kind)
 				require.Equal(t, 999, count(outcomes, event.Published))

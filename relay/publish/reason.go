@@ -55,7 +55,7 @@ func brokerReason(err error) string {
 	return code.Error()
 }
 
-// recordDetail continues the reason for the refused record at index of its batch.
+// recordDetail returns a suffix for the reason of the refused record at index.
 func recordDetail(err error, index int, record *sarama.Record) string {
 	var detail string
 	if refused, ok := errors.AsType[*batchError](err); ok {

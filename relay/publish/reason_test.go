@@ -12,16 +12,16 @@ import (
 	"github.com/relayfleet/relayfleet/relay/publish"
 )
 
-func TestAnswersAboutTheBrokerFailNoEvent(t *testing.T) {
-	for answer, ownTopic := range map[*kerr.Error]event.OutcomeKind{kerr.PolicyViolation: event.Unsent, kerr.InvalidTopicException: event.Refused} {
+func TestBrokerErrorsRejectNoEvent(t *testing.T) {
+	for code, ownTopic := range map[*kerr.Error]event.OutcomeKind{kerr.PolicyViolation: event.Unsent, kerr.InvalidTopicException: event.Refused} {
 		cluster := newCluster(t, kfake.SeedTopics(1, "own"))
-		p := newProducer(t, cluster.ListenAddrs(), impatient)
-		fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Err: answer, Count: -1})
+		p := newProducer(t, cluster.ListenAddrs(), shortRetries)
+		fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Err: code, Count: -1})
 		batch := numbered(100)
 		batch.Events[0].Topic = "own"
-		outcomes, err := publishSoon(t, p, batch)
+		outcomes, err := publishBatch(t, p, batch)
 		requireProblem(t, publish.BrokerFailed, err)
-		require.Equal(t, ownTopic, outcomes[0].Kind, answer.Message)
+		require.Equal(t, ownTopic, outcomes[0].Kind, code.Message)
 		requireAll(t, event.Unsent, outcomes[1:])
 		fault.Remove()
 		requirePublished(t, p, numbered(100))
@@ -31,14 +31,14 @@ func TestAnswersAboutTheBrokerFailNoEvent(t *testing.T) {
 func TestBrokerReasonReachesTheOutcome(t *testing.T) {
 	type refusal = kmsg.ProduceResponseTopicPartition
 	named := []kmsg.ProduceResponseTopicPartitionErrorRecord{{ErrorMessage: new("unknown schema")}}
-	hostile := "a\x00\n\xff " + secretWord + string(filler(5000))
+	unprintable := "a\x00\n\xff " + secretWord + string(filler(5000))
 	for _, test := range []struct {
 		refusal refusal
 		kind    event.OutcomeKind
 		want    string
 	}{
 		{refusal{ErrorCode: kerr.InvalidRecord.Code, ErrorRecords: named, ErrorMessage: new("batch")}, event.Rejected, ": unknown schema"},
-		{refusal{ErrorCode: kerr.InvalidRecord.Code, ErrorMessage: &hostile}, event.Rejected, ": a ? [redacted]xx"},
+		{refusal{ErrorCode: kerr.InvalidRecord.Code, ErrorMessage: &unprintable}, event.Rejected, ": a ? [redacted]xx"},
 		{refusal{ErrorCode: kerr.InvalidRecord.Code}, event.Rejected, "it has no key"},
 		{refusal{ErrorCode: kerr.MessageTooLarge.Code}, event.Rejected, `header "baggage" has 1007 bytes`},
 		{refusal{ErrorCode: kerr.PolicyViolation.Code, ErrorRecords: named}, event.Refused, ": unknown schema"},
@@ -54,7 +54,7 @@ func TestBrokerReasonReachesTheOutcome(t *testing.T) {
 			c.Authentication = &publish.Authentication{Mechanism: publish.Plain, Username: "relay", PasswordFile: secret(t, secretWord)}
 		})
 		keyless := event.Event{ID: "1", Topic: "own", Headers: []event.Header{{Key: "baggage", Value: filler(1000)}}}
-		outcomes, err := publishSoon(t, p, event.Batch{Events: []event.Event{keyless}})
+		outcomes, err := publishBatch(t, p, event.Batch{Events: []event.Event{keyless}})
 		require.NoError(t, err)
 		requireAll(t, test.kind, outcomes)
 		require.Contains(t, outcomes[0].Reason, test.want)

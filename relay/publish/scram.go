@@ -8,15 +8,14 @@ import (
 	"github.com/xdg-go/scram"
 )
 
-// newScramClient keeps user and password as they are: Kafka does not prepare
-// them as RFC 4013 says either.
-func newScramClient(mechanism Mechanism, m material) (*scram.Client, error) {
+// newScramClient skips SASLprep (RFC 4013), as Kafka does.
+func newScramClient(mechanism Mechanism, m fileContents) (*scram.Client, error) {
 	hash := scram.SHA256
 	if mechanism == ScramSHA512 {
 		hash = scram.SHA512
 	}
 	client, err := hash.NewClientUnprepped(m.username, m.password, "")
-	if err != nil { // It could quote what it was given.
+	if err != nil { // The error could quote the password.
 		return nil, &Problem{
 			Code: CredentialsInvalid, Slots: []string{SlotUsername, SlotPassword}, Err: errors.New("user name or password cannot be used for SCRAM"),
 		}
@@ -24,14 +23,13 @@ func newScramClient(mechanism Mechanism, m material) (*scram.Client, error) {
 	return client, nil
 }
 
-// conversation is one login by SCRAM, as sarama wants it. The client is shared:
-// it remembers the keys that are costly to compute.
+// conversation implements sarama.SCRAMClient. The client is shared because it caches expensive key derivations.
 type conversation struct {
 	client *scram.Client
 	*scram.ClientConversation
 }
 
-// Begin ignores what it is told: the client knows it.
+// Begin ignores its arguments, because the client already has the credentials.
 func (c *conversation) Begin(_, _, _ string) error {
 	c.ClientConversation = c.client.NewConversation()
 	return nil
@@ -43,19 +41,18 @@ const maxIterations = 1 << 20
 
 var iterations = regexp.MustCompile(`,i=([0-9]+)`)
 
-// Step never quotes the broker.
+// Step replaces the library's errors, which may quote the broker.
 func (c *conversation) Step(challenge string) (string, error) {
 	if found := iterations.FindStringSubmatch(challenge); found != nil {
 		if n, err := strconv.Atoi(found[1]); err != nil || n > maxIterations {
-			return "", errNoScram
+			return "", errInvalidScram
 		}
 	}
 	response, err := c.ClientConversation.Step(challenge)
 	if err != nil {
-		return "", errNoScram
+		return "", errInvalidScram
 	}
 	return response, nil
 }
 
-// errNoScram: the broker may not know the password itself.
-var errNoScram = &Problem{Code: AuthenticationFailed, Err: errors.New("the broker's part of the SCRAM exchange is not right")}
+var errInvalidScram = &Problem{Code: AuthenticationFailed, Err: errors.New("invalid SCRAM message from the broker")}

@@ -7,7 +7,7 @@ import (
 	"net/url"
 )
 
-// TLSMode says how much the brokers must prove.
+// TLSMode selects how broker certificates are verified.
 type TLSMode string
 
 const (
@@ -19,7 +19,7 @@ const (
 	TLSRequire TLSMode = "Require"
 )
 
-// TLS says what is asked of the brokers, and what the relay shows them.
+// TLS configures encryption and the client certificate.
 type TLS struct {
 	// Mode is TLSVerifyFull unless it is set.
 	Mode TLSMode
@@ -107,7 +107,7 @@ func (a Authentication) validate() error {
 	}
 }
 
-// validateEndpoint keeps the client's secret from being sent readable.
+// validateEndpoint keeps the client secret from being sent in plaintext.
 func validateEndpoint(address string) error {
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" || u.User != nil || (u.Scheme != "https" && u.Scheme != "http") {

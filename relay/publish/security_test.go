@@ -38,8 +38,8 @@ const (
 	expired   = "EXPIRED"   // TLS with a certificate that has expired
 )
 
-// secured is a real broker with all of them.
-type secured struct {
+// secureCluster is a real broker with all these listeners.
+type secureCluster struct {
 	*kafka.Cluster
 	// ca signs the broker's certificates, clients those of its clients.
 	ca, clients *authority.Authority
@@ -47,9 +47,9 @@ type secured struct {
 	dir         string
 }
 
-func startSecured(t *testing.T) *secured {
+func startSecureCluster(t *testing.T) *secureCluster {
 	t.Helper()
-	s := &secured{ca: newAuthority(t), clients: newAuthority(t), dir: t.TempDir()}
+	s := &secureCluster{ca: newAuthority(t), clients: newAuthority(t), dir: t.TempDir()}
 	s.issuer = newIssuer(t, s.ca)
 	own := issue(t, s.ca, authority.Request{CommonName: "broker", Hosts: []string{"127.0.0.1"}})
 	old := issue(t, s.ca, authority.Request{CommonName: "broker", Hosts: []string{"127.0.0.1"}, Lifetime: -time.Minute})
@@ -84,7 +84,7 @@ func issue(t *testing.T, a *authority.Authority, r authority.Request) authority.
 	return pair
 }
 
-// file writes a file of a Secret that no other test has.
+// file writes content to a new Secret volume.
 func file(t *testing.T, content []byte) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "file")
@@ -95,12 +95,12 @@ func file(t *testing.T, content []byte) string {
 func secret(t *testing.T, content string) string { t.Helper(); return file(t, []byte(content+"\n")) }
 
 // trusting is TLS that trusts the broker's authority.
-func (s *secured) trusting(t *testing.T) *publish.TLS {
+func (s *secureCluster) trusting(t *testing.T) *publish.TLS {
 	t.Helper()
 	return &publish.TLS{CAFile: file(t, s.ca.PEM())}
 }
 
-func (s *secured) mutual(t *testing.T, from *authority.Authority) *publish.TLS {
+func (s *secureCluster) mutual(t *testing.T, from *authority.Authority) *publish.TLS {
 	t.Helper()
 	pair := issue(t, from, authority.Request{CommonName: "relay"})
 	settings := s.trusting(t)
@@ -118,7 +118,7 @@ func plain(t *testing.T, password string) *publish.Authentication {
 	return &publish.Authentication{Mechanism: publish.Plain, UsernameFile: secret(t, "relay"), PasswordFile: secret(t, password)}
 }
 
-func (s *secured) oauth(t *testing.T, clientSecret string) *publish.Authentication {
+func (s *secureCluster) oauth(t *testing.T, clientSecret string) *publish.Authentication {
 	t.Helper()
 	return &publish.Authentication{Mechanism: publish.OAuthBearer, OAuth: &publish.OAuth{
 		TokenEndpoint: s.issuer.URL, ClientID: clientID, ClientSecretFile: secret(t, clientSecret), Audience: audience,
@@ -127,7 +127,7 @@ func (s *secured) oauth(t *testing.T, clientSecret string) *publish.Authenticati
 }
 
 // producer has a topic of its own.
-func (s *secured) producer(t *testing.T, listener string, tls *publish.TLS, a *publish.Authentication) (*publish.Producer, string) {
+func (s *secureCluster) producer(t *testing.T, listener string, tls *publish.TLS, a *publish.Authentication) (*publish.Producer, string) {
 	t.Helper()
 	name := strings.NewReplacer("/", ".", " ", "-").Replace(t.Name())
 	createTopic(t, s.Cluster, admin.Topic{Name: name, Partitions: 3})
@@ -136,7 +136,7 @@ func (s *secured) producer(t *testing.T, listener string, tls *publish.TLS, a *p
 	}), name
 }
 
-func (s *secured) servers(listener string) []string {
+func (s *secureCluster) servers(listener string) []string {
 	if listener == "" {
 		return s.Addresses()
 	}
@@ -147,15 +147,15 @@ func TestSecurity(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a real broker")
 	}
-	s := startSecured(t)
-	for name, run := range map[string]func(*testing.T, *secured){
-		"logins": realLogins, "refusals": realRefusals, "logging in again": realReauthentication, "rotation": realRotation,
+	s := startSecureCluster(t)
+	for name, run := range map[string]func(*testing.T, *secureCluster){
+		"logins": realLogins, "refusals": realRefusals, "reauthentication": realReauthentication, "rotation": realRotation,
 	} {
 		t.Run(name, func(t *testing.T) { run(t, s) })
 	}
 }
 
-func realLogins(t *testing.T, s *secured) {
+func realLogins(t *testing.T, s *secureCluster) {
 	t.Helper()
 	for name, test := range map[string]struct {
 		listener string
@@ -181,11 +181,11 @@ func realLogins(t *testing.T, s *secured) {
 	}
 }
 
-func realRefusals(t *testing.T, s *secured) {
+func realRefusals(t *testing.T, s *secureCluster) {
 	t.Helper()
-	stranger, verifyCA := newAuthority(t), s.trusting(t)
+	untrusted, verifyCA := newAuthority(t), s.trusting(t)
 	verifyCA.Mode = publish.TLSVerifyCA
-	verifyOther := &publish.TLS{Mode: publish.TLSVerifyCA, CAFile: file(t, stranger.PEM())}
+	verifyOther := &publish.TLS{Mode: publish.TLSVerifyCA, CAFile: file(t, untrusted.PEM())}
 	_, port, _ := net.SplitHostPort(s.servers(passwords)[0])
 	for name, test := range map[string]struct {
 		listener string
@@ -199,17 +199,17 @@ func realRefusals(t *testing.T, s *secured) {
 		"wrong password, no TLS":   {scramOnly, "", nil, scram(t, publish.ScramSHA256, secretWord), publish.AuthenticationFailed},
 		"unknown user":             {passwords, "", s.trusting(t), unknownUser(t), publish.AuthenticationFailed},
 		"mechanism not offered":    {scramOnly, "", nil, plain(t, password), publish.AuthenticationFailed},
-		"a login where none is":    {"", "", nil, plain(t, password), publish.AuthenticationFailed},
+		"login without SASL":       {"", "", nil, plain(t, password), publish.AuthenticationFailed},
 		"wrong client secret":      {bearer, "", s.trusting(t), s.oauth(t, secretWord), publish.AuthenticationFailed},
-		"token for another":        {bearer, "", s.trusting(t), otherAudience(s.oauth(t, clientSecret)), publish.AuthenticationFailed},
-		"another authority":        {passwords, "", &publish.TLS{CAFile: file(t, stranger.PEM())}, plain(t, password), publish.TLSFailed},
+		"wrong audience":           {bearer, "", s.trusting(t), otherAudience(s.oauth(t, clientSecret)), publish.AuthenticationFailed},
+		"another authority":        {passwords, "", &publish.TLS{CAFile: file(t, untrusted.PEM())}, plain(t, password), publish.TLSFailed},
 		"another, VerifyCA":        {passwords, "", verifyOther, plain(t, password), publish.TLSFailed},
-		"the system's":             {passwords, "", &publish.TLS{}, plain(t, password), publish.TLSFailed},
+		"system roots":             {passwords, "", &publish.TLS{}, plain(t, password), publish.TLSFailed},
 		"wrong host name":          {passwords, "localhost", s.trusting(t), plain(t, password), publish.TLSFailed},
 		"expired certificate":      {expired, "", s.trusting(t), nil, publish.TLSFailed},
 		"expired, VerifyCA":        {expired, "", verifyCA, nil, publish.TLSFailed},
 		"no client certificate":    {mutual, "", s.trusting(t), nil, publish.TLSFailed},
-		"a stranger's":             {mutual, "", s.mutual(t, stranger), nil, publish.TLSFailed},
+		"untrusted client":         {mutual, "", s.mutual(t, untrusted), nil, publish.TLSFailed},
 		"plain text to a TLS port": {mutual, "", nil, nil, publish.TLSFailed},
 		"plain login to TLS port":  {passwords, "", nil, scram(t, publish.ScramSHA256, password), publish.TLSFailed},
 		"TLS to a plain port":      {"", "", s.trusting(t), nil, publish.TLSFailed},
@@ -224,10 +224,10 @@ func realRefusals(t *testing.T, s *secured) {
 			})
 			begin := time.Now()
 			requireRefused(t, test.code, p.Probe(t.Context()))
-			outcomes, err := publishSoon(t, p, numbered(10))
+			outcomes, err := publishBatch(t, p, numbered(10))
 			requireRefused(t, test.code, err)
 			requireAll(t, event.Unsent, outcomes)
-			require.Less(t, time.Since(begin), soon)
+			require.Less(t, time.Since(begin), timeout)
 			require.LessOrEqual(t, way.accepted.Load(), int64(4), "connections for two attempts")
 		})
 	}
@@ -259,7 +259,7 @@ func unwrapped(err error) error {
 func unknownUser(t *testing.T) *publish.Authentication {
 	t.Helper()
 	a := scram(t, publish.ScramSHA512, password)
-	a.Username = "nobody"
+	a.Username = "none"
 	return a
 }
 
@@ -268,11 +268,9 @@ func otherAudience(a *publish.Authentication) *publish.Authentication {
 	return a
 }
 
-// The broker ends each login after five seconds (KIP-368). Whoever logs in again
-// in time keeps the connection: the producer id stays the same, and nothing is
-// ever in doubt. So does one that was idle when its login ended. The tokens live
-// for two logins only, and are renewed in between.
-func realReauthentication(t *testing.T, s *secured) {
+// Logins expire after five seconds (KIP-368), and tokens after ten. Busy and idle producers must reauthenticate
+// without losing their session, which the unchanged producer id shows.
+func realReauthentication(t *testing.T, s *secureCluster) {
 	t.Helper()
 	type loggedIn struct {
 		producer *publish.Producer

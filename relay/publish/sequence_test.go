@@ -27,16 +27,16 @@ func TestSequenceNumbersRunOut(t *testing.T) {
 		require.Equal(t, []event.Outcome{{Kind: event.Published}, {Kind: event.Published}}, outcomes)
 	}
 	send()
-	first, to := p.session.id, target{"t", 0}
-	require.EqualValues(t, 2, p.session.next[to])
+	first, to := p.session.producer, topicPartition{"t", 0}
+	require.EqualValues(t, 2, p.session.nextSequence[to])
 	send()
-	require.EqualValues(t, 4, p.session.next[to])
-	require.Equal(t, first, p.session.id)
+	require.EqualValues(t, 4, p.session.nextSequence[to])
+	require.Equal(t, first, p.session.producer)
 
-	p.session.next[to] = math.MaxInt32 - 1
+	p.session.nextSequence[to] = math.MaxInt32 - 1
 	send()
-	require.NotEqual(t, first, p.session.id)
-	require.EqualValues(t, 2, p.session.next[to])
+	require.NotEqual(t, first, p.session.producer)
+	require.EqualValues(t, 2, p.session.nextSequence[to])
 }
 
 func TestBackoff(t *testing.T) {

@@ -11,46 +11,40 @@ import (
 	"github.com/IBM/sarama"
 )
 
-var errNoAnswer = errors.New("no answer in time")
+var errTimeout = errors.New("timed out waiting for the broker")
 
-// session is everything that ends together when an outcome stays unknown: the
-// connections, what they have told of the cluster, the producer id and its
-// sequence numbers. One goroutine at a time uses it; what may block runs beside
-// it and touches nothing but sarama's client, which has locks of its own.
+// session is the state that is discarded after an unknown outcome: connections, metadata, producer id and sequence
+// numbers. It is not safe for concurrent use. Its background goroutines touch only the sarama client.
 type session struct {
-	config  Config
-	login   *login
-	gate    *gate
-	client  sarama.Client
-	helpers *sync.WaitGroup
+	config     Config
+	login      *login
+	dialer     *dialer
+	client     sarama.Client
+	background *sync.WaitGroup
 
-	id identity
-	// next is the sequence number of the next record, by partition.
-	next map[target]int32
-	// topics is what the broker said of them last.
-	topics map[string]*topic
-	// silent: the broker does not tell the settings of topics.
-	silent bool
+	producer     producerID
+	nextSequence map[topicPartition]int32
+	topics       map[string]*topic
+	// limitsUnavailable is set once DescribeConfigs has failed.
+	limitsUnavailable bool
 	// uncompressed: the broker has refused a compressed batch for its format.
 	uncompressed bool
 }
 
-// identity is a producer id with its epoch.
-type identity struct {
+type producerID struct {
 	id    int64
 	epoch int16
 }
 
-// target is a partition.
-type target struct {
+type topicPartition struct {
 	topic     string
 	partition int32
 }
 
-// newSession connects nothing yet.
-func newSession(c Config, l *login, p *pauses, helpers *sync.WaitGroup) (*session, error) {
-	g := newGate(c.RequestTimeout, l.tls, p)
-	client, err := sarama.NewClient(c.Servers, c.sarama(g, l))
+// newSession does not connect.
+func newSession(c Config, l *login, p *throttles, background *sync.WaitGroup) (*session, error) {
+	d := newDialer(c.RequestTimeout, l.tls, p)
+	client, err := sarama.NewClient(c.Servers, c.sarama(d, l))
 	if err != nil {
 		return nil, err
 	}
@@ -58,39 +52,37 @@ func newSession(c Config, l *login, p *pauses, helpers *sync.WaitGroup) (*sessio
 	// refuses the request versions that it has negotiated with the service.
 	client.Config().Version = kafkaVersion
 	return &session{
-		config: c, login: l, gate: g, client: client, helpers: helpers,
+		config: c, login: l, dialer: d, client: client, background: background,
 		topics: map[string]*topic{},
 	}, nil
 }
 
-// begin learns which brokers there are. What they say of the fleet's topic is
-// nobody's concern yet.
-func (s *session) begin(ctx context.Context) error {
+// bootstrap discovers the brokers. It ignores errors of the fleet's topic, which are reported when it is used.
+func (s *session) bootstrap(ctx context.Context) error {
 	if s.config.Topic == "" {
-		return s.meetBrokers(ctx)
+		return s.discoverBrokers(ctx)
 	}
-	if err := s.refresh(ctx, []string{s.config.Topic})[s.config.Topic]; err != nil && !isAnswer(err) {
+	if err := s.refresh(ctx, []string{s.config.Topic})[s.config.Topic]; err != nil && !isBrokerError(err) {
 		return err
 	}
 	return nil
 }
 
-// close ends the session at once. Closing the client may wait for locks that a
-// call in vain still holds, so nobody waits for it here.
+// close does not wait for the client, whose locks an abandoned call may still hold.
 func (s *session) close() {
-	s.gate.cut()
-	s.helpers.Go(func() { _ = s.client.Close() })
+	s.dialer.close()
+	s.background.Go(func() { _ = s.client.Close() })
 }
 
-// await runs a call into sarama, which knows no context, and gives it up when
-// ctx ends. Then the gate is cut, so that the call cannot do anything any more.
+// await adds cancellation to a sarama call. If ctx ends, it closes the dialer so that the call cannot send
+// anything.
 func await[T any](ctx context.Context, s *session, call func() (T, error)) (T, error) {
 	type result struct {
 		value T
 		err   error
 	}
 	done := make(chan result, 1)
-	s.helpers.Go(func() {
+	s.background.Go(func() {
 		value, err := call()
 		done <- result{value, err}
 	})
@@ -98,35 +90,34 @@ func await[T any](ctx context.Context, s *session, call func() (T, error)) (T, e
 	case r := <-done:
 		return r.value, r.err
 	case <-ctx.Done():
-		s.gate.cut()
+		s.dialer.close()
 		var none T
-		return none, unsentError{errNoAnswer}
+		return none, unsentError{errTimeout}
 	}
 }
 
-// identify gets a new producer id, with which every partition counts from 0. A
-// broker that has just started has none to give for some seconds; that is
-// waited for as long as ctx allows.
-func (s *session) identify(ctx context.Context) error {
+// initProducerID gets a new producer id and resets the sequence numbers. It retries until ctx ends, because a
+// starting broker issues no ids for some seconds.
+func (s *session) initProducerID(ctx context.Context) error {
 	for failed := 1; ; failed++ {
-		response, err := await(ctx, s, s.askForProducerID)
+		response, err := await(ctx, s, s.requestProducerID)
 		if err != nil {
-			return fmt.Errorf("ask for a producer id: %w", err)
+			return fmt.Errorf("request a producer id: %w", err)
 		}
 		if errors.Is(response.Err, sarama.ErrNoError) {
-			s.id = identity{response.ProducerID, response.ProducerEpoch}
-			s.next = map[target]int32{}
+			s.producer = producerID{response.ProducerID, response.ProducerEpoch}
+			s.nextSequence = map[topicPartition]int32{}
 			return nil
 		}
-		err = fmt.Errorf("ask for a producer id: %w", response.Err)
-		if !soonAvailable(response.Err) || sleep(ctx, backoff(failed)) != nil {
+		err = fmt.Errorf("request a producer id: %w", response.Err)
+		if !isTemporary(response.Err) || sleep(ctx, backoff(failed)) != nil {
 			return err
 		}
 	}
 }
 
-func soonAvailable(answer sarama.KError) bool {
-	switch answer {
+func isTemporary(code sarama.KError) bool {
+	switch code {
 	case sarama.ErrOffsetsLoadInProgress, sarama.ErrConsumerCoordinatorNotAvailable, sarama.ErrNotCoordinatorForConsumer,
 		sarama.ErrRequestTimedOut, sarama.ErrBrokerNotAvailable, sarama.ErrNotController:
 		return true
@@ -135,9 +126,8 @@ func soonAvailable(answer sarama.KError) bool {
 	}
 }
 
-// askForProducerID asks one broker after another. The client's own method leaves
-// the fields of a resumed id at zero instead of "none".
-func (s *session) askForProducerID() (*sarama.InitProducerIDResponse, error) {
+// requestProducerID tries each broker. sarama's Client.InitProducerID would send id and epoch 0 instead of -1.
+func (s *session) requestProducerID() (*sarama.InitProducerIDResponse, error) {
 	brokers := s.client.Brokers()
 	rand.Shuffle(len(brokers), func(i, j int) { brokers[i], brokers[j] = brokers[j], brokers[i] })
 	failures := []error{sarama.ErrOutOfBrokers}
@@ -152,17 +142,16 @@ func (s *session) askForProducerID() (*sarama.InitProducerIDResponse, error) {
 			return response, nil
 		}
 		failures = append(failures, err)
-		_ = broker.Close() // It is of no use; the next call opens it anew.
+		_ = broker.Close() // The next call reconnects.
 	}
 	return nil, errors.Join(failures...)
 }
 
-// knock makes a connection of its own to one of the bootstrap servers after the
-// other, until one lets it in. The client's methods would not tell why none did.
-func (s *session) knock() error {
+// probeServers logs in to each bootstrap server until one succeeds. sarama's client would hide why they failed.
+func (s *session) probeServers() error {
 	var failures []error
 	for _, address := range s.config.Servers {
-		err := s.knockAt(address)
+		err := s.probeServer(address)
 		if err == nil {
 			return nil
 		}
@@ -171,18 +160,18 @@ func (s *session) knock() error {
 	return errors.Join(failures...)
 }
 
-func (s *session) knockAt(address string) error {
+func (s *session) probeServer(address string) error {
 	broker := sarama.NewBroker(address)
 	if err := broker.Open(s.client.Config()); err != nil {
 		return err
 	}
-	defer broker.Close() //nolint:errcheck // It has served.
+	defer broker.Close() //nolint:errcheck // The probe's result is already known.
 	if err := connected(broker); err != nil {
 		return err
 	}
-	// A broker may say only now that it does not accept the certificate.
+	// A broker may refuse the client certificate only at the first request.
 	if _, err := broker.GetMetadata(sarama.NewMetadataRequest(s.client.Config().Version, []string{cmp.Or(s.config.Topic, noTopic)})); err != nil {
-		return fmt.Errorf("ask %s: %w", address, err)
+		return fmt.Errorf("request metadata from %s: %w", address, err)
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ func TestFleetTopicMissing(t *testing.T) {
 	cluster := newCluster(t, kfake.AllowAutoTopicCreation())
 	p := newProducer(t, cluster.ListenAddrs(), func(c *publish.Config) { c.Topic = "missing" })
 	for range 2 {
-		outcomes, err := publishSoon(t, p, numbered(10))
+		outcomes, err := publishBatch(t, p, numbered(10))
 		requireProblem(t, publish.TopicMissing, err)
 		requireAll(t, event.Unsent, outcomes)
 		requireProblem(t, publish.TopicMissing, p.Probe(t.Context()))
@@ -30,7 +30,7 @@ func TestFleetTopicForbidden(t *testing.T) {
 	p := newProducer(t, cluster.ListenAddrs())
 	requirePublished(t, p, numbered(10))
 	fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Err: kerr.TopicAuthorizationFailed, Count: -1})
-	outcomes, err := publishSoon(t, p, numbered(10))
+	outcomes, err := publishBatch(t, p, numbered(10))
 	requireProblem(t, publish.TopicForbidden, err)
 	requireAll(t, event.Unsent, outcomes)
 	fault.Remove()
@@ -42,30 +42,29 @@ func TestNoProducerIDAllowed(t *testing.T) {
 	p := newProducer(t, cluster.ListenAddrs())
 	cluster.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.InitProducerID}, Err: kerr.ClusterAuthorizationFailed, Count: 2})
 	requireProblem(t, publish.TopicForbidden, p.Probe(t.Context()))
-	outcomes, err := publishSoon(t, p, numbered(10))
+	outcomes, err := publishBatch(t, p, numbered(10))
 	requireProblem(t, publish.TopicForbidden, err)
 	requireAll(t, event.Unsent, outcomes)
 	requirePublished(t, p, numbered(10))
 }
 
-// A row's own topic concerns that row alone.
-func TestOwnTopics(t *testing.T) {
-	cluster := newCluster(t, kfake.SeedTopics(1, "its.own", "forbidden", "crippled"))
-	p := newProducer(t, cluster.ListenAddrs(), impatient)
+func TestUnusableEventTopicRefusesOnlyItsEvents(t *testing.T) {
+	cluster := newCluster(t, kfake.SeedTopics(1, "its.own", "forbidden", "degraded"))
+	p := newProducer(t, cluster.ListenAddrs(), shortRetries)
 	cluster.Fault(
 		kfake.Fault{Keys: produceRequests, Topic: "forbidden", Err: kerr.TopicAuthorizationFailed, Count: -1},
-		kfake.Fault{Keys: produceRequests, Topic: "crippled", Err: kerr.NotEnoughReplicas, Count: -1},
+		kfake.Fault{Keys: produceRequests, Topic: "degraded", Err: kerr.NotEnoughReplicas, Count: -1},
 	)
 	batch := numbered(60)
-	topics := []string{"", "its.own", "no.such.topic", "forbidden", "crippled", fleetTopic}
+	topics := []string{"", "its.own", "no.such.topic", "forbidden", "degraded", fleetTopic}
 	for i := range batch.Events {
 		batch.Events[i].Topic = topics[i%len(topics)]
 	}
-	outcomes, err := publishSoon(t, p, batch)
+	outcomes, err := publishBatch(t, p, batch)
 	require.NoError(t, err)
 	for i, o := range outcomes {
 		switch topics[i%len(topics)] {
-		case "no.such.topic", "forbidden", "crippled":
+		case "no.such.topic", "forbidden", "degraded":
 			require.Equal(t, event.Refused, o.Kind, "event %d", i)
 			require.NotEmpty(t, o.Reason)
 		default:
@@ -76,26 +75,24 @@ func TestOwnTopics(t *testing.T) {
 	require.Len(t, consume(t, cluster.ListenAddrs(), "its.own"), 10)
 }
 
-// An own topic that appears is found, though not asked for at every try.
-func TestOwnTopicAppears(t *testing.T) {
+func TestEventTopicCreatedLaterIsFound(t *testing.T) {
 	cluster := newCluster(t, kfake.SeedTopics(1, "late"))
 	p := newProducer(t, cluster.ListenAddrs())
 	cluster.Fault(kfake.Fault{Keys: metadataRequests, Topic: "late", Err: kerr.UnknownTopicOrPartition, Count: 1})
 	batch := event.Batch{Events: []event.Event{{ID: "1", Topic: "late"}}}
-	outcomes, err := publishSoon(t, p, batch)
+	outcomes, err := publishBatch(t, p, batch)
 	require.NoError(t, err)
 	require.Equal(t, event.Refused, outcomes[0].Kind)
 	require.Eventually(t, func() bool {
-		outcomes, err = publishSoon(t, p, batch)
+		outcomes, err = publishBatch(t, p, batch)
 		return err == nil && outcomes[0].Kind == event.Published
-	}, soon, 100*time.Millisecond)
+	}, timeout, 100*time.Millisecond)
 }
 
 var metadataRequests = []kmsg.Key{kmsg.Metadata}
 
-// However many events name however many topics that are not there, or must not be
-// written to, the broker is asked once for all, and the session goes on.
-func TestUnusableTopicsCostNothing(t *testing.T) {
+// One metadata request covers all missing and forbidden topics, and the session survives.
+func TestTopicRefusalsAreCached(t *testing.T) {
 	cluster := newCluster(t, kfake.SeedTopics(1, "forbidden", "its.own"))
 	p := newProducer(t, cluster.ListenAddrs())
 	requirePublished(t, p, numbered(1))
@@ -117,7 +114,7 @@ func TestUnusableTopicsCostNothing(t *testing.T) {
 	const rounds = 20
 	begin := time.Now()
 	for range rounds {
-		outcomes, err := publishSoon(t, p, batch)
+		outcomes, err := publishBatch(t, p, batch)
 		require.NoError(t, err)
 		for i, o := range outcomes {
 			want := event.Published
@@ -127,14 +124,12 @@ func TestUnusableTopicsCostNothing(t *testing.T) {
 			require.Equal(t, want, o.Kind, "event %d: %s", i, o.Reason)
 		}
 	}
-	again := 1 + int(time.Since(begin)/(5*time.Second)) // As often as a refusal is forgotten.
+	again := 1 + int(time.Since(begin)/(5*time.Second)) // Refusals are cached for five seconds.
 	require.LessOrEqual(t, asked.Hits(), 2*again)
 	require.LessOrEqual(t, produced.Hits(), rounds+2*again)
 	require.Zero(t, connected.Hits())
 }
 
-// Where each event names its topic there may be no fleet topic, and nothing is
-// asked about one.
 func TestNoFleetTopic(t *testing.T) {
 	cluster := newCluster(t, kfake.SeedTopics(2, "a", "b"), kfake.AllowAutoTopicCreation())
 	p := newProducer(t, cluster.ListenAddrs(), to(""))
@@ -149,20 +144,19 @@ func TestNoFleetTopic(t *testing.T) {
 	require.Len(t, consume(t, cluster.ListenAddrs(), "a"), 10)
 
 	batch.Events[7].Topic = ""
-	outcomes, err := publishSoon(t, p, batch)
+	outcomes, err := publishBatch(t, p, batch)
 	require.NoError(t, err)
 	require.Equal(t, 19, count(outcomes, event.Published))
 	require.Equal(t, event.Rejected, outcomes[7].Kind)
 
-	// The probe tells when no producer id is to be had.
+	// The probe fails without a producer id.
 	cluster.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.InitProducerID}, Err: kerr.ClusterAuthorizationFailed, Count: -1})
 	requireProblem(t, publish.TopicForbidden, p.Probe(t.Context()))
 	away := newProducer(t, []string{"127.0.0.1:1"}, to(""))
 	requireProblem(t, publish.Unreachable, away.Probe(t.Context()))
 }
 
-// A producer id that is not to be had is nobody's topic's fault.
-func TestLostGrantChargesNoOwnTopic(t *testing.T) {
+func TestLostClusterPermissionRefusesNoEvent(t *testing.T) {
 	for name, faults := range map[string][]kfake.Fault{
 		"for a new producer id": {
 			{Keys: produceRequests, Err: kerr.OutOfOrderSequenceNumber},
@@ -179,7 +173,7 @@ func TestLostGrantChargesNoOwnTopic(t *testing.T) {
 			}
 			requirePublished(t, p, batch)
 			cluster.Fault(faults...)
-			outcomes, err := publishSoon(t, p, batch)
+			outcomes, err := publishBatch(t, p, batch)
 			requireProblem(t, publish.TopicForbidden, err)
 			requireAll(t, event.Unsent, outcomes)
 			requirePublished(t, p, batch)
@@ -187,18 +181,16 @@ func TestLostGrantChargesNoOwnTopic(t *testing.T) {
 	}
 }
 
-// A cluster that can take nothing is not the events' fault, also where all of
-// them name their topics.
-func TestSickClusterChargesNoOwnTopic(t *testing.T) {
-	for _, answer := range []*kerr.Error{kerr.NotEnoughReplicas, kerr.LeaderNotAvailable} {
+func TestClusterOutageRefusesNoEvent(t *testing.T) {
+	for _, code := range []*kerr.Error{kerr.NotEnoughReplicas, kerr.LeaderNotAvailable} {
 		cluster := newCluster(t, kfake.SeedTopics(2, "a", "b"))
-		p := newProducer(t, cluster.ListenAddrs(), to(""), impatient)
-		fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Err: answer, Count: -1})
+		p := newProducer(t, cluster.ListenAddrs(), to(""), shortRetries)
+		fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Err: code, Count: -1})
 		batch := numbered(20)
 		for i := range batch.Events {
 			batch.Events[i].Topic = []string{"a", "b"}[i%2]
 		}
-		outcomes, err := publishSoon(t, p, batch)
+		outcomes, err := publishBatch(t, p, batch)
 		requireProblem(t, publish.BrokerFailed, err)
 		requireAll(t, event.Unsent, outcomes)
 		fault.Remove()
@@ -214,18 +206,18 @@ func TestInvalidTopicName(t *testing.T) {
 	for i, name := range []string{"misnamed", string(filler(40 << 10)), "a name/that cannot be", ".."} {
 		batch.Events[i].Topic = name
 	}
-	outcomes, err := publishSoon(t, p, batch)
+	outcomes, err := publishBatch(t, p, batch)
 	require.NoError(t, err)
 	require.Equal(t, event.Refused, outcomes[0].Kind, "a legal name is retried")
 	requireAll(t, event.Rejected, outcomes[1:4])
 }
 
-// Some partitions have no leader: their events stay, the others go.
+// Only the events of the leaderless partition stay Unsent.
 func TestLeaderlessPartition(t *testing.T) {
 	cluster := newCluster(t)
-	p := newProducer(t, cluster.ListenAddrs(), impatient)
+	p := newProducer(t, cluster.ListenAddrs(), shortRetries)
 	fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Topic: fleetTopic, Partitions: []int32{1}, Err: kerr.LeaderNotAvailable, Count: -1})
-	outcomes, err := publishSoon(t, p, numbered(100))
+	outcomes, err := publishBatch(t, p, numbered(100))
 	requireProblem(t, publish.BrokerFailed, err)
 	require.Equal(t, 100, count(outcomes, event.Published)+count(outcomes, event.Unsent))
 	require.Positive(t, count(outcomes, event.Published))
