@@ -43,15 +43,15 @@ func command() *cobra.Command {
 	return root
 }
 
-// running is what the two kinds of broker have in common.
-type running interface {
+// broker is a real cluster or an embedded broker.
+type broker interface {
 	Addresses() []string
 	Admin() admin.Cluster
 	Running() bool
 	Remove(ctx context.Context) error
 }
 
-func find(name string) (running, error) {
+func find(name string) (broker, error) {
 	cluster, err := kafka.Find(name)
 	if !errors.Is(err, service.ErrNotFound) {
 		return cluster, err
@@ -64,7 +64,7 @@ func startCommand() *cobra.Command {
 	var inMemory bool
 	cmd := &cobra.Command{
 		Use:   "start",
-		Short: "Start a cluster, or keep the one of that name that runs, and print how to reach it",
+		Short: "Start a cluster, or reuse a running one, and print its addresses",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			options.Progress = cmd.ErrOrStderr()
@@ -99,11 +99,11 @@ func startCommand() *cobra.Command {
 func stopCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "stop", Short: "Stop a cluster and remove its data", Args: cobra.NoArgs}
 	name := cmd.Flags().String("name", "dev", "name of the cluster")
-	keep := cmd.Flags().Bool("keep", false, "keep the data, from which a later start goes on")
+	keep := cmd.Flags().Bool("keep", false, "keep the data for a later start")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		b, err := find(*name)
 		if errors.Is(err, service.ErrNotFound) {
-			fmt.Fprintf(cmd.ErrOrStderr(), "broker %q is not there\n", *name)
+			fmt.Fprintf(cmd.ErrOrStderr(), "broker %q does not exist\n", *name)
 			return nil
 		}
 		if err != nil {
@@ -127,7 +127,7 @@ func statusCommand() *cobra.Command {
 		}
 		describe(cmd.OutOrStdout(), *name, b)
 		if !b.Running() {
-			return fmt.Errorf("broker %q does not run", *name)
+			return fmt.Errorf("broker %q is not running", *name)
 		}
 		return nil
 	}
@@ -135,9 +135,9 @@ func statusCommand() *cobra.Command {
 }
 
 func serveCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "serve", Short: "Be an " + embedded.Notice, Args: cobra.NoArgs}
+	cmd := &cobra.Command{Use: "serve", Short: "Run an " + embedded.Notice, Args: cobra.NoArgs}
 	address := cmd.Flags().String("address", "127.0.0.1:9092", "where to listen")
-	advertised := cmd.Flags().String("advertise", "", "host:port that clients are told (default: where it listens)")
+	advertised := cmd.Flags().String("advertise", "", "advertised host:port (default: --address)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		fmt.Fprintln(cmd.ErrOrStderr(), embedded.Notice)
 		return embedded.Serve(cmd.Context(), *address, cmp.Or(*advertised, *address))
@@ -180,7 +180,7 @@ func onTopic(name *string, do func(context.Context, admin.Cluster, io.Writer, st
 	}
 }
 
-func describe(out io.Writer, name string, b running) {
+func describe(out io.Writer, name string, b broker) {
 	lines := [][2]string{{"NAME", name}, {"BROKERS", strings.Join(b.Addresses(), ",")}, {"RUNNING", fmt.Sprint(b.Running())}}
 	if c, ok := b.(*kafka.Cluster); ok {
 		lines = append(lines, [2]string{"VERSION", c.Options().Version}, [2]string{"LOG_FILE", c.LogFile(0)})

@@ -9,7 +9,7 @@ import (
 // Forbid denies a user one operation on a topic, or all, and allows it the others. It needs brokers with an authorizer.
 func (c Cluster) Forbid(user, topic string, operation sarama.AclOperation) error {
 	resource := sarama.Resource{ResourceType: sarama.AclResourceTopic, ResourceName: topic, ResourcePatternType: sarama.AclPatternLiteral}
-	// A topic with any rule is closed to everybody whom no rule allows it.
+	// Once a topic has an ACL, Kafka denies everything that no ACL allows.
 	rules := []*sarama.Acl{
 		{Principal: "User:" + user, Host: "*", Operation: sarama.AclOperationAll, PermissionType: sarama.AclPermissionAllow},
 		{Principal: "User:" + user, Host: "*", Operation: operation, PermissionType: sarama.AclPermissionDeny},
@@ -23,7 +23,7 @@ func (c Cluster) Forbid(user, topic string, operation sarama.AclOperation) error
 	return nil
 }
 
-// AllowAgain takes back all rules for a topic.
+// AllowAgain deletes all ACLs of a topic.
 func (c Cluster) AllowAgain(topic string) error {
 	filter := sarama.AclFilter{
 		ResourceType: sarama.AclResourceTopic, ResourceName: &topic, ResourcePatternTypeFilter: sarama.AclPatternLiteral,
@@ -39,11 +39,11 @@ func (c Cluster) AllowAgain(topic string) error {
 	return nil
 }
 
-// Throttle lets a user produce only so many bytes in a second to each broker; 0 ends that.
+// Throttle sets a user's produce quota per broker. 0 removes it.
 func (c Cluster) Throttle(user string, bytesPerSecond int) error {
-	who := []sarama.QuotaEntityComponent{{EntityType: sarama.QuotaEntityUser, MatchType: sarama.QuotaMatchExact, Name: user}}
+	entity := []sarama.QuotaEntityComponent{{EntityType: sarama.QuotaEntityUser, MatchType: sarama.QuotaMatchExact, Name: user}}
 	quota := sarama.ClientQuotasOp{Key: "producer_byte_rate", Value: float64(bytesPerSecond), Remove: bytesPerSecond == 0}
-	if err := c.withAdmin(func(admin sarama.ClusterAdmin) error { return admin.AlterClientQuotas(who, quota, false) }); err != nil {
+	if err := c.withAdmin(func(admin sarama.ClusterAdmin) error { return admin.AlterClientQuotas(entity, quota, false) }); err != nil {
 		return fmt.Errorf("throttle user %s: %w", user, err)
 	}
 	return nil

@@ -1,4 +1,4 @@
-// Package admin asks a Kafka cluster, real or embedded, whether it is ready, and manages its topics.
+// Package admin checks the readiness of a real or embedded Kafka cluster and manages its topics and users.
 package admin
 
 import (
@@ -22,7 +22,7 @@ type Cluster struct {
 	Configure func(*sarama.Config)
 }
 
-// Config is a client configuration for this cluster. Its patience is short: callers retry by the clock.
+// Config returns a client configuration with short timeouts, because callers retry.
 func (c Cluster) Config() *sarama.Config {
 	config := sarama.NewConfig()
 	config.ClientID = "relayfleet-hack"
@@ -36,9 +36,8 @@ func (c Cluster) Config() *sarama.Config {
 	return config
 }
 
-// WaitUntilUsable waits until count brokers are members of the cluster and each of those addressed gives out producer
-// ids. A broker that has just started answers metadata requests seconds before it does that. stopped is asked between
-// tries and ends the wait early with its error.
+// WaitUntilUsable waits until the cluster has count brokers and each issues producer ids, which starts seconds
+// after metadata is served. An error from stopped ends the wait.
 func (c Cluster) WaitUntilUsable(ctx context.Context, count int, stopped func() error) error {
 	for {
 		err := c.check(count)

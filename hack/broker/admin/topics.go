@@ -12,7 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/service"
 )
 
-// Topic says which topic to make.
+// Topic describes a topic to create.
 type Topic struct {
 	Name       string
 	Partitions int32
@@ -21,14 +21,13 @@ type Topic struct {
 	Config map[string]string
 }
 
-// Partition is where a partition is.
+// Partition lists the brokers that hold a partition.
 type Partition struct {
 	ID, Leader       int32
 	Replicas, InSync []int32
 }
 
-// CreateTopic makes a topic and waits until every broker that answers knows a leader for each partition and all its
-// replicas in sync, so that whoever asks next is not told that there is no such topic.
+// CreateTopic creates a topic and waits until every reachable broker reports all leaders and in-sync replicas.
 func (c Cluster) CreateTopic(ctx context.Context, topic Topic) error {
 	detail := sarama.TopicDetail{NumPartitions: topic.Partitions, ReplicationFactor: topic.Replicas, ConfigEntries: map[string]*string{}}
 	for name, value := range topic.Config {
@@ -38,7 +37,7 @@ func (c Cluster) CreateTopic(ctx context.Context, topic Topic) error {
 	if err != nil {
 		return fmt.Errorf("create topic %s: %w", topic.Name, err)
 	}
-	err = c.everywhere(ctx, func(address string) error {
+	err = c.awaitAllBrokers(ctx, func(address string) error {
 		partitions, err := c.describeAt(address, topic.Name)
 		if err == nil && !complete(partitions, topic) {
 			return fmt.Errorf("a partition lacks its leader or a replica: %w", sarama.ErrLeaderNotAvailable)
@@ -46,7 +45,7 @@ func (c Cluster) CreateTopic(ctx context.Context, topic Topic) error {
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("create topic %s: it was made, but: %w", topic.Name, err)
+		return fmt.Errorf("create topic %s: wait for the brokers: %w", topic.Name, err)
 	}
 	return nil
 }
@@ -60,14 +59,13 @@ func complete(partitions []Partition, topic Topic) bool {
 	return len(partitions) == int(topic.Partitions)
 }
 
-// AddPartitions raises the number of a topic's partitions to count and waits until every broker that answers knows a
-// leader for each.
+// AddPartitions raises the partition count and waits until every reachable broker reports all leaders.
 func (c Cluster) AddPartitions(ctx context.Context, name string, count int32) error {
 	err := c.withAdmin(func(admin sarama.ClusterAdmin) error { return admin.CreatePartitions(name, count, nil, false) })
 	if err != nil {
 		return fmt.Errorf("add partitions to topic %s: %w", name, err)
 	}
-	err = c.everywhere(ctx, func(address string) error {
+	err = c.awaitAllBrokers(ctx, func(address string) error {
 		partitions, err := c.describeAt(address, name)
 		if err == nil && !complete(partitions, Topic{Partitions: count}) {
 			return fmt.Errorf("a new partition lacks its leader: %w", sarama.ErrLeaderNotAvailable)
@@ -75,7 +73,7 @@ func (c Cluster) AddPartitions(ctx context.Context, name string, count int32) er
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("add partitions to topic %s: it was done, but: %w", name, err)
+		return fmt.Errorf("add partitions to topic %s: wait for the brokers: %w", name, err)
 	}
 	return nil
 }
@@ -85,7 +83,7 @@ func (c Cluster) DeleteTopic(ctx context.Context, name string) error {
 	if err := c.withAdmin(func(admin sarama.ClusterAdmin) error { return admin.DeleteTopic(name) }); err != nil {
 		return fmt.Errorf("delete topic %s: %w", name, err)
 	}
-	err := c.everywhere(ctx, func(address string) error {
+	err := c.awaitAllBrokers(ctx, func(address string) error {
 		_, err := c.describeAt(address, name)
 		if err == nil {
 			return fmt.Errorf("it is still listed: %w", sarama.ErrTopicAlreadyExists)
@@ -96,7 +94,7 @@ func (c Cluster) DeleteTopic(ctx context.Context, name string) error {
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("delete topic %s: it was accepted, but: %w", name, err)
+		return fmt.Errorf("delete topic %s: wait for the brokers: %w", name, err)
 	}
 	return nil
 }
@@ -115,8 +113,7 @@ func (c Cluster) DescribeTopic(name string) ([]Partition, error) {
 	return nil, errors.Join(errs...)
 }
 
-// TopicID tells a topic from another that had its name before. The error is sarama.ErrUnknownTopicOrPartition if there is
-// no such topic.
+// TopicID returns the id, which changes when a topic is recreated, or sarama.ErrUnknownTopicOrPartition.
 func (c Cluster) TopicID(name string) (id [16]byte, err error) {
 	var errs []error
 	for _, address := range c.Addresses {
@@ -129,7 +126,7 @@ func (c Cluster) TopicID(name string) (id [16]byte, err error) {
 	return id, errors.Join(errs...)
 }
 
-// Records counts what has ever been appended to a topic and can be read.
+// Records returns the sum of a topic's end offsets.
 func (c Cluster) Records(name string) (count int64, err error) {
 	client, err := sarama.NewClient(c.Addresses, c.Config())
 	if err != nil {
@@ -169,7 +166,7 @@ func (c Cluster) ConfigureTopic(name string, config map[string]string) error {
 	return nil
 }
 
-// MoveLeaders makes another replica the leader of each partition of a topic, while all go on.
+// MoveLeaders elects another replica as leader of each partition, without stopping a broker.
 func (c Cluster) MoveLeaders(topic string) error {
 	partitions, err := c.DescribeTopic(topic)
 	if err != nil {
@@ -185,7 +182,7 @@ func (c Cluster) MoveLeaders(topic string) error {
 			return err
 		}
 		results, err := admin.ElectLeaders(sarama.PreferredElection, map[string][]int32{topic: all})
-		return errors.Join(err, electionsOf(results[topic]))
+		return errors.Join(err, electionErrors(results[topic]))
 	})
 	if err != nil {
 		return fmt.Errorf("move the leaders of topic %s: %w", topic, err)
@@ -193,8 +190,8 @@ func (c Cluster) MoveLeaders(topic string) error {
 	return nil
 }
 
-// electionsOf has what went wrong. The cluster may have moved a leader by itself by then.
-func electionsOf(results map[int32]*sarama.PartitionResult) error {
+// electionErrors ignores leaders that the cluster has already moved.
+func electionErrors(results map[int32]*sarama.PartitionResult) error {
 	var errs []error
 	for _, result := range results {
 		if !errors.Is(result.ErrorCode, sarama.ErrNoError) && !errors.Is(result.ErrorCode, sarama.ErrElectionNotNeeded) {
@@ -204,8 +201,8 @@ func electionsOf(results map[int32]*sarama.PartitionResult) error {
 	return errors.Join(errs...)
 }
 
-// everywhere repeats check for each broker until it succeeds for all that can be reached.
-func (c Cluster) everywhere(ctx context.Context, check func(address string) error) error {
+// awaitAllBrokers repeats check until it succeeds for every reachable broker.
+func (c Cluster) awaitAllBrokers(ctx context.Context, check func(address string) error) error {
 	for _, address := range c.Addresses {
 		for {
 			err := check(address)
@@ -220,10 +217,9 @@ func (c Cluster) everywhere(ctx context.Context, check func(address string) erro
 	return nil
 }
 
-// unreachable tells whether a broker gave no answer at all, as a stopped one does.
 func unreachable(err error) bool {
-	var answer sarama.KError
-	return err != nil && !errors.As(err, &answer)
+	var code sarama.KError
+	return err != nil && !errors.As(err, &code)
 }
 
 func (c Cluster) describeAt(address, name string) ([]Partition, error) {
@@ -247,10 +243,10 @@ func (c Cluster) topicAt(address, name string) (sarama.TopicMetadata, error) {
 	defer broker.Close()
 	metadata, err := broker.GetMetadata(sarama.NewMetadataRequest(protocol, []string{name}))
 	if err != nil {
-		return sarama.TopicMetadata{}, fmt.Errorf("ask broker %s: %w", address, err)
+		return sarama.TopicMetadata{}, fmt.Errorf("request metadata from broker %s: %w", address, err)
 	}
 	if len(metadata.Topics) != 1 {
-		return sarama.TopicMetadata{}, fmt.Errorf("ask broker %s: %d topics in the answer about one", address, len(metadata.Topics))
+		return sarama.TopicMetadata{}, fmt.Errorf("broker %s returned %d topics instead of one", address, len(metadata.Topics))
 	}
 	topic := metadata.Topics[0]
 	if topic.Err != sarama.ErrNoError {

@@ -1,6 +1,5 @@
-// Package embedded stands in for Kafka where Java is missing: a broker in memory, in Go, run as a process of its own. It
-// speaks the protocol, keeps idempotence and forgets everything when it ends; it has no replication, and it is no
-// measure of Kafka's speed.
+// Package embedded runs an in-memory Kafka substitute as a separate process, for machines without Java. It
+// supports idempotent producers, but has no replication or persistence and is unsuitable for benchmarks.
 package embedded
 
 import (
@@ -23,17 +22,17 @@ import (
 	"github.com/relayfleet/relayfleet/hack/service"
 )
 
-// Notice is what everybody who uses it is told first.
+// Notice warns users about the embedded broker's limits.
 const Notice = "embedded broker: no replication, nothing on disk, and no measure of Kafka's speed"
 
 const (
-	kind     = "embedded-broker"
-	patience = time.Minute
+	kind    = "embedded-broker"
+	timeout = time.Minute
 )
 
 // Options say which broker to start.
 type Options struct {
-	// Name is what it is found by later; empty takes a name that no other has.
+	// Name identifies the broker for Find. The default is a unique name.
 	Name string
 	// Port is where it listens; 0 takes a free one.
 	Port int
@@ -54,7 +53,7 @@ type state struct {
 	Process service.Process `json:"process"`
 }
 
-// advertising is a listener that names another address than its own: kfake tells clients that of its listener.
+// advertising overrides a listener's address, which kfake advertises to clients.
 type advertising struct {
 	net.Listener
 	address string
@@ -64,7 +63,7 @@ func (a advertising) Addr() net.Addr  { return a }
 func (a advertising) Network() string { return "tcp" }
 func (a advertising) String() string  { return a.address }
 
-// Serve is the broker itself. It returns when ctx ends.
+// Serve runs the broker until ctx ends.
 func Serve(ctx context.Context, address, advertised string) error {
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.ListenFn(func(network, _ string) (net.Listener, error) {
 		listener, err := net.Listen(network, address)
@@ -78,7 +77,7 @@ func Serve(ctx context.Context, address, advertised string) error {
 	return nil
 }
 
-// Start starts the broker and returns when it can be produced to; one of that name that runs and answers is kept.
+// Start returns when the broker accepts records. It reuses a running broker of the same name.
 func Start(ctx context.Context, options Options) (*Broker, error) {
 	options = options.defaulted()
 	b := &Broker{}
@@ -114,7 +113,7 @@ func (o Options) defaulted() Options {
 	return o
 }
 
-// launch compiles the command that serves, so that the process outlives whoever started it.
+// launch builds and starts a separate process, which outlives the caller.
 func (b *Broker) launch(ctx context.Context) (err error) {
 	program := b.instance.Path("broker")
 	_, file, _, _ := runtime.Caller(0)
@@ -136,11 +135,11 @@ func (b *Broker) launch(ctx context.Context) (err error) {
 }
 
 func (b *Broker) waitUntilUsable(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return b.Admin().WaitUntilUsable(ctx, 1, func() error {
 		if !b.Running() {
-			return errors.New("it ended")
+			return errors.New("the broker exited")
 		}
 		return nil
 	})
@@ -156,7 +155,7 @@ func Find(name string) (*Broker, error) {
 	return b, instance.LoadState(&b.state)
 }
 
-// Remove ends the broker and deletes all that it had.
+// Remove stops the broker and deletes its files.
 func (b *Broker) Remove(ctx context.Context) error {
 	if err := b.state.Process.End(ctx, syscall.SIGTERM, 5*time.Second); err != nil {
 		return err
@@ -167,7 +166,7 @@ func (b *Broker) Remove(ctx context.Context) error {
 // Addresses are where the broker listens.
 func (b *Broker) Addresses() []string { return b.at(b.state.Options.Pods.Listen) }
 
-// PodAddresses are the broker's for pods.
+// PodAddresses returns the addresses that pods connect to.
 func (b *Broker) PodAddresses() []string { return b.at(b.state.Options.Pods.Host) }
 
 func (b *Broker) at(host string) []string {
@@ -178,7 +177,7 @@ func (b *Broker) at(host string) []string {
 type fixedDialer string
 
 func (d fixedDialer) Dial(network, _ string) (net.Conn, error) {
-	return net.DialTimeout(network, string(d), patience)
+	return net.DialTimeout(network, string(d), timeout)
 }
 
 // Admin makes, removes and describes topics.
@@ -191,8 +190,8 @@ func (b *Broker) Admin() admin.Cluster {
 // Options are those that the broker runs with, defaults filled in.
 func (b *Broker) Options() Options { return b.state.Options }
 
-// Running tells whether the process is there.
+// Running reports whether the process is alive.
 func (b *Broker) Running() bool { return b.state.Process.Alive() }
 
-// LogFile is where it writes.
+// LogFile returns the path of the broker's log.
 func (b *Broker) LogFile() string { return b.instance.Path("broker.log") }

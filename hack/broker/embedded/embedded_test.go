@@ -12,7 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/service"
 )
 
-func TestItOutlivesItsStarterAndNothingStays(t *testing.T) {
+func TestEmbeddedBrokerStartsAndIsRemoved(t *testing.T) {
 	// As with Docker Desktop, this machine cannot connect to the address that pods are told.
 	b, err := embedded.Start(t.Context(), embedded.Options{Pods: service.PodAccess{Listen: service.Loopback, Host: "127.0.0.2"}})
 	require.NoError(t, err)

@@ -21,8 +21,8 @@ import (
 
 const (
 	kind = "broker"
-	// patience is how long a start or a stop may take before it counts as failed.
-	patience = 2 * time.Minute
+	// timeout limits a start or stop.
+	timeout = 2 * time.Minute
 )
 
 // Cluster is a Kafka cluster that this package started, running or not. It is for one goroutine at a time.
@@ -32,7 +32,7 @@ type Cluster struct {
 	steps    service.Steps
 }
 
-// state is what a later command needs to find and use the cluster again.
+// state is saved so that later commands can find the cluster.
 type state struct {
 	Options   Options `json:"options"`
 	Libraries string  `json:"libraries"`
@@ -40,11 +40,11 @@ type state struct {
 	Brokers []service.Process `json:"brokers"`
 }
 
-// Start starts the cluster and returns when it can be produced to. A cluster of that name that runs and answers is kept
-// if it fits the options; one that was stopped or killed resumes with its data.
+// Start returns when the cluster accepts records. It reuses a running cluster with the same name and options, and
+// resumes a stopped one with its data.
 func Start(ctx context.Context, options Options) (*Cluster, error) {
 	options = options.defaulted()
-	ctx, cancel := context.WithTimeout(ctx, 2*patience)
+	ctx, cancel := context.WithTimeout(ctx, 2*timeout)
 	defer cancel()
 	c := &Cluster{steps: service.Steps{Out: options.Progress}}
 	jars, err := libraries(ctx, options.Version, c.steps)
@@ -52,7 +52,7 @@ func Start(ctx context.Context, options Options) (*Cluster, error) {
 		return nil, err
 	}
 	if err := removeAbandoned(ctx); err != nil {
-		return nil, fmt.Errorf("clear what an earlier run left: %w", err)
+		return nil, fmt.Errorf("remove abandoned clusters: %w", err)
 	}
 	if c.instance, err = service.OpenInstance(kind, options.Name); err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func Start(ctx context.Context, options Options) (*Cluster, error) {
 		return c, err
 	}
 	if err := c.launch(ctx); err != nil {
-		return nil, c.explain(ctx, err)
+		return nil, c.abortLaunch(ctx, err)
 	}
 	return c, nil
 }
@@ -92,7 +92,7 @@ func (c *Cluster) prepare(ctx context.Context, options Options, jars string) (ke
 		return false, err
 	}
 	if why := c.state.Options.conflict(options); why != "" {
-		return false, fmt.Errorf("broker %q is there already and %s: stop it first", options.Name, why)
+		return false, fmt.Errorf("broker %q already exists and %s: stop it first", options.Name, why)
 	}
 	if c.running() == c.state.Options.Count && c.usableWithin(ctx, 10*time.Second) {
 		return true, nil
@@ -106,7 +106,7 @@ func (c *Cluster) usableWithin(ctx context.Context, limit time.Duration) bool {
 	return c.waitUntilUsable(ctx) == nil
 }
 
-// create makes and formats new data folders. A folder without a recorded state is what a start left that was killed.
+// create formats new data folders, after clearing any that an interrupted start left.
 func (c *Cluster) create(ctx context.Context, options Options, jars string) (err error) {
 	if err := c.instance.Clear(); err != nil {
 		return err
@@ -196,35 +196,35 @@ func (c *Cluster) run(broker int) (err error) {
 }
 
 func (c *Cluster) waitUntilUsable(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	return c.Admin().WaitUntilUsable(ctx, c.state.Options.Count, func() error {
 		for broker, process := range c.state.Brokers {
 			if !process.Alive() {
-				return fmt.Errorf("broker %d ended", broker)
+				return fmt.Errorf("broker %d exited", broker)
 			}
 		}
 		return nil
 	})
 }
 
-// explain ends a launch that failed for the reason err and says what a person can look at.
-func (c *Cluster) explain(ctx context.Context, err error) error {
-	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
+// abortLaunch kills the brokers and adds the end of the log to err.
+func (c *Cluster) abortLaunch(ctx context.Context, err error) error {
+	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 	defer cancel()
 	ended := slices.IndexFunc(c.state.Brokers, func(p service.Process) bool { return !p.Alive() })
 	failure := &service.Failure{Err: err, Log: service.Tail(c.LogFile(max(0, ended)), 20)}
 	if c.state.Options.DieWithCaller {
 		return errors.Join(failure, c.stopAll(cleanup, syscall.SIGKILL), c.instance.Remove())
 	}
-	failure.WayOn = "The data is kept in " + c.instance.Dir + ". Mend the cause and start again, or stop it to remove the data."
+	failure.WayOn = "The data is kept in " + c.instance.Dir + ". Fix the cause and start again, or stop it to remove the data."
 	return errors.Join(failure, c.stopAll(cleanup, syscall.SIGKILL))
 }
 
-// Stop ends all brokers the clean way and keeps their data.
+// Stop shuts all brokers down gracefully and keeps their data.
 func (c *Cluster) Stop(ctx context.Context) error { return c.stopAll(ctx, syscall.SIGTERM) }
 
-// stopAll signals all brokers before it waits: the last controllers cannot leave one after the other.
+// stopAll signals all brokers before it waits, because a controller cannot shut down after the quorum is gone.
 func (c *Cluster) stopAll(ctx context.Context, signal syscall.Signal) error {
 	for _, process := range c.state.Brokers {
 		if err := process.Signal(signal); err != nil {
@@ -243,7 +243,7 @@ func (c *Cluster) end(ctx context.Context, broker int, signal syscall.Signal) er
 	return c.state.Brokers[broker].End(ctx, signal, 30*time.Second)
 }
 
-// StopBroker ends one broker (numbers begin with 0) the clean way: it hands its partitions over first.
+// StopBroker shuts one broker down gracefully. Brokers are numbered from 0.
 func (c *Cluster) StopBroker(ctx context.Context, broker int) error {
 	return c.end(ctx, broker, syscall.SIGTERM)
 }
@@ -253,12 +253,12 @@ func (c *Cluster) KillBroker(ctx context.Context, broker int) error {
 	return c.end(ctx, broker, syscall.SIGKILL)
 }
 
-// PauseBroker stops one broker where it is (SIGSTOP): its connections stay and do not answer. ResumeBroker lets it go on.
+// PauseBroker sends SIGSTOP: the broker's connections stay open but get no responses.
 func (c *Cluster) PauseBroker(ctx context.Context, broker int) error {
 	return c.state.Brokers[broker].Freeze(ctx)
 }
 
-// ResumeBroker lets a paused broker go on.
+// ResumeBroker undoes PauseBroker.
 func (c *Cluster) ResumeBroker(broker int) error {
 	return c.state.Brokers[broker].Signal(syscall.SIGCONT)
 }
@@ -281,7 +281,7 @@ func (c *Cluster) StartBroker(ctx context.Context, broker int) error {
 // Resume starts all brokers of a cluster that was stopped.
 func (c *Cluster) Resume(ctx context.Context) error { return c.launch(ctx) }
 
-// Remove ends the brokers and deletes all that they had.
+// Remove kills the brokers and deletes their files.
 func (c *Cluster) Remove(ctx context.Context) error {
 	unlock, err := c.instance.Lock(ctx)
 	if err != nil {
@@ -294,7 +294,7 @@ func (c *Cluster) Remove(ctx context.Context) error {
 	return c.instance.Remove()
 }
 
-// removeAbandoned ends and removes the clusters of callers that ended without doing it.
+// removeAbandoned removes the clusters whose owning process has exited.
 func removeAbandoned(ctx context.Context) error {
 	instances, err := service.Abandoned(kind)
 	if err != nil {
@@ -312,10 +312,10 @@ func removeAbandoned(ctx context.Context) error {
 	return nil
 }
 
-// Addresses are the brokers' for the host.
+// Addresses returns the addresses that clients on the host connect to.
 func (c *Cluster) Addresses() []string { return c.each(c.hostAddress) }
 
-// PodAddresses are the brokers' for pods; see Options.Pods.
+// PodAddresses returns the addresses that pods connect to; see Options.Pods.
 func (c *Cluster) PodAddresses() []string { return c.each(c.podAddress) }
 
 // Admin makes, removes and describes topics.
@@ -323,7 +323,7 @@ func (c *Cluster) Admin() admin.Cluster {
 	return admin.Cluster{Addresses: c.Addresses()}
 }
 
-// Running tells whether all brokers' processes are there.
+// Running reports whether all brokers are alive.
 func (c *Cluster) Running() bool { return c.running() == c.state.Options.Count }
 
 func (c *Cluster) running() int {

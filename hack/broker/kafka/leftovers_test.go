@@ -22,9 +22,9 @@ func TestNothingOutlivesAKilledTest(t *testing.T) {
 		select {}
 	}
 	name := service.TemporaryName()
-	victim := exec.Command(os.Args[0], "-test.run", "^TestNothingOutlivesAKilledTest$")
-	victim.Env = append(os.Environ(), marker+"="+name)
-	require.NoError(t, victim.Start())
+	child := exec.Command(os.Args[0], "-test.run", "^TestNothingOutlivesAKilledTest$")
+	child.Env = append(os.Environ(), marker+"="+name)
+	require.NoError(t, child.Start())
 	var broker service.Process
 	require.Eventually(t, func() bool {
 		found, err := kafka.Find(name)
@@ -34,16 +34,16 @@ func TestNothingOutlivesAKilledTest(t *testing.T) {
 		broker = found.Process(0)
 		return broker.Alive()
 	}, 2*time.Minute, 20*time.Millisecond)
-	require.NoError(t, victim.Process.Kill())
-	require.Error(t, victim.Wait())
+	require.NoError(t, child.Process.Kill())
+	require.Error(t, child.Wait())
 	require.Eventually(t, func() bool { return !broker.Alive() }, time.Minute, 20*time.Millisecond)
 
-	// Its data goes with the next start of any broker.
+	// The next start of any broker removes the data.
 	c := kafka.StartForTest(t, kafka.Options{})
 	_, err := kafka.Find(name)
 	require.ErrorIs(t, err, service.ErrNotFound)
 
-	// A killed virtual machine cleans up nothing, so what it unpacked has to be where Remove finds it.
+	// A killed JVM does not clean up, so its temporary files must be in the cluster's folder.
 	require.NoError(t, c.Admin().CreateTopic(t.Context(), admin.Topic{
 		Name: "packed", Partitions: 1, Replicas: 1,
 		Config: map[string]string{"compression.type": "lz4"},
@@ -59,7 +59,7 @@ func TestNothingOutlivesAKilledTest(t *testing.T) {
 	require.NoDirExists(t, c.Dir())
 }
 
-func TestMissingJavaIsSaid(t *testing.T) {
+func TestMissingJavaIsReported(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	_, err := kafka.Start(t.Context(), kafka.Options{})
 	require.ErrorIs(t, err, kafka.ErrNoJava)

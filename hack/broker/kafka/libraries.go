@@ -36,7 +36,7 @@ func libraries(ctx context.Context, version string, steps service.Steps) (string
 	if err := needProgram("java"); err != nil {
 		return "", err
 	}
-	if said, _ := exec.CommandContext(ctx, "java", "-version").CombinedOutput(); oldJava.Match(said) {
+	if output, _ := exec.CommandContext(ctx, "java", "-version").CombinedOutput(); oldJava.Match(output) {
 		return "", fmt.Errorf("%w: java is too old", ErrNoJava)
 	}
 	return service.Cached(ctx, "kafka-"+version, func(ctx context.Context, dir string) error {
@@ -68,8 +68,8 @@ func fetch(ctx context.Context, dir, version string) error {
 	return nil
 }
 
-// java is the command line of one of Kafka's classes. What the virtual machine unpacks or records goes to temporary or
-// nowhere: a killed one would leave it in the system's folder for good.
+// java returns the command line for a Kafka class. It keeps the JVM out of the system's temporary folder, where a
+// killed JVM would leave files.
 func java(libraries, temporary, heap, class string, args ...string) []string {
 	line := []string{
 		"java", "-Xms128m", "-Xmx" + heap, "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Djava.io.tmpdir=" + temporary,

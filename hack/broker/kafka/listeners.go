@@ -15,15 +15,15 @@ import (
 	"github.com/relayfleet/relayfleet/hack/service"
 )
 
-// Listener is a further way for clients on the host to reach each broker, with its own TLS and logins.
+// Listener is an additional listener on each broker, with its own TLS and SASL settings.
 type Listener struct {
-	// Name tells it from the others: capital letters.
+	// Name must be unique and in capital letters.
 	Name string
-	// Server is what the brokers show; without it the connection is not encrypted.
+	// Server is the brokers' certificate. Without it the listener is plaintext.
 	Server authority.Pair
-	// ClientCA, PEM, signs the certificates that clients must show; without it they are not asked for any.
+	// ClientCA, in PEM, makes the brokers require client certificates.
 	ClientCA []byte
-	// Mechanisms are those of SASL that are offered; none lets everybody in.
+	// Mechanisms lists the SASL mechanisms. Without any, no login is required.
 	Mechanisms []string
 	// Users have the names and passwords for PLAIN. Those for SCRAM are made later: admin.Cluster.SetScramUser.
 	Users map[string]string
@@ -31,7 +31,7 @@ type Listener struct {
 	Tokens Tokens
 	// MaxReauth is after how long at the latest a client must log in again (KIP-368); 0 is never.
 	MaxReauth time.Duration
-	// Advertised is what clients are told to connect to, an address per broker: that of a proxy. None: the listener itself.
+	// Advertised overrides the advertised address of each broker, for a proxy.
 	Advertised []string
 }
 
@@ -43,7 +43,7 @@ type Tokens struct {
 	Issuer, Audience string
 }
 
-// ListenerAddresses are the brokers' for the listener of that name; nil when there is none.
+// ListenerAddresses returns each broker's address for the named listener, or nil.
 func (c *Cluster) ListenerAddresses(name string) []string {
 	for i, listener := range c.state.Options.Listeners {
 		if listener.Name == name {
@@ -70,20 +70,19 @@ func (l Listener) protocol() string {
 	return "PLAINTEXT"
 }
 
-// listenerFile is where a file of a listener is: its certificate with key, what it trusts, or its token keys.
-func (c *Cluster) listenerFile(l Listener, what string) string {
-	return c.instance.Path(strings.ToLower(l.Name) + "-" + what)
+func (c *Cluster) listenerFile(l Listener, suffix string) string {
+	return c.instance.Path(strings.ToLower(l.Name) + "-" + suffix)
 }
 
 func (c *Cluster) writeListenerFiles() error {
 	for _, l := range c.state.Options.Listeners {
-		for what, content := range map[string][]byte{
+		for suffix, content := range map[string][]byte{
 			"server.pem": slices.Concat(l.Server.Key, l.Server.Certificate), "clients.pem": l.ClientCA, "keys.json": l.Tokens.Keys,
 		} {
 			if len(content) == 0 {
 				continue
 			}
-			if err := os.WriteFile(c.listenerFile(l, what), content, 0o600); err != nil {
+			if err := os.WriteFile(c.listenerFile(l, suffix), content, 0o600); err != nil {
 				return err
 			}
 		}
@@ -143,8 +142,7 @@ func (c *Cluster) login(l Listener, prefix, mechanism string) map[string]string 
 
 func (c *Cluster) keysURL(l Listener) string { return "file://" + c.listenerFile(l, "keys.json") }
 
-// allowKeys is the option of the virtual machine without which Kafka reads keys from nowhere; empty without listeners
-// that need it.
+// allowKeys returns the JVM option that lets Kafka read the listeners' JWK sets, if there are any.
 func (c *Cluster) allowKeys() string {
 	var urls []string
 	for _, l := range c.state.Options.Listeners {

@@ -19,7 +19,7 @@ const VersionVariable = "RELAYFLEET_TEST_KAFKA"
 
 // Options say which cluster to start. The zero value is one broker on loopback at a free port.
 type Options struct {
-	// Name is what the cluster is found by later; empty takes a name that no other has.
+	// Name identifies the cluster for Find. The default is a unique name.
 	Name string
 	// Port is the first broker's; each takes three in a row, and one for each of Listeners. 0 takes free ones.
 	Port int
@@ -29,7 +29,7 @@ type Options struct {
 	FullSpeed bool
 	// Count is how many brokers there are; 0 means one.
 	Count int
-	// Version is Kafka's; empty means what VersionVariable says, else DefaultVersion.
+	// Version defaults to the value of VersionVariable, then to DefaultVersion.
 	Version string
 	// Settings are lines for server.properties; they win over the ones of this package.
 	Settings map[string]string
@@ -37,8 +37,7 @@ type Options struct {
 	NoEligibleLeaders bool
 	// Listeners are added to the one without TLS and login.
 	Listeners []Listener
-	// DieWithCaller ends the brokers when the calling process ends, however that ends; the next Start of anybody removes
-	// the data that was left.
+	// DieWithCaller kills the brokers when the calling process exits. The next Start removes their data.
 	DieWithCaller bool
 	// Progress gets a line for each step; nil is silent.
 	Progress io.Writer `json:"-"`
@@ -55,7 +54,7 @@ func (o Options) defaulted() Options {
 	return o
 }
 
-// conflict says why a running cluster with the options o cannot stand for the wanted ones; empty when it can.
+// conflict explains why a cluster with options o cannot be reused for wanted. It is empty if it can.
 func (o Options) conflict(wanted Options) string {
 	switch {
 	case wanted.Port != 0 && wanted.Port != o.Port:
@@ -69,7 +68,7 @@ func (o Options) conflict(wanted Options) string {
 	case !maps.Equal(wanted.Settings, o.Settings):
 		return "it has other settings"
 	case wanted.NoEligibleLeaders != o.NoEligibleLeaders:
-		return "its eligible leader replicas are on, or off, and should not be"
+		return "its setting for eligible leader replicas differs"
 	case !slices.EqualFunc(wanted.Listeners, o.Listeners, Listener.equals):
 		return "it has other listeners"
 	}

@@ -42,7 +42,7 @@ func (c *Cluster) properties(broker int) string {
 		"group.initial.rebalance.delay.ms":         "0",
 		// The default takes 128 MB at every start.
 		"log.cleaner.dedupe.buffer.size": "8388608",
-		// A topic that nobody made is a mistake to be seen, not to be mended silently.
+		// Automatic creation would hide a missing topic.
 		"auto.create.topics.enable": "false",
 	}
 	maps.Copy(p, c.listeners(broker))

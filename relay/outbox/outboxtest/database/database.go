@@ -24,7 +24,7 @@ import (
 // Owner is the role that owns the databases; it is not the relay's.
 const Owner = "shop"
 
-// Server is the test binary's own, from Main on.
+// Server is shared by all tests of the binary. Main sets it.
 var Server *postgres.Server
 
 // Main starts the server, runs the tests and stops it; for TestMain.
@@ -46,8 +46,7 @@ func run(m *testing.M) int {
 	return m.Run()
 }
 
-// Database is one test's own, with an empty outbox and a role for the relay
-// that has the grants of package schema and no others.
+// Database belongs to one test. It has an empty outbox and a relay role with only the grants of package schema.
 type Database struct {
 	Name string
 	// Role is the relay's.
@@ -55,7 +54,7 @@ type Database struct {
 	// Table is the outbox, Mapping says what its columns mean.
 	Table   outbox.Table
 	Mapping outbox.Mapping
-	// URIFile is what the relay reads: its role's connection URI.
+	// URIFile holds the connection URI of Role.
 	URIFile string
 	// Owner is a connection as the owner of the database.
 	Owner *pgx.Conn
@@ -87,19 +86,18 @@ func NewEmpty(t testing.TB, table outbox.Table) Database {
 	d := Database{Name: name, Role: "relay_" + name, Table: table, URIFile: filepath.Join(t.TempDir(), "uri")}
 	require.NoError(t, Server.CreateRole(t.Context(), d.Role))
 	require.NoError(t, Server.CreateDatabase(t.Context(), name, Owner))
-	// Hundreds of databases would reach the disk, and take half a minute to delete. One that stays goes with the server.
+	// Hundreds of leftover databases would be flushed to disk and take half a minute to delete.
 	server := Server
 	t.Cleanup(func() { _ = server.DropDatabase(context.Background(), name) })
 	d.Owner = d.Connect(t, Owner)
-	d.giveNothingAway(t)
+	d.revokePublic(t)
 	Exec(t, d.Owner, "CREATE SCHEMA IF NOT EXISTS "+pgx.Identifier{table.Schema}.Sanitize())
 	d.WriteURI(t, d.URI(d.Role))
 	return d
 }
 
-// giveNothingAway takes from everybody what PostgreSQL gives them in a new database, so
-// that the relay's role has what it is granted and nothing else.
-func (d Database) giveNothingAway(t testing.TB) {
+// revokePublic ensures that the relay's role has only its explicit grants.
+func (d Database) revokePublic(t testing.TB) {
 	t.Helper()
 	Exec(t, d.Owner, "REVOKE ALL ON DATABASE "+d.Name+" FROM PUBLIC")
 	Exec(t, d.Owner, "GRANT CONNECT ON DATABASE "+d.Name+" TO "+d.Role)
@@ -167,25 +165,25 @@ func (d Database) HasVirtualColumns(t testing.TB) bool {
 	return Query[bool](t, d.Owner, "SELECT current_setting('server_version_num')::int >= 180000")
 }
 
-// keeping are the sessions that keep a table for their relays.
-const keeping = `WITH keeping AS MATERIALIZED (SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND objsubid = 2 AND mode = 'ExclusiveLock'
+// lockHolders selects the sessions that hold a table's ownership lock.
+const lockHolders = `WITH holders AS MATERIALIZED (SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND objsubid = 2 AND mode = 'ExclusiveLock'
 	AND database = (SELECT oid FROM pg_database WHERE datname = current_database())) `
 
-// Keepers is how many relays have a table of this database now.
+// Keepers counts the relays that hold an ownership lock in this database.
 func (d Database) Keepers(t testing.TB) int {
 	t.Helper()
-	return Query[int](t, d.Owner, keeping+"SELECT count(DISTINCT pid)::int FROM keeping")
+	return Query[int](t, d.Owner, lockHolders+"SELECT count(DISTINCT pid)::int FROM holders")
 }
 
-// EndKeepers ends the sessions that keep a table, as an administrator or a fail-over does.
+// EndKeepers terminates the sessions that hold an ownership lock, as a failover does.
 func (d Database) EndKeepers(t testing.TB) {
 	t.Helper()
 	super, err := Server.Connect(t.Context(), d.Name)
 	require.NoError(t, err)
 	defer super.Close(t.Context())
-	ended := Query[[]int32](t, super, keeping+"SELECT coalesce(array_agg(pid), '{}') FROM keeping WHERE pg_terminate_backend(pid)")
-	const patience, often = 30 * time.Second, time.Millisecond
+	ended := Query[[]int32](t, super, lockHolders+"SELECT coalesce(array_agg(pid), '{}') FROM holders WHERE pg_terminate_backend(pid)")
+	const timeout, interval = 30 * time.Second, time.Millisecond
 	require.Eventually(t, func() bool {
-		return Query[int](t, super, keeping+"SELECT count(*)::int FROM keeping WHERE pid = ANY ($1)", ended) == 0
-	}, patience, often)
+		return Query[int](t, super, lockHolders+"SELECT count(*)::int FROM holders WHERE pid = ANY ($1)", ended) == 0
+	}, timeout, interval)
 }
