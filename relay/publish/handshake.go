@@ -4,12 +4,10 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"net"
-	"os"
 )
 
 // handshakeError marks a failure before the broker's first response whose likely cause is TLS.
@@ -51,88 +49,6 @@ func isClosedByPeer(err error) bool {
 	var op *net.OpError
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) ||
 		errors.As(err, &op) && (op.Op == "read" || op.Op == "write") && !op.Timeout() && !errors.Is(err, net.ErrClosed)
-}
-
-// checkedConn validates the length prefix of each response, because sarama allocates any length that it reads. It
-// also passes the responses through a throttleFilter.
-type checkedConn struct {
-	net.Conn
-	secure bool
-	filter throttleFilter
-	// prefix is the partly read length prefix, and remaining counts the unread bytes of the current response.
-	prefix      []byte
-	remaining   int
-	sawResponse bool
-	err         error
-}
-
-const (
-	// A response starts with its length and a correlation id.
-	lengthBytes      = 4
-	minResponseBytes = 4
-	// maxResponseBytes fits the metadata of about 200,000 partitions.
-	maxResponseBytes = 16 << 20
-)
-
-func (c *checkedConn) Write(p []byte) (int, error) {
-	c.filter.trackRequest(p)
-	return c.Conn.Write(p)
-}
-
-func (c *checkedConn) Read(p []byte) (int, error) {
-	if c.err != nil {
-		return 0, c.err
-	}
-	n, err := c.Conn.Read(p)
-	if n == 0 && c.secure && !c.sawResponse && len(c.prefix) == 0 && err != nil && isClosedByPeer(err) {
-		c.err = handshakeError{fmt.Errorf("%w: %w", errClientCertificate, err)}
-	} else {
-		c.err = c.scan(p[:n])
-	}
-	if c.err != nil {
-		return 0, c.err
-	}
-	if errors.Is(err, os.ErrDeadlineExceeded) {
-		// After a plain timeout sarama would reuse the connection and match the late response to its next request.
-		err = fmt.Errorf("%w: %w", err, io.ErrUnexpectedEOF)
-	}
-	return n, err
-}
-
-// scan tracks response boundaries across reads.
-func (c *checkedConn) scan(p []byte) error {
-	for len(p) > 0 {
-		if c.remaining > 0 {
-			n := min(c.remaining, len(p))
-			c.filter.strip(p[:n])
-			c.remaining, p = c.remaining-n, p[n:]
-			continue
-		}
-		n := min(lengthBytes-len(c.prefix), len(p))
-		c.prefix, p = append(c.prefix, p[:n]...), p[n:]
-		if len(c.prefix) >= 2 && c.prefix[0] == 21 && c.prefix[1] == 3 { // A TLS alert. As a length it would exceed 300 MiB.
-			return handshakeError{fmt.Errorf("%w: %w", errTLSRequired, io.ErrUnexpectedEOF)}
-		}
-		if len(c.prefix) < lengthBytes {
-			return nil
-		}
-		length := binary.BigEndian.Uint32(c.prefix)
-		if length < minResponseBytes || length > maxResponseBytes {
-			return c.lengthError(length)
-		}
-		c.prefix, c.remaining, c.sawResponse = c.prefix[:0], int(length), true
-		if !c.filter.beginResponse(c.remaining) {
-			return fmt.Errorf("unsolicited response from the broker: %w", io.ErrUnexpectedEOF)
-		}
-	}
-	return nil
-}
-
-func (c *checkedConn) lengthError(length uint32) error {
-	if c.sawResponse {
-		return fmt.Errorf("the broker's response has %d bytes, which is not between %d and %d: %w", length, minResponseBytes, maxResponseBytes, io.ErrUnexpectedEOF)
-	}
-	return fmt.Errorf("%w: %w", errNotKafka, io.ErrUnexpectedEOF)
 }
 
 // SlotNoSubjectAltName marks a TLSFailed whose certificate names no host at all.

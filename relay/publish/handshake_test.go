@@ -2,6 +2,9 @@ package publish_test
 
 import (
 	"crypto/tls"
+	"io"
+	"log"
+	"net/http/httptest"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -21,4 +24,20 @@ func TestCertificateWithoutSubjectAltNameIsExplained(t *testing.T) {
 	err = p.Probe(t.Context())
 	requireSlots(t, publish.TLSFailed, []string{publish.SlotNoSubjectAltName}, err)
 	require.ErrorContains(t, err, "no subject alternative name")
+}
+
+func TestUntrustedCertificate(t *testing.T) {
+	server := httptest.NewUnstartedServer(nil)
+	server.Config.ErrorLog = log.New(io.Discard, "", 0)
+	server.StartTLS()
+	defer server.Close()
+	require.Equal(t, publish.ClassConfig, publish.Classify(dialTLS(server.Listener.Addr().String())))
+}
+
+func dialTLS(address string) error {
+	conn, err := tls.Dial("tcp", address, nil)
+	if err == nil {
+		conn.Close()
+	}
+	return err
 }

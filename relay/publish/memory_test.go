@@ -3,7 +3,6 @@ package publish_test
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"runtime"
 	"runtime/debug"
 	"sync"
@@ -76,12 +75,4 @@ func watchMemory() (peak *atomic.Int64, end func()) {
 		}
 	})
 	return peak, func() { close(stop); watcher.Wait() }
-}
-
-// noise cannot be compressed.
-func noise(n int) []byte {
-	bytes := make([]byte, n)
-	source := rand.NewChaCha8([32]byte{})
-	_, _ = source.Read(bytes)
-	return bytes
 }

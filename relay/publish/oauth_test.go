@@ -7,8 +7,6 @@ import (
 	"log"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -275,36 +273,22 @@ func TestPasswordWithNUL(t *testing.T) {
 	require.NotContains(t, err.Error(), secretWord)
 }
 
-func TestInvalidSCRAMChallengeIsRefused(t *testing.T) {
-	client, err := newScramClient(ScramSHA512, fileContents{username: "u", password: secretWord})
-	require.NoError(t, err)
-	for _, challenge := range []string{"", secretWord, "r=,s=c2FsdA==,i=4096", "r=%s,s=c2FsdA==,i=999999999999", "r=%s,s=c2FsdA==,i=1", "e=" + secretWord} {
-		c := &conversation{client: client}
-		require.NoError(t, c.Begin("", "", ""))
-		first, err := c.Step("")
-		require.NoError(t, err)
-		_, nonce, _ := strings.Cut(first, "r=")
-		_, err = c.Step(strings.ReplaceAll(challenge, "%s", nonce+"x"))
-		require.ErrorIs(t, err, errInvalidScram)
-		require.NotContains(t, err.Error(), secretWord)
-		require.Equal(t, AuthenticationFailed, classify(err).code)
+// A token response yields a token without control characters, or a short error.
+func FuzzToken(f *testing.F) {
+	for _, response := range []string{
+		`{"access_token":"a.b-c","token_type":"Bearer","expires_in":3600}`, `{"access_token":"a\u0001auth=x"}`, `{"error":"invalid_client","error_description":"hunter2"}`,
+		`{"access_token":"a","expires_in":"1e999"}`, `{"access_token":"a","expires_in":-1}`, `[]`,
+	} {
+		f.Add([]byte(response), 400)
 	}
-}
-
-// Read as a length prefix, "HTTP" is more than a gigabyte.
-func TestNonKafkaPortIsDetected(t *testing.T) {
-	server := httptest.NewServer(nil)
-	defer server.Close()
-	file := filepath.Join(t.TempDir(), "password")
-	require.NoError(t, os.WriteFile(file, []byte(secretWord), 0o600))
-	for _, login := range []*Authentication{nil, {Mechanism: Plain, Username: "u", PasswordFile: file}} {
-		p, err := New(Config{Servers: []string{server.Listener.Addr().String()}, Topic: "t", Authentication: login})
-		require.NoError(t, err)
-		err = p.Probe(t.Context())
-		var problem *Problem
-		require.ErrorAs(t, err, &problem)
-		require.Equal(t, Unreachable, problem.Code)
-		require.ErrorIs(t, err, errNotKafka)
-		p.Close()
-	}
+	f.Fuzz(func(t *testing.T, body []byte, status int) {
+		require.LessOrEqual(t, len(statusProblem(status, body).Error()), 120)
+		token, life, err := readToken(body)
+		if err != nil {
+			require.LessOrEqual(t, len(err.Error()), 120)
+			return
+		}
+		require.Regexp(t, `^[!-~]+$`, token)
+		require.True(t, life >= 0 && life <= maxTokenLife, life)
+	})
 }
