@@ -1,0 +1,81 @@
+package testnet
+
+import (
+	"encoding/binary"
+	"errors"
+	"io"
+	"net"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kbin"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// maxFrameBytes is more than a relay or a broker sends.
+const maxFrameBytes = 64 << 20
+
+var errMalformed = errors.New("malformed Kafka message")
+
+// KafkaRequest is a client's request.
+type KafkaRequest struct {
+	// Raw is the encoded request without its length prefix.
+	Raw []byte
+	// Body is decoded for produce and metadata requests only.
+	Body kmsg.Request
+	key  kmsg.Key
+}
+
+// EncodeResponse encodes a response to r without its length prefix.
+func (r KafkaRequest) EncodeResponse(response kmsg.Response) []byte {
+	return response.AppendTo(r.responseHeader())
+}
+
+func (r KafkaRequest) responseHeader() []byte {
+	correlationID := slices.Clone(r.Raw[4:8])
+	if r.Body.IsFlexible() {
+		return append(correlationID, 0) // No tagged fields.
+	}
+	return correlationID
+}
+
+func readKafkaRequest(client io.Reader) (r KafkaRequest, err error) {
+	if r.Raw, err = readFrame(client); err != nil {
+		return r, err
+	}
+	reader := kbin.Reader{Src: r.Raw}
+	if r.key = kmsg.Key(reader.Int16()); r.key != kmsg.Produce && r.key != kmsg.Metadata {
+		return r, nil
+	}
+	r.Body = r.key.Request()
+	r.Body.SetVersion(reader.Int16())
+	reader.Int32()          // correlation id
+	reader.NullableString() // client id
+	if r.Body.IsFlexible() {
+		kmsg.SkipTags(&reader)
+	}
+	return r, errors.Join(reader.Complete(), r.Body.ReadFrom(reader.Src))
+}
+
+// Frame adds the length prefix to a Kafka message.
+func Frame(message []byte) []byte {
+	return append(binary.BigEndian.AppendUint32(nil, uint32(len(message))), message...)
+}
+
+// WriteFrame sends a Kafka message with its length prefix.
+func WriteFrame(to net.Conn, message []byte) error {
+	_, err := to.Write(Frame(message))
+	return err
+}
+
+func readFrame(from io.Reader) ([]byte, error) {
+	var length uint32
+	if err := binary.Read(from, binary.BigEndian, &length); err != nil {
+		return nil, err
+	}
+	if length > maxFrameBytes {
+		return nil, errMalformed
+	}
+	message := make([]byte, length)
+	_, err := io.ReadFull(from, message)
+	return message, err
+}

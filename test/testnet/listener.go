@@ -1,0 +1,96 @@
+package testnet
+
+import (
+	"net"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/hack/service"
+)
+
+const anyPort = service.Loopback + ":0"
+
+// UnusedAddress returns a loopback address that is reserved for this process and refuses connections.
+func UnusedAddress(t testing.TB) string {
+	t.Helper()
+	port, err := service.FreePorts(1)
+	require.NoError(t, err)
+	return net.JoinHostPort(service.Loopback, strconv.Itoa(port))
+}
+
+// listener is the accept loop of the proxies and of FakeServer.
+type listener struct {
+	address  *net.TCPAddr
+	accepted atomic.Int64
+
+	mu    sync.Mutex
+	conns map[net.Conn]struct{}
+	down  bool
+}
+
+func (l *listener) start(t testing.TB, address string, serve func(net.Conn)) {
+	t.Helper()
+	socket, err := net.Listen("tcp", address)
+	require.NoError(t, err)
+	l.address, l.conns = socket.Addr().(*net.TCPAddr), map[net.Conn]struct{}{}
+	var running sync.WaitGroup
+	running.Go(func() {
+		for {
+			conn, err := socket.Accept()
+			if err != nil {
+				return
+			}
+			l.accepted.Add(1)
+			running.Go(func() { l.use(conn, serve) })
+		}
+	})
+	t.Cleanup(func() {
+		_ = socket.Close()
+		l.SetDown(true)
+		running.Wait()
+	})
+}
+
+// use registers conn for CloseConnections while serve runs, and closes it afterwards.
+func (l *listener) use(conn net.Conn, serve func(net.Conn)) {
+	defer conn.Close()
+	l.mu.Lock()
+	down := l.down
+	l.conns[conn] = struct{}{}
+	l.mu.Unlock()
+	if !down {
+		serve(conn)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.conns, conn)
+}
+
+// Address returns the host and port to connect to.
+func (l *listener) Address() string { return l.address.String() }
+
+// Accepted counts all connections so far.
+func (l *listener) Accepted() int64 { return l.accepted.Load() }
+
+// CloseConnections closes the open connections. New ones are still accepted.
+func (l *listener) CloseConnections() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for conn := range l.conns {
+		_ = conn.Close()
+	}
+}
+
+// SetDown starts or ends an outage, which closes open and new connections.
+func (l *listener) SetDown(down bool) {
+	l.mu.Lock()
+	l.down = down
+	l.mu.Unlock()
+	if down {
+		l.CloseConnections()
+	}
+}
