@@ -14,7 +14,7 @@ import (
 var confluentExtensions = map[string]string{"logicalCluster": "lkc-1", "identityPoolId": "pool-2"}
 
 func TestExtensionsAreSentWithEveryKindOfToken(t *testing.T) {
-	cluster, ca := newCluster(t), newAuthority(t)
+	cluster, issuer := newCluster(t), newIssuer(t)
 	var sent atomic.Value
 	cluster.Control(func(r kmsg.Request) (kmsg.Response, error, bool) {
 		cluster.KeepControl()
@@ -25,7 +25,7 @@ func TestExtensionsAreSentWithEveryKindOfToken(t *testing.T) {
 		return r.ResponseKind(), nil, isLogin || r.Key() == kmsg.SASLHandshake.Int16()
 	})
 	endpoint := &publish.OAuth{
-		TokenEndpoint: newIssuer(t, ca).URL, ClientID: clientID, ClientSecretFile: secret(t, clientSecret), CAFile: file(t, ca.PEM()),
+		TokenEndpoint: issuer.URL, ClientID: clientID, ClientSecretFile: secret(t, clientSecret), CAFile: file(t, issuer.CA()),
 	}
 	for token, a := range map[string]*publish.Authentication{"from-file": {TokenFile: secret(t, "from-file")}, `ey[\w.-]+`: {OAuth: endpoint}} {
 		a.Mechanism, a.Extensions = publish.OAuthBearer, confluentExtensions

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -15,6 +17,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 var produceRequests = []kmsg.Key{kmsg.Produce}
@@ -112,15 +115,19 @@ func TestNotAppendedIsUnsent(t *testing.T) {
 
 func TestLostAcknowledgementMakesNoDuplicate(t *testing.T) {
 	cluster := newCluster(t)
-	proxy := newProxy(t, cluster.ListenAddrs()[0])
-	servers, dial := []string{proxy.address}, cluster.ListenAddrs()
-	advertise(cluster, proxy)
-	p := newProducer(t, servers)
+	proxy := testnet.NewKafkaProxy(t, cluster.ListenAddrs()[0])
+	p := newProducer(t, []string{proxy.Address()})
 	requirePublished(t, p, event.Batch{Events: numbered(30).Events[:10]})
-	proxy.loseNextAnswer()
+	var lost atomic.Bool
+	proxy.OnResponse(func(client net.Conn, response []byte) error {
+		if lost.CompareAndSwap(false, true) {
+			return net.ErrClosed
+		}
+		return testnet.WriteFrame(client, response)
+	})
 	requirePublished(t, p, event.Batch{Events: numbered(30).Events[10:]})
-	require.True(t, proxy.hasLost())
-	require.ElementsMatch(t, eventIDs(numbered(30)), ids(consume(t, dial, fleetTopic)))
+	require.True(t, lost.Load())
+	require.ElementsMatch(t, eventIDs(numbered(30)), ids(consume(t, cluster.ListenAddrs(), fleetTopic)))
 }
 
 func TestDroppedConnection(t *testing.T) {

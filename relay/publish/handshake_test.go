@@ -2,9 +2,6 @@ package publish_test
 
 import (
 	"crypto/tls"
-	"io"
-	"log"
-	"net/http/httptest"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -12,25 +9,21 @@ import (
 
 	"github.com/relayfleet/relayfleet/hack/authority"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 func TestCertificateWithoutSubjectAltNameIsExplained(t *testing.T) {
 	ca := newAuthority(t)
-	pair := issue(t, ca, authority.Request{CommonName: "127.0.0.1"})
-	certificate, err := tls.X509KeyPair(pair.Certificate, pair.Key)
-	require.NoError(t, err)
-	cluster := newCluster(t, kfake.TLS(&tls.Config{Certificates: []tls.Certificate{certificate}}))
+	serverTLS := testnet.ServerTLS(t, ca, authority.Request{CommonName: "127.0.0.1"})
+	cluster := newCluster(t, kfake.TLS(serverTLS))
 	p := newProducer(t, cluster.ListenAddrs(), func(c *publish.Config) { c.TLS = &publish.TLS{CAFile: file(t, ca.PEM())} })
-	err = p.Probe(t.Context())
+	err := p.Probe(t.Context())
 	requireSlots(t, publish.TLSFailed, []string{publish.SlotNoSubjectAltName}, err)
 	require.ErrorContains(t, err, "no subject alternative name")
 }
 
 func TestUntrustedCertificate(t *testing.T) {
-	server := httptest.NewUnstartedServer(nil)
-	server.Config.ErrorLog = log.New(io.Discard, "", 0)
-	server.StartTLS()
-	defer server.Close()
+	server := testnet.NewTokenEndpoint(t, nil)
 	require.Equal(t, publish.ClassConfig, publish.Classify(dialTLS(server.Listener.Addr().String())))
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 const (
@@ -181,4 +182,11 @@ func endOffsets(ctx context.Context, tb testing.TB, client *kgo.Client, topic st
 		}
 	}
 	return sum
+}
+
+// newProxiedProducer returns a producer that reaches a new cluster only through the proxy.
+func newProxiedProducer(t *testing.T, change ...func(*publish.Config)) (*testnet.KafkaProxy, *publish.Producer) {
+	t.Helper()
+	proxy := testnet.NewKafkaProxy(t, newCluster(t).ListenAddrs()[0])
+	return proxy, newProducer(t, []string{proxy.Address()}, change...)
 }

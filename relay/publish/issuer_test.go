@@ -5,15 +5,11 @@ import (
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/sha256"
-	"crypto/tls"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"io"
-	"log"
 	"math/big"
 	"net/http"
-	"net/http/httptest"
 	"strconv"
 	"sync/atomic"
 	"testing"
@@ -21,8 +17,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/hack/authority"
 	"github.com/relayfleet/relayfleet/hack/broker/kafka"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 const (
@@ -33,27 +29,20 @@ const (
 
 // issuer is a token endpoint over TLS, whose signed tokens a real broker checks.
 type issuer struct {
-	*httptest.Server
+	*testnet.TokenEndpoint
 	key           *rsa.PrivateKey
 	life          atomic.Int64
 	issued        atomic.Int64
 	wrongAudience atomic.Bool
 }
 
-func newIssuer(t *testing.T, ca *authority.Authority) *issuer {
+func newIssuer(t *testing.T) *issuer {
 	t.Helper()
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	require.NoError(t, err)
-	pair := issue(t, ca, authority.Request{CommonName: "issuer", Hosts: []string{"127.0.0.1"}})
-	certificate, err := tls.X509KeyPair(pair.Certificate, pair.Key)
-	require.NoError(t, err)
 	i := &issuer{key: key}
 	i.life.Store(int64(time.Hour))
-	i.Server = httptest.NewUnstartedServer(http.HandlerFunc(i.serve))
-	i.Config.ErrorLog = log.New(io.Discard, "", 0)
-	i.TLS = &tls.Config{Certificates: []tls.Certificate{certificate}}
-	i.StartTLS()
-	t.Cleanup(i.Close)
+	i.TokenEndpoint = testnet.NewTokenEndpoint(t, i.serve)
 	return i
 }
 

@@ -1,7 +1,6 @@
 package publish_test
 
 import (
-	"crypto/tls"
 	"io"
 	"net"
 	"testing"
@@ -12,38 +11,36 @@ import (
 
 	"github.com/relayfleet/relayfleet/hack/authority"
 	"github.com/relayfleet/relayfleet/relay/publish"
-	"github.com/relayfleet/relayfleet/test/impostor"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 // The same producer works once the real broker is back.
 func TestUntrustedBrokerReceivesNoCredentials(t *testing.T) {
 	ca := newAuthority(t)
-	pair := issue(t, ca, authority.Request{Hosts: []string{"127.0.0.1"}})
-	own, err := tls.X509KeyPair(pair.Certificate, pair.Key)
-	require.NoError(t, err)
-	broker := newCluster(t, kfake.TLS(&tls.Config{Certificates: []tls.Certificate{own}, MinVersion: tls.VersionTLS12}),
+	serverTLS := testnet.ServerTLS(t, ca, authority.Request{Hosts: []string{"127.0.0.1"}})
+	broker := newCluster(t, kfake.TLS(serverTLS),
 		kfake.EnableSASL(), kfake.Superuser("PLAIN", "relay", password))
-	way := impostor.New(t)
+	server := testnet.NewFakeServer(t)
 	handlers := map[string]func(net.Conn){
 		"no TLS": func(conn net.Conn) {
 			_, _ = conn.Read(make([]byte, 1))
 			_, _ = io.WriteString(conn, "\x00\x00\x00\x04\x00\x00\x00\x00")
-			impostor.Listen(conn)
+			testnet.Discard(conn)
 		},
 	}
-	for name, settings := range impostor.Unacceptable(t, ca) {
-		handlers[name] = func(conn net.Conn) { impostor.Encrypt(conn, settings) }
+	for name, settings := range testnet.UntrustedTLS(t, ca) {
+		handlers[name] = func(conn net.Conn) { testnet.DiscardTLS(conn, settings) }
 	}
-	for name, response := range handlers {
+	for name, handler := range handlers {
 		t.Run(name, func(t *testing.T) {
-			p := newProducer(t, []string{way.Address()}, func(c *publish.Config) {
+			p := newProducer(t, []string{server.Address()}, func(c *publish.Config) {
 				c.TLS, c.Authentication = &publish.TLS{CAFile: file(t, ca.PEM())}, plain(t, password)
 			})
-			way.Answer(response)
+			server.Handle(handler)
 			requireRefused(t, publish.TLSFailed, p.Probe(t.Context()))
-			require.NotContains(t, way.Heard(), "PLAIN")
-			require.NotContains(t, way.Heard(), password)
-			way.Answer(impostor.Forward(broker.ListenAddrs()[0]))
+			require.NotContains(t, server.Received(), "PLAIN")
+			require.NotContains(t, server.Received(), password)
+			server.Handle(testnet.Forward(broker.ListenAddrs()[0]))
 			requirePublished(t, p, numbered(10))
 		})
 	}
@@ -52,12 +49,10 @@ func TestUntrustedBrokerReceivesNoCredentials(t *testing.T) {
 // A broker may echo the credentials with any error code.
 func TestLoginErrorOmitsBrokerMessage(t *testing.T) {
 	ca := newAuthority(t)
-	pair := issue(t, ca, authority.Request{Hosts: []string{"127.0.0.1"}})
-	own, err := tls.X509KeyPair(pair.Certificate, pair.Key)
-	require.NoError(t, err)
+	serverTLS := testnet.ServerTLS(t, ca, authority.Request{Hosts: []string{"127.0.0.1"}})
 	const policyViolation = 44 // Has another meaning in produce responses.
 	for _, code := range []int16{-1, 34, policyViolation, 58} {
-		broker := newCluster(t, kfake.TLS(&tls.Config{Certificates: []tls.Certificate{own}, MinVersion: tls.VersionTLS12}),
+		broker := newCluster(t, kfake.TLS(serverTLS),
 			kfake.EnableSASL(), kfake.Superuser("PLAIN", "relay", password))
 		broker.ControlKey(int16(kmsg.SASLAuthenticate), func(r kmsg.Request) (kmsg.Response, error, bool) {
 			broker.KeepControl()

@@ -1,17 +1,16 @@
 package publish_test
 
 import (
+	"bytes"
 	"encoding/binary"
 	"flag"
 	"fmt"
-	"io"
 	"math"
 	"math/rand/v2"
 	"net"
 	"runtime"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -19,111 +18,25 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/goleak"
 
+	"github.com/relayfleet/relayfleet/hack/service"
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/test/effort"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
-
-// lie sends to the client what it likes in place of an answer of the broker's, which
-// begins with the number of its request. An error ends the connection.
-type lie func(client net.Conn, response []byte) error
-
-func truth(client net.Conn, response []byte) error {
-	_, err := client.Write(framed(response))
-	return err
-}
-
-func framed(response []byte) []byte {
-	return append(binary.BigEndian.AppendUint32(nil, uint32(len(response))), response...)
-}
-
-// liar stands between a producer and its broker.
-type liar struct {
-	address string
-	lie     atomic.Pointer[lie]
-	mu      sync.Mutex
-	conns   []net.Conn
-}
-
-func (l *liar) tell(handler lie) { l.lie.Store(&handler) }
-
-func (l *liar) cut() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for _, conn := range l.conns {
-		conn.Close()
-	}
-}
-
-// lied is a producer whose cluster can only be reached through the liar.
-func lied(t *testing.T, change ...func(*publish.Config)) (*liar, *publish.Producer) {
-	t.Helper()
-	cluster := newCluster(t)
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	l := &liar{address: listener.Addr().String()}
-	l.tell(truth)
-	t.Cleanup(func() { listener.Close(); l.cut() })
-	go func() {
-		for {
-			client, err := listener.Accept()
-			if err != nil {
-				return
-			}
-			go l.serve(client, cluster.ListenAddrs()[0])
-		}
-	}()
-	advertise(cluster, &proxy{address: l.address})
-	return l, newProducer(t, []string{l.address}, change...)
-}
-
-func (l *liar) serve(client net.Conn, address string) {
-	defer client.Close()
-	broker, err := net.Dial("tcp", address)
-	if err != nil {
-		return
-	}
-	defer broker.Close()
-	l.mu.Lock()
-	l.conns = append(l.conns, client, broker)
-	l.mu.Unlock()
-	go func() { _, _ = io.Copy(broker, client); broker.Close() }()
-	length := make([]byte, 4)
-	for err == nil {
-		if _, err = io.ReadFull(broker, length); err != nil {
-			return
-		}
-		response := make([]byte, binary.BigEndian.Uint32(length))
-		if _, err = io.ReadFull(broker, response); err == nil {
-			err = (*l.lie.Load())(client, response)
-		}
-	}
-}
-
-func flood(length uint32) lie {
-	return func(client net.Conn, response []byte) error {
-		_, err := client.Write(binary.BigEndian.AppendUint32(nil, length))
-		for rest := append(response[:4:4], make([]byte, 1<<16)...); err == nil; rest = rest[4:] {
-			if _, err = client.Write(rest); len(rest) < 8 {
-				rest = make([]byte, 1<<16)
-			}
-		}
-		return err
-	}
-}
 
 // The producer keeps its deadline and memory bound, and recovers with the broker.
 func TestMalformedResponsesUseBoundedTimeAndMemory(t *testing.T) {
-	for name, handler := range map[string]lie{
-		"huge response":  flood(1 << 30),
-		"zero length":    flood(0),
-		"maximum length": flood(16 << 20),
+	for name, handler := range map[string]testnet.KafkaHandler{
+		"huge response":  testnet.Flood(1 << 30),
+		"zero length":    testnet.Flood(0),
+		"maximum length": testnet.Flood(16 << 20),
 		"wrong correlation id": func(client net.Conn, response []byte) error {
 			response[3]++
-			return truth(client, response)
+			return testnet.WriteFrame(client, response)
 		},
 		"slow bytes": func(client net.Conn, response []byte) error {
-			for _, b := range framed(response) {
+			for _, b := range testnet.Frame(response) {
 				if _, err := client.Write([]byte{b}); err != nil {
 					return err
 				}
@@ -135,11 +48,11 @@ func TestMalformedResponsesUseBoundedTimeAndMemory(t *testing.T) {
 		for _, connected := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, connected %t", name, connected), func(t *testing.T) {
 				t.Parallel()
-				liar, p := lied(t)
+				proxy, p := newProxiedProducer(t)
 				if connected {
 					requirePublished(t, p, numbered(1))
 				}
-				liar.tell(handler)
+				proxy.OnResponse(handler)
 				deadline := time.Now().Add(2 * time.Second)
 				outcomes, err := p.Publish(t.Context(), numbered(10), event.NewDeadline(deadline))
 				require.Less(t, time.Since(deadline), deadlineSlack)
@@ -150,8 +63,8 @@ func TestMalformedResponsesUseBoundedTimeAndMemory(t *testing.T) {
 				var m runtime.MemStats
 				runtime.ReadMemStats(&m)
 				require.Less(t, m.HeapInuse, uint64(400<<20), "all of these tests together")
-				liar.tell(truth)
-				liar.cut()
+				proxy.OnResponse(nil)
+				proxy.CloseConnections()
 				requireRecovers(t, p)
 			})
 		}
@@ -175,26 +88,26 @@ func TestProducerRecoversFromCorruptResponses(t *testing.T) {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(seed, uint64(n)))
-			liar, p := lied(t)
-			liar.tell(garble(random))
+			proxy, p := newProxiedProducer(t)
+			proxy.OnResponse(garble(random))
 			for range *garbled {
 				_, _ = p.Publish(t.Context(), numbered(10), event.NewDeadline(time.Now().Add(300*time.Millisecond)))
 			}
-			liar.tell(truth)
-			liar.cut()
+			proxy.OnResponse(nil)
+			proxy.CloseConnections()
 			requireRecovers(t, p)
 		})
 	}
 }
 
 // garble corrupts one response in five.
-func garble(random *rand.Rand) lie {
+func garble(random *rand.Rand) testnet.KafkaHandler {
 	var mu sync.Mutex // A producer has several connections.
 	return func(client net.Conn, response []byte) error {
 		mu.Lock()
 		defer mu.Unlock()
 		if random.IntN(5) > 0 {
-			return truth(client, response)
+			return testnet.WriteFrame(client, response)
 		}
 		const correlationID = 4 // Kept, or the rest would not be parsed.
 		const throttleTime = 4  // Kept, or the producer would stop sending.
@@ -204,11 +117,21 @@ func garble(random *rand.Rand) lie {
 		case 1:
 			response = append(response, response[correlationID:]...)
 		default:
+			original := slices.Clone(response)
 			for range 1 + random.IntN(4) {
 				response[correlationID+random.IntN(max(1, len(response)-correlationID-throttleTime))] = byte(random.Uint32())
 			}
+			restoreBrokerList(response, original)
 		}
-		return truth(client, response)
+		return testnet.WriteFrame(client, response)
+	}
+}
+
+// restoreBrokerList keeps corrupt metadata from sending the producer to a host or port outside the test.
+func restoreBrokerList(corrupt, original []byte) {
+	const beforeHost, portBytes = 10, 4 // At most: broker count, node id and length of the host.
+	if host := bytes.Index(original, []byte(service.Loopback)); host >= beforeHost {
+		copy(corrupt[host-beforeHost:], original[host-beforeHost:host+len(service.Loopback)+portBytes])
 	}
 }
 
@@ -217,9 +140,9 @@ func TestOutOfOrderResponsesCannotThrottle(t *testing.T) {
 	for name, second := range map[string]func(client net.Conn, response []byte, n int) error{
 		"early": func(client net.Conn, response []byte, n int) error {
 			if n > 1 {
-				return truth(client, response)
+				return testnet.WriteFrame(client, response)
 			}
-			_, err := client.Write(append(framed(response), framed(maxThrottleResponse(1))...))
+			_, err := client.Write(append(testnet.Frame(response), testnet.Frame(maxThrottleResponse(1))...))
 			return err
 		},
 		"late": func(client net.Conn, response []byte, n int) error {
@@ -230,22 +153,22 @@ func TestOutOfOrderResponsesCannotThrottle(t *testing.T) {
 			case 2:
 				response = maxThrottleResponse(2)
 			}
-			return truth(client, response)
+			return testnet.WriteFrame(client, response)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			checkGoroutineLeaks(t)
-			liar, p := lied(t, func(c *publish.Config) { c.RequestTimeout = 100 * time.Millisecond })
+			proxy, p := newProxiedProducer(t, func(c *publish.Config) { c.RequestTimeout = 100 * time.Millisecond })
 			var mu sync.Mutex
 			responses := map[net.Conn]int{}
-			liar.tell(func(client net.Conn, response []byte) error {
+			proxy.OnResponse(func(client net.Conn, response []byte) error {
 				mu.Lock()
 				defer mu.Unlock()
 				responses[client]++
 				if len(responses) == 2 { // The first connection only fetches metadata.
 					return second(client, response, responses[client])
 				}
-				return truth(client, response)
+				return testnet.WriteFrame(client, response)
 			})
 			_, err := p.Publish(t.Context(), numbered(1), event.NewDeadline(time.Now().Add(4*time.Second)))
 			t.Log(err)

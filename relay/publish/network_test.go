@@ -2,28 +2,22 @@ package publish_test
 
 import (
 	"net"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kfake"
 
+	"github.com/relayfleet/relayfleet/hack/service"
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
-// freePort returns a port that nobody listens on.
-func freePort(tb testing.TB) int {
-	tb.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(tb, err)
-	defer listener.Close()
-	return listener.Addr().(*net.TCPAddr).Port
-}
-
 func TestProducerRecoversFromBrokerOutage(t *testing.T) {
-	port, data := freePort(t), t.TempDir()
+	port, err := service.FreePorts(1)
+	require.NoError(t, err)
+	data := t.TempDir()
 	start := func() *kfake.Cluster { return newCluster(t, kfake.Ports(port), kfake.DataDir(data)) }
 	servers := []string{(&net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port}).String()}
 	p := newProducer(t, servers, shortRetries)
@@ -49,40 +43,24 @@ func TestProducerRecoversFromBrokerOutage(t *testing.T) {
 }
 
 func TestDeadlineHoldsOnFrozenConnection(t *testing.T) {
-	cluster := newCluster(t)
-	proxy := newProxy(t, cluster.ListenAddrs()[0])
-	advertise(cluster, proxy)
-	p := newProducer(t, []string{proxy.address})
+	proxy, p := newProxiedProducer(t)
 	requirePublished(t, p, numbered(1))
 
-	proxy.freeze()
-	thaw := sync.OnceFunc(proxy.thaw)
-	defer thaw()
-	for name, send := range map[string]func(time.Time) error{
-		"publish": func(deadline time.Time) error {
-			outcomes, err := p.Publish(t.Context(), numbered(500), event.NewDeadline(deadline))
-			require.Zero(t, count(outcomes, event.Published))
-			return err
-		},
-		"publish again": func(deadline time.Time) error {
-			outcomes, err := p.Publish(t.Context(), numbered(500), event.NewDeadline(deadline))
-			require.Zero(t, count(outcomes, event.Published))
-			return err
-		},
-	} {
+	release := proxy.HoldRequests()
+	for _, name := range []string{"open connection", "new connection"} {
 		deadline := time.Now().Add(400 * time.Millisecond)
-		requireProblem(t, publish.Unreachable, send(deadline))
+		outcomes, err := p.Publish(t.Context(), numbered(500), event.NewDeadline(deadline))
+		require.Zero(t, count(outcomes, event.Published), name)
+		requireProblem(t, publish.Unreachable, err)
 		require.WithinDuration(t, deadline, time.Now(), deadlineSlack, name)
 	}
-	thaw()
+	release()
 	requirePublished(t, p, numbered(10))
 }
 
 func TestSilentServer(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	defer listener.Close()
-	p := newProducer(t, []string{listener.Addr().String()})
+	server := testnet.NewFakeServer(t)
+	p := newProducer(t, []string{server.Address()})
 	deadline := time.Now().Add(300 * time.Millisecond)
 	outcomes, err := p.Publish(t.Context(), numbered(10), event.NewDeadline(deadline))
 	require.WithinDuration(t, deadline, time.Now(), deadlineSlack)

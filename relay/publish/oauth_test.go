@@ -4,9 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"log"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -14,38 +12,16 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 const secretWord = "hunter2"
 
-// endpoint is a token endpoint with a replaceable handler.
-type endpoint struct {
-	*httptest.Server
-	requests atomic.Int64
-	response atomic.Pointer[http.HandlerFunc]
-}
-
-func newEndpoint(t *testing.T, response http.HandlerFunc) *endpoint {
+func tokensFrom(t *testing.T, e *testnet.TokenEndpoint) *tokenSource {
 	t.Helper()
-	e := &endpoint{}
-	e.set(response)
-	e.Server = httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		e.requests.Add(1)
-		(*e.response.Load())(w, r)
-	}))
-	e.Config.ErrorLog = log.New(io.Discard, "", 0)
-	e.StartTLS()
-	t.Cleanup(e.Close)
-	return e
-}
-
-func (e *endpoint) set(response http.HandlerFunc) { e.response.Store(&response) }
-
-func (e *endpoint) tokens(t *testing.T) *tokenSource {
-	t.Helper()
-	tokens, err := newTokenSource(OAuth{TokenEndpoint: e.URL, ClientID: "relay"}, fileContents{clientSecret: secretWord})
+	tokens, err := newTokenSource(OAuth{TokenEndpoint: e.URL, ClientID: "relay"}, fileContents{clientSecret: secretWord, tokenCertificate: string(e.CA())})
 	require.NoError(t, err)
-	tokens.client.Transport.(*http.Transport).TLSClientConfig = e.Client().Transport.(*http.Transport).TLSClientConfig
 	return tokens
 }
 
@@ -64,8 +40,8 @@ func respond(status int, body string) http.HandlerFunc {
 }
 
 func TestConcurrentLoginsShareOneToken(t *testing.T) {
-	e := newEndpoint(t, numberedTokens())
-	tokens := e.tokens(t)
+	e := testnet.NewTokenEndpoint(t, numberedTokens())
+	tokens := tokensFrom(t, e)
 	var group sync.WaitGroup
 	for range 50 {
 		group.Go(func() {
@@ -76,13 +52,13 @@ func TestConcurrentLoginsShareOneToken(t *testing.T) {
 		})
 	}
 	group.Wait()
-	require.EqualValues(t, 1, e.requests.Load())
+	require.EqualValues(t, 1, e.Requests())
 }
 
 // Renewal is due after 80% of the lifetime. If it fails, the token stays in use until it expires.
 func TestTokenIsRenewedInTime(t *testing.T) {
-	e := newEndpoint(t, numberedTokens())
-	tokens := e.tokens(t)
+	e := testnet.NewTokenEndpoint(t, numberedTokens())
+	tokens := tokensFrom(t, e)
 	get := func(want string) {
 		t.Helper()
 		token, err := tokens.get(t.Context())
@@ -93,18 +69,18 @@ func TestTokenIsRenewedInTime(t *testing.T) {
 	require.WithinDuration(t, time.Now().Add(48*time.Minute), tokens.renewAt, time.Minute)
 	require.WithinDuration(t, time.Now().Add(time.Hour), tokens.expires, time.Minute)
 
-	e.set(respond(http.StatusInternalServerError, secretWord))
+	e.Handle(respond(http.StatusInternalServerError, secretWord))
 	age(tokens, 50*time.Minute)
 	for range 100 {
 		get("token-1")
 	}
-	require.EqualValues(t, 2, e.requests.Load(), "the endpoint is not asked in a loop")
+	require.EqualValues(t, 2, e.Requests(), "the endpoint is not asked in a loop")
 	requireTokenProblem(t, Unreachable, SlotTokenEndpoint, tokens.renew(t.Context()))
 
 	age(tokens, 20*time.Minute)
 	_, err := tokens.get(t.Context())
 	requireTokenProblem(t, Unreachable, SlotTokenEndpoint, err)
-	e.set(numberedTokens())
+	e.Handle(numberedTokens())
 	age(tokens, time.Minute)
 	get("token-1")
 	require.NoError(t, tokens.renew(t.Context()))
@@ -118,8 +94,8 @@ func age(t *tokenSource, d time.Duration) {
 }
 
 func TestTokenEndpointDown(t *testing.T) {
-	e := newEndpoint(t, nil)
-	tokens := e.tokens(t)
+	e := testnet.NewTokenEndpoint(t, nil)
+	tokens := tokensFrom(t, e)
 	e.Close()
 	for range 1000 {
 		_, err := tokens.get(t.Context())
@@ -130,14 +106,14 @@ func TestTokenEndpointDown(t *testing.T) {
 
 func TestTokenEndpointHangs(t *testing.T) {
 	ended := make(chan struct{})
-	e := newEndpoint(t, func(_ http.ResponseWriter, r *http.Request) {
+	e := testnet.NewTokenEndpoint(t, func(_ http.ResponseWriter, r *http.Request) {
 		select {
 		case <-ended:
 		case <-r.Context().Done():
 		}
 	})
 	defer close(ended)
-	tokens := e.tokens(t)
+	tokens := tokensFrom(t, e)
 	for range 2 { // A cancellation is no failure of the endpoint.
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		_, err := tokens.get(ctx)
@@ -153,8 +129,8 @@ func TestTokenEndpointHangs(t *testing.T) {
 
 // The first refused token is replaced at once, further ones with backoff.
 func TestRefusedToken(t *testing.T) {
-	e := newEndpoint(t, numberedTokens())
-	tokens := e.tokens(t)
+	e := testnet.NewTokenEndpoint(t, numberedTokens())
+	tokens := tokensFrom(t, e)
 	get := func() string {
 		token, err := tokens.get(t.Context())
 		require.NoError(t, err)
@@ -168,13 +144,13 @@ func TestRefusedToken(t *testing.T) {
 		tokens.refused()
 		get()
 	}
-	require.LessOrEqual(t, e.requests.Load(), int64(4))
+	require.LessOrEqual(t, e.Requests(), int64(4))
 	age(tokens, maxTokenBackoff)
 	tokens.accepted()
 	tokens.refused()
-	before := e.requests.Load()
+	before := e.Requests()
 	get()
-	require.Equal(t, before+1, e.requests.Load())
+	require.Equal(t, before+1, e.Requests())
 }
 
 func TestTokenEndpointResponses(t *testing.T) {
@@ -208,9 +184,9 @@ func TestTokenEndpointResponses(t *testing.T) {
 		"redirect":          {http.RedirectHandler("/elsewhere?"+secretWord, http.StatusTemporaryRedirect).ServeHTTP, AuthenticationFailed, SlotTokenEndpoint, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			e := newEndpoint(t, test.response)
-			_, life, err := e.tokens(t).fetch(t.Context())
-			require.EqualValues(t, 1, e.requests.Load())
+			e := testnet.NewTokenEndpoint(t, test.response)
+			_, life, err := tokensFrom(t, e).fetch(t.Context())
+			require.EqualValues(t, 1, e.Requests())
 			if test.code == "" {
 				require.NoError(t, err)
 				require.Equal(t, test.life, life)
@@ -231,14 +207,14 @@ func requireTokenProblem(t *testing.T, code, slot string, err error) {
 }
 
 func TestUntrustedTokenEndpoint(t *testing.T) {
-	e := newEndpoint(t, numberedTokens())
+	e := testnet.NewTokenEndpoint(t, numberedTokens())
 	tokens, err := newTokenSource(OAuth{TokenEndpoint: e.URL, ClientID: "relay"}, fileContents{clientSecret: secretWord})
 	require.NoError(t, err)
 	_, err = tokens.get(t.Context())
 	requireTokenProblem(t, TLSFailed, SlotTokenEndpoint, err)
 	_, err = newTokenSource(OAuth{TokenEndpoint: e.URL}, fileContents{tokenCertificate: "no certificate"})
 	requireTokenProblem(t, CredentialsInvalid, SlotTokenCA, err)
-	require.Zero(t, e.requests.Load())
+	require.Zero(t, e.Requests())
 }
 
 func TestSecurityThatCannotBeConfigured(t *testing.T) {

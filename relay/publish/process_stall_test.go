@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"strings"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 // silentServer is the environment variable that passes the server address to the child process.
@@ -26,12 +26,10 @@ func TestProcessStallIsNotABrokerProblem(t *testing.T) {
 		publishToSilentServer(t, server)
 		return
 	}
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	defer listener.Close()
+	server := testnet.NewFakeServer(t)
 	for stopped, want := range map[time.Duration]string{0: publish.Unreachable, 4 * time.Second: "none"} {
 		command := exec.Command(os.Args[0], "-test.run", "^TestProcessStallIsNotABrokerProblem$")
-		command.Env = append(os.Environ(), silentServer+"="+listener.Addr().String())
+		command.Env = append(os.Environ(), silentServer+"="+server.Address())
 		output, err := command.StdoutPipe()
 		require.NoError(t, err)
 		require.NoError(t, command.Start())

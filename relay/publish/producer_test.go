@@ -11,6 +11,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 func TestPublishAndReadBack(t *testing.T) {
@@ -90,7 +91,7 @@ func TestInvalidEventsAreNotSent(t *testing.T) {
 	require.Len(t, consume(t, cluster.ListenAddrs(), fleetTopic), 9)
 
 	// A batch of only invalid events needs no broker.
-	alone := newProducer(t, []string{"127.0.0.1:1"})
+	alone := newProducer(t, []string{testnet.UnusedAddress(t)})
 	outcomes, err = publishBatch(t, alone, event.Batch{Events: batch.Events[3:4]})
 	require.NoError(t, err)
 	require.Equal(t, event.Rejected, outcomes[0].Kind)

@@ -16,6 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/broker/kafka"
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 // Every secret of these tests contains this word, and no error may.
@@ -50,7 +51,7 @@ type secureCluster struct {
 func startSecureCluster(t *testing.T) *secureCluster {
 	t.Helper()
 	s := &secureCluster{ca: newAuthority(t), clients: newAuthority(t), dir: t.TempDir()}
-	s.issuer = newIssuer(t, s.ca)
+	s.issuer = newIssuer(t)
 	own := issue(t, s.ca, authority.Request{CommonName: "broker", Hosts: []string{"127.0.0.1"}})
 	old := issue(t, s.ca, authority.Request{CommonName: "broker", Hosts: []string{"127.0.0.1"}, Lifetime: -time.Minute})
 	scram := []string{"SCRAM-SHA-256", "SCRAM-SHA-512"}
@@ -122,7 +123,7 @@ func (s *secureCluster) oauth(t *testing.T, clientSecret string) *publish.Authen
 	t.Helper()
 	return &publish.Authentication{Mechanism: publish.OAuthBearer, OAuth: &publish.OAuth{
 		TokenEndpoint: s.issuer.URL, ClientID: clientID, ClientSecretFile: secret(t, clientSecret), Audience: audience,
-		CAFile: file(t, s.ca.PEM()),
+		CAFile: file(t, s.issuer.CA()),
 	}}
 }
 
@@ -216,8 +217,8 @@ func realRefusals(t *testing.T, s *secureCluster) {
 		"TLS to a plain login":     {scramOnly, "", s.trusting(t), scram(t, publish.ScramSHA256, password), publish.TLSFailed},
 	} {
 		t.Run(name, func(t *testing.T) {
-			way := newProxy(t, s.servers(test.listener)[0])
-			host, port, _ := net.SplitHostPort(way.address)
+			proxy := testnet.NewProxy(t, s.servers(test.listener)[0])
+			host, port, _ := net.SplitHostPort(proxy.Address())
 			server := net.JoinHostPort(cmp.Or(test.host, host), port)
 			p := newProducer(t, []string{server}, func(c *publish.Config) {
 				c.TLS, c.Authentication = test.tls, test.login
@@ -228,7 +229,7 @@ func realRefusals(t *testing.T, s *secureCluster) {
 			requireRefused(t, test.code, err)
 			requireAll(t, event.Unsent, outcomes)
 			require.Less(t, time.Since(begin), timeout)
-			require.LessOrEqual(t, way.accepted.Load(), int64(4), "connections for two attempts")
+			require.LessOrEqual(t, proxy.Accepted(), int64(4), "connections for two attempts")
 		})
 	}
 	t.Run("the name does not matter to VerifyCA", func(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 // The producer waits out the throttle time, unless the deadline comes first.
@@ -54,18 +55,18 @@ func TestNonProduceThrottlingIsIgnored(t *testing.T) {
 }
 
 func TestMetadataRequestWaitsOutThrottling(t *testing.T) {
-	liar, p := lied(t, func(c *publish.Config) { c.RequestTimeout = 100 * time.Millisecond })
+	proxy, p := newProxiedProducer(t, func(c *publish.Config) { c.RequestTimeout = 100 * time.Millisecond })
 	requirePublished(t, p, numbered(1))
 	const throttleTime = 4 * time.Second // Requests time out after 2.1 s.
 	var once sync.Once
-	liar.tell(func(client net.Conn, response []byte) error {
+	proxy.OnResponse(func(client net.Conn, response []byte) error {
 		delay := time.Duration(0)
 		once.Do(func() {
 			binary.BigEndian.PutUint32(response[len(response)-4:], uint32(throttleTime.Milliseconds()))
 			delay = throttleTime
 		})
 		defer time.Sleep(delay)
-		return truth(client, response)
+		return testnet.WriteFrame(client, response)
 	})
 	requirePublished(t, p, numbered(1))
 	batch := numbered(2)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 func TestFleetTopicMissing(t *testing.T) {
@@ -152,7 +153,7 @@ func TestNoFleetTopic(t *testing.T) {
 	// The probe fails without a producer id.
 	cluster.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.InitProducerID}, Err: kerr.ClusterAuthorizationFailed, Count: -1})
 	requireProblem(t, publish.TopicForbidden, p.Probe(t.Context()))
-	away := newProducer(t, []string{"127.0.0.1:1"}, to(""))
+	away := newProducer(t, []string{testnet.UnusedAddress(t)}, to(""))
 	requireProblem(t, publish.Unreachable, away.Probe(t.Context()))
 }
 
