@@ -99,8 +99,8 @@ func TestClassify(t *testing.T) {
 	}
 }
 
-// Users select FAILED events with the patterns of that page.
-func TestDocumentedPatternsMatchOversizeReason(t *testing.T) {
+// Who repairs FAILED events finds them by these words.
+func TestThePageOfFailedEventsKnowsTheWords(t *testing.T) {
 	page, err := os.ReadFile("../../docs/operations/failed-events.md")
 	require.NoError(t, err)
 	patterns := regexp.MustCompile(`['"]%(.+?)%['"]`).FindAllStringSubmatch(string(page), -1)

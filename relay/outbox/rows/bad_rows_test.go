@@ -14,8 +14,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// The reason for abandoning a poison event is longer than this last_error column.
-func TestShortErrorColumnDoesNotBlockPoisonClaims(t *testing.T) {
+// docs/guides/tables.md: varchar is as good as text. One suspect that is given up must not hold up the others because its
+// reason has no room.
+func TestAShortColumnForErrorsHoldsUpNoSuspect(t *testing.T) {
 	d := openOrdered(t, rows.Order{})
 	database.Exec(t, d.Owner, "ALTER TABLE outbox ALTER last_error TYPE varchar(100)")
 	poison, other := d.put(t, nil, -2000), d.put(t, nil, -1000)

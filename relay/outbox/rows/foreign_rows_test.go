@@ -71,8 +71,9 @@ func TestRowWithUnmappedStatusIsNeverChanged(t *testing.T) {
 	require.Equal(t, before.All, d.Look(t, ids[0]).All)
 }
 
-// The CHECK constraint on status and lease implies the guard's status condition; see docs/guides/tables.md.
-func TestConstraintMakesStatusGuardRedundant(t *testing.T) {
+// docs/guides/tables.md says that the constraint of status and lease holds what the
+// guard's status holds.
+func TestWhatTheConstraintMakesRedundant(t *testing.T) {
 	d := table{database.New(t)} // With its constraints.
 	statement := rows.Statements(d.Table, d.Mapping, shape(t, d.Database), 10)["settle_sent"].SQL
 	mutant := pad(without(t, statement, `AND (o."status"::pg_catalog.text`, "'INPROGRESS'"))
