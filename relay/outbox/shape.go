@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-//go:embed shape.sql
+//go:embed sql/table_columns.sql
 var shapeSQL string
 
 // Column is what the catalogue says of one, and what this role may do with it.

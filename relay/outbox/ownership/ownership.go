@@ -16,13 +16,13 @@ import (
 )
 
 var (
-	//go:embed relatives.sql
+	//go:embed sql/ownership_related_tables.sql
 	relativesSQL string
-	//go:embed locks.sql
+	//go:embed sql/ownership_locks.sql
 	locksSQL string
-	//go:embed take.sql
+	//go:embed sql/ownership_acquire.sql
 	takeSQL string
-	//go:embed guard.sql
+	//go:embed sql/ownership_guard.sql
 	guardSQL string
 )
 

@@ -25,7 +25,7 @@ func (e *examination) lookAtColumns(ctx context.Context) (err error) {
 		})
 		return nil
 	}
-	if e.columns, err = ask[column](ctx, e, question("columns"), e.relation.OID); err != nil {
+	if e.columns, err = ask[column](ctx, e, question("check_columns"), e.relation.OID); err != nil {
 		return err
 	}
 	e.unwritable()

@@ -52,7 +52,7 @@ func (e *examination) fits(ctx context.Context, value, kind string) (bool, error
 }
 
 func (e *examination) lookAtChecks(ctx context.Context) (err error) {
-	if e.checks, err = ask[check](ctx, e, question("checks"), e.relation.OID); err != nil {
+	if e.checks, err = ask[check](ctx, e, question("check_constraints"), e.relation.OID); err != nil {
 		return err
 	}
 	for _, c := range e.checks {

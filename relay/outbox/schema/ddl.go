@@ -12,7 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-//go:embed *.sql
+//go:embed ddl/*.sql
 var files embed.FS
 
 // DDL is the table of a preset under the name of table, with its indexes, with
@@ -85,7 +85,7 @@ var hole = regexp.MustCompile(`/\*([a-z]+)\*/[\w.]+`)
 
 // fill replaces what the files stand with; see package rows for the form.
 func fill(file string, values map[string]string) string {
-	text, err := files.ReadFile(file)
+	text, err := files.ReadFile("ddl/" + file)
 	if err != nil {
 		panic("schema: no file " + file) // Names are constants of this package and of the presets.
 	}

@@ -39,7 +39,7 @@ func (e *examination) checkSequence(ctx context.Context) error {
 	}
 	problem := e.store().SequenceBehind()
 	f := Finding{Code: problem.Code, Severity: Blocking, Slots: problem.Slots, Message: problem.Error(), Advice: renumberByHand}
-	references, err := askNames(ctx, e, question("references"), e.relation.OID)
+	references, err := askNames(ctx, e, question("check_foreign_keys"), e.relation.OID)
 	// Only the time tells new rows from old ones, and a foreign key would refuse a new id.
 	if e.mapping.CreatedAt != "" && len(references) == 0 {
 		f.Advice = "move the sequence above the highest number and renumber the rows inserted since it fell behind; setval alone leaves those out of order"

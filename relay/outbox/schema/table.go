@@ -10,7 +10,7 @@ import (
 )
 
 func (e *examination) lookAtTable(ctx context.Context) error {
-	found, err := ask[relation](ctx, e, question("table"), e.table.Schema, e.table.Name)
+	found, err := ask[relation](ctx, e, question("check_table"), e.table.Schema, e.table.Name)
 	if err != nil {
 		return err
 	}
@@ -18,7 +18,7 @@ func (e *examination) lookAtTable(ctx context.Context) error {
 		return e.tableMissing(ctx)
 	}
 	e.relation = found[0]
-	if e.leaves, err = ask[leaf](ctx, e, question("leaves"), e.relation.OID); err != nil {
+	if e.leaves, err = ask[leaf](ctx, e, question("check_storage"), e.relation.OID); err != nil {
 		return err
 	}
 	if e.relation.RowSecurity {
@@ -42,12 +42,12 @@ type nameHolder struct {
 }
 
 func (e *examination) isTaken(ctx context.Context, name outbox.Table) (bool, error) {
-	holder, err := one[nameHolder](ctx, e, question("name"), name.Schema, name.Name)
+	holder, err := one[nameHolder](ctx, e, question("check_name"), name.Schema, name.Name)
 	return holder.Kind != "", err
 }
 
 func (e *examination) tableMissing(ctx context.Context) error {
-	holder, err := one[nameHolder](ctx, e, question("name"), e.table.Schema, e.table.Name)
+	holder, err := one[nameHolder](ctx, e, question("check_name"), e.table.Schema, e.table.Name)
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 // lookAtKey asks for an index that keeps ids apart. Of a partitioned table it
 // has the partition's key as well.
 func (e *examination) lookAtKey(ctx context.Context) (err error) {
-	if e.indexes, err = ask[index](ctx, e, question("indexes"), e.relation.OID); err != nil {
+	if e.indexes, err = ask[index](ctx, e, question("check_indexes"), e.relation.OID); err != nil {
 		return err
 	}
 	if slices.ContainsFunc(e.indexes, e.keepsApart) {
@@ -39,7 +39,7 @@ func (e *examination) keepsApart(i index) bool {
 // uniqueAdvice has a statement only where PostgreSQL can build a unique index.
 func (e *examination) uniqueAdvice(ctx context.Context) (advice string, statements []string, err error) {
 	m := e.mapping
-	keys, err := askNames(ctx, e, question("partition_keys"), e.relation.OID)
+	keys, err := askNames(ctx, e, question("check_partition_keys"), e.relation.OID)
 	keys = slices.DeleteFunc(keys, func(name string) bool { return name == m.ID })
 	switch {
 	case err != nil:

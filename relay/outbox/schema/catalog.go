@@ -2,12 +2,12 @@ package schema
 
 import "embed"
 
-//go:embed catalogue/*.sql
+//go:embed sql/*.sql
 var catalogue embed.FS
 
 // question is the text of a file of the folder catalogue.
 func question(name string) string {
-	text, err := catalogue.ReadFile("catalogue/" + name + ".sql")
+	text, err := catalogue.ReadFile("sql/" + name + ".sql")
 	if err != nil {
 		panic("schema: no file " + name) // Names are constants of this package.
 	}

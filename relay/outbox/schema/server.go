@@ -9,7 +9,7 @@ import (
 )
 
 func (e *examination) lookAtServer(ctx context.Context) (err error) {
-	if e.server, err = one[Server](ctx, e, question("server")); err != nil {
+	if e.server, err = one[Server](ctx, e, question("check_server")); err != nil {
 		return err
 	}
 	if e.server.ReadOnly {

@@ -15,7 +15,7 @@ func (e *examination) lookForAudit(ctx context.Context) error {
 		return nil
 	}
 	audit := rows.AuditTable(e.table)
-	usable, err := askBy(ctx, e, pgx.RowTo[bool], question("audit"), audit.Schema, audit.Name)
+	usable, err := askBy(ctx, e, pgx.RowTo[bool], question("check_audit_table"), audit.Schema, audit.Name)
 	switch {
 	case err != nil:
 		return err
@@ -42,7 +42,7 @@ func (e *examination) lookAround(ctx context.Context) error {
 	if e.relation.OID == 0 {
 		return nil
 	}
-	triggers, err := askNames(ctx, e, question("triggers"), e.relation.OID, e.mapping.WrittenColumns())
+	triggers, err := askNames(ctx, e, question("check_triggers"), e.relation.OID, e.mapping.WrittenColumns())
 	if err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (e *examination) lookAround(ctx context.Context) error {
 }
 
 func (e *examination) lookAtDeletes(ctx context.Context) error {
-	keys, err := askNames(ctx, e, question("references"), e.relation.OID)
+	keys, err := askNames(ctx, e, question("check_foreign_keys"), e.relation.OID)
 	if err != nil {
 		return err
 	}
@@ -127,7 +127,7 @@ var (
 )
 
 func (e *examination) lookAtHolders(ctx context.Context) error {
-	holders, err := ask[holder](ctx, e, question("holders"), oldTransactions, oldSeconds)
+	holders, err := ask[holder](ctx, e, question("check_old_snapshots"), oldTransactions, oldSeconds)
 	if err != nil || len(holders) == 0 {
 		return err
 	}
