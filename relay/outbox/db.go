@@ -21,6 +21,8 @@ import (
 type DB struct {
 	config Config
 	pool   *pgxpool.Pool
+	// settingsSQL starts every transaction behind a pooler in transaction mode.
+	settingsSQL string
 
 	// mu guards the credentials in use. They are written by whichever
 	// connection attempt tries new ones, and read by all.
@@ -46,7 +48,7 @@ func Open(config Config) (*DB, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open outbox: %w", errors.New("the environment's PG variables cannot be used"))
 	}
-	db := &DB{config: config}
+	db := &DB{config: config, settingsSQL: config.settingsSQL(config.sessionSettings())}
 	settings.MaxConns = int32(config.MaxConnections) //nolint:gosec // validate bounds it.
 	settings.BeforeConnect = db.beforeConnect
 	settings.PingTimeout = config.StatementTimeout

@@ -16,25 +16,18 @@ func (db *DB) Flush(ctx context.Context, conn *pgxpool.Conn, statements *pgx.Bat
 		return conn.SendBatch(ctx, statements).Close()
 	}
 	whole := &pgx.Batch{}
-	whole.Queue("BEGIN ISOLATION LEVEL READ COMMITTED READ WRITE")
-	whole.Queue(db.localSettings())
+	whole.Queue(BeginSQL)
+	whole.Queue(db.settingsSQL)
 	whole.QueuedQueries = append(whole.QueuedQueries, statements.QueuedQueries...)
-	whole.Queue("COMMIT")
+	whole.Queue(CommitSQL)
 	err := conn.SendBatch(ctx, whole).Close()
 	if err != nil && conn.Conn().PgConn().TxStatus() != idle {
 		// What failed has skipped the COMMIT too. Should this fail as well, the pool
 		// ends the connection, which undoes the transaction.
-		_, _ = conn.Exec(ctx, "ROLLBACK", pgx.QueryExecModeSimpleProtocol)
+		_, _ = conn.Exec(ctx, RollbackSQL, pgx.QueryExecModeSimpleProtocol)
 	}
 	return err
 }
 
 // idle is the server's sign for a session without a transaction.
 const idle = 'I'
-
-// localSettings sets for one transaction what setSession sets for a session.
-func (db *DB) localSettings() string {
-	values := db.config.sessionSettings()
-	delete(values, "default_transaction_isolation") // BEGIN has said it.
-	return setConfig(values, true)
-}

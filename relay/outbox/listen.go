@@ -93,7 +93,7 @@ func (l *Listener) listen(ctx context.Context) error {
 func (l *Listener) subscribe(ctx context.Context, conn *pgx.Conn) error {
 	ctx, cancel := context.WithTimeout(ctx, hearWithin)
 	defer cancel()
-	_, err := conn.Exec(ctx, "LISTEN "+pgx.Identifier{l.channel}.Sanitize())
+	_, err := conn.Exec(ctx, templates.Render("listen", map[string]any{"Channel": pgx.Identifier{l.channel}.Sanitize()}))
 	return err
 }
 
@@ -131,7 +131,8 @@ func (l *Listener) hearOrProbe(ctx context.Context, e *ear) error {
 func (l *Listener) probe(ctx context.Context, e *ear) error {
 	ctx, cancel := context.WithTimeout(ctx, hearWithin)
 	defer cancel()
-	if _, err := l.db.Pool().Exec(ctx, "SELECT pg_catalog.pg_notify($1, $2)", l.channel, probePayload); err != nil {
+	args := pgx.StrictNamedArgs{"channel": l.channel, "payload": probePayload}
+	if _, err := l.db.Pool().Exec(ctx, templates.Render("listen_probe", nil), args); err != nil {
 		return fmt.Errorf("notify myself: %w", Classify(err))
 	}
 	for {

@@ -41,7 +41,7 @@ func TestAListenerPassesHintsOn(t *testing.T) {
 	d := database.New(t)
 	db := d.Open(t)
 	require.NoError(t, db.Refresh(t.Context()))
-	l, told := listening(t, db, `Odd "channel"`)
+	l, told := listening(t, db, `Odd "channel" @payload {{.Channel}}`)
 	requireTold(t, told, true)
 	require.True(t, l.Working())
 	select {
@@ -49,7 +49,7 @@ func TestAListenerPassesHintsOn(t *testing.T) {
 		require.Fail(t, "its own notification is no hint")
 	default:
 	}
-	database.Exec(t, d.Owner, "SELECT pg_notify($1, '')", `Odd "channel"`)
+	database.Exec(t, d.Owner, "SELECT pg_notify($1, '')", `Odd "channel" @payload {{.Channel}}`)
 	select {
 	case <-l.Hints():
 	case <-time.After(listenPatience):
@@ -66,7 +66,7 @@ func TestAListenerThatIsCutOffSaysSoAndListensAgain(t *testing.T) {
 	super, err := database.Server.Connect(t.Context(), d.Name)
 	require.NoError(t, err)
 	defer super.Close(t.Context())
-	database.Exec(t, super, "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE query LIKE 'LISTEN%'")
+	database.Exec(t, super, "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE query LIKE '/* relayfleet:listen */%'")
 	requireTold(t, told, false)
 	require.False(t, l.Working())
 	requireTold(t, told, true)

@@ -16,10 +16,9 @@ var ErrSharedSession = &Problem{Code: PoolingMismatch, Err: errors.New(
 	"a connection does not keep its session from one transaction to the next, as behind a pooler in transaction mode: " +
 		"set database.pooling to Transaction, or connect past the pooler")}
 
+var sessionPIDSQL = templates.Render("session_pid", nil)
+
 const (
-	backendPID = "SELECT pg_catalog.pg_backend_pid()"
-	// pinSession makes proxies that share a session only while it has no state, such as RDS Proxy, keep it.
-	pinSession = "SET relayfleet.session = 'pinned'"
 	// secondSessionTimeout bounds the wait for a second session, which a full pool in session mode never gives.
 	secondSessionTimeout = 2 * time.Second
 	// poolerRounds: a busy pooler may return the same session once by chance.
@@ -35,7 +34,7 @@ type poolerProbe struct {
 
 // requireOwnSession returns ErrSharedSession if conn shares its server session with other clients.
 func (p *poolerProbe) requireOwnSession(ctx context.Context, conn *pgconn.PgConn) error {
-	pid, err := queryValue(ctx, conn, pinSession+"; "+backendPID)
+	pid, err := queryValue(ctx, conn, templates.Render("session_pin", nil)+sessionPIDSQL)
 	if err != nil || pid == strconv.FormatUint(uint64(conn.PID()), 10) {
 		return err // A pooler announces a process id of its own at login.
 	}
@@ -67,15 +66,15 @@ func connectSecond(ctx context.Context, config *pgconn.Config) (*pgconn.PgConn, 
 // compareSessions opens a transaction on second. A pooler in transaction mode gives it the
 // session that first has just used, or gives first another one next.
 func compareSessions(ctx context.Context, first, second *pgconn.PgConn, pid string) error {
-	other, err := queryValue(ctx, second, "BEGIN; "+backendPID)
+	other, err := queryValue(ctx, second, BeginSQL+sessionPIDSQL)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = second.Exec(ctx, "ROLLBACK").Close() }() // It has changed nothing.
+	defer func() { _ = second.Exec(ctx, RollbackSQL).Close() }() // It has changed nothing.
 	if other == pid {
 		return ErrSharedSession
 	}
-	again, err := queryValue(ctx, first, backendPID)
+	again, err := queryValue(ctx, first, sessionPIDSQL)
 	if err == nil && again != pid {
 		return ErrSharedSession
 	}

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -40,14 +39,14 @@ func (c Config) setSession(parsed *pgx.ConnConfig) {
 		if err := probe.requireOwnSession(ctx, conn); err != nil {
 			return err
 		}
-		return conn.Exec(ctx, setConfig(settings, false)).Close()
+		return conn.Exec(ctx, c.settingsSQL(settings)).Close()
 	}
 }
 
 // takesWrites refuses a standby. The driver's own function does the same, and panics on a
 // result of another shape.
 func takesWrites(ctx context.Context, conn *pgconn.PgConn) error {
-	readOnly, err := queryValue(ctx, conn, "SHOW transaction_read_only")
+	readOnly, err := queryValue(ctx, conn, templates.Render("session_read_only", nil))
 	if readOnly == "on" {
 		return pgconn.ErrReadOnlyConnection
 	}
@@ -67,13 +66,20 @@ func queryValue(ctx context.Context, conn *pgconn.PgConn, sql string) (string, e
 	return string(results[last].Rows[0][0]), nil
 }
 
-// setConfig is a statement that applies settings to the session, or with local to the transaction.
-func setConfig(settings map[string]string, local bool) string {
-	var calls []string
-	for _, name := range slices.Sorted(maps.Keys(settings)) {
-		calls = append(calls, "pg_catalog.set_config("+Literal(name)+", "+Literal(settings[name])+", "+strconv.FormatBool(local)+")")
+func (c Config) settingsSQL(values map[string]string) string {
+	return templates.Render("session_settings", c.settingsData(values))
+}
+
+func (c Config) settingsData(values map[string]string) map[string]any {
+	type setting struct{ Name, Value string }
+	var quoted []setting
+	local := c.Pooling == TransactionPooling
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		if !local || name != "default_transaction_isolation" { // BeginSQL sets the level of a single transaction.
+			quoted = append(quoted, setting{Literal(name), Literal(values[name])})
+		}
 	}
-	return "SELECT " + strings.Join(calls, ", ")
+	return map[string]any{"Settings": quoted, "Local": local}
 }
 
 // sessionSettings are what every statement of the relay runs with.

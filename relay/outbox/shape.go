@@ -2,16 +2,12 @@ package outbox
 
 import (
 	"context"
-	_ "embed"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
 )
-
-//go:embed sql/table_columns.sql
-var shapeSQL string
 
 // Column is what the catalogue says of one, and what this role may do with it.
 type Column struct {
@@ -52,7 +48,7 @@ type Querier interface {
 // ReadShape reads the catalogue. The error is a *Problem with TableMissing when
 // there is no such table.
 func ReadShape(ctx context.Context, q Querier, table Table) (Shape, error) {
-	found, err := q.Query(ctx, shapeSQL, table.Schema, table.Name)
+	found, err := q.Query(ctx, templates.Render("table_columns", nil), pgx.StrictNamedArgs{"schema": table.Schema, "table": table.Name})
 	if err != nil {
 		return nil, fmt.Errorf("read the columns of the table: %w", err)
 	}

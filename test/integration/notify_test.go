@@ -116,7 +116,7 @@ func TestLostListenConnectionIsReportedAndFallsBackToPolling(t *testing.T) {
 	f.consume()
 	r := f.start()
 	r.awaitNotifications(report.OK)
-	f.exec("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database() AND query LIKE 'LISTEN%'")
+	f.exec("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database() AND query LIKE '/* relayfleet:listen */%'")
 	r.awaitNotifications(report.NotHeard)
 	for range 3 {
 		f.commit()

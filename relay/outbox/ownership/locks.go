@@ -1,9 +1,15 @@
 package ownership
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/binary"
+	"errors"
+	"maps"
+	"slices"
 	"strings"
+
+	"github.com/jackc/pgx/v5"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 )
@@ -68,4 +74,42 @@ func read(locks []lock, fleet, contract uint32) others {
 	}
 	o.remains = len(locks) > 0 && o.fleet == nil && !o.peers && !o.before
 	return o
+}
+
+// relatedTables returns the tables that share rows with t, including t, and the root of their partition tree.
+func relatedTables(ctx context.Context, q outbox.Querier, t outbox.Table) (all []outbox.Table, root outbox.Table, err error) {
+	type row struct {
+		outbox.Table
+		IsRoot bool
+	}
+	found, err := queryRows[row](ctx, q, "ownership_related_tables", pgx.StrictNamedArgs{"schema": t.Schema, "table": t.Name})
+	for _, related := range found {
+		all = append(all, related.Table)
+		if related.IsRoot {
+			root = related.Table
+		}
+	}
+	if err == nil && len(all) == 0 {
+		err = &outbox.Problem{Code: outbox.TableMissing, Err: errors.New("there is no such table")}
+	}
+	return all, root, err
+}
+
+// readLocks returns the locks that other sessions hold on any of the tables.
+func readLocks(ctx context.Context, q outbox.Querier, tables []outbox.Table) (locks []lock, err error) {
+	kinds := map[uint32]subject{}
+	for _, t := range tables {
+		for _, kind := range []subject{ofFleet, ofContract, ofSession, ofClaim} {
+			kinds[key(kind, t)] = kind
+		}
+	}
+	type row struct {
+		PID        int32
+		Key, Value uint32
+	}
+	found, err := queryRows[row](ctx, q, "ownership_locks", pgx.StrictNamedArgs{"keys": slices.Collect(maps.Keys(kinds))})
+	for _, l := range found {
+		locks = append(locks, lock{pid: l.PID, subject: kinds[l.Key], value: l.Value})
+	}
+	return locks, err
 }

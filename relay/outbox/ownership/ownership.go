@@ -2,7 +2,6 @@ package ownership
 
 import (
 	"context"
-	_ "embed"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -13,17 +12,6 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-)
-
-var (
-	//go:embed sql/ownership_related_tables.sql
-	relativesSQL string
-	//go:embed sql/ownership_locks.sql
-	locksSQL string
-	//go:embed sql/ownership_acquire.sql
-	takeSQL string
-	//go:embed sql/ownership_guard.sql
-	guardSQL string
 )
 
 const (
@@ -132,11 +120,11 @@ func (o *Ownership) End(ctx context.Context) {
 
 // beat keeps the session from being idle, and finds out whether it is the same.
 func (o *Ownership) beat(ctx context.Context) error {
-	var pid int32
-	if err := o.conn.QueryRow(ctx, "SELECT pg_catalog.pg_backend_pid()").Scan(&pid); err != nil {
+	session, err := queryRow[struct{ PID int32 }](ctx, o.conn, "ownership_heartbeat", nil)
+	if err != nil {
 		return err
 	}
-	if pid != o.pid {
+	if session.PID != o.pid {
 		return outbox.ErrSharedSession
 	}
 	return nil
@@ -154,8 +142,13 @@ func (o *Ownership) connect(ctx context.Context) error {
 		return err
 	}
 	o.conn = conn
-	return conn.QueryRow(ctx, "SELECT pg_catalog.pg_backend_pid(), pg_catalog.set_config('idle_session_timeout', $1, false)",
-		fmt.Sprintf("%dms", idleLimit.Milliseconds())).Scan(&o.pid, nil)
+	type row struct {
+		PID     int32
+		Timeout string
+	}
+	session, err := queryRow[row](ctx, conn, "ownership_session", pgx.StrictNamedArgs{"timeout": fmt.Sprintf("%dms", idleLimit.Milliseconds())})
+	o.pid = session.PID
+	return err
 }
 
 // isFull: the server gives the role, or anybody, no further connection.
@@ -170,30 +163,38 @@ func (o *Ownership) take(ctx context.Context) error {
 	if err := o.connect(ctx); err != nil {
 		return err
 	}
-	tx, err := o.conn.Begin(ctx)
+	if _, err := o.conn.Exec(ctx, outbox.BeginSQL); err != nil {
+		return err
+	}
+	defer o.rollbackUnlessHeld(context.WithoutCancel(ctx))
+	related, root, err := relatedTables(ctx, o.conn, o.config.Table)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = tx.Rollback(context.WithoutCancel(ctx)) }() // Nothing is left to be undone after a commit.
-	related, root, err := relatives(ctx, tx, o.config.Table)
+	if _, err := o.conn.Exec(ctx, templates.Render("ownership_mutex", nil), pgx.StrictNamedArgs{"key": signed(key(ofDoor, root))}); err != nil {
+		return err
+	}
+	locks, err := readLocks(ctx, o.conn, related)
 	if err != nil {
 		return err
 	}
-	if _, err := tx.Exec(ctx, "SELECT pg_catalog.pg_advisory_xact_lock($1::pg_catalog.int4, 0)", signed(key(ofDoor, root))); err != nil {
+	if err := o.admit(ctx, read(locks, o.config.Fleet, o.config.Contract)); err != nil {
 		return err
 	}
-	locks, err := locksOf(ctx, tx, related)
-	if err != nil {
-		return err
+	return o.lock(ctx)
+}
+
+func (o *Ownership) rollbackUnlessHeld(ctx context.Context) {
+	if o.held != 0 {
+		return
 	}
-	if err := o.admit(ctx, tx, read(locks, o.config.Fleet, o.config.Contract)); err != nil {
-		return err
+	if _, err := o.conn.Exec(ctx, outbox.RollbackSQL); err != nil {
+		_ = o.conn.Close(ctx) // Closing releases the mutex too.
 	}
-	return o.lock(ctx, tx)
 }
 
 // admit says whether the table may be taken.
-func (o *Ownership) admit(ctx context.Context, tx pgx.Tx, seen others) error {
+func (o *Ownership) admit(ctx context.Context, seen others) error {
 	w := &o.waiting
 	if seen.fleet != nil || seen.before || seen.remains {
 		w.vacant, w.until = time.Time{}, time.Time{}
@@ -214,7 +215,7 @@ func (o *Ownership) admit(ctx context.Context, tx pgx.Tx, seen others) error {
 	case w.owner != nil && time.Since(w.vacant) < o.config.Absence:
 		return ownedBy(*w.owner)
 	}
-	return o.outlive(ctx, tx)
+	return o.outlive(ctx, o.conn)
 }
 
 // outlive waits for the end of what was claimed by the time of the first look. Claims
@@ -245,67 +246,30 @@ func relaysOfBefore(text string) error {
 }
 
 // lock takes the locks, which outlive the transaction.
-func (o *Ownership) lock(ctx context.Context, tx pgx.Tx) error {
+func (o *Ownership) lock(ctx context.Context) error {
 	t := o.config.Table
 	proof := rand.Uint32() | 1 //nolint:gosec // It has to be rare, not secret; 0 is no number.
-	var alone bool
-	err := tx.QueryRow(ctx, takeSQL, signed(key(ofFleet, t)), signed(o.config.Fleet), signed(key(ofContract, t)), signed(o.config.Contract),
-		signed(key(ofSession, t)), signed(proof)).Scan(nil, nil, &alone)
+	type row struct {
+		Fleet, Contract string // void results
+		Acquired        bool
+	}
+	result, err := queryRow[row](ctx, o.conn, "ownership_acquire", pgx.StrictNamedArgs{
+		"fleet_key": signed(key(ofFleet, t)), "fleet": signed(o.config.Fleet),
+		"contract_key": signed(key(ofContract, t)), "contract": signed(o.config.Contract),
+		"session_key": signed(key(ofSession, t)), "session_id": signed(proof),
+	})
 	if err != nil {
 		return err
 	}
-	if !alone {
+	if !result.Acquired {
 		return errors.New("the session's number is taken")
 	}
-	if err := tx.Commit(ctx); err != nil {
+	if _, err := o.conn.Exec(ctx, outbox.CommitSQL); err != nil {
 		return err
 	}
 	o.held = proof
 	o.proof.Store(proof)
 	return nil
-}
-
-// relatives are the tables that share rows with t, itself included, and their root.
-func relatives(ctx context.Context, q outbox.Querier, t outbox.Table) (all []outbox.Table, root outbox.Table, err error) {
-	found, err := q.Query(ctx, relativesSQL, t.Schema, t.Name)
-	if err != nil {
-		return nil, root, err
-	}
-	var one outbox.Table
-	var isRoot bool
-	_, err = pgx.ForEachRow(found, []any{&one.Schema, &one.Name, &isRoot}, func() error {
-		all = append(all, one)
-		if isRoot {
-			root = one
-		}
-		return nil
-	})
-	if err == nil && len(all) == 0 {
-		err = &outbox.Problem{Code: outbox.TableMissing, Err: errors.New("there is no such table")}
-	}
-	return all, root, err
-}
-
-// locksOf are the locks that others hold on any of the tables.
-func locksOf(ctx context.Context, q outbox.Querier, tables []outbox.Table) ([]lock, error) {
-	subjects := map[uint32]subject{}
-	var keys []uint32
-	for _, t := range tables {
-		for _, s := range []subject{ofFleet, ofContract, ofSession, ofClaim} {
-			subjects[key(s, t)] = s
-			keys = append(keys, key(s, t))
-		}
-	}
-	found, err := q.Query(ctx, locksSQL, keys)
-	if err != nil {
-		return nil, err
-	}
-	return pgx.CollectRows(found, func(row pgx.CollectableRow) (l lock, err error) {
-		var key uint32
-		err = row.Scan(&l.pid, &key, &l.value)
-		l.subject = subjects[key]
-		return l, err
-	})
 }
 
 // Guard makes a transaction fail if the table is not ours any more. It goes in front
@@ -315,7 +279,8 @@ func (o *Ownership) Guard(flush *pgx.Batch) {
 		return
 	}
 	t, proof := o.config.Table, o.proof.Load()
-	flush.Queue(guardSQL, signed(key(ofClaim, t)), signed(key(ofSession, t)), signed(proof)).QueryRow(func(row pgx.Row) error {
+	args := pgx.StrictNamedArgs{"claim_key": signed(key(ofClaim, t)), "session_key": signed(key(ofSession, t)), "session_id": signed(proof)}
+	flush.Queue(guardSQL, args).QueryRow(func(row pgx.Row) error {
 		err := row.Scan(nil)
 		if server, ok := errors.AsType[*pgconn.PgError](err); ok && server.Code == invalidText {
 			o.proof.CompareAndSwap(proof, 0) // Unless there is another session by now.

@@ -108,7 +108,10 @@ func (d *Doctor) run(ctx context.Context, statements []string, c Changes) error 
 		if strings.Contains(statement, "CONCURRENTLY") || strings.Contains(statement, "VALIDATE") {
 			patience = 0
 		}
-		for _, sql := range []string{fmt.Sprintf("SET lock_timeout = %d", patience.Milliseconds()), statement} {
+		for _, sql := range []string{
+			templates.Render("apply_lock_timeout", fragments{"Milliseconds": patience.Milliseconds()}),
+			templates.Render("apply", fragments{"Statement": statement}),
+		} {
 			if _, err := conn.Exec(ctx, sql, pgx.QueryExecModeSimpleProtocol); err != nil {
 				return fmt.Errorf("%s: %w", firstLine(statement), d.db.Failed(err))
 			}

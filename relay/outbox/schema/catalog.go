@@ -1,23 +1,9 @@
 package schema
 
-import "embed"
-
-//go:embed sql/*.sql
-var catalogue embed.FS
-
-// question is the text of a file of the folder catalogue.
-func question(name string) string {
-	text, err := catalogue.ReadFile("sql/" + name + ".sql")
-	if err != nil {
-		panic("schema: no file " + name) // Names are constants of this package.
-	}
-	return string(text)
-}
-
-// The answers of the questions of the same names.
+// Result rows of the catalog queries in the folder sql.
 type (
 	relation struct {
-		OID                                              int64
+		OID                                              uint32
 		Partitioned, IsPartition, RowSecurity, MayDelete bool
 		// Root is the table whose columns can be altered: not a partition.
 		Root     string
@@ -34,13 +20,14 @@ type (
 		DefinedOn        string
 	}
 	index struct {
-		Name          string
-		Valid, Unique bool
-		Method        string
-		Keys          []string
-		Options       []int32
-		Predicate     string
-		Columns       []string
+		Name      string
+		Valid     bool
+		Unique    bool `db:"is_unique"`
+		Method    string
+		Keys      []string
+		Options   []int32
+		Predicate string
+		Columns   []string
 	}
 	leaf struct {
 		Schema, Name                 string

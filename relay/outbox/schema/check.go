@@ -9,13 +9,11 @@ package schema
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
@@ -169,11 +167,6 @@ func (e *examination) find(f Finding) { e.findings = append(e.findings, f) }
 func (e *examination) target() string { return rows.Target(e.table, e.mapping, e.layout.Shape) }
 func (e *examination) status() string { return e.layout.Shape.Comparable(e.mapping.Status) }
 
-// sample is a FROM item with some columns of the first rows: a check must not read all of a large table.
-func (e *examination) sample(columns string) string {
-	return fmt.Sprintf("(SELECT %s FROM %s LIMIT 10000) AS sample", columns, e.target())
-}
-
 func (e *examination) blocked() bool { return Blocks(e.findings) != nil }
 
 // blocking runs the checks that can block, until one does: the later ones build
@@ -206,45 +199,4 @@ func (e *examination) warnings(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// ask reads, in one transaction that can write nothing: what it evaluates may call
-// functions of others. Names mean the catalogue's own, whatever the role's search
-// path is.
-func ask[T any](ctx context.Context, e *examination, sql string, args ...any) ([]T, error) {
-	return askBy(ctx, e, pgx.RowToStructByPos[T], sql, args...)
-}
-
-// askNames is ask for a single column of text.
-func askNames(ctx context.Context, e *examination, sql string, args ...any) ([]string, error) {
-	return askBy(ctx, e, pgx.RowTo[string], sql, args...)
-}
-
-// askWhether is ask for what is true or false.
-func askWhether(ctx context.Context, e *examination, sql string) (bool, error) {
-	found, err := askBy(ctx, e, pgx.RowTo[bool], sql)
-	return len(found) == 1 && found[0], err
-}
-
-func askBy[T any](ctx context.Context, e *examination, scan pgx.RowToFunc[T], sql string, args ...any) (found []T, err error) {
-	flush := &pgx.Batch{}
-	flush.Queue("SELECT pg_catalog.set_config('search_path', 'pg_catalog', true), pg_catalog.set_config('transaction_read_only', 'on', true)")
-	flush.Queue(sql, args...).Query(func(rows pgx.Rows) (err error) {
-		found, err = pgx.CollectRows(rows, scan)
-		return err
-	})
-	return found, e.db.Flush(ctx, e.conn, flush)
-}
-
-// one is ask for exactly one row.
-func one[T any](ctx context.Context, e *examination, sql string, args ...any) (T, error) {
-	found, err := ask[T](ctx, e, sql, args...)
-	if err == nil && len(found) != 1 {
-		err = errors.New("the table has just been dropped or made anew")
-	}
-	if err != nil {
-		var none T
-		return none, err
-	}
-	return found[0], nil
 }

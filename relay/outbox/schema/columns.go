@@ -25,7 +25,7 @@ func (e *examination) lookAtColumns(ctx context.Context) (err error) {
 		})
 		return nil
 	}
-	if e.columns, err = ask[column](ctx, e, question("check_columns"), e.relation.OID); err != nil {
+	if e.columns, err = queryRows[column](ctx, e, e.render("check_columns", nil), e.tableOID()); err != nil {
 		return err
 	}
 	e.unwritable()
@@ -168,7 +168,7 @@ func (e *examination) forbidNull(ctx context.Context, slot outbox.Slot) ([]strin
 	if value, ok := missingValues[slot.Name]; ok {
 		return []string{fmt.Sprintf("UPDATE %s SET %s = %s WHERE %[2]s IS NULL;", e.target(), name, value), forbid}, nil
 	}
-	hasNull, err := askWhether(ctx, e, fmt.Sprintf("SELECT EXISTS (SELECT FROM %s WHERE %s IS NULL)", e.sample(name), name))
+	hasNull, err := queryBool(ctx, e, e.render("check_nulls", fragments{"Column": name}))
 	if hasNull || err != nil {
 		return nil, err
 	}

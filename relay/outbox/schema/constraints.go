@@ -44,7 +44,7 @@ func (e *examination) statuses() []string {
 
 // fits tells whether a type holds a value as it is: a shorter varchar would cut it.
 func (e *examination) fits(ctx context.Context, value, kind string) (bool, error) {
-	fits, err := askWhether(ctx, e, fmt.Sprintf("SELECT (%s::%s)::text = %s", typed(value), kind, typed(value)))
+	fits, err := queryBool(ctx, e, e.render("check_status_type", fragments{"Value": typed(value), "Type": kind}))
 	if cannotSay(err) && outbox.Classify(err).Code != outbox.PermissionDenied { // That error names the type's schema.
 		return false, nil
 	}
@@ -52,7 +52,7 @@ func (e *examination) fits(ctx context.Context, value, kind string) (bool, error
 }
 
 func (e *examination) lookAtChecks(ctx context.Context) (err error) {
-	if e.checks, err = ask[check](ctx, e, question("check_constraints"), e.relation.OID); err != nil {
+	if e.checks, err = queryRows[check](ctx, e, e.render("check_constraints", nil), e.tableOID()); err != nil {
 		return err
 	}
 	for _, c := range e.checks {

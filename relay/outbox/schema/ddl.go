@@ -3,8 +3,8 @@ package schema
 import (
 	"embed"
 	"fmt"
-	"regexp"
 	"strings"
+	"text/template"
 
 	"github.com/jackc/pgx/v5"
 
@@ -13,7 +13,9 @@ import (
 )
 
 //go:embed ddl/*.sql
-var files embed.FS
+var ddlFiles embed.FS
+
+var ddlTemplates = template.Must(template.New("").Option("missingkey=error").ParseFS(ddlFiles, "ddl/*.sql"))
 
 // DDL is the table of a preset under the name of table, with its indexes, with
 // settings of autovacuum that keep claims fast, and with the table that replays are
@@ -27,7 +29,7 @@ func DDL(preset string, table outbox.Table) (string, error) {
 }
 
 func createTable(preset string, table outbox.Table) string {
-	create := fill(strings.ToLower(preset)+".sql", map[string]string{"table": table.SQL()})
+	create := renderDDL(strings.ToLower(preset)+".sql", fragments{"Table": table.SQL()})
 	return create + "ALTER TABLE " + table.SQL() + " SET (" + vacuuming + ");\n"
 }
 
@@ -37,7 +39,7 @@ func AuditTable(table outbox.Table, m outbox.Mapping) string {
 	if m.Failed == "" {
 		return ""
 	}
-	return fill("replay.sql", map[string]string{"audit": rows.AuditTable(table).SQL()})
+	return renderDDL("replay.sql", fragments{"Audit": rows.AuditTable(table).SQL()})
 }
 
 // Grants are what the role of a relay needs on table, and no more.
@@ -46,8 +48,8 @@ func Grants(table outbox.Table, m outbox.Mapping, role string) string {
 	for _, column := range m.WrittenColumns() {
 		columns = append(columns, quoted(column))
 	}
-	text := fill("grants.sql", map[string]string{
-		"table": table.SQL(), "schema": quoted(table.Schema), "role": quoted(role), "columns": strings.Join(columns, ", "),
+	text := renderDDL("grants.sql", fragments{
+		"Table": table.SQL(), "Schema": quoted(table.Schema), "Role": quoted(role), "Columns": strings.Join(columns, ", "),
 	})
 	if m.Failed != "" {
 		text += grantAudit(table, role)
@@ -81,15 +83,10 @@ func Print(preset string, table outbox.Table, role string, use Use) (string, err
 
 func quoted(name string) string { return pgx.Identifier{name}.Sanitize() }
 
-var hole = regexp.MustCompile(`/\*([a-z]+)\*/[\w.]+`)
-
-// fill replaces what the files stand with; see package rows for the form.
-func fill(file string, values map[string]string) string {
-	text, err := files.ReadFile("ddl/" + file)
-	if err != nil {
-		panic("schema: no file " + file) // Names are constants of this package and of the presets.
+func renderDDL(file string, values fragments) string {
+	var text strings.Builder
+	if err := ddlTemplates.ExecuteTemplate(&text, file, values); err != nil {
+		panic(err) // The files are embedded, so only a bug gets here.
 	}
-	return hole.ReplaceAllStringFunc(string(text), func(found string) string {
-		return values[hole.FindStringSubmatch(found)[1]]
-	})
+	return text.String()
 }

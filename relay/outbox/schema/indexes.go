@@ -70,11 +70,13 @@ func (e *examination) serving(ctx context.Context, w rows.Index) (string, error)
 // doesTheSame tries both over the made-up rows: the same rows are in them, under
 // the same keys.
 func (e *examination) doesTheSame(ctx context.Context, i index, d definition) (bool, error) {
-	tests := []string{fmt.Sprintf("bool_and(((%s) IS TRUE) = ((%s) IS TRUE))", i.Predicate, d.predicate)}
+	var keys []expressionPair
 	for n, key := range d.keys {
-		tests = append(tests, fmt.Sprintf("COALESCE(bool_and((%s) IS NOT DISTINCT FROM (%s)) FILTER (WHERE %s), true)", i.Keys[n], key, d.predicate))
+		keys = append(keys, expressionPair{i.Keys[n], key})
 	}
-	same, err := askWhether(ctx, e, "SELECT "+strings.Join(tests, " AND ")+" "+e.world())
+	same, err := queryBool(ctx, e, e.render("check_index_equivalent", fragments{
+		"Predicate": expressionPair{i.Predicate, d.predicate}, "Keys": keys, "SyntheticRows": e.world(),
+	}))
 	if cannotSay(err) {
 		return false, nil
 	}

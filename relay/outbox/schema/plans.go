@@ -52,7 +52,8 @@ type node struct {
 func (e *examination) explain(ctx context.Context, p rows.Probe) (node, error) {
 	var text string
 	flush := &pgx.Batch{}
-	flush.Queue("EXPLAIN (FORMAT JSON, COSTS OFF) "+p.SQL, p.Args...).QueryRow(func(row pgx.Row) error { return row.Scan(&text) })
+	sql := e.render("check_plan", fragments{"Statement": p.SQL})
+	flush.Queue(sql, p.Args...).QueryRow(func(row pgx.Row) error { return row.Scan(&text) })
 	if err := e.db.Flush(ctx, e.conn, flush); err != nil {
 		return node{}, err
 	}

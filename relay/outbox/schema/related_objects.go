@@ -15,7 +15,7 @@ func (e *examination) lookForAudit(ctx context.Context) error {
 		return nil
 	}
 	audit := rows.AuditTable(e.table)
-	usable, err := askBy(ctx, e, pgx.RowTo[bool], question("check_audit_table"), audit.Schema, audit.Name)
+	usable, err := query(ctx, e, pgx.RowTo[bool], e.render("check_audit_table", nil), pgx.StrictNamedArgs{"schema": audit.Schema, "table": audit.Name})
 	switch {
 	case err != nil:
 		return err
@@ -42,7 +42,8 @@ func (e *examination) lookAround(ctx context.Context) error {
 	if e.relation.OID == 0 {
 		return nil
 	}
-	triggers, err := askNames(ctx, e, question("check_triggers"), e.relation.OID, e.mapping.WrittenColumns())
+	triggers, err := queryNames(ctx, e, e.render("check_triggers", nil),
+		pgx.StrictNamedArgs{"table_oid": e.relation.OID, "columns": e.mapping.WrittenColumns()})
 	if err != nil {
 		return err
 	}
@@ -60,7 +61,7 @@ func (e *examination) lookAround(ctx context.Context) error {
 }
 
 func (e *examination) lookAtDeletes(ctx context.Context) error {
-	keys, err := askNames(ctx, e, question("check_foreign_keys"), e.relation.OID)
+	keys, err := queryNames(ctx, e, e.render("check_foreign_keys", nil), e.tableOID())
 	if err != nil {
 		return err
 	}
@@ -127,7 +128,8 @@ var (
 )
 
 func (e *examination) lookAtHolders(ctx context.Context) error {
-	holders, err := ask[holder](ctx, e, question("check_old_snapshots"), oldTransactions, oldSeconds)
+	holders, err := queryRows[holder](ctx, e, e.render("check_old_snapshots", nil),
+		pgx.StrictNamedArgs{"min_transactions": oldTransactions, "min_seconds": oldSeconds})
 	if err != nil || len(holders) == 0 {
 		return err
 	}

@@ -33,13 +33,13 @@ func (e *examination) checkSequence(ctx context.Context) error {
 	if !e.layout.Sequence.IsWatched() {
 		return nil
 	}
-	position, query := e.store().SequenceQueries(e.layout)
-	if behind, err := e.search(ctx, query); !behind {
+	position, behindSQL := e.store().SequenceQueries(e.layout)
+	if behind, err := e.search(ctx, behindSQL); !behind {
 		return err
 	}
 	problem := e.store().SequenceBehind()
 	f := Finding{Code: problem.Code, Severity: Blocking, Slots: problem.Slots, Message: problem.Error(), Advice: renumberByHand}
-	references, err := askNames(ctx, e, question("check_foreign_keys"), e.relation.OID)
+	references, err := queryNames(ctx, e, e.render("check_foreign_keys", nil), e.tableOID())
 	// Only the time tells new rows from old ones, and a foreign key would refuse a new id.
 	if e.mapping.CreatedAt != "" && len(references) == 0 {
 		f.Advice = "move the sequence above the highest number and renumber the rows inserted since it fell behind; setval alone leaves those out of order"
@@ -56,8 +56,7 @@ func (e *examination) checkRepeatedNumbers(ctx context.Context) error {
 	if !e.use.Order.ByKey || m.Order() == m.ID {
 		return nil
 	}
-	repeated, err := e.search(ctx, fmt.Sprintf("SELECT count(*) > count(DISTINCT n) FROM (SELECT %s FROM %s WHERE %s = %s LIMIT 10000) AS sample (n)",
-		quoted(m.Order()), e.target(), e.status(), typed(m.Ready)))
+	repeated, err := e.search(ctx, e.render("check_duplicate_numbers", nil))
 	if repeated {
 		e.find(Finding{
 			Code: outbox.SequenceBehind, Severity: Blocking, Slots: []string{"sequence"}, Advice: renumberByHand,
@@ -67,9 +66,9 @@ func (e *examination) checkRepeatedNumbers(ctx context.Context) error {
 	return err
 }
 
-// search is askWhether for a search that may time out, which counts as nothing found.
+// search is queryBool for a search that may time out, which counts as nothing found.
 func (e *examination) search(ctx context.Context, sql string) (bool, error) {
-	found, err := askWhether(ctx, e, sql)
+	found, err := queryBool(ctx, e, sql)
 	if err != nil && outbox.Classify(err).Overload {
 		return false, nil
 	}
@@ -89,10 +88,10 @@ func (e *examination) renumber(position string) string {
 	if !sequence.Automatic {
 		next = "nextval(" + typed(sequence.Name) + ")"
 	}
-	body := fill("renumber.sql", map[string]string{
-		"table": e.target(), "column": quoted(m.Order()), "sequence": typed(sequence.Name), "next": next,
-		"created": quoted(m.CreatedAt), "unpublished": fmt.Sprintf("o.%s IN (%s)", e.status(), list(unpublished)),
-		"position": strings.TrimSuffix(strings.TrimPrefix(position, "SELECT "), ";"),
+	body := renderDDL("renumber.sql", fragments{
+		"Table": e.target(), "Column": quoted(m.Order()), "Sequence": typed(sequence.Name), "Next": next,
+		"Created": quoted(m.CreatedAt), "Unpublished": fmt.Sprintf("o.%s IN (%s)", e.status(), list(unpublished)),
+		"Position": subquery(position),
 	})
 	tag := "$renumber$"
 	for strings.Contains(body, tag) {
@@ -100,6 +99,8 @@ func (e *examination) renumber(position string) string {
 	}
 	return "DO " + tag + "\n" + body + tag + ";"
 }
+
+func subquery(statement string) string { return "(" + strings.TrimRight(statement, ";\n") + ")" }
 
 // checkSequenceVerified says where relays cannot tell whether the numbers rise.
 func (e *examination) checkSequenceVerified(context.Context) error {
@@ -130,7 +131,7 @@ func (e *examination) checkSequenceReuse(ctx context.Context) error {
 	}
 	position, _ := e.store().SequenceQueries(e.layout)
 	highest := fmt.Sprintf("(SELECT max(%s) FROM %s)", quoted(e.mapping.ID), e.target())
-	reused, err := e.search(ctx, fmt.Sprintf("SELECT ((%s) < %s) IS TRUE", strings.TrimSuffix(position, ";"), highest))
+	reused, err := e.search(ctx, e.render("check_sequence_reused", fragments{"Position": subquery(position)}))
 	if reused {
 		e.find(Finding{
 			Code: SequenceReused, Severity: Warning, Slots: []string{"sequence"},

@@ -9,7 +9,7 @@ import (
 )
 
 func (e *examination) lookAtServer(ctx context.Context) (err error) {
-	if e.server, err = one[Server](ctx, e, question("check_server")); err != nil {
+	if e.server, err = queryRow[Server](ctx, e, e.render("check_server", nil)); err != nil {
 		return err
 	}
 	if e.server.ReadOnly {

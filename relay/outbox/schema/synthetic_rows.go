@@ -33,7 +33,7 @@ func (e *examination) world() string {
 		lists = append(lists, fmt.Sprintf("(VALUES (%s)) AS l%d (v)", strings.Join(values, "), ("), i))
 		columns = append(columns, fmt.Sprintf("l%d.v::%s AS %s", i, e.layout.Shape[c.Name].Base, quoted(c.Name)))
 	}
-	return "FROM (SELECT " + strings.Join(columns, ", ") + " FROM " + strings.Join(lists, " CROSS JOIN ") + ") AS world"
+	return "SELECT " + strings.Join(columns, ", ") + " FROM " + strings.Join(lists, " CROSS JOIN ")
 }
 
 // valuesOf are the values that a column has in the world, as untyped literals.
@@ -80,35 +80,27 @@ func (e *examination) claimColumns() []string {
 
 // state is a made-up row, as far as a constraint on it is looked at.
 type state struct {
-	Status          string
-	Leased, Failing bool
+	Status                string
+	HasLease, HasFailedAt bool
 }
 
 // admitted are the states that a constraint lets in, in at least one form. known
 // is false when it cannot be told, as when a function in it is not the role's to call.
 func (e *examination) admitted(ctx context.Context, expression string) (states map[state]bool, known bool, err error) {
-	sql := fmt.Sprintf("SELECT %s::text, %s IS NOT NULL, %s, bool_or((%s) IS NOT FALSE) %s GROUP BY 1, 2, 3",
-		quoted(e.mapping.Status), quoted(e.mapping.LeaseUntil), e.failing(), expression, e.world())
+	sql := e.render("check_allowed_states", fragments{"Constraint": expression, "SyntheticRows": e.world()})
 	type answer struct {
-		Status                    string
-		Leased, Failing, Admitted bool
+		Status                         string
+		HasLease, HasFailedAt, Allowed bool
 	}
-	found, err := ask[answer](ctx, e, sql)
+	found, err := queryRows[answer](ctx, e, sql)
 	if cannotSay(err) {
 		return nil, false, nil
 	}
 	states = map[state]bool{}
 	for _, a := range found {
-		states[state{a.Status, a.Leased, a.Failing}] = a.Admitted
+		states[state{a.Status, a.HasLease, a.HasFailedAt}] = a.Allowed
 	}
 	return states, err == nil, err
-}
-
-func (e *examination) failing() string {
-	if e.mapping.FailedAt == "" {
-		return "false"
-	}
-	return quoted(e.mapping.FailedAt) + " IS NOT NULL"
 }
 
 // cannotSay: the server has refused to evaluate an expression. A broken

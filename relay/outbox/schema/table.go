@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/jackc/pgx/v5"
+
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
 func (e *examination) lookAtTable(ctx context.Context) error {
-	found, err := ask[relation](ctx, e, question("check_table"), e.table.Schema, e.table.Name)
+	found, err := queryRows[relation](ctx, e, e.render("check_table", nil), pgx.StrictNamedArgs{"schema": e.table.Schema, "table": e.table.Name})
 	if err != nil {
 		return err
 	}
@@ -18,7 +20,7 @@ func (e *examination) lookAtTable(ctx context.Context) error {
 		return e.tableMissing(ctx)
 	}
 	e.relation = found[0]
-	if e.leaves, err = ask[leaf](ctx, e, question("check_storage"), e.relation.OID); err != nil {
+	if e.leaves, err = queryRows[leaf](ctx, e, e.render("check_storage", nil), e.tableOID()); err != nil {
 		return err
 	}
 	if e.relation.RowSecurity {
@@ -41,13 +43,17 @@ type nameHolder struct {
 	Reads []string
 }
 
+func (e *examination) lookUpName(ctx context.Context, name outbox.Table) (nameHolder, error) {
+	return queryRow[nameHolder](ctx, e, e.render("check_name", nil), pgx.StrictNamedArgs{"schema": name.Schema, "name": name.Name})
+}
+
 func (e *examination) isTaken(ctx context.Context, name outbox.Table) (bool, error) {
-	holder, err := one[nameHolder](ctx, e, question("check_name"), name.Schema, name.Name)
+	holder, err := e.lookUpName(ctx, name)
 	return holder.Kind != "", err
 }
 
 func (e *examination) tableMissing(ctx context.Context) error {
-	holder, err := one[nameHolder](ctx, e, question("check_name"), e.table.Schema, e.table.Name)
+	holder, err := e.lookUpName(ctx, e.table)
 	if err != nil {
 		return err
 	}

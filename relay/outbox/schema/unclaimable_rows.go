@@ -23,7 +23,7 @@ func (e *examination) lookForStranded(ctx context.Context) error {
 			return nil
 		}
 	}
-	s, err := one[stranded](ctx, e, e.store().Stranded(e.layout))
+	s, err := queryRow[stranded](ctx, e, e.store().Stranded(e.layout))
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 // lookAtKey asks for an index that keeps ids apart. Of a partitioned table it
 // has the partition's key as well.
 func (e *examination) lookAtKey(ctx context.Context) (err error) {
-	if e.indexes, err = ask[index](ctx, e, question("check_indexes"), e.relation.OID); err != nil {
+	if e.indexes, err = queryRows[index](ctx, e, e.render("check_indexes", nil), e.tableOID()); err != nil {
 		return err
 	}
 	if slices.ContainsFunc(e.indexes, e.keepsApart) {
@@ -39,7 +39,7 @@ func (e *examination) keepsApart(i index) bool {
 // uniqueAdvice has a statement only where PostgreSQL can build a unique index.
 func (e *examination) uniqueAdvice(ctx context.Context) (advice string, statements []string, err error) {
 	m := e.mapping
-	keys, err := askNames(ctx, e, question("check_partition_keys"), e.relation.OID)
+	keys, err := queryNames(ctx, e, e.render("check_partition_keys", nil), e.tableOID())
 	keys = slices.DeleteFunc(keys, func(name string) bool { return name == m.ID })
 	switch {
 	case err != nil:
@@ -51,11 +51,7 @@ func (e *examination) uniqueAdvice(ctx context.Context) (advice string, statemen
 	case e.layout.Shape[m.ID].Virtual != "" || e.layout.Shape[m.PartitionKey].Virtual != "":
 		return "map a stored column: PostgreSQL cannot index a virtual one", nil, nil
 	}
-	columns := quoted(m.ID)
-	if m.PartitionKey != "" && m.PartitionKey != m.ID {
-		columns += ", " + quoted(m.PartitionKey)
-	}
-	repeats, err := askWhether(ctx, e, fmt.Sprintf("SELECT EXISTS (SELECT FROM %s GROUP BY %s HAVING count(*) > 1)", e.sample(columns), columns))
+	repeats, err := queryBool(ctx, e, e.render("check_duplicate_ids", nil))
 	if repeats || err != nil {
 		return "several rows have the same id: map columns.id to a unique column" + e.compositeAdvice(), nil, err
 	}
@@ -63,7 +59,16 @@ func (e *examination) uniqueAdvice(ctx context.Context) (advice string, statemen
 	if e.relation.Partitioned {
 		create = "CREATE UNIQUE INDEX"
 	}
-	return "add a unique index" + e.compositeAdvice(), []string{fmt.Sprintf("%s ON %s (%s);", create, e.table.SQL(), columns)}, nil
+	return "add a unique index" + e.compositeAdvice(), []string{fmt.Sprintf("%s ON %s (%s);", create, e.table.SQL(), e.uniqueKey())}, nil
+}
+
+// uniqueKey lists the columns that identify a row.
+func (e *examination) uniqueKey() string {
+	m := e.mapping
+	if m.PartitionKey == "" || m.PartitionKey == m.ID {
+		return quoted(m.ID)
+	}
+	return quoted(m.ID) + ", " + quoted(m.PartitionKey)
 }
 
 // compositeAdvice offers a unique key of the id and one more column.

@@ -1,5 +1,5 @@
--- Takes the locks that say whose the table is, until the session ends: $1 and $2 are key and value of the fleet, $3 and $4 of
--- the contract, $5 and $6 of the session, which nobody else can have unless the number was drawn twice.
-SELECT pg_catalog.pg_advisory_lock_shared($1::pg_catalog.int4, $2::pg_catalog.int4)::pg_catalog.text,
-       pg_catalog.pg_advisory_lock_shared($3::pg_catalog.int4, $4::pg_catalog.int4)::pg_catalog.text,
-       pg_catalog.pg_try_advisory_lock($5::pg_catalog.int4, $6::pg_catalog.int4);
+-- Takes the ownership locks until the session ends. acquired is false only if two relays drew the same session id.
+/* relayfleet:ownership_acquire */
+SELECT pg_advisory_lock_shared(@fleet_key::int4, @fleet::int4)::text AS fleet,
+       pg_advisory_lock_shared(@contract_key::int4, @contract::int4)::text AS contract,
+       pg_try_advisory_lock(@session_key::int4, @session_id::int4) AS acquired;

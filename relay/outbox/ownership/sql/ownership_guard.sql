@@ -1,8 +1,9 @@
--- Runs in front of every claim and renewal, in their transaction: $1 is the key of claims, $2 that of sessions, $3 the number
--- of the relay's session. First the claim shows itself; then it fails if the session's lock could be had, because then nobody
--- keeps the table. A CASE looks at one after the other. The text ends up in the error, which is how the transaction is undone.
-SELECT (CASE WHEN NOT pg_catalog.pg_try_advisory_xact_lock_shared($1::pg_catalog.int4, $3::pg_catalog.int4)
-             THEN 'somebody else uses the locks of relayfleet'
-             WHEN pg_catalog.pg_try_advisory_xact_lock_shared($2::pg_catalog.int4, $3::pg_catalog.int4)
-             THEN 'the session that kept the table for this relay has ended'
-             ELSE '0' END)::pg_catalog.int4;
+-- Runs first in the transaction of every claim and renewal. It takes the claim lock, then fails if the lock of the relay's
+-- ownership session is free. CASE fixes that order. The failed cast aborts the transaction and puts the text into the
+-- error.
+/* relayfleet:ownership_guard */
+SELECT (CASE WHEN NOT pg_try_advisory_xact_lock_shared(@claim_key::int4, @session_id::int4)
+             THEN 'another application uses the advisory locks of relayfleet'
+             WHEN pg_try_advisory_xact_lock_shared(@session_key::int4, @session_id::int4)
+             THEN 'the ownership session of this relay has ended'
+             ELSE '0' END)::int4;

@@ -1,6 +1,6 @@
 -- The outbox event router's table, with the columns of a claim beside it. The application must not delete its rows: some
 -- do so in the inserting transaction, for the log alone, and a poller never sees those.
-CREATE TABLE /*table*/public.outboxevent (
+CREATE TABLE {{.Table}} (
     id              uuid        PRIMARY KEY,
     aggregatetype   varchar(255) NOT NULL,                    -- topic: outbox.event.<aggregatetype>
     aggregateid     varchar(255) NOT NULL,                    -- key

@@ -2,7 +2,7 @@
 -- error is retried at the longest back-off, a row that kills its relays kills one per lease (alone, from generation 3 on),
 -- and after a lost commit only the server's start time tells an old claim from a new one. Adding the columns of the
 -- Relayfleet table turns all that on.
-CREATE TABLE /*table*/public.outbox_lab (
+CREATE TABLE {{.Table}} (
     id              bigint      GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
     event_id        text        NOT NULL UNIQUE,
     status          text        NOT NULL DEFAULT 'READY' CHECK (status IN ('READY', 'INPROGRESS', 'SENT')),

@@ -1,6 +1,6 @@
 -- The Relayfleet table. The application inserts event_id, topic, key, payload and headers in the transaction of its
 -- business change; the rest is the relay's.
-CREATE TABLE /*table*/public.outbox (
+CREATE TABLE {{.Table}} (
     id              bigint      GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
     event_id        uuid        NOT NULL,                     -- the event's identity, the same in every attempt
     topic           text,                                     -- NULL: the resource's topic

@@ -4,21 +4,21 @@ DECLARE
     since timestamptz;
     late record;
 BEGIN
-    LOCK TABLE /*table*/outbox IN EXCLUSIVE MODE;
-    reached := /*position*/0;
+    LOCK TABLE {{.Table}} IN EXCLUSIVE MODE;
+    reached := {{.Position}};
     -- When the first row got a lower number than an older one that waits.
-    SELECT min(o./*created*/created_at) INTO since FROM /*table*/outbox AS o
-    WHERE /*unpublished*/true AND o./*column*/id <= reached AND o./*created*/created_at >= (
-        SELECT min(o./*created*/created_at) FROM /*table*/outbox AS o WHERE /*unpublished*/true AND o./*column*/id > reached);
+    SELECT min(o.{{.Created}}) INTO since FROM {{.Table}} AS o
+    WHERE {{.Unpublished}} AND o.{{.Column}} <= reached AND o.{{.Created}} >= (
+        SELECT min(o.{{.Created}}) FROM {{.Table}} AS o WHERE {{.Unpublished}} AND o.{{.Column}} > reached);
     -- Unlike setval, this is undone if the rest fails.
-    EXECUTE format('ALTER SEQUENCE %s RESTART WITH %s', /*sequence*/outbox_id_seq,
-        (SELECT greatest(max(o./*column*/id), reached) + 1 FROM /*table*/outbox AS o));
+    EXECUTE format('ALTER SEQUENCE %s RESTART WITH %s', {{.Sequence}},
+        (SELECT greatest(max(o.{{.Column}}), reached) + 1 FROM {{.Table}} AS o));
     -- High and low numbers are merged by time; each group keeps its own order.
     FOR late IN
-        SELECT o.tableoid, o.ctid FROM /*table*/outbox AS o
-        WHERE /*unpublished*/true AND o./*created*/created_at >= since
-        ORDER BY max(o./*created*/created_at) OVER (PARTITION BY o./*column*/id > reached ORDER BY o./*column*/id), o./*column*/id <= reached, o./*column*/id
+        SELECT o.tableoid, o.ctid FROM {{.Table}} AS o
+        WHERE {{.Unpublished}} AND o.{{.Created}} >= since
+        ORDER BY max(o.{{.Created}}) OVER (PARTITION BY o.{{.Column}} > reached ORDER BY o.{{.Column}}), o.{{.Column}} <= reached, o.{{.Column}}
     LOOP
-        UPDATE /*table*/outbox AS o SET /*column*/id = /*next*/DEFAULT WHERE o.tableoid = late.tableoid AND o.ctid = late.ctid;
+        UPDATE {{.Table}} AS o SET {{.Column}} = {{.Next}} WHERE o.tableoid = late.tableoid AND o.ctid = late.ctid;
     END LOOP;
 END

@@ -1,6 +1,6 @@
 -- What was replayed, for whom and why: one table for all outboxes of the schema. An entry is written in the statement that
 -- makes its row wait again, so that the same replay, started again, does no row twice.
-CREATE TABLE IF NOT EXISTS /*audit*/public.relayfleet_replay (
+CREATE TABLE IF NOT EXISTS {{.Audit}} (
     replay          bytea       NOT NULL,                     -- which replay: status.request of the OutboxReplay
     event           text        NOT NULL,                     -- the event's identity
     id              text        NOT NULL,                     -- the primary key of its row: an event may have several

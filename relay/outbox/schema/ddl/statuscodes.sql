@@ -1,6 +1,6 @@
 -- Numeric states: 0 READY, 1 INPROGRESS, 2 SENT and 3 FAILED are the relay's; 5 CONSUMING and 4 CONSUMED belong to the
 -- consumer, and the relay never touches them. When a row was published, or failed, stands in next_attempt_at.
-CREATE TABLE /*table*/public.notification_outbox (
+CREATE TABLE {{.Table}} (
     id              bigint      GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
     event_id        uuid        NOT NULL,
     send_status     smallint    NOT NULL DEFAULT 0 CHECK (send_status BETWEEN 0 AND 5),

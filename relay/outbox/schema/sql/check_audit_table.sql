@@ -1,5 +1,6 @@
--- Whether the table that replays are recorded in may be used; no row: it is not there. $1 is its schema, $2 its name.
-SELECT has_table_privilege(c.oid, 'SELECT') AND has_table_privilege(c.oid, 'INSERT')
+-- Tests whether the role may use the audit table of replays. A missing table gives no row.
+/* relayfleet:check_audit_table */
+SELECT has_table_privilege(c.oid, 'SELECT') AND has_table_privilege(c.oid, 'INSERT') AS usable
 FROM pg_class AS c
 JOIN pg_namespace AS n ON n.oid = c.relnamespace
-WHERE n.nspname = $1 AND c.relname = $2 AND c.relkind IN ('r', 'p');
+WHERE n.nspname = @schema AND c.relname = @table AND c.relkind IN ('r', 'p');

@@ -1,6 +1,7 @@
--- The foreign keys that reference the table $1.
-SELECT c.conrelid::regclass::text || '.' || c.conname::text
+-- Lists the foreign keys that reference the table.
+/* relayfleet:check_foreign_keys */
+SELECT c.conrelid::regclass::text || '.' || c.conname::text AS name
 FROM pg_constraint AS c
-WHERE c.contype = 'f' AND c.confrelid = $1::int8::oid AND c.conparentid = 0
+WHERE c.contype = 'f' AND c.confrelid = @table_oid::oid AND c.conparentid = 0
 ORDER BY 1
 LIMIT 10;

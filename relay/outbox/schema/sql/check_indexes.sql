@@ -1,4 +1,5 @@
--- The indexes of the table $1: the keys as expressions, each with its options (1: descending, 2: nulls first).
+-- Lists the indexes, with each key as an expression and its options (1: descending, 2: nulls first).
+/* relayfleet:check_indexes */
 SELECT i.relname::text AS name,
        x.indisvalid AND x.indisready AND x.indislive AS valid,
        x.indisunique AS is_unique,
@@ -11,5 +12,5 @@ SELECT i.relname::text AS name,
 FROM pg_index AS x
 JOIN pg_class AS i ON i.oid = x.indexrelid
 JOIN pg_am AS m ON m.oid = i.relam
-WHERE x.indrelid = $1::int8::oid
+WHERE x.indrelid = @table_oid::oid
 ORDER BY i.relname;

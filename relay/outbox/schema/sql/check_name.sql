@@ -1,4 +1,5 @@
--- Whether schema $1 exists, what holds the name $2 in it, and which tables that reads if it is a view.
+-- Tests whether the schema exists and which kind of object has the name. For a view it lists the underlying tables.
+/* relayfleet:check_name */
 SELECT n.oid IS NOT NULL AS schema_exists,
        CASE WHEN c.relkind = 'v' THEN 'a view'
             WHEN c.relkind = 'm' THEN 'a materialized view'
@@ -6,12 +7,12 @@ SELECT n.oid IS NOT NULL AS schema_exists,
             WHEN c.relkind = 'S' THEN 'a sequence'
             WHEN c.relkind IN ('i', 'I') THEN 'an index'
             WHEN c.relkind IN ('r', 'p') THEN 'a table'
-            WHEN EXISTS (SELECT FROM pg_type AS t WHERE t.typnamespace = n.oid AND t.typname = $2::text::name) THEN 'a type'
+            WHEN EXISTS (SELECT FROM pg_type AS t WHERE t.typnamespace = n.oid AND t.typname = @name::text::name) THEN 'a type'
             ELSE '' END AS kind,
        ARRAY(SELECT DISTINCT d.refobjid::regclass::text
              FROM pg_rewrite AS r
              JOIN pg_depend AS d ON d.classid = 'pg_rewrite'::regclass AND d.objid = r.oid AND d.refclassid = 'pg_class'::regclass
              WHERE r.ev_class = c.oid AND d.refobjid <> c.oid LIMIT 10) AS reads
 FROM (SELECT) AS one
-LEFT JOIN pg_namespace AS n ON n.nspname = $1::text
-LEFT JOIN pg_class AS c ON c.relnamespace = n.oid AND c.relname = $2::text::name;
+LEFT JOIN pg_namespace AS n ON n.nspname = @schema::text
+LEFT JOIN pg_class AS c ON c.relnamespace = n.oid AND c.relname = @name::text::name;

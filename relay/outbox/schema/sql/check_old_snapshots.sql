@@ -1,7 +1,7 @@
--- Who keeps VACUUM from removing what is dead in this database, the oldest first: sessions, prepared transactions, and
--- replication slots, among them the standbys that send feedback. The catalog_xmin of a slot is left out: it keeps rows of
--- the catalogue alone. When a session's transaction began is seen only by those who may see others' sessions; how many
--- transactions have begun since by everybody. $1 and $2 are from how many transactions and seconds on it matters.
+-- Lists the sessions, standbys, prepared transactions and replication slots that keep VACUUM from removing dead rows,
+-- oldest first. A slot's catalog_xmin affects only the catalog and is ignored. The age in seconds of another role's
+-- session needs pg_read_all_stats; the age in transactions needs no grant.
+/* relayfleet:check_old_snapshots */
 SELECT h.kind, h.name, h.transactions, h.seconds
 FROM (
     SELECT CASE WHEN a.datid IS NULL OR a.datid = 0 THEN 'standby' ELSE 'session' END AS kind,
@@ -10,7 +10,7 @@ FROM (
            COALESCE(extract(epoch FROM statement_timestamp() - a.xact_start), 0)::float8 AS seconds
     FROM pg_stat_activity AS a
     WHERE a.backend_xmin IS NOT NULL AND a.pid <> pg_backend_pid()
-      AND a.usesysid IS NOT NULL -- Autovacuum's own workers have no user, and wait for nobody's sake.
+      AND a.usesysid IS NOT NULL -- Autovacuum workers have no user and do not block VACUUM.
       AND (a.datid IS NULL OR a.datid = 0 OR a.datname = current_database())
     UNION ALL
     SELECT 'prepared transaction', p.gid, age(p.transaction)::int8, extract(epoch FROM statement_timestamp() - p.prepared)::float8
@@ -21,6 +21,6 @@ FROM (
     FROM pg_replication_slots AS s
     WHERE s.xmin IS NOT NULL
 ) AS h
-WHERE h.transactions >= $1::int8 OR h.seconds >= $2::float8
+WHERE h.transactions >= @min_transactions::int8 OR h.seconds >= @min_seconds::float8
 ORDER BY h.transactions DESC
 LIMIT 5;

@@ -1,4 +1,5 @@
--- How the server runs the relay's statements. What a relay sets for itself is read back as it is in effect.
+-- Reads the settings in effect for the relay's statements.
+/* relayfleet:check_server */
 SELECT current_user::text AS role,
        current_setting('server_version') AS version,
        pg_is_in_recovery() OR current_setting('default_transaction_read_only')::boolean AS read_only,

@@ -1,9 +1,9 @@
--- What holds the rows of the table $1, the table itself or its partitions: how each is vacuumed, what its own settings do
--- not say being the server's, and how many rows were ever inserted, updated and deleted.
+-- Lists the table or its leaf partitions, with effective autovacuum settings, row counters and persistence.
+/* relayfleet:check_storage */
 WITH leaf AS (
-    SELECT t.relid::oid, t.level FROM pg_partition_tree($1::int8::oid::regclass) AS t WHERE t.isleaf
+    SELECT t.relid::oid, t.level FROM pg_partition_tree(@table_oid::oid::regclass) AS t WHERE t.isleaf
     UNION
-    SELECT $1::int8::oid, 0 WHERE NOT EXISTS (SELECT FROM pg_partition_tree($1::int8::oid::regclass))
+    SELECT @table_oid::oid, 0 WHERE NOT EXISTS (SELECT FROM pg_partition_tree(@table_oid::oid::regclass))
 )
 SELECT n.nspname::text AS schema,
        c.relname::text AS name,

@@ -1,5 +1,6 @@
--- What the catalogue says of a table as a whole: $1 is its schema, $2 its name.
-SELECT c.oid::int8 AS oid,
+-- Reads the properties of the table. A missing table gives no row.
+/* relayfleet:check_table */
+SELECT c.oid,
        c.relkind::text = 'p' AS partitioned,
        c.relispartition AS is_partition,
        row_security_active(c.oid) AS row_security,
@@ -8,4 +9,4 @@ SELECT c.oid::int8 AS oid,
        ARRAY(SELECT i.inhrelid::regclass::text FROM pg_inherits AS i WHERE i.inhparent = c.oid AND c.relkind = 'r' ORDER BY 1 LIMIT 10) AS children
 FROM pg_class AS c
 JOIN pg_namespace AS n ON n.oid = c.relnamespace
-WHERE n.nspname = $1::text AND c.relname = $2::text AND c.relkind IN ('r', 'p');
+WHERE n.nspname = @schema::text AND c.relname = @table::text AND c.relkind IN ('r', 'p');

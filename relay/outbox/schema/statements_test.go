@@ -1,0 +1,25 @@
+package schema_test
+
+import (
+	"testing"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+)
+
+func TestNamesThatLookLikeParametersOrTemplatesStayText(t *testing.T) {
+	const odd = `@table_oid {{.Table}} $1 '\`
+	d := database.NewEmpty(t, outbox.Table{Schema: odd, Name: odd})
+	d.Mapping = outbox.Relayfleet()
+	d.Mapping.Status, d.Mapping.LeaseUntil, d.Mapping.InProgress = "s"+odd, "l"+odd, odd
+	status := pgx.Identifier{d.Mapping.Status}.Sanitize()
+	database.Exec(t, d.Owner, "CREATE TABLE "+d.Table.SQL()+" (id bigserial, event_id uuid, payload bytea, "+status+" text)")
+	require.Empty(t, followAdvice(t, d, byKey))
+
+	database.Exec(t, d.Owner, "ALTER TABLE "+d.Table.SQL()+" ADD CHECK ("+status+" <> "+outbox.Literal(odd)+")")
+	requireProblem(t, doctor(d, d.Open(t)).Check(t.Context()), schema.StatusNotAllowed, "status")
+}

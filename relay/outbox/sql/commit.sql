@@ -1,0 +1,3 @@
+-- Ends a transaction.
+/* relayfleet:commit */
+COMMIT;

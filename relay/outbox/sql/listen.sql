@@ -1,0 +1,3 @@
+-- With wakeUp.mode Notify: subscribes to notifications of new rows.
+/* relayfleet:listen */
+LISTEN {{.Channel}};

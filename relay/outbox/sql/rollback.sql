@@ -1,0 +1,3 @@
+-- Ends a transaction that failed or has nothing to keep.
+/* relayfleet:rollback */
+ROLLBACK;

@@ -1,0 +1,72 @@
+package outbox
+
+import (
+	"embed"
+	"io/fs"
+	"slices"
+	"strings"
+	"text/template"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// Statement is an SQL file rendered for review. SQL has the file's leading comment lines, then the tag
+// /* relayfleet:NAME */, then the statement.
+type Statement struct{ Name, SQL string }
+
+// Templates are the files sql/*.sql of one package. Values are inserted as they are, so callers quote them.
+type Templates struct{ files *template.Template }
+
+// ParseTemplates parses embedded files. Like rendering, it panics on an error, which only a bug can cause.
+func ParseTemplates(files fs.FS) Templates {
+	return Templates{template.Must(template.New("").Option("missingkey=error").ParseFS(files, "sql/*.sql"))}
+}
+
+// Render returns the text to send. It starts at the tag, because pg_stat_activity keeps only 1,024 bytes.
+func (t Templates) Render(name string, data any) string {
+	sql := t.statement(name, data).SQL
+	for strings.HasPrefix(sql, "--") {
+		_, sql, _ = strings.Cut(sql, "\n")
+	}
+	return sql
+}
+
+// All renders every file, sorted by name.
+func (t Templates) All(data any) []Statement {
+	var all []Statement
+	for _, file := range t.files.Templates() {
+		if name, isFile := strings.CutSuffix(file.Name(), ".sql"); isFile {
+			all = append(all, t.statement(name, data))
+		}
+	}
+	slices.SortFunc(all, func(a, b Statement) int { return strings.Compare(a.Name, b.Name) })
+	return all
+}
+
+func (t Templates) statement(name string, data any) Statement {
+	var sql strings.Builder
+	if err := t.files.ExecuteTemplate(&sql, name+".sql", data); err != nil {
+		panic(err)
+	}
+	return Statement{Name: name, SQL: strings.TrimSpace(sql.String())}
+}
+
+//go:embed sql/*.sql
+var sqlFiles embed.FS
+
+var templates = ParseTemplates(sqlFiles)
+
+// Transaction control, shared with the packages below this one.
+var (
+	BeginSQL    = templates.Render("begin", nil)
+	CommitSQL   = templates.Render("commit", nil)
+	RollbackSQL = templates.Render("rollback", nil)
+)
+
+// Statements returns every statement that this package can send. channel is the one that a Listener would use.
+func Statements(config Config, channel string) []Statement {
+	config = config.withDefaults()
+	data := config.settingsData(config.sessionSettings())
+	data["Channel"] = pgx.Identifier{channel}.Sanitize()
+	return templates.All(data)
+}
