@@ -15,8 +15,7 @@ import (
 // credentials are the files' content at one moment.
 type credentials struct{ uri, ca, certificate, key string }
 
-// readCredentials reads the files. The URI is allowed the newline that editors
-// and kubectl leave behind it.
+// readCredentials ignores the trailing newline that editors and kubectl add.
 func (c Config) readCredentials() (credentials, error) {
 	uri, err := c.loadURI()
 	if err != nil {
@@ -24,8 +23,8 @@ func (c Config) readCredentials() (credentials, error) {
 	}
 	found := credentials{uri: uri}
 	for _, f := range []struct {
-		content          *string
-		slot, what, path string
+		content                 *string
+		slot, description, path string
 	}{
 		{&found.ca, SlotCA, "CA certificates", c.CAFile},
 		{&found.certificate, SlotCertificate, "certificate", c.CertificateFile},
@@ -34,15 +33,14 @@ func (c Config) readCredentials() (credentials, error) {
 		if f.path == "" {
 			continue
 		}
-		if *f.content, err = readFile(f.slot, f.what, f.path); err != nil {
+		if *f.content, err = readFile(f.slot, f.description, f.path); err != nil {
 			return credentials{}, err
 		}
 	}
 	return found, nil
 }
 
-// The slots of CredentialsMissing and CredentialsInvalid: which of the files it
-// is about.
+// Values of Problem.Slots that name a credential file.
 const (
 	SlotURI         = "uri"
 	SlotUsername    = "username"
@@ -52,61 +50,59 @@ const (
 	SlotKey         = "key"
 )
 
-func readFile(slot, what, path string) (string, error) {
-	return readTrimmed(slot, what, path, bytes.TrimSpace)
+func readFile(slot, description, path string) (string, error) {
+	return readTrimmed(slot, description, path, bytes.TrimSpace)
 }
 
-func readTrimmed(slot, what, path string, trim func([]byte) []byte) (string, error) {
+func readTrimmed(slot, description, path string, trim func([]byte) []byte) (string, error) {
 	data, err := os.ReadFile(path) //nolint:gosec // The path is the operator's or the user's own choice.
 	if err != nil {
-		return "", &Problem{Code: CredentialsMissing, Slots: []string{slot}, Err: fmt.Errorf("read %s: %w", what, err)}
+		return "", &Problem{Code: CredentialsMissing, Slots: []string{slot}, Err: fmt.Errorf("read %s: %w", description, err)}
 	}
 	content := string(trim(data))
 	if content == "" {
-		return "", &Problem{Code: CredentialsMissing, Slots: []string{slot}, Err: fmt.Errorf("read %s: %s is empty", what, path)}
+		return "", &Problem{Code: CredentialsMissing, Slots: []string{slot}, Err: fmt.Errorf("read %s: %s is empty", description, path)}
 	}
 	return content, nil
 }
 
-// connection turns credentials into what the driver needs.
+// connection builds the driver's configuration.
 func (c Config) connection(found credentials) (*pgx.ConnConfig, error) {
 	parsed, mode, err := c.readURI(found.uri)
 	if err != nil {
 		return nil, err
 	}
 	if c.TLSMode == TLSDisable && parsed.RequireAuth == "" {
-		parsed.RequireAuth = notReadable
+		parsed.RequireAuth = noCleartextPassword
 	}
 	c.TLSMode = mode
 	if err := c.setTLS(parsed, found); err != nil {
 		return nil, err
 	}
 	c.setSession(parsed)
-	c.bound(parsed)
+	c.limitMemory(parsed)
 	return parsed, nil
 }
 
-// notReadable refuses a server that wants the password itself instead of a proof of
-// it. Whoever stands in between could ask for that.
-const notReadable = "!password"
+// noCleartextPassword refuses cleartext authentication, which a man in the middle could request.
+const noCleartextPassword = "!password"
 
-// bound keeps a server from taking more memory of the relay than it is given.
-func (c Config) bound(parsed *pgx.ConnConfig) {
+// limitMemory limits how much memory a server can make the driver use.
+func (c Config) limitMemory(parsed *pgx.ConnConfig) {
 	parsed.BuildFrontend = c.frontend
-	parsed.OnNotification = ignore
+	parsed.OnNotification = discardNotification
 }
 
-// ignore hears no notification. Without it the driver keeps each until somebody asks.
-func ignore(*pgconn.PgConn, *pgconn.Notification) {}
+// discardNotification keeps the driver from buffering notifications.
+func discardNotification(*pgconn.PgConn, *pgconn.Notification) {}
 
-// setTLS replaces whatever TLS the URI led to, on every host that it names. A
-// socket in the file system has none, so it can serve TLSDisable only.
+// setTLS replaces the driver's TLS configuration for every host. Unix sockets do not support TLS.
 func (c Config) setTLS(parsed *pgx.ConnConfig, found credentials) error {
-	roots, err := certificates(found.ca)
+	roots, err := parseRoots(found.ca)
 	if err != nil {
 		return err
 	}
-	own, err := found.pair()
+	client, err := found.clientCertificates()
 	if err != nil {
 		return err
 	}
@@ -114,11 +110,11 @@ func (c Config) setTLS(parsed *pgx.ConnConfig, found credentials) error {
 	for _, host := range named {
 		if network, _ := pgconn.NetworkAddress(host.Host, host.Port); network == "unix" && c.TLSMode != TLSDisable {
 			return &Problem{Code: TLSTooWeak, Err: fmt.Errorf(
-				"the host in the connection URI is a Unix socket, which cannot serve %s: set database.tls.mode to Disable and remove sslmode", c.TLSMode)}
+				"the host in the connection URI is a Unix socket, which does not support %s: set database.tls.mode to Disable and remove sslmode", c.TLSMode)}
 		}
 		host.TLSConfig = c.tls(host.Host, roots)
 		if host.TLSConfig != nil {
-			host.TLSConfig.Certificates = own
+			host.TLSConfig.Certificates = client
 			if parsed.SSLNegotiation == "direct" {
 				host.TLSConfig.NextProtos = []string{"postgresql"}
 			}
@@ -128,8 +124,8 @@ func (c Config) setTLS(parsed *pgx.ConnConfig, found credentials) error {
 	return nil
 }
 
-// certificates parses PEM; nil, the system's, for none.
-func certificates(ca string) (*x509.CertPool, error) {
+// parseRoots parses PEM. Without input it returns nil, which selects the system's roots.
+func parseRoots(ca string) (*x509.CertPool, error) {
 	if ca == "" {
 		return nil, nil
 	}
@@ -140,9 +136,8 @@ func certificates(ca string) (*x509.CertPool, error) {
 	return roots, nil
 }
 
-// pair is what the relay shows the server; none without files. Files of which one
-// is newer than the other do not belong together.
-func (c credentials) pair() ([]tls.Certificate, error) {
+// clientCertificates parses the key pair, if any. During a rotation the two files may briefly not match.
+func (c credentials) clientCertificates() ([]tls.Certificate, error) {
 	if c.certificate == "" {
 		return nil, nil
 	}
@@ -150,7 +145,7 @@ func (c credentials) pair() ([]tls.Certificate, error) {
 	if err != nil {
 		return nil, &Problem{
 			Code: CredentialsInvalid, Slots: []string{SlotCertificate, SlotKey},
-			Err: errors.New("certificate and private key cannot be read, or do not belong together"),
+			Err: errors.New("certificate and private key cannot be read, or do not match"),
 		}
 	}
 	return []tls.Certificate{pair}, nil

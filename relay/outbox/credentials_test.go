@@ -13,7 +13,7 @@ import (
 
 const password = "hunter2"
 
-// Whatever a Secret holds, the error says what is to be done and nothing of it.
+// The error has the right code and never contains the password.
 func TestURIsThatCannotBeUsed(t *testing.T) {
 	for name, test := range map[string]struct {
 		uri  string
@@ -46,25 +46,25 @@ func TestURIsThatCannotBeUsed(t *testing.T) {
 		"disable under VerifyFull": {"postgres://u:" + password + "@h/d?sslmode=disable", "", outbox.TLSTooWeak},
 		"a socket":                 {"postgres://u:" + password + "@/d?host=/tmp", "", outbox.TLSTooWeak},
 
-		// These get as far as connecting, to a port where nobody listens.
-		"silent":                        {"postgres://u:" + password + "@127.0.0.1:1/d", "", outbox.Unreachable},
-		"other scheme of the same":      {"postgresql://u:" + password + "@127.0.0.1:1/d", "", outbox.Unreachable},
-		"a question mark":               {"postgres://u:" + password + "?@127.0.0.1:1/d", "", outbox.Unreachable},
-		"an IPv6 address":               {"postgres://u:" + password + "@[::1]:1/d", "", outbox.Unreachable},
-		"two hosts":                     {"postgres://u:" + password + "@127.0.0.1:1,127.0.0.2:1/d", "", outbox.Unreachable},
-		"verify-full under VerifyFull":  {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-full", "", outbox.Unreachable},
-		"verify-full under Disable":     {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-full", outbox.TLSDisable, outbox.Unreachable},
-		"disable under Disable":         {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=disable", outbox.TLSDisable, outbox.Unreachable},
-		"verify-ca under VerifyCA":      {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-ca", outbox.TLSVerifyCA, outbox.Unreachable},
-		"require under Require":         {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=require", outbox.TLSRequire, outbox.Unreachable},
-		"allow under VerifyFull":        {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=allow", "", outbox.Unreachable},
-		"prefer under VerifyFull":       {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=prefer", "", outbox.Unreachable},
-		"require under VerifyFull":      {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=require", "", outbox.Unreachable},
-		"ssl under VerifyFull":          {"postgres://u:" + password + "@127.0.0.1:1/d?ssl=true", "", outbox.Unreachable},
-		"verify-ca under VerifyFull":    {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-ca", "", outbox.Unreachable},
-		"require under VerifyCA":        {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=require", outbox.TLSVerifyCA, outbox.Unreachable},
-		"prefer under Require":          {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=prefer", outbox.TLSRequire, outbox.Unreachable},
-		"percent-encoded mode of less?": {"postgres://u:" + password + "@127.0.0.1:1/d?%73slmode=disable", "", outbox.TLSTooWeak},
+		// These are valid and connect to a closed port.
+		"no parameters":                {"postgres://u:" + password + "@127.0.0.1:1/d", "", outbox.Unreachable},
+		"postgresql scheme":            {"postgresql://u:" + password + "@127.0.0.1:1/d", "", outbox.Unreachable},
+		"a question mark":              {"postgres://u:" + password + "?@127.0.0.1:1/d", "", outbox.Unreachable},
+		"an IPv6 address":              {"postgres://u:" + password + "@[::1]:1/d", "", outbox.Unreachable},
+		"two hosts":                    {"postgres://u:" + password + "@127.0.0.1:1,127.0.0.2:1/d", "", outbox.Unreachable},
+		"verify-full under VerifyFull": {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-full", "", outbox.Unreachable},
+		"verify-full under Disable":    {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-full", outbox.TLSDisable, outbox.Unreachable},
+		"disable under Disable":        {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=disable", outbox.TLSDisable, outbox.Unreachable},
+		"verify-ca under VerifyCA":     {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-ca", outbox.TLSVerifyCA, outbox.Unreachable},
+		"require under Require":        {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=require", outbox.TLSRequire, outbox.Unreachable},
+		"allow under VerifyFull":       {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=allow", "", outbox.Unreachable},
+		"prefer under VerifyFull":      {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=prefer", "", outbox.Unreachable},
+		"require under VerifyFull":     {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=require", "", outbox.Unreachable},
+		"ssl under VerifyFull":         {"postgres://u:" + password + "@127.0.0.1:1/d?ssl=true", "", outbox.Unreachable},
+		"verify-ca under VerifyFull":   {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-ca", "", outbox.Unreachable},
+		"require under VerifyCA":       {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=require", outbox.TLSVerifyCA, outbox.Unreachable},
+		"prefer under Require":         {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=prefer", outbox.TLSRequire, outbox.Unreachable},
+		"percent-encoded sslmode":      {"postgres://u:" + password + "@127.0.0.1:1/d?%73slmode=disable", "", outbox.TLSTooWeak},
 	} {
 		t.Run(name, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "uri")
@@ -95,7 +95,7 @@ func TestConfigurationsThatCannotBeUsed(t *testing.T) {
 	}
 }
 
-func TestAMissingFileIsNamedByItsSlot(t *testing.T) {
+func TestProblemNamesMissingCredentialFile(t *testing.T) {
 	dir := t.TempDir()
 	uri := filepath.Join(dir, "uri")
 	db, err := outbox.Open(outbox.Config{URIFile: uri, CAFile: filepath.Join(dir, "ca.crt")})

@@ -12,39 +12,34 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
-// DB is a small pool of connections whose credentials may come late and change.
+// DB is a small connection pool whose credential files may appear late and change.
 //
-// Credentials are files. As long as none have worked, every new connection
-// reads them. Those that have worked stay in use until others have worked too,
-// on a connection of their own: so a file that vanishes, is emptied or is wrong
-// takes nothing away.
+// New credentials replace working ones only after a test connection succeeds, so a missing, empty or wrong file
+// does not interrupt the relay.
 type DB struct {
 	config Config
 	pool   *pgxpool.Pool
 	// settingsSQL starts every transaction behind a pooler in transaction mode.
 	settingsSQL string
 
-	// mu guards the credentials in use. They are written by whichever
-	// connection attempt tries new ones, and read by all.
+	// mu guards the credentials in use, which any connection attempt may replace.
 	mu struct {
 		sync.Mutex
 		accepted   credentials
-		connection *pgx.ConnConfig // nil until some have worked
-		// replaced: there may be connections that were made with others.
+		connection *pgx.ConnConfig // nil until a connection has succeeded
+		// replaced means that the pool may hold connections made with previous credentials.
 		replaced bool
 	}
 }
 
-// Open makes a DB. It connects to nothing and reads no file; the error is about
-// the configuration alone. Close ends what it started.
+// Open validates the configuration. It does not connect or read files.
 func Open(config Config) (*DB, error) {
 	config = config.withDefaults()
 	if err := config.validate(); err != nil {
 		return nil, fmt.Errorf("open outbox: %w", err)
 	}
-	// The pool wants a configuration of the driver's making; beforeConnect
-	// replaces all of it.
-	settings, err := pgxpool.ParseConfig("postgres://nobody@localhost/nothing")
+	// The pool requires a parsed configuration; beforeConnect replaces this placeholder.
+	settings, err := pgxpool.ParseConfig("postgres://unused@localhost/unused")
 	if err != nil {
 		return nil, fmt.Errorf("open outbox: %w", errors.New("the environment's PG variables cannot be used"))
 	}
@@ -59,10 +54,10 @@ func Open(config Config) (*DB, error) {
 	return db, nil
 }
 
-// Close waits for the statements under way and ends all connections.
+// Close waits for running statements and closes all connections.
 func (db *DB) Close() { db.pool.Close() }
 
-// Pool is where statements are sent to.
+// Pool returns the connection pool.
 func (db *DB) Pool() *pgxpool.Pool { return db.pool }
 
 // StatementTimeout is Config.StatementTimeout.
@@ -71,17 +66,17 @@ func (db *DB) StatementTimeout() time.Duration { return db.config.StatementTimeo
 // Pooling is Config.Pooling.
 func (db *DB) Pooling() Pooling { return db.config.Pooling }
 
-// Connect makes a connection beside the pool, with the same credentials as the pool's
-// next one. Whoever asks for it ends it.
-func (db *DB) Connect(ctx context.Context) (*pgx.Conn, error) { return db.connect(ctx, ignore) }
+// Connect opens a connection outside the pool, with the current credentials. The caller closes it.
+func (db *DB) Connect(ctx context.Context) (*pgx.Conn, error) {
+	return db.connect(ctx, discardNotification)
+}
 
-// connect is Connect for who wants to hear notifications.
-func (db *DB) connect(ctx context.Context, hear pgconn.NotificationHandler) (*pgx.Conn, error) {
+func (db *DB) connect(ctx context.Context, onNotification pgconn.NotificationHandler) (*pgx.Conn, error) {
 	settings := &pgx.ConnConfig{}
 	if err := db.beforeConnect(ctx, settings); err != nil {
 		return nil, err
 	}
-	settings.OnNotification = hear
+	settings.OnNotification = onNotification
 	conn, err := pgx.ConnectConfig(ctx, settings)
 	if err != nil {
 		return nil, Classify(err)
@@ -89,15 +84,12 @@ func (db *DB) connect(ctx context.Context, hear pgconn.NotificationHandler) (*pg
 	return conn, nil
 }
 
-// Refresh reads the files and, if they have changed, tries what they say on a
-// connection of its own; when that works, the connections made before are ended
-// as they become free. It is to be called every few seconds. The error says
-// what is wrong with the files or the new credentials; until good ones come the
-// ones in use stay. nil says nothing about the database, only that there is
-// nothing new to say about the credentials.
+// Refresh reloads the credential files; call it every few seconds. If changed credentials work, existing
+// connections are closed as they become idle. Otherwise it returns the error and keeps the current credentials.
+// Unchanged files cause no connection, so nil does not mean that the database is reachable.
 func (db *DB) Refresh(ctx context.Context) error {
-	err := db.adopt(ctx)
-	if db.wereReplaced() {
+	err := db.reloadCredentials(ctx)
+	if db.takeReplaced() {
 		db.pool.Reset()
 	}
 	if err != nil {
@@ -106,13 +98,12 @@ func (db *DB) Refresh(ctx context.Context) error {
 	return nil
 }
 
-// Reconnect ends all connections as they become free; to be called when the
-// server can no longer be written to, because after a fail-over another can.
+// Reconnect closes all connections as they become idle, so that new ones find the primary after a failover.
 func (db *DB) Reconnect() { db.pool.Reset() }
 
 // beforeConnect gives a new connection the newest credentials that have worked.
 func (db *DB) beforeConnect(ctx context.Context, connection *pgx.ConnConfig) error {
-	err := db.adopt(ctx)
+	err := db.reloadCredentials(ctx)
 	use := db.inUse()
 	if use == nil {
 		return err
@@ -130,8 +121,8 @@ func (db *DB) inUse() *pgx.ConnConfig {
 	return db.mu.connection.Copy()
 }
 
-// adopt makes the files' content what is in use, if it is not and works.
-func (db *DB) adopt(ctx context.Context) error {
+// reloadCredentials switches to the credentials in the files if they have changed and work.
+func (db *DB) reloadCredentials(ctx context.Context) error {
 	found, err := db.config.readCredentials()
 	if err != nil {
 		return err
@@ -143,7 +134,7 @@ func (db *DB) adopt(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := db.try(ctx, connection); err != nil {
+	if err := db.testConnection(ctx, connection); err != nil {
 		return err
 	}
 	db.accept(found, connection)
@@ -163,28 +154,26 @@ func (db *DB) accept(found credentials, connection *pgx.ConnConfig) {
 	db.mu.accepted, db.mu.connection = found, connection
 }
 
-// wereReplaced tells once that other credentials are in use. Any new connection may
-// have brought that about.
-func (db *DB) wereReplaced() bool {
+// takeReplaced returns and clears the replaced flag.
+func (db *DB) takeReplaced() bool {
 	db.mu.Lock()
 	defer db.mu.Unlock()
-	were := db.mu.replaced
+	replaced := db.mu.replaced
 	db.mu.replaced = false
-	return were
+	return replaced
 }
 
-func (db *DB) try(ctx context.Context, connection *pgx.ConnConfig) error {
+func (db *DB) testConnection(ctx context.Context, connection *pgx.ConnConfig) error {
 	conn, err := pgx.ConnectConfig(ctx, connection.Copy())
 	if err != nil {
 		return Classify(err)
 	}
-	// It has served; whether it ends politely does not matter.
+	// The login succeeded, so an error on close does not matter.
 	_ = conn.Close(ctx)
 	return nil
 }
 
-// Failed is to be told of every error of a statement. It returns it classified,
-// and ends the connections that a server left behind by a fail-over.
+// Failed classifies a statement's error, and resets the pool after a failover. Call it for every such error.
 func (db *DB) Failed(err error) error {
 	problem := Classify(err)
 	var server *pgconn.PgError

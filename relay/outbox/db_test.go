@@ -18,8 +18,8 @@ import (
 
 func TestMain(m *testing.M) { database.Main(m) }
 
-// patience is how long a condition may take on a busy machine.
-const patience = time.Minute
+// waitTimeout allows for a busy machine.
+const waitTimeout = time.Minute
 
 func requireCode(t *testing.T, code string, err error) {
 	t.Helper()
@@ -47,8 +47,8 @@ func TestSessionsAreSetUp(t *testing.T) {
 	}
 }
 
-// A relay starts before its Secret is there, and goes on by itself.
-func TestCredentialsThatComeLate(t *testing.T) {
+// A relay may start before its Secret exists.
+func TestCredentialsMayAppearAfterOpen(t *testing.T) {
 	d := database.New(t)
 	require.NoError(t, volume.Remove(filepath.Dir(d.URIFile)))
 	db := d.Open(t)
@@ -59,9 +59,7 @@ func TestCredentialsThatComeLate(t *testing.T) {
 	require.NoError(t, db.Refresh(t.Context()))
 }
 
-// Files that vanish, are emptied or are wrong take nothing away from a relay
-// that works, not even its next connection.
-func TestCredentialsThatGoBad(t *testing.T) {
+func TestBadCredentialFilesKeepWorkingCredentials(t *testing.T) {
 	d := database.New(t)
 	db := d.Open(t)
 	require.NoError(t, db.Pool().Ping(t.Context()))
@@ -84,7 +82,7 @@ func TestCredentialsThatGoBad(t *testing.T) {
 	require.NoError(t, db.Pool().Ping(t.Context()))
 }
 
-// A rotated password is taken up, and the sessions of the old one end.
+// Sessions of the previous password are closed.
 func TestPasswordIsRotated(t *testing.T) {
 	d := database.New(t)
 	db := d.Open(t)
@@ -101,7 +99,7 @@ func TestPasswordIsRotated(t *testing.T) {
 	require.Equal(t, before, sessionOf(), "nothing has changed in the files yet")
 
 	d.WriteURI(t, strings.Replace(d.URI(d.Role), database.Server.Password(d.Role), "rotated", 1))
-	// A connection that is made meanwhile may be the first to know.
+	// A new connection may load the password before Refresh does.
 	old, err := db.Pool().Acquire(t.Context())
 	require.NoError(t, err)
 	require.NoError(t, db.Pool().Ping(t.Context()))
@@ -110,12 +108,11 @@ func TestPasswordIsRotated(t *testing.T) {
 	require.NotEqual(t, before, sessionOf())
 	require.Eventually(t, func() bool {
 		return !database.Query[bool](t, d.Owner, "SELECT EXISTS (SELECT FROM pg_stat_activity WHERE pid = $1)", before)
-	}, patience, 10*time.Millisecond)
+	}, waitTimeout, 10*time.Millisecond)
 }
 
-// Whoever keeps the table connects at once when its session has ended: before anybody
-// has asked for a refresh.
-func TestAConnectionBesideThePoolTakesUpARotatedPassword(t *testing.T) {
+// The ownership session reconnects without waiting for Refresh.
+func TestConnectUsesRotatedPassword(t *testing.T) {
 	d := database.New(t)
 	db := d.Open(t)
 	require.NoError(t, db.Pool().Ping(t.Context()))
@@ -183,7 +180,6 @@ func TestTLSModes(t *testing.T) {
 	}
 }
 
-// The database goes away and comes back; nobody has to do anything.
 func TestServerStopsAndStarts(t *testing.T) {
 	server, err := postgres.Start(t.Context(), postgres.Options{
 		Version: database.Server.Options().Version, NotDurable: true, DieWithCaller: true, WithoutTLS: true,
@@ -205,9 +201,9 @@ func TestServerStopsAndStarts(t *testing.T) {
 	require.NoError(t, query())
 	require.NoError(t, server.StopImmediate(t.Context()))
 	requireCode(t, outbox.Unreachable, query())
-	require.NoError(t, db.Refresh(t.Context()), "credentials are not to blame")
+	require.NoError(t, db.Refresh(t.Context()), "the credentials are unchanged")
 	require.NoError(t, server.Resume(t.Context()))
-	require.Eventually(t, func() bool { return query() == nil }, patience, 10*time.Millisecond)
+	require.Eventually(t, func() bool { return query() == nil }, waitTimeout, 10*time.Millisecond)
 }
 
 // A certificate for another address is what tells VerifyFull from VerifyCA.

@@ -1,83 +1,58 @@
-// Package outbox reaches the database that holds an outbox: connections,
-// credentials, and what an error is about. The stores are in the rooms below
-// it: rows writes claims into the rows themselves; ownership keeps a table for one
-// fleet; schema says whether a table can serve; outboxtest is the suite that every
-// store must pass.
+// Package outbox connects to the PostgreSQL database of an outbox table. It handles connections, credentials
+// and the classification of errors. Its subpackages do the rest:
+//
+//   - rows claims and settles events by updating their rows.
+//   - ownership reserves a table for one fleet.
+//   - schema checks a table and prints its DDL and grants.
+//   - outboxtest is the test suite that every store must pass.
 //
 // # The protocol
 //
-// A row is claimed, published, settled. Between claim and settle no transaction
-// is open, because nobody knows how long a broker takes; so whatever protects a
-// claimed row has to be written down in the database.
+// A row is claimed, published, then settled. No transaction stays open while the relay waits for the broker,
+// so the claim is stored in the row. I2 to I5 refer to docs/guarantees.md.
 //
-// Claim. One statement picks due rows, locks them against other claims, and
-// commits them as INPROGRESS with three things: a generation that is one
-// higher, a random token that the relay has made, and the time at which the
-// lease ends. The attempt is charged here and not when an outcome is known: a
-// relay that dies reports nothing, and a record that kills relays must use up
-// its budget all the same (I3). The claim's commit is made durable whatever the
-// role's synchronous_commit says, and nothing of a batch is used before that
-// commit is known (I4). Payloads are read after it, in chunks, so that a relay
-// which is stopped while it reads holds no lock.
+// Claim. One statement locks due rows and commits them as INPROGRESS with the next generation, a random token
+// and a lease. The claim counts the attempt, so an event that crashes relays still runs out of attempts (I3).
+// The commit is durable whatever synchronous_commit is, and the relay uses the batch only after the commit is
+// confirmed (I4). Payloads are read afterwards in chunks, so a relay that stalls while reading holds no lock.
 //
-// Lease. While it lasts nobody else claims the row. When it has ended, anybody
-// may: a dead relay's rows need nobody to free them. The database's clock alone
-// decides, in the statement that asks. The relay counts the same span from
-// before it sent the claim, on its own clock, and so always thinks of less.
+// Lease. Other relays can claim the row only after its lease has expired by the database's clock. The rows of a
+// crashed relay therefore need no cleanup. The relay starts its own lease timer before it sends the claim, so
+// that timer always expires first.
 //
-// Fence. A relay can be stopped for an hour and go on as if nothing had been. So
-// every later statement names what it believes to own, and changes a row only
-// while all of it holds at the moment at which the row is looked at: the id,
-// INPROGRESS, this generation, this token, a lease that has not ended (I2).
-// A statement that finds less is never followed by one that asks for less. Of
-// an event that is already at the broker nothing can be taken back; its second
-// appearance carries the same identity (I5).
+// Fencing. A relay may stall for an hour and then continue. Every later statement therefore changes a row only
+// if id, status, generation and token still match and the lease has not expired (I2). A rejected update is never
+// retried with fewer conditions. An event that already reached the broker may be published again, with the same
+// identity (I5).
 //
-// Lost commits are why the generation alone is not a fence. After a fail-over to
-// a standby that had not received the claim, or a crash without a durable
-// commit, the row is READY with the old generation, and the next claim gives
-// out the same generation again; the first owner's settle would be accepted.
-// Its token is not.
+// Lost commits. A failover or a crash can lose a claim's commit. The next claim then reuses the generation, and
+// only the token tells the two claims apart.
 //
-// Lost answers. A connection may break between a commit and its answer. A claim
-// in that state holds rows that no relay knows of: the relay looks for its own
-// token before its next claim and gives them back, attempts included. A settle
-// in that state is simply repeated; rows that it had already recorded are
-// recognised and counted as such.
+// Unknown outcomes. A connection may break between a commit and its confirmation. After such a claim, the relay
+// searches for its token before it claims again, releases those rows and refunds their attempts. A settle is
+// repeated, and recognizes the rows that it already recorded.
 //
-// Settle, retry, release, renew. A settle records outcomes: SENT, READY with a
-// persisted delay, or FAILED. A release gives back what was never handed over,
-// with its attempt; at a shutdown the rows become due at once, in an outage they
-// keep their due time, because their age goes on. Rows that were handed over
-// without an answer keep their claim, and get back the attempt only. A renewal
-// makes a living lease begin anew; it never revives one that has ended. All of
-// them work on sets and look the rows up in the order of their keys, so that two
-// of them never lock the same rows in a different order. Of rows that were refused
-// the store looks once at what they are now and counts why: already recorded by
-// us, moved on by a consumer, or not ours any more.
+// Settle, release, renew. A settle records SENT, FAILED, or READY with a retry delay. A release returns unsent
+// rows and refunds their attempt; they are due at once after a shutdown, and keep their due time in an outage.
+// Rows that were sent but not acknowledged keep their claim and get only the refund. A renewal restarts a lease
+// that has not expired. All these statements lock rows in key order to avoid deadlocks. The store reads rejected
+// rows once to count the cause: already recorded, advanced by a consumer, or claim lost.
 //
-// Outages. A lease that ends while nobody can reach the database says nothing of
-// its row. A store notes from when to when it had no contact, on the database's
-// clock; a claim of what expired then charges no further attempt, whoever held it,
-// and abandons nothing. A relay that was not there to notice charges as usual.
+// Outages. The store records, by the database's clock, when the database was unreachable. A lease that expired
+// in that period costs its row no attempt and never fails it. A relay that did not see the outage counts the
+// attempt as usual.
 //
-// Replay. A FAILED row that somebody has repaired the cause of becomes READY again,
-// due at once, with all its attempts and a new generation. The statement that does
-// it also writes into the audit table which replay it was, so that a replay that is
-// repeated, by whomever, does no event twice. Only rows that are FAILED (or SENT,
-// when somebody wants just that), and were so before a time that the caller names,
-// are touched.
+// Replay. A replay makes FAILED rows (or SENT rows, on request) from before a cutoff time READY and due, with
+// reset attempts and a new generation. The same statement writes the audit table, so repeating a replay does
+// not repeat its events.
 //
 // # Grants
 //
-// The role of a relay needs CONNECT on the database, which everybody has by default,
-// USAGE on the schema, SELECT on the table, and UPDATE on the columns of the claim: status, generation, claim_token, attempts,
-// lease_until, next_attempt_at, sent_at, failed_at, last_error; and SELECT and
-// INSERT on the audit table of replays. It needs no INSERT and no DELETE on the
-// outbox, and cannot change what an event says. schema.Grants prints the statements.
+// A relay's role needs CONNECT on the database, USAGE on the schema, SELECT on the table, UPDATE on the claim
+// columns, and SELECT and INSERT on the audit table. With these it cannot insert, delete or alter an event.
+// schema.Grants prints the statements.
 //
 // # Errors
 //
-// Every exported function returns errors that Classify understands. Their texts
-// never hold a password or a connection URI.
+// Classify understands the errors of every exported function. No error contains a password or a connection URI.
 package outbox

@@ -13,7 +13,7 @@ import (
 
 // Behind a pooler every statement runs with the settings of a relay's session,
 // and others that get the same session do not.
-func TestAFlushBehindAPoolerBringsItsSettings(t *testing.T) {
+func TestFlushAppliesSettingsPerPooledTransaction(t *testing.T) {
 	d := database.New(t)
 	pooler := pgbouncer.StartForTest(t, database.Server, pgbouncer.Options{Roles: []string{d.Role}, PoolSize: 1})
 	d.WriteURI(t, pooler.URI(d.Name, d.Role))
@@ -23,18 +23,18 @@ func TestAFlushBehindAPoolerBringsItsSettings(t *testing.T) {
 	conn, err := db.Pool().Acquire(t.Context())
 	require.NoError(t, err)
 	defer conn.Release()
-	const question = "SELECT current_setting('statement_timeout'), current_setting('enable_seqscan'), current_setting('transaction_isolation')"
+	const query = "SELECT current_setting('statement_timeout'), current_setting('enable_seqscan'), current_setting('transaction_isolation')"
 	var timeout, scans, isolation string
-	flush := &pgx.Batch{}
-	flush.Queue(question).QueryRow(func(row pgx.Row) error { return row.Scan(&timeout, &scans, &isolation) })
-	require.NoError(t, db.Flush(t.Context(), conn, flush))
+	batch := &pgx.Batch{}
+	batch.Queue(query).QueryRow(func(row pgx.Row) error { return row.Scan(&timeout, &scans, &isolation) })
+	require.NoError(t, db.Flush(t.Context(), conn, batch))
 	require.Equal(t, []string{"5s", "off", "read committed"}, []string{timeout, scans, isolation})
-	require.NoError(t, conn.QueryRow(t.Context(), question).Scan(&timeout, &scans, &isolation))
+	require.NoError(t, conn.QueryRow(t.Context(), query).Scan(&timeout, &scans, &isolation))
 	require.Equal(t, []string{"0", "on"}, []string{timeout, scans})
 
 	// A statement that fails leaves no transaction behind, in which the pooler's other clients would fail.
 	broken := &pgx.Batch{}
 	broken.Queue("SELECT 1 / 0")
 	require.Error(t, db.Flush(t.Context(), conn, broken))
-	require.NoError(t, db.Flush(t.Context(), conn, flush))
+	require.NoError(t, db.Flush(t.Context(), conn, batch))
 }

@@ -12,78 +12,73 @@ import (
 )
 
 const (
-	// hearWithin is how long its own notification may take.
-	hearWithin = 5 * time.Second
-	// probePayload is the listener's own notification: it is no hint.
+	// probeTimeout limits LISTEN and the round trip of a probe.
+	probeTimeout = 5 * time.Second
+	// probePayload marks a probe, which is not a hint. Relays of all versions must agree on it.
 	probePayload = "relayfleet: can you hear me?"
 )
 
-// errDeaf: LISTEN was accepted, and nothing comes. A pooler in transaction mode
-// does that, and a standby.
-var errDeaf = errors.New("the listener does not hear its own notification")
+// errProbeLost means that LISTEN succeeded but delivers nothing, as behind a pooler in transaction mode.
+var errProbeLost = errors.New("the listener did not receive its probe notification")
 
-// Listener hears the notifications of a channel, as hints that there are new
-// rows. Hints get lost, so nobody may rely on them alone: it finds out by itself
-// whether it can hear anything, and says so.
+// Listener turns a channel's notifications into hints that there are new rows. Hints can be lost, so callers must
+// also poll. The listener sends itself probes to verify that notifications arrive.
 type Listener struct {
-	db      *DB
-	channel string
-	hints   chan struct{}
-	working atomic.Bool
-	every   time.Duration
-	told    func(working bool, err error)
+	db       *DB
+	channel  string
+	hints    chan struct{}
+	working  atomic.Bool
+	interval time.Duration
+	onChange func(working bool, err error)
 }
 
-// Listen makes a listener that does nothing until Run. When it has heard nothing
-// for so long as every says, it asks itself whether it could, and a listener that
-// has failed tries again then. told is called whenever hearing begins, and
-// whenever it ends, with the reason.
-func (db *DB) Listen(channel string, every time.Duration, told func(working bool, err error)) *Listener {
-	return &Listener{db: db, channel: channel, hints: make(chan struct{}, 1), every: every, told: told}
+// Listen returns a listener that starts with Run. interval is both the idle time before a probe and the delay
+// before a reconnect. onChange is called when notifications start to arrive, and on every failure.
+func (db *DB) Listen(channel string, interval time.Duration, onChange func(working bool, err error)) *Listener {
+	return &Listener{db: db, channel: channel, hints: make(chan struct{}, 1), interval: interval, onChange: onChange}
 }
 
-// Hints receives a value when there may be new rows; several hints may be one.
+// Hints receives a value when there may be new rows. Pending hints are merged.
 func (l *Listener) Hints() <-chan struct{} { return l.hints }
 
-// Working says whether notifications are heard at the moment.
+// Working reports whether notifications currently arrive.
 func (l *Listener) Working() bool { return l.working.Load() }
 
 // Run listens until ctx ends, on a connection of its own.
 func (l *Listener) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		err := l.listen(ctx)
-		l.set(false, err)
+		l.setWorking(false, err)
 		select {
-		case <-time.After(l.every):
+		case <-time.After(l.interval):
 		case <-ctx.Done():
 		}
 	}
 }
 
-func (l *Listener) set(working bool, err error) {
+func (l *Listener) setWorking(working bool, err error) {
 	if l.working.Swap(working) != working || err != nil && !errors.Is(err, context.Canceled) {
-		l.told(working, err)
+		l.onChange(working, err)
 	}
 }
 
 func (l *Listener) listen(ctx context.Context) error {
-	e := &ear{}
-	conn, err := l.db.connect(ctx, func(_ *pgconn.PgConn, n *pgconn.Notification) { e.newest = n })
+	sub := &subscription{}
+	conn, err := l.db.connect(ctx, func(_ *pgconn.PgConn, n *pgconn.Notification) { sub.newest = n })
 	if err != nil {
 		return fmt.Errorf("connect to listen: %w", err)
 	}
 	defer func() {
-		// Whether it ends politely does not matter.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 		defer cancel()
 		_ = conn.Close(ctx)
 	}()
-	e.conn = conn.PgConn()
+	sub.conn = conn.PgConn()
 	if err := l.subscribe(ctx, conn); err != nil {
 		return fmt.Errorf("listen: %w", Classify(err))
 	}
 	for ctx.Err() == nil {
-		if err := l.hearOrProbe(ctx, e); err != nil {
+		if err := l.receiveOrProbe(ctx, sub); err != nil {
 			return err
 		}
 	}
@@ -91,72 +86,70 @@ func (l *Listener) listen(ctx context.Context) error {
 }
 
 func (l *Listener) subscribe(ctx context.Context, conn *pgx.Conn) error {
-	ctx, cancel := context.WithTimeout(ctx, hearWithin)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	_, err := conn.Exec(ctx, templates.Render("listen", map[string]any{"Channel": pgx.Identifier{l.channel}.Sanitize()}))
 	return err
 }
 
-// ear keeps the newest notification alone: the driver would keep each that comes while
-// it waits for something else.
-type ear struct {
+// subscription keeps only the newest notification; the driver would buffer all of them.
+type subscription struct {
 	conn   *pgconn.PgConn
 	newest *pgconn.Notification
 }
 
-func (e *ear) wait(ctx context.Context) (*pgconn.Notification, error) {
-	err := e.conn.WaitForNotification(ctx)
-	return e.newest, err
+func (sub *subscription) wait(ctx context.Context) (*pgconn.Notification, error) {
+	err := sub.conn.WaitForNotification(ctx)
+	return sub.newest, err
 }
 
-// hearOrProbe passes hints on until none has come for a while, and then makes
-// sure that one would have come.
-func (l *Listener) hearOrProbe(ctx context.Context, e *ear) error {
+// receiveOrProbe forwards one notification, or probes if none arrives within the interval.
+func (l *Listener) receiveOrProbe(ctx context.Context, sub *subscription) error {
 	if l.Working() {
-		quiet, cancel := context.WithTimeout(ctx, l.every)
+		waitCtx, cancel := context.WithTimeout(ctx, l.interval)
 		defer cancel()
-		heard, err := e.wait(quiet)
+		notification, err := sub.wait(waitCtx)
 		if err == nil {
-			l.hint(heard)
+			l.hint(notification)
 			return nil
 		}
 		if ctx.Err() != nil || !pgconn.Timeout(err) {
 			return fmt.Errorf("wait for notifications: %w", Classify(err))
 		}
 	}
-	return l.probe(ctx, e)
+	return l.probe(ctx, sub)
 }
 
 // probe sends a notification by another connection and waits for it.
-func (l *Listener) probe(ctx context.Context, e *ear) error {
-	ctx, cancel := context.WithTimeout(ctx, hearWithin)
+func (l *Listener) probe(ctx context.Context, sub *subscription) error {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	args := pgx.StrictNamedArgs{"channel": l.channel, "payload": probePayload}
 	if _, err := l.db.Pool().Exec(ctx, templates.Render("listen_probe", nil), args); err != nil {
-		return fmt.Errorf("notify myself: %w", Classify(err))
+		return fmt.Errorf("send probe notification: %w", Classify(err))
 	}
 	for {
-		heard, err := e.wait(ctx)
+		notification, err := sub.wait(ctx)
 		switch {
 		case err != nil && pgconn.Timeout(err):
-			return errDeaf
+			return errProbeLost
 		case err != nil:
 			return fmt.Errorf("wait for notifications: %w", Classify(err))
 		}
-		l.set(true, nil)
-		l.hint(heard)
-		if heard.Payload == probePayload {
+		l.setWorking(true, nil)
+		l.hint(notification)
+		if notification.Payload == probePayload {
 			return nil
 		}
 	}
 }
 
-func (l *Listener) hint(heard *pgconn.Notification) {
-	if heard.Payload == probePayload {
+func (l *Listener) hint(notification *pgconn.Notification) {
+	if notification.Payload == probePayload {
 		return
 	}
 	select {
 	case l.hints <- struct{}{}:
-	default: // One hint is as good as many.
+	default: // A hint is already pending.
 	}
 }

@@ -13,90 +13,88 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 )
 
-const listenPatience = 30 * time.Second
+const listenTimeout = 30 * time.Second
 
-// listening runs a listener and returns what it tells.
-func listening(t *testing.T, db *outbox.DB, channel string) (*outbox.Listener, <-chan bool) {
+// startListener runs a listener and returns its state changes.
+func startListener(t *testing.T, db *outbox.DB, channel string) (*outbox.Listener, <-chan bool) {
 	t.Helper()
-	told := make(chan bool, 100)
-	l := db.Listen(channel, time.Second, func(working bool, _ error) { told <- working })
+	changes := make(chan bool, 100)
+	l := db.Listen(channel, time.Second, func(working bool, _ error) { changes <- working })
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})
 	go func() { defer close(ended); l.Run(ctx) }()
 	t.Cleanup(func() { cancel(); <-ended })
-	return l, told
+	return l, changes
 }
 
-func requireTold(t *testing.T, told <-chan bool, want bool) {
+func requireChange(t *testing.T, changes <-chan bool, want bool) {
 	t.Helper()
 	select {
-	case got := <-told:
+	case got := <-changes:
 		require.Equal(t, want, got)
-	case <-time.After(listenPatience):
-		require.Fail(t, "nothing was told")
+	case <-time.After(listenTimeout):
+		require.Fail(t, "no state change was reported")
 	}
 }
 
-func TestAListenerPassesHintsOn(t *testing.T) {
+func TestListenerForwardsNotifications(t *testing.T) {
 	d := database.New(t)
 	db := d.Open(t)
 	require.NoError(t, db.Refresh(t.Context()))
-	l, told := listening(t, db, `Odd "channel" @payload {{.Channel}}`)
-	requireTold(t, told, true)
+	l, changes := startListener(t, db, `Odd "channel" @payload {{.Channel}}`)
+	requireChange(t, changes, true)
 	require.True(t, l.Working())
 	select {
 	case <-l.Hints():
-		require.Fail(t, "its own notification is no hint")
+		require.Fail(t, "a probe must not cause a hint")
 	default:
 	}
 	database.Exec(t, d.Owner, "SELECT pg_notify($1, '')", `Odd "channel" @payload {{.Channel}}`)
 	select {
 	case <-l.Hints():
-	case <-time.After(listenPatience):
+	case <-time.After(listenTimeout):
 		require.Fail(t, "no hint")
 	}
 }
 
-func TestAListenerThatIsCutOffSaysSoAndListensAgain(t *testing.T) {
+func TestListenerReportsDisconnectAndReconnects(t *testing.T) {
 	d := database.New(t)
 	db := d.Open(t)
 	require.NoError(t, db.Refresh(t.Context()))
-	l, told := listening(t, db, "outbox")
-	requireTold(t, told, true)
+	l, changes := startListener(t, db, "outbox")
+	requireChange(t, changes, true)
 	super, err := database.Server.Connect(t.Context(), d.Name)
 	require.NoError(t, err)
 	defer super.Close(t.Context())
 	database.Exec(t, super, "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE query LIKE '/* relayfleet:listen */%'")
-	requireTold(t, told, false)
+	requireChange(t, changes, false)
 	require.False(t, l.Working())
-	requireTold(t, told, true)
+	requireChange(t, changes, true)
 }
 
-// LISTEN is accepted, and nothing comes: only asking oneself finds that out.
-func TestAListenerThatHearsNothingSaysSo(t *testing.T) {
+// Only a probe detects a connection that is open but delivers nothing.
+func TestListenerDetectsLostNotifications(t *testing.T) {
 	d := database.New(t)
 	p := database.NewProxy(t, "127.0.0.1")
 	d.WriteURI(t, strings.Replace(d.URI(d.Role), database.Server.Address(), p.Address(), 1))
 	db := d.Open(t)
 	require.NoError(t, db.Refresh(t.Context()))
-	l, told := listening(t, db, "outbox")
-	requireTold(t, told, true)
+	l, changes := startListener(t, db, "outbox")
+	requireChange(t, changes, true)
 	p.SetMute(true)
 	database.Exec(t, d.Owner, "SELECT pg_notify('outbox', '')")
-	// The connection lives, and is mute: within a probe's time it is known.
 	select {
-	case working := <-told:
+	case working := <-changes:
 		require.False(t, working)
-	case <-time.After(2 * listenPatience):
-		require.Fail(t, "nothing was told")
+	case <-time.After(2 * listenTimeout):
+		require.Fail(t, "no state change was reported")
 	}
 	require.False(t, l.Working())
 	p.SetMute(false)
 }
 
-// PgBouncer in transaction mode accepts LISTEN and gives the session to somebody
-// else: what is sent does not come back.
-func TestAListenerBehindPgBouncerInTransactionModeSaysSo(t *testing.T) {
+// PgBouncer in transaction mode accepts LISTEN, then gives the session to another client.
+func TestListenerDetectsTransactionPooler(t *testing.T) {
 	d := database.New(t)
 	pooler := pgbouncer.StartForTest(t, database.Server, pgbouncer.Options{Roles: []string{d.Role}, PoolSize: 3})
 	d.WriteURI(t, pooler.URI(d.Name, d.Role))
@@ -104,8 +102,8 @@ func TestAListenerBehindPgBouncerInTransactionModeSaysSo(t *testing.T) {
 	config.Pooling = outbox.TransactionPooling
 	db := database.Open(t, config)
 	require.NoError(t, db.Refresh(t.Context()))
-	l, told := listening(t, db, "outbox")
-	requireTold(t, told, false)
+	l, changes := startListener(t, db, "outbox")
+	requireChange(t, changes, false)
 	require.False(t, l.Working())
 }
 
@@ -113,9 +111,9 @@ func TestListenerOutlivesTheRolesIdleSessionTimeout(t *testing.T) {
 	t.Parallel()
 	d := database.New(t)
 	database.Exec(t, d.Connect(t, "postgres"), "ALTER ROLE "+d.Role+" SET idle_session_timeout = '1s'")
-	_, told := listening(t, d.Open(t), "outbox")
-	requireTold(t, told, true)
+	_, changes := startListener(t, d.Open(t), "outbox")
+	requireChange(t, changes, true)
 	// The server ends a younger session of the role.
 	require.ErrorContains(t, d.Connect(t, d.Role).PgConn().WaitForNotification(t.Context()), "idle-session timeout")
-	require.Empty(t, told)
+	require.Empty(t, changes)
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 )
 
-// A server with too much to do ends statements and refuses sessions.
-func TestAnOverloadIsTold(t *testing.T) {
+// An overloaded server cancels statements and refuses sessions.
+func TestClassifyDetectsOverload(t *testing.T) {
 	d := database.New(t)
 	config := d.Config()
 	config.StatementTimeout = time.Second

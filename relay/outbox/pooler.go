@@ -14,7 +14,7 @@ import (
 // ErrSharedSession says that a pooler in transaction mode was found where Config.Pooling is SessionPooling.
 var ErrSharedSession = &Problem{Code: PoolingMismatch, Err: errors.New(
 	"a connection does not keep its session from one transaction to the next, as behind a pooler in transaction mode: " +
-		"set database.pooling to Transaction, or connect past the pooler")}
+		"set database.pooling to Transaction, or bypass the pooler")}
 
 var sessionPIDSQL = templates.Render("session_pid", nil)
 

@@ -13,79 +13,67 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// The codes of a Problem: what a person has to look at. They are the words that
-// a relay's report uses.
+// The codes of a Problem. A relay's report uses the same strings.
 const (
-	// CredentialsMissing: a file with credentials is not there, or is empty.
-	// Wait for it; nothing else helps.
+	// CredentialsMissing: a credential file is missing or empty.
 	CredentialsMissing = "CredentialsMissing"
-	// CredentialsInvalid: a file's content is not what it should be.
+	// CredentialsInvalid: a credential file has unusable content.
 	CredentialsInvalid = "CredentialsInvalid"
-	// TLSTooWeak: the URI rules out the TLS of Config.TLSMode; or the server wants the
-	// password readable, and nothing encrypts it.
+	// TLSTooWeak: the URI contradicts the TLS mode, or the server asks for a cleartext password without TLS.
 	TLSTooWeak = "TLSTooWeak"
-	// TLSFailed: the server's certificate was not accepted, or it speaks no TLS.
+	// TLSFailed: the server's certificate was rejected, or the server does not support TLS.
 	TLSFailed = "TLSFailed"
 	// AuthenticationFailed: the server refuses user or password.
 	AuthenticationFailed = "AuthenticationFailed"
-	// Unreachable: no connection, or it broke. Trying again is right.
+	// Unreachable: the connection failed or broke. Retry.
 	Unreachable = "Unreachable"
 	// DatabaseMissing: the server has no database of that name.
 	DatabaseMissing = "DatabaseMissing"
-	// ReadOnly: the server takes no writes. After a fail-over another one does,
-	// so all connections are made anew.
+	// ReadOnly: the server accepts no writes. The pool reconnects to find the primary.
 	ReadOnly = "ReadOnly"
-	// DatabaseFailed: the server refuses for another reason. Trying again is right.
+	// DatabaseFailed: any other error. Retry.
 	DatabaseFailed = "DatabaseFailed"
 	// TableMissing: there is no such table.
 	TableMissing = "TableMissing"
 	// ColumnsMissing: the table lacks columns.
 	ColumnsMissing = "ColumnsMissing"
-	// ColumnsMistyped: columns have a type that cannot serve.
+	// ColumnsMistyped: columns have an unsupported type.
 	ColumnsMistyped = "ColumnsMistyped"
 	// SequenceBehind: with ordering by key, new rows get lower numbers than rows that wait.
 	SequenceBehind = "SequenceBehind"
 	// PermissionDenied: the role lacks a grant.
 	PermissionDenied = "PermissionDenied"
-	// AuditTableMissing: there is no table that replays are recorded in, or the role
-	// may not use it.
+	// AuditTableMissing: the audit table of replays is missing or not granted.
 	AuditTableMissing = "AuditTableMissing"
-	// TooEarly: the time before which rows must have failed is still to come, so that
-	// more could match later.
+	// TooEarly: a replay's cutoff time is in the future, so more rows could match later.
 	TooEarly = "TooEarly"
 	// PoolingMismatch: a pooler in transaction mode where Config.Pooling says
 	// SessionPooling.
 	PoolingMismatch = "PoolingMismatch"
-	// TableOwnedBy: another fleet works on the table; the slot is its tag, if it is
-	// known. Nothing helps but that it goes.
+	// TableOwnedBy: another fleet owns the table. Slots has that fleet's tag, if known.
 	TableOwnedBy = "TableOwnedBy"
-	// RelaysOfBefore: relays whose claims do not go with ours work on the table still,
-	// or hold rows. It passes when they have gone.
+	// RelaysOfBefore: relays with a previous, incompatible configuration are still connected or hold leases.
 	RelaysOfBefore = "RelaysOfBefore"
-	// TableNotOwned: the session that kept the table for us has ended. Trying again
-	// is right.
+	// TableNotOwned: the relay's ownership session has ended. Retry.
 	TableNotOwned = "TableNotOwned"
 )
 
-// Problem is an error of the database with the answer to the one question that
-// callers have: what is to be mended. Its text holds no secret.
+// Problem is a database error with a code for its cause. Its text contains no secret.
 type Problem struct {
 	// Code is one of the constants above.
 	Code string
-	// Slots name what the code is about: columns, as in the Relayfleet table, or
-	// files of credentials.
+	// Slots name the affected credential files or columns. Columns have their names in the Relayfleet preset.
 	Slots []string
-	// Overload: the server gave up for lack of time or room; it has too much to do.
+	// Overload means that a statement timed out or the server ran out of resources.
 	Overload bool
-	// Err is what happened, never nil.
+	// Err is the underlying error, never nil.
 	Err error
 }
 
 func (p *Problem) Error() string { return p.Err.Error() }
 func (p *Problem) Unwrap() error { return p.Err }
 
-// Classify finds out what an error of this package, of rows or of schema is
-// about. It is nil for nil.
+// Classify returns the Problem for an error of this package or its subpackages, and nil for nil.
 func Classify(err error) *Problem {
 	if err == nil {
 		return nil
@@ -124,9 +112,7 @@ func lacksSubjectAltName(err error) bool {
 	return ok && mismatch.Certificate != nil && len(mismatch.Certificate.DNSNames)+len(mismatch.Certificate.IPAddresses) == 0
 }
 
-// withoutConfig takes the outermost part of a failed connection attempt away:
-// it carries the whole configuration, password included, for those who print
-// an error's fields.
+// withoutConfig unwraps a ConnectError, whose fields include the password.
 func withoutConfig(err error) error {
 	if connect, ok := errors.AsType[*pgconn.ConnectError](err); ok {
 		return connect.Unwrap()
@@ -134,8 +120,7 @@ func withoutConfig(err error) error {
 	return err
 }
 
-// code asks the server's own words first: with several hosts in the URI an
-// error may be several, and the one that answered knows more.
+// code prefers a server error to a network error: with several hosts, the host that responded tells more.
 func code(err error) string {
 	var server *pgconn.PgError
 	switch {
@@ -157,9 +142,8 @@ func code(err error) string {
 
 const protocolViolation = "08P01"
 
-// states says what an SQLSTATE is about; an entry of two characters stands for
-// a whole class, and the longer one wins.
-var states = map[string]string{
+// codesBySQLState maps an SQLSTATE, or its two-character class, to a code. The full SQLSTATE takes precedence.
+var codesBySQLState = map[string]string{
 	"08":    Unreachable,          // connection exception
 	"26000": PoolingMismatch,      // no such prepared statement: it was made in another session
 	"42P05": PoolingMismatch,      // there is such a prepared statement: another connection made it in this session
@@ -180,8 +164,6 @@ var states = map[string]string{
 	"42501": PermissionDenied,
 }
 
-// isOverload: the server has given up a statement, or refused a session, for lack of
-// time or room.
 func isOverload(err error) bool {
 	const canceled, insufficientResources = "57014", "53"
 	server, ok := errors.AsType[*pgconn.PgError](err)
@@ -189,21 +171,20 @@ func isOverload(err error) bool {
 }
 
 func codeOfState(state string) string {
-	if code, ok := states[state]; ok {
+	if code, ok := codesBySQLState[state]; ok {
 		return code
 	}
-	if code, ok := states[state[:min(2, len(state))]]; ok {
+	if code, ok := codesBySQLState[state[:min(2, len(state))]]; ok {
 		return code
 	}
 	return DatabaseFailed
 }
 
-// refusedTLS is how the driver says that the server speaks no TLS; it has no
-// type of its own, so a test against such a server holds this text.
+// refusedTLS is the driver's message for a server without TLS. The error has no type; a test pins the text.
 const refusedTLS = "server refused TLS connection"
 
-// refusedPassword is how the driver says that notReadable has refused the server.
-const refusedPassword = `requirement "` + notReadable + `" failed`
+// refusedPassword is the driver's message when a server violates noCleartextPassword.
+const refusedPassword = `requirement "` + noCleartextPassword + `" failed`
 
 func isTLS(err error) bool {
 	var (

@@ -73,8 +73,8 @@ func TestClassify(t *testing.T) {
 	require.Nil(t, outbox.Classify(nil))
 }
 
-// Of several hosts one may be down and another answer: the answer counts.
-func TestClassifyPrefersTheServersWords(t *testing.T) {
+// With several hosts, one may be down while another rejects the login.
+func TestClassifyPrefersServerError(t *testing.T) {
 	both := errors.Join(&net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}, &pgconn.PgError{Code: "28P01"})
 	require.Equal(t, outbox.AuthenticationFailed, outbox.Classify(both).Code)
 }

@@ -9,62 +9,57 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 )
 
-// What a server may say. The driver believes every length up to a gigabyte, and
-// keeps whatever comes without being asked for.
+// Limits on server messages. The driver accepts any length up to a gigabyte and buffers unsolicited messages.
 const (
-	// maxText bounds an error or a notice, which a trigger of the user's may write.
-	maxText = 1 << 20
-	// maxOther bounds every other message that holds no row, as libpq does.
-	maxOther = 30_000
+	// maxNoticeBytes limits an error or a notice, which a user's trigger may raise.
+	maxNoticeBytes = 1 << 20
+	// maxOtherBytes limits all other messages except rows, as libpq does.
+	maxOtherBytes = 30_000
 	// maxParameters is how many parameters a server may report; PostgreSQL has 15.
 	maxParameters = 200
 )
 
-// ErrTooMuch says that a server has said more than a relay can hold, so that the
-// connection was ended. A single row may be the cause.
-var ErrTooMuch = errors.New("the server's answer is larger than a relay can hold")
+// ErrTooMuch means that a response exceeded a limit and the connection was closed. A single row can cause it.
+var ErrTooMuch = errors.New("response from PostgreSQL exceeds the size limit")
 
-// answers reads what a server says, and ends with ErrTooMuch where it is too much.
-type answers struct {
-	from io.Reader
-	// most is how many bytes the rows of one answer may have.
-	most int
+// responseLimiter passes the server's messages through, and fails with ErrTooMuch when one exceeds a limit.
+type responseLimiter struct {
+	source io.Reader
+	// maxRowBytes limits the total size of the rows in one response.
+	maxRowBytes int
 
-	// head is the part of a message's head that has arrived, kind its kind, and body how
-	// much of its body has not.
-	head []byte
-	kind byte
-	body int
-	// rows is how many bytes the rows of this answer have so far.
-	rows int
-	// parameter is the part of a parameter's report that has arrived; parameters are
-	// the names of those before.
+	// The current message: the header bytes read so far, its kind, and the number of body bytes still to come.
+	header    []byte
+	kind      byte
+	remaining int
+	// rowBytes counts the rows of the current response.
+	rowBytes int
+	// parameter is the ParameterStatus message being read; parameters are the names seen so far.
 	parameter  []byte
 	parameters map[string]bool
 	err        error
 }
 
-// frontend makes the driver's reader of messages; it has no bounds of its own.
 func (c Config) frontend(r io.Reader, w io.Writer) *pgproto3.Frontend {
-	return pgproto3.NewFrontend(newAnswers(r, c.MaxAnswerBytes), w)
+	return pgproto3.NewFrontend(newResponseLimiter(r, c.MaxAnswerBytes), w)
 }
 
-func newAnswers(r io.Reader, most int) *answers {
-	return &answers{from: r, most: most, parameters: map[string]bool{}}
+func newResponseLimiter(r io.Reader, limit int) *responseLimiter {
+	return &responseLimiter{source: r, maxRowBytes: limit, parameters: map[string]bool{}}
 }
 
-func (a *answers) Read(p []byte) (int, error) {
-	if a.err != nil {
-		return 0, a.err
+func (l *responseLimiter) Read(p []byte) (int, error) {
+	if l.err != nil {
+		return 0, l.err
 	}
-	n, err := a.from.Read(p)
-	if a.err = a.look(p[:n]); a.err != nil {
-		return 0, a.err
+	n, err := l.source.Read(p)
+	if l.err = l.scan(p[:n]); l.err != nil {
+		return 0, l.err
 	}
 	return n, err
 }
 
-// The kinds of messages that are told apart here.
+// Message types of the PostgreSQL protocol.
 const (
 	kindRow       = 'D'
 	kindError     = 'E'
@@ -73,31 +68,31 @@ const (
 	kindReady     = 'Z'
 )
 
-// look follows the messages in what has arrived.
-func (a *answers) look(p []byte) error {
-	const headBytes = 5
+// scan tracks message boundaries, which may fall anywhere in p.
+func (l *responseLimiter) scan(p []byte) error {
+	const headerBytes = 5
 	for len(p) > 0 {
-		if a.body > 0 {
-			n := min(a.body, len(p))
-			if a.kind == kindParameter {
-				a.parameter = append(a.parameter, p[:n]...)
+		if l.remaining > 0 {
+			n := min(l.remaining, len(p))
+			if l.kind == kindParameter {
+				l.parameter = append(l.parameter, p[:n]...)
 			}
-			a.body, p = a.body-n, p[n:]
+			l.remaining, p = l.remaining-n, p[n:]
 		} else {
-			n := min(headBytes-len(a.head), len(p))
-			a.head, p = append(a.head, p[:n]...), p[n:]
-			if len(a.head) < headBytes {
+			n := min(headerBytes-len(l.header), len(p))
+			l.header, p = append(l.header, p[:n]...), p[n:]
+			if len(l.header) < headerBytes {
 				return nil
 			}
-			// The length counts itself. What is less than that the driver refuses.
-			a.kind, a.body = a.head[0], max(0, int(binary.BigEndian.Uint32(a.head[1:]))-4)
-			a.head = a.head[:0]
-			if err := a.begin(); err != nil {
+			// The length includes its own four bytes. The driver rejects a smaller one.
+			l.kind, l.remaining = l.header[0], max(0, int(binary.BigEndian.Uint32(l.header[1:]))-4)
+			l.header = l.header[:0]
+			if err := l.checkSize(); err != nil {
 				return err
 			}
 		}
-		if a.body == 0 && a.kind == kindParameter {
-			if err := a.report(); err != nil {
+		if l.remaining == 0 && l.kind == kindParameter {
+			if err := l.countParameter(); err != nil {
 				return err
 			}
 		}
@@ -105,30 +100,29 @@ func (a *answers) look(p []byte) error {
 	return nil
 }
 
-// begin looks at a message of which the head has arrived.
-func (a *answers) begin() error {
-	most := maxOther
-	switch a.kind {
+func (l *responseLimiter) checkSize() error {
+	limit := maxOtherBytes
+	switch l.kind {
 	case kindRow:
-		a.rows += a.body
-		most = a.most - a.rows + a.body
+		l.rowBytes += l.remaining
+		limit = l.maxRowBytes - l.rowBytes + l.remaining
 	case kindError, kindNotice:
-		most = maxText
+		limit = maxNoticeBytes
 	case kindReady:
-		a.rows = 0
+		l.rowBytes = 0
 	}
-	if a.body > most {
+	if l.remaining > limit {
 		return ErrTooMuch
 	}
 	return nil
 }
 
-// report notes a parameter: the driver keeps them as long as the connection lasts.
-func (a *answers) report() error {
-	name, _, _ := bytes.Cut(a.parameter, []byte{0})
-	a.parameters[string(name)] = true
-	a.parameter = a.parameter[:0]
-	if len(a.parameters) > maxParameters {
+// countParameter limits distinct names, because the driver keeps each for the life of the connection.
+func (l *responseLimiter) countParameter() error {
+	name, _, _ := bytes.Cut(l.parameter, []byte{0})
+	l.parameters[string(name)] = true
+	l.parameter = l.parameter[:0]
+	if len(l.parameters) > maxParameters {
 		return ErrTooMuch
 	}
 	return nil

@@ -12,12 +12,11 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// setSession sets what every session of the relay runs with, whatever the defaults of role
-// and database are. The settings follow the login, because PgBouncer refuses them as
-// startup parameters. With TransactionPooling, Flush sets them for each transaction.
+// setSession overrides the defaults of role and database. The settings are sent after the login, because PgBouncer
+// refuses them as startup parameters. Behind a pooler in transaction mode, Flush sets them instead.
 func (c Config) setSession(parsed *pgx.ConnConfig) {
 	parsed.ConnectTimeout = c.ConnectTimeout
-	parsed.ValidateConnect = takesWrites
+	parsed.ValidateConnect = requireWritable
 	parsed.RuntimeParams["application_name"] = c.ApplicationName
 	// Statements and payloads are UTF-8, whatever the URI or the role says.
 	parsed.RuntimeParams["client_encoding"] = "UTF8"
@@ -35,7 +34,7 @@ func (c Config) setSession(parsed *pgx.ConnConfig) {
 	parsed.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
 		ctx, cancel := context.WithTimeout(ctx, c.ConnectTimeout)
 		defer cancel()
-		// First, or the settings would stay behind in sessions that other clients use.
+		// Probe first, or the settings would leak into sessions that other clients use.
 		if err := probe.requireOwnSession(ctx, conn); err != nil {
 			return err
 		}
@@ -43,9 +42,8 @@ func (c Config) setSession(parsed *pgx.ConnConfig) {
 	}
 }
 
-// takesWrites refuses a standby. The driver's own function does the same, and panics on a
-// result of another shape.
-func takesWrites(ctx context.Context, conn *pgconn.PgConn) error {
+// requireWritable refuses a standby. The driver's equivalent panics on a malformed result.
+func requireWritable(ctx context.Context, conn *pgconn.PgConn) error {
 	readOnly, err := queryValue(ctx, conn, templates.Render("session_read_only", nil))
 	if readOnly == "on" {
 		return pgconn.ErrReadOnlyConnection
@@ -82,7 +80,7 @@ func (c Config) settingsData(values map[string]string) map[string]any {
 	return map[string]any{"Settings": quoted, "Local": local}
 }
 
-// sessionSettings are what every statement of the relay runs with.
+// sessionSettings apply to every statement of the relay.
 func (c Config) sessionSettings() map[string]string {
 	return map[string]string{
 		"statement_timeout":                   milliseconds(c.StatementTimeout),
@@ -93,21 +91,16 @@ func (c Config) sessionSettings() map[string]string {
 		"idle_session_timeout": "0",
 		// Keys and header columns travel as text, which must not depend on the role.
 		"TimeZone": "UTC", "DateStyle": "ISO",
-		// The statements are written for one plan each: keys looked up one by
-		// one, and the queue read in its index's order. The planner does not
-		// always know: it keeps the plan of a day on which the table was small,
-		// or believes in statistics from before a burst, and then reads all of
-		// the table, or all that is due, for a claim of a few rows.
+		// Each statement is written for an index scan. With a cached plan from a small table, or statistics from before a
+		// burst, the planner would read the whole table or backlog to claim a few rows.
 		"enable_seqscan":    "off",
 		"enable_bitmapscan": "off",
 		"enable_sort":       "off",
 		"enable_hashjoin":   "off",
 		"enable_mergejoin":  "off",
-		// Compiling a statement that takes milliseconds takes longer than it.
+		// JIT compilation takes longer than these statements run.
 		"jit": "off",
-		// Results are read by a relay that may be stopped in the middle: a
-		// server that cannot get rid of one must not hold locks or a snapshot
-		// for ever.
+		// A relay that stalls while reading a result must not hold locks or a snapshot forever.
 		"tcp_user_timeout": milliseconds(c.StatementTimeout),
 	}
 }

@@ -9,14 +9,14 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// Column is what the catalogue says of one, and what this role may do with it.
+// Column is a column's catalog entry and the role's privileges on it.
 type Column struct {
 	// Type is the base type, beneath all domains, as PostgreSQL's format_type names it
 	// without a length; "enum" for every enum. Base is its qualified name for a cast.
 	Type, Base string
 	// Domain: the column's own type is a domain. DomainNotNull: one of its domains refuses NULL.
 	Domain, DomainNotNull bool
-	// Length is how many characters it holds; 0: any number.
+	// Length is the maximum number of characters, or 0 for no limit.
 	Length   int32
 	NotNull  bool
 	Readable bool
@@ -27,11 +27,10 @@ type Column struct {
 	Virtual string
 }
 
-// Shape are the columns of a table by name.
+// Shape holds a table's columns by name.
 type Shape map[string]Column
 
-// Comparable is a column as it must stand in a comparison: PostgreSQL has no operators
-// for a domain over an enum.
+// Comparable returns the SQL for comparing a column. A domain over an enum has no operators and needs a cast.
 func (s Shape) Comparable(name string) string {
 	quoted := pgx.Identifier{name}.Sanitize()
 	if column := s[name]; column.Domain && column.Type == "enum" {
@@ -45,8 +44,7 @@ type Querier interface {
 	Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error)
 }
 
-// ReadShape reads the catalogue. The error is a *Problem with TableMissing when
-// there is no such table.
+// ReadShape reads a table's columns. A missing table gives a *Problem with TableMissing.
 func ReadShape(ctx context.Context, q Querier, table Table) (Shape, error) {
 	found, err := q.Query(ctx, templates.Render("table_columns", nil), pgx.StrictNamedArgs{"schema": table.Schema, "table": table.Name})
 	if err != nil {
@@ -72,15 +70,14 @@ func ReadShape(ctx context.Context, q Querier, table Table) (Shape, error) {
 	return shape, nil
 }
 
-// The types that a column can have, by what it is for.
 var (
 	texts      = []string{"text", "character varying"}
 	numbers    = []string{"bigint", "integer", "smallint"}
 	keys       = []string{"bigint", "integer", "uuid", "text", "character varying"}
 	timestamps = []string{"timestamp with time zone"}
 	printable  = slices.Concat(keys, []string{"smallint", "numeric", "boolean", "timestamp with time zone", "date", "enum"})
-	// typesOf says what a slot's column may be.
-	typesOf = map[string][]string{
+	// supportedTypes lists the types that each mapped column may have.
+	supportedTypes = map[string][]string{
 		"id": keys, "event_id": keys, "sequence": numbers, "topic": texts, "key": keys,
 		"payload": {"bytea", "text", "character varying", "json", "jsonb"}, "headers": {"jsonb", "json"},
 		"content_type": texts, "priority": numbers,
@@ -88,7 +85,7 @@ var (
 		"generation": {"bigint"}, "claim_token": {"uuid", "text", "character varying"}, "attempts": numbers,
 		"lease_until": timestamps, "next_attempt_at": timestamps, "created_at": timestamps, "sent_at": timestamps,
 		"failed_at": timestamps, "last_error": texts,
-		// Each of these has an order and a name that a statement can cast to.
+		// These types can be sorted and named in a cast.
 		"partition_key": slices.Concat(keys, []string{
 			"smallint", "numeric", "boolean", "timestamp with time zone", "timestamp without time zone", "date",
 		}),
@@ -100,17 +97,16 @@ var (
 	}
 )
 
-// Find compares a table with what a mapping expects of it, and returns the first
-// kind of problem with everything that it is about: first all that is missing,
-// then all that has a wrong type, then all that the role may not read or write.
+// Find compares a table with the mapping. It returns the first kind of problem with all affected columns: missing
+// columns, then unsupported types, then missing grants.
 func (m Mapping) Find(shape Shape) *Problem {
 	for _, check := range []struct {
-		code, sentence string
-		failed         func(Slot) bool
+		code, message string
+		failed        func(Slot) bool
 	}{
-		{ColumnsMissing, "columns are missing", func(s Slot) bool { _, there := shape[s.Column]; return !there }},
-		{ColumnsMistyped, "columns have a type that cannot serve", func(s Slot) bool {
-			return !slices.Contains(typesOf[s.Name], shape[s.Column].Type)
+		{ColumnsMissing, "columns are missing", func(s Slot) bool { _, exists := shape[s.Column]; return !exists }},
+		{ColumnsMistyped, "columns have an unsupported type", func(s Slot) bool {
+			return !slices.Contains(supportedTypes[s.Name], shape[s.Column].Type)
 		}},
 		{PermissionDenied, "the role lacks SELECT or UPDATE on columns", func(s Slot) bool {
 			c := shape[s.Column]
@@ -124,7 +120,7 @@ func (m Mapping) Find(shape Shape) *Problem {
 			}
 		}
 		if len(slots) > 0 {
-			return &Problem{Code: check.code, Slots: slots, Err: fmt.Errorf("%s: %s", check.sentence, strings.Join(columns, ", "))}
+			return &Problem{Code: check.code, Slots: slots, Err: fmt.Errorf("%s: %s", check.message, strings.Join(columns, ", "))}
 		}
 	}
 	return nil

@@ -31,8 +31,8 @@ func (c Config) readURI(uri string) (*pgx.ConnConfig, TLSMode, error) {
 		return nil, "", err
 	}
 	for i, p := range parameters {
-		if advice := c.adviceAgainst(p, mode); advice != "" {
-			return nil, "", refuseParameter(p.printableName(i, parsed.Password), advice)
+		if remedy := c.parameterRemedy(p, mode); remedy != "" {
+			return nil, "", refuseParameter(p.printableName(i, parsed.Password), remedy)
 		}
 	}
 	return parsed, mode, nil
@@ -101,11 +101,10 @@ func parseURI(uri string, keys []string) (*pgx.ConnConfig, error) {
 	})
 }
 
-// isPlausible finds the URIs that the driver reads otherwise than they were
-// meant: an encoded @ is none, and a user that is not named would be the
-// process's own.
+// isPlausible rejects URIs that the driver would misread: an encoded @ used as the separator, or a missing user,
+// which would default to the operating system's user.
 func isPlausible(uri string, parsed *pgx.ConnConfig) bool {
-	if namesNone(uri, "user") || namesNone(uri, "host") || strings.ContainsAny(parsed.Database, "@/") {
+	if omitsKeys(uri, "user") || omitsKeys(uri, "host") || strings.ContainsAny(parsed.Database, "@/") {
 		return false
 	}
 	for _, host := range hosts(parsed) {
@@ -119,16 +118,15 @@ func isPlausible(uri string, parsed *pgx.ConnConfig) bool {
 // hostName is a name or an address; an IPv6 address may have a zone.
 var hostName = regexp.MustCompile(`^[A-Za-z0-9._:-]+(%[A-Za-z0-9._-]+)?$`)
 
-// namesNone tells whether the URI says nothing under these keys. It is seen by
-// forbidding them: only the driver's own parser knows for sure what a URI says.
-func namesNone(uri string, keys ...string) bool {
+// omitsKeys reports whether the URI sets none of the keys. Parsing with those keys forbidden lets the driver
+// decide.
+func omitsKeys(uri string, keys ...string) bool {
 	others := slices.DeleteFunc(slices.Clone(driverKeys), func(key string) bool { return slices.Contains(keys, key) })
 	_, err := parseURI(uri, others)
 	return err == nil
 }
 
-// hosts are those that the URI names, without the second attempts, at another
-// TLS mode, that the driver adds.
+// hosts returns the URI's hosts without the fallbacks that the driver adds for other TLS modes.
 func hosts(parsed *pgx.ConnConfig) []*pgconn.FallbackConfig {
 	list := []*pgconn.FallbackConfig{{Host: parsed.Host, Port: parsed.Port}}
 	for _, next := range parsed.Fallbacks {

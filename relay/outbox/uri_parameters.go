@@ -37,13 +37,13 @@ var sslModes = map[string]TLSMode{
 	"require": TLSRequire, "verify-ca": TLSVerifyCA, "verify-full": TLSVerifyFull,
 }
 
-// adviceAgainst says what to write instead of p. It is empty if p is accepted.
-func (c Config) adviceAgainst(p parameter, mode TLSMode) string {
-	unless := func(accepted bool, advice string) string {
+// parameterRemedy says how to replace p. It is empty if p is accepted.
+func (c Config) parameterRemedy(p parameter, mode TLSMode) string {
+	unless := func(accepted bool, remedy string) string {
 		if accepted {
 			return ""
 		}
-		return advice
+		return remedy
 	}
 	switch p.name {
 	case "sslmode":
@@ -117,9 +117,9 @@ func (p parameter) printableName(index int, password string) string {
 // SlotParameterPrefix and a name or position make up the slot of a refused URI parameter.
 const SlotParameterPrefix = "parameter_"
 
-func refuseParameter(name, advice string) error {
+func refuseParameter(name, remedy string) error {
 	return &Problem{
 		Code: CredentialsInvalid, Slots: []string{SlotParameterPrefix + name},
-		Err: fmt.Errorf("parameter %s of the connection URI cannot be used: %s", name, advice),
+		Err: fmt.Errorf("parameter %s of the connection URI cannot be used: %s", name, remedy),
 	}
 }

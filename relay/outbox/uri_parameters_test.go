@@ -64,7 +64,7 @@ func TestProviderURIsAreAccepted(t *testing.T) {
 }
 
 func TestRefusedParameterIsNamedWithAdvice(t *testing.T) {
-	for _, test := range []struct{ query, name, advice string }{
+	for _, test := range []struct{ query, name, remedy string }{
 		{"sslrootcert=/secret", "sslrootcert", "database.tls.caFrom"},
 		{"sslkey=/secret", "sslkey", "clientCertificateFrom"},
 		{"gssencmode=require", "gssencmode", "gssencmode=disable"},
@@ -78,7 +78,7 @@ func TestRefusedParameterIsNamedWithAdvice(t *testing.T) {
 	} {
 		_, err := Config{}.withDefaults().connection(credentials{uri: "postgres://u:secret@h/d?" + test.query})
 		require.ErrorContains(t, err, "parameter "+test.name+" ")
-		require.ErrorContains(t, err, test.advice)
+		require.ErrorContains(t, err, test.remedy)
 		require.NotContains(t, err.Error(), "secret")
 		require.Equal(t, []string{"parameter_" + test.name}, Classify(err).Slots)
 	}

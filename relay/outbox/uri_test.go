@@ -34,29 +34,28 @@ var forms = []string{
 	`org.apache.kafka.common.security.plain.PlainLoginModule required username="relay" password="%s";`,
 }
 
-// Parts of a URI that passwords may hold, so that they are taken for it.
+// URI syntax that a password may contain.
 var parts = []string{
 	"@", "/", "?", "#", "%", "&", "=", ":", ",", "[", "]", "'", `"`, `\\`, " ", "\n", "\x00", "%40", "%2F", "%3A", "%00", "ü",
 	"@db/", "/?user=relay&", "?user=u&dbname=", "&user=", "&host=", "&dbname=", "&application_name=", "&options=", "12/", "1/shop?user=relay&host=",
 }
 
-// Whatever a password is made of, and however it was written: the driver gets it as the
-// password and as nothing that is printed or sent readable, or the URI is refused.
+// Either the URI is rejected, or the password appears in no field that could be logged.
 func passwordStaysHidden(t *rapid.T) {
 	word := rapid.StringMatching(`[a-z0-9]{1,12}`)
 	password := strings.Join(rapid.SliceOfN(rapid.OneOf(word, rapid.SampledFrom(parts)), 1, 8).Draw(t, "password"), "")
 	uri := fmt.Sprintf(rapid.SampledFrom(forms).Draw(t, "form"), password)
-	// No mode refuses less.
+	// This mode accepts the most URIs.
 	parsed, err := Config{TLSMode: TLSDisable}.withDefaults().connection(credentials{uri: strings.TrimSpace(uri)})
 	if err != nil {
 		requireHidden(t, password, err.Error())
 		return
 	}
-	requireHidden(t, password, visible(parsed)...)
+	requireHidden(t, password, loggableFields(parsed)...)
 }
 
-// visible is what is printed of a connection, or what a server may print.
-func visible(parsed *pgx.ConnConfig) []string {
+// loggableFields are the values that the relay or the server may log.
+func loggableFields(parsed *pgx.ConnConfig) []string {
 	texts := []string{parsed.User, parsed.Database, parsed.Host}
 	for _, next := range parsed.Fallbacks {
 		texts = append(texts, next.Host)
@@ -69,11 +68,11 @@ func visible(parsed *pgx.ConnConfig) []string {
 
 // requireHidden refuses any eight bytes of the password, as they are, encoded or quoted.
 func requireHidden(t *rapid.T, password string, texts ...string) {
-	const telling = 8
+	const leakLength = 8
 	for _, form := range []string{password, url.QueryEscape(password), url.PathEscape(password), strconv.Quote(password)} {
-		for begin := range max(0, len(form)-telling+1) {
+		for begin := range max(0, len(form)-leakLength+1) {
 			for _, text := range texts {
-				require.NotContains(t, text, form[begin:begin+telling])
+				require.NotContains(t, text, form[begin:begin+leakLength])
 			}
 		}
 	}
@@ -83,13 +82,45 @@ func TestPasswordsStayHidden(t *testing.T) { rapid.Check(t, passwordStaysHidden)
 
 func FuzzPasswords(f *testing.F) { f.Fuzz(rapid.MakeFuzz(passwordStaysHidden)) }
 
-// Encoded as it has to be, any password serves.
-func TestEveryPasswordCanBeWritten(t *testing.T) {
+func TestAnyEncodedPasswordIsAccepted(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		password := rapid.StringN(1, -1, -1).Filter(func(s string) bool { return !strings.Contains(s, "\x00") }).Draw(t, "password")
 		uri := url.URL{Scheme: "postgres", User: url.UserPassword("relay", password), Host: "db", Path: "/shop"}
 		parsed, err := Config{}.withDefaults().connection(credentials{uri: uri.String()})
 		require.NoError(t, err)
 		require.Equal(t, password, parsed.Password)
+	})
+}
+
+// Any URI either gets the configured protection or is rejected with a short error.
+func FuzzURI(f *testing.F) {
+	for _, uri := range []string{
+		"postgres://u:hunter2@h/d", "postgresql://u:hunter2@h:1,[::1]:2/d?sslmode=verify-full", "postgres://u@h/d?host=/tmp", "postgres://u:p@h/d?options=-c%20x",
+		"postgres://u:hunter2@h/d?sslrootcert=/etc/passwd", "postgres://u:%zz@h/d", "postgres://u:p@h/d?passfile=/etc/passwd&service=x", "host=h user=u",
+		"postgres://u:p@h/d?sslmode=disable&require_auth=!md5", "postgres://u:a@b@h/d",
+	} {
+		f.Add(uri)
+	}
+	strict, plain := Config{URIFile: "f"}.withDefaults(), Config{URIFile: "f", TLSMode: TLSDisable}.withDefaults()
+	f.Fuzz(func(t *testing.T, uri string) {
+		if parsed, err := plain.connection(credentials{uri: uri}); err != nil {
+			require.LessOrEqual(t, len(err.Error()), 200, "the error must not quote the URI")
+		} else {
+			require.NotEmpty(t, parsed.RequireAuth, "the server could request a cleartext password")
+		}
+		parsed, err := strict.connection(credentials{uri: uri})
+		if err != nil {
+			require.LessOrEqual(t, len(err.Error()), 200)
+			return
+		}
+		for _, host := range append(parsed.Fallbacks, hosts(parsed)[0]) {
+			require.False(t, strings.HasPrefix(host.Host, "/"), "a socket has no TLS")
+		}
+		require.NotNil(t, parsed.TLSConfig)
+		require.False(t, parsed.TLSConfig.InsecureSkipVerify)
+		for _, next := range parsed.Fallbacks {
+			require.NotNil(t, next.TLSConfig)
+			require.False(t, next.TLSConfig.InsecureSkipVerify)
+		}
 	})
 }

@@ -1,49 +1,42 @@
-// Package ownership keeps an outbox for one fleet of relays (I11), and keeps apart
-// what cannot claim side by side within one fleet.
+// Package ownership reserves an outbox table for one fleet (I11 in docs/guarantees.md), and keeps relays with
+// incompatible settings from claiming at the same time.
 //
-// A fleet has a tag, and so has what its relays agree on when they claim: the
-// contract. Relays of one fleet and one contract never wait for each other. A relay
-// of another fleet is refused as long as there is one of the first. A relay of the
-// same fleet with another contract waits at a barrier until those of before have
-// gone, and until no claim of theirs is alive: a relay that nobody can reach any
-// more may still be sending.
+// The contract is the part of the settings that relays must share to claim side by side. Fleets and contracts
+// are identified by 32-bit tags.
+//
+//   - Relays of the same fleet and contract never wait for each other.
+//   - A relay of another fleet is refused while any relay of the owning fleet is connected.
+//   - A relay of the same fleet with a new contract waits until the previous relays have disconnected and
+//     their leases have expired, because a disconnected relay may still be publishing.
 //
 // # Locks
 //
-// A lock that is shared or exclusive cannot say "the same fleet", so locks are not
-// waited for here but read: each relay has a session of its own, beside its pool,
-// which holds advisory locks that say something. Their keys are a hash of what they
-// say of which table, and a value:
+// Lock modes cannot express "shared within one fleet", so relays read each other's advisory locks from pg_locks
+// instead of waiting on them. Each relay holds its locks in an ownership session outside its pool. A lock has a
+// key, hashed from its kind and the table's name, and a value:
 //
-//	fleet     shared     the tag of the fleet
-//	contract  shared     the tag of the contract
-//	session   exclusive  a random number, which proves that the session lives
-//	claim     shared     the same number, for as long as a claim of the relay takes
-//	door      exclusive  for as long as one relay looks and takes its locks
+//	fleet     shared     the fleet's tag
+//	contract  shared     the contract's tag
+//	session   exclusive  a random session id; shows that the ownership session is alive
+//	claim     shared     the same id; held by each claim transaction
+//	mutex     exclusive  held while one relay reads the locks and takes its own
 //
-// Whoever wants the table passes the door, reads what others hold, and takes locks
-// of its own only if nothing speaks against it. So of relays that start at the same
-// moment one decides for all. The keys are made from the table's name, and what is
-// read are the locks on every table that shares rows with it: its partitions, and
-// what it is a partition of.
+// Because of the mutex, the first of several starting relays decides the owner. A relay reads the locks of all
+// tables that share rows with its table: ancestors and partitions.
 //
-// # Why no two fleets claim at once
+// # Why two fleets never claim at once
 //
-// The session can end while the relay goes on: its connection breaks, the server
-// fails over, or the relay was frozen, in which case the server ends it after
-// idleLimit. Claims come by other connections and would not notice. So each claim
-// first takes its own lock and then tries the lock of its session, in its own
-// transaction: if it could have that one, the session is gone and the claim fails.
-// Whoever takes the table over looks at both kinds of locks at one moment. A claim
-// that began before is seen, and waited for; one that begins later finds its session
-// gone. Renewals do the same, so what was claimed before runs out at a known time.
+// The ownership session can end while the relay keeps running: after a broken connection, a failover, or a
+// process stall longer than idleTimeout. Claims use other connections and would not notice. Each claim therefore
+// takes the claim lock and then tries the session lock; if that lock is free, the claim fails. A relay that takes
+// over reads both kinds of lock at one instant. It waits for running claims, and later claims fail. Renewals
+// have the same guard, so existing leases expire at a known time.
 //
-// # Who comes next
+// # Takeover
 //
-// Somebody who was refused takes over only when nobody else has had the table for
-// Config.Absence: all relays of the first fleet lose their sessions in a fail-over,
-// and a fleet of one is away for a moment whenever its relay is replaced.
+// A refused relay takes over only after the table has had no owner for Config.Absence. A failover ends all
+// sessions of the owning fleet, and a fleet of one relay is briefly absent whenever that relay is replaced.
 //
-// Behind a pooler in transaction mode there are no sessions to hold locks. Then
-// nothing is refused, and the barrier waits only for the claims that it finds.
+// A pooler in transaction mode has no sessions to hold locks. There no fleet is refused, and a starting relay
+// waits only for the leases that it finds.
 package ownership

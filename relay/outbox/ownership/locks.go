@@ -14,65 +14,64 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 )
 
-// subject is what a lock says something of.
-type subject string
+// lockKind is hashed into a lock's key, so relays of all versions must agree on these strings.
+type lockKind string
 
 const (
-	ofFleet    subject = "fleet"
-	ofContract subject = "contract"
-	ofSession  subject = "session"
-	ofClaim    subject = "claim"
-	ofDoor     subject = "door"
+	fleetLock    lockKind = "fleet"
+	contractLock lockKind = "contract"
+	sessionLock  lockKind = "session"
+	claimLock    lockKind = "claim"
+	mutexLock    lockKind = "door"
 )
 
-// key is the first half of a lock's key: the same for everybody who names the table.
-func key(s subject, t outbox.Table) uint32 {
-	sum := sha256.Sum256([]byte(strings.Join([]string{"relayfleet", string(s), t.Schema, t.Name}, "\x00")))
+// key is the first half of an advisory lock's identifier.
+func key(kind lockKind, t outbox.Table) uint32 {
+	sum := sha256.Sum256([]byte(strings.Join([]string{"relayfleet", string(kind), t.Schema, t.Name}, "\x00")))
 	return binary.BigEndian.Uint32(sum[:])
 }
 
-// signed is a half of a key as PostgreSQL's functions take it.
+// signed converts to the int4 that the advisory lock functions take.
 func signed(half uint32) int32 { return int32(half) } //nolint:gosec // The same bits are wanted.
 
-// lock is one that somebody else holds.
+// lock is an advisory lock of another session.
 type lock struct {
-	pid     int32
-	subject subject
-	value   uint32
+	pid   int32
+	kind  lockKind
+	value uint32
 }
 
-// others are what the locks say of everybody else.
-type others struct {
-	// fleet is another fleet that has the table; nil: none.
+// lockHolders summarizes the locks of other sessions.
+type lockHolders struct {
+	// fleet is the tag of another fleet that owns the table, or nil.
 	fleet *uint32
-	// before: relays of this fleet have it, with another contract.
-	before bool
-	// peers: relays of this fleet have it, with the same contract.
+	// otherContract: relays of this fleet own the table with another contract.
+	otherContract bool
+	// peers: relays of this fleet own the table with the same contract.
 	peers bool
-	// remains: somebody who has lost it, or is about to, is still claiming.
-	remains bool
+	// orphanedClaim: a relay that lost or is losing ownership is still claiming.
+	orphanedClaim bool
 }
 
-// read is for a relay of a fleet with a contract.
-func read(locks []lock, fleet, contract uint32) others {
-	var o others
-	isOurs := map[int32]bool{}
+func summarizeLocks(locks []lock, fleet, contract uint32) lockHolders {
+	var o lockHolders
+	inFleet := map[int32]bool{}
 	for _, l := range locks {
 		switch {
-		case l.subject != ofFleet:
+		case l.kind != fleetLock:
 		case l.value == fleet:
-			isOurs[l.pid] = true
-		case o.fleet == nil || l.value < *o.fleet: // Of several always the same.
+			inFleet[l.pid] = true
+		case o.fleet == nil || l.value < *o.fleet: // The lowest tag, so that the report is stable.
 			o.fleet = &l.value
 		}
 	}
 	for _, l := range locks {
-		if l.subject == ofContract && isOurs[l.pid] {
+		if l.kind == contractLock && inFleet[l.pid] {
 			o.peers = o.peers || l.value == contract
-			o.before = o.before || l.value != contract
+			o.otherContract = o.otherContract || l.value != contract
 		}
 	}
-	o.remains = len(locks) > 0 && o.fleet == nil && !o.peers && !o.before
+	o.orphanedClaim = len(locks) > 0 && o.fleet == nil && !o.peers && !o.otherContract
 	return o
 }
 
@@ -97,9 +96,9 @@ func relatedTables(ctx context.Context, q outbox.Querier, t outbox.Table) (all [
 
 // readLocks returns the locks that other sessions hold on any of the tables.
 func readLocks(ctx context.Context, q outbox.Querier, tables []outbox.Table) (locks []lock, err error) {
-	kinds := map[uint32]subject{}
+	kinds := map[uint32]lockKind{}
 	for _, t := range tables {
-		for _, kind := range []subject{ofFleet, ofContract, ofSession, ofClaim} {
+		for _, kind := range []lockKind{fleetLock, contractLock, sessionLock, claimLock} {
 			kinds[key(kind, t)] = kind
 		}
 	}
@@ -109,7 +108,7 @@ func readLocks(ctx context.Context, q outbox.Querier, tables []outbox.Table) (lo
 	}
 	found, err := queryRows[row](ctx, q, "ownership_locks", pgx.StrictNamedArgs{"keys": slices.Collect(maps.Keys(kinds))})
 	for _, l := range found {
-		locks = append(locks, lock{pid: l.PID, subject: kinds[l.Key], value: l.Value})
+		locks = append(locks, lock{pid: l.PID, kind: kinds[l.Key], value: l.Value})
 	}
 	return locks, err
 }

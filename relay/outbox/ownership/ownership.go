@@ -15,72 +15,65 @@ import (
 )
 
 const (
-	// idleLimit is when the server ends a session that nothing was heard of: a frozen
-	// relay, or one on a lost node, keeps the table no longer. Keep is to be called
-	// several times within it.
-	idleLimit = 15 * time.Second
-	// partingTime bounds the polite end of a session.
-	partingTime = time.Second
+	// idleTimeout limits how long a stalled or unreachable relay owns the table. Call Keep several times within it.
+	idleTimeout  = 15 * time.Second
+	closeTimeout = time.Second
 )
 
-// Config says whose table it is to be.
+// Config identifies the table and the relay that wants to own it.
 type Config struct {
 	Table outbox.Table
-	// Fleet and Contract are tags: numbers that are the same for relays that may work
-	// together.
+	// Fleet and Contract are equal for relays that may claim side by side.
 	Fleet, Contract uint32
-	// Absence is for how long the fleet that has refused us must have been away.
+	// Absence is how long the table must have no owner before a refused relay takes over.
 	Absence time.Duration
-	// Claims says until when claims are alive that relays with another contract have
-	// made, and what time it is now. Zero: there are none. Where the table does not
-	// say who has made a claim, known tells whether there were such relays.
-	Claims func(ctx context.Context, q outbox.Querier, known bool) (now, until time.Time, err error)
+	// Claims returns the database's time and the last expiry of leases made under another contract, or zero. sawOthers
+	// tells whether such relays were seen, for tables that do not record a claim's contract.
+	Claims func(ctx context.Context, q outbox.Querier, sawOthers bool) (now, until time.Time, err error)
 }
 
-// Ownership is one relay's. All but Guard is for one goroutine at a time.
+// Ownership is one relay's hold on a table. Only Guard is safe for concurrent use.
 type Ownership struct {
 	db     *outbox.DB
 	config Config
-	// conn is the session that has the locks, or waits for them; nil: there is none.
+	// conn is the ownership session, or nil.
 	conn    *pgx.Conn
 	pid     int32
 	waiting waiting
-	// held is the number of the session that has the locks; 0: it has none.
-	held uint32
-	// proof is the same for Guard, until a claim finds that session gone.
-	proof atomic.Uint32
+	// heldID is the session id while the locks are held, otherwise 0.
+	heldID uint32
+	// sessionID is Guard's copy of heldID. Guard clears it when it finds that the session has ended.
+	sessionID atomic.Uint32
 }
 
-// waiting is what was seen since the table was last ours.
+// waiting is the state of a relay that does not own the table yet.
 type waiting struct {
-	// owner has refused us; nil: nobody has.
+	// owner is the last other fleet seen to own the table, or nil.
 	owner *uint32
-	// vacant is since when nobody else has had the table; zero: somebody has.
-	vacant time.Time
-	// known: there were relays with another contract, or of another fleet.
-	known bool
-	// until is when the claims of before end at the latest, on the database's clock;
-	// zero: nobody has looked since others have gone.
+	// unownedSince is zero while other relays own the table.
+	unownedSince time.Time
+	// sawOthers: relays of another fleet or contract were seen.
+	sawOthers bool
+	// until is when the previous owner's leases expire by the database's clock; zero if not read yet.
 	until time.Time
 }
 
-// New returns an ownership that owns nothing before Keep.
+// New does not connect; Keep does.
 func New(db *outbox.DB, config Config) *Ownership { return &Ownership{db: db, config: config} }
 
-// Keep makes the table ours, or makes sure that it still is. It is to be called
-// every few seconds, also while it fails. The error is an *outbox.Problem:
-// TableOwnedBy, RelaysOfBefore, or about the database.
+// Keep acquires or confirms ownership. Call it every few seconds, also after errors. The error is an
+// *outbox.Problem: TableOwnedBy, RelaysOfBefore, or a database error.
 func (o *Ownership) Keep(ctx context.Context) error {
 	if o.db.Pooling() == outbox.TransactionPooling {
-		return o.keepUnproven(ctx)
+		return o.keepWithoutLocks(ctx)
 	}
-	if o.held != 0 && (o.proof.Load() == 0 || o.beat(ctx) != nil) {
+	if o.heldID != 0 && (o.sessionID.Load() == 0 || o.heartbeat(ctx) != nil) {
 		o.End(ctx)
 	}
-	if o.held != 0 {
+	if o.heldID != 0 {
 		return nil
 	}
-	err := o.take(ctx)
+	err := o.acquire(ctx)
 	problem := outbox.Classify(err)
 	switch {
 	case err == nil:
@@ -88,38 +81,37 @@ func (o *Ownership) Keep(ctx context.Context) error {
 		return nil
 	case problem.Code != outbox.TableOwnedBy && problem.Code != outbox.RelaysOfBefore:
 		o.End(ctx)
-		o.waiting.vacant = time.Time{} // Nobody knows who has had it meanwhile.
+		o.waiting.unownedSince = time.Time{} // The table may have had an owner during the error.
 	}
-	return fmt.Errorf("own the table: %w", problem)
+	return fmt.Errorf("acquire table ownership: %w", problem)
 }
 
-// keepUnproven passes the barrier once, as far as it can be seen.
-func (o *Ownership) keepUnproven(ctx context.Context) error {
-	if o.held != 0 {
+// keepWithoutLocks only waits, once, for the leases of previous relays.
+func (o *Ownership) keepWithoutLocks(ctx context.Context) error {
+	if o.heldID != 0 {
 		return nil
 	}
-	if err := o.outlive(ctx, o.db.Pool()); err != nil {
-		return fmt.Errorf("own the table: %w", outbox.Classify(err))
+	if err := o.checkLeasesExpired(ctx, o.db.Pool()); err != nil {
+		return fmt.Errorf("acquire table ownership: %w", outbox.Classify(err))
 	}
-	o.held = 1
+	o.heldID = 1
 	return nil
 }
 
-// End gives the table up, or the wait for it.
+// End closes the ownership session, which releases the locks.
 func (o *Ownership) End(ctx context.Context) {
-	o.held = 0
-	o.proof.Store(0)
+	o.heldID = 0
+	o.sessionID.Store(0)
 	if o.conn == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), partingTime)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 	defer cancel()
-	_ = o.conn.Close(ctx) // Impolitely, then.
+	_ = o.conn.Close(ctx) // The socket is closed even on an error.
 	o.conn = nil
 }
 
-// beat keeps the session from being idle, and finds out whether it is the same.
-func (o *Ownership) beat(ctx context.Context) error {
+func (o *Ownership) heartbeat(ctx context.Context) error {
 	session, err := queryRow[struct{ PID int32 }](ctx, o.conn, "ownership_heartbeat", nil)
 	if err != nil {
 		return err
@@ -135,8 +127,8 @@ func (o *Ownership) connect(ctx context.Context) error {
 		return nil
 	}
 	conn, err := o.db.Connect(ctx)
-	if isFull(err) {
-		o.db.Reconnect() // Our own idle connections may be what leaves no room.
+	if isConnectionLimit(err) {
+		o.db.Reconnect() // The pool's idle connections may be using up the limit.
 	}
 	if err != nil {
 		return err
@@ -146,20 +138,19 @@ func (o *Ownership) connect(ctx context.Context) error {
 		PID     int32
 		Timeout string
 	}
-	session, err := queryRow[row](ctx, conn, "ownership_session", pgx.StrictNamedArgs{"timeout": fmt.Sprintf("%dms", idleLimit.Milliseconds())})
+	session, err := queryRow[row](ctx, conn, "ownership_session", pgx.StrictNamedArgs{"timeout": fmt.Sprintf("%dms", idleTimeout.Milliseconds())})
 	o.pid = session.PID
 	return err
 }
 
-// isFull: the server gives the role, or anybody, no further connection.
-func isFull(err error) bool {
+func isConnectionLimit(err error) bool {
 	const tooManyConnections = "53300"
 	server, ok := errors.AsType[*pgconn.PgError](err)
 	return ok && server.Code == tooManyConnections
 }
 
-// take looks and takes, alone behind the door.
-func (o *Ownership) take(ctx context.Context) error {
+// acquire reads the locks of other relays and takes its own, both under the mutex.
+func (o *Ownership) acquire(ctx context.Context) error {
 	if err := o.connect(ctx); err != nil {
 		return err
 	}
@@ -171,21 +162,21 @@ func (o *Ownership) take(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if _, err := o.conn.Exec(ctx, templates.Render("ownership_mutex", nil), pgx.StrictNamedArgs{"key": signed(key(ofDoor, root))}); err != nil {
+	if _, err := o.conn.Exec(ctx, templates.Render("ownership_mutex", nil), pgx.StrictNamedArgs{"key": signed(key(mutexLock, root))}); err != nil {
 		return err
 	}
 	locks, err := readLocks(ctx, o.conn, related)
 	if err != nil {
 		return err
 	}
-	if err := o.admit(ctx, read(locks, o.config.Fleet, o.config.Contract)); err != nil {
+	if err := o.checkAvailable(ctx, summarizeLocks(locks, o.config.Fleet, o.config.Contract)); err != nil {
 		return err
 	}
 	return o.lock(ctx)
 }
 
 func (o *Ownership) rollbackUnlessHeld(ctx context.Context) {
-	if o.held != 0 {
+	if o.heldID != 0 {
 		return
 	}
 	if _, err := o.conn.Exec(ctx, outbox.RollbackSQL); err != nil {
@@ -193,35 +184,35 @@ func (o *Ownership) rollbackUnlessHeld(ctx context.Context) {
 	}
 }
 
-// admit says whether the table may be taken.
-func (o *Ownership) admit(ctx context.Context, seen others) error {
+// checkAvailable returns nil if this relay may own the table.
+func (o *Ownership) checkAvailable(ctx context.Context, seen lockHolders) error {
 	w := &o.waiting
-	if seen.fleet != nil || seen.before || seen.remains {
-		w.vacant, w.until = time.Time{}, time.Time{}
-		w.known = w.known || !seen.remains
-	} else if w.vacant.IsZero() {
-		w.vacant = time.Now()
+	if seen.fleet != nil || seen.otherContract || seen.orphanedClaim {
+		w.unownedSince, w.until = time.Time{}, time.Time{}
+		w.sawOthers = w.sawOthers || !seen.orphanedClaim
+	} else if w.unownedSince.IsZero() {
+		w.unownedSince = time.Now()
 	}
 	switch {
 	case seen.fleet != nil:
 		w.owner = seen.fleet
 		return ownedBy(*seen.fleet)
-	case seen.before:
-		return relaysOfBefore("relays of this fleet work on the table with settings that these cannot work beside")
-	case seen.remains:
-		return relaysOfBefore("a relay that has lost the table is still claiming")
+	case seen.otherContract:
+		return previousRelaysActive("relays of this fleet still use the table with incompatible settings")
+	case seen.orphanedClaim:
+		return previousRelaysActive("a relay that lost table ownership is still claiming")
 	case seen.peers:
 		return nil
-	case w.owner != nil && time.Since(w.vacant) < o.config.Absence:
+	case w.owner != nil && time.Since(w.unownedSince) < o.config.Absence:
 		return ownedBy(*w.owner)
 	}
-	return o.outlive(ctx, o.conn)
+	return o.checkLeasesExpired(ctx, o.conn)
 }
 
-// outlive waits for the end of what was claimed by the time of the first look. Claims
-// that come later are not of our kind, and nobody has to wait for those.
-func (o *Ownership) outlive(ctx context.Context, q outbox.Querier) error {
-	now, until, err := o.config.Claims(ctx, q, o.waiting.known)
+// checkLeasesExpired fails until the leases found by its first call have expired. Later leases come from pollers
+// that ignore ownership, and waiting for those might never end.
+func (o *Ownership) checkLeasesExpired(ctx context.Context, q outbox.Querier) error {
+	now, until, err := o.config.Claims(ctx, q, o.waiting.sawOthers)
 	if err != nil {
 		return err
 	}
@@ -230,65 +221,65 @@ func (o *Ownership) outlive(ctx context.Context, q outbox.Querier) error {
 	}
 	o.waiting.until = until
 	if now.Before(until) {
-		return relaysOfBefore("claims of relays of before have not run out")
+		return previousRelaysActive("leases of previous relays have not expired")
 	}
 	return nil
 }
 
 func ownedBy(fleet uint32) error {
 	return &outbox.Problem{
-		Code: outbox.TableOwnedBy, Slots: []string{fmt.Sprintf("%08x", fleet)}, Err: errors.New("another fleet works on the table"),
+		Code: outbox.TableOwnedBy, Slots: []string{fmt.Sprintf("%08x", fleet)}, Err: errors.New("another fleet owns the table"),
 	}
 }
 
-func relaysOfBefore(text string) error {
+func previousRelaysActive(text string) error {
 	return &outbox.Problem{Code: outbox.RelaysOfBefore, Err: errors.New(text)}
 }
 
 // lock takes the locks, which outlive the transaction.
 func (o *Ownership) lock(ctx context.Context) error {
 	t := o.config.Table
-	proof := rand.Uint32() | 1 //nolint:gosec // It has to be rare, not secret; 0 is no number.
+	sessionID := rand.Uint32() | 1 //nolint:gosec // It must be unique, not secret; 0 means no session.
 	type row struct {
 		Fleet, Contract string // void results
 		Acquired        bool
 	}
 	result, err := queryRow[row](ctx, o.conn, "ownership_acquire", pgx.StrictNamedArgs{
-		"fleet_key": signed(key(ofFleet, t)), "fleet": signed(o.config.Fleet),
-		"contract_key": signed(key(ofContract, t)), "contract": signed(o.config.Contract),
-		"session_key": signed(key(ofSession, t)), "session_id": signed(proof),
+		"fleet_key": signed(key(fleetLock, t)), "fleet": signed(o.config.Fleet),
+		"contract_key": signed(key(contractLock, t)), "contract": signed(o.config.Contract),
+		"session_key": signed(key(sessionLock, t)), "session_id": signed(sessionID),
 	})
 	if err != nil {
 		return err
 	}
 	if !result.Acquired {
-		return errors.New("the session's number is taken")
+		return errors.New("the ownership session id is already in use")
 	}
 	if _, err := o.conn.Exec(ctx, outbox.CommitSQL); err != nil {
 		return err
 	}
-	o.held = proof
-	o.proof.Store(proof)
+	o.heldID = sessionID
+	o.sessionID.Store(sessionID)
 	return nil
 }
 
-// Guard makes a transaction fail if the table is not ours any more. It goes in front
-// of whatever makes or extends claims.
-func (o *Ownership) Guard(flush *pgx.Batch) {
+// Guard queues a statement that fails the transaction if ownership is lost. It must precede every claim and
+// renewal.
+func (o *Ownership) Guard(batch *pgx.Batch) {
 	if o.db.Pooling() == outbox.TransactionPooling {
 		return
 	}
-	t, proof := o.config.Table, o.proof.Load()
-	args := pgx.StrictNamedArgs{"claim_key": signed(key(ofClaim, t)), "session_key": signed(key(ofSession, t)), "session_id": signed(proof)}
-	flush.Queue(guardSQL, args).QueryRow(func(row pgx.Row) error {
+	t, sessionID := o.config.Table, o.sessionID.Load()
+	args := pgx.StrictNamedArgs{"claim_key": signed(key(claimLock, t)), "session_key": signed(key(sessionLock, t)), "session_id": signed(sessionID)}
+	batch.Queue(guardSQL, args).QueryRow(func(row pgx.Row) error {
 		err := row.Scan(nil)
 		if server, ok := errors.AsType[*pgconn.PgError](err); ok && server.Code == invalidText {
-			o.proof.CompareAndSwap(proof, 0) // Unless there is another session by now.
-			return &outbox.Problem{Code: outbox.TableNotOwned, Err: fmt.Errorf("the table is not ours any more: %w", err)}
+			o.sessionID.CompareAndSwap(sessionID, 0) // Keep may already have opened a new session.
+			return &outbox.Problem{Code: outbox.TableNotOwned, Err: fmt.Errorf("table ownership lost: %w", err)}
 		}
 		return err
 	})
 }
 
-// invalidText is how guard.sql fails.
+// invalidText is the SQLSTATE of the failed cast in ownership_guard.sql.
 const invalidText = "22P02"

@@ -20,19 +20,18 @@ import (
 func TestMain(m *testing.M) { database.Main(m) }
 
 const (
-	patience = 30 * time.Second
-	often    = 10 * time.Millisecond
-	absence  = 300 * time.Millisecond
+	waitTimeout  = 30 * time.Second
+	pollInterval = 10 * time.Millisecond
+	absence      = 300 * time.Millisecond
 )
 
-// relay is one that wants a table, as far as its ownership matters.
+// relay has only the ownership part of a real relay.
 type relay struct {
 	*testing.T
 	*ownership.Ownership
 	db *outbox.DB
 }
 
-// noClaims: nobody has left any.
 func noClaims(context.Context, outbox.Querier, bool) (now, until time.Time, err error) {
 	return time.Now(), time.Time{}, nil
 }
@@ -69,17 +68,17 @@ func (r relay) requireRefused(code string, slots ...string) {
 	}
 }
 
-// awaitOwns waits, and wants nothing but the code to be said meanwhile.
+// awaitOwns retries Keep, and accepts only the given code until it succeeds.
 func (r relay) awaitOwns(meanwhile string) {
 	r.Helper()
-	for until := time.Now().Add(patience); time.Now().Before(until); time.Sleep(often) {
+	for until := time.Now().Add(waitTimeout); time.Now().Before(until); time.Sleep(pollInterval) {
 		problem := outbox.Classify(r.Keep(r.Context()))
 		if problem == nil {
 			return
 		}
 		require.Equal(r, meanwhile, problem.Code, "%v", problem)
 	}
-	require.Fail(r, "the table never became its own")
+	require.Fail(r, "the relay never acquired the table")
 }
 
 // claim runs statements as a claim does.
@@ -89,12 +88,12 @@ func (r relay) claim(ctx context.Context, statements ...string) error {
 		return err
 	}
 	defer conn.Release()
-	flush := &pgx.Batch{}
-	r.Guard(flush)
+	batch := &pgx.Batch{}
+	r.Guard(batch)
 	for _, s := range statements {
-		flush.Queue(s)
+		batch.Queue(s)
 	}
-	return r.db.Flush(ctx, conn, flush)
+	return r.db.Flush(ctx, conn, batch)
 }
 
 func (r relay) requireClaims() {
@@ -107,7 +106,7 @@ func (r relay) requireClaimsNothing() {
 	require.Equal(r, outbox.TableNotOwned, outbox.Classify(r.claim(r.Context(), "SELECT 1")).Code)
 }
 
-func TestOneFleetHasTheTableAndTheNextTakesItOver(t *testing.T) {
+func TestSecondFleetIsRefusedUntilOwnerLeaves(t *testing.T) {
 	t.Parallel()
 	d := database.New(t)
 	first, second := newRelay(t, d, 1, 7), newRelay(t, d, 1, 7)
@@ -117,7 +116,7 @@ func TestOneFleetHasTheTableAndTheNextTakesItOver(t *testing.T) {
 	second.requireOwns()
 	first.requireClaims()
 	second.requireClaims()
-	other.requireRefused(outbox.TableOwnedBy, "00000001") // Whose it is, for those who know its tag.
+	other.requireRefused(outbox.TableOwnedBy, "00000001") // The owner's tag.
 	other.requireClaimsNothing()
 
 	first.End(t.Context())
@@ -137,8 +136,7 @@ func TestOneFleetHasTheTableAndTheNextTakesItOver(t *testing.T) {
 	first.requireRefused(outbox.TableOwnedBy)
 }
 
-// Whoever starts at the same moment agrees on one fleet.
-func TestOfFleetsThatStartAtOnceOneHasTheTable(t *testing.T) {
+func TestConcurrentFleetsElectOneOwner(t *testing.T) {
 	t.Parallel()
 	d := database.New(t)
 	var all []relay
@@ -166,12 +164,12 @@ func TestOfFleetsThatStartAtOnceOneHasTheTable(t *testing.T) {
 		require.Len(t, fleets, 1, "%v", owns)
 		for i := range all {
 			all[i].End(t.Context())
-			all[i] = newRelay(t, d, uint32(i%4), 7) // Without a memory of who refused it.
+			all[i] = newRelay(t, d, uint32(i%4), 7) // Forget the previous owner.
 		}
 	}
 }
 
-func TestARelayWhoseSessionIsGoneClaimsNothing(t *testing.T) {
+func TestClaimFailsAfterOwnershipSessionEnds(t *testing.T) {
 	t.Parallel()
 	d := database.New(t)
 	first := newRelay(t, d, 1, 7)
@@ -188,8 +186,8 @@ func TestARelayWhoseSessionIsGoneClaimsNothing(t *testing.T) {
 	first.requireClaims()
 }
 
-// The connections of claims may have taken the place of the session that they need.
-func TestASessionFindsItsPlaceAmongFewConnections(t *testing.T) {
+// The pool may use up the role's connection limit while the ownership session is down.
+func TestOwnershipSessionReconnectsAtConnectionLimit(t *testing.T) {
 	t.Parallel()
 	d := database.New(t)
 	super, err := database.Server.Connect(t.Context(), d.Name)
@@ -211,8 +209,7 @@ func TestASessionFindsItsPlaceAmongFewConnections(t *testing.T) {
 	r.awaitOwns(outbox.DatabaseFailed)
 }
 
-// A claim that had begun while its relay still had the table is waited for.
-func TestNobodyTakesOverInTheMiddleOfAClaim(t *testing.T) {
+func TestTakeoverWaitsForRunningClaim(t *testing.T) {
 	t.Parallel()
 	d := database.New(t)
 	first := newRelay(t, d, 1, 7)
@@ -222,7 +219,7 @@ func TestNobodyTakesOverInTheMiddleOfAClaim(t *testing.T) {
 	go func() { claimed <- first.claim(context.Background(), "SELECT pg_advisory_xact_lock(42)") }()
 	require.Eventually(t, func() bool {
 		return database.Query[int](t, d.Owner, "SELECT count(*)::int FROM pg_locks WHERE objid = 42 AND NOT granted") == 1
-	}, patience, often)
+	}, waitTimeout, pollInterval)
 	d.EndKeepers(t)
 	other := newRelay(t, d, 2, 7)
 	other.requireRefused(outbox.RelaysOfBefore)
@@ -231,7 +228,7 @@ func TestNobodyTakesOverInTheMiddleOfAClaim(t *testing.T) {
 	other.awaitOwns(outbox.RelaysOfBefore)
 }
 
-func TestAnotherContractWaitsAtTheBarrier(t *testing.T) {
+func TestNewContractWaitsForPreviousRelaysAndLeases(t *testing.T) {
 	t.Parallel()
 	d := database.New(t)
 	var mu sync.Mutex
@@ -243,14 +240,14 @@ func TestAnotherContractWaitsAtTheBarrier(t *testing.T) {
 			return time.Now(), until, nil
 		}
 	}
-	before, beside := newRelay(t, d, 1, 7), newRelay(t, d, 1, 7, claims)
-	next, further := newRelay(t, d, 1, 8, claims), newRelay(t, d, 1, 8)
-	before.requireOwns()
+	previous, previousPeer := newRelay(t, d, 1, 7), newRelay(t, d, 1, 7, claims)
+	next, nextPeer := newRelay(t, d, 1, 8, claims), newRelay(t, d, 1, 8)
+	previous.requireOwns()
 	next.requireRefused(outbox.RelaysOfBefore)
-	beside.requireOwns() // Who joins its own waits for no claim.
-	before.End(t.Context())
+	previousPeer.requireOwns() // A relay that joins its peers does not wait for leases.
+	previous.End(t.Context())
 	next.requireRefused(outbox.RelaysOfBefore)
-	beside.End(t.Context())
+	previousPeer.End(t.Context())
 	next.requireRefused(outbox.RelaysOfBefore) // Their claims are alive.
 	mu.Lock()
 	until = time.Now().Add(200 * time.Millisecond)
@@ -258,15 +255,15 @@ func TestAnotherContractWaitsAtTheBarrier(t *testing.T) {
 	mu.Unlock()
 	next.requireRefused(outbox.RelaysOfBefore)
 	mu.Lock()
-	until = time.Now().Add(time.Hour) // Somebody else's, who came later.
+	until = time.Now().Add(time.Hour) // A later lease of another poller.
 	mu.Unlock()
 	next.awaitOwns(outbox.RelaysOfBefore)
 	require.False(t, time.Now().Before(end))
-	before.requireRefused(outbox.RelaysOfBefore)
-	further.requireOwns()
+	previous.requireRefused(outbox.RelaysOfBefore)
+	nextPeer.requireOwns()
 }
 
-func TestATableAndItsPartitionsAreForOneFleet(t *testing.T) {
+func TestOwnershipCoversPartitions(t *testing.T) {
 	t.Parallel()
 	d := database.New(t)
 	database.Exec(t, d.Owner, `CREATE TABLE parts (n int) PARTITION BY RANGE (n);
@@ -291,7 +288,7 @@ func TestATableAndItsPartitionsAreForOneFleet(t *testing.T) {
 }
 
 // Tables of one name in two databases of a server are two tables.
-func TestDatabasesOfOneServerAreApart(t *testing.T) {
+func TestOwnershipIsPerDatabase(t *testing.T) {
 	t.Parallel()
 	one, two := database.New(t), database.New(t)
 	newRelay(t, one, 1, 7).requireOwns()
@@ -299,9 +296,8 @@ func TestDatabasesOfOneServerAreApart(t *testing.T) {
 	newRelay(t, one, 2, 7).requireRefused(outbox.TableOwnedBy)
 }
 
-// Sessions are ended, relays come and go, and all claim whenever they can: at no
-// moment do two that may not are in the middle of a claim.
-func TestClaimsThatMustNotMeetNeverDo(t *testing.T) {
+// Relays claim continuously while sessions are terminated and relays restart.
+func TestIncompatibleClaimsNeverOverlap(t *testing.T) {
 	t.Parallel()
 	d := database.New(t)
 	database.Exec(t, d.Owner, "CREATE TABLE claims (who int, begun timestamptz, ended timestamptz); GRANT ALL ON claims TO "+d.Role)
@@ -316,7 +312,7 @@ func TestClaimsThatMustNotMeetNeverDo(t *testing.T) {
 			"INSERT INTO claims SELECT " + string(rune('0'+kind)) + ", at, clock_timestamp() FROM slept"
 		working.Go(func() {
 			for ctx.Err() == nil {
-				_ = r.Keep(ctx) // What it says is not believed: the guard has to hold alone.
+				_ = r.Keep(ctx) // The result is ignored: the guard alone must be enough.
 				for range rand.IntN(20) {
 					_ = r.claim(context.WithoutCancel(ctx), record)
 				}
@@ -331,15 +327,14 @@ func TestClaimsThatMustNotMeetNeverDo(t *testing.T) {
 		d.EndKeepers(t)
 	}
 	working.Wait()
-	require.Equal(t, len(kinds), database.Query[int](t, d.Owner, "SELECT count(DISTINCT who)::int FROM claims"), "everybody has had a turn")
+	require.Equal(t, len(kinds), database.Query[int](t, d.Owner, "SELECT count(DISTINCT who)::int FROM claims"), "every fleet and contract has claimed")
 	require.Zero(t, database.Query[int](t, d.Owner,
 		"SELECT count(*)::int FROM claims AS a JOIN claims AS b ON a.who < b.who AND a.begun < b.ended AND b.begun < a.ended"))
 	t.Log("claims:", database.Query[int](t, d.Owner, "SELECT count(*)::int FROM claims"))
 }
 
-// Behind a pooler in transaction mode nothing can be kept: nobody is refused, and
-// the claims that are found are waited for once.
-func TestBehindATransactionPoolerNothingIsProven(t *testing.T) {
+// No fleet is refused, and existing leases are awaited once.
+func TestTransactionPoolingTakesNoOwnershipLocks(t *testing.T) {
 	t.Parallel()
 	d := database.New(t)
 	pooler := pgbouncer.StartForTest(t, database.Server, pgbouncer.Options{Roles: []string{d.Role}, PoolSize: 3})
@@ -362,5 +357,5 @@ func TestBehindATransactionPoolerNothingIsProven(t *testing.T) {
 	one.requireClaims()
 	two.requireClaims()
 	require.Zero(t, database.Query[int](t, d.Owner, "SELECT count(*)::int FROM pg_locks WHERE locktype = 'advisory' "+
-		"AND database = (SELECT oid FROM pg_database WHERE datname = current_database())"), "nothing stays in sessions of others")
+		"AND database = (SELECT oid FROM pg_database WHERE datname = current_database())"), "no lock remains in pooled sessions")
 }

@@ -12,76 +12,70 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// lockPatience is how long a change of the table waits for its lock: everybody
-// who comes later waits behind it.
-const lockPatience = 3 * time.Second
+// ddlLockTimeout is short because all other statements on the table queue behind waiting DDL.
+const ddlLockTimeout = 3 * time.Second
 
-// maxRounds bounds how often Apply looks again: what was missing can hide what
-// else is missing.
+// maxRounds limits how often Apply repeats the check; one fix can reveal the next finding.
 const maxRounds = 5
 
-// Changes say what Apply may do.
+// Changes are the options of Apply.
 type Changes struct {
 	// DryRun: the statements are shown and not run.
 	DryRun bool
-	// Role gets the grants of a relay's role; empty: nobody does.
+	// Role, if set, receives a relay's grants.
 	Role string
-	// WithoutConstraints leaves those out: for as long as something writes the table
-	// that does not keep them.
+	// WithoutConstraints skips constraints, for a table whose current poller would violate them.
 	WithoutConstraints bool
-	// Show is told each statement before it is run.
+	// Show is called with each statement before it runs.
 	Show func(statement string)
 }
 
-// Apply makes what the examination finds missing: the table of an unchanged
-// preset, columns that can be added to a table with rows, constraints, indexes,
-// and settings of autovacuum. Nothing else that is there is changed, or dropped,
-// but for an index that is not valid. The DB has to be the owner's. What stays is
-// in the report.
-func (d *Doctor) Apply(ctx context.Context, c Changes) (Report, error) {
+// Apply adds the missing table, columns, constraints, indexes and autovacuum settings, and reports the remaining
+// findings. It drops only invalid indexes. The DB must connect as the table's owner.
+func (c *Doctor) Apply(ctx context.Context, changes Changes) (Report, error) {
 	done := map[string]bool{}
 	report, err := Report{}, error(nil)
 	for range maxRounds {
-		if report, err = d.Examine(ctx); err != nil {
+		if report, err = c.Examine(ctx); err != nil {
 			return report, err
 		}
-		statements := c.creations(report, done)
+		statements := changes.additiveStatements(report, done)
 		if len(statements) == 0 {
 			break
 		}
-		if err := d.run(ctx, statements, c); err != nil {
+		if err := c.execute(ctx, statements, changes); err != nil {
 			return report, err
 		}
-		if c.DryRun {
+		if changes.DryRun {
 			break
 		}
 	}
-	if c.Role == "" {
+	if changes.Role == "" {
 		return report, nil
 	}
-	return report, d.run(ctx, []string{d.Grants(c.Role, report.sequence)}, c)
+	return report, c.execute(ctx, []string{c.Grants(changes.Role, report.sequence)}, changes)
 }
 
-// Grants are what a relay's role needs, for what is asked of the table.
-func (d *Doctor) Grants(role string, sequence rows.Sequence) string {
-	text := Grants(d.table, d.mapping, role)
-	if d.use.Retention != nil {
-		text += fmt.Sprintf("GRANT DELETE ON TABLE %s TO %s;\n", d.table.SQL(), quoted(role))
+// Grants returns the GRANT statements for a relay's role, including those for retention and ordering.
+func (c *Doctor) Grants(role string, sequence rows.Sequence) string {
+	text := Grants(c.table, c.mapping, role)
+	if c.use.Retention != nil {
+		text += fmt.Sprintf("GRANT DELETE ON TABLE %s TO %s;\n", c.table.SQL(), quoted(role))
 	}
 	if sequence.Name != "" {
-		text += d.grantSequence(sequence, role)
+		text += c.grantSequence(sequence, role)
 	}
 	return text
 }
 
-// creations are the statements that only add, and that were not tried before.
-func (c Changes) creations(r Report, done map[string]bool) (statements []string) {
-	for _, f := range r.Findings {
-		if c.WithoutConstraints && (f.Code == LeaseUnchecked || f.Code == FailedUnchecked) {
+// additiveStatements returns the fixes that Apply may run and has not tried yet.
+func (changes Changes) additiveStatements(report Report, done map[string]bool) (statements []string) {
+	for _, f := range report.Findings {
+		if changes.WithoutConstraints && (f.Code == LeaseUnchecked || f.Code == FailedUnchecked) {
 			continue
 		}
 		for _, statement := range f.Statements {
-			if f.creates && !done[statement] && !strings.HasPrefix(statement, "UPDATE ") {
+			if f.additive && !done[statement] && !strings.HasPrefix(statement, "UPDATE ") {
 				statements, done[statement] = append(statements, statement), true
 			}
 		}
@@ -89,31 +83,31 @@ func (c Changes) creations(r Report, done map[string]bool) (statements []string)
 	return statements
 }
 
-func (d *Doctor) run(ctx context.Context, statements []string, c Changes) error {
-	if c.DryRun {
+func (c *Doctor) execute(ctx context.Context, statements []string, changes Changes) error {
+	if changes.DryRun {
 		for _, statement := range statements {
-			c.Show(statement)
+			changes.Show(statement)
 		}
 		return nil
 	}
-	conn, err := d.db.Pool().Acquire(ctx)
+	conn, err := c.db.Pool().Acquire(ctx)
 	if err != nil {
-		return d.db.Failed(err)
+		return c.db.Failed(err)
 	}
 	defer conn.Release()
 	for _, statement := range statements {
-		c.Show(statement)
-		// One that works beside writers waits for them by locks of theirs: for as long as it takes.
-		patience := lockPatience
+		changes.Show(statement)
+		// These statements wait for running writers without blocking new ones, so they need no timeout.
+		lockTimeout := ddlLockTimeout
 		if strings.Contains(statement, "CONCURRENTLY") || strings.Contains(statement, "VALIDATE") {
-			patience = 0
+			lockTimeout = 0
 		}
 		for _, sql := range []string{
-			templates.Render("apply_lock_timeout", fragments{"Milliseconds": patience.Milliseconds()}),
+			templates.Render("apply_lock_timeout", fragments{"Milliseconds": lockTimeout.Milliseconds()}),
 			templates.Render("apply", fragments{"Statement": statement}),
 		} {
 			if _, err := conn.Exec(ctx, sql, pgx.QueryExecModeSimpleProtocol); err != nil {
-				return fmt.Errorf("%s: %w", firstLine(statement), d.db.Failed(err))
+				return fmt.Errorf("%s: %w", firstLine(statement), c.db.Failed(err))
 			}
 		}
 	}
@@ -128,12 +122,11 @@ func firstLine(statement string) string {
 	return line
 }
 
-// AdminConfig is a relay's configuration with another role's connection URI, and
-// without its limit of time: an index takes as long as it takes.
+// AdminConfig adapts a relay's configuration for Apply: another role's URI, and time to build an index.
 func AdminConfig(c outbox.Config, uriFile string) outbox.Config {
 	const aDay = 24 * time.Hour
-	c.URIFile, c.StatementTimeout, c.LockTimeout = uriFile, aDay, lockPatience
-	c.CertificateFile, c.PrivateKeyFile = "", "" // They are the relay's role's.
+	c.URIFile, c.StatementTimeout, c.LockTimeout = uriFile, aDay, ddlLockTimeout
+	c.CertificateFile, c.PrivateKeyFile = "", "" // They identify the relay's role.
 	c.ApplicationName, c.Pooling, c.MaxConnections = "relayfleet schema", outbox.SessionPooling, 4
 	return c
 }

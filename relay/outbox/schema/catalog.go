@@ -13,7 +13,7 @@ type (
 		Name, Type          string
 		Generated, Identity bool
 	}
-	check struct {
+	constraint struct {
 		Name, Expression string
 		Validated        bool
 		Columns          []string
@@ -37,7 +37,7 @@ type (
 		Inserted, Updated, Deleted   int64
 		Unlogged, ReferencesUnlogged bool
 	}
-	holder struct {
+	snapshotHolder struct {
 		Kind, Name   string
 		Transactions int64
 		Seconds      float64

@@ -1,10 +1,8 @@
-// Package schema looks after the table: what it must have, what it lacks, and
-// how to make it. It creates nothing unless Apply is called.
+// Package schema checks an outbox table, and prints the DDL and grants that it needs. Only Apply changes the
+// database.
 //
-// What can be decided by trying is tried, without touching a row: a CHECK or the
-// predicate of an index is evaluated over made-up rows, and the plans of the
-// relay's own statements are explained. So nothing depends on how PostgreSQL
-// prints an expression.
+// Constraints and index definitions are evaluated over synthetic rows instead of being parsed, so the result does
+// not depend on how PostgreSQL prints an expression.
 package schema
 
 import (
@@ -20,11 +18,10 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// patience bounds a whole examination.
-const patience = 30 * time.Second
+// checkTimeout limits one run of all checks.
+const checkTimeout = 30 * time.Second
 
-// Doctor examines one table. It remembers the table's counters from one
-// examination to the next: some things are seen only in what has changed.
+// Doctor checks one table. It keeps the row counters of its last run, because RowsVanish needs two readings.
 type Doctor struct {
 	db      *outbox.DB
 	table   outbox.Table
@@ -39,30 +36,28 @@ type Doctor struct {
 	}
 }
 
-// Use says what is asked of the table beside claims.
+// Use lists the features that the table must support.
 type Use struct {
 	// Order is how claims are ordered.
 	Order rows.Order
-	// Retention deletes published rows; nil: nobody does.
+	// Retention is nil if published rows are kept.
 	Retention *rows.Retention
 	// Pooling is how the database is reached; unset: outbox.SessionPooling.
 	Pooling outbox.Pooling
-	// Preset names the mapping if it is a preset's own, so that a table that is not
-	// there can be created; else empty.
+	// Preset is set if the mapping is an unchanged preset. A missing table can then be created.
 	Preset string
 }
 
-// New makes the doctor of a table. It connects to nothing.
+// New returns a checker without connecting.
 func New(db *outbox.DB, table outbox.Table, m outbox.Mapping, use Use) *Doctor {
 	return &Doctor{db: db, table: table, mapping: m, use: use}
 }
 
-// store is the configuration of the store that would serve the table.
-func (d *Doctor) store() rows.Config {
-	return rows.Config{Table: d.table, Mapping: d.mapping, Order: d.use.Order, Retention: d.use.Retention}
+func (c *Doctor) store() rows.Config {
+	return rows.Config{Table: c.table, Mapping: c.mapping, Order: c.use.Order, Retention: c.use.Retention}
 }
 
-// Server says how the relay's statements run.
+// Server holds the settings in effect for the relay's statements.
 type Server struct {
 	Role              string `json:"role"`
 	Version           string `json:"version"`
@@ -72,7 +67,7 @@ type Server struct {
 	StatementTimeout  string `json:"statementTimeout"`
 }
 
-// Report is what an examination finds, what blocks first.
+// Report is the result of a schema check.
 type Report struct {
 	Server   Server    `json:"server"`
 	Findings []Finding `json:"findings"`
@@ -81,10 +76,9 @@ type Report struct {
 	sequence rows.Sequence
 }
 
-// Check looks whether the table can serve, and returns an *outbox.Problem when
-// it cannot, or when the database cannot be asked. It looks only at what blocks.
-func (d *Doctor) Check(ctx context.Context) error {
-	report, err := d.examine(ctx, (*examination).blocking)
+// Check runs only the blocking checks. It returns an *outbox.Problem for a blocking finding or a database error.
+func (c *Doctor) Check(ctx context.Context) error {
+	report, err := c.run(ctx, (*checkRun).runBlockingChecks)
 	if err == nil {
 		err = Blocks(report.Findings)
 	}
@@ -94,107 +88,103 @@ func (d *Doctor) Check(ctx context.Context) error {
 	return nil
 }
 
-// Examine looks at everything. It reads a bounded number of rows and writes
-// none; the error says that the database could not be asked.
-func (d *Doctor) Examine(ctx context.Context) (Report, error) {
-	report, err := d.examine(ctx, func(e *examination, ctx context.Context) error {
-		if err := e.blocking(ctx); err != nil {
+// Examine runs all checks. It reads a bounded number of rows and writes none. Findings are not errors.
+func (c *Doctor) Examine(ctx context.Context) (Report, error) {
+	report, err := c.run(ctx, func(r *checkRun, ctx context.Context) error {
+		if err := r.runBlockingChecks(ctx); err != nil {
 			return err
 		}
-		return e.warnings(ctx)
+		return r.runWarningChecks(ctx)
 	})
 	if err != nil {
-		return report, fmt.Errorf("examine the table: %w", err)
+		return report, fmt.Errorf("check the table: %w", err)
 	}
 	return report, nil
 }
 
-// Watch examines twice, the given time apart, and returns what the second look
-// finds; without a time it looks once.
-func (d *Doctor) Watch(ctx context.Context, apart time.Duration) (Report, error) {
-	report, err := d.Examine(ctx)
-	if err != nil || apart <= 0 {
+// Watch runs all checks twice, interval apart, and returns the second report. Without an interval it runs them
+// once.
+func (c *Doctor) Watch(ctx context.Context, interval time.Duration) (Report, error) {
+	report, err := c.Examine(ctx)
+	if err != nil || interval <= 0 {
 		return report, err
 	}
 	select {
 	case <-ctx.Done():
-		return report, fmt.Errorf("examine the table: %w", ctx.Err())
-	case <-time.After(apart):
-		return d.Examine(ctx)
+		return report, fmt.Errorf("check the table: %w", ctx.Err())
+	case <-time.After(interval):
+		return c.Examine(ctx)
 	}
 }
 
-func (d *Doctor) examine(ctx context.Context, look func(*examination, context.Context) error) (Report, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+func (c *Doctor) run(ctx context.Context, step func(*checkRun, context.Context) error) (Report, error) {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	conn, err := d.db.Pool().Acquire(ctx)
+	conn, err := c.db.Pool().Acquire(ctx)
 	if err != nil {
-		return Report{}, d.db.Failed(err)
+		return Report{}, c.db.Failed(err)
 	}
 	defer conn.Release()
-	e := &examination{Doctor: d, conn: conn}
-	if err := look(e, ctx); err != nil {
-		return Report{}, d.db.Failed(err)
+	r := &checkRun{Doctor: c, conn: conn}
+	if err := step(r, ctx); err != nil {
+		return Report{}, c.db.Failed(err)
 	}
-	return Report{Server: e.server, Findings: e.findings, sequence: e.layout.Sequence}, nil
+	return Report{Server: r.server, Findings: r.findings, sequence: r.layout.Sequence}, nil
 }
 
-// examination is one look, on one connection.
-type examination struct {
+// checkRun is the state of one run of the checks, on one connection.
+type checkRun struct {
 	*Doctor
-	conn     *pgxpool.Conn
-	server   Server
-	layout   rows.Layout
-	relation relation
-	leaves   []leaf
-	columns  []column
-	checks   []check
-	indexes  []index
-	// sound are the statuses that the column's type can hold.
-	sound []string
-	// queueEmpty: nothing waits and nothing is claimed, as far as was looked.
-	queueEmpty bool
-	// lacking are the names of the wanted indexes that the table does not have.
-	lacking []string
-	// advised are the names that this examination has given to new indexes.
-	advised  []outbox.Table
-	findings []Finding
+	conn        *pgxpool.Conn
+	server      Server
+	layout      rows.Layout
+	relation    relation
+	leaves      []leaf
+	columns     []column
+	constraints []constraint
+	indexes     []index
+	// validStatuses are the mapped statuses that the column's type accepts, as SQL literals.
+	validStatuses []string
+	// queueEmpty: no waiting or claimed row was found.
+	queueEmpty     bool
+	missingIndexes []string
+	// proposedNames are the names that this run has chosen for new indexes.
+	proposedNames []outbox.Table
+	findings      []Finding
 }
 
-func (e *examination) find(f Finding) { e.findings = append(e.findings, f) }
+func (r *checkRun) addFinding(f Finding) { r.findings = append(r.findings, f) }
 
 // target is the table, and status its status column, as the relay's statements name them.
-func (e *examination) target() string { return rows.Target(e.table, e.mapping, e.layout.Shape) }
-func (e *examination) status() string { return e.layout.Shape.Comparable(e.mapping.Status) }
+func (r *checkRun) target() string { return rows.Target(r.table, r.mapping, r.layout.Shape) }
+func (r *checkRun) status() string { return r.layout.Shape.Comparable(r.mapping.Status) }
 
-func (e *examination) blocked() bool { return Blocks(e.findings) != nil }
+func (r *checkRun) blocked() bool { return Blocks(r.findings) != nil }
 
-// blocking runs the checks that can block, until one does: the later ones build
-// on what the earlier ones have seen.
-func (e *examination) blocking(ctx context.Context) error {
-	for _, look := range []func(context.Context) error{
-		e.lookAtServer, e.lookForPooler, e.lookAtTable, e.lookAtColumns, e.lookAtKey, e.lookAtStatuses,
-		e.checkSequenceGrant, e.checkSequence, e.checkRepeatedNumbers,
+// runBlockingChecks stops at the first blocking finding, because later checks need the results of earlier ones.
+func (r *checkRun) runBlockingChecks(ctx context.Context) error {
+	for _, step := range []func(context.Context) error{
+		r.checkServer, r.checkPooling, r.checkTable, r.checkColumns, r.checkUniqueID, r.checkStatuses,
+		r.checkSequenceGrant, r.checkSequence, r.checkRepeatedNumbers,
 	} {
-		if err := look(ctx); err != nil || e.blocked() {
+		if err := step(ctx); err != nil || r.blocked() {
 			return err
 		}
 	}
 	return nil
 }
 
-// warnings runs the other checks; some of them can say something even of a
-// table that cannot serve.
-func (e *examination) warnings(ctx context.Context) error {
-	looks := []func(context.Context) error{e.checkLogging, e.checkChildren, e.lookAround, e.lookAtVacuum, e.lookAtHolders}
-	if !e.blocked() {
-		looks = append([]func(context.Context) error{
-			e.checkNullable, e.checkSequenceVerified, e.checkSequenceReuse,
-			e.lookAtConstraints, e.lookAtIndexes, e.checkVirtualKey, e.lookAtPlans, e.lookForStranded, e.lookForAudit,
-		}, looks...)
+// runWarningChecks skips the checks that need a usable table if there is a blocking finding.
+func (r *checkRun) runWarningChecks(ctx context.Context) error {
+	steps := []func(context.Context) error{r.checkUnlogged, r.checkChildren, r.checkTriggers, r.checkRetention, r.checkAutovacuum, r.checkOldSnapshots}
+	if !r.blocked() {
+		steps = append([]func(context.Context) error{
+			r.checkNullable, r.checkSequenceVerified, r.checkSequenceReuse,
+			r.checkMissingConstraints, r.checkIndexes, r.checkVirtualKey, r.checkPlans, r.checkUnclaimableRows, r.checkAuditTable,
+		}, steps...)
 	}
-	for _, look := range looks {
-		if err := look(ctx); err != nil {
+	for _, step := range steps {
+		if err := step(ctx); err != nil {
 			return err
 		}
 	}

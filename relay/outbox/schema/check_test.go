@@ -13,21 +13,21 @@ import (
 
 func TestMain(m *testing.M) { database.Main(m) }
 
-func doctor(d database.Database, db *outbox.DB) *schema.Doctor {
+func newChecker(d database.Database, db *outbox.DB) *schema.Doctor {
 	return schema.New(db, d.Table, d.Mapping, schema.Use{})
 }
 
-func TestTableThatServes(t *testing.T) {
+func TestDefaultTablePassesCheck(t *testing.T) {
 	d := database.New(t)
-	require.NoError(t, doctor(d, d.Open(t)).Check(t.Context()))
+	require.NoError(t, newChecker(d, d.Open(t)).Check(t.Context()))
 }
 
 func TestNamesAreTakenVerbatim(t *testing.T) {
 	d := database.NewNamed(t, outbox.Table{Schema: `Shop "1"`, Name: `out; DROP TABLE "box"`})
 	db := d.Open(t)
-	require.NoError(t, doctor(d, db).Check(t.Context()))
+	require.NoError(t, newChecker(d, db).Check(t.Context()))
 	d.Table.Schema = `shop "1"`
-	requireProblem(t, doctor(d, db).Check(t.Context()), outbox.TableMissing)
+	requireProblem(t, newChecker(d, db).Check(t.Context()), outbox.TableMissing)
 }
 
 func requireProblem(t *testing.T, err error, code string, slots ...string) {
@@ -38,11 +38,10 @@ func requireProblem(t *testing.T, err error, code string, slots ...string) {
 	require.Equal(t, slots, problem.Slots)
 }
 
-// Each finding names all that it is about at once, and is gone when it is
-// mended, without another connection.
+// Each finding names all affected columns, and clears after the fix without a reconnect.
 func TestFindings(t *testing.T) {
 	for name, test := range map[string]struct {
-		harm, mend string
+		setup, fix string
 		code       string
 		slots      []string
 	}{
@@ -86,10 +85,10 @@ func TestFindings(t *testing.T) {
 			require.NoError(t, err)
 			defer super.Close(t.Context())
 			db := d.Open(t)
-			database.Exec(t, super, strings.ReplaceAll(test.harm, "%role", d.Role))
-			requireProblem(t, doctor(d, db).Check(t.Context()), test.code, test.slots...)
-			database.Exec(t, super, strings.ReplaceAll(test.mend, "%role", d.Role))
-			require.NoError(t, doctor(d, db).Check(t.Context()))
+			database.Exec(t, super, strings.ReplaceAll(test.setup, "%role", d.Role))
+			requireProblem(t, newChecker(d, db).Check(t.Context()), test.code, test.slots...)
+			database.Exec(t, super, strings.ReplaceAll(test.fix, "%role", d.Role))
+			require.NoError(t, newChecker(d, db).Check(t.Context()))
 		})
 	}
 }
@@ -97,7 +96,7 @@ func TestFindings(t *testing.T) {
 func TestStatusTypeInASchemaWithoutUsageNamesTheSchema(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Owner, "CREATE SCHEMA types; CREATE DOMAIN types.state AS text; ALTER TABLE outbox ALTER status TYPE types.state")
-	err := doctor(d, d.Open(t)).Check(t.Context())
+	err := newChecker(d, d.Open(t)).Check(t.Context())
 	requireProblem(t, err, outbox.PermissionDenied)
 	require.ErrorContains(t, err, "schema types")
 }

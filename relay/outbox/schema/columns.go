@@ -10,87 +10,86 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-func (e *examination) lookAtColumns(ctx context.Context) (err error) {
-	e.layout, err = e.store().ReadLayout(ctx, e.conn)
-	if problem, ok := errors.AsType[*outbox.Problem](err); ok && e.layout.Shape != nil {
-		return e.columnsWrong(ctx, problem)
+func (r *checkRun) checkColumns(ctx context.Context) (err error) {
+	r.layout, err = r.store().ReadLayout(ctx, r.conn)
+	if problem, ok := errors.AsType[*outbox.Problem](err); ok && r.layout.Shape != nil {
+		return r.reportColumnProblem(ctx, problem)
 	}
 	if err != nil {
 		return err
 	}
-	if problem := e.use.Order.Problem(e.mapping, e.layout); problem != nil {
-		e.find(Finding{
+	if problem := r.use.Order.Problem(r.mapping, r.layout); problem != nil {
+		r.addFinding(Finding{
 			Code: problem.Code, Severity: Blocking, Slots: problem.Slots, Message: problem.Error(),
-			Advice: "change the column, or publish without an order",
+			Advice: "change the column, or turn off ordering",
 		})
 		return nil
 	}
-	if e.columns, err = queryRows[column](ctx, e, e.render("check_columns", nil), e.tableOID()); err != nil {
+	if r.columns, err = queryRows[column](ctx, r, r.render("check_columns", nil), r.tableOID()); err != nil {
 		return err
 	}
-	e.unwritable()
+	r.checkWritable()
 	return nil
 }
 
-// columnsWrong says how to fix what outbox.Mapping.Find has found.
-func (e *examination) columnsWrong(ctx context.Context, problem *outbox.Problem) error {
+// reportColumnProblem adds the remedy to a mismatch between table and mapping.
+func (r *checkRun) reportColumnProblem(ctx context.Context, problem *outbox.Problem) error {
 	f := Finding{Code: problem.Code, Severity: Blocking, Slots: problem.Slots, Message: problem.Error()}
 	switch problem.Code {
 	case outbox.ColumnsMissing:
 		f.Advice = "add them, or map them to others"
-		f.Statements, f.creates = e.missingColumns(problem.Slots)
-		if !f.creates {
-			f.Advice += "; those that hold what the application says, and the status, are for it to fill before a relay runs"
+		f.Statements, f.additive = r.addColumnStatements(problem.Slots)
+		if !f.additive {
+			f.Advice += "; the application must fill the event columns and the status before a relay runs"
 		}
 	case outbox.ColumnsMistyped:
-		f.Advice = "change their types, or map them to others; docs/guides/tables.md says which types can serve"
+		f.Advice = "change their types, or map them to others; docs/guides/tables.md lists the supported types"
 	case outbox.PermissionDenied:
-		f.Advice = "grant what is missing"
-		hasAudit, err := e.isTaken(ctx, rows.AuditTable(e.table))
+		f.Advice = "grant the missing privileges"
+		hasAudit, err := r.isNameTaken(ctx, rows.AuditTable(r.table))
 		if err != nil {
 			return err
 		}
-		granted := e.mapping
+		granted := r.mapping
 		if !hasAudit {
 			granted.Failed = ""
 		}
-		f.Statements = []string{Grants(e.table, granted, e.server.Role)}
+		f.Statements = []string{Grants(r.table, granted, r.server.Role)}
 	}
-	e.find(f)
+	r.addFinding(f)
 	return nil
 }
 
-// additions are the columns that can be added to a table with rows: what they
-// hold by default is true of every row.
-var additions = map[string]string{
+// addableColumns can be added to a populated table, because their defaults are right for existing rows.
+var addableColumns = map[string]string{
 	"topic": "text", "key": "text", "headers": "jsonb NOT NULL DEFAULT '{}'", "content_type": "text", "priority": "smallint NOT NULL DEFAULT 0",
 	"generation": "bigint NOT NULL DEFAULT 0", "claim_token": "uuid", "attempts": "integer NOT NULL DEFAULT 0", "lease_until": "timestamptz",
 	"next_attempt_at": "timestamptz NOT NULL DEFAULT statement_timestamp()", "created_at": "timestamptz NOT NULL DEFAULT statement_timestamp()",
 	"sent_at": "timestamptz", "failed_at": "timestamptz", "last_error": "text",
 }
 
-// missingColumns adds those that can be added; all says whether these are all.
-func (e *examination) missingColumns(slots []string) (statements []string, all bool) {
+// addColumnStatements also reports whether the statements cover all missing columns.
+func (r *checkRun) addColumnStatements(slots []string) (statements []string, all bool) {
 	all = true
-	for _, slot := range e.mapping.Slots() {
+	for _, slot := range r.mapping.Slots() {
 		if !slices.Contains(slots, slot.Name) {
 			continue
 		}
-		if _, there := e.layout.Shape[slot.Column]; there {
+		if _, exists := r.layout.Shape[slot.Column]; exists {
 			continue
 		}
-		definition, ok := additions[slot.Name]
+		definition, ok := addableColumns[slot.Name]
 		if !ok {
 			all = false
 			continue
 		}
-		statements = append(statements, fmt.Sprintf("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s %s;", e.relation.Root, quoted(slot.Column), definition))
+		statements = append(statements, fmt.Sprintf("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s %s;", r.relation.Root, quoted(slot.Column), definition))
 	}
 	return statements, all
 }
 
-func (e *examination) column(name string) column {
-	for _, c := range e.columns {
+func (r *checkRun) column(name string) column {
+	for _, c := range r.columns {
 		if c.Name == name {
 			return c
 		}
@@ -98,15 +97,15 @@ func (e *examination) column(name string) column {
 	return column{}
 }
 
-// unwritable: a settle writes NULL into the lease, a retry into the token too.
-func (e *examination) unwritable() {
+// checkWritable also requires a nullable lease and token: a settle clears the lease, and a retry clears both.
+func (r *checkRun) checkWritable() {
 	var slots, columns, statements []string
-	for _, slot := range e.mapping.Slots() {
-		if !slices.Contains(e.mapping.WrittenColumns(), slot.Column) {
+	for _, slot := range r.mapping.Slots() {
+		if !slices.Contains(r.mapping.WrittenColumns(), slot.Column) {
 			continue
 		}
-		c, shape := e.column(slot.Column), e.layout.Shape[slot.Column]
-		alter := fmt.Sprintf("ALTER TABLE %s ALTER %s ", e.relation.Root, quoted(c.Name))
+		c, shape := r.column(slot.Column), r.layout.Shape[slot.Column]
+		alter := fmt.Sprintf("ALTER TABLE %s ALTER %s ", r.relation.Root, quoted(c.Name))
 		needsNull := slot.Name == "lease_until" || slot.Name == "claim_token"
 		switch {
 		case shape.Virtual != "" || needsNull && shape.DomainNotNull: // Views and other columns may depend on these.
@@ -122,37 +121,36 @@ func (e *examination) unwritable() {
 		slots, columns = append(slots, slot.Name), append(columns, c.Name)
 	}
 	if len(slots) > 0 {
-		e.find(Finding{
+		r.addFinding(Finding{
 			Code: ColumnsUnwritable, Severity: Blocking, Slots: slots, Statements: statements,
 			Message: "columns that a claim and a settle write are generated, or refuse NULL: " + list(columns),
-			Advice:  "let them be written: replace a virtual column by an ordinary one, and a domain that refuses NULL by its base type",
+			Advice:  "make them writable: replace a virtual column by an ordinary one, and a domain that refuses NULL by its base type",
 		})
 	}
 }
 
-// missingValues are what a NULL can safely be replaced with, by slot.
-var missingValues = map[string]string{
+// nullReplacements are safe values for NULL, by mapped column.
+var nullReplacements = map[string]string{
 	"generation": "0", "attempts": "0", "next_attempt_at": "statement_timestamp()", "failed_at": "statement_timestamp()",
 	"lease_until": "statement_timestamp() + interval '15 minutes'",
 }
 
-// checkNullable: a row that is NULL there is never claimed, or was claimed less often
-// than it says.
-func (e *examination) checkNullable(ctx context.Context) error {
+// checkNullable covers the columns in which NULL hides a row from claims or breaks its attempt count.
+func (r *checkRun) checkNullable(ctx context.Context) error {
 	var slots, columns, statements []string
-	for _, slot := range e.mapping.Slots() {
-		c := e.layout.Shape[slot.Column]
+	for _, slot := range r.mapping.Slots() {
+		c := r.layout.Shape[slot.Column]
 		if !slices.Contains([]string{"status", "next_attempt_at", "generation", "attempts", "event_id"}, slot.Name) || c.NotNull || c.DomainNotNull {
 			continue
 		}
-		more, err := e.forbidNull(ctx, slot)
+		more, err := r.forbidNull(ctx, slot)
 		if err != nil {
 			return err
 		}
 		slots, columns, statements = append(slots, slot.Name), append(columns, slot.Column), append(statements, more...)
 	}
 	if len(slots) > 0 {
-		e.find(Finding{
+		r.addFinding(Finding{
 			Code: ColumnsNullable, Severity: Warning, Slots: slots, Statements: statements,
 			Message: "columns may be NULL: " + list(columns) + ". A row without status or due time is never claimed, and one without an identity is refused",
 			Advice:  "find such rows, correct them, and forbid NULL; each statement reads the table once under a lock",
@@ -162,13 +160,13 @@ func (e *examination) checkNullable(ctx context.Context) error {
 }
 
 // forbidNull has no statement while rows lack a value that only the application knows.
-func (e *examination) forbidNull(ctx context.Context, slot outbox.Slot) ([]string, error) {
+func (r *checkRun) forbidNull(ctx context.Context, slot outbox.Slot) ([]string, error) {
 	name := quoted(slot.Column)
-	forbid := fmt.Sprintf("ALTER TABLE %s ALTER %s SET NOT NULL;", e.target(), name)
-	if value, ok := missingValues[slot.Name]; ok {
-		return []string{fmt.Sprintf("UPDATE %s SET %s = %s WHERE %[2]s IS NULL;", e.target(), name, value), forbid}, nil
+	forbid := fmt.Sprintf("ALTER TABLE %s ALTER %s SET NOT NULL;", r.target(), name)
+	if value, ok := nullReplacements[slot.Name]; ok {
+		return []string{fmt.Sprintf("UPDATE %s SET %s = %s WHERE %[2]s IS NULL;", r.target(), name, value), forbid}, nil
 	}
-	hasNull, err := queryBool(ctx, e, e.render("check_nulls", fragments{"Column": name}))
+	hasNull, err := queryBool(ctx, r, r.render("check_nulls", fragments{"Column": name}))
 	if hasNull || err != nil {
 		return nil, err
 	}

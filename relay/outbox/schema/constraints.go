@@ -8,14 +8,12 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 )
 
-// lookAtStatuses tries the mapping's values: against the type of the column, an
-// enum or a domain for instance, and against each CHECK that is about columns of
-// the claim alone.
-func (e *examination) lookAtStatuses(ctx context.Context) error {
+// checkStatuses tests the mapped statuses against the column's type and the CHECK constraints.
+func (r *checkRun) checkStatuses(ctx context.Context) error {
 	var refused []string
-	status := e.column(e.mapping.Status)
-	for _, value := range e.statuses() {
-		fits, err := e.fits(ctx, value, status.Type)
+	status := r.column(r.mapping.Status)
+	for _, value := range r.statuses() {
+		fits, err := r.typeAccepts(ctx, value, status.Type)
 		if err != nil {
 			return err
 		}
@@ -23,18 +21,18 @@ func (e *examination) lookAtStatuses(ctx context.Context) error {
 			refused = append(refused, value)
 			continue
 		}
-		e.sound = append(e.sound, typed(value))
+		r.validStatuses = append(r.validStatuses, literal(value))
 	}
 	if len(refused) > 0 {
-		e.find(e.statusRefused(refused, "the type "+status.Type, ""))
+		r.addFinding(r.statusRefused(refused, "the type "+status.Type, ""))
 		return nil
 	}
-	return e.lookAtChecks(ctx)
+	return r.checkStatusConstraints(ctx)
 }
 
-func (e *examination) statuses() []string {
+func (r *checkRun) statuses() []string {
 	var values []string
-	for _, v := range []string{e.mapping.Ready, e.mapping.InProgress, e.mapping.Sent, e.mapping.Failed} {
+	for _, v := range []string{r.mapping.Ready, r.mapping.InProgress, r.mapping.Sent, r.mapping.Failed} {
 		if v != "" {
 			values = append(values, v)
 		}
@@ -42,52 +40,51 @@ func (e *examination) statuses() []string {
 	return values
 }
 
-// fits tells whether a type holds a value as it is: a shorter varchar would cut it.
-func (e *examination) fits(ctx context.Context, value, kind string) (bool, error) {
-	fits, err := queryBool(ctx, e, e.render("check_status_type", fragments{"Value": typed(value), "Type": kind}))
-	if cannotSay(err) && outbox.Classify(err).Code != outbox.PermissionDenied { // That error names the type's schema.
+func (r *checkRun) typeAccepts(ctx context.Context, value, kind string) (bool, error) {
+	fits, err := queryBool(ctx, r, r.render("check_status_type", fragments{"Value": literal(value), "Type": kind}))
+	if isExpressionError(err) && outbox.Classify(err).Code != outbox.PermissionDenied { // That error names the type's schema.
 		return false, nil
 	}
 	return fits, err
 }
 
-func (e *examination) lookAtChecks(ctx context.Context) (err error) {
-	if e.checks, err = queryRows[check](ctx, e, e.render("check_constraints", nil), e.tableOID()); err != nil {
+func (r *checkRun) checkStatusConstraints(ctx context.Context) (err error) {
+	if r.constraints, err = queryRows[constraint](ctx, r, r.render("check_constraints", nil), r.tableOID()); err != nil {
 		return err
 	}
-	for _, c := range e.checks {
-		if !e.isAboutClaims(c) {
+	for _, c := range r.constraints {
+		if !r.isStatusConstraint(c) {
 			continue
 		}
-		admitted, known, err := e.admitted(ctx, c.Expression)
+		allowed, known, err := r.allowedStates(ctx, c.Expression)
 		if err != nil {
 			return err
 		}
-		if refused := e.shutOut(admitted); known && len(refused) > 0 {
-			e.find(e.statusRefused(refused, "the constraint "+quoted(c.Name), fmt.Sprintf("ALTER TABLE %s DROP CONSTRAINT %s;", c.DefinedOn, quoted(c.Name))))
+		if refused := r.rejectedStatuses(allowed); known && len(refused) > 0 {
+			r.addFinding(r.statusRefused(refused, "the constraint "+quoted(c.Name), fmt.Sprintf("ALTER TABLE %s DROP CONSTRAINT %s;", c.DefinedOn, quoted(c.Name))))
 			return nil
 		}
 	}
 	return nil
 }
 
-// isAboutClaims: of a constraint on what the application says nothing is known.
-func (e *examination) isAboutClaims(c check) bool {
-	known := e.claimColumns()
+// isStatusConstraint excludes constraints that involve the application's columns, whose values are unknown.
+func (r *checkRun) isStatusConstraint(c constraint) bool {
+	known := r.claimColumns()
 	for _, column := range c.Columns {
 		if !slices.Contains(known, column) {
 			return false
 		}
 	}
-	return slices.Contains(c.Columns, e.mapping.Status)
+	return slices.Contains(c.Columns, r.mapping.Status)
 }
 
-// shutOut are the statuses that a row can have in no form.
-func (e *examination) shutOut(admitted map[state]bool) []string {
+// rejectedStatuses returns the statuses that have no allowed state.
+func (r *checkRun) rejectedStatuses(allowed map[rowState]bool) []string {
 	var refused []string
-	for _, value := range e.statuses() {
+	for _, value := range r.statuses() {
 		in := false
-		for s, ok := range admitted {
+		for s, ok := range allowed {
 			in = in || ok && s.Status == value
 		}
 		if !in {
@@ -97,11 +94,11 @@ func (e *examination) shutOut(admitted map[state]bool) []string {
 	return refused
 }
 
-func (e *examination) statusRefused(values []string, by, drop string) Finding {
+func (r *checkRun) statusRefused(values []string, by, drop string) Finding {
 	f := Finding{
 		Code: StatusNotAllowed, Severity: Blocking, Slots: []string{"status"},
-		Message: fmt.Sprintf("%s of column %s refuses %s, which the mapping names", by, quoted(e.mapping.Status), list(values)),
-		Advice:  "let it take the value, or correct the statuses of the mapping",
+		Message: fmt.Sprintf("%s of column %s refuses %s, which the mapping names", by, quoted(r.mapping.Status), list(values)),
+		Advice:  "allow the value, or correct the statuses of the mapping",
 	}
 	if drop != "" {
 		f.Statements = []string{drop}
@@ -109,60 +106,60 @@ func (e *examination) statusRefused(values []string, by, drop string) Finding {
 	return f
 }
 
-// lookAtConstraints asks for what keeps others from writing what a claim would
-// never find. The relay's own statements do not rely on it.
-func (e *examination) lookAtConstraints(ctx context.Context) error {
-	m := e.mapping
-	refused := map[state]bool{}
-	for _, c := range e.checks {
-		if !c.Validated || !e.isAboutClaims(c) {
+// checkMissingConstraints recommends constraints that keep other writers from creating rows that relays would
+// miss. The relay's own statements do not need them.
+func (r *checkRun) checkMissingConstraints(ctx context.Context) error {
+	m := r.mapping
+	refused := map[rowState]bool{}
+	for _, c := range r.constraints {
+		if !c.Validated || !r.isStatusConstraint(c) {
 			continue
 		}
-		admitted, known, err := e.admitted(ctx, c.Expression)
+		allowed, known, err := r.allowedStates(ctx, c.Expression)
 		if err != nil {
 			return err
 		}
-		for s, ok := range admitted {
+		for s, ok := range allowed {
 			refused[s] = known && !ok || refused[s]
 		}
 	}
-	bare := func(status string) bool { return status != "" && !refused[state{Status: status}] }
-	if bare(m.InProgress) {
-		e.find(e.unchecked(LeaseUnchecked, []string{"status", "lease_until"}, m.InProgress, m.LeaseUntil,
-			"nothing keeps a row from being claimed without a lease, which no relay would ever take"))
+	allowsNull := func(status string) bool { return status != "" && !refused[rowState{Status: status}] }
+	if allowsNull(m.InProgress) {
+		r.addFinding(r.missingConstraint(LeaseUnchecked, []string{"status", "lease_until"}, m.InProgress, m.LeaseUntil,
+			"no constraint requires a lease on claimed rows; relays never reclaim a row without one"))
 	}
-	if m.FailedAt != "" && bare(m.Failed) {
-		e.find(e.unchecked(FailedUnchecked, []string{"status", "failed_at"}, m.Failed, m.FailedAt,
-			"nothing keeps a row from being given up without the time of it, by which it is found"))
+	if m.FailedAt != "" && allowsNull(m.Failed) {
+		r.addFinding(r.missingConstraint(FailedUnchecked, []string{"status", "failed_at"}, m.Failed, m.FailedAt,
+			"no constraint requires a failure time on failed rows; replays select rows by that time"))
 	}
 	return nil
 }
 
-// unchecked asks for one direction only: a consumer that is faster than the relay
-// moves a claimed row on, and leaves the lease behind.
-func (e *examination) unchecked(code string, slots []string, status, column, message string) Finding {
-	name := clip(e.table.Name, "_"+slots[1]+"_check")
+// missingConstraint proposes an implication, not an equivalence: a fast consumer may advance a claimed row and
+// leave its lease set.
+func (r *checkRun) missingConstraint(code string, slots []string, status, column, message string) Finding {
+	name := truncateName(r.table.Name, "_"+slots[1]+"_check")
 	inheritance := ""
-	if len(e.relation.Children) > 0 && e.mapping.PartitionKey == "" {
+	if len(r.relation.Children) > 0 && r.mapping.PartitionKey == "" {
 		inheritance = " NO INHERIT"
 	}
 	add := fmt.Sprintf("ALTER TABLE %s ADD CONSTRAINT %s CHECK (%s <> %s OR %s IS NOT NULL)%s NOT VALID;",
-		e.table.SQL(), quoted(name), e.status(), typed(status), quoted(column), inheritance)
-	update := fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s = %s AND %[2]s IS NULL;", e.target(), quoted(column), missingValues[slots[1]], e.status(), typed(status))
-	validate := fmt.Sprintf("ALTER TABLE %s VALIDATE CONSTRAINT %s;", e.table.SQL(), quoted(name))
+		r.table.SQL(), quoted(name), r.status(), literal(status), quoted(column), inheritance)
+	update := fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s = %s AND %[2]s IS NULL;", r.target(), quoted(column), nullReplacements[slots[1]], r.status(), literal(status))
+	validate := fmt.Sprintf("ALTER TABLE %s VALIDATE CONSTRAINT %s;", r.table.SQL(), quoted(name))
 	f := Finding{
-		Code: code, Severity: Warning, Slots: slots, Message: message, creates: true,
+		Code: code, Severity: Warning, Slots: slots, Message: message, additive: true,
 		Advice:     "correct such rows (schema apply changes none) and add the constraint; its validation reads the table once and blocks no writer",
 		Statements: []string{update, add, validate},
 	}
-	if slices.ContainsFunc(e.checks, func(c check) bool { return c.Name == name }) {
-		f.Statements = []string{update, validate} // It was added before, and rows of then were in the way.
+	if slices.ContainsFunc(r.constraints, func(c constraint) bool { return c.Name == name }) {
+		f.Statements = []string{update, validate} // An earlier run added it, and existing rows failed the validation.
 	}
 	return f
 }
 
-// clip keeps a name within PostgreSQL's limit.
-func clip(name, suffix string) string {
+// truncateName shortens name so that name and suffix fit PostgreSQL's limit.
+func truncateName(name, suffix string) string {
 	const longest = 63
 	for len(name)+len(suffix) > longest {
 		runes := []rune(name)

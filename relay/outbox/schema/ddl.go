@@ -17,9 +17,8 @@ var ddlFiles embed.FS
 
 var ddlTemplates = template.Must(template.New("").Option("missingkey=error").ParseFS(ddlFiles, "ddl/*.sql"))
 
-// DDL is the table of a preset under the name of table, with its indexes, with
-// settings of autovacuum that keep claims fast, and with the table that replays are
-// recorded in. The error says that there is no such preset.
+// DDL returns a preset's table with its indexes, autovacuum settings and audit table. It fails for an unknown
+// preset.
 func DDL(preset string, table outbox.Table) (string, error) {
 	m, ok := outbox.Preset(preset)
 	if !ok {
@@ -30,11 +29,10 @@ func DDL(preset string, table outbox.Table) (string, error) {
 
 func createTable(preset string, table outbox.Table) string {
 	create := renderDDL(strings.ToLower(preset)+".sql", fragments{"Table": table.SQL()})
-	return create + "ALTER TABLE " + table.SQL() + " SET (" + vacuuming + ");\n"
+	return create + "ALTER TABLE " + table.SQL() + " SET (" + autovacuumSettings + ");\n"
 }
 
-// AuditTable makes the table that replays of table are recorded in, unless it is
-// there; empty where nothing can be FAILED.
+// AuditTable returns the DDL of the audit table of replays, or "" if the mapping has no FAILED status.
 func AuditTable(table outbox.Table, m outbox.Mapping) string {
 	if m.Failed == "" {
 		return ""
@@ -42,7 +40,7 @@ func AuditTable(table outbox.Table, m outbox.Mapping) string {
 	return renderDDL("replay.sql", fragments{"Audit": rows.AuditTable(table).SQL()})
 }
 
-// Grants are what the role of a relay needs on table, and no more.
+// Grants returns the minimal GRANT statements for a relay's role.
 func Grants(table outbox.Table, m outbox.Mapping, role string) string {
 	var columns []string
 	for _, column := range m.WrittenColumns() {
@@ -61,24 +59,23 @@ func grantAudit(table outbox.Table, role string) string {
 	return fmt.Sprintf("GRANT SELECT, INSERT ON TABLE %s TO %s;\n", rows.AuditTable(table).SQL(), quoted(role))
 }
 
-// Print is all that a table of a preset needs to be used so: the table, its
-// indexes, and the grants of the relays' role.
+// Print returns a preset's DDL with the indexes and grants for the given use.
 func Print(preset string, table outbox.Table, role string, use Use) (string, error) {
 	ddl, err := DDL(preset, table)
 	if err != nil {
 		return "", err
 	}
 	mapping, _ := outbox.Preset(preset) // DDL has found it.
-	d := New(nil, table, mapping, use)
-	for _, index := range d.store().Indexes(rows.Layout{})[len(rows.Indexes(table, mapping)):] {
+	c := New(nil, table, mapping, use)
+	for _, index := range c.store().Indexes(rows.Layout{})[len(rows.Indexes(table, mapping)):] {
 		ddl += index.Create + "\n"
 	}
 	var sequence rows.Sequence
 	if use.Order.ByKey && strings.Contains(ddl, " AS IDENTITY") {
 		// The name that PostgreSQL gives the sequence of an identity.
-		sequence.Name = outbox.Table{Schema: table.Schema, Name: clip(table.Name, "_"+mapping.Order()+"_seq")}.SQL()
+		sequence.Name = outbox.Table{Schema: table.Schema, Name: truncateName(table.Name, "_"+mapping.Order()+"_seq")}.SQL()
 	}
-	return ddl + "\n" + d.Grants(role, sequence), nil
+	return ddl + "\n" + c.Grants(role, sequence), nil
 }
 
 func quoted(name string) string { return pgx.Identifier{name}.Sanitize() }

@@ -14,18 +14,17 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write the tables into docs/guides/tables.md instead of comparing with them")
 
-// names are the tables as the docs show them.
-var names = map[string]string{
+// tableNames are the names used in the docs, by preset.
+var tableNames = map[string]string{
 	"Relayfleet": "outbox", "Lab": "outbox_lab", "StatusCodes": "notification_outbox", "Token": "delivery_outbox", "Debezium": "outboxevent",
 }
 
-// The docs show what the code makes.
-func TestTheDocsShowTheTablesAsTheyAre(t *testing.T) {
+func TestDocsShowCurrentDDL(t *testing.T) {
 	const file = "../../../docs/guides/tables.md"
 	data, err := os.ReadFile(file)
 	require.NoError(t, err)
 	text := string(data)
-	for preset, name := range names {
+	for preset, name := range tableNames {
 		text = withBlock(t, text, "<!-- "+preset+" -->", "```sql\n"+printed(t, preset, name)+"```\n")
 	}
 	if *rewrite {

@@ -1,7 +1,7 @@
 package schema
 
-// Impatient makes any snapshot an old one, until it is undone.
-func Impatient() (undo func()) {
+// LowerSnapshotThreshold reports snapshots from an age of two transactions, until undo is called.
+func LowerSnapshotThreshold() (undo func()) {
 	transactions, seconds := oldTransactions, oldSeconds
 	oldTransactions, oldSeconds = 2, 3600
 	return func() { oldTransactions, oldSeconds = transactions, seconds }

@@ -7,24 +7,22 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 )
 
-// Severity says what a finding does to a relay.
+// Severity is a finding's effect on relays.
 type Severity string
 
 const (
-	// Blocking: events would be lost, never be found, or never be settled. A relay
-	// claims nothing until it is mended.
+	// Blocking: events would be lost, missed or never settled. Relays claim nothing until it is fixed.
 	Blocking Severity = "blocking"
-	// Warning: the relay works, but slower, or without something.
+	// Warning: relays keep working.
 	Warning Severity = "warning"
 )
 
-// The codes of the findings that only this package makes; those of package outbox
-// come first.
+// Finding codes. A finding may also have a code of package outbox.
 const (
 	// ColumnsUnwritable: columns of the claim are generated, or refuse the NULL that
 	// a settle writes. Blocking.
 	ColumnsUnwritable = "ColumnsUnwritable"
-	// IDNotUnique: nothing keeps two rows from having one id. Blocking.
+	// IDNotUnique: the id has no unique index. Blocking.
 	IDNotUnique = "IDNotUnique"
 	// StatusNotAllowed: the type of the status, or a CHECK, refuses one of the
 	// mapping's values. Blocking.
@@ -49,7 +47,7 @@ const (
 	LeaseUnchecked = "LeaseUnchecked"
 	// FailedUnchecked: no CHECK says that FAILED rows have failed_at.
 	FailedUnchecked = "FailedUnchecked"
-	// IndexMissing: a statement reads far more than it takes.
+	// IndexMissing: a statement lacks its index.
 	IndexMissing = "IndexMissing"
 	// IndexInvalid: an index was left behind by a CREATE INDEX CONCURRENTLY that failed.
 	IndexInvalid = "IndexInvalid"
@@ -66,12 +64,11 @@ const (
 	ForeignKeys = "ForeignKeys"
 	// UpdateTriggers: row triggers run for every claim and every settle.
 	UpdateTriggers = "UpdateTriggers"
-	// RowsWithoutLease: claimed rows without a lease. Nobody claims them: they are
-	// stranded, or are being sent by something else.
+	// RowsWithoutLease: claimed rows have no lease, so relays skip them. Another poller may be sending them.
 	RowsWithoutLease = "RowsWithoutLease"
-	// RowsWithoutDueTime: waiting rows without a due time. Nobody claims them.
+	// RowsWithoutDueTime: waiting rows have no due time, so relays skip them.
 	RowsWithoutDueTime = "RowsWithoutDueTime"
-	// StrayLeases: waiting rows with a lease, which means nothing.
+	// StrayLeases: waiting rows have a lease, which relays ignore.
 	StrayLeases = "StrayLeases"
 	// RowsVanish: rows are inserted and deleted, and none could ever be claimed.
 	RowsVanish = "RowsVanish"
@@ -79,11 +76,11 @@ const (
 	AutovacuumSlow = "AutovacuumSlow"
 	// OldSnapshot: something keeps VACUUM from removing dead rows.
 	OldSnapshot = "OldSnapshot"
-	// AsynchronousCommit: a crash of the server forgets what was published last.
+	// AsynchronousCommit: a server crash loses the latest outcomes.
 	AsynchronousCommit = "AsynchronousCommit"
 )
 
-// Finding is something about the table or its server that is not as it should be.
+// Finding is a problem with the table or its server.
 type Finding struct {
 	// Code is one of the constants above, or one of package outbox.
 	Code     string   `json:"code"`
@@ -93,20 +90,20 @@ type Finding struct {
 	// Message says what was found, Advice what to do about it.
 	Message string `json:"message"`
 	Advice  string `json:"advice"`
-	// Statements mend it, where statements can: for the owner of the table.
+	// Statements fix the problem, where SQL can. The table's owner runs them.
 	Statements []string `json:"statements,omitempty"`
 
-	// creates: Statements only add what is missing, so that Apply may run them.
-	creates bool
+	// additive means that Statements only add missing objects, so Apply may run them.
+	additive bool
 }
 
-// Codes are the codes of findings of one severity, each once, the first ten.
+// Codes returns the first ten distinct codes of one severity.
 func Codes(findings []Finding, severity Severity) []string {
-	const most = 10 // A report has no room for more.
+	const maxCodes = 10 // The limit of a relay's report.
 	var codes []string
 	seen := map[string]bool{}
 	for _, f := range findings {
-		if f.Severity == severity && !seen[f.Code] && len(codes) < most {
+		if f.Severity == severity && !seen[f.Code] && len(codes) < maxCodes {
 			codes, seen[f.Code] = append(codes, f.Code), true
 		}
 	}

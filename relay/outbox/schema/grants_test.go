@@ -14,9 +14,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 )
 
-// held are all privileges that the role has been granted in its database, as GRANT and
-// REVOKE name them.
-func held(t *testing.T, d database.Database) []string {
+// grantedPrivileges lists the role's privileges in the syntax of GRANT and REVOKE.
+func grantedPrivileges(t *testing.T, d database.Database) []string {
 	t.Helper()
 	found, err := d.Owner.Query(t.Context(), `
 		SELECT format('%s ON DATABASE %I', a.privilege_type, o.datname)
@@ -33,10 +32,9 @@ func held(t *testing.T, d database.Database) []string {
 	return all
 }
 
-// The grants that are printed are all that a role has here, and it lacks nothing. Without
-// any one of them the doctor says which.
-func TestEveryGrantIsMissed(t *testing.T) {
-	for preset := range names {
+// The printed grants are sufficient, and the check names each one that is revoked.
+func TestEachMissingGrantIsReported(t *testing.T) {
+	for preset := range tableNames {
 		t.Run(preset, func(t *testing.T) {
 			d := database.NewEmpty(t, outbox.Table{Schema: "public", Name: "outbox"})
 			mapping, _ := outbox.Preset(preset)
@@ -44,25 +42,25 @@ func TestEveryGrantIsMissed(t *testing.T) {
 			printed, err := schema.Print(preset, d.Table, d.Role, use)
 			require.NoError(t, err)
 			database.Exec(t, d.Owner, printed)
-			look := func() (schema.Report, error) {
+			check := func() (schema.Report, error) {
 				db := d.Open(t)
 				defer db.Close()
 				return schema.New(db, d.Table, mapping, use).Examine(t.Context())
 			}
-			report, err := look()
+			report, err := check()
 			require.NoError(t, err)
 			require.Empty(t, report.Findings)
-			for _, grant := range held(t, d) {
+			for _, grant := range grantedPrivileges(t, d) {
 				database.Exec(t, d.Owner, "REVOKE "+grant+" FROM "+d.Role)
-				report, err := look()
-				requireMissed(t, mapping, grant, report, err)
+				report, err := check()
+				requireMissingGrant(t, mapping, grant, report, err)
 				database.Exec(t, d.Owner, "GRANT "+grant+" TO "+d.Role)
 			}
 		})
 	}
 }
 
-func requireMissed(t *testing.T, m outbox.Mapping, grant string, report schema.Report, err error) {
+func requireMissingGrant(t *testing.T, m outbox.Mapping, grant string, report schema.Report, err error) {
 	t.Helper()
 	if strings.HasPrefix(grant, "CONNECT") {
 		requireProblem(t, err, outbox.PermissionDenied)

@@ -2,31 +2,28 @@ package schema
 
 import "strings"
 
-// definition is what matters of an index: by which expressions it is ordered,
-// and which rows are in it.
-type definition struct {
+// indexDefinition holds the parts of an index that the check compares.
+type indexDefinition struct {
 	keys      []string
 	options   []int32
 	predicate string
 }
 
-// The options of a key, as PostgreSQL's catalogue counts them.
+// Values of pg_index.indoption.
 const (
 	ascending  int32 = 0
-	descending int32 = 3 // With NULLs first, as it is unless something else is said.
+	descending int32 = 3 // DESC implies NULLS FIRST.
 )
 
-// definitionOf reads a CREATE INDEX of package rows for a table. It need not
-// understand others': the keys stand in the first brackets behind the table's
-// name, the predicate behind WHERE.
-func definitionOf(create, table string) definition {
+// parseIndex parses only the CREATE INDEX statements of package rows.
+func parseIndex(create, table string) indexDefinition {
 	_, rest, _ := strings.Cut(create, " ON "+table)
-	keys, rest := bracketed(rest)
-	d := definition{predicate: "true"}
+	keys, rest := cutParentheses(rest)
+	d := indexDefinition{predicate: "true"}
 	if _, predicate, found := strings.Cut(rest, "WHERE "); found {
 		d.predicate = strings.TrimSuffix(strings.TrimSpace(predicate), ";")
 	}
-	for _, key := range split(keys) {
+	for _, key := range splitList(keys) {
 		key = strings.TrimSpace(key)
 		column, isDescending := strings.CutSuffix(key, " DESC")
 		d.keys = append(d.keys, column)
@@ -39,10 +36,10 @@ func definitionOf(create, table string) definition {
 	return d
 }
 
-// bracketed returns what is in the first pair of brackets, and what follows it.
-func bracketed(text string) (inside, rest string) {
+// cutParentheses returns the text inside the first pair of parentheses and the text after it.
+func cutParentheses(text string) (inside, rest string) {
 	start, depth := -1, 0
-	walk(text, func(at int, c byte) bool {
+	walkUnquoted(text, func(at int, c byte) bool {
 		switch c {
 		case '(':
 			if depth == 0 {
@@ -60,10 +57,10 @@ func bracketed(text string) (inside, rest string) {
 	return inside, rest
 }
 
-// split cuts a list at the commas that stand in no brackets.
-func split(text string) (parts []string) {
+// splitList splits at commas outside parentheses.
+func splitList(text string) (parts []string) {
 	begin, depth := 0, 0
-	walk(text, func(at int, c byte) bool {
+	walkUnquoted(text, func(at int, c byte) bool {
 		switch c {
 		case '(':
 			depth++
@@ -79,9 +76,8 @@ func split(text string) (parts []string) {
 	return append(parts, text[begin:])
 }
 
-// walk visits the bytes that stand in no quotes, until visit is false. A doubled
-// quote ends one text and begins another, which comes to the same.
-func walk(text string, visit func(at int, c byte) bool) {
+// walkUnquoted visits the bytes outside quotes until visit returns false. A doubled quote needs no special case.
+func walkUnquoted(text string, visit func(at int, c byte) bool) {
 	var quote byte
 	for at := range len(text) {
 		c := text[at]

@@ -12,7 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// What is read of our own indexes is run as SQL again, so no name may be taken for a part of it.
+// The parsed parts are run as SQL again, so an identifier must never be mistaken for syntax.
 func FuzzDefinition(f *testing.F) {
 	for _, name := range []string{
 		`key`, `a, b`, `) WHERE (true`, `x" WHERE pg_sleep(1) IS NULL --`, ` DESC`, ` ON "public"."plain" (`, `"`, `'`, `\`, "WHERE ", `((`, `E'\'`,
@@ -20,13 +20,13 @@ func FuzzDefinition(f *testing.F) {
 		f.Add(name, "outbox")
 		f.Add("key", name)
 	}
-	indexes := func(table outbox.Table, column string) []definition {
+	indexes := func(table outbox.Table, column string) []indexDefinition {
 		m := outbox.Relayfleet()
 		m.Key, m.Priority, m.Status, m.Sequence, m.Ready, m.Failed = column, column+"1", column+"2", column+"3", column+"4", column+"5"
-		var found []definition
+		var found []indexDefinition
 		for _, o := range []rows.Order{{}, {ByKey: true, Halt: true}, {ByPriority: true, OldestPercent: 10}} {
 			for _, index := range append(rows.Indexes(table, m), rows.OrderIndexes(table, m, o)...) {
-				found = append(found, definitionOf(index.Create, table.SQL()))
+				found = append(found, parseIndex(index.Create, table.SQL()))
 			}
 		}
 		return found

@@ -11,36 +11,35 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// lookAtIndexes compares what there is with what is wanted, by what it does and
-// not by its name or its text.
-func (e *examination) lookAtIndexes(ctx context.Context) error {
-	wanted := e.layout
+// checkIndexes compares indexes by keys and predicate, not by name or text.
+func (r *checkRun) checkIndexes(ctx context.Context) error {
+	wanted := r.layout
 	if wanted.PlainKeys {
-		// Indexes on the key itself serve where they are complete, and are never advised.
-		missing, err := e.missing(ctx, e.store().KeyIndexes(wanted))
+		// A complete set of indexes on the unhashed key is accepted, but never proposed.
+		missing, err := r.findMissingIndexes(ctx, r.store().KeyIndexes(wanted))
 		if err != nil {
 			return err
 		}
 		wanted.PlainKeys = len(missing) == 0
 	}
-	missing, err := e.missing(ctx, e.store().Indexes(wanted))
+	missing, err := r.findMissingIndexes(ctx, r.store().Indexes(wanted))
 	if err != nil {
 		return err
 	}
 	for _, w := range missing {
-		f := e.indexFinding(w)
-		if f.Statements, err = e.create(ctx, w); err != nil {
+		f := r.indexFinding(w)
+		if f.Statements, err = r.createIndexStatements(ctx, w); err != nil {
 			return err
 		}
-		e.lacking = append(e.lacking, w.Name)
-		e.find(f)
+		r.missingIndexes = append(r.missingIndexes, w.Name)
+		r.addFinding(f)
 	}
-	return e.checkKeyLength(ctx, wanted.PlainKeys)
+	return r.checkKeyLength(ctx, wanted.PlainKeys)
 }
 
-func (e *examination) missing(ctx context.Context, wanted []rows.Index) (missing []rows.Index, err error) {
+func (r *checkRun) findMissingIndexes(ctx context.Context, wanted []rows.Index) (missing []rows.Index, err error) {
 	for _, w := range wanted {
-		name, err := e.serving(ctx, w)
+		name, err := r.findEquivalentIndex(ctx, w)
 		if err != nil {
 			return nil, err
 		}
@@ -51,15 +50,15 @@ func (e *examination) missing(ctx context.Context, wanted []rows.Index) (missing
 	return missing, nil
 }
 
-// serving names a usable index that does the same as w; empty: there is none.
-func (e *examination) serving(ctx context.Context, w rows.Index) (string, error) {
-	d := definitionOf(w.Create, e.table.SQL())
-	for _, i := range e.indexes {
+// findEquivalentIndex returns the name of a valid index equivalent to w, or "".
+func (r *checkRun) findEquivalentIndex(ctx context.Context, w rows.Index) (string, error) {
+	d := parseIndex(w.Create, r.table.SQL())
+	for _, i := range r.indexes {
 		// Further keys do no harm; indexes of older versions end in a text id.
 		if !i.Valid || i.Method != "btree" || !slices.Equal(i.Options[:min(len(i.Options), len(d.options))], d.options) {
 			continue
 		}
-		same, err := e.doesTheSame(ctx, i, d)
+		same, err := r.isEquivalent(ctx, i, d)
 		if same || err != nil {
 			return i.Name, err
 		}
@@ -67,99 +66,97 @@ func (e *examination) serving(ctx context.Context, w rows.Index) (string, error)
 	return "", nil
 }
 
-// doesTheSame tries both over the made-up rows: the same rows are in them, under
-// the same keys.
-func (e *examination) doesTheSame(ctx context.Context, i index, d definition) (bool, error) {
+func (r *checkRun) isEquivalent(ctx context.Context, i index, d indexDefinition) (bool, error) {
 	var keys []expressionPair
 	for n, key := range d.keys {
 		keys = append(keys, expressionPair{i.Keys[n], key})
 	}
-	same, err := queryBool(ctx, e, e.render("check_index_equivalent", fragments{
-		"Predicate": expressionPair{i.Predicate, d.predicate}, "Keys": keys, "SyntheticRows": e.world(),
+	same, err := queryBool(ctx, r, r.render("check_index_equivalent", fragments{
+		"Predicate": expressionPair{i.Predicate, d.predicate}, "Keys": keys, "SyntheticRows": r.syntheticRows(),
 	}))
-	if cannotSay(err) {
+	if isExpressionError(err) {
 		return false, nil
 	}
 	return same, err
 }
 
-func (e *examination) indexFinding(w rows.Index) Finding {
-	at := slices.IndexFunc(e.indexes, func(i index) bool { return i.Name == w.Name })
+func (r *checkRun) indexFinding(w rows.Index) Finding {
+	at := slices.IndexFunc(r.indexes, func(i index) bool { return i.Name == w.Name })
 	name := quoted(w.Name)
-	f := Finding{Severity: Warning, creates: true}
+	f := Finding{Severity: Warning, additive: true}
 	switch {
 	case at < 0:
 		f.Code = IndexMissing
-		f.Message = fmt.Sprintf("there is no index for %s: they read far more than they take", w.Serves)
-		f.Advice = "create it; writers go on meanwhile"
-	case !e.indexes[at].Valid:
+		f.Message = fmt.Sprintf("there is no index for %s: these statements scan far more rows than they need", w.Serves)
+		f.Advice = "create it; writers are not blocked"
+	case !r.indexes[at].Valid:
 		f.Code = IndexInvalid
 		f.Message = fmt.Sprintf("index %s, for %s, is not valid: a CREATE INDEX CONCURRENTLY that made it has failed, or is under way", name, w.Serves)
-		f.Advice = "drop it and make it anew; writers go on meanwhile"
+		f.Advice = "drop and recreate it; writers are not blocked"
 	default:
 		f.Code = IndexDifferent
 		f.Message = fmt.Sprintf("index %s, for %s, has other keys or another predicate than the statements rely on", name, w.Serves)
-		f.Advice = "create the right one, and drop the other unless something else uses it; writers go on meanwhile"
-		f.creates = false // Somebody may have had a reason.
+		f.Advice = "create the right one, and drop the other unless something else uses it; writers are not blocked"
+		f.additive = false // The difference may be deliberate.
 	}
 	return f
 }
 
-// create builds an index without blocking writers, in the place of an invalid one if there is one.
-func (e *examination) create(ctx context.Context, w rows.Index) (statements []string, err error) {
-	name, err := e.freeName(ctx, e.table.Schema, w.Name)
+// createIndexStatements avoids blocking writers, and replaces an invalid index of the same name.
+func (r *checkRun) createIndexStatements(ctx context.Context, w rows.Index) (statements []string, err error) {
+	name, err := r.freeName(ctx, r.table.Schema, w.Name)
 	if err != nil {
 		return nil, err
 	}
-	if e.isInvalid(name) {
-		statements = append(statements, e.drop(name.Name))
+	if r.isInvalid(name) {
+		statements = append(statements, r.dropIndexStatement(name.Name))
 	}
 	switch {
-	case !e.relation.Partitioned:
-		return append(statements, e.createAs(w, "CONCURRENTLY "+quoted(name.Name), e.table.SQL())), nil
-	case slices.ContainsFunc(e.leaves, func(l leaf) bool { return l.Level != 1 }):
+	case !r.relation.Partitioned:
+		return append(statements, r.createAs(w, "CONCURRENTLY "+quoted(name.Name), r.table.SQL())), nil
+	case slices.ContainsFunc(r.leaves, func(l leaf) bool { return l.Level != 1 }):
 		// Partitions of partitions: all at once, and writers wait.
-		return append(statements, e.createAs(w, quoted(name.Name), e.table.SQL())), nil
+		return append(statements, r.createAs(w, quoted(name.Name), r.table.SQL())), nil
 	}
 	// CONCURRENTLY works only partition by partition.
-	statements = append(statements, e.createAs(w, quoted(name.Name), "ONLY "+e.table.SQL()))
+	statements = append(statements, r.createAs(w, quoted(name.Name), "ONLY "+r.table.SQL()))
 	suffix := w.Name[strings.LastIndex(w.Name, "_"):]
-	for _, l := range e.leaves {
-		part, err := e.freeName(ctx, l.Schema, clip(l.Name, suffix))
+	for _, l := range r.leaves {
+		part, err := r.freeName(ctx, l.Schema, truncateName(l.Name, suffix))
 		if err != nil {
 			return nil, err
 		}
 		statements = append(statements,
-			e.createAs(w, "CONCURRENTLY "+quoted(part.Name), outbox.Table{Schema: l.Schema, Name: l.Name}.SQL()),
+			r.createAs(w, "CONCURRENTLY "+quoted(part.Name), outbox.Table{Schema: l.Schema, Name: l.Name}.SQL()),
 			fmt.Sprintf("ALTER INDEX %s ATTACH PARTITION %s;", name.SQL(), part.SQL()))
 	}
 	return statements, nil
 }
 
-func (e *examination) createAs(w rows.Index, name, table string) string {
-	return strings.Replace(w.Create, quoted(w.Name)+" ON "+e.table.SQL(), name+" ON "+table, 1)
+func (r *checkRun) createAs(w rows.Index, name, table string) string {
+	return strings.Replace(w.Create, quoted(w.Name)+" ON "+r.table.SQL(), name+" ON "+table, 1)
 }
 
 // freeName numbers a name that is taken, as by an index of a renamed table.
-func (e *examination) freeName(ctx context.Context, schema, wanted string) (outbox.Table, error) {
-	name := outbox.Table{Schema: schema, Name: clip(wanted, "")}
+func (r *checkRun) freeName(ctx context.Context, schema, wanted string) (outbox.Table, error) {
+	name := outbox.Table{Schema: schema, Name: truncateName(wanted, "")}
 	for n := 1; ; n++ {
-		taken, err := e.isTaken(ctx, name)
-		if err != nil || (!taken || e.isInvalid(name)) && !slices.Contains(e.advised, name) {
-			e.advised = append(e.advised, name)
+		taken, err := r.isNameTaken(ctx, name)
+		if err != nil || (!taken || r.isInvalid(name)) && !slices.Contains(r.proposedNames, name) {
+			r.proposedNames = append(r.proposedNames, name)
 			return name, err
 		}
-		name.Name = clip(wanted, strconv.Itoa(n))
+		name.Name = truncateName(wanted, strconv.Itoa(n))
 	}
 }
 
-func (e *examination) isInvalid(name outbox.Table) bool {
-	return name.Schema == e.table.Schema && slices.ContainsFunc(e.indexes, func(i index) bool { return i.Name == name.Name && !i.Valid })
+func (r *checkRun) isInvalid(name outbox.Table) bool {
+	return name.Schema == r.table.Schema && slices.ContainsFunc(r.indexes, func(i index) bool { return i.Name == name.Name && !i.Valid })
 }
 
-func (e *examination) drop(index string) string {
-	name := outbox.Table{Schema: e.table.Schema, Name: index}.SQL()
-	if e.relation.Partitioned {
+func (r *checkRun) dropIndexStatement(index string) string {
+	name := outbox.Table{Schema: r.table.Schema, Name: index}.SQL()
+	if r.relation.Partitioned {
 		return "DROP INDEX " + name + ";"
 	}
 	return "DROP INDEX CONCURRENTLY " + name + ";"

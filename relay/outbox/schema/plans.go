@@ -12,82 +12,83 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// lookAtPlans has the relay's own statements explained, as the relay's role and
-// with its settings. What lacks its index has been told of already.
-func (e *examination) lookAtPlans(ctx context.Context) error {
-	var unsuitable, how []string
-	for _, p := range e.store().Probes(e.layout) {
-		lacks := slices.ContainsFunc(p.Indexes, func(name string) bool { return slices.Contains(e.lacking, name) })
-		if lacks || p.Name == "retention" && !e.relation.MayDelete {
+// checkPlans explains the relay's statements with its role and settings. It skips statements whose index is
+// already reported missing.
+func (r *checkRun) checkPlans(ctx context.Context) error {
+	var unsuitable []string
+	for _, p := range r.store().Probes(r.layout) {
+		lacks := slices.ContainsFunc(p.Indexes, func(name string) bool { return slices.Contains(r.missingIndexes, name) })
+		if lacks || p.Name == "retention" && !r.relation.MayDelete {
 			continue
 		}
-		plan, err := e.explain(ctx, p)
+		plan, err := r.explain(ctx, p)
 		if err != nil {
 			return fmt.Errorf("explain %s: %w", p.Name, err)
 		}
-		if why := plan.grows(p.Ordered); why != "" {
-			unsuitable, how = append(unsuitable, p.Name), append(how, p.Name+" ("+why+")")
+		if step := plan.unboundedStep(p.Ordered); step != "" {
+			unsuitable = append(unsuitable, p.Name+" ("+step+")")
 		}
 	}
 	if len(unsuitable) > 0 {
-		e.find(Finding{
+		r.addFinding(Finding{
 			Code: PlanUnsuitable, Severity: Warning,
-			Message:    "the planner does not use the indexes that are there: " + list(how),
+			Message:    "the planner does not use the existing indexes: " + list(unsuitable),
 			Advice:     "bring the table's statistics up to date; if that does not help, look for planner settings of the role or the server",
-			Statements: []string{"ANALYZE " + e.table.SQL() + ";"},
+			Statements: []string{"ANALYZE " + r.table.SQL() + ";"},
 		})
 	}
 	return nil
 }
 
-// node is a step of a plan, as far as it matters here.
-type node struct {
-	Kind     string `json:"Node Type"`
-	Relation string `json:"Relation Name"`
-	Schema   string `json:"Schema"`
-	Index    string `json:"Index Name"`
-	Plans    []node `json:"Plans"`
+// planNode is a node of EXPLAIN's JSON output.
+type planNode struct {
+	Kind     string     `json:"Node Type"`
+	Relation string     `json:"Relation Name"`
+	Schema   string     `json:"Schema"`
+	Index    string     `json:"Index Name"`
+	Plans    []planNode `json:"Plans"`
 }
 
-func (e *examination) explain(ctx context.Context, p rows.Probe) (node, error) {
+func (r *checkRun) explain(ctx context.Context, p rows.Probe) (planNode, error) {
 	var text string
-	flush := &pgx.Batch{}
-	sql := e.render("check_plan", fragments{"Statement": p.SQL})
-	flush.Queue(sql, p.Args...).QueryRow(func(row pgx.Row) error { return row.Scan(&text) })
-	if err := e.db.Flush(ctx, e.conn, flush); err != nil {
-		return node{}, err
+	batch := &pgx.Batch{}
+	sql := r.render("check_plan", fragments{"Statement": p.SQL})
+	batch.Queue(sql, p.Args...).QueryRow(func(row pgx.Row) error { return row.Scan(&text) })
+	if err := r.db.Flush(ctx, r.conn, batch); err != nil {
+		return planNode{}, err
 	}
 	return parsePlan(text)
 }
 
-// parsePlan reads what EXPLAIN says of one statement.
-func parsePlan(text string) (node, error) {
-	var plans []struct{ Plan node }
+func parsePlan(text string) (planNode, error) {
+	var plans []struct{ Plan planNode }
 	if err := json.Unmarshal([]byte(text), &plans); err != nil {
-		return node{}, fmt.Errorf("read the plan: %w", err)
+		return planNode{}, fmt.Errorf("read the plan: %w", err)
 	}
 	if len(plans) != 1 {
-		return node{}, fmt.Errorf("the database explains %d plans of one statement", len(plans))
+		return planNode{}, fmt.Errorf("EXPLAIN returned %d plans for one statement", len(plans))
 	}
 	return plans[0].Plan, nil
 }
 
-// isOfParameters: only what was sent with the statement is sorted.
-func (n node) isOfParameters() bool { return len(n.Plans) == 1 && n.Plans[0].Kind == "Function Scan" }
+// sortsOnlyParameters reports whether the node's input is an array parameter, not the table.
+func (n planNode) sortsOnlyParameters() bool {
+	return len(n.Plans) == 1 && n.Plans[0].Kind == "Function Scan"
+}
 
-// grows says what of a plan takes longer, the larger the table is; empty: nothing.
-func (n node) grows(ordered bool) string {
+// unboundedStep names a step whose cost grows with the table, or returns "".
+func (n planNode) unboundedStep(ordered bool) string {
 	switch {
 	case n.Relation != "" && strings.HasPrefix(n.Relation, "pg_"):
-		return "" // The server's own catalogue, which the backlog asks for inserts.
+		return "" // The backlog query reads insert counters from the catalog.
 	case n.Kind == "Seq Scan" || strings.HasPrefix(n.Kind, "Bitmap") && n.Relation != "":
 		return "a " + strings.ToLower(n.Kind)
-	case ordered && strings.HasSuffix(n.Kind, "Sort") && !n.isOfParameters():
+	case ordered && strings.HasSuffix(n.Kind, "Sort") && !n.sortsOnlyParameters():
 		return "a sort"
 	}
-	for _, below := range n.Plans {
-		if why := below.grows(ordered); why != "" {
-			return why
+	for _, child := range n.Plans {
+		if step := child.unboundedStep(ordered); step != "" {
+			return step
 		}
 	}
 	return ""

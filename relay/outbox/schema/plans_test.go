@@ -18,7 +18,7 @@ func FuzzPlan(f *testing.F) {
 			require.NotEmpty(t, err.Error())
 			return
 		}
-		unordered, ordered := plan.grows(false), plan.grows(true)
-		require.True(t, unordered == "" || ordered != "", "what an order needs comes on top")
+		unordered, ordered := plan.unboundedStep(false), plan.unboundedStep(true)
+		require.True(t, unordered == "" || ordered != "", "ordering only adds requirements")
 	})
 }

@@ -21,7 +21,7 @@ const (
 	unchecked   = "ALTER TABLE outbox DROP CONSTRAINT outbox_status_check, DROP CONSTRAINT outbox_check, DROP CONSTRAINT outbox_check1;"
 )
 
-// unusualTables end without a finding when the printed statements are run, or with the one whose text has remains.
+// unusualTables have no finding after the printed statements ran, or one whose text contains remains.
 var unusualTables = map[string]struct{ ddl, partitionKey, remains string }{
 	"a composite key":             {ddl: tenants},
 	"ids per tenant":              {ddl: tenants + sameIDs, remains: `map columns.partitionKey to "tenant"`},
@@ -72,7 +72,7 @@ func TestEveryPrintedStatementRuns(t *testing.T) {
 			}
 			d.Mapping.PartitionKey = test.partitionKey
 			database.Exec(t, d.Owner, test.ddl)
-			left := followAdvice(t, d, schema.Use{Preset: "Relayfleet", Order: rows.Order{ByKey: true, Halt: true}})
+			left := runPrintedFixes(t, d, schema.Use{Preset: "Relayfleet", Order: rows.Order{ByKey: true, Halt: true}})
 			if test.remains == "" {
 				require.Empty(t, left)
 				return
@@ -83,12 +83,12 @@ func TestEveryPrintedStatementRuns(t *testing.T) {
 	}
 }
 
-// followAdvice runs what the check prints, as the table's owner, until it prints no statement.
-func followAdvice(t *testing.T, d database.Database, use schema.Use) []schema.Finding {
+// runPrintedFixes runs what the check prints, as the table's owner, until it prints no statement.
+func runPrintedFixes(t *testing.T, d database.Database, use schema.Use) []schema.Finding {
 	t.Helper()
 	check := schema.New(d.Open(t), d.Table, d.Mapping, use)
 	for round := 0; ; round++ {
-		findings, printed := examine(t, check).Findings, false
+		findings, printed := checkAll(t, check).Findings, false
 		require.Less(t, round, 10, "the statements do not help: %v", findings)
 		for _, f := range findings {
 			for _, statement := range f.Statements {
@@ -111,6 +111,6 @@ func TestPrintedOrderedTablesHaveNoFindings(t *testing.T) {
 		ddl, err := schema.Print(preset, d.Table, d.Role, use)
 		require.NoError(t, err)
 		database.Exec(t, d.Owner, ddl)
-		require.Empty(t, examine(t, schema.New(d.Open(t), d.Table, d.Mapping, use)).Findings)
+		require.Empty(t, checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, use)).Findings)
 	}
 }

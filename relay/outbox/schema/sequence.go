@@ -9,17 +9,17 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// checkSequenceGrant blocks when a running relay loses sight of the sequence. A table that is
-// replaced comes with a new one, which starts at 1.
-func (e *examination) checkSequenceGrant(context.Context) error {
-	switch sequence := e.layout.Sequence; {
+// checkSequenceGrant blocks when a running relay can no longer read the sequence. A replaced table has a new
+// sequence that starts at 1.
+func (r *checkRun) checkSequenceGrant(context.Context) error {
+	switch sequence := r.layout.Sequence; {
 	case sequence.IsWatched():
-		e.watchedSequence.Store(true)
-	case !sequence.Computed && e.watchedSequence.Load():
-		e.find(Finding{
+		r.watchedSequence.Store(true)
+	case !sequence.Computed && r.watchedSequence.Load():
+		r.addFinding(Finding{
 			Code: outbox.PermissionDenied, Severity: Blocking, Slots: []string{"sequence"},
 			Message: "the role lacks SELECT on sequence " + sequence.Name + ", by which the relay verifies the order of keys",
-			Advice:  "grant it", Statements: []string{e.grantSequence(sequence, e.server.Role)},
+			Advice:  "grant it", Statements: []string{r.grantSequence(sequence, r.server.Role)},
 		})
 	}
 	return nil
@@ -29,36 +29,36 @@ const renumberByHand = "suspend the fleet, move the sequence above the highest n
 	"since it fell behind new numbers, in their order"
 
 // checkSequence blocks while new rows get lower numbers than unpublished ones.
-func (e *examination) checkSequence(ctx context.Context) error {
-	if !e.layout.Sequence.IsWatched() {
+func (r *checkRun) checkSequence(ctx context.Context) error {
+	if !r.layout.Sequence.IsWatched() {
 		return nil
 	}
-	position, behindSQL := e.store().SequenceQueries(e.layout)
-	if behind, err := e.search(ctx, behindSQL); !behind {
+	position, behindSQL := r.store().SequenceQueries(r.layout)
+	if behind, err := r.search(ctx, behindSQL); !behind {
 		return err
 	}
-	problem := e.store().SequenceBehind()
+	problem := r.store().SequenceBehind()
 	f := Finding{Code: problem.Code, Severity: Blocking, Slots: problem.Slots, Message: problem.Error(), Advice: renumberByHand}
-	references, err := queryNames(ctx, e, e.render("check_foreign_keys", nil), e.tableOID())
+	references, err := queryNames(ctx, r, r.render("check_foreign_keys", nil), r.tableOID())
 	// Only the time tells new rows from old ones, and a foreign key would refuse a new id.
-	if e.mapping.CreatedAt != "" && len(references) == 0 {
+	if r.mapping.CreatedAt != "" && len(references) == 0 {
 		f.Advice = "move the sequence above the highest number and renumber the rows inserted since it fell behind; setval alone leaves those out of order"
-		f.Statements = []string{e.renumber(position)}
+		f.Statements = []string{r.renumberStatement(position)}
 	}
-	e.find(f)
+	r.addFinding(f)
 	return err
 }
 
 // checkRepeatedNumbers keeps blocking after a sequence has caught up by itself, which it can
 // where the column is not unique.
-func (e *examination) checkRepeatedNumbers(ctx context.Context) error {
-	m := e.mapping
-	if !e.use.Order.ByKey || m.Order() == m.ID {
+func (r *checkRun) checkRepeatedNumbers(ctx context.Context) error {
+	m := r.mapping
+	if !r.use.Order.ByKey || m.Order() == m.ID {
 		return nil
 	}
-	repeated, err := e.search(ctx, e.render("check_duplicate_numbers", nil))
+	repeated, err := r.search(ctx, r.render("check_duplicate_numbers", nil))
 	if repeated {
-		e.find(Finding{
+		r.addFinding(Finding{
 			Code: outbox.SequenceBehind, Severity: Blocking, Slots: []string{"sequence"}, Advice: renumberByHand,
 			Message: fmt.Sprintf("unpublished rows have the same number in column %s: its sequence was restarted or not restored", quoted(m.Order())),
 		})
@@ -67,30 +67,29 @@ func (e *examination) checkRepeatedNumbers(ctx context.Context) error {
 }
 
 // search is queryBool for a search that may time out, which counts as nothing found.
-func (e *examination) search(ctx context.Context, sql string) (bool, error) {
-	found, err := queryBool(ctx, e, sql)
+func (r *checkRun) search(ctx context.Context, sql string) (bool, error) {
+	found, err := queryBool(ctx, r, sql)
 	if err != nil && outbox.Classify(err).Overload {
 		return false, nil
 	}
 	return found, err
 }
 
-// renumber is renumber.sql for the table.
-func (e *examination) renumber(position string) string {
-	m, sequence := e.mapping, e.layout.Sequence
+func (r *checkRun) renumberStatement(position string) string {
+	m, sequence := r.mapping, r.layout.Sequence
 	var unpublished []string
-	for _, status := range e.statuses() {
+	for _, status := range r.statuses() {
 		if status != m.Sent {
-			unpublished = append(unpublished, typed(status))
+			unpublished = append(unpublished, literal(status))
 		}
 	}
 	next := "DEFAULT"
 	if !sequence.Automatic {
-		next = "nextval(" + typed(sequence.Name) + ")"
+		next = "nextval(" + literal(sequence.Name) + ")"
 	}
 	body := renderDDL("renumber.sql", fragments{
-		"Table": e.target(), "Column": quoted(m.Order()), "Sequence": typed(sequence.Name), "Next": next,
-		"Created": quoted(m.CreatedAt), "Unpublished": fmt.Sprintf("o.%s IN (%s)", e.status(), list(unpublished)),
+		"Table": r.target(), "Column": quoted(m.Order()), "Sequence": literal(sequence.Name), "Next": next,
+		"Created": quoted(m.CreatedAt), "Unpublished": fmt.Sprintf("o.%s IN (%s)", r.status(), list(unpublished)),
 		"Position": subquery(position),
 	})
 	tag := "$renumber$"
@@ -103,49 +102,49 @@ func (e *examination) renumber(position string) string {
 func subquery(statement string) string { return "(" + strings.TrimRight(statement, ";\n") + ")" }
 
 // checkSequenceVerified says where relays cannot tell whether the numbers rise.
-func (e *examination) checkSequenceVerified(context.Context) error {
+func (r *checkRun) checkSequenceVerified(context.Context) error {
 	f := Finding{
 		Code: SequenceUnverified, Severity: Warning, Slots: []string{"sequence"},
 		Advice: "unless the numbers rise with every insert, add an identity column and map it as columns.sequence",
 	}
-	switch sequence := e.layout.Sequence; {
+	switch sequence := r.layout.Sequence; {
 	case sequence.Computed:
 		f.Message = "the numbers that order events are computed from sequence " + sequence.Name + ", so relays cannot tell whether it is behind"
 	case sequence.Name != "" && !sequence.Readable:
 		f.Message = "the role may not read sequence " + sequence.Name + ": if it is behind, as after a restore, the order of keys breaks unnoticed"
-		f.Advice, f.Statements = "grant it", []string{e.grantSequence(sequence, e.server.Role)}
+		f.Advice, f.Statements = "grant it", []string{r.grantSequence(sequence, r.server.Role)}
 	case sequence.Increment > 1:
 		f.Message = "sequence " + sequence.Name + " has an increment above 1: an application that takes ids in blocks, as Hibernate does, breaks the order of keys"
 	default:
 		return nil
 	}
-	e.find(f)
+	r.addFinding(f)
 	return nil
 }
 
 // checkSequenceReuse finds a sequence that is behind and breaks no order.
-func (e *examination) checkSequenceReuse(ctx context.Context) error {
-	sequence := e.layout.Sequence
-	if !sequence.IsWatched() || e.mapping.Order() != e.mapping.ID { // Only the id has an index for its maximum.
+func (r *checkRun) checkSequenceReuse(ctx context.Context) error {
+	sequence := r.layout.Sequence
+	if !sequence.IsWatched() || r.mapping.Order() != r.mapping.ID { // Only the id has an index for its maximum.
 		return nil
 	}
-	position, _ := e.store().SequenceQueries(e.layout)
-	highest := fmt.Sprintf("(SELECT max(%s) FROM %s)", quoted(e.mapping.ID), e.target())
-	reused, err := e.search(ctx, e.render("check_sequence_reused", fragments{"Position": subquery(position)}))
+	position, _ := r.store().SequenceQueries(r.layout)
+	highest := fmt.Sprintf("(SELECT max(%s) FROM %s)", quoted(r.mapping.ID), r.target())
+	reused, err := r.search(ctx, r.render("check_sequence_reused", fragments{"Position": subquery(position)}))
 	if reused {
-		e.find(Finding{
+		r.addFinding(Finding{
 			Code: SequenceReused, Severity: Warning, Slots: []string{"sequence"},
 			Message:    "sequence " + sequence.Name + " is below the ids of published rows: inserts fail when it reaches them",
 			Advice:     "move it above the highest id",
-			Statements: []string{fmt.Sprintf("SELECT setval(%s, GREATEST(nextval(%[1]s), %s));", typed(sequence.Name), highest)},
+			Statements: []string{fmt.Sprintf("SELECT setval(%s, GREATEST(nextval(%[1]s), %s));", literal(sequence.Name), highest)},
 		})
 	}
 	return err
 }
 
-func (d *Doctor) grantSequence(s rows.Sequence, role string) string {
+func (c *Doctor) grantSequence(s rows.Sequence, role string) string {
 	grant := fmt.Sprintf("GRANT SELECT ON SEQUENCE %s TO %s;\n", s.Name, quoted(role))
-	if s.Schema != "" && s.Schema != d.table.Schema && s.Schema != quoted(d.table.Schema) {
+	if s.Schema != "" && s.Schema != c.table.Schema && s.Schema != quoted(c.table.Schema) {
 		grant += fmt.Sprintf("GRANT USAGE ON SCHEMA %s TO %s;\n", s.Schema, quoted(role))
 	}
 	return grant

@@ -20,7 +20,7 @@ func TestRenumberingMergesExplicitAndDrawnIDs(t *testing.T) {
 	} {
 		database.Exec(t, d.Owner, "INSERT INTO "+d.Table.SQL()+" (id, key, status, event_id) OVERRIDING SYSTEM VALUE VALUES ("+row+", gen_random_uuid())")
 	}
-	require.Empty(t, followAdvice(t, d, byKey))
+	require.Empty(t, runPrintedFixes(t, d, byKey))
 	require.Equal(t, "bcdefg", database.Query[string](t, d.Owner, "SELECT string_agg(key, '' ORDER BY id) FROM "+d.Table.SQL()+" WHERE status = 'READY'"))
 }
 
@@ -32,7 +32,7 @@ func TestSequenceThatCatchesUpStillBlocks(t *testing.T) {
 	for range 3 {
 		database.Exec(t, d.Owner, three)
 		requireProblem(t, check.Check(t.Context()), outbox.SequenceBehind, "sequence")
-		require.Empty(t, examine(t, check).Findings[0].Statements, "without created_at a repair would guess")
+		require.Empty(t, checkAll(t, check).Findings[0].Statements, "without created_at a repair would guess")
 	}
 }
 

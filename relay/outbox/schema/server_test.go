@@ -21,13 +21,13 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 )
 
-func TestAPoolerInTransactionModeIsFoundOut(t *testing.T) {
+func TestTransactionPoolerIsDetected(t *testing.T) {
 	for name, poolSize := range map[string]int{"with one session for two connections": 1, "with a session for each connection": 5} {
 		t.Run(name, func(t *testing.T) {
 			d := database.New(t)
 			o := pgbouncer.Options{Roles: []string{d.Role}, PoolSize: poolSize}
 			d.WriteURI(t, pgbouncer.StartForTest(t, database.Server, o).URI(d.Name, d.Role))
-			err := doctor(d, d.Open(t)).Check(t.Context())
+			err := newChecker(d, d.Open(t)).Check(t.Context())
 			requireProblem(t, err, outbox.PoolingMismatch)
 			require.ErrorContains(t, err, "does not keep its session")
 
@@ -37,9 +37,9 @@ func TestAPoolerInTransactionModeIsFoundOut(t *testing.T) {
 			var scans string
 			require.NoError(t, db.Pool().QueryRow(t.Context(), "SHOW enable_seqscan").Scan(&scans))
 			require.Equal(t, "on", scans, "the refused relay has left its settings in a shared session")
-			told := schema.New(db, d.Table, d.Mapping, schema.Use{Pooling: outbox.TransactionPooling})
-			require.NoError(t, told.Check(t.Context()))
-			require.Empty(t, examine(t, told).Findings)
+			configured := schema.New(db, d.Table, d.Mapping, schema.Use{Pooling: outbox.TransactionPooling})
+			require.NoError(t, configured.Check(t.Context()))
+			require.Empty(t, checkAll(t, configured).Findings)
 		})
 	}
 }
@@ -55,75 +55,73 @@ func TestPgBouncerInSessionModeNeedsNoSettings(t *testing.T) {
 	defer first.Close(t.Context())
 
 	// A busy pooler in transaction mode looks the same to a relay that has not seen more.
-	require.ErrorContains(t, doctor(d, d.Open(t)).Check(t.Context()), "no second session")
+	require.ErrorContains(t, newChecker(d, d.Open(t)).Check(t.Context()), "no second session")
 
-	report := examine(t, doctor(d, db))
+	report := checkAll(t, newChecker(d, db))
 	require.Empty(t, report.Findings)
 	require.Equal(t, "5s", report.Server.StatementTimeout)
 }
 
-// A role that may connect once is not refused for it.
-func TestARoleWithASingleConnection(t *testing.T) {
+func TestCheckNeedsOnlyOneConnection(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Connect(t, "postgres"), "ALTER ROLE "+d.Role+" CONNECTION LIMIT 1")
-	one := doctor(d, d.Open(t))
+	one := newChecker(d, d.Open(t))
 	// The server may not yet have noticed that the connection that tried the credentials is gone.
 	require.EventuallyWithT(t, func(c *assert.CollectT) { assert.NoError(c, one.Check(t.Context())) }, 30*time.Second, 10*time.Millisecond)
 }
 
-func TestAReadOnlyServer(t *testing.T) {
+func TestCheckReportsReadOnlyServer(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Connect(t, "postgres"), "ALTER ROLE "+d.Role+" SET default_transaction_read_only = on")
-	requireProblem(t, doctor(d, d.Open(t)).Check(t.Context()), outbox.ReadOnly)
+	requireProblem(t, newChecker(d, d.Open(t)).Check(t.Context()), outbox.ReadOnly)
 }
 
-func TestWhoHoldsBackVacuum(t *testing.T) {
-	defer schema.Impatient()()
+func TestOldSnapshotNamesSession(t *testing.T) {
+	defer schema.LowerSnapshotThreshold()()
 	d := database.New(t)
-	doctor := doctor(d, d.Open(t))
-	require.Nil(t, find(examine(t, doctor), schema.OldSnapshot))
+	checker := newChecker(d, d.Open(t))
+	require.Nil(t, find(checkAll(t, checker), schema.OldSnapshot))
 
 	uri := database.Server.URL(d.Name, database.Owner) + "&application_name=monthly%20report"
 	holder, err := pgx.Connect(t.Context(), uri)
 	require.NoError(t, err)
 	defer holder.Close(t.Context())
 	database.Exec(t, holder, "BEGIN ISOLATION LEVEL REPEATABLE READ")
-	database.Exec(t, holder, "SELECT 'this is nobody else''s business'")
+	database.Exec(t, holder, "SELECT 'confidential business'")
 	for range 5 {
 		database.Exec(t, d.Owner, "SELECT pg_current_xact_id()")
 	}
-	found := find(examine(t, doctor), schema.OldSnapshot)
+	found := find(checkAll(t, checker), schema.OldSnapshot)
 	require.NotNil(t, found)
 	require.Contains(t, found.Message, "(monthly report)")
 	require.Contains(t, found.Message, "session pid ")
 	require.NotContains(t, found.Message, "business")
 	database.Exec(t, holder, "ROLLBACK")
-	require.Nil(t, find(examine(t, doctor), schema.OldSnapshot))
+	require.Nil(t, find(checkAll(t, checker), schema.OldSnapshot))
 }
 
-// A standby with feedback that is gone leaves a slot behind, which keeps all that
-// was visible to it.
-func TestAReplicationSlotThatHoldsBackVacuum(t *testing.T) {
-	defer schema.Impatient()()
+// The slot of a removed standby keeps the xmin of its last feedback.
+func TestOldSnapshotNamesReplicationSlot(t *testing.T) {
+	defer schema.LowerSnapshotThreshold()()
 	d := database.New(t)
-	doctor := doctor(d, d.Open(t))
+	checker := newChecker(d, d.Open(t))
 	admin := d.Connect(t, "postgres")
 	database.Exec(t, admin, "SELECT pg_create_physical_replication_slot('forgotten', true)")
 	defer func() { _, _ = admin.Exec(t.Context(), "SELECT pg_drop_replication_slot('forgotten')") }()
-	require.Nil(t, find(examine(t, doctor), schema.OldSnapshot), "a slot without xmin holds nothing")
-	feedBack(t, admin, "forgotten")
+	require.Nil(t, find(checkAll(t, checker), schema.OldSnapshot), "a slot without xmin holds nothing")
+	sendStandbyFeedback(t, admin, "forgotten")
 	for range 5 {
 		database.Exec(t, d.Owner, "SELECT pg_current_xact_id()")
 	}
-	found := find(examine(t, doctor), schema.OldSnapshot)
+	found := find(checkAll(t, checker), schema.OldSnapshot)
 	require.NotNil(t, found)
 	require.Contains(t, found.Message, "replication slot forgotten")
 	database.Exec(t, admin, "SELECT pg_drop_replication_slot('forgotten')")
-	require.Nil(t, find(examine(t, doctor), schema.OldSnapshot))
+	require.Nil(t, find(checkAll(t, checker), schema.OldSnapshot))
 }
 
-// feedBack is a standby that says once which transactions it still sees, and goes.
-func feedBack(t *testing.T, admin *pgx.Conn, slot string) {
+// sendStandbyFeedback connects as a standby, reports its xmin once and disconnects.
+func sendStandbyFeedback(t *testing.T, admin *pgx.Conn, slot string) {
 	t.Helper()
 	config, err := pgconn.ParseConfig(database.Server.URL("postgres", "postgres"))
 	require.NoError(t, err)
@@ -149,11 +147,11 @@ func feedBack(t *testing.T, admin *pgx.Conn, slot string) {
 	}, time.Minute, 10*time.Millisecond)
 }
 
-func TestAPreparedTransactionThatHoldsBackVacuum(t *testing.T) {
+func TestOldSnapshotNamesPreparedTransaction(t *testing.T) {
 	server := postgres.StartForTest(t, postgres.Options{
 		NotDurable: true, Version: database.Server.Options().Version, Settings: map[string]string{"max_prepared_transactions": "2"},
 	})
-	defer schema.Impatient()()
+	defer schema.LowerSnapshotThreshold()()
 	conn, err := server.Connect(t.Context(), "postgres")
 	require.NoError(t, err)
 	defer conn.Close(t.Context())
@@ -169,16 +167,15 @@ func TestAPreparedTransactionThatHoldsBackVacuum(t *testing.T) {
 	uri, _, _ := strings.Cut(server.URL("postgres", "postgres"), "?")
 	require.NoError(t, os.WriteFile(file, []byte(uri), 0o600))
 	db := database.Open(t, outbox.Config{URIFile: file, CAFile: server.CAFile()})
-	found := find(examine(t, schema.New(db, table, outbox.Relayfleet(), schema.Use{})), schema.OldSnapshot)
+	found := find(checkAll(t, schema.New(db, table, outbox.Relayfleet(), schema.Use{})), schema.OldSnapshot)
 	require.NotNil(t, found)
 	require.Contains(t, found.Message, "prepared transaction lost and found")
 }
 
-// An application that deletes its rows in the inserting transaction, for a reader
-// of the log, never shows a row to anybody.
-func TestRowsThatVanish(t *testing.T) {
+// An application written for CDC deletes its rows before a poller can see them.
+func TestRowsDeletedBeforeClaimAreReported(t *testing.T) {
 	d := database.New(t)
-	doctor := doctor(d, d.Open(t))
+	checker := newChecker(d, d.Open(t))
 	vanish := func() {
 		for range 20 {
 			database.Exec(t, d.Owner, "WITH i AS (INSERT INTO outbox (event_id) VALUES (gen_random_uuid()) RETURNING id) SELECT 1 FROM i")
@@ -187,18 +184,18 @@ func TestRowsThatVanish(t *testing.T) {
 		database.Exec(t, d.Owner, "SELECT pg_stat_force_next_flush()")
 	}
 	vanish()
-	require.Nil(t, find(examine(t, doctor), schema.RowsVanish), "one look tells nothing")
-	require.Nil(t, find(examine(t, doctor), schema.RowsVanish), "nothing has happened since")
+	require.Nil(t, find(checkAll(t, checker), schema.RowsVanish), "the first check has no baseline")
+	require.Nil(t, find(checkAll(t, checker), schema.RowsVanish), "nothing has happened since")
 	vanish()
-	found := find(examine(t, doctor), schema.RowsVanish)
+	found := find(checkAll(t, checker), schema.RowsVanish)
 	require.NotNil(t, found)
 	require.Contains(t, found.Message, "20 rows were inserted and 20 deleted")
 
-	// Rows that stay, or that are claimed before they are deleted, are as they should be.
+	// Rows that are updated before their deletion cause no finding.
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) VALUES (gen_random_uuid())")
-	vanishing := "UPDATE outbox SET status = 'SENT'"
-	database.Exec(t, d.Owner, vanishing)
+	settle := "UPDATE outbox SET status = 'SENT'"
+	database.Exec(t, d.Owner, settle)
 	database.Exec(t, d.Owner, "DELETE FROM outbox")
 	database.Exec(t, d.Owner, "SELECT pg_stat_force_next_flush()")
-	require.Nil(t, find(examine(t, doctor), schema.RowsVanish))
+	require.Nil(t, find(checkAll(t, checker), schema.RowsVanish))
 }

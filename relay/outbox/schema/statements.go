@@ -26,8 +26,8 @@ type expressionPair struct{ Existing, Wanted string }
 // Statements returns every statement of this package, with <placeholders> for the parts known only during a check.
 // The check also runs or explains statements that packages outbox and rows list.
 func Statements(store rows.Config, layout rows.Layout) []outbox.Statement {
-	e := &examination{Doctor: New(nil, store.Table, store.Mapping, Use{}), layout: layout}
-	return templates.All(e.withTable(fragments{
+	r := &checkRun{Doctor: New(nil, store.Table, store.Mapping, Use{}), layout: layout}
+	return templates.All(r.withTable(fragments{
 		"Column": "<column>", "Value": "<status value>", "Type": "<status type>", "Constraint": "<CHECK expression>",
 		"Position": "<sequence_position>", "Statement": "<statement>", "Milliseconds": "<milliseconds>",
 		"SyntheticRows": "<SELECT from VALUES lists>",
@@ -36,15 +36,15 @@ func Statements(store rows.Config, layout rows.Layout) []outbox.Statement {
 	}))
 }
 
-func (e *examination) render(name string, extra fragments) string {
-	return templates.Render(name, e.withTable(extra))
+func (r *checkRun) render(name string, extra fragments) string {
+	return templates.Render(name, r.withTable(extra))
 }
 
-func (e *examination) withTable(extra fragments) fragments {
-	m := e.mapping
+func (r *checkRun) withTable(extra fragments) fragments {
+	m := r.mapping
 	all := fragments{
-		"Table": e.target(), "UniqueKey": e.uniqueKey(), "Sequence": quoted(m.Order()),
-		"Status": e.status(), "Ready": typed(m.Ready), "LeaseUntil": quoted(m.LeaseUntil), "FailedAt": "",
+		"Table": r.target(), "UniqueKey": r.uniqueKey(), "Sequence": quoted(m.Order()),
+		"Status": r.status(), "Ready": literal(m.Ready), "LeaseUntil": quoted(m.LeaseUntil), "FailedAt": "",
 	}
 	if m.FailedAt != "" {
 		all["FailedAt"] = quoted(m.FailedAt)
@@ -53,28 +53,28 @@ func (e *examination) withTable(extra fragments) fragments {
 	return all
 }
 
-func (e *examination) tableOID() pgx.StrictNamedArgs {
-	return pgx.StrictNamedArgs{"table_oid": e.relation.OID}
+func (r *checkRun) tableOID() pgx.StrictNamedArgs {
+	return pgx.StrictNamedArgs{"table_oid": r.relation.OID}
 }
 
 // query runs sql in a read-only transaction.
-func query[T any](ctx context.Context, e *examination, scan pgx.RowToFunc[T], sql string, args ...any) (found []T, err error) {
+func query[T any](ctx context.Context, r *checkRun, scan pgx.RowToFunc[T], sql string, args ...any) (found []T, err error) {
 	batch := &pgx.Batch{}
 	batch.Queue(templates.Render("check_read_only", nil))
 	batch.Queue(sql, args...).Query(func(result pgx.Rows) (err error) {
 		found, err = pgx.CollectRows(result, scan)
 		return err
 	})
-	err = e.db.Flush(ctx, e.conn, batch)
+	err = r.db.Flush(ctx, r.conn, batch)
 	return found, err
 }
 
-func queryRows[T any](ctx context.Context, e *examination, sql string, args ...any) ([]T, error) {
-	return query(ctx, e, pgx.RowToStructByName[T], sql, args...)
+func queryRows[T any](ctx context.Context, r *checkRun, sql string, args ...any) ([]T, error) {
+	return query(ctx, r, pgx.RowToStructByName[T], sql, args...)
 }
 
-func queryRow[T any](ctx context.Context, e *examination, sql string, args ...any) (row T, err error) {
-	found, err := queryRows[T](ctx, e, sql, args...)
+func queryRow[T any](ctx context.Context, r *checkRun, sql string, args ...any) (row T, err error) {
+	found, err := queryRows[T](ctx, r, sql, args...)
 	if err != nil {
 		return row, err
 	}
@@ -84,11 +84,11 @@ func queryRow[T any](ctx context.Context, e *examination, sql string, args ...an
 	return found[0], nil
 }
 
-func queryNames(ctx context.Context, e *examination, sql string, args ...any) ([]string, error) {
-	return query(ctx, e, pgx.RowTo[string], sql, args...)
+func queryNames(ctx context.Context, r *checkRun, sql string, args ...any) ([]string, error) {
+	return query(ctx, r, pgx.RowTo[string], sql, args...)
 }
 
-func queryBool(ctx context.Context, e *examination, sql string) (bool, error) {
-	found, err := query(ctx, e, pgx.RowTo[bool], sql)
+func queryBool(ctx context.Context, r *checkRun, sql string) (bool, error) {
+	found, err := query(ctx, r, pgx.RowTo[bool], sql)
 	return len(found) == 1 && found[0], err
 }

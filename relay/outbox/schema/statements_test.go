@@ -18,8 +18,8 @@ func TestNamesThatLookLikeParametersOrTemplatesStayText(t *testing.T) {
 	d.Mapping.Status, d.Mapping.LeaseUntil, d.Mapping.InProgress = "s"+odd, "l"+odd, odd
 	status := pgx.Identifier{d.Mapping.Status}.Sanitize()
 	database.Exec(t, d.Owner, "CREATE TABLE "+d.Table.SQL()+" (id bigserial, event_id uuid, payload bytea, "+status+" text)")
-	require.Empty(t, followAdvice(t, d, byKey))
+	require.Empty(t, runPrintedFixes(t, d, byKey))
 
 	database.Exec(t, d.Owner, "ALTER TABLE "+d.Table.SQL()+" ADD CHECK ("+status+" <> "+outbox.Literal(odd)+")")
-	requireProblem(t, doctor(d, d.Open(t)).Check(t.Context()), schema.StatusNotAllowed, "status")
+	requireProblem(t, newChecker(d, d.Open(t)).Check(t.Context()), schema.StatusNotAllowed, "status")
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 )
 
-// Made-up values of the columns that a relay writes.
 const (
 	someTime  = "'2026-01-01 00:00:00+00'"
 	otherTime = "'2026-01-02 00:00:00+00'"
@@ -20,29 +19,29 @@ const (
 	otherUUID = "'01890a5d-ac96-474b-bcce-b302099a8058'"
 )
 
-// world is a FROM clause with made-up rows: each combination of the values that
-// the columns of a claim can have. Columns of which nothing is known are NULL.
-func (e *examination) world() string {
+// syntheticRows returns a SELECT of every combination of sample values in the claim columns. Unknown columns are
+// NULL. docs/contributing/decisions/0012-constraint-checks.md has the reasons.
+func (r *checkRun) syntheticRows() string {
 	var lists, columns []string
-	for i, c := range e.columns {
-		values := e.valuesOf(c.Name)
+	for i, c := range r.columns {
+		values := r.sampleValues(c.Name)
 		if len(values) < 2 {
-			columns = append(columns, fmt.Sprintf("%s::%s AS %s", values[0], e.layout.Shape[c.Name].Base, quoted(c.Name)))
+			columns = append(columns, fmt.Sprintf("%s::%s AS %s", values[0], r.layout.Shape[c.Name].Base, quoted(c.Name)))
 			continue
 		}
 		lists = append(lists, fmt.Sprintf("(VALUES (%s)) AS l%d (v)", strings.Join(values, "), ("), i))
-		columns = append(columns, fmt.Sprintf("l%d.v::%s AS %s", i, e.layout.Shape[c.Name].Base, quoted(c.Name)))
+		columns = append(columns, fmt.Sprintf("l%d.v::%s AS %s", i, r.layout.Shape[c.Name].Base, quoted(c.Name)))
 	}
 	return "SELECT " + strings.Join(columns, ", ") + " FROM " + strings.Join(lists, " CROSS JOIN ")
 }
 
-// valuesOf are the values that a column has in the world, as untyped literals.
-func (e *examination) valuesOf(name string) []string {
-	m := e.mapping
+// sampleValues returns untyped SQL literals.
+func (r *checkRun) sampleValues(name string) []string {
+	m := r.mapping
 	switch name {
 	case "":
 	case m.Status:
-		return e.sound
+		return r.validStatuses
 	case m.LeaseUntil, m.FailedAt, m.SentAt:
 		return []string{"NULL", someTime}
 	case m.ClaimToken:
@@ -56,58 +55,57 @@ func (e *examination) valuesOf(name string) []string {
 	case m.Generation:
 		return []string{"'1'"}
 	case m.Order():
-		return []string{e.someKey(name, "'1'", someUUID)}
+		return []string{r.sampleKey(name, "'1'", someUUID)}
 	case m.Key:
-		return []string{e.someKey(name, "'2'", otherUUID)}
+		return []string{r.sampleKey(name, "'2'", otherUUID)}
 	case m.Priority:
 		return []string{"'3'"}
 	}
 	return []string{"NULL"}
 }
 
-func (e *examination) someKey(column, text, uuid string) string {
-	if e.layout.Shape[column].Type == "uuid" {
+func (r *checkRun) sampleKey(column, text, uuid string) string {
+	if r.layout.Shape[column].Type == "uuid" {
 		return uuid
 	}
 	return text
 }
 
-// claimColumns are those of which the world knows what a relay writes there.
-func (e *examination) claimColumns() []string {
-	m := e.mapping
+// claimColumns are the columns that relays write.
+func (r *checkRun) claimColumns() []string {
+	m := r.mapping
 	return []string{m.Status, m.LeaseUntil, m.FailedAt, m.SentAt, m.ClaimToken, m.LastError, m.NextAttemptAt, m.Attempts, m.Generation}
 }
 
-// state is a made-up row, as far as a constraint on it is looked at.
-type state struct {
+// rowState groups synthetic rows by the properties that the findings depend on.
+type rowState struct {
 	Status                string
 	HasLease, HasFailedAt bool
 }
 
-// admitted are the states that a constraint lets in, in at least one form. known
-// is false when it cannot be told, as when a function in it is not the role's to call.
-func (e *examination) admitted(ctx context.Context, expression string) (states map[state]bool, known bool, err error) {
-	sql := e.render("check_allowed_states", fragments{"Constraint": expression, "SyntheticRows": e.world()})
-	type answer struct {
+// allowedStates tells for each state whether the constraint accepts at least one of its rows. known is false if
+// the expression cannot be evaluated, for example because the role may not call a function in it.
+func (r *checkRun) allowedStates(ctx context.Context, expression string) (states map[rowState]bool, known bool, err error) {
+	sql := r.render("check_allowed_states", fragments{"Constraint": expression, "SyntheticRows": r.syntheticRows()})
+	type result struct {
 		Status                         string
 		HasLease, HasFailedAt, Allowed bool
 	}
-	found, err := queryRows[answer](ctx, e, sql)
-	if cannotSay(err) {
+	found, err := queryRows[result](ctx, r, sql)
+	if isExpressionError(err) {
 		return nil, false, nil
 	}
-	states = map[state]bool{}
+	states = map[rowState]bool{}
 	for _, a := range found {
-		states[state{a.Status, a.HasLease, a.HasFailedAt}] = a.Allowed
+		states[rowState{a.Status, a.HasLease, a.HasFailedAt}] = a.Allowed
 	}
 	return states, err == nil, err
 }
 
-// cannotSay: the server has refused to evaluate an expression. A broken
-// connection, or a statement that was ended, is another thing.
-func cannotSay(err error) bool {
+// isExpressionError tells a rejected expression from a broken connection, a timeout or a server fault.
+func isExpressionError(err error) bool {
 	var server *pgconn.PgError
 	return errors.As(err, &server) && !slices.Contains([]string{"57", "08", "53", "58", "XX"}, server.Code[:2])
 }
 
-var typed = outbox.Literal
+var literal = outbox.Literal

@@ -11,30 +11,30 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-func (e *examination) lookAtTable(ctx context.Context) error {
-	found, err := queryRows[relation](ctx, e, e.render("check_table", nil), pgx.StrictNamedArgs{"schema": e.table.Schema, "table": e.table.Name})
+func (r *checkRun) checkTable(ctx context.Context) error {
+	found, err := queryRows[relation](ctx, r, r.render("check_table", nil), pgx.StrictNamedArgs{"schema": r.table.Schema, "table": r.table.Name})
 	if err != nil {
 		return err
 	}
 	if len(found) == 0 {
-		return e.tableMissing(ctx)
+		return r.tableMissing(ctx)
 	}
-	e.relation = found[0]
-	if e.leaves, err = queryRows[leaf](ctx, e, e.render("check_storage", nil), e.tableOID()); err != nil {
+	r.relation = found[0]
+	if r.leaves, err = queryRows[leaf](ctx, r, r.render("check_storage", nil), r.tableOID()); err != nil {
 		return err
 	}
-	if e.relation.RowSecurity {
-		e.find(Finding{
+	if r.relation.RowSecurity {
+		r.addFinding(Finding{
 			Code: RowSecurity, Severity: Blocking,
 			Message:    "row security applies to the role: policies decide which events it sees, and those that it does not see are never published",
-			Advice:     "let the role pass over it, or switch it off for the table",
-			Statements: []string{"ALTER TABLE " + e.table.SQL() + " DISABLE ROW LEVEL SECURITY;"},
+			Advice:     "give the role BYPASSRLS, or disable row security for the table",
+			Statements: []string{"ALTER TABLE " + r.table.SQL() + " DISABLE ROW LEVEL SECURITY;"},
 		})
 	}
 	return nil
 }
 
-// nameHolder is the answer of name.sql.
+// nameHolder is a row of check_name.sql.
 type nameHolder struct {
 	SchemaExists bool
 	// Kind is empty if the name is free.
@@ -43,57 +43,57 @@ type nameHolder struct {
 	Reads []string
 }
 
-func (e *examination) lookUpName(ctx context.Context, name outbox.Table) (nameHolder, error) {
-	return queryRow[nameHolder](ctx, e, e.render("check_name", nil), pgx.StrictNamedArgs{"schema": name.Schema, "name": name.Name})
+func (r *checkRun) lookUpName(ctx context.Context, name outbox.Table) (nameHolder, error) {
+	return queryRow[nameHolder](ctx, r, r.render("check_name", nil), pgx.StrictNamedArgs{"schema": name.Schema, "name": name.Name})
 }
 
-func (e *examination) isTaken(ctx context.Context, name outbox.Table) (bool, error) {
-	holder, err := e.lookUpName(ctx, name)
+func (r *checkRun) isNameTaken(ctx context.Context, name outbox.Table) (bool, error) {
+	holder, err := r.lookUpName(ctx, name)
 	return holder.Kind != "", err
 }
 
-func (e *examination) tableMissing(ctx context.Context) error {
-	holder, err := e.lookUpName(ctx, e.table)
+func (r *checkRun) tableMissing(ctx context.Context) error {
+	holder, err := r.lookUpName(ctx, r.table)
 	if err != nil {
 		return err
 	}
-	f := Finding{Code: outbox.TableMissing, Severity: Blocking, Message: "there is no table " + e.table.SQL(), Advice: "create it, or name another"}
+	f := Finding{Code: outbox.TableMissing, Severity: Blocking, Message: "there is no table " + r.table.SQL(), Advice: "create it, or name another"}
 	switch {
 	case holder.Kind != "":
-		f.Message, f.Advice = fmt.Sprintf("%s is %s, and relays need a table", e.table.SQL(), holder.Kind), "name a table"
+		f.Message, f.Advice = fmt.Sprintf("%s is %s, and relays need a table", r.table.SQL(), holder.Kind), "name a table"
 		if len(holder.Reads) > 0 {
 			f.Advice = "name the table behind it: " + list(holder.Reads)
 		}
-	case e.use.Preset != "":
-		ddl, err := e.presetDDL(ctx)
+	case r.use.Preset != "":
+		ddl, err := r.presetDDL(ctx)
 		if err != nil {
 			return err
 		}
 		if !holder.SchemaExists {
-			ddl = "CREATE SCHEMA " + quoted(e.table.Schema) + ";\n" + ddl
+			ddl = "CREATE SCHEMA " + quoted(r.table.Schema) + ";\n" + ddl
 		}
-		f.Statements, f.creates = []string{ddl}, true
+		f.Statements, f.additive = []string{ddl}, true
 	}
-	e.find(f)
+	r.addFinding(f)
 	return nil
 }
 
 // presetDDL is DDL with index names that are free.
-func (e *examination) presetDDL(ctx context.Context) (string, error) {
+func (r *checkRun) presetDDL(ctx context.Context) (string, error) {
 	var indexes strings.Builder
-	for _, w := range rows.Indexes(e.table, e.mapping) {
-		name, err := e.freeName(ctx, e.table.Schema, w.Name)
+	for _, w := range rows.Indexes(r.table, r.mapping) {
+		name, err := r.freeName(ctx, r.table.Schema, w.Name)
 		if err != nil {
 			return "", err
 		}
-		indexes.WriteString(e.createAs(w, quoted(name.Name), e.table.SQL()) + "\n")
+		indexes.WriteString(r.createAs(w, quoted(name.Name), r.table.SQL()) + "\n")
 	}
-	return createTable(e.use.Preset, e.table) + indexes.String() + AuditTable(e.table, e.mapping), nil
+	return createTable(r.use.Preset, r.table) + indexes.String() + AuditTable(r.table, r.mapping), nil
 }
 
-func (e *examination) checkLogging(context.Context) error {
+func (r *checkRun) checkUnlogged(context.Context) error {
 	var names, statements []string
-	for _, l := range e.leaves {
+	for _, l := range r.leaves {
 		if !l.Unlogged || len(names) == maxLeaves {
 			continue
 		}
@@ -104,7 +104,7 @@ func (e *examination) checkLogging(context.Context) error {
 		}
 	}
 	if len(names) > 0 {
-		e.find(Finding{
+		r.addFinding(Finding{
 			Code: Unlogged, Severity: Warning, Statements: statements,
 			Message: "a crash or a fail-over of the server empties an UNLOGGED table, and its unpublished events are lost: " + list(names),
 			Advice:  "make it logged, after the tables that it references; that rewrites the table under a lock",
@@ -113,19 +113,19 @@ func (e *examination) checkLogging(context.Context) error {
 	return nil
 }
 
-func (e *examination) checkChildren(context.Context) error {
-	if len(e.relation.Children) == 0 {
+func (r *checkRun) checkChildren(context.Context) error {
+	if len(r.relation.Children) == 0 {
 		return nil
 	}
 	f := Finding{
 		Code: ChildTables, Severity: Warning,
-		Message: "rows of tables that inherit from the table are not published: " + list(e.relation.Children),
+		Message: "rows of tables that inherit from the table are not published: " + list(r.relation.Children),
 		Advice:  "nothing is to be done if they hold copies; if they are partitions that receive the events, map columns.partitionKey",
 	}
-	if e.mapping.PartitionKey != "" {
-		f.Message = "columns.partitionKey is mapped, so rows of tables that inherit from the table are published too: " + list(e.relation.Children)
+	if r.mapping.PartitionKey != "" {
+		f.Message = "columns.partitionKey is mapped, so rows of tables that inherit from the table are published too: " + list(r.relation.Children)
 		f.Advice = "if they are partitions, give each the table's indexes; if they hold copies, end that by ALTER TABLE ... NO INHERIT"
 	}
-	e.find(f)
+	r.addFinding(f)
 	return nil
 }

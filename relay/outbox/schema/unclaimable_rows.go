@@ -6,103 +6,102 @@ import (
 	"strings"
 )
 
-// stranded is what stranded.sql counts.
-type stranded struct {
+// unclaimableCounts counts rows whose status, lease and due time do not match.
+type unclaimableCounts struct {
 	WithoutLease, WithoutDueTime, StrayLeases int64
 	QueueEmpty                                bool
 }
 
-// enough is where stranded.sql ends counting.
-const enough = 1000
+// countLimit is where the query stops counting.
+const countLimit = 1000
 
-// lookForStranded looks for rows that no claim takes. It needs the indexes that
-// every table has but for that of FAILED rows, or it would read all of the table.
-func (e *examination) lookForStranded(ctx context.Context) error {
-	for _, name := range e.lacking {
+// checkUnclaimableRows is skipped without the claim indexes, because it would read the whole table.
+func (r *checkRun) checkUnclaimableRows(ctx context.Context) error {
+	for _, name := range r.missingIndexes {
 		if strings.HasSuffix(name, "_queue") || strings.HasSuffix(name, "_suspects") {
 			return nil
 		}
 	}
-	s, err := queryRow[stranded](ctx, e, e.store().Stranded(e.layout))
+	s, err := queryRow[unclaimableCounts](ctx, r, r.store().Stranded(r.layout))
 	if err != nil {
 		return err
 	}
-	e.queueEmpty = s.QueueEmpty
-	m, table := e.mapping, e.target()
-	claimed, waiting := e.claimedIs(), e.waitingIs()
+	r.queueEmpty = s.QueueEmpty
+	m, table := r.mapping, r.target()
+	claimed, waiting := r.claimedCondition(), r.waitingCondition()
 	lease, due := quoted(m.LeaseUntil), quoted(m.NextAttemptAt)
 	if s.WithoutLease > 0 {
-		e.find(Finding{
+		r.addFinding(Finding{
 			Code: RowsWithoutLease, Severity: Warning, Slots: []string{"status", "lease_until"},
-			Message: fmt.Sprintf("%s claimed rows have no lease. No relay takes them: either nobody works on them any more, or something that knows no leases sends them right now", count(s.WithoutLease)),
-			Advice:  "end whatever else polls this table; then give them a lease: when it ends they are claimed like those of a relay that died",
+			Message: fmt.Sprintf("%s claimed rows have no lease. Relays skip them: they are abandoned, or a poller without leases is sending them", formatCount(s.WithoutLease)),
+			Advice:  "stop other pollers of this table, then give the rows a lease; relays claim them when it expires",
 			Statements: []string{
 				fmt.Sprintf("UPDATE %s SET %s = statement_timestamp() + interval '15 minutes' WHERE %s AND %s IS NULL;", table, lease, claimed, lease),
 			},
 		})
 	}
 	if s.WithoutDueTime > 0 {
-		e.find(Finding{
+		r.addFinding(Finding{
 			Code: RowsWithoutDueTime, Severity: Warning, Slots: []string{"next_attempt_at"},
-			Message:    count(s.WithoutDueTime) + " waiting rows have no due time, and so are never claimed",
+			Message:    formatCount(s.WithoutDueTime) + " waiting rows have no due time, and so are never claimed",
 			Advice:     "make them due, and let the application write the time or leave it to the column's default",
 			Statements: []string{fmt.Sprintf("UPDATE %s SET %s = statement_timestamp() WHERE %s AND %s IS NULL;", table, due, waiting, due)},
 		})
 	}
 	if s.StrayLeases > 0 {
-		e.find(Finding{
+		r.addFinding(Finding{
 			Code: StrayLeases, Severity: Warning, Slots: []string{"lease_until"},
-			Message:    count(s.StrayLeases) + " waiting rows have a lease, which means nothing: they are claimed when they are due",
-			Advice:     "take it away, and look for what writes it",
+			Message:    formatCount(s.StrayLeases) + " waiting rows have a lease, which relays ignore: they are claimed when they are due",
+			Advice:     "clear the lease, and find the program that writes it",
 			Statements: []string{fmt.Sprintf("UPDATE %s SET %s = NULL WHERE %s AND %s IS NOT NULL;", table, lease, waiting, lease)},
 		})
 	}
 	return nil
 }
 
-func count(n int64) string {
-	if n >= enough {
+func formatCount(n int64) string {
+	if n >= countLimit {
 		return fmt.Sprintf("at least %d", n)
 	}
 	return fmt.Sprint(n)
 }
 
-func (e *examination) claimedIs() string {
-	m := e.mapping
+func (r *checkRun) claimedCondition() string {
+	m := r.mapping
 	if m.InProgress == "" {
-		return fmt.Sprintf("%s = %s AND %s IS NOT NULL", e.status(), typed(m.Ready), quoted(m.ClaimToken))
+		return fmt.Sprintf("%s = %s AND %s IS NOT NULL", r.status(), literal(m.Ready), quoted(m.ClaimToken))
 	}
-	return fmt.Sprintf("%s = %s", e.status(), typed(m.InProgress))
+	return fmt.Sprintf("%s = %s", r.status(), literal(m.InProgress))
 }
 
-func (e *examination) waitingIs() string {
-	m := e.mapping
+func (r *checkRun) waitingCondition() string {
+	m := r.mapping
 	if m.InProgress == "" {
-		return fmt.Sprintf("%s = %s AND %s IS NULL", e.status(), typed(m.Ready), quoted(m.ClaimToken))
+		return fmt.Sprintf("%s = %s AND %s IS NULL", r.status(), literal(m.Ready), quoted(m.ClaimToken))
 	}
-	return fmt.Sprintf("%s = %s", e.status(), typed(m.Ready))
+	return fmt.Sprintf("%s = %s", r.status(), literal(m.Ready))
 }
 
-// counters are how often rows of the table were ever inserted, updated and deleted.
+// counters are the table's cumulative statistics.
 type counters struct{ inserted, updated, deleted int64 }
 
-// lookForVanishing compares with the examination before: what inserts a row and
-// deletes it in one transaction, for those who read the log, shows a poller nothing.
-func (e *examination) lookForVanishing(now counters) {
-	e.mu.Lock()
-	last := e.mu.last
-	e.mu.last = &now
-	e.mu.Unlock()
-	if last == nil || !e.queueEmpty || e.use.Retention != nil {
+// checkVanishingRows detects an application written for CDC, which inserts and deletes a row in one transaction. A
+// poller never sees such rows.
+func (r *checkRun) checkVanishingRows(now counters) {
+	r.mu.Lock()
+	last := r.mu.last
+	r.mu.last = &now
+	r.mu.Unlock()
+	if last == nil || !r.queueEmpty || r.use.Retention != nil {
 		return
 	}
 	inserted, updated, deleted := now.inserted-last.inserted, now.updated-last.updated, now.deleted-last.deleted
 	if inserted <= 0 || updated != 0 || deleted*10 < inserted*9 {
 		return
 	}
-	e.find(Finding{
+	r.addFinding(Finding{
 		Code: RowsVanish, Severity: Warning,
-		Message: fmt.Sprintf("since the last look %d rows were inserted and %d deleted, none was ever claimed, and none waits: whatever inserts them also deletes them", inserted, deleted),
-		Advice:  "let the application keep its rows (a library that fills an outbox for a reader of the log deletes them in the same transaction; it has a switch for that)",
+		Message: fmt.Sprintf("since the last check %d rows were inserted and %d deleted, none was ever claimed, and none waits: the application deletes the rows that it inserts", inserted, deleted),
+		Advice:  "configure the application to keep its rows; outbox libraries for CDC delete them in the inserting transaction",
 	})
 }

@@ -6,40 +6,39 @@ import (
 	"slices"
 )
 
-// lookAtKey asks for an index that keeps ids apart. Of a partitioned table it
-// has the partition's key as well.
-func (e *examination) lookAtKey(ctx context.Context) (err error) {
-	if e.indexes, err = queryRows[index](ctx, e, e.render("check_indexes", nil), e.tableOID()); err != nil {
+// checkUniqueID requires a unique index on the id, optionally together with the partition key.
+func (r *checkRun) checkUniqueID(ctx context.Context) (err error) {
+	if r.indexes, err = queryRows[index](ctx, r, r.render("check_indexes", nil), r.tableOID()); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(e.indexes, e.keepsApart) {
+	if slices.ContainsFunc(r.indexes, r.makesIDUnique) {
 		return nil
 	}
 	f := Finding{
 		Code: IDNotUnique, Severity: Blocking, Slots: []string{"id"},
-		Message: fmt.Sprintf("no primary key or unique index keeps the values of %s apart, so that a settle could change others' rows and would read the whole table", quoted(e.mapping.ID)),
+		Message: fmt.Sprintf("no primary key or unique index covers the values of %s, so a settle could change the wrong rows and would read the whole table", quoted(r.mapping.ID)),
 	}
-	f.Advice, f.Statements, err = e.uniqueAdvice(ctx)
-	e.find(f)
+	f.Advice, f.Statements, err = r.uniqueIDRemedy(ctx)
+	r.addFinding(f)
 	return err
 }
 
-func (e *examination) keepsApart(i index) bool {
-	if !i.Unique || !i.Valid || i.Predicate != "true" || len(i.Columns) != len(i.Keys) || !slices.Contains(i.Columns, e.mapping.ID) {
+func (r *checkRun) makesIDUnique(i index) bool {
+	if !i.Unique || !i.Valid || i.Predicate != "true" || len(i.Columns) != len(i.Keys) || !slices.Contains(i.Columns, r.mapping.ID) {
 		return false
 	}
 	for _, c := range i.Columns {
-		if c != e.mapping.ID && c != e.mapping.PartitionKey {
+		if c != r.mapping.ID && c != r.mapping.PartitionKey {
 			return false
 		}
 	}
 	return true
 }
 
-// uniqueAdvice has a statement only where PostgreSQL can build a unique index.
-func (e *examination) uniqueAdvice(ctx context.Context) (advice string, statements []string, err error) {
-	m := e.mapping
-	keys, err := queryNames(ctx, e, e.render("check_partition_keys", nil), e.tableOID())
+// uniqueIDRemedy has a statement only where PostgreSQL can build a unique index.
+func (r *checkRun) uniqueIDRemedy(ctx context.Context) (remedy string, statements []string, err error) {
+	m := r.mapping
+	keys, err := queryNames(ctx, r, r.render("check_partition_keys", nil), r.tableOID())
 	keys = slices.DeleteFunc(keys, func(name string) bool { return name == m.ID })
 	switch {
 	case err != nil:
@@ -48,33 +47,33 @@ func (e *examination) uniqueAdvice(ctx context.Context) (advice string, statemen
 		return "partition the table by one plain column beside the id, or give each partition a fleet of its own", nil, nil
 	case len(keys) == 1 && keys[0] != m.PartitionKey:
 		return fmt.Sprintf("map columns.partitionKey to %s, by which the table is partitioned", quoted(keys[0])), nil, nil
-	case e.layout.Shape[m.ID].Virtual != "" || e.layout.Shape[m.PartitionKey].Virtual != "":
+	case r.layout.Shape[m.ID].Virtual != "" || r.layout.Shape[m.PartitionKey].Virtual != "":
 		return "map a stored column: PostgreSQL cannot index a virtual one", nil, nil
 	}
-	repeats, err := queryBool(ctx, e, e.render("check_duplicate_ids", nil))
+	repeats, err := queryBool(ctx, r, r.render("check_duplicate_ids", nil))
 	if repeats || err != nil {
-		return "several rows have the same id: map columns.id to a unique column" + e.compositeAdvice(), nil, err
+		return "several rows have the same id: map columns.id to a unique column" + r.compositeKeyRemedy(), nil, err
 	}
 	create := "CREATE UNIQUE INDEX CONCURRENTLY"
-	if e.relation.Partitioned {
+	if r.relation.Partitioned {
 		create = "CREATE UNIQUE INDEX"
 	}
-	return "add a unique index" + e.compositeAdvice(), []string{fmt.Sprintf("%s ON %s (%s);", create, e.table.SQL(), e.uniqueKey())}, nil
+	return "add a unique index" + r.compositeKeyRemedy(), []string{fmt.Sprintf("%s ON %s (%s);", create, r.table.SQL(), r.uniqueKey())}, nil
 }
 
 // uniqueKey lists the columns that identify a row.
-func (e *examination) uniqueKey() string {
-	m := e.mapping
+func (r *checkRun) uniqueKey() string {
+	m := r.mapping
 	if m.PartitionKey == "" || m.PartitionKey == m.ID {
 		return quoted(m.ID)
 	}
 	return quoted(m.ID) + ", " + quoted(m.PartitionKey)
 }
 
-// compositeAdvice offers a unique key of the id and one more column.
-func (e *examination) compositeAdvice() string {
-	for _, i := range e.indexes {
-		id := slices.Index(i.Columns, e.mapping.ID)
+// compositeKeyRemedy offers a unique key of the id and one more column.
+func (r *checkRun) compositeKeyRemedy() string {
+	for _, i := range r.indexes {
+		id := slices.Index(i.Columns, r.mapping.ID)
 		if i.Unique && i.Valid && i.Predicate == "true" && len(i.Keys) == 2 && len(i.Columns) == 2 && id >= 0 {
 			return fmt.Sprintf(", or map columns.partitionKey to %s, with which the id is unique", quoted(i.Columns[1-id]))
 		}

@@ -1,5 +1,5 @@
--- The outbox event router's table, with the columns of a claim beside it. The application must not delete its rows: some
--- do so in the inserting transaction, for the log alone, and a poller never sees those.
+-- The table of Debezium's outbox event router, plus the claim columns. The application must keep its rows: a relay never
+-- sees a row that is deleted in the inserting transaction.
 CREATE TABLE {{.Table}} (
     id              uuid        PRIMARY KEY,
     aggregatetype   varchar(255) NOT NULL,                    -- topic: outbox.event.<aggregatetype>

@@ -1,5 +1,5 @@
--- All that a relay's role needs: it reads rows and writes the columns of the claim. It can neither insert nor delete, nor
--- change what an event says. CONNECT on the database everybody has, unless it was taken away.
+-- The relay's role reads rows and updates the claim columns. It cannot insert, delete or alter an event. It also needs
+-- CONNECT on the database, which PUBLIC has by default.
 GRANT USAGE ON SCHEMA {{.Schema}} TO {{.Role}};
 GRANT SELECT ON TABLE {{.Table}} TO {{.Role}};
 GRANT UPDATE ({{.Columns}})

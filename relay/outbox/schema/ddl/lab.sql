@@ -1,7 +1,7 @@
--- The recovery lab's table. It counts no attempts, has no FAILED and no claim token, so: attempts are unlimited, a permanent
--- error is retried at the longest back-off, a row that kills its relays kills one per lease (alone, from generation 3 on),
--- and after a lost commit only the server's start time tells an old claim from a new one. Adding the columns of the
--- Relayfleet table turns all that on.
+-- The recovery lab's table has no attempt counter, FAILED status or claim token. Attempts are unlimited, and a permanent
+-- error is retried at the longest backoff. A poison event crashes one relay per lease (published alone from generation 3
+-- on). After a lost commit, only the server's start time tells an old claim from a new one. Adding the columns of the
+-- Relayfleet table removes these limits.
 CREATE TABLE {{.Table}} (
     id              bigint      GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
     event_id        text        NOT NULL UNIQUE,

@@ -1,5 +1,5 @@
 -- The Relayfleet table. The application inserts event_id, topic, key, payload and headers in the transaction of its
--- business change; the rest is the relay's.
+-- business change; relays maintain the other columns.
 CREATE TABLE {{.Table}} (
     id              bigint      GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
     event_id        uuid        NOT NULL,                     -- the event's identity, the same in every attempt
@@ -11,7 +11,7 @@ CREATE TABLE {{.Table}} (
     status          text        NOT NULL DEFAULT 'READY' CHECK (status IN ('READY', 'INPROGRESS', 'SENT', 'FAILED')),
     generation      bigint      NOT NULL DEFAULT 0,           -- rises with every claim
     claim_token     uuid,                                     -- random for every claim
-    attempts        integer     NOT NULL DEFAULT 0,           -- charged by the claim, so that crashes count
+    attempts        integer     NOT NULL DEFAULT 0,           -- incremented by the claim, so that crashes count
     lease_until     timestamptz,
     next_attempt_at timestamptz NOT NULL DEFAULT statement_timestamp(),
     created_at      timestamptz NOT NULL DEFAULT statement_timestamp(),

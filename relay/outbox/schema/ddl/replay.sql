@@ -1,12 +1,12 @@
--- What was replayed, for whom and why: one table for all outboxes of the schema. An entry is written in the statement that
--- makes its row wait again, so that the same replay, started again, does no row twice.
+-- The audit table of replays, shared by all outboxes of the schema. The statement that requeues a row also writes its
+-- entry, so a restarted replay skips that row.
 CREATE TABLE IF NOT EXISTS {{.Audit}} (
     replay          bytea       NOT NULL,                     -- which replay: status.request of the OutboxReplay
     event           text        NOT NULL,                     -- the event's identity
     id              text        NOT NULL,                     -- the primary key of its row: an event may have several
     outbox          regclass    NOT NULL,
     reason          text        NOT NULL,
-    requested_by    text        NOT NULL,                     -- in their own words: nothing checks it
+    requested_by    text        NOT NULL,                     -- free text, not verified
     previous_error  text,
     replayed_at     timestamptz NOT NULL DEFAULT statement_timestamp(),
     PRIMARY KEY (replay, outbox, event, id)

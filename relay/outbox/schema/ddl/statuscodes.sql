@@ -1,5 +1,5 @@
--- Numeric states: 0 READY, 1 INPROGRESS, 2 SENT and 3 FAILED are the relay's; 5 CONSUMING and 4 CONSUMED belong to the
--- consumer, and the relay never touches them. When a row was published, or failed, stands in next_attempt_at.
+-- Numeric statuses. Relays use 0 READY, 1 INPROGRESS, 2 SENT and 3 FAILED, and ignore the consumer's 5 CONSUMING and 4
+-- CONSUMED. For a published or failed row, next_attempt_at holds the time of that outcome.
 CREATE TABLE {{.Table}} (
     id              bigint      GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
     event_id        uuid        NOT NULL,

@@ -1,5 +1,5 @@
--- A row is claimed while it is PENDING, by a token and a lease: there is no state for it and no generation, the token alone
--- is the fence. The identity is text and rises with nothing, so order by key needs a further column.
+-- A claimed row stays PENDING and has a token and a lease. There is no generation, so only the token fences a claim. The
+-- text id has no order, so ordering by key needs an additional column.
 CREATE TABLE {{.Table}} (
     event_id        text        PRIMARY KEY,
     status          text        NOT NULL DEFAULT 'PENDING' CHECK (status IN ('PENDING', 'SENT', 'FAILED')),
