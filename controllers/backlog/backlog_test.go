@@ -27,7 +27,7 @@ func serve(t *testing.T, handler http.HandlerFunc) (address string) {
 	return strings.TrimPrefix(server.URL, "http://")
 }
 
-func TestAReportIsRead(t *testing.T) {
+func TestReadReport(t *testing.T) {
 	t.Parallel()
 	want := report.Report{Version: report.Version, Namespace: "shop", Resource: "r", Pod: "p", State: report.Running}
 	got, err := NewHTTPReader().Read(t.Context(), serve(t, func(w http.ResponseWriter, r *http.Request) {
@@ -40,7 +40,7 @@ func TestAReportIsRead(t *testing.T) {
 	require.Equal(t, want, got)
 }
 
-func TestWhatIsNoReport(t *testing.T) {
+func TestReadRejectsInvalidResponses(t *testing.T) {
 	t.Parallel()
 	elsewhere := serve(t, func(http.ResponseWriter, *http.Request) { t.Error("a redirect was followed") })
 	for name, tc := range map[string]struct {
@@ -53,33 +53,33 @@ func TestWhatIsNoReport(t *testing.T) {
 		}, ErrRefused},
 		"no JSON":         {func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("<html>")) }, ErrMalformed},
 		"another version": {func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(`{"version":2}`)) }, ErrMalformed},
-		"without an end": {func(w http.ResponseWriter, r *http.Request) {
+		"endless body": {func(w http.ResponseWriter, r *http.Request) {
 			for r.Context().Err() == nil {
 				if _, err := w.Write([]byte(strings.Repeat("x", 1024))); err != nil {
 					return
 				}
 			}
 		}, ErrMalformed},
-		"a length that is not kept": {func(w http.ResponseWriter, _ *http.Request) {
+		"truncated body": {func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Length", "100")
 			_, _ = w.Write([]byte(`{"version":1}`))
 		}, ErrUnreachable},
-		"what unfolds to much": {func(w http.ResponseWriter, _ *http.Request) {
+		"gzip bomb": {func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Encoding", "gzip")
 			bomb := gzip.NewWriter(w)
 			_, _ = bomb.Write(make([]byte, 2<<20))
 			_ = bomb.Close()
 		}, ErrMalformed},
-		"a deep tree": {func(w http.ResponseWriter, _ *http.Request) {
+		"deeply nested JSON": {func(w http.ResponseWriter, _ *http.Request) {
 			_, _ = w.Write([]byte(strings.Repeat(`[`, report.MaxBytes)))
 		}, ErrMalformed},
-		"no number": {func(w http.ResponseWriter, _ *http.Request) {
+		"NaN": {func(w http.ResponseWriter, _ *http.Request) {
 			_, _ = w.Write([]byte(`{"version":1,"backlog":{"ageSeconds":NaN}}`))
 		}, ErrMalformed},
 		"a huge count": {func(w http.ResponseWriter, _ *http.Request) {
 			_, _ = w.Write([]byte(`{"version":1,"partitions":1e999}`))
 		}, ErrMalformed},
-		"hints without an end": {func(w http.ResponseWriter, r *http.Request) {
+		"endless early hints": {func(w http.ResponseWriter, r *http.Request) {
 			for r.Context().Err() == nil {
 				w.WriteHeader(http.StatusEarlyHints)
 			}
@@ -96,7 +96,7 @@ func TestWhatIsNoReport(t *testing.T) {
 	}
 }
 
-func TestASilentRelayIsGivenUp(t *testing.T) {
+func TestReadTimesOut(t *testing.T) {
 	t.Parallel()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -112,7 +112,7 @@ func TestNoProxyIsUsed(t *testing.T) {
 	require.Nil(t, NewHTTPReader().client.Transport.(*http.Transport).Proxy)
 }
 
-func TestAReportIsOnlyAHint(t *testing.T) {
+func TestClampBoundsUntrustedValues(t *testing.T) {
 	t.Parallel()
 	got := clamp(report.Report{
 		Database: report.Health{Code: "Pwned", Slots: []string{"b", "a", "a", "rm -rf", strings.Repeat("x", 64), "<b>"}, ForSeconds: -1},
@@ -139,15 +139,15 @@ func TestAReportIsOnlyAHint(t *testing.T) {
 	}
 }
 
-func TestTheNewestLookCounts(t *testing.T) {
+func TestNewestSampleWins(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1000, 0)
-	look := func(age, eligible float64) *report.Backlog {
+	sample := func(age, eligible float64) *report.Backlog {
 		return &report.Backlog{AgeSeconds: age, OldestEligibleAgeSeconds: eligible}
 	}
 	o := Observation{Answers: []Answer{
-		{At: now, Report: report.Report{Backlog: look(10, 1), Rates: report.Rates{Published: 3}}},
-		{At: now.Add(-5 * time.Second), Report: report.Report{Backlog: look(1, 2), Rates: report.Rates{Published: 4}}},
+		{At: now, Report: report.Report{Backlog: sample(10, 1), Rates: report.Rates{Published: 3}}},
+		{At: now.Add(-5 * time.Second), Report: report.Report{Backlog: sample(1, 2), Rates: report.Rates{Published: 4}}},
 		{At: now, Report: report.Report{}},
 	}}
 	got, known := o.Newest()
@@ -159,27 +159,27 @@ func TestTheNewestLookCounts(t *testing.T) {
 	require.False(t, known)
 }
 
-// A relay without its database answers, and repeats what it saw last.
-func TestAnOldLookIsNone(t *testing.T) {
+// A relay that has lost its database still responds, and repeats its last sample.
+func TestStaleSampleIsDropped(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1000, 0)
-	told := func(age float64) Observation {
+	observeWithAge := func(age float64) Observation {
 		r := report.Report{Backlog: &report.Backlog{AgeSeconds: age}}
-		f := fleet{relays: map[types.UID]relay{"a": {asked: now, answer: &Answer{At: now.Add(-5 * time.Second), Report: r}}}}
+		f := fleet{relays: map[types.UID]relay{"a": {polledAt: now, last: &Answer{At: now.Add(-5 * time.Second), Report: r}}}}
 		return f.observe(now, 45*time.Second)
 	}
-	_, known := told(40).Newest()
+	_, known := observeWithAge(40).Newest()
 	require.True(t, known)
-	old := told(41)
+	old := observeWithAge(41)
 	require.Len(t, old.Answers, 1)
 	_, known = old.Newest()
 	require.False(t, known)
 }
 
-func TestAnIntervalUnderTheLeastIsRefused(t *testing.T) {
+func TestPollIntervalBounds(t *testing.T) {
 	t.Parallel()
 	_, err := New(Options{Interval: MinInterval - 1})
-	require.EqualError(t, err, "poll interval 4.999999999s: the least is 5s")
+	require.EqualError(t, err, "poll interval 4.999999999s: the minimum is 5s")
 	p, err := New(Options{Interval: 15 * time.Second})
 	require.NoError(t, err)
 	require.Equal(t, 45*time.Second, p.MaxSampleAge())

@@ -13,19 +13,18 @@ import (
 const (
 	maxAgeSeconds = 10 * 365 * 24 * 3600
 	maxCount      = 1_000_000_000
-	// maxTotal bounds what grows with a table over the years: its inserts and bytes.
+	// maxTotal bounds cumulative values, such as inserts and table bytes.
 	maxTotal      = 1 << 60
 	maxSlots      = 16
 	maxPartitions = 1_000_000
-	// maxMillis is the longest lease: whatever takes longer is as bad.
+	// maxMillis is the longest allowed lease.
 	maxMillis = 3_600_000
 )
 
-// slotName is what the name of a mapping slot, or the tag of a fleet, may look like. A
-// report is not trusted, and slots are the only words of it that enter a status.
+// slotName matches a mapping field name or a fleet tag. These untrusted strings are copied into the status.
 var slotName = regexp.MustCompile(`^[a-z0-9][a-zA-Z0-9_]{0,62}$`)
 
-// clamp makes of a report what may be believed: known codes, numbers in bounds.
+// clamp restricts an untrusted report to known codes and bounded numbers.
 func clamp(r report.Report) report.Report {
 	r.Database, r.Schema, r.Broker = clampHealth(r.Database), clampHealth(r.Schema), clampHealth(r.Broker)
 	r.Table = clampHealth(r.Table)
@@ -57,15 +56,13 @@ func clampHealth(h report.Health) report.Health {
 			slots = append(slots, slot)
 		}
 	}
-	// Sorted, so that two relays that mean the same say the same.
+	// Sorted so that equivalent reports compare equal.
 	slices.Sort(slots)
 	return report.Health{Code: h.Code, Slots: slots, ForSeconds: min(max(0, h.ForSeconds), maxAgeSeconds)}
 }
 
-// settingsKey is what the path of a setting may look like.
 var settingsKey = regexp.MustCompile(`^[a-z][a-zA-Z0-9]{0,40}(\.[a-z][a-zA-Z0-9]{0,40}){0,3}$`)
 
-// clampKeys keeps what may be the path of a setting.
 func clampKeys(keys []string) []string {
 	var known []string
 	for _, key := range keys {
@@ -77,7 +74,7 @@ func clampKeys(keys []string) []string {
 	return slices.Compact(known)
 }
 
-// clampBacklog returns nil for a look whose ages are no numbers.
+// clampBacklog returns nil if an age is not finite.
 func clampBacklog(b report.Backlog) *report.Backlog {
 	for _, age := range []*float64{&b.AgeSeconds, &b.OldestEligibleAgeSeconds, &b.OldestUnsentAgeSeconds} {
 		if math.IsNaN(*age) || math.IsInf(*age, 0) {
@@ -97,7 +94,7 @@ func clampBacklog(b report.Backlog) *report.Backlog {
 	return &b
 }
 
-// clampArrivals returns nil, which is unknown, for what is no number.
+// clampArrivals returns nil (unknown) if the rate is not finite.
 func clampArrivals(n *float64) *float64 {
 	if n == nil || math.IsNaN(*n) || math.IsInf(*n, 0) {
 		return nil
@@ -105,7 +102,7 @@ func clampArrivals(n *float64) *float64 {
 	return new(min(max(0, *n), maxCount))
 }
 
-// clampLatency returns nil, which is unknown, for what takes no time.
+// clampLatency returns nil (unknown) if the latency is not positive.
 func clampLatency(l *report.Latency) *report.Latency {
 	if l == nil || l.P99 <= 0 {
 		return nil
@@ -114,7 +111,6 @@ func clampLatency(l *report.Latency) *report.Latency {
 	return &report.Latency{P50: clamped(l.P50), P99: clamped(l.P99), Max: clamped(l.Max)}
 }
 
-// clampLimits keeps the words that there are.
 func clampLimits(limits []string) []string {
 	var known []string
 	for _, limit := range []string{report.LimitAge, report.LimitAttempts, report.LimitFailed, report.LimitToken} {
@@ -125,7 +121,6 @@ func clampLimits(limits []string) []string {
 	return known
 }
 
-// clampFindings keeps the codes that there are.
 func clampFindings(codes []report.Code) []report.Code {
 	var known []report.Code
 	for _, code := range report.FindingCodes() {
@@ -148,10 +143,10 @@ func clampRates(r report.Rates) report.Rates {
 
 func clampCount(n int64) int64 { return min(max(0, n), maxCount) }
 
-// maxID is how long a primary key may be in a status.
-const maxID = 200
+// maxIDLength is the maximum length of a primary key in a status.
+const maxIDLength = 200
 
-// ClampReplay makes of what a replay says what may be believed.
+// ClampReplay restricts an untrusted replay report to bounded numbers and printable IDs.
 func ClampReplay(r report.Replay) report.Replay {
 	for _, n := range []**int64{&r.Selected, &r.Replayed, &r.Skipped} {
 		if *n != nil {
@@ -160,7 +155,7 @@ func ClampReplay(r report.Replay) report.Replay {
 	}
 	var ids []string
 	for _, id := range r.Sample[:min(len(r.Sample), report.MaxSample)] {
-		if len(id) <= maxID && !strings.ContainsFunc(id, func(c rune) bool { return !unicode.IsPrint(c) }) {
+		if len(id) <= maxIDLength && !strings.ContainsFunc(id, func(c rune) bool { return !unicode.IsPrint(c) }) {
 			ids = append(ids, id)
 		}
 	}

@@ -9,23 +9,23 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// Whatever a relay says, what is believed of it is within bounds, and has no word of the relay's own.
+// A clamped report has bounded numbers and no free text.
 func FuzzClamp(f *testing.F) {
-	for _, said := range []string{
+	for _, reported := range []string{
 		`{"version":1,"backlog":{"ageSeconds":1e308,"oldestEligibleAgeSeconds":-1e308,"eligible":9223372036854775807,"arrivalsPerMinute":1e300}}`,
 		`{"version":1,"database":{"code":"\u001b[2J","slots":["a b","<script>","status","status"],"forSeconds":-9223372036854775808}}`,
 		`{"version":1,"refused":["a.b.c.d.e","x y","retry"],"findings":["?"],"limits":["?"],"partitions":-5,"latencies":{"claim":{"p99":1,"max":-1}}}`,
 		`{"version":1,"rates":{"published":9223372036854775807,"batches":-1},"standstillMillis":9223372036854775807}`,
 		`{"version":1,"replay":{"selected":-1,"sample":["\n","1"],"waiting":{"code":"?"}}}`,
 	} {
-		f.Add([]byte(said))
+		f.Add([]byte(reported))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		said, err := report.Decode(data)
+		reported, err := report.Decode(data)
 		if err != nil {
 			return
 		}
-		r := clamp(said)
+		r := clamp(reported)
 		for _, h := range []report.Health{r.Database, r.Schema, r.Broker, r.Table} {
 			require.Contains(t, report.Codes(), h.Code)
 			require.LessOrEqual(t, len(h.Slots), maxSlots)
@@ -49,8 +49,8 @@ func FuzzClamp(f *testing.F) {
 		for _, n := range counts {
 			require.True(t, n >= 0 && n <= maxCount, n)
 		}
-		if said.Replay != nil {
-			for _, id := range ClampReplay(*said.Replay).Sample {
+		if reported.Replay != nil {
+			for _, id := range ClampReplay(*reported.Replay).Sample {
 				require.NotContains(t, id, "\n")
 			}
 		}

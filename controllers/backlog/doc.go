@@ -1,12 +1,10 @@
-// Package backlog asks the relays for their reports, for the leader alone, and
-// remembers what they said. One schedule asks every fleet once per interval;
-// a reconcile is only woken by it and never waits for it.
+// Package backlog polls the relays' reports and caches them. It runs only on the leader and polls each fleet
+// once per interval. A poll triggers a reconcile; a reconcile never waits for a poll.
 //
-// A relay is not trusted: it may be slow, hostile, or somebody else who has its
-// address now. So a question is bounded in time and size, an answer counts only
-// with the identity of the pod that was asked, and its numbers are clamped. Who
-// keeps questions open for long waits for those who do not (turns.go).
+// Reports are untrusted: a relay may be slow or compromised, or its IP address may have been reused. Requests
+// are bounded in time and size, a report must identify the polled pod, and its values are clamped (clamp.go).
+// Slow relays cannot delay fast ones (limiter.go).
 //
-// Of a large fleet a sample is asked (sample.go). What is said of the table is the
-// same from every relay, so the newest look counts; rates are extrapolated.
+// In a large fleet only a subset is polled (subset.go) and rates are extrapolated. All relays see the same
+// table, so the newest backlog sample is used.
 package backlog

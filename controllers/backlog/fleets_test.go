@@ -22,16 +22,16 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// cluster is what the cache would hold: a client.Reader that only lists.
-type cluster struct {
+// fakeCluster fakes both the cache (List only) and the relays (Reader).
+type fakeCluster struct {
 	client.Reader
 	relays []v1alpha1.OutboxRelay
 	pods   map[types.UID][]corev1.Pod
-	// answers are what the relays at the addresses do.
-	answers map[string]func(context.Context) (report.Report, error)
+	// respond is keyed by relay address.
+	respond map[string]func(context.Context) (report.Report, error)
 }
 
-func (c *cluster) List(_ context.Context, list client.ObjectList, options ...client.ListOption) error {
+func (c *fakeCluster) List(_ context.Context, list client.ObjectList, options ...client.ListOption) error {
 	switch list := list.(type) {
 	case *v1alpha1.OutboxRelayList:
 		list.Items = c.relays
@@ -47,8 +47,8 @@ func (c *cluster) List(_ context.Context, list client.ObjectList, options ...cli
 	return nil
 }
 
-func (c *cluster) Read(ctx context.Context, address string) (report.Report, error) {
-	return c.answers[address](ctx)
+func (c *fakeCluster) Read(ctx context.Context, address string) (report.Report, error) {
+	return c.respond[address](ctx)
 }
 
 type labelsOf types.UID
@@ -57,12 +57,12 @@ func (l labelsOf) Has(name string) bool              { return name == resources.
 func (l labelsOf) Get(string) string                 { return string(l) }
 func (l labelsOf) Lookup(name string) (string, bool) { return string(l), l.Has(name) }
 
-func newCluster() *cluster {
-	return &cluster{pods: map[types.UID][]corev1.Pod{}, answers: map[string]func(context.Context) (report.Report, error){}}
+func newFakeCluster() *fakeCluster {
+	return &fakeCluster{pods: map[types.UID][]corev1.Pod{}, respond: map[string]func(context.Context) (report.Report, error){}}
 }
 
-// fleet adds a resource with relays that all do the same, each told its own report.
-func (c *cluster) fleet(namespace, name string, size int, do func(context.Context, report.Report) (report.Report, error)) types.UID {
+// fleet adds an OutboxRelay. Each of its relays responds by calling do with a healthy report.
+func (c *fakeCluster) fleet(namespace, name string, size int, do func(context.Context, report.Report) (report.Report, error)) types.UID {
 	uid := types.UID(namespace + "-" + name)
 	c.relays = append(c.relays, v1alpha1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, UID: uid}})
 	for i := range size {
@@ -81,14 +81,13 @@ func (c *cluster) fleet(namespace, name string, size int, do func(context.Contex
 			Version: report.Version, Namespace: namespace, Resource: string(uid), Pod: string(pod.UID),
 			State: report.Running, Database: ok, Schema: ok, Broker: ok, Backlog: &report.Backlog{},
 		}
-		c.answers[pod.Status.PodIP+":8080"] = func(ctx context.Context) (report.Report, error) { return do(ctx, own) }
+		c.respond[pod.Status.PodIP+":8080"] = func(ctx context.Context) (report.Report, error) { return do(ctx, own) }
 	}
 	return uid
 }
 
-// run polls until the returned function is called; nobody is kept waiting for what
-// it wakes.
-func (c *cluster) run(t *testing.T, interval time.Duration) (p *Poller, stop func()) {
+// run starts a poller and discards its reconcile triggers.
+func (c *fakeCluster) run(t *testing.T, interval time.Duration) (p *Poller, stop func()) {
 	t.Helper()
 	p, err := New(Options{Client: c, Reader: c, Interval: interval})
 	require.NoError(t, err)
@@ -107,16 +106,16 @@ func (c *cluster) run(t *testing.T, interval time.Duration) (p *Poller, stop fun
 	return p, func() { cancel(); running.Wait() }
 }
 
-func answers(ctx context.Context, r report.Report) (report.Report, error) {
-	return r, pass(ctx, 5*time.Millisecond)
+func respond(ctx context.Context, r report.Report) (report.Report, error) {
+	return r, sleep(ctx, 5*time.Millisecond)
 }
 
-func hangs(ctx context.Context, r report.Report) (report.Report, error) {
-	_ = pass(ctx, readTimeout)
+func hang(ctx context.Context, r report.Report) (report.Report, error) {
+	_ = sleep(ctx, readTimeout)
 	return r, ErrUnreachable
 }
 
-func pass(ctx context.Context, d time.Duration) error {
+func sleep(ctx context.Context, d time.Duration) error {
 	select {
 	case <-time.After(d):
 		return nil
@@ -125,22 +124,22 @@ func pass(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// Far more questions that hang than there are places delay nobody who answers:
-// neither in the same namespace, nor in another one.
-func TestRelaysThatHangDelayNobody(t *testing.T) {
+// Hanging requests far outnumber the permits. Responsive fleets are still polled on time, in the same namespace
+// and in others.
+func TestHangingRelaysDoNotDelayOthers(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const interval = 15 * time.Second
-		c := newCluster()
+		c := newFakeCluster()
 		for i := range 400 {
-			c.fleet("hostile", fmt.Sprint("slow-", i), sampleSize, hangs)
+			c.fleet("faulty", fmt.Sprint("slow-", i), subsetSize, hang)
 		}
-		quick := []types.UID{c.fleet("hostile", "quick", 3, answers), c.fleet("other", "quick", 3, answers)}
+		quick := []types.UID{c.fleet("faulty", "quick", 3, respond), c.fleet("other", "quick", 3, respond)}
 		partly := c.fleet("third", "partly", 3, func(ctx context.Context, r report.Report) (report.Report, error) {
 			if strings.HasSuffix(r.Pod, "1") {
-				return hangs(ctx, r)
+				return hang(ctx, r)
 			}
-			return answers(ctx, r)
+			return respond(ctx, r)
 		})
 		p, stop := c.run(t, interval)
 		defer stop()
@@ -154,18 +153,18 @@ func TestRelaysThatHangDelayNobody(t *testing.T) {
 	})
 }
 
-// The same over real connections, with all that a relay can do wrong.
-func TestHostileRelaysDelayNobody(t *testing.T) {
+// Like the previous test, but over real connections.
+func TestFaultyRelaysDoNotBlockOthers(t *testing.T) {
 	t.Parallel()
 	const interval = 10 * time.Second
 	elsewhere := serve(t, func(http.ResponseWriter, *http.Request) { t.Error("a redirect was followed") })
-	hostile := []string{
+	faulty := []string{
 		serve(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }),
 		serve(t, func(w http.ResponseWriter, r *http.Request) {
 			for r.Context().Err() == nil {
 				_, _ = w.Write([]byte(" "))
 				_ = http.NewResponseController(w).Flush()
-				_ = pass(r.Context(), 100*time.Millisecond)
+				_ = sleep(r.Context(), 100*time.Millisecond)
 			}
 		}),
 		serve(t, func(w http.ResponseWriter, r *http.Request) {
@@ -174,31 +173,30 @@ func TestHostileRelaysDelayNobody(t *testing.T) {
 		serve(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(strings.Repeat("x", 1<<20))) }),
 	}
 	reader := NewHTTPReader()
-	c := newCluster()
+	c := newFakeCluster()
 	for i := range 399 {
-		c.fleet("shop", fmt.Sprint("hostile-", i), sampleSize, func(ctx context.Context, _ report.Report) (report.Report, error) {
-			return reader.Read(ctx, hostile[i%len(hostile)])
+		c.fleet("shop", fmt.Sprint("faulty-", i), subsetSize, func(ctx context.Context, _ report.Report) (report.Report, error) {
+			return reader.Read(ctx, faulty[i%len(faulty)])
 		})
 	}
 	var mu sync.Mutex
-	said := report.Report{}
-	well := serve(t, func(w http.ResponseWriter, _ *http.Request) {
+	reported := report.Report{}
+	healthy := serve(t, func(w http.ResponseWriter, _ *http.Request) {
 		mu.Lock()
 		defer mu.Unlock()
-		data, err := report.Encode(said)
+		data, err := report.Encode(reported)
 		assert.NoError(t, err)
 		_, _ = w.Write(data)
 	})
-	uid := c.fleet("shop", "well", 1, func(ctx context.Context, own report.Report) (report.Report, error) {
+	uid := c.fleet("shop", "healthy", 1, func(ctx context.Context, own report.Report) (report.Report, error) {
 		mu.Lock()
-		said = own
+		reported = own
 		mu.Unlock()
-		return reader.Read(ctx, well)
+		return reader.Read(ctx, healthy)
 	})
 	p, stop := c.run(t, interval)
 	defer stop()
-	// An answer comes, and so does the next. How soon, the test above says, whose clock no
-	// busy machine slows down.
+	// Only progress is checked here. The previous test checks timing, on a fake clock.
 	last := time.Now()
 	for range 2 {
 		require.Eventually(t, func() bool {
@@ -209,20 +207,19 @@ func TestHostileRelaysDelayNobody(t *testing.T) {
 	}
 }
 
-// Of a large fleet a sample is asked. A relay in trouble is found, then watched until
-// it is well; the others' rates stand for those that were not asked.
-func TestALargeFleetIsSampled(t *testing.T) {
+// An unhealthy relay is found and then polled until it recovers. Rates of unpolled relays are extrapolated.
+func TestLargeFleetIsPolledInSubsets(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const interval, size = 15 * time.Second, 100
 		var mu sync.Mutex
-		var questions int
+		var requests int
 		broken := true
-		c := newCluster()
+		c := newFakeCluster()
 		uid := c.fleet("shop", "large", size, func(_ context.Context, r report.Report) (report.Report, error) {
 			mu.Lock()
 			defer mu.Unlock()
-			questions++
+			requests++
 			r.Rates.Published = 600
 			if broken && strings.HasSuffix(r.Pod, "-077") {
 				r.Rates.Published, r.Broker.Code = 0, report.Unreachable
@@ -231,7 +228,7 @@ func TestALargeFleetIsSampled(t *testing.T) {
 		})
 		p, stop := c.run(t, interval)
 		defer stop()
-		inTrouble := func() int {
+		countUnhealthy := func() int {
 			n := 0
 			for _, a := range p.Observation(time.Now(), uid).Answers {
 				if a.Report.Broker.Code == report.Unreachable {
@@ -241,46 +238,45 @@ func TestALargeFleetIsSampled(t *testing.T) {
 			return n
 		}
 
-		// No time passes: the second question may come at any moment from now on.
+		// No time may pass here, because the second poll comes after a random delay.
 		synctest.Wait()
 		o := p.Observation(time.Now(), uid)
-		require.Len(t, o.Answers, sampleSize)
+		require.Len(t, o.Answers, subsetSize)
 		require.Equal(t, size, o.Running)
-		require.Equal(t, size-sampleSize, o.Unasked)
+		require.Equal(t, size-subsetSize, o.Unasked)
 		require.InDelta(t, 600*size, o.Rates().Published, 600)
 
-		time.Sleep(size / watchedSize * interval)
+		time.Sleep(size / maxUnhealthy * interval)
 		for range 20 {
-			require.Equal(t, 1, inTrouble())
+			require.Equal(t, 1, countUnhealthy())
 			require.EqualValues(t, 600*(size-1), p.Observation(time.Now(), uid).Rates().Published)
 			time.Sleep(interval)
 		}
 		mu.Lock()
 		broken = false
-		before := questions
+		previous := requests
 		mu.Unlock()
 		time.Sleep(interval)
-		require.Zero(t, inTrouble())
+		require.Zero(t, countUnhealthy())
 		mu.Lock()
-		require.LessOrEqual(t, questions-before, 2*sampleSize)
+		require.LessOrEqual(t, requests-previous, 2*subsetSize)
 		mu.Unlock()
 	})
 }
 
-// A relay whose pod is not ready knows best what is missing.
-func TestPodsThatAreNotReadyAreAskedFirst(t *testing.T) {
+func TestUnreadyPodsArePolledFirst(t *testing.T) {
 	t.Parallel()
-	c := newCluster()
-	pods := c.pods[c.fleet("shop", "large", 50, answers)]
+	c := newFakeCluster()
+	pods := c.pods[c.fleet("shop", "large", 50, respond)]
 	known := map[types.UID]relay{}
 	for i := range pods {
-		known[pods[i].UID] = relay{asked: time.Unix(int64(i), 0)}
+		known[pods[i].UID] = relay{polledAt: time.Unix(int64(i), 0)}
 	}
 	for _, i := range []int{20, 49} {
 		pods[i].Status.Conditions[0].Status = corev1.ConditionFalse
 	}
 	var names []string
-	for _, pod := range choose(pods, known) {
+	for _, pod := range chooseSubset(pods, known) {
 		names = append(names, strings.TrimPrefix(pod.Name, "large-"))
 	}
 	require.Equal(t, strings.Fields("20 49 0 1 2 3 4 5 6 7 8 9 10 11 12 13"), names)

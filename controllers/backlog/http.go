@@ -11,14 +11,14 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// readTimeout bounds a question from dial to the last byte.
+// readTimeout bounds a request from dial to the last byte.
 const readTimeout = 2 * time.Second
 
-// HTTPReader reads reports over plain HTTP from the pods themselves. It follows
-// no redirect and uses no proxy: it goes where it is told and nowhere else.
+// HTTPReader reads reports from pods over plain HTTP. It follows no redirect and uses no proxy, so a relay
+// cannot send it to another address.
 type HTTPReader struct{ client *http.Client }
 
-// NewHTTPReader returns a reader; it holds no connections between questions.
+// NewHTTPReader returns a reader that keeps no idle connections.
 func NewHTTPReader() *HTTPReader {
 	return &HTTPReader{client: &http.Client{
 		Timeout: readTimeout,

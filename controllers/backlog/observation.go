@@ -10,59 +10,55 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// Observation is what the relays of one resource have said lately.
+// Observation holds the recent reports of one fleet.
 type Observation struct {
-	// At is when they were asked last; zero is never.
+	// At is the time of the last poll, or zero.
 	At time.Time
-	// Running is how many of them were running then.
+	// Running is the number of running relays at that poll.
 	Running int
-	// Unasked is how many of those have no answer here because it was not their
-	// turn: of a large fleet only a sample is asked at a time.
+	// Unasked is the number of running relays outside the recently polled subsets.
 	Unasked int
-	// Failure is why one of them has not answered when it was asked last: one of
-	// this package's errors, or nil.
+	// Failure is the most severe error of the relays' last polls, or nil.
 	Failure error
-	// Answers are the newest of each pod that was running then, none older than
-	// three intervals, and no look at the table in them either, in the order of the
-	// pods' uids.
+	// Answers holds each running pod's newest report, sorted by pod UID. Reports and backlog samples older than
+	// three intervals are omitted.
 	Answers []Answer
 }
 
 // Answer is one relay's report.
 type Answer struct {
 	Pod types.UID
-	// At is when it came, by the operator's clock.
+	// At is when the report arrived, by the operator's clock.
 	At     time.Time
 	Report report.Report
 }
 
-// lookedAt is when the table was looked at, by the operator's clock.
-func (a Answer) lookedAt() time.Time {
+// sampledAt is when the backlog was sampled, by the operator's clock.
+func (a Answer) sampledAt() time.Time {
 	return a.At.Add(-time.Duration(a.Report.Backlog.AgeSeconds * float64(time.Second)))
 }
 
-// Look is one look at the table.
+// Look is one measurement of the backlog.
 type Look struct {
-	// At is when it was taken, by the operator's clock: the relays' and the
-	// database's are not believed.
+	// At uses the operator's clock, because relay and database clocks may be skewed.
 	At      time.Time
 	Backlog report.Backlog
 }
 
-// Newest is the newest look at the table of any relay.
-func (o Observation) Newest() (look Look, known bool) {
+// Newest returns the newest backlog sample of any relay.
+func (o Observation) Newest() (sample Look, known bool) {
 	for _, a := range o.Answers {
 		if a.Report.Backlog == nil {
 			continue
 		}
-		if at := a.lookedAt(); !known || at.After(look.At) {
-			look, known = Look{At: at, Backlog: *a.Report.Backlog}, true
+		if at := a.sampledAt(); !known || at.After(sample.At) {
+			sample, known = Look{At: at, Backlog: *a.Report.Backlog}, true
 		}
 	}
-	return look, known
+	return sample, known
 }
 
-// Limits are what any relay says that the table cannot record, sorted.
+// Limits returns the table limits reported by any relay, sorted.
 func (o Observation) Limits() []string {
 	var limits []string
 	for _, a := range o.Answers {
@@ -72,7 +68,7 @@ func (o Observation) Limits() []string {
 	return slices.Compact(limits)
 }
 
-// Findings are what any relay has found at the table, the gravest first.
+// Findings returns the schema check findings of all relays, most severe first.
 func (o Observation) Findings() []report.Code {
 	var found []report.Code
 	for _, code := range report.FindingCodes() {
@@ -83,9 +79,8 @@ func (o Observation) Findings() []report.Code {
 	return found
 }
 
-// Partitions is how many partitions the topic has that the relays with these
-// settings publish to; 0 is unknown. Of several answers the largest counts: the
-// number only grows, and not every relay has noticed yet.
+// Partitions returns the topic's partition count as seen by relays with this settings hash, or 0. The count only
+// grows, so the largest value is the newest.
 func (o Observation) Partitions(settings string) int64 {
 	var most int64
 	for _, a := range o.Answers {
@@ -96,7 +91,7 @@ func (o Observation) Partitions(settings string) int64 {
 	return most
 }
 
-// Refused are the settings that the relays which were given them do not know.
+// Refused returns the settings keys that relays with this settings hash do not support.
 func (o Observation) Refused(settings string) []string {
 	var keys []string
 	for _, a := range o.Answers {
@@ -108,43 +103,42 @@ func (o Observation) Refused(settings string) []string {
 	return slices.Compact(keys)
 }
 
-// Rates are those of all relays together. Those that were not asked count as much
-// as the average one that is well; those that have not answered count nothing.
+// Rates returns the fleet's total rates. An unpolled relay counts as an average healthy relay. A relay that did
+// not respond counts as zero.
 func (o Observation) Rates() report.Rates {
-	var all, well report.Rates
+	var all, healthy report.Rates
 	var number int64
 	for _, a := range o.Answers {
 		all = all.Add(a.Report.Rates)
-		if isWell(a.Report) {
-			well = well.Add(a.Report.Rates)
+		if isHealthy(a.Report) {
+			healthy = healthy.Add(a.Report.Rates)
 			number++
 		}
 	}
 	if number == 0 {
 		return all
 	}
-	return all.Add(well.Scaled(int64(o.Unasked), number))
+	return all.Add(healthy.Scaled(int64(o.Unasked), number))
 }
 
-// observe sums up what is remembered of a fleet at the moment now.
 func (f *fleet) observe(now time.Time, limit time.Duration) Observation {
-	o := Observation{At: f.asked, Running: len(f.relays)}
+	o := Observation{At: f.polledAt, Running: len(f.relays)}
 	var failures []error
 	for _, r := range f.relays {
 		switch {
-		case r.answer != nil && now.Sub(r.answer.At) <= limit:
-			answer := *r.answer
-			// A relay that cannot look at the table goes on telling its last look.
-			if answer.Report.Backlog != nil && now.Sub(answer.lookedAt()) > limit {
-				answer.Report.Backlog = nil
+		case r.last != nil && now.Sub(r.last.At) <= limit:
+			last := *r.last
+			// A relay that cannot query the table repeats its last sample.
+			if last.Report.Backlog != nil && now.Sub(last.sampledAt()) > limit {
+				last.Report.Backlog = nil
 			}
-			o.Answers = append(o.Answers, answer)
-		case now.Sub(r.asked) > limit:
+			o.Answers = append(o.Answers, last)
+		case now.Sub(r.polledAt) > limit:
 			o.Unasked++
 		}
 		failures = append(failures, r.failure)
 	}
-	o.Failure = gravest(failures)
+	o.Failure = mostSevere(failures)
 	slices.SortFunc(o.Answers, func(a, b Answer) int { return strings.Compare(string(a.Pod), string(b.Pod)) })
 	return o
 }

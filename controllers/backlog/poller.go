@@ -23,16 +23,15 @@ import (
 )
 
 const (
-	// MinInterval is the least that Options.Interval may be.
+	// MinInterval is the minimum of Options.Interval.
 	MinInterval = 5 * time.Second
-	// believedIntervals is for how many intervals an answer counts.
-	believedIntervals = 3
-	// tick is how often the schedule looks for fleets that are due.
+	// validIntervals is how many intervals a report stays valid.
+	validIntervals = 3
+	// tick is how often the poller checks for fleets that are due.
 	tick = 500 * time.Millisecond
-	// maxQuestions bounds the questions of all fleets that are open at once. What
-	// one costs in memory is mostly what a hostile relay sends unasked.
-	maxQuestions = 256
-	// jitterPercent keeps fleets that were made together from being asked together.
+	// maxRequests bounds concurrent requests across all fleets, and so the memory that oversized responses can use.
+	maxRequests = 256
+	// jitterPercent spreads the polls of fleets that were created together.
 	jitterPercent = 10
 )
 
@@ -41,66 +40,62 @@ type Reader interface {
 	Read(ctx context.Context, address string) (report.Report, error)
 }
 
-// Options are what a Poller is made of.
+// Options configure a Poller.
 type Options struct {
 	// Client reads resources and pods, from a cache.
 	Client client.Reader
 	Reader Reader
-	// Interval is the time between two questions to one fleet, at least MinInterval.
+	// Interval is the time between two polls of a fleet, at least MinInterval.
 	Interval time.Duration
 	Log      logr.Logger
 }
 
-// Poller asks the relays of all resources. It runs on the leader alone.
+// Poller polls the relays of all fleets.
 type Poller struct {
 	client   client.Reader
 	reader   Reader
 	interval time.Duration
 	log      logr.Logger
-	turns    *turns
+	limiter  *fairLimiter
 	wake     chan event.TypedGenericEvent[types.NamespacedName]
 
 	mu struct {
 		sync.Mutex
-		// fleets is by uid of the resource: the schedule adds and removes them,
-		// the polls write what they hear, reconciles read it.
+		// fleets is keyed by OutboxRelay UID.
 		fleets map[types.UID]*fleet
 	}
 }
 
-// fleet is the memory of one resource, guarded by the poller's mutex.
+// fleet is the poll state of one OutboxRelay, guarded by the poller's mutex.
 type fleet struct {
-	due     time.Time
-	polling bool
-	// asked is when relays were asked last; zero is never.
-	asked time.Time
-	// relays are those that were running then.
+	due      time.Time
+	polling  bool
+	polledAt time.Time
+	// relays holds the pods that were running at the last poll.
 	relays map[types.UID]relay
 }
 
-// New returns a poller that asks nobody before Start. Shorter intervals than
-// MinInterval are refused.
+// New returns a poller, or an error if the interval is below MinInterval.
 func New(o Options) (*Poller, error) {
 	if o.Interval < MinInterval {
-		return nil, fmt.Errorf("poll interval %s: the least is %s", o.Interval, MinInterval)
+		return nil, fmt.Errorf("poll interval %s: the minimum is %s", o.Interval, MinInterval)
 	}
 	p := &Poller{
 		client: o.Client, reader: o.Reader, interval: o.Interval, log: o.Log,
-		turns: newTurns(maxQuestions),
-		wake:  make(chan event.TypedGenericEvent[types.NamespacedName]),
+		limiter: newFairLimiter(maxRequests),
+		wake:    make(chan event.TypedGenericEvent[types.NamespacedName]),
 	}
 	p.mu.fleets = map[types.UID]*fleet{}
 	return p, nil
 }
 
-// MaxSampleAge is for how long an answer counts.
-func (p *Poller) MaxSampleAge() time.Duration { return believedIntervals * p.interval }
+// MaxSampleAge is how long a report stays valid.
+func (p *Poller) MaxSampleAge() time.Duration { return validIntervals * p.interval }
 
-// Woken carries a resource whenever there is something new about it.
+// Woken delivers a fleet's name after each poll, to trigger a reconcile.
 func (p *Poller) Woken() <-chan event.TypedGenericEvent[types.NamespacedName] { return p.wake }
 
-// Observation is what the relays of the resource have said lately; the zero
-// value when they were never asked. It never waits for an answer.
+// Observation returns the fleet's cached reports, or the zero value before the first poll.
 func (p *Poller) Observation(now time.Time, resource types.UID) Observation {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -111,10 +106,10 @@ func (p *Poller) Observation(now time.Time, resource types.UID) Observation {
 	return f.observe(now, p.MaxSampleAge())
 }
 
-// NeedLeaderElection says that only the leader asks.
+// NeedLeaderElection restricts polling to the leader.
 func (p *Poller) NeedLeaderElection() bool { return true }
 
-// Start asks until ctx ends, and returns when the last question has ended.
+// Start polls until ctx ends, then waits for open requests.
 func (p *Poller) Start(ctx context.Context) error {
 	var polls sync.WaitGroup
 	defer polls.Wait()
@@ -124,7 +119,7 @@ func (p *Poller) Start(ctx context.Context) error {
 	for {
 		due, err := p.due(ctx, time.Now())
 		if err != nil && ctx.Err() == nil {
-			p.log.Error(err, "Relays were not asked this time")
+			p.log.Error(err, "poll skipped")
 		}
 		for _, relay := range due {
 			polls.Go(func() { p.poll(ctx, relay) })
@@ -134,22 +129,21 @@ func (p *Poller) Start(ctx context.Context) error {
 			return nil
 		case <-ticker.C:
 		case <-intervals.C:
-			p.turns.forget()
+			p.limiter.decay()
 		}
 	}
 }
 
-// target is the resource whose relays are to be asked.
+// target identifies a fleet to poll.
 type target struct {
 	name types.NamespacedName
 	uid  types.UID
-	// deployment is the name that the pods' ReplicaSet begins with.
+	// deployment is the name prefix of the pods' ReplicaSets.
 	deployment string
 }
 
-// due lists what is to be asked now, and forgets the resources that are gone. A new
-// resource is asked at once, and again after any part of an interval: else those that
-// a new leader finds would be asked together ever after.
+// due returns the fleets to poll and drops deleted ones. A fleet's second poll comes after a random part of the
+// interval, or a new leader would poll all fleets in lockstep.
 func (p *Poller) due(ctx context.Context, now time.Time) ([]target, error) {
 	var relays v1alpha1.OutboxRelayList
 	if err := p.client.List(ctx, &relays, client.UnsafeDisableDeepCopy); err != nil {
@@ -185,29 +179,27 @@ func (p *Poller) due(ctx context.Context, now time.Time) ([]target, error) {
 	return due, nil
 }
 
-// jittered is never longer than the interval, which three of make a sample old.
+// jittered never exceeds the interval, so that three polls fit into MaxSampleAge.
 func (p *Poller) jittered() time.Duration {
 	spread := p.interval * jitterPercent / 100
-	return p.interval - rand.N(spread+1) //nolint:gosec // Spreading needs no secret randomness.
+	return p.interval - rand.N(spread+1) //nolint:gosec // Jitter needs no secure randomness.
 }
 
-// poll asks relays of one resource, and wakes its reconcile.
 func (p *Poller) poll(ctx context.Context, t target) {
 	pods, err := p.pods(ctx, t)
 	if err != nil {
-		p.log.Error(err, "Relays were not asked this time", "namespace", t.name.Namespace, "outboxrelay", t.name.Name)
+		p.log.Error(err, "poll skipped", "namespace", t.name.Namespace, "outboxrelay", t.name.Name)
 		p.skip(t)
 		return
 	}
-	p.record(t, pods, p.ask(ctx, t, choose(slices.Clone(pods), p.known(t))))
+	p.record(t, pods, p.readReports(ctx, t, chooseSubset(slices.Clone(pods), p.relayStates(t))))
 	select {
 	case p.wake <- event.TypedGenericEvent[types.NamespacedName]{Object: t.name}:
 	case <-ctx.Done():
 	}
 }
 
-// pods are the running relays of the resource, ready or not: one that is not
-// ready knows best what is missing.
+// pods includes unready relays, because their reports explain why they are not ready.
 func (p *Poller) pods(ctx context.Context, t target) ([]corev1.Pod, error) {
 	var list corev1.PodList
 	err := p.client.List(ctx, &list, client.InNamespace(t.name.Namespace),
@@ -217,7 +209,7 @@ func (p *Poller) pods(ctx context.Context, t target) ([]corev1.Pod, error) {
 	}
 	var pods []corev1.Pod
 	for _, pod := range list.Items {
-		if isRunning(&pod) && isOwn(&pod, t.deployment) {
+		if isRunning(&pod) && belongsToDeployment(&pod, t.deployment) {
 			pods = append(pods, pod)
 		}
 	}
@@ -228,36 +220,34 @@ func isRunning(pod *corev1.Pod) bool {
 	return pod.Status.Phase == corev1.PodRunning && pod.Status.PodIP != "" && pod.DeletionTimestamp.IsZero()
 }
 
-// isOwn says whether the pod belongs to the Deployment, by the name that a
-// Deployment gives its ReplicaSets. Labels alone anybody can write.
-func isOwn(pod *corev1.Pod, deployment string) bool {
+// belongsToDeployment checks the name of the pod's ReplicaSet, because any pod can carry the labels.
+func belongsToDeployment(pod *corev1.Pod, deployment string) bool {
 	owner := metav1.GetControllerOf(pod)
 	return owner != nil && owner.Kind == "ReplicaSet" && owner.APIVersion == "apps/v1" &&
 		owner.Name == deployment+"-"+pod.Labels["pod-template-hash"]
 }
 
-// ask puts the same question to all pods, each when it has its turn.
-func (p *Poller) ask(ctx context.Context, t target, pods []corev1.Pod) map[types.UID]relay {
-	heard := make([]relay, len(pods))
+func (p *Poller) readReports(ctx context.Context, t target, pods []corev1.Pod) map[types.UID]relay {
+	results := make([]relay, len(pods))
 	var open sync.WaitGroup
 	for i := range pods {
 		open.Go(func() {
-			who := asker{t.name.Namespace, t.uid}
-			p.turns.take(who)
+			key := tenant{t.name.Namespace, t.uid}
+			p.limiter.acquire(key)
 			begin := time.Now()
-			heard[i] = p.askOne(ctx, t, &pods[i])
-			p.turns.giveBack(who, time.Since(begin))
+			results[i] = p.readReport(ctx, t, &pods[i])
+			p.limiter.release(key, time.Since(begin))
 		})
 	}
 	open.Wait()
 	byPod := make(map[types.UID]relay, len(pods))
 	for i := range pods {
-		byPod[pods[i].UID] = heard[i]
+		byPod[pods[i].UID] = results[i]
 	}
 	return byPod
 }
 
-func (p *Poller) askOne(ctx context.Context, t target, pod *corev1.Pod) relay {
+func (p *Poller) readReport(ctx context.Context, t target, pod *corev1.Pod) relay {
 	address := net.JoinHostPort(pod.Status.PodIP, strconv.Itoa(resources.ReportPort))
 	r, err := p.reader.Read(ctx, address)
 	if err == nil && (r.Namespace != t.name.Namespace || r.Resource != string(t.uid) || r.Pod != string(pod.UID)) {
@@ -265,15 +255,14 @@ func (p *Poller) askOne(ctx context.Context, t target, pod *corev1.Pod) relay {
 	}
 	now := time.Now()
 	if err != nil {
-		p.log.V(1).Info("A relay has not answered", "namespace", t.name.Namespace, "pod", pod.Name, "error", err.Error())
-		return relay{asked: now, failure: gravest([]error{err})}
+		p.log.V(1).Info("reading relay report failed", "namespace", t.name.Namespace, "pod", pod.Name, "error", err.Error())
+		return relay{polledAt: now, failure: mostSevere([]error{err})}
 	}
-	return relay{asked: now, answer: &Answer{Pod: pod.UID, At: now, Report: clamp(r)}}
+	return relay{polledAt: now, last: &Answer{Pod: pod.UID, At: now, Report: clamp(r)}}
 }
 
-// known is what is remembered of the resource's relays. The map is never changed
-// once it is made.
-func (p *Poller) known(t target) map[types.UID]relay {
+// relayStates returns a map that is never modified, so it can be read without the lock.
+func (p *Poller) relayStates(t target) map[types.UID]relay {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if f, present := p.mu.fleets[t.uid]; present {
@@ -282,30 +271,28 @@ func (p *Poller) known(t target) map[types.UID]relay {
 	return nil
 }
 
-// record takes in what was heard. Of relays that were not asked, or have not
-// answered, the last answer stays for a while; those that are gone are forgotten.
-func (p *Poller) record(t target, pods []corev1.Pod, heard map[types.UID]relay) {
+// record stores poll results and drops deleted pods. A relay without a new report keeps its previous one.
+func (p *Poller) record(t target, pods []corev1.Pod, results map[types.UID]relay) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f, present := p.mu.fleets[t.uid]
 	if !present {
-		return // The resource has gone meanwhile.
+		return // The fleet was deleted during the poll.
 	}
 	relays := make(map[types.UID]relay, len(pods))
 	for i := range pods {
-		before := f.relays[pods[i].UID]
-		now, asked := heard[pods[i].UID]
-		if !asked {
-			now = before
-		} else if now.answer == nil {
-			now.answer = before.answer
+		previous := f.relays[pods[i].UID]
+		latest, polled := results[pods[i].UID]
+		if !polled {
+			latest = previous
+		} else if latest.last == nil {
+			latest.last = previous.last
 		}
-		relays[pods[i].UID] = now
+		relays[pods[i].UID] = latest
 	}
-	f.polling, f.asked, f.relays = false, time.Now(), relays
+	f.polling, f.polledAt, f.relays = false, time.Now(), relays
 }
 
-// skip leaves all as it was.
 func (p *Poller) skip(t target) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -11,40 +11,37 @@ import (
 )
 
 const (
-	// sampleSize is how many relays of a fleet are asked at a time. A fleet of no
-	// more is asked as a whole.
-	sampleSize = 16
-	// watchedSize is how many of them may be chosen because they are in trouble.
-	watchedSize = sampleSize / 2
+	// subsetSize is the maximum number of relays per poll of a fleet.
+	subsetSize = 16
+	// maxUnhealthy is the part of the subset reserved for unhealthy relays.
+	maxUnhealthy = subsetSize / 2
 )
 
-// relay is the memory of one pod.
+// relay is the poll state of one pod.
 type relay struct {
-	// asked is when it was asked last; zero is never.
-	asked time.Time
-	// answer is the newest one, which may be old; nil is none.
-	answer *Answer
-	// failure is why the last question has none.
+	polledAt time.Time
+	// last is the newest report. It may be stale or nil.
+	last *Answer
+	// failure is the error of the last request.
 	failure error
 }
 
-// choose picks the relays to ask. Those known to be in trouble are asked each
-// time, so that its end is seen at once; the others in turn, so that trouble
-// nobody knows of is found after len(pods)/watchedSize times at the latest.
-func choose(pods []corev1.Pod, known map[types.UID]relay) []corev1.Pod {
-	if len(pods) <= sampleSize {
+// chooseSubset prefers unhealthy relays, so that recovery is seen at once. The others rotate, so a new failure is
+// found within len(pods)/maxUnhealthy polls.
+func chooseSubset(pods []corev1.Pod, known map[types.UID]relay) []corev1.Pod {
+	if len(pods) <= subsetSize {
 		return pods
 	}
-	slices.SortStableFunc(pods, func(a, b corev1.Pod) int { return known[a.UID].asked.Compare(known[b.UID].asked) })
-	var watched, others []corev1.Pod
+	slices.SortStableFunc(pods, func(a, b corev1.Pod) int { return known[a.UID].polledAt.Compare(known[b.UID].polledAt) })
+	var unhealthy, others []corev1.Pod
 	for _, pod := range pods {
-		if len(watched) < watchedSize && (!isReady(&pod) || known[pod.UID].isInTrouble()) {
-			watched = append(watched, pod)
+		if len(unhealthy) < maxUnhealthy && (!isReady(&pod) || known[pod.UID].isUnhealthy()) {
+			unhealthy = append(unhealthy, pod)
 		} else {
 			others = append(others, pod)
 		}
 	}
-	return append(watched, others[:sampleSize-len(watched)]...)
+	return append(unhealthy, others[:subsetSize-len(unhealthy)]...)
 }
 
 func isReady(pod *corev1.Pod) bool {
@@ -53,11 +50,11 @@ func isReady(pod *corev1.Pod) bool {
 	})
 }
 
-func (r relay) isInTrouble() bool {
-	return r.failure != nil || r.answer != nil && !isWell(r.answer.Report)
+func (r relay) isUnhealthy() bool {
+	return r.failure != nil || r.last != nil && !isHealthy(r.last.Report)
 }
 
-func isWell(r report.Report) bool {
+func isHealthy(r report.Report) bool {
 	return r.State == report.Running &&
 		r.Database.Code == report.OK && r.Schema.Code == report.OK && r.Broker.Code == report.OK
 }

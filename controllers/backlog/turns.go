@@ -10,80 +10,78 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// turns hands out the places for questions. The next one goes to the namespace
-// that has held places for the shortest time lately, and within it to such a
-// fleet. So relays that are slow wait for those that are quick, and never the
-// other way round, however many they are.
-type turns struct {
+// fairLimiter limits concurrent requests. The next permit goes to the namespace, and then the fleet, with the least
+// recent request time. Slow relays therefore cannot starve fast ones.
+type fairLimiter struct {
 	mu   sync.Mutex
 	free int
-	// waiting are those who wait for a place; closed is given.
-	waiting map[asker][]chan struct{}
-	held    map[asker]time.Duration
+	// waiting holds a channel per queued request. Closing it grants the permit.
+	waiting map[tenant][]chan struct{}
+	usage   map[tenant]time.Duration
 }
 
-// asker is for whom a question is put; without a fleet, it is the whole namespace.
-type asker struct {
+// tenant is a fleet, or a whole namespace if fleet is empty.
+type tenant struct {
 	namespace string
 	fleet     types.UID
 }
 
-func newTurns(places int) *turns {
-	return &turns{free: places, waiting: map[asker][]chan struct{}{}, held: map[asker]time.Duration{}}
+func newFairLimiter(permits int) *fairLimiter {
+	return &fairLimiter{free: permits, waiting: map[tenant][]chan struct{}{}, usage: map[tenant]time.Duration{}}
 }
 
-// take waits for a place. It is charged as if the answer would take the longest
-// time, so that whoever asks a lot at once waits for the others already then.
-func (t *turns) take(a asker) {
-	given := make(chan struct{})
-	t.mu.Lock()
-	t.waiting[a] = append(t.waiting[a], given)
-	t.handOut()
-	t.mu.Unlock()
-	<-given
+// acquire waits for a permit. The full timeout is charged up front, so a burst of requests loses priority
+// immediately.
+func (l *fairLimiter) acquire(t tenant) {
+	granted := make(chan struct{})
+	l.mu.Lock()
+	l.waiting[t] = append(l.waiting[t], granted)
+	l.grant()
+	l.mu.Unlock()
+	<-granted
 }
 
-// giveBack ends what take began, after the time for which the place was held.
-func (t *turns) giveBack(a asker, held time.Duration) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.free++
-	t.charge(a, held-readTimeout)
-	t.handOut()
+// release returns a permit and refunds the unused time.
+func (l *fairLimiter) release(t tenant, usage time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.free++
+	l.charge(t, usage-readTimeout)
+	l.grant()
 }
 
-func (t *turns) handOut() {
-	for t.free > 0 && len(t.waiting) > 0 {
-		next := slices.MinFunc(slices.Collect(maps.Keys(t.waiting)), t.compare)
-		close(t.waiting[next][0])
-		if t.waiting[next] = t.waiting[next][1:]; len(t.waiting[next]) == 0 {
-			delete(t.waiting, next)
+func (l *fairLimiter) grant() {
+	for l.free > 0 && len(l.waiting) > 0 {
+		next := slices.MinFunc(slices.Collect(maps.Keys(l.waiting)), l.compare)
+		close(l.waiting[next][0])
+		if l.waiting[next] = l.waiting[next][1:]; len(l.waiting[next]) == 0 {
+			delete(l.waiting, next)
 		}
-		t.free--
-		t.charge(next, readTimeout)
+		l.free--
+		l.charge(next, readTimeout)
 	}
 }
 
-func (t *turns) compare(a, b asker) int {
+func (l *fairLimiter) compare(t, other tenant) int {
 	return cmp.Or(
-		cmp.Compare(t.held[asker{namespace: a.namespace}], t.held[asker{namespace: b.namespace}]),
-		cmp.Compare(t.held[a], t.held[b]),
+		cmp.Compare(l.usage[tenant{namespace: t.namespace}], l.usage[tenant{namespace: other.namespace}]),
+		cmp.Compare(l.usage[t], l.usage[other]),
 	)
 }
 
-func (t *turns) charge(a asker, held time.Duration) {
-	for _, who := range []asker{a, {namespace: a.namespace}} {
-		t.held[who] = max(0, t.held[who]+held)
+func (l *fairLimiter) charge(t tenant, usage time.Duration) {
+	for _, key := range []tenant{t, {namespace: t.namespace}} {
+		l.usage[key] = max(0, l.usage[key]+usage)
 	}
 }
 
-// forget halves what was held: who was slow once is not behind for ever.
-func (t *turns) forget() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for who, held := range t.held {
-		if t.held[who] = held / 2; held < time.Millisecond {
-			delete(t.held, who)
+// decay halves the recorded usage, so that a fleet that was slow regains its priority.
+func (l *fairLimiter) decay() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for key, usage := range l.usage {
+		if l.usage[key] = usage / 2; usage < time.Millisecond {
+			delete(l.usage, key)
 		}
 	}
 }

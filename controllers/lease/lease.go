@@ -1,11 +1,7 @@
-// Package lease says how long a lease has to be, from what relays have measured.
-// It is pure.
+// Package lease computes the shortest safe claim lease from the relays' latencies. It is pure.
 //
-// A lease that is too short loses nothing: the fence refuses what comes late. But
-// what was sent is then sent again by whoever has claimed it since. A long one makes
-// the rows of a relay that dies wait. Relays renew claims whose sends take long;
-// that is a reserve, which needs a database that answers in time, and no lease is
-// called safe because of it.
+// A lease that is too short causes duplicates but no loss. A long lease delays the rows of a crashed relay.
+// Lease renewal is left out of the calculation, because it depends on a responsive database.
 package lease
 
 import (
@@ -15,15 +11,15 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// Times are how long the slowest relay has taken; 0 is unknown.
+// Times are a relay's latencies. Zero is unknown.
 type Times struct {
-	// Claim, Send and Settle are what 99 of 100 take at most.
+	// Claim, Send and Settle are 99th percentiles.
 	Claim, Send, Settle time.Duration
-	// Pause is the longest time for which a relay did not run.
+	// Pause is the longest process stall.
 	Pause time.Duration
 }
 
-// Of are the times that a relay reports.
+// Of extracts the latencies from a report.
 func Of(r report.Report) Times {
 	return Times{
 		Claim: p99(r.Latencies.ClaimMillis), Send: p99(r.Latencies.SendMillis), Settle: p99(r.Latencies.SettleMillis),
@@ -38,20 +34,18 @@ func p99(l *report.Latency) time.Duration {
 	return time.Duration(l.P99) * time.Millisecond
 }
 
-// AreKnown tells whether a relay has been seen at work.
+// AreKnown reports whether claim, send and settle have all been measured.
 func (t Times) AreKnown() bool { return t.Claim > 0 && t.Send > 0 && t.Settle > 0 }
 
-// Slowest has the larger of each.
+// Slowest returns the maximum of each field.
 func (t Times) Slowest(o Times) Times {
 	return Times{
 		Claim: max(t.Claim, o.Claim), Send: max(t.Send, o.Send), Settle: max(t.Settle, o.Settle), Pause: max(t.Pause, o.Pause),
 	}
 }
 
-// ShortestSafe is the least number of whole seconds within which a batch is claimed,
-// sent and recorded that is slow all the way, in a relay that pauses meanwhile. Before
-// it is sent, it may wait for as long as another one is being sent; before it is
-// recorded, for as long as another one is.
+// ShortestSafe returns the shortest lease, in whole seconds, that covers a slow batch and a process stall. Send
+// and settle count twice, because a batch may queue behind another.
 func ShortestSafe(t Times) time.Duration {
 	sent := t.Claim + 2*t.Send + t.Pause
 	recorded := sent + 2*t.Settle
@@ -62,13 +56,12 @@ func ShortestSafe(t Times) time.Duration {
 	return lease
 }
 
-// longestRest is how long a relay waits at most until it looks for rows again.
-const longestRest = time.Second
+// maxPollInterval is the longest time between two claims of an idle relay.
+const maxPollInterval = time.Second
 
-// Recovery is how long the rows of a relay that dies wait until another one takes
-// them, if that has nothing older to do.
+// Recovery returns how long a crashed relay's rows wait for another relay, given no older backlog.
 func Recovery(lease time.Duration, t Times) time.Duration {
-	return wholeSeconds(lease + longestRest + t.Claim)
+	return wholeSeconds(lease + maxPollInterval + t.Claim)
 }
 
 func wholeSeconds(d time.Duration) time.Duration {

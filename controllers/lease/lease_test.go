@@ -19,22 +19,21 @@ func TestTheShortestSafeLease(t *testing.T) {
 		times Times
 		want  time.Duration
 	}{
-		"all is fast":               {Times{Claim: 5 * ms, Send: 10 * ms, Settle: 5 * ms, Pause: ms}, 5 * time.Second},
-		"just within the shortest":  {Times{Claim: 10 * ms, Send: 1995 * ms, Settle: 10 * ms}, 5 * time.Second},
-		"just beyond it":            {Times{Claim: 11 * ms, Send: 1995 * ms, Settle: 10 * ms}, 6 * time.Second},
-		"sends take 5 s":            {Times{Claim: 5 * ms, Send: 5 * time.Second, Settle: 5 * ms}, 13 * time.Second},
-		"and relays pause for 3 s":  {Times{Claim: 5 * ms, Send: 5 * time.Second, Settle: 5 * ms, Pause: 3 * time.Second}, 17 * time.Second},
-		"only pauses":               {Times{Claim: 5 * ms, Send: 5 * ms, Settle: 5 * ms, Pause: 9 * time.Second}, 12 * time.Second},
-		"records take long":         {Times{Claim: 5 * ms, Send: 5 * ms, Settle: 10 * time.Second}, 21 * time.Second},
-		"the margin has a greatest": {Times{Claim: 5 * ms, Send: 50 * time.Second, Settle: 5 * ms}, 106 * time.Second},
+		"all is fast":              {Times{Claim: 5 * ms, Send: 10 * ms, Settle: 5 * ms, Pause: ms}, 5 * time.Second},
+		"just within the shortest": {Times{Claim: 10 * ms, Send: 1995 * ms, Settle: 10 * ms}, 5 * time.Second},
+		"just beyond it":           {Times{Claim: 11 * ms, Send: 1995 * ms, Settle: 10 * ms}, 6 * time.Second},
+		"sends take 5 s":           {Times{Claim: 5 * ms, Send: 5 * time.Second, Settle: 5 * ms}, 13 * time.Second},
+		"and relays stall for 3 s": {Times{Claim: 5 * ms, Send: 5 * time.Second, Settle: 5 * ms, Pause: 3 * time.Second}, 17 * time.Second},
+		"only stalls":              {Times{Claim: 5 * ms, Send: 5 * ms, Settle: 5 * ms, Pause: 9 * time.Second}, 12 * time.Second},
+		"slow settles":             {Times{Claim: 5 * ms, Send: 5 * ms, Settle: 10 * time.Second}, 21 * time.Second},
+		"the margin is capped":     {Times{Claim: 5 * ms, Send: 50 * time.Second, Settle: 5 * ms}, 106 * time.Second},
 	} {
 		require.Equal(t, tc.want, ShortestSafe(tc.times), name)
 	}
 }
 
-// A batch that is as slow as the slowest, step by step, in a relay that pauses at any
-// point of it, ends within the lease, and its send before the margin; a second less
-// would not do.
+// A worst-case batch with a process stall at any step is sent before the margin and settled within the lease.
+// One second less is not enough.
 func TestASlowBatchEndsWithinTheShortestSafeLease(t *testing.T) {
 	t.Parallel()
 	seed := effort.Seed()
@@ -45,12 +44,12 @@ func TestASlowBatchEndsWithinTheShortestSafeLease(t *testing.T) {
 		times := Times{Claim: any(), Send: any(), Settle: any(), Pause: any()}
 		fits := func(lease time.Duration) bool {
 			steps := []time.Duration{times.Claim, times.Send, times.Send, times.Settle, times.Settle}
-			const sent = 3 // So many steps lead to the end of the send.
-			for pausedAt := range steps {
+			const sent = 3 // The send ends with the third step.
+			for stalledAt := range steps {
 				var now time.Duration
 				for i, took := range steps {
 					now += took
-					if i == pausedAt {
+					if i == stalledAt {
 						now += times.Pause
 					}
 					if i+1 == sent && now > lease-settings.Margin(lease) {
@@ -69,42 +68,42 @@ func TestASlowBatchEndsWithinTheShortestSafeLease(t *testing.T) {
 	}
 }
 
-func TestWhatALeaseCosts(t *testing.T) {
+func TestRecoveryTime(t *testing.T) {
 	t.Parallel()
 	require.Equal(t, 32*time.Second, Recovery(30*time.Second, Times{Claim: 5 * ms}))
 	require.Equal(t, 8*time.Second, Recovery(5*time.Second, Times{Claim: 2 * time.Second}))
 }
 
-func TestAdviceRisesAtOnceAndFallsWhenTroubleHasPassed(t *testing.T) {
+func TestRecommendationRisesAtOnceAndFallsSlowly(t *testing.T) {
 	t.Parallel()
 	fast := Times{Claim: ms, Send: ms, Settle: ms, Pause: ms}
 	slow := fast
 	slow.Send = 5 * time.Second
 	now := time.Now()
 	m := Memory{}.See(now, fast)
-	see := func(t Times) time.Duration {
+	observe := func(t Times) time.Duration {
 		now = now.Add(15 * time.Second)
 		m = m.See(now, t)
 		return ShortestSafe(m.Slowest())
 	}
-	require.Equal(t, 5*time.Second, see(fast))
-	require.Equal(t, 13*time.Second, see(slow))
+	require.Equal(t, 5*time.Second, observe(fast))
+	require.Equal(t, 13*time.Second, observe(slow))
 
-	// Waves that come again within the window change nothing.
+	// Spikes that recur within the window keep the recommendation stable.
 	for range 20 {
 		for range 20 {
-			require.Equal(t, 13*time.Second, see(fast))
+			require.Equal(t, 13*time.Second, observe(fast))
 		}
-		require.Equal(t, 13*time.Second, see(slow))
+		require.Equal(t, 13*time.Second, observe(slow))
 	}
 	over := now
-	for see(fast) > 5*time.Second {
+	for observe(fast) > 5*time.Second {
 		require.Less(t, now.Sub(over), 2*Window+time.Minute)
 	}
 	require.GreaterOrEqual(t, now.Sub(over), Window)
 }
 
-func TestRelaysWithNothingToDoShowNothing(t *testing.T) {
+func TestPeaksDoNotExpireWhileIdle(t *testing.T) {
 	t.Parallel()
 	slow := Times{Claim: ms, Send: 5 * time.Second, Settle: ms}
 	now := time.Now()

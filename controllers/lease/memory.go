@@ -2,35 +2,35 @@ package lease
 
 import "time"
 
-// Window is for how long slow times count at least. After twice that they are
-// forgotten. So advice rises at once and falls late, and does not follow every wave.
+// Window is the minimum time that a peak is kept. It is dropped after two windows, so the recommended lease
+// rises at once and falls slowly.
 const Window = 5 * time.Minute
 
-// Memory is of the slowest times of late. Its zero value remembers nothing.
+// Memory holds the highest recent latencies. The zero value is empty.
 type Memory struct {
-	// since is when the current window has begun; the one before it counts too.
-	since           time.Time
-	current, before Times
+	// since is the start of the current window.
+	since             time.Time
+	current, previous Times
 }
 
-// Remember is a memory of times from before, as if they were seen now.
+// Remember starts a window with saved latencies.
 func Remember(now time.Time, t Times) Memory { return Memory{since: now, current: t} }
 
-// IsEmpty tells whether nothing was ever seen.
+// IsEmpty reports whether there has been no measurement.
 func (m Memory) IsEmpty() bool { return m.since.IsZero() }
 
-// See adds what relays say now. Only relays at work can show that trouble is over:
-// while there is nothing to do, nothing is forgotten.
+// See adds a measurement. Peaks do not expire while relays are idle, because only a busy relay can show that
+// latencies have recovered.
 func (m Memory) See(now time.Time, t Times) Memory {
 	if m.since.IsZero() {
 		m.since = now
 	}
 	if t.AreKnown() && now.Sub(m.since) >= Window {
-		m.since, m.before, m.current = now, m.current, Times{}
+		m.since, m.previous, m.current = now, m.current, Times{}
 	}
 	m.current = m.current.Slowest(t)
 	return m
 }
 
-// Slowest are the slowest times that count.
-func (m Memory) Slowest() Times { return m.current.Slowest(m.before) }
+// Slowest returns the maximum over the current and previous windows.
+func (m Memory) Slowest() Times { return m.current.Slowest(m.previous) }

@@ -26,33 +26,29 @@ const (
 
 	metricsPortName = "metrics"
 
-	// drainSeconds is what a relay gets after its last send has ended, to record
-	// what became of it.
+	// drainSeconds is the time to record outcomes after the last send at shutdown.
 	drainSeconds = 15
-	// keptReplicaSets is how many old templates stay: as many as old settings.
+	// keptReplicaSets matches the number of old settings ConfigMaps.
 	keptReplicaSets = KeptSettings - 1
-	// memoryTargetPercent of the memory limit is where Go collects harder,
-	// before the kernel ends the relay.
+	// memoryTargetPercent sets GOMEMLIMIT below the container's limit, to avoid OOM kills.
 	memoryTargetPercent = 90
 	goMemoryLimit       = "GOMEMLIMIT"
 )
 
-// KeptSettings is how many of a resource's settings are kept, the current one
-// included.
+// KeptSettings is the number of settings ConfigMaps kept per fleet, including the current one.
 const KeptSettings = 3
 
-// Fleet is what the Deployment takes from elsewhere than the spec.
+// Fleet holds the Deployment's inputs that do not come from the spec.
 type Fleet struct {
-	// Replicas is the decided size. It is always written: an apply without it
-	// would hand the field to the API server's default of 1.
+	// Replicas is always applied. Omitting it would reset the Deployment to the default of 1.
 	Replicas int32
 	// Image is the relays' image.
 	Image string
-	// Architecture is the only one that Image runs on; empty: any.
+	// Architecture restricts the nodes if Image supports only one. Empty means any.
 	Architecture string
 	// PullSecrets are the installation's, in addition to those of the spec.
 	PullSecrets []string
-	// Settings is the name of their ConfigMap.
+	// Settings is the name of the settings ConfigMap.
 	Settings string
 	// ReplaceAtOnce ends the old relays without waiting for a new one to be ready.
 	ReplaceAtOnce bool
@@ -69,14 +65,14 @@ func Deployment(relay *v1alpha1.OutboxRelay, fleet Fleet) *applyappsv1.Deploymen
 			WithSelector(applymetav1.LabelSelector().WithMatchLabels(Selector(relay))).
 			WithStrategy(rollout(fleet)).
 			WithTemplate(applycorev1.PodTemplateSpec().
-				WithLabels(labels.Merge(values(relay.Spec.Pod.Labels),
+				WithLabels(labels.Merge(stringMap(relay.Spec.Pod.Labels),
 					labels.Merge(childLabels(relay), labels.Set{LabelResource: string(relay.UID), labelRevision: revision(relay, fleet)}))).
-				WithAnnotations(values(relay.Spec.Pod.Annotations)).
+				WithAnnotations(stringMap(relay.Spec.Pod.Annotations)).
 				WithSpec(pod(relay, fleet))))
 }
 
-// rollout takes no old relay away before a new one is ready: relays that cannot
-// start, because of a wrong Secret say, stop the rollout and change nothing.
+// rollout keeps old relays until new ones are ready, so a bad configuration stops the rollout but not
+// publishing.
 func rollout(fleet Fleet) *applyappsv1.DeploymentStrategyApplyConfiguration {
 	unavailable := intstr.FromInt32(0)
 	if fleet.ReplaceAtOnce {
@@ -103,7 +99,7 @@ func pod(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecApplyConf
 	for _, name := range pullSecrets(relay, fleet) {
 		spec.WithImagePullSecrets(applycorev1.LocalObjectReference().WithName(name))
 	}
-	schedule(spec, relay, fleet)
+	addScheduling(spec, relay, fleet)
 	return spec
 }
 
@@ -165,8 +161,7 @@ func container(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.ContainerA
 		WithVolumeMounts(mounts(relay)...)
 }
 
-// arguments give sends as long after SIGTERM as they could take without it: to
-// the end of the lease.
+// arguments sets the shutdown grace to the lease, so SIGTERM does not shorten a send.
 func arguments(relay *v1alpha1.OutboxRelay) []string {
 	return []string{
 		"relay",
@@ -175,18 +170,18 @@ func arguments(relay *v1alpha1.OutboxRelay) []string {
 	}
 }
 
-func environment(limits corev1.ResourceList, further []v1alpha1.EnvironmentVariable) []*applycorev1.EnvVarApplyConfiguration {
+func environment(limits corev1.ResourceList, extra []v1alpha1.EnvironmentVariable) []*applycorev1.EnvVarApplyConfiguration {
 	env := []*applycorev1.EnvVarApplyConfiguration{
 		fromPod("POD_NAME", "metadata.name"),
 		fromPod("POD_UID", "metadata.uid"),
 	}
-	isOurs := func(v v1alpha1.EnvironmentVariable) bool { return v.Name == goMemoryLimit }
-	// A limit of zero is none to Kubernetes; to Go it would mean to collect garbage without end.
-	if memory := limits[corev1.ResourceMemory]; !memory.IsZero() && !slices.ContainsFunc(further, isOurs) {
+	setsMemoryLimit := func(v v1alpha1.EnvironmentVariable) bool { return v.Name == goMemoryLimit }
+	// A zero limit means unlimited to Kubernetes, but GOMEMLIMIT=0 would make Go collect constantly.
+	if memory := limits[corev1.ResourceMemory]; !memory.IsZero() && !slices.ContainsFunc(extra, setsMemoryLimit) {
 		target := memory.Value() / 100 * memoryTargetPercent
 		env = append(env, applycorev1.EnvVar().WithName(goMemoryLimit).WithValue(strconv.FormatInt(target, 10)))
 	}
-	for _, v := range further {
+	for _, v := range extra {
 		env = append(env, applycorev1.EnvVar().WithName(v.Name).WithValue(v.Value))
 	}
 	return env
@@ -203,39 +198,36 @@ func probe(path string) *applycorev1.ProbeApplyConfiguration {
 		WithTimeoutSeconds(2)
 }
 
-// databaseFiles are the credentials. Each source is optional, so that a relay
-// starts without it and says what is missing; each names its keys, so that
-// nothing else of a Secret is mounted; and the whole directory is one volume,
-// because only that follows a change.
+// databaseFiles projects only the named keys. Sources are optional, so a relay can start and report a missing
+// one. The volume is mounted as a directory, because subPath mounts are not updated.
 func databaseFiles(database v1alpha1.Database) *applycorev1.ProjectedVolumeSourceApplyConfiguration {
 	var uri *v1alpha1.SecretSource
 	if database.Host == "" {
 		uri = &database.URIFrom
 	}
-	return files(
-		value(uri, uriFile), value(database.UsernameFrom, usernameFile), value(database.PasswordFrom, passwordFile),
+	return projectedVolume(
+		secretSourceFile(uri, uriFile), secretSourceFile(database.UsernameFrom, usernameFile), secretSourceFile(database.PasswordFrom, passwordFile),
 		certificates(database.TLS.CAFrom, caFile),
 		clientCertificate(database.TLS.ClientCertificateFrom),
 	)
 }
 
-// kafkaFiles are those of the broker, in the same way; there may be none.
+// kafkaFiles is like databaseFiles. It may have no sources.
 func kafkaFiles(kafka v1alpha1.Kafka) *applycorev1.ProjectedVolumeSourceApplyConfiguration {
 	var all []*applycorev1.VolumeProjectionApplyConfiguration
 	if t := kafka.TLS; t != nil {
 		all = append(all, certificates(t.CAFrom, caFile), clientCertificate(t.ClientCertificateFrom))
 	}
 	if a := kafka.Authentication; a != nil {
-		all = append(all, value(a.UsernameFrom, usernameFile), value(a.PasswordFrom, passwordFile), value(a.TokenFrom, tokenFile))
+		all = append(all, secretSourceFile(a.UsernameFrom, usernameFile), secretSourceFile(a.PasswordFrom, passwordFile), secretSourceFile(a.TokenFrom, tokenFile))
 		if a.OAuth != nil {
-			all = append(all, value(&a.OAuth.ClientSecretFrom, clientSecretFile), certificates(a.OAuth.CAFrom, tokenCAFile))
+			all = append(all, secretSourceFile(&a.OAuth.ClientSecretFrom, clientSecretFile), certificates(a.OAuth.CAFrom, tokenCAFile))
 		}
 	}
-	return files(all...)
+	return projectedVolume(all...)
 }
 
-// files are the sources that there are.
-func files(sources ...*applycorev1.VolumeProjectionApplyConfiguration) *applycorev1.ProjectedVolumeSourceApplyConfiguration {
+func projectedVolume(sources ...*applycorev1.VolumeProjectionApplyConfiguration) *applycorev1.ProjectedVolumeSourceApplyConfiguration {
 	volume := applycorev1.ProjectedVolumeSource()
 	for _, source := range sources {
 		if source != nil {
@@ -245,7 +237,7 @@ func files(sources ...*applycorev1.VolumeProjectionApplyConfiguration) *applycor
 	return volume
 }
 
-func value(source *v1alpha1.SecretSource, path string) *applycorev1.VolumeProjectionApplyConfiguration {
+func secretSourceFile(source *v1alpha1.SecretSource, path string) *applycorev1.VolumeProjectionApplyConfiguration {
 	if source == nil {
 		return nil
 	}
@@ -284,8 +276,7 @@ func secretFile(ref v1alpha1.KeyReference, path string) *applycorev1.VolumeProje
 		WithItems(applycorev1.KeyToPath().WithKey(ref.Key).WithPath(path)))
 }
 
-// withDefaults sets a default aside only where the user names neither a request
-// nor a limit that it could contradict.
+// withDefaults adds a default only where it cannot conflict with the user's request or limit.
 func withDefaults(r v1alpha1.Resources) (requests, limits corev1.ResourceList) {
 	requests, limits = maps.Clone(r.Requests), maps.Clone(r.Limits)
 	if requests == nil {

@@ -9,9 +9,8 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-// DisruptionBudget lets one relay at a time be evicted. A single one too: another
-// takes its rows over after the lease, and a node must be drainable. Relays that are
-// not ready protect nothing, so they may always go.
+// DisruptionBudget allows one eviction at a time, even of a fleet's only relay, so that nodes can be drained.
+// Unready relays can always be evicted.
 func DisruptionBudget(relay *v1alpha1.OutboxRelay) *applypolicyv1.PodDisruptionBudgetApplyConfiguration {
 	return applypolicyv1.PodDisruptionBudget(Name(relay), relay.Namespace).
 		WithLabels(childLabels(relay)).

@@ -30,19 +30,18 @@ const (
 	terminationLog = "/dev/termination-log"
 
 	defaultReplayDeadlineSeconds = 86400
-	// replayGraceSeconds is what a replay gets to end the batch that it is at.
+	// replayGraceSeconds is the time to finish the current batch at shutdown.
 	replayGraceSeconds = 30
-	// replayRetries is how often a pod may fail that no SIGTERM has ended: a replay waits
-	// for its database by itself, so it fails by its own fault.
+	// replayRetries is low because a replay waits out database outages without exiting. SIGTERM does not count as a
+	// failure.
 	replayRetries = 4
 
-	// The exit statuses of `relayfleet replay`: 128 and the number of SIGTERM when
-	// that has ended it, and 1 when no other try can do better.
+	// The exit codes of `relayfleet replay` after SIGTERM and after a permanent error.
 	exitInterrupted = 143
 	exitRefused     = 1
 )
 
-// ReplayName is the name of the Job of a replay: looking and doing are two Jobs.
+// ReplayName is the name of a replay's Job. The dry run and the execution are separate Jobs.
 func ReplayName(replay *v1alpha1.OutboxReplay) string {
 	if replay.Spec.Execute {
 		return replay.Name + replaySuffix
@@ -60,7 +59,7 @@ func ReplaySettingsPrefix(replay *v1alpha1.OutboxReplay) string {
 	return replay.Name + replaySuffix + "-"
 }
 
-// ReplayRequest tells in the audit table what a replay has done already.
+// ReplayRequest is the hash that identifies a replay in the audit table.
 func ReplayRequest(replay *v1alpha1.OutboxReplay) string {
 	return hex.EncodeToString(requestOf(replay).Request(settings.Fleet{Namespace: replay.Namespace, Name: replay.Spec.Relay.Name}))
 }
@@ -73,11 +72,10 @@ func ReplayDeadlineSeconds(replay *v1alpha1.OutboxReplay) int64 {
 	return replay.Spec.ActiveDeadlineSeconds
 }
 
-// RecordsFailed says whether the table of a relay can record FAILED.
+// RecordsFailed reports whether the fleet's mapping has a FAILED status.
 func RecordsFailed(relay *v1alpha1.OutboxRelay) bool { return settingsOf(relay).RecordsFailed() }
 
-// RenderReplay writes the settings file of a replay: those of its relay, and what is
-// to be done. What a run would refuse is an error.
+// RenderReplay renders and validates a replay's settings file: the fleet's settings plus the request.
 func RenderReplay(relay *v1alpha1.OutboxRelay, replay *v1alpha1.OutboxReplay) (Settings, error) {
 	content, err := settings.RenderReplay(settingsOf(relay), requestOf(replay))
 	if err != nil {
@@ -112,9 +110,8 @@ func ReplayConfigMap(replay *v1alpha1.OutboxReplay, s Settings) *applycorev1.Con
 		WithData(map[string]string{SettingsKey: string(s.Content)})
 }
 
-// ReplayJob runs a replay with the image and the database files of its relay. A new
-// pod comes only after the one of before has ended; a pod that was evicted, or ended
-// because the Job was suspended, is no failure.
+// ReplayJob runs a replay with the fleet's image and database credentials. Its pods never overlap. Eviction and
+// suspension do not count as failures.
 func ReplayJob(relay *v1alpha1.OutboxRelay, replay *v1alpha1.OutboxReplay, fleet Fleet) *applybatchv1.JobApplyConfiguration {
 	onExit := func(action batchv1.PodFailurePolicyAction, status int32) *applybatchv1.PodFailurePolicyRuleApplyConfiguration {
 		return applybatchv1.PodFailurePolicyRule().WithAction(action).WithOnExitCodes(
@@ -136,14 +133,13 @@ func ReplayJob(relay *v1alpha1.OutboxRelay, replay *v1alpha1.OutboxReplay, fleet
 				onExit(batchv1.PodFailurePolicyActionIgnore, exitInterrupted),
 				onExit(batchv1.PodFailurePolicyActionFailJob, exitRefused))).
 			WithTemplate(applycorev1.PodTemplateSpec().
-				WithLabels(labels.Merge(values(relay.Spec.Pod.Labels),
+				WithLabels(labels.Merge(stringMap(relay.Spec.Pod.Labels),
 					labels.Merge(replayLabels(replay), labels.Set{LabelResource: string(replay.UID)}))).
-				WithAnnotations(values(relay.Spec.Pod.Annotations)).
+				WithAnnotations(stringMap(relay.Spec.Pod.Annotations)).
 				WithSpec(replayPod(relay, fleet))))
 }
 
-// replayPod is the pod of a relay without what only a relay needs: the broker, metrics,
-// probes, and neighbours to be spread among.
+// replayPod is a relay pod without Kafka credentials, metrics, probes and topology spread.
 func replayPod(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecApplyConfiguration {
 	spec := pod(relay, fleet).WithRestartPolicy(corev1.RestartPolicyNever).WithTerminationGracePeriodSeconds(replayGraceSeconds)
 	spec.TopologySpreadConstraints = nil
@@ -157,8 +153,8 @@ func replayPod(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecApp
 	return spec
 }
 
-// replayLabels are those of the relay's own objects, as another component: so the
-// relay's NetworkPolicy covers the pod, and its Deployment does not.
+// replayLabels differ from relay labels only in the component, so the fleet's NetworkPolicy selects the pod and
+// its Deployment does not.
 func replayLabels(replay *v1alpha1.OutboxReplay) labels.Set {
 	return labels.Set{
 		labelName: "relayfleet", labelInstance: replay.Spec.Relay.Name, labelComponent: ComponentReplay,

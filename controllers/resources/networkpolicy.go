@@ -17,19 +17,17 @@ import (
 // defaultMetricsNamespace is where Prometheus is expected.
 const defaultMetricsNamespace = "monitoring"
 
-// manager are the labels of the operator's own pods, as config/install has them.
-var manager = labels.Set{labelName: "relayfleet", labelComponent: "manager"}
+// managerLabels must match the operator's pod labels in config/install.
+var managerLabels = labels.Set{labelName: "relayfleet", labelComponent: "manager"}
 
-// NetworkPolicy lets the operator ask relays and replays for their reports, and the
-// monitoring ask for metrics. Where they connect to is not restricted: databases and
-// brokers have addresses that no policy can name. Probes come from the node, which no
-// policy keeps out.
+// NetworkPolicy admits the operator to the report port and the monitoring namespace to the metrics port. Egress
+// stays open, because a policy cannot select databases and brokers by host name. Kubelet probes are always
+// allowed.
 func NetworkPolicy(relay *v1alpha1.OutboxRelay, operatorNamespace string) *applynetworkingv1.NetworkPolicyApplyConfiguration {
-	// Namespace and pods stand in one entry: two would let in every pod of the
-	// namespace, and pods with these labels anywhere.
+	// Namespace and pod selector share one peer so that both must match.
 	operator := applynetworkingv1.NetworkPolicyPeer().
 		WithNamespaceSelector(namespace(operatorNamespace)).
-		WithPodSelector(applymetav1.LabelSelector().WithMatchLabels(manager))
+		WithPodSelector(applymetav1.LabelSelector().WithMatchLabels(managerLabels))
 	monitoring := applynetworkingv1.NetworkPolicyPeer().
 		WithNamespaceSelector(namespace(cmp.Or(relay.Spec.NetworkPolicy.MetricsNamespace, defaultMetricsNamespace)))
 	return applynetworkingv1.NetworkPolicy(Name(relay), relay.Namespace).

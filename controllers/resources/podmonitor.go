@@ -11,7 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-// PodMonitorKind is the Prometheus operator's. Its types are not worth its modules.
+// PodMonitorKind is used unstructured, to avoid a dependency on the Prometheus operator's modules.
 var PodMonitorKind = schema.GroupVersionKind{Group: "monitoring.coreos.com", Version: "v1", Kind: "PodMonitor"}
 
 // PodMonitor lets the Prometheus operator find the relays' metrics.
@@ -33,7 +33,7 @@ func PodMonitor(relay *v1alpha1.OutboxRelay) *unstructured.Unstructured {
 	object.SetGroupVersionKind(PodMonitorKind)
 	object.SetNamespace(relay.Namespace)
 	object.SetName(Name(relay))
-	object.SetLabels(labels.Merge(values(relay.Spec.PodMonitor.Labels), childLabels(relay)))
+	object.SetLabels(labels.Merge(stringMap(relay.Spec.PodMonitor.Labels), childLabels(relay)))
 	object.SetOwnerReferences([]metav1.OwnerReference{*metav1.NewControllerRef(relay, v1alpha1.SchemeGroupVersion.WithKind("OutboxRelay"))})
 	return object
 }

@@ -1,8 +1,7 @@
-// Package resources builds the objects that belong to an OutboxRelay: a spec
-// goes in, a whole apply configuration comes out. It is pure. A file per child.
+// Package resources builds the child objects of an OutboxRelay or OutboxReplay. It is pure.
 //
-// An apply configuration names exactly the fields that the operator means; what
-// others add beside them (annotations, sidecars, a restart) stays.
+// An apply configuration contains only the fields that the operator owns, so annotations and sidecars added by
+// other controllers are kept.
 package resources
 
 import (
@@ -18,11 +17,10 @@ const (
 	// source of events.
 	FieldOwner = "relayfleet-controller"
 
-	// LabelManagedBy selects everything that the operator has made, together
-	// with its value FieldOwner. The operator caches nothing else.
+	// LabelManagedBy with the value FieldOwner marks the objects that the operator creates and caches.
 	LabelManagedBy = "app.kubernetes.io/managed-by"
-	// LabelResource holds the uid of the OutboxRelay on its pods: a resource
-	// that was deleted and made again does not take the old one's pods for its own.
+	// LabelResource holds the owner's UID, so a recreated OutboxRelay does not mistake its predecessor's pods for
+	// its own.
 	LabelResource = "outbox.relayfleet.io/resource-uid"
 
 	labelName      = "app.kubernetes.io/name"
@@ -31,7 +29,7 @@ const (
 	labelPartOf    = "app.kubernetes.io/part-of"
 
 	componentRelay = "relay"
-	// ComponentReplay tells the pods of an OutboxReplay from relays.
+	// ComponentReplay distinguishes replay pods from relay pods.
 	ComponentReplay = "replay"
 
 	// ReportPort is where a relay serves its report and its probes.
@@ -42,12 +40,11 @@ const (
 	ContainerName = "relay"
 )
 
-// Name is the name of a resource's Deployment and ServiceAccount. It has a
-// suffix, because the application beside the outbox is often called the same.
+// Name is the name of a fleet's Deployment and ServiceAccount. The suffix avoids a clash with an application of
+// the same name.
 func Name(relay *v1alpha1.OutboxRelay) string { return relay.Name + "-relay" }
 
-// Selector selects the pods of a resource. It can never change, so it carries
-// nothing that may.
+// Selector selects a fleet's pods. A Deployment's selector is immutable, so these labels must never change.
 func Selector(relay *v1alpha1.OutboxRelay) labels.Set {
 	return labels.Set{
 		labelName:      "relayfleet",
@@ -60,8 +57,7 @@ func childLabels(relay *v1alpha1.OutboxRelay) labels.Set {
 	return labels.Merge(Selector(relay), labels.Set{labelPartOf: "relayfleet", LabelManagedBy: FieldOwner})
 }
 
-// values are labels or annotations without their type.
-func values[V ~string](typed map[string]V) map[string]string {
+func stringMap[V ~string](typed map[string]V) map[string]string {
 	plain := make(map[string]string, len(typed))
 	for name, value := range typed {
 		plain[name] = string(value)
@@ -69,7 +65,6 @@ func values[V ~string](typed map[string]V) map[string]string {
 	return plain
 }
 
-// ownerReference makes the child go with the resource.
 func ownerReference(relay *v1alpha1.OutboxRelay) *applymetav1.OwnerReferenceApplyConfiguration {
 	return applymetav1.OwnerReference().
 		WithAPIVersion(v1alpha1.SchemeGroupVersion.String()).
@@ -80,7 +75,7 @@ func ownerReference(relay *v1alpha1.OutboxRelay) *applymetav1.OwnerReferenceAppl
 		WithBlockOwnerDeletion(true)
 }
 
-// Owns says whether the object is a child of the resource.
+// Owns reports whether the OutboxRelay controls the object.
 func Owns(relay *v1alpha1.OutboxRelay, object metav1.Object) bool {
 	return metav1.IsControlledBy(object, relay)
 }

@@ -21,12 +21,12 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "rewrite the golden files")
 
-// relay is the least that a user writes; a case changes what it is about.
+// relay returns a minimal OutboxRelay with change applied.
 func relay(change func(*v1alpha1.OutboxRelay)) *v1alpha1.OutboxRelay {
 	r := &v1alpha1.OutboxRelay{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: "shop", Name: "orders", UID: "6f1c2f0e-0000-4000-8000-000000000001",
-			// What a user keeps on the resource is not copied to its children.
+			// These must not be copied to the children.
 			Annotations: map[string]string{"example.com/team": "checkout"}, Labels: map[string]string{"team": "checkout"},
 		},
 		Spec: v1alpha1.OutboxRelaySpec{
@@ -41,8 +41,7 @@ func relay(change func(*v1alpha1.OutboxRelay)) *v1alpha1.OutboxRelay {
 	return r
 }
 
-// sample is the spec of a sample; everything and everything-else together have
-// every field.
+// sample loads a spec from config/samples. Together, everything and everything-else set every field.
 func sample(t *testing.T, name string) func(*v1alpha1.OutboxRelay) {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join("..", "..", "config", "samples", name+".yaml"))
@@ -52,7 +51,7 @@ func sample(t *testing.T, name string) func(*v1alpha1.OutboxRelay) {
 	return func(r *v1alpha1.OutboxRelay) { r.Spec = read.Spec }
 }
 
-func TestChildrenAreAsInTheGoldenFiles(t *testing.T) {
+func TestFleetObjectsMatchGoldenFiles(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(*v1alpha1.OutboxRelay){
 		"minimal":         func(*v1alpha1.OutboxRelay) {},
@@ -102,7 +101,7 @@ func TestChildrenAreAsInTheGoldenFiles(t *testing.T) {
 			s, err := RenderSettings(r)
 			require.NoError(t, err)
 			_, err = settings.Parse(s.Content)
-			require.NoError(t, err, "the relay has to read what is written for it")
+			require.NoError(t, err, "the relay must accept the rendered settings")
 			fleet := Fleet{Replicas: 3, Image: "registry.example.com/relayfleet:v1", Settings: s.Name}
 			golden(t, name, ServiceAccount(r), ConfigMap(r, s), Deployment(r, fleet), DisruptionBudget(r),
 				NetworkPolicy(r, "relayfleet-system"), PodMonitor(r))
@@ -121,23 +120,23 @@ func replay(t *testing.T, name string) *v1alpha1.OutboxReplay {
 	return &read
 }
 
-func TestReplaysAreAsInTheGoldenFiles(t *testing.T) {
+func TestReplayObjectsMatchGoldenFiles(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(*v1alpha1.OutboxRelay){
 		"dry-run": func(*v1alpha1.OutboxRelay) {}, "everything": sample(t, "everything"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r, asked := relay(change), replay(t, name)
-			r.Name = asked.Spec.Relay.Name
-			s, err := RenderReplay(r, asked)
+			r, wanted := relay(change), replay(t, name)
+			r.Name = wanted.Spec.Relay.Name
+			s, err := RenderReplay(r, wanted)
 			require.NoError(t, err)
 			read, request, err := settings.ParseReplay(s.Content)
-			require.NoError(t, err, "the replay has to read what is written for it")
-			require.Equal(t, asked.Spec.Execute, request.Execute)
-			require.Equal(t, ReplayRequest(asked), hex.EncodeToString(request.Request(read.Fleet)),
-				"the operator and the replay must mean the same record")
-			golden(t, "replay-"+name, ReplayConfigMap(asked, s), ReplayJob(r, asked, Fleet{Image: "registry.example.com/relayfleet:v1", Settings: s.Name}))
+			require.NoError(t, err, "the replay must accept the rendered settings")
+			require.Equal(t, wanted.Spec.Execute, request.Execute)
+			require.Equal(t, ReplayRequest(wanted), hex.EncodeToString(request.Request(read.Fleet)),
+				"the operator and the replay must compute the same request hash")
+			golden(t, "replay-"+name, ReplayConfigMap(wanted, s), ReplayJob(r, wanted, Fleet{Image: "registry.example.com/relayfleet:v1", Settings: s.Name}))
 		})
 	}
 }
@@ -174,7 +173,7 @@ func golden(t *testing.T, name string, objects ...any) {
 	require.Equal(t, string(want), got)
 }
 
-func TestSettingsAreWhatTheRelayReads(t *testing.T) {
+func TestRenderedSettingsParse(t *testing.T) {
 	t.Parallel()
 	s, err := RenderSettings(relay(sample(t, "everything")))
 	require.NoError(t, err)
@@ -187,7 +186,7 @@ func TestSettingsAreWhatTheRelayReads(t *testing.T) {
 	require.True(t, strings.HasSuffix(s.Name, read.Hash()))
 }
 
-// A field of the spec that reaches no relay would silently not happen.
+// A spec field that is not rendered would be silently ignored.
 func TestEverySettingComesFromASpec(t *testing.T) {
 	t.Parallel()
 	set := map[string]bool{}
@@ -232,7 +231,7 @@ func keysOf(t reflect.Type, prefix string) (keys []string) {
 	return keys
 }
 
-func TestAnotherSettingIsAnotherName(t *testing.T) {
+func TestSettingsNameFollowsContent(t *testing.T) {
 	t.Parallel()
 	first, err := RenderSettings(relay(func(*v1alpha1.OutboxRelay) {}))
 	require.NoError(t, err)
@@ -240,7 +239,7 @@ func TestAnotherSettingIsAnotherName(t *testing.T) {
 	require.NoError(t, err)
 	other, err := RenderSettings(relay(func(r *v1alpha1.OutboxRelay) { r.Spec.BatchSize = 10 }))
 	require.NoError(t, err)
-	require.Equal(t, first.Name, same.Name, "the size of the fleet is no setting of a relay")
+	require.Equal(t, first.Name, same.Name, "scaling must not change the settings")
 	require.NotEqual(t, first.Name, other.Name)
 }
 
@@ -253,8 +252,8 @@ func TestNoSecretReachesTheEnvironment(t *testing.T) {
 	require.Empty(t, d.Spec.Template.Spec.Containers[0].EnvFrom)
 }
 
-// Kubernetes takes a limit of zero for none. Go would collect garbage without end.
-func TestALimitOfZeroIsNoneForTheCollectorEither(t *testing.T) {
+// Kubernetes treats a zero limit as unlimited, but GOMEMLIMIT=0 would make Go collect constantly.
+func TestZeroMemoryLimitOmitsGOMEMLIMIT(t *testing.T) {
 	t.Parallel()
 	for limit, want := range map[string]int{"0": 0, "100Mi": 1} {
 		limits := corev1.ResourceList{corev1.ResourceMemory: resource.MustParse(limit)}

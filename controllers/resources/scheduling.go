@@ -21,9 +21,7 @@ func revision(relay *v1alpha1.OutboxRelay, fleet Fleet) string {
 	return settings.Hash(data)
 }
 
-// schedule spreads the pods where that is possible, and puts them where the user
-// wants them.
-func schedule(spec *applycorev1.PodSpecApplyConfiguration, relay *v1alpha1.OutboxRelay, fleet Fleet) {
+func addScheduling(spec *applycorev1.PodSpecApplyConfiguration, relay *v1alpha1.OutboxRelay, fleet Fleet) {
 	peers := labels.Merge(Selector(relay), labels.Set{labelRevision: revision(relay, fleet)})
 	for _, topology := range []string{corev1.LabelTopologyZone, corev1.LabelHostname} {
 		spec.WithTopologySpreadConstraints(applycorev1.TopologySpreadConstraint().
@@ -37,7 +35,7 @@ func schedule(spec *applycorev1.PodSpecApplyConfiguration, relay *v1alpha1.Outbo
 	if fleet.Architecture != "" {
 		platform[corev1.LabelArchStable] = fleet.Architecture
 	}
-	spec.WithNodeSelector(labels.Merge(platform, values(wanted.NodeSelector)))
+	spec.WithNodeSelector(labels.Merge(platform, stringMap(wanted.NodeSelector)))
 	if wanted.PriorityClassName != "" {
 		spec.WithPriorityClassName(wanted.PriorityClassName)
 	}

@@ -30,15 +30,14 @@ const (
 
 // Settings is the relays' configuration file: name and content of a ConfigMap.
 type Settings struct {
-	// Name ends in Hash, which is that of the content.
+	// Name ends in Hash, the hash of Content.
 	Name    string
 	Hash    string
 	Content []byte
 }
 
-// RenderSettings writes the relays' configuration file, with only what the user
-// has set: a default belongs to the relay that reads it. What a relay would
-// refuse is an error.
+// RenderSettings renders and validates the relays' settings file. It contains only values that the user set,
+// because the relay applies the defaults.
 func RenderSettings(relay *v1alpha1.OutboxRelay) (Settings, error) {
 	content, err := settings.Render(settingsOf(relay))
 	if err != nil {
@@ -51,8 +50,7 @@ func RenderSettings(relay *v1alpha1.OutboxRelay) (Settings, error) {
 	return Settings{Name: Name(relay) + "-" + hash, Hash: hash, Content: content}, nil
 }
 
-// SettingsOf names those that the relays of a Deployment run with; their content is not
-// read.
+// SettingsOf returns the name and hash of a Deployment's settings, without the content.
 func SettingsOf(deployment *appsv1.Deployment) Settings {
 	for _, volume := range deployment.Spec.Template.Spec.Volumes {
 		if volume.Name == settingsVolume && volume.ConfigMap != nil {
@@ -63,8 +61,8 @@ func SettingsOf(deployment *appsv1.Deployment) Settings {
 	return Settings{}
 }
 
-// ConfigMap holds the settings. It is immutable and named by its content, so a
-// pod runs with what it was created with, however late it starts.
+// ConfigMap holds the settings. It is immutable and named by content hash, so a pod that starts late still gets
+// the settings of its template.
 func ConfigMap(relay *v1alpha1.OutboxRelay, s Settings) *applycorev1.ConfigMapApplyConfiguration {
 	return applycorev1.ConfigMap(s.Name, relay.Namespace).
 		WithLabels(childLabels(relay)).
@@ -119,7 +117,6 @@ func databaseOf(database v1alpha1.Database) settings.Database {
 	return d
 }
 
-// tlsOf names the files that files mounts in a directory.
 func tlsOf(
 	directory string, mode settings.TLSMode, ca *v1alpha1.CertificateSource, client *v1alpha1.ClientCertificateSource,
 ) settings.TLS {
@@ -145,29 +142,29 @@ func kafkaOf(kafka v1alpha1.Kafka) settings.Kafka {
 }
 
 func authenticationOf(a *v1alpha1.KafkaAuthentication) *settings.Authentication {
-	read := &settings.Authentication{Type: settings.Mechanism(a.Type), Username: a.Username}
+	auth := &settings.Authentication{Type: settings.Mechanism(a.Type), Username: a.Username}
 	if a.Extensions != nil {
-		read.Extensions = values(*a.Extensions)
+		auth.Extensions = stringMap(*a.Extensions)
 	}
 	if a.TokenFrom != nil {
-		read.TokenFile = kafkaDirectory + "/" + tokenFile
+		auth.TokenFile = kafkaDirectory + "/" + tokenFile
 	}
 	if a.UsernameFrom != nil {
-		read.UsernameFile = kafkaDirectory + "/" + usernameFile
+		auth.UsernameFile = kafkaDirectory + "/" + usernameFile
 	}
 	if a.PasswordFrom != nil {
-		read.PasswordFile = kafkaDirectory + "/" + passwordFile
+		auth.PasswordFile = kafkaDirectory + "/" + passwordFile
 	}
 	if o := a.OAuth; o != nil {
-		read.OAuth = &settings.OAuth{
+		auth.OAuth = &settings.OAuth{
 			TokenEndpoint: o.TokenEndpoint, ClientID: o.ClientID, ClientSecretFile: kafkaDirectory + "/" + clientSecretFile,
 			Scope: o.Scope, Audience: o.Audience,
 		}
 		if o.CAFrom != nil {
-			read.OAuth.CAFile = kafkaDirectory + "/" + tokenCAFile
+			auth.OAuth.CAFile = kafkaDirectory + "/" + tokenCAFile
 		}
 	}
-	return read
+	return auth
 }
 
 func mappingOf(m v1alpha1.Mapping) settings.Mapping {

@@ -13,8 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// Whatever a resource says, its children can be made, and its relays read no file but
-// those that are mounted for them.
+// No spec makes a builder panic or points a relay at a file outside its mounts.
 func FuzzSpec(f *testing.F) {
 	samples, err := filepath.Glob(filepath.Join("..", "..", "config", "samples", "*.yaml"))
 	require.NoError(f, err)

@@ -17,8 +17,7 @@ var (
 
 const poll = 15 * time.Second
 
-// fleet is a fleet that has been watched for a while: what it is like now, and was
-// like at every poll before.
+// fleet describes a steady state that is the same at every poll.
 type fleet struct {
 	relays int32
 	age    time.Duration
@@ -26,15 +25,14 @@ type fleet struct {
 	arrive, publish int64
 	waiting         int64
 	perRelay        float64
-	// watched is for how long.
+	// watched is the length of the history.
 	watched time.Duration
 }
 
-// An overloaded fleet of two has half an hour of trouble behind it.
 var overloaded = fleet{relays: 2, age: 74 * time.Second, arrive: 200, publish: 100, waiting: 8000, perRelay: 50, watched: 30 * time.Minute}
 
-// A calm fleet of eight needs two.
-var calm = fleet{relays: 8, age: 2 * time.Second, arrive: 60, publish: 60, perRelay: 50, watched: 30 * time.Minute}
+// This load needs only two relays.
+var oversized = fleet{relays: 8, age: 2 * time.Second, arrive: 60, publish: 60, perRelay: 50, watched: 30 * time.Minute}
 
 func (f fleet) sample(at time.Time) Sample {
 	inserted := 1_000_000 + f.arrive*int64(at.Sub(noon)/time.Second)
@@ -46,8 +44,8 @@ func (f fleet) sample(at time.Time) Sample {
 	}
 }
 
-// now is what Decide is asked at noon, after change has made it something else.
-func (f fleet) now(change func(*Sample, *History)) (Sample, History) {
+// atNoon returns the inputs of Decide at noon, with change applied.
+func (f fleet) atNoon(change func(*Sample, *History)) (Sample, History) {
 	h := History{PerRelay: f.perRelay}
 	for at := noon.Add(-f.watched); at.Before(noon); at = at.Add(poll) {
 		h = Observe(at, policy, f.sample(at), h)
@@ -76,20 +74,20 @@ func TestDecide(t *testing.T) {
 			func(s *Sample, _ *History) { *s = Sample{Current: 40} },
 			Decision{10, 10, "", WithinBounds, "from 40 to 10 relays: minimum 1, maximum 10"},
 		},
-		"a fleet that is too small gets what the load takes, at most four at once": {
+		"a fleet that is too small grows to the required size, by at most four": {
 			overloaded, nil,
 			Decision{6, 6, "", BacklogOverTarget, "oldest eligible row 74 s, target 30 s; 12000 events/min arrive, 6000 are published, which takes 6 relays: from 2 to 6 relays"},
 		},
-		"where nobody knows what a relay can do it doubles": {
+		"unknown throughput doubles the size": {
 			func() fleet { f := overloaded; f.relays, f.perRelay, f.watched = 5, 0, 45*time.Second; return f }(), nil,
 			Decision{10, 10, "", BacklogOverTarget, "oldest eligible row 74 s, target 30 s; 12000 events/min arrive, 6000 are published: from 5 to 10 relays"},
 		},
-		"a fleet that loses ground grows before the age is over the target": {
+		"a fleet that falls behind grows before the age is over the target": {
 			func() fleet { f := overloaded; f.age, f.waiting = 20*time.Second, 2000; return f }(), nil,
 			Decision{5, 5, "", BacklogOverTarget, "oldest eligible row 20 s, target 30 s; 12000 events/min arrive, 6000 are published, which takes 5 relays: from 2 to 5 relays"},
 		},
 		"a fleet that is too large loses a quarter": {
-			calm, nil,
+			oversized, nil,
 			Decision{6, 6, "", BacklogLow, "oldest eligible row 2 s, target 30 s; 3600 events/min arrive, 3600 are published, which takes 2 relays: from 8 to 6 relays"},
 		},
 		"the maximum limits": {
@@ -101,13 +99,13 @@ func TestDecide(t *testing.T) {
 			Decision{3, 6, LimitKeys, BacklogOverTarget, "oldest eligible row 74 s, target 30 s; 12000 events/min arrive, 6000 are published, which takes 6 relays: from 2 to 6 relays; limited to the 3 keys that wait"},
 		},
 		"between low and target nothing changes": {
-			func() fleet { f := calm; f.age, f.watched = 20*time.Second, 30*time.Second; return f }(), nil,
+			func() fleet { f := oversized; f.age, f.watched = 20*time.Second, 30*time.Second; return f }(), nil,
 			Decision{8, 8, "", WithinTarget, "oldest eligible row 20 s, target 30 s; 3600 events/min arrive, 3600 are published, which takes 2 relays: a size of 8 is enough"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s, h := tc.fleet.now(tc.change)
+			s, h := tc.fleet.atNoon(tc.change)
 			require.Equal(t, tc.want, Decide(noon, policy, s, h))
 		})
 	}
@@ -117,18 +115,18 @@ func TestConnectionsLimitTheFleet(t *testing.T) {
 	t.Parallel()
 	p := policy
 	p.MaxConnections = 30
-	s, h := overloaded.now(nil)
+	s, h := overloaded.atNoon(nil)
 	d := Decide(noon, p, s, h)
 	require.Equal(t, Decision{3, 6, LimitConnections, BacklogOverTarget, d.Message}, d)
 	require.Contains(t, d.Message, "limited to what 30 connections to the database allow")
 	s.Current = 9
 	require.Equal(t, int32(3), Decide(noon, p, s, h).Desired, "a limit that is lowered counts at once")
 	p.MinReplicas = 5
-	require.Equal(t, int32(5), Decide(noon, p, s, h).Desired, "the minimum goes before it")
+	require.Equal(t, int32(5), Decide(noon, p, s, h).Desired, "the minimum takes precedence")
 }
 
-// Each gate holds a fleet that would else change; the first that is closed answers.
-func TestGates(t *testing.T) {
+// Each rule holds a fleet that would otherwise scale.
+func TestHoldRules(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		fleet   fleet
@@ -137,15 +135,15 @@ func TestGates(t *testing.T) {
 		message string
 	}{
 		"no sample": {
-			calm, func(s *Sample, _ *History) { s.Backlog = nil },
+			oversized, func(s *Sample, _ *History) { s.Backlog = nil },
 			SampleUnavailable, "no relay has reported the backlog in the last 45 s: the size stays 8",
 		},
-		"an old sample is none": {
-			calm, func(s *Sample, _ *History) { s.Backlog.At = noon.Add(-46 * time.Second) },
+		"a stale sample": {
+			oversized, func(s *Sample, _ *History) { s.Backlog.At = noon.Add(-46 * time.Second) },
 			SampleUnavailable, "no relay has reported the backlog in the last 45 s: the size stays 8",
 		},
-		"a short memory": {
-			func() fleet { f := calm; f.watched = time.Minute; return f }(), nil,
+		"a short history": {
+			func() fleet { f := oversized; f.watched = time.Minute; return f }(), nil,
 			HistoryIncomplete, ": the size stays 8 until the backlog has been watched for another 240 s",
 		},
 		"a broker outage": {
@@ -153,7 +151,7 @@ func TestGates(t *testing.T) {
 			BrokerUnavailable, "no relay can publish to the broker: the size stays 2, more relays could not help",
 		},
 		"a broker outage of a calm fleet": {
-			calm, func(s *Sample, _ *History) { s.Broker = Unavailable },
+			oversized, func(s *Sample, _ *History) { s.Broker = Unavailable },
 			BrokerUnavailable, "no relay can publish to the broker: the size stays 8, more relays could not help",
 		},
 		"wrong credentials for the broker": {
@@ -176,7 +174,7 @@ func TestGates(t *testing.T) {
 			overloaded, func(s *Sample, _ *History) { s.SpareConnections = new(int64(7)) },
 			DatabaseSaturated, ": the database has 7 connections left and a relay may need 8: the size stays 2",
 		},
-		"statements given up": {
+		"aborted statements": {
 			overloaded, func(s *Sample, _ *History) { s.Overloads = 3 },
 			DatabaseSaturated, ": the database has given up 3 statements within a minute: the size stays 2",
 		},
@@ -189,24 +187,24 @@ func TestGates(t *testing.T) {
 			KeyParallelism, ": the size stays 2, because one at a time works on each key; limited to the 2 keys that wait",
 		},
 		"rows behind a FAILED one": {
-			func() fleet { f := calm; f.relays = 1; return f }(), func(s *Sample, _ *History) { s.Backlog.HeldBack = 70 },
+			func() fleet { f := oversized; f.relays = 1; return f }(), func(s *Sample, _ *History) { s.Backlog.HeldBack = 70 },
 			HeadOfLineBlocked, ": 70 rows wait for an earlier one of their key that is FAILED or tried again later: the size stays 1, more relays could not help",
 		},
-		"nothing met but rows behind a FAILED one": {
-			calm, func(s *Sample, _ *History) { s.Backlog.HeldBack, s.Backlog.Capped = 10_000, true },
+		"only blocked rows within the count limit": {
+			oversized, func(s *Sample, _ *History) { s.Backlog.HeldBack, s.Backlog.Capped = 10_000, true },
 			HeadOfLineBlocked, ": 10000 rows wait for an earlier one of their key that is FAILED or tried again later: the size stays 8, more relays could not help",
 		},
-		"a change too short ago": {
+		"a recent change": {
 			overloaded, func(_ *Sample, h *History) { h.LastScale = noon.Add(-20 * time.Second) },
 			Cooldown, ": the size stays 2 for another 40 s after the last change",
 		},
-		"a look from before the last change": {
-			calm, func(_ *Sample, h *History) { h.LastScale = noon },
+		"a sample from before the last change": {
+			oversized, func(_ *Sample, h *History) { h.LastScale = noon },
 			Cooldown, ": the size stays 8 until the table has been looked at again after the last change",
 		},
-		"relays whose help is not known yet": {
+		"a scale-up that is not evaluated yet": {
 			overloaded, func(_ *Sample, h *History) {
-				h.Before, h.From, h.To, h.LastScale, h.ReadySince = 50, 1, 2, noon.Add(-90*time.Second), noon.Add(-59*time.Second)
+				h.BaselineRate, h.From, h.To, h.LastScale, h.ReadySince = 50, 1, 2, noon.Add(-90*time.Second), noon.Add(-59*time.Second)
 			},
 			Stabilizing, ": the size stays 2 until it is known how much the last ones help",
 		},
@@ -219,11 +217,11 @@ func TestGates(t *testing.T) {
 			Stabilizing, ": the size stays 2, because it has been so for 15 s of 30 s",
 		},
 		"low for too short": {
-			calm, func(_ *Sample, h *History) { h.Points[len(h.Points)-5].Enough = 8 },
+			oversized, func(_ *Sample, h *History) { h.Points[len(h.Points)-5].Required = 8 },
 			Stabilizing, ": the size stays 8, because it has been so for 60 s of 300 s",
 		},
-		"a gap in what was seen": {
-			calm, func(_ *Sample, h *History) {
+		"a gap in the history": {
+			oversized, func(_ *Sample, h *History) {
 				n := len(h.Points)
 				h.Points = append(h.Points[:n-9:n-9], h.Points[n-5:]...)
 			},
@@ -232,7 +230,7 @@ func TestGates(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s, h := tc.fleet.now(tc.change)
+			s, h := tc.fleet.atNoon(tc.change)
 			d := Decide(noon, policy, s, h)
 			require.Equal(t, tc.reason, d.Reason, d.Message)
 			require.Equal(t, tc.fleet.relays, d.Desired)
@@ -244,9 +242,9 @@ func TestGates(t *testing.T) {
 	}
 }
 
-func TestTheFirstClosedGateAnswers(t *testing.T) {
+func TestFirstHoldRuleWins(t *testing.T) {
 	t.Parallel()
-	s, h := overloaded.now(func(s *Sample, h *History) {
+	s, h := overloaded.atNoon(func(s *Sample, h *History) {
 		s.Broker, s.Database, s.Ready, s.Overloads = Unavailable, Refused, new(int32(1)), 1
 		s.Backlog.ActiveKeys, h.BlockedUntil, h.LastScale = new(int64(1)), noon.Add(time.Hour), noon.Add(-time.Second)
 	})
@@ -254,7 +252,7 @@ func TestTheFirstClosedGateAnswers(t *testing.T) {
 	for _, open := range []func(){
 		func() { s.Broker = Available },
 		func() {
-			s.Database, h = Available, func() History { _, fresh := overloaded.now(nil); return fresh }()
+			s.Database, h = Available, func() History { _, fresh := overloaded.atNoon(nil); return fresh }()
 			h.BlockedUntil, h.LastScale = noon.Add(time.Hour), noon.Add(-time.Second)
 		},
 		func() { s.Ready = new(int32(2)) },
@@ -272,9 +270,9 @@ func TestTheFirstClosedGateAnswers(t *testing.T) {
 	require.Equal(t, BacklogOverTarget, Decide(noon, policy, s, h).Reason)
 }
 
-func TestTheAgeOfAnOutageIsNoLackOfRelays(t *testing.T) {
+func TestOutageRestartsScaleUpWindow(t *testing.T) {
 	t.Parallel()
-	_, h := overloaded.now(func(s *Sample, _ *History) { s.Broker = Unavailable })
+	_, h := overloaded.atNoon(func(s *Sample, _ *History) { s.Broker = Unavailable })
 	require.Equal(t, noon, h.Since)
 	after := noon.Add(poll)
 	s := overloaded.sample(after)
@@ -283,15 +281,15 @@ func TestTheAgeOfAnOutageIsNoLackOfRelays(t *testing.T) {
 	require.Equal(t, Stabilizing, Decide(after, policy, s, h).Reason)
 }
 
-func TestStatisticsThatBeginAnewAreNoArrivals(t *testing.T) {
+func TestInsertCounterResetMakesRatesUnknown(t *testing.T) {
 	t.Parallel()
-	s, h := overloaded.now(func(s *Sample, _ *History) { s.Backlog.Inserted = new(int64(5)) })
+	s, h := overloaded.atNoon(func(s *Sample, _ *History) { s.Backlog.Inserted = new(int64(5)) })
 	d := Decide(noon, policy, s, h)
 	require.Equal(t, "oldest eligible row 74 s, target 30 s: from 2 to 4 relays", d.Message, "without rates it doubles")
 }
 
-// Relays are added to an overloaded fleet, and are all there for a minute.
-func TestWhatBecomesOfRelaysThatDoNotHelp(t *testing.T) {
+// Relays are added to an overloaded fleet and have been ready for a minute.
+func TestIneffectiveScaleUpActions(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		ineffective Ineffective
@@ -302,17 +300,17 @@ func TestWhatBecomesOfRelaysThatDoNotHelp(t *testing.T) {
 		reason    Reason
 		blocked   bool
 	}{
-		"they go again":                       {Revert, 120, time.Minute, 2, ScaleUpIneffective, true},
-		"they stay, and no more come":         {Hold, 120, time.Minute, 6, ScaleUpIneffective, true},
-		"more come":                           {Ignore, 120, time.Minute, 10, BacklogOverTarget, false},
-		"they have helped":                    {Revert, 160, time.Minute, 10, BacklogOverTarget, false},
-		"the backlog is well, whoever did it": {Revert, 120, 20 * time.Second, 6, WithinTarget, false},
+		"Revert removes the relays":    {Revert, 120, time.Minute, 2, ScaleUpIneffective, true},
+		"Hold keeps the relays":        {Hold, 120, time.Minute, 6, ScaleUpIneffective, true},
+		"Ignore adds more":             {Ignore, 120, time.Minute, 10, BacklogOverTarget, false},
+		"throughput rose":              {Revert, 160, time.Minute, 10, BacklogOverTarget, false},
+		"the backlog is within target": {Revert, 120, 20 * time.Second, 6, WithinTarget, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p := policy
 			p.Ineffective = tc.ineffective
-			s, h := overloaded.now(nil)
+			s, h := overloaded.atNoon(nil)
 			h = h.Scaled(noon, s, Decide(noon, p, s, h))
 			f := overloaded
 			f.relays, f.publish, f.arrive = 6, tc.published, tc.published
@@ -331,24 +329,24 @@ func TestWhatBecomesOfRelaysThatDoNotHelp(t *testing.T) {
 	}
 }
 
-// What one relay can do is learned from busy fleets alone.
-func TestPerRelayIsLearned(t *testing.T) {
+// Only a busy fleet shows the throughput of a relay.
+func TestThroughputPerRelayIsMeasured(t *testing.T) {
 	t.Parallel()
-	_, h := func() fleet { f := overloaded; f.perRelay = 0; return f }().now(nil)
+	_, h := func() fleet { f := overloaded; f.perRelay = 0; return f }().atNoon(nil)
 	require.InDelta(t, 50, h.PerRelay, 0.01)
-	_, h = func() fleet { f := calm; f.perRelay = 0; return f }().now(nil)
+	_, h = func() fleet { f := oversized; f.perRelay = 0; return f }().atNoon(nil)
 	require.Zero(t, h.PerRelay)
-	_, h = calm.now(nil)
+	_, h = oversized.atNoon(nil)
 	require.InDelta(t, 50, h.PerRelay, 0.01, "a fleet at rest lowers nothing")
-	_, h = func() fleet { f := overloaded; f.publish = 60; return f }().now(nil)
+	_, h = func() fleet { f := overloaded; f.publish = 60; return f }().atNoon(nil)
 	require.InDelta(t, 30, h.PerRelay, 0.5)
 }
 
 // While relays are replaced, the fleet seems to publish less than it does.
-func TestNothingIsLearnedFromARollOut(t *testing.T) {
+func TestThroughputIsNotMeasuredDuringRollout(t *testing.T) {
 	t.Parallel()
 	f := overloaded
-	s, h := f.now(nil)
+	s, h := f.atNoon(nil)
 	f.publish = 40
 	for at := noon.Add(poll); !at.After(noon.Add(6 * poll)); at = at.Add(poll) {
 		s = f.sample(at)
@@ -363,10 +361,10 @@ func TestNothingIsLearnedFromARollOut(t *testing.T) {
 	require.InDelta(t, 50, h.PerRelay, 0.01)
 }
 
-// Nobody finds out whether relays help while a roll-out is stuck; more come all the same.
-func TestAStuckRollOutKeepsNoFleetSmall(t *testing.T) {
+// A scale-up cannot be evaluated during a rollout, so the evaluation must time out.
+func TestStuckRolloutDoesNotBlockScaleUp(t *testing.T) {
 	t.Parallel()
-	s, h := overloaded.now(nil)
+	s, h := overloaded.atNoon(nil)
 	h = h.Scaled(noon, s, Decide(noon, policy, s, h))
 	f := overloaded
 	f.relays = 6
@@ -382,23 +380,22 @@ func TestAStuckRollOutKeepsNoFleetSmall(t *testing.T) {
 	require.Equal(t, BacklogOverTarget, reasons[len(reasons)-1])
 }
 
-// What was enough at any moment of the down window bounds the step.
-func TestAStepDownLeavesWhatWasNeededLately(t *testing.T) {
+func TestScaleDownStopsAtRecentPeak(t *testing.T) {
 	t.Parallel()
-	s, h := calm.now(func(_ *Sample, h *History) { h.Points[len(h.Points)-3].Enough = 7 })
+	s, h := oversized.atNoon(func(_ *Sample, h *History) { h.Points[len(h.Points)-3].Required = 7 })
 	require.Equal(t, int32(7), Decide(noon, policy, s, h).Desired)
 }
 
-// Relays that take long to start are asked for earlier.
-func TestTheTimeToStartIsLearned(t *testing.T) {
+// Relays that start slowly are added earlier.
+func TestStartupTimeIsMeasured(t *testing.T) {
 	t.Parallel()
 	slow := fleet{relays: 2, age: 9 * time.Second, arrive: 130, publish: 100, waiting: 300, perRelay: 50, watched: 10 * time.Minute}
-	s, h := slow.now(nil)
+	s, h := slow.atNoon(nil)
 	require.Equal(t, WithinTarget, Decide(noon, policy, s, h).Reason)
 
 	grown := h.Scaled(noon, s, Decision{Desired: 2, Reason: BacklogOverTarget})
 	grown.Starting, grown.LastScale = true, noon.Add(-2*time.Minute)
-	s, h = slow.now(nil)
+	s, h = slow.atNoon(nil)
 	s.Backlog.At = noon.Add(time.Second)
 	grown = Observe(noon.Add(time.Second), policy, s, grown)
 	require.Equal(t, 121*time.Second, grown.StartUp)
@@ -406,19 +403,19 @@ func TestTheTimeToStartIsLearned(t *testing.T) {
 	require.Equal(t, BacklogOverTarget, Decide(noon, policy, s, h).Reason)
 }
 
-// An operator that starts while more waits than is counted goes by the age of it.
-func TestAYoungMemoryDoesNotTakeACapForTheBacklog(t *testing.T) {
+// An operator with a short history estimates a capped backlog from its age.
+func TestCappedBacklogIsEstimatedFromAge(t *testing.T) {
 	t.Parallel()
 	f := fleet{relays: 1, age: 10 * time.Minute, arrive: 100, publish: 100, waiting: 10_000, perRelay: 100, watched: time.Minute}
-	s, h := f.now(func(s *Sample, _ *History) { s.Backlog.Capped = true })
+	s, h := f.atNoon(func(s *Sample, _ *History) { s.Backlog.Capped = true })
 	require.Contains(t, Decide(noon, policy, s, h).Message, "which takes 4 relays", "60,000 wait, for 300 s")
 }
 
-// A minimum that keeps relays which did not help is no reason never to add any again.
-func TestRelaysThatDidNotHelpAndHaveToStay(t *testing.T) {
+// A revert that MinReplicas prevents must not block scale-ups forever.
+func TestRevertRespectsMinReplicas(t *testing.T) {
 	t.Parallel()
 	p := policy
-	s, h := overloaded.now(nil)
+	s, h := overloaded.atNoon(nil)
 	h.RevertTo, h.BlockedUntil = 1, noon.Add(time.Minute)
 	require.Equal(t, ScaleUpIneffective, Decide(noon, p, s, h).Reason)
 	require.Equal(t, int32(1), Decide(noon, p, s, h).Desired)
@@ -430,15 +427,14 @@ func TestRelaysThatDidNotHelpAndHaveToStay(t *testing.T) {
 	require.Equal(t, int32(6), Decide(noon, p, s, h).Desired, "mode Manual was on in between")
 }
 
-// A row that is due since 1970 is old, and no overflow.
-func TestTheOldestRowThereCanBe(t *testing.T) {
+func TestExtremeAgeDoesNotOverflow(t *testing.T) {
 	t.Parallel()
 	const decade = 10 * 365 * 24 * time.Hour
-	s, h := calm.now(nil)
+	s, h := oversized.atNoon(nil)
 	s.Backlog.OldestEligibleAge = decade
 	require.Equal(t, WithinTarget, Decide(noon, policy, s, h).Reason, "a fleet is not shrunk")
 	f := overloaded
 	f.age, f.arrive, f.perRelay, f.watched = decade, 100, 0, 45*time.Second
-	s, h = f.now(nil)
+	s, h = f.atNoon(nil)
 	require.Equal(t, int32(4), Decide(noon, policy, s, h).Desired)
 }

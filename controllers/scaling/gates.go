@@ -2,32 +2,30 @@ package scaling
 
 import "time"
 
-// A gate says whether the size is held although the load asks for another one, or
-// says nothing that can be believed. The first closed one answers.
-type gate func(input) (held verdict, closed bool)
+// A holdRule can keep the current size regardless of the load. The first rule that applies wins.
+type holdRule func(input) (held verdict, applies bool)
 
-var gates = []gate{
-	sampleUnavailable,   // what is unknown is not zero
-	historyIncomplete,   // a calm moment is not a calm window
-	brokerUnavailable,   // a relay that cannot publish is not too few relays
+var holdRules = []holdRule{
+	sampleUnavailable,   // an unknown backlog is not an empty one
+	historyIncomplete,   // a scale-down needs a full window
+	brokerUnavailable,   // more relays could not publish either
 	credentialsInvalid,  // more relays would have the same ones
-	databaseUnavailable, // nor is one that cannot claim
-	relaysNotReady,      // no second step before the first has had its effect
+	databaseUnavailable, // more relays could not claim either
+	relaysNotReady,      // the last scale-up is incomplete
 	databaseSaturated,   // more relays would make it slower
-	scaleUpBlocked,      // they did not help last time
-	keyParallelism,      // a key is worked on by one relay at a time
-	headOfLineBlocked,   // what waits for somebody is no load
+	scaleUpBlocked,      // the last scale-up was ineffective
+	keyParallelism,      // only one relay at a time publishes a key
+	headOfLineBlocked,   // blocked rows are not load
 	cooldown,
 	effectUnknown,
 	catchingUp,
 	stabilizing,
 }
 
-// sampleUnavailable leaves a missing sample to the gate of its cause, where the
-// relays have told one.
+// sampleUnavailable yields to the database rules, which name the cause of a missing sample.
 func sampleUnavailable(in input) (verdict, bool) {
 	return in.hold(SampleUnavailable, "no relay has reported the backlog in the last %s: the size stays %d",
-		seconds(in.policy.MaxSampleAge), in.current), !in.sample.fresh(in.now, in.policy) && !in.sample.Database.isOut()
+		seconds(in.policy.MaxSampleAge), in.current), !in.sample.fresh(in.now, in.policy) && !in.sample.Database.isDown()
 }
 
 func historyIncomplete(in input) (verdict, bool) {
@@ -42,11 +40,11 @@ func brokerUnavailable(in input) (verdict, bool) {
 }
 
 func credentialsInvalid(in input) (verdict, bool) {
-	whose := "database"
+	dependency := "database"
 	if in.sample.Broker == Refused {
-		whose = "broker"
+		dependency = "broker"
 	}
-	return in.hold(CredentialsInvalid, "the credentials for the %s are missing or refused: the size stays %d, more relays would have the same", whose, in.current),
+	return in.hold(CredentialsInvalid, "the credentials for the %s are missing or refused: the size stays %d, more relays would have the same", dependency, in.current),
 		in.sample.Broker == Refused || in.sample.Database == Refused
 }
 
@@ -55,8 +53,7 @@ func databaseUnavailable(in input) (verdict, bool) {
 		in.sample.Database == Unavailable
 }
 
-// relaysNotReady holds only growth: a fleet that cannot start all its relays
-// may well be too large.
+// relaysNotReady holds only scale-ups: a fleet that cannot start all its relays may be too large.
 func relaysNotReady(in input) (verdict, bool) {
 	if !in.grows() || in.sample.Ready == nil || *in.sample.Ready >= in.current {
 		return verdict{}, false
@@ -85,8 +82,8 @@ func scaleUpBlocked(in input) (verdict, bool) {
 }
 
 func keyParallelism(in input) (verdict, bool) {
-	keys, few := in.keys()
-	if !few || !in.grows() || keys > in.current {
+	keys, limited := in.keys()
+	if !limited || !in.grows() || keys > in.current {
 		return verdict{}, false
 	}
 	v := in.hold(KeyParallelism, "the size stays %d, because one at a time works on each key", in.current)
@@ -94,11 +91,11 @@ func keyParallelism(in input) (verdict, bool) {
 	return v, true
 }
 
-// headOfLineBlocked explains why rows wait and nothing is done. It holds the size
-// only where the look has met nothing else, so that there may be more behind.
+// headOfLineBlocked explains why blocked rows cause no scale-up. It prevents a scale-down only if the capped
+// count found nothing but blocked rows, because eligible rows may follow them.
 func headOfLineBlocked(in input) (verdict, bool) {
 	b := in.sample.Backlog
-	if !in.looked() || b.HeldBack == 0 || in.grows() || in.shrinks() && (!b.Capped || b.Eligible > 0) {
+	if !in.hasLoad() || b.HeldBack == 0 || in.grows() || in.shrinks() && (!b.Capped || b.Eligible > 0) {
 		return verdict{}, false
 	}
 	return in.hold(HeadOfLineBlocked, "%d rows wait for an earlier one of their key that is FAILED or tried again later: the size stays %d, more relays could not help",
@@ -109,7 +106,7 @@ func cooldown(in input) (verdict, bool) {
 	if in.wanted == in.current || in.history.LastScale.IsZero() {
 		return verdict{}, false
 	}
-	if !in.sample.Backlog.At.After(in.history.LastScale) { // One look is worth one step.
+	if !in.sample.Backlog.At.After(in.history.LastScale) { // At most one change per sample.
 		return in.hold(Cooldown, "the size stays %d until the table has been looked at again after the last change", in.current), true
 	}
 	left := in.policy.Cooldown - in.now.Sub(in.history.LastScale)
@@ -118,7 +115,7 @@ func cooldown(in input) (verdict, bool) {
 
 func effectUnknown(in input) (verdict, bool) {
 	return in.hold(Stabilizing, "the size stays %d until it is known how much the last ones help", in.current),
-		in.grows() && in.history.Before > 0
+		in.grows() && in.history.BaselineRate > 0
 }
 
 func catchingUp(in input) (verdict, bool) {
@@ -130,10 +127,10 @@ func catchingUp(in input) (verdict, bool) {
 func stabilizing(in input) (verdict, bool) {
 	var held, window time.Duration
 	switch {
-	case in.grows() && !in.isForeseen():
-		held, window = in.history.heldFor(in.now, in.policy, in.policy.over), in.policy.ScaleUpWindow
+	case in.grows() && !in.willExceedTarget():
+		held, window = in.history.heldFor(in.now, in.policy, in.policy.overTarget), in.policy.ScaleUpWindow
 	case in.shrinks() && in.wanted != in.history.RevertTo:
-		fewer := func(p Point) bool { return p.Enough < in.current }
+		fewer := func(p Point) bool { return p.Required < in.current }
 		held, window = in.history.heldFor(in.now, in.policy, fewer), in.policy.ScaleDownWindow
 	}
 	return in.hold(Stabilizing, "the size stays %d, because it has been so for %s of %s", in.current, seconds(max(0, held)), seconds(window)),

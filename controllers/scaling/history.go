@@ -5,66 +5,59 @@ import (
 	"time"
 )
 
-// History is what is remembered between decisions. It is a value: who changes it
-// returns another one and leaves its input alone.
+// History is the state between decisions. Functions return a modified copy and leave their input unchanged.
 type History struct {
-	// Since is when the memory begins: the start of the operator, the end of an
-	// outage. Nothing is known of the time before it.
+	// Since is the start of the history: operator startup or the end of an outage.
 	Since time.Time
-	// LastScale is when the number of relays last changed, From and To are what it
-	// was and became; zero is never.
+	// LastScale, From and To describe the last size change, if any.
 	LastScale time.Time
 	From, To  int32
-	// ReadySince is since when all relays have been ready; zero: they are not.
+	// ReadySince is when all relays became ready, or zero if some are not.
 	ReadySince time.Time
-	// Starting is set from a growth on until all relays are ready, and StartUp is how
-	// long that took last time; 0 is unknown.
+	// Starting is set from a scale-up until all relays are ready. StartUp is how long that last took, or 0.
 	Starting bool
 	StartUp  time.Duration
-	// PerRelay is how many events one busy relay publishes in a second; 0: none has
-	// been busy yet.
+	// PerRelay is the events per second of one busy relay, or 0 if not measured yet.
 	PerRelay float64
-	// Before is what the fleet published in a second when it last grew, until it is
-	// known whether that has helped; 0: there is nothing to find out.
-	Before float64
-	// RevertTo is the size before relays that did not help; 0: there are none.
+	// BaselineRate is the fleet's events per second at the last scale-up, or 0 if no evaluation is pending.
+	BaselineRate float64
+	// RevertTo is the size before an ineffective scale-up, or 0.
 	RevertTo int32
-	// BlockedUntil is when relays may be added again, after some that did not help.
+	// BlockedUntil is when scaling up is allowed again after an ineffective scale-up.
 	BlockedUntil time.Time
-	// Counted is how many rows waited at the last look.
+	// Counted is the backlog size at the last sample.
 	Counted Count
-	// Points are what was seen, oldest first, over the longest window.
+	// Points covers the longest window, oldest first.
 	Points []Point
 }
 
-// Count is how many rows waited at one moment, beyond where counting stops.
+// Count is the number of waiting rows at one time, estimated if above the count limit.
 type Count struct {
 	At       time.Time
 	Inserted *int64
 	Waiting  float64
 }
 
-// Point is what was seen at one moment.
+// Point is one sample in the history.
 type Point struct {
 	At  time.Time
 	Age time.Duration
 	// Inserted is Backlog.Inserted.
 	Inserted *int64
-	// Enough is how many relays would have been enough.
-	Enough int32
+	// Required is the number of relays that the load required.
+	Required int32
 }
 
-// Observe adds the sample to the history and forgets what no window needs any
-// more. While broker or database are out of reach nothing that is seen says
-// anything about the size of the fleet, so the windows begin anew after it.
+// Observe adds the sample to the history and drops expired points. An outage restarts the windows, because its
+// backlog does not indicate too few relays.
 func Observe(now time.Time, policy Policy, sample Sample, history History) History {
 	next := history
 	next.Points = policy.recent(now, history.Points)
 	if next.Since.IsZero() || sample.outage() {
-		next.Since, next.ReadySince, next.Before, next.Points = now, time.Time{}, 0, nil
+		next.Since, next.ReadySince, next.BaselineRate, next.Points = now, time.Time{}, 0, nil
 	}
 	if !sample.outage() {
-		next = next.seeRelays(now, sample)
+		next = next.trackReadiness(now, sample)
 	}
 	if !sample.fresh(now, policy) || !sample.Backlog.At.After(next.Counted.At) {
 		return next
@@ -75,12 +68,12 @@ func Observe(now time.Time, policy Policy, sample Sample, history History) Histo
 		return next
 	}
 	seen := loadOf(b, next)
-	next = next.judge(now, policy, sample, seen).learn(now, sample, seen)
-	next.Points = append(next.Points, Point{b.At, b.age(), b.Inserted, next.enough(now, policy, sample, seen)})
+	next = next.evaluateScaleUp(now, policy, sample, seen).measureThroughput(now, sample, seen)
+	next.Points = append(next.Points, Point{b.At, b.age(), b.Inserted, next.requiredRelays(now, policy, sample, seen)})
 	return next
 }
 
-// recent are copies of the points that a window needs.
+// recent copies the points that are still within a window.
 func (p Policy) recent(now time.Time, points []Point) []Point {
 	keep := max(p.ScaleUpWindow, p.ScaleDownWindow, rateWindow) + p.MaxSampleAge
 	first := slices.IndexFunc(points, func(seen Point) bool { return now.Sub(seen.At) <= keep })
@@ -90,8 +83,7 @@ func (p Policy) recent(now time.Time, points []Point) []Point {
 	return slices.Clone(points[first:])
 }
 
-// seeRelays notes since when all relays have been ready, and how long it took.
-func (h History) seeRelays(now time.Time, sample Sample) History {
+func (h History) trackReadiness(now time.Time, sample Sample) History {
 	switch {
 	case !sample.allReady():
 		h.ReadySince = time.Time{}
@@ -104,24 +96,22 @@ func (h History) seeRelays(now time.Time, sample Sample) History {
 	return h
 }
 
-// settled says whether all relays have been there for the whole time that their
-// rates are of.
-func (h History) settled(now time.Time) bool {
+// ratesAreStable reports whether all relays have been ready for a full rate window.
+func (h History) ratesAreStable(now time.Time) bool {
 	return !h.ReadySince.IsZero() && now.Sub(h.ReadySince) >= rateWindow
 }
 
 const (
-	// busyAge is the age from which on relays count as busy: rows wait for them.
+	// busyAge is the backlog age above which relays count as fully loaded.
 	busyAge = 5 * time.Second
-	// newWeight is how much the newest rate of a relay counts beside the older ones.
+	// newWeight is the newest rate's weight in the moving average.
 	newWeight = 0.3
 )
 
-// learn takes up what one relay can do, while the fleet is busy: at rest it
-// publishes what there is, which says nothing about what it could. While relays are
-// known not to help, something else is busy, and they would seem ever weaker.
-func (h History) learn(now time.Time, sample Sample, seen load) History {
-	if !h.settled(now) || sample.Backlog.age() <= busyAge || seen.published <= 0 || now.Before(h.BlockedUntil) {
+// measureThroughput measures throughput per relay, but only while the relays are the bottleneck. An idle fleet, or one after
+// an ineffective scale-up, would give too low a value.
+func (h History) measureThroughput(now time.Time, sample Sample, seen load) History {
+	if !h.ratesAreStable(now) || sample.Backlog.age() <= busyAge || seen.published <= 0 || now.Before(h.BlockedUntil) {
 		return h
 	}
 	rate := seen.published / float64(*sample.Ready)
@@ -132,18 +122,18 @@ func (h History) learn(now time.Time, sample Sample, seen load) History {
 	return h
 }
 
-// Scaled remembers that the number of relays has changed, because of the decision.
+// Scaled records that the decision was applied.
 func (h History) Scaled(now time.Time, sample Sample, decision Decision) History {
 	h.LastScale, h.From, h.To = now, sample.Current, decision.Desired
 	h.ReadySince, h.Starting = time.Time{}, decision.Desired > sample.Current
-	h.RevertTo, h.Before = 0, 0
+	h.RevertTo, h.BaselineRate = 0, 0
 	if decision.Reason == BacklogOverTarget && sample.Backlog != nil {
-		h.Before = loadOf(sample.Backlog, h).published
+		h.BaselineRate = loadOf(sample.Backlog, h).published
 	}
 	return h
 }
 
-// CompleteAt is from when on the fleet may shrink, as far as the memory goes.
+// CompleteAt is when the history is long enough for a scale-down.
 func (h History) CompleteAt(policy Policy) time.Time { return h.Since.Add(policy.ScaleDownWindow) }
 
 // heldFor is how long the newest points have met the condition without a gap;

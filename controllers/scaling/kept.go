@@ -2,7 +2,7 @@ package scaling
 
 import "time"
 
-// Kept is the part of a history that must survive a restart of the operator.
+// Kept returns the part of the history to store in the status.
 type Kept struct {
 	LastScale    time.Time
 	From, To     int32
@@ -16,10 +16,8 @@ func (h History) Kept() Kept {
 	return Kept{LastScale: h.LastScale, From: h.From, To: h.To, BlockedUntil: h.BlockedUntil, PerRelay: h.PerRelay}
 }
 
-// Remember begins a history with what was kept. The windows are empty, so that for
-// one of them nothing shrinks. Whether the last growth has helped is not found out any
-// more: what the relays before it published is not kept. Without anything kept it is a
-// history of nothing, which holds, and learns anew.
+// Remember rebuilds a history after a restart. Its windows are empty, which prevents a scale-down for one
+// window. A pending scale-up evaluation is lost.
 func Remember(k Kept) History {
 	return History{LastScale: k.LastScale, From: k.From, To: k.To, BlockedUntil: k.BlockedUntil, PerRelay: max(0, k.PerRelay)}
 }

@@ -2,11 +2,11 @@ package scaling
 
 import "fmt"
 
-// Limit is what keeps a decision from what was recommended.
+// Limit names the bound that overrides a recommended size.
 type Limit string
 
 const (
-	// LimitKeys is how many keys hold the backlog.
+	// LimitKeys is the number of active keys.
 	LimitKeys Limit = "KeyParallelism"
 	// LimitConnections is the policy's MaxConnections.
 	LimitConnections Limit = "MaxDatabaseConnections"
@@ -22,21 +22,20 @@ const relayConnections = 8
 // byConnections is how many relays MaxConnections allows.
 func (p Policy) byConnections() int32 {
 	if p.MaxConnections == 0 {
-		return maxEnough
+		return maxRequired
 	}
 	return max(1, p.MaxConnections/relayConnections)
 }
 
-// most is the largest fleet that the policy allows; MinReplicas goes before it.
-func (p Policy) most() int32 { return max(p.MinReplicas, min(p.MaxReplicas, p.byConnections())) }
+// maxSize is the largest size that the policy allows. MinReplicas takes precedence.
+func (p Policy) maxSize() int32 { return max(p.MinReplicas, min(p.MaxReplicas, p.byConnections())) }
 
-func (p Policy) clamp(n int32) int32 { return min(max(n, p.MinReplicas), p.most()) }
+func (p Policy) clamp(n int32) int32 { return min(max(n, p.MinReplicas), p.maxSize()) }
 
-// limit keeps a verdict within what keys and policy allow, and says what does it.
 func (in input) limit(v verdict) Decision {
 	p := in.policy
 	d := Decision{Desired: v.recommended, Recommended: v.recommended, Reason: v.reason, Message: v.message}
-	if keys, few := in.keys(); few {
+	if keys, limited := in.keys(); limited {
 		d.lower(max(in.current, keys), LimitKeys, "limited to the %d keys that wait", keys)
 	}
 	d.lower(max(p.MinReplicas, p.byConnections()), LimitConnections, "limited to what %d connections to the database allow", p.MaxConnections)
@@ -55,11 +54,10 @@ func (d *Decision) lower(to int32, by Limit, format string, arg int32) {
 	}
 }
 
-// keys is how many relays the order of keys lets work side by side; false: more
-// than a fleet can have, or nobody knows.
+// keys returns the parallelism that key ordering allows, or false if it is unknown or unlimited.
 func (in input) keys() (int32, bool) {
-	if !in.looked() || in.sample.Backlog.ActiveKeys == nil {
+	if !in.hasLoad() || in.sample.Backlog.ActiveKeys == nil {
 		return 0, false
 	}
-	return int32(min(max(1, *in.sample.Backlog.ActiveKeys), maxEnough)), true //nolint:gosec // Between 1 and maxEnough.
+	return int32(min(max(1, *in.sample.Backlog.ActiveKeys), maxRequired)), true //nolint:gosec // Between 1 and maxRequired.
 }

@@ -6,19 +6,19 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestByHand(t *testing.T) {
+func TestManualDecision(t *testing.T) {
 	t.Parallel()
-	advice := Decision{Desired: 4, Recommended: 4, Reason: BacklogOverTarget}
+	auto := Decision{Desired: 4, Recommended: 4, Reason: BacklogOverTarget}
 	for name, tc := range map[string]struct {
 		current  int32
 		replicas *int32
 		want     Decision
 	}{
-		"what is written counts, also over the maximum": {2, new(int32(50)), Decision{
+		"replicas overrides the maximum": {2, new(int32(50)), Decision{
 			Desired: 50, Recommended: 4, Reason: Manual,
 			Message: "scaling mode Manual: spec.replicas is 50; mode Auto would have 4 (BacklogOverTarget)",
 		}},
-		"nothing written keeps the size": {4, nil, Decision{
+		"unset replicas keeps the size": {4, nil, Decision{
 			Desired: 4, Recommended: 4, Reason: Manual, Message: "scaling mode Manual without spec.replicas: the size stays 4",
 		}},
 		"a fleet that was suspended has one relay": {0, nil, Decision{
@@ -28,7 +28,7 @@ func TestByHand(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			require.Equal(t, tc.want, ByHand(tc.current, tc.replicas, advice))
+			require.Equal(t, tc.want, ByHand(tc.current, tc.replicas, auto))
 		})
 	}
 }

@@ -26,7 +26,7 @@ func drawPolicy(t *rapid.T) Policy {
 	}
 }
 
-// drawSample also draws what no honest relay says.
+// drawSample includes implausible values.
 func drawSample(t *rapid.T, now time.Time) Sample {
 	availability := rapid.SampledFrom([]Availability{Unknown, Available, Available, Available, Unavailable, Refused})
 	s := Sample{
@@ -56,7 +56,7 @@ func drawBacklog(t *rapid.T, at time.Time) *Backlog {
 	}
 }
 
-// drawHistory is what a fleet of any size has seen for up to twenty minutes.
+// drawHistory draws up to twenty minutes of history.
 func drawHistory(t *rapid.T, now time.Time, p Policy) History {
 	h := Remember(Kept{PerRelay: rapid.Float64Range(-1, 100).Draw(t, "perRelay")})
 	f := fleet{
@@ -75,7 +75,7 @@ func drawHistory(t *rapid.T, now time.Time, p Policy) History {
 	return h
 }
 
-func TestDecisionsKeepTheirPromises(t *testing.T) {
+func TestDecisionInvariants(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		p, s := drawPolicy(t), drawSample(t, noon)
@@ -86,7 +86,7 @@ func TestDecisionsKeepTheirPromises(t *testing.T) {
 
 		require.Equal(t, points, h.Points, "Observe changed its input")
 		require.Equal(t, got, Decide(noon, p, s, seen), "not deterministic")
-		require.Equal(t, seen, Observe(noon, p, s, seen), "one look counted twice")
+		require.Equal(t, seen, Observe(noon, p, s, seen), "one sample counted twice")
 		require.GreaterOrEqual(t, got.Desired, p.MinReplicas)
 		require.LessOrEqual(t, got.Desired, p.MaxReplicas)
 		require.Equal(t, got.LimitedBy == "", got.Desired == got.Recommended)
@@ -96,7 +96,7 @@ func TestDecisionsKeepTheirPromises(t *testing.T) {
 
 		known := p.clamp(s.Current)
 		if !s.fresh(noon, p) || s.outage() {
-			require.Equal(t, known, got.Desired, "a closed gate changed the size")
+			require.Equal(t, known, got.Desired, "the size changed during a hold")
 		}
 		if s.Overloads > 0 || s.Ready != nil && *s.Ready < known {
 			require.LessOrEqual(t, got.Desired, known, "more relays where they cannot start or work")
@@ -107,9 +107,8 @@ func TestDecisionsKeepTheirPromises(t *testing.T) {
 	})
 }
 
-// With the same memory, an older backlog, a longer one and more arrivals never ask for
-// fewer relays.
-func TestMoreLoadNeverAsksForFewer(t *testing.T) {
+// With the same history, an older or larger backlog or more arrivals never lowers the size.
+func TestMoreLoadNeverLowersSize(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		p, s := drawPolicy(t), drawSample(t, noon)
@@ -129,9 +128,8 @@ func TestMoreLoadNeverAsksForFewer(t *testing.T) {
 	})
 }
 
-// A restart at any moment of any run loses the memory, but neither the size nor
-// what is kept; for one window nothing shrinks.
-func TestARestartNeverLowers(t *testing.T) {
+// A restart keeps only the size and the saved state. The fleet must not shrink for one window.
+func TestRestartNeverLowersSize(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		p, s := drawPolicy(t), drawSample(t, noon)

@@ -1,20 +1,20 @@
 package scaling
 
-// Reason is a decision in one word; it is part of the API.
+// Reason is the machine-readable reason for a decision. It is part of the API.
 type Reason string
 
-// The reasons: the user's word, the gates in their order, then the rule.
+// The reasons, in order of precedence: user settings, holds, then load.
 const (
-	// Suspended: no relay shall run.
+	// Suspended: spec.suspend is true.
 	Suspended Reason = "Suspended"
-	// Manual: the size is the user's.
+	// Manual: the user sets the size.
 	Manual Reason = "Manual"
 	// WithinBounds: the size was outside minimum and maximum, or there was none.
 	WithinBounds Reason = "WithinBounds"
 
 	// SampleUnavailable: no relay has reported the backlog lately.
 	SampleUnavailable Reason = "SampleUnavailable"
-	// HistoryIncomplete: too little has been seen yet to shrink.
+	// HistoryIncomplete: the history is too short for a scale-down.
 	HistoryIncomplete Reason = "HistoryIncomplete"
 	// BrokerUnavailable: no relay can publish, so more of them cannot either.
 	BrokerUnavailable Reason = "BrokerUnavailable"
@@ -25,20 +25,19 @@ const (
 	DatabaseUnavailable Reason = "DatabaseUnavailable"
 	// RelaysNotReady: the relays of the last decision have not started yet.
 	RelaysNotReady Reason = "RelaysNotReady"
-	// DatabaseSaturated: the database has no room for more relays.
+	// DatabaseSaturated: the database is overloaded or short of connections.
 	DatabaseSaturated Reason = "DatabaseSaturated"
 	// ScaleUpIneffective: relays that were added did not help.
 	ScaleUpIneffective Reason = "ScaleUpIneffective"
 	// KeyParallelism: few keys hold the backlog, and one relay at a time works on each.
 	KeyParallelism Reason = "KeyParallelism"
-	// HeadOfLineBlocked: what waits does so for an earlier row of its key.
+	// HeadOfLineBlocked: rows are blocked by an earlier event of their key.
 	HeadOfLineBlocked Reason = "HeadOfLineBlocked"
-	// Cooldown: the last change was too short ago.
+	// Cooldown: the last change is too recent.
 	Cooldown Reason = "Cooldown"
-	// CatchingUp: the backlog falls, and fast enough.
+	// CatchingUp: the backlog is shrinking fast enough.
 	CatchingUp Reason = "CatchingUp"
-	// Stabilizing: the age has not been over the target, or fewer relays enough, for
-	// long enough; or the effect of the last growth is not known yet.
+	// Stabilizing: a stabilization window has not passed, or the last scale-up is not evaluated yet.
 	Stabilizing Reason = "Stabilizing"
 
 	// WithinTarget: the fleet has the right size.

@@ -1,96 +1,89 @@
-// Package scaling decides how many relays there shall be. It is pure: no clock,
-// no I/O, no Kubernetes; the same input gives the same decision.
+// Package scaling decides the number of relays. It is pure: no clock, no I/O, no Kubernetes.
 //
-// Age is the gate, rates are the size. The age of the oldest row that could be
-// claimed says whether the fleet is too small; how many relays it takes follows
-// from what arrives, what waits, and what one relay is known to publish. What is
-// unknown holds the size, and so does all that more relays cannot mend: see
-// gates.go. Relays that were added and did not help are taken away again: see
-// effect.go. docs/guides/scaling.md says the same to users, and a simulation
-// in the tests holds it to its promises.
+// The age of the oldest eligible row decides whether to scale (decide.go). The arrival rate, the backlog and the
+// measured throughput per relay decide how far (size.go). The size is held when data is missing or more relays
+// cannot help (holds.go). A scale-up that does not raise throughput is reverted (effect.go).
+// docs/guides/scaling.md describes the rules for users.
 package scaling
 
 import "time"
 
-// Policy is what the user wants, with defaults filled in.
+// Policy is spec.scaling with defaults applied.
 type Policy struct {
 	// MinReplicas and MaxReplicas bound every decision. MinReplicas is at
 	// least 1 and at most MaxReplicas.
 	MinReplicas, MaxReplicas int32
-	// MaxConnections is how many connections to the database the fleet may need; 0
-	// is no limit. MinReplicas goes before it.
+	// MaxConnections limits the fleet's database connections; 0 is unlimited. MinReplicas takes precedence.
 	MaxConnections int32
 	// TargetBacklogAge is the age above which the fleet is too small.
 	TargetBacklogAge time.Duration
-	// CatchUp is within what time a backlog shall be worked off.
+	// CatchUp is the target time to clear a backlog.
 	CatchUp time.Duration
-	// UtilizationPercent is how busy relays shall be.
+	// UtilizationPercent is the target load of a relay.
 	UtilizationPercent int32
 	// ScaleUpWindow is how long the age must have been above the target.
 	ScaleUpWindow time.Duration
 	// ScaleDownWindow is how long fewer relays must have been enough.
 	ScaleDownWindow time.Duration
-	// Cooldown is the least time between two changes, in either direction.
+	// Cooldown is the minimum time between two changes in either direction.
 	Cooldown time.Duration
-	// Ineffective says what becomes of relays that were added and did not help.
+	// Ineffective is the action when added relays do not raise throughput.
 	Ineffective Ineffective
-	// MaxSampleAge is the age at which a sample is no longer believed, and the
-	// greatest gap between two samples of one window: three polls.
+	// MaxSampleAge is the age at which a sample is stale, and the largest gap allowed within a window.
 	MaxSampleAge time.Duration
 }
 
-// polls is how many of them MaxSampleAge is.
-const polls = 3
+// maxSampleAgePolls is MaxSampleAge in poll intervals.
+const maxSampleAgePolls = 3
 
-// Ineffective says what becomes of relays that were added and did not help.
+// Ineffective is the action when added relays do not raise throughput.
 type Ineffective int
 
 const (
-	// Revert takes them away again, and adds none for a while.
+	// Revert removes the added relays and blocks scale-ups for a while.
 	Revert Ineffective = iota
-	// Hold keeps them, and adds none for a while.
+	// Hold keeps the added relays and blocks scale-ups for a while.
 	Hold
-	// Ignore goes on as if they had helped.
+	// Ignore continues to scale up.
 	Ignore
 )
 
-// Availability says whether something that the relays need can be used.
+// Availability is the state of the broker or database, as the relays report it.
 type Availability int
 
 const (
-	// Unknown: no relay has said. It closes no gate.
+	// Unknown: no relay has reported. This does not hold the size.
 	Unknown Availability = iota
 	// Available: at least one relay can use it.
 	Available
 	// Unavailable: no relay can, and at least one has tried.
 	Unavailable
-	// Refused: as Unavailable, because the relays' credentials are missing or wrong.
+	// Refused: unavailable because the credentials are missing or wrong.
 	Refused
 )
 
-func (a Availability) isOut() bool { return a == Unavailable || a == Refused }
+func (a Availability) isDown() bool { return a == Unavailable || a == Refused }
 
-// Sample is what is known now. nil is unknown, everywhere.
+// Sample is the fleet's current state. A nil field is unknown.
 type Sample struct {
-	// Current is how many relays were decided last; 0 when nothing was.
+	// Current is the size of the last decision, or 0.
 	Current int32
 	// Ready is how many relays are ready.
 	Ready *int32
-	// Replacing: relays are being replaced. The new ones have not published for a whole
-	// minute yet, and what the old ones did is not told any more.
+	// Replacing is set during a rollout. Rates are too low then, because new relays have run for less than a minute
+	// and old ones no longer report.
 	Replacing bool
-	// Backlog is the newest look at the table.
+	// Backlog is the newest measurement.
 	Backlog *Backlog
-	// Broker and Database are what the relays say of them.
+	// Broker and Database summarize the relays' reports.
 	Broker, Database Availability
-	// SpareConnections is how many more the database takes.
+	// SpareConnections is how many more connections the database accepts.
 	SpareConnections *int64
-	// Overloads is how often the database has given up a statement of a relay for
-	// lack of time or room in the last minute.
+	// Overloads counts the statements that timed out or ran out of resources in the last minute.
 	Overloads int64
 }
 
-// Backlog is one look at the table.
+// Backlog is one measurement of the table.
 type Backlog struct {
 	// At is when it was taken.
 	At time.Time
@@ -100,15 +93,15 @@ type Backlog struct {
 	// Eligible is how many rows could be claimed; Capped means "or more".
 	Eligible int64
 	Capped   bool
-	// Inserted counts all rows that were ever inserted. It begins anew at times.
+	// Inserted is the cumulative insert count. It resets with PostgreSQL's statistics.
 	Inserted *int64
-	// PublishedPerMinute is what all relays together published in the last minute.
+	// PublishedPerMinute is the fleet's total for the last minute.
 	PublishedPerMinute *int64
-	// ActiveKeys is how many relays can work side by side because of the order of
-	// keys; nil where there is none, or more keys than a fleet can have relays.
+	// ActiveKeys limits parallelism under key ordering. It is nil without ordering, or if there are more keys than a
+	// fleet can have relays.
 	ActiveKeys *int64
-	// HeldBack is how many rows are due and wait for an earlier one of their key
-	// that is FAILED or to be tried again later. They are not in Eligible.
+	// HeldBack counts due rows blocked by an earlier event of their key that is FAILED or awaits a retry. Eligible
+	// excludes them.
 	HeldBack int64
 }
 
@@ -118,9 +111,8 @@ func (s Sample) fresh(now time.Time, policy Policy) bool {
 	return s.Backlog != nil && now.Sub(s.Backlog.At) <= policy.MaxSampleAge
 }
 
-func (s Sample) outage() bool { return s.Broker.isOut() || s.Database.isOut() }
+func (s Sample) outage() bool { return s.Broker.isDown() || s.Database.isDown() }
 
-// allReady says whether the relays of the last decision are all there, and stay.
 func (s Sample) allReady() bool {
 	return s.Ready != nil && s.Current > 0 && *s.Ready >= s.Current && !s.Replacing
 }

@@ -28,10 +28,9 @@ func busy(spans ...[2]int) func(int) float64 {
 
 func noise(second int) float64 { return float64((second*1103515245+12345)>>8%1000) / 1000 }
 
-// published are the figures that the world has to reproduce, for an autoscaler on the
-// age, and those that the decisions have to reach: of a sketch of them that knew how
-// long relays take to start and all that waits.
-var published = []struct {
+// references holds two results per scenario. The simulator must reproduce hpa, an autoscaler on the backlog age.
+// Decide must match or beat bound, a prototype that knew the startup time and the exact backlog.
+var references = []struct {
 	scenario
 	hpa, bound outcome
 }{
@@ -68,7 +67,7 @@ var published = []struct {
 		outcome{12.4, 599, 4, 1, 133, 4},
 	},
 	{
-		scenario{name: "3 hot keys, reported", arrivals: busy([2]int{600, 1800}), startUp: 20, keys: 3, keysTold: true},
+		scenario{name: "3 hot keys, reported", arrivals: busy([2]int{600, 1800}), startUp: 20, keys: 3, keysReported: true},
 		outcome{29.5, 456, 7, 1, 734, 20},
 		outcome{29.0, 434, 2, 1, 202, 3},
 	},
@@ -89,21 +88,19 @@ var published = []struct {
 	},
 }
 
-// TestSimulation holds the world to the published figures of an autoscaler on the age,
-// and the decisions to those of their sketch: no figure of any scenario may be worse.
-// With -v it prints all of them.
+// TestSimulation prints all results with -v.
 func TestSimulation(t *testing.T) {
 	t.Parallel()
 	table := newTable()
-	for _, p := range published {
+	for _, p := range references {
 		hpa, ours := simulate(p.scenario, &ageHPA{}), simulate(p.scenario, newRelayfleet())
 		table.add(p.name, "autoscaler on the age, reference", p.hpa)
 		table.add("", "the same, in this simulation", hpa)
 		table.add("", "sketch of our rule, reference", p.bound)
 		table.add("", "Relayfleet", ours)
 		for i, figure := range hpa.figures() {
-			// What is published is rounded.
-			require.InDelta(t, p.hpa.figures()[i], figure, max(0.5, 0.05*figure), "%s: figure %d of the world", p.name, i)
+			// The reference figures are rounded.
+			require.InDelta(t, p.hpa.figures()[i], figure, max(0.5, 0.05*figure), "%s: figure %d of the simulator", p.name, i)
 		}
 		for i, figure := range ours.figures() {
 			require.LessOrEqual(t, rounded(i, figure), p.bound.figures()[i], "%s: figure %d of %+v", p.name, i, ours)
@@ -119,7 +116,7 @@ func (o outcome) figures() []float64 {
 	return []float64{o.minutesOver, o.peakAge, float64(o.changes), float64(o.reversals), o.relayMinutes, float64(o.most)}
 }
 
-// rounded rounds as what is published: minutes over the target below ten to a tenth.
+// rounded uses the precision of the reference figures.
 func rounded(figure int, value float64) float64 {
 	if figure == 0 {
 		return math.Round(value*10) / 10
@@ -127,7 +124,7 @@ func rounded(figure int, value float64) float64 {
 	return math.Round(value)
 }
 
-// table is Markdown, as docs/guides/scaling.md has it.
+// table is the Markdown table in docs/guides/scaling.md.
 type table struct{ strings.Builder }
 
 func newTable() *table {
@@ -142,8 +139,7 @@ func (t *table) add(scenario, rule string, o outcome) {
 		scenario, rule, o.minutesOver, o.peakAge, o.changes, o.reversals, o.relayMinutes, o.most)
 }
 
-// Five loads that nobody has looked at: the decisions stay near the better of what an
-// autoscaler on the age needs in time and in relays.
+// Under random loads, lag, cost and size changes are not much worse than with an autoscaler on the age.
 func TestSimulationOfRandomLoads(t *testing.T) {
 	t.Parallel()
 	seed := effort.Seed()
@@ -161,8 +157,7 @@ func TestSimulationOfRandomLoads(t *testing.T) {
 	t.Log(table)
 }
 
-// Relays that become slower, as with a slow broker, are added to: those that are new are
-// compared with the others as these are now, not as they were.
+// Relays can slow down, as with a slow broker. A scale-up must then be compared with the lower throughput.
 func TestSimulationOfRelaysThatBecomeSlower(t *testing.T) {
 	t.Parallel()
 	for _, load := range []float64{30, 40, 45} {
@@ -175,18 +170,17 @@ func TestSimulationOfRelaysThatBecomeSlower(t *testing.T) {
 	}
 }
 
-// An operator that starts anew every four minutes, which is shorter than the down
-// window, keeps what it has learned in the status. It never shrinks the fleet, and
-// is never too late for it.
+// An operator that restarts every four minutes never completes a scale-down window. It must not shrink the
+// fleet, and must still scale up in time.
 func TestSimulationOfRestarts(t *testing.T) {
 	t.Parallel()
-	for _, p := range published {
+	for _, p := range references {
 		steady, restarted := newRelayfleet(), newRelayfleet()
 		size := 0
-		restarted.tell = func(w *world, d Decision) {
-			require.GreaterOrEqual(t, int(d.Desired), size, "%s: shrunk at %d s: %s", p.name, w.second, d.Message)
+		restarted.onDecision = func(sim *simulator, d Decision) {
+			require.GreaterOrEqual(t, int(d.Desired), size, "%s: shrunk at %d s: %s", p.name, sim.second, d.Message)
 			size = int(d.Desired)
-			if w.second%240 == 0 {
+			if sim.second%240 == 0 {
 				restarted.history = Remember(restarted.history.Kept())
 			}
 		}

@@ -6,26 +6,24 @@ import (
 	"time"
 )
 
-// rateWindow is what rates are taken over, as the relays do with theirs.
+// rateWindow matches the window of the relays' reported rates.
 const rateWindow = time.Minute
 
-// load is what the fleet has to do and does. Rates are per second.
+// load holds the fleet's rates, per second, and its backlog.
 type load struct {
-	// known: the rates are.
+	// known is set if the rates are valid.
 	known bool
-	// arrivals and published are those of the last minute, so that they compare.
+	// arrivals and published both cover the last minute, so they are comparable.
 	arrivals, published float64
-	// lately is what arrives now. It follows a change within two looks; a burst is
-	// no rate, and counts with what waits.
-	lately float64
-	// waiting is how many rows wait, beyond where counting stops.
+	// recentArrivals follows a change in arrivals within two samples. It ignores a single burst, which counts as backlog.
+	recentArrivals float64
+	// waiting is the backlog in rows, estimated if above the count limit.
 	waiting float64
 }
 
-// loadOf compares a look with what was seen before it.
 func loadOf(b *Backlog, h History) load {
 	l := load{waiting: h.Counted.Waiting}
-	before := b.comparable(h.Points)
+	before := b.sinceCounterReset(h.Points)
 	if len(before) == 0 || b.PublishedPerMinute == nil {
 		return l
 	}
@@ -38,20 +36,19 @@ func loadOf(b *Backlog, h History) load {
 		}
 	}
 	l.arrivals = insertsPerSecond(first, Point{At: b.At, Inserted: b.Inserted})
-	l.lately = l.arrivals
+	l.recentArrivals = l.arrivals
 	if n := len(before); n >= 2 {
 		newest, older := insertsPerSecond(before[n-1], Point{At: b.At, Inserted: b.Inserted}), insertsPerSecond(before[n-2], before[n-1])
-		l.lately = middle(l.arrivals, newest, older)
+		l.recentArrivals = median(l.arrivals, newest, older)
 	}
-	if b.Capped && b.HeldBack == 0 { // What has come since the oldest row did, in case the count is too young to know.
-		l.waiting = max(l.waiting, l.lately*b.age().Seconds())
+	if b.Capped && b.HeldBack == 0 { // A short history underestimates the backlog, so estimate from the age too.
+		l.waiting = max(l.waiting, l.recentArrivals*b.age().Seconds())
 	}
 	return l
 }
 
-// comparable are the points before b whose inserts the same statistics have
-// counted: they begin anew with a fail-over.
-func (b *Backlog) comparable(points []Point) []Point {
+// sinceCounterReset returns the points before b since the insert counter was last reset, as by a failover.
+func (b *Backlog) sinceCounterReset(points []Point) []Point {
 	if b.Inserted == nil {
 		return nil
 	}
@@ -72,14 +69,14 @@ func insertsPerSecond(from, to Point) float64 {
 	return float64(*to.Inserted-*from.Inserted) / to.At.Sub(from.At).Seconds()
 }
 
-func middle(a, b, c float64) float64 {
+func median(a, b, c float64) float64 {
 	three := []float64{a, b, c}
 	slices.Sort(three)
 	return three[1]
 }
 
-// waiting is how many rows wait. Where counting has stopped it goes on from the
-// count before, with what has come and gone since.
+// waiting returns the backlog in rows. Above the count limit, it adds inserts to the previous count and
+// subtracts published events.
 func (b *Backlog) waiting(policy Policy, before Count) float64 {
 	counted := float64(max(0, b.Eligible))
 	passed := b.At.Sub(before.At)
@@ -91,24 +88,23 @@ func (b *Backlog) waiting(policy Policy, before Count) float64 {
 	return max(counted, before.Waiting+float64(*b.Inserted-*before.Inserted)-published)
 }
 
-// maxEnough keeps an absurd load from overflowing a number of relays.
-const maxEnough = 10_000
+// maxRequired prevents an overflow under an absurd load.
+const maxRequired = 10_000
 
-// enough is how many relays the load takes: for what arrives, and for what waits
-// within the time to catch up. Arrivals of half the target may always wait. Where
-// nobody knows yet what a relay can do, it is twice as many while the age is over
-// the target, and fewer after a calm window.
-func (h History) enough(now time.Time, policy Policy, sample Sample, l load) int32 {
+// requiredRelays returns the relays needed to handle arrivals and clear the backlog within CatchUp. A backlog of half
+// the target age is tolerated. Without measured rates, it doubles the size above the target and steps down after
+// a quiet window.
+func (h History) requiredRelays(now time.Time, policy Policy, sample Sample, l load) int32 {
 	current := max(1, sample.Current)
 	seen := Point{Age: sample.Backlog.age()}
 	switch {
 	case l.known && h.PerRelay > 0:
-		surplus := max(0, l.waiting-l.lately*policy.TargetBacklogAge.Seconds()/2)
-		required := l.lately + surplus/policy.CatchUp.Seconds()
-		relays := required / (h.PerRelay * float64(policy.UtilizationPercent) / 100)
-		return int32(math.Ceil(min(max(1, relays), maxEnough)))
-	case policy.over(seen):
-		return min(2*current, maxEnough)
+		surplus := max(0, l.waiting-l.recentArrivals*policy.TargetBacklogAge.Seconds()/2)
+		rate := l.recentArrivals + surplus/policy.CatchUp.Seconds()
+		relays := rate / (h.PerRelay * float64(policy.UtilizationPercent) / 100)
+		return int32(math.Ceil(min(max(1, relays), maxRequired)))
+	case policy.overTarget(seen):
+		return min(2*current, maxRequired)
 	case h.heldFor(now, policy, policy.low) >= policy.ScaleDownWindow:
 		return stepDown(current)
 	default:
@@ -117,12 +113,11 @@ func (h History) enough(now time.Time, policy Policy, sample Sample, l load) int
 }
 
 const (
-	// gainPercent is how much faster than rows arrive the relays must publish to gain on them.
+	// gainPercent is how far throughput must exceed arrivals for the backlog to count as shrinking.
 	gainPercent = 2
 	maxDrain    = 365 * 24 * time.Hour
 )
 
-// drain is how long the backlog takes at the present rates; false: it does not fall.
 func (l load) drain() (time.Duration, bool) {
 	if !l.known || l.published*100 <= l.arrivals*(100+gainPercent) {
 		return 0, false
@@ -131,8 +126,8 @@ func (l load) drain() (time.Duration, bool) {
 	return time.Duration(seconds * float64(time.Second)), true
 }
 
-// Drain is how long the backlog takes at the present rates; false: nobody knows, or
-// it does not fall.
+// Drain returns the time to clear the backlog at the current rates, or false if that is unknown or the backlog
+// is not shrinking.
 func Drain(now time.Time, policy Policy, sample Sample, history History) (time.Duration, bool) {
 	if !sample.fresh(now, policy) || sample.outage() {
 		return 0, false

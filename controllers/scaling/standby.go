@@ -3,27 +3,26 @@ package scaling
 import "fmt"
 
 const (
-	// LimitTableOwner: another fleet has the table, so that one relay waits.
+	// LimitTableOwner: another fleet owns the table, so only a standby relay runs.
 	LimitTableOwner Limit = "TableOwner"
-	// TableOwnedBy: another fleet has the table.
+	// TableOwnedBy: another fleet owns the table.
 	TableOwnedBy Reason = "TableOwnedBy"
-	// RelaysOfBefore: all relays wait for those of before.
+	// RelaysOfBefore: all relays wait for relays of the previous configuration to stop.
 	RelaysOfBefore Reason = "RelaysOfBefore"
 )
 
-// Standby is the decision where another fleet has the table: one relay notices when it
-// has gone.
-func Standby(advice Decision) Decision {
+// Standby is the decision while another fleet owns the table. One relay runs, ready to take over.
+func Standby(auto Decision) Decision {
 	return Decision{
-		Desired: 1, Recommended: max(1, advice.Recommended), LimitedBy: LimitTableOwner, Reason: TableOwnedBy,
+		Desired: 1, Recommended: max(1, auto.Recommended), LimitedBy: LimitTableOwner, Reason: TableOwnedBy,
 		Message: "another fleet works on the table: one relay waits until it has gone",
 	}
 }
 
-// AtBarrier holds the size where it would grow while no relay may begin.
-func AtBarrier(current int32, advice Decision) Decision {
-	if current == 0 || advice.Desired <= current {
-		return advice
+// AtBarrier prevents a scale-up while relays wait for those of the previous configuration.
+func AtBarrier(current int32, auto Decision) Decision {
+	if current == 0 || auto.Desired <= current {
+		return auto
 	}
 	return Decision{
 		Desired: current, Recommended: current, Reason: RelaysOfBefore,

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// The simulated world: an outbox that is worked off in the order of its rows, as a
-// fluid, second by second, and relays that take a while to start.
+// The simulator models the outbox as a first-in, first-out fluid queue in one-second steps. Relays take time to
+// start.
 
 const (
 	simulatedTime   = 5400
@@ -17,7 +17,7 @@ const (
 	countedRows = 10_000
 )
 
-// scenario is a load and what the relays meet with it. Times are in seconds.
+// scenario describes a load and its environment. Times are in seconds.
 type scenario struct {
 	name     string
 	arrivals func(second int) float64
@@ -25,22 +25,22 @@ type scenario struct {
 	burst map[int]float64
 	// relays is the size at the start; 0 is 1. startUp is how long new ones take.
 	relays, startUp int
-	// keys is how many hold all rows; 0 is enough for all. keysTold: the relays say so.
-	keys     int
-	keysTold bool
-	// outage is when the broker is away.
+	// keys is the number of active keys; 0 is unlimited. keysReported makes the relays report it.
+	keys         int
+	keysReported bool
+	// outage is the span of a broker outage.
 	outage [2]int
-	// slow is when a relay does a fifth of what it else can, as with a slow broker.
+	// slow is the span in which relays run at a fifth of their throughput.
 	slow [2]int
-	// capacity is what the database can do at most, and less for each relay beyond knee.
+	// capacity is the database's maximum throughput. It drops with each relay beyond knee.
 	capacity float64
 	knee     int
 }
 
-// perRelay is what one relay publishes in a second.
+// perRelay is one relay's events per second.
 const perRelay = 50
 
-type world struct {
+type simulator struct {
 	scenario
 	second int
 	// arrived and published are totals by second.
@@ -49,138 +49,135 @@ type world struct {
 	ready, desired     int
 	// starting are the moments at which relays will be ready.
 	starting []int
-	// shaken is until when relays are at half speed, because their number changed.
-	shaken int
+	// slowedUntil ends the period of half speed that follows a size change.
+	slowedUntil int
 }
 
-func newWorld(s scenario) *world {
+func newSimulator(s scenario) *simulator {
 	s.relays = max(1, s.relays)
-	return &world{scenario: s, arrived: []float64{0}, published: []float64{0}, ready: s.relays, desired: s.relays}
+	return &simulator{scenario: s, arrived: []float64{0}, published: []float64{0}, ready: s.relays, desired: s.relays}
 }
 
 func last(totals []float64) float64 { return totals[len(totals)-1] }
 
-func (w *world) isOut() bool { return w.outage[0] <= w.second && w.second < w.outage[1] }
+func (sim *simulator) isDown() bool { return sim.outage[0] <= sim.second && sim.second < sim.outage[1] }
 
-// begin lets relays that have started take part, and says whether there are any.
-func (w *world) begin() (started bool) {
+// admitStarted reports whether any relay became ready.
+func (sim *simulator) admitStarted() (started bool) {
 	var rest []int
-	for _, at := range w.starting {
-		if at <= w.second {
-			w.ready, started = w.ready+1, true
+	for _, at := range sim.starting {
+		if at <= sim.second {
+			sim.ready, started = sim.ready+1, true
 		} else {
 			rest = append(rest, at)
 		}
 	}
-	w.starting = rest
+	sim.starting = rest
 	return started
 }
 
-// pass lets one second pass.
-func (w *world) pass() {
-	working := w.ready
-	if w.keys > 0 {
-		working = min(working, w.keys)
+// step advances by one second.
+func (sim *simulator) step() {
+	working := sim.ready
+	if sim.keys > 0 {
+		working = min(working, sim.keys)
 	}
 	capacity := float64(working) * perRelay
-	if w.slow[0] <= w.second && w.second < w.slow[1] {
+	if sim.slow[0] <= sim.second && sim.second < sim.slow[1] {
 		capacity /= 5
 	}
-	if w.capacity > 0 {
-		capacity = min(capacity, w.capacity*max(0.3, 1-0.03*float64(max(0, w.ready-w.knee))))
+	if sim.capacity > 0 {
+		capacity = min(capacity, sim.capacity*max(0.3, 1-0.03*float64(max(0, sim.ready-sim.knee))))
 	}
-	if w.isOut() {
+	if sim.isDown() {
 		capacity = 0
 	}
-	if w.shaken > w.second {
+	if sim.slowedUntil > sim.second {
 		capacity /= 2
 	}
-	w.arrived = append(w.arrived, last(w.arrived)+w.arrivals(w.second)+w.burst[w.second])
-	w.published = append(w.published, min(last(w.arrived), last(w.published)+capacity))
-	w.second++
+	sim.arrived = append(sim.arrived, last(sim.arrived)+sim.arrivals(sim.second)+sim.burst[sim.second])
+	sim.published = append(sim.published, min(last(sim.arrived), last(sim.published)+capacity))
+	sim.second++
 }
 
-// age is that of the oldest row that waits.
-func (w *world) age() float64 {
+// age is the age of the oldest waiting row.
+func (sim *simulator) age() float64 {
 	const grain = 1e-6
-	if last(w.published) >= last(w.arrived)-grain {
+	if last(sim.published) >= last(sim.arrived)-grain {
 		return 0
 	}
-	for w.head < len(w.arrived) && w.arrived[w.head] <= last(w.published)+grain {
-		w.head++
+	for sim.head < len(sim.arrived) && sim.arrived[sim.head] <= last(sim.published)+grain {
+		sim.head++
 	}
-	return max(0, float64(w.second-w.head))
+	return max(0, float64(sim.second-sim.head))
 }
 
-func (w *world) scale(to int) {
-	if to == w.desired {
+func (sim *simulator) scale(to int) {
+	if to == sim.desired {
 		return
 	}
-	w.shaken = w.second + 5
-	for range to - w.desired {
-		w.starting = append(w.starting, w.second+w.startUp)
+	sim.slowedUntil = sim.second + 5
+	for range to - sim.desired {
+		sim.starting = append(sim.starting, sim.second+sim.startUp)
 	}
-	for range w.desired - to {
-		if n := len(w.starting); n > 0 {
-			w.starting = w.starting[:n-1]
+	for range sim.desired - to {
+		if n := len(sim.starting); n > 0 {
+			sim.starting = sim.starting[:n-1]
 		} else {
-			w.ready--
+			sim.ready--
 		}
 	}
-	w.desired = to
+	sim.desired = to
 }
 
-// sample is what the relays and the Deployment say now.
-func (w *world) sample() Sample {
-	waits, inserted := int64(last(w.arrived)-last(w.published)), int64(last(w.arrived))
-	lastMinute := last(w.published) - w.published[max(0, w.second-60)]
+func (sim *simulator) sample() Sample {
+	waits, inserted := int64(last(sim.arrived)-last(sim.published)), int64(last(sim.arrived))
+	lastMinute := last(sim.published) - sim.published[max(0, sim.second-60)]
 	s := Sample{
-		Current: int32(w.desired), Ready: new(int32(w.ready)), Broker: Available, Database: Available,
+		Current: int32(sim.desired), Ready: new(int32(sim.ready)), Broker: Available, Database: Available,
 		Backlog: &Backlog{
-			At: noon.Add(time.Duration(w.second) * time.Second), OldestEligibleAge: time.Duration(w.age()) * time.Second,
+			At: noon.Add(time.Duration(sim.second) * time.Second), OldestEligibleAge: time.Duration(sim.age()) * time.Second,
 			Eligible: min(waits, countedRows), Capped: waits >= countedRows,
 			Inserted: &inserted, PublishedPerMinute: new(int64(math.Round(lastMinute))),
 		},
 	}
-	if w.keysTold {
-		s.Backlog.ActiveKeys = new(int64(w.keys))
+	if sim.keysReported {
+		s.Backlog.ActiveKeys = new(int64(sim.keys))
 	}
-	if w.isOut() {
+	if sim.isDown() {
 		s.Broker = Unavailable
 	}
 	return s
 }
 
-// A scaler sizes the fleet of a world. It looks at the table every poll, and is
-// also woken when relays have started.
+// A scaler returns the desired size. It is called at every poll, and when relays become ready.
 type scaler interface {
-	look(w *world) int
-	wake(w *world) int
+	onPoll(sim *simulator) int
+	onReady(sim *simulator) int
 }
 
-// ageHPA is the rule that the world is checked with: an autoscaler that is given
-// the age, as Kubernetes has it with its defaults.
+// ageHPA models a HorizontalPodAutoscaler on the backlog age, with default settings.
 type ageHPA struct{ wanted []struct{ at, size int } }
 
-func (a *ageHPA) wake(w *world) int { return w.desired }
+func (a *ageHPA) onReady(sim *simulator) int { return sim.desired }
 
-func (a *ageHPA) look(w *world) int {
-	wanted := w.desired
-	if ratio := w.age() / simulatedTarget; math.Abs(ratio-1) > 0.1 {
-		wanted = int(math.Ceil(float64(w.desired) * ratio))
+func (a *ageHPA) onPoll(sim *simulator) int {
+	wanted := sim.desired
+	if ratio := sim.age() / simulatedTarget; math.Abs(ratio-1) > 0.1 {
+		wanted = int(math.Ceil(float64(sim.desired) * ratio))
 	}
 	wanted = min(max(wanted, 1), simulatedMax)
-	a.wanted = append(a.wanted, struct{ at, size int }{w.second, wanted})
-	for a.wanted[0].at < w.second-300 {
+	a.wanted = append(a.wanted, struct{ at, size int }{sim.second, wanted})
+	for a.wanted[0].at < sim.second-300 {
 		a.wanted = a.wanted[1:]
 	}
-	if wanted > w.desired {
-		return min(wanted, max(2*w.desired, w.desired+4))
+	if wanted > sim.desired {
+		return min(wanted, max(2*sim.desired, sim.desired+4))
 	}
 	for _, earlier := range a.wanted {
 		wanted = max(wanted, earlier.size)
 	}
-	return min(wanted, w.desired)
+	return min(wanted, sim.desired)
 }
 
 // relayfleet is this package, as the operator uses it.
@@ -188,8 +185,8 @@ type relayfleet struct {
 	policy  Policy
 	history History
 	newest  *Backlog
-	// tell is told every decision; it may be nil.
-	tell func(w *world, d Decision)
+	// onDecision is optional.
+	onDecision func(sim *simulator, d Decision)
 }
 
 func newRelayfleet() *relayfleet {
@@ -198,21 +195,21 @@ func newRelayfleet() *relayfleet {
 	return &relayfleet{policy: p}
 }
 
-func (r *relayfleet) look(w *world) int {
-	r.newest = w.sample().Backlog
-	return r.wake(w)
+func (r *relayfleet) onPoll(sim *simulator) int {
+	r.newest = sim.sample().Backlog
+	return r.onReady(sim)
 }
 
-func (r *relayfleet) wake(w *world) int {
+func (r *relayfleet) onReady(sim *simulator) int {
 	if r.newest == nil {
-		r.newest = w.sample().Backlog
+		r.newest = sim.sample().Backlog
 	}
-	now, sample := noon.Add(time.Duration(w.second)*time.Second), w.sample()
+	now, sample := noon.Add(time.Duration(sim.second)*time.Second), sim.sample()
 	sample.Backlog = r.newest
 	r.history = Observe(now, r.policy, sample, r.history)
 	d := Decide(now, r.policy, sample, r.history)
-	if r.tell != nil {
-		r.tell(w, d)
+	if r.onDecision != nil {
+		r.onDecision(sim, d)
 	}
 	if d.Desired != sample.Current {
 		r.history = r.history.Scaled(now, sample, d)
@@ -220,7 +217,7 @@ func (r *relayfleet) wake(w *world) int {
 	return int(d.Desired)
 }
 
-// outcome is what a scaler made of a scenario.
+// outcome is the result of one simulation.
 type outcome struct {
 	// minutesOver the target, and the greatest age in seconds.
 	minutesOver, peakAge float64
@@ -231,36 +228,36 @@ type outcome struct {
 }
 
 func simulate(s scenario, by scaler) outcome {
-	w, o, grew := newWorld(s), outcome{}, 0
+	sim, o, grew := newSimulator(s), outcome{}, 0
 	resize := func(to int) {
-		if to == w.desired {
+		if to == sim.desired {
 			return
 		}
 		direction := 1
-		if to < w.desired {
+		if to < sim.desired {
 			direction = -1
 		}
 		if direction == -grew {
 			o.reversals++
 		}
 		o.changes, grew = o.changes+1, direction
-		w.scale(to)
+		sim.scale(to)
 	}
-	resize(by.wake(w))
-	for w.second < simulatedTime {
-		if w.begin() && w.second%simulatedPoll != 0 {
-			resize(by.wake(w))
+	resize(by.onReady(sim))
+	for sim.second < simulatedTime {
+		if sim.admitStarted() && sim.second%simulatedPoll != 0 {
+			resize(by.onReady(sim))
 		}
-		w.pass()
-		age := w.age()
+		sim.step()
+		age := sim.age()
 		if age > simulatedTarget {
 			o.minutesOver += 1.0 / 60
 		}
 		o.peakAge = max(o.peakAge, age)
-		o.relayMinutes += float64(w.desired) / 60
-		o.most = max(o.most, w.desired)
-		if w.second%simulatedPoll == 0 {
-			resize(by.look(w))
+		o.relayMinutes += float64(sim.desired) / 60
+		o.most = max(o.most, sim.desired)
+		if sim.second%simulatedPoll == 0 {
+			resize(by.onPoll(sim))
 		}
 	}
 	return o

@@ -1,13 +1,10 @@
-// Package territory keeps operators out of each other's way: one works in a namespace.
+// Package territory ensures that only one operator installation manages a namespace.
 //
-// It holds the Lease "relayfleet" there, made when the first resource is looked at and
-// renewed every few minutes while there are any. Another operator that finds it held
-// leaves the namespace alone, says so, and looks again: one that has ended gives its
-// namespaces away a minute later, so that its own successor comes first, and one that
-// has vanished loses them after Duration.
+// The owner holds the Lease "relayfleet" in the namespace. It acquires the Lease at the first reconcile and
+// renews it while resources exist. Other installations skip the namespace and retry. They can take over a minute
+// after a clean shutdown, or Duration after a crash.
 //
-// The replicas of one installation are one operator here; its leader election decides
-// between them.
+// The replicas of one installation share an identity. Leader election decides between them.
 package territory
 
 import (
@@ -31,42 +28,40 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// The name in the marker is LeaseName. Without it, an operator could write the leases by
-// which other controllers elect their leaders.
+// The marker is restricted to LeaseName, so the operator cannot write other controllers' leader election Leases.
 //
 // +kubebuilder:rbac:groups=coordination.k8s.io,resources=leases,resourceNames=relayfleet,verbs=get;create;update
 
 const (
 	// LeaseName is the name of the Lease in each namespace.
 	LeaseName = "relayfleet"
-	// Duration is for how long a namespace belongs to an operator that has vanished.
+	// Duration is how long the Lease outlasts a crashed operator.
 	Duration = 15 * time.Minute
-	// Retry is when to ask again for a namespace that another operator holds.
+	// Retry is the interval between attempts to acquire a Lease that another operator holds.
 	Retry = 10 * time.Second
 
 	renewEvery = Duration / 3
-	// grace is for how long it belongs to one that has ended: its successor needs less.
-	grace = time.Minute
-	// farewell bounds the requests of the end.
-	farewell = 10 * time.Second
+	// handoverGrace keeps the Lease after a shutdown, long enough for this installation's next leader to renew it.
+	handoverGrace  = time.Minute
+	releaseTimeout = 10 * time.Second
 )
 
-// Options are what a Territory is made of.
+// Options configure New.
 type Options struct {
 	Client client.Client
-	// Live reads past the cache.
+	// Live bypasses the cache.
 	Live client.Reader
 	// Holder names this installation.
 	Holder string
-	// Standalone says that no replica follows this manager, so its namespaces are free when it ends.
+	// Standalone means that no replica takes over, so Leases are released immediately at shutdown.
 	Standalone bool
-	// Namespaces are those that the operator was told to work in; none: all.
+	// Namespaces lists the configured namespaces. Empty means all.
 	Namespaces []string
 	Events     events.EventRecorder
 	Log        logr.Logger
 }
 
-// Territory is the namespaces that this operator works in.
+// Territory acquires, renews and releases this operator's namespace Leases.
 type Territory struct {
 	Options
 
@@ -74,50 +69,50 @@ type Territory struct {
 	namespaces map[string]*namespace
 }
 
-// namespace is what is known of one; its lock is held while the API server is asked.
+// namespace is the state of one Lease. Its mutex is held during API requests.
 type namespace struct {
 	mu sync.Mutex
-	// renewed is when the lease was last written by this operator; zero: it is not held.
+	// renewed is this operator's last write, or zero if it does not hold the Lease.
 	renewed time.Time
-	// asked is when the API server was last asked while it was not held.
-	asked time.Time
-	// other holds it; empty: nobody does, as far as known.
-	other string
+	// checked is the last completed attempt to acquire the Lease.
+	checked time.Time
+	// otherHolder names the operator that holds the Lease instead, if any.
+	otherHolder string
 }
 
-// New returns a territory without any namespace.
+// New acquires no Lease until Holds or Start is called.
 func New(o Options) *Territory { return &Territory{Options: o, namespaces: map[string]*namespace{}} }
 
-// Holds says whether the operator may work in the namespace, and takes it if it is free.
+// Holds reports whether this operator owns the namespace. It acquires or renews the Lease as needed.
 func (t *Territory) Holds(ctx context.Context, name string) (bool, error) {
-	n := t.of(name)
+	n := t.state(name)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	now := time.Now()
 	switch {
 	case !n.renewed.IsZero() && now.Sub(n.renewed) < renewEvery:
 		return true, nil
-	case n.renewed.IsZero() && now.Sub(n.asked) < Retry:
+	case n.renewed.IsZero() && now.Sub(n.checked) < Retry:
 		return false, nil
 	}
-	other, err := t.claim(ctx, name, now)
+	otherHolder, err := t.acquire(ctx, name, now)
 	if err != nil {
-		// It is held for as long as nobody else may take it.
+		// A failed renewal is harmless while the Lease is far from expiry.
 		held := now.Sub(n.renewed) < Duration-renewEvery
 		if held {
 			err = nil
 		}
 		return held, err
 	}
-	t.tell(name, n.other, other)
-	n.other, n.asked, n.renewed = other, now, time.Time{}
-	if other == "" {
+	t.reportHolderChange(name, n.otherHolder, otherHolder)
+	n.otherHolder, n.checked, n.renewed = otherHolder, now, time.Time{}
+	if otherHolder == "" {
 		n.renewed = now
 	}
-	return other == "", nil
+	return otherHolder == "", nil
 }
 
-func (t *Territory) of(name string) *namespace {
+func (t *Territory) state(name string) *namespace {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.namespaces[name] == nil {
@@ -126,14 +121,14 @@ func (t *Territory) of(name string) *namespace {
 	return t.namespaces[name]
 }
 
-// claim writes the lease, unless another operator holds it: then it returns its name.
-func (t *Territory) claim(ctx context.Context, name string, now time.Time) (other string, err error) {
+// acquire writes the Lease, or returns the name of the operator that holds it.
+func (t *Territory) acquire(ctx context.Context, name string, now time.Time) (otherHolder string, err error) {
 	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: name, Name: LeaseName}}
 	if err := t.Live.Get(ctx, client.ObjectKeyFromObject(lease), lease); client.IgnoreNotFound(err) != nil {
 		return "", fmt.Errorf("read the lease of namespace %s: %w", name, err)
 	}
 	if holder := ptr.Deref(lease.Spec.HolderIdentity, ""); holder != t.Holder {
-		if holder != "" && now.Before(end(lease)) {
+		if holder != "" && now.Before(expiry(lease)) {
 			return holder, nil
 		}
 		lease.Spec.AcquireTime = new(metav1.NewMicroTime(now))
@@ -142,8 +137,8 @@ func (t *Territory) claim(ctx context.Context, name string, now time.Time) (othe
 	return "", t.write(ctx, lease, now, Duration)
 }
 
-// write updates the lease, or creates it: a Lease may be created by an update, which
-// can be allowed by name, and refuses to replace one that was not read.
+// write also creates the Lease with an update. Unlike a create request, RBAC can restrict that by name. It fails
+// if the Lease changed since it was read.
 func (t *Territory) write(ctx context.Context, lease *coordinationv1.Lease, now time.Time, duration time.Duration) error {
 	lease.Spec.HolderIdentity = new(t.Holder)
 	lease.Spec.RenewTime = new(metav1.NewMicroTime(now))
@@ -154,39 +149,37 @@ func (t *Territory) write(ctx context.Context, lease *coordinationv1.Lease, now 
 	return nil
 }
 
-func end(lease *coordinationv1.Lease) time.Time {
+func expiry(lease *coordinationv1.Lease) time.Time {
 	if lease.Spec.RenewTime == nil {
 		return time.Time{}
 	}
 	return lease.Spec.RenewTime.Add(time.Duration(ptr.Deref(lease.Spec.LeaseDurationSeconds, 0)) * time.Second)
 }
 
-// tell says when another operator is found in the namespace, and when it has gone.
-func (t *Territory) tell(name, before, now string) {
+func (t *Territory) reportHolderChange(name, previous, current string) {
 	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: name, Name: LeaseName}}
 	switch {
-	case before == now:
-	case now != "":
-		t.Log.Info("Another operator works in this namespace, so it is left alone", "namespace", name, "holder", now)
+	case previous == current:
+	case current != "":
+		t.Log.Info("skipping namespace owned by another operator", "namespace", name, "holder", current)
 		t.Events.Eventf(lease, nil, corev1.EventTypeWarning, "HeldByAnotherOperator", "Claim",
-			"the operator %q wants to work in this namespace too, and leaves it to %q: let their namespaces differ", t.Holder, now)
+			"the operator %q wants to work in this namespace too, and leaves it to %q: let their namespaces differ", t.Holder, current)
 	default:
-		t.Log.Info("The other operator has gone; this one works in the namespace now", "namespace", name, "before", before)
+		t.Log.Info("took over namespace", "namespace", name, "previousHolder", previous)
 		t.Events.Eventf(lease, nil, corev1.EventTypeNormal, "TakenOver", "Claim", "the operator %q works in this namespace now", t.Holder)
 	}
 }
 
-// Lost says whether another operator holds the namespace, without asking anybody.
+// Lost reports, from cached state, whether another operator owns the namespace.
 func (t *Territory) Lost(name string) bool {
-	n := t.of(name)
+	n := t.state(name)
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.other != ""
+	return n.otherHolder != ""
 }
 
-// Check is for the readiness of an operator that was told its namespaces: it is not ready
-// while another holds one of them. One for all namespaces stays ready, or whoever may
-// write a Lease in one of them could take it down.
+// Check fails readiness while another operator owns a configured namespace. A cluster-wide operator stays ready,
+// or any user who can write a Lease could take it down.
 func (t *Territory) Check(*http.Request) error {
 	lost := slices.DeleteFunc(slices.Clone(t.Namespaces), func(name string) bool { return !t.Lost(name) })
 	if len(lost) > 0 {
@@ -195,32 +188,30 @@ func (t *Territory) Check(*http.Request) error {
 	return nil
 }
 
-// NeedLeaderElection says that only the leader holds namespaces.
+// NeedLeaderElection restricts ownership to the leader.
 func (t *Territory) NeedLeaderElection() bool { return true }
 
-// Start holds the namespaces that the operator was told, also while they have no
-// resources, until ctx ends; then it gives all away.
+// Start holds the configured namespaces, even empty ones, until ctx ends. Then it releases all Leases.
 func (t *Territory) Start(ctx context.Context) error {
 	ticker := time.NewTicker(Retry)
 	defer ticker.Stop()
 	for {
 		for _, name := range t.Namespaces {
 			if _, err := t.Holds(ctx, name); err != nil && ctx.Err() == nil {
-				t.Log.Error(err, "It is not known whether another operator works here", "namespace", name)
+				t.Log.Error(err, "checking namespace ownership failed", "namespace", name)
 			}
 		}
 		select {
 		case <-ctx.Done():
-			t.leave(context.WithoutCancel(ctx))
+			t.releaseAll(context.WithoutCancel(ctx))
 			return nil
 		case <-ticker.C:
 		}
 	}
 }
 
-// leave lets others take the namespaces after a short while.
-func (t *Territory) leave(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, farewell)
+func (t *Territory) releaseAll(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, releaseTimeout)
 	defer cancel()
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -237,14 +228,14 @@ func (t *Territory) leave(ctx context.Context) {
 			err = t.release(ctx, &lease)
 		}
 		if client.IgnoreNotFound(err) != nil {
-			t.Log.Info("A namespace is not given away, so that another operator has to wait for it", "namespace", name, "error", err.Error())
+			t.Log.Info("releasing namespace lease failed", "namespace", name, "error", err.Error())
 		}
 	}
 }
 
 func (t *Territory) release(ctx context.Context, lease *coordinationv1.Lease) error {
 	if !t.Standalone {
-		return t.write(ctx, lease, time.Now(), grace)
+		return t.write(ctx, lease, time.Now(), handoverGrace)
 	}
 	lease.Spec.HolderIdentity = nil
 	return t.Client.Update(ctx, lease)

@@ -11,41 +11,38 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/event"
 )
 
-// gathering is for how long a new leader waits to hear of every fleet before it begins
-// with any.
-const gathering = time.Minute
+// startupWait is how long a new leader waits for the state of every fleet before it starts an upgrade.
+const startupWait = time.Minute
 
-// Queue knows how every fleet stands. It begins empty with each leader, and is filled by
-// the first pass over each fleet.
+// Queue tracks the upgrade state of all fleets. A new leader starts with an empty queue, and each fleet's first
+// reconcile fills it.
 type Queue struct {
-	places int
-	all    func(context.Context) ([]types.NamespacedName, error)
-	wake   chan event.TypedGenericEvent[types.NamespacedName]
+	maxConcurrent int
+	listFleets    func(context.Context) ([]types.NamespacedName, error)
+	wake          chan event.TypedGenericEvent[types.NamespacedName]
 
 	mu struct {
 		sync.Mutex
 		fleets map[types.NamespacedName]Fleet
-		// since is when the first fleet was heard of.
+		// since is when the first fleet was reported.
 		since time.Time
-		// complete: every fleet that there was has been heard of.
+		// complete is set once every fleet has been reported or the wait has timed out.
 		complete bool
 	}
 }
 
-// NewQueue returns a queue that lets as many fleets be under way at once as there are
-// places; all lists those that there are.
-func NewQueue(places int, all func(context.Context) ([]types.NamespacedName, error)) *Queue {
-	q := &Queue{places: places, all: all, wake: make(chan event.TypedGenericEvent[types.NamespacedName], 100)}
+// NewQueue returns a queue that allows maxConcurrent upgrades at once.
+func NewQueue(maxConcurrent int, listFleets func(context.Context) ([]types.NamespacedName, error)) *Queue {
+	q := &Queue{maxConcurrent: maxConcurrent, listFleets: listFleets, wake: make(chan event.TypedGenericEvent[types.NamespacedName], 100)}
 	q.mu.fleets = map[types.NamespacedName]Fleet{}
 	return q
 }
 
-// Woken carries a fleet whose turn may have come. It may miss one, which has to ask
-// again by itself.
+// Woken delivers fleets that may be next. Events can be dropped, so a waiting fleet must also requeue itself.
 func (q *Queue) Woken() <-chan event.TypedGenericEvent[types.NamespacedName] { return q.wake }
 
-// Begin says whether the fleet, which waits, may be replaced now. If so it is under way
-// until Report says otherwise.
+// Begin reports whether the waiting fleet may upgrade. If so, the upgrade counts as in progress until Report
+// says otherwise.
 func (q *Queue) Begin(ctx context.Context, now time.Time, f Fleet) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -57,7 +54,7 @@ func (q *Queue) Begin(ctx context.Context, now time.Time, f Fleet) bool {
 	return true
 }
 
-// Report says how a fleet stands after a pass.
+// Report records a fleet's state after a reconcile.
 func (q *Queue) Report(ctx context.Context, now time.Time, f Fleet) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -68,8 +65,8 @@ func (q *Queue) Report(ctx context.Context, now time.Time, f Fleet) {
 	q.wakeNext(ctx, now)
 }
 
-// Blocked says that a pass could not come as far as the relays: the fleet does not wait
-// for its turn, or those behind it would wait for ever.
+// Blocked takes a fleet whose reconcile failed early out of the waiting line, where it would block later fleets
+// forever.
 func (q *Queue) Blocked(ctx context.Context, now time.Time, name types.NamespacedName) {
 	q.mu.Lock()
 	f := q.mu.fleets[name]
@@ -78,7 +75,7 @@ func (q *Queue) Blocked(ctx context.Context, now time.Time, name types.Namespace
 	q.Report(ctx, now, f)
 }
 
-// Forget drops a fleet that is gone.
+// Forget drops a deleted fleet.
 func (q *Queue) Forget(name types.NamespacedName) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -89,19 +86,18 @@ func (q *Queue) next(ctx context.Context, now time.Time) []types.NamespacedName 
 	if !q.isComplete(ctx, now) {
 		return nil
 	}
-	return Next(now, slices.Collect(maps.Values(q.mu.fleets)), q.places)
+	return Next(now, slices.Collect(maps.Values(q.mu.fleets)), q.maxConcurrent)
 }
 
-// isComplete says whether it is known how many fleets are under way. One of which
-// nothing is heard holds up the others for a short while only.
+// isComplete reports whether the number of upgrades in progress is known, or the wait for it has timed out.
 func (q *Queue) isComplete(ctx context.Context, now time.Time) bool {
 	if q.mu.since.IsZero() {
 		q.mu.since = now
 	}
 	if !q.mu.complete {
-		names, err := q.all(ctx)
+		names, err := q.listFleets(ctx)
 		unknown := func(name types.NamespacedName) bool { _, known := q.mu.fleets[name]; return !known }
-		q.mu.complete = err == nil && !slices.ContainsFunc(names, unknown) || now.Sub(q.mu.since) > gathering
+		q.mu.complete = err == nil && !slices.ContainsFunc(names, unknown) || now.Sub(q.mu.since) > startupWait
 	}
 	return q.mu.complete
 }

@@ -1,13 +1,9 @@
-// Package upgrades decides which fleets are replaced next when a new operator wants
-// other pods than the one before: a few at a time, and no more while those before do
-// not run well. Next decides, and is pure; Queue remembers how every fleet stands.
+// Package upgrades limits how many fleets roll at once after an operator upgrade. Next is the pure decision, and
+// Queue holds the state.
 //
-// A fleet that has been begun holds its place until its relays run. One that does not
-// get there, for a reason of its own or because the new version is bad, holds it for
-// Patience, then the next one is begun all the same. That harms nobody: a Deployment
-// takes no relay away before a new one is ready. So a bad version reaches a few fleets
-// an hour, in which the relays of before go on, and a broken fleet never stops the
-// others for ever. Fleets that do not run well as they are come last.
+// An upgrade counts against the limit until the fleet is healthy, or for one hour. A bad version therefore
+// reaches only a few fleets per hour, and a broken fleet cannot block the others forever. Moving on is safe,
+// because a Deployment keeps old relays until new ones are ready. Fleets that are already unhealthy go last.
 package upgrades
 
 import (
@@ -19,31 +15,30 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Patience is for how long a fleet that does not get there holds its place.
+// Patience is how long an unfinished upgrade counts against the limit.
 const Patience = time.Hour
 
-// Fleet is how one fleet stands.
+// Fleet is the upgrade state of one fleet.
 type Fleet struct {
 	// Name orders the fleets, so that the order is the same after a restart.
 	Name types.NamespacedName
-	// Waits: the operator wants other pods, and they have not been asked for yet.
+	// Waits is set while the pod template is outdated and the upgrade has not started.
 	Waits bool
-	// Well: a relay is ready, and none is being replaced.
+	// Well is set when a relay is ready and no rollout is in progress.
 	Well bool
-	// Begun is when the operator last replaced the pods; zero: never.
+	// Begun is when the last upgrade started, or zero.
 	Begun time.Time
 }
 
-// Next are the names of the fleets that may be replaced now, when places many may be
-// at once.
-func Next(now time.Time, fleets []Fleet, places int) []types.NamespacedName {
+// Next returns the fleets that may start their upgrade.
+func Next(now time.Time, fleets []Fleet, maxConcurrent int) []types.NamespacedName {
 	var waiting []Fleet
 	for _, f := range fleets {
 		switch {
 		case f.Waits:
 			waiting = append(waiting, f)
 		case !f.Well && now.Sub(f.Begun) < Patience:
-			places--
+			maxConcurrent--
 		}
 	}
 	slices.SortFunc(waiting, func(a, b Fleet) int {
@@ -56,7 +51,7 @@ func Next(now time.Time, fleets []Fleet, places int) []types.NamespacedName {
 		return cmp.Or(strings.Compare(a.Name.Namespace, b.Name.Namespace), strings.Compare(a.Name.Name, b.Name.Name))
 	})
 	var names []types.NamespacedName
-	for _, f := range waiting[:min(len(waiting), max(0, places))] {
+	for _, f := range waiting[:min(len(waiting), max(0, maxConcurrent))] {
 		names = append(names, f.Name)
 	}
 	return names
