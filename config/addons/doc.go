@@ -1,3 +1,2 @@
-// Package addons holds what connects Relayfleet to other tools; its tests run the
-// files in those tools' own interpreters.
+// Package addons holds integrations with other tools. Its tests run the files in those tools' interpreters.
 package addons

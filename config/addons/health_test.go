@@ -22,8 +22,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// story is one status and what the tools make of it.
-type story struct {
+// healthCase is a status with the health that each tool should report.
+type healthCase struct {
 	Name    string
 	Deleted bool
 	Spec    map[string]any
@@ -38,7 +38,7 @@ type story struct {
 
 const generation = 2
 
-func (s story) object() *unstructured.Unstructured {
+func (s healthCase) object() *unstructured.Unstructured {
 	metadata := map[string]any{"name": "orders", "namespace": "shop", "generation": int64(generation)}
 	if s.Deleted {
 		metadata["deletionTimestamp"] = "2026-01-02T03:04:05Z"
@@ -55,19 +55,19 @@ func (s story) object() *unstructured.Unstructured {
 	}}
 }
 
-func stories(t *testing.T) []story {
+func healthCases(t *testing.T) []healthCase {
 	t.Helper()
 	data, err := os.ReadFile("testdata/health.yaml")
 	require.NoError(t, err)
-	var list []story
+	var list []healthCase
 	require.NoError(t, yaml.UnmarshalStrict(data, &list))
 	require.NotEmpty(t, list)
 	return list
 }
 
-func TestHealthOfEveryStatusOfALife(t *testing.T) {
+func TestHealthAcrossLifecycle(t *testing.T) {
 	flux := newFlux(t)
-	for _, s := range stories(t) {
+	for _, s := range healthCases(t) {
 		t.Run(s.Name, func(t *testing.T) {
 			object := s.object()
 			computed, err := status.Compute(object)
@@ -76,16 +76,16 @@ func TestHealthOfEveryStatusOfALife(t *testing.T) {
 			state, message := argoHealth(t, object)
 			require.Equal(t, s.ArgoCD, state, "Argo CD")
 			require.Equal(t, s.Message, message)
-			if !s.Deleted { // Flux does not ask the expressions then.
-				require.Equal(t, s.KStatus, flux.judge(t, object), "Flux")
+			if !s.Deleted { // Flux skips the expressions for deleted objects.
+				require.Equal(t, s.KStatus, flux.evaluate(t, object), "Flux")
 			}
 		})
 	}
 }
 
-// kstatus is the judge of every combination that the operator may write: Ready is
-// always there, Reconciling and Stalled never both, and no other condition counts.
-func TestArgoAndFluxAgreeWithKstatusWhateverTheConditions(t *testing.T) {
+// kstatus is the reference for every combination that the operator can write: Ready is always present, and
+// Reconciling and Stalled exclude each other.
+func TestArgoAndFluxAgreeWithKstatus(t *testing.T) {
 	flux := newFlux(t)
 	argo := map[status.Status]string{
 		status.CurrentStatus: "Healthy", status.InProgressStatus: "Progressing",
@@ -103,22 +103,22 @@ func TestArgoAndFluxAgreeWithKstatusWhateverTheConditions(t *testing.T) {
 		state, _ := argoHealth(t, object)
 		require.Equal(t, want, state, combination)
 		if !combination.Deleted {
-			require.Equal(t, computed.Status, flux.judge(t, object), combination)
+			require.Equal(t, computed.Status, flux.evaluate(t, object), combination)
 		}
 		tried[computed.Status]++
 	}
 	require.Len(t, tried, len(argo))
 }
 
-func combinations() func(func(story) bool) {
-	return func(yield func(story) bool) {
+func combinations() func(func(healthCase) bool) {
+	return func(yield func(healthCase) bool) {
 		for _, observed := range []int64{-1, generation - 1, generation} {
 			for _, ready := range []string{"True", "False", "Unknown"} {
 				for _, abnormal := range []string{"", "Reconciling", "Stalled"} {
-					for kind := range polarities {
+					for kind := range unhealthyValues {
 						for _, value := range []string{"True", "False", "Unknown"} {
 							for _, flags := range [][2]bool{{false, false}, {true, false}, {false, true}} {
-								s := story{Deleted: flags[0], Spec: map[string]any{"suspend": flags[1]}}
+								s := healthCase{Deleted: flags[0], Spec: map[string]any{"suspend": flags[1]}}
 								s.Status.ObservedGeneration = observed
 								s.Status.Conditions = map[string]string{kind: value + " other", "Ready": ready + " ready"}
 								if abnormal != "" {
@@ -136,23 +136,21 @@ func combinations() func(func(story) bool) {
 	}
 }
 
-// Before the operator's first pass kstatus would take an object without conditions
-// for current. Neither Argo CD nor Flux may.
-func TestWithoutReadyNothingIsHealthy(t *testing.T) {
-	var s story
+// Before the first reconcile, kstatus treats an object without conditions as current. Argo CD and Flux must not.
+func TestMissingReadyConditionIsNotHealthy(t *testing.T) {
+	var s healthCase
 	s.Status.ObservedGeneration = generation
 	state, _ := argoHealth(t, s.object())
 	require.Equal(t, "Progressing", state)
-	require.Equal(t, status.InProgressStatus, newFlux(t).judge(t, s.object()))
+	require.Equal(t, status.InProgressStatus, newFlux(t).evaluate(t, s.object()))
 	bare := s.object()
 	delete(bare.Object, "status")
 	state, _ = argoHealth(t, bare)
 	require.Equal(t, "Progressing", state)
 }
 
-// polarities says for each condition beside Ready, Reconciling and Stalled which
-// value is a complaint; none where no value is.
-var polarities = map[string]string{
+// unhealthyValues maps each condition other than Ready, Reconciling and Stalled to its unhealthy value, if any.
+var unhealthyValues = map[string]string{
 	"Available":           "False",
 	"BacklogKnown":        "False",
 	"BacklogOverLimit":    "True",
@@ -169,15 +167,15 @@ var polarities = map[string]string{
 	"TableOwned":          "False",
 }
 
-func TestWhatIsNotWellIsInArgosMessage(t *testing.T) {
-	for kind, bad := range polarities {
+func TestArgoMessageListsUnhealthyConditions(t *testing.T) {
+	for kind, bad := range unhealthyValues {
 		for _, value := range []string{"True", "False", "Unknown"} {
-			var s story
+			var s healthCase
 			s.Status.ObservedGeneration = generation
-			s.Status.Conditions = map[string]string{"Ready": "True fine", kind: value + " so it is"}
+			s.Status.Conditions = map[string]string{"Ready": "True fine", kind: value + " details"}
 			want := "fine"
 			if value == bad {
-				want = fmt.Sprintf("fine; %s=%s: so it is", kind, value)
+				want = fmt.Sprintf("fine; %s=%s: details", kind, value)
 			}
 			state, message := argoHealth(t, s.object())
 			require.Equal(t, "Healthy", state)
@@ -198,7 +196,7 @@ func TestEveryConditionHasAPolarity(t *testing.T) {
 		if slices.Contains([]string{"Ready", "Reconciling", "Stalled"}, kind) {
 			continue
 		}
-		require.Contains(t, polarities, kind)
+		require.Contains(t, unhealthyValues, kind)
 	}
 }
 
@@ -275,7 +273,7 @@ func newFlux(t *testing.T) flux {
 	return flux{inProgress: compile(e.InProgress), failed: compile(e.Failed), current: compile(e.Current)}
 }
 
-func (f flux) judge(t *testing.T, object *unstructured.Unstructured) status.Status {
+func (f flux) evaluate(t *testing.T, object *unstructured.Unstructured) status.Status {
 	t.Helper()
 	for _, e := range []struct {
 		program cel.Program

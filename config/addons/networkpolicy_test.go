@@ -30,7 +30,7 @@ func selects(t *testing.T, selector *metav1.LabelSelector, pod map[string]string
 }
 
 // A policy with a wrong label or port would cut the operator off from its relays.
-func TestThePolicyOfTheOperatorFitsItsPodsAndTheRelays(t *testing.T) {
+func TestOperatorNetworkPolicyMatchesLabelsAndPorts(t *testing.T) {
 	var policy networkingv1.NetworkPolicy
 	read(t, "network-policy/policy.yaml", &policy)
 	var manager appsv1.Deployment

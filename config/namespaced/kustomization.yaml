@@ -1,8 +1,11 @@
-# A manager that works in some namespaces and has rights nowhere else. This one works in
-# `shop`; for more, copy folder shop, and name them here and in the argument.
-# Managers in namespaces of their own can stand side by side, as long as none works where
-# another does: copy this folder, and change both names in manager/.
-# Apply config/install/shared first. It is not listed here, so that deleting this folder leaves other installations alone.
+# A manager with permissions only in selected namespaces, here `shop`. To add a namespace, copy the folder shop
+# and list it here and in the manager's argument.
+#
+# Several managers can coexist if their namespaces do not overlap: copy this folder and change both names in
+# manager/.
+#
+# Apply config/install/shared first. It is not listed here, so deleting this installation does not affect
+# others.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
@@ -18,7 +21,7 @@ images:
 - name: relayfleet
   newName: relayfleet
   newTag: dev
-# The rights are given to the manager's account, wherever that is.
+# Points the bindings at the namespace of the manager's ServiceAccount.
 replacements:
 - source: {kind: ServiceAccount, name: relayfleet-manager, fieldPath: metadata.namespace}
   targets:

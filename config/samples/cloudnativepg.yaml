@@ -1,5 +1,5 @@
-# A database of CloudNativePG. orders-db-relay is the passwordSecret of a managed
-# role. Of orders-db-ca only the certificate is mounted, never its private key.
+# A CloudNativePG database. orders-db-relay is the passwordSecret of a managed role. Only the certificate of
+# orders-db-ca is mounted, never its private key.
 apiVersion: outbox.relayfleet.io/v1alpha1
 kind: OutboxRelay
 metadata:

@@ -1,5 +1,5 @@
-# The outbox event router's table with the columns of a claim beside it. Events
-# go to outbox.event.<aggregatetype>, in the order of their insertion per key.
+# The table of Debezium's outbox event router, with claim columns added. Events go to
+# outbox.event.<aggregatetype>, in insertion order per key.
 apiVersion: outbox.relayfleet.io/v1alpha1
 kind: OutboxRelay
 metadata:

@@ -1,4 +1,4 @@
-# The fields that contradict those of everything.yaml.
+# The fields that cannot be combined with those in everything.yaml.
 apiVersion: outbox.relayfleet.io/v1alpha1
 kind: OutboxRelay
 metadata:

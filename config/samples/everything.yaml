@@ -1,5 +1,4 @@
-# Every field that goes together, with values other than the defaults. What
-# contradicts these is in everything-else.yaml.
+# Every field that can be combined, with non-default values. everything-else.yaml has the alternatives.
 apiVersion: outbox.relayfleet.io/v1alpha1
 kind: OutboxRelay
 metadata:

@@ -1,5 +1,4 @@
-# The recovery lab's table, as it is. It counts no attempts and has no FAILED:
-# status.limits says so.
+# The Lab preset: a table without an attempts column or a FAILED status. status.limits reports both.
 apiVersion: outbox.relayfleet.io/v1alpha1
 kind: OutboxRelay
 metadata:

@@ -1,5 +1,4 @@
-# A Kafka that takes tokens: the relays get them with a client's secret, and ask
-# for new ones before they run out.
+# A Kafka cluster with OAuth. Relays fetch tokens with client credentials and renew them before they expire.
 apiVersion: outbox.relayfleet.io/v1alpha1
 kind: OutboxRelay
 metadata:

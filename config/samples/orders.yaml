@@ -1,5 +1,5 @@
-# The least that an OutboxRelay needs. The Secret orders-db-relay holds the login
-# of a role that has only the relay's grants: see docs/quickstart.md.
+# A minimal OutboxRelay. The Secret orders-db-relay holds the login of a role that has only the relay's grants:
+# see docs/quickstart.md.
 apiVersion: outbox.relayfleet.io/v1alpha1
 kind: OutboxRelay
 metadata:

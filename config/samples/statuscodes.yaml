@@ -1,5 +1,5 @@
-# Numeric states, of which 4 and 5 belong to the consumer. What it has consumed
-# is deleted after a day; what is only SENT stays.
+# Numeric statuses, of which the consumer sets 4 and 5. Consumed rows are deleted after a day. SENT rows are
+# kept.
 apiVersion: outbox.relayfleet.io/v1alpha1
 kind: OutboxRelay
 metadata:

@@ -1,5 +1,5 @@
-# A Kafka of Strimzi: the Secret of a KafkaUser with SCRAM-SHA-512, and the
-# cluster's certificate authority, as the operator makes them.
+# A Strimzi Kafka cluster, using the Secrets that Strimzi creates for a SCRAM-SHA-512 KafkaUser and the cluster
+# CA.
 apiVersion: outbox.relayfleet.io/v1alpha1
 kind: OutboxRelay
 metadata:

@@ -1,4 +1,4 @@
-# Rows that are claimed while they are PENDING, by a token and a lease.
+# Rows stay PENDING while claimed. A token and a lease mark the claim.
 apiVersion: outbox.relayfleet.io/v1alpha1
 kind: OutboxRelay
 metadata:

@@ -1,18 +1,16 @@
--- The health of an OutboxRelay, for Argo CD. It says the same as kstatus does,
--- and Suspended where no relay shall run. A backlog or an outage leaves the health
--- as it is: what else is not well is only named in the message.
+-- The Argo CD health check. It agrees with kstatus and adds the state Suspended. A backlog or an outage appears
+-- in the message but does not change the health.
 
--- Conditions that are bad when True, and those that are neither good nor bad. All
--- others are good when True.
+-- Conditions that are not listed here are healthy when True.
 local badWhenTrue = { BacklogOverLimit = true, FailedEvents = true }
-local neither = { Ready = true, Reconciling = true, Stalled = true, ScalingLimited = true }
+local ignored = { Ready = true, Reconciling = true, Stalled = true, ScalingLimited = true }
 
 local function health(status, message)
   return { status = status, message = message }
 end
 
 local function isBad(condition)
-  if neither[condition.type] then
+  if ignored[condition.type] then
     return false
   end
   if badWhenTrue[condition.type] then
@@ -21,10 +19,10 @@ local function isBad(condition)
   return condition.status == "False"
 end
 
-local function complaints(conditions, said)
+local function problems(conditions, mainMessage)
   local list = {}
   for _, condition in ipairs(conditions) do
-    if isBad(condition) and condition.message ~= said then
+    if isBad(condition) and condition.message ~= mainMessage then
       list[#list + 1] = condition.type .. "=" .. condition.status .. ": " .. (condition.message or "")
     end
   end
@@ -46,8 +44,8 @@ for _, condition in ipairs(conditions) do
   found[condition.type] = condition
 end
 
-local function with(state, condition)
-  local sentences = complaints(conditions, condition.message)
+local function healthFrom(state, condition)
+  local sentences = problems(conditions, condition.message)
   if condition.message ~= nil then
     table.insert(sentences, 1, condition.message)
   end
@@ -59,15 +57,15 @@ local function isTrue(condition)
 end
 
 if isTrue(found.Stalled) then
-  return with("Degraded", found.Stalled)
+  return healthFrom("Degraded", found.Stalled)
 end
 if isTrue(found.Reconciling) then
-  return with("Progressing", found.Reconciling)
+  return healthFrom("Progressing", found.Reconciling)
 end
 if not isTrue(found.Ready) then
-  return with("Progressing", found.Ready or { message = "the operator has not said yet whether it is ready" })
+  return healthFrom("Progressing", found.Ready or { message = "the operator has not reported readiness yet" })
 end
 if obj.spec ~= nil and obj.spec.suspend then
-  return with("Suspended", found.Ready)
+  return healthFrom("Suspended", found.Ready)
 end
-return with("Healthy", found.Ready)
+return healthFrom("Healthy", found.Ready)

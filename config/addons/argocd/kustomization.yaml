@@ -1,5 +1,5 @@
-# Tells Argo CD how OutboxRelays and OutboxReplays fare. It adds a key for each to Argo
-# CD's own ConfigMap and leaves all others as they are, if it is applied by the server:
+# Argo CD health checks for OutboxRelay and OutboxReplay. Server-side apply adds two keys to Argo CD's ConfigMap
+# and keeps the others:
 #   kubectl apply --server-side --field-manager relayfleet-addons -k config/addons/argocd
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
@@ -12,4 +12,4 @@ configMapGenerator:
   options:
     disableNameSuffixHash: true
     labels:
-      app.kubernetes.io/part-of: argocd # Argo CD passes over a ConfigMap without it.
+      app.kubernetes.io/part-of: argocd # Argo CD ignores a ConfigMap without it.

@@ -1,6 +1,5 @@
-# Not to be applied as it is: an example of how Flux waits for OutboxRelays. Without
-# healthCheckExprs it asks kstatus, which says the same except right at the start,
-# where these need no luck. Copy them into your own Kustomization.
+# Example only: copy healthCheckExprs into your own Kustomization. Without them Flux uses kstatus, which can
+# report a new OutboxRelay as ready before it has conditions.
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata:

@@ -1,6 +1,6 @@
-# A dashboard for a Grafana that picks up ConfigMaps by their label, as the one of kube-prometheus-stack does:
+# A dashboard for a Grafana that discovers ConfigMaps by label, as in kube-prometheus-stack:
 #   kubectl apply --server-side -k config/addons/grafana
-# Into any other Grafana relayfleet.json is imported by hand.
+# For any other Grafana, import relayfleet.json.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: monitoring

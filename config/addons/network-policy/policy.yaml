@@ -10,7 +10,7 @@ spec:
       app.kubernetes.io/component: manager
   policyTypes: [Ingress, Egress]
   ingress:
-  # Prometheus, for the metrics. Probes come from the node, which no policy keeps out.
+  # Prometheus scrapes. Kubelet probes are always allowed.
   - ports:
     - port: 8443
     from:
@@ -21,7 +21,7 @@ spec:
         matchLabels:
           kubernetes.io/metadata.name: openshift-user-workload-monitoring
   egress:
-  # The API server. Its address is different in every cluster: name it here with `to` and an ipBlock, if it is fixed.
+  # The API server. If its address is fixed in your cluster, restrict this rule with `to` and an ipBlock.
   - ports:
     - port: 443
     - port: 6443

@@ -1,6 +1,6 @@
-# Statuses of an OutboxRelay as they follow each other, and what the tools make of
-# each. The generation is 2 throughout; conditions are written TYPE: STATUS message.
-- name: just created, the operator has not looked
+# Statuses over the lifecycle of an OutboxRelay, with the health that each tool should report. The generation is
+# always 2. Conditions are written as TYPE: STATUS message.
+- name: just created, not reconciled yet
   status: {observedGeneration: -1}
   kstatus: InProgress
   argocd: Progressing
@@ -37,7 +37,7 @@
   kstatus: InProgress
   argocd: Progressing
   message: the operator cannot tell
-- name: well
+- name: healthy
   status:
     observedGeneration: 2
     conditions:
@@ -54,7 +54,7 @@
   kstatus: Current
   argocd: Healthy
   message: relays are running
-- name: the broker is away
+- name: broker outage
   status:
     observedGeneration: 2
     conditions:
@@ -75,7 +75,7 @@
   kstatus: Current
   argocd: Healthy
   message: "relays are running; BacklogOverLimit=True: 2000 rows are more than 1000; BacklogWithinTarget=False: the oldest event has waited for 90s; FailedEvents=True: 3 rows are FAILED"
-- name: a human has to change something
+- name: stalled
   status:
     observedGeneration: 2
     conditions:
@@ -85,7 +85,7 @@
   kstatus: Failed
   argocd: Degraded
   message: the URI cannot be read
-- name: a trouble that may pass, before any relay was ready
+- name: transient failure before any relay was ready
   status:
     observedGeneration: 2
     conditions:
@@ -94,7 +94,7 @@
   kstatus: InProgress
   argocd: Progressing
   message: no connection to the database
-- name: mended
+- name: recovered
   status:
     observedGeneration: 2
     conditions:
@@ -107,17 +107,17 @@
   spec: {suspend: true}
   status:
     observedGeneration: 2
-    conditions: {Ready: True no relay shall run}
+    conditions: {Ready: True the fleet is suspended}
   kstatus: Current
   argocd: Suspended
-  message: no relay shall run
-- name: on the way to be suspended
+  message: the fleet is suspended
+- name: suspending
   spec: {suspend: true}
   status:
     observedGeneration: 2
     conditions:
       Reconciling: True relays are ending
-      Ready: True no relay shall run
+      Ready: True the fleet is suspended
   kstatus: InProgress
   argocd: Progressing
   message: relays are ending

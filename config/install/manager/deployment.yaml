@@ -8,7 +8,7 @@ metadata:
     app.kubernetes.io/component: manager
     app.kubernetes.io/part-of: relayfleet
 spec:
-  # One works, the other takes over within seconds.
+  # One leader, and one standby that takes over within seconds.
   replicas: 2
   selector:
     matchLabels:
@@ -48,7 +48,7 @@ spec:
             app.kubernetes.io/name: relayfleet
             app.kubernetes.io/component: manager
       containers:
-      # The name is how the manager finds its own image, which its relays run too.
+      # The manager finds its own image by this container name. Relays run the same image.
       - name: manager
         image: relayfleet:dev
         args:
@@ -69,7 +69,7 @@ spec:
           containerPort: 8081
         - name: metrics
           containerPort: 8443
-        # It waits for an API server that is away, and answers no probe before.
+        # The manager serves no probes until it has reached the API server.
         startupProbe:
           httpGet:
             path: /healthz

@@ -1,4 +1,4 @@
-# For Prometheus. Metrics are served to whom ClusterRole relayfleet-metrics-reader is bound.
+# For Prometheus. Reading metrics requires the ClusterRole relayfleet-metrics-reader.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,4 @@
-# The manager for every namespace, without what installations share.
+# The cluster-wide manager, without the shared CRDs and ClusterRoles.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: relayfleet-system

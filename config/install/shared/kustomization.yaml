@@ -1,4 +1,4 @@
-# What all installations of a cluster share. Deleting it deletes every OutboxRelay and OutboxReplay.
+# CRDs and ClusterRoles shared by all installations. Deleting them deletes every OutboxRelay and OutboxReplay.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

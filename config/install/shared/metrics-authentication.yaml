@@ -1,4 +1,4 @@
-# Lets a manager ask the API server who may read its metrics.
+# Lets the manager authenticate and authorize metrics requests.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

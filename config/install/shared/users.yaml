@@ -1,7 +1,6 @@
-# For people, by aggregation to the roles that every cluster has. Whoever may
-# create an OutboxRelay can have a Secret of the namespace mounted into a pod
-# that connects where they say: it is as much as being allowed to create pods.
-# Whoever may create an OutboxReplay can have events published again.
+# User roles, aggregated to the cluster's default roles. Treat creating an OutboxRelay like creating a pod: the
+# user can mount any Secret of the namespace and choose where the relay connects. A user who can create an
+# OutboxReplay can republish events.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -28,7 +27,7 @@ rules:
   resources: [outboxrelays, outboxrelays/scale, outboxreplays]
   verbs: [get, list, watch]
 ---
-# For Prometheus: whoever is bound to it may read the operator's metrics.
+# For Prometheus: allows reading the operator's metrics.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

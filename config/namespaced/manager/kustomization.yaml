@@ -5,7 +5,7 @@ resources:
 - ../../install/manager
 - ../../install/rbac
 patches:
-# It is the one object outside of a namespace that differs between two managers.
+# The only cluster-scoped object that needs a different name for each manager.
 - target: {kind: ClusterRoleBinding, name: relayfleet-metrics-authentication}
   options: {allowNameChange: true}
   patch: |-

@@ -1,5 +1,4 @@
-# The least that is needed: status says how many rows it would be, and names some.
-# With execute: true it is done.
+# A dry run: the status counts the selected rows and lists a sample. Set execute: true to replay them.
 apiVersion: outbox.relayfleet.io/v1alpha1
 kind: OutboxReplay
 metadata:

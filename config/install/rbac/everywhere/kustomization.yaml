@@ -1,4 +1,4 @@
-# For a manager that works in every namespace.
+# Binds the manager's role cluster-wide.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,5 +1,5 @@
-# For a manager that works in some namespaces: each of them takes this once, with
-# `namespace:` set, as config/namespaced shows.
+# Binds the manager's role in one namespace. Include it once per namespace with `namespace:` set, as in
+# config/namespaced.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

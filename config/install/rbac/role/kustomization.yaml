@@ -1,4 +1,4 @@
-# What the manager may do where it works; the folders beside this one say where that is.
+# The manager's permissions in managed namespaces. ../everywhere or ../namespace binds them.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
