@@ -21,7 +21,7 @@ replace_quantity_schema() {
 {
 	$CONTROLLER_GEN object paths=./api/...
 	$CONTROLLER_GEN applyconfiguration paths=./api/...
-	$CONTROLLER_GEN crd:omitToolVersion=true,maxDescLen=600 paths=./api/... output:crd:dir=config/install/crd
+	$CONTROLLER_GEN crd:omitToolVersion=true paths=./api/... output:crd:dir=config/install/crd
 	$CONTROLLER_GEN rbac:roleName=relayfleet-manager,fileName=zz_generated.role.yaml \
 		paths=./controllers/... output:rbac:dir=config/install/rbac/role
 	$CONTROLLER_GEN rbac:roleName=relayfleet-manager,fileName=zz_generated.roles.yaml \

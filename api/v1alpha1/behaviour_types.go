@@ -1,17 +1,17 @@
 package v1alpha1
 
-// TopicFrom says where a row's own topic is.
+// TopicFrom derives the topic from each row.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.column) != has(self.template)",message="write exactly one of column and template"
 type TopicFrom struct {
-	// column holds the topic; NULL means spec.topic. This or template. A change
-	// rolls the relays.
+	// column contains the topic. Rows with NULL go to spec.topic. Set either column or
+	// template.
 	// +kubebuilder:validation:MinLength=1
 	// +optional
 	Column Name `json:"column,omitempty"`
 
-	// template is a topic in which {column} stands for the row's value; at least
-	// one does. This or column. A change rolls the relays.
+	// template is a topic name with at least one {column} placeholder, which is replaced
+	// by the row's value. Set either column or template.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=249
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-zA-Z0-9._-]*([{][^{}]{1,63}[}][a-zA-Z0-9._-]*)+$')",message="write a topic with at least one column in braces, such as outbox.event.{aggregatetype}"
@@ -22,68 +22,68 @@ type TopicFrom struct {
 
 // The values of Ordering.Mode.
 const (
-	// OrderingNone: any order.
+	// OrderingNone publishes events in any order.
 	OrderingNone = "None"
-	// OrderingKey: an event is never published before an earlier one of its key.
+	// OrderingKey never publishes an event before an earlier event of its key.
 	OrderingKey = "Key"
 )
 
-// Ordering says in which order events are published.
+// Ordering configures the order of publication.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.onFailed) || (has(self.mode) && self.mode == 'Key')",message="onFailed is only for mode Key: write mode Key, or leave onFailed out"
 type Ordering struct {
-	// mode is None (any order) or Key (an event is never published before an
-	// earlier one of its key). Unset: None. A change rolls the relays.
+	// mode is None (any order) or Key (an event is never published before an earlier event
+	// of its key). Key requires a key column. Default: None.
 	// +kubebuilder:validation:Enum=None;Key
 	// +optional
 	Mode string `json:"mode,omitempty"`
 
-	// onFailed says what a FAILED event does to later ones of its key: Halt
-	// holds them back, Skip lets them go. Only with mode Key. Unset: Halt. A
-	// change rolls the relays.
+	// onFailed decides whether a FAILED event blocks later events of its key. Halt blocks
+	// them. Skip publishes them once FAILED is recorded. A table without a FAILED status
+	// retries the event and always blocks them. Requires mode Key. Default: Halt.
 	// +kubebuilder:validation:Enum=Halt;Skip
 	// +optional
 	OnFailed string `json:"onFailed,omitempty"`
 }
 
-// Priority lets events with a higher priority go first.
+// Priority publishes events with a higher priority first.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.oldestPercent) || (has(self.enabled) && self.enabled)",message="oldestPercent is only for enabled: true"
 type Priority struct {
-	// enabled says whether. Unset: false. A change rolls the relays.
+	// enabled turns priorities on. Requires mapping.columns.priority, which the presets
+	// Lab, Token and Debezium do not map. Default: false.
 	// +optional
 	Enabled bool `json:"enabled,omitempty"`
 
-	// oldestPercent is the share of each claim that goes to the rows that have
-	// been due longest, whatever their priority. Only with enabled. Unset: 10. A
-	// change rolls the relays.
+	// oldestPercent is the share of each claim reserved for the rows that have been due
+	// longest, regardless of priority. Requires enabled. Default: 10.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=50
 	// +optional
 	OldestPercent int32 `json:"oldestPercent,omitempty"`
 }
 
-// Retention says what becomes of published rows. FAILED rows always stay.
+// Retention configures the deletion of published rows.
 //
 // +kubebuilder:validation:XValidation:rule="(has(self.policy) && self.policy == 'Delete') || (!has(self.sentSeconds) && !has(self.statuses))",message="sentSeconds and statuses are only for policy Delete: write policy Delete, or leave them out"
 type Retention struct {
-	// policy is Keep, or Delete after the window. Unset: Keep. A change rolls
-	// the relays. Delete needs the DELETE grant and an index.
+	// policy is Keep or Delete. Delete removes published rows after sentSeconds, and needs
+	// the DELETE grant and an index. FAILED rows are never deleted. Default: Keep.
 	// +kubebuilder:validation:Enum=Keep;Delete
 	// +optional
 	Policy string `json:"policy,omitempty"`
 
-	// sentSeconds is the window since the row was published. Only with policy
-	// Delete. Unset: 604800. A change rolls the relays.
+	// sentSeconds is how long a row is kept after publication. Requires policy Delete.
+	// Default: 604800.
 	// +kubebuilder:validation:Minimum=60
 	// +kubebuilder:validation:Maximum=31536000
 	// +optional
 	SentSeconds int32 `json:"sentSeconds,omitempty"`
 
-	// statuses may be deleted, as the table has them: none that waits, is claimed
-	// or has FAILED. Only with policy Delete; required with preset StatusCodes,
-	// where what is SENT is not consumed yet. Unset: the SENT status. A change
-	// rolls the relays.
+	// statuses lists the status values whose rows may be deleted. The ready, inProgress
+	// and failed values are not allowed. Requires policy Delete. With preset StatusCodes,
+	// Delete needs this list, because SENT rows are not consumed yet. Default: the SENT
+	// status.
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=5
 	// +kubebuilder:validation:items:MinLength=1
@@ -96,24 +96,24 @@ type Retention struct {
 
 // The values of WakeUp.Mode.
 const (
-	// WakeUpPoll asks the table.
+	// WakeUpPoll polls the table.
 	WakeUpPoll = "Poll"
-	// WakeUpNotify listens as well, and asks less often.
+	// WakeUpNotify uses LISTEN and polls less often.
 	WakeUpNotify = "Notify"
 )
 
-// WakeUp says how relays learn of new rows.
+// WakeUp configures how relays detect new rows.
 //
 // +kubebuilder:validation:XValidation:rule="(has(self.mode) && self.mode == 'Notify') == has(self.channel)",message="mode Notify and channel belong together: write both, or neither"
 type WakeUp struct {
-	// mode is Poll, or Notify: poll less, and LISTEN as well. Unset: Poll. A
-	// change rolls the relays.
+	// mode is Poll or Notify. Notify uses LISTEN and polls less often. It cannot be
+	// combined with database.pooling Transaction. Default: Poll.
 	// +kubebuilder:validation:Enum=Poll;Notify
 	// +optional
 	Mode string `json:"mode,omitempty"`
 
-	// channel is what a trigger of yours notifies. Required with mode Notify, and
-	// only for it. A change rolls the relays.
+	// channel is the NOTIFY channel of your insert trigger. Required with mode Notify, not
+	// allowed otherwise.
 	// +kubebuilder:validation:MinLength=1
 	// +optional
 	Channel Name `json:"channel,omitempty"`

@@ -1,75 +1,63 @@
 package v1alpha1
 
-// The conditions of an OutboxRelay. Ready, Available, DatabaseReachable,
-// SchemaValid, TableOwned, BrokerReachable, BacklogKnown, ScalingActive, BacklogWithinTarget
-// and LeaseSafe are good when True and always present after the first reconcile.
-// So are KeyOrderKept and NotificationsHeard where the spec asks for what they are
-// about. FailedEvents is bad when True and always present, BacklogOverLimit where
-// spec.backlog sets a limit. ScalingLimited says something and is neither.
-// Reconciling and Stalled are bad when True, present only then, and never both.
+// The condition types of an OutboxRelay. Unless noted, True is healthy, the condition
+// is present after the first reconcile, and Unknown means that no relay has reported
+// yet.
 const (
-	// ConditionReady: configured, credentials usable, a relay runs. A backlog,
-	// or an outage after the relays have started, does not make it False.
+	// ConditionReady: the spec and credentials are valid and a relay is running. A
+	// backlog, or an outage after startup, does not make it False.
 	ConditionReady = "Ready"
-	// ConditionReconciling: a change is on its way. Present only when True.
+	// ConditionReconciling: a change is in progress. Present only when True, and never
+	// together with Stalled.
 	ConditionReconciling = "Reconciling"
-	// ConditionStalled: nothing goes on until a human changes something.
-	// Present only when True.
+	// ConditionStalled: the user must fix a problem first. Present only when True.
 	ConditionStalled = "Stalled"
-	// ConditionDatabaseReachable: the relays can use the database. Unknown: no
-	// relay has said yet.
+	// ConditionDatabaseReachable: the relays can use the database.
 	ConditionDatabaseReachable = "DatabaseReachable"
-	// ConditionSchemaValid: the table is there and can serve as an outbox.
-	// Unknown: no relay could look yet.
+	// ConditionSchemaValid: the table exists and passes the schema check.
 	ConditionSchemaValid = "SchemaValid"
-	// ConditionTableOwned: no other fleet works on the table. False: one does, so that
-	// one relay waits until it has gone. Unknown: no relay has said yet, or it cannot be
-	// proven, behind a pooler in transaction mode.
+	// ConditionTableOwned: no other fleet uses the table. When False, one relay waits on
+	// standby. Unknown behind a transaction pooler.
 	ConditionTableOwned = "TableOwned"
-	// ConditionBrokerReachable: the relays can publish to the topic. Unknown:
-	// no relay has said yet.
+	// ConditionBrokerReachable: the relays can publish to the topic.
 	ConditionBrokerReachable = "BrokerReachable"
-	// ConditionBacklogKnown: a relay has reported the backlog lately. False:
-	// relays run, and none has; the status then keeps the last known values and
-	// the size of the fleet is held.
+	// ConditionBacklogKnown: a relay has reported the backlog recently. When False, the
+	// status keeps the last known values and the fleet keeps its size.
 	ConditionBacklogKnown = "BacklogKnown"
-	// ConditionKeyOrderKept: the topic has not grown within the last hour. False:
-	// it has, so that keys may have moved to other partitions, where a consumer
-	// that lags reads newer events before older ones. Unknown: no relay has said
-	// how many partitions there are. It is also False while the table's sequence does
-	// not rise, and Unknown while relays cannot verify it. Present only in ordering mode Key.
+	// ConditionKeyOrderKept is False for an hour after the topic gains partitions, because
+	// keys may move and a lagging consumer may read newer events first. It is also False
+	// while the table's sequence is not increasing, and Unknown while relays cannot verify
+	// that. Present only in ordering mode Key.
 	ConditionKeyOrderKept = "KeyOrderKept"
-	// ConditionNotificationsHeard: the relays hear notifications of wakeUp.channel,
-	// and new rows come with one. False: the table is polled as in mode Poll.
-	// Unknown: no relay has said yet. Present only in wakeUp mode Notify.
+	// ConditionNotificationsHeard: new rows trigger notifications and the relays receive
+	// them. When False, relays fall back to polling. Present only in wakeUp mode Notify.
 	ConditionNotificationsHeard = "NotificationsHeard"
-	// ConditionAvailable: at least one relay is ready, or none shall run. Unknown:
-	// there is no Deployment yet.
+	// ConditionAvailable: at least one relay is ready, or the fleet is suspended. Unknown
+	// until the Deployment exists.
 	ConditionAvailable = "Available"
 	// ConditionScalingActive: the size follows the backlog, or spec.replicas in mode
-	// Manual. False: it is held for a reason that lies outside of the backlog.
-	// Unknown: the backlog is not known, so that it is held.
+	// Manual. False when another cause holds the size. Unknown while the backlog is
+	// unknown.
 	ConditionScalingActive = "ScalingActive"
-	// ConditionScalingLimited: something keeps the size from what is recommended.
+	// ConditionScalingLimited: a limit overrides the recommended size. Informational.
 	ConditionScalingLimited = "ScalingLimited"
-	// ConditionBacklogWithinTarget: the oldest row has not been due for longer than
-	// the target. Unknown: nobody has looked lately.
+	// ConditionBacklogWithinTarget: the oldest eligible row is within the target age.
+	// Unknown without a recent sample.
 	ConditionBacklogWithinTarget = "BacklogWithinTarget"
-	// ConditionBacklogOverLimit: more waits, or the table is larger, than
-	// spec.backlog allows. Present only where that sets a limit.
+	// ConditionBacklogOverLimit: the backlog or table exceeds spec.backlog. True is
+	// unhealthy. Present only when a limit is set.
 	ConditionBacklogOverLimit = "BacklogOverLimit"
-	// ConditionLeaseSafe: the lease covers the relays' own times and pauses. Unknown:
-	// they have not been seen at work yet.
+	// ConditionLeaseSafe: the lease covers the measured latencies and process stalls.
+	// Unknown until relays have published events.
 	ConditionLeaseSafe = "LeaseSafe"
-	// ConditionFailedEvents: rows are FAILED and wait for somebody. Unknown: nobody
-	// has looked lately.
+	// ConditionFailedEvents: the table has FAILED rows. True is unhealthy. Unknown without
+	// a recent sample.
 	ConditionFailedEvents = "FailedEvents"
 )
 
-// The conditions of an OutboxReplay are Ready (True: it has ended well),
-// Reconciling, Stalled and Complete, which says how far it is: True when nothing
-// is left to be done.
+// The condition types of an OutboxReplay are Ready (True after success), Reconciling,
+// Stalled and Complete.
 const (
-	// ConditionComplete: every selected row has been looked at.
+	// ConditionComplete: every selected row has been processed.
 	ConditionComplete = "Complete"
 )

@@ -1,6 +1,6 @@
 package v1alpha1
 
-// Pooling says what stands between the relays and the server.
+// Pooling is the mode of the connection pooler in front of PostgreSQL.
 //
 // +kubebuilder:validation:Enum=Session;Transaction
 type Pooling string
@@ -8,14 +8,14 @@ type Pooling string
 const (
 	// PoolingSession: a connection keeps its server session.
 	PoolingSession Pooling = "Session"
-	// PoolingTransaction: a pooler gives each transaction any session.
+	// PoolingTransaction: each transaction may run in a different server session.
 	PoolingTransaction Pooling = "Transaction"
 )
 
 // ClientCertificateSource is a certificate with its key in a Secret of the same
 // namespace.
 type ClientCertificateSource struct {
-	// secretRef names the Secret and its keys.
+	// secretRef selects the Secret with the certificate and private key.
 	// +required
 	SecretRef ClientCertificateReference `json:"secretRef,omitzero"`
 }
@@ -29,14 +29,14 @@ type ClientCertificateReference struct {
 	// +required
 	Name string `json:"name,omitempty"`
 
-	// certificateKey is the key of the PEM certificate. Unset: tls.crt.
+	// certificateKey is the Secret key of the PEM certificate. Default: tls.crt.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..') && self != '.'",message="write a key of the Secret's data: letters, digits, '-', '_' and '.', not starting with two dots"
 	// +optional
 	CertificateKey string `json:"certificateKey,omitempty"`
 
-	// privateKeyKey is the key of the PEM private key. Unset: tls.key.
+	// privateKeyKey is the Secret key of the PEM private key. Default: tls.key.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..') && self != '.'",message="write a key of the Secret's data: letters, digits, '-', '_' and '.', not starting with two dots"
@@ -44,27 +44,28 @@ type ClientCertificateReference struct {
 	PrivateKeyKey string `json:"privateKeyKey,omitempty"`
 }
 
-// KafkaTLS says what the brokers must prove.
+// KafkaTLS configures TLS to the brokers.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.caFrom) || !has(self.mode) || self.mode in ['VerifyFull', 'VerifyCA']",message="caFrom is not used with mode Require: write mode VerifyFull or VerifyCA, or leave caFrom out"
 type KafkaTLS struct {
-	// mode is VerifyFull (certificate and host name), VerifyCA (certificate
-	// only) or Require (encrypted, nothing checked). Unset: VerifyFull. A change
-	// rolls the relays.
+	// mode is VerifyFull (verify certificate and host name), VerifyCA (verify the
+	// certificate only) or Require (encrypt without verification). Default: VerifyFull.
 	// +kubebuilder:validation:Enum=VerifyFull;VerifyCA;Require
 	// +optional
 	Mode string `json:"mode,omitempty"`
 
-	// caFrom is where the PEM certificates to trust are. Unset: those of the image.
+	// caFrom selects the trusted CA certificates, in PEM format. Requires mode VerifyFull
+	// or VerifyCA. Default: the image's CA bundle.
 	// +optional
 	CAFrom *CertificateSource `json:"caFrom,omitempty"`
 
-	// clientCertificateFrom is what the relays show the brokers. Unset: nothing.
+	// clientCertificateFrom selects the client certificate for mutual TLS. A Strimzi user
+	// Secret has the keys user.crt and user.key.
 	// +optional
 	ClientCertificateFrom *ClientCertificateSource `json:"clientCertificateFrom,omitempty"`
 }
 
-// KafkaAuthentication says how the relays log in.
+// KafkaAuthentication configures SASL.
 //
 // +kubebuilder:validation:XValidation:rule="self.type == 'OAUTHBEARER' ? has(self.oauth) != has(self.tokenFrom) : !has(self.oauth) && !has(self.tokenFrom)",message="write oauth with type OAUTHBEARER, or tokenFrom instead of oauth; other types take neither"
 // +kubebuilder:validation:XValidation:rule="self.type == 'OAUTHBEARER' || !has(self.extensions)",message="extensions are only for type OAUTHBEARER"
@@ -72,40 +73,42 @@ type KafkaTLS struct {
 // +kubebuilder:validation:XValidation:rule="self.type == 'OAUTHBEARER' || has(self.passwordFrom)",message="write passwordFrom: where the relays find the password"
 // +kubebuilder:validation:XValidation:rule="self.type != 'OAUTHBEARER' || !(has(self.username) || has(self.usernameFrom) || has(self.passwordFrom))",message="OAUTHBEARER takes no username and no password: write oauth alone, or tokenFrom"
 type KafkaAuthentication struct {
-	// type is the SASL mechanism. A change rolls the relays.
+	// type is the SASL mechanism.
 	// +kubebuilder:validation:Enum=PLAIN;SCRAM-SHA-256;SCRAM-SHA-512;OAUTHBEARER
 	// +required
 	Type string `json:"type,omitempty"`
 
-	// username is the user. This or usernameFrom is required, but for OAUTHBEARER,
-	// which takes neither. A change rolls the relays.
+	// username is the SASL user name. PLAIN and SCRAM require either username or
+	// usernameFrom. Not allowed with OAUTHBEARER.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	// +optional
 	Username string `json:"username,omitempty"`
 
-	// usernameFrom is where the user is; read again when it changes, without a
-	// restart. Unset: username.
+	// usernameFrom selects the SASL user name, as an alternative to username. Reloaded
+	// without a restart.
 	// +optional
 	UsernameFrom *SecretSource `json:"usernameFrom,omitempty"`
 
-	// passwordFrom is where the password is; read again when it changes, without
-	// a restart. Required, but for OAUTHBEARER, which does not take it.
+	// passwordFrom selects the password. Required with PLAIN and SCRAM, not allowed with
+	// OAUTHBEARER. Reloaded without a restart.
 	// +optional
 	PasswordFrom *SecretSource `json:"passwordFrom,omitempty"`
 
-	// oauth is how tokens are got. OAUTHBEARER requires this or tokenFrom.
+	// oauth fetches tokens with the client credentials grant. Only for OAUTHBEARER, which
+	// requires either oauth or tokenFrom.
 	// +optional
 	OAuth *OAuth `json:"oauth,omitempty"`
 
-	// tokenFrom is where a bearer token is that another program renews, such as one
-	// for Amazon MSK with IAM. It is re-read when it changes, without a restart.
-	// OAUTHBEARER requires this or oauth.
+	// tokenFrom selects a bearer token that another program renews, such as one for Amazon
+	// MSK with IAM. Only for OAUTHBEARER, as an alternative to oauth. Reloaded without a
+	// restart.
 	// +optional
 	TokenFrom *SecretSource `json:"tokenFrom,omitempty"`
 
-	// extensions are the SASL extensions of an OAUTHBEARER login, such as Confluent
-	// Cloud's logicalCluster and identityPoolId. Unset: none. A change rolls the relays.
+	// extensions are SASL extensions for OAUTHBEARER, such as Confluent Cloud's
+	// logicalCluster and identityPoolId. Names consist of letters, values of at most 500
+	// printable ASCII characters.
 	// +kubebuilder:validation:MaxProperties=10
 	// +kubebuilder:validation:XValidation:rule="self.all(k, k.matches('^[A-Za-z]+$') && k != 'auth')",message="write extension names in letters only, such as logicalCluster; auth is reserved"
 	// +optional
@@ -120,39 +123,37 @@ type ExtensionValue string
 
 // OAuth is the client credentials grant of RFC 6749.
 type OAuth struct {
-	// tokenEndpoint is the address that gives out tokens: https, or http on
-	// loopback. A change rolls the relays.
+	// tokenEndpoint is the URL that issues tokens. It must use https, except on loopback.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=500
 	// +kubebuilder:validation:XValidation:rule="isURL(self) && (self.matches('^https://[^/@#? ]+([/?][^# ]*)?$') || self.matches('^http://(localhost|127([.][0-9]{1,3}){3}|[[]::1[]])(:[0-9]+)?([/?][^# ]*)?$'))",message="write an https address without user and fragment (http only on loopback), such as https://login.example.com/oauth2/token"
 	// +required
 	TokenEndpoint string `json:"tokenEndpoint,omitempty"`
 
-	// clientID is the client. A change rolls the relays.
+	// clientID is the OAuth client ID.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	// +required
 	ClientID string `json:"clientID,omitempty"`
 
-	// clientSecretFrom is where its secret is; read again when it changes, without
-	// a restart.
+	// clientSecretFrom selects the OAuth client secret. Reloaded without a restart.
 	// +required
 	ClientSecretFrom SecretSource `json:"clientSecretFrom,omitzero"`
 
-	// scope is asked for when it is set. Unset: none. A change rolls the relays.
+	// scope is the scope to request.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=500
 	// +optional
 	Scope string `json:"scope,omitempty"`
 
-	// audience is asked for when it is set. Unset: none. A change rolls the relays.
+	// audience is the audience to request.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=500
 	// +optional
 	Audience string `json:"audience,omitempty"`
 
-	// caFrom is which certificates the token endpoint may show. Unset: those of
-	// the image.
+	// caFrom selects the trusted CA certificates for the token endpoint. Default: the
+	// image's CA bundle.
 	// +optional
 	CAFrom *CertificateSource `json:"caFrom,omitempty"`
 }

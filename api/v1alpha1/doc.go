@@ -1,9 +1,10 @@
-// Package v1alpha1 is the API that users write: OutboxRelay, a fleet of relays
-// for one outbox table.
+// Package v1alpha1 defines the OutboxRelay and OutboxReplay resources.
 //
-// Optional fields carry no schema default: what is unset stays unset in the
-// stored object, so that a tool which compares it with its source sees no drift,
-// and what it means may improve. Effective returns the meaning, and status shows it.
+// Optional fields have no schema default, so GitOps tools see no drift and a default
+// can change between versions. The Effective methods apply the defaults.
+//
+// Field comments become the text of kubectl explain and docs/reference/fields.md. A
+// closing "Default: ..." sentence fills that page's default column.
 //
 // +kubebuilder:object:generate=true
 // +kubebuilder:ac:generate=true

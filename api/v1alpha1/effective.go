@@ -34,8 +34,8 @@ func (s *OutboxRelaySpec) EffectiveLeaseDurationSeconds() int32 {
 	return orDefault(s.LeaseDurationSeconds, defaultLeaseDurationSeconds)
 }
 
-// Effective is the policy with its defaults filled in. It never returns a
-// maximum below the minimum, whatever was stored.
+// Effective returns the policy with defaults applied. The maximum is never below the
+// minimum.
 func (s Scaling) Effective() EffectiveScaling {
 	e := EffectiveScaling{
 		Mode:                    cmp.Or(s.Mode, ScalingAuto),

@@ -1,6 +1,6 @@
 package v1alpha1
 
-// Preset names a table that the documentation describes.
+// Preset names a predefined table layout.
 //
 // +kubebuilder:validation:Enum=Relayfleet;Lab;StatusCodes;Token;Debezium
 type Preset string
@@ -14,30 +14,33 @@ const (
 	PresetDebezium    Preset = "Debezium"
 )
 
-// Mapping says which columns and values of the table mean what.
+// Mapping describes the table's columns and status values.
 //
 // +kubebuilder:validation:XValidation:rule="[self.?preset.orValue('Relayfleet')].all(preset, (self.?columns.?generation.hasValue() ? size(self.columns.generation) > 0 : preset != 'Token') || (self.?columns.?claimToken.hasValue() ? size(self.columns.claimToken) > 0 : preset != 'Lab'))",message="map columns.generation or columns.claimToken: a claim needs one of them as its fence"
 // +kubebuilder:validation:XValidation:rule="[self.?preset.orValue('Relayfleet')].all(preset, (self.?statuses.?inProgress.hasValue() ? size(self.statuses.inProgress) > 0 : preset != 'Token') || (self.?columns.?claimToken.hasValue() ? size(self.columns.claimToken) > 0 : preset != 'Lab'))",message="map columns.claimToken where statuses.inProgress is empty: nothing else tells a claimed row"
 // +kubebuilder:validation:XValidation:rule="[self.?preset.orValue('Relayfleet')].all(preset, [[self.?statuses.?ready.orValue({'StatusCodes': '0', 'Token': 'PENDING'}[?preset].orValue('READY')), self.?statuses.?inProgress.orValue({'StatusCodes': '1', 'Token': \"\"}[?preset].orValue('INPROGRESS')), self.?statuses.?sent.orValue({'StatusCodes': '2'}[?preset].orValue('SENT')), self.?statuses.?failed.orValue({'StatusCodes': '3', 'Lab': \"\"}[?preset].orValue('FAILED'))].filter(value, size(value) > 0)].all(values, values.all(value, values.exists_one(other, other == value))))",message="write four different statuses: two states with one value could not be told apart (what is unset is the preset's)"
 // +kubebuilder:validation:XValidation:rule="[self.?preset.orValue('Relayfleet')].all(preset, [[self.?columns.?status.orValue({'StatusCodes': 'send_status'}[?preset].orValue('status')), self.?columns.?generation.orValue({'Token': \"\"}[?preset].orValue('generation')), self.?columns.?claimToken.orValue({'Lab': \"\"}[?preset].orValue('claim_token')), self.?columns.?attempts.orValue({'Lab': \"\"}[?preset].orValue('attempts')), self.?columns.?leaseUntil.orValue('lease_until'), self.?columns.?nextAttemptAt.orValue('next_attempt_at'), self.?columns.?sentAt.orValue({'Relayfleet': 'sent_at'}[?preset].orValue(\"\")), self.?columns.?failedAt.orValue({'Relayfleet': 'failed_at', 'Debezium': 'failed_at'}[?preset].orValue(\"\")), self.?columns.?lastError.orValue({'Lab': \"\"}[?preset].orValue('last_error'))].filter(name, size(name) > 0)].all(written, written.all(name, written.exists_one(other, other == name)) && ![self.?columns.?id.orValue({'Token': 'event_id'}[?preset].orValue('id')), self.?columns.?eventID.orValue({'Debezium': 'id'}[?preset].orValue('event_id')), self.?columns.?sequence.orValue({'Debezium': 'seq'}[?preset].orValue(\"\")), self.?columns.?partitionKey.orValue(\"\"), self.?columns.?key.orValue({'Relayfleet': 'key', 'Debezium': 'aggregateid'}[?preset].orValue('aggregate_key')), self.?columns.?payload.orValue('payload'), self.?columns.?createdAt.orValue({'Lab': \"\", 'Debezium': \"\"}[?preset].orValue('created_at'))].exists(name, size(name) > 0 && name in written)))",message="what a claim writes needs a column of its own: give status, generation, claimToken, attempts, leaseUntil, nextAttemptAt, sentAt, failedAt and lastError names that differ from each other and from id, eventID, sequence, partitionKey, key, payload and createdAt, or \"\" where the table has none (what is unset is the preset's)"
 type Mapping struct {
-	// preset is the table that the rest of the mapping starts from. Unset:
-	// Relayfleet. A change rolls the relays.
+	// preset is the table layout that the other mapping fields override. Default:
+	// Relayfleet.
 	// +optional
 	Preset Preset `json:"preset,omitempty"`
 
-	// columns are names by what they hold. Unset: the preset's; an empty name
-	// says that the table has no such column. A change rolls the relays.
+	// columns overrides the preset's column names. Names are case-sensitive, and an empty
+	// name means that the table lacks the column. Relays write status, generation,
+	// claimToken, attempts, leaseUntil, nextAttemptAt, sentAt, failedAt and lastError.
+	// These must differ from each other and from id, eventID, sequence, partitionKey, key,
+	// payload and createdAt. Default: from the preset, for each column.
 	// +optional
 	Columns Columns `json:"columns,omitzero"`
 
-	// statuses are values of the status column, as text. Unset: the preset's. A
-	// change rolls the relays.
+	// statuses overrides the preset's status values, written as text. The four values must
+	// differ. Default: from the preset, for each status.
 	// +optional
 	Statuses Statuses `json:"statuses,omitzero"`
 
-	// headers are further columns that become headers; NULL is none. Unset: none.
-	// A change rolls the relays.
+	// headers lists extra columns to publish as record headers. A NULL value omits the
+	// header.
 	// +kubebuilder:validation:MaxItems=20
 	// +listType=map
 	// +listMapKey=name
@@ -45,95 +48,99 @@ type Mapping struct {
 	Headers []HeaderColumn `json:"headers,omitempty"`
 }
 
-// Name is a name as PostgreSQL's catalogue has it, or a value of the status column.
+// Name is an unquoted PostgreSQL identifier or a status value.
 //
 // +kubebuilder:validation:MaxLength=63
 // +kubebuilder:validation:XValidation:rule="size(bytes(self)) <= 63",message="write at most 63 bytes: PostgreSQL cuts longer names, and letters outside ASCII take several bytes"
 // +kubebuilder:validation:XValidation:rule="!self.contains('\\u0000')",message="write a name without NUL: PostgreSQL has no such character"
 type Name = string
 
-// HeaderColumn makes a header of a column.
+// HeaderColumn publishes a column as a record header.
 type HeaderColumn struct {
-	// name is the header's.
+	// name is the header name.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=249
 	// +required
 	Name string `json:"name,omitempty"`
 
-	// column is its value: text, uuid or a number.
+	// column contains the header value: text, uuid or a number.
 	// +kubebuilder:validation:MinLength=1
 	// +required
 	Column Name `json:"column,omitempty"`
 }
 
-// Columns are names by what they hold, verbatim. An empty name says that the
-// table has no such column; six of them must not be empty. Unset: the preset's.
+// Columns overrides the preset's column names. An empty name means that the table
+// lacks the column.
 type Columns struct {
 	// id is the primary key: bigint, integer, uuid or text.
 	// +kubebuilder:validation:MinLength=1
 	// +optional
 	ID *Name `json:"id,omitempty"`
 
-	// eventID is the identity of the event: uuid, text, bigint or integer.
+	// eventID identifies the event: uuid, text, bigint or integer.
 	// +kubebuilder:validation:MinLength=1
 	// +optional
 	EventID *Name `json:"eventID,omitempty"`
 
-	// sequence is a number that rises with every insert: the order of ordering
-	// mode Key. Empty: the id serves, where that is a number.
+	// sequence defines the order in ordering mode Key: a bigint or integer that increases
+	// with every insert. The column must be NOT NULL. Its sequence must be ascending, have
+	// CACHE 1 and be shared by all partitions. Without this column, a numeric id is used.
 	// +optional
 	Sequence *Name `json:"sequence,omitempty"`
 
-	// partitionKey is the column by which the table is partitioned.
+	// partitionKey is the column by which the table is partitioned, and so part of its
+	// unique keys: any sortable type except an enum.
 	// +optional
 	PartitionKey *Name `json:"partitionKey,omitempty"`
 
-	// topic is a row's own topic: text.
+	// topic is the row's topic: text.
 	// +optional
 	Topic *Name `json:"topic,omitempty"`
 
-	// key is the key: text, uuid, bigint or integer.
+	// key is the record key: text, uuid, bigint or integer.
 	// +optional
 	Key *Name `json:"key,omitempty"`
 
-	// payload is the payload: bytea, text, json or jsonb; NULL is a tombstone.
+	// payload is the record value: bytea, text, json or jsonb. NULL publishes a tombstone.
 	// +kubebuilder:validation:MinLength=1
 	// +optional
 	Payload *Name `json:"payload,omitempty"`
 
-	// headers is a JSON object of strings: jsonb or json.
+	// headers contains record headers as a JSON object of strings: jsonb or json.
 	// +optional
 	Headers *Name `json:"headers,omitempty"`
 
-	// contentType is the payload's media type: text. Empty: it follows from the
-	// payload's type.
+	// contentType is the payload's media type: text. Without this column, it is derived
+	// from the payload's column type.
 	// +optional
 	ContentType *Name `json:"contentType,omitempty"`
 
-	// priority is a number; larger goes first, where priority is enabled.
+	// priority is the event's priority, highest first: smallint, integer or bigint.
 	// +optional
 	Priority *Name `json:"priority,omitempty"`
 
-	// status is the state: text, a number or an enum.
+	// status is the row's state: text, smallint, integer or an enum.
 	// +kubebuilder:validation:MinLength=1
 	// +optional
 	Status *Name `json:"status,omitempty"`
 
-	// generation counts claims: bigint. This or claimToken.
+	// generation counts the row's claims: bigint. At least one of generation and
+	// claimToken is required.
 	// +optional
 	Generation *Name `json:"generation,omitempty"`
 
-	// claimToken is random per claim: uuid or text. Without it a lost commit is
-	// fenced by the server's start time only.
+	// claimToken is a random value per claim: uuid or text. Without this column, only the
+	// server's start time fences a claim whose commit was lost, and an event that crashes
+	// relays never becomes FAILED.
 	// +optional
 	ClaimToken *Name `json:"claimToken,omitempty"`
 
-	// attempts is charged by each claim: a number. Without it attempts are
-	// unlimited.
+	// attempts is incremented by each claim: smallint, integer or bigint. Without this
+	// column, attempts are unlimited.
 	// +optional
 	Attempts *Name `json:"attempts,omitempty"`
 
-	// leaseUntil is when a claim runs out: timestamptz.
+	// leaseUntil is when the claim expires: timestamptz.
 	// +kubebuilder:validation:MinLength=1
 	// +optional
 	LeaseUntil *Name `json:"leaseUntil,omitempty"`
@@ -143,44 +150,44 @@ type Columns struct {
 	// +optional
 	NextAttemptAt *Name `json:"nextAttemptAt,omitempty"`
 
-	// createdAt is when the row was inserted: timestamptz. Without it attempts
-	// alone decide about FAILED.
+	// createdAt is when the row was inserted: timestamptz. Without this column, event ages
+	// are unknown and retry.maxAgeSeconds does not apply.
 	// +optional
 	CreatedAt *Name `json:"createdAt,omitempty"`
 
-	// sentAt is when it was published: timestamptz. Without it that time goes
-	// into nextAttemptAt.
+	// sentAt is when the event was published: timestamptz. Without this column, the time
+	// is stored in nextAttemptAt.
 	// +optional
 	SentAt *Name `json:"sentAt,omitempty"`
 
-	// failedAt is when it became FAILED: timestamptz. Without it that time goes
-	// into nextAttemptAt.
+	// failedAt is when the event became FAILED: timestamptz. Without this column, the time
+	// is stored in nextAttemptAt.
 	// +optional
 	FailedAt *Name `json:"failedAt,omitempty"`
 
-	// lastError is why it was refused last: text.
+	// lastError is the most recent publish error: text.
 	// +optional
 	LastError *Name `json:"lastError,omitempty"`
 }
 
-// Statuses are values of the status column, as text. Unset: the preset's.
+// Statuses overrides the preset's status values, written as text.
 type Statuses struct {
-	// ready waits to be claimed.
+	// ready marks a row that is waiting to be claimed.
 	// +kubebuilder:validation:MinLength=1
 	// +optional
 	Ready *Name `json:"ready,omitempty"`
 
-	// inProgress is claimed. Empty: a claim is told by claimToken alone.
+	// inProgress marks a claimed row. If empty, claimToken alone marks a claim.
 	// +optional
 	InProgress *Name `json:"inProgress,omitempty"`
 
-	// sent is published.
+	// sent marks a published row.
 	// +kubebuilder:validation:MinLength=1
 	// +optional
 	Sent *Name `json:"sent,omitempty"`
 
-	// failed is given up. Empty: the table cannot say so, and permanent errors
-	// are retried at the longest back-off.
+	// failed marks a row that is no longer retried. If empty, permanent errors are retried
+	// at the maximum backoff.
 	// +optional
 	Failed *Name `json:"failed,omitempty"`
 }

@@ -2,190 +2,191 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// OutboxRelayStatus is what the operator knows. What is absent is unknown,
-// never zero. Numbers are as they were at the last write: an object is written
-// when a condition or a decision changes, when a number has doubled or halved
-// (at most once in 30 s), and else once in ten minutes.
+// OutboxRelayStatus is the observed state of a fleet.
 type OutboxRelayStatus struct {
-	// conditions are described in conditions.go, each with its polarity.
+	// conditions report the fleet's health. The troubleshooting guide lists every type and
+	// reason.
 	// +listType=map
 	// +listMapKey=type
 	// +kubebuilder:validation:MaxItems=32
 	// +optional
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 
-	// observedGeneration is the generation of the spec that was processed last;
-	// -1 before the first time.
+	// observedGeneration is the last reconciled generation, or -1 before the first
+	// reconcile.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
-	// replicas is how many relay pods there are.
+	// replicas is the number of relay pods.
 	// +optional
 	Replicas *int32 `json:"replicas,omitempty"`
 
-	// readyReplicas is how many of them are ready. A relay is ready once it has
-	// claimed and reached the broker, and stays so in an outage.
+	// readyReplicas is the number of ready relay pods. A relay becomes ready once it has
+	// run a claim and reached the broker. It stays ready during an outage.
 	// +optional
 	ReadyReplicas *int32 `json:"readyReplicas,omitempty"`
 
-	// selector selects the relay pods, in the form of a label selector string.
+	// selector is the label selector of the relay pods.
 	// +kubebuilder:validation:MaxLength=500
 	// +optional
 	Selector string `json:"selector,omitempty"`
 
-	// image is the image that the relays are told to run.
+	// image is the configured relay image.
 	// +kubebuilder:validation:MaxLength=500
 	// +optional
 	Image string `json:"image,omitempty"`
 
-	// limits name what the table cannot record, so that what needs it is off:
-	// attempts, failed, age, token. Absent: nothing, or nobody has said yet.
+	// limits lists the features that the table cannot support: attempts (attempts are
+	// unlimited), failed (permanent errors are retried at the maximum backoff), age
+	// (retry.maxAgeSeconds does not apply), token (see mapping.columns.claimToken).
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=4
 	// +kubebuilder:validation:items:Enum=attempts;failed;age;token
 	// +optional
 	Limits []string `json:"limits,omitempty"`
 
-	// topic is what is known of spec.topic. Absent: nothing yet, or spec has none.
+	// topic describes spec.topic. Absent until a relay reports it, or if spec.topic is
+	// unset.
 	// +optional
 	Topic *TopicStatus `json:"topic,omitempty"`
 
-	// backlog is the last look at the table that is known.
+	// backlog is the newest backlog sample of any relay. While condition BacklogKnown is
+	// not True, it is the last known sample and its ages are lower bounds.
 	// +optional
 	Backlog *BacklogStatus `json:"backlog,omitempty"`
 
-	// scaling is the last decision about the size of the fleet.
+	// scaling is the latest scaling decision.
 	// +optional
 	Scaling *ScalingStatus `json:"scaling,omitempty"`
 
-	// lease is what the relays' own times say of spec.leaseDurationSeconds.
+	// lease shows the latencies that spec.leaseDurationSeconds must cover. Each is the
+	// worst of all relays over the last 5 to 10 minutes of activity.
 	// +optional
 	Lease *LeaseStatus `json:"lease,omitempty"`
 }
 
-// TopicStatus is what the relays have last said of spec.topic.
+// TopicStatus describes spec.topic as last reported by the relays.
 type TopicStatus struct {
-	// name is the topic that the numbers are of.
+	// name is the topic name.
 	// +kubebuilder:validation:MaxLength=249
 	// +optional
 	Name string `json:"name,omitempty"`
 
-	// partitions is how many partitions it has.
+	// partitions is the partition count.
 	// +optional
 	Partitions *int32 `json:"partitions,omitempty"`
 
-	// partitionsBefore is how many it had before it was last seen to grow.
+	// partitionsBefore is the partition count before the last observed increase.
 	// +optional
 	PartitionsBefore *int32 `json:"partitionsBefore,omitempty"`
 
-	// partitionsAddedAt is when it was last seen to grow.
+	// partitionsAddedAt is when the last increase was observed.
 	// +optional
 	PartitionsAddedAt *metav1.Time `json:"partitionsAddedAt,omitempty"`
 }
 
-// BacklogStatus is one look at the table, from the newest report of a relay.
-// While condition BacklogKnown is not True, the ages mean "at least".
+// BacklogStatus is one sample of the backlog.
 type BacklogStatus struct {
-	// oldestEligibleAgeSeconds is how long the oldest row that could be claimed
-	// has been due. It is what the size of the fleet follows.
+	// oldestEligibleAgeSeconds is how long the oldest claimable row has been due. Scaling
+	// is based on it.
 	// +optional
 	OldestEligibleAgeSeconds *int64 `json:"oldestEligibleAgeSeconds,omitempty"`
 
-	// oldestUnsentAgeSeconds is how long ago the oldest row was inserted that is
-	// neither SENT nor FAILED; delayed retries count.
+	// oldestUnsentAgeSeconds is the age of the oldest row that is neither SENT nor FAILED,
+	// including delayed retries.
 	// +optional
 	OldestUnsentAgeSeconds *int64 `json:"oldestUnsentAgeSeconds,omitempty"`
 
-	// eligible is how many rows could be claimed. It stops at countLimit.
+	// eligible is the number of claimable rows, up to countLimit. In ordering mode Key it
+	// excludes rows blocked by an earlier event of their key.
 	// +optional
 	Eligible *int64 `json:"eligible,omitempty"`
 
-	// inFlight is how many rows are claimed. It stops at countLimit.
+	// inFlight is the number of claimed rows, up to countLimit.
 	// +optional
 	InFlight *int64 `json:"inFlight,omitempty"`
 
-	// expiredLeases is how many rows are claimed by relays that are gone. It
-	// stops at countLimit.
+	// expiredLeases is the number of claimed rows whose lease has expired, up to
+	// countLimit.
 	// +optional
 	ExpiredLeases *int64 `json:"expiredLeases,omitempty"`
 
-	// failed is how many rows are FAILED and wait for somebody. It stops at
-	// countLimit.
+	// failed is the number of FAILED rows, up to countLimit.
 	// +optional
 	Failed *int64 `json:"failed,omitempty"`
 
-	// countLimit is where the counts stop: one that equals it means "or more".
+	// countLimit caps the row counts. A count equal to it is a lower bound.
 	// +optional
 	CountLimit *int64 `json:"countLimit,omitempty"`
 
-	// arrivalsPerMinute is how many rows were inserted between the last two looks,
-	// per minute, those of rolled-back transactions included.
+	// arrivalsPerMinute is the insert rate between the last two samples, including
+	// rolled-back inserts.
 	// +optional
 	ArrivalsPerMinute *int64 `json:"arrivalsPerMinute,omitempty"`
 
-	// publishedPerMinute is how many events all relays together published in
-	// the last minute.
+	// publishedPerMinute is the number of events that the fleet published in the last
+	// minute. Above 16 relays it is extrapolated from a subset.
 	// +optional
 	PublishedPerMinute *int64 `json:"publishedPerMinute,omitempty"`
 
-	// reclaimedPerMinute is how many rows were taken over from relays whose
-	// lease had run out, in the last minute.
+	// reclaimedPerMinute is the number of rows claimed again after lease expiry in the
+	// last minute.
 	// +optional
 	ReclaimedPerMinute *int64 `json:"reclaimedPerMinute,omitempty"`
 
-	// rejectedStalePerMinute is how many late writes the fence refused in the
-	// last minute.
+	// rejectedStalePerMinute is the number of outcomes rejected in the last minute because
+	// the relay had lost its claim.
 	// +optional
 	RejectedStalePerMinute *int64 `json:"rejectedStalePerMinute,omitempty"`
 
-	// tableBytes is how large the table is on disk, with its indexes.
+	// tableBytes is the table's size on disk, including indexes.
 	// +optional
 	TableBytes *int64 `json:"tableBytes,omitempty"`
 
-	// sampledAt is when the look was taken.
+	// sampledAt is when the sample was taken.
 	// +optional
 	SampledAt *metav1.Time `json:"sampledAt,omitempty"`
 }
 
-// ScalingStatus is the last decision about the size of the fleet.
+// ScalingStatus is the latest scaling decision.
 type ScalingStatus struct {
-	// desiredReplicas is how many relays there shall be.
+	// desiredReplicas is the number of relays to run.
 	// +optional
 	DesiredReplicas *int32 `json:"desiredReplicas,omitempty"`
 
-	// recommendedReplicas is how many there would be without limits.
+	// recommendedReplicas is the number of relays before limits are applied.
 	// +optional
 	RecommendedReplicas *int32 `json:"recommendedReplicas,omitempty"`
 
-	// limitedBy says what keeps desiredReplicas from recommendedReplicas:
-	// KeyParallelism, MaxDatabaseConnections, MaxReplicas, MinReplicas,
-	// OperatorLimit or TableOwner. Absent: nothing.
+	// limitedBy names the limit that overrides recommendedReplicas, if any:
+	// KeyParallelism, MaxDatabaseConnections, MaxReplicas, MinReplicas, OperatorLimit or
+	// TableOwner.
 	// +kubebuilder:validation:MaxLength=64
 	// +optional
 	LimitedBy string `json:"limitedBy,omitempty"`
 
-	// reason is the decision in one word.
+	// reason is the machine-readable reason for the decision.
 	// +kubebuilder:validation:MaxLength=64
 	// +optional
 	Reason string `json:"reason,omitempty"`
 
-	// message is the decision in one sentence with numbers.
+	// message explains the decision.
 	// +kubebuilder:validation:MaxLength=1024
 	// +optional
 	Message string `json:"message,omitempty"`
 
-	// perRelayPerMinute is how many events one busy relay is known to publish per
-	// minute. Absent: none has been busy yet.
+	// perRelayPerMinute is the measured throughput of one busy relay, in events. Absent
+	// until the fleet has been busy.
 	// +optional
 	PerRelayPerMinute *int64 `json:"perRelayPerMinute,omitempty"`
 
-	// estimatedDrainSeconds is how long the backlog takes at the present rates.
-	// Absent: it is not known, or the backlog does not fall.
+	// estimatedDrainSeconds is the time to clear the backlog at the current rates. Absent
+	// if unknown or if the backlog is not shrinking.
 	// +optional
 	EstimatedDrainSeconds *int64 `json:"estimatedDrainSeconds,omitempty"`
 
-	// activeKeys is how many keys relays can work on side by side, in ordering mode
-	// Key. 101 and more mean "or more".
+	// activeKeys is the number of keys that can be published in parallel in ordering mode
+	// Key. A row without a key counts as one key. A value above 100 is a lower bound.
 	// +optional
 	ActiveKeys *int64 `json:"activeKeys,omitempty"`
 
@@ -193,107 +194,106 @@ type ScalingStatus struct {
 	// +optional
 	LastScaleTime *metav1.Time `json:"lastScaleTime,omitempty"`
 
-	// lastScaleFrom is what desiredReplicas was before that.
+	// lastScaleFrom is desiredReplicas before the last change.
 	// +optional
 	LastScaleFrom *int32 `json:"lastScaleFrom,omitempty"`
 
-	// lastScaleTo is what it became.
+	// lastScaleTo is desiredReplicas after the last change.
 	// +optional
 	LastScaleTo *int32 `json:"lastScaleTo,omitempty"`
 
-	// scaleUpBlockedUntil is when relays may be added again, after some that were
-	// added did not help.
+	// scaleUpBlockedUntil is when scaling up is allowed again after an ineffective
+	// scale-up.
 	// +optional
 	ScaleUpBlockedUntil *metav1.Time `json:"scaleUpBlockedUntil,omitempty"`
 
-	// historyCompleteAt is from when on the operator has watched for long enough
-	// to take relays away. Absent: since before the last write.
+	// historyCompleteAt is when the operator will have enough history to scale down.
+	// Absent once it has.
 	// +optional
 	HistoryCompleteAt *metav1.Time `json:"historyCompleteAt,omitempty"`
 
-	// recent are the last changes of desiredReplicas, the newest first.
+	// recent lists the last ten changes of desiredReplicas, newest first.
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=10
 	// +optional
 	Recent []ScaleChange `json:"recent,omitempty"`
 
-	// effective is the policy with its defaults filled in.
+	// effective is spec.scaling with defaults applied.
 	// +optional
 	Effective *EffectiveScaling `json:"effective,omitempty"`
 }
 
 // ScaleChange is a change of desiredReplicas.
 type ScaleChange struct {
-	// time is when it was decided.
+	// time is when the change was decided.
 	// +required
 	Time metav1.Time `json:"time,omitzero"`
 
-	// from is the size before.
+	// from is the previous number of relays.
 	// +required
 	From int32 `json:"from"`
 
-	// to is the size after.
+	// to is the new number of relays.
 	// +required
 	To int32 `json:"to"`
 
-	// reason is the decision in one word.
+	// reason is the machine-readable reason for the change.
 	// +kubebuilder:validation:MaxLength=64
 	// +optional
 	Reason string `json:"reason,omitempty"`
 }
 
-// LeaseStatus says what spec.leaseDurationSeconds has to cover. Times are the
-// slowest of all relays lately, in milliseconds.
+// LeaseStatus shows the latencies that spec.leaseDurationSeconds must cover.
 type LeaseStatus struct {
-	// claimP99Milliseconds is what 99 of 100 claims take at most.
+	// claimP99Milliseconds is the 99th percentile of the time to claim a batch.
 	// +optional
 	ClaimP99Milliseconds *int64 `json:"claimP99Milliseconds,omitempty"`
 
-	// sendP99Milliseconds is what 99 of 100 sends of a batch take at most.
+	// sendP99Milliseconds is the 99th percentile of the time to send a batch.
 	// +optional
 	SendP99Milliseconds *int64 `json:"sendP99Milliseconds,omitempty"`
 
-	// settleP99Milliseconds is what 99 of 100 records of a result take at most.
+	// settleP99Milliseconds is the 99th percentile of the time to record outcomes.
 	// +optional
 	SettleP99Milliseconds *int64 `json:"settleP99Milliseconds,omitempty"`
 
-	// pauseMaxMilliseconds is the longest time for which a relay did not run
-	// although it wanted to.
+	// pauseMaxMilliseconds is the longest process stall: a freeze, CPU starvation, or CPU
+	// throttling within one second.
 	// +optional
 	PauseMaxMilliseconds *int64 `json:"pauseMaxMilliseconds,omitempty"`
 
-	// shortestSafeSeconds is the shortest lease that covers these times.
+	// shortestSafeSeconds is the shortest lease that covers these latencies.
 	// +optional
 	ShortestSafeSeconds *int64 `json:"shortestSafeSeconds,omitempty"`
 
-	// recoverySeconds is how long the rows of a relay that dies wait until another
-	// one takes them, with the lease as it is.
+	// recoverySeconds is how long a crashed relay's rows wait for another relay, given the
+	// current lease and no older backlog.
 	// +optional
 	RecoverySeconds *int64 `json:"recoverySeconds,omitempty"`
 }
 
-// EffectiveScaling is a scaling policy with its defaults filled in.
+// EffectiveScaling is a scaling policy with defaults applied.
 type EffectiveScaling struct {
 	// mode is Auto or Manual.
 	// +kubebuilder:validation:MaxLength=64
 	Mode string `json:"mode"`
-	// minReplicas is the least number of relays.
+	// minReplicas is the minimum number of relays.
 	MinReplicas int32 `json:"minReplicas"`
-	// maxReplicas is the greatest number of relays.
+	// maxReplicas is the maximum number of relays.
 	MaxReplicas int32 `json:"maxReplicas"`
 	// targetBacklogAgeSeconds is the age above which the fleet grows.
 	TargetBacklogAgeSeconds int32 `json:"targetBacklogAgeSeconds"`
-	// catchUpSeconds is within what time a backlog shall be worked off.
+	// catchUpSeconds is the target time to clear a backlog.
 	CatchUpSeconds int32 `json:"catchUpSeconds"`
-	// utilizationPercent is how busy relays shall be.
+	// utilizationPercent is the target utilization of a relay.
 	UtilizationPercent int32 `json:"utilizationPercent"`
-	// scaleUpWindowSeconds is how long the age must have been over the target.
+	// scaleUpWindowSeconds is the stabilization window for scaling up.
 	ScaleUpWindowSeconds int32 `json:"scaleUpWindowSeconds"`
-	// scaleDownWindowSeconds is how long fewer relays must have been enough.
+	// scaleDownWindowSeconds is the stabilization window for scaling down.
 	ScaleDownWindowSeconds int32 `json:"scaleDownWindowSeconds"`
-	// cooldownSeconds is the least time between two changes.
+	// cooldownSeconds is the minimum time between two size changes.
 	CooldownSeconds int32 `json:"cooldownSeconds"`
-	// onIneffectiveScaleUp is what becomes of relays that did not help.
+	// onIneffectiveScaleUp is the action when added relays do not raise throughput.
 	// +kubebuilder:validation:MaxLength=64
 	OnIneffectiveScaleUp string `json:"onIneffectiveScaleUp"`
 }

@@ -4,8 +4,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// OutboxRelay is a fleet of relays that publish the rows of one PostgreSQL
-// outbox table to Kafka.
+// OutboxRelay is a fleet of relays that publish the rows of one PostgreSQL outbox
+// table to Kafka. The name has at most 50 characters and no dot, because pods and
+// labels are named after it.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -34,11 +35,29 @@ type OutboxRelay struct {
 	// +optional
 	metav1.ObjectMeta `json:"metadata,omitzero"`
 
-	// spec is what the user wants. The operator never writes it.
+	// spec is the desired state. The operator never writes it, and every field can be
+	// changed.
+	//
+	// Changes to scaling, replicas, suspend, backlog, podMonitor and networkPolicy restart
+	// no relay. Any other change starts a rolling update, which removes an old relay only
+	// after a new one is ready. After a change to ordering, or to the mapping that claims
+	// use, the new relays become ready but claim only after the last old relay has
+	// stopped.
+	//
+	// Secrets and ConfigMaps must be in the same namespace. If one is missing, the relays
+	// start, report it and continue when it appears. Relays test changed content on a
+	// separate connection and use it within two minutes, without a restart. Invalid or
+	// deleted content does not affect running relays. To replace an immutable Secret or
+	// ConfigMap, use a new name, because Kubernetes keeps serving the old content to pods.
+	//
+	// The length of PostgreSQL names and status values is counted in bytes.
 	// +required
 	Spec OutboxRelaySpec `json:"spec,omitzero"`
 
-	// status is what the operator knows.
+	// status is the observed state. An absent value is unknown, not zero. The operator
+	// writes the status when a condition or the size changes, when a number doubles or
+	// halves (at most every 30 s), and otherwise every ten minutes. Numbers are as old as
+	// the last write.
 	// +kubebuilder:default={"observedGeneration":-1}
 	// +optional
 	Status OutboxRelayStatus `json:"status,omitzero"`
@@ -53,7 +72,7 @@ type OutboxRelayList struct {
 	Items           []OutboxRelay `json:"items"`
 }
 
-// OutboxRelaySpec is what the user wants.
+// OutboxRelaySpec is the desired state of a fleet.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.table) != has(self.tableRef)",message="write exactly one of table (\"schema.table\" in lower case) and tableRef (schema and name as PostgreSQL has them)"
 // +kubebuilder:validation:XValidation:rule="has(self.topic) || (has(self.topicFrom) && has(self.topicFrom.template)) || (has(self.mapping) && has(self.mapping.preset) && self.mapping.preset == 'Debezium' && !has(self.topicFrom))",message="write topic: it is where events go that name no topic of their own (only topicFrom.template, or preset Debezium, can do without)"
@@ -67,134 +86,130 @@ type OutboxRelayList struct {
 // +kubebuilder:validation:XValidation:rule="!has(self.retention) || !has(self.retention.statuses) || [self.?mapping.?preset.orValue('Relayfleet')].all(preset, [self.?mapping.?statuses.?ready.orValue({'StatusCodes': '0', 'Token': 'PENDING'}[?preset].orValue('READY')), self.?mapping.?statuses.?inProgress.orValue({'StatusCodes': '1', 'Token': \"\"}[?preset].orValue('INPROGRESS')), self.?mapping.?statuses.?failed.orValue({'StatusCodes': '3', 'Lab': \"\"}[?preset].orValue('FAILED'))].all(value, !(value in self.retention.statuses)))",message="retention.statuses must name only what is done: rows that wait, are claimed or have FAILED are never deleted; leave out the ready, inProgress and failed status of the mapping"
 // +kubebuilder:validation:XValidation:rule="self.?scaling.?mode.orValue('Auto') != 'Manual' || !has(self.replicas) || self.replicas >= 1",message="a fleet has at least one relay: write replicas 1 or more, or suspend: true to have none"
 type OutboxRelaySpec struct {
-	// table is the outbox: "schema.table", or "table" in schema public. Lower
-	// case; a name with other characters goes into tableRef. A change rolls
-	// the relays.
+	// table is the outbox table: "schema.table", or "table" in schema public. Each part
+	// has at most 63 lower-case letters, digits and underscores. Set either table or
+	// tableRef. Drain the old table before a change: its unpublished rows stay there.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=127
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([a-z_][a-z0-9_]{0,62}[.])?[a-z_][a-z0-9_]{0,62}$')",message="write schema.table or table in lower case letters, digits and '_', each at most 63 long; any other name goes into tableRef"
 	// +optional
 	Table string `json:"table,omitempty"`
 
-	// tableRef is the outbox by its verbatim names, upper case and special
-	// characters included.
+	// tableRef names the outbox table exactly, including upper case and special
+	// characters. Set either table or tableRef.
 	// +optional
 	TableRef *TableReference `json:"tableRef,omitempty"`
 
-	// topic is where events go whose row names no topic of its own. It may be
-	// left out only where topicFrom.template or the preset names one for every
-	// row. A change rolls the relays.
+	// topic receives the events whose row names no topic. Required unless
+	// topicFrom.template or preset Debezium provides a topic for every row. It consists of
+	// letters, digits, dots, underscores and hyphens.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=249
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-zA-Z0-9._-]+$') && self != '.' && self != '..'",message="write a Kafka topic name: letters, digits, '.', '_' and '-', and not just dots"
 	// +optional
 	Topic string `json:"topic,omitempty"`
 
-	// topicFrom is where a row's own topic is. Unset: the mapping's column. A
-	// change rolls the relays.
+	// topicFrom derives the topic from each row. Default: the mapping's topic column.
 	// +optional
 	TopicFrom *TopicFrom `json:"topicFrom,omitempty"`
 
-	// leaseDurationSeconds is how long a claim holds: a row whose relay died is
-	// published by another one after it. Unset: 30. A change rolls the relays.
+	// leaseDurationSeconds is how long a claim is valid. When it expires, another relay
+	// can publish the rows of a crashed relay. Default: 30.
 	// +kubebuilder:validation:Minimum=5
 	// +kubebuilder:validation:Maximum=3600
 	// +optional
 	LeaseDurationSeconds int32 `json:"leaseDurationSeconds,omitempty"`
 
-	// batchSize is how many rows a claim takes at most. Unset: 500. A change
-	// rolls the relays.
+	// batchSize is the maximum number of rows per claim. Default: 500.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=10000
 	// +optional
 	BatchSize int32 `json:"batchSize,omitempty"`
 
-	// maxClaimSeconds is how long a claim is renewed at most while its sends go
-	// on; then they are cut and the claim runs out. Unset: four leases. A change
-	// rolls the relays.
+	// maxClaimSeconds limits how long a claim is renewed during slow sends. Then the sends
+	// are canceled and the claim expires. Must be at least leaseDurationSeconds. Default:
+	// four times leaseDurationSeconds.
 	// +kubebuilder:validation:Minimum=5
 	// +kubebuilder:validation:Maximum=7200
 	// +optional
 	MaxClaimSeconds int32 `json:"maxClaimSeconds,omitempty"`
 
-	// maxBytesInFlight bounds the payloads that a relay holds, in bytes; a row
-	// that is larger by itself is held alone. A relay needs about three times as
-	// much memory and 64 MiB beside it: the default limit does up to 134217728.
-	// Unset: 33554432. A change rolls the relays.
+	// maxBytesInFlight limits the payload bytes that a relay holds. A larger row is
+	// processed alone. A relay needs about three times this much memory plus 64 MiB, so
+	// the default memory limit supports up to 134217728. Default: 33554432.
 	// +kubebuilder:validation:Minimum=1048576
 	// +kubebuilder:validation:Maximum=1073741824
 	// +optional
 	MaxBytesInFlight int64 `json:"maxBytesInFlight,omitempty"`
 
-	// database says how to reach the outbox.
+	// database configures the PostgreSQL connection.
 	// +required
 	Database Database `json:"database,omitzero"`
 
-	// kafka says how to reach the broker.
+	// kafka configures the Kafka connection.
 	// +required
 	Kafka Kafka `json:"kafka,omitzero"`
 
-	// mapping says which columns and values of the table mean what. Unset: preset
-	// Relayfleet.
+	// mapping describes the table's columns and status values. Default: preset Relayfleet.
 	// +optional
 	Mapping Mapping `json:"mapping,omitzero"`
 
-	// ordering says in which order events are published. Unset: any.
+	// ordering configures the order of publication. Default: any order.
 	// +optional
 	Ordering Ordering `json:"ordering,omitzero"`
 
-	// priority lets events with a higher priority go first. Unset: they do not.
+	// priority publishes events with a higher priority first. It cannot be combined with
+	// ordering mode Key. Default: rows are claimed by due time.
 	// +optional
 	Priority Priority `json:"priority,omitzero"`
 
-	// retention says what becomes of published rows. Unset: they stay.
+	// retention configures the deletion of published rows. Default: rows are kept.
 	// +optional
 	Retention Retention `json:"retention,omitzero"`
 
-	// wakeUp says how relays learn of new rows. Unset: by asking.
+	// wakeUp configures how relays detect new rows. Default: polling.
 	// +optional
 	WakeUp WakeUp `json:"wakeUp,omitzero"`
 
-	// retry says what happens to an event that the broker refuses. Unset: the
-	// defaults of its fields.
+	// retry configures retries of events that the broker rejects. A broker or database
+	// outage uses no attempts.
 	// +optional
 	Retry Retry `json:"retry,omitzero"`
 
-	// scaling says how the size of the fleet follows the backlog. Unset: the
-	// defaults of its fields.
+	// scaling configures how the number of relays follows the backlog. Changes to mode,
+	// minReplicas and maxReplicas apply immediately, others with the next relay report.
 	// +optional
 	Scaling Scaling `json:"scaling,omitzero"`
 
-	// replicas is the size of the fleet in scaling mode Manual; kubectl scale and
-	// a HorizontalPodAutoscaler write it. Unset: the fleet stays as large as it is.
-	// In mode Auto it means nothing, and the status says so.
+	// replicas is the number of relays in scaling mode Manual, where it must be at least
+	// 1. kubectl scale and a HorizontalPodAutoscaler write this field. Mode Auto ignores
+	// it and notes that in the status. Default: the current size.
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=100
 	// +optional
 	Replicas *int32 `json:"replicas,omitempty"`
 
-	// suspend says that no relay shall run. What is claimed is given back; nothing
-	// is published until it is false again. Unset: false.
+	// suspend stops all relays. They release their claims, and no event is published until
+	// it is false again. Default: false.
 	// +optional
 	Suspend bool `json:"suspend,omitempty"`
 
-	// backlog says when the backlog is too large for the user. It is a condition
-	// and never changes the size of the fleet. Unset: never.
+	// backlog sets the thresholds of condition BacklogOverLimit. They do not affect
+	// scaling. A change applies with the next relay report.
 	// +optional
 	Backlog BacklogLimits `json:"backlog,omitzero"`
 
-	// podMonitor lets the Prometheus operator find the relays' metrics. Unset: it
-	// does not.
+	// podMonitor configures a PodMonitor for the relays' metrics.
 	// +optional
 	PodMonitor PodMonitor `json:"podMonitor,omitzero"`
 
-	// networkPolicy says who may connect to the relays. Unset: whoever the
-	// cluster lets.
+	// networkPolicy configures a NetworkPolicy that restricts connections to the relays.
 	// +optional
 	NetworkPolicy NetworkPolicy `json:"networkPolicy,omitzero"`
 
-	// image pins the relays' image. Unset: the operator's own, which then
-	// follows every upgrade of the operator.
+	// image pins the relay image. An image that does not support a field of this spec is
+	// reported as ImageTooOld. Default: the operator's image, which follows operator
+	// upgrades.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=500
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[^ \\t\\n]+$')",message="write an image reference without spaces, such as registry.example.com/relayfleet:v1"
@@ -206,72 +221,69 @@ type OutboxRelaySpec struct {
 	Pod PodOverrides `json:"pod,omitzero"`
 }
 
-// TableReference names a table verbatim, as PostgreSQL's catalogue has it.
+// TableReference names a table exactly as in the PostgreSQL catalog.
 type TableReference struct {
-	// schema is the table's schema.
+	// schema is the unquoted schema name.
 	// +kubebuilder:validation:MinLength=1
 	// +required
 	Schema Name `json:"schema,omitempty"`
 
-	// name is the table's name in its schema.
+	// name is the unquoted table name.
 	// +kubebuilder:validation:MinLength=1
 	// +required
 	Name Name `json:"name,omitempty"`
 }
 
-// Database says how to reach the outbox.
+// Database configures the PostgreSQL connection.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.uriFrom) ? !(has(self.host) || has(self.port) || has(self.name) || has(self.usernameFrom) || has(self.passwordFrom)) : has(self.host) && has(self.name) && has(self.usernameFrom) && has(self.passwordFrom)",message="write either uriFrom, or host, name, usernameFrom and passwordFrom with an optional port"
 type Database struct {
-	// uriFrom is where the relays find a PostgreSQL connection URI with user
-	// and password. It is re-read when it changes, without a restart.
-	// Unset: host, name, usernameFrom and passwordFrom are required.
+	// uriFrom selects a connection URI of the form
+	// `postgresql://user:password@host:port/database`. Set either uriFrom or host.
+	// Reloaded without a restart.
 	// +optional
 	URIFrom SecretSource `json:"uriFrom,omitzero"`
 
-	// host is the server's name or IP address, instead of uriFrom. A change rolls
-	// the relays.
+	// host is the server's name or IP address, as an alternative to uriFrom. Requires
+	// name, usernameFrom and passwordFrom.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([a-zA-Z0-9][a-zA-Z0-9._-]*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$')",message="write a host name or an IP address, without scheme, port or brackets"
 	// +optional
 	Host string `json:"host,omitempty"`
 
-	// port is the server's port, with host. Unset: 5432. A change rolls the relays.
+	// port is the server's port. Requires host. Default: 5432.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=65535
 	// +optional
 	Port int32 `json:"port,omitempty"`
 
-	// name is the database's name, with host. A change rolls the relays.
+	// name is the database name. Requires host.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:XValidation:rule="!self.contains('@') && !self.contains('/')",message="write a database name without '@' and '/'"
 	// +optional
 	Name Name `json:"name,omitempty"`
 
-	// usernameFrom is where the role's name is, with host. It is re-read when it
-	// changes, without a restart.
+	// usernameFrom selects the role name. Requires host. Reloaded without a restart.
 	// +optional
 	UsernameFrom *SecretSource `json:"usernameFrom,omitempty"`
 
-	// passwordFrom is where the role's password is, with host. It is re-read when
-	// it changes, without a restart.
+	// passwordFrom selects the role's password. Requires host. Reloaded without a restart.
 	// +optional
 	PasswordFrom *SecretSource `json:"passwordFrom,omitempty"`
 
-	// tls says what the server must prove. Unset: VerifyFull with the trusted
-	// certificates of the image.
+	// tls configures TLS to the server. Default: VerifyFull with the image's CA bundle.
 	// +optional
 	TLS DatabaseTLS `json:"tls,omitzero"`
 
-	// pooling is Session, or Transaction where a pooler stands in between that
-	// gives each transaction any session. Unset: Session. A change rolls the
-	// relays.
+	// pooling is Session if a connection keeps its server session, or Transaction behind a
+	// transaction pooler. With Transaction, the rule of one fleet per table is not
+	// enforced. Default: Session.
 	// +optional
 	Pooling Pooling `json:"pooling,omitempty"`
 }
 
-// TLSMode says how much the server must prove, in PostgreSQL's words.
+// TLSMode corresponds to PostgreSQL's sslmode.
 //
 // +kubebuilder:validation:Enum=VerifyFull;VerifyCA;Require;Disable
 type TLSMode string
@@ -287,31 +299,31 @@ const (
 	TLSDisable TLSMode = "Disable"
 )
 
-// DatabaseTLS says what the server must prove.
+// DatabaseTLS configures TLS to PostgreSQL.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.caFrom) || !has(self.mode) || self.mode in ['VerifyFull', 'VerifyCA']",message="caFrom is not used with mode Require or Disable: write mode VerifyFull or VerifyCA, or leave caFrom out"
 // +kubebuilder:validation:XValidation:rule="!has(self.clientCertificateFrom) || !has(self.mode) || self.mode != 'Disable'",message="clientCertificateFrom is not used with mode Disable: write another mode, or leave it out"
 type DatabaseTLS struct {
-	// mode is VerifyFull (certificate and host name), VerifyCA (certificate
-	// only), Require (encrypted, nothing checked) or Disable (not encrypted).
-	// A stricter sslmode in the URI applies. Unset: VerifyFull. A change rolls
-	// the relays.
+	// mode is VerifyFull (verify certificate and host name), VerifyCA (verify the
+	// certificate only), Require (encrypt without verification) or Disable (no
+	// encryption). A stricter sslmode in the URI takes precedence. Default: VerifyFull.
 	// +optional
 	Mode TLSMode `json:"mode,omitempty"`
 
-	// caFrom is where the relays find the PEM certificates to trust. Unset:
-	// those of the image.
+	// caFrom selects the trusted CA certificates, in PEM format. Requires mode VerifyFull
+	// or VerifyCA. Default: the image's CA bundle.
 	// +optional
 	CAFrom *CertificateSource `json:"caFrom,omitempty"`
 
-	// clientCertificateFrom is what the relays show the server. Unset: nothing.
+	// clientCertificateFrom selects the client certificate for mutual TLS. Not allowed
+	// with mode Disable. Reloaded without a restart.
 	// +optional
 	ClientCertificateFrom *ClientCertificateSource `json:"clientCertificateFrom,omitempty"`
 }
 
 // SecretSource is a value in a Secret of the same namespace.
 type SecretSource struct {
-	// secretKeyRef names the Secret and the key in it.
+	// secretKeyRef selects a key of a Secret.
 	// +required
 	SecretKeyRef KeyReference `json:"secretKeyRef,omitzero"`
 }
@@ -320,17 +332,17 @@ type SecretSource struct {
 //
 // +kubebuilder:validation:XValidation:rule="has(self.secretKeyRef) != has(self.configMapKeyRef)",message="write exactly one of secretKeyRef and configMapKeyRef"
 type CertificateSource struct {
-	// secretKeyRef names a Secret and the key in it.
+	// secretKeyRef selects a key of a Secret. Set either secretKeyRef or configMapKeyRef.
 	// +optional
 	SecretKeyRef *KeyReference `json:"secretKeyRef,omitempty"`
 
-	// configMapKeyRef names a ConfigMap and the key in it.
+	// configMapKeyRef selects a key of a ConfigMap. Set either secretKeyRef or
+	// configMapKeyRef.
 	// +optional
 	ConfigMapKeyRef *KeyReference `json:"configMapKeyRef,omitempty"`
 }
 
-// KeyReference names a key in an object of the same namespace. The object may
-// be missing: the relays start, say so, and go on when it appears.
+// KeyReference selects a key of a Secret or ConfigMap in the same namespace.
 type KeyReference struct {
 	// name is the object's name.
 	// +kubebuilder:validation:MinLength=1
@@ -347,12 +359,11 @@ type KeyReference struct {
 	Key string `json:"key,omitempty"`
 }
 
-// Kafka says how to reach the broker.
+// Kafka configures the Kafka connection.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.authentication) || has(self.tls) || self.authentication.type in ['SCRAM-SHA-256', 'SCRAM-SHA-512']",message="PLAIN and OAUTHBEARER would send their secret readable for everybody on the way: write tls too ({} is enough where the image trusts the brokers)"
 type Kafka struct {
-	// bootstrapServers are brokers as host:port, any of which lists all others.
-	// A change rolls the relays.
+	// bootstrapServers lists the brokers used to discover the cluster, as host:port.
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=20
 	// +kubebuilder:validation:items:MinLength=1
@@ -362,50 +373,50 @@ type Kafka struct {
 	// +required
 	BootstrapServers []string `json:"bootstrapServers,omitempty"`
 
-	// tls is what the brokers must prove; {} is VerifyFull with the trusted
-	// certificates of the image. Unset: not encrypted.
+	// tls enables TLS to the brokers. {} means VerifyFull with the image's CA bundle.
+	// Default: no encryption.
 	// +optional
 	TLS *KafkaTLS `json:"tls,omitempty"`
 
-	// authentication is how the relays log in. Unset: not at all.
+	// authentication configures SASL. PLAIN and OAUTHBEARER require tls. Default: no
+	// authentication.
 	// +optional
 	Authentication *KafkaAuthentication `json:"authentication,omitempty"`
 
-	// compression is how batches are compressed. Unset: LZ4. Azure Event Hubs gets
-	// uncompressed batches unless this is Gzip. A change rolls the relays.
+	// compression is the codec for record batches. Azure Event Hubs gets uncompressed
+	// batches unless this is Gzip. Default: LZ4.
 	// +kubebuilder:validation:Enum=LZ4;Zstd;None;Gzip
 	// +optional
 	Compression string `json:"compression,omitempty"`
 }
 
-// Retry says what happens to an event that the broker refuses. An outage of
-// broker or database is no refusal and uses nothing up.
+// Retry configures retries of events that the broker rejects.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.maxBackoffSeconds) || self.maxBackoffSeconds >= (has(self.backoffSeconds) ? self.backoffSeconds : 5)",message="maxBackoffSeconds must not be less than backoffSeconds (5 when unset)"
 type Retry struct {
-	// maxAttempts is how often an event is tried before it may be FAILED.
-	// Unset: 10. A change rolls the relays.
+	// maxAttempts is the number of attempts after which an event can become FAILED. See
+	// also maxAgeSeconds. Default: 10.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=1000
 	// +optional
 	MaxAttempts int32 `json:"maxAttempts,omitempty"`
 
-	// backoffSeconds is the wait after the first refusal; it doubles. Unset: 5.
-	// A change rolls the relays.
+	// backoffSeconds is the delay after the first rejection. It doubles with each attempt.
+	// Default: 5.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=86400
 	// +optional
 	BackoffSeconds int32 `json:"backoffSeconds,omitempty"`
 
-	// maxBackoffSeconds is where doubling ends. Unset: 300, or backoffSeconds
-	// if that is more. A change rolls the relays.
+	// maxBackoffSeconds caps the delay. Must be at least backoffSeconds. Default: 300, or
+	// backoffSeconds if that is larger.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=86400
 	// +optional
 	MaxBackoffSeconds int32 `json:"maxBackoffSeconds,omitempty"`
 
-	// maxAgeSeconds is how old an event must also be to be FAILED. 0: attempts
-	// alone decide. Unset: 86400. A change rolls the relays.
+	// maxAgeSeconds is the age that an event must reach, in addition to maxAttempts, to
+	// become FAILED. With 0, only attempts count. Default: 86400.
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=31536000
 	// +optional

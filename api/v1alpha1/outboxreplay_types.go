@@ -2,8 +2,9 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// OutboxReplay makes FAILED rows of one outbox wait for publication again, once,
-// with a record of who wanted it and why. Without execute it only says which.
+// OutboxReplay requeues FAILED rows of one outbox and records the requester and reason
+// in an audit table. Without spec.execute it is a dry run. The name has at most 50
+// characters and no dot.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -11,8 +12,8 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:printcolumn:name="Relay",type=string,JSONPath=`.spec.relay.name`
 // +kubebuilder:printcolumn:name="Execute",type=boolean,JSONPath=`.spec.execute`
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
-// +kubebuilder:printcolumn:name="Selected",type=integer,JSONPath=`.status.selected`,description="rows that the selection has"
-// +kubebuilder:printcolumn:name="Replayed",type=integer,JSONPath=`.status.replayed`,description="rows that wait for publication again"
+// +kubebuilder:printcolumn:name="Selected",type=integer,JSONPath=`.status.selected`,description="rows that match the selection"
+// +kubebuilder:printcolumn:name="Replayed",type=integer,JSONPath=`.status.replayed`,description="rows requeued for publication"
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:printcolumn:name="Requested-By",type=string,JSONPath=`.spec.requestedBy`,priority=1
@@ -26,11 +27,14 @@ type OutboxReplay struct {
 	// +optional
 	metav1.ObjectMeta `json:"metadata,omitzero"`
 
-	// spec is what the user wants. The operator never writes it.
+	// spec describes the replay. Only execute, suspend, rowsPerSecond and
+	// activeDeadlineSeconds can change. The namespace, the name and the other fields
+	// identify the replay: applying the same object again, even in a rebuilt cluster,
+	// replays no row twice.
 	// +required
 	Spec OutboxReplaySpec `json:"spec,omitzero"`
 
-	// status is what has become of it.
+	// status is the progress of the replay. An absent value is unknown, not zero.
 	// +kubebuilder:default={"observedGeneration":-1}
 	// +optional
 	Status OutboxReplayStatus `json:"status,omitzero"`
@@ -45,73 +49,72 @@ type OutboxReplayList struct {
 	Items           []OutboxReplay `json:"items"`
 }
 
-// OutboxReplaySpec is what the user wants. What is done is told apart by
-// namespace, name and what follows but suspend and execute: the same object
-// applied again, in a rebuilt cluster too, does no row a second time.
+// OutboxReplaySpec describes a replay.
 //
 // +kubebuilder:validation:XValidation:rule="self.relay == oldSelf.relay && self.selection == oldSelf.selection && self.reason == oldSelf.reason && self.requestedBy == oldSelf.requestedBy && has(self.republish) == has(oldSelf.republish) && (!has(self.republish) || self.republish == oldSelf.republish)",message="what is replayed, why and for whom cannot change: write another OutboxReplay; execute, suspend and the rate can"
 // +kubebuilder:validation:XValidation:rule="!(has(oldSelf.execute) && oldSelf.execute) || (has(self.execute) && self.execute)",message="execute cannot be taken back: write suspend: true to stop"
 type OutboxReplaySpec struct {
-	// relay is the OutboxRelay of the same namespace whose outbox it is about.
+	// relay names the OutboxRelay, in the same namespace, whose table contains the rows.
 	// +required
 	Relay ObjectReference `json:"relay,omitzero"`
 
-	// selection says which rows. A row must match everything that is written.
+	// selection filters the rows. A row must match every filter that is set.
 	// +required
 	Selection ReplaySelection `json:"selection,omitzero"`
 
-	// execute says that it is to be done. Unset: false, and the status says how
-	// many rows the selection has, and names some.
+	// execute runs the replay and cannot be turned off again. When false, the status only
+	// counts the selected rows and lists a sample. Default: false.
 	// +optional
 	Execute bool `json:"execute,omitempty"`
 
-	// republish takes rows that are SENT in place of those that are FAILED, which
-	// publishes them once more. Unset: false.
+	// republish selects SENT rows instead of FAILED rows, and so publishes them again.
+	// Default: false.
 	// +optional
 	Republish bool `json:"republish,omitempty"`
 
-	// reason is why; it goes into the audit table.
+	// reason explains why the replay is needed. It is stored in the audit table.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=500
 	// +required
 	Reason string `json:"reason,omitempty"`
 
-	// requestedBy is who wants it, in their own words: nothing checks it. It goes
-	// into the audit table.
+	// requestedBy names the requester. It is stored in the audit table and is not
+	// verified.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=200
 	// +required
 	RequestedBy string `json:"requestedBy,omitempty"`
 
-	// rowsPerSecond bounds how fast it goes. Unset: 500.
+	// rowsPerSecond limits the replay rate. A change applies at the next start. Default:
+	// 500.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=100000
 	// +optional
 	RowsPerSecond int32 `json:"rowsPerSecond,omitempty"`
 
-	// activeDeadlineSeconds is how long it may run. What is done by then stays
-	// done. Unset: 86400.
+	// activeDeadlineSeconds limits the run time. Rows already replayed are not rolled
+	// back. A change applies immediately. Default: 86400.
 	// +kubebuilder:validation:Minimum=60
 	// +kubebuilder:validation:Maximum=604800
 	// +optional
 	ActiveDeadlineSeconds int64 `json:"activeDeadlineSeconds,omitempty"`
 
-	// suspend stops it between two batches. What is done stays done; false goes
-	// on with the rest. Unset: false.
+	// suspend stops the replay after the current batch. Set it to false to resume.
+	// Default: false.
 	// +optional
 	Suspend bool `json:"suspend,omitempty"`
 }
 
-// ReplaySelection says which rows.
+// ReplaySelection filters the rows of a replay.
 type ReplaySelection struct {
-	// failedBefore takes rows that were FAILED (SENT, with republish) before then,
-	// by the database's clock. It keeps rows out that fail only after somebody has
-	// decided.
+	// failedBefore selects rows that became FAILED (SENT, with republish) before this time
+	// by the database's clock, such as 2026-12-01T10:00:00Z. It excludes failures that
+	// occur after you review the dry run.
 	// +kubebuilder:validation:XValidation:rule="self.getFullYear() >= 0",message="write a time as 2026-12-01T10:00:00Z"
 	// +required
 	FailedBefore metav1.Time `json:"failedBefore,omitzero"`
 
-	// ids are primary keys, as text. Unset: every row.
+	// ids selects rows by primary key, written as text. Default: all rows.
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=500
 	// +kubebuilder:validation:items:MinLength=1
@@ -120,7 +123,7 @@ type ReplaySelection struct {
 	// +optional
 	IDs []string `json:"ids,omitempty"`
 
-	// keys are keys of events. Unset: every one.
+	// keys selects rows by event key. Default: all keys.
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=100
 	// +kubebuilder:validation:items:MinLength=1
@@ -129,65 +132,65 @@ type ReplaySelection struct {
 	// +optional
 	Keys []string `json:"keys,omitempty"`
 
-	// errorPattern is what the recorded error is like, as in SQL: % stands for
-	// anything, _ for one character. Unset: any.
+	// errorPattern is an SQL LIKE pattern for the recorded error: % matches any text and _
+	// one character. Default: any error.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=200
 	// +optional
 	ErrorPattern string `json:"errorPattern,omitempty"`
 
-	// limit is how many rows at most, the oldest first. Unset: 100000.
+	// limit is the maximum number of rows, oldest first. Default: 100000.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=10000000
 	// +optional
 	Limit int64 `json:"limit,omitempty"`
 }
 
-// OutboxReplayStatus is what has become of it. What is absent is unknown, never
-// zero.
+// OutboxReplayStatus is the progress of a replay.
 type OutboxReplayStatus struct {
-	// conditions are described in conditions.go.
+	// conditions are Ready (True after success), Complete (True when no row remains),
+	// Reconciling and Stalled.
 	// +listType=map
 	// +listMapKey=type
 	// +kubebuilder:validation:MaxItems=16
 	// +optional
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 
-	// observedGeneration is the generation of the spec that was processed last;
-	// -1 before the first time.
+	// observedGeneration is the last reconciled generation, or -1 before the first
+	// reconcile.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
-	// request is the hash that tells in the audit table what was done already.
+	// request is the hash that identifies this replay in the audit table.
 	// +kubebuilder:validation:MaxLength=64
 	// +optional
 	Request string `json:"request,omitempty"`
 
-	// selected is how many rows the selection has, at most its limit.
+	// selected is the number of matching rows, up to selection.limit.
 	// +optional
 	Selected *int64 `json:"selected,omitempty"`
 
-	// replayed is how many of them wait for publication again, or have by now been
-	// published, because of this.
+	// replayed is the number of rows that this replay has requeued.
 	// +optional
 	Replayed *int64 `json:"replayed,omitempty"`
 
-	// skipped is how many had changed before they could be replayed.
+	// skipped is the number of rows that changed before they could be replayed.
 	// +optional
 	Skipped *int64 `json:"skipped,omitempty"`
 
-	// sample are primary keys of selected rows, the first ones.
+	// sample lists the primary keys of the first 20 selected rows, or fewer if the keys
+	// are long.
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=20
 	// +kubebuilder:validation:items:MaxLength=200
 	// +optional
 	Sample []string `json:"sample,omitempty"`
 
-	// startedAt is when it first ran with execute.
+	// startedAt is when execution first started. A dry run does not set it.
 	// +optional
 	StartedAt *metav1.Time `json:"startedAt,omitempty"`
 
-	// finishedAt is when it ended.
+	// finishedAt is when execution ended. A dry run does not set it.
 	// +optional
 	FinishedAt *metav1.Time `json:"finishedAt,omitempty"`
 }

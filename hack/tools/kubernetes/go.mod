@@ -1,5 +1,5 @@
-// The newest Kubernetes' API server, for `hack/verify newest_kubernetes`. A module of its own: its
-// dependencies never enter the product's.
+// The newest Kubernetes' API server, for `hack/verify newest_kubernetes`. This separate module keeps its
+// dependencies out of the product.
 module github.com/relayfleet/relayfleet/hack/tools/kubernetes
 
 go 1.26.0

@@ -1,5 +1,5 @@
-// The simulator of nodes and pods. A module of its own: its dependencies never
-// enter the product's.
+// The simulator of nodes and pods. This separate module keeps its dependencies
+// out of the product.
 module github.com/relayfleet/relayfleet/hack/tools/kwok
 
 go 1.26.0
