@@ -2,6 +2,7 @@ package backlog
 
 import (
 	"math"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -55,4 +56,31 @@ func FuzzClamp(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestClampBoundsUntrustedValues(t *testing.T) {
+	t.Parallel()
+	got := clamp(report.Report{
+		Database: report.Health{Code: "Pwned", Slots: []string{"b", "a", "a", "rm -rf", strings.Repeat("x", 64), "<b>"}, ForSeconds: -1},
+		Rates:    report.Rates{Published: -5, Stale: math.MaxInt64, Overloads: -1},
+		Limits:   []string{"token", "<b>", "age", "token"},
+		Findings: []report.Code{"<b>", report.IndexMissing, report.OK, report.RowsVanish, report.IndexMissing},
+		Backlog:  &report.Backlog{AgeSeconds: -3, OldestEligibleAgeSeconds: 1e300, Eligible: math.MaxInt64, Failed: -1, Inserted: new(int64(math.MaxInt64)), ActiveKeys: new(int64(-1))},
+		Latencies: report.Latencies{
+			ClaimMillis: &report.Latency{P50: -1, P99: math.MaxInt64, Max: 7}, SendMillis: &report.Latency{P99: -1, Max: 5},
+		},
+		StandstillMillis: math.MaxInt64,
+	})
+	require.Equal(t, report.Latencies{ClaimMillis: &report.Latency{P99: maxMillis, Max: 7}}, got.Latencies)
+	require.EqualValues(t, maxMillis, got.StandstillMillis)
+	require.Equal(t, report.Health{Code: report.Unchecked, Slots: []string{"a", "b"}}, got.Database)
+	require.Equal(t, report.Rates{Stale: maxCount}, got.Rates)
+	require.Equal(t, []string{"age", "token"}, got.Limits)
+	require.Equal(t, []report.Code{report.RowsVanish, report.IndexMissing}, got.Findings)
+	require.Equal(t, &report.Backlog{
+		OldestEligibleAgeSeconds: maxAgeSeconds, Eligible: maxCount, Inserted: new(int64(maxTotal)), ActiveKeys: new(int64(0)),
+	}, got.Backlog)
+	for _, age := range []float64{math.NaN(), math.Inf(1), math.Inf(-1)} {
+		require.Nil(t, clamp(report.Report{Backlog: &report.Backlog{OldestEligibleAgeSeconds: age}}).Backlog)
+	}
 }

@@ -281,3 +281,16 @@ func TestUnreadyPodsArePolledFirst(t *testing.T) {
 	}
 	require.Equal(t, strings.Fields("20 49 0 1 2 3 4 5 6 7 8 9 10 11 12 13"), names)
 }
+
+func TestPollIntervalBounds(t *testing.T) {
+	t.Parallel()
+	_, err := New(Options{Interval: MinInterval - 1})
+	require.EqualError(t, err, "poll interval 4.999999999s: the minimum is 5s")
+	p, err := New(Options{Interval: 15 * time.Second})
+	require.NoError(t, err)
+	require.Equal(t, 45*time.Second, p.MaxSampleAge())
+	for range 100 {
+		require.LessOrEqual(t, p.jittered(), 15*time.Second)
+		require.GreaterOrEqual(t, p.jittered(), 13*time.Second)
+	}
+}

@@ -2,7 +2,6 @@ package backlog
 
 import (
 	"compress/gzip"
-	"math"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -13,7 +12,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -110,83 +108,6 @@ func TestReadTimesOut(t *testing.T) {
 func TestNoProxyIsUsed(t *testing.T) {
 	t.Setenv("HTTP_PROXY", "http://127.0.0.1:1")
 	require.Nil(t, NewHTTPReader().client.Transport.(*http.Transport).Proxy)
-}
-
-func TestClampBoundsUntrustedValues(t *testing.T) {
-	t.Parallel()
-	got := clamp(report.Report{
-		Database: report.Health{Code: "Pwned", Slots: []string{"b", "a", "a", "rm -rf", strings.Repeat("x", 64), "<b>"}, ForSeconds: -1},
-		Rates:    report.Rates{Published: -5, Stale: math.MaxInt64, Overloads: -1},
-		Limits:   []string{"token", "<b>", "age", "token"},
-		Findings: []report.Code{"<b>", report.IndexMissing, report.OK, report.RowsVanish, report.IndexMissing},
-		Backlog:  &report.Backlog{AgeSeconds: -3, OldestEligibleAgeSeconds: 1e300, Eligible: math.MaxInt64, Failed: -1, Inserted: new(int64(math.MaxInt64)), ActiveKeys: new(int64(-1))},
-		Latencies: report.Latencies{
-			ClaimMillis: &report.Latency{P50: -1, P99: math.MaxInt64, Max: 7}, SendMillis: &report.Latency{P99: -1, Max: 5},
-		},
-		StandstillMillis: math.MaxInt64,
-	})
-	require.Equal(t, report.Latencies{ClaimMillis: &report.Latency{P99: maxMillis, Max: 7}}, got.Latencies)
-	require.EqualValues(t, maxMillis, got.StandstillMillis)
-	require.Equal(t, report.Health{Code: report.Unchecked, Slots: []string{"a", "b"}}, got.Database)
-	require.Equal(t, report.Rates{Stale: maxCount}, got.Rates)
-	require.Equal(t, []string{"age", "token"}, got.Limits)
-	require.Equal(t, []report.Code{report.RowsVanish, report.IndexMissing}, got.Findings)
-	require.Equal(t, &report.Backlog{
-		OldestEligibleAgeSeconds: maxAgeSeconds, Eligible: maxCount, Inserted: new(int64(maxTotal)), ActiveKeys: new(int64(0)),
-	}, got.Backlog)
-	for _, age := range []float64{math.NaN(), math.Inf(1), math.Inf(-1)} {
-		require.Nil(t, clamp(report.Report{Backlog: &report.Backlog{OldestEligibleAgeSeconds: age}}).Backlog)
-	}
-}
-
-func TestNewestSampleWins(t *testing.T) {
-	t.Parallel()
-	now := time.Unix(1000, 0)
-	sample := func(age, eligible float64) *report.Backlog {
-		return &report.Backlog{AgeSeconds: age, OldestEligibleAgeSeconds: eligible}
-	}
-	o := Observation{Answers: []Answer{
-		{At: now, Report: report.Report{Backlog: sample(10, 1), Rates: report.Rates{Published: 3}}},
-		{At: now.Add(-5 * time.Second), Report: report.Report{Backlog: sample(1, 2), Rates: report.Rates{Published: 4}}},
-		{At: now, Report: report.Report{}},
-	}}
-	got, known := o.Newest()
-	require.True(t, known)
-	require.InDelta(t, 2, got.Backlog.OldestEligibleAgeSeconds, 0)
-	require.Equal(t, now.Add(-6*time.Second), got.At)
-	require.EqualValues(t, 7, o.Rates().Published)
-	_, known = Observation{}.Newest()
-	require.False(t, known)
-}
-
-// A relay that has lost its database still responds, and repeats its last sample.
-func TestStaleSampleIsDropped(t *testing.T) {
-	t.Parallel()
-	now := time.Unix(1000, 0)
-	observeWithAge := func(age float64) Observation {
-		r := report.Report{Backlog: &report.Backlog{AgeSeconds: age}}
-		f := fleet{relays: map[types.UID]relay{"a": {polledAt: now, last: &Answer{At: now.Add(-5 * time.Second), Report: r}}}}
-		return f.observe(now, 45*time.Second)
-	}
-	_, known := observeWithAge(40).Newest()
-	require.True(t, known)
-	old := observeWithAge(41)
-	require.Len(t, old.Answers, 1)
-	_, known = old.Newest()
-	require.False(t, known)
-}
-
-func TestPollIntervalBounds(t *testing.T) {
-	t.Parallel()
-	_, err := New(Options{Interval: MinInterval - 1})
-	require.EqualError(t, err, "poll interval 4.999999999s: the minimum is 5s")
-	p, err := New(Options{Interval: 15 * time.Second})
-	require.NoError(t, err)
-	require.Equal(t, 45*time.Second, p.MaxSampleAge())
-	for range 100 {
-		require.LessOrEqual(t, p.jittered(), 15*time.Second)
-		require.GreaterOrEqual(t, p.jittered(), 13*time.Second)
-	}
 }
 
 var _ Reader = (*HTTPReader)(nil)

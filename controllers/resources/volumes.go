@@ -1,0 +1,111 @@
+package resources
+
+import (
+	"cmp"
+
+	corev1 "k8s.io/api/core/v1"
+	applycorev1 "k8s.io/client-go/applyconfigurations/core/v1"
+
+	"github.com/relayfleet/relayfleet/api/v1alpha1"
+)
+
+func volumes(relay *v1alpha1.OutboxRelay, fleet Fleet) []*applycorev1.VolumeApplyConfiguration {
+	all := []*applycorev1.VolumeApplyConfiguration{
+		applycorev1.Volume().WithName(settingsVolume).WithConfigMap(
+			applycorev1.ConfigMapVolumeSource().WithName(fleet.Settings)),
+		applycorev1.Volume().WithName(databaseVolume).WithProjected(databaseFiles(relay.Spec.Database)),
+	}
+	if files := kafkaFiles(relay.Spec.Kafka); len(files.Sources) > 0 {
+		all = append(all, applycorev1.Volume().WithName(kafkaVolume).WithProjected(files))
+	}
+	return all
+}
+
+func mounts(relay *v1alpha1.OutboxRelay) []*applycorev1.VolumeMountApplyConfiguration {
+	mount := func(name, directory string) *applycorev1.VolumeMountApplyConfiguration {
+		return applycorev1.VolumeMount().WithName(name).WithMountPath(directory).WithReadOnly(true)
+	}
+	all := []*applycorev1.VolumeMountApplyConfiguration{mount(settingsVolume, settingsDirectory), mount(databaseVolume, databaseDirectory)}
+	if len(kafkaFiles(relay.Spec.Kafka).Sources) > 0 {
+		all = append(all, mount(kafkaVolume, kafkaDirectory))
+	}
+	return all
+}
+
+// databaseFiles projects only the named keys. Sources are optional, so a relay can start and report a missing
+// one. The volume is mounted as a directory, because subPath mounts are not updated.
+func databaseFiles(database v1alpha1.Database) *applycorev1.ProjectedVolumeSourceApplyConfiguration {
+	var uri *v1alpha1.SecretSource
+	if database.Host == "" {
+		uri = &database.URIFrom
+	}
+	return projectedVolume(
+		secretSourceFile(uri, uriFile), secretSourceFile(database.UsernameFrom, usernameFile), secretSourceFile(database.PasswordFrom, passwordFile),
+		certificates(database.TLS.CAFrom, caFile),
+		clientCertificate(database.TLS.ClientCertificateFrom),
+	)
+}
+
+// kafkaFiles is like databaseFiles. It may have no sources.
+func kafkaFiles(kafka v1alpha1.Kafka) *applycorev1.ProjectedVolumeSourceApplyConfiguration {
+	var all []*applycorev1.VolumeProjectionApplyConfiguration
+	if t := kafka.TLS; t != nil {
+		all = append(all, certificates(t.CAFrom, caFile), clientCertificate(t.ClientCertificateFrom))
+	}
+	if a := kafka.Authentication; a != nil {
+		all = append(all, secretSourceFile(a.UsernameFrom, usernameFile), secretSourceFile(a.PasswordFrom, passwordFile), secretSourceFile(a.TokenFrom, tokenFile))
+		if a.OAuth != nil {
+			all = append(all, secretSourceFile(&a.OAuth.ClientSecretFrom, clientSecretFile), certificates(a.OAuth.CAFrom, tokenCAFile))
+		}
+	}
+	return projectedVolume(all...)
+}
+
+func projectedVolume(sources ...*applycorev1.VolumeProjectionApplyConfiguration) *applycorev1.ProjectedVolumeSourceApplyConfiguration {
+	volume := applycorev1.ProjectedVolumeSource()
+	for _, source := range sources {
+		if source != nil {
+			volume.WithSources(source)
+		}
+	}
+	return volume
+}
+
+func secretSourceFile(source *v1alpha1.SecretSource, path string) *applycorev1.VolumeProjectionApplyConfiguration {
+	if source == nil {
+		return nil
+	}
+	return secretFile(source.SecretKeyRef, path)
+}
+
+func certificates(source *v1alpha1.CertificateSource, path string) *applycorev1.VolumeProjectionApplyConfiguration {
+	switch {
+	case source == nil:
+		return nil
+	case source.SecretKeyRef != nil:
+		return secretFile(*source.SecretKeyRef, path)
+	case source.ConfigMapKeyRef != nil:
+		return applycorev1.VolumeProjection().WithConfigMap(applycorev1.ConfigMapProjection().
+			WithName(source.ConfigMapKeyRef.Name).WithOptional(true).
+			WithItems(applycorev1.KeyToPath().WithKey(source.ConfigMapKeyRef.Key).WithPath(path)))
+	}
+	return nil
+}
+
+func clientCertificate(source *v1alpha1.ClientCertificateSource) *applycorev1.VolumeProjectionApplyConfiguration {
+	if source == nil {
+		return nil
+	}
+	ref := source.SecretRef
+	return applycorev1.VolumeProjection().WithSecret(applycorev1.SecretProjection().
+		WithName(ref.Name).WithOptional(true).
+		WithItems(
+			applycorev1.KeyToPath().WithKey(cmp.Or(ref.CertificateKey, corev1.TLSCertKey)).WithPath(certificateFile),
+			applycorev1.KeyToPath().WithKey(cmp.Or(ref.PrivateKeyKey, corev1.TLSPrivateKeyKey)).WithPath(privateKeyFile)))
+}
+
+func secretFile(ref v1alpha1.KeyReference, path string) *applycorev1.VolumeProjectionApplyConfiguration {
+	return applycorev1.VolumeProjection().WithSecret(applycorev1.SecretProjection().
+		WithName(ref.Name).WithOptional(true).
+		WithItems(applycorev1.KeyToPath().WithKey(ref.Key).WithPath(path)))
+}
