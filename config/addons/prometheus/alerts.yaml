@@ -6,7 +6,7 @@ metadata:
   namespace: relayfleet-system
 spec:
   groups:
-  # What the operator knows of each fleet. One leader at a time has these metrics; `max by` spares the change of leaders.
+  # Fleet metrics, exported by the operator's leader. `max by` keeps an alert stable across a leader change.
   # OpenShift moves the fleet's namespace to exported_namespace; label_replace brings it back.
   - name: relayfleet-fleets
     rules:
@@ -21,7 +21,7 @@ spec:
         severity: warning
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: {{ $value }} events are FAILED'
-        description: They will not be published until somebody decides about them.
+        description: These events are not published until you replay them.
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetfailedevents
     - alert: RelayfleetBacklogOverTarget
       expr: |-
@@ -35,7 +35,7 @@ spec:
         severity: warning
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: an event has been waiting for {{ $value | humanizeDuration }}'
-        description: The backlog has been older than its target for a quarter of an hour, and growing has not helped.
+        description: The backlog has been older than its target for 15 minutes, and scaling has not fixed it.
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetbacklogovertarget
     - alert: RelayfleetBacklogOverLimit
       expr: |-
@@ -60,8 +60,8 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: '{{ $labels.namespace }}/{{ $labels.name }}: relays run, and none tells of the backlog'
-        description: Events may be published all the same, but nobody knows, and the size of the fleet is held.
+        summary: '{{ $labels.namespace }}/{{ $labels.name }}: relays are running, but none reports the backlog'
+        description: Relays may still be publishing. The operator does not scale the fleet without reports.
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetnorelayanswers
     - alert: RelayfleetDatabaseUnreachable
       expr: |-
@@ -99,7 +99,7 @@ spec:
       labels:
         severity: critical
       annotations:
-        summary: '{{ $labels.namespace }}/{{ $labels.name }}: no relay can work, or the resource needs a correction'
+        summary: '{{ $labels.namespace }}/{{ $labels.name }}: no relay is ready, or the configuration needs a fix'
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetnotready
     - alert: RelayfleetChangeStuck
       expr: |-
@@ -111,8 +111,8 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: '{{ $labels.namespace }}/{{ $labels.name }}: a change does not get through'
-        description: The relays of before go on as they are.
+        summary: '{{ $labels.namespace }}/{{ $labels.name }}: a rollout is stuck'
+        description: Relays with the previous configuration keep running.
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetchangestuck
     - alert: RelayfleetLeaseUnsafe
       expr: |-
@@ -124,9 +124,9 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: '{{ $labels.namespace }}/{{ $labels.name }}: leaseDurationSeconds is too short for what relays need'
+        summary: '{{ $labels.namespace }}/{{ $labels.name }}: leaseDurationSeconds is too short for the measured latencies'
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetleaseunsafe
-  # What the relays know: they need `podMonitor.mode: Create`, or labels namespace and name by another way.
+  # Relay metrics. They need `podMonitor.mode: Create`, or another scrape config that adds the labels namespace and name.
   - name: relayfleet-relays
     rules:
     - alert: RelayfleetStaleRecords
@@ -135,7 +135,7 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: '{{ $labels.namespace }}/{{ $labels.name }}: relays lose their claims before they have recorded what they sent'
+        summary: '{{ $labels.namespace }}/{{ $labels.name }}: relays lose their claims before they record the outcomes'
         description: Those events are published twice.
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetstalerecords
     - alert: RelayfleetManyReclaims
@@ -146,8 +146,8 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: '{{ $labels.namespace }}/{{ $labels.name }}: more than 1 of 100 events had to be claimed again'
-        description: Relays die with their claims, or their leases run out.
+        summary: '{{ $labels.namespace }}/{{ $labels.name }}: more than 1% of events were reclaimed'
+        description: Relays are crashing, or their leases expire.
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetmanyreclaims
     - alert: RelayfleetOldSnapshot
       expr: max by (namespace, name) (relayfleet_table_findings{code="OldSnapshot"}) == 1
@@ -155,8 +155,8 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: '{{ $labels.namespace }}/{{ $labels.name }}: something keeps VACUUM from removing dead rows of the outbox'
-        description: Claims slow down and the table grows until it is ended.
+        summary: '{{ $labels.namespace }}/{{ $labels.name }}: an old snapshot keeps VACUUM from removing dead rows of the outbox'
+        description: Claims slow down and the table grows until the snapshot is released.
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetoldsnapshot
     - alert: RelayfleetRowsNobodyTakes
       expr: |-
@@ -182,9 +182,9 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: '{{ $labels.namespace }}/{{ $labels.name }}: claims read more than they take ({{ $labels.code }})'
+        summary: '{{ $labels.namespace }}/{{ $labels.name }}: claims cannot use a suitable index ({{ $labels.code }})'
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetindexunusable
-  # Without a leader nobody sizes the fleets, and the first group above is silent.
+  # Without a leader, fleets are not scaled and the relayfleet-fleets alerts cannot fire.
   - name: relayfleet-operator
     rules:
     - alert: RelayfleetNoOperator
@@ -193,11 +193,11 @@ spec:
       labels:
         severity: critical
       annotations:
-        summary: no operator of Relayfleet is at work, or Prometheus cannot read its metrics
-        description: Relays go on publishing; nobody changes their number or tells how they are.
+        summary: the Relayfleet operator has no leader, or Prometheus cannot read its metrics
+        description: Relays keep publishing, but fleets are not scaled and their status is not updated.
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetnooperator
     - alert: RelayfleetUpgradeStuck
-      # As many fleets wait as half an hour ago. One that does not get there gives up its place after an hour.
+      # The number of outdated fleets has not fallen in 30 minutes. The operator moves past a stuck fleet after an hour.
       expr: |-
         count(max by (namespace, exported_namespace, name) (relayfleet_fleet_outdated) == 1)
         >= count(max by (namespace, exported_namespace, name) (relayfleet_fleet_outdated offset 30m) == 1)
@@ -205,5 +205,5 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: '{{ $value }} fleets wait for the relays of this version of the operator, and none has got them for half an hour'
+        summary: '{{ $value }} fleets are waiting for a relay upgrade, with no progress for 30 minutes'
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetupgradestuck

@@ -1,6 +1,6 @@
-# For the Prometheus operator: who is to be told of what, and how the operator's own metrics are found.
+# Alert rules and a ServiceMonitor for the operator. Requires the Prometheus operator.
 #   kubectl apply --server-side -k config/addons/prometheus
-# Many a Prometheus takes only what has a label of its own; add it here with `labels`.
+# If your Prometheus selects rules and monitors by label, add that label here with `labels`.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: relayfleet-system
