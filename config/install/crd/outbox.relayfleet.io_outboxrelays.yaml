@@ -74,8 +74,9 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          OutboxRelay is a fleet of relays that publish the rows of one PostgreSQL
-          outbox table to Kafka.
+          OutboxRelay is a fleet of relays that publish the rows of one PostgreSQL outbox
+          table to Kafka. The name has at most 50 characters and no dot, because pods and
+          labels are named after it.
         properties:
           apiVersion:
             description: |-
@@ -95,44 +96,59 @@ spec:
           metadata:
             type: object
           spec:
-            description: spec is what the user wants. The operator never writes it.
+            description: |-
+              spec is the desired state. The operator never writes it, and every field can be
+              changed.
+
+              Changes to scaling, replicas, suspend, backlog, podMonitor and networkPolicy restart
+              no relay. Any other change starts a rolling update, which removes an old relay only
+              after a new one is ready. After a change to ordering, or to the mapping that claims
+              use, the new relays become ready but claim only after the last old relay has
+              stopped.
+
+              Secrets and ConfigMaps must be in the same namespace. If one is missing, the relays
+              start, report it and continue when it appears. Relays test changed content on a
+              separate connection and use it within two minutes, without a restart. Invalid or
+              deleted content does not affect running relays. To replace an immutable Secret or
+              ConfigMap, use a new name, because Kubernetes keeps serving the old content to pods.
+
+              The length of PostgreSQL names and status values is counted in bytes.
             properties:
               backlog:
                 description: |-
-                  backlog says when the backlog is too large for the user. It is a condition
-                  and never changes the size of the fleet. Unset: never.
+                  backlog sets the thresholds of condition BacklogOverLimit. They do not affect
+                  scaling. A change applies with the next relay report.
                 properties:
                   limitBytes:
                     description: |-
-                      limitBytes is how large the table may be on disk, in bytes, with its indexes
-                      and the rows that are published already. Unset: any size.
+                      limitBytes is the threshold for the table's size on disk, including indexes and
+                      published rows. Default: no limit.
                     format: int64
                     maximum: 1000000000000000
                     minimum: 1048576
                     type: integer
                   limitRows:
-                    description: 'limitRows is how many rows may wait to be claimed.
-                      Unset: any number.'
+                    description: 'limitRows is the threshold for rows waiting to be
+                      claimed. Default: no limit.'
                     format: int64
                     maximum: 1000000000000
                     minimum: 1
                     type: integer
                 type: object
               batchSize:
-                description: |-
-                  batchSize is how many rows a claim takes at most. Unset: 500. A change
-                  rolls the relays.
+                description: 'batchSize is the maximum number of rows per claim. Default:
+                  500.'
                 format: int32
                 maximum: 10000
                 minimum: 1
                 type: integer
               database:
-                description: database says how to reach the outbox.
+                description: database configures the PostgreSQL connection.
                 properties:
                   host:
                     description: |-
-                      host is the server's name or IP address, instead of uriFrom. A change rolls
-                      the relays.
+                      host is the server's name or IP address, as an alternative to uriFrom. Requires
+                      name, usernameFrom and passwordFrom.
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -141,8 +157,7 @@ spec:
                         port or brackets
                       rule: self.matches('^([a-zA-Z0-9][a-zA-Z0-9._-]*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$')
                   name:
-                    description: name is the database's name, with host. A change
-                      rolls the relays.
+                    description: name is the database name. Requires host.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -155,13 +170,11 @@ spec:
                     - message: 'write a name without NUL: PostgreSQL has no such character'
                       rule: '!self.contains(''\u0000'')'
                   passwordFrom:
-                    description: |-
-                      passwordFrom is where the role's password is, with host. It is re-read when
-                      it changes, without a restart.
+                    description: passwordFrom selects the role's password. Requires
+                      host. Reloaded without a restart.
                     properties:
                       secretKeyRef:
-                        description: secretKeyRef names the Secret and the key in
-                          it.
+                        description: secretKeyRef selects a key of a Secret.
                         properties:
                           key:
                             description: key is the key in the object's data.
@@ -192,33 +205,33 @@ spec:
                     type: object
                   pooling:
                     description: |-
-                      pooling is Session, or Transaction where a pooler stands in between that
-                      gives each transaction any session. Unset: Session. A change rolls the
-                      relays.
+                      pooling is Session if a connection keeps its server session, or Transaction behind a
+                      transaction pooler. With Transaction, the rule of one fleet per table is not
+                      enforced. Default: Session.
                     enum:
                     - Session
                     - Transaction
                     type: string
                   port:
-                    description: 'port is the server''s port, with host. Unset: 5432.
-                      A change rolls the relays.'
+                    description: 'port is the server''s port. Requires host. Default:
+                      5432.'
                     format: int32
                     maximum: 65535
                     minimum: 1
                     type: integer
                   tls:
-                    description: |-
-                      tls says what the server must prove. Unset: VerifyFull with the trusted
-                      certificates of the image.
+                    description: 'tls configures TLS to the server. Default: VerifyFull
+                      with the image''s CA bundle.'
                     properties:
                       caFrom:
                         description: |-
-                          caFrom is where the relays find the PEM certificates to trust. Unset:
-                          those of the image.
+                          caFrom selects the trusted CA certificates, in PEM format. Requires mode VerifyFull
+                          or VerifyCA. Default: the image's CA bundle.
                         properties:
                           configMapKeyRef:
-                            description: configMapKeyRef names a ConfigMap and the
-                              key in it.
+                            description: |-
+                              configMapKeyRef selects a key of a ConfigMap. Set either secretKeyRef or
+                              configMapKeyRef.
                             properties:
                               key:
                                 description: key is the key in the object's data.
@@ -245,8 +258,8 @@ spec:
                             - name
                             type: object
                           secretKeyRef:
-                            description: secretKeyRef names a Secret and the key in
-                              it.
+                            description: secretKeyRef selects a key of a Secret. Set
+                              either secretKeyRef or configMapKeyRef.
                             properties:
                               key:
                                 description: key is the key in the object's data.
@@ -277,15 +290,17 @@ spec:
                         - message: write exactly one of secretKeyRef and configMapKeyRef
                           rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
                       clientCertificateFrom:
-                        description: 'clientCertificateFrom is what the relays show
-                          the server. Unset: nothing.'
+                        description: |-
+                          clientCertificateFrom selects the client certificate for mutual TLS. Not allowed
+                          with mode Disable. Reloaded without a restart.
                         properties:
                           secretRef:
-                            description: secretRef names the Secret and its keys.
+                            description: secretRef selects the Secret with the certificate
+                              and private key.
                             properties:
                               certificateKey:
-                                description: 'certificateKey is the key of the PEM
-                                  certificate. Unset: tls.crt.'
+                                description: 'certificateKey is the Secret key of
+                                  the PEM certificate. Default: tls.crt.'
                                 maxLength: 253
                                 minLength: 1
                                 type: string
@@ -305,8 +320,8 @@ spec:
                                     lower case letters, digits, ''-'' and ''.'''
                                   rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                               privateKeyKey:
-                                description: 'privateKeyKey is the key of the PEM
-                                  private key. Unset: tls.key.'
+                                description: 'privateKeyKey is the Secret key of the
+                                  PEM private key. Default: tls.key.'
                                 maxLength: 253
                                 minLength: 1
                                 type: string
@@ -324,10 +339,9 @@ spec:
                         type: object
                       mode:
                         description: |-
-                          mode is VerifyFull (certificate and host name), VerifyCA (certificate
-                          only), Require (encrypted, nothing checked) or Disable (not encrypted).
-                          A stricter sslmode in the URI applies. Unset: VerifyFull. A change rolls
-                          the relays.
+                          mode is VerifyFull (verify certificate and host name), VerifyCA (verify the
+                          certificate only), Require (encrypt without verification) or Disable (no
+                          encryption). A stricter sslmode in the URI takes precedence. Default: VerifyFull.
                         enum:
                         - VerifyFull
                         - VerifyCA
@@ -346,13 +360,12 @@ spec:
                         self.mode != ''Disable'''
                   uriFrom:
                     description: |-
-                      uriFrom is where the relays find a PostgreSQL connection URI with user
-                      and password. It is re-read when it changes, without a restart.
-                      Unset: host, name, usernameFrom and passwordFrom are required.
+                      uriFrom selects a connection URI of the form
+                      `postgresql://user:password@host:port/database`. Set either uriFrom or host.
+                      Reloaded without a restart.
                     properties:
                       secretKeyRef:
-                        description: secretKeyRef names the Secret and the key in
-                          it.
+                        description: secretKeyRef selects a key of a Secret.
                         properties:
                           key:
                             description: key is the key in the object's data.
@@ -382,13 +395,11 @@ spec:
                     - secretKeyRef
                     type: object
                   usernameFrom:
-                    description: |-
-                      usernameFrom is where the role's name is, with host. It is re-read when it
-                      changes, without a restart.
+                    description: usernameFrom selects the role name. Requires host.
+                      Reloaded without a restart.
                     properties:
                       secretKeyRef:
-                        description: secretKeyRef names the Secret and the key in
-                          it.
+                        description: secretKeyRef selects a key of a Secret.
                         properties:
                           key:
                             description: key is the key in the object's data.
@@ -427,8 +438,9 @@ spec:
                     has(self.passwordFrom)'
               image:
                 description: |-
-                  image pins the relays' image. Unset: the operator's own, which then
-                  follows every upgrade of the operator.
+                  image pins the relay image. An image that does not support a field of this spec is
+                  reported as ImageTooOld. Default: the operator's image, which follows operator
+                  upgrades.
                 maxLength: 500
                 minLength: 1
                 type: string
@@ -436,11 +448,12 @@ spec:
                 - message: write an image reference without spaces, such as registry.example.com/relayfleet:v1
                   rule: self.matches('^[^ \t\n]+$')
               kafka:
-                description: kafka says how to reach the broker.
+                description: kafka configures the Kafka connection.
                 properties:
                   authentication:
-                    description: 'authentication is how the relays log in. Unset:
-                      not at all.'
+                    description: |-
+                      authentication configures SASL. PLAIN and OAUTHBEARER require tls. Default: no
+                      authentication.
                     properties:
                       extensions:
                         additionalProperties:
@@ -452,8 +465,9 @@ spec:
                               not empty
                             rule: self.matches('^[ -~]+$')
                         description: |-
-                          extensions are the SASL extensions of an OAUTHBEARER login, such as Confluent
-                          Cloud's logicalCluster and identityPoolId. Unset: none. A change rolls the relays.
+                          extensions are SASL extensions for OAUTHBEARER, such as Confluent Cloud's
+                          logicalCluster and identityPoolId. Names consist of letters, values of at most 500
+                          printable ASCII characters.
                         maxProperties: 10
                         type: object
                         x-kubernetes-validations:
@@ -461,23 +475,24 @@ spec:
                             logicalCluster; auth is reserved
                           rule: self.all(k, k.matches('^[A-Za-z]+$') && k != 'auth')
                       oauth:
-                        description: oauth is how tokens are got. OAUTHBEARER requires
-                          this or tokenFrom.
+                        description: |-
+                          oauth fetches tokens with the client credentials grant. Only for OAUTHBEARER, which
+                          requires either oauth or tokenFrom.
                         properties:
                           audience:
-                            description: 'audience is asked for when it is set. Unset:
-                              none. A change rolls the relays.'
+                            description: audience is the audience to request.
                             maxLength: 500
                             minLength: 1
                             type: string
                           caFrom:
                             description: |-
-                              caFrom is which certificates the token endpoint may show. Unset: those of
-                              the image.
+                              caFrom selects the trusted CA certificates for the token endpoint. Default: the
+                              image's CA bundle.
                             properties:
                               configMapKeyRef:
-                                description: configMapKeyRef names a ConfigMap and
-                                  the key in it.
+                                description: |-
+                                  configMapKeyRef selects a key of a ConfigMap. Set either secretKeyRef or
+                                  configMapKeyRef.
                                 properties:
                                   key:
                                     description: key is the key in the object's data.
@@ -505,8 +520,8 @@ spec:
                                 - name
                                 type: object
                               secretKeyRef:
-                                description: secretKeyRef names a Secret and the key
-                                  in it.
+                                description: secretKeyRef selects a key of a Secret.
+                                  Set either secretKeyRef or configMapKeyRef.
                                 properties:
                                   key:
                                     description: key is the key in the object's data.
@@ -538,19 +553,16 @@ spec:
                             - message: write exactly one of secretKeyRef and configMapKeyRef
                               rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
                           clientID:
-                            description: clientID is the client. A change rolls the
-                              relays.
+                            description: clientID is the OAuth client ID.
                             maxLength: 253
                             minLength: 1
                             type: string
                           clientSecretFrom:
-                            description: |-
-                              clientSecretFrom is where its secret is; read again when it changes, without
-                              a restart.
+                            description: clientSecretFrom selects the OAuth client
+                              secret. Reloaded without a restart.
                             properties:
                               secretKeyRef:
-                                description: secretKeyRef names the Secret and the
-                                  key in it.
+                                description: secretKeyRef selects a key of a Secret.
                                 properties:
                                   key:
                                     description: key is the key in the object's data.
@@ -581,15 +593,13 @@ spec:
                             - secretKeyRef
                             type: object
                           scope:
-                            description: 'scope is asked for when it is set. Unset:
-                              none. A change rolls the relays.'
+                            description: scope is the scope to request.
                             maxLength: 500
                             minLength: 1
                             type: string
                           tokenEndpoint:
-                            description: |-
-                              tokenEndpoint is the address that gives out tokens: https, or http on
-                              loopback. A change rolls the relays.
+                            description: tokenEndpoint is the URL that issues tokens.
+                              It must use https, except on loopback.
                             maxLength: 500
                             minLength: 1
                             type: string
@@ -606,12 +616,11 @@ spec:
                         type: object
                       passwordFrom:
                         description: |-
-                          passwordFrom is where the password is; read again when it changes, without
-                          a restart. Required, but for OAUTHBEARER, which does not take it.
+                          passwordFrom selects the password. Required with PLAIN and SCRAM, not allowed with
+                          OAUTHBEARER. Reloaded without a restart.
                         properties:
                           secretKeyRef:
-                            description: secretKeyRef names the Secret and the key
-                              in it.
+                            description: secretKeyRef selects a key of a Secret.
                             properties:
                               key:
                                 description: key is the key in the object's data.
@@ -642,13 +651,12 @@ spec:
                         type: object
                       tokenFrom:
                         description: |-
-                          tokenFrom is where a bearer token is that another program renews, such as one
-                          for Amazon MSK with IAM. It is re-read when it changes, without a restart.
-                          OAUTHBEARER requires this or oauth.
+                          tokenFrom selects a bearer token that another program renews, such as one for Amazon
+                          MSK with IAM. Only for OAUTHBEARER, as an alternative to oauth. Reloaded without a
+                          restart.
                         properties:
                           secretKeyRef:
-                            description: secretKeyRef names the Secret and the key
-                              in it.
+                            description: secretKeyRef selects a key of a Secret.
                             properties:
                               key:
                                 description: key is the key in the object's data.
@@ -678,8 +686,7 @@ spec:
                         - secretKeyRef
                         type: object
                       type:
-                        description: type is the SASL mechanism. A change rolls the
-                          relays.
+                        description: type is the SASL mechanism.
                         enum:
                         - PLAIN
                         - SCRAM-SHA-256
@@ -688,19 +695,18 @@ spec:
                         type: string
                       username:
                         description: |-
-                          username is the user. This or usernameFrom is required, but for OAUTHBEARER,
-                          which takes neither. A change rolls the relays.
+                          username is the SASL user name. PLAIN and SCRAM require either username or
+                          usernameFrom. Not allowed with OAUTHBEARER.
                         maxLength: 253
                         minLength: 1
                         type: string
                       usernameFrom:
                         description: |-
-                          usernameFrom is where the user is; read again when it changes, without a
-                          restart. Unset: username.
+                          usernameFrom selects the SASL user name, as an alternative to username. Reloaded
+                          without a restart.
                         properties:
                           secretKeyRef:
-                            description: secretKeyRef names the Secret and the key
-                              in it.
+                            description: secretKeyRef selects a key of a Secret.
                             properties:
                               key:
                                 description: key is the key in the object's data.
@@ -748,9 +754,8 @@ spec:
                       rule: self.type != 'OAUTHBEARER' || !(has(self.username) ||
                         has(self.usernameFrom) || has(self.passwordFrom))
                   bootstrapServers:
-                    description: |-
-                      bootstrapServers are brokers as host:port, any of which lists all others.
-                      A change rolls the relays.
+                    description: bootstrapServers lists the brokers used to discover
+                      the cluster, as host:port.
                     items:
                       maxLength: 261
                       minLength: 1
@@ -765,8 +770,8 @@ spec:
                     x-kubernetes-list-type: atomic
                   compression:
                     description: |-
-                      compression is how batches are compressed. Unset: LZ4. Azure Event Hubs gets
-                      uncompressed batches unless this is Gzip. A change rolls the relays.
+                      compression is the codec for record batches. Azure Event Hubs gets uncompressed
+                      batches unless this is Gzip. Default: LZ4.
                     enum:
                     - LZ4
                     - Zstd
@@ -775,16 +780,18 @@ spec:
                     type: string
                   tls:
                     description: |-
-                      tls is what the brokers must prove; {} is VerifyFull with the trusted
-                      certificates of the image. Unset: not encrypted.
+                      tls enables TLS to the brokers. {} means VerifyFull with the image's CA bundle.
+                      Default: no encryption.
                     properties:
                       caFrom:
-                        description: 'caFrom is where the PEM certificates to trust
-                          are. Unset: those of the image.'
+                        description: |-
+                          caFrom selects the trusted CA certificates, in PEM format. Requires mode VerifyFull
+                          or VerifyCA. Default: the image's CA bundle.
                         properties:
                           configMapKeyRef:
-                            description: configMapKeyRef names a ConfigMap and the
-                              key in it.
+                            description: |-
+                              configMapKeyRef selects a key of a ConfigMap. Set either secretKeyRef or
+                              configMapKeyRef.
                             properties:
                               key:
                                 description: key is the key in the object's data.
@@ -811,8 +818,8 @@ spec:
                             - name
                             type: object
                           secretKeyRef:
-                            description: secretKeyRef names a Secret and the key in
-                              it.
+                            description: secretKeyRef selects a key of a Secret. Set
+                              either secretKeyRef or configMapKeyRef.
                             properties:
                               key:
                                 description: key is the key in the object's data.
@@ -843,15 +850,17 @@ spec:
                         - message: write exactly one of secretKeyRef and configMapKeyRef
                           rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
                       clientCertificateFrom:
-                        description: 'clientCertificateFrom is what the relays show
-                          the brokers. Unset: nothing.'
+                        description: |-
+                          clientCertificateFrom selects the client certificate for mutual TLS. A Strimzi user
+                          Secret has the keys user.crt and user.key.
                         properties:
                           secretRef:
-                            description: secretRef names the Secret and its keys.
+                            description: secretRef selects the Secret with the certificate
+                              and private key.
                             properties:
                               certificateKey:
-                                description: 'certificateKey is the key of the PEM
-                                  certificate. Unset: tls.crt.'
+                                description: 'certificateKey is the Secret key of
+                                  the PEM certificate. Default: tls.crt.'
                                 maxLength: 253
                                 minLength: 1
                                 type: string
@@ -871,8 +880,8 @@ spec:
                                     lower case letters, digits, ''-'' and ''.'''
                                   rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                               privateKeyKey:
-                                description: 'privateKeyKey is the key of the PEM
-                                  private key. Unset: tls.key.'
+                                description: 'privateKeyKey is the Secret key of the
+                                  PEM private key. Default: tls.key.'
                                 maxLength: 253
                                 minLength: 1
                                 type: string
@@ -890,9 +899,8 @@ spec:
                         type: object
                       mode:
                         description: |-
-                          mode is VerifyFull (certificate and host name), VerifyCA (certificate
-                          only) or Require (encrypted, nothing checked). Unset: VerifyFull. A change
-                          rolls the relays.
+                          mode is VerifyFull (verify certificate and host name), VerifyCA (verify the
+                          certificate only) or Require (encrypt without verification). Default: VerifyFull.
                         enum:
                         - VerifyFull
                         - VerifyCA
@@ -915,26 +923,28 @@ spec:
                     in [''SCRAM-SHA-256'', ''SCRAM-SHA-512'']'
               leaseDurationSeconds:
                 description: |-
-                  leaseDurationSeconds is how long a claim holds: a row whose relay died is
-                  published by another one after it. Unset: 30. A change rolls the relays.
+                  leaseDurationSeconds is how long a claim is valid. When it expires, another relay
+                  can publish the rows of a crashed relay. Default: 30.
                 format: int32
                 maximum: 3600
                 minimum: 5
                 type: integer
               mapping:
-                description: |-
-                  mapping says which columns and values of the table mean what. Unset: preset
-                  Relayfleet.
+                description: 'mapping describes the table''s columns and status values.
+                  Default: preset Relayfleet.'
                 properties:
                   columns:
                     description: |-
-                      columns are names by what they hold. Unset: the preset's; an empty name
-                      says that the table has no such column. A change rolls the relays.
+                      columns overrides the preset's column names. Names are case-sensitive, and an empty
+                      name means that the table lacks the column. Relays write status, generation,
+                      claimToken, attempts, leaseUntil, nextAttemptAt, sentAt, failedAt and lastError.
+                      These must differ from each other and from id, eventID, sequence, partitionKey, key,
+                      payload and createdAt. Default: from the preset, for each column.
                     properties:
                       attempts:
                         description: |-
-                          attempts is charged by each claim: a number. Without it attempts are
-                          unlimited.
+                          attempts is incremented by each claim: smallint, integer or bigint. Without this
+                          column, attempts are unlimited.
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -946,8 +956,9 @@ spec:
                           rule: '!self.contains(''\u0000'')'
                       claimToken:
                         description: |-
-                          claimToken is random per claim: uuid or text. Without it a lost commit is
-                          fenced by the server's start time only.
+                          claimToken is a random value per claim: uuid or text. Without this column, only the
+                          server's start time fences a claim whose commit was lost, and an event that crashes
+                          relays never becomes FAILED.
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -959,8 +970,8 @@ spec:
                           rule: '!self.contains(''\u0000'')'
                       contentType:
                         description: |-
-                          contentType is the payload's media type: text. Empty: it follows from the
-                          payload's type.
+                          contentType is the payload's media type: text. Without this column, it is derived
+                          from the payload's column type.
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -972,8 +983,8 @@ spec:
                           rule: '!self.contains(''\u0000'')'
                       createdAt:
                         description: |-
-                          createdAt is when the row was inserted: timestamptz. Without it attempts
-                          alone decide about FAILED.
+                          createdAt is when the row was inserted: timestamptz. Without this column, event ages
+                          are unknown and retry.maxAgeSeconds does not apply.
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -984,8 +995,8 @@ spec:
                             character'
                           rule: '!self.contains(''\u0000'')'
                       eventID:
-                        description: 'eventID is the identity of the event: uuid,
-                          text, bigint or integer.'
+                        description: 'eventID identifies the event: uuid, text, bigint
+                          or integer.'
                         maxLength: 63
                         minLength: 1
                         type: string
@@ -998,8 +1009,8 @@ spec:
                           rule: '!self.contains(''\u0000'')'
                       failedAt:
                         description: |-
-                          failedAt is when it became FAILED: timestamptz. Without it that time goes
-                          into nextAttemptAt.
+                          failedAt is when the event became FAILED: timestamptz. Without this column, the time
+                          is stored in nextAttemptAt.
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -1010,7 +1021,9 @@ spec:
                             character'
                           rule: '!self.contains(''\u0000'')'
                       generation:
-                        description: 'generation counts claims: bigint. This or claimToken.'
+                        description: |-
+                          generation counts the row's claims: bigint. At least one of generation and
+                          claimToken is required.
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -1021,8 +1034,8 @@ spec:
                             character'
                           rule: '!self.contains(''\u0000'')'
                       headers:
-                        description: 'headers is a JSON object of strings: jsonb or
-                          json.'
+                        description: 'headers contains record headers as a JSON object
+                          of strings: jsonb or json.'
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -1046,7 +1059,8 @@ spec:
                             character'
                           rule: '!self.contains(''\u0000'')'
                       key:
-                        description: 'key is the key: text, uuid, bigint or integer.'
+                        description: 'key is the record key: text, uuid, bigint or
+                          integer.'
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -1057,7 +1071,8 @@ spec:
                             character'
                           rule: '!self.contains(''\u0000'')'
                       lastError:
-                        description: 'lastError is why it was refused last: text.'
+                        description: 'lastError is the most recent publish error:
+                          text.'
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -1068,7 +1083,7 @@ spec:
                             character'
                           rule: '!self.contains(''\u0000'')'
                       leaseUntil:
-                        description: 'leaseUntil is when a claim runs out: timestamptz.'
+                        description: 'leaseUntil is when the claim expires: timestamptz.'
                         maxLength: 63
                         minLength: 1
                         type: string
@@ -1093,8 +1108,9 @@ spec:
                             character'
                           rule: '!self.contains(''\u0000'')'
                       partitionKey:
-                        description: partitionKey is the column by which the table
-                          is partitioned.
+                        description: |-
+                          partitionKey is the column by which the table is partitioned, and so part of its
+                          unique keys: any sortable type except an enum.
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -1105,8 +1121,8 @@ spec:
                             character'
                           rule: '!self.contains(''\u0000'')'
                       payload:
-                        description: 'payload is the payload: bytea, text, json or
-                          jsonb; NULL is a tombstone.'
+                        description: 'payload is the record value: bytea, text, json
+                          or jsonb. NULL publishes a tombstone.'
                         maxLength: 63
                         minLength: 1
                         type: string
@@ -1118,8 +1134,8 @@ spec:
                             character'
                           rule: '!self.contains(''\u0000'')'
                       priority:
-                        description: priority is a number; larger goes first, where
-                          priority is enabled.
+                        description: 'priority is the event''s priority, highest first:
+                          smallint, integer or bigint.'
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -1131,8 +1147,8 @@ spec:
                           rule: '!self.contains(''\u0000'')'
                       sentAt:
                         description: |-
-                          sentAt is when it was published: timestamptz. Without it that time goes
-                          into nextAttemptAt.
+                          sentAt is when the event was published: timestamptz. Without this column, the time
+                          is stored in nextAttemptAt.
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -1144,8 +1160,9 @@ spec:
                           rule: '!self.contains(''\u0000'')'
                       sequence:
                         description: |-
-                          sequence is a number that rises with every insert: the order of ordering
-                          mode Key. Empty: the id serves, where that is a number.
+                          sequence defines the order in ordering mode Key: a bigint or integer that increases
+                          with every insert. The column must be NOT NULL. Its sequence must be ascending, have
+                          CACHE 1 and be shared by all partitions. Without this column, a numeric id is used.
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -1156,7 +1173,8 @@ spec:
                             character'
                           rule: '!self.contains(''\u0000'')'
                       status:
-                        description: 'status is the state: text, a number or an enum.'
+                        description: 'status is the row''s state: text, smallint,
+                          integer or an enum.'
                         maxLength: 63
                         minLength: 1
                         type: string
@@ -1168,7 +1186,7 @@ spec:
                             character'
                           rule: '!self.contains(''\u0000'')'
                       topic:
-                        description: 'topic is a row''s own topic: text.'
+                        description: 'topic is the row''s topic: text.'
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -1181,13 +1199,14 @@ spec:
                     type: object
                   headers:
                     description: |-
-                      headers are further columns that become headers; NULL is none. Unset: none.
-                      A change rolls the relays.
+                      headers lists extra columns to publish as record headers. A NULL value omits the
+                      header.
                     items:
-                      description: HeaderColumn makes a header of a column.
+                      description: HeaderColumn publishes a column as a record header.
                       properties:
                         column:
-                          description: 'column is its value: text, uuid or a number.'
+                          description: 'column contains the header value: text, uuid
+                            or a number.'
                           maxLength: 63
                           minLength: 1
                           type: string
@@ -1199,7 +1218,7 @@ spec:
                               such character'
                             rule: '!self.contains(''\u0000'')'
                         name:
-                          description: name is the header's.
+                          description: name is the header name.
                           maxLength: 249
                           minLength: 1
                           type: string
@@ -1214,8 +1233,8 @@ spec:
                     x-kubernetes-list-type: map
                   preset:
                     description: |-
-                      preset is the table that the rest of the mapping starts from. Unset:
-                      Relayfleet. A change rolls the relays.
+                      preset is the table layout that the other mapping fields override. Default:
+                      Relayfleet.
                     enum:
                     - Relayfleet
                     - Lab
@@ -1225,13 +1244,13 @@ spec:
                     type: string
                   statuses:
                     description: |-
-                      statuses are values of the status column, as text. Unset: the preset's. A
-                      change rolls the relays.
+                      statuses overrides the preset's status values, written as text. The four values must
+                      differ. Default: from the preset, for each status.
                     properties:
                       failed:
                         description: |-
-                          failed is given up. Empty: the table cannot say so, and permanent errors
-                          are retried at the longest back-off.
+                          failed marks a row that is no longer retried. If empty, permanent errors are retried
+                          at the maximum backoff.
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -1242,8 +1261,8 @@ spec:
                             character'
                           rule: '!self.contains(''\u0000'')'
                       inProgress:
-                        description: 'inProgress is claimed. Empty: a claim is told
-                          by claimToken alone.'
+                        description: inProgress marks a claimed row. If empty, claimToken
+                          alone marks a claim.
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -1254,7 +1273,7 @@ spec:
                             character'
                           rule: '!self.contains(''\u0000'')'
                       ready:
-                        description: ready waits to be claimed.
+                        description: ready marks a row that is waiting to be claimed.
                         maxLength: 63
                         minLength: 1
                         type: string
@@ -1266,7 +1285,7 @@ spec:
                             character'
                           rule: '!self.contains(''\u0000'')'
                       sent:
-                        description: sent is published.
+                        description: sent marks a published row.
                         maxLength: 63
                         minLength: 1
                         type: string
@@ -1326,32 +1345,30 @@ spec:
                     size(name) > 0 && name in written)))'
               maxBytesInFlight:
                 description: |-
-                  maxBytesInFlight bounds the payloads that a relay holds, in bytes; a row
-                  that is larger by itself is held alone. A relay needs about three times as
-                  much memory and 64 MiB beside it: the default limit does up to 134217728.
-                  Unset: 33554432. A change rolls the relays.
+                  maxBytesInFlight limits the payload bytes that a relay holds. A larger row is
+                  processed alone. A relay needs about three times this much memory plus 64 MiB, so
+                  the default memory limit supports up to 134217728. Default: 33554432.
                 format: int64
                 maximum: 1073741824
                 minimum: 1048576
                 type: integer
               maxClaimSeconds:
                 description: |-
-                  maxClaimSeconds is how long a claim is renewed at most while its sends go
-                  on; then they are cut and the claim runs out. Unset: four leases. A change
-                  rolls the relays.
+                  maxClaimSeconds limits how long a claim is renewed during slow sends. Then the sends
+                  are canceled and the claim expires. Must be at least leaseDurationSeconds. Default:
+                  four times leaseDurationSeconds.
                 format: int32
                 maximum: 7200
                 minimum: 5
                 type: integer
               networkPolicy:
-                description: |-
-                  networkPolicy says who may connect to the relays. Unset: whoever the
-                  cluster lets.
+                description: networkPolicy configures a NetworkPolicy that restricts
+                  connections to the relays.
                 properties:
                   metricsNamespace:
                     description: |-
-                      metricsNamespace is the namespace whose pods may read metrics. Only with
-                      mode Create. Unset: monitoring.
+                      metricsNamespace is the namespace whose pods may read metrics. Requires mode Create.
+                      Default: monitoring.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -1361,9 +1378,8 @@ spec:
                       rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                   mode:
                     description: |-
-                      mode is None, or Create: then only the operator may ask for reports, and
-                      only pods of metricsNamespace for metrics. What relays connect to stays
-                      open. Unset: None.
+                      mode is None or Create. With Create, only the operator can read reports, and only
+                      pods in metricsNamespace can read metrics. Egress is not restricted. Default: None.
                     enum:
                     - None
                     - Create
@@ -1374,22 +1390,22 @@ spec:
                     or leave it out'
                   rule: (has(self.mode) && self.mode == 'Create') || !has(self.metricsNamespace)
               ordering:
-                description: 'ordering says in which order events are published. Unset:
-                  any.'
+                description: 'ordering configures the order of publication. Default:
+                  any order.'
                 properties:
                   mode:
                     description: |-
-                      mode is None (any order) or Key (an event is never published before an
-                      earlier one of its key). Unset: None. A change rolls the relays.
+                      mode is None (any order) or Key (an event is never published before an earlier event
+                      of its key). Key requires a key column. Default: None.
                     enum:
                     - None
                     - Key
                     type: string
                   onFailed:
                     description: |-
-                      onFailed says what a FAILED event does to later ones of its key: Halt
-                      holds them back, Skip lets them go. Only with mode Key. Unset: Halt. A
-                      change rolls the relays.
+                      onFailed decides whether a FAILED event blocks later events of its key. Halt blocks
+                      them. Skip publishes them once FAILED is recorded. A table without a FAILED status
+                      retries the event and always blocks them. Requires mode Key. Default: Halt.
                     enum:
                     - Halt
                     - Skip
@@ -1407,8 +1423,9 @@ spec:
                       description: AnnotationValue is the value of an annotation.
                       maxLength: 4096
                       type: string
-                    description: annotations are added to the pods. A change rolls
-                      the relays.
+                    description: |-
+                      annotations are added to the pods. relayfleet.io/ is reserved. AppArmor and seccomp
+                      annotations are not allowed.
                     maxProperties: 20
                     type: object
                     x-kubernetes-validations:
@@ -1423,14 +1440,14 @@ spec:
                       rule: self.all(k, !k.contains('apparmor.security.') && !k.contains('seccomp.security.'))
                   env:
                     description: |-
-                      env are further variables of the relay container. Only those are allowed
-                      that cannot lead a relay elsewhere. A change rolls the relays.
+                      env adds environment variables to the relay container. Only variables that cannot
+                      redirect its connections are allowed.
                     items:
                       description: EnvironmentVariable is a variable of the relay
                         container.
                       properties:
                         name:
-                          description: name is the variable.
+                          description: name is the variable's name.
                           enum:
                           - GOGC
                           - GOMAXPROCS
@@ -1439,7 +1456,7 @@ spec:
                           - TZ
                           type: string
                         value:
-                          description: value is its value.
+                          description: value is the variable's value.
                           maxLength: 100
                           minLength: 1
                           type: string
@@ -1454,8 +1471,8 @@ spec:
                     x-kubernetes-list-type: map
                   imagePullSecrets:
                     description: |-
-                      imagePullSecrets are Secrets of the same namespace that the image is fetched
-                      with. A change rolls the relays.
+                      imagePullSecrets are used to pull the image, in addition to the installation's pull
+                      secrets.
                     items:
                       description: ObjectReference names an object of the same namespace.
                       properties:
@@ -1486,8 +1503,8 @@ spec:
                           ''_'' and ''.'''
                         rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
                     description: |-
-                      labels are added to the pods. Those of Kubernetes and of the operator are
-                      not for writing. A change rolls the relays.
+                      labels are added to the pods. app.kubernetes.io/, relayfleet.io/ and
+                      pod-template-hash are reserved.
                     maxProperties: 20
                     type: object
                     x-kubernetes-validations:
@@ -1500,9 +1517,8 @@ spec:
                         && k != 'pod-template-hash')
                   resources:
                     description: |-
-                      resources are the relay container's. What is unset has the operator's
-                      default: requests of 100m CPU and 128Mi memory, a limit of 512Mi memory.
-                      A change rolls the relays.
+                      resources are the relay container's requests and limits, in quantities such as 500m,
+                      0.5, 2 or 1Gi.
                     properties:
                       limits:
                         additionalProperties:
@@ -1513,8 +1529,9 @@ spec:
                           maxItems: 0
                           not:
                             enum: [true, false, {}, []]
-                        description: 'limits are what the container cannot exceed.
-                          Unset: 512Mi memory.'
+                        description: |-
+                          limits are the container's resource limits. Default: 512Mi memory, unless requests
+                          sets memory.
                         maxProperties: 5
                         type: object
                       requests:
@@ -1526,15 +1543,16 @@ spec:
                           maxItems: 0
                           not:
                             enum: [true, false, {}, []]
-                        description: 'requests are what the scheduler sets aside.
-                          Unset: 100m CPU, 128Mi memory.'
+                        description: |-
+                          requests are the container's resource requests. Default: 100m CPU and 128Mi memory,
+                          each unless limits sets that resource.
                         maxProperties: 5
                         type: object
                     type: object
                   scheduling:
                     description: |-
-                      scheduling says which nodes the pods may run on. Unset: any; they are spread
-                      over zones and nodes where that is possible.
+                      scheduling restricts the nodes that run the pods. Pods are spread over zones and
+                      nodes where possible. Default: any Linux node.
                     properties:
                       nodeSelector:
                         additionalProperties:
@@ -1545,13 +1563,13 @@ spec:
                           - message: 'write the value of a label: letters, digits,
                               ''-'', ''_'' and ''.'''
                             rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
-                        description: nodeSelector are labels that a node must have.
-                          A change rolls the relays.
+                        description: 'nodeSelector lists required node labels, in
+                          addition to kubernetes.io/os: linux.'
                         maxProperties: 20
                         type: object
                       priorityClassName:
-                        description: priorityClassName is the pods' class of priority.
-                          A change rolls the relays.
+                        description: 'priorityClassName is the pods'' PriorityClass.
+                          Default: the cluster''s default class.'
                         maxLength: 253
                         minLength: 1
                         type: string
@@ -1560,25 +1578,22 @@ spec:
                             letters, digits, ''-'' and ''.'''
                           rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                       tolerations:
-                        description: |-
-                          tolerations are taints of nodes that the pods put up with. A change rolls
-                          the relays.
+                        description: tolerations are the pods' tolerations.
                         items:
-                          description: |-
-                            Toleration is a taint of nodes that pods put up with, as in a pod's own
-                            tolerations.
+                          description: Toleration has the same meaning as in a pod
+                            spec.
                           properties:
                             effect:
-                              description: 'effect is the taint''s effect. Unset:
-                                every one.'
+                              description: 'effect is the taint''s effect. Default:
+                                all effects.'
                               enum:
                               - NoSchedule
                               - PreferNoSchedule
                               - NoExecute
                               type: string
                             key:
-                              description: 'key is the taint''s key. Unset: every
-                                key, with operator Exists.'
+                              description: key is the taint's key. Omit it with operator
+                                Exists to match all keys.
                               maxLength: 316
                               minLength: 1
                               type: string
@@ -1587,23 +1602,23 @@ spec:
                                   digits, ''-'', ''_'' and ''.'''
                                 rule: self.matches('^([a-z0-9]([-a-z0-9.]{0,250}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
                             operator:
-                              description: 'operator is Equal (the value too) or Exists
-                                (any value). Unset: Equal.'
+                              description: 'operator is Equal (match the value) or
+                                Exists (match any value). Default: Equal.'
                               enum:
                               - Equal
                               - Exists
                               type: string
                             tolerationSeconds:
                               description: |-
-                                tolerationSeconds is how long a pod stays on a node with effect NoExecute.
-                                Unset: for ever.
+                                tolerationSeconds is how long a pod stays on a tainted node. Requires effect
+                                NoExecute. Default: forever.
                               format: int64
                               maximum: 86400
                               minimum: 0
                               type: integer
                             value:
-                              description: 'value is the taint''s value, for operator
-                                Equal. Unset: empty.'
+                              description: value is the taint's value. Requires operator
+                                Equal.
                               maxLength: 63
                               type: string
                               x-kubernetes-validations:
@@ -1629,14 +1644,12 @@ spec:
                     type: object
                 type: object
               podMonitor:
-                description: |-
-                  podMonitor lets the Prometheus operator find the relays' metrics. Unset: it
-                  does not.
+                description: podMonitor configures a PodMonitor for the relays' metrics.
                 properties:
                   intervalSeconds:
                     description: |-
-                      intervalSeconds is how often the relays are asked. Only with mode Create.
-                      Unset: as Prometheus asks by itself.
+                      intervalSeconds is the scrape interval. Requires mode Create. Default: Prometheus'
+                      global interval.
                     format: int32
                     maximum: 3600
                     minimum: 5
@@ -1651,8 +1664,8 @@ spec:
                           ''_'' and ''.'''
                         rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
                     description: |-
-                      labels are added to the PodMonitor: many a Prometheus takes only those with
-                      a label of its own. Only with mode Create.
+                      labels are added to the PodMonitor, for example to match a podMonitorSelector.
+                      Requires mode Create.
                     maxProperties: 20
                     type: object
                     x-kubernetes-validations:
@@ -1664,8 +1677,8 @@ spec:
                       rule: self.all(k, !k.startsWith('app.kubernetes.io/') && !k.contains('relayfleet.io/'))
                   mode:
                     description: |-
-                      mode is None, or Create, which needs the kinds of the Prometheus operator.
-                      Unset: None.
+                      mode is None or Create. Create requires the Prometheus operator's CRDs. Default:
+                      None.
                     enum:
                     - None
                     - Create
@@ -1677,18 +1690,19 @@ spec:
                   rule: (has(self.mode) && self.mode == 'Create') || (!has(self.intervalSeconds)
                     && !has(self.labels))
               priority:
-                description: 'priority lets events with a higher priority go first.
-                  Unset: they do not.'
+                description: |-
+                  priority publishes events with a higher priority first. It cannot be combined with
+                  ordering mode Key. Default: rows are claimed by due time.
                 properties:
                   enabled:
-                    description: 'enabled says whether. Unset: false. A change rolls
-                      the relays.'
+                    description: |-
+                      enabled turns priorities on. Requires mapping.columns.priority, which the presets
+                      Lab, Token and Debezium do not map. Default: false.
                     type: boolean
                   oldestPercent:
                     description: |-
-                      oldestPercent is the share of each claim that goes to the rows that have
-                      been due longest, whatever their priority. Only with enabled. Unset: 10. A
-                      change rolls the relays.
+                      oldestPercent is the share of each claim reserved for the rows that have been due
+                      longest, regardless of priority. Requires enabled. Default: 10.
                     format: int32
                     maximum: 50
                     minimum: 1
@@ -1699,39 +1713,39 @@ spec:
                   rule: '!has(self.oldestPercent) || (has(self.enabled) && self.enabled)'
               replicas:
                 description: |-
-                  replicas is the size of the fleet in scaling mode Manual; kubectl scale and
-                  a HorizontalPodAutoscaler write it. Unset: the fleet stays as large as it is.
-                  In mode Auto it means nothing, and the status says so.
+                  replicas is the number of relays in scaling mode Manual, where it must be at least
+                  1. kubectl scale and a HorizontalPodAutoscaler write this field. Mode Auto ignores
+                  it and notes that in the status. Default: the current size.
                 format: int32
                 maximum: 100
                 minimum: 0
                 type: integer
               retention:
-                description: 'retention says what becomes of published rows. Unset:
-                  they stay.'
+                description: 'retention configures the deletion of published rows.
+                  Default: rows are kept.'
                 properties:
                   policy:
                     description: |-
-                      policy is Keep, or Delete after the window. Unset: Keep. A change rolls
-                      the relays. Delete needs the DELETE grant and an index.
+                      policy is Keep or Delete. Delete removes published rows after sentSeconds, and needs
+                      the DELETE grant and an index. FAILED rows are never deleted. Default: Keep.
                     enum:
                     - Keep
                     - Delete
                     type: string
                   sentSeconds:
                     description: |-
-                      sentSeconds is the window since the row was published. Only with policy
-                      Delete. Unset: 604800. A change rolls the relays.
+                      sentSeconds is how long a row is kept after publication. Requires policy Delete.
+                      Default: 604800.
                     format: int32
                     maximum: 31536000
                     minimum: 60
                     type: integer
                   statuses:
                     description: |-
-                      statuses may be deleted, as the table has them: none that waits, is claimed
-                      or has FAILED. Only with policy Delete; required with preset StatusCodes,
-                      where what is SENT is not consumed yet. Unset: the SENT status. A change
-                      rolls the relays.
+                      statuses lists the status values whose rows may be deleted. The ready, inProgress
+                      and failed values are not allowed. Requires policy Delete. With preset StatusCodes,
+                      Delete needs this list, because SENT rows are not consumed yet. Default: the SENT
+                      status.
                     items:
                       maxLength: 63
                       minLength: 1
@@ -1751,37 +1765,37 @@ spec:
                     && !has(self.statuses))
               retry:
                 description: |-
-                  retry says what happens to an event that the broker refuses. Unset: the
-                  defaults of its fields.
+                  retry configures retries of events that the broker rejects. A broker or database
+                  outage uses no attempts.
                 properties:
                   backoffSeconds:
                     description: |-
-                      backoffSeconds is the wait after the first refusal; it doubles. Unset: 5.
-                      A change rolls the relays.
+                      backoffSeconds is the delay after the first rejection. It doubles with each attempt.
+                      Default: 5.
                     format: int32
                     maximum: 86400
                     minimum: 1
                     type: integer
                   maxAgeSeconds:
                     description: |-
-                      maxAgeSeconds is how old an event must also be to be FAILED. 0: attempts
-                      alone decide. Unset: 86400. A change rolls the relays.
+                      maxAgeSeconds is the age that an event must reach, in addition to maxAttempts, to
+                      become FAILED. With 0, only attempts count. Default: 86400.
                     format: int32
                     maximum: 31536000
                     minimum: 0
                     type: integer
                   maxAttempts:
                     description: |-
-                      maxAttempts is how often an event is tried before it may be FAILED.
-                      Unset: 10. A change rolls the relays.
+                      maxAttempts is the number of attempts after which an event can become FAILED. See
+                      also maxAgeSeconds. Default: 10.
                     format: int32
                     maximum: 1000
                     minimum: 1
                     type: integer
                   maxBackoffSeconds:
                     description: |-
-                      maxBackoffSeconds is where doubling ends. Unset: 300, or backoffSeconds
-                      if that is more. A change rolls the relays.
+                      maxBackoffSeconds caps the delay. Must be at least backoffSeconds. Default: 300, or
+                      backoffSeconds if that is larger.
                     format: int32
                     maximum: 86400
                     minimum: 1
@@ -1794,60 +1808,61 @@ spec:
                     (has(self.backoffSeconds) ? self.backoffSeconds : 5)'
               scaling:
                 description: |-
-                  scaling says how the size of the fleet follows the backlog. Unset: the
-                  defaults of its fields.
+                  scaling configures how the number of relays follows the backlog. Changes to mode,
+                  minReplicas and maxReplicas apply immediately, others with the next relay report.
                 properties:
                   catchUpSeconds:
                     description: |-
-                      catchUpSeconds is within what time a backlog shall be worked off, which says
-                      how many relays it takes. Unset: 300.
+                      catchUpSeconds is the target time to clear a backlog. A shorter time needs more
+                      relays. Default: 300.
                     format: int32
                     maximum: 86400
                     minimum: 10
                     type: integer
                   cooldownSeconds:
                     description: |-
-                      cooldownSeconds is the least time between two changes of the size, in
-                      either direction. 0: none. Unset: 60.
+                      cooldownSeconds is the minimum time between two size changes in either direction.
+                      Default: 60.
                     format: int32
                     maximum: 3600
                     minimum: 0
                     type: integer
                   maxDatabaseConnections:
                     description: |-
-                      maxDatabaseConnections is how many connections to the database the fleet may
-                      need, which limits its size. Unset: no limit.
+                      maxDatabaseConnections limits the fleet's size by its database connections. A relay
+                      needs at most eight. Default: no limit.
                     format: int32
                     maximum: 10000
                     minimum: 10
                     type: integer
                   maxReplicas:
-                    description: 'maxReplicas is the greatest number of relays in
-                      mode Auto. Unset: 10.'
+                    description: |-
+                      maxReplicas is the maximum number of relays in mode Auto. Must be at least
+                      minReplicas. Default: 10.
                     format: int32
                     maximum: 100
                     minimum: 1
                     type: integer
                   minReplicas:
-                    description: 'minReplicas is the least number of relays in mode
-                      Auto. Unset: 1.'
+                    description: 'minReplicas is the minimum number of relays in mode
+                      Auto. Default: 1.'
                     format: int32
                     maximum: 100
                     minimum: 1
                     type: integer
                   mode:
                     description: |-
-                      mode is Auto (the operator decides the size) or Manual (spec.replicas is the
-                      size, and the decision only advice). Unset: Auto.
+                      mode is Auto (the operator sets the size) or Manual (spec.replicas sets the size and
+                      the operator only recommends one). Default: Auto.
                     enum:
                     - Auto
                     - Manual
                     type: string
                   onIneffectiveScaleUp:
                     description: |-
-                      onIneffectiveScaleUp says what becomes of relays that were added and did not
-                      help: Revert (they go again, and none is added for half an hour), Hold (they
-                      stay, and none is added) or Ignore. Unset: Revert.
+                      onIneffectiveScaleUp is the action when added relays do not raise throughput. Revert
+                      removes them and Hold keeps them. Both block scale-ups for 30 minutes. Ignore
+                      continues to scale up. Default: Revert.
                     enum:
                     - Revert
                     - Hold
@@ -1855,32 +1870,32 @@ spec:
                     type: string
                   scaleDownWindowSeconds:
                     description: |-
-                      scaleDownWindowSeconds is how long fewer relays must have been enough
-                      before the fleet shrinks. Unset: 300.
+                      scaleDownWindowSeconds is how long fewer relays must be sufficient before a
+                      scale-down. Default: 300.
                     format: int32
                     maximum: 3600
                     minimum: 10
                     type: integer
                   scaleUpWindowSeconds:
                     description: |-
-                      scaleUpWindowSeconds is how long the age must have been over the target
-                      before the fleet grows. 0: at once. Unset: 30.
+                      scaleUpWindowSeconds is how long the backlog age must exceed the target before a
+                      scale-up. Default: 30.
                     format: int32
                     maximum: 3600
                     minimum: 0
                     type: integer
                   targetBacklogAgeSeconds:
                     description: |-
-                      targetBacklogAgeSeconds is how long the oldest row may have been due
-                      before the fleet grows. Unset: 30.
+                      targetBacklogAgeSeconds is how long the oldest claimable row may be due before the
+                      fleet scales up. Default: 30.
                     format: int32
                     maximum: 86400
                     minimum: 1
                     type: integer
                   utilizationPercent:
                     description: |-
-                      utilizationPercent is how busy relays shall be, in percent of what one is
-                      known to publish. Unset: 80.
+                      utilizationPercent is the target load of a relay, relative to its measured
+                      throughput. Default: 80.
                     format: int32
                     maximum: 100
                     minimum: 10
@@ -1893,14 +1908,14 @@ spec:
                     ? self.maxReplicas : 10)'
               suspend:
                 description: |-
-                  suspend says that no relay shall run. What is claimed is given back; nothing
-                  is published until it is false again. Unset: false.
+                  suspend stops all relays. They release their claims, and no event is published until
+                  it is false again. Default: false.
                 type: boolean
               table:
                 description: |-
-                  table is the outbox: "schema.table", or "table" in schema public. Lower
-                  case; a name with other characters goes into tableRef. A change rolls
-                  the relays.
+                  table is the outbox table: "schema.table", or "table" in schema public. Each part
+                  has at most 63 lower-case letters, digits and underscores. Set either table or
+                  tableRef. Drain the old table before a change: its unpublished rows stay there.
                 maxLength: 127
                 minLength: 1
                 type: string
@@ -1910,11 +1925,11 @@ spec:
                   rule: self.matches('^([a-z_][a-z0-9_]{0,62}[.])?[a-z_][a-z0-9_]{0,62}$')
               tableRef:
                 description: |-
-                  tableRef is the outbox by its verbatim names, upper case and special
-                  characters included.
+                  tableRef names the outbox table exactly, including upper case and special
+                  characters. Set either table or tableRef.
                 properties:
                   name:
-                    description: name is the table's name in its schema.
+                    description: name is the unquoted table name.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -1925,7 +1940,7 @@ spec:
                     - message: 'write a name without NUL: PostgreSQL has no such character'
                       rule: '!self.contains(''\u0000'')'
                   schema:
-                    description: schema is the table's schema.
+                    description: schema is the unquoted schema name.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -1941,9 +1956,9 @@ spec:
                 type: object
               topic:
                 description: |-
-                  topic is where events go whose row names no topic of its own. It may be
-                  left out only where topicFrom.template or the preset names one for every
-                  row. A change rolls the relays.
+                  topic receives the events whose row names no topic. Required unless
+                  topicFrom.template or preset Debezium provides a topic for every row. It consists of
+                  letters, digits, dots, underscores and hyphens.
                 maxLength: 249
                 minLength: 1
                 type: string
@@ -1953,14 +1968,13 @@ spec:
                   rule: self.matches('^[a-zA-Z0-9._-]+$') && self != '.' && self !=
                     '..'
               topicFrom:
-                description: |-
-                  topicFrom is where a row's own topic is. Unset: the mapping's column. A
-                  change rolls the relays.
+                description: 'topicFrom derives the topic from each row. Default:
+                  the mapping''s topic column.'
                 properties:
                   column:
                     description: |-
-                      column holds the topic; NULL means spec.topic. This or template. A change
-                      rolls the relays.
+                      column contains the topic. Rows with NULL go to spec.topic. Set either column or
+                      template.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -1972,8 +1986,8 @@ spec:
                       rule: '!self.contains(''\u0000'')'
                   template:
                     description: |-
-                      template is a topic in which {column} stands for the row's value; at least
-                      one does. This or column. A change rolls the relays.
+                      template is a topic name with at least one {column} placeholder, which is replaced
+                      by the row's value. Set either column or template.
                     maxLength: 249
                     minLength: 1
                     type: string
@@ -1989,13 +2003,13 @@ spec:
                 - message: write exactly one of column and template
                   rule: has(self.column) != has(self.template)
               wakeUp:
-                description: 'wakeUp says how relays learn of new rows. Unset: by
-                  asking.'
+                description: 'wakeUp configures how relays detect new rows. Default:
+                  polling.'
                 properties:
                   channel:
                     description: |-
-                      channel is what a trigger of yours notifies. Required with mode Notify, and
-                      only for it. A change rolls the relays.
+                      channel is the NOTIFY channel of your insert trigger. Required with mode Notify, not
+                      allowed otherwise.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -2007,8 +2021,8 @@ spec:
                       rule: '!self.contains(''\u0000'')'
                   mode:
                     description: |-
-                      mode is Poll, or Notify: poll less, and LISTEN as well. Unset: Poll. A
-                      change rolls the relays.
+                      mode is Poll or Notify. Notify uses LISTEN and polls less often. It cannot be
+                      combined with database.pooling Transaction. Default: Poll.
                     enum:
                     - Poll
                     - Notify
@@ -2079,87 +2093,92 @@ spec:
           status:
             default:
               observedGeneration: -1
-            description: status is what the operator knows.
+            description: |-
+              status is the observed state. An absent value is unknown, not zero. The operator
+              writes the status when a condition or the size changes, when a number doubles or
+              halves (at most every 30 s), and otherwise every ten minutes. Numbers are as old as
+              the last write.
             properties:
               backlog:
-                description: backlog is the last look at the table that is known.
+                description: |-
+                  backlog is the newest backlog sample of any relay. While condition BacklogKnown is
+                  not True, it is the last known sample and its ages are lower bounds.
                 properties:
                   arrivalsPerMinute:
                     description: |-
-                      arrivalsPerMinute is how many rows were inserted between the last two looks,
-                      per minute, those of rolled-back transactions included.
+                      arrivalsPerMinute is the insert rate between the last two samples, including
+                      rolled-back inserts.
                     format: int64
                     type: integer
                   countLimit:
-                    description: 'countLimit is where the counts stop: one that equals
-                      it means "or more".'
+                    description: countLimit caps the row counts. A count equal to
+                      it is a lower bound.
                     format: int64
                     type: integer
                   eligible:
-                    description: eligible is how many rows could be claimed. It stops
-                      at countLimit.
+                    description: |-
+                      eligible is the number of claimable rows, up to countLimit. In ordering mode Key it
+                      excludes rows blocked by an earlier event of their key.
                     format: int64
                     type: integer
                   expiredLeases:
                     description: |-
-                      expiredLeases is how many rows are claimed by relays that are gone. It
-                      stops at countLimit.
+                      expiredLeases is the number of claimed rows whose lease has expired, up to
+                      countLimit.
                     format: int64
                     type: integer
                   failed:
-                    description: |-
-                      failed is how many rows are FAILED and wait for somebody. It stops at
-                      countLimit.
+                    description: failed is the number of FAILED rows, up to countLimit.
                     format: int64
                     type: integer
                   inFlight:
-                    description: inFlight is how many rows are claimed. It stops at
-                      countLimit.
+                    description: inFlight is the number of claimed rows, up to countLimit.
                     format: int64
                     type: integer
                   oldestEligibleAgeSeconds:
                     description: |-
-                      oldestEligibleAgeSeconds is how long the oldest row that could be claimed
-                      has been due. It is what the size of the fleet follows.
+                      oldestEligibleAgeSeconds is how long the oldest claimable row has been due. Scaling
+                      is based on it.
                     format: int64
                     type: integer
                   oldestUnsentAgeSeconds:
                     description: |-
-                      oldestUnsentAgeSeconds is how long ago the oldest row was inserted that is
-                      neither SENT nor FAILED; delayed retries count.
+                      oldestUnsentAgeSeconds is the age of the oldest row that is neither SENT nor FAILED,
+                      including delayed retries.
                     format: int64
                     type: integer
                   publishedPerMinute:
                     description: |-
-                      publishedPerMinute is how many events all relays together published in
-                      the last minute.
+                      publishedPerMinute is the number of events that the fleet published in the last
+                      minute. Above 16 relays it is extrapolated from a subset.
                     format: int64
                     type: integer
                   reclaimedPerMinute:
                     description: |-
-                      reclaimedPerMinute is how many rows were taken over from relays whose
-                      lease had run out, in the last minute.
+                      reclaimedPerMinute is the number of rows claimed again after lease expiry in the
+                      last minute.
                     format: int64
                     type: integer
                   rejectedStalePerMinute:
                     description: |-
-                      rejectedStalePerMinute is how many late writes the fence refused in the
-                      last minute.
+                      rejectedStalePerMinute is the number of outcomes rejected in the last minute because
+                      the relay had lost its claim.
                     format: int64
                     type: integer
                   sampledAt:
-                    description: sampledAt is when the look was taken.
+                    description: sampledAt is when the sample was taken.
                     format: date-time
                     type: string
                   tableBytes:
-                    description: tableBytes is how large the table is on disk, with
-                      its indexes.
+                    description: tableBytes is the table's size on disk, including
+                      indexes.
                     format: int64
                     type: integer
                 type: object
               conditions:
-                description: conditions are described in conditions.go, each with
-                  its polarity.
+                description: |-
+                  conditions report the fleet's health. The troubleshooting guide lists every type and
+                  reason.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -2220,49 +2239,52 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               image:
-                description: image is the image that the relays are told to run.
+                description: image is the configured relay image.
                 maxLength: 500
                 type: string
               lease:
-                description: lease is what the relays' own times say of spec.leaseDurationSeconds.
+                description: |-
+                  lease shows the latencies that spec.leaseDurationSeconds must cover. Each is the
+                  worst of all relays over the last 5 to 10 minutes of activity.
                 properties:
                   claimP99Milliseconds:
-                    description: claimP99Milliseconds is what 99 of 100 claims take
-                      at most.
+                    description: claimP99Milliseconds is the 99th percentile of the
+                      time to claim a batch.
                     format: int64
                     type: integer
                   pauseMaxMilliseconds:
                     description: |-
-                      pauseMaxMilliseconds is the longest time for which a relay did not run
-                      although it wanted to.
+                      pauseMaxMilliseconds is the longest process stall: a freeze, CPU starvation, or CPU
+                      throttling within one second.
                     format: int64
                     type: integer
                   recoverySeconds:
                     description: |-
-                      recoverySeconds is how long the rows of a relay that dies wait until another
-                      one takes them, with the lease as it is.
+                      recoverySeconds is how long a crashed relay's rows wait for another relay, given the
+                      current lease and no older backlog.
                     format: int64
                     type: integer
                   sendP99Milliseconds:
-                    description: sendP99Milliseconds is what 99 of 100 sends of a
-                      batch take at most.
+                    description: sendP99Milliseconds is the 99th percentile of the
+                      time to send a batch.
                     format: int64
                     type: integer
                   settleP99Milliseconds:
-                    description: settleP99Milliseconds is what 99 of 100 records of
-                      a result take at most.
+                    description: settleP99Milliseconds is the 99th percentile of the
+                      time to record outcomes.
                     format: int64
                     type: integer
                   shortestSafeSeconds:
                     description: shortestSafeSeconds is the shortest lease that covers
-                      these times.
+                      these latencies.
                     format: int64
                     type: integer
                 type: object
               limits:
                 description: |-
-                  limits name what the table cannot record, so that what needs it is off:
-                  attempts, failed, age, token. Absent: nothing, or nobody has said yet.
+                  limits lists the features that the table cannot support: attempts (attempts are
+                  unlimited), failed (permanent errors are retried at the maximum backoff), age
+                  (retry.maxAgeSeconds does not apply), token (see mapping.columns.claimToken).
                 items:
                   enum:
                   - attempts
@@ -2275,53 +2297,52 @@ spec:
                 x-kubernetes-list-type: set
               observedGeneration:
                 description: |-
-                  observedGeneration is the generation of the spec that was processed last;
-                  -1 before the first time.
+                  observedGeneration is the last reconciled generation, or -1 before the first
+                  reconcile.
                 format: int64
                 type: integer
               readyReplicas:
                 description: |-
-                  readyReplicas is how many of them are ready. A relay is ready once it has
-                  claimed and reached the broker, and stays so in an outage.
+                  readyReplicas is the number of ready relay pods. A relay becomes ready once it has
+                  run a claim and reached the broker. It stays ready during an outage.
                 format: int32
                 type: integer
               replicas:
-                description: replicas is how many relay pods there are.
+                description: replicas is the number of relay pods.
                 format: int32
                 type: integer
               scaling:
-                description: scaling is the last decision about the size of the fleet.
+                description: scaling is the latest scaling decision.
                 properties:
                   activeKeys:
                     description: |-
-                      activeKeys is how many keys relays can work on side by side, in ordering mode
-                      Key. 101 and more mean "or more".
+                      activeKeys is the number of keys that can be published in parallel in ordering mode
+                      Key. A row without a key counts as one key. A value above 100 is a lower bound.
                     format: int64
                     type: integer
                   desiredReplicas:
-                    description: desiredReplicas is how many relays there shall be.
+                    description: desiredReplicas is the number of relays to run.
                     format: int32
                     type: integer
                   effective:
-                    description: effective is the policy with its defaults filled
-                      in.
+                    description: effective is spec.scaling with defaults applied.
                     properties:
                       catchUpSeconds:
-                        description: catchUpSeconds is within what time a backlog
-                          shall be worked off.
+                        description: catchUpSeconds is the target time to clear a
+                          backlog.
                         format: int32
                         type: integer
                       cooldownSeconds:
-                        description: cooldownSeconds is the least time between two
-                          changes.
+                        description: cooldownSeconds is the minimum time between two
+                          size changes.
                         format: int32
                         type: integer
                       maxReplicas:
-                        description: maxReplicas is the greatest number of relays.
+                        description: maxReplicas is the maximum number of relays.
                         format: int32
                         type: integer
                       minReplicas:
-                        description: minReplicas is the least number of relays.
+                        description: minReplicas is the minimum number of relays.
                         format: int32
                         type: integer
                       mode:
@@ -2329,18 +2350,18 @@ spec:
                         maxLength: 64
                         type: string
                       onIneffectiveScaleUp:
-                        description: onIneffectiveScaleUp is what becomes of relays
-                          that did not help.
+                        description: onIneffectiveScaleUp is the action when added
+                          relays do not raise throughput.
                         maxLength: 64
                         type: string
                       scaleDownWindowSeconds:
-                        description: scaleDownWindowSeconds is how long fewer relays
-                          must have been enough.
+                        description: scaleDownWindowSeconds is the stabilization window
+                          for scaling down.
                         format: int32
                         type: integer
                       scaleUpWindowSeconds:
-                        description: scaleUpWindowSeconds is how long the age must
-                          have been over the target.
+                        description: scaleUpWindowSeconds is the stabilization window
+                          for scaling up.
                         format: int32
                         type: integer
                       targetBacklogAgeSeconds:
@@ -2349,7 +2370,8 @@ spec:
                         format: int32
                         type: integer
                       utilizationPercent:
-                        description: utilizationPercent is how busy relays shall be.
+                        description: utilizationPercent is the target utilization
+                          of a relay.
                         format: int32
                         type: integer
                     required:
@@ -2366,19 +2388,19 @@ spec:
                     type: object
                   estimatedDrainSeconds:
                     description: |-
-                      estimatedDrainSeconds is how long the backlog takes at the present rates.
-                      Absent: it is not known, or the backlog does not fall.
+                      estimatedDrainSeconds is the time to clear the backlog at the current rates. Absent
+                      if unknown or if the backlog is not shrinking.
                     format: int64
                     type: integer
                   historyCompleteAt:
                     description: |-
-                      historyCompleteAt is from when on the operator has watched for long enough
-                      to take relays away. Absent: since before the last write.
+                      historyCompleteAt is when the operator will have enough history to scale down.
+                      Absent once it has.
                     format: date-time
                     type: string
                   lastScaleFrom:
-                    description: lastScaleFrom is what desiredReplicas was before
-                      that.
+                    description: lastScaleFrom is desiredReplicas before the last
+                      change.
                     format: int32
                     type: integer
                   lastScaleTime:
@@ -2386,50 +2408,51 @@ spec:
                     format: date-time
                     type: string
                   lastScaleTo:
-                    description: lastScaleTo is what it became.
+                    description: lastScaleTo is desiredReplicas after the last change.
                     format: int32
                     type: integer
                   limitedBy:
                     description: |-
-                      limitedBy says what keeps desiredReplicas from recommendedReplicas:
-                      KeyParallelism, MaxDatabaseConnections, MaxReplicas, MinReplicas,
-                      OperatorLimit or TableOwner. Absent: nothing.
+                      limitedBy names the limit that overrides recommendedReplicas, if any:
+                      KeyParallelism, MaxDatabaseConnections, MaxReplicas, MinReplicas, OperatorLimit or
+                      TableOwner.
                     maxLength: 64
                     type: string
                   message:
-                    description: message is the decision in one sentence with numbers.
+                    description: message explains the decision.
                     maxLength: 1024
                     type: string
                   perRelayPerMinute:
                     description: |-
-                      perRelayPerMinute is how many events one busy relay is known to publish per
-                      minute. Absent: none has been busy yet.
+                      perRelayPerMinute is the measured throughput of one busy relay, in events. Absent
+                      until the fleet has been busy.
                     format: int64
                     type: integer
                   reason:
-                    description: reason is the decision in one word.
+                    description: reason is the machine-readable reason for the decision.
                     maxLength: 64
                     type: string
                   recent:
-                    description: recent are the last changes of desiredReplicas, the
+                    description: recent lists the last ten changes of desiredReplicas,
                       newest first.
                     items:
                       description: ScaleChange is a change of desiredReplicas.
                       properties:
                         from:
-                          description: from is the size before.
+                          description: from is the previous number of relays.
                           format: int32
                           type: integer
                         reason:
-                          description: reason is the decision in one word.
+                          description: reason is the machine-readable reason for the
+                            change.
                           maxLength: 64
                           type: string
                         time:
-                          description: time is when it was decided.
+                          description: time is when the change was decided.
                           format: date-time
                           type: string
                         to:
-                          description: to is the size after.
+                          description: to is the new number of relays.
                           format: int32
                           type: integer
                       required:
@@ -2441,41 +2464,41 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   recommendedReplicas:
-                    description: recommendedReplicas is how many there would be without
-                      limits.
+                    description: recommendedReplicas is the number of relays before
+                      limits are applied.
                     format: int32
                     type: integer
                   scaleUpBlockedUntil:
                     description: |-
-                      scaleUpBlockedUntil is when relays may be added again, after some that were
-                      added did not help.
+                      scaleUpBlockedUntil is when scaling up is allowed again after an ineffective
+                      scale-up.
                     format: date-time
                     type: string
                 type: object
               selector:
-                description: selector selects the relay pods, in the form of a label
-                  selector string.
+                description: selector is the label selector of the relay pods.
                 maxLength: 500
                 type: string
               topic:
-                description: 'topic is what is known of spec.topic. Absent: nothing
-                  yet, or spec has none.'
+                description: |-
+                  topic describes spec.topic. Absent until a relay reports it, or if spec.topic is
+                  unset.
                 properties:
                   name:
-                    description: name is the topic that the numbers are of.
+                    description: name is the topic name.
                     maxLength: 249
                     type: string
                   partitions:
-                    description: partitions is how many partitions it has.
+                    description: partitions is the partition count.
                     format: int32
                     type: integer
                   partitionsAddedAt:
-                    description: partitionsAddedAt is when it was last seen to grow.
+                    description: partitionsAddedAt is when the last increase was observed.
                     format: date-time
                     type: string
                   partitionsBefore:
-                    description: partitionsBefore is how many it had before it was
-                      last seen to grow.
+                    description: partitionsBefore is the partition count before the
+                      last observed increase.
                     format: int32
                     type: integer
                 type: object

@@ -26,11 +26,11 @@ spec:
     - jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
       type: string
-    - description: rows that the selection has
+    - description: rows that match the selection
       jsonPath: .status.selected
       name: Selected
       type: integer
-    - description: rows that wait for publication again
+    - description: rows requeued for publication
       jsonPath: .status.replayed
       name: Replayed
       type: integer
@@ -52,8 +52,9 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          OutboxReplay makes FAILED rows of one outbox wait for publication again, once,
-          with a record of who wanted it and why. Without execute it only says which.
+          OutboxReplay requeues FAILED rows of one outbox and records the requester and reason
+          in an audit table. Without spec.execute it is a dry run. The name has at most 50
+          characters and no dot.
         properties:
           apiVersion:
             description: |-
@@ -73,29 +74,34 @@ spec:
           metadata:
             type: object
           spec:
-            description: spec is what the user wants. The operator never writes it.
+            description: |-
+              spec describes the replay. Only execute, suspend, rowsPerSecond and
+              activeDeadlineSeconds can change. The namespace, the name and the other fields
+              identify the replay: applying the same object again, even in a rebuilt cluster,
+              replays no row twice.
             properties:
               activeDeadlineSeconds:
                 description: |-
-                  activeDeadlineSeconds is how long it may run. What is done by then stays
-                  done. Unset: 86400.
+                  activeDeadlineSeconds limits the run time. Rows already replayed are not rolled
+                  back. A change applies immediately. Default: 86400.
                 format: int64
                 maximum: 604800
                 minimum: 60
                 type: integer
               execute:
                 description: |-
-                  execute says that it is to be done. Unset: false, and the status says how
-                  many rows the selection has, and names some.
+                  execute runs the replay and cannot be turned off again. When false, the status only
+                  counts the selected rows and lists a sample. Default: false.
                 type: boolean
               reason:
-                description: reason is why; it goes into the audit table.
+                description: reason explains why the replay is needed. It is stored
+                  in the audit table.
                 maxLength: 500
                 minLength: 1
                 type: string
               relay:
-                description: relay is the OutboxRelay of the same namespace whose
-                  outbox it is about.
+                description: relay names the OutboxRelay, in the same namespace, whose
+                  table contains the rows.
                 properties:
                   name:
                     description: name is the object's name.
@@ -111,45 +117,48 @@ spec:
                 type: object
               republish:
                 description: |-
-                  republish takes rows that are SENT in place of those that are FAILED, which
-                  publishes them once more. Unset: false.
+                  republish selects SENT rows instead of FAILED rows, and so publishes them again.
+                  Default: false.
                 type: boolean
               requestedBy:
                 description: |-
-                  requestedBy is who wants it, in their own words: nothing checks it. It goes
-                  into the audit table.
+                  requestedBy names the requester. It is stored in the audit table and is not
+                  verified.
                 maxLength: 200
                 minLength: 1
                 type: string
               rowsPerSecond:
-                description: 'rowsPerSecond bounds how fast it goes. Unset: 500.'
+                description: |-
+                  rowsPerSecond limits the replay rate. A change applies at the next start. Default:
+                  500.
                 format: int32
                 maximum: 100000
                 minimum: 1
                 type: integer
               selection:
-                description: selection says which rows. A row must match everything
-                  that is written.
+                description: selection filters the rows. A row must match every filter
+                  that is set.
                 properties:
                   errorPattern:
                     description: |-
-                      errorPattern is what the recorded error is like, as in SQL: % stands for
-                      anything, _ for one character. Unset: any.
+                      errorPattern is an SQL LIKE pattern for the recorded error: % matches any text and _
+                      one character. Default: any error.
                     maxLength: 200
                     minLength: 1
                     type: string
                   failedBefore:
                     description: |-
-                      failedBefore takes rows that were FAILED (SENT, with republish) before then,
-                      by the database's clock. It keeps rows out that fail only after somebody has
-                      decided.
+                      failedBefore selects rows that became FAILED (SENT, with republish) before this time
+                      by the database's clock, such as 2026-12-01T10:00:00Z. It excludes failures that
+                      occur after you review the dry run.
                     format: date-time
                     type: string
                     x-kubernetes-validations:
                     - message: write a time as 2026-12-01T10:00:00Z
                       rule: self.getFullYear() >= 0
                   ids:
-                    description: 'ids are primary keys, as text. Unset: every row.'
+                    description: 'ids selects rows by primary key, written as text.
+                      Default: all rows.'
                     items:
                       maxLength: 200
                       minLength: 1
@@ -159,7 +168,7 @@ spec:
                     type: array
                     x-kubernetes-list-type: set
                   keys:
-                    description: 'keys are keys of events. Unset: every one.'
+                    description: 'keys selects rows by event key. Default: all keys.'
                     items:
                       maxLength: 500
                       minLength: 1
@@ -169,8 +178,8 @@ spec:
                     type: array
                     x-kubernetes-list-type: set
                   limit:
-                    description: 'limit is how many rows at most, the oldest first.
-                      Unset: 100000.'
+                    description: 'limit is the maximum number of rows, oldest first.
+                      Default: 100000.'
                     format: int64
                     maximum: 10000000
                     minimum: 1
@@ -180,8 +189,8 @@ spec:
                 type: object
               suspend:
                 description: |-
-                  suspend stops it between two batches. What is done stays done; false goes
-                  on with the rest. Unset: false.
+                  suspend stops the replay after the current batch. Set it to false to resume.
+                  Default: false.
                 type: boolean
             required:
             - reason
@@ -202,10 +211,13 @@ spec:
           status:
             default:
               observedGeneration: -1
-            description: status is what has become of it.
+            description: status is the progress of the replay. An absent value is
+              unknown, not zero.
             properties:
               conditions:
-                description: conditions are described in conditions.go.
+                description: |-
+                  conditions are Ready (True after success), Complete (True when no row remains),
+                  Reconciling and Stalled.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -266,28 +278,29 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               finishedAt:
-                description: finishedAt is when it ended.
+                description: finishedAt is when execution ended. A dry run does not
+                  set it.
                 format: date-time
                 type: string
               observedGeneration:
                 description: |-
-                  observedGeneration is the generation of the spec that was processed last;
-                  -1 before the first time.
+                  observedGeneration is the last reconciled generation, or -1 before the first
+                  reconcile.
                 format: int64
                 type: integer
               replayed:
-                description: |-
-                  replayed is how many of them wait for publication again, or have by now been
-                  published, because of this.
+                description: replayed is the number of rows that this replay has requeued.
                 format: int64
                 type: integer
               request:
-                description: request is the hash that tells in the audit table what
-                  was done already.
+                description: request is the hash that identifies this replay in the
+                  audit table.
                 maxLength: 64
                 type: string
               sample:
-                description: sample are primary keys of selected rows, the first ones.
+                description: |-
+                  sample lists the primary keys of the first 20 selected rows, or fewer if the keys
+                  are long.
                 items:
                   maxLength: 200
                   type: string
@@ -295,17 +308,17 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               selected:
-                description: selected is how many rows the selection has, at most
-                  its limit.
+                description: selected is the number of matching rows, up to selection.limit.
                 format: int64
                 type: integer
               skipped:
-                description: skipped is how many had changed before they could be
-                  replayed.
+                description: skipped is the number of rows that changed before they
+                  could be replayed.
                 format: int64
                 type: integer
               startedAt:
-                description: startedAt is when it first ran with execute.
+                description: startedAt is when execution first started. A dry run
+                  does not set it.
                 format: date-time
                 type: string
             type: object

@@ -5,12 +5,12 @@ package v1alpha1
 // BacklogLimitsApplyConfiguration represents a declarative configuration of the BacklogLimits type for use
 // with apply.
 //
-// BacklogLimits say when condition BacklogOverLimit is True.
+// BacklogLimits are the thresholds of condition BacklogOverLimit.
 type BacklogLimitsApplyConfiguration struct {
-	// limitRows is how many rows may wait to be claimed. Unset: any number.
+	// limitRows is the threshold for rows waiting to be claimed. Default: no limit.
 	LimitRows *int64 `json:"limitRows,omitempty"`
-	// limitBytes is how large the table may be on disk, in bytes, with its indexes
-	// and the rows that are published already. Unset: any size.
+	// limitBytes is the threshold for the table's size on disk, including indexes and
+	// published rows. Default: no limit.
 	LimitBytes *int64 `json:"limitBytes,omitempty"`
 }
 

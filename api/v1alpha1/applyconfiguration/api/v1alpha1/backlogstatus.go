@@ -9,42 +9,41 @@ import (
 // BacklogStatusApplyConfiguration represents a declarative configuration of the BacklogStatus type for use
 // with apply.
 //
-// BacklogStatus is one look at the table, from the newest report of a relay.
-// While condition BacklogKnown is not True, the ages mean "at least".
+// BacklogStatus is one sample of the backlog.
 type BacklogStatusApplyConfiguration struct {
-	// oldestEligibleAgeSeconds is how long the oldest row that could be claimed
-	// has been due. It is what the size of the fleet follows.
+	// oldestEligibleAgeSeconds is how long the oldest claimable row has been due. Scaling
+	// is based on it.
 	OldestEligibleAgeSeconds *int64 `json:"oldestEligibleAgeSeconds,omitempty"`
-	// oldestUnsentAgeSeconds is how long ago the oldest row was inserted that is
-	// neither SENT nor FAILED; delayed retries count.
+	// oldestUnsentAgeSeconds is the age of the oldest row that is neither SENT nor FAILED,
+	// including delayed retries.
 	OldestUnsentAgeSeconds *int64 `json:"oldestUnsentAgeSeconds,omitempty"`
-	// eligible is how many rows could be claimed. It stops at countLimit.
+	// eligible is the number of claimable rows, up to countLimit. In ordering mode Key it
+	// excludes rows blocked by an earlier event of their key.
 	Eligible *int64 `json:"eligible,omitempty"`
-	// inFlight is how many rows are claimed. It stops at countLimit.
+	// inFlight is the number of claimed rows, up to countLimit.
 	InFlight *int64 `json:"inFlight,omitempty"`
-	// expiredLeases is how many rows are claimed by relays that are gone. It
-	// stops at countLimit.
-	ExpiredLeases *int64 `json:"expiredLeases,omitempty"`
-	// failed is how many rows are FAILED and wait for somebody. It stops at
+	// expiredLeases is the number of claimed rows whose lease has expired, up to
 	// countLimit.
+	ExpiredLeases *int64 `json:"expiredLeases,omitempty"`
+	// failed is the number of FAILED rows, up to countLimit.
 	Failed *int64 `json:"failed,omitempty"`
-	// countLimit is where the counts stop: one that equals it means "or more".
+	// countLimit caps the row counts. A count equal to it is a lower bound.
 	CountLimit *int64 `json:"countLimit,omitempty"`
-	// arrivalsPerMinute is how many rows were inserted between the last two looks,
-	// per minute, those of rolled-back transactions included.
+	// arrivalsPerMinute is the insert rate between the last two samples, including
+	// rolled-back inserts.
 	ArrivalsPerMinute *int64 `json:"arrivalsPerMinute,omitempty"`
-	// publishedPerMinute is how many events all relays together published in
-	// the last minute.
+	// publishedPerMinute is the number of events that the fleet published in the last
+	// minute. Above 16 relays it is extrapolated from a subset.
 	PublishedPerMinute *int64 `json:"publishedPerMinute,omitempty"`
-	// reclaimedPerMinute is how many rows were taken over from relays whose
-	// lease had run out, in the last minute.
-	ReclaimedPerMinute *int64 `json:"reclaimedPerMinute,omitempty"`
-	// rejectedStalePerMinute is how many late writes the fence refused in the
+	// reclaimedPerMinute is the number of rows claimed again after lease expiry in the
 	// last minute.
+	ReclaimedPerMinute *int64 `json:"reclaimedPerMinute,omitempty"`
+	// rejectedStalePerMinute is the number of outcomes rejected in the last minute because
+	// the relay had lost its claim.
 	RejectedStalePerMinute *int64 `json:"rejectedStalePerMinute,omitempty"`
-	// tableBytes is how large the table is on disk, with its indexes.
+	// tableBytes is the table's size on disk, including indexes.
 	TableBytes *int64 `json:"tableBytes,omitempty"`
-	// sampledAt is when the look was taken.
+	// sampledAt is when the sample was taken.
 	SampledAt *v1.Time `json:"sampledAt,omitempty"`
 }
 

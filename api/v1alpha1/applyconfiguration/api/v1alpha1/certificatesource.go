@@ -7,9 +7,10 @@ package v1alpha1
 //
 // CertificateSource is a value in a Secret or a ConfigMap of the same namespace.
 type CertificateSourceApplyConfiguration struct {
-	// secretKeyRef names a Secret and the key in it.
+	// secretKeyRef selects a key of a Secret. Set either secretKeyRef or configMapKeyRef.
 	SecretKeyRef *KeyReferenceApplyConfiguration `json:"secretKeyRef,omitempty"`
-	// configMapKeyRef names a ConfigMap and the key in it.
+	// configMapKeyRef selects a key of a ConfigMap. Set either secretKeyRef or
+	// configMapKeyRef.
 	ConfigMapKeyRef *KeyReferenceApplyConfiguration `json:"configMapKeyRef,omitempty"`
 }
 

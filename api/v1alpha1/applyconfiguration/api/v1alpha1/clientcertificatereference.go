@@ -9,9 +9,9 @@ package v1alpha1
 type ClientCertificateReferenceApplyConfiguration struct {
 	// name is the Secret's name.
 	Name *string `json:"name,omitempty"`
-	// certificateKey is the key of the PEM certificate. Unset: tls.crt.
+	// certificateKey is the Secret key of the PEM certificate. Default: tls.crt.
 	CertificateKey *string `json:"certificateKey,omitempty"`
-	// privateKeyKey is the key of the PEM private key. Unset: tls.key.
+	// privateKeyKey is the Secret key of the PEM private key. Default: tls.key.
 	PrivateKeyKey *string `json:"privateKeyKey,omitempty"`
 }
 

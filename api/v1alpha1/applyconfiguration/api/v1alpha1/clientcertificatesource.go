@@ -8,7 +8,7 @@ package v1alpha1
 // ClientCertificateSource is a certificate with its key in a Secret of the same
 // namespace.
 type ClientCertificateSourceApplyConfiguration struct {
-	// secretRef names the Secret and its keys.
+	// secretRef selects the Secret with the certificate and private key.
 	SecretRef *ClientCertificateReferenceApplyConfiguration `json:"secretRef,omitempty"`
 }
 

@@ -5,55 +5,59 @@ package v1alpha1
 // ColumnsApplyConfiguration represents a declarative configuration of the Columns type for use
 // with apply.
 //
-// Columns are names by what they hold, verbatim. An empty name says that the
-// table has no such column; six of them must not be empty. Unset: the preset's.
+// Columns overrides the preset's column names. An empty name means that the table
+// lacks the column.
 type ColumnsApplyConfiguration struct {
 	// id is the primary key: bigint, integer, uuid or text.
 	ID *string `json:"id,omitempty"`
-	// eventID is the identity of the event: uuid, text, bigint or integer.
+	// eventID identifies the event: uuid, text, bigint or integer.
 	EventID *string `json:"eventID,omitempty"`
-	// sequence is a number that rises with every insert: the order of ordering
-	// mode Key. Empty: the id serves, where that is a number.
+	// sequence defines the order in ordering mode Key: a bigint or integer that increases
+	// with every insert. The column must be NOT NULL. Its sequence must be ascending, have
+	// CACHE 1 and be shared by all partitions. Without this column, a numeric id is used.
 	Sequence *string `json:"sequence,omitempty"`
-	// partitionKey is the column by which the table is partitioned.
+	// partitionKey is the column by which the table is partitioned, and so part of its
+	// unique keys: any sortable type except an enum.
 	PartitionKey *string `json:"partitionKey,omitempty"`
-	// topic is a row's own topic: text.
+	// topic is the row's topic: text.
 	Topic *string `json:"topic,omitempty"`
-	// key is the key: text, uuid, bigint or integer.
+	// key is the record key: text, uuid, bigint or integer.
 	Key *string `json:"key,omitempty"`
-	// payload is the payload: bytea, text, json or jsonb; NULL is a tombstone.
+	// payload is the record value: bytea, text, json or jsonb. NULL publishes a tombstone.
 	Payload *string `json:"payload,omitempty"`
-	// headers is a JSON object of strings: jsonb or json.
+	// headers contains record headers as a JSON object of strings: jsonb or json.
 	Headers *string `json:"headers,omitempty"`
-	// contentType is the payload's media type: text. Empty: it follows from the
-	// payload's type.
+	// contentType is the payload's media type: text. Without this column, it is derived
+	// from the payload's column type.
 	ContentType *string `json:"contentType,omitempty"`
-	// priority is a number; larger goes first, where priority is enabled.
+	// priority is the event's priority, highest first: smallint, integer or bigint.
 	Priority *string `json:"priority,omitempty"`
-	// status is the state: text, a number or an enum.
+	// status is the row's state: text, smallint, integer or an enum.
 	Status *string `json:"status,omitempty"`
-	// generation counts claims: bigint. This or claimToken.
+	// generation counts the row's claims: bigint. At least one of generation and
+	// claimToken is required.
 	Generation *string `json:"generation,omitempty"`
-	// claimToken is random per claim: uuid or text. Without it a lost commit is
-	// fenced by the server's start time only.
+	// claimToken is a random value per claim: uuid or text. Without this column, only the
+	// server's start time fences a claim whose commit was lost, and an event that crashes
+	// relays never becomes FAILED.
 	ClaimToken *string `json:"claimToken,omitempty"`
-	// attempts is charged by each claim: a number. Without it attempts are
-	// unlimited.
+	// attempts is incremented by each claim: smallint, integer or bigint. Without this
+	// column, attempts are unlimited.
 	Attempts *string `json:"attempts,omitempty"`
-	// leaseUntil is when a claim runs out: timestamptz.
+	// leaseUntil is when the claim expires: timestamptz.
 	LeaseUntil *string `json:"leaseUntil,omitempty"`
 	// nextAttemptAt is when a waiting row is due: timestamptz.
 	NextAttemptAt *string `json:"nextAttemptAt,omitempty"`
-	// createdAt is when the row was inserted: timestamptz. Without it attempts
-	// alone decide about FAILED.
+	// createdAt is when the row was inserted: timestamptz. Without this column, event ages
+	// are unknown and retry.maxAgeSeconds does not apply.
 	CreatedAt *string `json:"createdAt,omitempty"`
-	// sentAt is when it was published: timestamptz. Without it that time goes
-	// into nextAttemptAt.
+	// sentAt is when the event was published: timestamptz. Without this column, the time
+	// is stored in nextAttemptAt.
 	SentAt *string `json:"sentAt,omitempty"`
-	// failedAt is when it became FAILED: timestamptz. Without it that time goes
-	// into nextAttemptAt.
+	// failedAt is when the event became FAILED: timestamptz. Without this column, the time
+	// is stored in nextAttemptAt.
 	FailedAt *string `json:"failedAt,omitempty"`
-	// lastError is why it was refused last: text.
+	// lastError is the most recent publish error: text.
 	LastError *string `json:"lastError,omitempty"`
 }
 

@@ -9,31 +9,28 @@ import (
 // DatabaseApplyConfiguration represents a declarative configuration of the Database type for use
 // with apply.
 //
-// Database says how to reach the outbox.
+// Database configures the PostgreSQL connection.
 type DatabaseApplyConfiguration struct {
-	// uriFrom is where the relays find a PostgreSQL connection URI with user
-	// and password. It is re-read when it changes, without a restart.
-	// Unset: host, name, usernameFrom and passwordFrom are required.
+	// uriFrom selects a connection URI of the form
+	// `postgresql://user:password@host:port/database`. Set either uriFrom or host.
+	// Reloaded without a restart.
 	URIFrom *SecretSourceApplyConfiguration `json:"uriFrom,omitempty"`
-	// host is the server's name or IP address, instead of uriFrom. A change rolls
-	// the relays.
+	// host is the server's name or IP address, as an alternative to uriFrom. Requires
+	// name, usernameFrom and passwordFrom.
 	Host *string `json:"host,omitempty"`
-	// port is the server's port, with host. Unset: 5432. A change rolls the relays.
+	// port is the server's port. Requires host. Default: 5432.
 	Port *int32 `json:"port,omitempty"`
-	// name is the database's name, with host. A change rolls the relays.
+	// name is the database name. Requires host.
 	Name *string `json:"name,omitempty"`
-	// usernameFrom is where the role's name is, with host. It is re-read when it
-	// changes, without a restart.
+	// usernameFrom selects the role name. Requires host. Reloaded without a restart.
 	UsernameFrom *SecretSourceApplyConfiguration `json:"usernameFrom,omitempty"`
-	// passwordFrom is where the role's password is, with host. It is re-read when
-	// it changes, without a restart.
+	// passwordFrom selects the role's password. Requires host. Reloaded without a restart.
 	PasswordFrom *SecretSourceApplyConfiguration `json:"passwordFrom,omitempty"`
-	// tls says what the server must prove. Unset: VerifyFull with the trusted
-	// certificates of the image.
+	// tls configures TLS to the server. Default: VerifyFull with the image's CA bundle.
 	TLS *DatabaseTLSApplyConfiguration `json:"tls,omitempty"`
-	// pooling is Session, or Transaction where a pooler stands in between that
-	// gives each transaction any session. Unset: Session. A change rolls the
-	// relays.
+	// pooling is Session if a connection keeps its server session, or Transaction behind a
+	// transaction pooler. With Transaction, the rule of one fleet per table is not
+	// enforced. Default: Session.
 	Pooling *apiv1alpha1.Pooling `json:"pooling,omitempty"`
 }
 

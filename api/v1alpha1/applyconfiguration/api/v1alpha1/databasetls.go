@@ -9,17 +9,17 @@ import (
 // DatabaseTLSApplyConfiguration represents a declarative configuration of the DatabaseTLS type for use
 // with apply.
 //
-// DatabaseTLS says what the server must prove.
+// DatabaseTLS configures TLS to PostgreSQL.
 type DatabaseTLSApplyConfiguration struct {
-	// mode is VerifyFull (certificate and host name), VerifyCA (certificate
-	// only), Require (encrypted, nothing checked) or Disable (not encrypted).
-	// A stricter sslmode in the URI applies. Unset: VerifyFull. A change rolls
-	// the relays.
+	// mode is VerifyFull (verify certificate and host name), VerifyCA (verify the
+	// certificate only), Require (encrypt without verification) or Disable (no
+	// encryption). A stricter sslmode in the URI takes precedence. Default: VerifyFull.
 	Mode *apiv1alpha1.TLSMode `json:"mode,omitempty"`
-	// caFrom is where the relays find the PEM certificates to trust. Unset:
-	// those of the image.
+	// caFrom selects the trusted CA certificates, in PEM format. Requires mode VerifyFull
+	// or VerifyCA. Default: the image's CA bundle.
 	CAFrom *CertificateSourceApplyConfiguration `json:"caFrom,omitempty"`
-	// clientCertificateFrom is what the relays show the server. Unset: nothing.
+	// clientCertificateFrom selects the client certificate for mutual TLS. Not allowed
+	// with mode Disable. Reloaded without a restart.
 	ClientCertificateFrom *ClientCertificateSourceApplyConfiguration `json:"clientCertificateFrom,omitempty"`
 }
 

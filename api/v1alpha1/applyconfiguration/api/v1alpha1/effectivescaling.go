@@ -5,27 +5,27 @@ package v1alpha1
 // EffectiveScalingApplyConfiguration represents a declarative configuration of the EffectiveScaling type for use
 // with apply.
 //
-// EffectiveScaling is a scaling policy with its defaults filled in.
+// EffectiveScaling is a scaling policy with defaults applied.
 type EffectiveScalingApplyConfiguration struct {
 	// mode is Auto or Manual.
 	Mode *string `json:"mode,omitempty"`
-	// minReplicas is the least number of relays.
+	// minReplicas is the minimum number of relays.
 	MinReplicas *int32 `json:"minReplicas,omitempty"`
-	// maxReplicas is the greatest number of relays.
+	// maxReplicas is the maximum number of relays.
 	MaxReplicas *int32 `json:"maxReplicas,omitempty"`
 	// targetBacklogAgeSeconds is the age above which the fleet grows.
 	TargetBacklogAgeSeconds *int32 `json:"targetBacklogAgeSeconds,omitempty"`
-	// catchUpSeconds is within what time a backlog shall be worked off.
+	// catchUpSeconds is the target time to clear a backlog.
 	CatchUpSeconds *int32 `json:"catchUpSeconds,omitempty"`
-	// utilizationPercent is how busy relays shall be.
+	// utilizationPercent is the target utilization of a relay.
 	UtilizationPercent *int32 `json:"utilizationPercent,omitempty"`
-	// scaleUpWindowSeconds is how long the age must have been over the target.
+	// scaleUpWindowSeconds is the stabilization window for scaling up.
 	ScaleUpWindowSeconds *int32 `json:"scaleUpWindowSeconds,omitempty"`
-	// scaleDownWindowSeconds is how long fewer relays must have been enough.
+	// scaleDownWindowSeconds is the stabilization window for scaling down.
 	ScaleDownWindowSeconds *int32 `json:"scaleDownWindowSeconds,omitempty"`
-	// cooldownSeconds is the least time between two changes.
+	// cooldownSeconds is the minimum time between two size changes.
 	CooldownSeconds *int32 `json:"cooldownSeconds,omitempty"`
-	// onIneffectiveScaleUp is what becomes of relays that did not help.
+	// onIneffectiveScaleUp is the action when added relays do not raise throughput.
 	OnIneffectiveScaleUp *string `json:"onIneffectiveScaleUp,omitempty"`
 }
 

@@ -7,9 +7,9 @@ package v1alpha1
 //
 // EnvironmentVariable is a variable of the relay container.
 type EnvironmentVariableApplyConfiguration struct {
-	// name is the variable.
+	// name is the variable's name.
 	Name *string `json:"name,omitempty"`
-	// value is its value.
+	// value is the variable's value.
 	Value *string `json:"value,omitempty"`
 }
 

@@ -5,11 +5,11 @@ package v1alpha1
 // HeaderColumnApplyConfiguration represents a declarative configuration of the HeaderColumn type for use
 // with apply.
 //
-// HeaderColumn makes a header of a column.
+// HeaderColumn publishes a column as a record header.
 type HeaderColumnApplyConfiguration struct {
-	// name is the header's.
+	// name is the header name.
 	Name *string `json:"name,omitempty"`
-	// column is its value: text, uuid or a number.
+	// column contains the header value: text, uuid or a number.
 	Column *string `json:"column,omitempty"`
 }
 

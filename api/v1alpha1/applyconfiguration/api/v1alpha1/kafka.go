@@ -5,18 +5,18 @@ package v1alpha1
 // KafkaApplyConfiguration represents a declarative configuration of the Kafka type for use
 // with apply.
 //
-// Kafka says how to reach the broker.
+// Kafka configures the Kafka connection.
 type KafkaApplyConfiguration struct {
-	// bootstrapServers are brokers as host:port, any of which lists all others.
-	// A change rolls the relays.
+	// bootstrapServers lists the brokers used to discover the cluster, as host:port.
 	BootstrapServers []string `json:"bootstrapServers,omitempty"`
-	// tls is what the brokers must prove; {} is VerifyFull with the trusted
-	// certificates of the image. Unset: not encrypted.
+	// tls enables TLS to the brokers. {} means VerifyFull with the image's CA bundle.
+	// Default: no encryption.
 	TLS *KafkaTLSApplyConfiguration `json:"tls,omitempty"`
-	// authentication is how the relays log in. Unset: not at all.
+	// authentication configures SASL. PLAIN and OAUTHBEARER require tls. Default: no
+	// authentication.
 	Authentication *KafkaAuthenticationApplyConfiguration `json:"authentication,omitempty"`
-	// compression is how batches are compressed. Unset: LZ4. Azure Event Hubs gets
-	// uncompressed batches unless this is Gzip. A change rolls the relays.
+	// compression is the codec for record batches. Azure Event Hubs gets uncompressed
+	// batches unless this is Gzip. Default: LZ4.
 	Compression *string `json:"compression,omitempty"`
 }
 

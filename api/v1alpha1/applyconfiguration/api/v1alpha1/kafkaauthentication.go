@@ -9,27 +9,29 @@ import (
 // KafkaAuthenticationApplyConfiguration represents a declarative configuration of the KafkaAuthentication type for use
 // with apply.
 //
-// KafkaAuthentication says how the relays log in.
+// KafkaAuthentication configures SASL.
 type KafkaAuthenticationApplyConfiguration struct {
-	// type is the SASL mechanism. A change rolls the relays.
+	// type is the SASL mechanism.
 	Type *string `json:"type,omitempty"`
-	// username is the user. This or usernameFrom is required, but for OAUTHBEARER,
-	// which takes neither. A change rolls the relays.
+	// username is the SASL user name. PLAIN and SCRAM require either username or
+	// usernameFrom. Not allowed with OAUTHBEARER.
 	Username *string `json:"username,omitempty"`
-	// usernameFrom is where the user is; read again when it changes, without a
-	// restart. Unset: username.
+	// usernameFrom selects the SASL user name, as an alternative to username. Reloaded
+	// without a restart.
 	UsernameFrom *SecretSourceApplyConfiguration `json:"usernameFrom,omitempty"`
-	// passwordFrom is where the password is; read again when it changes, without
-	// a restart. Required, but for OAUTHBEARER, which does not take it.
+	// passwordFrom selects the password. Required with PLAIN and SCRAM, not allowed with
+	// OAUTHBEARER. Reloaded without a restart.
 	PasswordFrom *SecretSourceApplyConfiguration `json:"passwordFrom,omitempty"`
-	// oauth is how tokens are got. OAUTHBEARER requires this or tokenFrom.
+	// oauth fetches tokens with the client credentials grant. Only for OAUTHBEARER, which
+	// requires either oauth or tokenFrom.
 	OAuth *OAuthApplyConfiguration `json:"oauth,omitempty"`
-	// tokenFrom is where a bearer token is that another program renews, such as one
-	// for Amazon MSK with IAM. It is re-read when it changes, without a restart.
-	// OAUTHBEARER requires this or oauth.
+	// tokenFrom selects a bearer token that another program renews, such as one for Amazon
+	// MSK with IAM. Only for OAUTHBEARER, as an alternative to oauth. Reloaded without a
+	// restart.
 	TokenFrom *SecretSourceApplyConfiguration `json:"tokenFrom,omitempty"`
-	// extensions are the SASL extensions of an OAUTHBEARER login, such as Confluent
-	// Cloud's logicalCluster and identityPoolId. Unset: none. A change rolls the relays.
+	// extensions are SASL extensions for OAUTHBEARER, such as Confluent Cloud's
+	// logicalCluster and identityPoolId. Names consist of letters, values of at most 500
+	// printable ASCII characters.
 	Extensions *map[string]apiv1alpha1.ExtensionValue `json:"extensions,omitempty"`
 }
 

@@ -5,15 +5,16 @@ package v1alpha1
 // KafkaTLSApplyConfiguration represents a declarative configuration of the KafkaTLS type for use
 // with apply.
 //
-// KafkaTLS says what the brokers must prove.
+// KafkaTLS configures TLS to the brokers.
 type KafkaTLSApplyConfiguration struct {
-	// mode is VerifyFull (certificate and host name), VerifyCA (certificate
-	// only) or Require (encrypted, nothing checked). Unset: VerifyFull. A change
-	// rolls the relays.
+	// mode is VerifyFull (verify certificate and host name), VerifyCA (verify the
+	// certificate only) or Require (encrypt without verification). Default: VerifyFull.
 	Mode *string `json:"mode,omitempty"`
-	// caFrom is where the PEM certificates to trust are. Unset: those of the image.
+	// caFrom selects the trusted CA certificates, in PEM format. Requires mode VerifyFull
+	// or VerifyCA. Default: the image's CA bundle.
 	CAFrom *CertificateSourceApplyConfiguration `json:"caFrom,omitempty"`
-	// clientCertificateFrom is what the relays show the brokers. Unset: nothing.
+	// clientCertificateFrom selects the client certificate for mutual TLS. A Strimzi user
+	// Secret has the keys user.crt and user.key.
 	ClientCertificateFrom *ClientCertificateSourceApplyConfiguration `json:"clientCertificateFrom,omitempty"`
 }
 

@@ -5,8 +5,7 @@ package v1alpha1
 // KeyReferenceApplyConfiguration represents a declarative configuration of the KeyReference type for use
 // with apply.
 //
-// KeyReference names a key in an object of the same namespace. The object may
-// be missing: the relays start, say so, and go on when it appears.
+// KeyReference selects a key of a Secret or ConfigMap in the same namespace.
 type KeyReferenceApplyConfiguration struct {
 	// name is the object's name.
 	Name *string `json:"name,omitempty"`

@@ -5,22 +5,21 @@ package v1alpha1
 // LeaseStatusApplyConfiguration represents a declarative configuration of the LeaseStatus type for use
 // with apply.
 //
-// LeaseStatus says what spec.leaseDurationSeconds has to cover. Times are the
-// slowest of all relays lately, in milliseconds.
+// LeaseStatus shows the latencies that spec.leaseDurationSeconds must cover.
 type LeaseStatusApplyConfiguration struct {
-	// claimP99Milliseconds is what 99 of 100 claims take at most.
+	// claimP99Milliseconds is the 99th percentile of the time to claim a batch.
 	ClaimP99Milliseconds *int64 `json:"claimP99Milliseconds,omitempty"`
-	// sendP99Milliseconds is what 99 of 100 sends of a batch take at most.
+	// sendP99Milliseconds is the 99th percentile of the time to send a batch.
 	SendP99Milliseconds *int64 `json:"sendP99Milliseconds,omitempty"`
-	// settleP99Milliseconds is what 99 of 100 records of a result take at most.
+	// settleP99Milliseconds is the 99th percentile of the time to record outcomes.
 	SettleP99Milliseconds *int64 `json:"settleP99Milliseconds,omitempty"`
-	// pauseMaxMilliseconds is the longest time for which a relay did not run
-	// although it wanted to.
+	// pauseMaxMilliseconds is the longest process stall: a freeze, CPU starvation, or CPU
+	// throttling within one second.
 	PauseMaxMilliseconds *int64 `json:"pauseMaxMilliseconds,omitempty"`
-	// shortestSafeSeconds is the shortest lease that covers these times.
+	// shortestSafeSeconds is the shortest lease that covers these latencies.
 	ShortestSafeSeconds *int64 `json:"shortestSafeSeconds,omitempty"`
-	// recoverySeconds is how long the rows of a relay that dies wait until another
-	// one takes them, with the lease as it is.
+	// recoverySeconds is how long a crashed relay's rows wait for another relay, given the
+	// current lease and no older backlog.
 	RecoverySeconds *int64 `json:"recoverySeconds,omitempty"`
 }
 

@@ -9,19 +9,22 @@ import (
 // MappingApplyConfiguration represents a declarative configuration of the Mapping type for use
 // with apply.
 //
-// Mapping says which columns and values of the table mean what.
+// Mapping describes the table's columns and status values.
 type MappingApplyConfiguration struct {
-	// preset is the table that the rest of the mapping starts from. Unset:
-	// Relayfleet. A change rolls the relays.
+	// preset is the table layout that the other mapping fields override. Default:
+	// Relayfleet.
 	Preset *apiv1alpha1.Preset `json:"preset,omitempty"`
-	// columns are names by what they hold. Unset: the preset's; an empty name
-	// says that the table has no such column. A change rolls the relays.
+	// columns overrides the preset's column names. Names are case-sensitive, and an empty
+	// name means that the table lacks the column. Relays write status, generation,
+	// claimToken, attempts, leaseUntil, nextAttemptAt, sentAt, failedAt and lastError.
+	// These must differ from each other and from id, eventID, sequence, partitionKey, key,
+	// payload and createdAt. Default: from the preset, for each column.
 	Columns *ColumnsApplyConfiguration `json:"columns,omitempty"`
-	// statuses are values of the status column, as text. Unset: the preset's. A
-	// change rolls the relays.
+	// statuses overrides the preset's status values, written as text. The four values must
+	// differ. Default: from the preset, for each status.
 	Statuses *StatusesApplyConfiguration `json:"statuses,omitempty"`
-	// headers are further columns that become headers; NULL is none. Unset: none.
-	// A change rolls the relays.
+	// headers lists extra columns to publish as record headers. A NULL value omits the
+	// header.
 	Headers []HeaderColumnApplyConfiguration `json:"headers,omitempty"`
 }
 

@@ -5,14 +5,13 @@ package v1alpha1
 // NetworkPolicyApplyConfiguration represents a declarative configuration of the NetworkPolicy type for use
 // with apply.
 //
-// NetworkPolicy says whether there is one for the relays.
+// NetworkPolicy configures a NetworkPolicy for the relays.
 type NetworkPolicyApplyConfiguration struct {
-	// mode is None, or Create: then only the operator may ask for reports, and
-	// only pods of metricsNamespace for metrics. What relays connect to stays
-	// open. Unset: None.
+	// mode is None or Create. With Create, only the operator can read reports, and only
+	// pods in metricsNamespace can read metrics. Egress is not restricted. Default: None.
 	Mode *string `json:"mode,omitempty"`
-	// metricsNamespace is the namespace whose pods may read metrics. Only with
-	// mode Create. Unset: monitoring.
+	// metricsNamespace is the namespace whose pods may read metrics. Requires mode Create.
+	// Default: monitoring.
 	MetricsNamespace *string `json:"metricsNamespace,omitempty"`
 }
 

@@ -7,20 +7,18 @@ package v1alpha1
 //
 // OAuth is the client credentials grant of RFC 6749.
 type OAuthApplyConfiguration struct {
-	// tokenEndpoint is the address that gives out tokens: https, or http on
-	// loopback. A change rolls the relays.
+	// tokenEndpoint is the URL that issues tokens. It must use https, except on loopback.
 	TokenEndpoint *string `json:"tokenEndpoint,omitempty"`
-	// clientID is the client. A change rolls the relays.
+	// clientID is the OAuth client ID.
 	ClientID *string `json:"clientID,omitempty"`
-	// clientSecretFrom is where its secret is; read again when it changes, without
-	// a restart.
+	// clientSecretFrom selects the OAuth client secret. Reloaded without a restart.
 	ClientSecretFrom *SecretSourceApplyConfiguration `json:"clientSecretFrom,omitempty"`
-	// scope is asked for when it is set. Unset: none. A change rolls the relays.
+	// scope is the scope to request.
 	Scope *string `json:"scope,omitempty"`
-	// audience is asked for when it is set. Unset: none. A change rolls the relays.
+	// audience is the audience to request.
 	Audience *string `json:"audience,omitempty"`
-	// caFrom is which certificates the token endpoint may show. Unset: those of
-	// the image.
+	// caFrom selects the trusted CA certificates for the token endpoint. Default: the
+	// image's CA bundle.
 	CAFrom *CertificateSourceApplyConfiguration `json:"caFrom,omitempty"`
 }
 

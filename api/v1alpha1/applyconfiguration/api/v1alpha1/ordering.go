@@ -5,14 +5,14 @@ package v1alpha1
 // OrderingApplyConfiguration represents a declarative configuration of the Ordering type for use
 // with apply.
 //
-// Ordering says in which order events are published.
+// Ordering configures the order of publication.
 type OrderingApplyConfiguration struct {
-	// mode is None (any order) or Key (an event is never published before an
-	// earlier one of its key). Unset: None. A change rolls the relays.
+	// mode is None (any order) or Key (an event is never published before an earlier event
+	// of its key). Key requires a key column. Default: None.
 	Mode *string `json:"mode,omitempty"`
-	// onFailed says what a FAILED event does to later ones of its key: Halt
-	// holds them back, Skip lets them go. Only with mode Key. Unset: Halt. A
-	// change rolls the relays.
+	// onFailed decides whether a FAILED event blocks later events of its key. Halt blocks
+	// them. Skip publishes them once FAILED is recorded. A table without a FAILED status
+	// retries the event and always blocks them. Requires mode Key. Default: Halt.
 	OnFailed *string `json:"onFailed,omitempty"`
 }
 

@@ -14,16 +14,35 @@ import (
 // OutboxRelayApplyConfiguration represents a declarative configuration of the OutboxRelay type for use
 // with apply.
 //
-// OutboxRelay is a fleet of relays that publish the rows of one PostgreSQL
-// outbox table to Kafka.
+// OutboxRelay is a fleet of relays that publish the rows of one PostgreSQL outbox
+// table to Kafka. The name has at most 50 characters and no dot, because pods and
+// labels are named after it.
 type OutboxRelayApplyConfiguration struct {
 	v1.TypeMetaApplyConfiguration `json:""`
 	// metadata is the standard object metadata. The name is at most 50
 	// characters long and has no dot.
 	*v1.ObjectMetaApplyConfiguration `json:"metadata,omitempty"`
-	// spec is what the user wants. The operator never writes it.
+	// spec is the desired state. The operator never writes it, and every field can be
+	// changed.
+	//
+	// Changes to scaling, replicas, suspend, backlog, podMonitor and networkPolicy restart
+	// no relay. Any other change starts a rolling update, which removes an old relay only
+	// after a new one is ready. After a change to ordering, or to the mapping that claims
+	// use, the new relays become ready but claim only after the last old relay has
+	// stopped.
+	//
+	// Secrets and ConfigMaps must be in the same namespace. If one is missing, the relays
+	// start, report it and continue when it appears. Relays test changed content on a
+	// separate connection and use it within two minutes, without a restart. Invalid or
+	// deleted content does not affect running relays. To replace an immutable Secret or
+	// ConfigMap, use a new name, because Kubernetes keeps serving the old content to pods.
+	//
+	// The length of PostgreSQL names and status values is counted in bytes.
 	Spec *OutboxRelaySpecApplyConfiguration `json:"spec,omitempty"`
-	// status is what the operator knows.
+	// status is the observed state. An absent value is unknown, not zero. The operator
+	// writes the status when a condition or the size changes, when a number doubles or
+	// halves (at most every 30 s), and otherwise every ten minutes. Numbers are as old as
+	// the last write.
 	Status *OutboxRelayStatusApplyConfiguration `json:"status,omitempty"`
 }
 

@@ -5,76 +5,72 @@ package v1alpha1
 // OutboxRelaySpecApplyConfiguration represents a declarative configuration of the OutboxRelaySpec type for use
 // with apply.
 //
-// OutboxRelaySpec is what the user wants.
+// OutboxRelaySpec is the desired state of a fleet.
 type OutboxRelaySpecApplyConfiguration struct {
-	// table is the outbox: "schema.table", or "table" in schema public. Lower
-	// case; a name with other characters goes into tableRef. A change rolls
-	// the relays.
+	// table is the outbox table: "schema.table", or "table" in schema public. Each part
+	// has at most 63 lower-case letters, digits and underscores. Set either table or
+	// tableRef. Drain the old table before a change: its unpublished rows stay there.
 	Table *string `json:"table,omitempty"`
-	// tableRef is the outbox by its verbatim names, upper case and special
-	// characters included.
+	// tableRef names the outbox table exactly, including upper case and special
+	// characters. Set either table or tableRef.
 	TableRef *TableReferenceApplyConfiguration `json:"tableRef,omitempty"`
-	// topic is where events go whose row names no topic of its own. It may be
-	// left out only where topicFrom.template or the preset names one for every
-	// row. A change rolls the relays.
+	// topic receives the events whose row names no topic. Required unless
+	// topicFrom.template or preset Debezium provides a topic for every row. It consists of
+	// letters, digits, dots, underscores and hyphens.
 	Topic *string `json:"topic,omitempty"`
-	// topicFrom is where a row's own topic is. Unset: the mapping's column. A
-	// change rolls the relays.
+	// topicFrom derives the topic from each row. Default: the mapping's topic column.
 	TopicFrom *TopicFromApplyConfiguration `json:"topicFrom,omitempty"`
-	// leaseDurationSeconds is how long a claim holds: a row whose relay died is
-	// published by another one after it. Unset: 30. A change rolls the relays.
+	// leaseDurationSeconds is how long a claim is valid. When it expires, another relay
+	// can publish the rows of a crashed relay. Default: 30.
 	LeaseDurationSeconds *int32 `json:"leaseDurationSeconds,omitempty"`
-	// batchSize is how many rows a claim takes at most. Unset: 500. A change
-	// rolls the relays.
+	// batchSize is the maximum number of rows per claim. Default: 500.
 	BatchSize *int32 `json:"batchSize,omitempty"`
-	// maxClaimSeconds is how long a claim is renewed at most while its sends go
-	// on; then they are cut and the claim runs out. Unset: four leases. A change
-	// rolls the relays.
+	// maxClaimSeconds limits how long a claim is renewed during slow sends. Then the sends
+	// are canceled and the claim expires. Must be at least leaseDurationSeconds. Default:
+	// four times leaseDurationSeconds.
 	MaxClaimSeconds *int32 `json:"maxClaimSeconds,omitempty"`
-	// maxBytesInFlight bounds the payloads that a relay holds, in bytes; a row
-	// that is larger by itself is held alone. A relay needs about three times as
-	// much memory and 64 MiB beside it: the default limit does up to 134217728.
-	// Unset: 33554432. A change rolls the relays.
+	// maxBytesInFlight limits the payload bytes that a relay holds. A larger row is
+	// processed alone. A relay needs about three times this much memory plus 64 MiB, so
+	// the default memory limit supports up to 134217728. Default: 33554432.
 	MaxBytesInFlight *int64 `json:"maxBytesInFlight,omitempty"`
-	// database says how to reach the outbox.
+	// database configures the PostgreSQL connection.
 	Database *DatabaseApplyConfiguration `json:"database,omitempty"`
-	// kafka says how to reach the broker.
+	// kafka configures the Kafka connection.
 	Kafka *KafkaApplyConfiguration `json:"kafka,omitempty"`
-	// mapping says which columns and values of the table mean what. Unset: preset
-	// Relayfleet.
+	// mapping describes the table's columns and status values. Default: preset Relayfleet.
 	Mapping *MappingApplyConfiguration `json:"mapping,omitempty"`
-	// ordering says in which order events are published. Unset: any.
+	// ordering configures the order of publication. Default: any order.
 	Ordering *OrderingApplyConfiguration `json:"ordering,omitempty"`
-	// priority lets events with a higher priority go first. Unset: they do not.
+	// priority publishes events with a higher priority first. It cannot be combined with
+	// ordering mode Key. Default: rows are claimed by due time.
 	Priority *PriorityApplyConfiguration `json:"priority,omitempty"`
-	// retention says what becomes of published rows. Unset: they stay.
+	// retention configures the deletion of published rows. Default: rows are kept.
 	Retention *RetentionApplyConfiguration `json:"retention,omitempty"`
-	// wakeUp says how relays learn of new rows. Unset: by asking.
+	// wakeUp configures how relays detect new rows. Default: polling.
 	WakeUp *WakeUpApplyConfiguration `json:"wakeUp,omitempty"`
-	// retry says what happens to an event that the broker refuses. Unset: the
-	// defaults of its fields.
+	// retry configures retries of events that the broker rejects. A broker or database
+	// outage uses no attempts.
 	Retry *RetryApplyConfiguration `json:"retry,omitempty"`
-	// scaling says how the size of the fleet follows the backlog. Unset: the
-	// defaults of its fields.
+	// scaling configures how the number of relays follows the backlog. Changes to mode,
+	// minReplicas and maxReplicas apply immediately, others with the next relay report.
 	Scaling *ScalingApplyConfiguration `json:"scaling,omitempty"`
-	// replicas is the size of the fleet in scaling mode Manual; kubectl scale and
-	// a HorizontalPodAutoscaler write it. Unset: the fleet stays as large as it is.
-	// In mode Auto it means nothing, and the status says so.
+	// replicas is the number of relays in scaling mode Manual, where it must be at least
+	// 1. kubectl scale and a HorizontalPodAutoscaler write this field. Mode Auto ignores
+	// it and notes that in the status. Default: the current size.
 	Replicas *int32 `json:"replicas,omitempty"`
-	// suspend says that no relay shall run. What is claimed is given back; nothing
-	// is published until it is false again. Unset: false.
+	// suspend stops all relays. They release their claims, and no event is published until
+	// it is false again. Default: false.
 	Suspend *bool `json:"suspend,omitempty"`
-	// backlog says when the backlog is too large for the user. It is a condition
-	// and never changes the size of the fleet. Unset: never.
+	// backlog sets the thresholds of condition BacklogOverLimit. They do not affect
+	// scaling. A change applies with the next relay report.
 	Backlog *BacklogLimitsApplyConfiguration `json:"backlog,omitempty"`
-	// podMonitor lets the Prometheus operator find the relays' metrics. Unset: it
-	// does not.
+	// podMonitor configures a PodMonitor for the relays' metrics.
 	PodMonitor *PodMonitorApplyConfiguration `json:"podMonitor,omitempty"`
-	// networkPolicy says who may connect to the relays. Unset: whoever the
-	// cluster lets.
+	// networkPolicy configures a NetworkPolicy that restricts connections to the relays.
 	NetworkPolicy *NetworkPolicyApplyConfiguration `json:"networkPolicy,omitempty"`
-	// image pins the relays' image. Unset: the operator's own, which then
-	// follows every upgrade of the operator.
+	// image pins the relay image. An image that does not support a field of this spec is
+	// reported as ImageTooOld. Default: the operator's image, which follows operator
+	// upgrades.
 	Image *string `json:"image,omitempty"`
 	// pod overrides parts of the relays' pods.
 	Pod *PodOverridesApplyConfiguration `json:"pod,omitempty"`

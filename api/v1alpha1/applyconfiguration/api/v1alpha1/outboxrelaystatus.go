@@ -9,35 +9,37 @@ import (
 // OutboxRelayStatusApplyConfiguration represents a declarative configuration of the OutboxRelayStatus type for use
 // with apply.
 //
-// OutboxRelayStatus is what the operator knows. What is absent is unknown,
-// never zero. Numbers are as they were at the last write: an object is written
-// when a condition or a decision changes, when a number has doubled or halved
-// (at most once in 30 s), and else once in ten minutes.
+// OutboxRelayStatus is the observed state of a fleet.
 type OutboxRelayStatusApplyConfiguration struct {
-	// conditions are described in conditions.go, each with its polarity.
+	// conditions report the fleet's health. The troubleshooting guide lists every type and
+	// reason.
 	Conditions []v1.ConditionApplyConfiguration `json:"conditions,omitempty"`
-	// observedGeneration is the generation of the spec that was processed last;
-	// -1 before the first time.
+	// observedGeneration is the last reconciled generation, or -1 before the first
+	// reconcile.
 	ObservedGeneration *int64 `json:"observedGeneration,omitempty"`
-	// replicas is how many relay pods there are.
+	// replicas is the number of relay pods.
 	Replicas *int32 `json:"replicas,omitempty"`
-	// readyReplicas is how many of them are ready. A relay is ready once it has
-	// claimed and reached the broker, and stays so in an outage.
+	// readyReplicas is the number of ready relay pods. A relay becomes ready once it has
+	// run a claim and reached the broker. It stays ready during an outage.
 	ReadyReplicas *int32 `json:"readyReplicas,omitempty"`
-	// selector selects the relay pods, in the form of a label selector string.
+	// selector is the label selector of the relay pods.
 	Selector *string `json:"selector,omitempty"`
-	// image is the image that the relays are told to run.
+	// image is the configured relay image.
 	Image *string `json:"image,omitempty"`
-	// limits name what the table cannot record, so that what needs it is off:
-	// attempts, failed, age, token. Absent: nothing, or nobody has said yet.
+	// limits lists the features that the table cannot support: attempts (attempts are
+	// unlimited), failed (permanent errors are retried at the maximum backoff), age
+	// (retry.maxAgeSeconds does not apply), token (see mapping.columns.claimToken).
 	Limits []string `json:"limits,omitempty"`
-	// topic is what is known of spec.topic. Absent: nothing yet, or spec has none.
+	// topic describes spec.topic. Absent until a relay reports it, or if spec.topic is
+	// unset.
 	Topic *TopicStatusApplyConfiguration `json:"topic,omitempty"`
-	// backlog is the last look at the table that is known.
+	// backlog is the newest backlog sample of any relay. While condition BacklogKnown is
+	// not True, it is the last known sample and its ages are lower bounds.
 	Backlog *BacklogStatusApplyConfiguration `json:"backlog,omitempty"`
-	// scaling is the last decision about the size of the fleet.
+	// scaling is the latest scaling decision.
 	Scaling *ScalingStatusApplyConfiguration `json:"scaling,omitempty"`
-	// lease is what the relays' own times say of spec.leaseDurationSeconds.
+	// lease shows the latencies that spec.leaseDurationSeconds must cover. Each is the
+	// worst of all relays over the last 5 to 10 minutes of activity.
 	Lease *LeaseStatusApplyConfiguration `json:"lease,omitempty"`
 }
 

@@ -14,16 +14,20 @@ import (
 // OutboxReplayApplyConfiguration represents a declarative configuration of the OutboxReplay type for use
 // with apply.
 //
-// OutboxReplay makes FAILED rows of one outbox wait for publication again, once,
-// with a record of who wanted it and why. Without execute it only says which.
+// OutboxReplay requeues FAILED rows of one outbox and records the requester and reason
+// in an audit table. Without spec.execute it is a dry run. The name has at most 50
+// characters and no dot.
 type OutboxReplayApplyConfiguration struct {
 	v1.TypeMetaApplyConfiguration `json:""`
 	// metadata is the standard object metadata. The name is at most 50
 	// characters long and has no dot.
 	*v1.ObjectMetaApplyConfiguration `json:"metadata,omitempty"`
-	// spec is what the user wants. The operator never writes it.
+	// spec describes the replay. Only execute, suspend, rowsPerSecond and
+	// activeDeadlineSeconds can change. The namespace, the name and the other fields
+	// identify the replay: applying the same object again, even in a rebuilt cluster,
+	// replays no row twice.
 	Spec *OutboxReplaySpecApplyConfiguration `json:"spec,omitempty"`
-	// status is what has become of it.
+	// status is the progress of the replay. An absent value is unknown, not zero.
 	Status *OutboxReplayStatusApplyConfiguration `json:"status,omitempty"`
 }
 

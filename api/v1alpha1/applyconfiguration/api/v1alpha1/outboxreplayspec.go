@@ -5,32 +5,31 @@ package v1alpha1
 // OutboxReplaySpecApplyConfiguration represents a declarative configuration of the OutboxReplaySpec type for use
 // with apply.
 //
-// OutboxReplaySpec is what the user wants. What is done is told apart by
-// namespace, name and what follows but suspend and execute: the same object
-// applied again, in a rebuilt cluster too, does no row a second time.
+// OutboxReplaySpec describes a replay.
 type OutboxReplaySpecApplyConfiguration struct {
-	// relay is the OutboxRelay of the same namespace whose outbox it is about.
+	// relay names the OutboxRelay, in the same namespace, whose table contains the rows.
 	Relay *ObjectReferenceApplyConfiguration `json:"relay,omitempty"`
-	// selection says which rows. A row must match everything that is written.
+	// selection filters the rows. A row must match every filter that is set.
 	Selection *ReplaySelectionApplyConfiguration `json:"selection,omitempty"`
-	// execute says that it is to be done. Unset: false, and the status says how
-	// many rows the selection has, and names some.
+	// execute runs the replay and cannot be turned off again. When false, the status only
+	// counts the selected rows and lists a sample. Default: false.
 	Execute *bool `json:"execute,omitempty"`
-	// republish takes rows that are SENT in place of those that are FAILED, which
-	// publishes them once more. Unset: false.
+	// republish selects SENT rows instead of FAILED rows, and so publishes them again.
+	// Default: false.
 	Republish *bool `json:"republish,omitempty"`
-	// reason is why; it goes into the audit table.
+	// reason explains why the replay is needed. It is stored in the audit table.
 	Reason *string `json:"reason,omitempty"`
-	// requestedBy is who wants it, in their own words: nothing checks it. It goes
-	// into the audit table.
+	// requestedBy names the requester. It is stored in the audit table and is not
+	// verified.
 	RequestedBy *string `json:"requestedBy,omitempty"`
-	// rowsPerSecond bounds how fast it goes. Unset: 500.
+	// rowsPerSecond limits the replay rate. A change applies at the next start. Default:
+	// 500.
 	RowsPerSecond *int32 `json:"rowsPerSecond,omitempty"`
-	// activeDeadlineSeconds is how long it may run. What is done by then stays
-	// done. Unset: 86400.
+	// activeDeadlineSeconds limits the run time. Rows already replayed are not rolled
+	// back. A change applies immediately. Default: 86400.
 	ActiveDeadlineSeconds *int64 `json:"activeDeadlineSeconds,omitempty"`
-	// suspend stops it between two batches. What is done stays done; false goes
-	// on with the rest. Unset: false.
+	// suspend stops the replay after the current batch. Set it to false to resume.
+	// Default: false.
 	Suspend *bool `json:"suspend,omitempty"`
 }
 

@@ -10,28 +10,28 @@ import (
 // OutboxReplayStatusApplyConfiguration represents a declarative configuration of the OutboxReplayStatus type for use
 // with apply.
 //
-// OutboxReplayStatus is what has become of it. What is absent is unknown, never
-// zero.
+// OutboxReplayStatus is the progress of a replay.
 type OutboxReplayStatusApplyConfiguration struct {
-	// conditions are described in conditions.go.
+	// conditions are Ready (True after success), Complete (True when no row remains),
+	// Reconciling and Stalled.
 	Conditions []v1.ConditionApplyConfiguration `json:"conditions,omitempty"`
-	// observedGeneration is the generation of the spec that was processed last;
-	// -1 before the first time.
+	// observedGeneration is the last reconciled generation, or -1 before the first
+	// reconcile.
 	ObservedGeneration *int64 `json:"observedGeneration,omitempty"`
-	// request is the hash that tells in the audit table what was done already.
+	// request is the hash that identifies this replay in the audit table.
 	Request *string `json:"request,omitempty"`
-	// selected is how many rows the selection has, at most its limit.
+	// selected is the number of matching rows, up to selection.limit.
 	Selected *int64 `json:"selected,omitempty"`
-	// replayed is how many of them wait for publication again, or have by now been
-	// published, because of this.
+	// replayed is the number of rows that this replay has requeued.
 	Replayed *int64 `json:"replayed,omitempty"`
-	// skipped is how many had changed before they could be replayed.
+	// skipped is the number of rows that changed before they could be replayed.
 	Skipped *int64 `json:"skipped,omitempty"`
-	// sample are primary keys of selected rows, the first ones.
+	// sample lists the primary keys of the first 20 selected rows, or fewer if the keys
+	// are long.
 	Sample []string `json:"sample,omitempty"`
-	// startedAt is when it first ran with execute.
+	// startedAt is when execution first started. A dry run does not set it.
 	StartedAt *metav1.Time `json:"startedAt,omitempty"`
-	// finishedAt is when it ended.
+	// finishedAt is when execution ended. A dry run does not set it.
 	FinishedAt *metav1.Time `json:"finishedAt,omitempty"`
 }
 

@@ -9,16 +9,16 @@ import (
 // PodMonitorApplyConfiguration represents a declarative configuration of the PodMonitor type for use
 // with apply.
 //
-// PodMonitor says whether there is one for the relays.
+// PodMonitor configures a PodMonitor for the relays.
 type PodMonitorApplyConfiguration struct {
-	// mode is None, or Create, which needs the kinds of the Prometheus operator.
-	// Unset: None.
+	// mode is None or Create. Create requires the Prometheus operator's CRDs. Default:
+	// None.
 	Mode *string `json:"mode,omitempty"`
-	// intervalSeconds is how often the relays are asked. Only with mode Create.
-	// Unset: as Prometheus asks by itself.
+	// intervalSeconds is the scrape interval. Requires mode Create. Default: Prometheus'
+	// global interval.
 	IntervalSeconds *int32 `json:"intervalSeconds,omitempty"`
-	// labels are added to the PodMonitor: many a Prometheus takes only those with
-	// a label of its own. Only with mode Create.
+	// labels are added to the PodMonitor, for example to match a podMonitorSelector.
+	// Requires mode Create.
 	Labels map[string]apiv1alpha1.LabelValue `json:"labels,omitempty"`
 }
 

@@ -9,26 +9,26 @@ import (
 // PodOverridesApplyConfiguration represents a declarative configuration of the PodOverrides type for use
 // with apply.
 //
-// PodOverrides overrides parts of the relays' pods. There is no template: a
-// relay's pod is the operator's own, and mounts what the spec names.
+// PodOverrides overrides parts of the relay pods. It is not a full template, so a pod
+// mounts only the Secrets and ConfigMaps that the spec names.
 type PodOverridesApplyConfiguration struct {
-	// resources are the relay container's. What is unset has the operator's
-	// default: requests of 100m CPU and 128Mi memory, a limit of 512Mi memory.
-	// A change rolls the relays.
+	// resources are the relay container's requests and limits, in quantities such as 500m,
+	// 0.5, 2 or 1Gi.
 	Resources *ResourcesApplyConfiguration `json:"resources,omitempty"`
-	// labels are added to the pods. Those of Kubernetes and of the operator are
-	// not for writing. A change rolls the relays.
+	// labels are added to the pods. app.kubernetes.io/, relayfleet.io/ and
+	// pod-template-hash are reserved.
 	Labels map[string]apiv1alpha1.LabelValue `json:"labels,omitempty"`
-	// annotations are added to the pods. A change rolls the relays.
+	// annotations are added to the pods. relayfleet.io/ is reserved. AppArmor and seccomp
+	// annotations are not allowed.
 	Annotations map[string]apiv1alpha1.AnnotationValue `json:"annotations,omitempty"`
-	// env are further variables of the relay container. Only those are allowed
-	// that cannot lead a relay elsewhere. A change rolls the relays.
+	// env adds environment variables to the relay container. Only variables that cannot
+	// redirect its connections are allowed.
 	Env []EnvironmentVariableApplyConfiguration `json:"env,omitempty"`
-	// imagePullSecrets are Secrets of the same namespace that the image is fetched
-	// with. A change rolls the relays.
+	// imagePullSecrets are used to pull the image, in addition to the installation's pull
+	// secrets.
 	ImagePullSecrets []ObjectReferenceApplyConfiguration `json:"imagePullSecrets,omitempty"`
-	// scheduling says which nodes the pods may run on. Unset: any; they are spread
-	// over zones and nodes where that is possible.
+	// scheduling restricts the nodes that run the pods. Pods are spread over zones and
+	// nodes where possible. Default: any Linux node.
 	Scheduling *SchedulingApplyConfiguration `json:"scheduling,omitempty"`
 }
 

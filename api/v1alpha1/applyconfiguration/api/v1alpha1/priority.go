@@ -5,13 +5,13 @@ package v1alpha1
 // PriorityApplyConfiguration represents a declarative configuration of the Priority type for use
 // with apply.
 //
-// Priority lets events with a higher priority go first.
+// Priority publishes events with a higher priority first.
 type PriorityApplyConfiguration struct {
-	// enabled says whether. Unset: false. A change rolls the relays.
+	// enabled turns priorities on. Requires mapping.columns.priority, which the presets
+	// Lab, Token and Debezium do not map. Default: false.
 	Enabled *bool `json:"enabled,omitempty"`
-	// oldestPercent is the share of each claim that goes to the rows that have
-	// been due longest, whatever their priority. Only with enabled. Unset: 10. A
-	// change rolls the relays.
+	// oldestPercent is the share of each claim reserved for the rows that have been due
+	// longest, regardless of priority. Requires enabled. Default: 10.
 	OldestPercent *int32 `json:"oldestPercent,omitempty"`
 }
 

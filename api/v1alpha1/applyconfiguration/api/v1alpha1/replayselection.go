@@ -9,20 +9,20 @@ import (
 // ReplaySelectionApplyConfiguration represents a declarative configuration of the ReplaySelection type for use
 // with apply.
 //
-// ReplaySelection says which rows.
+// ReplaySelection filters the rows of a replay.
 type ReplaySelectionApplyConfiguration struct {
-	// failedBefore takes rows that were FAILED (SENT, with republish) before then,
-	// by the database's clock. It keeps rows out that fail only after somebody has
-	// decided.
+	// failedBefore selects rows that became FAILED (SENT, with republish) before this time
+	// by the database's clock, such as 2026-12-01T10:00:00Z. It excludes failures that
+	// occur after you review the dry run.
 	FailedBefore *v1.Time `json:"failedBefore,omitempty"`
-	// ids are primary keys, as text. Unset: every row.
+	// ids selects rows by primary key, written as text. Default: all rows.
 	IDs []string `json:"ids,omitempty"`
-	// keys are keys of events. Unset: every one.
+	// keys selects rows by event key. Default: all keys.
 	Keys []string `json:"keys,omitempty"`
-	// errorPattern is what the recorded error is like, as in SQL: % stands for
-	// anything, _ for one character. Unset: any.
+	// errorPattern is an SQL LIKE pattern for the recorded error: % matches any text and _
+	// one character. Default: any error.
 	ErrorPattern *string `json:"errorPattern,omitempty"`
-	// limit is how many rows at most, the oldest first. Unset: 100000.
+	// limit is the maximum number of rows, oldest first. Default: 100000.
 	Limit *int64 `json:"limit,omitempty"`
 }
 

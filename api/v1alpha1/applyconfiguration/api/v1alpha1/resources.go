@@ -9,12 +9,14 @@ import (
 // ResourcesApplyConfiguration represents a declarative configuration of the Resources type for use
 // with apply.
 //
-// Resources are a container's, by name of the resource. hack/quantity-schema.yaml
-// validates the quantities.
+// Resources are a container's requests and limits. hack/quantity-schema.yaml validates
+// the quantities.
 type ResourcesApplyConfiguration struct {
-	// requests are what the scheduler sets aside. Unset: 100m CPU, 128Mi memory.
+	// requests are the container's resource requests. Default: 100m CPU and 128Mi memory,
+	// each unless limits sets that resource.
 	Requests *v1.ResourceList `json:"requests,omitempty"`
-	// limits are what the container cannot exceed. Unset: 512Mi memory.
+	// limits are the container's resource limits. Default: 512Mi memory, unless requests
+	// sets memory.
 	Limits *v1.ResourceList `json:"limits,omitempty"`
 }
 

@@ -5,18 +5,18 @@ package v1alpha1
 // RetentionApplyConfiguration represents a declarative configuration of the Retention type for use
 // with apply.
 //
-// Retention says what becomes of published rows. FAILED rows always stay.
+// Retention configures the deletion of published rows.
 type RetentionApplyConfiguration struct {
-	// policy is Keep, or Delete after the window. Unset: Keep. A change rolls
-	// the relays. Delete needs the DELETE grant and an index.
+	// policy is Keep or Delete. Delete removes published rows after sentSeconds, and needs
+	// the DELETE grant and an index. FAILED rows are never deleted. Default: Keep.
 	Policy *string `json:"policy,omitempty"`
-	// sentSeconds is the window since the row was published. Only with policy
-	// Delete. Unset: 604800. A change rolls the relays.
+	// sentSeconds is how long a row is kept after publication. Requires policy Delete.
+	// Default: 604800.
 	SentSeconds *int32 `json:"sentSeconds,omitempty"`
-	// statuses may be deleted, as the table has them: none that waits, is claimed
-	// or has FAILED. Only with policy Delete; required with preset StatusCodes,
-	// where what is SENT is not consumed yet. Unset: the SENT status. A change
-	// rolls the relays.
+	// statuses lists the status values whose rows may be deleted. The ready, inProgress
+	// and failed values are not allowed. Requires policy Delete. With preset StatusCodes,
+	// Delete needs this list, because SENT rows are not consumed yet. Default: the SENT
+	// status.
 	Statuses []string `json:"statuses,omitempty"`
 }
 

@@ -5,20 +5,19 @@ package v1alpha1
 // RetryApplyConfiguration represents a declarative configuration of the Retry type for use
 // with apply.
 //
-// Retry says what happens to an event that the broker refuses. An outage of
-// broker or database is no refusal and uses nothing up.
+// Retry configures retries of events that the broker rejects.
 type RetryApplyConfiguration struct {
-	// maxAttempts is how often an event is tried before it may be FAILED.
-	// Unset: 10. A change rolls the relays.
+	// maxAttempts is the number of attempts after which an event can become FAILED. See
+	// also maxAgeSeconds. Default: 10.
 	MaxAttempts *int32 `json:"maxAttempts,omitempty"`
-	// backoffSeconds is the wait after the first refusal; it doubles. Unset: 5.
-	// A change rolls the relays.
+	// backoffSeconds is the delay after the first rejection. It doubles with each attempt.
+	// Default: 5.
 	BackoffSeconds *int32 `json:"backoffSeconds,omitempty"`
-	// maxBackoffSeconds is where doubling ends. Unset: 300, or backoffSeconds
-	// if that is more. A change rolls the relays.
+	// maxBackoffSeconds caps the delay. Must be at least backoffSeconds. Default: 300, or
+	// backoffSeconds if that is larger.
 	MaxBackoffSeconds *int32 `json:"maxBackoffSeconds,omitempty"`
-	// maxAgeSeconds is how old an event must also be to be FAILED. 0: attempts
-	// alone decide. Unset: 86400. A change rolls the relays.
+	// maxAgeSeconds is the age that an event must reach, in addition to maxAttempts, to
+	// become FAILED. With 0, only attempts count. Default: 86400.
 	MaxAgeSeconds *int32 `json:"maxAgeSeconds,omitempty"`
 }
 

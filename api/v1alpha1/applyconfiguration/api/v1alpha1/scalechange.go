@@ -11,13 +11,13 @@ import (
 //
 // ScaleChange is a change of desiredReplicas.
 type ScaleChangeApplyConfiguration struct {
-	// time is when it was decided.
+	// time is when the change was decided.
 	Time *v1.Time `json:"time,omitempty"`
-	// from is the size before.
+	// from is the previous number of relays.
 	From *int32 `json:"from,omitempty"`
-	// to is the size after.
+	// to is the new number of relays.
 	To *int32 `json:"to,omitempty"`
-	// reason is the decision in one word.
+	// reason is the machine-readable reason for the change.
 	Reason *string `json:"reason,omitempty"`
 }
 

@@ -5,40 +5,40 @@ package v1alpha1
 // ScalingApplyConfiguration represents a declarative configuration of the Scaling type for use
 // with apply.
 //
-// Scaling says how the size of the fleet follows the backlog. The number itself
-// is in status and in the Deployment, never in spec.
+// Scaling configures how the number of relays follows the backlog.
 type ScalingApplyConfiguration struct {
-	// mode is Auto (the operator decides the size) or Manual (spec.replicas is the
-	// size, and the decision only advice). Unset: Auto.
+	// mode is Auto (the operator sets the size) or Manual (spec.replicas sets the size and
+	// the operator only recommends one). Default: Auto.
 	Mode *string `json:"mode,omitempty"`
-	// minReplicas is the least number of relays in mode Auto. Unset: 1.
+	// minReplicas is the minimum number of relays in mode Auto. Default: 1.
 	MinReplicas *int32 `json:"minReplicas,omitempty"`
-	// maxReplicas is the greatest number of relays in mode Auto. Unset: 10.
+	// maxReplicas is the maximum number of relays in mode Auto. Must be at least
+	// minReplicas. Default: 10.
 	MaxReplicas *int32 `json:"maxReplicas,omitempty"`
-	// maxDatabaseConnections is how many connections to the database the fleet may
-	// need, which limits its size. Unset: no limit.
+	// maxDatabaseConnections limits the fleet's size by its database connections. A relay
+	// needs at most eight. Default: no limit.
 	MaxDatabaseConnections *int32 `json:"maxDatabaseConnections,omitempty"`
-	// targetBacklogAgeSeconds is how long the oldest row may have been due
-	// before the fleet grows. Unset: 30.
+	// targetBacklogAgeSeconds is how long the oldest claimable row may be due before the
+	// fleet scales up. Default: 30.
 	TargetBacklogAgeSeconds *int32 `json:"targetBacklogAgeSeconds,omitempty"`
-	// catchUpSeconds is within what time a backlog shall be worked off, which says
-	// how many relays it takes. Unset: 300.
+	// catchUpSeconds is the target time to clear a backlog. A shorter time needs more
+	// relays. Default: 300.
 	CatchUpSeconds *int32 `json:"catchUpSeconds,omitempty"`
-	// utilizationPercent is how busy relays shall be, in percent of what one is
-	// known to publish. Unset: 80.
+	// utilizationPercent is the target load of a relay, relative to its measured
+	// throughput. Default: 80.
 	UtilizationPercent *int32 `json:"utilizationPercent,omitempty"`
-	// scaleUpWindowSeconds is how long the age must have been over the target
-	// before the fleet grows. 0: at once. Unset: 30.
+	// scaleUpWindowSeconds is how long the backlog age must exceed the target before a
+	// scale-up. Default: 30.
 	ScaleUpWindowSeconds *int32 `json:"scaleUpWindowSeconds,omitempty"`
-	// scaleDownWindowSeconds is how long fewer relays must have been enough
-	// before the fleet shrinks. Unset: 300.
+	// scaleDownWindowSeconds is how long fewer relays must be sufficient before a
+	// scale-down. Default: 300.
 	ScaleDownWindowSeconds *int32 `json:"scaleDownWindowSeconds,omitempty"`
-	// cooldownSeconds is the least time between two changes of the size, in
-	// either direction. 0: none. Unset: 60.
+	// cooldownSeconds is the minimum time between two size changes in either direction.
+	// Default: 60.
 	CooldownSeconds *int32 `json:"cooldownSeconds,omitempty"`
-	// onIneffectiveScaleUp says what becomes of relays that were added and did not
-	// help: Revert (they go again, and none is added for half an hour), Hold (they
-	// stay, and none is added) or Ignore. Unset: Revert.
+	// onIneffectiveScaleUp is the action when added relays do not raise throughput. Revert
+	// removes them and Hold keeps them. Both block scale-ups for 30 minutes. Ignore
+	// continues to scale up. Default: Revert.
 	OnIneffectiveScaleUp *string `json:"onIneffectiveScaleUp,omitempty"`
 }
 

@@ -9,44 +9,44 @@ import (
 // ScalingStatusApplyConfiguration represents a declarative configuration of the ScalingStatus type for use
 // with apply.
 //
-// ScalingStatus is the last decision about the size of the fleet.
+// ScalingStatus is the latest scaling decision.
 type ScalingStatusApplyConfiguration struct {
-	// desiredReplicas is how many relays there shall be.
+	// desiredReplicas is the number of relays to run.
 	DesiredReplicas *int32 `json:"desiredReplicas,omitempty"`
-	// recommendedReplicas is how many there would be without limits.
+	// recommendedReplicas is the number of relays before limits are applied.
 	RecommendedReplicas *int32 `json:"recommendedReplicas,omitempty"`
-	// limitedBy says what keeps desiredReplicas from recommendedReplicas:
-	// KeyParallelism, MaxDatabaseConnections, MaxReplicas, MinReplicas,
-	// OperatorLimit or TableOwner. Absent: nothing.
+	// limitedBy names the limit that overrides recommendedReplicas, if any:
+	// KeyParallelism, MaxDatabaseConnections, MaxReplicas, MinReplicas, OperatorLimit or
+	// TableOwner.
 	LimitedBy *string `json:"limitedBy,omitempty"`
-	// reason is the decision in one word.
+	// reason is the machine-readable reason for the decision.
 	Reason *string `json:"reason,omitempty"`
-	// message is the decision in one sentence with numbers.
+	// message explains the decision.
 	Message *string `json:"message,omitempty"`
-	// perRelayPerMinute is how many events one busy relay is known to publish per
-	// minute. Absent: none has been busy yet.
+	// perRelayPerMinute is the measured throughput of one busy relay, in events. Absent
+	// until the fleet has been busy.
 	PerRelayPerMinute *int64 `json:"perRelayPerMinute,omitempty"`
-	// estimatedDrainSeconds is how long the backlog takes at the present rates.
-	// Absent: it is not known, or the backlog does not fall.
+	// estimatedDrainSeconds is the time to clear the backlog at the current rates. Absent
+	// if unknown or if the backlog is not shrinking.
 	EstimatedDrainSeconds *int64 `json:"estimatedDrainSeconds,omitempty"`
-	// activeKeys is how many keys relays can work on side by side, in ordering mode
-	// Key. 101 and more mean "or more".
+	// activeKeys is the number of keys that can be published in parallel in ordering mode
+	// Key. A row without a key counts as one key. A value above 100 is a lower bound.
 	ActiveKeys *int64 `json:"activeKeys,omitempty"`
 	// lastScaleTime is when desiredReplicas last changed.
 	LastScaleTime *v1.Time `json:"lastScaleTime,omitempty"`
-	// lastScaleFrom is what desiredReplicas was before that.
+	// lastScaleFrom is desiredReplicas before the last change.
 	LastScaleFrom *int32 `json:"lastScaleFrom,omitempty"`
-	// lastScaleTo is what it became.
+	// lastScaleTo is desiredReplicas after the last change.
 	LastScaleTo *int32 `json:"lastScaleTo,omitempty"`
-	// scaleUpBlockedUntil is when relays may be added again, after some that were
-	// added did not help.
+	// scaleUpBlockedUntil is when scaling up is allowed again after an ineffective
+	// scale-up.
 	ScaleUpBlockedUntil *v1.Time `json:"scaleUpBlockedUntil,omitempty"`
-	// historyCompleteAt is from when on the operator has watched for long enough
-	// to take relays away. Absent: since before the last write.
+	// historyCompleteAt is when the operator will have enough history to scale down.
+	// Absent once it has.
 	HistoryCompleteAt *v1.Time `json:"historyCompleteAt,omitempty"`
-	// recent are the last changes of desiredReplicas, the newest first.
+	// recent lists the last ten changes of desiredReplicas, newest first.
 	Recent []ScaleChangeApplyConfiguration `json:"recent,omitempty"`
-	// effective is the policy with its defaults filled in.
+	// effective is spec.scaling with defaults applied.
 	Effective *EffectiveScalingApplyConfiguration `json:"effective,omitempty"`
 }
 

@@ -9,14 +9,13 @@ import (
 // SchedulingApplyConfiguration represents a declarative configuration of the Scheduling type for use
 // with apply.
 //
-// Scheduling says which nodes pods may run on.
+// Scheduling restricts the nodes that run the pods.
 type SchedulingApplyConfiguration struct {
-	// nodeSelector are labels that a node must have. A change rolls the relays.
+	// nodeSelector lists required node labels, in addition to kubernetes.io/os: linux.
 	NodeSelector map[string]apiv1alpha1.LabelValue `json:"nodeSelector,omitempty"`
-	// tolerations are taints of nodes that the pods put up with. A change rolls
-	// the relays.
+	// tolerations are the pods' tolerations.
 	Tolerations []TolerationApplyConfiguration `json:"tolerations,omitempty"`
-	// priorityClassName is the pods' class of priority. A change rolls the relays.
+	// priorityClassName is the pods' PriorityClass. Default: the cluster's default class.
 	PriorityClassName *string `json:"priorityClassName,omitempty"`
 }
 

@@ -7,7 +7,7 @@ package v1alpha1
 //
 // SecretSource is a value in a Secret of the same namespace.
 type SecretSourceApplyConfiguration struct {
-	// secretKeyRef names the Secret and the key in it.
+	// secretKeyRef selects a key of a Secret.
 	SecretKeyRef *KeyReferenceApplyConfiguration `json:"secretKeyRef,omitempty"`
 }
 

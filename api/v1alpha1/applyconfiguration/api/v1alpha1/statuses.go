@@ -5,16 +5,16 @@ package v1alpha1
 // StatusesApplyConfiguration represents a declarative configuration of the Statuses type for use
 // with apply.
 //
-// Statuses are values of the status column, as text. Unset: the preset's.
+// Statuses overrides the preset's status values, written as text.
 type StatusesApplyConfiguration struct {
-	// ready waits to be claimed.
+	// ready marks a row that is waiting to be claimed.
 	Ready *string `json:"ready,omitempty"`
-	// inProgress is claimed. Empty: a claim is told by claimToken alone.
+	// inProgress marks a claimed row. If empty, claimToken alone marks a claim.
 	InProgress *string `json:"inProgress,omitempty"`
-	// sent is published.
+	// sent marks a published row.
 	Sent *string `json:"sent,omitempty"`
-	// failed is given up. Empty: the table cannot say so, and permanent errors
-	// are retried at the longest back-off.
+	// failed marks a row that is no longer retried. If empty, permanent errors are retried
+	// at the maximum backoff.
 	Failed *string `json:"failed,omitempty"`
 }
 

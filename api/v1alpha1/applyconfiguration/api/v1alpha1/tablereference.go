@@ -5,11 +5,11 @@ package v1alpha1
 // TableReferenceApplyConfiguration represents a declarative configuration of the TableReference type for use
 // with apply.
 //
-// TableReference names a table verbatim, as PostgreSQL's catalogue has it.
+// TableReference names a table exactly as in the PostgreSQL catalog.
 type TableReferenceApplyConfiguration struct {
-	// schema is the table's schema.
+	// schema is the unquoted schema name.
 	Schema *string `json:"schema,omitempty"`
-	// name is the table's name in its schema.
+	// name is the unquoted table name.
 	Name *string `json:"name,omitempty"`
 }
 

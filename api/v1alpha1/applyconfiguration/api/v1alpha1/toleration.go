@@ -9,19 +9,18 @@ import (
 // TolerationApplyConfiguration represents a declarative configuration of the Toleration type for use
 // with apply.
 //
-// Toleration is a taint of nodes that pods put up with, as in a pod's own
-// tolerations.
+// Toleration has the same meaning as in a pod spec.
 type TolerationApplyConfiguration struct {
-	// key is the taint's key. Unset: every key, with operator Exists.
+	// key is the taint's key. Omit it with operator Exists to match all keys.
 	Key *string `json:"key,omitempty"`
-	// operator is Equal (the value too) or Exists (any value). Unset: Equal.
+	// operator is Equal (match the value) or Exists (match any value). Default: Equal.
 	Operator *string `json:"operator,omitempty"`
-	// value is the taint's value, for operator Equal. Unset: empty.
+	// value is the taint's value. Requires operator Equal.
 	Value *apiv1alpha1.LabelValue `json:"value,omitempty"`
-	// effect is the taint's effect. Unset: every one.
+	// effect is the taint's effect. Default: all effects.
 	Effect *string `json:"effect,omitempty"`
-	// tolerationSeconds is how long a pod stays on a node with effect NoExecute.
-	// Unset: for ever.
+	// tolerationSeconds is how long a pod stays on a tainted node. Requires effect
+	// NoExecute. Default: forever.
 	TolerationSeconds *int64 `json:"tolerationSeconds,omitempty"`
 }
 

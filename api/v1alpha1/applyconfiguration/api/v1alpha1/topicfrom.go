@@ -5,13 +5,13 @@ package v1alpha1
 // TopicFromApplyConfiguration represents a declarative configuration of the TopicFrom type for use
 // with apply.
 //
-// TopicFrom says where a row's own topic is.
+// TopicFrom derives the topic from each row.
 type TopicFromApplyConfiguration struct {
-	// column holds the topic; NULL means spec.topic. This or template. A change
-	// rolls the relays.
+	// column contains the topic. Rows with NULL go to spec.topic. Set either column or
+	// template.
 	Column *string `json:"column,omitempty"`
-	// template is a topic in which {column} stands for the row's value; at least
-	// one does. This or column. A change rolls the relays.
+	// template is a topic name with at least one {column} placeholder, which is replaced
+	// by the row's value. Set either column or template.
 	Template *string `json:"template,omitempty"`
 }
 

@@ -9,15 +9,15 @@ import (
 // TopicStatusApplyConfiguration represents a declarative configuration of the TopicStatus type for use
 // with apply.
 //
-// TopicStatus is what the relays have last said of spec.topic.
+// TopicStatus describes spec.topic as last reported by the relays.
 type TopicStatusApplyConfiguration struct {
-	// name is the topic that the numbers are of.
+	// name is the topic name.
 	Name *string `json:"name,omitempty"`
-	// partitions is how many partitions it has.
+	// partitions is the partition count.
 	Partitions *int32 `json:"partitions,omitempty"`
-	// partitionsBefore is how many it had before it was last seen to grow.
+	// partitionsBefore is the partition count before the last observed increase.
 	PartitionsBefore *int32 `json:"partitionsBefore,omitempty"`
-	// partitionsAddedAt is when it was last seen to grow.
+	// partitionsAddedAt is when the last increase was observed.
 	PartitionsAddedAt *v1.Time `json:"partitionsAddedAt,omitempty"`
 }
 

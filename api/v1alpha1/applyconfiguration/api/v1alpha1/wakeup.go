@@ -5,13 +5,13 @@ package v1alpha1
 // WakeUpApplyConfiguration represents a declarative configuration of the WakeUp type for use
 // with apply.
 //
-// WakeUp says how relays learn of new rows.
+// WakeUp configures how relays detect new rows.
 type WakeUpApplyConfiguration struct {
-	// mode is Poll, or Notify: poll less, and LISTEN as well. Unset: Poll. A
-	// change rolls the relays.
+	// mode is Poll or Notify. Notify uses LISTEN and polls less often. It cannot be
+	// combined with database.pooling Transaction. Default: Poll.
 	Mode *string `json:"mode,omitempty"`
-	// channel is what a trigger of yours notifies. Required with mode Notify, and
-	// only for it. A change rolls the relays.
+	// channel is the NOTIFY channel of your insert trigger. Required with mode Notify, not
+	// allowed otherwise.
 	Channel *string `json:"channel,omitempty"`
 }
 
