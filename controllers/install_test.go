@@ -62,7 +62,7 @@ func TestSupportedVersionsAreTheTestedOnes(t *testing.T) {
 	for file, pattern := range map[string]string{
 		"hack/fetch":                   `kubernetes\)\s+version=` + oldest + `\.`,
 		"hack/tools/kubernetes/go.mod": `k8s.io/kubernetes v` + newest + `\.`,
-		"docs/operations/install.md":      "Kubernetes " + oldest + " to " + newest,
+		"docs/operations/install.md":   "Kubernetes " + oldest + " to " + newest,
 	} {
 		require.Regexp(t, pattern, string(must(os.ReadFile("../"+file))), file)
 	}
