@@ -7,10 +7,7 @@ import (
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
-	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	networkingv1 "k8s.io/api/networking/v1"
-	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/client-go/util/csaupgrade"
@@ -23,28 +20,6 @@ import (
 
 // A restore from a backup and `kubectl delete --cascade=orphan` both leave children
 // without an owner reference. The resource of the same name adopts them.
-
-// adoptChildren also covers what this pass will not apply, so that a delete removes everything.
-func (r *OutboxRelayReconciler) adoptChildren(ctx context.Context, s *scope) error {
-	name := resources.Name(s.relay)
-	for _, object := range []client.Object{
-		&appsv1.Deployment{}, &corev1.ServiceAccount{}, &policyv1.PodDisruptionBudget{}, &networkingv1.NetworkPolicy{},
-	} {
-		if err := r.applier.adoptNamed(ctx, s.relay, name, object); err != nil {
-			return err
-		}
-	}
-	return r.applier.adoptSettings(ctx, s.relay, name+"-")
-}
-
-func (r *OutboxReplayReconciler) adoptChildren(ctx context.Context, s *replayScope) error {
-	for _, name := range resources.ReplayNames(s.replay) {
-		if err := r.applier.adoptNamed(ctx, s.replay, name, &batchv1.Job{}); err != nil {
-			return err
-		}
-	}
-	return r.applier.adoptSettings(ctx, s.replay, resources.ReplaySettingsPrefix(s.replay))
-}
 
 func (a *applier) adoptNamed(ctx context.Context, owner client.Object, name string, object client.Object) error {
 	if err := a.client.Get(ctx, client.ObjectKey{Namespace: owner.GetNamespace(), Name: name}, object); err != nil {

@@ -26,20 +26,6 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-const (
-	// reasonForeignObject: an object of the name that a child should have is
-	// somebody else's.
-	reasonForeignObject = "ForeignObject"
-	// reasonChildRejected: the API server refuses a child as invalid.
-	reasonChildRejected = "ChildRejected"
-	// reasonSettingsInvalid: a relay would refuse the settings that the spec makes.
-	reasonSettingsInvalid = "SettingsInvalid"
-	// reasonChildTerminating: a child of before is still being removed.
-	reasonChildTerminating = "ChildTerminating"
-
-	maxCauseLength = 300
-)
-
 // applier writes children by server-side apply, and leaves out the writes that
 // would change nothing.
 type applier struct {
@@ -219,8 +205,4 @@ func convert(config runtime.ApplyConfiguration, object client.Object) error {
 		return fmt.Errorf("read the applied object: %w", err)
 	}
 	return nil
-}
-
-func shortened(text string, length int) string {
-	return strings.ToValidUTF8(text[:min(len(text), length)], "")
 }

@@ -2,12 +2,16 @@ package controllers
 
 import (
 	"context"
+	"encoding/json"
+	"encoding/pem"
 	"errors"
 	"fmt"
-	"strings"
+	"net/http"
+	"net/http/httptest"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	admissionv1 "k8s.io/api/admission/v1"
 	registrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
@@ -15,6 +19,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
@@ -32,14 +37,6 @@ func (w *world) forbidByQuota(name corev1.ResourceName) *corev1.ResourceQuota {
 	quota.Status = corev1.ResourceQuotaStatus{Hard: none, Used: none}
 	require.NoError(w, admin.Status().Update(w.Context(), quota))
 	return quota
-}
-
-func (w *world) waitForText(condition, reason, text string) {
-	w.Helper()
-	w.wait(text, func(o *v1alpha1.OutboxRelay) bool {
-		c := w.conditionOf(o, condition)
-		return c != nil && c.Reason == reason && strings.Contains(c.Message, text)
-	})
 }
 
 func TestQuotaRefusalIsQuoted(t *testing.T) {
@@ -139,4 +136,65 @@ func TestRetryQuotesTheAPIServer(t *testing.T) {
 	err := writeError("Job", apierrors.NewForbidden(batchv1.Resource("jobs"), "again", errors.New("status unknown for quota: team")))
 	require.True(t, isRetried(err))
 	require.Contains(t, aboutRetry(err), "status unknown for quota: team")
+}
+
+func TestAChildThatTheAPIServerRefuses(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.create(w.outbox(func(o *v1alpha1.OutboxRelay) {
+		o.Spec.Pod.Resources.Requests = resourceList("1Gi")
+		o.Spec.Pod.Resources.Limits = resourceList("64Mi")
+	}))
+	w.startOperator()
+	c := w.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, reasonChildRejected)
+	require.Contains(t, c.Message, "spec.template.spec.containers[0].resources.requests")
+	require.Equal(t, status.FailedStatus, w.kstatus())
+}
+
+// Whoever writes the resource cannot read the operator's log.
+func TestThePolicyThatRefusesAChildIsNamed(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.refuseDeployments(func(appsv1.Deployment) bool { return true })
+	w.create(w.outbox())
+	w.startOperator()
+	c := w.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, reasonChildRejected)
+	require.Equal(t, `the API server refuses the Deployment: admission webhook "images.example.com" denied the request: images come from our registry`, c.Message)
+}
+
+// refuseDeployments has a policy of the cluster refuse some.
+func (w *world) refuseDeployments(refused func(appsv1.Deployment) bool) {
+	w.Helper()
+	webhook := httptest.NewTLSServer(http.HandlerFunc(func(answer http.ResponseWriter, request *http.Request) {
+		var review admissionv1.AdmissionReview
+		var d appsv1.Deployment
+		if json.NewDecoder(request.Body).Decode(&review) != nil || json.Unmarshal(review.Request.Object.Raw, &d) != nil {
+			return
+		}
+		review.Response = &admissionv1.AdmissionResponse{UID: review.Request.UID, Allowed: !refused(d)}
+		if !review.Response.Allowed {
+			review.Response.Result = &metav1.Status{Code: http.StatusForbidden, Message: "images come from our registry"}
+		}
+		_ = json.NewEncoder(answer).Encode(review)
+	}))
+	w.Cleanup(webhook.Close)
+	registration := &registrationv1.ValidatingWebhookConfiguration{
+		ObjectMeta: metav1.ObjectMeta{Name: w.namespace},
+		Webhooks: []registrationv1.ValidatingWebhook{{
+			Name: "images.example.com", AdmissionReviewVersions: []string{"v1"}, SideEffects: new(registrationv1.SideEffectClassNone),
+			ClientConfig: registrationv1.WebhookClientConfig{
+				URL: &webhook.URL, CABundle: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: webhook.Certificate().Raw}),
+			},
+			NamespaceSelector: &metav1.LabelSelector{MatchLabels: map[string]string{corev1.LabelMetadataName: w.namespace}},
+			Rules: []registrationv1.RuleWithOperations{{
+				Operations: []registrationv1.OperationType{registrationv1.Create, registrationv1.Update},
+				Rule:       registrationv1.Rule{APIGroups: []string{"apps"}, APIVersions: []string{"v1"}, Resources: []string{"deployments"}},
+			}},
+		}},
+	}
+	w.create(registration)
+	w.Cleanup(func() { _ = admin.Delete(context.Background(), registration) })
+	probe := w.theirDeployment("probe")
+	probe.Spec.Template.Spec.Containers[0].Image = "refused"
+	require.Eventually(w, func() bool { return admin.Create(w.Context(), probe, client.DryRunAll) != nil }, patience, pause)
 }

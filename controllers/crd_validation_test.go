@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -206,27 +205,5 @@ func TestTheCRDIsSmallEnoughForKubectlApply(t *testing.T) {
 		data, err := os.ReadFile(k.definition())
 		require.NoError(t, err)
 		require.Less(t, len(data), 200<<10)
-	}
-}
-
-// The operator of every test runs with the generated roles. They have no verb on
-// Secrets.
-func TestTheOperatorReadsNoSecret(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: "orders-db-app"}}
-	w.create(secret)
-	as, err := client.New(operator, client.Options{Scheme: admin.Scheme()})
-	require.NoError(t, err)
-	for verb, do := range map[string]func() error{
-		"get":    func() error { return as.Get(t.Context(), client.ObjectKeyFromObject(secret), &corev1.Secret{}) },
-		"list":   func() error { return as.List(t.Context(), &corev1.SecretList{}, client.InNamespace(w.namespace)) },
-		"update": func() error { return as.Update(t.Context(), secret.DeepCopy()) },
-		"delete": func() error { return as.Delete(t.Context(), secret.DeepCopy()) },
-		"create": func() error {
-			return as.Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: "x"}})
-		},
-	} {
-		require.ErrorContains(t, do(), "forbidden", "%s of a Secret", verb)
 	}
 }

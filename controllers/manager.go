@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -19,13 +18,17 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
+	"k8s.io/client-go/util/workqueue"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
@@ -165,17 +168,6 @@ func managerOptions(scheme *runtime.Scheme, o Options) manager.Options {
 	}
 }
 
-func namespaces(names []string) map[string]cache.Config {
-	if len(names) == 0 {
-		return nil
-	}
-	only := make(map[string]cache.Config, len(names))
-	for _, name := range names {
-		only[name] = cache.Config{}
-	}
-	return only
-}
-
 func addTerritory(m manager.Manager, o Options) (*territory.Territory, error) {
 	holder, err := o.identity()
 	if err != nil {
@@ -236,29 +228,29 @@ func addOutboxRelays(ctx context.Context, m manager.Manager, o Options, lands *t
 	return r.watch(m, o)
 }
 
-// fleetsIn lists the fleets that the operator looks after.
-func fleetsIn(reader client.Reader, lands *territory.Territory) func(context.Context) ([]types.NamespacedName, error) {
-	return func(ctx context.Context) (names []types.NamespacedName, err error) {
-		var list v1alpha1.OutboxRelayList
-		if err := reader.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
-			return nil, fmt.Errorf("list resources: %w", err)
-		}
-		for i := range list.Items {
-			if relay := &list.Items[i]; relay.DeletionTimestamp.IsZero() && !lands.Lost(relay.Namespace) {
-				names = append(names, client.ObjectKeyFromObject(relay))
-			}
-		}
-		return names, nil
+func addOutboxReplays(m manager.Manager, o Options, lands *territory.Territory, image relayImage) error {
+	r := &OutboxReplayReconciler{
+		client:  m.GetClient(),
+		applier: &applier{client: m.GetClient(), live: m.GetAPIReader(), written: map[child]written{}},
+		reader:  o.Reader, questions: make(chan struct{}, max(1, o.Workers/2)),
+		events: newRecorder(m),
+		memory: newMemory[replayTrack](),
+		image:  image, territory: lands,
+		interval: o.PollInterval, now: time.Now,
 	}
-}
-
-func cacheSynced(c cache.Cache) healthz.Checker {
-	return func(request *http.Request) error {
-		ctx, cancel := context.WithTimeout(request.Context(), time.Second)
-		defer cancel()
-		if !c.WaitForCacheSync(ctx) {
-			return fmt.Errorf("the cache is not filled yet")
-		}
-		return nil
+	err := builder.ControllerManagedBy(m).
+		Named("outboxreplay").
+		For(&v1alpha1.OutboxReplay{}, builder.WithPredicates(specChanged())).
+		Owns(&batchv1.Job{}).
+		WithOptions(controller.Options{
+			MaxConcurrentReconciles: o.Workers,
+			ReconciliationTimeout:   passTimeout,
+			RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](firstBackoff, lastBackoff),
+			SkipNameValidation:      &o.SkipNameValidation,
+		}).
+		Complete(r)
+	if err != nil {
+		return fmt.Errorf("set up the controller of replays: %w", err)
 	}
+	return nil
 }

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -13,37 +11,10 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
-	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // managerContainer is the manager's container in its pod, as config/install has it.
 const managerContainer = "manager"
-
-// reasonImageTooOld: the relays' image does not know a setting that the spec uses.
-const reasonImageTooOld = "ImageTooOld"
-
-// checkImage asks whether the relays know their settings: an image that somebody has
-// pinned may be older than a field of the spec. The new relays say so and do nothing, so
-// that they never become ready and those of before go on with their settings.
-func (r *OutboxRelayReconciler) checkImage(_ context.Context, s *scope) error {
-	refused := s.observation.Refused(s.settings.Hash)
-	if len(refused) == 0 {
-		return nil
-	}
-	// The words of a report are believed only where they are the operator's own.
-	named := slices.DeleteFunc(refused, func(path string) bool { return !settings.Sets(s.settings.Content, path) })
-	what := "the settings that the spec makes"
-	if len(named) > 0 {
-		what = strings.Join(named, ", ")
-	}
-	pinned := "spec.image"
-	if s.relay.Spec.Image == "" {
-		pinned = "the operator's --relay-image"
-	}
-	return &blockedError{reasonImageTooOld, fmt.Sprintf(
-		"the relays' image is too old for %s: let %s be a newer one, or do without; relays that run already go on as they were",
-		what, pinned)}
-}
 
 // relayImage is the installation's image for relays, and what a pod needs to run it.
 type relayImage struct {

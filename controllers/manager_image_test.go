@@ -9,8 +9,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
-	"github.com/relayfleet/relayfleet/controllers/resources"
-	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 func TestTheRelaysRunTheImageOfTheManagersPod(t *testing.T) {
@@ -37,31 +35,6 @@ func TestWithoutAPodTheImageHasToBeSaid(t *testing.T) {
 	require.EqualError(t, err, "the relays' image is unknown: set POD_NAME and POD_NAMESPACE of the manager's pod, or --relay-image")
 	_, err = ownImage(t.Context(), admin, client.ObjectKey{Namespace: "default", Name: "nobody"})
 	require.ErrorContains(t, err, "read the manager's own pod")
-}
-
-// A pinned image that is older than a field of the spec says so; a newer one mends it.
-func TestAnImageThatIsTooOldForTheSpec(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	o := w.outbox(func(o *v1alpha1.OutboxRelay) {
-		o.Spec.Image, o.Spec.Ordering.OnFailed, o.Spec.Ordering.Mode = "relayfleet:pinned", "Skip", "Key"
-	})
-	w.create(o)
-	w.startOperator()
-	w.deployed(1)
-	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
-	settings := resources.SettingsOf(w.deployment()).Hash
-	w.pod(o, func(r *report.Report) {
-		*r = report.Report{Version: r.Version, Namespace: r.Namespace, Resource: r.Resource, Pod: r.Pod}
-		r.State, r.Settings, r.Refused = report.Refusing, settings, []string{"ordering.onFailed", "<b>", "somebodys.words"}
-	})
-	stalled := w.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, reasonImageTooOld)
-	require.Equal(t, "the relays' image is too old for ordering.onFailed: let spec.image be a newer one, or do without; "+
-		"relays that run already go on as they were", stalled.Message)
-	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonImageTooOld)
-
-	w.change(func(s *v1alpha1.OutboxRelaySpec) { s.Image, s.BatchSize = "", 7 })
-	w.wait("no Stalled any more", func(o *v1alpha1.OutboxRelay) bool { return w.conditionOf(o, v1alpha1.ConditionStalled) == nil })
 }
 
 func TestPodsGetPlatformAndPullSecretsOfTheInstallation(t *testing.T) {

@@ -3,7 +3,6 @@ package controllers
 import (
 	"context"
 	"fmt"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -18,7 +17,6 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
-	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/test/effort"
 )
@@ -96,24 +94,6 @@ func TestManyResources(t *testing.T) {
 		}
 	}
 	require.Empty(t, writes, "nothing else is written")
-}
-
-// However many pods, ConfigMaps and Deployments of others a cluster has, the cache
-// holds none of them.
-func TestOnlyOwnObjectsAreCached(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	w.create(w.outbox())
-	w.startOperator()
-	w.waitFor(v1alpha1.ConditionReady, "False", reasonRelaysNotReady)
-	w.requests.mu.Lock()
-	defer w.requests.mu.Unlock()
-	require.Contains(t, w.requests.watches, "/api/v1/namespaces/"+w.namespace+"/pods")
-	for path, selector := range w.requests.watches {
-		if !strings.Contains(path, "/outbox.relayfleet.io/") {
-			require.Equal(t, resources.LabelManagedBy+"="+resources.FieldOwner, selector, path)
-		}
-	}
 }
 
 // each runs do for every index, a few at a time.

@@ -5,7 +5,10 @@ import (
 	"fmt"
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -52,14 +55,15 @@ func (s *scope) aboutUnmanagedPod() string {
 	return fmt.Sprintf("relay pod %q is not controlled by this resource and may be publishing: delete the pod or its owner", s.unmanagedPod)
 }
 
-// aboutSuspension says how far spec.suspend has taken effect.
-func (s *scope) aboutSuspension() string {
-	switch {
-	case s.unmanagedPod != "":
-		return "spec.suspend is true, but " + s.aboutUnmanagedPod()
-	case s.deployment != nil && !s.isSuspended():
-		return "spec.suspend is true: the relays give back what they have claimed and end"
-	default:
-		return "spec.suspend is true: no relay runs and nothing is published"
+// adoptChildren also covers what this pass will not apply, so that a delete removes everything.
+func (r *OutboxRelayReconciler) adoptChildren(ctx context.Context, s *scope) error {
+	name := resources.Name(s.relay)
+	for _, object := range []client.Object{
+		&appsv1.Deployment{}, &corev1.ServiceAccount{}, &policyv1.PodDisruptionBudget{}, &networkingv1.NetworkPolicy{},
+	} {
+		if err := r.applier.adoptNamed(ctx, s.relay, name, object); err != nil {
+			return err
+		}
 	}
+	return r.applier.adoptSettings(ctx, s.relay, name+"-")
 }

@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -20,44 +22,12 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// passes waits until the operator has asked the relays n times more: each of
-// them wakes a pass.
-func (w *world) passes(n int) {
-	w.Helper()
-	before := w.relays.asked.Load()
-	require.Eventually(w, func() bool { return w.relays.asked.Load() >= before+int64(n) }, patience, pause)
-}
-
 func (w *world) settings() []corev1.ConfigMap {
 	w.Helper()
 	var list corev1.ConfigMapList
 	require.NoError(w, admin.List(w.Context(), &list, client.InNamespace(w.namespace),
 		client.MatchingLabels{resources.LabelManagedBy: resources.FieldOwner}))
 	return list.Items
-}
-
-func TestNothingIsWrittenWhenNothingChanges(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	o := w.outbox()
-	w.create(o)
-	w.pod(o, well)
-	w.startOperator()
-	w.deployed(1)
-	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
-	w.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionTrue, reasonSampled)
-	w.passes(1)
-
-	versions := func() []string {
-		var account corev1.ServiceAccount
-		require.NoError(t, admin.Get(t.Context(), types.NamespacedName{Namespace: w.namespace, Name: "orders-relay"}, &account))
-		return []string{w.get().ResourceVersion, w.deployment().ResourceVersion, account.ResourceVersion, w.settings()[0].ResourceVersion}
-	}
-	before := versions()
-	w.requests.anew()
-	w.passes(3)
-	require.Equal(t, before, versions())
-	require.Empty(t, w.requests.anew(), "a write that changes nothing is one, too")
 }
 
 // What others add to a child stays; what they take away or change of the
@@ -143,19 +113,6 @@ func TestSomebodyElsesObjectIsNotTakenOver(t *testing.T) {
 		return true
 	})
 	require.EqualValues(t, 1, *w.deployment().Spec.Replicas)
-}
-
-func TestAChildThatTheAPIServerRefuses(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	w.create(w.outbox(func(o *v1alpha1.OutboxRelay) {
-		o.Spec.Pod.Resources.Requests = resourceList("1Gi")
-		o.Spec.Pod.Resources.Limits = resourceList("64Mi")
-	}))
-	w.startOperator()
-	c := w.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, reasonChildRejected)
-	require.Contains(t, c.Message, "spec.template.spec.containers[0].resources.requests")
-	require.Equal(t, status.FailedStatus, w.kstatus())
 }
 
 // Three settings are kept, and while new relays do not start also those of the ones that run.
@@ -250,4 +207,79 @@ func withoutRulesOfColumn(t *testing.T, column string) (restore func()) {
 	restore = sync.OnceFunc(func() { change(rules) })
 	t.Cleanup(restore)
 	return restore
+}
+
+// Without its label the operator's cache would not see an object any more.
+func TestLabelsAndAnnotationsThatAreTakenAwayComeBack(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	o := w.outbox()
+	w.create(o)
+	w.pod(o, well)
+	w.startOperator()
+	w.deployed(1)
+	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
+	for _, object := range []client.Object{&appsv1.Deployment{}, &policyv1.PodDisruptionBudget{}} {
+		require.Eventually(t, func() bool { return w.child(object) }, patience, pause)
+		before := object.DeepCopyObject().(client.Object)
+		object.SetLabels(map[string]string{"team": "theirs"})
+		object.SetAnnotations(map[string]string{"note": "theirs"})
+		require.NoError(t, admin.Patch(t.Context(), object, client.MergeFrom(before)))
+		require.Eventually(t, func() bool {
+			return w.child(object) && object.GetLabels()[resources.LabelManagedBy] == resources.FieldOwner
+		}, patience, pause)
+		require.Equal(t, "theirs", object.GetLabels()["team"])
+		require.Equal(t, "theirs", object.GetAnnotations()["note"])
+		for name := range before.GetAnnotations() {
+			require.Contains(t, object.GetAnnotations(), name)
+		}
+	}
+	require.Empty(t, w.deployment().Annotations["outbox.relayfleet.io/upgraded-at"], "no upgrade was wanted")
+}
+
+func TestADisruptionBudgetLetsOneRelayGo(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.create(w.outbox())
+	w.startOperator()
+	var budget policyv1.PodDisruptionBudget
+	require.Eventually(t, func() bool { return w.child(&budget) }, patience, pause)
+	require.Equal(t, 1, budget.Spec.MaxUnavailable.IntValue())
+	require.Equal(t, policyv1.AlwaysAllow, *budget.Spec.UnhealthyPodEvictionPolicy)
+
+	// What somebody takes away comes back.
+	require.NoError(t, admin.Delete(t.Context(), &budget))
+	require.Eventually(t, func() bool { return w.child(&budget) && budget.DeletionTimestamp == nil }, patience, pause)
+}
+
+func TestANetworkPolicyComesAndGoesWithTheSpec(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.create(w.outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.NetworkPolicy.Mode = v1alpha1.ModeCreate }))
+	w.startOperator()
+	var policy networkingv1.NetworkPolicy
+	require.Eventually(t, func() bool { return w.child(&policy) }, patience, pause)
+	require.Len(t, policy.Spec.Ingress[0].From, 1, "namespace and pods are one entry")
+	require.Equal(t, "relayfleet-system", policy.Spec.Ingress[0].From[0].NamespaceSelector.MatchLabels["kubernetes.io/metadata.name"])
+	require.Equal(t, []networkingv1.PolicyType{networkingv1.PolicyTypeIngress}, policy.Spec.PolicyTypes, "egress is open")
+
+	w.change(func(s *v1alpha1.OutboxRelaySpec) { s.NetworkPolicy = v1alpha1.NetworkPolicy{} })
+	require.Eventually(t, func() bool { return !w.child(&policy) }, patience, pause)
+}
+
+func TestANetworkPolicyOfOthersIsLeftAlone(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.create(&networkingv1.NetworkPolicy{ObjectMeta: metav1.ObjectMeta{
+		Namespace: w.namespace, Name: "orders-relay", Labels: map[string]string{resources.LabelManagedBy: resources.FieldOwner},
+	}})
+	o := w.outbox()
+	w.create(o)
+	w.pod(o, well)
+	w.startOperator()
+	w.deployed(1)
+	w.passes(2)
+	require.True(t, w.child(&networkingv1.NetworkPolicy{}))
+	w.change(func(s *v1alpha1.OutboxRelaySpec) { s.NetworkPolicy.Mode = v1alpha1.ModeCreate })
+	w.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, reasonForeignObject)
 }

@@ -5,13 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -193,102 +189,6 @@ func (r *OutboxRelayReconciler) observe(ctx context.Context, s *scope) error {
 	}
 	if !s.track.started {
 		s.track.start(s.relay, s.deployment)
-	}
-	return nil
-}
-
-// start takes the size over. Status and Deployment are written one after the
-// other; where they differ, the larger one cannot make the fleet too small.
-func (t *track) start(relay *v1alpha1.OutboxRelay, deployment *appsv1.Deployment) {
-	t.started = true
-	t.rememberScaling(relay.Status.Scaling)
-	if deployment != nil && deployment.Spec.Replicas != nil {
-		t.desired = max(t.desired, *deployment.Spec.Replicas)
-	}
-	if look := relay.Status.Backlog; look != nil && look.SampledAt != nil {
-		t.writtenAt = look.SampledAt.Time
-	}
-}
-
-func (r *OutboxRelayReconciler) applyServiceAccount(ctx context.Context, s *scope) error {
-	return r.applier.apply(ctx, s.relay, resources.ServiceAccount(s.relay), &corev1.ServiceAccount{})
-}
-
-// applySettings leaves the relays as they are where new ones would refuse to start:
-// the rules of admission cannot say everything that a relay asks for.
-func (r *OutboxRelayReconciler) applySettings(ctx context.Context, s *scope) error {
-	var err error
-	if s.settings, err = resources.RenderSettings(s.relay); err != nil {
-		return &blockedError{reasonSettingsInvalid, shortened("the relays would refuse their "+strings.ReplaceAll(err.Error(), "\n", "; "), maxCauseLength)}
-	}
-	err = r.applier.apply(ctx, s.relay, resources.ConfigMap(s.relay, s.settings), &corev1.ConfigMap{})
-	if _, refused := errors.AsType[*blockedError](err); refused && s.deployment != nil {
-		return errors.Join(err, r.applySize(ctx, s)) // The relays can still follow the backlog with their settings.
-	}
-	return err
-}
-
-func (r *OutboxRelayReconciler) applyDeployment(ctx context.Context, s *scope) error {
-	fleet := r.image.fleet(s.relay, s.settings)
-	fleet.Replicas, fleet.ReplaceAtOnce = s.decision.Desired, s.hasAdoptedRelays
-	wanted := resources.Deployment(s.relay, fleet)
-	if now, err := r.takeTurn(ctx, s, wanted); err != nil {
-		return err
-	} else if !now {
-		return r.applySize(ctx, s)
-	}
-	var deployment appsv1.Deployment
-	if err := r.applier.apply(ctx, s.relay, wanted, &deployment); err != nil {
-		if s.refused = s.deployment != nil; s.refused { // The relays that there are can still follow the backlog.
-			err = errors.Join(err, r.applySize(ctx, s))
-		}
-		return err
-	}
-	if s.deployment == nil || !equality.Semantic.DeepEqual(s.deployment.Spec.Template, deployment.Spec.Template) {
-		s.track.templateGeneration = deployment.Generation
-		if s.upgrade.Begun.Equal(s.now) {
-			r.events.Eventf(s.relay, nil, corev1.EventTypeNormal, "Upgraded", "Upgrade", "the relays are replaced by ones of the operator's version")
-		}
-	}
-	s.track.made, s.deployment = deployment.Annotations, &deployment
-	return nil
-}
-
-// endRelays does what spec.suspend says where something else has ended the pass.
-func (r *OutboxRelayReconciler) endRelays(ctx context.Context, s *scope) error {
-	if s.problem == nil || !s.relay.Spec.Suspend || s.deployment == nil {
-		return nil
-	}
-	s.decision = scaling.Suspend()
-	return r.applySize(ctx, s)
-}
-
-// removeOldSettings keeps the newest few, to which somebody may roll back. While a
-// roll-out lasts, or is stuck, it keeps all: relays of any older template may run, and
-// have to start again on another node.
-func (r *OutboxRelayReconciler) removeOldSettings(ctx context.Context, s *scope) error {
-	if !isRolledOut(s.deployment, s.track.templateGeneration) {
-		return nil
-	}
-	var list corev1.ConfigMapList
-	err := r.client.List(ctx, &list, client.InNamespace(s.relay.Namespace),
-		client.MatchingLabels(resources.Selector(s.relay)))
-	if err != nil {
-		return fmt.Errorf("list settings: %w", err)
-	}
-	old := slices.DeleteFunc(list.Items, func(c corev1.ConfigMap) bool {
-		return c.Name == s.settings.Name || !resources.Owns(s.relay, &c)
-	})
-	slices.SortFunc(old, func(a, b corev1.ConfigMap) int {
-		if order := b.CreationTimestamp.Compare(a.CreationTimestamp.Time); order != 0 {
-			return order
-		}
-		return strings.Compare(a.Name, b.Name)
-	})
-	for i := resources.KeptSettings - 1; i < len(old); i++ {
-		if err := r.client.Delete(ctx, &old[i], client.Preconditions{UID: &old[i].UID}); client.IgnoreNotFound(err) != nil {
-			return fmt.Errorf("delete old settings: %w", err)
-		}
 	}
 	return nil
 }

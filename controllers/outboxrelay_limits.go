@@ -27,9 +27,6 @@ func (l Limits) check() error {
 	return nil
 }
 
-// reasonTooManyFleets: older resources of the namespace use up what is allowed.
-const reasonTooManyFleets = "TooManyFleets"
-
 // checkRoom ends the pass where the namespace has no room for the fleet. Relays that it
 // has from before the limit was lowered stay as they are: a limit stops nobody's events.
 func (r *OutboxRelayReconciler) checkRoom(ctx context.Context, s *scope) error {

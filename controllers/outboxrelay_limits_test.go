@@ -14,13 +14,6 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 )
 
-func (w *world) named(name string) *v1alpha1.OutboxRelay {
-	w.Helper()
-	var o v1alpha1.OutboxRelay
-	require.NoError(w, admin.Get(w.Context(), types.NamespacedName{Namespace: w.namespace, Name: name}, &o))
-	return &o
-}
-
 // Of a namespace's resources the oldest get relays: a new one takes none away.
 func TestANamespaceHasRoomForSoManyFleets(t *testing.T) {
 	t.Parallel()

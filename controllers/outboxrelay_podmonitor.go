@@ -4,51 +4,14 @@ import (
 	"context"
 	"fmt"
 
-	networkingv1 "k8s.io/api/networking/v1"
-	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
-
-// reasonPodMonitorUnknown: the cluster does not have the kind.
-const reasonPodMonitorUnknown = "PodMonitorUnknown"
-
-func (r *OutboxRelayReconciler) applyDisruptionBudget(ctx context.Context, s *scope) error {
-	return r.applier.apply(ctx, s.relay, resources.DisruptionBudget(s.relay), &policyv1.PodDisruptionBudget{})
-}
-
-func (r *OutboxRelayReconciler) applyNetworkPolicy(ctx context.Context, s *scope) error {
-	if s.relay.Spec.NetworkPolicy.Mode == v1alpha1.ModeCreate {
-		return r.applier.apply(ctx, s.relay, resources.NetworkPolicy(s.relay, r.namespace), &networkingv1.NetworkPolicy{})
-	}
-	var policy networkingv1.NetworkPolicy
-	err := r.client.Get(ctx, types.NamespacedName{Namespace: s.relay.Namespace, Name: resources.Name(s.relay)}, &policy)
-	if err != nil {
-		return client.IgnoreNotFound(err)
-	}
-	return r.remove(ctx, s.relay, &policy)
-}
-
-// remove deletes a child that is not wanted any more, and nothing of others.
-func (r *OutboxRelayReconciler) remove(ctx context.Context, relay *v1alpha1.OutboxRelay, object client.Object) error {
-	if err := r.applier.adopt(ctx, relay, object); err != nil {
-		return err
-	}
-	if !resources.Owns(relay, object) || object.GetDeletionTimestamp() != nil {
-		return nil
-	}
-	err := r.client.Delete(ctx, object, client.Preconditions{UID: new(object.GetUID())})
-	if client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("delete %s: %w", kindOf(object), err)
-	}
-	return nil
-}
 
 // monitoring is what was last made sure of about a PodMonitor. Its kind may not be
 // there, so that it is not watched: it is asked for when something changes, and at

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"flag"
-	"net/http"
 	"os"
 	"strings"
 	"testing"
@@ -110,17 +109,6 @@ func restored(t *testing.T, file string) (deployments []appsv1.Deployment) {
 		putInEtcd(t, folder+"/"+object.Namespace+"/"+object.Name, stored)
 	}
 	return deployments
-}
-
-// putInEtcd stores an object in the suite's etcd, without admission.
-func putInEtcd(t *testing.T, key string, stored []byte) {
-	t.Helper()
-	request, err := json.Marshal(map[string][]byte{"key": []byte("/registry/" + key), "value": stored})
-	require.NoError(t, err)
-	response, err := http.Post(etcd+"/v3/kv/put", "application/json", bytes.NewReader(request))
-	require.NoError(t, err)
-	require.NoError(t, response.Body.Close())
-	require.Equal(t, http.StatusOK, response.StatusCode)
 }
 
 // What the version before has left goes on: each fleet gets this version's pod template

@@ -2,13 +2,12 @@ package controllers
 
 import (
 	"context"
-	"math"
+	"slices"
 	"time"
-
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
+	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 // maxRecent is how many changes of the size status has.
@@ -98,62 +97,20 @@ func sampleOf(s *scope) scaling.Sample {
 // maxKeys is how many relays a fleet can have: more keys limit nothing.
 const maxKeys = 100
 
-// rememberScaling takes over what must survive a restart: status is the only memory
-// that does. What is not there is learned anew.
-func (t *track) rememberScaling(last *v1alpha1.ScalingStatus) {
-	if last == nil {
-		return
-	}
-	if last.DesiredReplicas != nil {
-		t.desired = *last.DesiredReplicas
-	}
-	kept := scaling.Kept{From: valueOf(last.LastScaleFrom), To: valueOf(last.LastScaleTo)}
-	if last.LastScaleTime != nil {
-		kept.LastScale = last.LastScaleTime.Time
-	}
-	if last.ScaleUpBlockedUntil != nil {
-		kept.BlockedUntil = last.ScaleUpBlockedUntil.Time
-	}
-	if last.PerRelayPerMinute != nil {
-		kept.PerRelay = float64(*last.PerRelayPerMinute) / 60
-	}
-	t.history, t.recent = scaling.Remember(kept), last.Recent
-}
+// credentialCodes are those that other relays would have too, having the same credentials.
+var credentialCodes = []report.Code{report.CredentialsMissing, report.CredentialsInvalid, report.AuthenticationFailed, report.TLSTooWeak}
 
-func (s *scope) setScaling(status *v1alpha1.OutboxRelayStatus) {
-	if s.decision.Reason == "" {
-		return // The pass ended before it.
-	}
-	h := s.track.history
-	status.Scaling = &v1alpha1.ScalingStatus{
-		DesiredReplicas:     new(s.decision.Desired),
-		RecommendedReplicas: new(s.decision.Recommended),
-		LimitedBy:           string(s.decision.LimitedBy),
-		Reason:              string(s.decision.Reason),
-		Message:             s.decision.Message,
-		Recent:              s.track.recent,
-		Effective:           new(s.relay.Spec.Scaling.Effective()),
-	}
-	if h.PerRelay > 0 {
-		status.Scaling.PerRelayPerMinute = new(max(1, int64(math.Round(h.PerRelay*60))))
-	}
-	if s.drains {
-		status.Scaling.EstimatedDrainSeconds = new(int64(s.drain.Seconds()))
-	}
-	if look, known := s.observation.Newest(); known {
-		status.Scaling.ActiveKeys = look.Backlog.ActiveKeys
-	}
-	if !h.LastScale.IsZero() {
-		status.Scaling.LastScaleTime = new(inStatus(h.LastScale))
-		status.Scaling.LastScaleFrom, status.Scaling.LastScaleTo = new(h.From), new(h.To)
-	}
-	if h.BlockedUntil.After(s.now) {
-		status.Scaling.ScaleUpBlockedUntil = new(inStatus(h.BlockedUntil))
-	}
-	if complete := h.CompleteAt(s.policy); complete.After(s.now) {
-		status.Scaling.HistoryCompleteAt = new(inStatus(complete))
+// availability is what the finding means to the size of the fleet: as long as
+// one relay gets through, another one can too.
+func availability(f finding) scaling.Availability {
+	switch {
+	case f.answered == 0:
+		return scaling.Unknown
+	case f.affected == f.answered && slices.Contains(credentialCodes, f.code):
+		return scaling.Refused
+	case f.affected == f.answered:
+		return scaling.Unavailable
+	default:
+		return scaling.Available
 	}
 }
-
-// inStatus is a time as the API server gives it back: whole seconds.
-func inStatus(t time.Time) metav1.Time { return metav1.NewTime(t.UTC().Truncate(time.Second)) }

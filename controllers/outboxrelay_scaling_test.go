@@ -4,26 +4,17 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	autoscalingv1 "k8s.io/api/autoscaling/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/controllers/scaling"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
-
-// quick is a policy that decides at every report.
-func quick(o *v1alpha1.OutboxRelay) {
-	o.Spec.Scaling = v1alpha1.Scaling{
-		MaxReplicas: 7, ScaleUpWindowSeconds: new(int32(0)), ScaleDownWindowSeconds: 10, CooldownSeconds: new(int32(0)),
-	}
-}
-
-func (w *world) desired(n int32) *v1alpha1.OutboxRelay {
-	w.Helper()
-	return w.wait("a size", func(o *v1alpha1.OutboxRelay) bool {
-		return o.Status.Scaling != nil && *o.Status.Scaling.DesiredReplicas == n
-	})
-}
 
 func TestTheSizeFollowsTheAge(t *testing.T) {
 	t.Parallel()
@@ -72,48 +63,6 @@ func TestABrokerOutageHoldsTheSize(t *testing.T) {
 	require.True(t, meta.IsStatusConditionTrue(got.Status.Conditions, v1alpha1.ConditionReady), "an outage is not unready")
 }
 
-// A new operator knows nothing, and nobody answers it: the fleet stays as it is.
-func TestARestartKeepsTheSize(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	o := w.outbox(quick)
-	w.create(o)
-	pod := w.pod(o, aged(90))
-	stop := w.startOperator()
-	w.deployed(1)
-	w.desired(2)
-	w.deployed(2)
-	w.desired(4)
-	stop()
-	before := w.get().Status.Scaling
-
-	w.relays.set(pod.Status.PodIP+":8080", w.relays.nobody)
-	w.startOperator()
-	w.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionFalse, reasonNoRelayAnswers)
-	w.passes(3)
-	after := w.get().Status.Scaling
-	require.EqualValues(t, 4, *after.DesiredReplicas)
-	require.Equal(t, before.LastScaleTime, after.LastScaleTime)
-	require.EqualValues(t, 4, *w.deployment().Spec.Replicas)
-}
-
-// The Deployment was written and the status was not: the larger one counts.
-func TestARestartBetweenTwoWritesKeepsTheLargerSize(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	w.create(w.outbox(quick))
-	stop := w.startOperator()
-	w.deployed(1)
-	w.desired(1)
-	stop()
-	d := w.deployment()
-	d.Spec.Replicas = new(int32(3))
-	require.NoError(t, admin.Update(t.Context(), d))
-	w.startOperator()
-	w.desired(3)
-	require.EqualValues(t, 3, *w.deployment().Spec.Replicas)
-}
-
 func TestAChangedBoundCountsAtOnce(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -122,4 +71,108 @@ func TestAChangedBoundCountsAtOnce(t *testing.T) {
 	w.desired(1)
 	w.change(func(s *v1alpha1.OutboxRelaySpec) { s.Scaling.MinReplicas = 3 })
 	w.desired(3)
+}
+
+// What relays see of keys, table and connections is in the status and in the decision.
+func TestWhatLimitsAFleet(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	o := w.outbox(quick, func(o *v1alpha1.OutboxRelay) { o.Spec.Backlog.LimitBytes = 1 << 30 })
+	w.create(o)
+	pod := w.pod(o, well)
+	w.startOperator()
+	w.deployed(1)
+	w.waitFor(v1alpha1.ConditionBacklogOverLimit, metav1.ConditionUnknown, reasonNotReported)
+	w.says(o, pod, func(r *report.Report) {
+		aged(90)(r)
+		r.Backlog.ActiveKeys, r.Backlog.TableBytes = new(int64(1)), new(int64(1<<30+1))
+	})
+	got := w.decided(scaling.KeyParallelism, 1)
+	require.Equal(t, "KeyParallelism", got.Status.Scaling.LimitedBy)
+	require.EqualValues(t, 1, *got.Status.Scaling.ActiveKeys)
+	w.waitFor(v1alpha1.ConditionBacklogOverLimit, metav1.ConditionTrue, reasonTableTooLarge)
+	w.waitFor(v1alpha1.ConditionScalingLimited, metav1.ConditionTrue, "KeyParallelism")
+
+	w.says(o, pod, func(r *report.Report) { aged(90)(r); r.Backlog.SpareConnections = new(int64(2)) })
+	w.decided(scaling.DatabaseSaturated, 1)
+	w.says(o, pod, func(r *report.Report) { aged(0)(r); r.Backlog.HeldBack = 5 })
+	w.decided(scaling.HeadOfLineBlocked, 1)
+	w.says(o, pod, broker(report.AuthenticationFailed))
+	w.waitFor(v1alpha1.ConditionScalingActive, metav1.ConditionFalse, string(scaling.CredentialsInvalid))
+	w.says(o, pod, aged(90))
+	w.desired(2)
+}
+
+func TestScalingIsNotActiveInAnOutage(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	o := w.outbox(quick)
+	w.create(o)
+	pod := w.pod(o, broker(report.Unreachable))
+	w.startOperator()
+	w.deployed(1)
+	w.waitFor(v1alpha1.ConditionScalingActive, metav1.ConditionFalse, string(scaling.BrokerUnavailable))
+	w.relays.set(pod.Status.PodIP+":8080", w.relays.nobody)
+	w.waitFor(v1alpha1.ConditionScalingActive, metav1.ConditionUnknown, string(scaling.SampleUnavailable))
+	w.waitFor(v1alpha1.ConditionFailedEvents, metav1.ConditionUnknown, reasonNotReported)
+}
+
+func TestASizeInModeAutoIsNotedAndIgnored(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	o := w.outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.Replicas = new(int32(7)) })
+	w.create(o)
+	w.pod(o, well)
+	w.startOperator()
+	w.deployed(1)
+	c := w.waitFor(v1alpha1.ConditionScalingActive, metav1.ConditionTrue, reasonFollowingBacklog)
+	require.Contains(t, c.Message, "spec.replicas means nothing in mode Auto")
+	w.runs(1)
+}
+
+func TestInModeManualTheScaleSubresourceIsTheSize(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	o := w.outbox(quick, func(o *v1alpha1.OutboxRelay) { o.Spec.Scaling.Mode = v1alpha1.ScalingManual })
+	w.create(o)
+	w.pod(o, aged(90))
+	w.startOperator()
+	w.deployed(1)
+	w.decided(scaling.Manual, 1)
+	require.Contains(t, w.waitFor(v1alpha1.ConditionScalingActive, metav1.ConditionTrue, reasonManual).Message, "not set")
+
+	scale, editor := &autoscalingv1.Scale{Spec: autoscalingv1.ScaleSpec{Replicas: 9}}, w.as("relayfleet-edit")
+	o = w.get()
+	require.Eventually(t, func() bool { // The API server takes a moment to learn of a binding.
+		return editor.SubResource("scale").Update(t.Context(), o, client.WithSubResourceBody(scale)) == nil
+	}, patience, pause, "as kubectl scale does it")
+	w.decided(scaling.Manual, 9)
+	w.runs(9) // Over maxReplicas, which is for sizes that the operator decides.
+	w.waitFor(v1alpha1.ConditionScalingActive, metav1.ConditionTrue, reasonManual)
+	w.deployed(9)
+	w.wait("counted", func(o *v1alpha1.OutboxRelay) bool {
+		return o.Status.ReadyReplicas != nil && *o.Status.ReadyReplicas == 9
+	})
+	require.NoError(t, admin.SubResource("scale").Get(t.Context(), w.get(), scale))
+	require.EqualValues(t, 9, scale.Status.Replicas)
+	require.Contains(t, scale.Status.Selector, "app.kubernetes.io/instance=orders")
+
+	w.change(func(s *v1alpha1.OutboxRelaySpec) { s.Replicas = nil })
+	got := w.decided(scaling.Manual, 9)
+	require.Contains(t, got.Status.Scaling.Message, "without spec.replicas: the size stays 9", "what is not said stays")
+}
+
+// as is a user who has one of the roles for people in the namespace.
+func (w *world) as(role string) client.Client {
+	w.Helper()
+	w.create(&rbacv1.RoleBinding{
+		ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: role},
+		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: role},
+		Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: w.namespace + "-user"}},
+	})
+	config := rest.CopyConfig(adminConfig)
+	config.Impersonate.UserName = w.namespace + "-user"
+	user, err := client.New(config, client.Options{Scheme: admin.Scheme()})
+	require.NoError(w, err)
+	return user
 }

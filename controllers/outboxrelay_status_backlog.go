@@ -1,101 +1,24 @@
 package controllers
 
 import (
+	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
-	"github.com/relayfleet/relayfleet/controllers/scaling"
+	"github.com/relayfleet/relayfleet/controllers/backlog"
+	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
 // Conditions of the fleet and its backlog. Their messages have no numbers that move:
 // a message that differs would be written each time. Status has the numbers.
 
-const (
-	reasonSuspended         = "Suspended"
-	reasonSuspending        = "Suspending"
-	reasonUnmanagedRelays   = "UnmanagedRelays"
-	reasonManual            = "Manual"
-	reasonFollowingBacklog  = "FollowingBacklog"
-	reasonWithinLimits      = "WithinLimits"
-	reasonWithinTarget      = "WithinTarget"
-	reasonBacklogOverTarget = "BacklogOverTarget"
-	reasonTooManyRows       = "TooManyRows"
-	reasonTableTooLarge     = "TableTooLarge"
-	reasonCountingStops     = "CountingStops"
-	reasonNoFailedEvents    = "NoFailedEvents"
-	reasonEventsFailed      = "EventsFailed"
-	reasonNotRecorded       = "NotRecorded"
-)
-
 // limitFailed is what a relay says of a table that cannot record FAILED.
 const limitFailed = "failed"
-
-func (s *scope) setAvailable(status *v1alpha1.OutboxRelayStatus) {
-	set := func(value metav1.ConditionStatus, reason, message string) {
-		s.set(status, v1alpha1.ConditionAvailable, value, reason, message)
-	}
-	ready := s.deployment != nil && s.deployment.Status.ReadyReplicas > 0
-	switch {
-	case ready:
-		set(metav1.ConditionTrue, reasonRelaysRunning, "at least one relay is ready")
-	case s.unmanagedPod != "":
-		set(metav1.ConditionUnknown, reasonUnmanagedRelays, s.aboutUnmanagedPod())
-	case s.relay.Spec.Suspend:
-		set(metav1.ConditionTrue, reasonSuspended, "no relay shall run")
-	case s.deployment == nil:
-		set(metav1.ConditionUnknown, reasonWaitingForRelays, "the relays have not been made yet")
-	default:
-		set(metav1.ConditionFalse, reasonRelaysNotReady, fmt.Sprintf("no relay is ready: look at the pods of Deployment %q", s.deployment.Name))
-	}
-}
-
-func (s *scope) setScalingActive(status *v1alpha1.OutboxRelayStatus) {
-	set := func(value metav1.ConditionStatus, reason, message string) {
-		s.set(status, v1alpha1.ConditionScalingActive, value, reason, message)
-	}
-	switch s.decision.Reason {
-	case "": // The pass ended before it.
-	case scaling.Suspended:
-		set(metav1.ConditionFalse, reasonSuspended, "spec.suspend is true: no relay shall run")
-	case scaling.Manual:
-		message := "spec.replicas is the size"
-		if s.relay.Spec.Replicas == nil {
-			message += ", and is not set: the size stays as it is, and a HorizontalPodAutoscaler has nothing to begin with"
-		}
-		set(metav1.ConditionTrue, reasonManual, message)
-	case scaling.SampleUnavailable:
-		set(metav1.ConditionUnknown, string(s.decision.Reason), "no relay has reported the backlog lately: the size is held")
-	case scaling.DatabaseUnavailable:
-		set(metav1.ConditionFalse, string(s.decision.Reason), "no relay can use the database: the size is held, more relays could not help")
-	case scaling.TableOwnedBy, scaling.RelaysOfBefore:
-		set(metav1.ConditionFalse, string(s.decision.Reason), "the relays wait for the table: see TableOwned and Reconciling")
-	case scaling.BrokerUnavailable:
-		set(metav1.ConditionFalse, string(s.decision.Reason), "no relay can publish to the broker: the size is held, more relays could not help")
-	case scaling.CredentialsInvalid:
-		set(metav1.ConditionFalse, string(s.decision.Reason), "the relays' credentials are missing or refused: the size is held, more relays would have the same")
-	default:
-		message := "the size follows the backlog"
-		if s.relay.Spec.Replicas != nil {
-			message += "; spec.replicas means nothing in mode Auto: leave it out, or write scaling.mode: Manual"
-		}
-		set(metav1.ConditionTrue, reasonFollowingBacklog, message)
-	}
-}
-
-func (s *scope) setScalingLimited(status *v1alpha1.OutboxRelayStatus) {
-	switch limit := s.decision.LimitedBy; {
-	case s.decision.Reason == "": // The pass ended before it.
-	case limit == "":
-		s.set(status, v1alpha1.ConditionScalingLimited, metav1.ConditionFalse, reasonWithinLimits, "nothing keeps the size from what is recommended")
-	default:
-		s.set(status, v1alpha1.ConditionScalingLimited, metav1.ConditionTrue, string(limit),
-			"status.scaling.recommendedReplicas says how many relays there would be without this limit")
-	}
-}
 
 // setBacklogWithinTarget ends trouble only at half of the target: an age that moves
 // around the target is one time of trouble, not many.
@@ -172,8 +95,82 @@ func (s *scope) setFailedEvents(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-// isSuspended says whether the last relay has been told to end.
-func (s *scope) isSuspended() bool {
-	d := s.deployment
-	return d != nil && d.Status.ObservedGeneration >= d.Generation && d.Status.Replicas == 0 && s.unmanagedPod == ""
+// setBacklog keeps the last known values where nothing newer is known: those of the
+// last look, which may be newer than the last write.
+func (s *scope) setBacklog(status *v1alpha1.OutboxRelayStatus) {
+	look, known := s.observation.Newest()
+	if !known {
+		if s.track.backlog != nil {
+			status.Backlog = s.track.backlog.DeepCopy()
+		}
+		return
+	}
+	defer func() { s.track.backlog = status.Backlog }()
+	status.Limits = s.observation.Limits()
+	b, rates := look.Backlog, s.observation.Rates()
+	status.Backlog = &v1alpha1.BacklogStatus{
+		OldestEligibleAgeSeconds: new(int64(b.OldestEligibleAgeSeconds)),
+		OldestUnsentAgeSeconds:   new(int64(b.OldestUnsentAgeSeconds)),
+		Eligible:                 new(b.Eligible),
+		InFlight:                 new(b.InFlight),
+		ExpiredLeases:            new(b.ExpiredLeases),
+		Failed:                   new(b.Failed),
+		PublishedPerMinute:       new(rates.Published),
+		ReclaimedPerMinute:       new(rates.Reclaimed),
+		RejectedStalePerMinute:   new(rates.Stale),
+		TableBytes:               b.TableBytes,
+		SampledAt:                new(inStatus(look.At)),
+	}
+	if b.Cap > 0 {
+		status.Backlog.CountLimit = new(b.Cap)
+	}
+	if b.ArrivalsPerMinute != nil {
+		status.Backlog.ArrivalsPerMinute = new(int64(*b.ArrivalsPerMinute))
+	}
+}
+
+func (s *scope) setBacklogKnown(status *v1alpha1.OutboxRelayStatus) {
+	set := func(value metav1.ConditionStatus, reason, message string) {
+		s.set(status, v1alpha1.ConditionBacklogKnown, value, reason, message)
+	}
+	_, known := s.observation.Newest()
+	switch {
+	case known:
+		set(metav1.ConditionTrue, reasonSampled, "a relay has looked at the table lately")
+	case len(s.observation.Answers) > 0:
+		set(metav1.ConditionFalse, reasonTableNotSampled,
+			"the relays answer and cannot look at the table: see DatabaseReachable and SchemaValid"+lastKnown(status.Backlog))
+	case s.observation.Running > 0:
+		set(metav1.ConditionFalse, reasonNoRelayAnswers,
+			"no running relay "+silence(s.observation.Failure)+lastKnown(status.Backlog))
+	case s.hasAdoptedRelays || s.unmanagedPod != "":
+		set(metav1.ConditionUnknown, reasonWaitingForRelays, "the running relays do not report to this resource")
+	case s.relay.Spec.Suspend:
+		set(metav1.ConditionUnknown, reasonSuspended, "no relay runs that could look at the table")
+	default:
+		set(metav1.ConditionUnknown, reasonWaitingForRelays, "no relay is running yet")
+	}
+}
+
+// lastKnown is the end of a sentence about a backlog that is not known any more. The
+// time in it stays the same until one is known again.
+func lastKnown(b *v1alpha1.BacklogStatus) string {
+	if b == nil || b.SampledAt == nil {
+		return "; the size is held"
+	}
+	return fmt.Sprintf("; status.backlog is of %s, its ages mean at least, and the size is held", b.SampledAt.UTC().Format(time.RFC3339))
+}
+
+// silence says what no relay does, and what may be the cause.
+func silence(failure error) string {
+	switch {
+	case errors.Is(failure, backlog.ErrMalformed):
+		return "gives a report that this operator can read: spec.image may be too old or too new"
+	case errors.Is(failure, backlog.ErrForeign):
+		return "reports as one of this resource: something else answers at the pods' addresses"
+	case errors.Is(failure, backlog.ErrRefused):
+		return fmt.Sprintf("serves a report on port %d: a proxy or mesh may stand between", resources.ReportPort)
+	default:
+		return fmt.Sprintf("answers the operator on port %d: a network policy or a mesh may forbid it", resources.ReportPort)
+	}
 }

@@ -11,12 +11,6 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/lease"
 )
 
-// The reasons of LeaseSafe beside reasonNotReported.
-const (
-	reasonLeaseLongEnough = "LeaseLongEnough"
-	reasonLeaseTooShort   = "LeaseTooShort"
-)
-
 // setLease keeps what is known while the relays have nothing to do. Another operator
 // goes on from the status.
 func (s *scope) setLease(status *v1alpha1.OutboxRelayStatus) {

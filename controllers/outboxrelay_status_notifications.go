@@ -10,13 +10,6 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// The reasons of NotificationsHeard beside reasonNotReported.
-const (
-	reasonHeard        = "Heard"
-	reasonNotHeard     = "NotHeard"
-	reasonNotAnnounced = "NotAnnounced"
-)
-
 // setNotificationsHeard is about speed alone: rows that no notification tells of are
 // found by asking the table.
 func (s *scope) setNotificationsHeard(status *v1alpha1.OutboxRelayStatus) {

@@ -12,15 +12,6 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// The reasons of KeyOrderKept beside reasonNotReported.
-const (
-	reasonPartitionsUnchanged = "PartitionsUnchanged"
-	reasonPartitionsAdded     = "PartitionsAdded"
-	reasonTopicsOfRows        = "TopicsOfRows"
-	reasonSequenceNotRising   = "SequenceNotRising"
-	reasonSequenceUnverified  = "SequenceUnverified"
-)
-
 // orderUnsettled is for how long consumers may still have events to read that were
 // published before the topic grew.
 const orderUnsettled = time.Hour

@@ -17,14 +17,6 @@ import (
 // One table is for one fleet. The relays settle among themselves, in the database, who
 // has it; here is what becomes of a fleet that does not.
 
-const (
-	reasonOwned          = "Owned"
-	reasonNotProven      = "NotProven"
-	reasonTableOwnedBy   = "TableOwnedBy"
-	reasonTableNotOwned  = "TableNotOwned"
-	reasonRelaysOfBefore = "RelaysOfBefore"
-)
-
 // tableAdvice is about whose the table is. The slot is the name of the resource that
 // has it, if it is of the same namespace: nobody learns a name of others.
 var tableAdvice = map[report.Code]advice{

@@ -112,3 +112,22 @@ func TestWhereOneFleetPerTableCannotBeProven(t *testing.T) {
 	require.Contains(t, c.Message, "make sure yourself")
 	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
 }
+
+// One relay waits for the table of another fleet, also while it restarts or its database
+// is away: its minimum of three would come and go.
+func TestARelayThatWaitsForATableStaysAlone(t *testing.T) {
+	t.Parallel()
+	o := (&world{}).outbox()
+	three := scaling.Decision{Desired: 3, Recommended: 3, Reason: scaling.WithinBounds}
+	says := func(code report.Code) report.Report {
+		return reporting(func(r *report.Report) { r.Table.Code = code })
+	}
+	require.EqualValues(t, 3, seen(o).awaitTable(three).Desired, "a new fleet")
+	d := seen(o, says(report.TableOwnedBy)).awaitTable(three)
+	require.EqualValues(t, 1, d.Desired)
+	o.Status.Scaling = &v1alpha1.ScalingStatus{LimitedBy: string(d.LimitedBy)}
+	require.EqualValues(t, 1, seen(o).awaitTable(three).Desired, "no answer")
+	require.EqualValues(t, 1, seen(o, says(report.Unchecked)).awaitTable(three).Desired)
+	require.EqualValues(t, 1, seen(o, says(report.Unreachable)).awaitTable(three).Desired)
+	require.EqualValues(t, 3, seen(o, says(report.OK)).awaitTable(three).Desired, "the other fleet has gone")
+}

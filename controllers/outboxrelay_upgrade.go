@@ -2,14 +2,19 @@ package controllers
 
 import (
 	"context"
+	"fmt"
+	"slices"
+	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
 	applyappsv1 "k8s.io/client-go/applyconfigurations/apps/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
-	"github.com/relayfleet/relayfleet/controllers/resources"
+	"github.com/relayfleet/relayfleet/controllers/territory"
 	"github.com/relayfleet/relayfleet/controllers/upgrades"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // A Deployment carries what its relays were made from, so that a new operator can tell
@@ -91,21 +96,6 @@ func (s *scope) runsWell() bool {
 	return d != nil && (valueOf(d.Spec.Replicas) == 0 || d.Status.ReadyReplicas > 0 && isRolledOut(d, s.track.templateGeneration))
 }
 
-// applySize changes nothing but the size: the relays stay those of the operator before.
-func (r *OutboxRelayReconciler) applySize(ctx context.Context, s *scope) error {
-	s.settings = resources.SettingsOf(s.deployment)
-	if valueOf(s.deployment.Spec.Replicas) == s.decision.Desired {
-		return nil
-	}
-	sized := s.deployment.DeepCopy()
-	sized.Spec.Replicas = new(s.decision.Desired)
-	if err := r.client.Patch(ctx, sized, client.MergeFrom(s.deployment), client.FieldOwner(resources.FieldOwner)); err != nil {
-		return writeError(kindOf(sized), err)
-	}
-	s.deployment = sized
-	return nil
-}
-
 // reportUpgrade tells the queue how the fleet stands after the pass.
 func (r *OutboxRelayReconciler) reportUpgrade(ctx context.Context, s *scope) {
 	if s.upgrade.Name.Name == "" {
@@ -114,4 +104,43 @@ func (r *OutboxRelayReconciler) reportUpgrade(ctx context.Context, s *scope) {
 	}
 	s.upgrade.Well = s.runsWell() && !s.refused
 	r.upgrades.Report(ctx, s.now, s.upgrade)
+}
+
+// checkImage asks whether the relays know their settings: an image that somebody has
+// pinned may be older than a field of the spec. The new relays say so and do nothing, so
+// that they never become ready and those of before go on with their settings.
+func (r *OutboxRelayReconciler) checkImage(_ context.Context, s *scope) error {
+	refused := s.observation.Refused(s.settings.Hash)
+	if len(refused) == 0 {
+		return nil
+	}
+	// The words of a report are believed only where they are the operator's own.
+	named := slices.DeleteFunc(refused, func(path string) bool { return !settings.Sets(s.settings.Content, path) })
+	what := "the settings that the spec makes"
+	if len(named) > 0 {
+		what = strings.Join(named, ", ")
+	}
+	pinned := "spec.image"
+	if s.relay.Spec.Image == "" {
+		pinned = "the operator's --relay-image"
+	}
+	return &blockedError{reasonImageTooOld, fmt.Sprintf(
+		"the relays' image is too old for %s: let %s be a newer one, or do without; relays that run already go on as they were",
+		what, pinned)}
+}
+
+// fleetsIn lists the fleets that the operator looks after.
+func fleetsIn(reader client.Reader, lands *territory.Territory) func(context.Context) ([]types.NamespacedName, error) {
+	return func(ctx context.Context) (names []types.NamespacedName, err error) {
+		var list v1alpha1.OutboxRelayList
+		if err := reader.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
+			return nil, fmt.Errorf("list resources: %w", err)
+		}
+		for i := range list.Items {
+			if relay := &list.Items[i]; relay.DeletionTimestamp.IsZero() && !lands.Lost(relay.Namespace) {
+				names = append(names, client.ObjectKeyFromObject(relay))
+			}
+		}
+		return names, nil
+	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/controllers/upgrades"
+	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/test/effort"
 )
 
@@ -47,13 +48,6 @@ func (w *world) running(wanted string) (names []string) {
 		}
 	}
 	return names
-}
-
-func (w *world) deploymentOf(fleet string) *appsv1.Deployment {
-	w.Helper()
-	var d appsv1.Deployment
-	require.NoError(w, admin.Get(w.Context(), types.NamespacedName{Namespace: w.namespace, Name: fleet + "-relay"}, &d))
-	return &d
 }
 
 // A new operator replaces the relays of many fleets, a few fleets at a time and in
@@ -252,17 +246,27 @@ func TestNobodyKeepsAPlaceByAnAnnotation(t *testing.T) {
 	}
 }
 
-// edit changes a spec as a user does, and waits until the operator has seen it.
-func (w *world) edit(fleet string, change func(*v1alpha1.OutboxRelaySpec)) {
-	w.Helper()
-	var o v1alpha1.OutboxRelay
-	key := types.NamespacedName{Namespace: w.namespace, Name: fleet}
-	require.NoError(w, admin.Get(w.Context(), key, &o))
-	before := o.DeepCopy()
-	change(&o.Spec)
-	require.NoError(w, admin.Patch(w.Context(), &o, client.MergeFrom(before)))
-	generation := o.Generation
-	require.Eventually(w, func() bool {
-		return admin.Get(w.Context(), key, &o) == nil && o.Status.ObservedGeneration == generation
-	}, patience, pause)
+// A pinned image that is older than a field of the spec says so; a newer one mends it.
+func TestAnImageThatIsTooOldForTheSpec(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	o := w.outbox(func(o *v1alpha1.OutboxRelay) {
+		o.Spec.Image, o.Spec.Ordering.OnFailed, o.Spec.Ordering.Mode = "relayfleet:pinned", "Skip", "Key"
+	})
+	w.create(o)
+	w.startOperator()
+	w.deployed(1)
+	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
+	settings := resources.SettingsOf(w.deployment()).Hash
+	w.pod(o, func(r *report.Report) {
+		*r = report.Report{Version: r.Version, Namespace: r.Namespace, Resource: r.Resource, Pod: r.Pod}
+		r.State, r.Settings, r.Refused = report.Refusing, settings, []string{"ordering.onFailed", "<b>", "somebodys.words"}
+	})
+	stalled := w.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, reasonImageTooOld)
+	require.Equal(t, "the relays' image is too old for ordering.onFailed: let spec.image be a newer one, or do without; "+
+		"relays that run already go on as they were", stalled.Message)
+	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonImageTooOld)
+
+	w.change(func(s *v1alpha1.OutboxRelaySpec) { s.Image, s.BatchSize = "", 7 })
+	w.wait("no Stalled any more", func(o *v1alpha1.OutboxRelay) bool { return w.conditionOf(o, v1alpha1.ConditionStalled) == nil })
 }

@@ -3,7 +3,6 @@ package controllers
 import (
 	"context"
 	"fmt"
-	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -22,13 +21,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
-)
-
-const (
-	firstBackoff = time.Second
-	lastBackoff  = 2 * time.Minute
-	// passTimeout ends a pass that hangs on the API server.
-	passTimeout = time.Minute
 )
 
 // watch wakes a pass for a changed spec, a changed child, and a new report.

@@ -8,7 +8,6 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -229,24 +228,6 @@ func (s *replayScope) setConditions(status *v1alpha1.OutboxReplayStatus, v verdi
 			meta.RemoveStatusCondition(&status.Conditions, condition)
 		}
 	}
-}
-
-// replayWorthWriting is worthWriting for a replay.
-func replayWorthWriting(before, after v1alpha1.OutboxReplayStatus, sinceWrite time.Duration) bool {
-	without := func(s v1alpha1.OutboxReplayStatus) v1alpha1.OutboxReplayStatus {
-		if s.Selected != nil {
-			s.Selected = new(int64(0)) // That it is known is news; what it is, is a number.
-		}
-		s.Replayed, s.Skipped = nil, nil
-		return s
-	}
-	if !equality.Semantic.DeepEqual(without(before), without(after)) {
-		return true
-	}
-	if sinceWrite >= heartbeat {
-		return !equality.Semantic.DeepEqual(before, after)
-	}
-	return sinceWrite >= stepInterval && (stepped(before.Replayed, after.Replayed, 0) || stepped(before.Selected, after.Selected, 0))
 }
 
 // tell records an event when a replay starts, has ended, or needs somebody.

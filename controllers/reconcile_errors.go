@@ -2,6 +2,7 @@ package controllers
 
 import (
 	"errors"
+	"strings"
 	"time"
 )
 
@@ -35,3 +36,17 @@ func isRetried(err error) bool {
 	var waiting *waitingError
 	return err != nil && !errors.As(err, &blocked) && !errors.As(err, &waiting)
 }
+
+// maxCauseLength bounds an error text that a condition quotes.
+const maxCauseLength = 300
+
+func shortened(text string, length int) string {
+	return strings.ToValidUTF8(text[:min(len(text), length)], "")
+}
+
+const (
+	firstBackoff = time.Second
+	lastBackoff  = 2 * time.Minute
+	// passTimeout ends a pass that hangs on the API server.
+	passTimeout = time.Minute
+)

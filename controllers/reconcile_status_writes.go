@@ -124,9 +124,20 @@ func stepped(before, after *int64, quiet int64) bool {
 	return high > quiet && high >= 2*low && high != low
 }
 
-func valueOf(n *int32) int32 {
-	if n == nil {
-		return 0
+// replayWorthWriting is worthWriting for a replay.
+func replayWorthWriting(before, after v1alpha1.OutboxReplayStatus, sinceWrite time.Duration) bool {
+	without := func(s v1alpha1.OutboxReplayStatus) v1alpha1.OutboxReplayStatus {
+		if s.Selected != nil {
+			s.Selected = new(int64(0)) // That it is known is news; what it is, is a number.
+		}
+		s.Replayed, s.Skipped = nil, nil
+		return s
 	}
-	return *n
+	if !equality.Semantic.DeepEqual(without(before), without(after)) {
+		return true
+	}
+	if sinceWrite >= heartbeat {
+		return !equality.Semantic.DeepEqual(before, after)
+	}
+	return sinceWrite >= stepInterval && (stepped(before.Replayed, after.Replayed, 0) || stepped(before.Selected, after.Selected, 0))
 }

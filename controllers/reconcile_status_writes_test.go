@@ -5,9 +5,12 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 func calm() v1alpha1.OutboxRelayStatus {
@@ -111,14 +114,37 @@ func TestAnOutboxAtRestIsQuiet(t *testing.T) {
 	}
 }
 
-// The cache may still show the status of before the last write, which must then
-// not be taken for the newest.
-func TestAStaleCacheDoesNotTurnBackTheStatus(t *testing.T) {
+// Of a large fleet only a sample is asked, and never the same number is known.
+func TestHowManyRelaysAnswerIsNoNews(t *testing.T) {
 	t.Parallel()
-	written := calm()
-	track := &track{status: &written, statusVersion: "1005"}
-	stale := &v1alpha1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{ResourceVersion: "998"}}
-	require.Equal(t, written, track.newestStatus(stale))
-	newer := &v1alpha1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{ResourceVersion: "1006"}}
-	require.Equal(t, newer.Status, track.newestStatus(newer))
+	ill := reporting(func(r *report.Report) { r.Broker.Code = report.Unreachable })
+	o := (&world{}).outbox()
+	before := seen(o, ill, healthy(), healthy()).status(o.Status)
+	after := seen(o, healthy(), ill, ill, healthy(), healthy()).status(before)
+	require.Contains(t, after.Conditions[3].Message, "some of the relays: no connection to kafka:9092")
+	require.False(t, worthWriting(before, after, time.Second))
+}
+
+func TestNothingIsWrittenWhenNothingChanges(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	o := w.outbox()
+	w.create(o)
+	w.pod(o, well)
+	w.startOperator()
+	w.deployed(1)
+	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
+	w.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionTrue, reasonSampled)
+	w.passes(1)
+
+	versions := func() []string {
+		var account corev1.ServiceAccount
+		require.NoError(t, admin.Get(t.Context(), types.NamespacedName{Namespace: w.namespace, Name: "orders-relay"}, &account))
+		return []string{w.get().ResourceVersion, w.deployment().ResourceVersion, account.ResourceVersion, w.settings()[0].ResourceVersion}
+	}
+	before := versions()
+	w.requests.anew()
+	w.passes(3)
+	require.Equal(t, before, versions())
+	require.Empty(t, w.requests.anew(), "a write that changes nothing is one, too")
 }

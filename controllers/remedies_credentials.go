@@ -3,8 +3,6 @@ package controllers
 import (
 	"cmp"
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
@@ -105,37 +103,6 @@ func meant(all map[string]credentialFile, slots []string) (objects, fields []str
 	return objects, fields
 }
 
-func brokerCredentialsMissing(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
-	objects, fields := meant(brokerSources(spec), slots)
-	if len(objects) == 0 {
-		return "the broker's credentials are missing: create what spec.kafka names"
-	}
-	return fmt.Sprintf("%s is missing: create it, or correct %s", strings.Join(objects, " and "), strings.Join(fields, " and "))
-}
-
-func brokerCredentialsInvalid(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
-	objects, _ := meant(brokerSources(spec), slots)
-	if len(objects) == 0 {
-		return "the broker's credentials cannot be read: correct what spec.kafka names"
-	}
-	if slices.Contains(slots, slotToken) {
-		return objects[0] + ` holds no bearer token: write the token alone, without "Bearer", quotes or JSON`
-	}
-	return strings.Join(objects, " and ") + " cannot be read: certificates and keys are PEM and belong together, passwords are text"
-}
-
-func brokerRefusesLogin(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
-	if objects, _ := meant(brokerSources(spec), slots); len(objects) > 0 {
-		return "the token endpoint refuses the client: correct " + strings.Join(objects, " and ")
-	}
-	if slices.Contains(slots, slotTokenEndpoint) {
-		return "the token endpoint does not give out a token: check spec.kafka.authentication.oauth"
-	}
-	if spec.Kafka.Authentication == nil {
-		return "the broker refuses the connection's user: let " + servers(spec) + " allow it, or write spec.kafka.authentication"
-	}
-	if token, ok := brokerSources(spec)[slotToken]; ok {
-		return servers(spec) + " refuses the token in " + token.object + ": check that it is renewed before it expires, and its permissions"
-	}
-	return servers(spec) + " refuses user or password: correct what spec.kafka.authentication names"
+func objectKey(kind string, ref v1alpha1.KeyReference) string {
+	return fmt.Sprintf("%s %q with key %q", kind, ref.Name, ref.Key)
 }

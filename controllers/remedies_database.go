@@ -2,10 +2,12 @@ package controllers
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 // Slots by which a report gives the cause of a connection problem.
@@ -54,9 +56,65 @@ func databaseTLSFailed(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
 	return text
 }
 
-func brokerTLSFailed(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
-	if slices.Contains(slots, slotNoSubjectAltName) {
-		return "the broker's certificate has no subject alternative name: reissue it with one, or set spec.kafka.tls.mode to VerifyCA"
+var databaseAdvice = map[report.Code]advice{
+	report.CredentialsMissing: {"CredentialsMissing", misconfigured, missingSources},
+	report.CredentialsInvalid: {"CredentialsInvalid", needsHuman, databaseCredentialsInvalid},
+	report.TLSTooWeak: {"TLSTooWeak", needsHuman, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+		if spec.Database.TLS.Mode == v1alpha1.TLSDisable {
+			return "the database wants the password readable: set spec.database.tls.mode to VerifyFull, or let the database ask for scram-sha-256"
+		}
+		return uriSource(spec) + " asks for a weaker sslmode than spec.database.tls.mode: raise the one or lower the other"
+	}},
+	report.TLSFailed:            {"DatabaseTLSFailed", misconfigured, databaseTLSFailed},
+	report.AuthenticationFailed: {"DatabaseAuthenticationFailed", misconfigured, databaseRefusesLogin},
+	report.Unreachable: {"DatabaseUnreachable", outage, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+		return "no connection to the database: check that it runs, host and port in " + uriSource(spec) + ", and network policies"
+	}},
+	report.DatabaseMissing: {"DatabaseMissing", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+		return "the server has no database of the name in " + uriSource(spec) + ": create it, or correct the name"
+	}},
+	report.ReadOnly: {"DatabaseReadOnly", outage, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+		return "the database takes no writes: it is a standby, or set read-only; let the host in " + uriSource(spec) + " be the primary"
+	}},
+	report.DatabaseFailed: {"DatabaseFailed", outage, says("the database refuses statements: see the logs of the relays and of the database")},
+	report.PoolingMismatch: {"PoolingMismatch", needsHuman, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+		return "a pooler in transaction mode stands before the database: set spec.database.pooling to Transaction, or let " + uriSource(spec) + " lead past it"
+	}},
+}
+
+func missingSources(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
+	all := databaseSources(spec)
+	if len(all) == 1 {
+		slots = []string{slotURI}
 	}
-	return "no TLS connection to " + servers(spec) + ": its certificate is not accepted, or it speaks no TLS"
+	objects, fields := meant(all, slots)
+	if len(objects) == 0 {
+		return sources(spec) + " is missing: create it, or correct spec.database"
+	}
+	return fmt.Sprintf("%s is missing: create it, or correct %s", strings.Join(objects, " and "), strings.Join(fields, " and "))
+}
+
+func uriSource(spec *v1alpha1.OutboxRelaySpec) string {
+	if spec.Database.Host != "" {
+		return "spec.database"
+	}
+	return objectKey("Secret", spec.Database.URIFrom.SecretKeyRef)
+}
+
+func caSource(spec *v1alpha1.OutboxRelaySpec) string {
+	return certificateObject(spec.Database.TLS.CAFrom)
+}
+
+func sources(spec *v1alpha1.OutboxRelaySpec) string {
+	if ca := caSource(spec); ca != "" {
+		return uriSource(spec) + " or " + ca
+	}
+	return uriSource(spec)
+}
+
+func trust(spec *v1alpha1.OutboxRelaySpec) string {
+	if ca := caSource(spec); ca != "" {
+		return ca
+	}
+	return "name its CA in spec.database.tls.caFrom"
 }

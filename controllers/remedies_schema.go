@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -52,4 +53,54 @@ func warned(codes []report.Code) string {
 		return ""
 	}
 	return "; to be mended: " + strings.Join(parts, ", ") + "; relayfleet schema check says how"
+}
+
+var schemaAdvice = map[report.Code]advice{
+	report.TableMissing: {"TableMissing", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+		return "table " + table(spec) + " does not exist: create it, correct spec.table (a view cannot serve), or grant USAGE on its schema"
+	}},
+	report.ColumnsMissing: {"ColumnsMissing", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
+		return "table " + table(spec) + " lacks columns" + named(slots) + ": add them"
+	}},
+	report.ColumnsMistyped: {"ColumnsMistyped", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
+		if isAboutSequence(spec, slots) {
+			return "ordering by key needs a NOT NULL integer in table " + table(spec) +
+				" that one rising sequence fills, with CACHE 1 and NO CYCLE: relayfleet schema check says what to change"
+		}
+		return "table " + table(spec) + " has columns of a type that cannot serve" + named(slots) + ": change their types"
+	}},
+	report.PermissionDenied: {"PermissionDenied", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
+		if isAboutSequence(spec, slots) {
+			return "the database user may not read the sequence that orders table " + table(spec) + ": grant SELECT on it"
+		}
+		return "the database user may not use table " + table(spec) + ": grant SELECT and UPDATE on it, USAGE on its schema, and CONNECT on the database"
+	}},
+	report.ColumnsUnwritable: {"ColumnsUnwritable", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
+		return "table " + table(spec) + " has columns that a claim cannot write" + named(slots) + ": they are generated, or refuse NULL"
+	}},
+	report.IDNotUnique: {"IDNotUnique", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+		return "nothing keeps the ids of table " + table(spec) + " apart: make the id its primary key, or map the key's second column as partitionKey; relayfleet schema check says how"
+	}},
+	report.StatusNotAllowed: {"StatusNotAllowed", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+		return "table " + table(spec) + " refuses a status of spec.mapping, by the column's type or by a CHECK: let it take the value, or correct the mapping"
+	}},
+	report.SequenceBehind: {"SequenceBehind", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+		return "the sequence of table " + table(spec) + " is below the numbers of unpublished rows, so relays claim nothing: " +
+			"relayfleet schema check says how to restore the order"
+	}},
+	report.RowSecurity: {"RowSecurity", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+		return "row security decides which rows of table " + table(spec) + " the database user sees: let it pass over the policies, or disable them"
+	}},
+}
+
+func table(spec *v1alpha1.OutboxRelaySpec) string {
+	t := spec.EffectiveTable()
+	return fmt.Sprintf("%q", t.Schema+"."+t.Name)
+}
+
+func named(slots []string) string {
+	if len(slots) == 0 {
+		return ""
+	}
+	return " " + strings.Join(slots, ", ")
 }

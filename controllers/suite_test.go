@@ -1,12 +1,15 @@
 package controllers
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"log/slog"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -20,25 +23,18 @@ import (
 	"github.com/go-logr/logr"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
-	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
-	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -202,204 +198,38 @@ func (w *world) startOperator(change ...func(*Options)) (stop func()) {
 	return stop
 }
 
-// requests are what the API server was asked for.
-type requests struct {
-	mu sync.Mutex
-	// writes are counted by path.
-	writes map[string]int
-	// watches are the paths that were watched, with their label selector.
-	watches map[string]string
-}
-
-type roundTripper func(*http.Request) (*http.Response, error)
-
-func (r roundTripper) RoundTrip(request *http.Request) (*http.Response, error) { return r(request) }
-
-func (r *requests) count(next http.RoundTripper) http.RoundTripper {
-	return roundTripper(func(request *http.Request) (*http.Response, error) {
-		r.mu.Lock()
-		if query := request.URL.Query(); query.Has("watch") {
-			r.watches[request.URL.Path] = query.Get("labelSelector")
-		} else if request.Method != http.MethodGet {
-			r.writes[request.URL.Path]++
-		}
-		r.mu.Unlock()
-		return next.RoundTrip(request)
-	})
-}
-
-// anew returns the counts and begins again at zero.
-func (r *requests) anew() map[string]int {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	before := r.writes
-	r.writes = map[string]int{}
-	return before
-}
-
-// relays stand in for the pods: they answer at the pods' addresses.
-type relays struct {
-	mu      sync.Mutex
-	reports map[string]func() (report.Report, error)
-	// asked counts the questions.
-	asked atomic.Int64
-}
-
-func (r *relays) nobody() (report.Report, error) { return report.Report{}, backlog.ErrUnreachable }
-
-func (r *relays) Read(_ context.Context, address string) (report.Report, error) {
-	defer r.asked.Add(1)
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	answer, known := r.reports[address]
-	if !known {
-		return report.Report{}, backlog.ErrUnreachable
-	}
-	return answer()
-}
-
-func (r *relays) set(address string, answer func() (report.Report, error)) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.reports[address] = answer
-}
-
-// outbox is the least that a user writes.
-func (w *world) outbox(change ...func(*v1alpha1.OutboxRelay)) *v1alpha1.OutboxRelay {
-	o := &v1alpha1.OutboxRelay{
-		ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: "orders"},
-		Spec: v1alpha1.OutboxRelaySpec{
-			Table: "outbox", Topic: "orders.events",
-			Database: v1alpha1.Database{URIFrom: v1alpha1.SecretSource{
-				SecretKeyRef: v1alpha1.KeyReference{Name: "orders-db-app", Key: "uri"},
-			}},
-			Kafka: v1alpha1.Kafka{BootstrapServers: []string{"kafka:9092"}},
-		},
-	}
-	for _, c := range change {
-		c(o)
-	}
-	return o
-}
-
 func (w *world) create(o client.Object) {
 	w.Helper()
 	require.NoError(w, admin.Create(w.Context(), o))
 }
 
-func (w *world) get() *v1alpha1.OutboxRelay {
-	w.Helper()
-	var o v1alpha1.OutboxRelay
-	require.NoError(w, admin.Get(w.Context(), types.NamespacedName{Namespace: w.namespace, Name: "orders"}, &o))
-	return &o
-}
-
-func (w *world) deployment() *appsv1.Deployment {
-	w.Helper()
-	var d appsv1.Deployment
-	require.NoError(w, admin.Get(w.Context(), types.NamespacedName{Namespace: w.namespace, Name: "orders-relay"}, &d))
-	return &d
-}
-
-// wait waits until the resource is as the condition asks.
-func (w *world) wait(what string, condition func(*v1alpha1.OutboxRelay) bool) *v1alpha1.OutboxRelay {
-	w.Helper()
-	var last *v1alpha1.OutboxRelay
-	for deadline := time.Now().Add(patience); ; time.Sleep(pause) {
-		if last = w.get(); condition(last) {
-			return last
-		}
-		if time.Now().After(deadline) {
-			text, _ := yaml.Marshal(last.Status)
-			w.Fatalf("%s: waited in vain; status:\n%s", what, text)
-		}
-	}
-}
-
-func (w *world) waitFor(condition string, value metav1.ConditionStatus, reason string) metav1.Condition {
-	w.Helper()
-	o := w.wait(condition+" "+string(value)+" "+reason, func(o *v1alpha1.OutboxRelay) bool {
-		c := meta.FindStatusCondition(o.Status.Conditions, condition)
-		return c != nil && c.Status == value && c.Reason == reason && c.ObservedGeneration == o.Generation
-	})
-	return *meta.FindStatusCondition(o.Status.Conditions, condition)
-}
-
-// deployed does what the Deployment controller does: it counts.
-func (w *world) deployed(ready int32) {
-	w.Helper()
-	w.wait("a Deployment", func(*v1alpha1.OutboxRelay) bool {
-		var d appsv1.Deployment
-		return admin.Get(w.Context(), types.NamespacedName{Namespace: w.namespace, Name: "orders-relay"}, &d) == nil
-	})
-	d := w.deployment()
-	d.Status = appsv1.DeploymentStatus{
-		ObservedGeneration: d.Generation, Replicas: *d.Spec.Replicas, UpdatedReplicas: *d.Spec.Replicas,
-		ReadyReplicas: ready, AvailableReplicas: ready,
-	}
-	require.NoError(w, admin.Status().Update(w.Context(), d))
-}
-
-var addresses atomic.Uint32
-
-// pod runs a relay of the resource that answers with what the function says.
-func (w *world) pod(o *v1alpha1.OutboxRelay, say func(*report.Report)) *corev1.Pod {
-	w.Helper()
-	n := addresses.Add(1)
-	labels := map[string]string{
-		resources.LabelManagedBy: resources.FieldOwner, resources.LabelResource: string(o.UID), "pod-template-hash": "abc",
-	}
-	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{
-			Namespace: w.namespace, Name: fmt.Sprintf("%s-abc-%d", resources.Name(o), n), Labels: labels,
-			OwnerReferences: []metav1.OwnerReference{{
-				APIVersion: "apps/v1", Kind: "ReplicaSet", Name: resources.Name(o) + "-abc", UID: "rs", Controller: new(true),
-			}},
-		},
-		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "relay", Image: "relayfleet:test"}}},
-	}
-	w.create(pod)
-	pod.Status.Phase, pod.Status.PodIP = corev1.PodRunning, fmt.Sprintf("10.0.%d.%d", n/250, n%250+1)
-	pod.Status.PodIPs = []corev1.PodIP{{IP: pod.Status.PodIP}}
-	require.NoError(w, admin.Status().Update(w.Context(), pod))
-	w.says(o, pod, say)
-	return pod
-}
-
-// says changes what the relay answers from now on.
-func (w *world) says(o *v1alpha1.OutboxRelay, pod *corev1.Pod, say func(*report.Report)) {
-	r := healthy()
-	r.Namespace, r.Resource, r.Pod = o.Namespace, string(o.UID), string(pod.UID)
-	say(&r)
-	w.relays.set(pod.Status.PodIP+":8080", func() (report.Report, error) { return r, nil })
-}
-
-func healthy() report.Report {
-	ok := report.Health{Code: report.OK}
-	return report.Report{
-		Version: report.Version, State: report.Running, Database: ok, Schema: ok, Table: ok, Broker: ok,
-		Backlog: &report.Backlog{OldestEligibleAgeSeconds: 1, OldestUnsentAgeSeconds: 2, Eligible: 3, Cap: 10000},
-	}
-}
-
-func well(*report.Report) {}
-
-func aged(seconds float64) func(*report.Report) {
-	return func(r *report.Report) { r.Backlog.OldestEligibleAgeSeconds = seconds }
-}
-
-// kstatus is what tools that wait for objects make of the resource.
-func (w *world) kstatus() status.Status {
-	w.Helper()
-	object, err := runtime.DefaultUnstructuredConverter.ToUnstructured(w.get())
-	require.NoError(w, err)
-	u := &unstructured.Unstructured{Object: object}
-	u.SetGroupVersionKind(v1alpha1.SchemeGroupVersion.WithKind("OutboxRelay"))
-	result, err := status.Compute(u)
-	require.NoError(w, err)
-	return result.Status
-}
-
 func resourceList(memory string) corev1.ResourceList {
 	return corev1.ResourceList{corev1.ResourceMemory: resource.MustParse(memory)}
+}
+
+func must(data []byte, err error) []byte {
+	if err != nil {
+		panic(err)
+	}
+	return data
+}
+
+// freeAddress is one that nobody listens at.
+func freeAddress(t *testing.T) string {
+	t.Helper()
+	free, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	require.NoError(t, free.Close())
+	return free.Addr().String()
+}
+
+// putInEtcd stores an object in the suite's etcd, without admission.
+func putInEtcd(t *testing.T, key string, stored []byte) {
+	t.Helper()
+	request, err := json.Marshal(map[string][]byte{"key": []byte("/registry/" + key), "value": stored})
+	require.NoError(t, err)
+	response, err := http.Post(etcd+"/v3/kv/put", "application/json", bytes.NewReader(request))
+	require.NoError(t, err)
+	require.NoError(t, response.Body.Close())
+	require.Equal(t, http.StatusOK, response.StatusCode)
 }

@@ -1,0 +1,67 @@
+package controllers
+
+import (
+	"crypto/tls"
+	"io"
+	"net/http"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	authenticationv1 "k8s.io/api/authentication/v1"
+	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/relayfleet/relayfleet/api/v1alpha1"
+)
+
+// Metrics name every fleet of the cluster, so that they are not for everybody.
+func TestMetricsAreForWhomTheAPIServerAllowsIt(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	address := freeAddress(t)
+	w.create(w.outbox())
+	w.startOperator(func(o *Options) { o.MetricsAddress, o.Metrics = address, nil })
+	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonRelaysNotReady)
+
+	account := func(name string) (token string) {
+		sa := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: name}}
+		w.create(sa)
+		request := &authenticationv1.TokenRequest{}
+		require.NoError(t, admin.SubResource("token").Create(t.Context(), sa, request))
+		return request.Status.Token
+	}
+	reader, stranger := account("prometheus"), account("stranger")
+	w.create(&rbacv1.ClusterRoleBinding{
+		ObjectMeta: metav1.ObjectMeta{Name: w.namespace + "-metrics"},
+		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "relayfleet-metrics-reader"},
+		Subjects:   []rbacv1.Subject{{Kind: "ServiceAccount", Namespace: w.namespace, Name: "prometheus"}},
+	})
+	scrape := func(token string) (int, string) {
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+address+"/metrics", nil)
+		require.NoError(t, err)
+		if token != "" {
+			request.Header.Set("Authorization", "Bearer "+token)
+		}
+		c := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}}
+		response, err := c.Do(request)
+		if err != nil {
+			return 0, err.Error()
+		}
+		defer response.Body.Close()
+		body, err := io.ReadAll(response.Body)
+		require.NoError(t, err)
+		return response.StatusCode, string(body)
+	}
+	var text string
+	require.Eventually(t, func() bool {
+		var code int
+		code, text = scrape(reader)
+		return code == http.StatusOK
+	}, patience, pause)
+	require.Contains(t, text, `relayfleet_fleet_ready{name="orders",namespace="`+w.namespace+`"} 0`)
+	code, _ := scrape("")
+	require.Equal(t, http.StatusUnauthorized, code)
+	code, _ = scrape(stranger)
+	require.Equal(t, http.StatusForbidden, code)
+}

@@ -1,0 +1,140 @@
+package controllers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/controllers/resources"
+)
+
+func (r *OutboxRelayReconciler) applyServiceAccount(ctx context.Context, s *scope) error {
+	return r.applier.apply(ctx, s.relay, resources.ServiceAccount(s.relay), &corev1.ServiceAccount{})
+}
+
+// applySettings leaves the relays as they are where new ones would refuse to start:
+// the rules of admission cannot say everything that a relay asks for.
+func (r *OutboxRelayReconciler) applySettings(ctx context.Context, s *scope) error {
+	var err error
+	if s.settings, err = resources.RenderSettings(s.relay); err != nil {
+		return &blockedError{reasonSettingsInvalid, shortened("the relays would refuse their "+strings.ReplaceAll(err.Error(), "\n", "; "), maxCauseLength)}
+	}
+	err = r.applier.apply(ctx, s.relay, resources.ConfigMap(s.relay, s.settings), &corev1.ConfigMap{})
+	if _, refused := errors.AsType[*blockedError](err); refused && s.deployment != nil {
+		return errors.Join(err, r.applySize(ctx, s)) // The relays can still follow the backlog with their settings.
+	}
+	return err
+}
+
+func (r *OutboxRelayReconciler) applyDeployment(ctx context.Context, s *scope) error {
+	fleet := r.image.fleet(s.relay, s.settings)
+	fleet.Replicas, fleet.ReplaceAtOnce = s.decision.Desired, s.hasAdoptedRelays
+	wanted := resources.Deployment(s.relay, fleet)
+	if now, err := r.takeTurn(ctx, s, wanted); err != nil {
+		return err
+	} else if !now {
+		return r.applySize(ctx, s)
+	}
+	var deployment appsv1.Deployment
+	if err := r.applier.apply(ctx, s.relay, wanted, &deployment); err != nil {
+		if s.refused = s.deployment != nil; s.refused { // The relays that there are can still follow the backlog.
+			err = errors.Join(err, r.applySize(ctx, s))
+		}
+		return err
+	}
+	if s.deployment == nil || !equality.Semantic.DeepEqual(s.deployment.Spec.Template, deployment.Spec.Template) {
+		s.track.templateGeneration = deployment.Generation
+		if s.upgrade.Begun.Equal(s.now) {
+			r.events.Eventf(s.relay, nil, corev1.EventTypeNormal, "Upgraded", "Upgrade", "the relays are replaced by ones of the operator's version")
+		}
+	}
+	s.track.made, s.deployment = deployment.Annotations, &deployment
+	return nil
+}
+
+// applySize changes nothing but the size: the relays stay those of the operator before.
+func (r *OutboxRelayReconciler) applySize(ctx context.Context, s *scope) error {
+	s.settings = resources.SettingsOf(s.deployment)
+	if valueOf(s.deployment.Spec.Replicas) == s.decision.Desired {
+		return nil
+	}
+	sized := s.deployment.DeepCopy()
+	sized.Spec.Replicas = new(s.decision.Desired)
+	if err := r.client.Patch(ctx, sized, client.MergeFrom(s.deployment), client.FieldOwner(resources.FieldOwner)); err != nil {
+		return writeError(kindOf(sized), err)
+	}
+	s.deployment = sized
+	return nil
+}
+
+// removeOldSettings keeps the newest few, to which somebody may roll back. While a
+// roll-out lasts, or is stuck, it keeps all: relays of any older template may run, and
+// have to start again on another node.
+func (r *OutboxRelayReconciler) removeOldSettings(ctx context.Context, s *scope) error {
+	if !isRolledOut(s.deployment, s.track.templateGeneration) {
+		return nil
+	}
+	var list corev1.ConfigMapList
+	err := r.client.List(ctx, &list, client.InNamespace(s.relay.Namespace),
+		client.MatchingLabels(resources.Selector(s.relay)))
+	if err != nil {
+		return fmt.Errorf("list settings: %w", err)
+	}
+	old := slices.DeleteFunc(list.Items, func(c corev1.ConfigMap) bool {
+		return c.Name == s.settings.Name || !resources.Owns(s.relay, &c)
+	})
+	slices.SortFunc(old, func(a, b corev1.ConfigMap) int {
+		if order := b.CreationTimestamp.Compare(a.CreationTimestamp.Time); order != 0 {
+			return order
+		}
+		return strings.Compare(a.Name, b.Name)
+	})
+	for i := resources.KeptSettings - 1; i < len(old); i++ {
+		if err := r.client.Delete(ctx, &old[i], client.Preconditions{UID: &old[i].UID}); client.IgnoreNotFound(err) != nil {
+			return fmt.Errorf("delete old settings: %w", err)
+		}
+	}
+	return nil
+}
+
+func (r *OutboxRelayReconciler) applyDisruptionBudget(ctx context.Context, s *scope) error {
+	return r.applier.apply(ctx, s.relay, resources.DisruptionBudget(s.relay), &policyv1.PodDisruptionBudget{})
+}
+
+func (r *OutboxRelayReconciler) applyNetworkPolicy(ctx context.Context, s *scope) error {
+	if s.relay.Spec.NetworkPolicy.Mode == v1alpha1.ModeCreate {
+		return r.applier.apply(ctx, s.relay, resources.NetworkPolicy(s.relay, r.namespace), &networkingv1.NetworkPolicy{})
+	}
+	var policy networkingv1.NetworkPolicy
+	err := r.client.Get(ctx, types.NamespacedName{Namespace: s.relay.Namespace, Name: resources.Name(s.relay)}, &policy)
+	if err != nil {
+		return client.IgnoreNotFound(err)
+	}
+	return r.remove(ctx, s.relay, &policy)
+}
+
+// remove deletes a child that is not wanted any more, and nothing of others.
+func (r *OutboxRelayReconciler) remove(ctx context.Context, relay *v1alpha1.OutboxRelay, object client.Object) error {
+	if err := r.applier.adopt(ctx, relay, object); err != nil {
+		return err
+	}
+	if !resources.Owns(relay, object) || object.GetDeletionTimestamp() != nil {
+		return nil
+	}
+	err := r.client.Delete(ctx, object, client.Preconditions{UID: new(object.GetUID())})
+	if client.IgnoreNotFound(err) != nil {
+		return fmt.Errorf("delete %s: %w", kindOf(object), err)
+	}
+	return nil
+}

@@ -1,0 +1,31 @@
+package controllers
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/relay/report"
+)
+
+// The API server refuses events with a longer text than it likes.
+func TestALongMessageIsToldInAnEvent(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	long := func(letter string) v1alpha1.KeyReference {
+		return v1alpha1.KeyReference{Name: strings.Repeat(letter, 253), Key: strings.Repeat(letter, 253)}
+	}
+	o := w.outbox(func(o *v1alpha1.OutboxRelay) {
+		o.Spec.Database.URIFrom.SecretKeyRef = long("a")
+		o.Spec.Database.TLS.CAFrom = &v1alpha1.CertificateSource{SecretKeyRef: new(long("b"))}
+	})
+	w.create(o)
+	w.pod(o, func(r *report.Report) { r.Database = report.Health{Code: report.CredentialsMissing} })
+	w.startOperator()
+	condition := w.waitFor(v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, "CredentialsMissing")
+	require.Greater(t, len(condition.Message), maxNote)
+	require.Equal(t, 1, w.events("CredentialsMissing"))
+}
