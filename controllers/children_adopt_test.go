@@ -22,15 +22,15 @@ import (
 )
 
 // children lists what the operator has made in the namespace.
-func (w *world) children() (all []client.Object) {
-	w.Helper()
+func (f *fixture) children() (all []client.Object) {
+	f.Helper()
 	for _, list := range []client.ObjectList{
 		&appsv1.DeploymentList{}, &corev1.ServiceAccountList{}, &corev1.ConfigMapList{},
 		&policyv1.PodDisruptionBudgetList{}, &networkingv1.NetworkPolicyList{}, &batchv1.JobList{},
 	} {
-		require.NoError(w, admin.List(w.Context(), list, client.InNamespace(w.namespace)))
+		require.NoError(f, admin.List(f.Context(), list, client.InNamespace(f.namespace)))
 		items, err := meta.ExtractList(list)
-		require.NoError(w, err)
+		require.NoError(f, err)
 		for _, item := range items {
 			all = append(all, item.(client.Object))
 		}
@@ -38,36 +38,36 @@ func (w *world) children() (all []client.Object) {
 	return all
 }
 
-func (w *world) orphan(object client.Object) {
-	w.Helper()
-	require.NoError(w, admin.Patch(w.Context(), object, client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"ownerReferences":null}}`))))
+func (f *fixture) orphan(object client.Object) {
+	f.Helper()
+	require.NoError(f, admin.Patch(f.Context(), object, client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"ownerReferences":null}}`))))
 }
 
 // restore deletes the object and creates it as a backup tool does.
-func (w *world) restore(object client.Object) {
-	w.Helper()
-	require.NoError(w, admin.Delete(w.Context(), object))
+func (f *fixture) restore(object client.Object) {
+	f.Helper()
+	require.NoError(f, admin.Delete(f.Context(), object))
 	object.SetUID("")
 	object.SetResourceVersion("")
 	object.SetOwnerReferences(nil)
 	object.SetManagedFields(nil)
-	w.create(object)
+	f.create(object)
 }
 
-func (w *world) podOf(template corev1.PodTemplateSpec, owners ...metav1.OwnerReference) *corev1.Pod {
-	w.Helper()
+func (f *fixture) podOf(template corev1.PodTemplateSpec, owners ...metav1.OwnerReference) *corev1.Pod {
+	f.Helper()
 	pod := &corev1.Pod{ObjectMeta: *template.ObjectMeta.DeepCopy(), Spec: *template.Spec.DeepCopy()}
-	pod.Namespace, pod.GenerateName, pod.OwnerReferences = w.namespace, "pod-", owners
+	pod.Namespace, pod.GenerateName, pod.OwnerReferences = f.namespace, "pod-", owners
 	pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey] = "abc"
-	w.create(pod)
+	f.create(pod)
 	return pod
 }
 
-func (w *world) requireRestorable(template corev1.PodTemplateSpec) {
-	w.Helper()
-	pod := w.podOf(template)
-	w.restore(pod)
-	require.NoError(w, admin.Delete(w.Context(), pod))
+func (f *fixture) requireRestorable(template corev1.PodTemplateSpec) {
+	f.Helper()
+	pod := f.podOf(template)
+	f.restore(pod)
+	require.NoError(f, admin.Delete(f.Context(), pod))
 }
 
 func managerTemplate(t *testing.T) corev1.PodTemplateSpec {
@@ -79,72 +79,72 @@ func managerTemplate(t *testing.T) corev1.PodTemplateSpec {
 
 func TestPodsCanBeRestored(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.requireRestorable(relayTemplate(t, w.outbox()))
-	w.requireRestorable(managerTemplate(t))
+	f := newFixture(t)
+	f.requireRestorable(relayTemplate(t, f.outbox()))
+	f.requireRestorable(managerTemplate(t))
 }
 
 func TestRestoredFleetIsAdopted(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.outbox(func(o *v1alpha1.OutboxRelay) {
+	f := newFixture(t)
+	o := f.outbox(func(o *v1alpha1.OutboxRelay) {
 		o.Spec.NetworkPolicy.Mode, o.Spec.Pod.Labels = v1alpha1.ModeCreate, map[string]v1alpha1.LabelValue{"team": "shop"}
 	})
-	w.create(o)
-	stop := w.startOperator()
-	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonRelaysNotReady)
+	f.create(o)
+	stop := f.startOperator()
+	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonRelaysNotReady)
 	stop()
-	for _, object := range append(w.children(), o) {
-		w.restore(object)
+	for _, object := range append(f.children(), o) {
+		f.restore(object)
 	}
-	restored := w.deployment()
-	adopted := w.podOf(restored.Spec.Template, metav1.OwnerReference{
+	restored := f.deployment()
+	adopted := f.podOf(restored.Spec.Template, metav1.OwnerReference{
 		APIVersion: "apps/v1", Kind: "ReplicaSet", Name: "orders-relay-abc", UID: "rs", Controller: new(true),
 	})
-	w.pod(o, func(r *report.Report) { r.Table.Code = report.TableOwnedBy })
+	f.pod(o, func(r *report.Report) { r.Table.Code = report.TableOwnedBy })
 
-	w.startOperator()
-	w.waitFor(v1alpha1.ConditionReconciling, metav1.ConditionTrue, reasonRelaysOfBefore)
-	require.Len(t, w.children(), 6, "one of each kind, and the settings of both uids")
-	for _, object := range w.children() {
+	f.startOperator()
+	f.waitFor(v1alpha1.ConditionReconciling, metav1.ConditionTrue, reasonRelaysOfBefore)
+	require.Len(t, f.children(), 6, "one of each kind, and the settings of both uids")
+	for _, object := range f.children() {
 		require.True(t, metav1.IsControlledBy(object, o), "%T %s", object, object.GetName())
 	}
-	d := w.deployment()
+	d := f.deployment()
 	require.Equal(t, restored.UID, d.UID)
-	require.True(t, isMadeFor(o, d.Spec.Template.Labels))
+	require.True(t, isCreatedFor(o, d.Spec.Template.Labels))
 	require.Empty(t, d.Annotations[annotationUpgraded], "adoption does not queue behind upgrades")
 	require.Equal(t, "100%", d.Spec.Strategy.RollingUpdate.MaxUnavailable.String())
 
 	require.NoError(t, admin.Delete(t.Context(), adopted))
-	w.change(func(s *v1alpha1.OutboxRelaySpec) { s.Suspend, s.Pod.Labels = true, nil })
-	w.runs(0)
-	require.NotContains(t, w.deployment().Spec.Template.Labels, "team")
-	require.Eventually(t, func() bool { return w.deployment().Spec.Strategy.RollingUpdate.MaxUnavailable.String() == "0" }, patience, pause)
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Suspend, s.Pod.Labels = true, nil })
+	f.waitForReplicas(0)
+	require.NotContains(t, f.deployment().Spec.Template.Labels, "team")
+	require.Eventually(t, func() bool { return f.deployment().Spec.Strategy.RollingUpdate.MaxUnavailable.String() == "0" }, waitTimeout, waitInterval)
 }
 
 func TestSuspendedFleetNamesAnUnmanagedRelay(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	pod := w.podOf(relayTemplate(t, w.outbox()))
-	w.create(w.outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.Suspend = true }))
-	w.startOperator()
-	w.deployed(0)
-	require.Contains(t, w.waitFor(v1alpha1.ConditionAvailable, metav1.ConditionUnknown, reasonUnmanagedRelays).Message, pod.Name)
-	require.Contains(t, w.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonSuspended).Message, pod.Name)
+	f := newFixture(t)
+	pod := f.podOf(relayTemplate(t, f.outbox()))
+	f.create(f.outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.Suspend = true }))
+	f.startOperator()
+	f.markDeployed(0)
+	require.Contains(t, f.waitFor(v1alpha1.ConditionAvailable, metav1.ConditionUnknown, reasonUnmanagedRelays).Message, pod.Name)
+	require.Contains(t, f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonSuspended).Message, pod.Name)
 	require.NoError(t, admin.Delete(t.Context(), pod))
-	w.waitFor(v1alpha1.ConditionAvailable, metav1.ConditionTrue, reasonSuspended)
+	f.waitFor(v1alpha1.ConditionAvailable, metav1.ConditionTrue, reasonSuspended)
 }
 
 func TestAdoptionLeavesOtherObjectsAlone(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.outbox()
-	w.create(o)
+	f := newFixture(t)
+	o := f.outbox()
+	f.create(o)
 	a := &applier{client: admin, live: admin}
 	isAdopted := func(metadata metav1.ObjectMeta) bool {
-		metadata.Namespace, metadata.GenerateName = w.namespace, "account-"
+		metadata.Namespace, metadata.GenerateName = f.namespace, "account-"
 		account := &corev1.ServiceAccount{ObjectMeta: metadata}
-		w.create(account)
+		f.create(account)
 		require.False(t, isRetried(a.adopt(t.Context(), o, account)))
 		return metav1.IsControlledBy(account, o)
 	}
@@ -159,27 +159,27 @@ func TestAdoptionLeavesOtherObjectsAlone(t *testing.T) {
 
 func TestRestoredReplayAdoptsItsJobsAndRunsAgain(t *testing.T) {
 	t.Parallel()
-	w := newReplays(t)
-	w.create(w.outbox())
-	stop := w.startOperator()
-	dryRun := w.job("again-dry-run", "")
-	w.change(func(s *v1alpha1.OutboxReplaySpec) { s.Execute = true })
-	job := w.job("again-replay", "")
+	f := newReplayFixture(t)
+	f.create(f.outbox())
+	stop := f.startOperator()
+	dryRun := f.job("again-dry-run", "")
+	f.change(func(s *v1alpha1.OutboxReplaySpec) { s.Execute = true })
+	job := f.job("again-replay", "")
 	stop()
-	w.ends(job, w.runs(job, report.Replay{}), report.Replay{Done: true})
-	r := w.get()
-	for _, object := range w.children() {
+	f.completeJob(job, f.startJob(job, report.Replay{}), report.Replay{Done: true})
+	r := f.get()
+	for _, object := range f.children() {
 		if metav1.IsControlledBy(object, r) {
-			w.orphan(object)
+			f.orphan(object)
 		}
 	}
-	w.restore(r)
+	f.restore(r)
 
-	w.startOperator()
-	require.True(t, metav1.IsControlledBy(w.job(job.Name, job.UID), r))
-	require.True(t, metav1.IsControlledBy(w.job(dryRun.Name, ""), r))
-	require.False(t, isDone(w.waitFor(reasonStarting)), "the adopted Job's result is not this replay's")
-	for _, object := range w.children() {
+	f.startOperator()
+	require.True(t, metav1.IsControlledBy(f.job(job.Name, job.UID), r))
+	require.True(t, metav1.IsControlledBy(f.job(dryRun.Name, ""), r))
+	require.False(t, isDone(f.waitFor(reasonStarting)), "the adopted Job's result is not this replay's")
+	for _, object := range f.children() {
 		require.NotNil(t, metav1.GetControllerOf(object), "%T %s", object, object.GetName())
 	}
 }

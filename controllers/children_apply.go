@@ -26,32 +26,30 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// applier writes children by server-side apply, and leaves out the writes that
-// would change nothing.
+// applier writes children by server-side apply and skips writes that would change nothing.
 type applier struct {
 	client client.Client
-	// live reads past the cache, which holds only what carries our label.
+	// live bypasses the cache, which holds only objects with the operator's label.
 	live client.Reader
 
 	mu      sync.Mutex
-	written map[child]written
+	applied map[childID]appliedState
 }
 
-type child struct {
+type childID struct {
 	kind string
 	key  types.NamespacedName
 }
 
-// written is what was applied last, and the object as it was left by that.
-type written struct{ intent, uid, version string }
+// appliedState is the hash of the last applied configuration, and the object's identity after that write.
+type appliedState struct{ configHash, uid, version string }
 
-// apply makes the object as the configuration wants it and leaves it in object,
-// as it is then. An object of the same name that is not the owner's is refused,
-// unless it is the owner's orphan.
+// apply writes config and stores the result in object. It refuses an existing object that is neither the owner's child
+// nor its orphan.
 func (a *applier) apply(
 	ctx context.Context, owner client.Object, config runtime.ApplyConfiguration, object client.Object,
 ) error {
-	id := child{kind: kindOf(object), key: types.NamespacedName{Namespace: owner.GetNamespace(), Name: *nameOf(config)}}
+	id := childID{kind: kindOf(object), key: types.NamespacedName{Namespace: owner.GetNamespace(), Name: *nameOf(config)}}
 	exists, err := a.find(ctx, id, object)
 	if err != nil {
 		return err
@@ -61,11 +59,11 @@ func (a *applier) apply(
 			return err
 		}
 	}
-	intent, err := hashOf(config)
+	configHash, err := hashOf(config)
 	if err != nil {
 		return err
 	}
-	if exists && a.isWritten(id, intent, object) {
+	if exists && a.isApplied(id, configHash, object) {
 		return nil
 	}
 	// The configuration holds the server's answer afterwards.
@@ -75,13 +73,12 @@ func (a *applier) apply(
 	if err := convert(config, object); err != nil {
 		return err
 	}
-	a.remember(id, intent, object)
+	a.remember(id, configHash, object)
 	return nil
 }
 
-// find reads the object from the cache, and from the API server when it is not
-// there: the cache sees nothing of others.
-func (a *applier) find(ctx context.Context, id child, object client.Object) (bool, error) {
+// find falls back to the API server, because the cache holds no foreign objects.
+func (a *applier) find(ctx context.Context, id childID, object client.Object) (bool, error) {
 	for _, reader := range []client.Reader{a.client, a.live} {
 		err := reader.Get(ctx, id.key, object)
 		if err == nil {
@@ -95,7 +92,7 @@ func (a *applier) find(ctx context.Context, id child, object client.Object) (boo
 }
 
 // ensureOwner adopts the owner's orphan, and refuses an object that is not the owner's.
-func (a *applier) ensureOwner(ctx context.Context, owner client.Object, id child, object client.Object) error {
+func (a *applier) ensureOwner(ctx context.Context, owner client.Object, id childID, object client.Object) error {
 	if err := a.adopt(ctx, owner, object); err != nil {
 		return err
 	}
@@ -106,31 +103,30 @@ func (a *applier) ensureOwner(ctx context.Context, owner client.Object, id child
 	case resources.IsOrphanOf(owner, object), of != nil && of.Kind == kindOf(owner) && of.Name == owner.GetName():
 		return &waitingError{reasonChildTerminating, fmt.Sprintf("%s %q of before is being removed", id.kind, id.key.Name)}
 	default:
-		return &blockedError{reasonForeignObject, fmt.Sprintf(
+		return &stalledError{reasonForeignObject, fmt.Sprintf(
 			"%s %q exists and does not belong to this resource: delete or rename it, or rename the resource", id.kind, id.key.Name)}
 	}
 }
 
-func (a *applier) isWritten(id child, intent string, object client.Object) bool {
+func (a *applier) isApplied(id childID, configHash string, object client.Object) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.written[id] == written{intent, string(object.GetUID()), version(object)}
+	return a.applied[id] == appliedState{configHash, string(object.GetUID()), editVersion(object)}
 }
 
-func (a *applier) remember(id child, intent string, object client.Object) {
+func (a *applier) remember(id childID, configHash string, object client.Object) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.written[id] = written{intent, string(object.GetUID()), version(object)}
+	a.applied[id] = appliedState{configHash, string(object.GetUID()), editVersion(object)}
 }
 
-// forget drops what is remembered of the children of a resource that is gone, whose
-// names begin with base.
+// forget drops the state of a deleted resource's children, whose names begin with base.
 func (a *applier) forget(namespace, base string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for id := range a.written {
+	for id := range a.applied {
 		if id.key.Namespace == namespace && isChildName(id.key.Name, base) {
-			delete(a.written, id)
+			delete(a.applied, id)
 		}
 	}
 }
@@ -141,10 +137,9 @@ func isChildName(name, base string) bool {
 	return name == base || len(name) > len(base) && name[:len(base)+1] == base+"-"
 }
 
-// version moves with whatever a user can change. Of what has a status the resource
-// version moves all the time; the generation does when somebody wants something else,
-// but not for labels, by which the cache finds our objects, nor for annotations.
-func version(object client.Object) string {
+// editVersion changes with each edit by a user. The resource version also changes with the status, and the generation
+// misses labels and annotations.
+func editVersion(object client.Object) string {
 	switch object.(type) {
 	case *appsv1.Deployment, *policyv1.PodDisruptionBudget, *batchv1.Job:
 		ours := maps.Clone(object.GetAnnotations())

@@ -33,7 +33,7 @@ var (
 func writeError(kind string, err error) error {
 	switch {
 	case apierrors.IsInvalid(err), denial.MatchString(err.Error()):
-		return &blockedError{reasonChildRejected, fmt.Sprintf("the API server refuses the %s: %s", kind, cause(err))}
+		return &stalledError{reasonChildRejected, fmt.Sprintf("the API server refuses the %s: %s", kind, cause(err))}
 	case apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
 		return &waitingError{reasonChildTerminating, "the namespace is being removed"}
 	default:
@@ -42,15 +42,15 @@ func writeError(kind string, err error) error {
 }
 
 // leaseRefusal returns nil unless a quota or a policy refuses the Lease of the namespace.
-func leaseRefusal(err error) *blockedError {
+func leaseRefusal(err error) *stalledError {
 	if err == nil {
 		return nil
 	}
-	refusal, _ := errors.AsType[*blockedError](writeError("Lease", err))
+	refusal, _ := errors.AsType[*stalledError](writeError("Lease", err))
 	return refusal
 }
 
-func aboutRetry(err error) string { return "the last pass failed and is tried again: " + cause(err) }
+func retryMessage(err error) string { return "the last pass failed and is tried again: " + cause(err) }
 
 // cause is the API server's answer. Other errors hold addresses that change with each attempt.
 func cause(err error) string {
@@ -60,23 +60,23 @@ func cause(err error) string {
 	}
 	if details := status.Status().Details; details != nil && len(details.Causes) > 0 {
 		first := details.Causes[0]
-		return shortened(strings.TrimPrefix(first.Field+": "+first.Message, ": "), maxRefusalLength)
+		return truncate(strings.TrimPrefix(first.Field+": "+first.Message, ": "), maxRefusalLength)
 	}
-	return shortened(status.Status().Message, maxRefusalLength)
+	return truncate(status.Status().Message, maxRefusalLength)
 }
 
 func podsRefused(deployment *appsv1.Deployment) string {
 	for _, c := range deployment.Status.Conditions {
 		if c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue || c.Reason == "ReplicaSetCreateError" {
-			return aboutRefusedPods(deployment, c.Message)
+			return refusedPodsMessage(deployment, c.Message)
 		}
 	}
 	return ""
 }
 
-func aboutRefusedPods(workload client.Object, refusal string) string {
+func refusedPodsMessage(workload client.Object, refusal string) string {
 	return fmt.Sprintf("the cluster refuses pods of %s %q: %s",
-		kindOf(workload), workload.GetName(), shortened(refusedPodName.ReplaceAllString(refusal, ""), maxRefusalLength))
+		kindOf(workload), workload.GetName(), truncate(refusedPodName.ReplaceAllString(refusal, ""), maxRefusalLength))
 }
 
 // +kubebuilder:rbac:groups=events.k8s.io,resources=events,verbs=list
@@ -94,7 +94,7 @@ func (r *OutboxReplayReconciler) findRefusal(ctx context.Context, s *replayScope
 	}
 	newest := slices.MaxFunc(list.Items, func(a, b eventsv1.Event) int { return lastSeen(a).Compare(lastSeen(b)) })
 	if s.pod == nil || lastSeen(newest).After(s.pod.CreationTimestamp.Time) {
-		s.refusal = aboutRefusedPods(s.job, newest.Note)
+		s.refusal = refusedPodsMessage(s.job, newest.Note)
 	}
 	return nil
 }

@@ -27,49 +27,49 @@ import (
 )
 
 // forbidByQuota allows no object of the resource. It fills the status, as the quota controller would.
-func (w *world) forbidByQuota(name corev1.ResourceName) *corev1.ResourceQuota {
-	w.Helper()
+func (f *fixture) forbidByQuota(name corev1.ResourceName) *corev1.ResourceQuota {
+	f.Helper()
 	none := corev1.ResourceList{name: {}}
 	quota := &corev1.ResourceQuota{
-		ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, GenerateName: "team-"}, Spec: corev1.ResourceQuotaSpec{Hard: none},
+		ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, GenerateName: "team-"}, Spec: corev1.ResourceQuotaSpec{Hard: none},
 	}
-	w.create(quota)
+	f.create(quota)
 	quota.Status = corev1.ResourceQuotaStatus{Hard: none, Used: none}
-	require.NoError(w, admin.Status().Update(w.Context(), quota))
+	require.NoError(f, admin.Status().Update(f.Context(), quota))
 	return quota
 }
 
 func TestQuotaRefusalIsQuoted(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	quotas := []*corev1.ResourceQuota{w.forbidByQuota("count/leases.coordination.k8s.io"), w.forbidByQuota("count/deployments.apps")}
-	w.create(w.outbox())
-	w.startOperator()
+	f := newFixture(t)
+	quotas := []*corev1.ResourceQuota{f.forbidByQuota("count/leases.coordination.k8s.io"), f.forbidByQuota("count/deployments.apps")}
+	f.create(f.outbox())
+	f.startOperator()
 	for _, quota := range quotas {
-		w.waitForText(v1alpha1.ConditionStalled, reasonChildRejected, "exceeded quota: "+quota.Name)
+		f.waitForText(v1alpha1.ConditionStalled, reasonChildRejected, "exceeded quota: "+quota.Name)
 		require.NoError(t, admin.Delete(t.Context(), quota))
 	}
-	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonRelaysNotReady)
+	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonRelaysNotReady)
 
 	// New settings are refused, and the size still follows the spec.
-	quota := w.forbidByQuota("configmaps")
-	probe := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: "probe"}}
+	quota := f.forbidByQuota("configmaps")
+	probe := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: "probe"}}
 	require.Eventually(t, func() bool {
 		return apierrors.IsForbidden(admin.Create(t.Context(), probe.DeepCopy(), client.DryRunAll))
-	}, patience, pause)
-	w.change(func(s *v1alpha1.OutboxRelaySpec) {
+	}, waitTimeout, waitInterval)
+	f.change(func(s *v1alpha1.OutboxRelaySpec) {
 		s.Topic, s.Scaling.Mode, s.Replicas = "another", v1alpha1.ScalingManual, new(int32(2))
 	})
-	w.waitForText(v1alpha1.ConditionStalled, reasonChildRejected, "exceeded quota: "+quota.Name)
-	require.EqualValues(t, 2, *w.deployment().Spec.Replicas)
+	f.waitForText(v1alpha1.ConditionStalled, reasonChildRejected, "exceeded quota: "+quota.Name)
+	require.EqualValues(t, 2, *f.deployment().Spec.Replicas)
 }
 
 func TestAdmissionPolicyRefusalIsQuoted(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	policy := &registrationv1.ValidatingAdmissionPolicy{ObjectMeta: metav1.ObjectMeta{Name: w.namespace}}
+	f := newFixture(t)
+	policy := &registrationv1.ValidatingAdmissionPolicy{ObjectMeta: metav1.ObjectMeta{Name: f.namespace}}
 	policy.Spec.MatchConstraints = &registrationv1.MatchResources{
-		NamespaceSelector: &metav1.LabelSelector{MatchLabels: map[string]string{corev1.LabelMetadataName: w.namespace}},
+		NamespaceSelector: &metav1.LabelSelector{MatchLabels: map[string]string{corev1.LabelMetadataName: f.namespace}},
 		ResourceRules: []registrationv1.NamedRuleWithOperations{{RuleWithOperations: registrationv1.RuleWithOperations{
 			Operations: []registrationv1.OperationType{registrationv1.OperationAll},
 			Rule:       registrationv1.Rule{APIGroups: []string{"apps"}, APIVersions: []string{"v1"}, Resources: []string{"deployments"}},
@@ -80,91 +80,91 @@ func TestAdmissionPolicyRefusalIsQuoted(t *testing.T) {
 			Expression: fmt.Sprint("object.spec.replicas != ", i+1), Reason: &reason, Message: fmt.Sprint("ask the platform team for size ", i+1),
 		})
 	}
-	w.create(policy)
+	f.create(policy)
 	t.Cleanup(func() { _ = admin.Delete(context.WithoutCancel(t.Context()), policy) })
-	w.create(&registrationv1.ValidatingAdmissionPolicyBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: w.namespace},
+	f.create(&registrationv1.ValidatingAdmissionPolicyBinding{
+		ObjectMeta: metav1.ObjectMeta{Name: f.namespace},
 		Spec: registrationv1.ValidatingAdmissionPolicyBindingSpec{
 			PolicyName: policy.Name, ValidationActions: []registrationv1.ValidationAction{registrationv1.Deny},
 		},
 	})
-	require.Eventually(t, func() bool { return admin.Create(t.Context(), w.theirDeployment("probe"), client.DryRunAll) != nil }, patience, pause)
-	w.create(w.outbox())
-	w.startOperator()
+	require.Eventually(t, func() bool { return admin.Create(t.Context(), f.foreignDeployment("probe"), client.DryRunAll) != nil }, waitTimeout, waitInterval)
+	f.create(f.outbox())
+	f.startOperator()
 	for i, rule := range policy.Spec.Validations {
-		w.change(func(s *v1alpha1.OutboxRelaySpec) {
+		f.change(func(s *v1alpha1.OutboxRelaySpec) {
 			s.Scaling.Mode, s.Replicas = v1alpha1.ScalingManual, new(int32(i+1))
 		})
-		w.waitForText(v1alpha1.ConditionStalled, reasonChildRejected, rule.Message)
+		f.waitForText(v1alpha1.ConditionStalled, reasonChildRejected, rule.Message)
 	}
 }
 
 func TestRefusedPodsAreQuoted(t *testing.T) {
 	t.Parallel()
 	const refusal = `pods "orders-x7k2p" is forbidden: exceeded quota: team`
-	w := newReplays(t)
-	w.create(w.outbox())
-	w.startOperator()
-	job := w.job("again-dry-run", "")
-	w.create(&corev1.Event{
-		ObjectMeta:     metav1.ObjectMeta{Namespace: w.namespace, Name: "refused"},
-		InvolvedObject: corev1.ObjectReference{Kind: "Job", Namespace: w.namespace, Name: job.Name, UID: job.UID},
+	f := newReplayFixture(t)
+	f.create(f.outbox())
+	f.startOperator()
+	job := f.job("again-dry-run", "")
+	f.create(&corev1.Event{
+		ObjectMeta:     metav1.ObjectMeta{Namespace: f.namespace, Name: "refused"},
+		InvolvedObject: corev1.ObjectReference{Kind: "Job", Namespace: f.namespace, Name: job.Name, UID: job.UID},
 		Reason:         "FailedCreate", Message: "Error creating: " + refusal,
 	})
 	for ready, reason := range []string{reasonPodsRefused, reasonRelaysRunning} {
-		w.deployed(int32(ready))
-		d := w.deployment()
+		f.markDeployed(int32(ready))
+		d := f.deployment()
 		d.Status.Conditions = []appsv1.DeploymentCondition{{Type: appsv1.DeploymentReplicaFailure, Status: corev1.ConditionTrue, Message: refusal}}
 		require.NoError(t, admin.Status().Update(t.Context(), d))
-		w.waitForText(v1alpha1.ConditionReady, reason, `pods of Deployment "orders-relay": exceeded quota: team`)
+		f.waitForText(v1alpha1.ConditionReady, reason, `pods of Deployment "orders-relay": exceeded quota: team`)
 	}
-	w.deployed(0)
-	d := w.deployment()
+	f.markDeployed(0)
+	d := f.deployment()
 	d.Status.Conditions = []appsv1.DeploymentCondition{{
 		Type: appsv1.DeploymentProgressing, Status: corev1.ConditionFalse, Reason: "ReplicaSetCreateError", Message: "exceeded quota: replica sets",
 	}}
 	require.NoError(t, admin.Status().Update(t.Context(), d))
-	w.waitForText(v1alpha1.ConditionReady, reasonPodsRefused, "exceeded quota: replica sets")
-	c := meta.FindStatusCondition(w.waitFor(reasonPodsRefused).Status.Conditions, v1alpha1.ConditionReady)
+	f.waitForText(v1alpha1.ConditionReady, reasonPodsRefused, "exceeded quota: replica sets")
+	c := meta.FindStatusCondition(f.waitFor(reasonPodsRefused).Status.Conditions, v1alpha1.ConditionReady)
 	require.Equal(t, `the cluster refuses pods of Job "again-dry-run": exceeded quota: team`, c.Message)
-	w.runs(job, report.Replay{})
-	w.waitFor(reasonRunning)
+	f.startJob(job, report.Replay{})
+	f.waitFor(reasonRunning)
 }
 
 func TestRetryQuotesTheAPIServer(t *testing.T) {
 	t.Parallel()
 	err := writeError("Job", apierrors.NewForbidden(batchv1.Resource("jobs"), "again", errors.New("status unknown for quota: team")))
 	require.True(t, isRetried(err))
-	require.Contains(t, aboutRetry(err), "status unknown for quota: team")
+	require.Contains(t, retryMessage(err), "status unknown for quota: team")
 }
 
-func TestAChildThatTheAPIServerRefuses(t *testing.T) {
+func TestInvalidChildStallsFleet(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.create(w.outbox(func(o *v1alpha1.OutboxRelay) {
+	f := newFixture(t)
+	f.create(f.outbox(func(o *v1alpha1.OutboxRelay) {
 		o.Spec.Pod.Resources.Requests = resourceList("1Gi")
 		o.Spec.Pod.Resources.Limits = resourceList("64Mi")
 	}))
-	w.startOperator()
-	c := w.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, reasonChildRejected)
+	f.startOperator()
+	c := f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, reasonChildRejected)
 	require.Contains(t, c.Message, "spec.template.spec.containers[0].resources.requests")
-	require.Equal(t, status.FailedStatus, w.kstatus())
+	require.Equal(t, status.FailedStatus, f.kstatus())
 }
 
-// Whoever writes the resource cannot read the operator's log.
-func TestThePolicyThatRefusesAChildIsNamed(t *testing.T) {
+// A resource's author cannot read the operator's log.
+func TestWebhookRefusalIsQuoted(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.refuseDeployments(func(appsv1.Deployment) bool { return true })
-	w.create(w.outbox())
-	w.startOperator()
-	c := w.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, reasonChildRejected)
+	f := newFixture(t)
+	f.refuseDeployments(func(appsv1.Deployment) bool { return true })
+	f.create(f.outbox())
+	f.startOperator()
+	c := f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, reasonChildRejected)
 	require.Equal(t, `the API server refuses the Deployment: admission webhook "images.example.com" denied the request: images come from our registry`, c.Message)
 }
 
-// refuseDeployments has a policy of the cluster refuse some.
-func (w *world) refuseDeployments(refused func(appsv1.Deployment) bool) {
-	w.Helper()
+// refuseDeployments installs a webhook that denies the matching Deployments.
+func (f *fixture) refuseDeployments(refused func(appsv1.Deployment) bool) {
+	f.Helper()
 	webhook := httptest.NewTLSServer(http.HandlerFunc(func(answer http.ResponseWriter, request *http.Request) {
 		var review admissionv1.AdmissionReview
 		var d appsv1.Deployment
@@ -177,24 +177,24 @@ func (w *world) refuseDeployments(refused func(appsv1.Deployment) bool) {
 		}
 		_ = json.NewEncoder(answer).Encode(review)
 	}))
-	w.Cleanup(webhook.Close)
+	f.Cleanup(webhook.Close)
 	registration := &registrationv1.ValidatingWebhookConfiguration{
-		ObjectMeta: metav1.ObjectMeta{Name: w.namespace},
+		ObjectMeta: metav1.ObjectMeta{Name: f.namespace},
 		Webhooks: []registrationv1.ValidatingWebhook{{
 			Name: "images.example.com", AdmissionReviewVersions: []string{"v1"}, SideEffects: new(registrationv1.SideEffectClassNone),
 			ClientConfig: registrationv1.WebhookClientConfig{
 				URL: &webhook.URL, CABundle: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: webhook.Certificate().Raw}),
 			},
-			NamespaceSelector: &metav1.LabelSelector{MatchLabels: map[string]string{corev1.LabelMetadataName: w.namespace}},
+			NamespaceSelector: &metav1.LabelSelector{MatchLabels: map[string]string{corev1.LabelMetadataName: f.namespace}},
 			Rules: []registrationv1.RuleWithOperations{{
 				Operations: []registrationv1.OperationType{registrationv1.Create, registrationv1.Update},
 				Rule:       registrationv1.Rule{APIGroups: []string{"apps"}, APIVersions: []string{"v1"}, Resources: []string{"deployments"}},
 			}},
 		}},
 	}
-	w.create(registration)
-	w.Cleanup(func() { _ = admin.Delete(context.Background(), registration) })
-	probe := w.theirDeployment("probe")
+	f.create(registration)
+	f.Cleanup(func() { _ = admin.Delete(context.Background(), registration) })
+	probe := f.foreignDeployment("probe")
 	probe.Spec.Template.Spec.Containers[0].Image = "refused"
-	require.Eventually(w, func() bool { return admin.Create(w.Context(), probe, client.DryRunAll) != nil }, patience, pause)
+	require.Eventually(f, func() bool { return admin.Create(f.Context(), probe, client.DryRunAll) != nil }, waitTimeout, waitInterval)
 }

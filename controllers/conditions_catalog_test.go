@@ -20,7 +20,7 @@ import (
 
 // The page of conditions lists for each what the code can say: every reason that
 // stands in the function which sets the condition, and no other.
-func TestThePageOfConditionsHasEveryReason(t *testing.T) {
+func TestCatalogHasEveryRelayReason(t *testing.T) {
 	t.Parallel()
 	written, documented := writtenReasons(t), documentedReasons(t)
 	require.Equal(t, slices.Sorted(maps.Keys(written)), slices.Sorted(maps.Keys(documented)), "conditions")
@@ -62,7 +62,7 @@ func writtenReasons(t *testing.T) map[string]names {
 	}
 	found := map[string]names{"Stalled": {}, "Reconciling": {}}
 	// What ends a pass early carries its reason into one of these two.
-	carriers := map[string]names{"blockedError": found["Stalled"], "waitingError": found["Reconciling"]}
+	carriers := map[string]names{"stalledError": found["Stalled"], "waitingError": found["Reconciling"]}
 	for _, file := range files {
 		ast.Inspect(file, func(n ast.Node) bool {
 			switch n := n.(type) {
@@ -84,7 +84,7 @@ func writtenReasons(t *testing.T) map[string]names {
 	}
 	for _, table := range tables() {
 		for _, a := range table {
-			if a.gravity == needsHuman {
+			if a.severity == needsUser {
 				found["Stalled"][a.reason] = true
 			}
 		}
@@ -92,9 +92,9 @@ func writtenReasons(t *testing.T) map[string]names {
 	return found
 }
 
-func tables() map[string]map[report.Code]advice {
-	return map[string]map[report.Code]advice{
-		"databaseAdvice": databaseAdvice, "schemaAdvice": schemaAdvice, "tableAdvice": tableAdvice, "brokerAdvice": brokerAdvice,
+func tables() map[string]map[report.Code]remedy {
+	return map[string]map[report.Code]remedy{
+		"databaseRemedies": databaseRemedies, "schemaRemedies": schemaRemedies, "ownershipRemedies": ownershipRemedies, "brokerRemedies": brokerRemedies,
 	}
 }
 
@@ -120,7 +120,7 @@ func (s constants) reasonsIn(code ast.Node) names {
 				found[reason] = true
 			}
 			if table := tables()[n.Name]; table != nil {
-				found[reasonNotReported], found[unexpected.reason] = true, true // What setFinding adds to a table.
+				found[reasonNotReported], found[fallbackRemedy.reason] = true, true // What setHealth adds to a table.
 				for _, a := range table {
 					found[a.reason] = true
 				}

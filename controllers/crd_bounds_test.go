@@ -28,8 +28,7 @@ func eachField(schema apiextensionsv1.JSONSchemaProps, prefix string, visit func
 	}
 }
 
-// Every rule of the schema has an object that it refuses, in TestInvalidObjects.
-func TestEveryRuleIsSeenToRefuse(t *testing.T) {
+func TestEveryValidationRuleHasAnInvalidCase(t *testing.T) {
 	t.Parallel()
 	forEachKind(t, func(t *testing.T, k kind) {
 		t.Helper()
@@ -164,16 +163,15 @@ func number(text string) int64 {
 	return n
 }
 
-// What is one beyond a bound is refused by the bound, in a sample that has the field.
-func TestOneBeyondEveryBoundIsRefused(t *testing.T) {
+func TestValuesOutsideBoundsAreRefused(t *testing.T) {
 	t.Parallel()
 	forEachKind(t, boundsRefuse)
 }
 
 func boundsRefuse(t *testing.T, k kind) {
 	t.Helper()
-	w := newWorld(t)
-	samples := k.sampleObjects(t, w.namespace)
+	f := newFixture(t)
+	samples := k.sampleObjects(t, f.namespace)
 	eachField(k.specSchema(t), "", func(path string, s apiextensionsv1.JSONSchemaProps, _ bool) {
 		low, high, bounded := bounds(s)
 		if !bounded || s.Enum != nil {
@@ -223,7 +221,7 @@ func beyond(t *testing.T, s apiextensionsv1.JSONSchemaProps, like any, low, high
 	return nil, nil
 }
 
-// entries are many that differ, if they have to and can.
+// entries returns n list entries, distinct if the list type requires it.
 func entries(s apiextensionsv1.JSONSchemaProps, like any, n int) []any {
 	all := make([]any, n)
 	for i := range all {

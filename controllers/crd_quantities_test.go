@@ -11,16 +11,16 @@ import (
 
 func TestQuantitiesAreAcceptedAsInPods(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	f := newFixture(t)
 	apply := func(list string, cpu any) error {
-		written := unstructuredOf(t, w.outbox())
+		written := unstructuredOf(t, f.outbox())
 		require.NoError(t, unstructured.SetNestedField(written.Object, cpu, "spec", "pod", "resources", list, "cpu"))
 		return admin.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(written), client.FieldOwner("user"))
 	}
 	for _, list := range []string{"requests", "limits"} {
 		for cpu, want := range map[any]string{0.5: "500m", "0.25": "250m", int64(2): "2", "100m": "100m", "1e3": "1e3"} {
 			require.NoError(t, apply(list, cpu))
-			got := relayTemplate(t, w.get()).Spec.Containers[0].Resources
+			got := relayTemplate(t, f.get()).Spec.Containers[0].Resources
 			quantity := map[string]corev1.ResourceList{"requests": got.Requests, "limits": got.Limits}[list][corev1.ResourceCPU]
 			require.Equal(t, want, quantity.String())
 		}

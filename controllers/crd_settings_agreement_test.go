@@ -18,10 +18,10 @@ import (
 
 // Any combination of fields that may contradict each other is refused by the API
 // server exactly when the relay would refuse the settings that come of it.
-func TestAdmissionAndTheRelayRefuseTheSame(t *testing.T) {
+func TestAdmissionAgreesWithSettingsValidation(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	plain := unstructuredOf(t, w.outbox())
+	f := newFixture(t)
+	plain := unstructuredOf(t, f.outbox())
 	var accepted, refused int
 	rapid.Check(t, func(rt *rapid.T) {
 		for range 5 {
@@ -45,8 +45,7 @@ func TestAdmissionAndTheRelayRefuseTheSame(t *testing.T) {
 	require.Greater(t, min(accepted, refused), 50)
 }
 
-// authority is where a certificate may be.
-var authority = object("secretKeyRef", object("name", "ca", "key", "ca.crt"))
+var caReference = object("secretKeyRef", object("name", "ca", "key", "ca.crt"))
 
 // choices are the fields that may contradict each other, and values of them.
 var choices = []struct {
@@ -99,8 +98,8 @@ var choices = []struct {
 		[]any{"-"},
 		[]any{strings.Repeat("\u00e9", 40)},
 	}},
-	{"database.tls", []any{object("mode", "Require", "caFrom", authority), object("mode", "VerifyCA", "caFrom", authority), object("mode", "Disable")}},
-	{"kafka.tls", []any{object("mode", "Require", "caFrom", authority), object("caFrom", authority), object("mode", "Require")}},
+	{"database.tls", []any{object("mode", "Require", "caFrom", caReference), object("mode", "VerifyCA", "caFrom", caReference), object("mode", "Disable")}},
+	{"kafka.tls", []any{object("mode", "Require", "caFrom", caReference), object("caFrom", caReference), object("mode", "Require")}},
 	{"kafka.bootstrapServers", []any{
 		[]any{"a:1", "b.c:65535"},
 		[]any{"[::1]:9092"},

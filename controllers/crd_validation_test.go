@@ -18,9 +18,9 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-func TestInvalidObjectsAreRefusedWithWhatToWriteInstead(t *testing.T) {
+func TestInvalidObjectsAreRefusedWithRemedy(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	f := newFixture(t)
 	create := func(object *unstructured.Unstructured) error {
 		return admin.Create(t.Context(), object, client.DryRunAll, client.FieldValidation(metav1.FieldValidationStrict))
 	}
@@ -34,7 +34,7 @@ func TestInvalidObjectsAreRefusedWithWhatToWriteInstead(t *testing.T) {
 			})
 		}
 	}
-	relay, another := unstructuredOf(t, w.outbox()), replay(t, w.namespace)
+	relay, another := unstructuredOf(t, f.outbox()), replay(t, f.namespace)
 	require.NoError(t, create(relay.DeepCopy()))
 	require.NoError(t, create(another.DeepCopy()))
 	refuses("relay", relay, invalidRelays(t), create)
@@ -48,10 +48,10 @@ func TestInvalidObjectsAreRefusedWithWhatToWriteInstead(t *testing.T) {
 	})
 }
 
-func TestWhatMayChangeOfAReplay(t *testing.T) {
+func TestMutableReplayFields(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	object := replay(t, w.namespace)
+	f := newFixture(t)
+	object := replay(t, f.namespace)
 	require.NoError(t, admin.Create(t.Context(), object))
 	for field, value := range map[string]any{"execute": true, "suspend": true, "rowsPerSecond": int64(10), "activeDeadlineSeconds": int64(60)} {
 		require.NoError(t, unstructured.SetNestedField(object.Object, value, "spec", field))
@@ -59,11 +59,9 @@ func TestWhatMayChangeOfAReplay(t *testing.T) {
 	}
 }
 
-// What goes together is accepted, and the relay takes it too: no rule is stricter at
-// one of the two doors.
 func TestValidObjectsAreAcceptedAndTheRelayReadsThem(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	f := newFixture(t)
 	password := object("secretKeyRef", object("name", "orders", "key", "password"))
 	oauth := func(address string) map[string]any {
 		return object("bootstrapServers", []any{"kafka:9092"}, "tls", object(), "authentication", object("type", "OAUTHBEARER",
@@ -84,40 +82,40 @@ func TestValidObjectsAreAcceptedAndTheRelayReadsThem(t *testing.T) {
 		"names of 63 bytes":          object("table", nil, "tableRef", object("schema", wide, "name", wide), "mapping", object("columns", object("key", wide))),
 		"no such columns": object("mapping", object("columns", object("topic", "", "key", "", "headers", "", "attempts", "", "createdAt", "",
 			"sentAt", "", "failedAt", "", "lastError", "", "priority", "", "claimToken", ""))),
-		"no generation":            object("mapping", object("columns", object("generation", ""))),
-		"no status of its own":     object("mapping", object("statuses", object("inProgress", "", "failed", ""))),
-		"a fence for the lab":      object("mapping", object("preset", "Lab", "columns", object("generation", "", "claimToken", "claim"))),
-		"statuses in a circle":     object("mapping", object("statuses", object("ready", "SENT", "sent", "READY"))),
-		"order by a sequence":      object("ordering", object("mode", "Key"), "mapping", object("preset", "Token", "columns", object("sequence", "seq"))),
-		"no order with a priority": object("ordering", object("mode", "None"), "priority", object("enabled", true, "oldestPercent", int64(50))),
-		"order without priority":   object("ordering", object("mode", "Key"), "priority", object("enabled", false)),
-		"delete what is sent":      object("retention", object("policy", "Delete", "sentSeconds", int64(60))),
-		"delete what is consumed":  object("mapping", object("preset", "StatusCodes"), "retention", object("policy", "Delete", "statuses", []any{"4", "5"})),
-		"delete sent codes":        object("mapping", object("preset", "StatusCodes"), "retention", object("policy", "Delete", "statuses", []any{"2"})),
-		"delete a number's name":   object("mapping", object("preset", "StatusCodes"), "retention", object("policy", "Delete", "statuses", []any{"READY"})),
-		"delete another FAILED":    object("mapping", object("statuses", object("failed", "DEAD")), "retention", object("policy", "Delete", "statuses", []any{"FAILED", "SENT"})),
-		"notify":                   object("wakeUp", object("mode", "Notify", "channel", "c")),
-		"poll through a pooler":    object("database", object("uriFrom", password, "pooling", "Transaction"), "wakeUp", object("mode", "Poll")),
-		"scram without tls":        object("kafka", object("bootstrapServers", []any{"kafka:9092"}, "authentication", object("type", "SCRAM-SHA-256", "username", "u", "passwordFrom", password))),
-		"token endpoint":           object("kafka", oauth("https://login.example.com:8443/realms/shop/token?a=b")),
-		"token on loopback":        object("kafka", oauth("http://127.0.0.1:8080/token")),
-		"token on IPv6":            object("kafka", oauth("https://[2001:db8::1]:8443/token")),
-		"certificate unchecked":    object("kafka", object("bootstrapServers", []any{"kafka:9092"}, "tls", object("mode", "Require", "clientCertificateFrom", object("secretRef", object("name", "c"))))),
+		"no generation":                 object("mapping", object("columns", object("generation", ""))),
+		"no status of its own":          object("mapping", object("statuses", object("inProgress", "", "failed", ""))),
+		"claim token with preset Lab":   object("mapping", object("preset", "Lab", "columns", object("generation", "", "claimToken", "claim"))),
+		"swapped statuses":              object("mapping", object("statuses", object("ready", "SENT", "sent", "READY"))),
+		"order by a sequence":           object("ordering", object("mode", "Key"), "mapping", object("preset", "Token", "columns", object("sequence", "seq"))),
+		"no order with a priority":      object("ordering", object("mode", "None"), "priority", object("enabled", true, "oldestPercent", int64(50))),
+		"order without priority":        object("ordering", object("mode", "Key"), "priority", object("enabled", false)),
+		"delete rows that are sent":     object("retention", object("policy", "Delete", "sentSeconds", int64(60))),
+		"delete rows that are consumed": object("mapping", object("preset", "StatusCodes"), "retention", object("policy", "Delete", "statuses", []any{"4", "5"})),
+		"delete sent codes":             object("mapping", object("preset", "StatusCodes"), "retention", object("policy", "Delete", "statuses", []any{"2"})),
+		"delete a number's name":        object("mapping", object("preset", "StatusCodes"), "retention", object("policy", "Delete", "statuses", []any{"READY"})),
+		"delete another FAILED":         object("mapping", object("statuses", object("failed", "DEAD")), "retention", object("policy", "Delete", "statuses", []any{"FAILED", "SENT"})),
+		"notify":                        object("wakeUp", object("mode", "Notify", "channel", "c")),
+		"poll through a pooler":         object("database", object("uriFrom", password, "pooling", "Transaction"), "wakeUp", object("mode", "Poll")),
+		"scram without tls":             object("kafka", object("bootstrapServers", []any{"kafka:9092"}, "authentication", object("type", "SCRAM-SHA-256", "username", "u", "passwordFrom", password))),
+		"token endpoint":                object("kafka", oauth("https://login.example.com:8443/realms/shop/token?a=b")),
+		"token on loopback":             object("kafka", oauth("http://127.0.0.1:8080/token")),
+		"token on IPv6":                 object("kafka", oauth("https://[2001:db8::1]:8443/token")),
+		"certificate unchecked":         object("kafka", object("bootstrapServers", []any{"kafka:9092"}, "tls", object("mode", "Require", "clientCertificateFrom", object("secretRef", object("name", "c"))))),
 		"columns read under one name": object("mapping", object("columns", object("key", "id", "eventID", "id", "sequence", "id", "partitionKey", "created_at",
 			"topic", "status", "contentType", "last_error", "priority", "attempts"))),
-		"a header of what is written": object("mapping", object("headers", []any{object("name", "a", "column", "attempts")})),
-		"a header of many bytes":      object("mapping", object("headers", []any{object("name", strings.Repeat("\u00e9", 249), "column", "c")})),
-		"statuses of a dash":          object("mapping", object("preset", "Lab", "statuses", object("ready", "-"))),
-		"twenty headers":              object("mapping", object("headers", headers(20))),
-		"no size in mode Auto":        object("replicas", int64(0)),
-		"a size in mode Manual":       object("replicas", int64(3), "scaling", object("mode", "Manual", "minReplicas", int64(5))),
-		"no size in mode Manual":      object("scaling", object("mode", "Manual")),
-		"every toleration":            object("pod", object("scheduling", object("tolerations", []any{object("operator", "Exists")}))),
-		"a label of a prefix":         object("pod", object("labels", object("example.com/team", ""))),
+		"a header from a claim column": object("mapping", object("headers", []any{object("name", "a", "column", "attempts")})),
+		"a multi-byte header":          object("mapping", object("headers", []any{object("name", strings.Repeat("\u00e9", 249), "column", "c")})),
+		"statuses of a dash":           object("mapping", object("preset", "Lab", "statuses", object("ready", "-"))),
+		"twenty headers":               object("mapping", object("headers", headers(20))),
+		"no size in mode Auto":         object("replicas", int64(0)),
+		"a size in mode Manual":        object("replicas", int64(3), "scaling", object("mode", "Manual", "minReplicas", int64(5))),
+		"no size in mode Manual":       object("scaling", object("mode", "Manual")),
+		"every toleration":             object("pod", object("scheduling", object("tolerations", []any{object("operator", "Exists")}))),
+		"a label of a prefix":          object("pod", object("labels", object("example.com/team", ""))),
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			written := unstructuredOf(t, w.outbox())
+			written := unstructuredOf(t, f.outbox())
 			for field, value := range fields {
 				if value == nil {
 					unstructured.RemoveNestedField(written.Object, "spec", field)
@@ -164,27 +162,26 @@ func unstructuredOf(t *testing.T, o *v1alpha1.OutboxRelay) *unstructured.Unstruc
 	return object
 }
 
-// A tool that compares what is stored with what was written must see no
-// difference, also after the operator has worked on it.
-func TestASampleReadBackIsWhatWasWritten(t *testing.T) {
+// GitOps tools must see no drift, also after a reconcile.
+func TestStoredSampleHasNoDrift(t *testing.T) {
 	t.Parallel()
 	for _, file := range relaysKind().sampleFiles(t) {
 		t.Run(file, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t)
-			w.startOperator()
+			f := newFixture(t)
+			f.startOperator()
 			data, err := os.ReadFile(file)
 			require.NoError(t, err)
 			var written unstructured.Unstructured
 			require.NoError(t, yaml.Unmarshal(data, &written))
-			written.SetNamespace(w.namespace)
+			written.SetNamespace(f.namespace)
 			object := written.DeepCopy()
 			require.NoError(t, admin.Create(t.Context(), object, client.FieldValidation(metav1.FieldValidationStrict)))
 			require.Eventually(t, func() bool {
 				var read v1alpha1.OutboxRelay
 				require.NoError(t, admin.Get(context.Background(), client.ObjectKeyFromObject(&written), &read))
 				return read.Status.ObservedGeneration == 1
-			}, patience, pause)
+			}, waitTimeout, waitInterval)
 			require.NoError(t, admin.Get(t.Context(), client.ObjectKeyFromObject(&written), object))
 			require.JSONEq(t, specOf(t, &written), specOf(t, object))
 			require.EqualValues(t, 1, object.GetGeneration())

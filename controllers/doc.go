@@ -1,15 +1,15 @@
-// Package controllers is the control plane: it turns an OutboxRelay into a
-// Deployment of relays, follows what they report, and says in status how they
-// are doing and why there are as many as there are.
+// Package controllers is the operator. It runs a Deployment of relays for each OutboxRelay and a Job for each
+// OutboxReplay. It reads no Secret, connects to no database or broker, and never writes a spec.
 //
-// One pass reads from the outside in: outboxrelay_controller.go is the list of
-// its phases; resources builds the children, apply.go writes them; backlog holds
-// what the relays said, scaling decides; outboxrelay_status.go has a function
-// per condition, findings.go the sentences, quiet.go says what is worth a write.
+// Start at Reconcile in outboxrelay_controller.go, which lists the steps. Files are grouped by prefix:
 //
-// territory says in which namespaces this operator works, and upgrades which fleets
-// it replaces next when it is of another version than the one before.
+//	manager       startup, options, cache, probes
+//	outboxrelay   the OutboxRelay reconciler; a method setX in it sets condition X
+//	outboxreplay  the OutboxReplay reconciler
+//	reconcile     parts of both reconcilers: errors, state, events, when to write a status
+//	children      applying and adopting the objects that a resource owns
+//	conditions    all conditions and their reasons
+//	remedies      messages for the problems that relays report
 //
-// It holds no credentials: it reads no Secret and connects to no database and
-// no broker. It never writes a spec.
+// All tests share one API server. Their helpers have the prefix suite; crd and install test the manifests in config.
 package controllers

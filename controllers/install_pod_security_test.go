@@ -17,18 +17,17 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// Whatever a resource says, the API server admits its relays where only pods of the
-// strictest standard may run. The samples have every field.
+// The samples cover every field.
 func TestPodsAreOfTheRestrictedProfile(t *testing.T) {
 	t.Parallel()
 	const namespace = "restricted"
 	require.NoError(t, admin.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
 		Name: namespace, Labels: map[string]string{"pod-security.kubernetes.io/enforce": "restricted"},
 	}}))
-	judge := func(t *testing.T, template corev1.PodTemplateSpec) error {
+	admit := func(t *testing.T, template corev1.PodTemplateSpec) error {
 		t.Helper()
 		return admin.Create(t.Context(), &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "judged", Labels: template.Labels, Annotations: template.Annotations},
+			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "probe", Labels: template.Labels, Annotations: template.Annotations},
 			Spec:       template.Spec,
 		}, client.DryRunAll)
 	}
@@ -37,7 +36,7 @@ func TestPodsAreOfTheRestrictedProfile(t *testing.T) {
 		t.Run(sample.GetName(), func(t *testing.T) {
 			var relay v1alpha1.OutboxRelay
 			require.NoError(t, runtime.DefaultUnstructuredConverter.FromUnstructured(sample.Object, &relay))
-			require.NoError(t, judge(t, relayTemplate(t, &relay)))
+			require.NoError(t, admit(t, relayTemplate(t, &relay)))
 		})
 	}
 	t.Run("the manager", func(t *testing.T) {
@@ -45,12 +44,12 @@ func TestPodsAreOfTheRestrictedProfile(t *testing.T) {
 		require.NoError(t, err)
 		var manager appsv1.Deployment
 		require.NoError(t, yaml.UnmarshalStrict(data, &manager))
-		require.NoError(t, judge(t, manager.Spec.Template))
+		require.NoError(t, admit(t, manager.Spec.Template))
 	})
 	t.Run("another pod", func(t *testing.T) {
-		template := relayTemplate(t, (&world{namespace: namespace}).outbox())
+		template := relayTemplate(t, (&fixture{namespace: namespace}).outbox())
 		template.Spec.Containers[0].SecurityContext = nil
-		require.ErrorContains(t, judge(t, template), "restricted")
+		require.ErrorContains(t, admit(t, template), "restricted")
 	})
 }
 

@@ -19,8 +19,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-// forbidden leads to what Secrets hold, or to the rights of others. No role of the
-// project has a verb on any of it.
+// forbidden lists the resources that give access to Secrets or to further permissions.
 var forbidden = map[string][]string{
 	"": {
 		"secrets", "serviceaccounts/token", "nodes/proxy", "services/proxy",
@@ -39,7 +38,7 @@ type role struct {
 	Subjects []rbacv1.Subject
 }
 
-// shippedRoles are those of all files that somebody may apply.
+// shippedRoles reads all roles and bindings in config.
 func shippedRoles(t *testing.T) (roles, bindings []role) {
 	t.Helper()
 	require.NoError(t, filepath.WalkDir("../config", func(path string, entry fs.DirEntry, err error) error {
@@ -65,7 +64,7 @@ func shippedRoles(t *testing.T) (roles, bindings []role) {
 	return roles, bindings
 }
 
-func TestNoRoleLeadsToASecret(t *testing.T) {
+func TestNoRoleGrantsAccessToSecrets(t *testing.T) {
 	t.Parallel()
 	roles, bindings := shippedRoles(t)
 	var names []string
@@ -94,10 +93,10 @@ func TestNoRoleLeadsToASecret(t *testing.T) {
 	}
 }
 
-// operatorMay has the API server itself say what the operator may do.
+// operatorMay asks the API server for the operator's permissions.
 func operatorMay(t *testing.T) func(namespace, verb, group, resource string) bool {
 	t.Helper()
-	as, err := client.New(operator, client.Options{Scheme: admin.Scheme()})
+	asOperator, err := client.New(operator, client.Options{Scheme: admin.Scheme()})
 	require.NoError(t, err)
 	may := func(namespace, verb, group, resource string) bool {
 		resource, subresource, _ := strings.Cut(resource, "/")
@@ -106,29 +105,28 @@ func operatorMay(t *testing.T) func(namespace, verb, group, resource string) boo
 				Namespace: namespace, Verb: verb, Group: group, Resource: resource, Subresource: subresource,
 			},
 		}}
-		require.NoError(t, as.Create(t.Context(), review))
+		require.NoError(t, asOperator.Create(t.Context(), review))
 		return review.Status.Allowed
 	}
 	require.True(t, may("", "list", "", "pods"), "the review tells what is allowed")
 	return may
 }
 
-// The verbs that change something.
-var changing = []string{"create", "update", "patch", "delete", "deletecollection"}
+var writeVerbs = []string{"create", "update", "patch", "delete", "deletecollection"}
 
 func TestTheOperatorMayNotReachASecret(t *testing.T) {
 	t.Parallel()
 	may := operatorMay(t)
 	for group, resources := range forbidden {
 		for _, resource := range resources {
-			for _, verb := range append([]string{"get", "list", "watch"}, changing...) {
+			for _, verb := range append([]string{"get", "list", "watch"}, writeVerbs...) {
 				for _, namespace := range []string{"", "default", "kube-system", "relayfleet-system"} {
 					require.False(t, may(namespace, verb, group, resource), "%s %s in %q", verb, resource, namespace)
 				}
 			}
 		}
 	}
-	for _, verb := range changing {
+	for _, verb := range writeVerbs {
 		require.False(t, may("default", verb, "", "pods"), "%s a pod", verb)
 	}
 }
@@ -138,7 +136,7 @@ func TestTheOperatorMayNotWriteASpec(t *testing.T) {
 	may, group := operatorMay(t), v1alpha1.GroupVersion.Group
 	for _, resource := range []string{"outboxrelays", "outboxreplays"} {
 		require.True(t, may("default", "patch", group, resource+"/status"))
-		for _, verb := range changing {
+		for _, verb := range writeVerbs {
 			require.False(t, may("default", verb, group, resource), "%s %s", verb, resource)
 			require.False(t, may("default", verb, group, resource+"/scale"), "%s %s/scale", verb, resource)
 		}
@@ -149,18 +147,20 @@ func TestTheOperatorMayNotWriteASpec(t *testing.T) {
 // Secrets.
 func TestTheOperatorReadsNoSecret(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: "orders-db-app"}}
-	w.create(secret)
-	as, err := client.New(operator, client.Options{Scheme: admin.Scheme()})
+	f := newFixture(t)
+	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: "orders-db-app"}}
+	f.create(secret)
+	asOperator, err := client.New(operator, client.Options{Scheme: admin.Scheme()})
 	require.NoError(t, err)
 	for verb, do := range map[string]func() error{
-		"get":    func() error { return as.Get(t.Context(), client.ObjectKeyFromObject(secret), &corev1.Secret{}) },
-		"list":   func() error { return as.List(t.Context(), &corev1.SecretList{}, client.InNamespace(w.namespace)) },
-		"update": func() error { return as.Update(t.Context(), secret.DeepCopy()) },
-		"delete": func() error { return as.Delete(t.Context(), secret.DeepCopy()) },
+		"get": func() error { return asOperator.Get(t.Context(), client.ObjectKeyFromObject(secret), &corev1.Secret{}) },
+		"list": func() error {
+			return asOperator.List(t.Context(), &corev1.SecretList{}, client.InNamespace(f.namespace))
+		},
+		"update": func() error { return asOperator.Update(t.Context(), secret.DeepCopy()) },
+		"delete": func() error { return asOperator.Delete(t.Context(), secret.DeepCopy()) },
 		"create": func() error {
-			return as.Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: "x"}})
+			return asOperator.Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: "x"}})
 		},
 	} {
 		require.ErrorContains(t, do(), "forbidden", "%s of a Secret", verb)

@@ -80,7 +80,7 @@ func TestPrometheusAddonGrantsScrapingAndDiscovery(t *testing.T) {
 		require.Eventually(t, func() bool {
 			review := &authorizationv1.SubjectAccessReview{Spec: spec}
 			return admin.Create(t.Context(), review) == nil && review.Status.Allowed
-		}, patience, pause, spec.String())
+		}, waitTimeout, waitInterval, spec.String())
 	}
 	objects := rendered(t, "addons/prometheus")
 	monitor := objects["ServiceMonitor relayfleet-system/relayfleet-manager"].Object

@@ -37,17 +37,15 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/upgrades"
 )
 
-// installNamespace is where config/install puts the operator; one that runs outside of
-// a pod does not know a namespace of its own.
+// installNamespace is the namespace of config/install, and the default for a manager outside a pod.
 const installNamespace = "relayfleet-system"
 
 // leaderElectionID names the lease that the leader holds.
 const leaderElectionID = "relayfleet-controller"
 
-// Options are what the operator is started with.
+// Options configure the operator.
 type Options struct {
-	// PollInterval is the time between two questions to one fleet, at least
-	// backlog.MinInterval.
+	// PollInterval is the time between two polls of a fleet, at least backlog.MinInterval.
 	PollInterval time.Duration
 	// RelayImage is the relays' image; empty: that of the pod named by Pod.
 	RelayImage string
@@ -62,15 +60,14 @@ type Options struct {
 	LeaderElection bool
 	// Namespaces are those to work in; none means all.
 	Namespaces []string
-	// Limits are what users are allowed.
+	// Limits bound the number and size of fleets.
 	Limits Limits
-	// Upgrades is how many fleets are replaced at once because of a new operator, at
-	// least 1.
+	// Upgrades is how many fleets roll out a new operator version at once, at least 1.
 	Upgrades int
-	// Workers is how many passes run at once, each for another resource.
+	// Workers is the number of concurrent reconciles per controller.
 	Workers int
-	// ProbeAddress and MetricsAddress are host:port; "0" serves none. Metrics are
-	// for those whom the API server knows and allows GET of /metrics.
+	// ProbeAddress and MetricsAddress are host:port; "0" disables the server. Reading metrics needs permission to GET
+	// /metrics.
 	ProbeAddress, MetricsAddress string
 	// MetricsCertificate is a folder with tls.crt and tls.key for the metrics; empty:
 	// a self-signed one.
@@ -78,7 +75,7 @@ type Options struct {
 
 	// Reader asks a relay for its report; nil: over HTTP.
 	Reader backlog.Reader
-	// Metrics is where own metrics are registered; nil: where they are served from.
+	// Metrics registers the operator's metrics; nil: the registry that the manager serves.
 	Metrics prometheus.Registerer
 	// SkipNameValidation allows several managers in one process, as tests have.
 	SkipNameValidation bool
@@ -96,8 +93,7 @@ func NewScheme() (*runtime.Scheme, error) {
 	return scheme, nil
 }
 
-// NewManager puts the operator together, once the API server answers. It does nothing
-// before its Start.
+// NewManager waits for the API server and builds the operator. The caller starts it.
 func NewManager(ctx context.Context, config *rest.Config, o Options) (manager.Manager, error) {
 	scheme, err := NewScheme()
 	if err != nil {
@@ -105,8 +101,8 @@ func NewManager(ctx context.Context, config *rest.Config, o Options) (manager.Ma
 	}
 	config = rest.CopyConfig(config)
 	config.UserAgent = resources.FieldOwner
-	// The API server's own fairness bounds what it is asked. The client's default of
-	// five requests a second would hold up some hundred fleets.
+	// API Priority and Fairness limits the load. The client's default of 5 requests a second is too slow for hundreds of
+	// fleets.
 	config.QPS = -1
 	if err := awaitAPIServer(ctx, config, ctrllog.Log); err != nil {
 		return nil, err
@@ -131,17 +127,17 @@ func NewManager(ctx context.Context, config *rest.Config, o Options) (manager.Ma
 	if o.Metrics == nil {
 		o.Metrics = metrics.Registry
 	}
-	lands, err := addTerritory(m, o)
+	namespaceOwner, err := addTerritory(m, o)
 	if err != nil {
 		return nil, err
 	}
-	return m, errors.Join(addOutboxRelays(ctx, m, o, lands, image), addOutboxReplays(m, o, lands, image), addUndecodableObjects(ctx, m, o))
+	return m, errors.Join(addOutboxRelays(ctx, m, o, namespaceOwner, image), addOutboxReplays(m, o, namespaceOwner, image), addUndecodableObjects(ctx, m, o))
 }
 
 func managerOptions(scheme *runtime.Scheme, o Options) manager.Options {
 	ours := cache.ByObject{Label: labels.SelectorFromSet(labels.Set{resources.LabelManagedBy: resources.FieldOwner})}
 	pods := ours
-	pods.Transform = leanPod
+	pods.Transform = stripPod
 	return manager.Options{
 		Scheme:   scheme,
 		NewCache: newTolerantCache,
@@ -157,7 +153,7 @@ func managerOptions(scheme *runtime.Scheme, o Options) manager.Options {
 		},
 		Metrics: metricsserver.Options{
 			BindAddress: o.MetricsAddress, CertDir: o.MetricsCertificate,
-			SecureServing: true, FilterProvider: forMetricsReaders,
+			SecureServing: true, FilterProvider: newMetricsFilter,
 		},
 		HealthProbeBindAddress: o.ProbeAddress,
 		LeaderElection:         o.LeaderElection,
@@ -173,20 +169,20 @@ func addTerritory(m manager.Manager, o Options) (*territory.Territory, error) {
 	if err != nil {
 		return nil, err
 	}
-	lands := territory.New(territory.Options{
+	namespaceOwner := territory.New(territory.Options{
 		Client: m.GetClient(), Live: m.GetAPIReader(), Holder: holder, Standalone: !o.isInstalled(), Namespaces: o.Namespaces,
 		Events: newRecorder(m), Log: m.GetLogger().WithName("territory"),
 	})
-	if err := m.Add(lands); err != nil {
+	if err := m.Add(namespaceOwner); err != nil {
 		return nil, fmt.Errorf("add the territory: %w", err)
 	}
-	if err := m.AddReadyzCheck("territory", lands.Check); err != nil {
+	if err := m.AddReadyzCheck("territory", namespaceOwner.Check); err != nil {
 		return nil, fmt.Errorf("readiness: %w", err)
 	}
-	return lands, nil
+	return namespaceOwner, nil
 }
 
-func addOutboxRelays(ctx context.Context, m manager.Manager, o Options, lands *territory.Territory, image relayImage) error {
+func addOutboxRelays(ctx context.Context, m manager.Manager, o Options, namespaceOwner *territory.Territory, image relayImage) error {
 	if o.Upgrades < 1 {
 		return fmt.Errorf("%d upgrades at once: the least is 1", o.Upgrades)
 	}
@@ -215,27 +211,27 @@ func addOutboxRelays(ctx context.Context, m manager.Manager, o Options, lands *t
 	}
 	r := &OutboxRelayReconciler{
 		client:  m.GetClient(),
-		applier: &applier{client: m.GetClient(), live: m.GetAPIReader(), written: map[child]written{}},
+		applier: &applier{client: m.GetClient(), live: m.GetAPIReader(), applied: map[childID]appliedState{}},
 		poller:  poller,
 		events:  newRecorder(m),
-		memory:  newMemory[track](),
+		states:  newStateStore[relayState](),
 		metrics: fleets,
-		limits:  o.Limits, territory: lands,
-		upgrades: upgrades.NewQueue(o.Upgrades, fleetsIn(m.GetClient(), lands)),
+		limits:  o.Limits, territory: namespaceOwner,
+		upgrades: upgrades.NewQueue(o.Upgrades, fleetsIn(m.GetClient(), namespaceOwner)),
 		image:    image, namespace: cmp.Or(o.Pod.Namespace, installNamespace),
 		now: time.Now,
 	}
 	return r.watch(m, o)
 }
 
-func addOutboxReplays(m manager.Manager, o Options, lands *territory.Territory, image relayImage) error {
+func addOutboxReplays(m manager.Manager, o Options, namespaceOwner *territory.Territory, image relayImage) error {
 	r := &OutboxReplayReconciler{
 		client:  m.GetClient(),
-		applier: &applier{client: m.GetClient(), live: m.GetAPIReader(), written: map[child]written{}},
-		reader:  o.Reader, questions: make(chan struct{}, max(1, o.Workers/2)),
+		applier: &applier{client: m.GetClient(), live: m.GetAPIReader(), applied: map[childID]appliedState{}},
+		reader:  o.Reader, polls: make(chan struct{}, max(1, o.Workers/2)),
 		events: newRecorder(m),
-		memory: newMemory[replayTrack](),
-		image:  image, territory: lands,
+		states: newStateStore[replayState](),
+		image:  image, territory: namespaceOwner,
 		interval: o.PollInterval, now: time.Now,
 	}
 	err := builder.ControllerManagedBy(m).
@@ -244,7 +240,7 @@ func addOutboxReplays(m manager.Manager, o Options, lands *territory.Territory, 
 		Owns(&batchv1.Job{}).
 		WithOptions(controller.Options{
 			MaxConcurrentReconciles: o.Workers,
-			ReconciliationTimeout:   passTimeout,
+			ReconciliationTimeout:   reconcileTimeout,
 			RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](firstBackoff, lastBackoff),
 			SkipNameValidation:      &o.SkipNameValidation,
 		}).

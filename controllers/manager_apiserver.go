@@ -14,8 +14,8 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// awaitAPIServer waits until the API server answers. The kubelet starts a manager that
-// ends instead ever later: up to five minutes after the API server is back.
+// awaitAPIServer waits instead of exiting: the kubelet's restart back-off would delay the manager by up to five
+// minutes.
 func awaitAPIServer(ctx context.Context, config *rest.Config, log logr.Logger) error {
 	config = rest.CopyConfig(config)
 	config.Timeout = 5 * time.Second
@@ -23,16 +23,16 @@ func awaitAPIServer(ctx context.Context, config *rest.Config, log logr.Logger) e
 	if err != nil {
 		return fmt.Errorf("find the API server: %w", err)
 	}
-	said := ""
+	lastError := ""
 	err = wait.PollUntilContextCancel(ctx, time.Second, true, func(context.Context) (bool, error) {
 		_, err := server.ServerVersion()
 		refused, isAnswer := errors.AsType[*apierrors.StatusError](err)
 		if err == nil || isAnswer && refused.ErrStatus.Code < http.StatusInternalServerError {
 			return true, nil
 		}
-		if err.Error() != said {
-			said = err.Error()
-			log.Info("The API server does not answer; waiting for it", "error", said)
+		if err.Error() != lastError {
+			lastError = err.Error()
+			log.Info("The API server does not answer; waiting for it", "error", lastError)
 		}
 		return false, nil
 	})

@@ -13,27 +13,25 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-// An operator that starts while the API server is away does not end, and works when it
-// is back.
-func TestAnOperatorWaitsForTheAPIServer(t *testing.T) {
+func TestManagerWaitsForAPIServer(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.create(w.outbox())
+	f := newFixture(t)
+	f.create(f.outbox())
 	server, err := url.Parse(operator.Host)
 	require.NoError(t, err)
 	closed, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	address := closed.Addr().String()
 	require.NoError(t, closed.Close())
-	w.account = rest.CopyConfig(operator)
-	w.account.Host = "https://" + address
+	f.account = rest.CopyConfig(operator)
+	f.account.Host = "https://" + address
 
 	time.AfterFunc(1500*time.Millisecond, func() { forward(t, address, server.Host) })
-	w.startOperator()
-	w.wait("a status", func(o *v1alpha1.OutboxRelay) bool { return o.Status.ObservedGeneration == o.Generation })
+	f.startOperator()
+	f.wait("a status", func(o *v1alpha1.OutboxRelay) bool { return o.Status.ObservedGeneration == o.Generation })
 }
 
-// forward leads connections to another address until the test ends.
+// forward proxies connections until the test ends.
 func forward(t *testing.T, from, to string) {
 	t.Helper()
 	listener, err := net.Listen("tcp", from)

@@ -10,18 +10,16 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// However many pods, ConfigMaps and Deployments of others a cluster has, the cache
-// holds none of them.
 func TestOnlyOwnObjectsAreCached(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.create(w.outbox())
-	w.startOperator()
-	w.waitFor(v1alpha1.ConditionReady, "False", reasonRelaysNotReady)
-	w.requests.mu.Lock()
-	defer w.requests.mu.Unlock()
-	require.Contains(t, w.requests.watches, "/api/v1/namespaces/"+w.namespace+"/pods")
-	for path, selector := range w.requests.watches {
+	f := newFixture(t)
+	f.create(f.outbox())
+	f.startOperator()
+	f.waitFor(v1alpha1.ConditionReady, "False", reasonRelaysNotReady)
+	f.requests.mu.Lock()
+	defer f.requests.mu.Unlock()
+	require.Contains(t, f.requests.watches, "/api/v1/namespaces/"+f.namespace+"/pods")
+	for path, selector := range f.requests.watches {
 		if !strings.Contains(path, "/outbox.relayfleet.io/") {
 			require.Equal(t, resources.LabelManagedBy+"="+resources.FieldOwner, selector, path)
 		}

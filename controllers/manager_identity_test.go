@@ -16,25 +16,25 @@ import (
 
 func TestOutOfClusterManagerLeavesInstalledOneAlone(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.create(w.outbox())
-	w.startOperator(func(o *Options) { o.Pod.Namespace = installNamespace })
-	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonRelaysNotReady)
-	before := w.deployment()
-	w.startOperator(func(o *Options) { o.OutOfCluster, o.RelayImage = true, "v2" })
-	require.Equal(t, 1, w.events("HeldByAnotherOperator"))
-	require.Equal(t, before.Generation, w.deployment().Generation)
+	f := newFixture(t)
+	f.create(f.outbox())
+	f.startOperator(func(o *Options) { o.Pod.Namespace = installNamespace })
+	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonRelaysNotReady)
+	before := f.deployment()
+	f.startOperator(func(o *Options) { o.OutOfCluster, o.RelayImage = true, "v2" })
+	require.Equal(t, 1, f.countEvents("HeldByAnotherOperator"))
+	require.Equal(t, before.Generation, f.deployment().Generation)
 }
 
 func TestStandaloneManagerFreesItsNamespaces(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.create(w.outbox())
-	stop := w.startOperator()
-	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonRelaysNotReady)
+	f := newFixture(t)
+	f.create(f.outbox())
+	stop := f.startOperator()
+	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonRelaysNotReady)
 	stop()
 	var lease coordinationv1.Lease
-	require.NoError(t, admin.Get(t.Context(), client.ObjectKey{Namespace: w.namespace, Name: territory.LeaseName}, &lease))
+	require.NoError(t, admin.Get(t.Context(), client.ObjectKey{Namespace: f.namespace, Name: territory.LeaseName}, &lease))
 	require.Nil(t, lease.Spec.HolderIdentity)
 }
 

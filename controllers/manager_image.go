@@ -13,7 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// managerContainer is the manager's container in its pod, as config/install has it.
+// managerContainer is the container's name in config/install.
 const managerContainer = "manager"
 
 // relayImage is the installation's image for relays, and what a pod needs to run it.
@@ -37,7 +37,7 @@ func findRelayImage(ctx context.Context, reader client.Reader, o Options) (image
 	return image, err
 }
 
-// fleet is what the pods of a resource run. The architecture of a pinned image is not known.
+// fleet chooses image and settings for a resource's pods. The architecture of a pinned image is unknown.
 func (i relayImage) fleet(relay *v1alpha1.OutboxRelay, rendered resources.Settings) resources.Fleet {
 	fleet := resources.Fleet{Image: cmp.Or(relay.Spec.Image, i.name), PullSecrets: i.pullSecrets, Settings: rendered.Name}
 	if fleet.Image == i.name {
@@ -46,8 +46,7 @@ func (i relayImage) fleet(relay *v1alpha1.OutboxRelay, rendered resources.Settin
 	return fleet
 }
 
-// ownImage is the image that the manager itself runs, read once from its own
-// pod: the relays run the same, and nobody has to say so twice.
+// ownImage reads the image of the manager's pod, which is the default for relays.
 func ownImage(ctx context.Context, reader client.Reader, pod client.ObjectKey) (relayImage, error) {
 	if pod.Name == "" || pod.Namespace == "" {
 		return relayImage{}, fmt.Errorf("the relays' image is unknown: set POD_NAME and POD_NAMESPACE of the manager's pod, or --relay-image")

@@ -11,54 +11,54 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-func TestTheRelaysRunTheImageOfTheManagersPod(t *testing.T) {
+func TestRelayImageDefaultsToManagerImage(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	f := newFixture(t)
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: "manager-0"},
+		ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: "manager-0"},
 		Spec: corev1.PodSpec{Containers: []corev1.Container{
 			{Name: "sidecar", Image: "sidecar:v1"}, {Name: managerContainer, Image: "registry.example.com/relayfleet:v7"},
 		}},
 	}
-	w.create(pod)
-	w.startOperator(func(o *Options) { o.RelayImage, o.Pod = "", client.ObjectKeyFromObject(pod) })
-	w.create(w.outbox())
-	o := w.wait("an image", func(o *v1alpha1.OutboxRelay) bool { return o.Status.Image != "" })
+	f.create(pod)
+	f.startOperator(func(o *Options) { o.RelayImage, o.Pod = "", client.ObjectKeyFromObject(pod) })
+	f.create(f.outbox())
+	o := f.wait("an image", func(o *v1alpha1.OutboxRelay) bool { return o.Status.Image != "" })
 	require.Equal(t, "registry.example.com/relayfleet:v7", o.Status.Image)
-	o = w.change(func(s *v1alpha1.OutboxRelaySpec) { s.Image = "registry.example.com/relayfleet:v6" })
-	w.wait("the pinned image", func(got *v1alpha1.OutboxRelay) bool { return got.Status.Image == o.Spec.Image })
+	o = f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Image = "registry.example.com/relayfleet:v6" })
+	f.wait("the pinned image", func(got *v1alpha1.OutboxRelay) bool { return got.Status.Image == o.Spec.Image })
 }
 
-func TestWithoutAPodTheImageHasToBeSaid(t *testing.T) {
+func TestRelayImageIsRequiredOutsideAPod(t *testing.T) {
 	t.Parallel()
 	_, err := ownImage(t.Context(), admin, client.ObjectKey{})
 	require.EqualError(t, err, "the relays' image is unknown: set POD_NAME and POD_NAMESPACE of the manager's pod, or --relay-image")
-	_, err = ownImage(t.Context(), admin, client.ObjectKey{Namespace: "default", Name: "nobody"})
+	_, err = ownImage(t.Context(), admin, client.ObjectKey{Namespace: "default", Name: "missing"})
 	require.ErrorContains(t, err, "read the manager's own pod")
 }
 
 func TestPodsGetPlatformAndPullSecretsOfTheInstallation(t *testing.T) {
 	t.Parallel()
-	w := newReplays(t)
+	f := newReplayFixture(t)
 	template := managerTemplate(t)
 	template.Spec.NodeSelector[corev1.LabelArchStable] = "arm64"
-	manager := w.podOf(template)
-	w.create(w.outbox(func(o *v1alpha1.OutboxRelay) {
+	manager := f.podOf(template)
+	f.create(f.outbox(func(o *v1alpha1.OutboxRelay) {
 		o.Spec.Pod.ImagePullSecrets = []v1alpha1.ObjectReference{{Name: "team"}, {Name: "both"}}
 	}))
-	w.startOperator(func(o *Options) {
+	f.startOperator(func(o *Options) {
 		o.RelayImage, o.Pod, o.RelayPullSecrets = "", client.ObjectKeyFromObject(manager), []string{"both", "installation"}
 	})
-	w.deployed(1)
+	f.markDeployed(1)
 	platform := map[string]string{corev1.LabelOSStable: "linux", corev1.LabelArchStable: "arm64"}
 	require.Equal(t, platform, manager.Spec.NodeSelector)
-	for _, pod := range []corev1.PodSpec{w.deployment().Spec.Template.Spec, w.job("again-dry-run", "").Spec.Template.Spec} {
+	for _, pod := range []corev1.PodSpec{f.deployment().Spec.Template.Spec, f.job("again-dry-run", "").Spec.Template.Spec} {
 		require.Equal(t, platform, pod.NodeSelector)
 		require.Equal(t, []corev1.LocalObjectReference{{Name: "team"}, {Name: "both"}, {Name: "installation"}}, pod.ImagePullSecrets)
 	}
-	w.world.change(func(s *v1alpha1.OutboxRelaySpec) { s.Image = "pinned" })
-	w.wait("the pinned image", func(o *v1alpha1.OutboxRelay) bool { return o.Status.Image == "pinned" })
-	require.Equal(t, map[string]string{corev1.LabelOSStable: "linux"}, w.deployment().Spec.Template.Spec.NodeSelector)
+	f.fixture.change(func(s *v1alpha1.OutboxRelaySpec) { s.Image = "pinned" })
+	f.wait("the pinned image", func(o *v1alpha1.OutboxRelay) bool { return o.Status.Image == "pinned" })
+	require.Equal(t, map[string]string{corev1.LabelOSStable: "linux"}, f.deployment().Spec.Template.Spec.NodeSelector)
 }
 
 func TestInvalidPullSecretNameIsRefused(t *testing.T) {

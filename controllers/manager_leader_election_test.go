@@ -11,22 +11,21 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-// Of two operators one works; when it ends it gives its lease back, and the
-// other one goes on. Both have no more than the generated roles.
-func TestTheNextLeaderGoesOn(t *testing.T) {
+// Both managers have only the generated roles.
+func TestStandbyManagerTakesOver(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	f := newFixture(t)
 	elect := func(o *Options) {
 		o.LeaderElection = true
 		o.Pod = types.NamespacedName{Namespace: "relayfleet-system"}
 	}
-	w.create(w.outbox())
-	stop := w.startOperator(elect)
-	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonRelaysNotReady)
+	f.create(f.outbox())
+	stop := f.startOperator(elect)
+	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonRelaysNotReady)
 	holder := func() string {
 		var lease coordinationv1.Lease
 		key := types.NamespacedName{Namespace: "relayfleet-system", Name: leaderElectionID}
-		require.NoError(w, admin.Get(w.Context(), key, &lease))
+		require.NoError(f, admin.Get(f.Context(), key, &lease))
 		if lease.Spec.HolderIdentity == nil {
 			return ""
 		}
@@ -35,9 +34,9 @@ func TestTheNextLeaderGoesOn(t *testing.T) {
 	first := holder()
 	require.NotEmpty(t, first)
 
-	w.startOperator(elect)
+	f.startOperator(elect)
 	stop()
-	o := w.change(func(s *v1alpha1.OutboxRelaySpec) { s.BatchSize = 7 })
-	w.wait("observed by the next", func(got *v1alpha1.OutboxRelay) bool { return got.Status.ObservedGeneration == o.Generation })
+	o := f.change(func(s *v1alpha1.OutboxRelaySpec) { s.BatchSize = 7 })
+	f.wait("observed by the next", func(got *v1alpha1.OutboxRelay) bool { return got.Status.ObservedGeneration == o.Generation })
 	require.NotEqual(t, first, holder())
 }

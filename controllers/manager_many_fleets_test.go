@@ -24,25 +24,24 @@ import (
 // manyResources: two hundred cost the API server two minutes of processor time.
 var manyResources = effort.Pick(20, 200)
 
-// atOnce is how many requests the test itself makes at a time.
-const atOnce = 8
+// concurrentRequests bounds the test's own concurrent requests.
+const concurrentRequests = 8
 
-// Many resources under one operator: after its restart each of them is asked
-// and decided within two polls, although one is edited all the time; then only what
-// moves is written, and seldom.
+// After a restart each fleet is scaled within two polls, even while one is edited constantly. Afterwards only changed
+// numbers cause writes.
 func TestManyResources(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	f := newFixture(t)
 	many := make([]*v1alpha1.OutboxRelay, manyResources)
 	// age is the backlog's in seconds, by resource.
 	age := make([]atomic.Int64, manyResources)
 	each(many, func(i int) {
-		many[i] = w.outbox(quick, func(o *v1alpha1.OutboxRelay) { o.Name = fmt.Sprintf("orders-%03d", i) })
-		w.create(many[i])
-		pod := w.pod(many[i], well)
+		many[i] = f.outbox(fastScaling, func(o *v1alpha1.OutboxRelay) { o.Name = fmt.Sprintf("orders-%03d", i) })
+		f.create(many[i])
+		pod := f.pod(many[i], noProblem)
 		r := healthy()
-		r.Namespace, r.Resource, r.Pod = w.namespace, string(many[i].UID), string(pod.UID)
-		w.relays.set(pod.Status.PodIP+":8080", func() (report.Report, error) {
+		r.Namespace, r.Resource, r.Pod = f.namespace, string(many[i].UID), string(pod.UID)
+		f.relays.set(pod.Status.PodIP+":8080", func() (report.Report, error) {
 			now := r
 			now.Backlog = &report.Backlog{OldestEligibleAgeSeconds: float64(age[i].Load())}
 			return now, nil
@@ -50,9 +49,9 @@ func TestManyResources(t *testing.T) {
 	})
 	interval := effort.Pick(20*time.Second, time.Minute)
 	slowly := func(o *Options) { o.PollInterval = interval }
-	stop := w.startOperator(slowly)
-	w.allDeployed()
-	w.every("ready", patience, func(o *v1alpha1.OutboxRelay) bool {
+	stop := f.startOperator(slowly)
+	f.markAllDeployed()
+	f.waitForAll("ready", waitTimeout, func(o *v1alpha1.OutboxRelay) bool {
 		return meta.IsStatusConditionTrue(o.Status.Conditions, v1alpha1.ConditionReady)
 	})
 	stop()
@@ -63,28 +62,28 @@ func TestManyResources(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var editing sync.WaitGroup
 	editing.Go(func() { edit(ctx, t, many[0]) })
-	stop = w.startOperator(slowly)
-	w.every("decided", 2*interval, func(o *v1alpha1.OutboxRelay) bool { return *o.Status.Scaling.DesiredReplicas == 2 })
+	stop = f.startOperator(slowly)
+	f.waitForAll("decided", 2*interval, func(o *v1alpha1.OutboxRelay) bool { return *o.Status.Scaling.DesiredReplicas == 2 })
 	cancel()
 	editing.Wait()
 	stop()
 
-	// Every second one moves at every look, by more than a factor of two.
+	// The age of every second fleet changes by more than a factor of two at each poll.
 	for i := range age {
 		age[i].Store(10)
 	}
-	w.startOperator(func(o *Options) { o.PollInterval = backlog.MinInterval })
-	w.allDeployed()
-	w.every("calm", patience, func(o *v1alpha1.OutboxRelay) bool { return *o.Status.Backlog.OldestEligibleAgeSeconds == 10 })
-	w.requests.anew()
+	f.startOperator(func(o *Options) { o.PollInterval = backlog.MinInterval })
+	f.markAllDeployed()
+	f.waitForAll("backlog age of 10 s", waitTimeout, func(o *v1alpha1.OutboxRelay) bool { return *o.Status.Backlog.OldestEligibleAgeSeconds == 10 })
+	f.requests.takeWrites()
 	for begin := time.Now(); time.Since(begin) < stepInterval/2; time.Sleep(time.Second) {
 		for i := 0; i < manyResources; i += 2 {
 			age[i].Store(10 + 15*(time.Since(begin).Milliseconds()/4000%2))
 		}
 	}
-	writes := w.requests.anew()
+	writes := f.requests.takeWrites()
 	for i, o := range many {
-		path := fmt.Sprintf("/apis/outbox.relayfleet.io/v1alpha1/namespaces/%s/outboxrelays/%s/status", w.namespace, o.Name)
+		path := fmt.Sprintf("/apis/outbox.relayfleet.io/v1alpha1/namespaces/%s/outboxrelays/%s/status", f.namespace, o.Name)
 		n := writes[path]
 		delete(writes, path)
 		if i%2 == 0 {
@@ -99,9 +98,9 @@ func TestManyResources(t *testing.T) {
 // each runs do for every index, a few at a time.
 func each[T any](list []T, do func(i int)) {
 	var running sync.WaitGroup
-	for first := range atOnce {
+	for first := range concurrentRequests {
 		running.Go(func() {
-			for i := first; i < len(list); i += atOnce {
+			for i := first; i < len(list); i += concurrentRequests {
 				do(i)
 			}
 		})
@@ -120,13 +119,13 @@ func edit(ctx context.Context, t *testing.T, o *v1alpha1.OutboxRelay) {
 	}
 }
 
-// allDeployed counts as the Deployment controller does, for all resources.
-func (w *world) allDeployed() {
-	w.Helper()
+// markAllDeployed marks all Deployments as rolled out and ready.
+func (f *fixture) markAllDeployed() {
+	f.Helper()
 	var list appsv1.DeploymentList
-	for deadline := time.Now().Add(patience); len(list.Items) < manyResources; time.Sleep(10 * pause) {
-		require.True(w, time.Now().Before(deadline), "%d of %d have a Deployment", len(list.Items), manyResources)
-		require.NoError(w, admin.List(w.Context(), &list, client.InNamespace(w.namespace)))
+	for deadline := time.Now().Add(waitTimeout); len(list.Items) < manyResources; time.Sleep(10 * waitInterval) {
+		require.True(f, time.Now().Before(deadline), "%d of %d have a Deployment", len(list.Items), manyResources)
+		require.NoError(f, admin.List(f.Context(), &list, client.InNamespace(f.namespace)))
 	}
 	each(list.Items, func(i int) {
 		d := &list.Items[i]
@@ -135,17 +134,17 @@ func (w *world) allDeployed() {
 		d.Status = appsv1.DeploymentStatus{
 			ObservedGeneration: d.Generation, Replicas: n, UpdatedReplicas: n, ReadyReplicas: n, AvailableReplicas: n,
 		}
-		assert.NoError(w, admin.Status().Update(w.Context(), d))
+		assert.NoError(f, admin.Status().Update(f.Context(), d))
 	})
 }
 
-// every waits until all resources are as the condition asks.
-func (w *world) every(what string, limit time.Duration, condition func(*v1alpha1.OutboxRelay) bool) {
-	w.Helper()
+// waitForAll waits until all resources meet the condition.
+func (f *fixture) waitForAll(what string, limit time.Duration, condition func(*v1alpha1.OutboxRelay) bool) {
+	f.Helper()
 	var late []string
-	for deadline := time.Now().Add(limit); ; time.Sleep(10 * pause) {
+	for deadline := time.Now().Add(limit); ; time.Sleep(10 * waitInterval) {
 		var list v1alpha1.OutboxRelayList
-		require.NoError(w, admin.List(w.Context(), &list, client.InNamespace(w.namespace)))
+		require.NoError(f, admin.List(f.Context(), &list, client.InNamespace(f.namespace)))
 		late = nil
 		for i := range list.Items {
 			if !condition(&list.Items[i]) {
@@ -156,7 +155,7 @@ func (w *world) every(what string, limit time.Duration, condition func(*v1alpha1
 			return
 		}
 		if time.Now().After(deadline) {
-			w.Fatalf("%s: %d resources are late after %s: %v", what, len(late), limit, late)
+			f.Fatalf("%s: %d resources are late after %s: %v", what, len(late), limit, late)
 		}
 	}
 }

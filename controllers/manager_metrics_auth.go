@@ -16,21 +16,19 @@ import (
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 )
 
-// maxReviews bounds the questions to the API server that strangers can cause at once.
+// maxReviews bounds the concurrent API requests that unauthenticated clients can cause.
 const maxReviews = 4
 
-// metricsAccess asks the API server who may read metrics. controller-runtime has a filter
-// that does, and brings so much of the API server along that every relay, which is the
-// same program, would hold 18 MB more: docs/contributing/decisions/0007-metrics-access.md.
+// metricsAccess authorizes readers of metrics. The filter of controller-runtime would add 18 MB to every relay:
+// docs/contributing/decisions/0007-metrics-access.md.
 type metricsAccess struct {
 	tokens  authentication.TokenReviewInterface
 	access  authorization.SubjectAccessReviewInterface
 	reviews chan struct{}
 }
 
-// forMetricsReaders lets those in who have a token of the cluster and may GET the path,
-// as ClusterRole relayfleet-metrics-reader allows it.
-func forMetricsReaders(config *rest.Config, c *http.Client) (metricsserver.Filter, error) {
+// newMetricsFilter admits tokens that may GET the path, as ClusterRole relayfleet-metrics-reader allows.
+func newMetricsFilter(config *rest.Config, c *http.Client) (metricsserver.Filter, error) {
 	tokens, err := authentication.NewForConfigAndClient(config, c)
 	if err != nil {
 		return nil, fmt.Errorf("client for token reviews: %w", err)
@@ -42,7 +40,7 @@ func forMetricsReaders(config *rest.Config, c *http.Client) (metricsserver.Filte
 	a := metricsAccess{tokens.TokenReviews(), access.SubjectAccessReviews(), make(chan struct{}, maxReviews)}
 	return func(log logr.Logger, metrics http.Handler) (http.Handler, error) {
 		return http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
-			status, err := a.judge(request)
+			status, err := a.authorize(request)
 			if err != nil {
 				log.Error(err, "Nobody knows who may read metrics")
 			}
@@ -55,8 +53,8 @@ func forMetricsReaders(config *rest.Config, c *http.Client) (metricsserver.Filte
 	}, nil
 }
 
-// judge returns the status to answer with; OK lets the request pass.
-func (a metricsAccess) judge(request *http.Request) (status int, err error) {
+// authorize returns the HTTP status; OK admits the request.
+func (a metricsAccess) authorize(request *http.Request) (status int, err error) {
 	token, isBearer := strings.CutPrefix(request.Header.Get("Authorization"), "Bearer ")
 	if !isBearer || token == "" {
 		return http.StatusUnauthorized, nil
@@ -93,7 +91,7 @@ func (a metricsAccess) userOf(ctx context.Context, token string) (*authenticatio
 		return nil, fmt.Errorf("review a token: %w", err)
 	}
 	if !review.Status.Authenticated {
-		return nil, nil //nolint:nilnil // Nobody is an answer.
+		return nil, nil //nolint:nilnil // An unknown token is not an error.
 	}
 	return &review.Status.User, nil
 }

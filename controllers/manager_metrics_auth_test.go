@@ -15,27 +15,27 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-// Metrics name every fleet of the cluster, so that they are not for everybody.
-func TestMetricsAreForWhomTheAPIServerAllowsIt(t *testing.T) {
+// Metrics name every fleet of the cluster, so they are not public.
+func TestMetricsRequireAuthorization(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	f := newFixture(t)
 	address := freeAddress(t)
-	w.create(w.outbox())
-	w.startOperator(func(o *Options) { o.MetricsAddress, o.Metrics = address, nil })
-	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonRelaysNotReady)
+	f.create(f.outbox())
+	f.startOperator(func(o *Options) { o.MetricsAddress, o.Metrics = address, nil })
+	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonRelaysNotReady)
 
 	account := func(name string) (token string) {
-		sa := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: name}}
-		w.create(sa)
+		sa := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: name}}
+		f.create(sa)
 		request := &authenticationv1.TokenRequest{}
 		require.NoError(t, admin.SubResource("token").Create(t.Context(), sa, request))
 		return request.Status.Token
 	}
-	reader, stranger := account("prometheus"), account("stranger")
-	w.create(&rbacv1.ClusterRoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: w.namespace + "-metrics"},
+	reader, unauthorized := account("prometheus"), account("unauthorized")
+	f.create(&rbacv1.ClusterRoleBinding{
+		ObjectMeta: metav1.ObjectMeta{Name: f.namespace + "-metrics"},
 		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "relayfleet-metrics-reader"},
-		Subjects:   []rbacv1.Subject{{Kind: "ServiceAccount", Namespace: w.namespace, Name: "prometheus"}},
+		Subjects:   []rbacv1.Subject{{Kind: "ServiceAccount", Namespace: f.namespace, Name: "prometheus"}},
 	})
 	scrape := func(token string) (int, string) {
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+address+"/metrics", nil)
@@ -58,10 +58,10 @@ func TestMetricsAreForWhomTheAPIServerAllowsIt(t *testing.T) {
 		var code int
 		code, text = scrape(reader)
 		return code == http.StatusOK
-	}, patience, pause)
-	require.Contains(t, text, `relayfleet_fleet_ready{name="orders",namespace="`+w.namespace+`"} 0`)
+	}, waitTimeout, waitInterval)
+	require.Contains(t, text, `relayfleet_fleet_ready{name="orders",namespace="`+f.namespace+`"} 0`)
 	code, _ := scrape("")
 	require.Equal(t, http.StatusUnauthorized, code)
-	code, _ = scrape(stranger)
+	code, _ = scrape(unauthorized)
 	require.Equal(t, http.StatusForbidden, code)
 }

@@ -22,18 +22,17 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/territory"
 )
 
-// Two installations that were told the same namespace: one works there. The other says
-// who does, is not ready, and goes on when the first one has gone.
+// The second operator names the owner, is not ready, and takes over when the Lease expires.
 func TestTwoOperatorsDoNotWorkInOneNamespace(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.create(w.outbox())
-	stop := w.startOperator(func(o *Options) { o.Pod.Namespace, o.RelayImage = "team-a", "a" })
-	w.deployed(1)
-	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
+	f := newFixture(t)
+	f.create(f.outbox())
+	stop := f.startOperator(func(o *Options) { o.Pod.Namespace, o.RelayImage = "team-a", "a" })
+	f.markDeployed(1)
+	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
 
 	probes := freeAddress(t)
-	w.startOperator(func(o *Options) { o.Pod.Namespace, o.RelayImage, o.ProbeAddress = "team-b", "b", probes })
+	f.startOperator(func(o *Options) { o.Pod.Namespace, o.RelayImage, o.ProbeAddress = "team-b", "b", probes })
 	ready := func() (int, string) {
 		response, err := http.Get("http://" + probes + "/readyz?verbose")
 		if err != nil {
@@ -47,43 +46,43 @@ func TestTwoOperatorsDoNotWorkInOneNamespace(t *testing.T) {
 	require.Eventually(t, func() bool {
 		code, text := ready()
 		return code == http.StatusInternalServerError && strings.Contains(text, "[-]territory failed")
-	}, patience, pause)
-	require.Eventually(t, func() bool { return w.events("HeldByAnotherOperator") == 1 }, patience, pause)
-	require.Equal(t, "a", image(w.deployment().Spec))
+	}, waitTimeout, waitInterval)
+	require.Eventually(t, func() bool { return f.countEvents("HeldByAnotherOperator") == 1 }, waitTimeout, waitInterval)
+	require.Equal(t, "a", image(f.deployment().Spec))
 
-	// One for all namespaces stays ready: users of this one could else take it down.
+	// A cluster-wide operator stays ready, or the users of one namespace could take it down.
 	everywhere := territory.New(territory.Options{
 		Client: admin, Live: admin, Holder: "relayfleet-system", Events: events.NewFakeRecorder(9), Log: logr.Discard(),
 	})
-	held, err := everywhere.Holds(t.Context(), w.namespace)
+	held, err := everywhere.Holds(t.Context(), f.namespace)
 	require.NoError(t, err)
 	require.False(t, held)
 	require.NoError(t, everywhere.Check(nil))
 
 	stop()
 	var lease coordinationv1.Lease
-	require.NoError(t, admin.Get(t.Context(), types.NamespacedName{Namespace: w.namespace, Name: territory.LeaseName}, &lease))
+	require.NoError(t, admin.Get(t.Context(), types.NamespacedName{Namespace: f.namespace, Name: territory.LeaseName}, &lease))
 	require.Equal(t, "team-a", *lease.Spec.HolderIdentity)
 	require.EqualValues(t, 60, *lease.Spec.LeaseDurationSeconds, "a successor of the first one would come first")
 	require.Equal(t, resources.FieldOwner, lease.Labels[resources.LabelManagedBy], "by which docs/operations/install.md removes it")
 	before := lease.DeepCopy()
 	lease.Spec.RenewTime = new(metav1.NewMicroTime(time.Now().Add(-time.Minute)))
 	require.NoError(t, admin.Patch(t.Context(), &lease, client.MergeFrom(before)))
-	require.Eventually(t, func() bool { return image(w.deployment().Spec) == "b" }, patience, pause)
-	require.Eventually(t, func() bool { code, _ := ready(); return code == http.StatusOK }, patience, pause)
-	require.Equal(t, 1, w.events("TakenOver"))
+	require.Eventually(t, func() bool { return image(f.deployment().Spec) == "b" }, waitTimeout, waitInterval)
+	require.Eventually(t, func() bool { code, _ := ready(); return code == http.StatusOK }, waitTimeout, waitInterval)
+	require.Equal(t, 1, f.countEvents("TakenOver"))
 }
 
 // An operator for some namespaces works with the roles of config/namespaced, and those
 // reach nowhere else.
 func TestAnOperatorForOneNamespace(t *testing.T) {
 	t.Parallel()
-	elsewhere := newWorld(t).namespace
-	w := newWorldIn(t, "shop")
+	elsewhere := newFixture(t).namespace
+	f := newFixtureIn(t, "shop")
 	account, err := installation(t.Context(), "namespaced")
 	require.NoError(t, err)
-	w.account = account
-	w.create(&corev1.Pod{
+	f.account = account
+	f.create(&corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "relayfleet-shop", Name: "manager"},
 		Spec: corev1.PodSpec{
 			SecurityContext: &corev1.PodSecurityContext{
@@ -97,16 +96,16 @@ func TestAnOperatorForOneNamespace(t *testing.T) {
 			}},
 		},
 	})
-	o := w.outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.NetworkPolicy.Mode = v1alpha1.ModeCreate })
-	w.create(o)
-	w.pod(o, well)
-	w.startOperator(func(o *Options) {
+	o := f.outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.NetworkPolicy.Mode = v1alpha1.ModeCreate })
+	f.create(o)
+	f.pod(o, noProblem)
+	f.startOperator(func(o *Options) {
 		o.RelayImage, o.LeaderElection = "", true
 		o.Pod = types.NamespacedName{Namespace: "relayfleet-shop", Name: "manager"}
 	})
-	w.deployed(1)
-	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
-	require.Equal(t, "relayfleet:own", image(w.deployment().Spec))
+	f.markDeployed(1)
+	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
+	require.Equal(t, "relayfleet:own", image(f.deployment().Spec))
 
 	c, err := client.New(account, client.Options{Scheme: admin.Scheme()})
 	require.NoError(t, err)

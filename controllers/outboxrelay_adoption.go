@@ -21,8 +21,8 @@ import (
 // handoverWindow covers the 30 s until a relay takes over a free table, and the polls around them.
 const handoverWindow = 90 * time.Second
 
-// findAdoptedRelays looks for relay pods of this name that do not run for this resource.
-func (r *OutboxRelayReconciler) findAdoptedRelays(ctx context.Context, s *scope) error {
+// findAdoptedRelays finds relay pods that have this resource's name but were not created for it.
+func (r *OutboxRelayReconciler) findAdoptedRelays(ctx context.Context, s *relayScope) error {
 	var list corev1.PodList
 	err := r.client.List(ctx, &list, client.InNamespace(s.relay.Namespace),
 		client.MatchingLabels(resources.Selector(s.relay)), client.UnsafeDisableDeepCopy)
@@ -34,29 +34,29 @@ func (r *OutboxRelayReconciler) findAdoptedRelays(ctx context.Context, s *scope)
 		case pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded:
 		case s.deployment == nil || metav1.GetControllerOfNoCopy(pod) == nil:
 			s.unmanagedPod = max(s.unmanagedPod, pod.Name) // The cache's order changes; a message must not.
-		case !isMadeFor(s.relay, pod.Labels) && pod.DeletionTimestamp == nil:
-			s.hasAdoptedRelays, s.track.adoptedRelaysSeen = true, s.now
+		case !isCreatedFor(s.relay, pod.Labels) && pod.DeletionTimestamp == nil:
+			s.hasAdoptedRelays, s.state.adoptedRelaysSeen = true, s.now
 		}
 	}
 	return nil
 }
 
-// isMadeFor tells the owner's pods from those of an earlier resource of the same name.
-func isMadeFor(owner client.Object, podLabels map[string]string) bool {
+// isCreatedFor distinguishes the owner's pods from those of an earlier resource of the same name.
+func isCreatedFor(owner client.Object, podLabels map[string]string) bool {
 	return podLabels[resources.LabelResource] == string(owner.GetUID())
 }
 
-// isInHandover says whether the fleet that holds the table is taken to be the adopted relays.
-func (s *scope) isInHandover() bool {
-	return s.now.Sub(s.track.adoptedRelaysSeen) < handoverWindow
+// isInHandover reports whether the fleet that holds the table is assumed to be the adopted relays.
+func (s *relayScope) isInHandover() bool {
+	return s.now.Sub(s.state.adoptedRelaysSeen) < handoverWindow
 }
 
-func (s *scope) aboutUnmanagedPod() string {
+func (s *relayScope) unmanagedPodMessage() string {
 	return fmt.Sprintf("relay pod %q is not controlled by this resource and may be publishing: delete the pod or its owner", s.unmanagedPod)
 }
 
-// adoptChildren also covers what this pass will not apply, so that a delete removes everything.
-func (r *OutboxRelayReconciler) adoptChildren(ctx context.Context, s *scope) error {
+// adoptChildren also adopts children that this reconcile does not apply, so that a delete removes them all.
+func (r *OutboxRelayReconciler) adoptChildren(ctx context.Context, s *relayScope) error {
 	name := resources.Name(s.relay)
 	for _, object := range []client.Object{
 		&appsv1.Deployment{}, &corev1.ServiceAccount{}, &policyv1.PodDisruptionBudget{}, &networkingv1.NetworkPolicy{},

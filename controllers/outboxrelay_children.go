@@ -19,52 +19,51 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-func (r *OutboxRelayReconciler) applyServiceAccount(ctx context.Context, s *scope) error {
+func (r *OutboxRelayReconciler) applyServiceAccount(ctx context.Context, s *relayScope) error {
 	return r.applier.apply(ctx, s.relay, resources.ServiceAccount(s.relay), &corev1.ServiceAccount{})
 }
 
-// applySettings leaves the relays as they are where new ones would refuse to start:
-// the rules of admission cannot say everything that a relay asks for.
-func (r *OutboxRelayReconciler) applySettings(ctx context.Context, s *scope) error {
+// applySettings does not roll out settings that relays would refuse. The CRD cannot express all their rules.
+func (r *OutboxRelayReconciler) applySettings(ctx context.Context, s *relayScope) error {
 	var err error
 	if s.settings, err = resources.RenderSettings(s.relay); err != nil {
-		return &blockedError{reasonSettingsInvalid, shortened("the relays would refuse their "+strings.ReplaceAll(err.Error(), "\n", "; "), maxCauseLength)}
+		return &stalledError{reasonSettingsInvalid, truncate("the relays would refuse their "+strings.ReplaceAll(err.Error(), "\n", "; "), maxCauseLength)}
 	}
 	err = r.applier.apply(ctx, s.relay, resources.ConfigMap(s.relay, s.settings), &corev1.ConfigMap{})
-	if _, refused := errors.AsType[*blockedError](err); refused && s.deployment != nil {
+	if _, refused := errors.AsType[*stalledError](err); refused && s.deployment != nil {
 		return errors.Join(err, r.applySize(ctx, s)) // The relays can still follow the backlog with their settings.
 	}
 	return err
 }
 
-func (r *OutboxRelayReconciler) applyDeployment(ctx context.Context, s *scope) error {
+func (r *OutboxRelayReconciler) applyDeployment(ctx context.Context, s *relayScope) error {
 	fleet := r.image.fleet(s.relay, s.settings)
 	fleet.Replicas, fleet.ReplaceAtOnce = s.decision.Desired, s.hasAdoptedRelays
 	wanted := resources.Deployment(s.relay, fleet)
-	if now, err := r.takeTurn(ctx, s, wanted); err != nil {
+	if allowed, err := r.mayRollOut(ctx, s, wanted); err != nil {
 		return err
-	} else if !now {
+	} else if !allowed {
 		return r.applySize(ctx, s)
 	}
 	var deployment appsv1.Deployment
 	if err := r.applier.apply(ctx, s.relay, wanted, &deployment); err != nil {
-		if s.refused = s.deployment != nil; s.refused { // The relays that there are can still follow the backlog.
+		if s.refused = s.deployment != nil; s.refused { // The existing relays can still be scaled.
 			err = errors.Join(err, r.applySize(ctx, s))
 		}
 		return err
 	}
 	if s.deployment == nil || !equality.Semantic.DeepEqual(s.deployment.Spec.Template, deployment.Spec.Template) {
-		s.track.templateGeneration = deployment.Generation
+		s.state.templateGeneration = deployment.Generation
 		if s.upgrade.Begun.Equal(s.now) {
 			r.events.Eventf(s.relay, nil, corev1.EventTypeNormal, "Upgraded", "Upgrade", "the relays are replaced by ones of the operator's version")
 		}
 	}
-	s.track.made, s.deployment = deployment.Annotations, &deployment
+	s.state.annotations, s.deployment = deployment.Annotations, &deployment
 	return nil
 }
 
-// applySize changes nothing but the size: the relays stay those of the operator before.
-func (r *OutboxRelayReconciler) applySize(ctx context.Context, s *scope) error {
+// applySize scales the Deployment without changing its pod template.
+func (r *OutboxRelayReconciler) applySize(ctx context.Context, s *relayScope) error {
 	s.settings = resources.SettingsOf(s.deployment)
 	if valueOf(s.deployment.Spec.Replicas) == s.decision.Desired {
 		return nil
@@ -78,11 +77,10 @@ func (r *OutboxRelayReconciler) applySize(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// removeOldSettings keeps the newest few, to which somebody may roll back. While a
-// roll-out lasts, or is stuck, it keeps all: relays of any older template may run, and
-// have to start again on another node.
-func (r *OutboxRelayReconciler) removeOldSettings(ctx context.Context, s *scope) error {
-	if !isRolledOut(s.deployment, s.track.templateGeneration) {
+// removeOldSettings keeps the newest few for a rollback. During a rollout it keeps all, because relays of any older
+// template may have to restart.
+func (r *OutboxRelayReconciler) removeOldSettings(ctx context.Context, s *relayScope) error {
+	if !isRolledOut(s.deployment, s.state.templateGeneration) {
 		return nil
 	}
 	var list corev1.ConfigMapList
@@ -108,11 +106,11 @@ func (r *OutboxRelayReconciler) removeOldSettings(ctx context.Context, s *scope)
 	return nil
 }
 
-func (r *OutboxRelayReconciler) applyDisruptionBudget(ctx context.Context, s *scope) error {
+func (r *OutboxRelayReconciler) applyDisruptionBudget(ctx context.Context, s *relayScope) error {
 	return r.applier.apply(ctx, s.relay, resources.DisruptionBudget(s.relay), &policyv1.PodDisruptionBudget{})
 }
 
-func (r *OutboxRelayReconciler) applyNetworkPolicy(ctx context.Context, s *scope) error {
+func (r *OutboxRelayReconciler) applyNetworkPolicy(ctx context.Context, s *relayScope) error {
 	if s.relay.Spec.NetworkPolicy.Mode == v1alpha1.ModeCreate {
 		return r.applier.apply(ctx, s.relay, resources.NetworkPolicy(s.relay, r.namespace), &networkingv1.NetworkPolicy{})
 	}
@@ -124,7 +122,7 @@ func (r *OutboxRelayReconciler) applyNetworkPolicy(ctx context.Context, s *scope
 	return r.remove(ctx, s.relay, &policy)
 }
 
-// remove deletes a child that is not wanted any more, and nothing of others.
+// remove deletes the object if the resource owns it.
 func (r *OutboxRelayReconciler) remove(ctx context.Context, relay *v1alpha1.OutboxRelay, object client.Object) error {
 	if err := r.applier.adopt(ctx, relay, object); err != nil {
 		return err

@@ -22,26 +22,24 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-func (w *world) settings() []corev1.ConfigMap {
-	w.Helper()
+func (f *fixture) settings() []corev1.ConfigMap {
+	f.Helper()
 	var list corev1.ConfigMapList
-	require.NoError(w, admin.List(w.Context(), &list, client.InNamespace(w.namespace),
+	require.NoError(f, admin.List(f.Context(), &list, client.InNamespace(f.namespace),
 		client.MatchingLabels{resources.LabelManagedBy: resources.FieldOwner}))
 	return list.Items
 }
 
-// What others add to a child stays; what they take away or change of the
-// operator's own fields comes back.
-func TestOthersMayAddToAChildButNotChangeIt(t *testing.T) {
+func TestChildKeepsAddedFieldsAndRevertsChangedOnes(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.outbox()
-	w.create(o)
-	w.pod(o, well)
-	w.startOperator()
-	w.deployed(1)
+	f := newFixture(t)
+	o := f.outbox()
+	f.create(o)
+	f.pod(o, noProblem)
+	f.startOperator()
+	f.markDeployed(1)
 
-	d := w.deployment()
+	d := f.deployment()
 	base := d.DeepCopy()
 	d.Spec.Template.Annotations = map[string]string{"kubectl.kubernetes.io/restartedAt": "now"}
 	d.Spec.Template.Spec.Containers = append(d.Spec.Template.Spec.Containers, corev1.Container{Name: "sidecar", Image: "sidecar:v1"})
@@ -49,37 +47,36 @@ func TestOthersMayAddToAChildButNotChangeIt(t *testing.T) {
 	d.Spec.Replicas = new(int32(5))
 	require.NoError(t, admin.Patch(t.Context(), d, client.MergeFrom(base)))
 
-	require.Eventually(t, func() bool { return *w.deployment().Spec.Replicas == 1 }, patience, pause)
-	w.passes(2)
-	d = w.deployment()
+	require.Eventually(t, func() bool { return *f.deployment().Spec.Replicas == 1 }, waitTimeout, waitInterval)
+	f.waitForPolls(2)
+	d = f.deployment()
 	require.Equal(t, "now", d.Spec.Template.Annotations["kubectl.kubernetes.io/restartedAt"])
 	require.Equal(t, "7", d.Annotations["deployment.kubernetes.io/revision"])
 	require.Len(t, d.Spec.Template.Spec.Containers, 2)
 	generation := d.Generation
-	w.passes(2)
-	require.Equal(t, generation, w.deployment().Generation)
+	f.waitForPolls(2)
+	require.Equal(t, generation, f.deployment().Generation)
 }
 
-func TestADeletedChildComesBack(t *testing.T) {
+func TestDeletedChildIsRecreated(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.create(w.outbox())
-	w.startOperator()
-	w.deployed(1)
-	uid := w.deployment().UID
-	require.NoError(t, admin.Delete(t.Context(), w.deployment()))
+	f := newFixture(t)
+	f.create(f.outbox())
+	f.startOperator()
+	f.markDeployed(1)
+	uid := f.deployment().UID
+	require.NoError(t, admin.Delete(t.Context(), f.deployment()))
 	require.Eventually(t, func() bool {
 		var d appsv1.Deployment
-		err := admin.Get(t.Context(), types.NamespacedName{Namespace: w.namespace, Name: "orders-relay"}, &d)
+		err := admin.Get(t.Context(), types.NamespacedName{Namespace: f.namespace, Name: "orders-relay"}, &d)
 		return err == nil && d.UID != uid
-	}, patience, pause)
+	}, waitTimeout, waitInterval)
 }
 
-// theirDeployment is one that nobody of ours has made.
-func (w *world) theirDeployment(name string) *appsv1.Deployment {
+func (f *fixture) foreignDeployment(name string) *appsv1.Deployment {
 	labels := map[string]string{"app": "theirs"}
 	return &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: name},
+		ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: name},
 		Spec: appsv1.DeploymentSpec{
 			Replicas: new(int32(3)), Selector: &metav1.LabelSelector{MatchLabels: labels},
 			Template: corev1.PodTemplateSpec{
@@ -90,21 +87,21 @@ func (w *world) theirDeployment(name string) *appsv1.Deployment {
 	}
 }
 
-func TestSomebodyElsesObjectIsNotTakenOver(t *testing.T) {
+func TestForeignObjectIsNotAdopted(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	theirs := w.theirDeployment("orders-relay")
-	w.create(theirs)
-	w.create(w.outbox())
-	w.startOperator()
-	c := w.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, reasonForeignObject)
+	f := newFixture(t)
+	foreign := f.foreignDeployment("orders-relay")
+	f.create(foreign)
+	f.create(f.outbox())
+	f.startOperator()
+	c := f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, reasonForeignObject)
 	require.Equal(t, `Deployment "orders-relay" exists and does not belong to this resource: `+
 		`delete or rename it, or rename the resource`, c.Message)
-	require.Equal(t, status.FailedStatus, w.kstatus())
-	require.Equal(t, theirs.ResourceVersion, w.deployment().ResourceVersion)
+	require.Equal(t, status.FailedStatus, f.kstatus())
+	require.Equal(t, foreign.ResourceVersion, f.deployment().ResourceVersion)
 
-	require.NoError(t, admin.Delete(t.Context(), theirs))
-	w.wait("no longer stalled", func(o *v1alpha1.OutboxRelay) bool {
+	require.NoError(t, admin.Delete(t.Context(), foreign))
+	f.wait("no longer stalled", func(o *v1alpha1.OutboxRelay) bool {
 		for _, c := range o.Status.Conditions {
 			if c.Type == v1alpha1.ConditionStalled {
 				return false
@@ -112,67 +109,66 @@ func TestSomebodyElsesObjectIsNotTakenOver(t *testing.T) {
 		}
 		return true
 	})
-	require.EqualValues(t, 1, *w.deployment().Spec.Replicas)
+	require.EqualValues(t, 1, *f.deployment().Spec.Replicas)
 }
 
-// Three settings are kept, and while new relays do not start also those of the ones that run.
+// During a rollout, the settings of the running relays are kept too.
 func TestThreeSettingsAreKept(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.create(w.outbox())
-	w.startOperator()
-	w.deployed(1)
+	f := newFixture(t)
+	f.create(f.outbox())
+	f.startOperator()
+	f.markDeployed(1)
 	for batch := range int32(5) {
-		o := w.get()
+		o := f.get()
 		base := o.DeepCopy()
 		o.Spec.BatchSize = 100 + batch
 		require.NoError(t, admin.Patch(t.Context(), o, client.MergeFrom(base)))
-		w.wait("observed", func(got *v1alpha1.OutboxRelay) bool { return got.Status.ObservedGeneration == o.Generation })
-		// The age of an object has whole seconds; the newest are to be told apart.
+		f.wait("observed", func(got *v1alpha1.OutboxRelay) bool { return got.Status.ObservedGeneration == o.Generation })
+		// Creation times have whole seconds and must differ.
 		time.Sleep(1100 * time.Millisecond)
 	}
-	require.Len(t, w.settings(), 6, "the relays of the first may have to start again")
-	w.deployed(1)
-	require.Eventually(t, func() bool { return len(w.settings()) == 3 }, patience, pause)
-	used := w.deployment().Spec.Template.Spec.Volumes[0].ConfigMap.Name
+	require.Len(t, f.settings(), 6, "the relays of the first may have to start again")
+	f.markDeployed(1)
+	require.Eventually(t, func() bool { return len(f.settings()) == 3 }, waitTimeout, waitInterval)
+	used := f.deployment().Spec.Template.Spec.Volumes[0].ConfigMap.Name
 	var names []string
-	for _, c := range w.settings() {
+	for _, c := range f.settings() {
 		require.True(t, *c.Immutable)
 		names = append(names, c.Name)
 	}
 	require.Contains(t, names, used)
 }
 
-// Admission refuses what a relay would refuse, but an object that was stored before a
-// rule came is still there. Not parallel: no other test runs while the rule is away.
-func TestSettingsThatARelayWouldRefuseAreNotRolledOut(t *testing.T) { //nolint:paralleltest // See above.
-	w := newWorld(t)
-	w.create(w.outbox())
-	stop := w.startOperator()
-	w.deployed(1)
-	before := w.deployment()
+// An object may have been stored before the CRD had the rule. Not parallel: the test removes that rule.
+func TestInvalidSettingsAreNotRolledOut(t *testing.T) { //nolint:paralleltest // See above.
+	f := newFixture(t)
+	f.create(f.outbox())
+	stop := f.startOperator()
+	f.markDeployed(1)
+	before := f.deployment()
 	stop()
 
 	restore := withoutRulesOfColumn(t, "key")
 	require.Eventually(t, func() bool {
-		o := w.get()
+		o := f.get()
 		o.Spec.Mapping.Columns.Key = new("a\x00b")
 		return admin.Update(t.Context(), o) == nil
-	}, patience, pause, "the server works with the changed schema")
+	}, waitTimeout, waitInterval, "the server works with the changed schema")
 	restore()
 	require.Eventually(t, func() bool {
-		o := w.outbox(func(o *v1alpha1.OutboxRelay) { o.Name, o.Spec.Mapping.Columns.Key = "newer", new("a\x00b") })
+		o := f.outbox(func(o *v1alpha1.OutboxRelay) { o.Name, o.Spec.Mapping.Columns.Key = "newer", new("a\x00b") })
 		return admin.Create(t.Context(), o, client.DryRunAll) != nil
-	}, patience, pause, "and with the old one again")
+	}, waitTimeout, waitInterval, "and with the old one again")
 
-	w.startOperator()
-	stalled := w.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, "SettingsInvalid")
+	f.startOperator()
+	stalled := f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, "SettingsInvalid")
 	require.Contains(t, stalled.Message, "mapping.columns.key: must not contain a NUL byte")
-	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, "SettingsInvalid")
-	require.Equal(t, before.Generation, w.deployment().Generation)
+	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, "SettingsInvalid")
+	require.Equal(t, before.Generation, f.deployment().Generation)
 
-	w.change(func(s *v1alpha1.OutboxRelaySpec) { s.Mapping.Columns.Key = nil })
-	w.wait("no Stalled any more", func(o *v1alpha1.OutboxRelay) bool {
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Mapping.Columns.Key = nil })
+	f.wait("no Stalled any more", func(o *v1alpha1.OutboxRelay) bool {
 		return meta.FindStatusCondition(o.Status.Conditions, v1alpha1.ConditionStalled) == nil
 	})
 }
@@ -210,76 +206,76 @@ func withoutRulesOfColumn(t *testing.T, column string) (restore func()) {
 }
 
 // Without its label the operator's cache would not see an object any more.
-func TestLabelsAndAnnotationsThatAreTakenAwayComeBack(t *testing.T) {
+func TestRemovedLabelsAndAnnotationsAreRestored(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.outbox()
-	w.create(o)
-	w.pod(o, well)
-	w.startOperator()
-	w.deployed(1)
-	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
+	f := newFixture(t)
+	o := f.outbox()
+	f.create(o)
+	f.pod(o, noProblem)
+	f.startOperator()
+	f.markDeployed(1)
+	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
 	for _, object := range []client.Object{&appsv1.Deployment{}, &policyv1.PodDisruptionBudget{}} {
-		require.Eventually(t, func() bool { return w.child(object) }, patience, pause)
+		require.Eventually(t, func() bool { return f.child(object) }, waitTimeout, waitInterval)
 		before := object.DeepCopyObject().(client.Object)
 		object.SetLabels(map[string]string{"team": "theirs"})
 		object.SetAnnotations(map[string]string{"note": "theirs"})
 		require.NoError(t, admin.Patch(t.Context(), object, client.MergeFrom(before)))
 		require.Eventually(t, func() bool {
-			return w.child(object) && object.GetLabels()[resources.LabelManagedBy] == resources.FieldOwner
-		}, patience, pause)
+			return f.child(object) && object.GetLabels()[resources.LabelManagedBy] == resources.FieldOwner
+		}, waitTimeout, waitInterval)
 		require.Equal(t, "theirs", object.GetLabels()["team"])
 		require.Equal(t, "theirs", object.GetAnnotations()["note"])
 		for name := range before.GetAnnotations() {
 			require.Contains(t, object.GetAnnotations(), name)
 		}
 	}
-	require.Empty(t, w.deployment().Annotations["outbox.relayfleet.io/upgraded-at"], "no upgrade was wanted")
+	require.Empty(t, f.deployment().Annotations["outbox.relayfleet.io/upgraded-at"], "no upgrade was wanted")
 }
 
-func TestADisruptionBudgetLetsOneRelayGo(t *testing.T) {
+func TestDisruptionBudgetAllowsOneEviction(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.create(w.outbox())
-	w.startOperator()
+	f := newFixture(t)
+	f.create(f.outbox())
+	f.startOperator()
 	var budget policyv1.PodDisruptionBudget
-	require.Eventually(t, func() bool { return w.child(&budget) }, patience, pause)
+	require.Eventually(t, func() bool { return f.child(&budget) }, waitTimeout, waitInterval)
 	require.Equal(t, 1, budget.Spec.MaxUnavailable.IntValue())
 	require.Equal(t, policyv1.AlwaysAllow, *budget.Spec.UnhealthyPodEvictionPolicy)
 
-	// What somebody takes away comes back.
+	// A deleted budget is recreated.
 	require.NoError(t, admin.Delete(t.Context(), &budget))
-	require.Eventually(t, func() bool { return w.child(&budget) && budget.DeletionTimestamp == nil }, patience, pause)
+	require.Eventually(t, func() bool { return f.child(&budget) && budget.DeletionTimestamp == nil }, waitTimeout, waitInterval)
 }
 
-func TestANetworkPolicyComesAndGoesWithTheSpec(t *testing.T) {
+func TestNetworkPolicyFollowsSpec(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.create(w.outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.NetworkPolicy.Mode = v1alpha1.ModeCreate }))
-	w.startOperator()
+	f := newFixture(t)
+	f.create(f.outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.NetworkPolicy.Mode = v1alpha1.ModeCreate }))
+	f.startOperator()
 	var policy networkingv1.NetworkPolicy
-	require.Eventually(t, func() bool { return w.child(&policy) }, patience, pause)
+	require.Eventually(t, func() bool { return f.child(&policy) }, waitTimeout, waitInterval)
 	require.Len(t, policy.Spec.Ingress[0].From, 1, "namespace and pods are one entry")
 	require.Equal(t, "relayfleet-system", policy.Spec.Ingress[0].From[0].NamespaceSelector.MatchLabels["kubernetes.io/metadata.name"])
 	require.Equal(t, []networkingv1.PolicyType{networkingv1.PolicyTypeIngress}, policy.Spec.PolicyTypes, "egress is open")
 
-	w.change(func(s *v1alpha1.OutboxRelaySpec) { s.NetworkPolicy = v1alpha1.NetworkPolicy{} })
-	require.Eventually(t, func() bool { return !w.child(&policy) }, patience, pause)
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.NetworkPolicy = v1alpha1.NetworkPolicy{} })
+	require.Eventually(t, func() bool { return !f.child(&policy) }, waitTimeout, waitInterval)
 }
 
-func TestANetworkPolicyOfOthersIsLeftAlone(t *testing.T) {
+func TestForeignNetworkPolicyIsKept(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.create(&networkingv1.NetworkPolicy{ObjectMeta: metav1.ObjectMeta{
-		Namespace: w.namespace, Name: "orders-relay", Labels: map[string]string{resources.LabelManagedBy: resources.FieldOwner},
+	f := newFixture(t)
+	f.create(&networkingv1.NetworkPolicy{ObjectMeta: metav1.ObjectMeta{
+		Namespace: f.namespace, Name: "orders-relay", Labels: map[string]string{resources.LabelManagedBy: resources.FieldOwner},
 	}})
-	o := w.outbox()
-	w.create(o)
-	w.pod(o, well)
-	w.startOperator()
-	w.deployed(1)
-	w.passes(2)
-	require.True(t, w.child(&networkingv1.NetworkPolicy{}))
-	w.change(func(s *v1alpha1.OutboxRelaySpec) { s.NetworkPolicy.Mode = v1alpha1.ModeCreate })
-	w.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, reasonForeignObject)
+	o := f.outbox()
+	f.create(o)
+	f.pod(o, noProblem)
+	f.startOperator()
+	f.markDeployed(1)
+	f.waitForPolls(2)
+	require.True(t, f.child(&networkingv1.NetworkPolicy{}))
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.NetworkPolicy.Mode = v1alpha1.ModeCreate })
+	f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, reasonForeignObject)
 }

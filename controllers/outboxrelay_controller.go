@@ -23,8 +23,8 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/upgrades"
 )
 
-// The verbs below are all that the operator may do where it works; cmd/manager.go has
-// those of its own namespace. It has none on Secrets.
+// These are the operator's permissions in the namespaces that it serves; none covers Secrets. Those for its own
+// namespace are in cmd/manager.go.
 //
 // +kubebuilder:rbac:groups=outbox.relayfleet.io,resources=outboxrelays,verbs=get;list;watch
 // +kubebuilder:rbac:groups=outbox.relayfleet.io,resources=outboxrelays/status,verbs=patch
@@ -38,14 +38,13 @@ import (
 // +kubebuilder:rbac:groups=monitoring.coreos.com,resources=podmonitors,verbs=get;create;patch;delete
 // +kubebuilder:rbac:groups=events.k8s.io,resources=events,verbs=create;patch
 
-// OutboxRelayReconciler makes the world as an OutboxRelay wants it, and the
-// status of the OutboxRelay as the world is.
+// OutboxRelayReconciler runs and scales the relays of each OutboxRelay and reports their state in its status.
 type OutboxRelayReconciler struct {
 	client  client.Client
 	applier *applier
 	poller  *backlog.Poller
 	events  events.EventRecorder
-	memory  *memory[track]
+	states  *stateStore[relayState]
 	metrics *fleetMetrics
 	limits  Limits
 
@@ -58,10 +57,10 @@ type OutboxRelayReconciler struct {
 	now       func() time.Time
 }
 
-// scope is one pass: what it read, what it found, what it will say.
-type scope struct {
+// relayScope holds the inputs and results of one reconcile of an OutboxRelay.
+type relayScope struct {
 	relay       *v1alpha1.OutboxRelay
-	track       *track
+	state       *relayState
 	now         time.Time
 	observation backlog.Observation
 	policy      scaling.Policy
@@ -70,29 +69,29 @@ type scope struct {
 	drain    time.Duration
 	drains   bool
 	settings resources.Settings
-	// upgrade is nameless until the pass has come to the Deployment.
+	// upgrade has no name until applyDeployment has run.
 	upgrade upgrades.Fleet
-	// deployment is nil until it exists; refused: the API server does not take the one that is wanted.
+	// deployment is nil until it exists. refused is set if the API server rejects its update.
 	deployment *appsv1.Deployment
 	refused    bool
 	// hasAdoptedRelays: the Deployment runs relays of an earlier resource of this name.
 	hasAdoptedRelays bool
 	// unmanagedPod names a relay pod that the resource's Deployment does not control.
 	unmanagedPod string
-	// owner is the resource of this namespace that has the table instead; empty: none is known.
+	// owner names the other OutboxRelay of this namespace that owns the table, if there is one.
 	owner string
-	// unsettledFor is for how long a condition holds that then passes by itself.
-	unsettledFor time.Duration
-	// problem is what ended the pass early.
+	// recheckAfter is the time until a condition expires.
+	recheckAfter time.Duration
+	// problem is the error that ended the reconcile early.
 	problem error
 }
 
-// Reconcile is one pass over one resource.
+// Reconcile runs the steps for one OutboxRelay until one fails, then writes the status.
 func (r *OutboxRelayReconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	held, err := r.territory.Holds(ctx, request.Namespace)
 	refusal := leaseRefusal(err)
 	if !held && refusal == nil {
-		r.forget(request.NamespacedName) // Another operator may change what is remembered.
+		r.forget(request.NamespacedName) // Another operator may make the state stale.
 		return reconcile.Result{RequeueAfter: territory.Retry, Priority: new(0)}, err
 	}
 	var relay v1alpha1.OutboxRelay
@@ -103,25 +102,24 @@ func (r *OutboxRelayReconciler) Reconcile(ctx context.Context, request reconcile
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
 	if !relay.DeletionTimestamp.IsZero() {
-		r.upgrades.Forget(request.NamespacedName) // It may linger for long, and those behind it would wait.
+		r.upgrades.Forget(request.NamespacedName) // A slow deletion must not block the upgrade queue.
 		return reconcile.Result{}, nil            // The garbage collector takes the children.
 	}
 	if problem := cmp.Or(refusal, undecodable(&relay)); problem != nil {
-		return retryStalled(r.stall(ctx, &relay, problem))
+		return stalledResult(r.stall(ctx, &relay, problem))
 	}
-	s := &scope{relay: &relay, track: r.memory.of(request.NamespacedName, relay.UID), now: r.now()}
+	s := &relayScope{relay: &relay, state: r.states.of(request.NamespacedName, relay.UID), now: r.now()}
 	if s.observation = r.poller.Observation(s.now, relay.UID); s.observation.At.IsZero() && relay.Status.ObservedGeneration > 0 {
-		// A new leader has asked nobody yet, and status knows more. The first poll,
-		// which is due at once, wakes the next pass.
+		// A new leader has no reports yet, so the stored status is better. The first poll triggers the next reconcile.
 		return s.result()
 	}
-	for _, phase := range []func(context.Context, *scope) error{
-		r.observe,
+	for _, step := range []func(context.Context, *relayScope) error{
+		r.loadState,
 		r.findAdoptedRelays,
 		r.adoptChildren,
-		r.checkRoom,
-		r.findOwner,
-		r.decide,
+		r.checkFleetLimit,
+		r.findTableOwner,
+		r.decideSize,
 		r.applyServiceAccount,
 		r.applySettings,
 		r.applyDeployment,
@@ -131,11 +129,11 @@ func (r *OutboxRelayReconciler) Reconcile(ctx context.Context, request reconcile
 		r.applyPodMonitor,
 		r.checkImage,
 	} {
-		if s.problem = phase(ctx, s); s.problem != nil {
+		if s.problem = step(ctx, s); s.problem != nil {
 			break
 		}
 	}
-	if err := r.endRelays(ctx, s); err != nil {
+	if err := r.enforceSuspend(ctx, s); err != nil {
 		s.problem = err
 	}
 	r.reportUpgrade(ctx, s)
@@ -146,38 +144,37 @@ func (r *OutboxRelayReconciler) Reconcile(ctx context.Context, request reconcile
 }
 
 func (r *OutboxRelayReconciler) forget(key types.NamespacedName) {
-	r.memory.forget(key)
+	r.states.forget(key)
 	r.metrics.forget(key)
 	relay := &v1alpha1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{Name: key.Name}}
 	r.applier.forget(key.Namespace, resources.Name(relay))
 	r.upgrades.Forget(key)
 }
 
-// result says when to look again. The priority is always said: a resource that
-// came in with the first list would else keep the lowest for ever.
-func (s *scope) result() (reconcile.Result, error) {
+// result always sets the priority: otherwise a resource from the initial list would keep the lowest one.
+func (s *relayScope) result() (reconcile.Result, error) {
 	if isRetried(s.problem) {
 		return reconcile.Result{Priority: new(0)}, s.problem
 	}
-	after := safetyNet
+	after := resyncInterval
 	var waiting *waitingError
 	switch {
 	case errors.As(s.problem, &waiting):
 		after = retryWaiting
 	case s.problem != nil:
-		after = retryBlocked
+		after = retryStalled
 	}
 	if s.upgrade.Waits {
 		after = min(after, retryUpgrade)
 	}
-	if left := s.unsettledFor; left > 0 {
+	if left := s.recheckAfter; left > 0 {
 		after = min(after, left)
 	}
 	return reconcile.Result{RequeueAfter: after, Priority: new(0)}, nil
 }
 
-// observe gathers what is known, and takes the size over after a restart.
-func (r *OutboxRelayReconciler) observe(ctx context.Context, s *scope) error {
+// loadState reads the Deployment, and restores the state after a restart.
+func (r *OutboxRelayReconciler) loadState(ctx context.Context, s *relayScope) error {
 	s.policy = r.limits.cap(policyOf(s.relay.Spec.Scaling, r.poller.MaxSampleAge()))
 	var deployment appsv1.Deployment
 	err := r.client.Get(ctx, types.NamespacedName{Namespace: s.relay.Namespace, Name: resources.Name(s.relay)}, &deployment)
@@ -187,8 +184,8 @@ func (r *OutboxRelayReconciler) observe(ctx context.Context, s *scope) error {
 	case client.IgnoreNotFound(err) != nil:
 		return fmt.Errorf("get Deployment: %w", err)
 	}
-	if !s.track.started {
-		s.track.start(s.relay, s.deployment)
+	if !s.state.restored {
+		s.state.restore(s.relay, s.deployment)
 	}
 	return nil
 }

@@ -11,28 +11,28 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-func TestAFleetFromTheFirstPassToReady(t *testing.T) {
+func TestNewFleetBecomesReady(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.create(w.outbox())
-	o := w.get()
+	f := newFixture(t)
+	f.create(f.outbox())
+	o := f.get()
 	require.EqualValues(t, -1, o.Status.ObservedGeneration)
-	require.Equal(t, status.InProgressStatus, w.kstatus(), "before anybody has looked")
+	require.Equal(t, status.InProgressStatus, f.kstatus(), "before the first reconcile")
 
-	w.startOperator()
-	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonRelaysNotReady)
-	require.Equal(t, status.InProgressStatus, w.kstatus())
-	w.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionUnknown, reasonWaitingForRelays)
-	require.EqualValues(t, 1, *w.deployment().Spec.Replicas)
-	require.Equal(t, "relayfleet:test", w.get().Status.Image)
+	f.startOperator()
+	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonRelaysNotReady)
+	require.Equal(t, status.InProgressStatus, f.kstatus())
+	f.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionUnknown, reasonWaitingForRelays)
+	require.EqualValues(t, 1, *f.deployment().Spec.Replicas)
+	require.Equal(t, "relayfleet:test", f.get().Status.Image)
 
-	w.pod(o, well)
-	w.deployed(1)
-	o = w.wait("ready, with a backlog", func(o *v1alpha1.OutboxRelay) bool {
+	f.pod(o, noProblem)
+	f.markDeployed(1)
+	o = f.wait("ready, with a backlog", func(o *v1alpha1.OutboxRelay) bool {
 		return meta.IsStatusConditionTrue(o.Status.Conditions, v1alpha1.ConditionReady) &&
 			meta.IsStatusConditionTrue(o.Status.Conditions, v1alpha1.ConditionBacklogKnown)
 	})
-	require.Equal(t, status.CurrentStatus, w.kstatus())
+	require.Equal(t, status.CurrentStatus, f.kstatus())
 	require.EqualValues(t, 1, *o.Status.Backlog.OldestEligibleAgeSeconds)
 	require.EqualValues(t, 3, *o.Status.Backlog.Eligible)
 	require.EqualValues(t, 1, *o.Status.Scaling.DesiredReplicas)

@@ -8,8 +8,8 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-// tellable are the conditions whose changes are told, with the status that is bad.
-var tellable = map[string]metav1.ConditionStatus{
+// eventConditions maps the conditions that cause events to their bad status.
+var eventConditions = map[string]metav1.ConditionStatus{
 	v1alpha1.ConditionDatabaseReachable:   metav1.ConditionFalse,
 	v1alpha1.ConditionSchemaValid:         metav1.ConditionFalse,
 	v1alpha1.ConditionTableOwned:          metav1.ConditionFalse,
@@ -23,10 +23,10 @@ var tellable = map[string]metav1.ConditionStatus{
 	v1alpha1.ConditionNotificationsHeard:  metav1.ConditionFalse,
 }
 
-// tell records an event for what has changed between two statuses, and only then.
-func (r *OutboxRelayReconciler) tell(relay *v1alpha1.OutboxRelay, before, after v1alpha1.OutboxRelayStatus) {
-	told := map[string]bool{}
-	for condition, bad := range tellable {
+// recordEvents records an event when a condition turns bad, changes its reason or recovers.
+func (r *OutboxRelayReconciler) recordEvents(relay *v1alpha1.OutboxRelay, before, after v1alpha1.OutboxRelayStatus) {
+	recorded := map[string]bool{}
+	for condition, bad := range eventConditions {
 		now := meta.FindStatusCondition(after.Conditions, condition)
 		if now == nil {
 			continue // The spec does not ask for it.
@@ -35,21 +35,21 @@ func (r *OutboxRelayReconciler) tell(relay *v1alpha1.OutboxRelay, before, after 
 		wasBad := was != nil && was.Status == bad
 		switch {
 		case now.Status == bad && (!wasBad || was.Reason != now.Reason):
-			told[now.Reason] = true
+			recorded[now.Reason] = true
 			r.events.Eventf(relay, nil, corev1.EventTypeWarning, now.Reason, "Check", "%s", now.Message)
 		case now.Status != bad && now.Status != metav1.ConditionUnknown && wasBad:
 			r.events.Eventf(relay, nil, corev1.EventTypeNormal, now.Reason, "Check", "%s: %s", condition, now.Message)
 		}
 	}
-	// A report that stalls the resource has just been told of.
+	// The loop above may have recorded the same reason.
 	stalled := meta.FindStatusCondition(after.Conditions, v1alpha1.ConditionStalled)
-	if stalled != nil && !told[stalled.Reason] && !meta.IsStatusConditionTrue(before.Conditions, v1alpha1.ConditionStalled) {
+	if stalled != nil && !recorded[stalled.Reason] && !meta.IsStatusConditionTrue(before.Conditions, v1alpha1.ConditionStalled) {
 		r.events.Eventf(relay, nil, corev1.EventTypeWarning, stalled.Reason, "Reconcile", "%s", stalled.Message)
 	}
-	r.tellSize(relay, before, after)
+	r.recordScaleEvent(relay, before, after)
 }
 
-func (r *OutboxRelayReconciler) tellSize(relay *v1alpha1.OutboxRelay, before, after v1alpha1.OutboxRelayStatus) {
+func (r *OutboxRelayReconciler) recordScaleEvent(relay *v1alpha1.OutboxRelay, before, after v1alpha1.OutboxRelayStatus) {
 	from, to, changed := scaled(before, after)
 	if !changed {
 		return

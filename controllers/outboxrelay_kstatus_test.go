@@ -16,97 +16,96 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// Whoever waits for the resource is told right at every moment of its life, not
-// only at its stations: each version that the API server ever had is judged.
-func TestKstatusIsRightAtEveryMomentOfALife(t *testing.T) {
+// The test checks every stored version of the resource, including intermediate ones.
+func TestKstatusThroughoutLifecycle(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.outbox()
-	w.create(o)
-	life := w.watchLife()
-	life.expect(status.InProgressStatus) // Nobody has looked yet.
+	f := newFixture(t)
+	o := f.outbox()
+	f.create(o)
+	history := f.watchKstatus()
+	history.expect(status.InProgressStatus) // No operator has run yet.
 
-	w.startOperator()
-	w.waitFor(v1alpha1.ConditionReconciling, metav1.ConditionTrue, reasonRolloutInProgress)
-	pod := w.pod(o, well)
-	w.deployed(1)
-	life.expect(status.CurrentStatus)
+	f.startOperator()
+	f.waitFor(v1alpha1.ConditionReconciling, metav1.ConditionTrue, reasonRolloutInProgress)
+	pod := f.pod(o, noProblem)
+	f.markDeployed(1)
+	history.expect(status.CurrentStatus)
 
-	w.says(o, pod, broker(report.Unreachable))
-	w.waitFor(v1alpha1.ConditionBrokerReachable, metav1.ConditionFalse, "BrokerUnreachable")
-	w.says(o, pod, database(report.Unreachable))
-	w.waitFor(v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, "DatabaseUnreachable")
-	w.says(o, pod, well)
-	w.waitFor(v1alpha1.ConditionDatabaseReachable, metav1.ConditionTrue, reasonReachable)
+	f.setReport(o, pod, brokerProblem(report.Unreachable))
+	f.waitFor(v1alpha1.ConditionBrokerReachable, metav1.ConditionFalse, "BrokerUnreachable")
+	f.setReport(o, pod, databaseProblem(report.Unreachable))
+	f.waitFor(v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, "DatabaseUnreachable")
+	f.setReport(o, pod, noProblem)
+	f.waitFor(v1alpha1.ConditionDatabaseReachable, metav1.ConditionTrue, reasonReachable)
 
-	w.says(o, pod, database(report.PoolingMismatch))
-	life.expect(status.FailedStatus)
-	w.says(o, pod, well)
-	life.expect(status.CurrentStatus)
+	f.setReport(o, pod, databaseProblem(report.PoolingMismatch))
+	history.expect(status.FailedStatus)
+	f.setReport(o, pod, noProblem)
+	history.expect(status.CurrentStatus)
 
-	o = w.change(func(s *v1alpha1.OutboxRelaySpec) { s.BatchSize = 7 })
-	life.expect(status.InProgressStatus)
-	w.wait("the new template", func(got *v1alpha1.OutboxRelay) bool {
+	o = f.change(func(s *v1alpha1.OutboxRelaySpec) { s.BatchSize = 7 })
+	history.expect(status.InProgressStatus)
+	f.wait("the new template", func(got *v1alpha1.OutboxRelay) bool {
 		return got.Status.ObservedGeneration == o.Generation
 	})
-	w.deployed(1)
-	life.expect(status.CurrentStatus)
+	f.markDeployed(1)
+	history.expect(status.CurrentStatus)
 
-	// Nobody collects garbage here, so a deletion in the foreground does not end.
+	// The suite has no garbage collector, so a foreground deletion never ends.
 	require.NoError(t, admin.Delete(t.Context(), o, client.PropagationPolicy(metav1.DeletePropagationForeground)))
-	life.expect(status.TerminatingStatus)
+	history.expect(status.TerminatingStatus)
 }
 
-// life is what kstatus says of each version of a resource, without repetitions.
-type life struct {
-	*world
-	mu      sync.Mutex
-	stages  []status.Status
-	wanted  []status.Status
-	strange []string
+// kstatusHistory records the kstatus of each version of a resource, without repetitions.
+type kstatusHistory struct {
+	*fixture
+	mu         sync.Mutex
+	states     []status.Status
+	wanted     []status.Status
+	violations []string
 }
 
-func (w *world) watchLife() *life {
-	w.Helper()
+func (f *fixture) watchKstatus() *kstatusHistory {
+	f.Helper()
 	watcher, err := client.NewWithWatch(operator, client.Options{Scheme: admin.Scheme()})
-	require.NoError(w, err)
-	watch, err := watcher.Watch(w.Context(), &v1alpha1.OutboxRelayList{}, client.InNamespace(w.namespace))
-	require.NoError(w, err)
-	l := &life{world: w}
+	require.NoError(f, err)
+	watch, err := watcher.Watch(f.Context(), &v1alpha1.OutboxRelayList{}, client.InNamespace(f.namespace))
+	require.NoError(f, err)
+	l := &kstatusHistory{fixture: f}
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
 		for event := range watch.ResultChan() {
 			if o, ok := event.Object.(*v1alpha1.OutboxRelay); ok {
-				l.see(o)
+				l.record(o)
 			}
 		}
 	}()
-	w.Cleanup(func() { watch.Stop(); <-ended })
+	f.Cleanup(func() { watch.Stop(); <-ended })
 	return l
 }
 
-func (l *life) see(o *v1alpha1.OutboxRelay) {
+func (l *kstatusHistory) record(o *v1alpha1.OutboxRelay) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	object, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
 	if err != nil {
-		l.strange = append(l.strange, err.Error())
+		l.violations = append(l.violations, err.Error())
 		return
 	}
 	result, err := status.Compute(&unstructured.Unstructured{Object: object})
 	if err != nil {
-		l.strange = append(l.strange, err.Error())
+		l.violations = append(l.violations, err.Error())
 		return
 	}
-	if n := len(l.stages); n == 0 || l.stages[n-1] != result.Status {
-		l.stages = append(l.stages, result.Status)
+	if n := len(l.states); n == 0 || l.states[n-1] != result.Status {
+		l.states = append(l.states, result.Status)
 	}
-	l.strange = append(l.strange, irregularities(o)...)
+	l.violations = append(l.violations, statusViolations(o)...)
 }
 
-// irregularities are what no status may have, whatever happens.
-func irregularities(o *v1alpha1.OutboxRelay) (found []string) {
+// statusViolations checks the invariants of every status.
+func statusViolations(o *v1alpha1.OutboxRelay) (found []string) {
 	if o.Status.ObservedGeneration < 0 {
 		return nil
 	}
@@ -130,17 +129,17 @@ func irregularities(o *v1alpha1.OutboxRelay) (found []string) {
 	return found
 }
 
-// expect waits for the next stage, and that no other one came between.
-func (l *life) expect(next status.Status) {
+// expect waits for the next kstatus and fails if another one came first.
+func (l *kstatusHistory) expect(next status.Status) {
 	l.Helper()
 	l.wanted = append(l.wanted, next)
 	l.wait("kstatus "+next.String(), func(*v1alpha1.OutboxRelay) bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		return len(l.stages) >= len(l.wanted)
+		return len(l.states) >= len(l.wanted)
 	})
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	require.Equal(l, l.wanted, l.stages)
-	require.Empty(l, l.strange)
+	require.Equal(l, l.wanted, l.states)
+	require.Empty(l, l.violations)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 )
 
-// Limits are what whoever runs the operator allows its users. Zero is no limit.
+// Limits are the administrator's limits on fleets. Zero means no limit.
 type Limits struct {
 	// Fleets is how many OutboxRelays of one namespace get relays: the oldest.
 	Fleets int
@@ -19,7 +19,7 @@ type Limits struct {
 	Replicas int32
 }
 
-// check refuses what elsewhere means no limit, and here would leave no room for any relay.
+// check refuses negative values: other tools read them as no limit, but here no relay would run.
 func (l Limits) check() error {
 	if l.Fleets < 0 || l.Replicas < 0 {
 		return fmt.Errorf("--max-relays-per-namespace is %d and --max-replicas %d: no limit is 0", l.Fleets, l.Replicas)
@@ -27,9 +27,8 @@ func (l Limits) check() error {
 	return nil
 }
 
-// checkRoom ends the pass where the namespace has no room for the fleet. Relays that it
-// has from before the limit was lowered stay as they are: a limit stops nobody's events.
-func (r *OutboxRelayReconciler) checkRoom(ctx context.Context, s *scope) error {
+// checkFleetLimit stalls a resource beyond the namespace's limit. Its existing relays keep publishing.
+func (r *OutboxRelayReconciler) checkFleetLimit(ctx context.Context, s *relayScope) error {
 	if r.limits.Fleets == 0 {
 		return nil
 	}
@@ -46,12 +45,12 @@ func (r *OutboxRelayReconciler) checkRoom(ctx context.Context, s *scope) error {
 	if older < r.limits.Fleets {
 		return nil
 	}
-	return &blockedError{reasonTooManyFleets, fmt.Sprintf(
+	return &stalledError{reasonTooManyFleets, fmt.Sprintf(
 		"the operator serves the %d oldest OutboxRelays of a namespace, and this one is younger: delete another one, or ask for a higher --max-relays-per-namespace",
 		r.limits.Fleets)}
 }
 
-// isOlder orders those of one second, as a restored cluster has them, by name.
+// isOlder breaks ties by name, because a restore creates many resources in one second.
 func isOlder(a, b *v1alpha1.OutboxRelay) bool {
 	if order := a.CreationTimestamp.Compare(b.CreationTimestamp.Time); order != 0 {
 		return order < 0
@@ -59,7 +58,6 @@ func isOlder(a, b *v1alpha1.OutboxRelay) bool {
 	return strings.Compare(a.Name, b.Name) < 0
 }
 
-// cap lets the policy decide within what the operator allows.
 func (l Limits) cap(p scaling.Policy) scaling.Policy {
 	if l.Replicas > 0 {
 		p.MinReplicas, p.MaxReplicas = min(p.MinReplicas, l.Replicas), min(p.MaxReplicas, l.Replicas)
@@ -67,7 +65,7 @@ func (l Limits) cap(p scaling.Policy) scaling.Policy {
 	return p
 }
 
-// apply keeps a decision within what the operator allows, and says whose limit it was.
+// apply caps a decision and records whether the operator's limit was the binding one.
 func (l Limits) apply(d scaling.Decision, wanted v1alpha1.EffectiveScaling) scaling.Decision {
 	if l.Replicas == 0 || d.Desired < l.Replicas {
 		return d
@@ -77,7 +75,7 @@ func (l Limits) apply(d scaling.Decision, wanted v1alpha1.EffectiveScaling) scal
 		d.Recommended = max(d.Recommended, wanted.MinReplicas)
 	}
 	d.Desired = l.Replicas
-	// A user's own limit that is as low is theirs.
+	// An equally low maxReplicas is reported as the user's limit.
 	if d.Recommended > l.Replicas && (wanted.Mode == v1alpha1.ScalingManual || wanted.MaxReplicas > l.Replicas) {
 		if d.LimitedBy == "" {
 			d.Message += fmt.Sprintf("; the operator allows a fleet %d relays", l.Replicas)

@@ -14,63 +14,62 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 )
 
-// Of a namespace's resources the oldest get relays: a new one takes none away.
-func TestANamespaceHasRoomForSoManyFleets(t *testing.T) {
+func TestFleetLimitServesOldestResources(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	f := newFixture(t)
 	for _, name := range []string{"a", "b", "c"} {
-		w.create(w.outbox(func(o *v1alpha1.OutboxRelay) { o.Name = name }))
+		f.create(f.outbox(func(o *v1alpha1.OutboxRelay) { o.Name = name }))
 	}
-	w.startOperator(func(o *Options) { o.Limits.Fleets = 2 })
+	f.startOperator(func(o *Options) { o.Limits.Fleets = 2 })
 	stalled := func(name string) string {
-		if c := meta.FindStatusCondition(w.named(name).Status.Conditions, v1alpha1.ConditionStalled); c != nil {
+		if c := meta.FindStatusCondition(f.named(name).Status.Conditions, v1alpha1.ConditionStalled); c != nil {
 			return c.Reason
 		}
 		return ""
 	}
-	require.Eventually(t, func() bool { return stalled("c") == reasonTooManyFleets }, patience, pause)
-	require.Eventually(t, func() bool { return w.named("a").Status.Image != "" && w.named("b").Status.Image != "" }, patience, pause)
+	require.Eventually(t, func() bool { return stalled("c") == reasonTooManyFleets }, waitTimeout, waitInterval)
+	require.Eventually(t, func() bool { return f.named("a").Status.Image != "" && f.named("b").Status.Image != "" }, waitTimeout, waitInterval)
 	var d appsv1.Deployment
-	err := admin.Get(t.Context(), types.NamespacedName{Namespace: w.namespace, Name: "c-relay"}, &d)
+	err := admin.Get(t.Context(), types.NamespacedName{Namespace: f.namespace, Name: "c-relay"}, &d)
 	require.True(t, apierrors.IsNotFound(err), "%v", err)
 
-	require.NoError(t, admin.Delete(t.Context(), w.named("a")))
+	require.NoError(t, admin.Delete(t.Context(), f.named("a")))
 	limit := int64(0)
 	require.Eventually(t, func() bool { // Without a change it is looked at once a minute.
 		limit++
-		w.edit("c", func(s *v1alpha1.OutboxRelaySpec) { s.Backlog.LimitRows = limit })
+		f.edit("c", func(s *v1alpha1.OutboxRelaySpec) { s.Backlog.LimitRows = limit })
 		return stalled("c") == ""
-	}, patience, pause)
-	w.deploymentOf("c")
+	}, waitTimeout, waitInterval)
+	f.deploymentOf("c")
 }
 
-func TestNoFleetIsLargerThanTheOperatorAllows(t *testing.T) {
+func TestReplicaLimitCapsFleet(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.outbox(quick)
-	w.create(o)
-	w.pod(o, aged(90))
-	w.startOperator(func(o *Options) { o.Limits.Replicas = 3 })
-	w.rollOut(everyFleetStarts)
+	f := newFixture(t)
+	o := f.outbox(fastScaling)
+	f.create(o)
+	f.pod(o, backlogAge(90))
+	f.startOperator(func(o *Options) { o.Limits.Replicas = 3 })
+	f.rollOut(everyFleetStarts)
 	limited := func(recommended int32) func(*v1alpha1.OutboxRelay) bool {
 		return func(o *v1alpha1.OutboxRelay) bool {
 			s := o.Status.Scaling
 			return s != nil && *s.DesiredReplicas == 3 && s.LimitedBy == "OperatorLimit" && *s.RecommendedReplicas == recommended
 		}
 	}
-	got := w.wait("as large as allowed", func(o *v1alpha1.OutboxRelay) bool {
+	got := f.wait("as large as allowed", func(o *v1alpha1.OutboxRelay) bool {
 		return o.Status.Scaling != nil && o.Status.Scaling.LimitedBy == "OperatorLimit"
 	})
 	require.EqualValues(t, 3, *got.Status.Scaling.DesiredReplicas)
 	require.Greater(t, *got.Status.Scaling.RecommendedReplicas, int32(3))
-	w.change(func(s *v1alpha1.OutboxRelaySpec) { s.Scaling.Mode, s.Replicas = v1alpha1.ScalingManual, new(int32(50)) })
-	w.wait("no larger by hand", limited(50))
-	w.change(func(s *v1alpha1.OutboxRelaySpec) { s.Replicas = new(int32(2)) })
-	got = w.desired(2)
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Scaling.Mode, s.Replicas = v1alpha1.ScalingManual, new(int32(50)) })
+	f.wait("no larger by hand", limited(50))
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Replicas = new(int32(2)) })
+	got = f.waitForDesired(2)
 	require.Empty(t, got.Status.Scaling.LimitedBy)
 }
 
-func TestALimitBelowZeroIsRefused(t *testing.T) {
+func TestNegativeLimitIsRefused(t *testing.T) {
 	t.Parallel()
 	for _, limits := range []Limits{{Fleets: -1}, {Replicas: -1}} {
 		_, err := NewManager(t.Context(), operator, Options{

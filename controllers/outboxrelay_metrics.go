@@ -13,26 +13,24 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-// fleetMetrics tells Prometheus of each fleet what the last pass has found, so on the
-// leader alone. The status says the same, up to ten minutes later.
-// docs/reference/metrics.md is their reference.
+// fleetMetrics exports the result of each fleet's last reconcile, on the leader only. The status can be ten minutes
+// older. See docs/reference/metrics.md.
 type fleetMetrics struct {
 	mu     sync.Mutex
-	fleets map[types.NamespacedName]fleetState
+	fleets map[types.NamespacedName]fleetSnapshot
 }
 
-// fleetState is what a pass has found.
-type fleetState struct {
+type fleetSnapshot struct {
 	v1alpha1.OutboxRelayStatus
-	// outdated: it waits for its turn to get the relays of this operator.
+	// outdated is set while the fleet waits in the upgrade queue.
 	outdated bool
 }
 
 func newFleetMetrics() *fleetMetrics {
-	return &fleetMetrics{fleets: map[types.NamespacedName]fleetState{}}
+	return &fleetMetrics{fleets: map[types.NamespacedName]fleetSnapshot{}}
 }
 
-func (m *fleetMetrics) set(key types.NamespacedName, state fleetState) {
+func (m *fleetMetrics) set(key types.NamespacedName, state fleetSnapshot) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	state.OutboxRelayStatus = *state.DeepCopy()
@@ -45,13 +43,13 @@ func (m *fleetMetrics) forget(key types.NamespacedName) {
 	delete(m.fleets, key)
 }
 
-// fleetGauge is one metric of a fleet. What is unknown has no series, never a zero.
+// fleetGauge is one metric of a fleet. An unknown value has no series, never a zero.
 type fleetGauge struct {
 	description *prometheus.Desc
-	value       func(fleetState) (value float64, known bool)
+	value       func(fleetSnapshot) (value float64, known bool)
 }
 
-func gaugeOf(name, help string, value func(fleetState) (float64, bool)) fleetGauge {
+func gaugeOf(name, help string, value func(fleetSnapshot) (float64, bool)) fleetGauge {
 	return fleetGauge{prometheus.NewDesc("relayfleet_fleet_"+name, help, []string{"namespace", "name"}, nil), value}
 }
 
@@ -72,10 +70,10 @@ var fleetGauges = append([]fleetGauge{
 		ofScaling(func(s *v1alpha1.ScalingStatus) *int32 { return s.DesiredReplicas })),
 	gaugeOf("recommended_relays", "How many relays there would be without limits.",
 		ofScaling(func(s *v1alpha1.ScalingStatus) *int32 { return s.RecommendedReplicas })),
-	gaugeOf("ready_relays", "How many relays are ready.", func(s fleetState) (float64, bool) {
+	gaugeOf("ready_relays", "How many relays are ready.", func(s fleetSnapshot) (float64, bool) {
 		return known(s.ReadyReplicas)
 	}),
-	gaugeOf("outdated", "Whether the fleet waits for its turn to get the relays of this operator.", func(s fleetState) (float64, bool) {
+	gaugeOf("outdated", "Whether the fleet waits for its turn to get the relays of this operator.", func(s fleetSnapshot) (float64, bool) {
 		if s.outdated {
 			return 1, true
 		}
@@ -93,7 +91,7 @@ func conditionGauges() (gauges []fleetGauge) {
 		v1alpha1.ConditionScalingActive, v1alpha1.ConditionScalingLimited, v1alpha1.ConditionKeyOrderKept, v1alpha1.ConditionNotificationsHeard,
 	} {
 		gauges = append(gauges, gaugeOf(snakeCase(condition), "Whether condition "+condition+" is True.",
-			func(s fleetState) (float64, bool) { return isTrue(s.Conditions, condition) }))
+			func(s fleetSnapshot) (float64, bool) { return isTrue(s.Conditions, condition) }))
 	}
 	return gauges
 }
@@ -121,8 +119,8 @@ func snakeCase(name string) string {
 	return b.String()
 }
 
-func ofBacklog(pick func(*v1alpha1.BacklogStatus) *int64) func(fleetState) (float64, bool) {
-	return func(s fleetState) (float64, bool) {
+func ofBacklog(pick func(*v1alpha1.BacklogStatus) *int64) func(fleetSnapshot) (float64, bool) {
+	return func(s fleetSnapshot) (float64, bool) {
 		if s.Backlog == nil {
 			return 0, false
 		}
@@ -130,8 +128,8 @@ func ofBacklog(pick func(*v1alpha1.BacklogStatus) *int64) func(fleetState) (floa
 	}
 }
 
-func ofScaling(pick func(*v1alpha1.ScalingStatus) *int32) func(fleetState) (float64, bool) {
-	return func(s fleetState) (float64, bool) {
+func ofScaling(pick func(*v1alpha1.ScalingStatus) *int32) func(fleetSnapshot) (float64, bool) {
+	return func(s fleetSnapshot) (float64, bool) {
 		if s.Scaling == nil {
 			return 0, false
 		}

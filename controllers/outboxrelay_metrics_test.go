@@ -29,30 +29,30 @@ func gathered(t *testing.T, registry *prometheus.Registry) map[string]float64 {
 
 func TestMetricsOfAFleet(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.outbox(quick)
-	w.create(o)
-	pod := w.pod(o, aged(90))
+	f := newFixture(t)
+	o := f.outbox(fastScaling)
+	f.create(o)
+	pod := f.pod(o, backlogAge(90))
 	registry := prometheus.NewRegistry()
-	w.startOperator(func(o *Options) { o.Metrics = registry })
-	w.deployed(1)
-	w.desired(2)
-	w.deployed(1)
+	f.startOperator(func(o *Options) { o.Metrics = registry })
+	f.markDeployed(1)
+	f.waitForDesired(2)
+	f.markDeployed(1)
 	require.Eventually(t, func() bool {
 		m := gathered(t, registry)
 		return m["relayfleet_fleet_backlog_age_seconds"] == 90 && m["relayfleet_fleet_desired_relays"] == 2 &&
 			m["relayfleet_fleet_ready_relays"] == 1 && m["relayfleet_fleet_ready"] == 1
-	}, patience, pause)
+	}, waitTimeout, waitInterval)
 	m := gathered(t, registry)
 	require.Contains(t, m, "relayfleet_fleet_backlog_within_target")
 	require.Zero(t, m["relayfleet_fleet_backlog_within_target"])
-	require.NotContains(t, m, "relayfleet_fleet_key_order_kept", "nobody has asked for it")
+	require.NotContains(t, m, "relayfleet_fleet_key_order_kept", "ordering is off")
 
 	// The status would say so ten minutes later.
-	w.says(o, pod, aged(91))
-	require.Eventually(t, func() bool { return gathered(t, registry)["relayfleet_fleet_backlog_age_seconds"] == 91 }, patience, pause)
-	require.NoError(t, admin.Delete(t.Context(), w.get()))
-	require.Eventually(t, func() bool { return len(gathered(t, registry)) == 0 }, patience, pause, "a fleet that is gone has no metrics")
+	f.setReport(o, pod, backlogAge(91))
+	require.Eventually(t, func() bool { return gathered(t, registry)["relayfleet_fleet_backlog_age_seconds"] == 91 }, waitTimeout, waitInterval)
+	require.NoError(t, admin.Delete(t.Context(), f.get()))
+	require.Eventually(t, func() bool { return len(gathered(t, registry)) == 0 }, waitTimeout, waitInterval, "a fleet that is gone has no metrics")
 }
 
 func TestTheReferenceListsEveryMetricOfTheOperator(t *testing.T) {

@@ -13,45 +13,44 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// monitoring is what was last made sure of about a PodMonitor. Its kind may not be
-// there, so that it is not watched: it is asked for when something changes, and at
-// the safety net's pace.
-type monitoring struct {
-	intent string
-	at     int64
+// podMonitorState records the last sync. PodMonitors are not watched, because their CRD may be missing: they are
+// synced on a change and every resyncInterval.
+type podMonitorState struct {
+	configHash string
+	at         int64
 }
 
-func (r *OutboxRelayReconciler) applyPodMonitor(ctx context.Context, s *scope) error {
+func (r *OutboxRelayReconciler) applyPodMonitor(ctx context.Context, s *relayScope) error {
 	wanted := s.relay.Spec.PodMonitor.Mode == v1alpha1.ModeCreate
-	monitor, intent := resources.PodMonitor(s.relay), ""
+	monitor, configHash := resources.PodMonitor(s.relay), ""
 	if wanted {
 		var err error
-		if intent, err = hashOf(client.ApplyConfigurationFromUnstructured(monitor)); err != nil {
+		if configHash, err = hashOf(client.ApplyConfigurationFromUnstructured(monitor)); err != nil {
 			return err
 		}
 	}
-	if last := s.track.monitoring; last != nil && last.intent == intent && (!wanted || s.now.Unix()-last.at < int64(safetyNet.Seconds())) {
+	if last := s.state.podMonitor; last != nil && last.configHash == configHash && (!wanted || s.now.Unix()-last.at < int64(resyncInterval.Seconds())) {
 		return nil
 	}
-	s.track.monitoring = nil
-	err := r.makeSureOf(ctx, s.relay, monitor, wanted)
+	s.state.podMonitor = nil
+	err := r.syncPodMonitor(ctx, s.relay, monitor, wanted)
 	if meta.IsNoMatchError(err) && !wanted {
 		err = nil
 	}
 	switch {
 	case meta.IsNoMatchError(err), apierrors.IsNotFound(err): // The client remembers a kind whose CRD was removed.
-		return &blockedError{
+		return &stalledError{
 			reasonPodMonitorUnknown,
 			"the cluster has no kind PodMonitor: install the Prometheus operator, or leave spec.podMonitor out; the relays run all the same",
 		}
 	case err != nil:
 		return err
 	}
-	s.track.monitoring = &monitoring{intent: intent, at: s.now.Unix()}
+	s.state.podMonitor = &podMonitorState{configHash: configHash, at: s.now.Unix()}
 	return nil
 }
 
-func (r *OutboxRelayReconciler) makeSureOf(
+func (r *OutboxRelayReconciler) syncPodMonitor(
 	ctx context.Context, relay *v1alpha1.OutboxRelay, monitor *unstructured.Unstructured, wanted bool,
 ) error {
 	existing := &unstructured.Unstructured{}
@@ -65,7 +64,7 @@ func (r *OutboxRelayReconciler) makeSureOf(
 	case !wanted:
 		return r.remove(ctx, relay, existing)
 	case err == nil:
-		id := child{kind: monitor.GetKind(), key: client.ObjectKeyFromObject(monitor)}
+		id := childID{kind: monitor.GetKind(), key: client.ObjectKeyFromObject(monitor)}
 		if err := r.applier.ensureOwner(ctx, relay, id, existing); err != nil {
 			return err
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// podMonitors is the least of the Prometheus operator's definition.
+// podMonitors is a minimal CRD of the kind.
 func podMonitors() *apiextensionsv1.CustomResourceDefinition {
 	kind := resources.PodMonitorKind
 	return &apiextensionsv1.CustomResourceDefinition{
@@ -35,13 +35,13 @@ func podMonitors() *apiextensionsv1.CustomResourceDefinition {
 }
 
 // The relays run whether or not the cluster has the kind, and the mistake is named.
-func TestAPodMonitorComesAndGoesWithTheSpec(t *testing.T) {
+func TestPodMonitorFollowsSpec(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.create(w.outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.PodMonitor.Mode = v1alpha1.ModeCreate }))
-	w.startOperator()
-	w.deployed(1)
-	w.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, reasonPodMonitorUnknown)
+	f := newFixture(t)
+	f.create(f.outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.PodMonitor.Mode = v1alpha1.ModeCreate }))
+	f.startOperator()
+	f.markDeployed(1)
+	f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, reasonPodMonitorUnknown)
 
 	scheme := runtime.NewScheme()
 	require.NoError(t, apiextensionsv1.AddToScheme(scheme))
@@ -51,37 +51,37 @@ func TestAPodMonitorComesAndGoesWithTheSpec(t *testing.T) {
 	monitor := &unstructured.Unstructured{}
 	monitor.SetGroupVersionKind(resources.PodMonitorKind)
 	served := func() bool {
-		err := admin.List(t.Context(), listOf(monitor), client.InNamespace(w.namespace))
+		err := admin.List(t.Context(), listOf(monitor), client.InNamespace(f.namespace))
 		return err == nil
 	}
-	require.Eventually(t, served, patience, pause)
+	require.Eventually(t, served, waitTimeout, waitInterval)
 
-	w.change(func(s *v1alpha1.OutboxRelaySpec) {
+	f.change(func(s *v1alpha1.OutboxRelaySpec) {
 		s.PodMonitor.IntervalSeconds, s.PodMonitor.Labels = 15, map[string]v1alpha1.LabelValue{"release": "prometheus"}
 	})
-	require.Eventually(t, func() bool { return w.child(monitor) && monitor.GetLabels()["release"] == "prometheus" }, patience, pause)
+	require.Eventually(t, func() bool { return f.child(monitor) && monitor.GetLabels()["release"] == "prometheus" }, waitTimeout, waitInterval)
 	endpoints, _, err := unstructured.NestedSlice(monitor.Object, "spec", "podMetricsEndpoints")
 	require.NoError(t, err)
 	require.Equal(t, []any{map[string]any{"port": "metrics", "interval": "15s", "relabelings": []any{map[string]any{
 		"sourceLabels": []any{"__meta_kubernetes_pod_label_app_kubernetes_io_instance"}, "targetLabel": "name",
 	}}}}, endpoints)
-	w.wait("not stalled", func(o *v1alpha1.OutboxRelay) bool {
-		return o.Status.ObservedGeneration == o.Generation && w.conditionOf(o, v1alpha1.ConditionStalled) == nil
+	f.wait("not stalled", func(o *v1alpha1.OutboxRelay) bool {
+		return o.Status.ObservedGeneration == o.Generation && f.conditionOf(o, v1alpha1.ConditionStalled) == nil
 	})
 
-	w.orphan(monitor)
-	o := w.change(func(s *v1alpha1.OutboxRelaySpec) { s.PodMonitor.IntervalSeconds = 20 })
-	require.Eventually(t, func() bool { return w.child(monitor) && metav1.IsControlledBy(monitor, o) }, patience, pause)
+	f.orphan(monitor)
+	o := f.change(func(s *v1alpha1.OutboxRelaySpec) { s.PodMonitor.IntervalSeconds = 20 })
+	require.Eventually(t, func() bool { return f.child(monitor) && metav1.IsControlledBy(monitor, o) }, waitTimeout, waitInterval)
 
 	require.NoError(t, definitions.Delete(t.Context(), podMonitors()))
-	require.Eventually(t, func() bool { return !served() }, patience, pause)
-	w.change(func(s *v1alpha1.OutboxRelaySpec) { s.PodMonitor.IntervalSeconds = 30 })
-	w.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, reasonPodMonitorUnknown)
+	require.Eventually(t, func() bool { return !served() }, waitTimeout, waitInterval)
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.PodMonitor.IntervalSeconds = 30 })
+	f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, reasonPodMonitorUnknown)
 	require.NoError(t, definitions.Create(t.Context(), podMonitors()))
-	require.Eventually(t, func() bool { return w.child(monitor) }, patience, pause)
+	require.Eventually(t, func() bool { return f.child(monitor) }, waitTimeout, waitInterval)
 
-	w.change(func(s *v1alpha1.OutboxRelaySpec) { s.PodMonitor = v1alpha1.PodMonitor{} })
-	require.Eventually(t, func() bool { return !w.child(monitor) }, patience, pause)
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.PodMonitor = v1alpha1.PodMonitor{} })
+	require.Eventually(t, func() bool { return !f.child(monitor) }, waitTimeout, waitInterval)
 }
 
 func listOf(object *unstructured.Unstructured) *unstructured.UnstructuredList {

@@ -24,8 +24,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-// previousFile holds what the version before this one has left in a cluster: whole
-// objects, as they are stored. When a version is released, it is written anew with
+// previousFile holds the objects of the previous version, as etcd stores them. At a release, rewrite it with
 //
 //	go test ./controllers -run TestWritePrevious -write-previous
 const previousFile = "testdata/previous.yaml"
@@ -35,17 +34,16 @@ var writePrevious = flag.Bool("write-previous", false, "write what this version 
 // previousImage is the image of the relays in previousFile.
 const previousImage = "relayfleet:previous"
 
-// TestWritePrevious leaves fleets of every kind behind: one that has grown, one of a
-// size by hand with most of what a spec can say, one that is suspended, a pinned one.
+// TestWritePrevious records four fleets: scaled up, manually sized, suspended and pinned.
 func TestWritePrevious(t *testing.T) { //nolint:paralleltest // It writes a file.
 	if !*writePrevious {
 		t.Skip("only with -write-previous")
 	}
-	w := newWorldIn(t, "previous")
-	orders := w.outbox(quick)
-	w.create(orders)
-	w.pod(orders, aged(90))
-	w.create(w.outbox(func(o *v1alpha1.OutboxRelay) {
+	f := newFixtureIn(t, "previous")
+	orders := f.outbox(fastScaling)
+	f.create(orders)
+	f.pod(orders, backlogAge(90))
+	f.create(f.outbox(func(o *v1alpha1.OutboxRelay) {
 		o.Name, o.Spec.Table = "by-hand", "billing.outbox"
 		o.Spec.Scaling.Mode, o.Spec.Replicas = v1alpha1.ScalingManual, new(int32(3))
 		o.Spec.NetworkPolicy.Mode = v1alpha1.ModeCreate
@@ -56,12 +54,12 @@ func TestWritePrevious(t *testing.T) { //nolint:paralleltest // It writes a file
 			Resources:   v1alpha1.Resources{Requests: resourceList("256Mi")},
 		}
 	}))
-	w.create(w.outbox(func(o *v1alpha1.OutboxRelay) { o.Name, o.Spec.Suspend = "asleep", true }))
-	w.create(w.outbox(func(o *v1alpha1.OutboxRelay) { o.Name, o.Spec.Image = "pinned", "relayfleet:pinned" }))
-	w.rollOut(everyFleetStarts)
-	stop := w.startOperator(func(o *Options) { o.RelayImage = previousImage })
-	w.desired(4)
-	w.passes(2)
+	f.create(f.outbox(func(o *v1alpha1.OutboxRelay) { o.Name, o.Spec.Suspend = "asleep", true }))
+	f.create(f.outbox(func(o *v1alpha1.OutboxRelay) { o.Name, o.Spec.Image = "pinned", "relayfleet:pinned" }))
+	f.rollOut(everyFleetStarts)
+	stop := f.startOperator(func(o *Options) { o.RelayImage = previousImage })
+	f.waitForDesired(4)
+	f.waitForPolls(2)
 	stop()
 
 	var all bytes.Buffer
@@ -69,7 +67,7 @@ func TestWritePrevious(t *testing.T) { //nolint:paralleltest // It writes a file
 		&v1alpha1.OutboxRelayList{}, &corev1.ServiceAccountList{}, &corev1.ConfigMapList{}, &appsv1.DeploymentList{},
 		&policyv1.PodDisruptionBudgetList{}, &networkingv1.NetworkPolicyList{},
 	} {
-		require.NoError(t, admin.List(t.Context(), list, client.InNamespace(w.namespace)))
+		require.NoError(t, admin.List(t.Context(), list, client.InNamespace(f.namespace)))
 		require.NoError(t, meta.EachListItem(list, func(item runtime.Object) error {
 			kind, err := apiutil.GVKForObject(item, admin.Scheme())
 			require.NoError(t, err)
@@ -111,15 +109,14 @@ func restored(t *testing.T, file string) (deployments []appsv1.Deployment) {
 	return deployments
 }
 
-// What the version before has left goes on: each fleet gets this version's pod template
-// in one rollout, and every fleet keeps its size although no relay answers.
-func TestTheFleetsOfThePreviousVersionAreTakenOver(t *testing.T) {
+// Each fleet gets this version's pod template in one rollout and keeps its size, although no relay answers.
+func TestFleetsOfPreviousVersionAreUpgraded(t *testing.T) {
 	t.Parallel()
-	w := newWorldIn(t, "previous")
+	f := newFixtureIn(t, "previous")
 	before := restored(t, previousFile)
 	require.Len(t, before, 4)
-	w.startOperator()
-	seen := w.rollOut(everyFleetStarts)
+	f.startOperator()
+	seen := f.rollOut(everyFleetStarts)
 
 	for _, old := range before {
 		wanted := image(old.Spec) // It is pinned.
@@ -130,14 +127,14 @@ func TestTheFleetsOfThePreviousVersionAreTakenOver(t *testing.T) {
 		require.Eventually(t, func() bool {
 			return admin.Get(t.Context(), client.ObjectKeyFromObject(&old), &d) == nil && image(d.Spec) == wanted &&
 				d.Annotations[annotationTemplate] != old.Annotations[annotationTemplate]
-		}, patience, pause, old.Name)
+		}, waitTimeout, waitInterval, old.Name)
 		require.Equal(t, old.UID, d.UID)
 		require.Equal(t, old.Spec.Strategy, d.Spec.Strategy)
-		w.requireRestorable(d.Spec.Template)
+		f.requireRestorable(d.Spec.Template)
 	}
-	require.Eventually(t, func() bool { return w.get().Status.Image == "relayfleet:test" && w.kstatus() == status.CurrentStatus }, patience, pause)
+	require.Eventually(t, func() bool { return f.get().Status.Image == "relayfleet:test" && f.kstatus() == status.CurrentStatus }, waitTimeout, waitInterval)
 	for _, old := range before {
 		require.Equal(t, []int32{*old.Spec.Replicas}, seen.sizes(old.Name), old.Name)
-		require.LessOrEqual(t, len(seen.templates(old.Name)), 2, "%s: the one of before and one more", old.Name)
+		require.LessOrEqual(t, len(seen.templates(old.Name)), 2, "%s: the previous template and the new one", old.Name)
 	}
 }

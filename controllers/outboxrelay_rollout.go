@@ -8,8 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// isRolledOut does not ask whether the size is reached, or even noticed: a
-// change of size is no change of what the user wants.
+// isRolledOut ignores the size, because scaling is not a rollout.
 func isRolledOut(deployment *appsv1.Deployment, templateGeneration int64) bool {
 	if deployment == nil {
 		return false
@@ -19,25 +18,24 @@ func isRolledOut(deployment *appsv1.Deployment, templateGeneration int64) bool {
 		status.UpdatedReplicas >= status.Replicas
 }
 
-func (s *scope) isHeldByPause() bool {
-	return s.deployment != nil && s.deployment.Spec.Paused && !s.relay.Spec.Suspend && !isRolledOut(s.deployment, s.track.templateGeneration)
+func (s *relayScope) isRolloutPaused() bool {
+	return s.deployment != nil && s.deployment.Spec.Paused && !s.relay.Spec.Suspend && !isRolledOut(s.deployment, s.state.templateGeneration)
 }
 
-func rolloutPaused(deployment *appsv1.Deployment) string {
+func rolloutPausedMessage(deployment *appsv1.Deployment) string {
 	return fmt.Sprintf("the rollout is paused, so changes do not reach the relays: run kubectl -n %s rollout resume deployment/%s",
 		deployment.Namespace, deployment.Name)
 }
 
 func isStuck(deployment *appsv1.Deployment) bool {
-	return deploymentSays(deployment, appsv1.DeploymentProgressing, corev1.ConditionFalse)
+	return hasDeploymentCondition(deployment, appsv1.DeploymentProgressing, corev1.ConditionFalse)
 }
 
-// arePodsRefused says whether the cluster does not even let the pods be made.
 func arePodsRefused(deployment *appsv1.Deployment) bool {
 	return deployment != nil && podsRefused(deployment) != ""
 }
 
-func deploymentSays(deployment *appsv1.Deployment, kind appsv1.DeploymentConditionType, value corev1.ConditionStatus) bool {
+func hasDeploymentCondition(deployment *appsv1.Deployment, kind appsv1.DeploymentConditionType, value corev1.ConditionStatus) bool {
 	return slices.ContainsFunc(deployment.Status.Conditions, func(c appsv1.DeploymentCondition) bool {
 		return c.Type == kind && c.Status == value
 	})

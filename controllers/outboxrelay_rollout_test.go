@@ -14,18 +14,18 @@ import (
 
 func TestPausedRolloutIsNamed(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.create(w.outbox())
-	w.startOperator()
-	w.deployed(1)
+	f := newFixture(t)
+	f.create(f.outbox())
+	f.startOperator()
+	f.markDeployed(1)
 	setPaused := func(paused bool) {
-		require.NoError(t, admin.Patch(t.Context(), w.deployment(), client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"paused":%t}}`, paused))))
+		require.NoError(t, admin.Patch(t.Context(), f.deployment(), client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"paused":%t}}`, paused))))
 	}
-	const advice = "rollout resume deployment/orders-relay"
+	const remedy = "rollout resume deployment/orders-relay"
 	setPaused(true)
-	w.waitForText(v1alpha1.ConditionReady, reasonRelaysRunning, advice)
-	w.change(func(s *v1alpha1.OutboxRelaySpec) { s.BatchSize = 7 })
-	w.waitForText(v1alpha1.ConditionReconciling, reasonRolloutPaused, advice)
+	f.waitForText(v1alpha1.ConditionReady, reasonRelaysRunning, remedy)
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.BatchSize = 7 })
+	f.waitForText(v1alpha1.ConditionReconciling, reasonRolloutPaused, remedy)
 	setPaused(false)
-	w.waitFor(v1alpha1.ConditionReconciling, metav1.ConditionTrue, reasonRolloutInProgress)
+	f.waitFor(v1alpha1.ConditionReconciling, metav1.ConditionTrue, reasonRolloutInProgress)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// maxRecent is how many changes of the size status has.
+// maxRecent is the length of status.scaling.recent.
 const maxRecent = 10
 
 func policyOf(spec v1alpha1.Scaling, maxSampleAge time.Duration) scaling.Policy {
@@ -34,52 +34,51 @@ func policyOf(spec v1alpha1.Scaling, maxSampleAge time.Duration) scaling.Policy 
 
 func inSeconds(n int32) time.Duration { return time.Duration(n) * time.Second }
 
-// decide sizes the fleet. The size of before comes from the track, not from the
-// cache, which may not have seen the last change yet.
-func (r *OutboxRelayReconciler) decide(_ context.Context, s *scope) error {
-	t, sample := s.track, sampleOf(s)
-	t.history = scaling.Observe(s.now, s.policy, sample, t.history)
-	s.decision = scaling.Decide(s.now, s.policy, sample, t.history)
+// decideSize takes the current size from the in-memory state, because the cache may be behind.
+func (r *OutboxRelayReconciler) decideSize(_ context.Context, s *relayScope) error {
+	state, sample := s.state, sampleOf(s)
+	state.history = scaling.Observe(s.now, s.policy, sample, state.history)
+	s.decision = scaling.Decide(s.now, s.policy, sample, state.history)
 	switch spec := s.relay.Spec; {
 	case spec.Suspend:
 		s.decision = scaling.Suspend()
 	case spec.Scaling.Effective().Mode == v1alpha1.ScalingManual:
-		s.decision = scaling.ByHand(t.desired, spec.Replicas, s.decision)
+		s.decision = scaling.ByHand(state.desired, spec.Replicas, s.decision)
 	}
-	s.decision = s.awaitTable(r.limits.apply(s.decision, s.relay.Spec.Scaling.Effective()))
-	if isFirst := t.desired == 0 && s.relay.Status.Scaling == nil; !isFirst && t.desired != s.decision.Desired {
-		t.history = t.history.Scaled(s.now, sample, s.decision)
-		change := v1alpha1.ScaleChange{Time: inStatus(s.now), From: t.desired, To: s.decision.Desired, Reason: string(s.decision.Reason)}
-		t.recent = append([]v1alpha1.ScaleChange{change}, t.recent[:min(len(t.recent), maxRecent-1)]...)
+	s.decision = s.limitByOwnership(r.limits.apply(s.decision, s.relay.Spec.Scaling.Effective()))
+	if isFirst := state.desired == 0 && s.relay.Status.Scaling == nil; !isFirst && state.desired != s.decision.Desired {
+		state.history = state.history.Scaled(s.now, sample, s.decision)
+		change := v1alpha1.ScaleChange{Time: statusTime(s.now), From: state.desired, To: s.decision.Desired, Reason: string(s.decision.Reason)}
+		state.recent = append([]v1alpha1.ScaleChange{change}, state.recent[:min(len(state.recent), maxRecent-1)]...)
 	}
-	t.desired = s.decision.Desired
-	s.drain, s.drains = scaling.Drain(s.now, s.policy, sample, t.history)
+	state.desired = s.decision.Desired
+	s.drain, s.drains = scaling.Drain(s.now, s.policy, sample, state.history)
 	return nil
 }
 
-// sampleOf is what the Deployment and the relays say, as the decision needs it.
-func sampleOf(s *scope) scaling.Sample {
+// sampleOf collects the input of a scaling decision.
+func sampleOf(s *relayScope) scaling.Sample {
 	rates := s.observation.Rates()
 	sample := scaling.Sample{
-		Current:   s.track.desired,
-		Database:  availability(databaseFinding(s.observation)),
-		Broker:    availability(brokerFinding(s.observation)),
+		Current:   s.state.desired,
+		Database:  availability(databaseHealth(s.observation)),
+		Broker:    availability(brokerHealth(s.observation)),
 		Overloads: rates.Overloads,
 	}
 	if s.deployment != nil {
 		sample.Ready = new(s.deployment.Status.ReadyReplicas)
-		sample.Replacing = !isRolledOut(s.deployment, s.track.templateGeneration)
+		sample.Replacing = !isRolledOut(s.deployment, s.state.templateGeneration)
 	}
-	look, known := s.observation.Newest()
+	newest, known := s.observation.Newest()
 	if !known {
 		return sample
 	}
-	b := look.Backlog
+	b := newest.Backlog
 	if s.relay.Spec.Database.Pooling != v1alpha1.PoolingTransaction { // Else relays use the pooler's connections.
 		sample.SpareConnections = b.SpareConnections
 	}
 	sample.Backlog = &scaling.Backlog{
-		At:                 look.At,
+		At:                 newest.At,
 		OldestEligibleAge:  time.Duration(b.OldestEligibleAgeSeconds * float64(time.Second)),
 		Eligible:           b.Eligible,
 		Capped:             b.Cap > 0 && b.Eligible+b.HeldBack >= b.Cap,
@@ -97,18 +96,17 @@ func sampleOf(s *scope) scaling.Sample {
 // maxKeys is how many relays a fleet can have: more keys limit nothing.
 const maxKeys = 100
 
-// credentialCodes are those that other relays would have too, having the same credentials.
+// credentialCodes would affect additional relays too, because all have the same credentials.
 var credentialCodes = []report.Code{report.CredentialsMissing, report.CredentialsInvalid, report.AuthenticationFailed, report.TLSTooWeak}
 
-// availability is what the finding means to the size of the fleet: as long as
-// one relay gets through, another one can too.
-func availability(f finding) scaling.Availability {
+// availability is Available while one relay gets through, because an additional relay could too.
+func availability(h fleetHealth) scaling.Availability {
 	switch {
-	case f.answered == 0:
+	case h.answered == 0:
 		return scaling.Unknown
-	case f.affected == f.answered && slices.Contains(credentialCodes, f.code):
+	case h.affected == h.answered && slices.Contains(credentialCodes, h.code):
 		return scaling.Refused
-	case f.affected == f.answered:
+	case h.affected == h.answered:
 		return scaling.Unavailable
 	default:
 		return scaling.Available

@@ -11,11 +11,10 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 )
 
-// track is the memory of an OutboxRelay. What must survive it (the size, what was
-// learned, the last changes) is in status too.
-type track struct {
-	// started is set once size and last change were taken over from status.
-	started bool
+// relayState is the in-memory state of an OutboxRelay. The parts that must survive a restart are in the status too.
+type relayState struct {
+	// restored is set once the state has been restored from the status.
+	restored bool
 	// desired is the size that was decided last; 0 is none yet.
 	desired int32
 	history scaling.History
@@ -26,42 +25,39 @@ type track struct {
 	// templateGeneration is the Deployment's generation when its template last
 	// changed: later ones only changed the size.
 	templateGeneration int64
-	// made are the Deployment's annotations as they were applied last.
-	made  map[string]string
-	lease lease.Memory
+	// annotations are those last applied to the Deployment.
+	annotations map[string]string
+	lease       lease.Memory
 	// adoptedRelaysSeen is when relays of an earlier resource of this name last ran.
 	adoptedRelaysSeen time.Time
-	// monitoring is nil until a PodMonitor was made sure of, or its absence.
-	monitoring *monitoring
+	// podMonitor is nil until the PodMonitor has been applied or found absent.
+	podMonitor *podMonitorState
 
-	// status is what was written last, and statusVersion the resource's version
-	// after that: the cache may still show an older one.
+	// status is the last written status, and statusVersion the resource version after that write.
 	status        *v1alpha1.OutboxRelayStatus
 	statusVersion string
 	writtenAt     time.Time
 }
 
-// start takes the size over. Status and Deployment are written one after the
-// other; where they differ, the larger one cannot make the fleet too small.
-func (t *track) start(relay *v1alpha1.OutboxRelay, deployment *appsv1.Deployment) {
-	t.started = true
-	t.rememberScaling(relay.Status.Scaling)
+// restore takes the larger size if a crash between two writes has left status and Deployment different.
+func (s *relayState) restore(relay *v1alpha1.OutboxRelay, deployment *appsv1.Deployment) {
+	s.restored = true
+	s.restoreScaling(relay.Status.Scaling)
 	if deployment != nil && deployment.Spec.Replicas != nil {
-		t.desired = max(t.desired, *deployment.Spec.Replicas)
+		s.desired = max(s.desired, *deployment.Spec.Replicas)
 	}
-	if look := relay.Status.Backlog; look != nil && look.SampledAt != nil {
-		t.writtenAt = look.SampledAt.Time
+	if sample := relay.Status.Backlog; sample != nil && sample.SampledAt != nil {
+		s.writtenAt = sample.SampledAt.Time
 	}
 }
 
-// rememberScaling takes over what must survive a restart: status is the only memory
-// that does. What is not there is learned anew.
-func (t *track) rememberScaling(last *v1alpha1.ScalingStatus) {
+// restoreScaling restores the scaling history from the status after a restart.
+func (s *relayState) restoreScaling(last *v1alpha1.ScalingStatus) {
 	if last == nil {
 		return
 	}
 	if last.DesiredReplicas != nil {
-		t.desired = *last.DesiredReplicas
+		s.desired = *last.DesiredReplicas
 	}
 	kept := scaling.Kept{From: valueOf(last.LastScaleFrom), To: valueOf(last.LastScaleTo)}
 	if last.LastScaleTime != nil {
@@ -73,17 +69,17 @@ func (t *track) rememberScaling(last *v1alpha1.ScalingStatus) {
 	if last.PerRelayPerMinute != nil {
 		kept.PerRelay = float64(*last.PerRelayPerMinute) / 60
 	}
-	t.history, t.recent = scaling.Remember(kept), last.Recent
+	s.history, s.recent = scaling.Remember(kept), last.Recent
 }
 
-// newestStatus is the newer of what the cache shows and what was written last.
-func (t *track) newestStatus(relay *v1alpha1.OutboxRelay) v1alpha1.OutboxRelayStatus {
-	if t.status == nil {
+// newestStatus prefers the last written status while the cache is behind.
+func (s *relayState) newestStatus(relay *v1alpha1.OutboxRelay) v1alpha1.OutboxRelayStatus {
+	if s.status == nil {
 		return *relay.Status.DeepCopy()
 	}
-	order, err := resourceversion.CompareResourceVersion(relay.ResourceVersion, t.statusVersion)
+	order, err := resourceversion.CompareResourceVersion(relay.ResourceVersion, s.statusVersion)
 	if err == nil && order < 0 {
-		return *t.status.DeepCopy()
+		return *s.status.DeepCopy()
 	}
 	return *relay.Status.DeepCopy()
 }

@@ -14,12 +14,11 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// writeStatus writes the status once, at the end of a pass, if it is worth it.
-func (r *OutboxRelayReconciler) writeStatus(ctx context.Context, s *scope) error {
-	before := s.track.newestStatus(s.relay)
+func (r *OutboxRelayReconciler) writeStatus(ctx context.Context, s *relayScope) error {
+	before := s.state.newestStatus(s.relay)
 	after := s.status(before)
-	r.metrics.set(client.ObjectKeyFromObject(s.relay), fleetState{after, s.upgrade.Waits})
-	if !worthWriting(before, after, s.now.Sub(s.track.writtenAt)) {
+	r.metrics.set(client.ObjectKeyFromObject(s.relay), fleetSnapshot{after, s.upgrade.Waits})
+	if !shouldWriteStatus(before, after, s.now.Sub(s.state.writtenAt)) {
 		return nil
 	}
 	base := s.relay.DeepCopy()
@@ -33,13 +32,12 @@ func (r *OutboxRelayReconciler) writeStatus(ctx context.Context, s *scope) error
 	if err != nil {
 		return fmt.Errorf("write status: %w", err)
 	}
-	s.track.status, s.track.statusVersion, s.track.writtenAt = changed.Status.DeepCopy(), changed.ResourceVersion, s.now
-	r.tell(s.relay, before, after)
+	s.state.status, s.state.statusVersion, s.state.writtenAt = changed.Status.DeepCopy(), changed.ResourceVersion, s.now
+	r.recordEvents(s.relay, before, after)
 	return nil
 }
 
-// status is what there is to say now, from what was said before.
-func (s *scope) status(before v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRelayStatus {
+func (s *relayScope) status(before v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRelayStatus {
 	status := *before.DeepCopy()
 	if !isRetried(s.problem) {
 		status.ObservedGeneration = s.relay.Generation
@@ -73,7 +71,7 @@ func (s *scope) status(before v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRelaySt
 	return status
 }
 
-func (s *scope) setRelays(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setRelays(status *v1alpha1.OutboxRelayStatus) {
 	status.Selector = resources.Selector(s.relay).String()
 	if s.deployment == nil {
 		status.Replicas, status.ReadyReplicas = nil, nil
@@ -86,15 +84,16 @@ func (s *scope) setRelays(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-func (s *scope) set(status *v1alpha1.OutboxRelayStatus, condition string, value metav1.ConditionStatus, reason, message string) {
+// set takes messages without changing numbers, because each new message causes a status write.
+func (s *relayScope) set(status *v1alpha1.OutboxRelayStatus, condition string, value metav1.ConditionStatus, reason, message string) {
 	meta.SetStatusCondition(&status.Conditions, metav1.Condition{
 		Type: condition, Status: value, Reason: reason, Message: message,
 		ObservedGeneration: s.relay.Generation, LastTransitionTime: metav1.NewTime(s.now),
 	})
 }
 
-// inStatus is a time as the API server gives it back: whole seconds.
-func inStatus(t time.Time) metav1.Time { return metav1.NewTime(t.UTC().Truncate(time.Second)) }
+// statusTime truncates to whole seconds, as the API server does.
+func statusTime(t time.Time) metav1.Time { return metav1.NewTime(t.UTC().Truncate(time.Second)) }
 
 func valueOf(n *int32) int32 {
 	if n == nil {

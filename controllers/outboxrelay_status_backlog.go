@@ -14,19 +14,15 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// Conditions of the fleet and its backlog. Their messages have no numbers that move:
-// a message that differs would be written each time. Status has the numbers.
-
-// limitFailed is what a relay says of a table that cannot record FAILED.
+// limitFailed is in a report's limits if the table cannot record FAILED.
 const limitFailed = "failed"
 
-// setBacklogWithinTarget ends trouble only at half of the target: an age that moves
-// around the target is one time of trouble, not many.
-func (s *scope) setBacklogWithinTarget(status *v1alpha1.OutboxRelayStatus) {
+// setBacklogWithinTarget recovers only at half of the target, so that the condition does not flap.
+func (s *relayScope) setBacklogWithinTarget(status *v1alpha1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
 		s.set(status, v1alpha1.ConditionBacklogWithinTarget, value, reason, message)
 	}
-	look, known := s.observation.Newest()
+	sample, known := s.observation.Newest()
 	if !known {
 		set(metav1.ConditionUnknown, reasonNotReported, "no relay has looked at the table lately")
 		return
@@ -36,7 +32,7 @@ func (s *scope) setBacklogWithinTarget(status *v1alpha1.OutboxRelayStatus) {
 	if meta.IsStatusConditionFalse(status.Conditions, v1alpha1.ConditionBacklogWithinTarget) {
 		limit = target / 2
 	}
-	if look.Backlog.OldestEligibleAgeSeconds > limit {
+	if sample.Backlog.OldestEligibleAgeSeconds > limit {
 		set(metav1.ConditionFalse, reasonBacklogOverTarget, fmt.Sprintf(
 			"the oldest row has been due for longer than the target of %.0f s; this passes at half of it", target))
 		return
@@ -44,8 +40,8 @@ func (s *scope) setBacklogWithinTarget(status *v1alpha1.OutboxRelayStatus) {
 	set(metav1.ConditionTrue, reasonWithinTarget, fmt.Sprintf("no row has been due for longer than the target of %.0f s", target))
 }
 
-// setBacklogOverLimit ends trouble at nine tenths of a limit, for the same reason.
-func (s *scope) setBacklogOverLimit(status *v1alpha1.OutboxRelayStatus) {
+// setBacklogOverLimit recovers only at 90% of a limit, so that the condition does not flap.
+func (s *relayScope) setBacklogOverLimit(status *v1alpha1.OutboxRelayStatus) {
 	limits := s.relay.Spec.Backlog
 	if limits == (v1alpha1.BacklogLimits{}) {
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionBacklogOverLimit)
@@ -54,7 +50,7 @@ func (s *scope) setBacklogOverLimit(status *v1alpha1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
 		s.set(status, v1alpha1.ConditionBacklogOverLimit, value, reason, message)
 	}
-	look, known := s.observation.Newest()
+	sample, known := s.observation.Newest()
 	b := status.Backlog
 	over := func(n, limit int64) bool {
 		if meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionBacklogOverLimit) {
@@ -65,27 +61,27 @@ func (s *scope) setBacklogOverLimit(status *v1alpha1.OutboxRelayStatus) {
 	switch {
 	case !known || limits.LimitBytes > 0 && b.TableBytes == nil && limits.LimitRows == 0:
 		set(metav1.ConditionUnknown, reasonNotReported, "no relay has looked at the table lately")
-	case limits.LimitRows > 0 && over(look.Backlog.Eligible, limits.LimitRows):
+	case limits.LimitRows > 0 && over(sample.Backlog.Eligible, limits.LimitRows):
 		set(metav1.ConditionTrue, reasonTooManyRows, fmt.Sprintf("more rows wait than spec.backlog.limitRows, %d, allows; this passes at nine tenths of it", limits.LimitRows))
 	case limits.LimitBytes > 0 && b.TableBytes != nil && over(*b.TableBytes, limits.LimitBytes):
 		set(metav1.ConditionTrue, reasonTableTooLarge, fmt.Sprintf("the table is larger than spec.backlog.limitBytes, %d, allows; this passes at nine tenths of it", limits.LimitBytes))
-	case limits.LimitRows > 0 && look.Backlog.Cap > 0 && look.Backlog.Eligible >= look.Backlog.Cap:
+	case limits.LimitRows > 0 && sample.Backlog.Cap > 0 && sample.Backlog.Eligible >= sample.Backlog.Cap:
 		set(metav1.ConditionUnknown, reasonCountingStops, fmt.Sprintf(
-			"at least %d rows wait, and counting stops there: spec.backlog.limitRows, %d, cannot be judged; limitBytes can", look.Backlog.Cap, limits.LimitRows))
+			"at least %d rows wait, and counting stops there: spec.backlog.limitRows, %d, cannot be judged; limitBytes can", sample.Backlog.Cap, limits.LimitRows))
 	default:
 		set(metav1.ConditionFalse, reasonWithinLimits, "the backlog is within spec.backlog")
 	}
 }
 
-func (s *scope) setFailedEvents(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setFailedEvents(status *v1alpha1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
 		s.set(status, v1alpha1.ConditionFailedEvents, value, reason, message)
 	}
-	look, known := s.observation.Newest()
+	sample, known := s.observation.Newest()
 	switch {
 	case !known:
 		set(metav1.ConditionUnknown, reasonNotReported, "no relay has looked at the table lately")
-	case look.Backlog.Failed > 0:
+	case sample.Backlog.Failed > 0:
 		set(metav1.ConditionTrue, reasonEventsFailed,
 			"rows are FAILED and wait for somebody: status.backlog.failed says how many; an OutboxReplay publishes them")
 	case slices.Contains(status.Limits, limitFailed):
@@ -95,19 +91,18 @@ func (s *scope) setFailedEvents(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-// setBacklog keeps the last known values where nothing newer is known: those of the
-// last look, which may be newer than the last write.
-func (s *scope) setBacklog(status *v1alpha1.OutboxRelayStatus) {
-	look, known := s.observation.Newest()
+// setBacklog falls back to the last known sample, which may be newer than the last write.
+func (s *relayScope) setBacklog(status *v1alpha1.OutboxRelayStatus) {
+	sample, known := s.observation.Newest()
 	if !known {
-		if s.track.backlog != nil {
-			status.Backlog = s.track.backlog.DeepCopy()
+		if s.state.backlog != nil {
+			status.Backlog = s.state.backlog.DeepCopy()
 		}
 		return
 	}
-	defer func() { s.track.backlog = status.Backlog }()
+	defer func() { s.state.backlog = status.Backlog }()
 	status.Limits = s.observation.Limits()
-	b, rates := look.Backlog, s.observation.Rates()
+	b, rates := sample.Backlog, s.observation.Rates()
 	status.Backlog = &v1alpha1.BacklogStatus{
 		OldestEligibleAgeSeconds: new(int64(b.OldestEligibleAgeSeconds)),
 		OldestUnsentAgeSeconds:   new(int64(b.OldestUnsentAgeSeconds)),
@@ -119,7 +114,7 @@ func (s *scope) setBacklog(status *v1alpha1.OutboxRelayStatus) {
 		ReclaimedPerMinute:       new(rates.Reclaimed),
 		RejectedStalePerMinute:   new(rates.Stale),
 		TableBytes:               b.TableBytes,
-		SampledAt:                new(inStatus(look.At)),
+		SampledAt:                new(statusTime(sample.At)),
 	}
 	if b.Cap > 0 {
 		status.Backlog.CountLimit = new(b.Cap)
@@ -129,7 +124,7 @@ func (s *scope) setBacklog(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-func (s *scope) setBacklogKnown(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setBacklogKnown(status *v1alpha1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
 		s.set(status, v1alpha1.ConditionBacklogKnown, value, reason, message)
 	}
@@ -139,10 +134,10 @@ func (s *scope) setBacklogKnown(status *v1alpha1.OutboxRelayStatus) {
 		set(metav1.ConditionTrue, reasonSampled, "a relay has looked at the table lately")
 	case len(s.observation.Answers) > 0:
 		set(metav1.ConditionFalse, reasonTableNotSampled,
-			"the relays answer and cannot look at the table: see DatabaseReachable and SchemaValid"+lastKnown(status.Backlog))
+			"the relays answer and cannot look at the table: see DatabaseReachable and SchemaValid"+staleBacklogNote(status.Backlog))
 	case s.observation.Running > 0:
 		set(metav1.ConditionFalse, reasonNoRelayAnswers,
-			"no running relay "+silence(s.observation.Failure)+lastKnown(status.Backlog))
+			"no running relay "+pollFailureCause(s.observation.Failure)+staleBacklogNote(status.Backlog))
 	case s.hasAdoptedRelays || s.unmanagedPod != "":
 		set(metav1.ConditionUnknown, reasonWaitingForRelays, "the running relays do not report to this resource")
 	case s.relay.Spec.Suspend:
@@ -152,17 +147,16 @@ func (s *scope) setBacklogKnown(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-// lastKnown is the end of a sentence about a backlog that is not known any more. The
-// time in it stays the same until one is known again.
-func lastKnown(b *v1alpha1.BacklogStatus) string {
+// staleBacklogNote ends a message about an unknown backlog. Its time is stable until the next sample.
+func staleBacklogNote(b *v1alpha1.BacklogStatus) string {
 	if b == nil || b.SampledAt == nil {
 		return "; the size is held"
 	}
 	return fmt.Sprintf("; status.backlog is of %s, its ages mean at least, and the size is held", b.SampledAt.UTC().Format(time.RFC3339))
 }
 
-// silence says what no relay does, and what may be the cause.
-func silence(failure error) string {
+// pollFailureCause completes "no running relay ..." with the likely cause.
+func pollFailureCause(failure error) string {
 	switch {
 	case errors.Is(failure, backlog.ErrMalformed):
 		return "gives a report that this operator can read: spec.image may be too old or too new"

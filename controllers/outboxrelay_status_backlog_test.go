@@ -15,104 +15,100 @@ import (
 
 func TestConditionsOfTheBacklog(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.outbox(func(o *v1alpha1.OutboxRelay) {
+	f := newFixture(t)
+	o := f.outbox(func(o *v1alpha1.OutboxRelay) {
 		o.Spec.Backlog.LimitRows = 500
 		o.Spec.Scaling.MaxReplicas = 1
 	})
-	w.create(o)
-	pod := w.pod(o, well)
-	w.startOperator()
-	w.deployed(1)
-	w.waitFor(v1alpha1.ConditionBacklogWithinTarget, metav1.ConditionTrue, reasonWithinTarget)
-	w.waitFor(v1alpha1.ConditionBacklogOverLimit, metav1.ConditionFalse, reasonWithinLimits)
-	w.waitFor(v1alpha1.ConditionFailedEvents, metav1.ConditionFalse, reasonNoFailedEvents)
-	w.waitFor(v1alpha1.ConditionAvailable, metav1.ConditionTrue, reasonRelaysRunning)
-	w.waitFor(v1alpha1.ConditionScalingLimited, metav1.ConditionFalse, reasonWithinLimits)
+	f.create(o)
+	pod := f.pod(o, noProblem)
+	f.startOperator()
+	f.markDeployed(1)
+	f.waitFor(v1alpha1.ConditionBacklogWithinTarget, metav1.ConditionTrue, reasonWithinTarget)
+	f.waitFor(v1alpha1.ConditionBacklogOverLimit, metav1.ConditionFalse, reasonWithinLimits)
+	f.waitFor(v1alpha1.ConditionFailedEvents, metav1.ConditionFalse, reasonNoFailedEvents)
+	f.waitFor(v1alpha1.ConditionAvailable, metav1.ConditionTrue, reasonRelaysRunning)
+	f.waitFor(v1alpha1.ConditionScalingLimited, metav1.ConditionFalse, reasonWithinLimits)
 
-	w.says(o, pod, func(r *report.Report) {
-		aged(31)(r)
+	f.setReport(o, pod, func(r *report.Report) {
+		backlogAge(31)(r)
 		r.Backlog.Eligible, r.Backlog.Failed = 501, 2
 	})
-	w.waitFor(v1alpha1.ConditionBacklogWithinTarget, metav1.ConditionFalse, reasonBacklogOverTarget)
-	w.waitFor(v1alpha1.ConditionBacklogOverLimit, metav1.ConditionTrue, reasonTooManyRows)
-	w.waitFor(v1alpha1.ConditionFailedEvents, metav1.ConditionTrue, reasonEventsFailed)
-	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
+	f.waitFor(v1alpha1.ConditionBacklogWithinTarget, metav1.ConditionFalse, reasonBacklogOverTarget)
+	f.waitFor(v1alpha1.ConditionBacklogOverLimit, metav1.ConditionTrue, reasonTooManyRows)
+	f.waitFor(v1alpha1.ConditionFailedEvents, metav1.ConditionTrue, reasonEventsFailed)
+	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
 	for _, reason := range []string{reasonBacklogOverTarget, reasonTooManyRows, reasonEventsFailed} {
-		require.Equal(t, 1, w.events(reason), reason)
+		require.Equal(t, 1, f.countEvents(reason), reason)
 	}
 
-	// Around the target it is one time of trouble.
-	w.says(o, pod, aged(29))
-	w.passes(2)
-	require.True(t, meta.IsStatusConditionFalse(w.get().Status.Conditions, v1alpha1.ConditionBacklogWithinTarget))
-	w.says(o, pod, aged(15))
-	w.waitFor(v1alpha1.ConditionBacklogWithinTarget, metav1.ConditionTrue, reasonWithinTarget)
+	// The condition does not flap around the target.
+	f.setReport(o, pod, backlogAge(29))
+	f.waitForPolls(2)
+	require.True(t, meta.IsStatusConditionFalse(f.get().Status.Conditions, v1alpha1.ConditionBacklogWithinTarget))
+	f.setReport(o, pod, backlogAge(15))
+	f.waitFor(v1alpha1.ConditionBacklogWithinTarget, metav1.ConditionTrue, reasonWithinTarget)
 
-	w.change(func(s *v1alpha1.OutboxRelaySpec) { s.Backlog.LimitRows = 1_000_000 })
-	w.says(o, pod, func(r *report.Report) { r.Backlog.Eligible = r.Backlog.Cap })
-	w.waitFor(v1alpha1.ConditionBacklogOverLimit, metav1.ConditionUnknown, reasonCountingStops)
-	w.change(func(s *v1alpha1.OutboxRelaySpec) { s.Backlog = v1alpha1.BacklogLimits{} })
-	w.wait("no limit", func(o *v1alpha1.OutboxRelay) bool { return w.conditionOf(o, v1alpha1.ConditionBacklogOverLimit) == nil })
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Backlog.LimitRows = 1_000_000 })
+	f.setReport(o, pod, func(r *report.Report) { r.Backlog.Eligible = r.Backlog.Cap })
+	f.waitFor(v1alpha1.ConditionBacklogOverLimit, metav1.ConditionUnknown, reasonCountingStops)
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Backlog = v1alpha1.BacklogLimits{} })
+	f.wait("no limit", func(o *v1alpha1.OutboxRelay) bool { return f.conditionOf(o, v1alpha1.ConditionBacklogOverLimit) == nil })
 }
 
-// A backlog that moves around its limit is one time of trouble, not many.
-func TestABacklogAroundItsLimit(t *testing.T) {
+func TestBacklogOverLimitDoesNotFlap(t *testing.T) {
 	t.Parallel()
-	o := (&world{}).outbox(func(o *v1alpha1.OutboxRelay) {
+	o := (&fixture{}).outbox(func(o *v1alpha1.OutboxRelay) {
 		o.Spec.Backlog = v1alpha1.BacklogLimits{LimitRows: 1000, LimitBytes: 1000}
 	})
-	waiting := func(rows, bytes int64) *scope {
-		return seen(o, reporting(func(r *report.Report) { r.Backlog.Eligible, r.Backlog.TableBytes = rows, &bytes }))
+	waiting := func(rows, bytes int64) *relayScope {
+		return scopeWith(o, reporting(func(r *report.Report) { r.Backlog.Eligible, r.Backlog.TableBytes = rows, &bytes }))
 	}
 	before := waiting(1001, 1).status(o.Status)
-	require.False(t, worthWriting(before, waiting(901, 1).status(before), time.Second))
-	require.True(t, worthWriting(before, waiting(900, 1).status(before), time.Second))
+	require.False(t, shouldWriteStatus(before, waiting(901, 1).status(before), time.Second))
+	require.True(t, shouldWriteStatus(before, waiting(900, 1).status(before), time.Second))
 	before = waiting(1, 1001).status(o.Status)
-	require.False(t, worthWriting(before, waiting(1, 901).status(before), time.Second))
-	require.True(t, worthWriting(before, waiting(1, 900).status(before), time.Second))
+	require.False(t, shouldWriteStatus(before, waiting(1, 901).status(before), time.Second))
+	require.True(t, shouldWriteStatus(before, waiting(1, 900).status(before), time.Second))
 }
 
-// What one relay says that the table cannot record is off for the fleet; it goes
-// when no relay says so any more.
-func TestWhatATableCannotRecordIsInTheStatus(t *testing.T) {
+func TestStatusListsTableLimits(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.outbox()
-	w.create(o)
+	f := newFixture(t)
+	o := f.outbox()
+	f.create(o)
 	lab := func(r *report.Report) { r.Limits = []string{"attempts", "failed", "age", "token", "nonsense"} }
-	first, second := w.pod(o, lab), w.pod(o, well)
-	w.startOperator()
-	w.deployed(1)
-	w.wait("limits", func(o *v1alpha1.OutboxRelay) bool {
+	first, second := f.pod(o, lab), f.pod(o, noProblem)
+	f.startOperator()
+	f.markDeployed(1)
+	f.wait("limits", func(o *v1alpha1.OutboxRelay) bool {
 		return slices.Equal(o.Status.Limits, []string{"age", "attempts", "failed", "token"})
 	})
-	w.says(o, first, well)
-	w.says(o, second, func(r *report.Report) { r.Limits = []string{"age"} })
-	w.wait("one limit", func(o *v1alpha1.OutboxRelay) bool { return slices.Equal(o.Status.Limits, []string{"age"}) })
-	w.says(o, second, well)
-	w.wait("no limits", func(o *v1alpha1.OutboxRelay) bool { return o.Status.Limits == nil })
+	f.setReport(o, first, noProblem)
+	f.setReport(o, second, func(r *report.Report) { r.Limits = []string{"age"} })
+	f.wait("one limit", func(o *v1alpha1.OutboxRelay) bool { return slices.Equal(o.Status.Limits, []string{"age"}) })
+	f.setReport(o, second, noProblem)
+	f.wait("no limits", func(o *v1alpha1.OutboxRelay) bool { return o.Status.Limits == nil })
 }
 
-// Status says what was known last, and since when; the size stays.
-func TestARelayThatDoesNotAnswer(t *testing.T) {
+func TestUnreachableRelayKeepsBacklogAndSize(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.outbox(quick)
-	w.create(o)
-	pod := w.pod(o, aged(90))
-	stop := w.startOperator()
-	w.deployed(1)
-	written := w.desired(2)
-	w.deployed(2)
-	w.desired(4)
+	f := newFixture(t)
+	o := f.outbox(fastScaling)
+	f.create(o)
+	pod := f.pod(o, backlogAge(90))
+	stop := f.startOperator()
+	f.markDeployed(1)
+	written := f.waitForDesired(2)
+	f.markDeployed(2)
+	f.waitForDesired(4)
 
-	w.says(o, pod, aged(100)) // No step that would be written by itself.
-	w.passes(2)
-	w.relays.set(pod.Status.PodIP+":8080", w.relays.nobody)
-	c := w.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionFalse, reasonNoRelayAnswers)
+	f.setReport(o, pod, backlogAge(100)) // Too small a change to cause a write.
+	f.waitForPolls(2)
+	f.relays.set(pod.Status.PodIP+":8080", f.relays.unreachable)
+	c := f.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionFalse, reasonNoRelayAnswers)
 	require.Contains(t, c.Message, "a network policy or a mesh may forbid it")
-	got := w.get()
+	got := f.get()
 	require.EqualValues(t, 100, *got.Status.Backlog.OldestEligibleAgeSeconds)
 	require.Greater(t, got.Status.Backlog.SampledAt.Time, written.Status.Backlog.SampledAt.Time)
 	since := got.Status.Backlog.SampledAt.UTC().Format(time.RFC3339)
@@ -120,19 +116,19 @@ func TestARelayThatDoesNotAnswer(t *testing.T) {
 	require.Equal(t, "SampleUnavailable", got.Status.Scaling.Reason)
 	require.True(t, meta.IsStatusConditionTrue(got.Status.Conditions, v1alpha1.ConditionReady), "relays run all the same")
 
-	// Nothing of it changes by itself, nor under another operator.
-	w.deployed(4)
-	w.passes(3)
+	// The status is stable, also across a restart.
+	f.markDeployed(4)
+	f.waitForPolls(3)
 	stop()
-	w.startOperator()
-	w.passes(3)
-	after := w.get()
+	f.startOperator()
+	f.waitForPolls(3)
+	after := f.get()
 	require.EqualValues(t, 4, *after.Status.Scaling.DesiredReplicas)
 	require.Equal(t, got.Status.Backlog, after.Status.Backlog)
-	require.Equal(t, c, w.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionFalse, reasonNoRelayAnswers))
+	require.Equal(t, c, f.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionFalse, reasonNoRelayAnswers))
 }
 
-func TestAReportOfSomebodyElseIsDiscarded(t *testing.T) {
+func TestForeignReportIsDiscarded(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(*report.Report){
 		"another pod":       func(r *report.Report) { r.Pod = "other" },
@@ -141,15 +137,15 @@ func TestAReportOfSomebodyElseIsDiscarded(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t)
-			o := w.outbox()
-			w.create(o)
-			w.pod(o, change)
-			w.startOperator()
-			w.deployed(1)
-			c := w.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionFalse, reasonNoRelayAnswers)
+			f := newFixture(t)
+			o := f.outbox()
+			f.create(o)
+			f.pod(o, change)
+			f.startOperator()
+			f.markDeployed(1)
+			c := f.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionFalse, reasonNoRelayAnswers)
 			require.Contains(t, c.Message, "something else answers at the pods' addresses")
-			require.Nil(t, w.get().Status.Backlog)
+			require.Nil(t, f.get().Status.Backlog)
 		})
 	}
 }

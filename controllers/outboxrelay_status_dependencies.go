@@ -8,32 +8,31 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// finding is what the relays together say of one thing that they depend on.
-type finding struct {
-	// code is OK, Unchecked when none has said, or what is wrong.
-	code  report.Code
-	slots []string
-	// affected of answered relays say so.
+// fleetHealth combines the relays' reports about one dependency.
+type fleetHealth struct {
+	// code is OK, the most frequent problem, or Unchecked if no relay has reported.
+	code    report.Code
+	details []string
+	// affected counts the relays with a problem, answered those that have checked.
 	affected, answered int
 }
 
-func databaseFinding(o backlog.Observation) finding {
-	return findingOf(o, func(r report.Report) report.Health { return r.Database })
+func databaseHealth(o backlog.Observation) fleetHealth {
+	return combineHealth(o, func(r report.Report) report.Health { return r.Database })
 }
 
-func schemaFinding(o backlog.Observation) finding {
-	return findingOf(o, func(r report.Report) report.Health { return r.Schema })
+func schemaHealth(o backlog.Observation) fleetHealth {
+	return combineHealth(o, func(r report.Report) report.Health { return r.Schema })
 }
 
-func brokerFinding(o backlog.Observation) finding {
-	return findingOf(o, func(r report.Report) report.Health { return r.Broker })
+func brokerHealth(o backlog.Observation) fleetHealth {
+	return combineHealth(o, func(r report.Report) report.Health { return r.Broker })
 }
 
-// findingOf takes the trouble that most relays have. A relay that has not looked
-// yet says nothing; one that is well does not hide another's trouble.
-func findingOf(o backlog.Observation, pick func(report.Report) report.Health) finding {
-	found := finding{code: report.Unchecked}
-	troubles := map[report.Code]*finding{}
+// combineHealth picks the most frequent problem. A healthy relay does not hide the problem of another one.
+func combineHealth(o backlog.Observation, pick func(report.Report) report.Health) fleetHealth {
+	found := fleetHealth{code: report.Unchecked}
+	byCode := map[report.Code]*fleetHealth{}
 	for _, answer := range o.Answers {
 		health := pick(answer.Report)
 		if health.Code == report.Unchecked {
@@ -44,72 +43,71 @@ func findingOf(o backlog.Observation, pick func(report.Report) report.Health) fi
 			continue
 		}
 		found.affected++
-		if troubles[health.Code] == nil {
-			troubles[health.Code] = &finding{slots: health.Slots}
+		if byCode[health.Code] == nil {
+			byCode[health.Code] = &fleetHealth{details: health.Slots}
 		}
-		troubles[health.Code].affected++
+		byCode[health.Code].affected++
 	}
 	if found.answered > 0 {
 		found.code = report.OK
 	}
 	most := 0
 	for _, code := range report.Codes() {
-		if t := troubles[code]; t != nil && t.affected > most {
-			found.code, found.slots, most = code, t.slots, t.affected
+		if t := byCode[code]; t != nil && t.affected > most {
+			found.code, found.details, most = code, t.details, t.affected
 		}
 	}
 	return found
 }
 
-func (s *scope) setDatabaseReachable(status *v1alpha1.OutboxRelayStatus) {
-	s.setFinding(status, v1alpha1.ConditionDatabaseReachable, databaseFinding(s.observation), databaseAdvice,
+func (s *relayScope) setDatabaseReachable(status *v1alpha1.OutboxRelayStatus) {
+	s.setHealth(status, v1alpha1.ConditionDatabaseReachable, databaseHealth(s.observation), databaseRemedies,
 		reasonReachable, "the relays can use the database")
 }
 
-func (s *scope) setSchemaValid(status *v1alpha1.OutboxRelayStatus) {
-	s.setFinding(status, v1alpha1.ConditionSchemaValid, schemaFinding(s.observation), schemaAdvice,
-		reasonValid, "table "+table(&s.relay.Spec)+" can serve as an outbox"+warned(s.observation.Findings()))
+func (s *relayScope) setSchemaValid(status *v1alpha1.OutboxRelayStatus) {
+	s.setHealth(status, v1alpha1.ConditionSchemaValid, schemaHealth(s.observation), schemaRemedies,
+		reasonValid, "table "+tableName(&s.relay.Spec)+" can serve as an outbox"+warningsNote(s.observation.Findings()))
 }
 
-func (s *scope) setBrokerReachable(status *v1alpha1.OutboxRelayStatus) {
-	s.setFinding(status, v1alpha1.ConditionBrokerReachable, brokerFinding(s.observation), brokerAdvice,
-		reasonReachable, "the relays can publish to "+topic(&s.relay.Spec))
+func (s *relayScope) setBrokerReachable(status *v1alpha1.OutboxRelayStatus) {
+	s.setHealth(status, v1alpha1.ConditionBrokerReachable, brokerHealth(s.observation), brokerRemedies,
+		reasonReachable, "the relays can publish to "+topicName(&s.relay.Spec))
 }
 
-func (s *scope) setFinding(
-	status *v1alpha1.OutboxRelayStatus, condition string, f finding, table map[report.Code]advice, reason, message string,
+func (s *relayScope) setHealth(
+	status *v1alpha1.OutboxRelayStatus, condition string, h fleetHealth, table map[report.Code]remedy, reason, message string,
 ) {
-	switch f.code {
+	switch h.code {
 	case report.OK:
 		s.set(status, condition, metav1.ConditionTrue, reason, message)
 	case report.Unchecked:
 		s.set(status, condition, metav1.ConditionUnknown, reasonNotReported, "no relay has been able to look yet")
 	default:
-		a := adviceFor(table, f.code)
-		s.set(status, condition, metav1.ConditionFalse, a.reason, a.say(&s.relay.Spec, f))
+		r := remedyFor(table, h.code)
+		s.set(status, condition, metav1.ConditionFalse, r.reason, r.fleetMessage(&s.relay.Spec, h))
 	}
 }
 
-// complaint is one finding that is not well.
-type complaint struct {
-	finding finding
-	advice  advice
+type dependencyProblem struct {
+	health fleetHealth
+	remedy remedy
 }
 
-// trouble lists what is not well, in the order in which it has to be mended.
-func (s *scope) trouble() []complaint {
-	var list []complaint
-	for _, subject := range []struct {
-		finding finding
-		advice  map[report.Code]advice
+// dependencyProblems are in the order in which they must be fixed.
+func (s *relayScope) dependencyProblems() []dependencyProblem {
+	var list []dependencyProblem
+	for _, dependency := range []struct {
+		health   fleetHealth
+		remedies map[report.Code]remedy
 	}{
-		{databaseFinding(s.observation), databaseAdvice},
-		{schemaFinding(s.observation), schemaAdvice},
-		{s.tableFinding(), tableAdvice},
-		{brokerFinding(s.observation), brokerAdvice},
+		{databaseHealth(s.observation), databaseRemedies},
+		{schemaHealth(s.observation), schemaRemedies},
+		{s.ownershipHealth(), ownershipRemedies},
+		{brokerHealth(s.observation), brokerRemedies},
 	} {
-		if subject.finding.affected > 0 {
-			list = append(list, complaint{subject.finding, adviceFor(subject.advice, subject.finding.code)})
+		if dependency.health.affected > 0 {
+			list = append(list, dependencyProblem{dependency.health, remedyFor(dependency.remedies, dependency.health.code)})
 		}
 	}
 	return list

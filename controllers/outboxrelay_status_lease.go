@@ -11,14 +11,13 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/lease"
 )
 
-// setLease keeps what is known while the relays have nothing to do. Another operator
-// goes on from the status.
-func (s *scope) setLease(status *v1alpha1.OutboxRelayStatus) {
-	if s.track.lease.IsEmpty() {
-		s.track.lease = lease.Remember(s.now, rememberedTimes(status.Lease))
+// setLease keeps the last measured times while relays are idle, and restores them from the status after a restart.
+func (s *relayScope) setLease(status *v1alpha1.OutboxRelayStatus) {
+	if s.state.lease.IsEmpty() {
+		s.state.lease = lease.Remember(s.now, storedTimes(status.Lease))
 	}
-	s.track.lease = s.track.lease.See(s.now, slowestTimes(s.observation))
-	times := s.track.lease.Slowest()
+	s.state.lease = s.state.lease.See(s.now, slowestTimes(s.observation))
+	times := s.state.lease.Slowest()
 	if !times.AreKnown() {
 		return
 	}
@@ -32,7 +31,7 @@ func (s *scope) setLease(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-func (s *scope) setLeaseSafe(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setLeaseSafe(status *v1alpha1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
 		s.set(status, v1alpha1.ConditionLeaseSafe, value, reason, message)
 	}
@@ -49,7 +48,7 @@ func (s *scope) setLeaseSafe(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-// slowestTimes are those of all relays: each of them has the same lease.
+// slowestTimes covers all relays, because they share one lease duration.
 func slowestTimes(o backlog.Observation) lease.Times {
 	var slowest lease.Times
 	for _, a := range o.Answers {
@@ -58,7 +57,7 @@ func slowestTimes(o backlog.Observation) lease.Times {
 	return slowest
 }
 
-func rememberedTimes(l *v1alpha1.LeaseStatus) lease.Times {
+func storedTimes(l *v1alpha1.LeaseStatus) lease.Times {
 	if l == nil {
 		return lease.Times{}
 	}
@@ -75,7 +74,7 @@ func fromMilliseconds(n *int64) time.Duration {
 	return time.Duration(*n) * time.Millisecond
 }
 
-// inMilliseconds is nil for what is unknown.
+// inMilliseconds returns nil for an unknown time.
 func inMilliseconds(d time.Duration) *int64 {
 	if d == 0 {
 		return nil

@@ -10,9 +10,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// setNotificationsHeard is about speed alone: rows that no notification tells of are
-// found by asking the table.
-func (s *scope) setNotificationsHeard(status *v1alpha1.OutboxRelayStatus) {
+// setNotificationsHeard concerns latency only: without notifications, relays poll the table.
+func (s *relayScope) setNotificationsHeard(status *v1alpha1.OutboxRelayStatus) {
 	if s.relay.Spec.WakeUp.Mode != v1alpha1.WakeUpNotify {
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionNotificationsHeard)
 		return

@@ -12,13 +12,11 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// orderUnsettled is for how long consumers may still have events to read that were
-// published before the topic grew.
-const orderUnsettled = time.Hour
+// repartitionWindow is how long consumers are assumed to read events from before partitions were added.
+const repartitionWindow = time.Hour
 
-// setTopic keeps the last known number. Of relays that still run with other
-// settings the topic may be another one.
-func (s *scope) setTopic(status *v1alpha1.OutboxRelayStatus) {
+// setTopic keeps the last known partition count. It ignores relays with other settings, whose topic may differ.
+func (s *relayScope) setTopic(status *v1alpha1.OutboxRelayStatus) {
 	name := s.relay.Spec.Topic
 	if status.Topic != nil && status.Topic.Name != name {
 		status.Topic = nil
@@ -40,7 +38,7 @@ func (s *scope) setTopic(status *v1alpha1.OutboxRelayStatus) {
 
 // setKeyOrderKept says when the numbers that order events do not rise, or keys may have
 // moved to other partitions.
-func (s *scope) setKeyOrderKept(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setKeyOrderKept(status *v1alpha1.OutboxRelayStatus) {
 	if s.relay.Spec.Ordering.Mode != v1alpha1.OrderingKey {
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionKeyOrderKept)
 		return
@@ -48,31 +46,31 @@ func (s *scope) setKeyOrderKept(status *v1alpha1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
 		s.set(status, v1alpha1.ConditionKeyOrderKept, value, reason, message)
 	}
-	t, schema := status.Topic, schemaFinding(s.observation)
+	t, schema := status.Topic, schemaHealth(s.observation)
 	switch {
-	case schema.code == report.SequenceBehind || schema.code == report.ColumnsMistyped && isAboutSequence(&s.relay.Spec, schema.slots):
-		set(metav1.ConditionFalse, reasonSequenceNotRising, "the numbers that order the events of table "+table(&s.relay.Spec)+
+	case schema.code == report.SequenceBehind || schema.code == report.ColumnsMistyped && isAboutSequence(&s.relay.Spec, schema.details):
+		set(metav1.ConditionFalse, reasonSequenceNotRising, "the numbers that order the events of table "+tableName(&s.relay.Spec)+
 			" may not rise, so relays claim nothing: see the condition SchemaValid")
 	case s.relay.Spec.Topic == "":
 		set(metav1.ConditionUnknown, reasonTopicsOfRows, "rows name their topics, and nobody watches how many partitions those have")
 	case t == nil:
-		set(metav1.ConditionUnknown, reasonNotReported, "no relay has said yet how many partitions "+topic(&s.relay.Spec)+" has")
-	case t.PartitionsAddedAt != nil && s.now.Before(t.PartitionsAddedAt.Add(orderUnsettled)):
-		s.unsettledFor = t.PartitionsAddedAt.Add(orderUnsettled).Sub(s.now)
+		set(metav1.ConditionUnknown, reasonNotReported, "no relay has said yet how many partitions "+topicName(&s.relay.Spec)+" has")
+	case t.PartitionsAddedAt != nil && s.now.Before(t.PartitionsAddedAt.Add(repartitionWindow)):
+		s.recheckAfter = t.PartitionsAddedAt.Add(repartitionWindow).Sub(s.now)
 		set(metav1.ConditionFalse, reasonPartitionsAdded, fmt.Sprintf(
 			"%s has grown from %d to %d partitions, so keys may have moved to other ones: a consumer that lags may read a newer event of "+
 				"a key before an older one; let consumers catch up (this is said for an hour)",
-			topic(&s.relay.Spec), valueOf(t.PartitionsBefore), valueOf(t.Partitions)))
+			topicName(&s.relay.Spec), valueOf(t.PartitionsBefore), valueOf(t.Partitions)))
 	case slices.Contains(s.observation.Findings(), report.SequenceUnverified):
-		set(metav1.ConditionUnknown, reasonSequenceUnverified, "relays cannot verify that the numbers of table "+table(&s.relay.Spec)+
+		set(metav1.ConditionUnknown, reasonSequenceUnverified, "relays cannot verify that the numbers of table "+tableName(&s.relay.Spec)+
 			" rise: grant SELECT on its sequence, and see relayfleet schema check")
 	default:
 		set(metav1.ConditionTrue, reasonPartitionsUnchanged, fmt.Sprintf(
-			"%s has %d partitions, and none was added within the last hour", topic(&s.relay.Spec), valueOf(t.Partitions)))
+			"%s has %d partitions, and none was added within the last hour", topicName(&s.relay.Spec), valueOf(t.Partitions)))
 	}
 }
 
-// isAboutSequence: a finding means the column that orders the events of a key.
-func isAboutSequence(spec *v1alpha1.OutboxRelaySpec, slots []string) bool {
-	return spec.Ordering.Mode == v1alpha1.OrderingKey && slices.Equal(slots, []string{"sequence"})
+// isAboutSequence reports whether the details name the column that orders the events of a key.
+func isAboutSequence(spec *v1alpha1.OutboxRelaySpec, details []string) bool {
+	return spec.Ordering.Mode == v1alpha1.OrderingKey && slices.Equal(details, []string{"sequence"})
 }

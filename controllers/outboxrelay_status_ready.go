@@ -12,8 +12,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// setReady comes last, because it sums up.
-func (s *scope) setReady(status *v1alpha1.OutboxRelayStatus) {
+// setReady runs last, because it summarizes the other conditions.
+func (s *relayScope) setReady(status *v1alpha1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
 		s.set(status, v1alpha1.ConditionReady, value, reason, message)
 	}
@@ -22,19 +22,19 @@ func (s *scope) setReady(status *v1alpha1.OutboxRelayStatus) {
 		return
 	}
 	if s.relay.Spec.Suspend {
-		set(metav1.ConditionTrue, reasonSuspended, s.aboutSuspension())
+		set(metav1.ConditionTrue, reasonSuspended, s.suspensionMessage())
 		return
 	}
 	ready := s.deployment != nil && s.deployment.Status.ReadyReplicas > 0
-	for _, c := range s.trouble() {
-		if c.advice.gravity == misconfigured || !ready {
-			set(metav1.ConditionFalse, c.advice.reason, c.advice.say(&s.relay.Spec, c.finding))
+	for _, p := range s.dependencyProblems() {
+		if p.remedy.severity == misconfigured || !ready {
+			set(metav1.ConditionFalse, p.remedy.reason, p.remedy.fleetMessage(&s.relay.Spec, p.health))
 			return
 		}
 	}
 	switch {
 	case ready:
-		set(metav1.ConditionTrue, reasonRelaysRunning, aboutRunning(s.deployment))
+		set(metav1.ConditionTrue, reasonRelaysRunning, runningMessage(s.deployment))
 	case s.deployment != nil && arePodsRefused(s.deployment):
 		set(metav1.ConditionFalse, reasonPodsRefused, podsRefused(s.deployment))
 	case s.deployment != nil && isStuck(s.deployment):
@@ -45,7 +45,7 @@ func (s *scope) setReady(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-func (s *scope) setAvailable(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setAvailable(status *v1alpha1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
 		s.set(status, v1alpha1.ConditionAvailable, value, reason, message)
 	}
@@ -54,7 +54,7 @@ func (s *scope) setAvailable(status *v1alpha1.OutboxRelayStatus) {
 	case ready:
 		set(metav1.ConditionTrue, reasonRelaysRunning, "at least one relay is ready")
 	case s.unmanagedPod != "":
-		set(metav1.ConditionUnknown, reasonUnmanagedRelays, s.aboutUnmanagedPod())
+		set(metav1.ConditionUnknown, reasonUnmanagedRelays, s.unmanagedPodMessage())
 	case s.relay.Spec.Suspend:
 		set(metav1.ConditionTrue, reasonSuspended, "no relay shall run")
 	case s.deployment == nil:
@@ -64,21 +64,21 @@ func (s *scope) setAvailable(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-func (s *scope) setStalled(status *v1alpha1.OutboxRelayStatus) {
-	if blocked, ok := errors.AsType[*blockedError](s.problem); ok {
-		s.set(status, v1alpha1.ConditionStalled, metav1.ConditionTrue, blocked.reason, blocked.message)
+func (s *relayScope) setStalled(status *v1alpha1.OutboxRelayStatus) {
+	if stalled, ok := errors.AsType[*stalledError](s.problem); ok {
+		s.set(status, v1alpha1.ConditionStalled, metav1.ConditionTrue, stalled.reason, stalled.message)
 		return
 	}
-	for _, c := range s.trouble() {
-		if c.advice.gravity == needsHuman && !s.relay.Spec.Suspend {
-			s.set(status, v1alpha1.ConditionStalled, metav1.ConditionTrue, c.advice.reason, c.advice.say(&s.relay.Spec, c.finding))
+	for _, p := range s.dependencyProblems() {
+		if p.remedy.severity == needsUser && !s.relay.Spec.Suspend {
+			s.set(status, v1alpha1.ConditionStalled, metav1.ConditionTrue, p.remedy.reason, p.remedy.fleetMessage(&s.relay.Spec, p.health))
 			return
 		}
 	}
 	meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionStalled)
 }
 
-func (s *scope) setReconciling(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setReconciling(status *v1alpha1.OutboxRelayStatus) {
 	set := func(reason, message string) {
 		s.set(status, v1alpha1.ConditionReconciling, metav1.ConditionTrue, reason, message)
 	}
@@ -89,14 +89,14 @@ func (s *scope) setReconciling(status *v1alpha1.OutboxRelayStatus) {
 	case errors.As(s.problem, &waiting):
 		set(waiting.reason, waiting.message)
 	case s.problem != nil:
-		set(reasonRetrying, aboutRetry(s.problem))
+		set(reasonRetrying, retryMessage(s.problem))
 	case s.relay.Spec.Suspend && !s.isSuspended():
-		set(reasonSuspending, s.aboutSuspension())
-	case s.isHeldByPause():
-		set(reasonRolloutPaused, rolloutPaused(s.deployment))
-	case s.waitsForRelaysOfBefore():
-		set(reasonRelaysOfBefore, aboutTable(&s.relay.Spec, finding{code: report.RelaysOfBefore}))
-	case s.relay.Spec.Suspend || isRolledOut(s.deployment, s.track.templateGeneration):
+		set(reasonSuspending, s.suspensionMessage())
+	case s.isRolloutPaused():
+		set(reasonRolloutPaused, rolloutPausedMessage(s.deployment))
+	case s.waitsForPreviousRelays():
+		set(reasonRelaysOfBefore, ownershipMessage(&s.relay.Spec, fleetHealth{code: report.RelaysOfBefore}))
+	case s.relay.Spec.Suspend || isRolledOut(s.deployment, s.state.templateGeneration):
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionReconciling)
 	case arePodsRefused(s.deployment):
 		set(reasonPodsRefused, podsRefused(s.deployment))
@@ -105,14 +105,14 @@ func (s *scope) setReconciling(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-// aboutRunning also names what would hold up a change, since no other condition does without one.
-func aboutRunning(deployment *appsv1.Deployment) string {
+// runningMessage also names obstacles to a future rollout, which no other condition reports.
+func runningMessage(deployment *appsv1.Deployment) string {
 	message := "relays are running"
 	if arePodsRefused(deployment) {
 		message += "; " + podsRefused(deployment)
 	}
 	if deployment.Spec.Paused {
-		message += "; " + rolloutPaused(deployment)
+		message += "; " + rolloutPausedMessage(deployment)
 	}
 	return message
 }

@@ -9,18 +9,18 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 )
 
-func (s *scope) setScaling(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setScaling(status *v1alpha1.OutboxRelayStatus) {
 	if s.decision.Reason == "" {
-		return // The pass ended before it.
+		return // The reconcile ended before the scaling decision.
 	}
-	h := s.track.history
+	h := s.state.history
 	status.Scaling = &v1alpha1.ScalingStatus{
 		DesiredReplicas:     new(s.decision.Desired),
 		RecommendedReplicas: new(s.decision.Recommended),
 		LimitedBy:           string(s.decision.LimitedBy),
 		Reason:              string(s.decision.Reason),
 		Message:             s.decision.Message,
-		Recent:              s.track.recent,
+		Recent:              s.state.recent,
 		Effective:           new(s.relay.Spec.Scaling.Effective()),
 	}
 	if h.PerRelay > 0 {
@@ -29,27 +29,27 @@ func (s *scope) setScaling(status *v1alpha1.OutboxRelayStatus) {
 	if s.drains {
 		status.Scaling.EstimatedDrainSeconds = new(int64(s.drain.Seconds()))
 	}
-	if look, known := s.observation.Newest(); known {
-		status.Scaling.ActiveKeys = look.Backlog.ActiveKeys
+	if sample, known := s.observation.Newest(); known {
+		status.Scaling.ActiveKeys = sample.Backlog.ActiveKeys
 	}
 	if !h.LastScale.IsZero() {
-		status.Scaling.LastScaleTime = new(inStatus(h.LastScale))
+		status.Scaling.LastScaleTime = new(statusTime(h.LastScale))
 		status.Scaling.LastScaleFrom, status.Scaling.LastScaleTo = new(h.From), new(h.To)
 	}
 	if h.BlockedUntil.After(s.now) {
-		status.Scaling.ScaleUpBlockedUntil = new(inStatus(h.BlockedUntil))
+		status.Scaling.ScaleUpBlockedUntil = new(statusTime(h.BlockedUntil))
 	}
 	if complete := h.CompleteAt(s.policy); complete.After(s.now) {
-		status.Scaling.HistoryCompleteAt = new(inStatus(complete))
+		status.Scaling.HistoryCompleteAt = new(statusTime(complete))
 	}
 }
 
-func (s *scope) setScalingActive(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setScalingActive(status *v1alpha1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
 		s.set(status, v1alpha1.ConditionScalingActive, value, reason, message)
 	}
 	switch s.decision.Reason {
-	case "": // The pass ended before it.
+	case "": // The reconcile ended before the scaling decision.
 	case scaling.Suspended:
 		set(metav1.ConditionFalse, reasonSuspended, "spec.suspend is true: no relay shall run")
 	case scaling.Manual:
@@ -77,9 +77,9 @@ func (s *scope) setScalingActive(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-func (s *scope) setScalingLimited(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setScalingLimited(status *v1alpha1.OutboxRelayStatus) {
 	switch limit := s.decision.LimitedBy; {
-	case s.decision.Reason == "": // The pass ended before it.
+	case s.decision.Reason == "": // The reconcile ended before the scaling decision.
 	case limit == "":
 		s.set(status, v1alpha1.ConditionScalingLimited, metav1.ConditionFalse, reasonWithinLimits, "nothing keeps the size from what is recommended")
 	default:

@@ -9,29 +9,27 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-func TestAStatusThatSomebodyHasWrittenIsCorrected(t *testing.T) {
+func TestOverwrittenStatusIsRestored(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.outbox()
-	w.create(o)
-	w.pod(o, well)
-	w.startOperator()
-	w.deployed(1)
-	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
-	o = w.get()
+	f := newFixture(t)
+	o := f.outbox()
+	f.create(o)
+	f.pod(o, noProblem)
+	f.startOperator()
+	f.markDeployed(1)
+	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
+	o = f.get()
 	o.Status = v1alpha1.OutboxRelayStatus{}
 	require.NoError(t, admin.Status().Update(t.Context(), o))
-	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
+	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
 }
 
-// The cache may still show the status of before the last write, which must then
-// not be taken for the newest.
-func TestAStaleCacheDoesNotTurnBackTheStatus(t *testing.T) {
+func TestStaleCacheDoesNotRevertStatus(t *testing.T) {
 	t.Parallel()
-	written := calm()
-	track := &track{status: &written, statusVersion: "1005"}
+	written := baseStatus()
+	relayState := &relayState{status: &written, statusVersion: "1005"}
 	stale := &v1alpha1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{ResourceVersion: "998"}}
-	require.Equal(t, written, track.newestStatus(stale))
+	require.Equal(t, written, relayState.newestStatus(stale))
 	newer := &v1alpha1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{ResourceVersion: "1006"}}
-	require.Equal(t, newer.Status, track.newestStatus(newer))
+	require.Equal(t, newer.Status, relayState.newestStatus(newer))
 }

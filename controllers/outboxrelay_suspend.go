@@ -6,8 +6,8 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 )
 
-// endRelays does what spec.suspend says where something else has ended the pass.
-func (r *OutboxRelayReconciler) endRelays(ctx context.Context, s *scope) error {
+// enforceSuspend honours spec.suspend even if an earlier step has failed.
+func (r *OutboxRelayReconciler) enforceSuspend(ctx context.Context, s *relayScope) error {
 	if s.problem == nil || !s.relay.Spec.Suspend || s.deployment == nil {
 		return nil
 	}
@@ -15,17 +15,16 @@ func (r *OutboxRelayReconciler) endRelays(ctx context.Context, s *scope) error {
 	return r.applySize(ctx, s)
 }
 
-// isSuspended says whether the last relay has been told to end.
-func (s *scope) isSuspended() bool {
+// isSuspended reports whether the last relay has been told to stop.
+func (s *relayScope) isSuspended() bool {
 	d := s.deployment
 	return d != nil && d.Status.ObservedGeneration >= d.Generation && d.Status.Replicas == 0 && s.unmanagedPod == ""
 }
 
-// aboutSuspension says how far spec.suspend has taken effect.
-func (s *scope) aboutSuspension() string {
+func (s *relayScope) suspensionMessage() string {
 	switch {
 	case s.unmanagedPod != "":
-		return "spec.suspend is true, but " + s.aboutUnmanagedPod()
+		return "spec.suspend is true, but " + s.unmanagedPodMessage()
 	case s.deployment != nil && !s.isSuspended():
 		return "spec.suspend is true: the relays give back what they have claimed and end"
 	default:

@@ -14,50 +14,48 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// One table is for one fleet. The relays settle among themselves, in the database, who
-// has it; here is what becomes of a fleet that does not.
+// Relays decide in the database which fleet owns a table. This file handles a fleet that does not own its table.
 
-// tableAdvice is about whose the table is. The slot is the name of the resource that
-// has it, if it is of the same namespace: nobody learns a name of others.
-var tableAdvice = map[report.Code]advice{
-	report.TableOwnedBy: {reasonTableOwnedBy, needsHuman, func(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
-		who := "another fleet, of another namespace or cluster or without an operator,"
-		if len(slots) > 0 {
-			who = fmt.Sprintf("OutboxRelay %q", slots[0])
+// ownershipRemedies takes the owner's name as its detail. Names from other namespaces are never disclosed.
+var ownershipRemedies = map[report.Code]remedy{
+	report.TableOwnedBy: {reasonTableOwnedBy, needsUser, func(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+		owner := "another fleet, of another namespace or cluster or without an operator,"
+		if len(details) > 0 {
+			owner = fmt.Sprintf("OutboxRelay %q", details[0])
 		}
-		return who + " works on table " + table(spec) + ", and a table is for one fleet: delete or suspend one of the two, or correct spec.table; " +
+		return owner + " works on table " + tableName(spec) + ", and a table is for one fleet: delete or suspend one of the two, or correct spec.table; " +
 			"one relay waits here and takes over when the other fleet has gone"
 	}},
 	report.RelaysOfBefore: {reasonRelaysOfBefore, outage, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "relays of before, with which those of now cannot share table " + table(spec) + ", still work on it or hold rows: " +
+		return "relays of before, with which those of now cannot share table " + tableName(spec) + ", still work on it or hold rows: " +
 			"those of now begin when they have gone; if this lasts, look for pods on nodes that are lost"
 	}},
 	report.TableNotOwned: {reasonTableNotOwned, outage, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "no session that keeps table " + table(spec) + " for this fleet: see DatabaseReachable; " +
+		return "no session that keeps table " + tableName(spec) + " for this fleet: see DatabaseReachable; " +
 			"if that is well, the database ends idle sessions or gives its user no further connection"
 	}},
 }
 
-// tableFinding is what the relays say of whose the table is.
-func (s *scope) tableFinding() finding {
-	f := findingOf(s.observation, func(r report.Report) report.Health { return r.Table })
-	switch f.code {
+// ownershipHealth combines the relays' reports about table ownership.
+func (s *relayScope) ownershipHealth() fleetHealth {
+	h := combineHealth(s.observation, func(r report.Report) report.Health { return r.Table })
+	switch h.code {
 	case report.OK, report.Unchecked, report.RelaysOfBefore:
 	case report.TableOwnedBy:
-		f.slots = nil
+		h.details = nil
 		if s.owner != "" {
-			f.slots = []string{s.owner}
+			h.details = []string{s.owner}
 		} else if s.isInHandover() {
-			f.code = report.RelaysOfBefore
+			h.code = report.RelaysOfBefore
 		}
-	default: // Trouble with the database, which has conditions of its own.
-		f.code, f.slots = report.TableNotOwned, nil
+	default: // Database problems have their own conditions.
+		h.code, h.details = report.TableNotOwned, nil
 	}
-	return f
+	return h
 }
 
-// findOwner looks in the resource's own namespace for the fleet that has the table.
-func (r *OutboxRelayReconciler) findOwner(ctx context.Context, s *scope) error {
+// findTableOwner looks for the table's owner in the resource's namespace.
+func (r *OutboxRelayReconciler) findTableOwner(ctx context.Context, s *relayScope) error {
 	var tags []string
 	for _, a := range s.observation.Answers {
 		if a.Report.Table.Code == report.TableOwnedBy {
@@ -81,51 +79,51 @@ func (r *OutboxRelayReconciler) findOwner(ctx context.Context, s *scope) error {
 	return nil
 }
 
-// awaitTable keeps one relay where another fleet has the table, and adds none while all
-// wait for those of before. What is not known any more is as it was.
-func (s *scope) awaitTable(d scaling.Decision) scaling.Decision {
-	f := s.tableFinding()
-	last := s.track.newestStatus(s.relay).Scaling
+// limitByOwnership keeps one relay while another fleet owns the table, also if reports are missing meanwhile. It adds no
+// relay while all wait for the relays of the previous configuration.
+func (s *relayScope) limitByOwnership(d scaling.Decision) scaling.Decision {
+	h := s.ownershipHealth()
+	last := s.state.newestStatus(s.relay).Scaling
 	switch {
 	case s.relay.Spec.Suspend:
 		return d
-	case (f.code == report.Unchecked || f.code == report.TableNotOwned) && last != nil && last.LimitedBy == string(scaling.LimitTableOwner):
+	case (h.code == report.Unchecked || h.code == report.TableNotOwned) && last != nil && last.LimitedBy == string(scaling.LimitTableOwner):
 		return scaling.Standby(d)
-	case f.affected == 0 || f.affected < f.answered:
+	case h.affected == 0 || h.affected < h.answered:
 		return d
-	case f.code == report.TableOwnedBy:
+	case h.code == report.TableOwnedBy:
 		return scaling.Standby(d)
-	case f.code == report.RelaysOfBefore && d.Reason != scaling.Manual:
-		return scaling.AtBarrier(s.track.desired, d)
+	case h.code == report.RelaysOfBefore && d.Reason != scaling.Manual:
+		return scaling.AtBarrier(s.state.desired, d)
 	}
 	return d
 }
 
-func aboutTable(spec *v1alpha1.OutboxRelaySpec, f finding) string {
-	return adviceFor(tableAdvice, f.code).say(spec, f)
+func ownershipMessage(spec *v1alpha1.OutboxRelaySpec, h fleetHealth) string {
+	return remedyFor(ownershipRemedies, h.code).fleetMessage(spec, h)
 }
 
-func (s *scope) setTableOwned(status *v1alpha1.OutboxRelayStatus) {
+func (s *relayScope) setTableOwned(status *v1alpha1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
 		s.set(status, v1alpha1.ConditionTableOwned, value, reason, message)
 	}
 	spec := &s.relay.Spec
-	switch f := s.tableFinding(); {
+	switch h := s.ownershipHealth(); {
 	case spec.Database.Pooling == v1alpha1.PoolingTransaction:
-		set(metav1.ConditionUnknown, reasonNotProven, "behind a pooler in transaction mode no relay can keep table "+table(spec)+
+		set(metav1.ConditionUnknown, reasonNotProven, "behind a pooler in transaction mode no relay can keep table "+tableName(spec)+
 			" for its fleet: make sure yourself that no other one works on it")
-	case f.code == report.Unchecked:
+	case h.code == report.Unchecked:
 		set(metav1.ConditionUnknown, reasonNotReported, "no relay has been able to look yet")
-	case f.code == report.TableOwnedBy:
-		set(metav1.ConditionFalse, reasonTableOwnedBy, aboutTable(spec, f))
-	case f.code == report.TableNotOwned:
-		set(metav1.ConditionUnknown, reasonTableNotOwned, aboutTable(spec, f))
+	case h.code == report.TableOwnedBy:
+		set(metav1.ConditionFalse, reasonTableOwnedBy, ownershipMessage(spec, h))
+	case h.code == report.TableNotOwned:
+		set(metav1.ConditionUnknown, reasonTableNotOwned, ownershipMessage(spec, h))
 	default:
-		set(metav1.ConditionTrue, reasonOwned, "no other fleet works on table "+table(spec))
+		set(metav1.ConditionTrue, reasonOwned, "no other fleet works on table "+tableName(spec))
 	}
 }
 
-// waitsForRelaysOfBefore is a change on its way, not an outage: those of before work.
-func (s *scope) waitsForRelaysOfBefore() bool {
-	return !s.relay.Spec.Suspend && s.tableFinding().code == report.RelaysOfBefore
+// waitsForPreviousRelays is part of a rollout, not an outage: the previous relays still publish.
+func (s *relayScope) waitsForPreviousRelays() bool {
+	return !s.relay.Spec.Suspend && s.ownershipHealth().code == report.RelaysOfBefore
 }

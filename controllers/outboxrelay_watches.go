@@ -23,7 +23,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-// watch wakes a pass for a changed spec, a changed child, and a new report.
+// watch triggers a reconcile on a changed spec, a changed child, a new report or a turn to upgrade.
 func (r *OutboxRelayReconciler) watch(m manager.Manager, o Options) error {
 	backoff := workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](firstBackoff, lastBackoff)
 	err := builder.ControllerManagedBy(m).
@@ -32,15 +32,15 @@ func (r *OutboxRelayReconciler) watch(m manager.Manager, o Options) error {
 		Owns(&appsv1.Deployment{}, builder.WithPredicates(deploymentChanged())).
 		Owns(&corev1.ConfigMap{}).
 		Owns(&corev1.ServiceAccount{}).
-		Owns(&policyv1.PodDisruptionBudget{}, builder.WithPredicates(wantedChanged())).
+		Owns(&policyv1.PodDisruptionBudget{}, builder.WithPredicates(specOrLabelsChanged())).
 		Owns(&networkingv1.NetworkPolicy{}).
 		WatchesRawSource(source.TypedChannel(r.poller.Woken(), toRequest())).
 		WatchesRawSource(source.TypedChannel(r.upgrades.Woken(), toRequest())).
 		WithOptions(controller.Options{
 			MaxConcurrentReconciles: o.Workers,
-			ReconciliationTimeout:   passTimeout,
+			ReconciliationTimeout:   reconcileTimeout,
 			RateLimiter:             backoff,
-			// Who waits to lead has read everything already.
+			// A standby manager fills its cache, so that it takes over quickly.
 			EnableWarmup:       new(true),
 			SkipNameValidation: &o.SkipNameValidation,
 		}).
@@ -58,13 +58,12 @@ func toRequest() handler.TypedEventHandler[types.NamespacedName, reconcile.Reque
 		})
 }
 
-// wantedChanged passes what somebody wants, not what has become of it.
-func wantedChanged() predicate.Predicate {
+func specOrLabelsChanged() predicate.Predicate {
 	return predicate.Or(predicate.GenerationChangedPredicate{}, predicate.LabelChangedPredicate{})
 }
 
-// deploymentChanged passes what a status is made of. The generation alone would
-// hide pods that become ready.
+// deploymentChanged accepts changes that affect the fleet's status. The generation alone would miss pods that become
+// ready.
 func deploymentChanged() predicate.Predicate {
 	return predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
 		before, isDeployment := e.ObjectOld.(*appsv1.Deployment)

@@ -27,35 +27,32 @@ import (
 // +kubebuilder:rbac:groups=outbox.relayfleet.io,resources=outboxreplays/finalizers,verbs=update
 // +kubebuilder:rbac:groups=batch,resources=jobs,verbs=get;list;watch;create;patch;delete
 
-// OutboxReplayReconciler runs a Job for each OutboxReplay: one that looks, and, with
-// execute, one that does it. That no row is done twice is not its business but the
-// database's; so it may start a Job anew whenever it does not know better.
+// OutboxReplayReconciler runs a dry-run Job for each OutboxReplay, and the real Job once execute is set. Restarting a
+// Job is always safe: the database ensures that no row is replayed twice.
 type OutboxReplayReconciler struct {
 	client  client.Client
 	applier *applier
 	reader  backlog.Reader
-	// questions are the passes that may wait for a pod's answer at once. There are fewer than
-	// passes, so that pods which hang keep nobody else's replay from its start or its end.
-	questions chan struct{}
+	// polls is a semaphore with half as many places as workers, so that hanging pods do not block other replays.
+	polls     chan struct{}
 	events    events.EventRecorder
-	memory    *memory[replayTrack]
-	// territory says in which namespaces the operator works.
+	states    *stateStore[replayState]
 	territory *territory.Territory
 	// image is the relays' image where the relay names none.
 	image relayImage
-	// interval is the time between two questions to a replay.
+	// interval is the time between two polls of a replay's pod.
 	interval time.Duration
 	now      func() time.Time
 }
 
-// replayScope is one pass: what it read, what it found, what it will say.
+// replayScope holds the inputs and results of one reconcile of an OutboxReplay.
 type replayScope struct {
 	replay *v1alpha1.OutboxReplay
-	track  *replayTrack
+	state  *replayState
 	now    time.Time
 	// relay is nil when there is none, or when relayProblem says why it is unusable.
 	relay        *v1alpha1.OutboxRelay
-	relayProblem *blockedError
+	relayProblem *stalledError
 	// job is nil until it exists.
 	job *batchv1.Job
 	// pod is the Job's pod that has succeeded, or else its newest; nil: it has none.
@@ -64,26 +61,26 @@ type replayScope struct {
 	exit *corev1.ContainerStateTerminated
 	// refusal says why the cluster creates no pod for the Job.
 	refusal string
-	// progress is what the replay has said last; nil: nothing lately.
+	// progress is the replay's last report; nil if none is recent.
 	progress *report.Replay
-	// problem is what ended the pass early.
+	// problem is the error that ended the reconcile early.
 	problem error
-	// outdated: the cache has not seen yet what was written last.
+	// outdated is set if the cache is behind the last status write.
 	outdated bool
 }
 
-// Reconcile is one pass over one replay.
+// Reconcile runs the steps for one OutboxReplay until one fails, then writes the status.
 func (r *OutboxReplayReconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	held, err := r.territory.Holds(ctx, request.Namespace)
 	refusal := leaseRefusal(err)
 	if !held && refusal == nil {
-		r.memory.forget(request.NamespacedName)
+		r.states.forget(request.NamespacedName)
 		return reconcile.Result{RequeueAfter: territory.Retry, Priority: new(0)}, err
 	}
 	var replay v1alpha1.OutboxReplay
 	if err := r.client.Get(ctx, request.NamespacedName, &replay); err != nil {
 		if apierrors.IsNotFound(err) {
-			r.memory.forget(request.NamespacedName)
+			r.states.forget(request.NamespacedName)
 			r.applier.forget(request.Namespace, request.Name)
 		}
 		return reconcile.Result{}, client.IgnoreNotFound(err)
@@ -92,25 +89,25 @@ func (r *OutboxReplayReconciler) Reconcile(ctx context.Context, request reconcil
 		return reconcile.Result{}, nil
 	}
 	if problem := cmp.Or(refusal, undecodable(&replay)); problem != nil {
-		return retryStalled(r.stall(ctx, &replay, problem))
+		return stalledResult(r.stall(ctx, &replay, problem))
 	}
-	s := &replayScope{replay: &replay, track: r.memory.of(request.NamespacedName, replay.UID), now: r.now()}
-	if isOver(&replay) {
+	s := &replayScope{replay: &replay, state: r.states.of(request.NamespacedName, replay.UID), now: r.now()}
+	if isSpecFulfilled(&replay) {
 		return reconcile.Result{}, errors.Join(r.adoptChildren(ctx, s), r.removeHeldJobs(ctx, s))
 	}
-	for _, phase := range []func(context.Context, *replayScope) error{
+	for _, step := range []func(context.Context, *replayScope) error{
 		r.adoptChildren,
 		r.findRelay,
 		r.findJob,
 		r.findExit,
-		r.steer,
-		r.start,
-		r.listen,
-		r.renew,
+		r.updateJob,
+		r.createJob,
+		r.readProgress,
+		r.refreshWaitingJob,
 		r.findRefusal,
 		r.removeHeldJobs,
 	} {
-		if s.problem = phase(ctx, s); s.problem != nil {
+		if s.problem = step(ctx, s); s.problem != nil {
 			break
 		}
 	}
@@ -120,22 +117,22 @@ func (r *OutboxReplayReconciler) Reconcile(ctx context.Context, request reconcil
 	return s.result(r.interval)
 }
 
-// isOver: what the spec asks for was done, whatever becomes of the Job.
-func isOver(replay *v1alpha1.OutboxReplay) bool {
+// isSpecFulfilled reports whether the dry run or replay of the current spec has succeeded.
+func isSpecFulfilled(replay *v1alpha1.OutboxReplay) bool {
 	return meta.IsStatusConditionTrue(replay.Status.Conditions, v1alpha1.ConditionReady) && replay.Status.ObservedGeneration == replay.Generation
 }
 
-// isDone: it was done for good. A later spec can only be acknowledged.
+// isDone reports whether the replay itself has completed. Later changes of the spec have no effect.
 func isDone(replay *v1alpha1.OutboxReplay) bool {
 	return meta.IsStatusConditionTrue(replay.Status.Conditions, v1alpha1.ConditionComplete)
 }
 
-// result says when to look again: a Job tells when it ends, its pod has to be asked.
+// result requeues at the poll interval while the Job runs, because progress triggers no watch.
 func (s *replayScope) result(interval time.Duration) (reconcile.Result, error) {
 	if isRetried(s.problem) {
 		return reconcile.Result{}, s.problem
 	}
-	after := safetyNet
+	after := resyncInterval
 	var waiting *waitingError
 	switch {
 	case s.outdated:
@@ -143,8 +140,8 @@ func (s *replayScope) result(interval time.Duration) (reconcile.Result, error) {
 	case errors.As(s.problem, &waiting):
 		after = retryWaiting
 	case s.problem != nil:
-		after = retryBlocked
-	case s.hasSucceeded() && !isEnded(s.job): // removeHeldJobs waits for the status of this pass.
+		after = retryStalled
+	case s.hasSucceeded() && !isEnded(s.job): // removeHeldJobs waits for the status of this reconcile.
 		after = retryOutdated
 	case s.job != nil && !isEnded(s.job) && !s.replay.Spec.Suspend:
 		after = interval
@@ -165,5 +162,5 @@ func (r *OutboxReplayReconciler) findRelay(ctx context.Context, s *replayScope) 
 	return nil
 }
 
-// retryOutdated is when to look again at what the cache does not show yet.
+// retryOutdated gives the cache time to catch up.
 const retryOutdated = time.Second

@@ -30,7 +30,7 @@ func (r *OutboxReplayReconciler) adoptChildren(ctx context.Context, s *replaySco
 
 func (r *OutboxReplayReconciler) findJob(ctx context.Context, s *replayScope) error {
 	var job batchv1.Job
-	id := child{kind: kindOf(&job), key: types.NamespacedName{Namespace: s.replay.Namespace, Name: resources.ReplayName(s.replay)}}
+	id := childID{kind: kindOf(&job), key: types.NamespacedName{Namespace: s.replay.Namespace, Name: resources.ReplayName(s.replay)}}
 	exists, err := r.applier.find(ctx, id, &job)
 	if err != nil || !exists {
 		return err
@@ -40,23 +40,22 @@ func (r *OutboxReplayReconciler) findJob(ctx context.Context, s *replayScope) er
 	}
 	s.job = &job
 	// An adopted Job may have had another selection, so its result does not count.
-	if !isMadeFor(s.replay, job.Spec.Template.Labels) && !isDone(s.replay) {
-		return r.beginAgain(ctx, s)
+	if !isCreatedFor(s.replay, job.Spec.Template.Labels) && !isDone(s.replay) {
+		return r.restartJob(ctx, s)
 	}
 	return nil
 }
 
-// steer makes a Job that is there do what the spec says now. Its template never
-// changes, so one that begins again, after a pause or a failure, is made anew. One
-// that somebody else has suspended, as a queue for Jobs does, is theirs to resume.
-func (r *OutboxReplayReconciler) steer(ctx context.Context, s *replayScope) error {
+// updateJob applies suspend and deadline to the Job, and recreates a Job that resumes, since its template is immutable. A
+// Job that another controller has suspended is left for that controller to resume.
+func (r *OutboxReplayReconciler) updateJob(ctx context.Context, s *replayScope) error {
 	if s.job == nil || s.hasSucceeded() {
 		return nil
 	}
 	failed, suspended := s.hasEnded(), isSuspended(s.job)
 	isOfAnotherSpec := s.job.Annotations[resources.AnnotationGeneration] != strconv.FormatInt(s.replay.Generation, 10)
 	if !s.replay.Spec.Suspend && isOfAnotherSpec && (suspended || failed) {
-		return r.beginAgain(ctx, s)
+		return r.restartJob(ctx, s)
 	}
 	deadline, suspend := resources.ReplayDeadlineSeconds(s.replay), suspended || s.replay.Spec.Suspend
 	if failed || suspended == suspend && s.job.Spec.ActiveDeadlineSeconds != nil && *s.job.Spec.ActiveDeadlineSeconds == deadline {
@@ -70,9 +69,8 @@ func (r *OutboxReplayReconciler) steer(ctx context.Context, s *replayScope) erro
 	return nil
 }
 
-// beginAgain removes the Job; the next pass makes another one, which goes on with the
-// rest.
-func (r *OutboxReplayReconciler) beginAgain(ctx context.Context, s *replayScope) error {
+// restartJob deletes the Job. The next reconcile creates one for the remaining rows.
+func (r *OutboxReplayReconciler) restartJob(ctx context.Context, s *replayScope) error {
 	if err := r.deleteJob(ctx, s.job); err != nil {
 		return err
 	}
@@ -88,8 +86,7 @@ func (r *OutboxReplayReconciler) deleteJob(ctx context.Context, job *batchv1.Job
 	return nil
 }
 
-// start makes the Job, from the relay as it is now.
-func (r *OutboxReplayReconciler) start(ctx context.Context, s *replayScope) error {
+func (r *OutboxReplayReconciler) createJob(ctx context.Context, s *replayScope) error {
 	if s.job != nil || s.replay.Spec.Suspend || isDone(s.replay) {
 		return nil
 	}
@@ -101,14 +98,14 @@ func (r *OutboxReplayReconciler) start(ctx context.Context, s *replayScope) erro
 			"there is no OutboxRelay %q in this namespace: create it, or delete this replay and write another", s.replay.Spec.Relay.Name)}
 	}
 	if !resources.RecordsFailed(s.relay) {
-		return &blockedError{reasonNotRecorded, fmt.Sprintf(
+		return &stalledError{reasonNotRecorded, fmt.Sprintf(
 			"the table of OutboxRelay %q cannot record FAILED, so there is nothing to replay: map mapping.statuses.failed there", s.relay.Name)}
 	}
 	rendered, err := resources.RenderReplay(s.relay, s.replay)
 	if err != nil {
-		return &blockedError{reasonSettingsInvalid, shortened("the replay would refuse its "+strings.ReplaceAll(err.Error(), "\n", "; "), maxCauseLength)}
+		return &stalledError{reasonSettingsInvalid, truncate("the replay would refuse its "+strings.ReplaceAll(err.Error(), "\n", "; "), maxCauseLength)}
 	}
-	// The relay itself may be kept from its account, which then is somebody else's.
+	// This fails if the ServiceAccount is foreign: a replay must not run under it.
 	if err := r.applier.apply(ctx, s.relay, resources.ServiceAccount(s.relay), &corev1.ServiceAccount{}); err != nil {
 		return err
 	}
@@ -127,32 +124,30 @@ func (r *OutboxReplayReconciler) start(ctx context.Context, s *replayScope) erro
 	return nil
 }
 
-// wantedJob is the Job that the relay and the replay ask for now, and what tells its
-// template from others.
+// wantedJob returns the Job and the hash of its pod template.
 func (r *OutboxReplayReconciler) wantedJob(s *replayScope, rendered resources.Settings) (*applybatchv1.JobApplyConfiguration, string, error) {
 	job := resources.ReplayJob(s.relay, s.replay, r.image.fleet(s.relay, rendered))
 	template, err := hashOf(job.Spec.Template)
 	return job, template, err
 }
 
-// renew gives a Job that gets nowhere what has changed since it was made: the relay may
-// name the right Secret by now. One that is at work goes on as it is.
-func (r *OutboxReplayReconciler) renew(ctx context.Context, s *replayScope) error {
-	if s.job == nil || s.relay == nil || s.hasEnded() || isSuspended(s.job) || s.isAtWork() {
+// refreshWaitingJob recreates a Job without progress if its template has changed, for example to a corrected Secret.
+func (r *OutboxReplayReconciler) refreshWaitingJob(ctx context.Context, s *replayScope) error {
+	if s.job == nil || s.relay == nil || s.hasEnded() || isSuspended(s.job) || s.isProgressing() {
 		return nil
 	}
 	rendered, err := resources.RenderReplay(s.relay, s.replay)
 	if err != nil {
-		return nil //nolint:nilerr // The relay says so itself, and the Job has what it had.
+		return nil //nolint:nilerr // The OutboxRelay reports the error, and the Job keeps its settings.
 	}
 	_, template, err := r.wantedJob(s, rendered)
-	if made := s.job.Annotations[annotationTemplate]; err != nil || made == "" || made == template {
+	if current := s.job.Annotations[annotationTemplate]; err != nil || current == "" || current == template {
 		return err
 	}
-	return r.beginAgain(ctx, s)
+	return r.restartJob(ctx, s)
 }
 
-func (s *replayScope) isAtWork() bool {
+func (s *replayScope) isProgressing() bool {
 	if s.progress != nil {
 		return s.progress.Waiting == nil
 	}

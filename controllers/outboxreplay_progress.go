@@ -14,69 +14,66 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// replayTrack is the memory of an OutboxReplay. Nothing is lost with it.
-type replayTrack struct {
-	// said is the last answer, of a pod of which Job, and heardAt when it came.
-	said    *report.Replay
-	job     types.UID
-	heardAt time.Time
+// replayState is the in-memory state of an OutboxReplay. A restart may safely lose it.
+type replayState struct {
+	// progress is the last report from a pod of job.
+	progress   *report.Replay
+	job        types.UID
+	reportedAt time.Time
 	// writtenAt is when the status was written last.
 	writtenAt time.Time
 }
 
-func (t *replayTrack) hear(job types.UID, said report.Replay, now time.Time) {
-	t.job, t.said, t.heardAt = job, &said, now
+func (t *replayState) recordProgress(job types.UID, progress report.Replay, now time.Time) {
+	t.job, t.progress, t.reportedAt = job, &progress, now
 }
 
-// lately is the last answer of a Job, unless it is older than limit: one question
-// without an answer changes nothing.
-func (t *replayTrack) lately(job types.UID, now time.Time, limit time.Duration) *report.Replay {
-	if t.said == nil || t.job != job || now.Sub(t.heardAt) > limit {
+// recentProgress returns the Job's last report unless it is older than limit, so that one missed poll changes nothing.
+func (t *replayState) recentProgress(job types.UID, now time.Time, limit time.Duration) *report.Replay {
+	if t.progress == nil || t.job != job || now.Sub(t.reportedAt) > limit {
 		return nil
 	}
-	return t.said
+	return t.progress
 }
 
-// resultPatience is how long after the end of a Job its pod may take to be seen.
-const resultPatience = 15 * time.Second
+// resultTimeout is how long to wait for the pod's result after its Job has completed.
+const resultTimeout = 15 * time.Second
 
-// listen learns how far the replay is: from its pod while it runs, and from its last
-// words afterwards. There is one pod, and the question ends after two seconds, so it
-// may be put here.
-func (r *OutboxReplayReconciler) listen(ctx context.Context, s *replayScope) error {
+// readProgress polls inside the reconcile, which is acceptable for one pod and a timeout of two seconds.
+func (r *OutboxReplayReconciler) readProgress(ctx context.Context, s *replayScope) error {
 	if s.job == nil {
 		return nil
 	}
 	if s.pod != nil {
-		if said, known := r.ask(ctx, s, s.pod); known {
-			s.track.hear(s.job.UID, backlog.ClampReplay(said), s.now)
+		if progress, known := r.pollPod(ctx, s, s.pod); known {
+			s.state.recordProgress(s.job.UID, backlog.ClampReplay(progress), s.now)
 		}
 	}
-	s.progress = s.track.lately(s.job.UID, s.now, 3*r.interval)
-	if ended := s.job.Status.CompletionTime; isComplete(s.job) && ended != nil && (s.progress == nil || !s.progress.Done) && s.now.Sub(ended.Time) < resultPatience {
+	s.progress = s.state.recentProgress(s.job.UID, s.now, 3*r.interval)
+	if ended := s.job.Status.CompletionTime; isComplete(s.job) && ended != nil && (s.progress == nil || !s.progress.Done) && s.now.Sub(ended.Time) < resultTimeout {
 		return &waitingError{reasonRunning, "the replay has ended, and its result is on the way"}
 	}
 	return nil
 }
 
-// ask returns what a pod says of itself, or has said at last.
-func (r *OutboxReplayReconciler) ask(ctx context.Context, s *replayScope, pod *corev1.Pod) (report.Replay, bool) {
+// pollPod returns the report of a running pod, or the termination message of a finished one.
+func (r *OutboxReplayReconciler) pollPod(ctx context.Context, s *replayScope, pod *corev1.Pod) (report.Replay, bool) {
 	if exit := exitOf(*pod); exit != nil {
-		said, err := report.DecodeReplay(exit.Message)
-		return said, err == nil
+		progress, err := report.DecodeReplay(exit.Message)
+		return progress, err == nil
 	}
 	if pod.Status.Phase != corev1.PodRunning || pod.Status.PodIP == "" {
 		return report.Replay{}, false
 	}
 	select {
-	case r.questions <- struct{}{}:
-		defer func() { <-r.questions }()
+	case r.polls <- struct{}{}:
+		defer func() { <-r.polls }()
 	default:
 		return report.Replay{}, false
 	}
-	said, err := r.reader.Read(ctx, net.JoinHostPort(pod.Status.PodIP, strconv.Itoa(resources.ReportPort)))
-	if err != nil || said.Replay == nil || said.Namespace != s.replay.Namespace || said.Resource != string(s.replay.UID) || said.Pod != string(pod.UID) {
+	progress, err := r.reader.Read(ctx, net.JoinHostPort(pod.Status.PodIP, strconv.Itoa(resources.ReportPort)))
+	if err != nil || progress.Replay == nil || progress.Namespace != s.replay.Namespace || progress.Resource != string(s.replay.UID) || progress.Pod != string(pod.UID) {
 		return report.Replay{}, false
 	}
-	return *said.Replay, true
+	return *progress.Replay, true
 }

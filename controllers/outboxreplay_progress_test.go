@@ -11,28 +11,28 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// silent never answers before the question is given up.
-type silent struct{ asked chan struct{} }
+// hangingReader blocks until the poll is cancelled.
+type hangingReader struct{ polled chan struct{} }
 
-func (s silent) Read(ctx context.Context, _ string) (report.Report, error) {
-	s.asked <- struct{}{}
+func (s hangingReader) Read(ctx context.Context, _ string) (report.Report, error) {
+	s.polled <- struct{}{}
 	<-ctx.Done()
 	return report.Report{}, ctx.Err()
 }
 
-func TestPodsThatHangTakeUpHalfOfThePasses(t *testing.T) {
+func TestHangingPodsDoNotBlockOtherReplays(t *testing.T) {
 	t.Parallel()
-	reader := silent{make(chan struct{})}
-	r := &OutboxReplayReconciler{reader: reader, questions: make(chan struct{}, 1)}
+	reader := hangingReader{make(chan struct{})}
+	r := &OutboxReplayReconciler{reader: reader, polls: make(chan struct{}, 1)}
 	s := &replayScope{replay: &v1alpha1.OutboxReplay{}}
 	pod := &corev1.Pod{Status: corev1.PodStatus{Phase: corev1.PodRunning, PodIP: "10.1.0.1"}}
 	ctx, giveUp := context.WithCancel(t.Context())
 	ended := make(chan struct{})
-	go func() { defer close(ended); r.ask(ctx, s, pod) }()
-	<-reader.asked
-	_, known := r.ask(t.Context(), s, pod)
+	go func() { defer close(ended); r.pollPod(ctx, s, pod) }()
+	<-reader.polled
+	_, known := r.pollPod(t.Context(), s, pod)
 	require.False(t, known, "it does not wait")
 	giveUp()
 	<-ended
-	require.Empty(t, r.questions)
+	require.Empty(t, r.polls)
 }

@@ -46,7 +46,7 @@ func (s *replayScope) hasSucceeded() bool {
 // the status has its result, because that result goes with the pod.
 func (r *OutboxReplayReconciler) removeHeldJobs(ctx context.Context, s *replayScope) error {
 	for _, name := range resources.ReplayNames(s.replay) {
-		if name == resources.ReplayName(s.replay) && !isOver(s.replay) {
+		if name == resources.ReplayName(s.replay) && !isSpecFulfilled(s.replay) {
 			continue
 		}
 		if err := r.removeHeldJob(ctx, s.replay, name); err != nil {

@@ -17,40 +17,40 @@ import (
 )
 
 // exitsBesideSidecar runs the Job until only a sidecar is left.
-func (w replays) exitsBesideSidecar(job *batchv1.Job, code int32, say report.Replay) {
-	w.Helper()
-	pod := w.runs(job, report.Replay{})
+func (f replayFixture) exitsBesideSidecar(job *batchv1.Job, code int32, progress report.Replay) {
+	f.Helper()
+	pod := f.startJob(job, report.Replay{})
 	pod.Status.ContainerStatuses = []corev1.ContainerStatus{
 		{Name: "proxy", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},
 		{Name: resources.ReplayContainer, State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{
-			ExitCode: code, Message: string(must(report.EncodeReplay(say))), FinishedAt: metav1.Now(),
+			ExitCode: code, Message: string(must(report.EncodeReplay(progress))), FinishedAt: metav1.Now(),
 		}}},
 	}
-	require.NoError(w, admin.Status().Update(w.Context(), pod))
+	require.NoError(f, admin.Status().Update(f.Context(), pod))
 	job.Status.Ready = new(int32(0))
-	require.NoError(w, admin.Status().Update(w.Context(), job))
+	require.NoError(f, admin.Status().Update(f.Context(), job))
 }
 
 func TestReplayEndsBesideASidecar(t *testing.T) {
 	t.Parallel()
-	w := newReplays(t)
-	w.create(w.outbox())
-	w.startOperator()
-	w.exitsBesideSidecar(w.job("again-dry-run", ""), 0, report.Replay{Selected: new(int64(3)), Done: true})
-	require.EqualValues(t, 3, *w.waitFor(reasonDryRun).Status.Selected)
+	f := newReplayFixture(t)
+	f.create(f.outbox())
+	f.startOperator()
+	f.exitsBesideSidecar(f.job("again-dry-run", ""), 0, report.Replay{Selected: new(int64(3)), Done: true})
+	require.EqualValues(t, 3, *f.waitFor(reasonDryRun).Status.Selected)
 
-	w.change(func(s *v1alpha1.OutboxReplaySpec) { s.Execute = true })
-	failed := w.job("again-replay", "")
-	w.exitsBesideSidecar(failed, 137, report.Replay{})
-	require.Contains(t, meta.FindStatusCondition(w.waitFor(reasonReplayFailed).Status.Conditions, v1alpha1.ConditionStalled).Message, "code 137")
+	f.change(func(s *v1alpha1.OutboxReplaySpec) { s.Execute = true })
+	failed := f.job("again-replay", "")
+	f.exitsBesideSidecar(failed, 137, report.Replay{})
+	require.Contains(t, meta.FindStatusCondition(f.waitFor(reasonReplayFailed).Status.Conditions, v1alpha1.ConditionStalled).Message, "code 137")
 
 	require.NoError(t, admin.Delete(t.Context(), failed, client.PropagationPolicy(metav1.DeletePropagationBackground)))
-	w.exitsBesideSidecar(w.job(failed.Name, failed.UID), 0, report.Replay{Replayed: new(int64(3)), Done: true})
+	f.exitsBesideSidecar(f.job(failed.Name, failed.UID), 0, report.Replay{Replayed: new(int64(3)), Done: true})
 	require.Eventually(t, func() bool {
 		var jobs batchv1.JobList
-		return admin.List(t.Context(), &jobs, client.InNamespace(w.namespace)) == nil && len(jobs.Items) == 0
-	}, patience, pause, "no sidecar is left running")
-	r := w.get()
+		return admin.List(t.Context(), &jobs, client.InNamespace(f.namespace)) == nil && len(jobs.Items) == 0
+	}, waitTimeout, waitInterval, "no sidecar is left running")
+	r := f.get()
 	require.True(t, isDone(r))
 	require.EqualValues(t, 3, *r.Status.Replayed)
 	require.NotNil(t, r.Status.FinishedAt)

@@ -10,11 +10,10 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// maxNote is how long an event's text may be. The API server refuses a longer one, and
-// nobody would hear of it.
+// maxNote is the longest event text that the API server accepts.
 const maxNote = 1024
 
-// recorder cuts short what is too long.
+// recorder truncates event texts to maxNote.
 type recorder struct{ events.EventRecorder }
 
 func newRecorder(m manager.Manager) events.EventRecorder {
@@ -23,5 +22,5 @@ func newRecorder(m manager.Manager) events.EventRecorder {
 
 // Eventf is for events.EventRecorder.
 func (r recorder) Eventf(regarding, related runtime.Object, kind, reason, action, note string, args ...any) {
-	r.EventRecorder.Eventf(regarding, related, kind, reason, action, "%s", shortened(fmt.Sprintf(note, args...), maxNote))
+	r.EventRecorder.Eventf(regarding, related, kind, reason, action, "%s", truncate(fmt.Sprintf(note, args...), maxNote))
 }

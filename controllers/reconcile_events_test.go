@@ -11,21 +11,20 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// The API server refuses events with a longer text than it likes.
-func TestALongMessageIsToldInAnEvent(t *testing.T) {
+func TestLongEventMessageIsTruncated(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	f := newFixture(t)
 	long := func(letter string) v1alpha1.KeyReference {
 		return v1alpha1.KeyReference{Name: strings.Repeat(letter, 253), Key: strings.Repeat(letter, 253)}
 	}
-	o := w.outbox(func(o *v1alpha1.OutboxRelay) {
+	o := f.outbox(func(o *v1alpha1.OutboxRelay) {
 		o.Spec.Database.URIFrom.SecretKeyRef = long("a")
 		o.Spec.Database.TLS.CAFrom = &v1alpha1.CertificateSource{SecretKeyRef: new(long("b"))}
 	})
-	w.create(o)
-	w.pod(o, func(r *report.Report) { r.Database = report.Health{Code: report.CredentialsMissing} })
-	w.startOperator()
-	condition := w.waitFor(v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, "CredentialsMissing")
+	f.create(o)
+	f.pod(o, func(r *report.Report) { r.Database = report.Health{Code: report.CredentialsMissing} })
+	f.startOperator()
+	condition := f.waitFor(v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, "CredentialsMissing")
 	require.Greater(t, len(condition.Message), maxNote)
-	require.Equal(t, 1, w.events("CredentialsMissing"))
+	require.Equal(t, 1, f.countEvents("CredentialsMissing"))
 }

@@ -17,16 +17,16 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
-// stall reports a problem that keeps a pass from starting. The relays stay as they are.
-func (r *OutboxRelayReconciler) stall(ctx context.Context, relay *v1alpha1.OutboxRelay, problem *blockedError) error {
+// stall reports a problem that keeps a reconcile from starting. The relays stay as they are.
+func (r *OutboxRelayReconciler) stall(ctx context.Context, relay *v1alpha1.OutboxRelay, problem *stalledError) error {
 	key := client.ObjectKeyFromObject(relay)
 	r.upgrades.Blocked(ctx, r.now(), key)
-	r.metrics.set(key, fleetState{OutboxRelayStatus: v1alpha1.OutboxRelayStatus{Conditions: stalledConditions(relay, problem)}})
+	r.metrics.set(key, fleetSnapshot{OutboxRelayStatus: v1alpha1.OutboxRelayStatus{Conditions: stalledConditions(relay, problem)}})
 	return writeStalled(ctx, r.client, r.events, relay, relay.Status.Conditions, problem)
 }
 
 // stall keeps the conditions of a replay that is done, or the replay would run again.
-func (r *OutboxReplayReconciler) stall(ctx context.Context, replay *v1alpha1.OutboxReplay, problem *blockedError) error {
+func (r *OutboxReplayReconciler) stall(ctx context.Context, replay *v1alpha1.OutboxReplay, problem *stalledError) error {
 	if isDone(replay) {
 		r.events.Eventf(replay, nil, corev1.EventTypeWarning, problem.reason, "Reconcile", "%s", problem.message)
 		return nil
@@ -34,14 +34,14 @@ func (r *OutboxReplayReconciler) stall(ctx context.Context, replay *v1alpha1.Out
 	return writeStalled(ctx, r.client, r.events, replay, replay.Status.Conditions, problem)
 }
 
-func retryStalled(err error) (reconcile.Result, error) {
+func stalledResult(err error) (reconcile.Result, error) {
 	if err != nil {
 		return reconcile.Result{Priority: new(0)}, err
 	}
-	return reconcile.Result{RequeueAfter: retryBlocked, Priority: new(0)}, nil
+	return reconcile.Result{RequeueAfter: retryStalled, Priority: new(0)}, nil
 }
 
-func stalledConditions(object client.Object, problem *blockedError) []metav1.Condition {
+func stalledConditions(object client.Object, problem *stalledError) []metav1.Condition {
 	ready := metav1.Condition{
 		Type: v1alpha1.ConditionReady, Status: metav1.ConditionFalse, Reason: problem.reason, Message: problem.message,
 		ObservedGeneration: object.GetGeneration(), LastTransitionTime: metav1.Now(),
@@ -51,9 +51,9 @@ func stalledConditions(object client.Object, problem *blockedError) []metav1.Con
 	return []metav1.Condition{ready, stalled}
 }
 
-// writeStalled drops all conditions but Ready and Stalled, because no pass keeps them current.
+// writeStalled drops all conditions but Ready and Stalled, because no reconcile keeps them current.
 func writeStalled(
-	ctx context.Context, c client.Client, recorder events.EventRecorder, object client.Object, current []metav1.Condition, problem *blockedError,
+	ctx context.Context, c client.Client, recorder events.EventRecorder, object client.Object, current []metav1.Condition, problem *stalledError,
 ) error {
 	if was := meta.FindStatusCondition(current, v1alpha1.ConditionStalled); was != nil &&
 		was.Message == problem.message && was.ObservedGeneration == object.GetGeneration() {

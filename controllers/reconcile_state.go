@@ -6,37 +6,36 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// memory is what the leader remembers of each resource between two passes: a T. The
-// queue never runs two passes for one resource at once, so that a T needs no lock.
-type memory[T any] struct {
-	mu     sync.Mutex
-	tracks map[types.NamespacedName]tracked[T]
+// stateStore keeps a T per resource between reconciles. A T needs no lock, because the work queue never reconciles one
+// resource concurrently.
+type stateStore[T any] struct {
+	mu      sync.Mutex
+	entries map[types.NamespacedName]stateEntry[T]
 }
 
-type tracked[T any] struct {
+type stateEntry[T any] struct {
 	uid   types.UID
-	track *T
+	state *T
 }
 
-func newMemory[T any]() *memory[T] {
-	return &memory[T]{tracks: map[types.NamespacedName]tracked[T]{}}
+func newStateStore[T any]() *stateStore[T] {
+	return &stateStore[T]{entries: map[types.NamespacedName]stateEntry[T]{}}
 }
 
-// of returns the memory of the resource, which is empty for one that was deleted
-// and made again.
-func (m *memory[T]) of(key types.NamespacedName, uid types.UID) *T {
+// of returns the resource's state, which is empty if the resource was recreated.
+func (m *stateStore[T]) of(key types.NamespacedName, uid types.UID) *T {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	t, known := m.tracks[key]
+	t, known := m.entries[key]
 	if !known || t.uid != uid {
-		t = tracked[T]{uid, new(T)}
-		m.tracks[key] = t
+		t = stateEntry[T]{uid, new(T)}
+		m.entries[key] = t
 	}
-	return t.track
+	return t.state
 }
 
-func (m *memory[T]) forget(key types.NamespacedName) {
+func (m *stateStore[T]) forget(key types.NamespacedName) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	delete(m.tracks, key)
+	delete(m.entries, key)
 }

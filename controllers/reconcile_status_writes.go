@@ -25,10 +25,10 @@ const (
 	quietMillis = 1000
 )
 
-// worthWriting says whether the difference between two statuses is worth a write
+// shouldWriteStatus says whether the difference between two statuses is worth a write
 // to the API server (I12): a condition or a decision at once, a number that has
 // doubled or halved when the last write is some time ago, else a heartbeat.
-func worthWriting(before, after v1alpha1.OutboxRelayStatus, sinceWrite time.Duration) bool {
+func shouldWriteStatus(before, after v1alpha1.OutboxRelayStatus, sinceWrite time.Duration) bool {
 	if !equality.Semantic.DeepEqual(withoutNumbers(before), withoutNumbers(after)) || settled(before, after) {
 		return true
 	}
@@ -124,11 +124,11 @@ func stepped(before, after *int64, quiet int64) bool {
 	return high > quiet && high >= 2*low && high != low
 }
 
-// replayWorthWriting is worthWriting for a replay.
-func replayWorthWriting(before, after v1alpha1.OutboxReplayStatus, sinceWrite time.Duration) bool {
+// shouldWriteReplayStatus is shouldWriteStatus for a replay.
+func shouldWriteReplayStatus(before, after v1alpha1.OutboxReplayStatus, sinceWrite time.Duration) bool {
 	without := func(s v1alpha1.OutboxReplayStatus) v1alpha1.OutboxReplayStatus {
 		if s.Selected != nil {
-			s.Selected = new(int64(0)) // That it is known is news; what it is, is a number.
+			s.Selected = new(int64(0)) // The first count is written at once.
 		}
 		s.Replayed, s.Skipped = nil, nil
 		return s

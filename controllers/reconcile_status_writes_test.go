@@ -13,7 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-func calm() v1alpha1.OutboxRelayStatus {
+func baseStatus() v1alpha1.OutboxRelayStatus {
 	return v1alpha1.OutboxRelayStatus{
 		ObservedGeneration: 1, Replicas: new(int32(2)), ReadyReplicas: new(int32(2)),
 		Conditions: []metav1.Condition{{Type: v1alpha1.ConditionReady, Status: metav1.ConditionTrue, Reason: "RelaysRunning"}},
@@ -28,7 +28,7 @@ func calm() v1alpha1.OutboxRelayStatus {
 	}
 }
 
-func TestWhatIsWorthAWrite(t *testing.T) {
+func TestStatusWriteIntervals(t *testing.T) {
 	t.Parallel()
 	const ( // As docs/guarantees.md has them.
 		never     = time.Duration(-1)
@@ -48,8 +48,8 @@ func TestWhatIsWorthAWrite(t *testing.T) {
 		"a limit":                  {func(s *v1alpha1.OutboxRelayStatus) { s.Scaling.LimitedBy = "MaxReplicas" }, once},
 		"the last relay has gone":  {func(s *v1alpha1.OutboxRelayStatus) { s.ReadyReplicas = new(int32(0)) }, once},
 		"some relays are ready":    {func(s *v1alpha1.OutboxRelayStatus) { s.ReadyReplicas = new(int32(1)) }, step},
-		"another reason to stay":   {func(s *v1alpha1.OutboxRelayStatus) { s.Scaling.Reason = "WithinTarget" }, step},
-		"another sentence":         {func(s *v1alpha1.OutboxRelayStatus) { s.Scaling.Message = "for 25 s" }, unchanged},
+		"scaling reason":           {func(s *v1alpha1.OutboxRelayStatus) { s.Scaling.Reason = "WithinTarget" }, step},
+		"scaling message":          {func(s *v1alpha1.OutboxRelayStatus) { s.Scaling.Message = "for 25 s" }, unchanged},
 		"an age that doubles":      {func(s *v1alpha1.OutboxRelayStatus) { *s.Backlog.OldestEligibleAgeSeconds = 80 }, step},
 		"an age that halves":       {func(s *v1alpha1.OutboxRelayStatus) { *s.Backlog.OldestEligibleAgeSeconds = 20 }, step},
 		"an age that moves less":   {func(s *v1alpha1.OutboxRelayStatus) { *s.Backlog.OldestEligibleAgeSeconds = 79 }, unchanged},
@@ -60,16 +60,16 @@ func TestWhatIsWorthAWrite(t *testing.T) {
 		"a shorter safe lease":     {func(s *v1alpha1.OutboxRelayStatus) { *s.Lease.ShortestSafeSeconds = 7 }, unchanged},
 		"half of the safe lease":   {func(s *v1alpha1.OutboxRelayStatus) { *s.Lease.ShortestSafeSeconds = 6 }, step},
 		"sends of some ms":         {func(s *v1alpha1.OutboxRelayStatus) { *s.Lease.SendP99Milliseconds = 900 }, unchanged},
-		"a pause that doubles":     {func(s *v1alpha1.OutboxRelayStatus) { *s.Lease.PauseMaxMilliseconds = 3000 }, step},
-		"a stronger relay":         {func(s *v1alpha1.OutboxRelayStatus) { *s.Scaling.PerRelayPerMinute = 5900 }, unchanged},
-		"a relay twice as strong":  {func(s *v1alpha1.OutboxRelayStatus) { *s.Scaling.PerRelayPerMinute = 6000 }, step},
-		"other advice":             {func(s *v1alpha1.OutboxRelayStatus) { s.Scaling.RecommendedReplicas = new(int32(3)) }, unchanged},
+		"doubled process stall":    {func(s *v1alpha1.OutboxRelayStatus) { *s.Lease.PauseMaxMilliseconds = 3000 }, step},
+		"higher throughput":        {func(s *v1alpha1.OutboxRelayStatus) { *s.Scaling.PerRelayPerMinute = 5900 }, unchanged},
+		"doubled throughput":       {func(s *v1alpha1.OutboxRelayStatus) { *s.Scaling.PerRelayPerMinute = 6000 }, step},
+		"recommended size":         {func(s *v1alpha1.OutboxRelayStatus) { s.Scaling.RecommendedReplicas = new(int32(3)) }, unchanged},
 		"another number of keys":   {func(s *v1alpha1.OutboxRelayStatus) { s.Scaling.ActiveKeys = new(int64(90)) }, unchanged},
 		"another time to drain":    {func(s *v1alpha1.OutboxRelayStatus) { s.Scaling.EstimatedDrainSeconds = new(int64(90)) }, unchanged},
-		"a memory that begins": {func(s *v1alpha1.OutboxRelayStatus) {
+		"history completion time": {func(s *v1alpha1.OutboxRelayStatus) {
 			s.Scaling.HistoryCompleteAt = new(metav1.NewTime(time.Unix(2000, 0)))
 		}, unchanged},
-		"relays that did not help": {func(s *v1alpha1.OutboxRelayStatus) {
+		"blocked scale-up": {func(s *v1alpha1.OutboxRelayStatus) {
 			s.Scaling.ScaleUpBlockedUntil = new(metav1.NewTime(time.Unix(2000, 0)))
 		}, once},
 		"a larger table":  {func(s *v1alpha1.OutboxRelayStatus) { *s.Backlog.TableBytes = 190 << 20 }, unchanged},
@@ -80,32 +80,31 @@ func TestWhatIsWorthAWrite(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			after := calm()
+			after := baseStatus()
 			tc.change(&after)
 			if tc.after == never {
-				require.False(t, worthWriting(calm(), after, 24*time.Hour))
+				require.False(t, shouldWriteStatus(baseStatus(), after, 24*time.Hour))
 				return
 			}
-			require.True(t, worthWriting(calm(), after, tc.after))
+			require.True(t, shouldWriteStatus(baseStatus(), after, tc.after))
 			if tc.after > 0 {
-				require.False(t, worthWriting(calm(), after, tc.after-1))
+				require.False(t, shouldWriteStatus(baseStatus(), after, tc.after-1))
 			}
 		})
 	}
 }
 
-// With a size by hand only the message says what mode Auto would have.
-func TestAdviceIsWorthAWriteInModeManual(t *testing.T) {
+func TestManualModeWritesChangedRecommendation(t *testing.T) {
 	t.Parallel()
-	before, after := calm(), calm()
+	before, after := baseStatus(), baseStatus()
 	before.Scaling.Reason, after.Scaling.Reason = "Manual", "Manual"
 	before.Scaling.RecommendedReplicas, after.Scaling.RecommendedReplicas = new(int32(3)), new(int32(2))
-	require.True(t, worthWriting(before, after, stepInterval))
-	require.False(t, worthWriting(before, after, stepInterval-1))
-	require.False(t, worthWriting(after, after, stepInterval))
+	require.True(t, shouldWriteStatus(before, after, stepInterval))
+	require.False(t, shouldWriteStatus(before, after, stepInterval-1))
+	require.False(t, shouldWriteStatus(after, after, stepInterval))
 }
 
-func TestAnOutboxAtRestIsQuiet(t *testing.T) {
+func TestSmallNumbersCauseNoStatusWrite(t *testing.T) {
 	t.Parallel()
 	for before := range int64(quietSeconds) {
 		for after := range int64(quietSeconds) {
@@ -114,37 +113,37 @@ func TestAnOutboxAtRestIsQuiet(t *testing.T) {
 	}
 }
 
-// Of a large fleet only a sample is asked, and never the same number is known.
-func TestHowManyRelaysAnswerIsNoNews(t *testing.T) {
+// A large fleet is sampled, so the number of reports varies.
+func TestNumberOfReportsCausesNoStatusWrite(t *testing.T) {
 	t.Parallel()
-	ill := reporting(func(r *report.Report) { r.Broker.Code = report.Unreachable })
-	o := (&world{}).outbox()
-	before := seen(o, ill, healthy(), healthy()).status(o.Status)
-	after := seen(o, healthy(), ill, ill, healthy(), healthy()).status(before)
+	failing := reporting(func(r *report.Report) { r.Broker.Code = report.Unreachable })
+	o := (&fixture{}).outbox()
+	before := scopeWith(o, failing, healthy(), healthy()).status(o.Status)
+	after := scopeWith(o, healthy(), failing, failing, healthy(), healthy()).status(before)
 	require.Contains(t, after.Conditions[3].Message, "some of the relays: no connection to kafka:9092")
-	require.False(t, worthWriting(before, after, time.Second))
+	require.False(t, shouldWriteStatus(before, after, time.Second))
 }
 
 func TestNothingIsWrittenWhenNothingChanges(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.outbox()
-	w.create(o)
-	w.pod(o, well)
-	w.startOperator()
-	w.deployed(1)
-	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
-	w.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionTrue, reasonSampled)
-	w.passes(1)
+	f := newFixture(t)
+	o := f.outbox()
+	f.create(o)
+	f.pod(o, noProblem)
+	f.startOperator()
+	f.markDeployed(1)
+	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
+	f.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionTrue, reasonSampled)
+	f.waitForPolls(1)
 
 	versions := func() []string {
 		var account corev1.ServiceAccount
-		require.NoError(t, admin.Get(t.Context(), types.NamespacedName{Namespace: w.namespace, Name: "orders-relay"}, &account))
-		return []string{w.get().ResourceVersion, w.deployment().ResourceVersion, account.ResourceVersion, w.settings()[0].ResourceVersion}
+		require.NoError(t, admin.Get(t.Context(), types.NamespacedName{Namespace: f.namespace, Name: "orders-relay"}, &account))
+		return []string{f.get().ResourceVersion, f.deployment().ResourceVersion, account.ResourceVersion, f.settings()[0].ResourceVersion}
 	}
 	before := versions()
-	w.requests.anew()
-	w.passes(3)
+	f.requests.takeWrites()
+	f.waitForPolls(3)
 	require.Equal(t, before, versions())
-	require.Empty(t, w.requests.anew(), "a write that changes nothing is one, too")
+	require.Empty(t, f.requests.takeWrites(), "no-op writes count too")
 }

@@ -11,14 +11,14 @@ import (
 )
 
 // undecodable returns nil unless the cache holds a placeholder for the resource.
-func undecodable(object client.Object) *blockedError {
+func undecodable(object client.Object) *stalledError {
 	problem := decoding.Problem(object)
 	if problem == "" {
 		return nil
 	}
-	return &blockedError{reasonUndecodable, fmt.Sprintf(
+	return &stalledError{reasonUndecodable, fmt.Sprintf(
 		"%s %s cannot be decoded: %s; correct or remove the value, since the whole spec is ignored until then",
-		kindOf(object), client.ObjectKeyFromObject(object), shortened(problem, maxCauseLength))}
+		kindOf(object), client.ObjectKeyFromObject(object), truncate(problem, maxCauseLength))}
 }
 
 // specChanged also passes a resource that becomes decodable or undecodable through its status.

@@ -5,47 +5,44 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// gravity says whose turn it is.
-type gravity int
+// severity decides how a problem affects Ready and Stalled.
+type severity int
 
 const (
-	// outage passes by itself. It has a condition of its own and leaves Ready
-	// alone once relays have started.
-	outage gravity = iota
-	// misconfigured is not ready until something is created or corrected; that
-	// may well be on its way, as when objects are applied in any order.
+	// outage resolves by itself. Ready stays True once relays have started.
+	outage severity = iota
+	// misconfigured makes Ready False without Stalled: the missing object may be about to be created.
 	misconfigured
-	// needsHuman does not pass: Ready is False and the resource is Stalled.
-	needsHuman
+	// needsUser makes Ready False and the resource Stalled.
+	needsUser
 )
 
-// advice is what a code means: the reason of the condition, and a sentence that
-// says what to do. The sentences are made from the spec, never from a report.
-type advice struct {
+// remedy turns a report code into a condition's reason and a message that names the fix. Messages are built from the
+// spec, because reports are not trusted.
+type remedy struct {
 	reason   string
-	gravity  gravity
-	sentence func(spec *v1alpha1.OutboxRelaySpec, slots []string) string
+	severity severity
+	message  func(spec *v1alpha1.OutboxRelaySpec, details []string) string
 }
 
-func says(text string) func(*v1alpha1.OutboxRelaySpec, []string) string {
+func fixedMessage(text string) func(*v1alpha1.OutboxRelaySpec, []string) string {
 	return func(*v1alpha1.OutboxRelaySpec, []string) string { return text }
 }
 
-// unexpected is for a code that means nothing here, as from a newer relay.
-var unexpected = advice{"Failed", outage, says("the relays report trouble that this version of the operator does not know: see their logs")}
+// fallbackRemedy is for a code that this version does not know, such as one from a newer relay.
+var fallbackRemedy = remedy{"Failed", outage, fixedMessage("the relays report trouble that this version of the operator does not know: see their logs")}
 
-func adviceFor(table map[report.Code]advice, code report.Code) advice {
-	if a, known := table[code]; known {
-		return a
+func remedyFor(table map[report.Code]remedy, code report.Code) remedy {
+	if r, known := table[code]; known {
+		return r
 	}
-	return unexpected
+	return fallbackRemedy
 }
 
-// say is the sentence of the advice, and whether it is about all relays. How many it is
-// about moves with every poll of a large fleet, of which only a sample is asked.
-func (a advice) say(spec *v1alpha1.OutboxRelaySpec, f finding) string {
-	text := a.sentence(spec, f.slots)
-	if f.affected < f.answered {
+// fleetMessage omits the number of affected relays: a large fleet is sampled, so it changes with each poll.
+func (r remedy) fleetMessage(spec *v1alpha1.OutboxRelaySpec, h fleetHealth) string {
+	text := r.message(spec, h.details)
+	if h.affected < h.answered {
 		text = "some of the relays: " + text
 	}
 	return text

@@ -9,76 +9,75 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-var brokerAdvice = map[report.Code]advice{
+var brokerRemedies = map[report.Code]remedy{
 	report.Unreachable: {"BrokerUnreachable", outage, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "no connection to " + servers(spec) + ": check that the broker runs, spec.kafka.bootstrapServers, its advertised addresses, and network policies"
+		return "no connection to " + brokerList(spec) + ": check that the broker runs, spec.kafka.bootstrapServers, its advertised addresses, and network policies"
 	}},
 	report.TopicMissing: {"TopicMissing", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "the broker does not have " + topic(spec) + ": create it, or correct spec.topic"
+		return "the broker does not have " + topicName(spec) + ": create it, or correct spec.topic"
 	}},
 	report.TopicForbidden: {"TopicForbidden", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "the broker does not allow writing to " + topic(spec) + ": grant Write and Describe on it"
+		return "the broker does not allow writing to " + topicName(spec) + ": grant Write and Describe on it"
 	}},
 	report.CredentialsMissing:   {"BrokerCredentialsMissing", misconfigured, brokerCredentialsMissing},
-	report.CredentialsInvalid:   {"BrokerCredentialsInvalid", needsHuman, brokerCredentialsInvalid},
+	report.CredentialsInvalid:   {"BrokerCredentialsInvalid", needsUser, brokerCredentialsInvalid},
 	report.TLSFailed:            {"BrokerTLSFailed", misconfigured, brokerTLSFailed},
 	report.AuthenticationFailed: {"BrokerAuthenticationFailed", misconfigured, brokerRefusesLogin},
 	report.BrokerFailed: {"BrokerFailed", outage, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return servers(spec) + " answers and refuses: see the logs of the relays and of the broker"
+		return brokerList(spec) + " answers and refuses: see the logs of the relays and of the broker"
 	}},
 }
 
-func brokerCredentialsMissing(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
-	objects, fields := meant(brokerSources(spec), slots)
+func brokerCredentialsMissing(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+	objects, fields := lookupSources(brokerSources(spec), details)
 	if len(objects) == 0 {
 		return "the broker's credentials are missing: create what spec.kafka names"
 	}
 	return fmt.Sprintf("%s is missing: create it, or correct %s", strings.Join(objects, " and "), strings.Join(fields, " and "))
 }
 
-func brokerCredentialsInvalid(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
-	objects, _ := meant(brokerSources(spec), slots)
+func brokerCredentialsInvalid(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+	objects, _ := lookupSources(brokerSources(spec), details)
 	if len(objects) == 0 {
 		return "the broker's credentials cannot be read: correct what spec.kafka names"
 	}
-	if slices.Contains(slots, slotToken) {
+	if slices.Contains(details, detailToken) {
 		return objects[0] + ` holds no bearer token: write the token alone, without "Bearer", quotes or JSON`
 	}
 	return strings.Join(objects, " and ") + " cannot be read: certificates and keys are PEM and belong together, passwords are text"
 }
 
-func brokerRefusesLogin(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
-	if objects, _ := meant(brokerSources(spec), slots); len(objects) > 0 {
+func brokerRefusesLogin(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+	if objects, _ := lookupSources(brokerSources(spec), details); len(objects) > 0 {
 		return "the token endpoint refuses the client: correct " + strings.Join(objects, " and ")
 	}
-	if slices.Contains(slots, slotTokenEndpoint) {
+	if slices.Contains(details, detailTokenEndpoint) {
 		return "the token endpoint does not give out a token: check spec.kafka.authentication.oauth"
 	}
 	if spec.Kafka.Authentication == nil {
-		return "the broker refuses the connection's user: let " + servers(spec) + " allow it, or write spec.kafka.authentication"
+		return "the broker refuses the connection's user: let " + brokerList(spec) + " allow it, or write spec.kafka.authentication"
 	}
-	if token, ok := brokerSources(spec)[slotToken]; ok {
-		return servers(spec) + " refuses the token in " + token.object + ": check that it is renewed before it expires, and its permissions"
+	if token, ok := brokerSources(spec)[detailToken]; ok {
+		return brokerList(spec) + " refuses the token in " + token.object + ": check that it is renewed before it expires, and its permissions"
 	}
-	return servers(spec) + " refuses user or password: correct what spec.kafka.authentication names"
+	return brokerList(spec) + " refuses user or password: correct what spec.kafka.authentication names"
 }
 
-func brokerTLSFailed(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
-	if slices.Contains(slots, slotNoSubjectAltName) {
+func brokerTLSFailed(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+	if slices.Contains(details, detailNoSubjectAltName) {
 		return "the broker's certificate has no subject alternative name: reissue it with one, or set spec.kafka.tls.mode to VerifyCA"
 	}
-	return "no TLS connection to " + servers(spec) + ": its certificate is not accepted, or it speaks no TLS"
+	return "no TLS connection to " + brokerList(spec) + ": its certificate is not accepted, or it speaks no TLS"
 }
 
-// topic is where events go; there is no name for it where each row has its own.
-func topic(spec *v1alpha1.OutboxRelaySpec) string {
+func topicName(spec *v1alpha1.OutboxRelaySpec) string {
 	if spec.Topic == "" {
 		return "the topics that rows name"
 	}
 	return fmt.Sprintf("topic %q", spec.Topic)
 }
 
-func servers(spec *v1alpha1.OutboxRelaySpec) string {
+func brokerList(spec *v1alpha1.OutboxRelaySpec) string {
 	list := spec.Kafka.BootstrapServers
 	if len(list) > 3 {
 		return strings.Join(list[:3], ", ") + ", ..."

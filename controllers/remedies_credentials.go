@@ -7,37 +7,37 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-// The words by which a report says which of the files is meant.
+// Details by which a report names a credentials file.
 const (
-	slotURI           = "uri"
-	slotCA            = "ca"
-	slotCertificate   = "certificate"
-	slotKey           = "key"
-	slotUsername      = "username"
-	slotPassword      = "password"
-	slotClientSecret  = "clientSecret"
-	slotToken         = "token"
-	slotTokenCA       = "tokenCA"
-	slotTokenEndpoint = "tokenEndpoint"
+	detailURI           = "uri"
+	detailCA            = "ca"
+	detailCertificate   = "certificate"
+	detailKey           = "key"
+	detailUsername      = "username"
+	detailPassword      = "password"
+	detailClientSecret  = "clientSecret"
+	detailToken         = "token"
+	detailTokenCA       = "tokenCA"
+	detailTokenEndpoint = "tokenEndpoint"
 )
 
 // credentialFile is where a file of credentials comes from: the object and the key in
 // it, and the field of the spec that names them.
 type credentialFile struct{ object, field string }
 
-// databaseSources are those of the database by the words of a report.
+// databaseSources is keyed by a report's detail.
 func databaseSources(spec *v1alpha1.OutboxRelaySpec) map[string]credentialFile {
 	all := map[string]credentialFile{}
 	if spec.Database.Host == "" {
-		addSecret(all, slotURI, &spec.Database.URIFrom, "spec.database.uriFrom")
+		addSecret(all, detailURI, &spec.Database.URIFrom, "spec.database.uriFrom")
 	}
-	addSecret(all, slotUsername, spec.Database.UsernameFrom, "spec.database.usernameFrom")
-	addSecret(all, slotPassword, spec.Database.PasswordFrom, "spec.database.passwordFrom")
+	addSecret(all, detailUsername, spec.Database.UsernameFrom, "spec.database.usernameFrom")
+	addSecret(all, detailPassword, spec.Database.PasswordFrom, "spec.database.passwordFrom")
 	addCertificates(all, spec.Database.TLS.CAFrom, spec.Database.TLS.ClientCertificateFrom, "spec.database.tls")
 	return all
 }
 
-// brokerSources are those of the broker.
+// brokerSources is keyed by a report's detail.
 func brokerSources(spec *v1alpha1.OutboxRelaySpec) map[string]credentialFile {
 	all := map[string]credentialFile{}
 	if t := spec.Kafka.TLS; t != nil {
@@ -48,35 +48,35 @@ func brokerSources(spec *v1alpha1.OutboxRelaySpec) map[string]credentialFile {
 		return all
 	}
 	const field = "spec.kafka.authentication"
-	addSecret(all, slotUsername, a.UsernameFrom, field+".usernameFrom")
-	addSecret(all, slotPassword, a.PasswordFrom, field+".passwordFrom")
-	addSecret(all, slotToken, a.TokenFrom, field+".tokenFrom")
+	addSecret(all, detailUsername, a.UsernameFrom, field+".usernameFrom")
+	addSecret(all, detailPassword, a.PasswordFrom, field+".passwordFrom")
+	addSecret(all, detailToken, a.TokenFrom, field+".tokenFrom")
 	if a.OAuth != nil {
-		addSecret(all, slotClientSecret, &a.OAuth.ClientSecretFrom, field+".oauth.clientSecretFrom")
+		addSecret(all, detailClientSecret, &a.OAuth.ClientSecretFrom, field+".oauth.clientSecretFrom")
 		if object := certificateObject(a.OAuth.CAFrom); object != "" {
-			all[slotTokenCA] = credentialFile{object, field + ".oauth.caFrom"}
+			all[detailTokenCA] = credentialFile{object, field + ".oauth.caFrom"}
 		}
 	}
 	return all
 }
 
-func addSecret(all map[string]credentialFile, slot string, from *v1alpha1.SecretSource, field string) {
+func addSecret(all map[string]credentialFile, detail string, from *v1alpha1.SecretSource, field string) {
 	if from != nil {
-		all[slot] = credentialFile{objectKey("Secret", from.SecretKeyRef), field}
+		all[detail] = credentialFile{objectKey("Secret", from.SecretKeyRef), field}
 	}
 }
 
 func addCertificates(all map[string]credentialFile, ca *v1alpha1.CertificateSource, client *v1alpha1.ClientCertificateSource, field string) {
 	if object := certificateObject(ca); object != "" {
-		all[slotCA] = credentialFile{object, field + ".caFrom"}
+		all[detailCA] = credentialFile{object, field + ".caFrom"}
 	}
 	if client != nil {
 		ref := client.SecretRef
 		key := func(key, unset string) string {
 			return objectKey("Secret", v1alpha1.KeyReference{Name: ref.Name, Key: cmp.Or(key, unset)})
 		}
-		all[slotCertificate] = credentialFile{key(ref.CertificateKey, "tls.crt"), field + ".clientCertificateFrom"}
-		all[slotKey] = credentialFile{key(ref.PrivateKeyKey, "tls.key"), field + ".clientCertificateFrom"}
+		all[detailCertificate] = credentialFile{key(ref.CertificateKey, "tls.crt"), field + ".clientCertificateFrom"}
+		all[detailKey] = credentialFile{key(ref.PrivateKeyKey, "tls.key"), field + ".clientCertificateFrom"}
 	}
 }
 
@@ -93,10 +93,10 @@ func certificateObject(ca *v1alpha1.CertificateSource) string {
 	return ""
 }
 
-// meant are the sources that the slots name, in the slots' order.
-func meant(all map[string]credentialFile, slots []string) (objects, fields []string) {
-	for _, slot := range slots {
-		if s, ok := all[slot]; ok {
+// lookupSources returns the sources that the details name, in their order.
+func lookupSources(all map[string]credentialFile, details []string) (objects, fields []string) {
+	for _, detail := range details {
+		if s, ok := all[detail]; ok {
 			objects, fields = append(objects, s.object), append(fields, s.field)
 		}
 	}

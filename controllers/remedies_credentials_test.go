@@ -9,8 +9,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// What is missing or wrong is named as the user wrote it: object, key and field.
-func TestCredentialsAreNamedAsTheSpecNamesThem(t *testing.T) {
+func TestRemediesNameCredentialSources(t *testing.T) {
 	t.Parallel()
 	secret := func(name, key string) v1alpha1.KeyReference { return v1alpha1.KeyReference{Name: name, Key: key} }
 	ca := &v1alpha1.CertificateSource{ConfigMapKeyRef: new(secret("ca", "root.pem"))}
@@ -42,36 +41,36 @@ func TestCredentialsAreNamedAsTheSpecNamesThem(t *testing.T) {
 	token := scram
 	token.Kafka.Authentication = &v1alpha1.KafkaAuthentication{TokenFrom: &v1alpha1.SecretSource{SecretKeyRef: secret("msk", "token")}}
 	for _, tc := range []struct {
-		spec  v1alpha1.OutboxRelaySpec
-		table map[report.Code]advice
-		code  report.Code
-		slots []string
-		want  string
+		spec    v1alpha1.OutboxRelaySpec
+		table   map[report.Code]remedy
+		code    report.Code
+		details []string
+		want    string
 	}{
-		{scram, databaseAdvice, report.CredentialsMissing, []string{"uri"}, `Secret "db" with key "uri" is missing: create it, or correct spec.database.uriFrom`},
-		{scram, databaseAdvice, report.CredentialsMissing, []string{"key"}, `Secret "client" with key "tls.key" is missing: create it, or correct spec.database.tls.clientCertificateFrom`},
-		{scram, brokerAdvice, report.CredentialsMissing, []string{"ca"}, `ConfigMap "ca" with key "root.pem" is missing: create it, or correct spec.kafka.tls.caFrom`},
-		{scram, brokerAdvice, report.CredentialsMissing, []string{"certificate"}, `Secret "client" with key "user.crt" is missing: create it, or correct spec.kafka.tls.clientCertificateFrom`},
-		{scram, brokerAdvice, report.CredentialsMissing, []string{"username", "password"}, `Secret "user" with key "name" and Secret "user" with key "password" is missing`},
-		{scram, brokerAdvice, report.CredentialsInvalid, []string{"password"}, `Secret "user" with key "password" cannot be read`},
-		{scram, brokerAdvice, report.AuthenticationFailed, nil, `kafka:9092 refuses user or password`},
-		{oauth, brokerAdvice, report.AuthenticationFailed, []string{"clientSecret"}, `correct Secret "oauth" with key "secret"`},
-		{oauth, brokerAdvice, report.AuthenticationFailed, []string{"tokenEndpoint"}, "the token endpoint does not give out a token"},
-		{oauth, brokerAdvice, report.CredentialsMissing, []string{"tokenCA"}, `ConfigMap "ca" with key "root.pem" is missing: create it, or correct spec.kafka.authentication.oauth.caFrom`},
-		{oauth, brokerAdvice, report.CredentialsMissing, []string{"nonsense"}, "create what spec.kafka names"},
-		{scram, databaseAdvice, report.CredentialsInvalid, []string{"parameter_pgbouncer"}, `parameter pgbouncer of the URI in Secret "db" with key "uri" cannot be used: set spec.database.pooling`},
-		{scram, databaseAdvice, report.TLSFailed, []string{"noSubjectAltName"}, "no subject alternative name"},
-		{scram, brokerAdvice, report.TLSFailed, []string{"noSubjectAltName"}, "no subject alternative name"},
-		{lax, databaseAdvice, report.TLSFailed, nil, "sslmode in the URI overrides mode Require"},
-		{parts, databaseAdvice, report.CredentialsMissing, []string{"password"}, `Secret "user" with key "password" is missing: create it, or correct spec.database.passwordFrom`},
-		{parts, databaseAdvice, report.CredentialsInvalid, []string{"username"}, `Secret "user" with key "name" cannot be read: write username`},
-		{parts, databaseAdvice, report.AuthenticationFailed, nil, `in Secret "user" with key "name" and Secret "user" with key "password"`},
-		{parts, databaseAdvice, report.Unreachable, nil, "host and port in spec.database,"},
-		{token, brokerAdvice, report.CredentialsMissing, []string{"token"}, "spec.kafka.authentication.tokenFrom"},
-		{token, brokerAdvice, report.CredentialsInvalid, []string{"token"}, "holds no bearer token"},
-		{token, brokerAdvice, report.AuthenticationFailed, nil, `refuses the token in Secret "msk"`},
+		{scram, databaseRemedies, report.CredentialsMissing, []string{"uri"}, `Secret "db" with key "uri" is missing: create it, or correct spec.database.uriFrom`},
+		{scram, databaseRemedies, report.CredentialsMissing, []string{"key"}, `Secret "client" with key "tls.key" is missing: create it, or correct spec.database.tls.clientCertificateFrom`},
+		{scram, brokerRemedies, report.CredentialsMissing, []string{"ca"}, `ConfigMap "ca" with key "root.pem" is missing: create it, or correct spec.kafka.tls.caFrom`},
+		{scram, brokerRemedies, report.CredentialsMissing, []string{"certificate"}, `Secret "client" with key "user.crt" is missing: create it, or correct spec.kafka.tls.clientCertificateFrom`},
+		{scram, brokerRemedies, report.CredentialsMissing, []string{"username", "password"}, `Secret "user" with key "name" and Secret "user" with key "password" is missing`},
+		{scram, brokerRemedies, report.CredentialsInvalid, []string{"password"}, `Secret "user" with key "password" cannot be read`},
+		{scram, brokerRemedies, report.AuthenticationFailed, nil, `kafka:9092 refuses user or password`},
+		{oauth, brokerRemedies, report.AuthenticationFailed, []string{"clientSecret"}, `correct Secret "oauth" with key "secret"`},
+		{oauth, brokerRemedies, report.AuthenticationFailed, []string{"tokenEndpoint"}, "the token endpoint does not give out a token"},
+		{oauth, brokerRemedies, report.CredentialsMissing, []string{"tokenCA"}, `ConfigMap "ca" with key "root.pem" is missing: create it, or correct spec.kafka.authentication.oauth.caFrom`},
+		{oauth, brokerRemedies, report.CredentialsMissing, []string{"nonsense"}, "create what spec.kafka names"},
+		{scram, databaseRemedies, report.CredentialsInvalid, []string{"parameter_pgbouncer"}, `parameter pgbouncer of the URI in Secret "db" with key "uri" cannot be used: set spec.database.pooling`},
+		{scram, databaseRemedies, report.TLSFailed, []string{"noSubjectAltName"}, "no subject alternative name"},
+		{scram, brokerRemedies, report.TLSFailed, []string{"noSubjectAltName"}, "no subject alternative name"},
+		{lax, databaseRemedies, report.TLSFailed, nil, "sslmode in the URI overrides mode Require"},
+		{parts, databaseRemedies, report.CredentialsMissing, []string{"password"}, `Secret "user" with key "password" is missing: create it, or correct spec.database.passwordFrom`},
+		{parts, databaseRemedies, report.CredentialsInvalid, []string{"username"}, `Secret "user" with key "name" cannot be read: write username`},
+		{parts, databaseRemedies, report.AuthenticationFailed, nil, `in Secret "user" with key "name" and Secret "user" with key "password"`},
+		{parts, databaseRemedies, report.Unreachable, nil, "host and port in spec.database,"},
+		{token, brokerRemedies, report.CredentialsMissing, []string{"token"}, "spec.kafka.authentication.tokenFrom"},
+		{token, brokerRemedies, report.CredentialsInvalid, []string{"token"}, "holds no bearer token"},
+		{token, brokerRemedies, report.AuthenticationFailed, nil, `refuses the token in Secret "msk"`},
 	} {
-		got := adviceFor(tc.table, tc.code).say(&tc.spec, finding{slots: tc.slots, affected: 1, answered: 1})
+		got := remedyFor(tc.table, tc.code).fleetMessage(&tc.spec, fleetHealth{details: tc.details, affected: 1, answered: 1})
 		require.Contains(t, got, tc.want)
 	}
 }

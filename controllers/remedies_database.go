@@ -10,14 +10,14 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// Slots by which a report gives the cause of a connection problem.
+// Details by which a report gives the cause of a connection problem.
 const (
-	slotNoSubjectAltName = "noSubjectAltName"
-	slotParameterPrefix  = "parameter_"
+	detailNoSubjectAltName = "noSubjectAltName"
+	detailParameterPrefix  = "parameter_"
 )
 
-// parameterAdvice says what to write instead of a refused URI parameter.
-var parameterAdvice = map[string]string{
+// parameterRemedies says what to write instead of a refused URI parameter.
+var parameterRemedies = map[string]string{
 	"sslrootcert": "provide the certificates in spec.database.tls.caFrom, with mode VerifyCA or VerifyFull",
 	"sslcert":     "provide the pair in spec.database.tls.clientCertificateFrom",
 	"sslkey":      "provide the pair in spec.database.tls.clientCertificateFrom",
@@ -26,40 +26,40 @@ var parameterAdvice = map[string]string{
 	"password":    "move it to postgresql://user:password@host",
 }
 
-func databaseCredentialsInvalid(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
-	for _, slot := range slots {
-		if name, ok := strings.CutPrefix(slot, slotParameterPrefix); ok {
+func databaseCredentialsInvalid(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+	for _, detail := range details {
+		if name, ok := strings.CutPrefix(detail, detailParameterPrefix); ok {
 			return "parameter " + name + " of the URI in " + uriSource(spec) + " cannot be used: " +
-				cmp.Or(parameterAdvice[name], "correct or remove it")
+				cmp.Or(parameterRemedies[name], "correct or remove it")
 		}
 	}
 	if spec.Database.Host == "" {
-		return sources(spec) + " cannot be read: write a URI as postgresql://user:password@host:port/database, with %40 for an @ in the password, and certificates as PEM"
+		return uriOrCASource(spec) + " cannot be read: write a URI as postgresql://user:password@host:port/database, with %40 for an @ in the password, and certificates as PEM"
 	}
-	objects, _ := meant(databaseSources(spec), slots)
-	return cmp.Or(strings.Join(objects, " and "), sources(spec)) + " cannot be read: write username and password as text, and certificates as PEM"
+	objects, _ := lookupSources(databaseSources(spec), details)
+	return cmp.Or(strings.Join(objects, " and "), uriOrCASource(spec)) + " cannot be read: write username and password as text, and certificates as PEM"
 }
 
 func databaseRefusesLogin(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-	objects, _ := meant(databaseSources(spec), []string{slotURI, slotUsername, slotPassword})
+	objects, _ := lookupSources(databaseSources(spec), []string{detailURI, detailUsername, detailPassword})
 	return "the database refuses user or password: correct them in " + strings.Join(objects, " and ")
 }
 
-func databaseTLSFailed(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
-	if slices.Contains(slots, slotNoSubjectAltName) {
+func databaseTLSFailed(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+	if slices.Contains(details, detailNoSubjectAltName) {
 		return "the database's certificate has no subject alternative name: reissue it with one, or use spec.database.tls.mode VerifyCA and no stricter sslmode"
 	}
-	text := "the database's certificate is not accepted, or it speaks no TLS: check spec.database.tls and " + trust(spec)
+	text := "the database's certificate is not accepted, or it speaks no TLS: check spec.database.tls and " + caRemedy(spec)
 	if mode := spec.Database.TLS.Mode; spec.Database.Host == "" && mode != "" && mode != v1alpha1.TLSVerifyFull {
 		text += "; a stricter sslmode in the URI overrides mode " + string(mode)
 	}
 	return text
 }
 
-var databaseAdvice = map[report.Code]advice{
-	report.CredentialsMissing: {"CredentialsMissing", misconfigured, missingSources},
-	report.CredentialsInvalid: {"CredentialsInvalid", needsHuman, databaseCredentialsInvalid},
-	report.TLSTooWeak: {"TLSTooWeak", needsHuman, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+var databaseRemedies = map[report.Code]remedy{
+	report.CredentialsMissing: {"CredentialsMissing", misconfigured, databaseCredentialsMissing},
+	report.CredentialsInvalid: {"CredentialsInvalid", needsUser, databaseCredentialsInvalid},
+	report.TLSTooWeak: {"TLSTooWeak", needsUser, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 		if spec.Database.TLS.Mode == v1alpha1.TLSDisable {
 			return "the database wants the password readable: set spec.database.tls.mode to VerifyFull, or let the database ask for scram-sha-256"
 		}
@@ -76,20 +76,20 @@ var databaseAdvice = map[report.Code]advice{
 	report.ReadOnly: {"DatabaseReadOnly", outage, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 		return "the database takes no writes: it is a standby, or set read-only; let the host in " + uriSource(spec) + " be the primary"
 	}},
-	report.DatabaseFailed: {"DatabaseFailed", outage, says("the database refuses statements: see the logs of the relays and of the database")},
-	report.PoolingMismatch: {"PoolingMismatch", needsHuman, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+	report.DatabaseFailed: {"DatabaseFailed", outage, fixedMessage("the database refuses statements: see the logs of the relays and of the database")},
+	report.PoolingMismatch: {"PoolingMismatch", needsUser, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 		return "a pooler in transaction mode stands before the database: set spec.database.pooling to Transaction, or let " + uriSource(spec) + " lead past it"
 	}},
 }
 
-func missingSources(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
+func databaseCredentialsMissing(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	all := databaseSources(spec)
 	if len(all) == 1 {
-		slots = []string{slotURI}
+		details = []string{detailURI}
 	}
-	objects, fields := meant(all, slots)
+	objects, fields := lookupSources(all, details)
 	if len(objects) == 0 {
-		return sources(spec) + " is missing: create it, or correct spec.database"
+		return uriOrCASource(spec) + " is missing: create it, or correct spec.database"
 	}
 	return fmt.Sprintf("%s is missing: create it, or correct %s", strings.Join(objects, " and "), strings.Join(fields, " and "))
 }
@@ -105,14 +105,14 @@ func caSource(spec *v1alpha1.OutboxRelaySpec) string {
 	return certificateObject(spec.Database.TLS.CAFrom)
 }
 
-func sources(spec *v1alpha1.OutboxRelaySpec) string {
+func uriOrCASource(spec *v1alpha1.OutboxRelaySpec) string {
 	if ca := caSource(spec); ca != "" {
 		return uriSource(spec) + " or " + ca
 	}
 	return uriSource(spec)
 }
 
-func trust(spec *v1alpha1.OutboxRelaySpec) string {
+func caRemedy(spec *v1alpha1.OutboxRelaySpec) string {
 	if ca := caSource(spec); ca != "" {
 		return ca
 	}

@@ -8,8 +8,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// schemaWarnings are what relays find at their table that stops nothing, each as
-// a part of a sentence.
+// schemaWarnings describe the findings of the schema check that do not stop relays.
 var schemaWarnings = map[report.Code]string{
 	report.Unlogged:           "it is UNLOGGED, so a crash of the database loses events",
 	report.ChildTables:        "tables inherit from it, whose rows are published only if partitionKey is mapped",
@@ -37,11 +36,11 @@ var schemaWarnings = map[report.Code]string{
 	report.StrayLeases:        "waiting rows with a lease",
 }
 
-// maxWarnings is how many of them are spelled out.
+// maxWarnings is how many warnings a message spells out.
 const maxWarnings = 4
 
-// warned is the end of a sentence about the table; empty without warnings.
-func warned(codes []report.Code) string {
+// warningsNote ends the message of SchemaValid; it is empty without warnings.
+func warningsNote(codes []report.Code) string {
 	var parts []string
 	for _, code := range codes[:min(len(codes), maxWarnings)] {
 		parts = append(parts, fmt.Sprintf("%s (%s)", schemaWarnings[code], code))
@@ -55,52 +54,52 @@ func warned(codes []report.Code) string {
 	return "; to be mended: " + strings.Join(parts, ", ") + "; relayfleet schema check says how"
 }
 
-var schemaAdvice = map[report.Code]advice{
+var schemaRemedies = map[report.Code]remedy{
 	report.TableMissing: {"TableMissing", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "table " + table(spec) + " does not exist: create it, correct spec.table (a view cannot serve), or grant USAGE on its schema"
+		return "table " + tableName(spec) + " does not exist: create it, correct spec.table (a view cannot serve), or grant USAGE on its schema"
 	}},
-	report.ColumnsMissing: {"ColumnsMissing", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
-		return "table " + table(spec) + " lacks columns" + named(slots) + ": add them"
+	report.ColumnsMissing: {"ColumnsMissing", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+		return "table " + tableName(spec) + " lacks columns" + columnList(details) + ": add them"
 	}},
-	report.ColumnsMistyped: {"ColumnsMistyped", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
-		if isAboutSequence(spec, slots) {
-			return "ordering by key needs a NOT NULL integer in table " + table(spec) +
+	report.ColumnsMistyped: {"ColumnsMistyped", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+		if isAboutSequence(spec, details) {
+			return "ordering by key needs a NOT NULL integer in table " + tableName(spec) +
 				" that one rising sequence fills, with CACHE 1 and NO CYCLE: relayfleet schema check says what to change"
 		}
-		return "table " + table(spec) + " has columns of a type that cannot serve" + named(slots) + ": change their types"
+		return "table " + tableName(spec) + " has columns of a type that cannot serve" + columnList(details) + ": change their types"
 	}},
-	report.PermissionDenied: {"PermissionDenied", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
-		if isAboutSequence(spec, slots) {
-			return "the database user may not read the sequence that orders table " + table(spec) + ": grant SELECT on it"
+	report.PermissionDenied: {"PermissionDenied", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+		if isAboutSequence(spec, details) {
+			return "the database user may not read the sequence that orders table " + tableName(spec) + ": grant SELECT on it"
 		}
-		return "the database user may not use table " + table(spec) + ": grant SELECT and UPDATE on it, USAGE on its schema, and CONNECT on the database"
+		return "the database user may not use table " + tableName(spec) + ": grant SELECT and UPDATE on it, USAGE on its schema, and CONNECT on the database"
 	}},
-	report.ColumnsUnwritable: {"ColumnsUnwritable", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, slots []string) string {
-		return "table " + table(spec) + " has columns that a claim cannot write" + named(slots) + ": they are generated, or refuse NULL"
+	report.ColumnsUnwritable: {"ColumnsUnwritable", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+		return "table " + tableName(spec) + " has columns that a claim cannot write" + columnList(details) + ": they are generated, or refuse NULL"
 	}},
 	report.IDNotUnique: {"IDNotUnique", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "nothing keeps the ids of table " + table(spec) + " apart: make the id its primary key, or map the key's second column as partitionKey; relayfleet schema check says how"
+		return "nothing keeps the ids of table " + tableName(spec) + " apart: make the id its primary key, or map the key's second column as partitionKey; relayfleet schema check says how"
 	}},
 	report.StatusNotAllowed: {"StatusNotAllowed", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "table " + table(spec) + " refuses a status of spec.mapping, by the column's type or by a CHECK: let it take the value, or correct the mapping"
+		return "table " + tableName(spec) + " refuses a status of spec.mapping, by the column's type or by a CHECK: let it take the value, or correct the mapping"
 	}},
 	report.SequenceBehind: {"SequenceBehind", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "the sequence of table " + table(spec) + " is below the numbers of unpublished rows, so relays claim nothing: " +
+		return "the sequence of table " + tableName(spec) + " is below the numbers of unpublished rows, so relays claim nothing: " +
 			"relayfleet schema check says how to restore the order"
 	}},
 	report.RowSecurity: {"RowSecurity", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "row security decides which rows of table " + table(spec) + " the database user sees: let it pass over the policies, or disable them"
+		return "row security decides which rows of table " + tableName(spec) + " the database user sees: let it pass over the policies, or disable them"
 	}},
 }
 
-func table(spec *v1alpha1.OutboxRelaySpec) string {
+func tableName(spec *v1alpha1.OutboxRelaySpec) string {
 	t := spec.EffectiveTable()
 	return fmt.Sprintf("%q", t.Schema+"."+t.Name)
 }
 
-func named(slots []string) string {
-	if len(slots) == 0 {
+func columnList(details []string) string {
+	if len(details) == 0 {
 		return ""
 	}
-	return " " + strings.Join(slots, ", ")
+	return " " + strings.Join(details, ", ")
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-func TestEveryFindingHasASentenceAndALineInTheDocs(t *testing.T) {
+func TestEverySchemaWarningIsDocumented(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../docs/guides/tables.md")
 	require.NoError(t, err)
@@ -22,26 +22,25 @@ func TestEveryFindingHasASentenceAndALineInTheDocs(t *testing.T) {
 	require.Len(t, schemaWarnings, len(report.FindingCodes()))
 }
 
-func TestWarningsAreFew(t *testing.T) {
+func TestSchemaWarningsAreTruncated(t *testing.T) {
 	t.Parallel()
-	require.Empty(t, warned(nil))
-	require.Equal(t, "; to be mended: an index is missing (IndexMissing); relayfleet schema check says how", warned([]report.Code{report.IndexMissing}))
-	require.Contains(t, warned(report.FindingCodes()), "and 20 more")
+	require.Empty(t, warningsNote(nil))
+	require.Equal(t, "; to be mended: an index is missing (IndexMissing); relayfleet schema check says how", warningsNote([]report.Code{report.IndexMissing}))
+	require.Contains(t, warningsNote(report.FindingCodes()), "and 20 more")
 }
 
-// What stops nothing is in the message, and changes no condition.
-func TestWhatIsFoundAtATableIsInTheMessage(t *testing.T) {
+func TestSchemaValidListsWarnings(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	o := w.outbox()
-	w.create(o)
-	w.pod(o, func(r *report.Report) {
+	f := newFixture(t)
+	o := f.outbox()
+	f.create(o)
+	f.pod(o, func(r *report.Report) {
 		r.Findings = []report.Code{report.IndexMissing, "<b>", report.RowsWithoutLease}
 	})
-	w.startOperator()
-	w.deployed(1)
-	c := w.waitFor(v1alpha1.ConditionSchemaValid, metav1.ConditionTrue, reasonValid)
+	f.startOperator()
+	f.markDeployed(1)
+	c := f.waitFor(v1alpha1.ConditionSchemaValid, metav1.ConditionTrue, reasonValid)
 	require.Equal(t, `table "public.outbox" can serve as an outbox; to be mended: claimed rows without a lease, which no relay takes (RowsWithoutLease), `+
 		`an index is missing (IndexMissing); relayfleet schema check says how`, c.Message)
-	w.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
+	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
 }

@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// kind is one of the two, and where what is said of it stands.
+// kind describes one of the two CRDs.
 type kind struct {
 	plural string
 	// spec and status are the sections of the reference.
@@ -38,7 +38,6 @@ func kinds() []kind {
 
 func relaysKind() kind { return kinds()[0] }
 
-// forEachKind runs a test of both.
 func forEachKind(t *testing.T, test func(*testing.T, kind)) {
 	t.Helper()
 	for _, k := range kinds() {

@@ -23,132 +23,131 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// replays are a world with a relay and one OutboxReplay.
-type replays struct{ *world }
+// replayFixture is a fixture with one OutboxReplay.
+type replayFixture struct{ *fixture }
 
-func newReplays(t *testing.T, change ...func(*v1alpha1.OutboxReplay)) replays {
+func newReplayFixture(t *testing.T, change ...func(*v1alpha1.OutboxReplay)) replayFixture {
 	t.Helper()
-	w := replays{newWorld(t)}
+	f := replayFixture{newFixture(t)}
 	r := &v1alpha1.OutboxReplay{
-		ObjectMeta: metav1.ObjectMeta{Namespace: w.namespace, Name: "again"},
+		ObjectMeta: metav1.ObjectMeta{Namespace: f.namespace, Name: "again"},
 		Spec: v1alpha1.OutboxReplaySpec{
-			Relay: v1alpha1.ObjectReference{Name: "orders"}, Reason: "mended", RequestedBy: "somebody",
+			Relay: v1alpha1.ObjectReference{Name: "orders"}, Reason: "fixed", RequestedBy: "the payments team",
 			Selection: v1alpha1.ReplaySelection{FailedBefore: metav1.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC)},
 		},
 	}
 	for _, c := range change {
 		c(r)
 	}
-	w.create(r)
-	return w
+	f.create(r)
+	return f
 }
 
 func executed(r *v1alpha1.OutboxReplay) { r.Spec.Execute = true }
 
-func (w replays) get() *v1alpha1.OutboxReplay {
-	w.Helper()
+func (f replayFixture) get() *v1alpha1.OutboxReplay {
+	f.Helper()
 	var r v1alpha1.OutboxReplay
-	require.NoError(w, admin.Get(w.Context(), types.NamespacedName{Namespace: w.namespace, Name: "again"}, &r))
+	require.NoError(f, admin.Get(f.Context(), types.NamespacedName{Namespace: f.namespace, Name: "again"}, &r))
 	return &r
 }
 
-func (w replays) change(change func(*v1alpha1.OutboxReplaySpec)) {
-	w.Helper()
-	r := w.get()
+func (f replayFixture) change(change func(*v1alpha1.OutboxReplaySpec)) {
+	f.Helper()
+	r := f.get()
 	base := r.DeepCopy()
 	change(&r.Spec)
-	require.NoError(w, admin.Patch(w.Context(), r, client.MergeFrom(base)))
+	require.NoError(f, admin.Patch(f.Context(), r, client.MergeFrom(base)))
 }
 
-// waitFor waits until the replay stands for that reason, and returns it.
-func (w replays) waitFor(reason string) *v1alpha1.OutboxReplay {
-	w.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(pause) {
-		r := w.get()
+// waitFor returns the replay once Ready has the reason.
+func (f replayFixture) waitFor(reason string) *v1alpha1.OutboxReplay {
+	f.Helper()
+	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(waitInterval) {
+		r := f.get()
 		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReady)
 		if c != nil && c.Reason == reason && r.Status.ObservedGeneration == r.Generation && c.ObservedGeneration == r.Generation {
 			return r
 		}
 		if time.Now().After(deadline) {
 			text, _ := yaml.Marshal(r.Status)
-			w.Fatalf("%s: waited in vain; status:\n%s", reason, text)
+			f.Fatalf("%s: timed out; status:\n%s", reason, text)
 		}
 	}
 }
 
-func (w replays) kstatus() status.Status {
-	w.Helper()
-	object, err := runtime.DefaultUnstructuredConverter.ToUnstructured(w.get())
-	require.NoError(w, err)
+func (f replayFixture) kstatus() status.Status {
+	f.Helper()
+	object, err := runtime.DefaultUnstructuredConverter.ToUnstructured(f.get())
+	require.NoError(f, err)
 	u := &unstructured.Unstructured{Object: object}
 	u.SetGroupVersionKind(v1alpha1.SchemeGroupVersion.WithKind("OutboxReplay"))
 	result, err := status.Compute(u)
-	require.NoError(w, err)
+	require.NoError(f, err)
 	return result.Status
 }
 
-// job waits for the Job of that name, another one than before.
-func (w replays) job(name string, before types.UID) *batchv1.Job {
-	w.Helper()
+// job waits for a Job of that name whose uid differs from before.
+func (f replayFixture) job(name string, before types.UID) *batchv1.Job {
+	f.Helper()
 	var job batchv1.Job
-	require.Eventually(w, func() bool {
+	require.Eventually(f, func() bool {
 		job = batchv1.Job{}
-		err := admin.Get(w.Context(), types.NamespacedName{Namespace: w.namespace, Name: name}, &job)
+		err := admin.Get(f.Context(), types.NamespacedName{Namespace: f.namespace, Name: name}, &job)
 		return err == nil && job.UID != before && job.DeletionTimestamp == nil
-	}, patience, pause, name)
+	}, waitTimeout, waitInterval, name)
 	return &job
 }
 
-// runs does what the Job controller and the kubelet do: a pod runs and says how far
-// it is.
-func (w replays) runs(job *batchv1.Job, say report.Replay) *corev1.Pod {
-	w.Helper()
+// startJob acts as Job controller and kubelet: it starts a pod that reports its progress.
+func (f replayFixture) startJob(job *batchv1.Job, progress report.Replay) *corev1.Pod {
+	f.Helper()
 	job.Status = batchv1.JobStatus{StartTime: new(metav1.Now()), Active: 1, Ready: new(int32(1)), UncountedTerminatedPods: &batchv1.UncountedTerminatedPods{}}
-	require.NoError(w, admin.Status().Update(w.Context(), job))
+	require.NoError(f, admin.Status().Update(f.Context(), job))
 	n := addresses.Add(1)
 	pod := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: w.namespace, GenerateName: job.Name + "-", Labels: job.Spec.Template.Labels,
+			Namespace: f.namespace, GenerateName: job.Name + "-", Labels: job.Spec.Template.Labels,
 			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(job, batchv1.SchemeGroupVersion.WithKind("Job"))},
 		},
 		Spec: job.Spec.Template.Spec,
 	}
-	w.create(pod)
+	f.create(pod)
 	pod.Status.Phase, pod.Status.PodIP = corev1.PodRunning, fmt.Sprintf("10.1.%d.%d", n/250, n%250+1)
 	pod.Status.PodIPs = []corev1.PodIP{{IP: pod.Status.PodIP}}
-	require.NoError(w, admin.Status().Update(w.Context(), pod))
-	w.answers(pod, say)
+	require.NoError(f, admin.Status().Update(f.Context(), pod))
+	f.setProgress(pod, progress)
 	return pod
 }
 
-func (w replays) answers(pod *corev1.Pod, say report.Replay) {
-	r := report.Report{Version: report.Version, Namespace: w.namespace, Resource: string(w.get().UID), Pod: string(pod.UID), Replay: &say}
-	w.relays.set(pod.Status.PodIP+":8080", func() (report.Report, error) { return r, nil })
+func (f replayFixture) setProgress(pod *corev1.Pod, progress report.Replay) {
+	r := report.Report{Version: report.Version, Namespace: f.namespace, Resource: string(f.get().UID), Pod: string(pod.UID), Replay: &progress}
+	f.relays.set(pod.Status.PodIP+":8080", func() (report.Report, error) { return r, nil })
 }
 
-// ends ends the pod with its last words, and the Job well.
-func (w replays) ends(job *batchv1.Job, pod *corev1.Pod, say report.Replay) {
-	w.Helper()
-	message, err := report.EncodeReplay(say)
-	require.NoError(w, err)
+// completeJob terminates the pod with its result and marks the Job as complete.
+func (f replayFixture) completeJob(job *batchv1.Job, pod *corev1.Pod, progress report.Replay) {
+	f.Helper()
+	message, err := report.EncodeReplay(progress)
+	require.NoError(f, err)
 	pod.Status.Phase = corev1.PodSucceeded
 	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "replay", State: corev1.ContainerState{
 		Terminated: &corev1.ContainerStateTerminated{Message: string(message)},
 	}}}
-	require.NoError(w, admin.Status().Update(w.Context(), pod))
-	require.NoError(w, admin.Get(w.Context(), client.ObjectKeyFromObject(job), job))
+	require.NoError(f, admin.Status().Update(f.Context(), pod))
+	require.NoError(f, admin.Get(f.Context(), client.ObjectKeyFromObject(job), job))
 	now := metav1.Now()
 	job.Status.Active, job.Status.Ready, job.Status.Succeeded, job.Status.CompletionTime = 0, new(int32(0)), 1, &now
 	job.Status.Conditions = []batchv1.JobCondition{
 		{Type: batchv1.JobSuccessCriteriaMet, Status: corev1.ConditionTrue, LastTransitionTime: now},
 		{Type: batchv1.JobComplete, Status: corev1.ConditionTrue, LastTransitionTime: now},
 	}
-	require.NoError(w, admin.Status().Update(w.Context(), job))
+	require.NoError(f, admin.Status().Update(f.Context(), job))
 }
 
-func (w replays) fails(job *batchv1.Job, reason string) {
-	w.Helper()
-	require.NoError(w, admin.Get(w.Context(), client.ObjectKeyFromObject(job), job))
+func (f replayFixture) failJob(job *batchv1.Job, reason string) {
+	f.Helper()
+	require.NoError(f, admin.Get(f.Context(), client.ObjectKeyFromObject(job), job))
 	now := metav1.Now()
 	if job.Status.StartTime == nil {
 		job.Status.StartTime = &now
@@ -158,16 +157,16 @@ func (w replays) fails(job *batchv1.Job, reason string) {
 		{Type: batchv1.JobFailureTarget, Status: corev1.ConditionTrue, LastTransitionTime: now, Reason: reason},
 		{Type: batchv1.JobFailed, Status: corev1.ConditionTrue, LastTransitionTime: now, Reason: reason},
 	}
-	require.NoError(w, admin.Status().Update(w.Context(), job))
+	require.NoError(f, admin.Status().Update(f.Context(), job))
 }
 
-// told are the reasons of the replay's events, sorted.
-func (w replays) told() []string {
-	w.Helper()
+// eventReasons are the reasons of the replay's events, sorted.
+func (f replayFixture) eventReasons() []string {
+	f.Helper()
 	var reasons []string
-	require.Eventually(w, func() bool {
+	require.Eventually(f, func() bool {
 		var list eventsv1.EventList
-		require.NoError(w, admin.List(w.Context(), &list, client.InNamespace(w.namespace)))
+		require.NoError(f, admin.List(f.Context(), &list, client.InNamespace(f.namespace)))
 		found := map[string]bool{}
 		reasons = nil
 		for _, e := range list.Items {
@@ -177,7 +176,7 @@ func (w replays) told() []string {
 			}
 		}
 		return found[reasonReplayed]
-	}, patience, pause)
+	}, waitTimeout, waitInterval)
 	slices.Sort(reasons)
 	return reasons
 }

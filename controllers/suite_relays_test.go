@@ -18,18 +18,19 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// relays stand in for the pods: they answer at the pods' addresses.
-type relays struct {
+// fakeRelays serves reports by pod address, without a network.
+type fakeRelays struct {
 	mu      sync.Mutex
 	reports map[string]func() (report.Report, error)
-	// asked counts the questions.
-	asked atomic.Int64
+	polled  atomic.Int64
 }
 
-func (r *relays) nobody() (report.Report, error) { return report.Report{}, backlog.ErrUnreachable }
+func (r *fakeRelays) unreachable() (report.Report, error) {
+	return report.Report{}, backlog.ErrUnreachable
+}
 
-func (r *relays) Read(_ context.Context, address string) (report.Report, error) {
-	defer r.asked.Add(1)
+func (r *fakeRelays) Read(_ context.Context, address string) (report.Report, error) {
+	defer r.polled.Add(1)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	answer, known := r.reports[address]
@@ -39,7 +40,7 @@ func (r *relays) Read(_ context.Context, address string) (report.Report, error) 
 	return answer()
 }
 
-func (r *relays) set(address string, answer func() (report.Report, error)) {
+func (r *fakeRelays) set(address string, answer func() (report.Report, error)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.reports[address] = answer
@@ -47,44 +48,42 @@ func (r *relays) set(address string, answer func() (report.Report, error)) {
 
 var addresses atomic.Uint32
 
-// pod runs a relay of the resource that answers with what the function says.
-func (w *world) pod(o *v1alpha1.OutboxRelay, say func(*report.Report)) *corev1.Pod {
-	w.Helper()
+// pod creates a running relay pod. change edits its otherwise healthy report.
+func (f *fixture) pod(o *v1alpha1.OutboxRelay, change func(*report.Report)) *corev1.Pod {
+	f.Helper()
 	n := addresses.Add(1)
 	labels := map[string]string{
 		resources.LabelManagedBy: resources.FieldOwner, resources.LabelResource: string(o.UID), "pod-template-hash": "abc",
 	}
 	pod := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: w.namespace, Name: fmt.Sprintf("%s-abc-%d", resources.Name(o), n), Labels: labels,
+			Namespace: f.namespace, Name: fmt.Sprintf("%s-abc-%d", resources.Name(o), n), Labels: labels,
 			OwnerReferences: []metav1.OwnerReference{{
 				APIVersion: "apps/v1", Kind: "ReplicaSet", Name: resources.Name(o) + "-abc", UID: "rs", Controller: new(true),
 			}},
 		},
 		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "relay", Image: "relayfleet:test"}}},
 	}
-	w.create(pod)
+	f.create(pod)
 	pod.Status.Phase, pod.Status.PodIP = corev1.PodRunning, fmt.Sprintf("10.0.%d.%d", n/250, n%250+1)
 	pod.Status.PodIPs = []corev1.PodIP{{IP: pod.Status.PodIP}}
-	require.NoError(w, admin.Status().Update(w.Context(), pod))
-	w.says(o, pod, say)
+	require.NoError(f, admin.Status().Update(f.Context(), pod))
+	f.setReport(o, pod, change)
 	return pod
 }
 
-// says changes what the relay answers from now on.
-func (w *world) says(o *v1alpha1.OutboxRelay, pod *corev1.Pod, say func(*report.Report)) {
+func (f *fixture) setReport(o *v1alpha1.OutboxRelay, pod *corev1.Pod, change func(*report.Report)) {
 	r := healthy()
 	r.Namespace, r.Resource, r.Pod = o.Namespace, string(o.UID), string(pod.UID)
-	say(&r)
-	w.relays.set(pod.Status.PodIP+":8080", func() (report.Report, error) { return r, nil })
+	change(&r)
+	f.relays.set(pod.Status.PodIP+":8080", func() (report.Report, error) { return r, nil })
 }
 
-// passes waits until the operator has asked the relays n times more: each of
-// them wakes a pass.
-func (w *world) passes(n int) {
-	w.Helper()
-	before := w.relays.asked.Load()
-	require.Eventually(w, func() bool { return w.relays.asked.Load() >= before+int64(n) }, patience, pause)
+// waitForPolls waits for n more polls. Each poll triggers a reconcile.
+func (f *fixture) waitForPolls(n int) {
+	f.Helper()
+	before := f.relays.polled.Load()
+	require.Eventually(f, func() bool { return f.relays.polled.Load() >= before+int64(n) }, waitTimeout, waitInterval)
 }
 
 func healthy() report.Report {
@@ -95,9 +94,9 @@ func healthy() report.Report {
 	}
 }
 
-func well(*report.Report) {}
+func noProblem(*report.Report) {}
 
-func aged(seconds float64) func(*report.Report) {
+func backlogAge(seconds float64) func(*report.Report) {
 	return func(r *report.Report) { r.Backlog.OldestEligibleAgeSeconds = seconds }
 }
 
@@ -107,9 +106,8 @@ func reporting(change func(*report.Report)) report.Report {
 	return r
 }
 
-// trouble makes of a healthy report one with the code, as a relay says it: what
-// comes after the trouble could not be looked at.
-func database(code report.Code) func(*report.Report) {
+// databaseProblem leaves schema and broker unchecked, as a real relay does.
+func databaseProblem(code report.Code) func(*report.Report) {
 	return func(r *report.Report) {
 		unchecked := report.Health{Code: report.Unchecked}
 		r.State, r.Backlog = report.Waiting, nil
@@ -117,22 +115,22 @@ func database(code report.Code) func(*report.Report) {
 	}
 }
 
-func broker(code report.Code) func(*report.Report) {
+func brokerProblem(code report.Code) func(*report.Report) {
 	return func(r *report.Report) { r.State, r.Broker = report.Waiting, report.Health{Code: code} }
 }
 
-// seen is a pass over a resource whose relays say these reports.
-func seen(o *v1alpha1.OutboxRelay, reports ...report.Report) *scope {
-	s := &scope{relay: o, now: time.Now(), track: &track{}}
+// scopeWith is a reconcile that has received these reports.
+func scopeWith(o *v1alpha1.OutboxRelay, reports ...report.Report) *relayScope {
+	s := &relayScope{relay: o, now: time.Now(), state: &relayState{}}
 	for i, r := range reports {
 		s.observation.Answers = append(s.observation.Answers, backlog.Answer{Pod: types.UID(rune('a' + i)), At: s.now, Report: r})
 	}
 	return s
 }
 
-func schema(code report.Code, slots ...string) func(*report.Report) {
+func schemaProblem(code report.Code, details ...string) func(*report.Report) {
 	return func(r *report.Report) {
 		r.State, r.Backlog = report.Waiting, nil
-		r.Schema = report.Health{Code: code, Slots: slots}
+		r.Schema = report.Health{Code: code, Slots: details}
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// requests are what the API server was asked for.
+// requests records the operator's API requests.
 type requests struct {
 	mu sync.Mutex
 	// writes are counted by path.
@@ -31,8 +31,8 @@ func (r *requests) count(next http.RoundTripper) http.RoundTripper {
 	})
 }
 
-// anew returns the counts and begins again at zero.
-func (r *requests) anew() map[string]int {
+// takeWrites returns the write counts and resets them.
+func (r *requests) takeWrites() map[string]int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	before := r.writes

@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// rollout remembers what has been wanted of each Deployment, in its order.
+// rollout records the successive specs of each Deployment.
 type rollout struct {
 	mu      sync.Mutex
 	wanted  map[string][]appsv1.DeploymentSpec
@@ -18,22 +18,20 @@ type rollout struct {
 	started []string
 }
 
-// rollOut does in the world's namespace what Kubernetes' Deployment controller does,
-// which a bare API server lacks: relays of a new template replace those of the old one,
-// but only where they start.
-func (w *world) rollOut(starts func(appsv1.Deployment) bool) *rollout {
-	w.Helper()
+// rollOut simulates the Deployment controller. New relays replace the old ones only if starts returns true.
+func (f *fixture) rollOut(starts func(appsv1.Deployment) bool) *rollout {
+	f.Helper()
 	r := &rollout{wanted: map[string][]appsv1.DeploymentSpec{}}
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		for ; ctx.Err() == nil; time.Sleep(pause) {
+		for ; ctx.Err() == nil; time.Sleep(waitInterval) {
 			var list appsv1.DeploymentList
-			if err := admin.List(ctx, &list, client.InNamespace(w.namespace)); err != nil {
+			if err := admin.List(ctx, &list, client.InNamespace(f.namespace)); err != nil {
 				continue
 			}
-			r.look(list.Items)
+			r.record(list.Items)
 			for i := range list.Items {
 				// One that was changed meanwhile is looked at again.
 				if d := &list.Items[i]; countPods(d, starts(*d)) {
@@ -42,7 +40,7 @@ func (w *world) rollOut(starts func(appsv1.Deployment) bool) *rollout {
 			}
 		}
 	}()
-	w.Cleanup(func() { cancel(); <-ended })
+	f.Cleanup(func() { cancel(); <-ended })
 	return r
 }
 
@@ -63,7 +61,7 @@ func countPods(d *appsv1.Deployment, starts bool) (changed bool) {
 		before.ReadyReplicas != d.Status.ReadyReplicas || before.UpdatedReplicas != d.Status.UpdatedReplicas
 }
 
-func (r *rollout) look(all []appsv1.Deployment) {
+func (r *rollout) record(all []appsv1.Deployment) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	underWay := 0
@@ -82,7 +80,7 @@ func (r *rollout) look(all []appsv1.Deployment) {
 
 func image(spec appsv1.DeploymentSpec) string { return spec.Template.Spec.Containers[0].Image }
 
-// sizes are those that were wanted of the Deployment, without repetition.
+// sizes returns the Deployment's successive sizes.
 func (r *rollout) sizes(name string) (sizes []int32) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -92,7 +90,7 @@ func (r *rollout) sizes(name string) (sizes []int32) {
 	return slices.Compact(sizes)
 }
 
-// templates are those that were wanted of the Deployment, without repetition.
+// templates returns the Deployment's successive pod templates.
 func (r *rollout) templates(name string) (templates []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -102,8 +100,8 @@ func (r *rollout) templates(name string) (templates []string) {
 	return slices.Compact(templates)
 }
 
-// most is how many fleets were being replaced at once, and order in which order.
-func (r *rollout) most() (atOnce int, order []string) {
+// concurrency returns the highest number of concurrent rollouts, and their order.
+func (r *rollout) concurrency() (atOnce int, order []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.atOnce, slices.Clone(r.started)

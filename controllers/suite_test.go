@@ -38,19 +38,16 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// patience bounds every wait; nothing is expected to take this long.
-const patience = 3 * time.Minute
+// waitTimeout bounds every wait; nothing is expected to take this long.
+const waitTimeout = 3 * time.Minute
 
-// pause is between two looks of a wait.
-const pause = 100 * time.Millisecond
+const waitInterval = 100 * time.Millisecond
 
 var (
-	// admin may do everything; it stands for users and for Kubernetes' own
-	// controllers, which a bare API server does not have.
+	// admin acts for users and for the Kubernetes controllers that the suite lacks.
 	admin       client.Client
 	adminConfig *rest.Config
-	// operator is what managers connect with: the account of config/install, with the
-	// roles that it is bound to there and no others.
+	// operator connects as the ServiceAccount of config/install, with only its roles.
 	operator *rest.Config
 	// etcd is where the API server stores everything.
 	etcd string
@@ -102,8 +99,7 @@ func runSuite(m *testing.M) (code int, err error) {
 	return m.Run(), nil
 }
 
-// installation is the account that the manager of an installation runs as, once the
-// roles and bindings of a folder of config are applied. Its managers have exactly those.
+// installation applies the RBAC objects of a folder of config and returns a connection as its ServiceAccount.
 func installation(ctx context.Context, folder string) (*rest.Config, error) {
 	objects, err := render(ctx, folder)
 	if err != nil {
@@ -143,64 +139,64 @@ func render(ctx context.Context, folder string) (objects []unstructured.Unstruct
 	return objects, nil
 }
 
-// world is a namespace with an operator of its own in it.
-type world struct {
+// fixture is a test's own namespace, with its operators and fake relays.
+type fixture struct {
 	*testing.T
 	namespace string
-	relays    *relays
-	// account is what its operators connect as; nil: operator.
+	relays    *fakeRelays
+	// account overrides the connection of its operators.
 	account *rest.Config
 	// requests are those that its operators have made.
 	requests *requests
 }
 
-var worlds atomic.Int32
+var fixtures atomic.Int32
 
-func newWorld(t *testing.T) *world {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	return newWorldIn(t, fmt.Sprintf("world-%d", worlds.Add(1)))
+	return newFixtureIn(t, fmt.Sprintf("test-%d", fixtures.Add(1)))
 }
 
-func newWorldIn(t *testing.T, namespace string) *world {
+func newFixtureIn(t *testing.T, namespace string) *fixture {
 	t.Helper()
-	w := &world{T: t, namespace: namespace, relays: &relays{}, requests: &requests{writes: map[string]int{}, watches: map[string]string{}}}
-	w.relays.reports = map[string]func() (report.Report, error){}
-	require.NoError(t, admin.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: w.namespace}}))
-	return w
+	f := &fixture{T: t, namespace: namespace, relays: &fakeRelays{}, requests: &requests{writes: map[string]int{}, watches: map[string]string{}}}
+	f.relays.reports = map[string]func() (report.Report, error){}
+	require.NoError(t, admin.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: f.namespace}}))
+	return f
 }
 
 // startOperator runs an operator until the returned function is called, or the
 // test ends.
-func (w *world) startOperator(change ...func(*Options)) (stop func()) {
-	w.Helper()
+func (f *fixture) startOperator(change ...func(*Options)) (stop func()) {
+	f.Helper()
 	options := Options{
-		PollInterval: backlog.MinInterval, RelayImage: "relayfleet:test", Workers: 2, Namespaces: []string{w.namespace},
-		ProbeAddress: "0", MetricsAddress: "0", Reader: w.relays, Metrics: prometheus.NewRegistry(),
+		PollInterval: backlog.MinInterval, RelayImage: "relayfleet:test", Workers: 2, Namespaces: []string{f.namespace},
+		ProbeAddress: "0", MetricsAddress: "0", Reader: f.relays, Metrics: prometheus.NewRegistry(),
 		Upgrades: 5, SkipNameValidation: true,
 	}
 	for _, c := range change {
 		c(&options)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	config := rest.CopyConfig(cmp.Or(w.account, operator))
-	config.Wrap(w.requests.count)
+	config := rest.CopyConfig(cmp.Or(f.account, operator))
+	config.Wrap(f.requests.count)
 	m, err := NewManager(ctx, config, options)
-	require.NoError(w, err)
+	require.NoError(f, err)
 	ended := make(chan error, 1)
 	go func() { ended <- m.Start(ctx) }()
 	stop = sync.OnceFunc(func() {
 		cancel()
 		if err := <-ended; err != nil {
-			w.Errorf("the manager ended with %v", err)
+			f.Errorf("the manager ended with %v", err)
 		}
 	})
-	w.Cleanup(stop)
+	f.Cleanup(stop)
 	return stop
 }
 
-func (w *world) create(o client.Object) {
-	w.Helper()
-	require.NoError(w, admin.Create(w.Context(), o))
+func (f *fixture) create(o client.Object) {
+	f.Helper()
+	require.NoError(f, admin.Create(f.Context(), o))
 }
 
 func resourceList(memory string) corev1.ResourceList {
@@ -214,7 +210,6 @@ func must(data []byte, err error) []byte {
 	return data
 }
 
-// freeAddress is one that nobody listens at.
 func freeAddress(t *testing.T) string {
 	t.Helper()
 	free, err := net.Listen("tcp", "127.0.0.1:0")
