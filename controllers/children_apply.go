@@ -101,7 +101,7 @@ func (a *applier) ensureOwner(ctx context.Context, owner client.Object, id child
 	case metav1.IsControlledBy(object, owner) && object.GetDeletionTimestamp() == nil:
 		return nil
 	case resources.IsOrphanOf(owner, object), of != nil && of.Kind == kindOf(owner) && of.Name == owner.GetName():
-		return &waitingError{reasonChildTerminating, fmt.Sprintf("%s %q of before is being removed", id.kind, id.key.Name)}
+		return &waitingError{reasonChildTerminating, fmt.Sprintf("the previous %s %q is being deleted", id.kind, id.key.Name)}
 	default:
 		return &stalledError{reasonForeignObject, fmt.Sprintf(
 			"%s %q exists and does not belong to this resource: delete or rename it, or rename the resource", id.kind, id.key.Name)}

@@ -50,7 +50,9 @@ func leaseRefusal(err error) *stalledError {
 	return refusal
 }
 
-func retryMessage(err error) string { return "the last pass failed and is tried again: " + cause(err) }
+func retryMessage(err error) string {
+	return "the last reconcile failed and will be retried: " + cause(err)
+}
 
 // cause is the API server's answer. Other errors hold addresses that change with each attempt.
 func cause(err error) string {

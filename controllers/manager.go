@@ -85,10 +85,10 @@ type Options struct {
 func NewScheme() (*runtime.Scheme, error) {
 	scheme := runtime.NewScheme()
 	if err := clientgoscheme.AddToScheme(scheme); err != nil {
-		return nil, fmt.Errorf("kinds of Kubernetes: %w", err)
+		return nil, fmt.Errorf("register Kubernetes kinds: %w", err)
 	}
 	if err := v1alpha1.AddToScheme(scheme); err != nil {
-		return nil, fmt.Errorf("own kinds: %w", err)
+		return nil, fmt.Errorf("register Relayfleet kinds: %w", err)
 	}
 	return scheme, nil
 }
@@ -109,7 +109,7 @@ func NewManager(ctx context.Context, config *rest.Config, o Options) (manager.Ma
 	}
 	m, err := manager.New(config, managerOptions(scheme, o))
 	if err != nil {
-		return nil, fmt.Errorf("make the manager: %w", err)
+		return nil, fmt.Errorf("create the manager: %w", err)
 	}
 	if err := m.AddHealthzCheck("ping", healthz.Ping); err != nil {
 		return nil, fmt.Errorf("liveness: %w", err)
@@ -174,7 +174,7 @@ func addTerritory(m manager.Manager, o Options) (*territory.Territory, error) {
 		Events: newRecorder(m), Log: m.GetLogger().WithName("territory"),
 	})
 	if err := m.Add(namespaceOwner); err != nil {
-		return nil, fmt.Errorf("add the territory: %w", err)
+		return nil, fmt.Errorf("add namespace ownership: %w", err)
 	}
 	if err := m.AddReadyzCheck("territory", namespaceOwner.Check); err != nil {
 		return nil, fmt.Errorf("readiness: %w", err)
@@ -184,7 +184,7 @@ func addTerritory(m manager.Manager, o Options) (*territory.Territory, error) {
 
 func addOutboxRelays(ctx context.Context, m manager.Manager, o Options, namespaceOwner *territory.Territory, image relayImage) error {
 	if o.Upgrades < 1 {
-		return fmt.Errorf("%d upgrades at once: the least is 1", o.Upgrades)
+		return fmt.Errorf("%d upgrades at once: the minimum is 1", o.Upgrades)
 	}
 	if err := o.Limits.check(); err != nil {
 		return err
@@ -202,7 +202,7 @@ func addOutboxRelays(ctx context.Context, m manager.Manager, o Options, namespac
 	// begun to watch them.
 	for _, object := range []client.Object{&v1alpha1.OutboxRelay{}, &corev1.Pod{}} {
 		if _, err := m.GetCache().GetInformer(ctx, object, cache.BlockUntilSynced(false)); err != nil {
-			return fmt.Errorf("watch what the poller reads: %w", err)
+			return fmt.Errorf("start the poller's informers: %w", err)
 		}
 	}
 	fleets := newFleetMetrics()

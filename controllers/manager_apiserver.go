@@ -32,7 +32,7 @@ func awaitAPIServer(ctx context.Context, config *rest.Config, log logr.Logger) e
 		}
 		if err.Error() != lastError {
 			lastError = err.Error()
-			log.Info("The API server does not answer; waiting for it", "error", lastError)
+			log.Info("waiting for the API server", "error", lastError)
 		}
 		return false, nil
 	})

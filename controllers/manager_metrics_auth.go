@@ -42,7 +42,7 @@ func newMetricsFilter(config *rest.Config, c *http.Client) (metricsserver.Filter
 		return http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
 			status, err := a.authorize(request)
 			if err != nil {
-				log.Error(err, "Nobody knows who may read metrics")
+				log.Error(err, "metrics authorization failed")
 			}
 			if status != http.StatusOK {
 				http.Error(w, http.StatusText(status), status)

@@ -22,7 +22,7 @@ type Limits struct {
 // check refuses negative values: other tools read them as no limit, but here no relay would run.
 func (l Limits) check() error {
 	if l.Fleets < 0 || l.Replicas < 0 {
-		return fmt.Errorf("--max-relays-per-namespace is %d and --max-replicas %d: no limit is 0", l.Fleets, l.Replicas)
+		return fmt.Errorf("--max-relays-per-namespace is %d and --max-replicas %d: use 0 for no limit", l.Fleets, l.Replicas)
 	}
 	return nil
 }

@@ -76,6 +76,6 @@ func TestNegativeLimitIsRefused(t *testing.T) {
 			PollInterval: backlog.MinInterval, RelayImage: "relayfleet:test", ProbeAddress: "0", MetricsAddress: "0",
 			Metrics: prometheus.NewRegistry(), Upgrades: 1, SkipNameValidation: true, Limits: limits,
 		})
-		require.ErrorContains(t, err, "no limit is 0")
+		require.ErrorContains(t, err, "use 0 for no limit")
 	}
 }

@@ -54,7 +54,7 @@ func gaugeOf(name, help string, value func(fleetSnapshot) (float64, bool)) fleet
 }
 
 var fleetGauges = append([]fleetGauge{
-	gaugeOf("backlog_age_seconds", "How long the oldest row that could be claimed has been due; at least, while the backlog is not known.",
+	gaugeOf("backlog_age_seconds", "Time since the oldest claimable row became due; the last known value while the backlog is unknown.",
 		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.OldestEligibleAgeSeconds })),
 	gaugeOf("backlog_target_seconds", "The age above which the fleet grows.", ofScaling(func(s *v1alpha1.ScalingStatus) *int32 {
 		if s.Effective == nil {
@@ -66,14 +66,14 @@ var fleetGauges = append([]fleetGauge{
 		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.Eligible })),
 	gaugeOf("failed_rows", "Rows that are FAILED; counting stops at a cap.",
 		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.Failed })),
-	gaugeOf("desired_relays", "How many relays there shall be.",
+	gaugeOf("desired_relays", "Desired number of relays.",
 		ofScaling(func(s *v1alpha1.ScalingStatus) *int32 { return s.DesiredReplicas })),
 	gaugeOf("recommended_relays", "How many relays there would be without limits.",
 		ofScaling(func(s *v1alpha1.ScalingStatus) *int32 { return s.RecommendedReplicas })),
 	gaugeOf("ready_relays", "How many relays are ready.", func(s fleetSnapshot) (float64, bool) {
 		return known(s.ReadyReplicas)
 	}),
-	gaugeOf("outdated", "Whether the fleet waits for its turn to get the relays of this operator.", func(s fleetSnapshot) (float64, bool) {
+	gaugeOf("outdated", "Whether the fleet waits in the queue for an upgrade to the operator's version.", func(s fleetSnapshot) (float64, bool) {
 		if s.outdated {
 			return 1, true
 		}

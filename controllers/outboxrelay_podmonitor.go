@@ -41,7 +41,7 @@ func (r *OutboxRelayReconciler) applyPodMonitor(ctx context.Context, s *relaySco
 	case meta.IsNoMatchError(err), apierrors.IsNotFound(err): // The client remembers a kind whose CRD was removed.
 		return &stalledError{
 			reasonPodMonitorUnknown,
-			"the cluster has no kind PodMonitor: install the Prometheus operator, or leave spec.podMonitor out; the relays run all the same",
+			"the cluster has no kind PodMonitor: install the Prometheus operator, or leave spec.podMonitor out; the relays are not affected",
 		}
 	case err != nil:
 		return err

@@ -125,7 +125,7 @@ func TestAutoModeIgnoresReplicas(t *testing.T) {
 	f.startOperator()
 	f.markDeployed(1)
 	c := f.waitFor(v1alpha1.ConditionScalingActive, metav1.ConditionTrue, reasonFollowingBacklog)
-	require.Contains(t, c.Message, "spec.replicas means nothing in mode Auto")
+	require.Contains(t, c.Message, "spec.replicas is ignored in mode Auto")
 	f.waitForReplicas(1)
 }
 

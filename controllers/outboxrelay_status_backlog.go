@@ -24,7 +24,7 @@ func (s *relayScope) setBacklogWithinTarget(status *v1alpha1.OutboxRelayStatus) 
 	}
 	sample, known := s.observation.Newest()
 	if !known {
-		set(metav1.ConditionUnknown, reasonNotReported, "no relay has looked at the table lately")
+		set(metav1.ConditionUnknown, reasonNotReported, "no relay has sampled the backlog recently")
 		return
 	}
 	target := s.policy.TargetBacklogAge.Seconds()
@@ -34,7 +34,7 @@ func (s *relayScope) setBacklogWithinTarget(status *v1alpha1.OutboxRelayStatus) 
 	}
 	if sample.Backlog.OldestEligibleAgeSeconds > limit {
 		set(metav1.ConditionFalse, reasonBacklogOverTarget, fmt.Sprintf(
-			"the oldest row has been due for longer than the target of %.0f s; this passes at half of it", target))
+			"the oldest row has been due for longer than the target of %.0f s; the condition recovers at half of it", target))
 		return
 	}
 	set(metav1.ConditionTrue, reasonWithinTarget, fmt.Sprintf("no row has been due for longer than the target of %.0f s", target))
@@ -60,14 +60,14 @@ func (s *relayScope) setBacklogOverLimit(status *v1alpha1.OutboxRelayStatus) {
 	}
 	switch {
 	case !known || limits.LimitBytes > 0 && b.TableBytes == nil && limits.LimitRows == 0:
-		set(metav1.ConditionUnknown, reasonNotReported, "no relay has looked at the table lately")
+		set(metav1.ConditionUnknown, reasonNotReported, "no relay has sampled the backlog recently")
 	case limits.LimitRows > 0 && over(sample.Backlog.Eligible, limits.LimitRows):
-		set(metav1.ConditionTrue, reasonTooManyRows, fmt.Sprintf("more rows wait than spec.backlog.limitRows, %d, allows; this passes at nine tenths of it", limits.LimitRows))
+		set(metav1.ConditionTrue, reasonTooManyRows, fmt.Sprintf("more rows wait than spec.backlog.limitRows, %d, allows; the condition recovers at nine tenths of it", limits.LimitRows))
 	case limits.LimitBytes > 0 && b.TableBytes != nil && over(*b.TableBytes, limits.LimitBytes):
-		set(metav1.ConditionTrue, reasonTableTooLarge, fmt.Sprintf("the table is larger than spec.backlog.limitBytes, %d, allows; this passes at nine tenths of it", limits.LimitBytes))
+		set(metav1.ConditionTrue, reasonTableTooLarge, fmt.Sprintf("the table is larger than spec.backlog.limitBytes, %d, allows; the condition recovers at nine tenths of it", limits.LimitBytes))
 	case limits.LimitRows > 0 && sample.Backlog.Cap > 0 && sample.Backlog.Eligible >= sample.Backlog.Cap:
 		set(metav1.ConditionUnknown, reasonCountingStops, fmt.Sprintf(
-			"at least %d rows wait, and counting stops there: spec.backlog.limitRows, %d, cannot be judged; limitBytes can", sample.Backlog.Cap, limits.LimitRows))
+			"at least %d rows wait, and counting stops there: spec.backlog.limitRows, %d, cannot be checked; limitBytes can", sample.Backlog.Cap, limits.LimitRows))
 	default:
 		set(metav1.ConditionFalse, reasonWithinLimits, "the backlog is within spec.backlog")
 	}
@@ -80,12 +80,12 @@ func (s *relayScope) setFailedEvents(status *v1alpha1.OutboxRelayStatus) {
 	sample, known := s.observation.Newest()
 	switch {
 	case !known:
-		set(metav1.ConditionUnknown, reasonNotReported, "no relay has looked at the table lately")
+		set(metav1.ConditionUnknown, reasonNotReported, "no relay has sampled the backlog recently")
 	case sample.Backlog.Failed > 0:
 		set(metav1.ConditionTrue, reasonEventsFailed,
-			"rows are FAILED and wait for somebody: status.backlog.failed says how many; an OutboxReplay publishes them")
+			"rows are FAILED and are not retried: status.backlog.failed says how many; an OutboxReplay publishes them")
 	case slices.Contains(status.Limits, limitFailed):
-		set(metav1.ConditionFalse, reasonNotRecorded, "the table cannot record FAILED: events are tried for ever")
+		set(metav1.ConditionFalse, reasonNotRecorded, "the table cannot record FAILED: events are retried indefinitely")
 	default:
 		set(metav1.ConditionFalse, reasonNoFailedEvents, "no row is FAILED")
 	}
@@ -131,17 +131,17 @@ func (s *relayScope) setBacklogKnown(status *v1alpha1.OutboxRelayStatus) {
 	_, known := s.observation.Newest()
 	switch {
 	case known:
-		set(metav1.ConditionTrue, reasonSampled, "a relay has looked at the table lately")
+		set(metav1.ConditionTrue, reasonSampled, "a relay has sampled the backlog recently")
 	case len(s.observation.Answers) > 0:
 		set(metav1.ConditionFalse, reasonTableNotSampled,
-			"the relays answer and cannot look at the table: see DatabaseReachable and SchemaValid"+staleBacklogNote(status.Backlog))
+			"the relays respond but cannot sample the backlog: see DatabaseReachable and SchemaValid"+staleBacklogNote(status.Backlog))
 	case s.observation.Running > 0:
 		set(metav1.ConditionFalse, reasonNoRelayAnswers,
 			"no running relay "+pollFailureCause(s.observation.Failure)+staleBacklogNote(status.Backlog))
 	case s.hasAdoptedRelays || s.unmanagedPod != "":
 		set(metav1.ConditionUnknown, reasonWaitingForRelays, "the running relays do not report to this resource")
 	case s.relay.Spec.Suspend:
-		set(metav1.ConditionUnknown, reasonSuspended, "no relay runs that could look at the table")
+		set(metav1.ConditionUnknown, reasonSuspended, "no relay is running to sample the backlog")
 	default:
 		set(metav1.ConditionUnknown, reasonWaitingForRelays, "no relay is running yet")
 	}
@@ -152,7 +152,7 @@ func staleBacklogNote(b *v1alpha1.BacklogStatus) string {
 	if b == nil || b.SampledAt == nil {
 		return "; the size is held"
 	}
-	return fmt.Sprintf("; status.backlog is of %s, its ages mean at least, and the size is held", b.SampledAt.UTC().Format(time.RFC3339))
+	return fmt.Sprintf("; status.backlog was sampled at %s, its ages are lower bounds, and the size is held", b.SampledAt.UTC().Format(time.RFC3339))
 }
 
 // pollFailureCause completes "no running relay ..." with the likely cause.
@@ -163,7 +163,7 @@ func pollFailureCause(failure error) string {
 	case errors.Is(failure, backlog.ErrForeign):
 		return "reports as one of this resource: something else answers at the pods' addresses"
 	case errors.Is(failure, backlog.ErrRefused):
-		return fmt.Sprintf("serves a report on port %d: a proxy or mesh may stand between", resources.ReportPort)
+		return fmt.Sprintf("serves a report on port %d: a proxy or mesh may intercept the request", resources.ReportPort)
 	default:
 		return fmt.Sprintf("answers the operator on port %d: a network policy or a mesh may forbid it", resources.ReportPort)
 	}

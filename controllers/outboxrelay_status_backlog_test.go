@@ -112,7 +112,7 @@ func TestUnreachableRelayKeepsBacklogAndSize(t *testing.T) {
 	require.EqualValues(t, 100, *got.Status.Backlog.OldestEligibleAgeSeconds)
 	require.Greater(t, got.Status.Backlog.SampledAt.Time, written.Status.Backlog.SampledAt.Time)
 	since := got.Status.Backlog.SampledAt.UTC().Format(time.RFC3339)
-	require.Contains(t, c.Message, "status.backlog is of "+since+", its ages mean at least, and the size is held")
+	require.Contains(t, c.Message, "status.backlog was sampled at "+since+", its ages are lower bounds, and the size is held")
 	require.Equal(t, "SampleUnavailable", got.Status.Scaling.Reason)
 	require.True(t, meta.IsStatusConditionTrue(got.Status.Conditions, v1alpha1.ConditionReady), "relays run all the same")
 

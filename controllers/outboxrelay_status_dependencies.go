@@ -82,7 +82,7 @@ func (s *relayScope) setHealth(
 	case report.OK:
 		s.set(status, condition, metav1.ConditionTrue, reason, message)
 	case report.Unchecked:
-		s.set(status, condition, metav1.ConditionUnknown, reasonNotReported, "no relay has been able to look yet")
+		s.set(status, condition, metav1.ConditionUnknown, reasonNotReported, "no relay has reported a check yet")
 	default:
 		r := remedyFor(table, h.code)
 		s.set(status, condition, metav1.ConditionFalse, r.reason, r.fleetMessage(&s.relay.Spec, h))

@@ -56,7 +56,7 @@ func TestReportedProblemsSetConditions(t *testing.T) {
 		"certificate not accepted": {
 			databaseProblem(report.TLSFailed), v1alpha1.ConditionDatabaseReachable,
 			"DatabaseTLSFailed",
-			"the database's certificate is not accepted, or it speaks no TLS: check spec.database.tls and name its CA in spec.database.tls.caFrom",
+			"the database's certificate is not accepted, or the server does not offer TLS: check spec.database.tls and name its CA in spec.database.tls.caFrom",
 			"DatabaseTLSFailed", status.InProgressStatus,
 		},
 		"missing database": {
@@ -68,7 +68,7 @@ func TestReportedProblemsSetConditions(t *testing.T) {
 		"missing table": {
 			schemaProblem(report.TableMissing), v1alpha1.ConditionSchemaValid,
 			"TableMissing",
-			`table "public.outbox" does not exist: create it, correct spec.table (a view cannot serve), or grant USAGE on its schema`,
+			`table "public.outbox" does not exist: create it, correct spec.table (views are not supported), or grant USAGE on its schema`,
 			"TableMissing", status.InProgressStatus,
 		},
 		"missing columns": {
@@ -85,13 +85,13 @@ func TestReportedProblemsSetConditions(t *testing.T) {
 		"row security": {
 			schemaProblem(report.RowSecurity), v1alpha1.ConditionSchemaValid,
 			"RowSecurity",
-			`row security decides which rows of table "public.outbox" the database user sees: let it pass over the policies, or disable them`,
+			`row security decides which rows of table "public.outbox" the database user sees: give the user BYPASSRLS, or disable the policies`,
 			"RowSecurity", status.InProgressStatus,
 		},
 		"undeclared pooler": {
 			databaseProblem(report.PoolingMismatch), v1alpha1.ConditionDatabaseReachable,
 			"PoolingMismatch",
-			`a pooler in transaction mode stands before the database: set spec.database.pooling to Transaction, or let Secret "orders-db-app" with key "uri" lead past it`,
+			`the connection uses a pooler in transaction mode: set spec.database.pooling to Transaction, or bypass the pooler in Secret "orders-db-app" with key "uri"`,
 			"PoolingMismatch", status.FailedStatus,
 		},
 		"unreachable broker": {

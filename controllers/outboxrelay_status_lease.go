@@ -38,13 +38,13 @@ func (s *relayScope) setLeaseSafe(status *v1alpha1.OutboxRelayStatus) {
 	chosen := s.relay.Spec.EffectiveLeaseDurationSeconds()
 	switch {
 	case status.Lease == nil || status.Lease.ShortestSafeSeconds == nil:
-		set(metav1.ConditionUnknown, reasonNotReported, "no relay has been seen at work yet")
+		set(metav1.ConditionUnknown, reasonNotReported, "no relay has reported latencies yet")
 	case *status.Lease.ShortestSafeSeconds > int64(chosen):
 		set(metav1.ConditionFalse, reasonLeaseTooShort, fmt.Sprintf(
-			"a slow batch takes longer than the lease of %d s and may be published twice: write what status.lease.shortestSafeSeconds says "+
-				"into spec.leaseDurationSeconds, or mend what is slow in status.lease", chosen))
+			"a slow batch takes longer than the lease of %d s and may be published twice: copy status.lease.shortestSafeSeconds "+
+				"into spec.leaseDurationSeconds, or fix the slow step that status.lease shows", chosen))
 	default:
-		set(metav1.ConditionTrue, reasonLeaseLongEnough, fmt.Sprintf("the lease of %d s covers the relays' own times and pauses", chosen))
+		set(metav1.ConditionTrue, reasonLeaseLongEnough, fmt.Sprintf("the lease of %d s covers the measured latencies and process stalls", chosen))
 	}
 }
 

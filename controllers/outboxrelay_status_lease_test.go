@@ -38,13 +38,13 @@ func TestStatusReportsShortestSafeLease(t *testing.T) {
 
 	f.setReport(o, first, latencies(20*time.Millisecond, time.Millisecond))
 	c := f.waitFor(v1alpha1.ConditionLeaseSafe, metav1.ConditionTrue, reasonLeaseLongEnough)
-	require.Equal(t, "the lease of 10 s covers the relays' own times and pauses", c.Message)
+	require.Equal(t, "the lease of 10 s covers the measured latencies and process stalls", c.Message)
 
 	// Each time is the maximum over all relays.
 	f.setReport(o, first, latencies(5*time.Second, time.Millisecond))
 	f.setReport(o, second, latencies(20*time.Millisecond, 3*time.Second))
 	c = f.waitFor(v1alpha1.ConditionLeaseSafe, metav1.ConditionFalse, reasonLeaseTooShort)
-	require.Contains(t, c.Message, "write what status.lease.shortestSafeSeconds says into spec.leaseDurationSeconds")
+	require.Contains(t, c.Message, "copy status.lease.shortestSafeSeconds into spec.leaseDurationSeconds")
 	require.Equal(t, 1, f.countEvents(reasonLeaseTooShort))
 	lease := f.get().Status.Lease
 	require.EqualValues(t, 5, *lease.ClaimP99Milliseconds)

@@ -26,14 +26,14 @@ func (s *relayScope) setNotificationsHeard(status *v1alpha1.OutboxRelayStatus) {
 	channel := fmt.Sprintf("channel %q", s.relay.Spec.WakeUp.Channel)
 	switch {
 	case answers[report.NotHeard] > 0:
-		set(metav1.ConditionFalse, reasonNotHeard, "relays do not hear notifications of "+channel+
-			" and poll the table instead: check that the connection leads to a primary, and past every pooler; the relays' logs say more")
+		set(metav1.ConditionFalse, reasonNotHeard, "relays do not receive notifications on "+channel+
+			" and poll the table instead: check that the connection goes to a primary and bypasses poolers; the relays' logs say more")
 	case answers[report.NotAnnounced] > 0:
 		set(metav1.ConditionFalse, reasonNotAnnounced, "new rows come without a notification of "+channel+
 			", so relays poll the table instead: create the trigger that notifies it, or correct spec.wakeUp.channel")
 	case answers[report.OK] > 0:
-		set(metav1.ConditionTrue, reasonHeard, "relays hear notifications of "+channel)
+		set(metav1.ConditionTrue, reasonHeard, "relays receive notifications on "+channel)
 	default:
-		set(metav1.ConditionUnknown, reasonNotReported, "no relay has said yet whether it hears notifications of "+channel)
+		set(metav1.ConditionUnknown, reasonNotReported, "no relay has reported yet whether it receives notifications on "+channel)
 	}
 }

@@ -30,7 +30,7 @@ func TestMissingNotificationsSetCondition(t *testing.T) {
 	require.Contains(t, c.Message, `create the trigger that notifies it, or correct spec.wakeUp.channel`)
 	f.setReport(o, second, hears(report.NotHeard))
 	c = f.waitFor(v1alpha1.ConditionNotificationsHeard, metav1.ConditionFalse, reasonNotHeard)
-	require.Contains(t, c.Message, `relays do not hear notifications of channel "inserts"`)
+	require.Contains(t, c.Message, `relays do not receive notifications on channel "inserts"`)
 	require.Equal(t, 1, f.countEvents(reasonNotHeard))
 	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
 	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.WakeUp = v1alpha1.WakeUp{} })

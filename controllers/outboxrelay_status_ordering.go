@@ -52,14 +52,14 @@ func (s *relayScope) setKeyOrderKept(status *v1alpha1.OutboxRelayStatus) {
 		set(metav1.ConditionFalse, reasonSequenceNotRising, "the numbers that order the events of table "+tableName(&s.relay.Spec)+
 			" may not rise, so relays claim nothing: see the condition SchemaValid")
 	case s.relay.Spec.Topic == "":
-		set(metav1.ConditionUnknown, reasonTopicsOfRows, "rows name their topics, and nobody watches how many partitions those have")
+		set(metav1.ConditionUnknown, reasonTopicsOfRows, "rows name their topics, whose partition counts are not monitored")
 	case t == nil:
-		set(metav1.ConditionUnknown, reasonNotReported, "no relay has said yet how many partitions "+topicName(&s.relay.Spec)+" has")
+		set(metav1.ConditionUnknown, reasonNotReported, "no relay has reported yet how many partitions "+topicName(&s.relay.Spec)+" has")
 	case t.PartitionsAddedAt != nil && s.now.Before(t.PartitionsAddedAt.Add(repartitionWindow)):
 		s.recheckAfter = t.PartitionsAddedAt.Add(repartitionWindow).Sub(s.now)
 		set(metav1.ConditionFalse, reasonPartitionsAdded, fmt.Sprintf(
 			"%s has grown from %d to %d partitions, so keys may have moved to other ones: a consumer that lags may read a newer event of "+
-				"a key before an older one; let consumers catch up (this is said for an hour)",
+				"a key before an older one; let consumers catch up (the condition recovers after an hour)",
 			topicName(&s.relay.Spec), valueOf(t.PartitionsBefore), valueOf(t.Partitions)))
 	case slices.Contains(s.observation.Findings(), report.SequenceUnverified):
 		set(metav1.ConditionUnknown, reasonSequenceUnverified, "relays cannot verify that the numbers of table "+tableName(&s.relay.Spec)+

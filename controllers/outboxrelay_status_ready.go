@@ -56,9 +56,9 @@ func (s *relayScope) setAvailable(status *v1alpha1.OutboxRelayStatus) {
 	case s.unmanagedPod != "":
 		set(metav1.ConditionUnknown, reasonUnmanagedRelays, s.unmanagedPodMessage())
 	case s.relay.Spec.Suspend:
-		set(metav1.ConditionTrue, reasonSuspended, "no relay shall run")
+		set(metav1.ConditionTrue, reasonSuspended, "the fleet is scaled to zero")
 	case s.deployment == nil:
-		set(metav1.ConditionUnknown, reasonWaitingForRelays, "the relays have not been made yet")
+		set(metav1.ConditionUnknown, reasonWaitingForRelays, "the Deployment does not exist yet")
 	default:
 		set(metav1.ConditionFalse, reasonRelaysNotReady, fmt.Sprintf("no relay is ready: look at the pods of Deployment %q", s.deployment.Name))
 	}

@@ -51,15 +51,15 @@ func (s *relayScope) setScalingActive(status *v1alpha1.OutboxRelayStatus) {
 	switch s.decision.Reason {
 	case "": // The reconcile ended before the scaling decision.
 	case scaling.Suspended:
-		set(metav1.ConditionFalse, reasonSuspended, "spec.suspend is true: no relay shall run")
+		set(metav1.ConditionFalse, reasonSuspended, "spec.suspend is true: the fleet is scaled to zero")
 	case scaling.Manual:
 		message := "spec.replicas is the size"
 		if s.relay.Spec.Replicas == nil {
-			message += ", and is not set: the size stays as it is, and a HorizontalPodAutoscaler has nothing to begin with"
+			message += ", and is not set: the size stays as it is, and a HorizontalPodAutoscaler has no initial size"
 		}
 		set(metav1.ConditionTrue, reasonManual, message)
 	case scaling.SampleUnavailable:
-		set(metav1.ConditionUnknown, string(s.decision.Reason), "no relay has reported the backlog lately: the size is held")
+		set(metav1.ConditionUnknown, string(s.decision.Reason), "no relay has reported the backlog recently: the size is held")
 	case scaling.DatabaseUnavailable:
 		set(metav1.ConditionFalse, string(s.decision.Reason), "no relay can use the database: the size is held, more relays could not help")
 	case scaling.TableOwnedBy, scaling.RelaysOfBefore:
@@ -71,7 +71,7 @@ func (s *relayScope) setScalingActive(status *v1alpha1.OutboxRelayStatus) {
 	default:
 		message := "the size follows the backlog"
 		if s.relay.Spec.Replicas != nil {
-			message += "; spec.replicas means nothing in mode Auto: leave it out, or write scaling.mode: Manual"
+			message += "; spec.replicas is ignored in mode Auto: leave it out, or write scaling.mode: Manual"
 		}
 		set(metav1.ConditionTrue, reasonFollowingBacklog, message)
 	}
@@ -81,7 +81,7 @@ func (s *relayScope) setScalingLimited(status *v1alpha1.OutboxRelayStatus) {
 	switch limit := s.decision.LimitedBy; {
 	case s.decision.Reason == "": // The reconcile ended before the scaling decision.
 	case limit == "":
-		s.set(status, v1alpha1.ConditionScalingLimited, metav1.ConditionFalse, reasonWithinLimits, "nothing keeps the size from what is recommended")
+		s.set(status, v1alpha1.ConditionScalingLimited, metav1.ConditionFalse, reasonWithinLimits, "no limit applies to the recommended size")
 	default:
 		s.set(status, v1alpha1.ConditionScalingLimited, metav1.ConditionTrue, string(limit),
 			"status.scaling.recommendedReplicas says how many relays there would be without this limit")

@@ -26,7 +26,7 @@ func (s *relayScope) suspensionMessage() string {
 	case s.unmanagedPod != "":
 		return "spec.suspend is true, but " + s.unmanagedPodMessage()
 	case s.deployment != nil && !s.isSuspended():
-		return "spec.suspend is true: the relays give back what they have claimed and end"
+		return "spec.suspend is true: the relays are releasing their claims and stopping"
 	default:
 		return "spec.suspend is true: no relay runs and nothing is published"
 	}

@@ -23,16 +23,16 @@ var ownershipRemedies = map[report.Code]remedy{
 		if len(details) > 0 {
 			owner = fmt.Sprintf("OutboxRelay %q", details[0])
 		}
-		return owner + " works on table " + tableName(spec) + ", and a table is for one fleet: delete or suspend one of the two, or correct spec.table; " +
+		return owner + " works on table " + tableName(spec) + ", and only one fleet may: delete or suspend one of the two, or correct spec.table; " +
 			"one relay waits here and takes over when the other fleet has gone"
 	}},
 	report.RelaysOfBefore: {reasonRelaysOfBefore, outage, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "relays of before, with which those of now cannot share table " + tableName(spec) + ", still work on it or hold rows: " +
-			"those of now begin when they have gone; if this lasts, look for pods on nodes that are lost"
+		return "relays of an incompatible previous configuration still use table " + tableName(spec) + " or hold claims: " +
+			"the new relays start after them; if this lasts, look for pods on nodes that are lost"
 	}},
 	report.TableNotOwned: {reasonTableNotOwned, outage, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "no session that keeps table " + tableName(spec) + " for this fleet: see DatabaseReachable; " +
-			"if that is well, the database ends idle sessions or gives its user no further connection"
+		return "no database session holds the lock on table " + tableName(spec) + " for this fleet: see DatabaseReachable; " +
+			"if that is True, the database ends idle sessions or gives its user no further connection"
 	}},
 }
 
@@ -110,10 +110,10 @@ func (s *relayScope) setTableOwned(status *v1alpha1.OutboxRelayStatus) {
 	spec := &s.relay.Spec
 	switch h := s.ownershipHealth(); {
 	case spec.Database.Pooling == v1alpha1.PoolingTransaction:
-		set(metav1.ConditionUnknown, reasonNotProven, "behind a pooler in transaction mode no relay can keep table "+tableName(spec)+
+		set(metav1.ConditionUnknown, reasonNotProven, "behind a pooler in transaction mode no relay can lock table "+tableName(spec)+
 			" for its fleet: make sure yourself that no other one works on it")
 	case h.code == report.Unchecked:
-		set(metav1.ConditionUnknown, reasonNotReported, "no relay has been able to look yet")
+		set(metav1.ConditionUnknown, reasonNotReported, "no relay has reported a check yet")
 	case h.code == report.TableOwnedBy:
 		set(metav1.ConditionFalse, reasonTableOwnedBy, ownershipMessage(spec, h))
 	case h.code == report.TableNotOwned:

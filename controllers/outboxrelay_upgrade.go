@@ -110,7 +110,7 @@ func (r *OutboxRelayReconciler) checkImage(_ context.Context, s *relayScope) err
 	}
 	// Reports are not trusted: quote only settings that the operator wrote.
 	named := slices.DeleteFunc(refused, func(path string) bool { return !settings.Sets(s.settings.Content, path) })
-	what := "the settings that the spec makes"
+	what := "the settings of this spec"
 	if len(named) > 0 {
 		what = strings.Join(named, ", ")
 	}
@@ -119,7 +119,7 @@ func (r *OutboxRelayReconciler) checkImage(_ context.Context, s *relayScope) err
 		pinned = "the operator's --relay-image"
 	}
 	return &stalledError{reasonImageTooOld, fmt.Sprintf(
-		"the relays' image is too old for %s: let %s be a newer one, or do without; relays that run already go on as they were",
+		"the relays' image is too old for %s: set %s to a newer image, or remove the setting; running relays keep their previous settings",
 		what, pinned)}
 }
 

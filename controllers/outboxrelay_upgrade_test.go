@@ -256,8 +256,8 @@ func TestOutdatedImageStallsFleet(t *testing.T) {
 		r.State, r.Settings, r.Refused = report.Refusing, settings, []string{"ordering.onFailed", "<b>", "unknown.setting"}
 	})
 	stalled := f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, reasonImageTooOld)
-	require.Equal(t, "the relays' image is too old for ordering.onFailed: let spec.image be a newer one, or do without; "+
-		"relays that run already go on as they were", stalled.Message)
+	require.Equal(t, "the relays' image is too old for ordering.onFailed: set spec.image to a newer image, or remove the setting; "+
+		"running relays keep their previous settings", stalled.Message)
 	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonImageTooOld)
 
 	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Image, s.BatchSize = "", 7 })

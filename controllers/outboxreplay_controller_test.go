@@ -175,7 +175,7 @@ func TestExternallySuspendedJobIsKept(t *testing.T) {
 	suspend(true)
 	require.Eventually(t, func() bool {
 		c := meta.FindStatusCondition(f.get().Status.Conditions, v1alpha1.ConditionReady)
-		return c != nil && strings.Contains(c.Message, "somebody else has suspended")
+		return c != nil && strings.Contains(c.Message, "another controller or user has suspended")
 	}, waitTimeout, waitInterval)
 	same := f.job(job.Name, "")
 	require.Equal(t, job.UID, same.UID)

@@ -75,7 +75,7 @@ func (r *OutboxReplayReconciler) restartJob(ctx context.Context, s *replayScope)
 		return err
 	}
 	s.job = nil
-	return &waitingError{reasonStarting, "the Job of before is being removed, and a new one goes on with the rest"}
+	return &waitingError{reasonStarting, "the previous Job is being deleted; a new Job continues with the remaining rows"}
 }
 
 func (r *OutboxReplayReconciler) deleteJob(ctx context.Context, job *batchv1.Job) error {

@@ -33,9 +33,9 @@ const (
 var replayRemedies = map[report.Code]remedy{
 	report.AuditTableMissing: {"AuditTableMissing", needsUser, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 		return fmt.Sprintf("schema %q has no table relayfleet_replay, which records what was replayed, or the relays' role lacks SELECT or INSERT on it: "+
-			"run relayfleet schema apply with --role, and the replay goes on", spec.EffectiveTable().Schema)
+			"run relayfleet schema apply with --role, and the replay continues", spec.EffectiveTable().Schema)
 	}},
-	report.TooEarly: {"TooEarly", outage, fixedMessage("selection.failedBefore is still to come by the database's clock: the replay begins then")},
+	report.TooEarly: {"TooEarly", outage, fixedMessage("selection.failedBefore is in the future by the database's clock: the replay begins then")},
 }
 
 // summary gives one reason and one message for all conditions of a replay.
@@ -69,9 +69,9 @@ func (s *replayScope) summary() summary {
 	case s.replay.Spec.Suspend && s.job != nil && s.job.Status.Active > 0:
 		return summary{phaseProgressing, reasonSuspending, "spec.suspend is true: the replay ends its batch and stops"}
 	case s.replay.Spec.Suspend:
-		return summary{phaseSuspended, reasonSuspended, "spec.suspend is true: what is done stays done, and false goes on with the rest"}
+		return summary{phaseSuspended, reasonSuspended, "spec.suspend is true: set it to false to continue with the remaining rows"}
 	case s.job != nil && isSuspended(s.job):
-		return summary{phaseProgressing, reasonStarting, fmt.Sprintf("somebody else has suspended Job %q, as a queue for Jobs does: the replay goes on when they let it", s.job.Name)}
+		return summary{phaseProgressing, reasonStarting, fmt.Sprintf("another controller or user has suspended Job %q: the replay continues when the Job is resumed", s.job.Name)}
 	case s.refusal != "":
 		return summary{phaseProgressing, reasonPodsRefused, s.refusal}
 	case s.progress != nil && s.progress.Waiting != nil:
@@ -86,21 +86,21 @@ func (s *replayScope) summary() summary {
 func (s *replayScope) finalSummary() summary {
 	if s.hasSucceeded() {
 		if s.replay.Spec.Execute {
-			return summary{phaseComplete, reasonReplayed, "nothing is left to be done: status.replayed says how many rows wait for publication again, or have been published"}
+			return summary{phaseComplete, reasonReplayed, "the replay is complete: status.replayed says how many rows wait for publication again, or have been published"}
 		}
-		return summary{phaseDryRunDone, reasonDryRun, "status.selected says how many rows it would be: write execute: true to do it"}
+		return summary{phaseDryRunDone, reasonDryRun, "status.selected says how many rows match: set execute: true to replay them"}
 	}
 	if s.exit != nil {
 		return summary{phaseStalled, reasonReplayFailed, fmt.Sprintf(
-			"the replay exited with code %d, and a sidecar keeps pod %q running: see its log, and delete Job %q to go on with the rest",
+			"the replay exited with code %d, and a sidecar keeps pod %q running: see its log, and delete Job %q to continue with the remaining rows",
 			s.exit.ExitCode, s.pod.Name, s.job.Name)}
 	}
 	for _, c := range s.job.Status.Conditions {
 		if c.Type == batchv1.JobFailed && c.Reason == batchv1.JobReasonDeadlineExceeded {
-			return summary{phaseStalled, reasonDeadlineExceeded, "activeDeadlineSeconds has ended it; what is done stays done, and a larger one goes on with the rest"}
+			return summary{phaseStalled, reasonDeadlineExceeded, "activeDeadlineSeconds is exceeded: raise it to continue with the remaining rows"}
 		}
 	}
-	return summary{phaseStalled, reasonReplayFailed, fmt.Sprintf("the pods of Job %q fail: see their logs, and delete the Job to go on with the rest", s.job.Name)}
+	return summary{phaseStalled, reasonReplayFailed, fmt.Sprintf("the pods of Job %q fail: see their logs, and delete the Job to continue with the remaining rows", s.job.Name)}
 }
 
 // waitingSummary explains why a running replay makes no progress.
@@ -114,7 +114,7 @@ func (s *replayScope) waitingSummary(health report.Health) summary {
 			return v
 		}
 	}
-	return summary{phaseProgressing, fallbackRemedy.reason, "something keeps the replay from going on: see the log of its pod"}
+	return summary{phaseProgressing, fallbackRemedy.reason, "the replay is waiting for an unknown reason: see the log of its pod"}
 }
 
 func (r *OutboxReplayReconciler) writeStatus(ctx context.Context, s *replayScope) error {

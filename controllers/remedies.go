@@ -30,7 +30,7 @@ func fixedMessage(text string) func(*v1alpha1.OutboxRelaySpec, []string) string 
 }
 
 // fallbackRemedy is for a code that this version does not know, such as one from a newer relay.
-var fallbackRemedy = remedy{"Failed", outage, fixedMessage("the relays report trouble that this version of the operator does not know: see their logs")}
+var fallbackRemedy = remedy{"Failed", outage, fixedMessage("the relays report a problem that this version of the operator does not know: see their logs")}
 
 func remedyFor(table map[report.Code]remedy, code report.Code) remedy {
 	if r, known := table[code]; known {

@@ -24,14 +24,14 @@ var brokerRemedies = map[report.Code]remedy{
 	report.TLSFailed:            {"BrokerTLSFailed", misconfigured, brokerTLSFailed},
 	report.AuthenticationFailed: {"BrokerAuthenticationFailed", misconfigured, brokerRefusesLogin},
 	report.BrokerFailed: {"BrokerFailed", outage, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return brokerList(spec) + " answers and refuses: see the logs of the relays and of the broker"
+		return brokerList(spec) + " rejects requests: see the logs of the relays and of the broker"
 	}},
 }
 
 func brokerCredentialsMissing(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	objects, fields := lookupSources(brokerSources(spec), details)
 	if len(objects) == 0 {
-		return "the broker's credentials are missing: create what spec.kafka names"
+		return "the broker's credentials are missing: create the objects that spec.kafka names"
 	}
 	return fmt.Sprintf("%s is missing: create it, or correct %s", strings.Join(objects, " and "), strings.Join(fields, " and "))
 }
@@ -39,7 +39,7 @@ func brokerCredentialsMissing(spec *v1alpha1.OutboxRelaySpec, details []string) 
 func brokerCredentialsInvalid(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	objects, _ := lookupSources(brokerSources(spec), details)
 	if len(objects) == 0 {
-		return "the broker's credentials cannot be read: correct what spec.kafka names"
+		return "the broker's credentials cannot be read: correct the objects that spec.kafka names"
 	}
 	if slices.Contains(details, detailToken) {
 		return objects[0] + ` holds no bearer token: write the token alone, without "Bearer", quotes or JSON`
@@ -60,14 +60,14 @@ func brokerRefusesLogin(spec *v1alpha1.OutboxRelaySpec, details []string) string
 	if token, ok := brokerSources(spec)[detailToken]; ok {
 		return brokerList(spec) + " refuses the token in " + token.object + ": check that it is renewed before it expires, and its permissions"
 	}
-	return brokerList(spec) + " refuses user or password: correct what spec.kafka.authentication names"
+	return brokerList(spec) + " refuses user or password: correct the objects that spec.kafka.authentication names"
 }
 
 func brokerTLSFailed(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	if slices.Contains(details, detailNoSubjectAltName) {
 		return "the broker's certificate has no subject alternative name: reissue it with one, or set spec.kafka.tls.mode to VerifyCA"
 	}
-	return "no TLS connection to " + brokerList(spec) + ": its certificate is not accepted, or it speaks no TLS"
+	return "no TLS connection to " + brokerList(spec) + ": its certificate is not accepted, or the server does not offer TLS"
 }
 
 func topicName(spec *v1alpha1.OutboxRelaySpec) string {

@@ -57,7 +57,7 @@ func TestRemediesNameCredentialSources(t *testing.T) {
 		{oauth, brokerRemedies, report.AuthenticationFailed, []string{"clientSecret"}, `correct Secret "oauth" with key "secret"`},
 		{oauth, brokerRemedies, report.AuthenticationFailed, []string{"tokenEndpoint"}, "the token endpoint does not give out a token"},
 		{oauth, brokerRemedies, report.CredentialsMissing, []string{"tokenCA"}, `ConfigMap "ca" with key "root.pem" is missing: create it, or correct spec.kafka.authentication.oauth.caFrom`},
-		{oauth, brokerRemedies, report.CredentialsMissing, []string{"nonsense"}, "create what spec.kafka names"},
+		{oauth, brokerRemedies, report.CredentialsMissing, []string{"nonsense"}, "create the objects that spec.kafka names"},
 		{scram, databaseRemedies, report.CredentialsInvalid, []string{"parameter_pgbouncer"}, `parameter pgbouncer of the URI in Secret "db" with key "uri" cannot be used: set spec.database.pooling`},
 		{scram, databaseRemedies, report.TLSFailed, []string{"noSubjectAltName"}, "no subject alternative name"},
 		{scram, brokerRemedies, report.TLSFailed, []string{"noSubjectAltName"}, "no subject alternative name"},

@@ -49,7 +49,7 @@ func databaseTLSFailed(spec *v1alpha1.OutboxRelaySpec, details []string) string 
 	if slices.Contains(details, detailNoSubjectAltName) {
 		return "the database's certificate has no subject alternative name: reissue it with one, or use spec.database.tls.mode VerifyCA and no stricter sslmode"
 	}
-	text := "the database's certificate is not accepted, or it speaks no TLS: check spec.database.tls and " + caRemedy(spec)
+	text := "the database's certificate is not accepted, or the server does not offer TLS: check spec.database.tls and " + caRemedy(spec)
 	if mode := spec.Database.TLS.Mode; spec.Database.Host == "" && mode != "" && mode != v1alpha1.TLSVerifyFull {
 		text += "; a stricter sslmode in the URI overrides mode " + string(mode)
 	}
@@ -61,7 +61,7 @@ var databaseRemedies = map[report.Code]remedy{
 	report.CredentialsInvalid: {"CredentialsInvalid", needsUser, databaseCredentialsInvalid},
 	report.TLSTooWeak: {"TLSTooWeak", needsUser, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 		if spec.Database.TLS.Mode == v1alpha1.TLSDisable {
-			return "the database wants the password readable: set spec.database.tls.mode to VerifyFull, or let the database ask for scram-sha-256"
+			return "the database asks for a cleartext password: set spec.database.tls.mode to VerifyFull, or let the database ask for scram-sha-256"
 		}
 		return uriSource(spec) + " asks for a weaker sslmode than spec.database.tls.mode: raise the one or lower the other"
 	}},
@@ -74,11 +74,11 @@ var databaseRemedies = map[report.Code]remedy{
 		return "the server has no database of the name in " + uriSource(spec) + ": create it, or correct the name"
 	}},
 	report.ReadOnly: {"DatabaseReadOnly", outage, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "the database takes no writes: it is a standby, or set read-only; let the host in " + uriSource(spec) + " be the primary"
+		return "the database is a standby or is set read-only: point the host in " + uriSource(spec) + " to the primary"
 	}},
 	report.DatabaseFailed: {"DatabaseFailed", outage, fixedMessage("the database refuses statements: see the logs of the relays and of the database")},
 	report.PoolingMismatch: {"PoolingMismatch", needsUser, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "a pooler in transaction mode stands before the database: set spec.database.pooling to Transaction, or let " + uriSource(spec) + " lead past it"
+		return "the connection uses a pooler in transaction mode: set spec.database.pooling to Transaction, or bypass the pooler in " + uriSource(spec)
 	}},
 }
 

@@ -51,12 +51,12 @@ func warningsNote(codes []report.Code) string {
 	if len(parts) == 0 {
 		return ""
 	}
-	return "; to be mended: " + strings.Join(parts, ", ") + "; relayfleet schema check says how"
+	return "; warnings: " + strings.Join(parts, ", ") + "; relayfleet schema check prints the fix"
 }
 
 var schemaRemedies = map[report.Code]remedy{
 	report.TableMissing: {"TableMissing", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "table " + tableName(spec) + " does not exist: create it, correct spec.table (a view cannot serve), or grant USAGE on its schema"
+		return "table " + tableName(spec) + " does not exist: create it, correct spec.table (views are not supported), or grant USAGE on its schema"
 	}},
 	report.ColumnsMissing: {"ColumnsMissing", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 		return "table " + tableName(spec) + " lacks columns" + columnList(details) + ": add them"
@@ -66,7 +66,7 @@ var schemaRemedies = map[report.Code]remedy{
 			return "ordering by key needs a NOT NULL integer in table " + tableName(spec) +
 				" that one rising sequence fills, with CACHE 1 and NO CYCLE: relayfleet schema check says what to change"
 		}
-		return "table " + tableName(spec) + " has columns of a type that cannot serve" + columnList(details) + ": change their types"
+		return "table " + tableName(spec) + " has unsupported types in columns" + columnList(details) + ": change their types"
 	}},
 	report.PermissionDenied: {"PermissionDenied", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 		if isAboutSequence(spec, details) {
@@ -78,17 +78,17 @@ var schemaRemedies = map[report.Code]remedy{
 		return "table " + tableName(spec) + " has columns that a claim cannot write" + columnList(details) + ": they are generated, or refuse NULL"
 	}},
 	report.IDNotUnique: {"IDNotUnique", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "nothing keeps the ids of table " + tableName(spec) + " apart: make the id its primary key, or map the key's second column as partitionKey; relayfleet schema check says how"
+		return "no unique index covers the id of table " + tableName(spec) + ": make the id its primary key, or map the key's second column as partitionKey; relayfleet schema check prints the fix"
 	}},
 	report.StatusNotAllowed: {"StatusNotAllowed", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "table " + tableName(spec) + " refuses a status of spec.mapping, by the column's type or by a CHECK: let it take the value, or correct the mapping"
+		return "table " + tableName(spec) + " refuses a status of spec.mapping, by the column's type or by a CHECK: allow the value, or correct the mapping"
 	}},
 	report.SequenceBehind: {"SequenceBehind", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 		return "the sequence of table " + tableName(spec) + " is below the numbers of unpublished rows, so relays claim nothing: " +
 			"relayfleet schema check says how to restore the order"
 	}},
 	report.RowSecurity: {"RowSecurity", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "row security decides which rows of table " + tableName(spec) + " the database user sees: let it pass over the policies, or disable them"
+		return "row security decides which rows of table " + tableName(spec) + " the database user sees: give the user BYPASSRLS, or disable the policies"
 	}},
 }
 

@@ -25,7 +25,7 @@ func TestEverySchemaWarningIsDocumented(t *testing.T) {
 func TestSchemaWarningsAreTruncated(t *testing.T) {
 	t.Parallel()
 	require.Empty(t, warningsNote(nil))
-	require.Equal(t, "; to be mended: an index is missing (IndexMissing); relayfleet schema check says how", warningsNote([]report.Code{report.IndexMissing}))
+	require.Equal(t, "; warnings: an index is missing (IndexMissing); relayfleet schema check prints the fix", warningsNote([]report.Code{report.IndexMissing}))
 	require.Contains(t, warningsNote(report.FindingCodes()), "and 20 more")
 }
 
@@ -40,7 +40,7 @@ func TestSchemaValidListsWarnings(t *testing.T) {
 	f.startOperator()
 	f.markDeployed(1)
 	c := f.waitFor(v1alpha1.ConditionSchemaValid, metav1.ConditionTrue, reasonValid)
-	require.Equal(t, `table "public.outbox" can serve as an outbox; to be mended: claimed rows without a lease, which no relay takes (RowsWithoutLease), `+
-		`an index is missing (IndexMissing); relayfleet schema check says how`, c.Message)
+	require.Equal(t, `table "public.outbox" can serve as an outbox; warnings: claimed rows without a lease, which no relay takes (RowsWithoutLease), `+
+		`an index is missing (IndexMissing); relayfleet schema check prints the fix`, c.Message)
 	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
 }
