@@ -1,6 +1,9 @@
 package controllers
 
 import (
+	"cmp"
+	"flag"
+	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -14,46 +17,107 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// The page of conditions lists for each what the code can say: every reason that
-// stands in the function which sets the condition, and no other.
+var rewritePage = flag.Bool("rewrite", false, "write the troubleshooting page instead of comparing with it")
+
+func TestTroubleshootingPageIsCurrent(t *testing.T) {
+	t.Parallel()
+	const path = "../docs/operations/troubleshooting.md"
+	if *rewritePage {
+		require.NoError(t, os.WriteFile(path, []byte(troubleshootingPage()), 0o644))
+	}
+	require.Equal(t, troubleshootingPage(), string(must(os.ReadFile(path))), "edit conditions_catalog.go, then run this test with -rewrite")
+}
+
+func troubleshootingPage() string {
+	var index, sections strings.Builder
+	for _, c := range conditionCatalog {
+		fmt.Fprintf(&index, "| [%s](#%s) | %s | %s |\n", c.name, strings.ToLower(c.name), cmp.Or(c.healthy, "-"), cmp.Or(c.present, "always"))
+		fmt.Fprintf(&sections, "## %s\n\n%s\n\n%s\n", c.name, c.summary, reasonTable(c.reasons))
+	}
+	return strings.NewReplacer("{index}\n", index.String(), "{conditions}\n", sections.String(), "{replay}\n", reasonTable(replayReasons)).
+		Replace(string(must(os.ReadFile("testdata/troubleshooting.tmpl"))))
+}
+
+func reasonTable(reasons []reasonInfo) string {
+	var table strings.Builder
+	table.WriteString("| reason | status | meaning | what to do |\n| --- | --- | --- | --- |\n")
+	for _, r := range reasons {
+		fmt.Fprintf(&table, "| %s | %s | %s | %s |\n", r.name, r.status, r.meaning, cmp.Or(r.action, "Nothing."))
+	}
+	return table.String()
+}
+
 func TestCatalogHasEveryRelayReason(t *testing.T) {
 	t.Parallel()
-	written, documented := writtenReasons(t), documentedReasons(t)
-	require.Equal(t, slices.Sorted(maps.Keys(written)), slices.Sorted(maps.Keys(documented)), "conditions")
-	for condition, reasons := range written {
-		require.Equal(t, slices.Sorted(maps.Keys(reasons)), slices.Sorted(slices.Values(documented[condition])), condition)
+	inCode := writtenReasons(t)
+	for _, c := range conditionCatalog {
+		requireSameReasons(t, c.name, inCode[c.name], c.reasons)
+		delete(inCode, c.name)
+	}
+	require.Empty(t, inCode, "conditions that the catalog lacks")
+}
+
+func TestCatalogHasEveryReplayReason(t *testing.T) {
+	t.Parallel()
+	code := constants{reasons: stringsOf(parseFiles(t, "*.go"))}
+	inCode := names{fallbackRemedy.reason: true}
+	for _, r := range replayRemedies {
+		inCode[r.reason] = true
+	}
+	for _, file := range parseFiles(t, "outboxreplay_*.go", "children_*.go", "reconcile_*.go") {
+		for n := range ast.Preorder(file) {
+			if reason := reasonField(n, "stalledError", "waitingError", "summary"); reason != nil {
+				maps.Copy(inCode, code.reasonsIn(reason))
+			}
+		}
+	}
+	requireSameReasons(t, "OutboxReplay", inCode, replayReasons)
+}
+
+func requireSameReasons(t *testing.T, name string, inCode names, catalog []reasonInfo) {
+	t.Helper()
+	var listed []string
+	for _, r := range catalog {
+		listed = append(listed, r.name)
+	}
+	require.ElementsMatch(t, slices.Collect(maps.Keys(inCode)), listed, name)
+}
+
+// requireInCatalog also checks the status of each reason, which the scan of the source does not see.
+func requireInCatalog(t *testing.T, conditions []metav1.Condition) {
+	t.Helper()
+	for _, c := range conditions {
+		mayRepeat := c.Type == v1alpha1.ConditionReady && c.Status == metav1.ConditionFalse
+		require.True(t, slices.ContainsFunc(conditionCatalog, func(info conditionInfo) bool {
+			return slices.ContainsFunc(info.reasons, func(r reasonInfo) bool {
+				return r.name == c.Reason && (mayRepeat || info.name == c.Type && r.status == c.Status)
+			})
+		}), "the catalog lacks %s %s %s", c.Type, c.Status, c.Reason)
 	}
 }
 
-// documentedReasons are the rows of the page, by its headings.
-func documentedReasons(t *testing.T) map[string][]string {
-	t.Helper()
-	page, err := os.ReadFile("../docs/operations/troubleshooting.md")
-	require.NoError(t, err)
-	reasons, condition := map[string][]string{}, ""
-	row := regexp.MustCompile(`^\| ([A-Z]\w+) \| (True|False|Unknown) \|`)
-	for line := range strings.Lines(string(page)) {
-		if heading, ok := strings.CutPrefix(line, "## "); ok {
-			condition = strings.TrimSpace(heading)
-		}
-		if found := row.FindStringSubmatch(line); found != nil {
-			reasons[condition] = append(reasons[condition], found[1])
-		}
+// reasonField returns the reason in a literal of one of the types, whose last fields are reason and message.
+func reasonField(n ast.Node, typeNames ...string) ast.Expr {
+	if literal, ok := n.(*ast.CompositeLit); ok && slices.Contains(typeNames, fmt.Sprint(literal.Type)) {
+		return literal.Elts[len(literal.Elts)-2]
 	}
-	return reasons
+	return nil
 }
+
+var reasonLiteral = regexp.MustCompile(`^"[A-Z]\w+"$`)
 
 type names map[string]bool
 
 // constants are those of the code, by their names.
 type constants struct{ conditions, reasons, decisions map[string]string }
 
-// writtenReasons reads the code: the method setX sets condition X, with the reasons
-// that stand in it.
+// writtenReasons scans the source: method setX sets condition X, with the reasons that its body names.
 func writtenReasons(t *testing.T) map[string]names {
 	t.Helper()
 	files := parsed(t, ".")
@@ -61,7 +125,7 @@ func writtenReasons(t *testing.T) map[string]names {
 		conditions: stringsOf(parsed(t, "../api/v1alpha1")), reasons: stringsOf(files), decisions: stringsOf(parsed(t, "scaling")),
 	}
 	found := map[string]names{"Stalled": {}, "Reconciling": {}}
-	// What ends a pass early carries its reason into one of these two.
+	// These errors carry their reason into a condition.
 	carriers := map[string]names{"stalledError": found["Stalled"], "waitingError": found["Reconciling"]}
 	for _, file := range files {
 		ast.Inspect(file, func(n ast.Node) bool {
@@ -98,8 +162,7 @@ func tables() map[string]map[report.Code]remedy {
 	}
 }
 
-// reasonsIn are those that are named in a piece of code: constants of this package,
-// decisions and limits of the scaling, and whole tables of advice.
+// reasonsIn finds reason constants and literals, scaling decisions and limits, and whole remedy tables.
 func (s constants) reasonsIn(code ast.Node) names {
 	found := names{}
 	ast.Inspect(code, func(n ast.Node) bool {
@@ -115,12 +178,16 @@ func (s constants) reasonsIn(code ast.Node) names {
 					}
 				}
 			}
+		case *ast.BasicLit:
+			if reasonLiteral.MatchString(n.Value) {
+				found[strings.Trim(n.Value, `"`)] = true
+			}
 		case *ast.Ident:
 			if reason := s.reasons[n.Name]; reason != "" && strings.HasPrefix(n.Name, "reason") {
 				found[reason] = true
 			}
 			if table := tables()[n.Name]; table != nil {
-				found[reasonNotReported], found[fallbackRemedy.reason] = true, true // What setHealth adds to a table.
+				found[reasonNotReported], found[fallbackRemedy.reason] = true, true // setHealth adds these two.
 				for _, a := range table {
 					found[a.reason] = true
 				}
@@ -129,21 +196,6 @@ func (s constants) reasonsIn(code ast.Node) names {
 		return true
 	})
 	return found
-}
-
-func parsed(t *testing.T, directory string) (files []*ast.File) {
-	t.Helper()
-	paths, err := filepath.Glob(filepath.Join(directory, "*.go"))
-	require.NoError(t, err)
-	for _, path := range paths {
-		// Replays have a page of their own.
-		if !strings.HasSuffix(path, "_test.go") && !strings.HasPrefix(path, "outboxreplay") {
-			file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
-			require.NoError(t, err)
-			files = append(files, file)
-		}
-	}
-	return files
 }
 
 // stringsOf are the constants of the files that are written as a string.
@@ -162,4 +214,26 @@ func stringsOf(files []*ast.File) map[string]string {
 		})
 	}
 	return found
+}
+
+// parsed leaves out the files of OutboxReplay, which has its own reasons.
+func parsed(t *testing.T, directory string) []*ast.File {
+	t.Helper()
+	paths, err := filepath.Glob(filepath.Join(directory, "*.go"))
+	require.NoError(t, err)
+	return parseFiles(t, slices.DeleteFunc(paths, func(path string) bool { return strings.HasPrefix(path, "outboxreplay") })...)
+}
+
+func parseFiles(t *testing.T, patterns ...string) (files []*ast.File) {
+	t.Helper()
+	for _, pattern := range patterns {
+		paths, err := filepath.Glob(pattern)
+		require.NoError(t, err)
+		for _, path := range slices.DeleteFunc(paths, func(path string) bool { return strings.HasSuffix(path, "_test.go") }) {
+			file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
+			require.NoError(t, err)
+			files = append(files, file)
+		}
+	}
+	return files
 }

@@ -8,37 +8,21 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-// eventConditions maps the conditions that cause events to their bad status.
-var eventConditions = map[string]metav1.ConditionStatus{
-	v1alpha1.ConditionDatabaseReachable:   metav1.ConditionFalse,
-	v1alpha1.ConditionSchemaValid:         metav1.ConditionFalse,
-	v1alpha1.ConditionTableOwned:          metav1.ConditionFalse,
-	v1alpha1.ConditionBrokerReachable:     metav1.ConditionFalse,
-	v1alpha1.ConditionBacklogKnown:        metav1.ConditionFalse,
-	v1alpha1.ConditionBacklogWithinTarget: metav1.ConditionFalse,
-	v1alpha1.ConditionBacklogOverLimit:    metav1.ConditionTrue,
-	v1alpha1.ConditionFailedEvents:        metav1.ConditionTrue,
-	v1alpha1.ConditionLeaseSafe:           metav1.ConditionFalse,
-	v1alpha1.ConditionKeyOrderKept:        metav1.ConditionFalse,
-	v1alpha1.ConditionNotificationsHeard:  metav1.ConditionFalse,
-}
-
-// recordEvents records an event when a condition turns bad, changes its reason or recovers.
+// recordEvents records an event when a condition turns unhealthy, changes its reason or recovers.
 func (r *OutboxRelayReconciler) recordEvents(relay *v1alpha1.OutboxRelay, before, after v1alpha1.OutboxRelayStatus) {
 	recorded := map[string]bool{}
-	for condition, bad := range eventConditions {
-		now := meta.FindStatusCondition(after.Conditions, condition)
-		if now == nil {
-			continue // The spec does not ask for it.
+	for _, info := range conditionCatalog {
+		now := meta.FindStatusCondition(after.Conditions, info.name)
+		if now == nil || !info.events {
+			continue
 		}
-		was := meta.FindStatusCondition(before.Conditions, condition)
-		wasBad := was != nil && was.Status == bad
+		was := meta.FindStatusCondition(before.Conditions, info.name)
 		switch {
-		case now.Status == bad && (!wasBad || was.Reason != now.Reason):
+		case info.isUnhealthy(now) && (!info.isUnhealthy(was) || was.Reason != now.Reason):
 			recorded[now.Reason] = true
 			r.events.Eventf(relay, nil, corev1.EventTypeWarning, now.Reason, "Check", "%s", now.Message)
-		case now.Status != bad && now.Status != metav1.ConditionUnknown && wasBad:
-			r.events.Eventf(relay, nil, corev1.EventTypeNormal, now.Reason, "Check", "%s: %s", condition, now.Message)
+		case now.Status == info.healthy && info.isUnhealthy(was):
+			r.events.Eventf(relay, nil, corev1.EventTypeNormal, now.Reason, "Check", "%s: %s", info.name, now.Message)
 		}
 	}
 	// The loop above may have recorded the same reason.
@@ -68,4 +52,8 @@ func scaled(before, after v1alpha1.OutboxRelayStatus) (from, to int32, changed b
 	}
 	from, to = *before.Scaling.DesiredReplicas, *after.Scaling.DesiredReplicas
 	return from, to, from != to
+}
+
+func (info conditionInfo) isUnhealthy(c *metav1.Condition) bool {
+	return c != nil && c.Status != info.healthy && c.Status != metav1.ConditionUnknown
 }

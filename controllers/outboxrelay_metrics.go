@@ -83,15 +83,9 @@ var fleetGauges = append([]fleetGauge{
 
 // conditionGauges has a metric for every condition: 1 is True, 0 is False.
 func conditionGauges() (gauges []fleetGauge) {
-	for _, condition := range []string{
-		v1alpha1.ConditionReady, v1alpha1.ConditionReconciling, v1alpha1.ConditionStalled, v1alpha1.ConditionAvailable,
-		v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaValid, v1alpha1.ConditionTableOwned,
-		v1alpha1.ConditionBrokerReachable, v1alpha1.ConditionBacklogKnown, v1alpha1.ConditionBacklogWithinTarget,
-		v1alpha1.ConditionBacklogOverLimit, v1alpha1.ConditionFailedEvents, v1alpha1.ConditionLeaseSafe,
-		v1alpha1.ConditionScalingActive, v1alpha1.ConditionScalingLimited, v1alpha1.ConditionKeyOrderKept, v1alpha1.ConditionNotificationsHeard,
-	} {
-		gauges = append(gauges, gaugeOf(snakeCase(condition), "Whether condition "+condition+" is True.",
-			func(s fleetSnapshot) (float64, bool) { return isTrue(s.Conditions, condition) }))
+	for _, c := range conditionCatalog {
+		gauges = append(gauges, gaugeOf(snakeCase(c.name), "Whether condition "+c.name+" is True.",
+			func(s fleetSnapshot) (float64, bool) { return isTrue(s.Conditions, c.name) }))
 	}
 	return gauges
 }

@@ -2,7 +2,6 @@ package controllers
 
 import (
 	"encoding/json"
-	"os"
 	"strings"
 	"testing"
 
@@ -253,23 +252,5 @@ func TestImpossibleReplaysStall(t *testing.T) {
 			require.Contains(t, meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionStalled).Message, test.message)
 			require.Equal(t, status.FailedStatus, f.kstatus())
 		})
-	}
-}
-
-// The page of repairs says what to do about each reason that a replay alone has.
-func TestCatalogHasEveryReplayReason(t *testing.T) {
-	t.Parallel()
-	page, err := os.ReadFile("../docs/operations/failed-events.md")
-	require.NoError(t, err)
-	reasons := []string{
-		reasonRelayMissing, reasonStarting, reasonRunning, reasonDryRun, reasonReplayed, reasonDeadlineExceeded, reasonReplayFailed,
-		reasonNotRecorded, reasonChildTerminating, reasonRetrying, reasonSuspending, reasonSuspended, reasonForeignObject, reasonChildRejected, reasonSettingsInvalid,
-		reasonPodsRefused, reasonUndecodable,
-	}
-	for _, a := range replayRemedies {
-		reasons = append(reasons, a.reason)
-	}
-	for _, reason := range reasons {
-		require.Regexp(t, `(?m)^\| ([A-Za-z]+, )*`+reason+`(, [A-Za-z]+)* \|`, string(page))
 	}
 }

@@ -99,6 +99,7 @@ func (f *fixture) wait(what string, condition func(*v1alpha1.OutboxRelay) bool) 
 	var last *v1alpha1.OutboxRelay
 	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(waitInterval) {
 		if last = f.get(); condition(last) {
+			requireInCatalog(f.T, last.Status.Conditions)
 			return last
 		}
 		if time.Now().After(deadline) {

@@ -1,0 +1,356 @@
+package controllers
+
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/relayfleet/relayfleet/api/v1alpha1"
+)
+
+// conditionInfo describes a condition type of OutboxRelay. Its texts are Markdown.
+type conditionInfo struct {
+	name string
+	// healthy is empty if neither True nor False is the expected status.
+	healthy metav1.ConditionStatus
+	// events is set if turning unhealthy and recovering each record an event.
+	events bool
+	// present says when the status has the condition; empty: always.
+	present string
+	summary string
+	reasons []reasonInfo
+}
+
+type reasonInfo struct {
+	name            string
+	status          metav1.ConditionStatus
+	meaning, action string
+}
+
+var unknownProblem = reasonInfo{"Failed", "False", "A pod reports a problem that this operator version does not know.", "Read the pod's log, and upgrade the operator."}
+
+// conditionCatalog drives the conditions' metrics and events, and docs/operations/troubleshooting.md. After a change, run
+//
+//	KUBEBUILDER_ASSETS=$(hack/fetch kubernetes) go test ./controllers -run TestTroubleshootingPageIsCurrent -rewrite
+var conditionCatalog = []conditionInfo{
+	{
+		name: v1alpha1.ConditionReady, healthy: "True",
+		summary: "The resource is configured, its credentials work, and a relay runs. Once relays have started, a backlog or an outage of the " +
+			"database or broker leaves Ready True. When False, Ready can also repeat a reason of Stalled, Reconciling, DatabaseReachable, " +
+			"SchemaValid, TableOwned or BrokerReachable.",
+		reasons: []reasonInfo{
+			{"RelaysRunning", "True", "At least one relay is ready.", "Check whether the message names refused pods or a paused rollout."},
+			{"Suspended", "True", "`spec.suspend` is true.", "Set it to false to publish again."},
+			{"RelaysNotReady", "False", "No relay is ready yet.", "Wait a minute, then check the pods' events for problems with the image, nodes or volumes."},
+			{"PodsRefused", "False", "The cluster refuses to create pods.", "Raise the quota, or meet the policy, that the message quotes."},
+		},
+	},
+	{
+		name: v1alpha1.ConditionStalled, present: "only when True",
+		summary: "The resource needs a fix; a retry does not help. Running relays continue unchanged.",
+		reasons: []reasonInfo{
+			{
+				"ForeignObject", "True",
+				"An object with a child's name has another controller or lacks the operator's labels, so it is not [adopted](restore.md).",
+				"Delete or rename that object, or rename the resource.",
+			},
+			{
+				"ChildRejected", "True",
+				"Validation, a quota, an admission policy or a webhook refuses a child or the namespace's Lease. A policy that refuses every write to the Deployment " +
+					"also blocks `suspend`.",
+				"Raise the quota, meet the policy, or correct the field that the message quotes, usually under `spec.pod`. The operator retries within a minute. No " +
+					"field sets labels on a Deployment or Job: exempt objects with `app.kubernetes.io/managed-by=relayfleet-controller` from a policy that requires labels.",
+			},
+			{
+				"Undecodable", "True",
+				"The stored resource has a value that this version cannot read. The whole spec is ignored, including `suspend`. Only Ready and Stalled are reported.",
+				"Correct or remove the value that the message names.",
+			},
+			{"SettingsInvalid", "True", "Relays would refuse the settings that result from the spec.", "Correct the fields that the message names."},
+			{
+				"PodMonitorUnknown", "True",
+				"`podMonitor.mode` is Create, but the cluster lacks the CRD. Its removal is noticed within ten minutes.",
+				"Install the Prometheus operator, or remove `spec.podMonitor`.",
+			},
+			{
+				"ImageTooOld", "True",
+				"The relay image does not know a field of the spec. Running relays keep their previous settings.",
+				"Update `spec.image`, remove it to use the operator's image, or remove the field that the message names.",
+			},
+			{"TooManyFleets", "True", "Older OutboxRelays use up the operator's limit for the namespace.", "Delete another one, or raise `--max-relays-per-namespace`."},
+			{"CredentialsInvalid", "True", "The database credentials are malformed.", "See [DatabaseReachable](#databasereachable)."},
+			{"TLSTooWeak", "True", "The database connection is less secure than required.", "See [DatabaseReachable](#databasereachable)."},
+			{"PoolingMismatch", "True", "The spec does not declare the pooler.", "See [DatabaseReachable](#databasereachable)."},
+			{"BrokerCredentialsInvalid", "True", "The broker credentials are malformed.", "See [BrokerReachable](#brokerreachable)."},
+			{"TableOwnedBy", "True", "Another fleet owns the table.", "See [TableOwned](#tableowned)."},
+		},
+	},
+	{
+		name: v1alpha1.ConditionReconciling, present: "only when True, never with Stalled",
+		summary: "A change is in progress.",
+		reasons: []reasonInfo{
+			{"RolloutInProgress", "True", "New relays replace the old ones. An old relay stops only after a new one is ready.", "Wait. If it lasts, check why the newest pods do not start."},
+			{"RolloutPaused", "True", "`kubectl rollout pause` delays a change. Scaling and `suspend` still apply.", "Run `kubectl rollout resume` on the Deployment."},
+			{
+				"RelaysOfBefore", "True",
+				"After a change of mapping or ordering, or a [restore](restore.md), new relays wait until the previous ones have stopped and their claims have expired." +
+					" The previous relays publish until they stop.",
+				"Wait. If it lasts, look for old pods on unreachable nodes.",
+			},
+			{"PodsRefused", "True", "The cluster refuses to create new pods. The previous relays continue.", "See [Ready](#ready)."},
+			{"Suspending", "True", "The relays release their claims and stop.", "Wait, at most one lease plus 15 s."},
+			{"ChildTerminating", "True", "The namespace, or a child of an earlier resource of this name, is being deleted.", "Wait. If it lasts, look for a finalizer on that object."},
+			{"Retrying", "True", "The API server did not respond, or refused a request.", "Read the refusal in the message, or the operator's log."},
+		},
+	},
+	{
+		name: v1alpha1.ConditionAvailable, healthy: "True",
+		summary: "Whether a relay is ready to publish.",
+		reasons: []reasonInfo{
+			{"RelaysRunning", "True", "At least one relay is ready.", ""},
+			{"Suspended", "True", "`spec.suspend` is true.", ""},
+			{"RelaysNotReady", "False", "No relay is ready, so nothing is published.", "Check the pods of the Deployment that the message names."},
+			{"UnmanagedRelays", "Unknown", "No relay of the resource is ready, and a relay pod with its name runs outside its Deployment.", "Delete the pod that the message names, or its owner."},
+			{"WaitingForRelays", "Unknown", "The Deployment does not exist yet.", "See [Stalled](#stalled) and [Reconciling](#reconciling)."},
+		},
+	},
+	{
+		name: v1alpha1.ConditionDatabaseReachable, healthy: "True", events: true,
+		summary: "False as soon as one relay reports a database problem. The message says if only some relays are affected.",
+		reasons: []reasonInfo{
+			{"Reachable", "True", "The relays can use the database.", ""},
+			{"NotReported", "Unknown", "No relay has reported yet.", "See [BacklogKnown](#backlogknown)."},
+			{"CredentialsMissing", "False", "A Secret, a ConfigMap or one of their keys is missing.", "Create the object that the message names. Relays recover within two minutes."},
+			{
+				"CredentialsInvalid", "False",
+				"The Secret holds no valid URI or PEM, or the URI has a [refused parameter](../guides/connections.md#uri-parameters).",
+				"Use the format that the message gives.",
+			},
+			{
+				"TLSTooWeak", "False",
+				"TLS is required, but the URI has `sslmode=disable` or a Unix socket. Or `database.tls.mode` is Disable, and the server asks for a cleartext password.",
+				"Make the URI and `database.tls.mode` agree. `require_auth=password` in the URI allows a cleartext password.",
+			},
+			{
+				"DatabaseTLSFailed", "False",
+				"The certificate is not accepted, or the server does not offer TLS.",
+				"Set the CA in `database.tls.caFrom`. Check that the server's certificate covers the URI's host.",
+			},
+			{"DatabaseAuthenticationFailed", "False", "The user or password is refused.", "Correct the Secret. No restart is needed."},
+			{"DatabaseUnreachable", "False", "Relays cannot connect.", "Check that the database runs, then the host, port and network policies."},
+			{"DatabaseMissing", "False", "The server has no database of that name.", "Create it, or correct the URI."},
+			{"DatabaseReadOnly", "False", "The server is a standby or is set read-only.", "Point the URI to the primary. After a failover, relays recover once the host name resolves to it."},
+			{"PoolingMismatch", "False", "The connection uses a pooler in transaction mode.", "Set `database.pooling: Transaction`, or bypass the pooler."},
+			{"DatabaseFailed", "False", "The database refuses statements.", "Check the logs of relays and database for exhausted connections, a full disk or recovery."},
+			unknownProblem,
+		},
+	},
+	{
+		name: v1alpha1.ConditionSchemaValid, healthy: "True", events: true,
+		summary: "The result of the schema check. The message can list [warnings](../guides/tables.md#findings) even when the condition is True.",
+		reasons: []reasonInfo{
+			{"Valid", "True", "The table can serve as an outbox.", "For warnings, `relayfleet schema check` prints the fix and `relayfleet schema apply` applies it."},
+			{"NotReported", "Unknown", "No relay has checked the table yet.", "See [DatabaseReachable](#databasereachable)."},
+			{"TableMissing", "False", "The table does not exist, or the user cannot see it.", "[Create it](../guides/tables.md), correct `spec.table`, or grant USAGE on the schema."},
+			{"ColumnsMissing", "False", "The table lacks columns.", "Add them, or correct `spec.mapping`."},
+			{"ColumnsMistyped", "False", "Columns have an unsupported type.", "Change the type, or correct `spec.mapping`."},
+			{"ColumnsUnwritable", "False", "Columns that a claim writes are generated or refuse NULL.", "Change the table, or map other columns."},
+			{"PermissionDenied", "False", "The user lacks a grant, or CONNECT on the database.", "[Grant it](security.md#database-role)."},
+			{"IDNotUnique", "False", "Two rows can have the same id.", "Make the id the primary key, or map the key's second column as `partitionKey`."},
+			{"StatusNotAllowed", "False", "The status column's type or CHECK refuses a mapped status.", "Allow the value, or correct `mapping.statuses`."},
+			{
+				"SequenceBehind", "False",
+				"With ordering by key, new rows get lower numbers than unpublished ones.",
+				"Run the [repair](../guides/ordering.md#repair-a-sequence-that-is-behind) that `relayfleet schema check` prints.",
+			},
+			{"RowSecurity", "False", "Row security policies could hide events from the relays.", "Run `ALTER ROLE ... BYPASSRLS`, or disable row security on the table."},
+			unknownProblem,
+		},
+	},
+	{
+		name: v1alpha1.ConditionTableOwned, healthy: "True", events: true,
+		summary: "Only one fleet may work on a table and its partitions. Two fleets would split the events between their destinations, and each " +
+			"would scale for the whole backlog. Relays decide ownership in the database, across namespaces and clusters. A second fleet keeps " +
+			"one standby relay, which takes over 30 s after the owner's last relay has stopped. That also happens when the owner is suspended.",
+		reasons: []reasonInfo{
+			{"Owned", "True", "No other fleet works on the table.", ""},
+			{"TableOwnedBy", "False", "Another fleet owns the table. The message names it if it is in the same namespace.", "Delete or suspend one of the two, or correct `spec.table`."},
+			{
+				"TableNotOwned", "Unknown",
+				"Relays cannot keep the session that holds the ownership lock, so they claim nothing.",
+				"If DatabaseReachable is True, allow the user one more connection per relay.",
+			},
+			{"NotProven", "Unknown", "`database.pooling` is Transaction, so no session can hold the lock.", "Make sure that no other fleet uses the table."},
+			{"NotReported", "Unknown", "No relay has reported yet.", "See [DatabaseReachable](#databasereachable)."},
+		},
+	},
+	{
+		name: v1alpha1.ConditionBrokerReachable, healthy: "True", events: true,
+		summary: "False as soon as one relay reports a problem with the broker or the topic.",
+		reasons: []reasonInfo{
+			{"Reachable", "True", "The relays can publish.", ""},
+			{"NotReported", "Unknown", "No relay has reported yet.", "See [BacklogKnown](#backlogknown)."},
+			{
+				"BrokerUnreachable", "False",
+				"Relays cannot connect. No event is lost or uses up an attempt.",
+				"Check that the broker runs, then `bootstrapServers`, its advertised addresses and network policies.",
+			},
+			{"BrokerCredentialsMissing", "False", "A Secret, a ConfigMap or one of their keys is missing.", "Create the object that the message names."},
+			{"BrokerCredentialsInvalid", "False", "The content of a Secret is malformed.", "Use the format that the message gives."},
+			{"BrokerTLSFailed", "False", "The certificate is not accepted, or the port does not offer TLS.", "Set the CA in `kafka.tls.caFrom`, and check the port."},
+			{"BrokerAuthenticationFailed", "False", "The login is refused.", "Correct the Secret or `kafka.authentication`."},
+			{"TopicMissing", "False", "The topic does not exist. Relays never create topics.", "Create it, or correct `spec.topic`."},
+			{"TopicForbidden", "False", "The user may not write to the topic.", "Grant Write and Describe on it."},
+			{
+				"BrokerFailed", "False",
+				"The broker rejects requests. A partition without a leader delays its whole topic. With per-row topics, a failing topic delays the others once its " +
+					"events are the oldest due.",
+				"Check the logs of relays and broker for too few in-sync replicas, a full disk or a missing leader.",
+			},
+			unknownProblem,
+		},
+	},
+	{
+		name: v1alpha1.ConditionBacklogKnown, healthy: "True", events: true,
+		summary: "Unless this is True, the fleet keeps its size and `status.backlog` keeps the last sample, whose ages are lower bounds.",
+		reasons: []reasonInfo{
+			{"Sampled", "True", "A relay has sampled the backlog recently.", ""},
+			{"TableNotSampled", "False", "Relays respond but cannot read the table.", "See [DatabaseReachable](#databasereachable) and [SchemaValid](#schemavalid)."},
+			{"NoRelayAnswers", "False", "Relays run, but none responds to the operator.", "Follow the message. Network policies and the mesh must let the operator reach port 8080 of the relays."},
+			{"WaitingForRelays", "Unknown", "No relay runs yet.", "See [Available](#available)."},
+			{"Suspended", "Unknown", "`spec.suspend` is true.", ""},
+		},
+	},
+	{
+		name: v1alpha1.ConditionBacklogWithinTarget, healthy: "True", events: true,
+		summary: "Once False, the condition recovers when the backlog's age falls to half of the target.",
+		reasons: []reasonInfo{
+			{"WithinTarget", "True", "No row has been due for longer than `scaling.targetBacklogAgeSeconds`.", ""},
+			{"BacklogOverTarget", "False", "A row has been due for longer than the target.", "Wait if the fleet is growing. Otherwise see [the alert](alerts.md#relayfleetbacklogovertarget)."},
+			{"NotReported", "Unknown", "There is no recent sample.", "See [BacklogKnown](#backlogknown)."},
+		},
+	},
+	{
+		name: v1alpha1.ConditionBacklogOverLimit, healthy: "False", events: true, present: "if `spec.backlog` sets a limit",
+		summary: "Once True, the condition recovers when the backlog falls to 90% of the limit.",
+		reasons: []reasonInfo{
+			{"WithinLimits", "False", "The backlog is within `spec.backlog`.", ""},
+			{"TooManyRows", "True", "More rows wait than `backlog.limitRows`.", "Check the other conditions for the cause."},
+			{"TableTooLarge", "True", "The table is larger than `backlog.limitBytes`.", "Delete SENT rows with `retention`, and check that VACUUM is not blocked."},
+			{"CountingStops", "Unknown", "The row count has reached its cap, which is below `limitRows`.", "Lower `limitRows`, or use `limitBytes`."},
+			{"NotReported", "Unknown", "There is no recent sample.", "See [BacklogKnown](#backlogknown)."},
+		},
+	},
+	{
+		name: v1alpha1.ConditionFailedEvents, healthy: "False", events: true,
+		summary: "Relays neither retry nor delete a FAILED event.",
+		reasons: []reasonInfo{
+			{"NoFailedEvents", "False", "No row is FAILED.", ""},
+			{"NotRecorded", "False", "The table has no FAILED status, so refused events are retried indefinitely.", "Monitor the backlog's age instead."},
+			{
+				"EventsFailed", "True",
+				"Rows are FAILED.",
+				"Read their `last_error`, fix the cause, and create an [OutboxReplay](failed-events.md). See [the alert](alerts.md#relayfleetfailedevents).",
+			},
+			{"NotReported", "Unknown", "There is no recent sample.", "See [BacklogKnown](#backlogknown)."},
+		},
+	},
+	{
+		name: v1alpha1.ConditionScalingActive, healthy: "True",
+		summary: "Whether the fleet's size can change. `status.scaling.reason` explains [each decision](../guides/scaling.md#reasons).",
+		reasons: []reasonInfo{
+			{"FollowingBacklog", "True", "The size follows the backlog.", ""},
+			{"Manual", "True", "`spec.replicas` sets the size.", ""},
+			{"Suspended", "False", "`spec.suspend` is true.", ""},
+			{"DatabaseUnavailable", "False", "No relay can use the database, so more would not help.", "See [DatabaseReachable](#databasereachable)."},
+			{"BrokerUnavailable", "False", "No relay can publish, so more would not help.", "See [BrokerReachable](#brokerreachable)."},
+			{"TableOwnedBy", "False", "One standby relay waits for another fleet's table.", "See [TableOwned](#tableowned)."},
+			{"RelaysOfBefore", "False", "All relays wait for those of the previous configuration.", "See [Reconciling](#reconciling)."},
+			{
+				"CredentialsInvalid", "False",
+				"Credentials are missing or refused, so more relays would not help.",
+				"See [DatabaseReachable](#databasereachable) and [BrokerReachable](#brokerreachable).",
+			},
+			{"SampleUnavailable", "Unknown", "The backlog is unknown, so the fleet keeps its size.", "See [BacklogKnown](#backlogknown)."},
+		},
+	},
+	{
+		name:    v1alpha1.ConditionScalingLimited,
+		summary: "Whether a limit overrides the recommended size. Both statuses are normal.",
+		reasons: []reasonInfo{
+			{"WithinLimits", "False", "No limit applies.", ""},
+			{"MinReplicas", "True", "Fewer relays would be enough.", "Optionally lower `scaling.minReplicas`."},
+			{"MaxReplicas", "True", "More relays would help.", "Raise `scaling.maxReplicas` if the backlog is too old."},
+			{"TableOwner", "True", "Another fleet owns the table, so only a standby relay runs.", "See [TableOwned](#tableowned)."},
+			{"KeyParallelism", "True", "The backlog has few keys, and one relay at a time works on each.", "Spread the load over more keys, or make relays faster."},
+			{"MaxDatabaseConnections", "True", "More relays would exceed `scaling.maxDatabaseConnections`.", "Raise it if the database has spare connections."},
+			{"OperatorLimit", "True", "The recommended or requested size exceeds the operator's limit.", "Raise `--max-replicas`."},
+		},
+	},
+	{
+		name: v1alpha1.ConditionLeaseSafe, healthy: "True", events: true,
+		summary: "Whether a slow batch finishes within its lease. A short lease loses no event but causes duplicates. The lease must cover one " +
+			"claim, two sends (a batch may wait for another), two settles, the longest recent process stall, and a margin of a fifth of the " +
+			"lease (1 to 5 s). The recommendation rises at once and falls 5 to 10 minutes after the last slow minute. It does not count on " +
+			"lease renewal, which needs a responsive database. A longer lease delays the rows of a crashed relay: see " +
+			"`status.lease.recoverySeconds`.",
+		reasons: []reasonInfo{
+			{"LeaseLongEnough", "True", "The lease covers the measured times.", "Optionally lower it to `status.lease.shortestSafeSeconds` for faster recovery."},
+			{
+				"LeaseTooShort", "False",
+				"A slow batch can outlast the lease.",
+				"Set `leaseDurationSeconds` to at least `status.lease.shortestSafeSeconds`. Or fix the slow step in `status.lease`: the database (claim, settle), the " +
+					"broker (send), or the node and `pod.resources.limits.cpu` (pause).",
+			},
+			{"NotReported", "Unknown", "No relay has reported latencies yet.", ""},
+		},
+	},
+	{
+		name: v1alpha1.ConditionKeyOrderKept, healthy: "True", events: true, present: "with `ordering.mode: Key`",
+		summary: "Whether consumers can rely on the order of each key's events.",
+		reasons: []reasonInfo{
+			{"PartitionsUnchanged", "True", "The topic has gained no partition in the last hour.", ""},
+			{"PartitionsAdded", "False", "The topic has gained partitions, so keys may have moved.", "Let consumers catch up before you rely on ordering again."},
+			{"SequenceNotRising", "False", "The numbers that order events [may not rise](../guides/ordering.md#the-ordering-column), so relays claim nothing.", "See [SchemaValid](#schemavalid)."},
+			{
+				"SequenceUnverified", "Unknown",
+				"Relays cannot verify that the numbers rise, usually for lack of SELECT on the sequence.",
+				"`relayfleet schema apply --role` grants it. `schema check` names other causes.",
+			},
+			{"TopicsOfRows", "Unknown", "Rows name their topics, whose partition counts are not monitored.", "Let consumers catch up when you add partitions."},
+			{"NotReported", "Unknown", "No relay has reported yet.", "See [BrokerReachable](#brokerreachable)."},
+		},
+	},
+	{
+		name: v1alpha1.ConditionNotificationsHeard, healthy: "True", events: true, present: "with `wakeUp.mode: Notify`",
+		summary: "Affects latency only: without notifications, relays poll the table.",
+		reasons: []reasonInfo{
+			{"Heard", "True", "New rows cause a notification.", ""},
+			{"NotHeard", "False", "Notifications do not reach the relays.", "Connect to the primary directly, without a pooler."},
+			{"NotAnnounced", "False", "New rows cause no notification.", "Create the [trigger](../guides/tables.md#notifications), or correct `wakeUp.channel`."},
+			{"NotReported", "Unknown", "No relay has reported yet.", "See [DatabaseReachable](#databasereachable)."},
+		},
+	},
+}
+
+// replayReasons are the reasons of an OutboxReplay, with the status of its condition Ready.
+var replayReasons = []reasonInfo{
+	{"DryRun", "True", "The dry run has finished.", "Check `status.selected`, then set `execute: true`."},
+	{"Replayed", "True", "The replay is complete. `status.skipped` counts rows that other writers changed meanwhile.", ""},
+	{"RelayMissing", "False", "The OutboxRelay does not exist.", "Create it, or create another replay with the right name."},
+	{"Starting", "False", "The Job's pod has not started.", "Wait. If it lasts, check the events of the Job and its pod."},
+	{"Running", "False", "The replay is running.", "Wait."},
+	{"TooEarly", "False", "`failedBefore` is in the future by the database's clock.", "Wait until then."},
+	{"ChildTerminating", "False", "An earlier Job or the namespace is being deleted.", "See [Reconciling](#reconciling)."},
+	{"PodsRefused", "False", "The cluster refuses to create the pod.", "See [Ready](#ready)."},
+	{"Retrying", "False", "A request to the API server failed.", "See [Reconciling](#reconciling)."},
+	{"Suspending", "False", "The replay finishes its batch and stops.", "Wait."},
+	{"Suspended", "False", "`spec.suspend` is true.", "Set it to false to continue."},
+	{"AuditTableMissing", "False", "Stalled: the table `relayfleet_replay` or a grant on it is missing.", "Run `relayfleet schema apply` with `--role`. The replay then continues."},
+	{"NotRecorded", "False", "Stalled: the table has no FAILED status.", "Map `statuses.failed` in the OutboxRelay."},
+	{"DeadlineExceeded", "False", "Stalled: the Job ran out of time.", "Raise `activeDeadlineSeconds` to continue."},
+	{"ReplayFailed", "False", "Stalled: the Job's pods fail.", "Read the pod's log, then delete the Job to continue."},
+	{"ForeignObject", "False", "Stalled: another object has a child's name.", "See [Stalled](#stalled)."},
+	{"ChildRejected", "False", "Stalled: the API server refuses a child.", "See [Stalled](#stalled)."},
+	{"SettingsInvalid", "False", "Stalled: the spec results in invalid settings.", "See [Stalled](#stalled)."},
+	{"Undecodable", "False", "Stalled: the replay or its OutboxRelay cannot be decoded.", "See [Stalled](#stalled)."},
+	unknownProblem,
+}
