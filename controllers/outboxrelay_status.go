@@ -95,9 +95,9 @@ func (s *relayScope) set(status *v1alpha1.OutboxRelayStatus, condition string, v
 // statusTime truncates to whole seconds, as the API server does.
 func statusTime(t time.Time) metav1.Time { return metav1.NewTime(t.UTC().Truncate(time.Second)) }
 
-func valueOf(n *int32) int32 {
-	if n == nil {
-		return 0
+func valueOf[T any](p *T) (value T) {
+	if p != nil {
+		value = *p
 	}
-	return *n
+	return value
 }

@@ -67,13 +67,6 @@ func storedTimes(l *v1alpha1.LeaseStatus) lease.Times {
 	}
 }
 
-func fromMilliseconds(n *int64) time.Duration {
-	if n == nil {
-		return 0
-	}
-	return time.Duration(*n) * time.Millisecond
-}
-
 // inMilliseconds returns nil for an unknown time.
 func inMilliseconds(d time.Duration) *int64 {
 	if d == 0 {
@@ -81,3 +74,5 @@ func inMilliseconds(d time.Duration) *int64 {
 	}
 	return new(d.Milliseconds())
 }
+
+func fromMilliseconds(n *int64) time.Duration { return time.Duration(valueOf(n)) * time.Millisecond }

@@ -1,6 +1,7 @@
 package controllers
 
 import (
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -9,135 +10,108 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 )
 
+// Status writes are rate limited (guarantees I9 and I12): docs/contributing/decisions/0009-status-writes.md.
 const (
-	// stepInterval is the least time between two writes that only move numbers.
+	// stepInterval is the shortest time between two writes that only change numbers.
 	stepInterval = 30 * time.Second
-	// heartbeat is when an unchanged object is written, so that the time of its
-	// last look says that somebody still looks.
+	// heartbeat is the time after which any change is written, even just a newer sample time.
 	heartbeat = 10 * time.Minute
 
-	// Below these, a number is as good as zero: an outbox at rest is never
-	// quite empty.
-	quietSeconds = 5
-	quietRows    = 100
-	quietBytes   = 64 << 20
-	// quietMillis is little beside any lease.
-	quietMillis = 1000
+	// Changes below these floors are noise: a healthy outbox is rarely empty.
+	floorSeconds = 5
+	floorRows    = 100
+	floorBytes   = 64 << 20
+	floorMillis  = 1000
 )
 
-// shouldWriteStatus says whether the difference between two statuses is worth a write
-// to the API server (I12): a condition or a decision at once, a number that has
-// doubled or halved when the last write is some time ago, else a heartbeat.
+// shouldWriteStatus writes conditions and decisions at once, large changes of measurements after stepInterval,
+// and the rest with the heartbeat.
 func shouldWriteStatus(before, after v1alpha1.OutboxRelayStatus, sinceWrite time.Duration) bool {
-	if !equality.Semantic.DeepEqual(withoutNumbers(before), withoutNumbers(after)) || settled(before, after) {
+	replicasChanged := differ(before.Replicas, after.Replicas) || differ(before.ReadyReplicas, after.ReadyReplicas)
+	switch {
+	case differ(withoutMeasurements(before), withoutMeasurements(after)), replicasChanged && allOrNoneReady(after):
 		return true
+	case sinceWrite >= heartbeat:
+		return differ(before, after)
+	default:
+		return sinceWrite >= stepInterval &&
+			(replicasChanged || recommendationChanged(before, after) || !slices.EqualFunc(measurements(before), measurements(after), similar))
 	}
-	if sinceWrite >= heartbeat {
-		return !equality.Semantic.DeepEqual(before, after)
-	}
-	return sinceWrite >= stepInterval &&
-		(relaysMoved(before, after) || scalingMoved(before.Scaling, after.Scaling) || backlogMoved(before.Backlog, after.Backlog) ||
-			leaseMoved(before.Lease, after.Lease))
 }
 
-// withoutNumbers is what of a status is said at once: all but what moves by itself.
-func withoutNumbers(status v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRelayStatus {
+func withoutMeasurements(status v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRelayStatus {
 	s := *status.DeepCopy()
 	s.Replicas, s.ReadyReplicas, s.Backlog, s.Lease = nil, nil, nil, nil
 	if s.Scaling != nil {
-		// Only another size is a decision; why it stays may change at every
-		// report. The sentence is as new as the last write.
-		s.Scaling.Reason, s.Scaling.Message, s.Scaling.RecommendedReplicas = "", "", nil
+		// Only a new size is a decision. Its explanation can change with every report.
+		s.Scaling.Reason, s.Scaling.Message, s.Scaling.RecommendedReplicas, s.Scaling.HistoryCompleteAt = "", "", nil, nil
 		s.Scaling.PerRelayPerMinute, s.Scaling.EstimatedDrainSeconds, s.Scaling.ActiveKeys = nil, nil, nil
-		s.Scaling.HistoryCompleteAt = nil // It moves with every moment of an outage.
 	}
 	return s
 }
 
-// settled says whether the relays have just become as many as they shall be, or
-// have just gone: what somebody may be waiting for.
-func settled(before, after v1alpha1.OutboxRelayStatus) bool {
-	if !relaysMoved(before, after) {
-		return false
+// allOrNoneReady covers the two states that users and scripts wait for.
+func allOrNoneReady(s v1alpha1.OutboxRelayStatus) bool {
+	ready := valueOf(s.ReadyReplicas)
+	return ready == 0 || ready == valueOf(valueOf(s.Scaling).DesiredReplicas) && ready == valueOf(s.Replicas)
+}
+
+// recommendationChanged covers the values that users act on, for which a factor of two is too coarse.
+func recommendationChanged(before, after v1alpha1.OutboxRelayStatus) bool {
+	was, is := valueOf(before.Scaling), valueOf(after.Scaling)
+	return was.Reason != is.Reason ||
+		is.Reason == string(scaling.Manual) && differ(was.RecommendedReplicas, is.RecommendedReplicas) ||
+		valueOf(valueOf(after.Lease).ShortestSafeSeconds) > valueOf(valueOf(before.Lease).ShortestSafeSeconds)
+}
+
+// measurement is a number of the status, nil if unknown, with its noise floor.
+type measurement struct {
+	value *int64
+	floor int64
+}
+
+func measurements(s v1alpha1.OutboxRelayStatus) (all []measurement) {
+	add := func(floor int64, values ...*int64) {
+		for _, value := range values {
+			all = append(all, measurement{value, floor})
+		}
 	}
-	ready := valueOf(after.ReadyReplicas)
-	all := after.Scaling != nil && ready == valueOf(after.Scaling.DesiredReplicas) && ready == valueOf(after.Replicas)
-	return all || ready == 0
+	b, l := valueOf(s.Backlog), valueOf(s.Lease)
+	add(0, b.Failed, b.ExpiredLeases, b.RejectedStalePerMinute, l.ShortestSafeSeconds, l.RecoverySeconds, valueOf(s.Scaling).PerRelayPerMinute)
+	add(floorSeconds, b.OldestEligibleAgeSeconds, b.OldestUnsentAgeSeconds)
+	add(floorRows, b.Eligible, b.InFlight, b.ArrivalsPerMinute, b.PublishedPerMinute, b.ReclaimedPerMinute)
+	add(floorBytes, b.TableBytes)
+	add(floorMillis, l.ClaimP99Milliseconds, l.SendP99Milliseconds, l.SettleP99Milliseconds, l.PauseMaxMilliseconds)
+	return all
 }
 
-func relaysMoved(before, after v1alpha1.OutboxRelayStatus) bool {
-	return !equality.Semantic.DeepEqual(before.Replicas, after.Replicas) ||
-		!equality.Semantic.DeepEqual(before.ReadyReplicas, after.ReadyReplicas)
-}
+func similar(a, b measurement) bool { return !doubledOrHalved(a.value, b.value, a.floor) }
 
-func scalingMoved(before, after *v1alpha1.ScalingStatus) bool {
-	return before != nil && after != nil &&
-		(before.Reason != after.Reason || adviceMoved(before, after) || stepped(before.PerRelayPerMinute, after.PerRelayPerMinute, 0))
-}
-
-// adviceMoved says whether mode Auto would have another size now. In mode Manual
-// nothing else tells; in mode Auto the decision does.
-func adviceMoved(before, after *v1alpha1.ScalingStatus) bool {
-	return after.Reason == string(scaling.Manual) && !equality.Semantic.DeepEqual(before.RecommendedReplicas, after.RecommendedReplicas)
-}
-
-func backlogMoved(before, after *v1alpha1.BacklogStatus) bool {
-	if before == nil || after == nil {
-		return before != after
-	}
-	return stepped(before.OldestEligibleAgeSeconds, after.OldestEligibleAgeSeconds, quietSeconds) ||
-		stepped(before.OldestUnsentAgeSeconds, after.OldestUnsentAgeSeconds, quietSeconds) ||
-		stepped(before.Eligible, after.Eligible, quietRows) ||
-		stepped(before.InFlight, after.InFlight, quietRows) ||
-		stepped(before.ExpiredLeases, after.ExpiredLeases, 0) ||
-		stepped(before.Failed, after.Failed, 0) ||
-		stepped(before.ArrivalsPerMinute, after.ArrivalsPerMinute, quietRows) ||
-		stepped(before.PublishedPerMinute, after.PublishedPerMinute, quietRows) ||
-		stepped(before.ReclaimedPerMinute, after.ReclaimedPerMinute, quietRows) ||
-		stepped(before.RejectedStalePerMinute, after.RejectedStalePerMinute, 0) ||
-		stepped(before.TableBytes, after.TableBytes, quietBytes)
-}
-
-// leaseMoved wants the shortest lease at its height, because people write it into
-// the spec. It moves seldom: it is the largest of many minutes.
-func leaseMoved(before, after *v1alpha1.LeaseStatus) bool {
-	if before == nil || after == nil {
-		return before != after
-	}
-	shortest, was := after.ShortestSafeSeconds, before.ShortestSafeSeconds
-	return shortest != nil && was != nil && *shortest > *was ||
-		stepped(was, shortest, 0) ||
-		stepped(before.RecoverySeconds, after.RecoverySeconds, 0) ||
-		stepped(before.ClaimP99Milliseconds, after.ClaimP99Milliseconds, quietMillis) ||
-		stepped(before.SendP99Milliseconds, after.SendP99Milliseconds, quietMillis) ||
-		stepped(before.SettleP99Milliseconds, after.SettleP99Milliseconds, quietMillis) ||
-		stepped(before.PauseMaxMilliseconds, after.PauseMaxMilliseconds, quietMillis)
-}
-
-// stepped says whether a number has at least doubled or halved, above what is
-// quiet; to become known or unknown is a step too.
-func stepped(before, after *int64, quiet int64) bool {
+// doubledOrHalved is also true for a number that becomes known or unknown.
+func doubledOrHalved(before, after *int64, floor int64) bool {
 	if before == nil || after == nil {
 		return before != after
 	}
 	low, high := min(*before, *after), max(*before, *after)
-	return high > quiet && high >= 2*low && high != low
+	return high > floor && high >= 2*low
 }
+
+func differ[T any](a, b T) bool { return !equality.Semantic.DeepEqual(a, b) }
 
 // shouldWriteReplayStatus is shouldWriteStatus for a replay.
 func shouldWriteReplayStatus(before, after v1alpha1.OutboxReplayStatus, sinceWrite time.Duration) bool {
-	without := func(s v1alpha1.OutboxReplayStatus) v1alpha1.OutboxReplayStatus {
+	withoutCounts := func(s v1alpha1.OutboxReplayStatus) v1alpha1.OutboxReplayStatus {
 		if s.Selected != nil {
 			s.Selected = new(int64(0)) // The first count is written at once.
 		}
 		s.Replayed, s.Skipped = nil, nil
 		return s
 	}
-	if !equality.Semantic.DeepEqual(without(before), without(after)) {
+	if differ(withoutCounts(before), withoutCounts(after)) {
 		return true
 	}
 	if sinceWrite >= heartbeat {
-		return !equality.Semantic.DeepEqual(before, after)
+		return differ(before, after)
 	}
-	return sinceWrite >= stepInterval && (stepped(before.Replayed, after.Replayed, 0) || stepped(before.Selected, after.Selected, 0))
+	return sinceWrite >= stepInterval && (doubledOrHalved(before.Replayed, after.Replayed, 0) || doubledOrHalved(before.Selected, after.Selected, 0))
 }

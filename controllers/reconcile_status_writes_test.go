@@ -1,6 +1,7 @@
 package controllers
 
 import (
+	"reflect"
 	"testing"
 	"time"
 
@@ -106,9 +107,9 @@ func TestManualModeWritesChangedRecommendation(t *testing.T) {
 
 func TestSmallNumbersCauseNoStatusWrite(t *testing.T) {
 	t.Parallel()
-	for before := range int64(quietSeconds) {
-		for after := range int64(quietSeconds) {
-			require.False(t, stepped(&before, &after, quietSeconds))
+	for before := range int64(floorSeconds) {
+		for after := range int64(floorSeconds) {
+			require.False(t, doubledOrHalved(&before, &after, floorSeconds))
 		}
 	}
 }
@@ -146,4 +147,20 @@ func TestNothingIsWrittenWhenNothingChanges(t *testing.T) {
 	f.waitForPolls(3)
 	require.Equal(t, before, versions())
 	require.Empty(t, f.requests.takeWrites(), "no-op writes count too")
+}
+
+func TestEveryMeasurementCanCauseAStatusWrite(t *testing.T) {
+	t.Parallel()
+	for _, part := range []string{"Backlog", "Lease"} {
+		fields := func(s v1alpha1.OutboxRelayStatus) reflect.Value { return reflect.ValueOf(s).FieldByName(part).Elem() }
+		for _, field := range reflect.VisibleFields(fields(baseStatus()).Type()) {
+			if field.Name == "SampledAt" || field.Name == "CountLimit" {
+				continue
+			}
+			before, after := baseStatus(), baseStatus()
+			fields(before).FieldByName(field.Name).Set(reflect.ValueOf(new(int64(2 << 30))))
+			fields(after).FieldByName(field.Name).Set(reflect.ValueOf(new(int64(1 << 30))))
+			require.True(t, shouldWriteStatus(before, after, stepInterval), field.Name)
+		}
+	}
 }
