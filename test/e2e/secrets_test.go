@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/hack/broker/admin"
-	"github.com/relayfleet/relayfleet/hack/demo/stage"
+	"github.com/relayfleet/relayfleet/hack/demo/stack"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/test/load"
 	"github.com/relayfleet/relayfleet/test/secrecy"

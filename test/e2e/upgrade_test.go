@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/hack/demo/stage"
+	"github.com/relayfleet/relayfleet/hack/demo/stack"
 )
 
 // upgraded gives the managers another image. One of the new ones leads then, and the

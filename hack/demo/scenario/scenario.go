@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/relayfleet/relayfleet/hack/demo/stage"
+	"github.com/relayfleet/relayfleet/hack/demo/stack"
 	"github.com/relayfleet/relayfleet/hack/service"
 	"github.com/relayfleet/relayfleet/test/load"
 )

@@ -3,7 +3,7 @@ package play
 import (
 	"context"
 
-	"github.com/relayfleet/relayfleet/hack/demo/stage"
+	"github.com/relayfleet/relayfleet/hack/demo/stack"
 	"github.com/relayfleet/relayfleet/test/load"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/relayfleet/relayfleet/hack/demo/stage"
+	"github.com/relayfleet/relayfleet/hack/demo/stack"
 	"github.com/relayfleet/relayfleet/test/load"
 )
 

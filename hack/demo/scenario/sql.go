@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/relayfleet/relayfleet/hack/demo/stage"
+	"github.com/relayfleet/relayfleet/hack/demo/stack"
 )
 
 // SQL runs statements in the database of a play that has ended, whose outbox is
