@@ -1,4 +1,4 @@
-// Command demo shows Relayfleet on a real PostgreSQL and Kafka, and on Kubernetes where one can be had.
+// Command demo shows Relayfleet on a real PostgreSQL and Kafka, and on Kubernetes if available.
 // The script run, beside it, compiles and starts it.
 package main
 
@@ -41,34 +41,36 @@ func command() *cobra.Command {
 	root.AddCommand(
 		&cobra.Command{
 			Use: "fetch", Short: "Download PostgreSQL and Kafka", Args: cobra.NoArgs,
-			RunE: func(c *cobra.Command, _ []string) error { return stage.FetchServices(c.Context(), c.ErrOrStderr()) },
+			RunE: func(c *cobra.Command, _ []string) error { return stack.FetchServices(c.Context(), c.ErrOrStderr()) },
 		},
 		&cobra.Command{
 			Use: "sql STATEMENTS", Short: "Run statements in the demo's database, whose outbox is the table outbox", Args: cobra.ExactArgs(1),
-			RunE: func(c *cobra.Command, args []string) error { return play.SQL(c.Context(), c.OutOrStdout(), args[0]) },
+			RunE: func(c *cobra.Command, args []string) error {
+				return scenario.SQL(c.Context(), c.OutOrStdout(), args[0])
+			},
 		},
 		&cobra.Command{
 			Use: "down", Short: "End the demo's cluster, database and broker", Args: cobra.NoArgs,
-			RunE: func(c *cobra.Command, _ []string) error { return stage.Down(c.Context(), c.ErrOrStderr()) },
+			RunE: func(c *cobra.Command, _ []string) error { return stack.Down(c.Context(), c.ErrOrStderr()) },
 		},
 	)
 	return root
 }
 
 func demo(ctx context.Context, w io.Writer) (err error) {
-	s, err := stage.Up(ctx, w)
+	s, err := stack.Up(ctx, w)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.Close(context.WithoutCancel(ctx))) }()
-	result, err := play.Run(ctx, s, w)
+	result, err := scenario.Run(ctx, s, w)
 	if result.ExitCode != 0 {
 		fmt.Fprintf(w, "The killed relay ended with exit code %d.\n", result.ExitCode)
 	}
-	if result.Helped > 0 {
-		fmt.Fprintf(w, "The operator added a relay %.0f s after the burst; it published after %.0f s.\n", result.Decided.Seconds(), result.Helped.Seconds())
+	if result.ScaledOutAfter > 0 {
+		fmt.Fprintf(w, "The operator added a relay %.0f s after the burst; it published after %.0f s.\n", result.DecidedAfter.Seconds(), result.ScaledOutAfter.Seconds())
 	}
-	if result.Verdict.Committed > 0 { // Else it has ended before.
+	if result.Verdict.Committed > 0 { // Otherwise the run failed before the check.
 		fmt.Fprintf(w, "Verdict: %s.\n", result.Verdict)
 	}
 	if s.HasCluster() {

@@ -15,21 +15,21 @@ import (
 	"github.com/relayfleet/relayfleet/test/effort"
 )
 
-func start(t *testing.T) *chaos.Stage {
+func start(t *testing.T) *chaos.System {
 	t.Helper()
-	stage, err := chaos.Start(t.Context(), chaos.Options{})
+	system, err := chaos.Start(t.Context(), chaos.Options{})
 	if err != nil {
 		var why strings.Builder
 		service.Explain(&why, err)
 		t.Fatal(why.String())
 	}
-	t.Cleanup(func() { require.NoError(t, stage.Close()) })
-	return stage
+	t.Cleanup(func() { require.NoError(t, system.Close()) })
+	return system
 }
 
-// Every cheap fault once; at full size every fault. CHAOS_SEED repeats a run, CHAOS_FAULT has those faults alone whose
-// names match it.
-func TestNothingIsLostWhateverBreaks(t *testing.T) {
+// Injects each cheap fault once, and every fault at full size. CHAOS_SEED repeats a run; CHAOS_FAULT selects faults by a
+// regular expression.
+func TestNothingIsLostUnderFaults(t *testing.T) {
 	seed := effort.Seed()
 	if given, err := strconv.ParseUint(os.Getenv("CHAOS_SEED"), 10, 64); err == nil {
 		seed = given
@@ -40,9 +40,9 @@ func TestNothingIsLostWhateverBreaks(t *testing.T) {
 		return !only.MatchString(f.Name) || only.String() == "" && f.Expensive != "" && !effort.Full()
 	})
 	require.NotEmpty(t, faults)
-	stage := start(t)
+	system := start(t)
 	t.Logf("CHAOS_SEED=%d", seed)
-	table, err := chaos.Play(t.Context(), stage, chaos.Plan{Seed: seed, Faults: faults, Progress: t.Output()})
+	table, err := chaos.Run(t.Context(), system, chaos.Plan{Seed: seed, Faults: faults, Progress: t.Output()})
 	t.Logf("\n%s", table)
 	require.NoError(t, err)
 }

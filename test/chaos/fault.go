@@ -12,18 +12,16 @@ import (
 
 // Fault is one way to break the system.
 type Fault struct {
-	// Name says what is done, in the words of the table.
 	Name string
-	// Expensive is the reason why only `make verify` and the soak have this fault; empty: `make test` has it too.
+	// Expensive gives the reason to leave this fault to `make verify` and the soak. If it is empty, `make test` runs it too.
 	Expensive string
-	// Strike breaks something while the load goes on, waits until the relays have felt
-	// it, and mends it. It returns how often it hit: what somebody has felt, not what
-	// was tried. Everything that it chooses it takes from r, so that a seed repeats it.
-	Strike func(ctx context.Context, s *Stage, r *rand.Rand) (hits int, err error)
-	// Steady faults watch relays so closely that none may be killed meanwhile.
-	Steady bool
-	// Harmless marks the control: whatever is wrong during it is not its doing.
-	Harmless bool
+	// Inject breaks something, waits for an effect on the relays, and repairs it. hits counts observed effects, not attempts.
+	// Random choices must come from r, so that a seed repeats them.
+	Inject func(ctx context.Context, s *System, r *rand.Rand) (hits int, err error)
+	// NoRandomKills disables Plan.KillProbability, for faults that track individual relay processes.
+	NoRandomKills bool
+	// IsControl marks the control, which explains no duplicate.
+	IsControl bool
 }
 
 // Why a fault is expensive.
@@ -35,12 +33,11 @@ const (
 	waitsForBackOff    = "it waits until the relays' back-off has ended"
 )
 
-// control is a time in which nothing is done, and in which nothing may happen: without
-// it, every duplicate of a run could be put down to some fault.
-var control = Fault{Name: "nothing at all (the control)", Strike: doNothing, Steady: true, Harmless: true}
+// control is a period without a fault. Without it, every duplicate of a run could be attributed to some fault.
+var control = Fault{Name: "nothing at all (the control)", Inject: doNothing, NoRandomKills: true, IsControl: true}
 
-// doNothing lasts for so long that a fault's after-effects explain only its beginning.
-func doNothing(ctx context.Context, s *Stage, _ *rand.Rand) (published int, err error) {
+// doNothing lasts four leases, to outlast the after-effects of the previous fault.
+func doNothing(ctx context.Context, s *System, _ *rand.Rand) (published int, err error) {
 	if err := service.Sleep(ctx, 4*s.Lease); err != nil {
 		return 0, err
 	}
@@ -54,20 +51,18 @@ func doNothing(ctx context.Context, s *Stage, _ *rand.Rand) (published int, err 
 	return published, nil
 }
 
-// Faults are all that there are.
+// Faults returns every fault.
 func Faults() []Fault {
 	return slices.Concat([]Fault{control}, relayFaults(), databaseFaults(), brokerFaults(), topicFaults(), networkFaults())
 }
 
-// mending mends what a strike has broken, also when the strike went wrong: then nothing
-// counts as hit.
-func mending(strike func() (int, error), mend func() error) (hits int, err error) {
-	hits, err = strike()
-	if err := errors.Join(err, mend()); err != nil {
+// withRepair always calls repair after inject. If either fails, no hit counts.
+func withRepair(inject func() (int, error), repair func() error) (hits int, err error) {
+	hits, err = inject()
+	if err := errors.Join(err, repair()); err != nil {
 		return 0, err
 	}
 	return hits, nil
 }
 
-// pick takes one of a list.
 func pick[T any](r *rand.Rand, list []T) T { return list[r.IntN(len(list))] }

@@ -14,37 +14,36 @@ import (
 
 func brokerFaults() []Fault {
 	return []Fault{
-		{Name: "broker killed", Expensive: restartsBrokers, Strike: killBroker},
-		{Name: "broker restarted", Expensive: restartsBrokers, Strike: restartBroker},
-		{Name: "broker frozen", Expensive: waitsForKafka, Strike: freezeBroker},
-		{Name: "leaders moved", Strike: moveLeaders},
-		{Name: "all brokers killed", Strike: loseBrokers(0)},
-		{Name: "all brokers away for one to two minutes", Expensive: restartsBrokers, Strike: loseBrokers(time.Minute)},
+		{Name: "broker killed", Expensive: restartsBrokers, Inject: killBroker},
+		{Name: "broker restarted", Expensive: restartsBrokers, Inject: restartBroker},
+		{Name: "broker frozen", Expensive: waitsForKafka, Inject: freezeBroker},
+		{Name: "leaders moved", Inject: moveLeaders},
+		{Name: "all brokers killed", Inject: loseBrokers(0)},
+		{Name: "all brokers away for one to two minutes", Expensive: restartsBrokers, Inject: loseBrokers(time.Minute)},
 	}
 }
 
 // killBroker kills the leader of a partition and starts it again when all relays
 // publish without it.
-func killBroker(ctx context.Context, s *Stage, r *rand.Rand) (int, error) {
+func killBroker(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 	return s.withoutLeader(ctx, r, s.Brokers.KillBroker, s.Brokers.StartBroker)
 }
 
-// restartBroker does it the clean way: the broker hands its partitions over first.
-func restartBroker(ctx context.Context, s *Stage, r *rand.Rand) (int, error) {
+// restartBroker shuts down gracefully: the broker hands its partitions over first.
+func restartBroker(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 	return s.withoutLeader(ctx, r, s.Brokers.StopBroker, s.Brokers.StartBroker)
 }
 
-// freezeBroker stops a leader in the middle of its work: its connections stay, and
-// nothing answers.
-func freezeBroker(ctx context.Context, s *Stage, r *rand.Rand) (int, error) {
+// freezeBroker sends SIGSTOP to a leader: its connections stay open without responses.
+func freezeBroker(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 	return s.withoutLeader(ctx, r,
 		s.Brokers.PauseBroker,
 		func(_ context.Context, broker int) error { return s.Brokers.ResumeBroker(broker) })
 }
 
-// withoutLeader takes the leader of a partition away until others lead all that it
-// led, and both fleets publish. It returns how many partitions had to find another.
-func (s *Stage) withoutLeader(ctx context.Context, r *rand.Rand, takeAway, bringBack func(context.Context, int) error) (int, error) {
+// withoutLeader removes a leader until its partitions have new leaders and both fleets publish. It counts those
+// partitions.
+func (s *System) withoutLeader(ctx context.Context, r *rand.Rand, takeAway, bringBack func(context.Context, int) error) (int, error) {
 	if err := s.awaitInSync(ctx); err != nil {
 		return 0, err
 	}
@@ -54,7 +53,7 @@ func (s *Stage) withoutLeader(ctx context.Context, r *rand.Rand, takeAway, bring
 	}
 	leader := pick(r, partitions).Leader
 	broker := int(leader) - 1
-	led, err := s.led(s.Brokers.Admin(), leader)
+	led, err := s.partitionsLedBy(s.Brokers.Admin(), leader)
 	if err != nil {
 		return 0, err
 	}
@@ -63,8 +62,8 @@ func (s *Stage) withoutLeader(ctx context.Context, r *rand.Rand, takeAway, bring
 	}
 	others := s.Brokers.Admin()
 	others.Addresses = slices.Delete(others.Addresses, broker, broker+1)
-	return mending(func() (int, error) {
-		err := until(ctx, "other leaders", func() bool { still, err := s.led(others, leader); return err == nil && still == 0 })
+	return withRepair(func() (int, error) {
+		err := waitFor(ctx, "other leaders", func() bool { still, err := s.partitionsLedBy(others, leader); return err == nil && still == 0 })
 		if err != nil {
 			return 0, err
 		}
@@ -72,10 +71,9 @@ func (s *Stage) withoutLeader(ctx context.Context, r *rand.Rand, takeAway, bring
 	}, func() error { return bringBack(ctx, broker) })
 }
 
-// awaitInSync waits until every replica is in sync again: with one that still catches up
-// after the last fault, the loss of another could be more than the cluster can bear.
-func (s *Stage) awaitInSync(ctx context.Context) error {
-	return until(ctx, "replicas in sync", func() bool {
+// awaitInSync waits for replicas that lag after the previous fault: losing a second one could violate min.insync.replicas.
+func (s *System) awaitInSync(ctx context.Context) error {
+	return waitFor(ctx, "replicas in sync", func() bool {
 		for _, fleet := range s.Fleets {
 			partitions, err := s.Brokers.Admin().DescribeTopic(fleet.Name)
 			if err != nil || slices.ContainsFunc(partitions, func(p admin.Partition) bool { return len(p.InSync) < Brokers }) {
@@ -86,8 +84,7 @@ func (s *Stage) awaitInSync(ctx context.Context) error {
 	})
 }
 
-// led counts the partitions of all fleets that a broker leads.
-func (s *Stage) led(cluster admin.Cluster, leader int32) (count int, err error) {
+func (s *System) partitionsLedBy(cluster admin.Cluster, leader int32) (count int, err error) {
 	for _, fleet := range s.Fleets {
 		partitions, err := cluster.DescribeTopic(fleet.Name)
 		if err != nil {
@@ -104,7 +101,7 @@ func (s *Stage) led(cluster admin.Cluster, leader int32) (count int, err error) 
 
 // moveLeaders gives each partition of a topic another leader, and counts those that
 // have it.
-func moveLeaders(ctx context.Context, s *Stage, r *rand.Rand) (moved int, err error) {
+func moveLeaders(ctx context.Context, s *System, r *rand.Rand) (moved int, err error) {
 	fleet := pick(r, s.Fleets)
 	before, err := s.Brokers.Admin().DescribeTopic(fleet.Name)
 	if err != nil {
@@ -113,7 +110,7 @@ func moveLeaders(ctx context.Context, s *Stage, r *rand.Rand) (moved int, err er
 	if err := s.Brokers.Admin().MoveLeaders(fleet.Name); err != nil {
 		return 0, err
 	}
-	err = until(ctx, "other leaders", func() bool {
+	err = waitFor(ctx, "other leaders", func() bool {
 		after, err := s.Brokers.Admin().DescribeTopic(fleet.Name)
 		if err != nil {
 			return false
@@ -132,21 +129,20 @@ func moveLeaders(ctx context.Context, s *Stage, r *rand.Rand) (moved int, err er
 	return moved, fleet.AwaitProgress(ctx, s)
 }
 
-// loseBrokers kills all brokers, and starts them when all relays have noticed, and after
-// so long or up to twice as long.
-func loseBrokers(away time.Duration) func(context.Context, *Stage, *rand.Rand) (int, error) {
-	return func(ctx context.Context, s *Stage, r *rand.Rand) (int, error) {
-		return mending(func() (int, error) {
+// loseBrokers kills all brokers. Once every relay has noticed, they stay down for one to two times downtime.
+func loseBrokers(downtime time.Duration) func(context.Context, *System, *rand.Rand) (int, error) {
+	return func(ctx context.Context, s *System, r *rand.Rand) (int, error) {
+		return withRepair(func() (int, error) {
 			for broker := range Brokers {
 				if err := s.Brokers.KillBroker(ctx, broker); err != nil {
 					return 0, err
 				}
 			}
-			hits, err := allHurt(ctx, s.Pods(), "brokers that are away", func(c report.Report) bool { return c.Broker.Code != report.OK })
+			hits, err := awaitAffected(ctx, s.Pods(), "unreachable brokers", func(c report.Report) bool { return c.Broker.Code != report.OK })
 			if err != nil {
 				return 0, err
 			}
-			return hits, service.Sleep(ctx, time.Duration((1+r.Float64())*float64(away)))
+			return hits, service.Sleep(ctx, time.Duration((1+r.Float64())*float64(downtime)))
 		}, func() error {
 			var errs []error
 			for broker := range Brokers {

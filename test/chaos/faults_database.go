@@ -20,14 +20,14 @@ func databaseFaults() []Fault {
 
 func connectionFaults() []Fault {
 	return []Fault{
-		{Name: "database restarted", Strike: restartDatabase},
-		{Name: "database crashed", Strike: crashDatabase},
-		{Name: "connections of relays ended", Strike: endSessions},
-		{Name: "connections of the database all taken", Expensive: waitsForBackOff, Strike: takeConnections},
+		{Name: "database restarted", Inject: restartDatabase},
+		{Name: "database crashed", Inject: crashDatabase},
+		{Name: "connections of relays ended", Inject: endSessions},
+		{Name: "connections of the database all taken", Expensive: waitsForBackOff, Inject: exhaustConnections},
 	}
 }
 
-func restartDatabase(ctx context.Context, s *Stage, _ *rand.Rand) (int, error) {
+func restartDatabase(ctx context.Context, s *System, _ *rand.Rand) (int, error) {
 	sessions, err := s.sessions(ctx)
 	if err != nil {
 		return 0, err
@@ -35,7 +35,7 @@ func restartDatabase(ctx context.Context, s *Stage, _ *rand.Rand) (int, error) {
 	return sessions, s.Database.Restart(ctx)
 }
 
-func crashDatabase(ctx context.Context, s *Stage, _ *rand.Rand) (int, error) {
+func crashDatabase(ctx context.Context, s *System, _ *rand.Rand) (int, error) {
 	sessions, err := s.sessions(ctx)
 	if err != nil {
 		return 0, err
@@ -46,22 +46,21 @@ func crashDatabase(ctx context.Context, s *Stage, _ *rand.Rand) (int, error) {
 	return sessions, s.Database.Resume(ctx)
 }
 
-// ofRelays finds the relays' sessions.
-const ofRelays = " FROM pg_stat_activity WHERE application_name LIKE 'relayfleet %'"
+const fromRelaySessions = " FROM pg_stat_activity WHERE application_name LIKE 'relayfleet %'"
 
-// sessions counts the relays' connections: each of them feels the end of its server.
-func (s *Stage) sessions(ctx context.Context) (n int, err error) {
-	if err := s.Owner.QueryRow(ctx, "SELECT count(*)"+ofRelays).Scan(&n); err != nil {
+// sessions counts the relays' connections.
+func (s *System) sessions(ctx context.Context) (n int, err error) {
+	if err := s.Owner.QueryRow(ctx, "SELECT count(*)"+fromRelaySessions).Scan(&n); err != nil {
 		return 0, fmt.Errorf("count the relays' sessions: %w", err)
 	}
 	return n, nil
 }
 
-// endSessions ends all connections of the relays several times, at work.
-func endSessions(ctx context.Context, s *Stage, r *rand.Rand) (hits int, err error) {
+// endSessions terminates all sessions of the relays several times.
+func endSessions(ctx context.Context, s *System, r *rand.Rand) (hits int, err error) {
 	for range 3 + r.IntN(5) {
 		var ended int
-		if err := s.Owner.QueryRow(ctx, "SELECT count(*) FILTER (WHERE pg_terminate_backend(pid))"+ofRelays).Scan(&ended); err != nil {
+		if err := s.Owner.QueryRow(ctx, "SELECT count(*) FILTER (WHERE pg_terminate_backend(pid))"+fromRelaySessions).Scan(&ended); err != nil {
 			return hits, fmt.Errorf("end the relays' sessions: %w", err)
 		}
 		hits += ended
@@ -72,26 +71,24 @@ func endSessions(ctx context.Context, s *Stage, r *rand.Rand) (hits int, err err
 	return hits, nil
 }
 
-// crowd is whose connections take all room.
-const crowd = "crowd"
+const otherRole = "other_client"
 
-// takeConnections lets others take every connection that the database has, also those
-// that the relays had, until each relay says that it has none.
-func takeConnections(ctx context.Context, s *Stage, _ *rand.Rand) (hits int, err error) {
+// exhaustConnections fills every connection slot from another role, until each relay reports the failure.
+func exhaustConnections(ctx context.Context, s *System, _ *rand.Rand) (hits int, err error) {
 	log := s.logFromHere()
-	if err := s.Database.CreateRole(ctx, crowd); err != nil {
+	if err := s.Database.CreateRole(ctx, otherRole); err != nil {
 		return 0, err
 	}
-	crowding, leave := context.WithCancel(ctx)
-	var members sync.WaitGroup
-	defer members.Wait()
-	defer leave()
+	occupying, release := context.WithCancel(ctx)
+	var clients sync.WaitGroup
+	defer clients.Wait()
+	defer release()
 	for range maxConnections {
-		members.Go(func() { takeConnection(crowding, s.Database.URL(database, crowd)) })
+		clients.Go(func() { holdConnection(occupying, s.Database.URL(database, otherRole)) })
 	}
 	for _, pod := range s.Pods() {
-		err := until(ctx, pod.Name+" to be without connections", func() bool {
-			_, err := s.Owner.Exec(ctx, "SELECT pg_terminate_backend(pid)"+ofRelays)
+		err := waitFor(ctx, pod.Name+" to be without connections", func() bool {
+			_, err := s.Owner.Exec(ctx, "SELECT pg_terminate_backend(pid)"+fromRelaySessions)
 			answer, reportErr := pod.Relay().Report(ctx)
 			return err == nil && reportErr == nil && (answer.Database.Code != report.OK || answer.Table.Code != report.OK)
 		})
@@ -99,19 +96,19 @@ func takeConnections(ctx context.Context, s *Stage, _ *rand.Rand) (hits int, err
 			return 0, err
 		}
 	}
-	err = until(ctx, "relays that get no connection", func() bool {
-		hits = log.refusedAll(s, "connection slots are reserved") + log.refusedAll(s, "too many clients")
+	err = waitFor(ctx, "relays that get no connection", func() bool {
+		hits = log.refusedInAllFleets(s, "connection slots are reserved") + log.refusedInAllFleets(s, "too many clients")
 		return hits >= len(s.Pods())
 	})
 	return hits, err
 }
 
-// takeConnection gets a connection as soon as there is one, and keeps it until ctx ends.
-func takeConnection(ctx context.Context, uri string) {
+// holdConnection gets a connection as soon as there is one, and keeps it until ctx ends.
+func holdConnection(ctx context.Context, uri string) {
 	for ctx.Err() == nil {
 		conn, err := pgx.Connect(ctx, uri)
 		if err != nil {
-			_ = service.Sleep(ctx, often) // The loop asks ctx.
+			_ = service.Sleep(ctx, pollInterval) // The loop checks ctx.
 			continue
 		}
 		<-ctx.Done()

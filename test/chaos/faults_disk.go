@@ -23,25 +23,24 @@ func diskFaults() []Fault {
 		return nil
 	}
 	return []Fault{
-		{Name: "disk of the database full", Expensive: needsAnotherServer, Strike: fillDisk},
-		{Name: "disk of the database's log full", Expensive: needsAnotherServer, Strike: fillLogDisk},
+		{Name: "disk of the database full", Expensive: needsAnotherServer, Inject: fillDisk},
+		{Name: "disk of the database's log full", Expensive: needsAnotherServer, Inject: fillWALDisk},
 	}
 }
 
-// fillDisk puts a part of the outbox on a small disk, lets that run full, so that neither
-// events nor what becomes of them can be written, and makes room again.
-func fillDisk(ctx context.Context, s *Stage, r *rand.Rand) (int, error) {
+// fillDisk puts an index of the outbox on a small disk and fills it, so that inserts and updates fail.
+func fillDisk(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 	fleet := pick(r, s.Fleets)
 	small, err := mountDisk("64m")
 	if err != nil {
 		return 0, err
 	}
-	return mending(func() (int, error) { return s.runOutOfRoom(ctx, fleet, small) }, func() error {
+	return withRepair(func() (int, error) { return s.exhaustTablespace(ctx, fleet, small) }, func() error {
 		return errors.Join(small.free(), s.execute(ctx, "DROP INDEX IF EXISTS "+fleet.Name+".small", "DROP TABLESPACE IF EXISTS small"), small.remove())
 	})
 }
 
-func (s *Stage) runOutOfRoom(ctx context.Context, fleet *Fleet, small *disk) (hits int, err error) {
+func (s *System) exhaustTablespace(ctx context.Context, fleet *Fleet, small *disk) (hits int, err error) {
 	err = s.execute(ctx, "CREATE TABLESPACE small LOCATION '"+small.dir+"'",
 		"CREATE INDEX small ON "+fleet.Tables.Outbox().SQL()+" (id, generation) TABLESPACE small")
 	if err != nil {
@@ -51,7 +50,7 @@ func (s *Stage) runOutOfRoom(ctx context.Context, fleet *Fleet, small *disk) (hi
 	if err := small.fill(); err != nil {
 		return 0, err
 	}
-	err = until(ctx, "relays for whom there is no room", func() bool {
+	err = waitFor(ctx, "relays to hit the full disk", func() bool {
 		hits = log.refused(fleet, "No space left on device")
 		return hits >= 5*len(fleet.Pods)
 	})
@@ -64,15 +63,14 @@ func (s *Stage) runOutOfRoom(ctx context.Context, fleet *Fleet, small *disk) (hi
 	return hits, fleet.AwaitProgress(ctx, s)
 }
 
-// fillLogDisk puts the database's log (WAL) on a small disk and lets that run full: the server
-// dies, and cannot start before there is room again.
-func fillLogDisk(ctx context.Context, s *Stage, _ *rand.Rand) (hits int, err error) {
-	small, err := mountDisk("512m") // Several times what it has when the server has stopped.
+// fillWALDisk puts the WAL on a small disk and fills it. The server crashes and cannot start until space is freed.
+func fillWALDisk(ctx context.Context, s *System, _ *rand.Rand) (hits int, err error) {
+	small, err := mountDisk("512m") // Several times the WAL of a stopped server.
 	if err != nil {
 		return 0, err
 	}
 	log, aside := filepath.Join(s.Database.Dir(), "data", "pg_wal"), filepath.Join(small.dir, "pg_wal")
-	return mending(func() (int, error) {
+	return withRepair(func() (int, error) {
 		err := s.whileStopped(ctx, func() error { return errors.Join(move(ctx, log, aside), os.Symlink(aside, log)) })
 		if err != nil {
 			return 0, err
@@ -83,22 +81,22 @@ func fillLogDisk(ctx context.Context, s *Stage, _ *rand.Rand) (hits int, err err
 		if err := small.fill(); err != nil {
 			return 0, err
 		}
-		err = until(ctx, "a database that has no room for its log", func() bool {
-			_, _ = s.Owner.Exec(ctx, "SELECT pg_switch_wal()") // Each takes a file of those that there are.
+		err = waitFor(ctx, "the database to crash on a full WAL disk", func() bool {
+			_, _ = s.Owner.Exec(ctx, "SELECT pg_switch_wal()") // Uses up the preallocated segments.
 			return !s.Database.Running()
 		})
 		if err != nil {
 			return 0, err
 		}
-		return allHurt(ctx, s.Pods(), "a database that is away", func(c report.Report) bool { return c.Database.Code != report.OK })
+		return awaitAffected(ctx, s.Pods(), "an unreachable database", func(c report.Report) bool { return c.Database.Code != report.OK })
 	}, func() error {
 		back := func() error { return errors.Join(os.Remove(log), move(ctx, aside, log)) }
-		// With room again it first has to recover where it is.
+		// Crash recovery has to finish before the WAL is moved back.
 		return errors.Join(small.free(), s.Database.Resume(ctx), s.whileStopped(ctx, back), small.remove())
 	})
 }
 
-func (s *Stage) whileStopped(ctx context.Context, do func() error) error {
+func (s *System) whileStopped(ctx context.Context, do func() error) error {
 	if err := s.Database.Stop(ctx); err != nil {
 		return err
 	}
@@ -113,8 +111,8 @@ func move(ctx context.Context, from, to string) error {
 	return nil
 }
 
-// execute runs statements that refuse to be in one transaction.
-func (s *Stage) execute(ctx context.Context, statements ...string) error {
+// execute runs each statement in its own transaction.
+func (s *System) execute(ctx context.Context, statements ...string) error {
 	for _, statement := range statements {
 		if _, err := s.Owner.Exec(ctx, statement); err != nil {
 			return fmt.Errorf("%s: %w", statement, err)
@@ -123,10 +121,10 @@ func (s *Stage) execute(ctx context.Context, statements ...string) error {
 	return nil
 }
 
-// disk is a small one, in memory.
+// disk is a small tmpfs.
 type disk struct {
 	dir string
-	// holder takes the disk away when its input ends, also by our death.
+	// holder unmounts the disk when its standard input closes, even if the test is killed.
 	holder *exec.Cmd
 	hold   io.Closer
 }
@@ -156,7 +154,6 @@ func mountDisk(size string) (*disk, error) {
 
 func (d *disk) ballast() string { return filepath.Join(d.dir, "ballast") }
 
-// fill takes all the room that is left.
 func (d *disk) fill() error {
 	file, err := os.Create(d.ballast())
 	if err != nil {

@@ -11,95 +11,90 @@ import (
 	"github.com/relayfleet/relayfleet/test/network"
 )
 
-// Loss and disorder of packets are TCP's to hide: what a program sees of them are
-// delays, which change, and connections that end in the middle of a message.
+// TCP hides packet loss and reordering. A program sees only jitter and connections that end in mid-message.
 func networkFaults() []Fault {
-	late := func(l *network.Link) error { return l.Delay(150*time.Millisecond, 50*time.Millisecond) }
+	delay := func(l *network.Link) error { return l.Delay(150*time.Millisecond, 50*time.Millisecond) }
 	reset := func(l *network.Link) error { return l.Reset(20 * time.Millisecond) }
-	tear := func(l *network.Link) error { return l.Break(3000) }
+	truncate := func(l *network.Link) error { return l.Break(3000) }
 	return []Fault{
-		{Name: "network between a relay and the database cut", Strike: disturbDatabase((*network.Link).Cut)},
-		{Name: "network between a relay and the database frozen", Strike: disturbDatabase((*network.Link).Freeze)},
-		{Name: "network between a relay and the database resets connections", Strike: disturbDatabase(reset)},
-		{Name: "network between a relay and the database tears answers", Strike: disturbDatabase(tear)},
-		{Name: "network between a relay and the database slow", Strike: slowDatabase(late)},
-		{Name: "network between a relay and the brokers cut", Strike: disturbBrokers((*network.Link).Cut)},
-		{Name: "network between a relay and the brokers frozen", Expensive: waitsForTimeouts, Strike: disturbBrokers((*network.Link).Freeze)},
-		{Name: "network between a relay and the brokers resets connections", Expensive: waitsForTimeouts, Strike: disturbBrokers(reset)},
-		{Name: "network between a relay and the brokers slow", Strike: slowBrokers(late)},
-		{Name: "network of a site cut", Strike: cutSite},
-		{Name: "network between the brokers cut", Expensive: waitsForKafka, Strike: isolateBroker((*network.Link).Cut)},
-		{Name: "network between the brokers frozen", Expensive: waitsForKafka, Strike: isolateBroker((*network.Link).Freeze)},
-		{Name: "network between the brokers slow", Expensive: waitsForKafka, Strike: slowBetweenBrokers(late)},
+		{Name: "network between a relay and the database cut", Inject: disruptDatabase((*network.Link).Cut)},
+		{Name: "network between a relay and the database frozen", Inject: disruptDatabase((*network.Link).Freeze)},
+		{Name: "network between a relay and the database resets connections", Inject: disruptDatabase(reset)},
+		{Name: "network between a relay and the database tears answers", Inject: disruptDatabase(truncate)},
+		{Name: "network between a relay and the database slow", Inject: slowDatabase(delay)},
+		{Name: "network between a relay and the brokers cut", Inject: disruptBrokers((*network.Link).Cut)},
+		{Name: "network between a relay and the brokers frozen", Expensive: waitsForTimeouts, Inject: disruptBrokers((*network.Link).Freeze)},
+		{Name: "network between a relay and the brokers resets connections", Expensive: waitsForTimeouts, Inject: disruptBrokers(reset)},
+		{Name: "network between a relay and the brokers slow", Inject: slowBrokers(delay)},
+		{Name: "network of a site cut", Inject: cutSite},
+		{Name: "network between the brokers cut", Expensive: waitsForKafka, Inject: isolateBroker((*network.Link).Cut)},
+		{Name: "network between the brokers frozen", Expensive: waitsForKafka, Inject: isolateBroker((*network.Link).Freeze)},
+		{Name: "network between the brokers slow", Expensive: waitsForKafka, Inject: slowBetweenBrokers(delay)},
 	}
 }
 
-// disturbDatabase disturbs one site's way to the database until its relays say so.
-func disturbDatabase(disturb func(*network.Link) error) func(context.Context, *Stage, *rand.Rand) (int, error) {
-	return func(ctx context.Context, s *Stage, r *rand.Rand) (int, error) {
+// disruptDatabase disrupts one site's database link until its relays report it.
+func disruptDatabase(disrupt func(*network.Link) error) func(context.Context, *System, *rand.Rand) (int, error) {
+	return func(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 		site := pick(r, s.Sites)
-		return disturbed(ctx, []*network.Link{site.Database}, disturb, func() (int, error) {
-			return s.awaitHurt(ctx, site, "a database that is away", func(c report.Report) bool { return c.Database.Code != report.OK })
+		return withDisruption(ctx, []*network.Link{site.Database}, disrupt, func() (int, error) {
+			return s.awaitSiteAffected(ctx, site, "an unreachable database", func(c report.Report) bool { return c.Database.Code != report.OK })
 		})
 	}
 }
 
-// disturbBrokers does the same to its ways to all brokers.
-func disturbBrokers(disturb func(*network.Link) error) func(context.Context, *Stage, *rand.Rand) (int, error) {
-	return func(ctx context.Context, s *Stage, r *rand.Rand) (int, error) {
+func disruptBrokers(disrupt func(*network.Link) error) func(context.Context, *System, *rand.Rand) (int, error) {
+	return func(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 		site := pick(r, s.Sites)
-		return disturbed(ctx, site.Brokers, disturb, func() (int, error) {
-			return s.awaitHurt(ctx, site, "brokers that are away", func(c report.Report) bool { return c.Broker.Code != report.OK })
+		return withDisruption(ctx, site.Brokers, disrupt, func() (int, error) {
+			return s.awaitSiteAffected(ctx, site, "unreachable brokers", func(c report.Report) bool { return c.Broker.Code != report.OK })
 		})
 	}
 }
 
-// slowDatabase delays one site's way to the database until its relays have seen claims
-// take longer than the delay.
-func slowDatabase(delay func(*network.Link) error) func(context.Context, *Stage, *rand.Rand) (int, error) {
-	return func(ctx context.Context, s *Stage, r *rand.Rand) (int, error) {
+// slowDatabase delays one site's database link until its relays report slow claims.
+func slowDatabase(delay func(*network.Link) error) func(context.Context, *System, *rand.Rand) (int, error) {
+	return func(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 		site := pick(r, s.Sites)
-		return disturbed(ctx, []*network.Link{site.Database}, delay, func() (int, error) {
-			return s.awaitHurt(ctx, site, "slow claims", func(c report.Report) bool { return isSlow(c.Latencies.ClaimMillis) })
+		return withDisruption(ctx, []*network.Link{site.Database}, delay, func() (int, error) {
+			return s.awaitSiteAffected(ctx, site, "slow claims", func(c report.Report) bool { return isSlow(c.Latencies.ClaimMillis) })
 		})
 	}
 }
 
-// slowBrokers does the same to its ways to all brokers, until sends take longer.
-func slowBrokers(delay func(*network.Link) error) func(context.Context, *Stage, *rand.Rand) (int, error) {
-	return func(ctx context.Context, s *Stage, r *rand.Rand) (int, error) {
+func slowBrokers(delay func(*network.Link) error) func(context.Context, *System, *rand.Rand) (int, error) {
+	return func(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 		site := pick(r, s.Sites)
-		return disturbed(ctx, site.Brokers, delay, func() (int, error) {
-			return s.awaitHurt(ctx, site, "slow sends", func(c report.Report) bool { return isSlow(c.Latencies.SendMillis) })
+		return withDisruption(ctx, site.Brokers, delay, func() (int, error) {
+			return s.awaitSiteAffected(ctx, site, "slow sends", func(c report.Report) bool { return isSlow(c.Latencies.SendMillis) })
 		})
 	}
 }
 
-// cutSite takes everything from one site's relays, whose work is the other site's then.
-func cutSite(ctx context.Context, s *Stage, r *rand.Rand) (int, error) {
+// cutSite cuts all links of one site. The other site must take over.
+func cutSite(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 	site := pick(r, s.Sites)
-	return disturbed(ctx, site.Links(), (*network.Link).Cut, func() (int, error) {
+	return withDisruption(ctx, site.Links(), (*network.Link).Cut, func() (int, error) {
 		if err := s.awaitProgress(ctx); err != nil {
 			return 0, err
 		}
-		return s.awaitHurt(ctx, site, "a database that is away", func(c report.Report) bool { return c.Database.Code != report.OK })
+		return s.awaitSiteAffected(ctx, site, "an unreachable database", func(c report.Report) bool { return c.Database.Code != report.OK })
 	})
 }
 
-// isolateBroker keeps the others away from a broker, which goes on as the leader of its
-// partitions: until one of them has no replica left that would make a record safe.
-func isolateBroker(disturb func(*network.Link) error) func(context.Context, *Stage, *rand.Rand) (int, error) {
-	return func(ctx context.Context, s *Stage, r *rand.Rand) (alone int, err error) {
+// isolateBroker cuts the followers off from a broker, until it is the only in-sync replica of a partition.
+func isolateBroker(disrupt func(*network.Link) error) func(context.Context, *System, *rand.Rand) (int, error) {
+	return func(ctx context.Context, s *System, r *rand.Rand) (alone int, err error) {
 		broker := r.IntN(Brokers)
-		return disturbed(ctx, s.Between[broker:broker+1], disturb, func() (int, error) {
-			err := until(ctx, "a leader without replicas", func() bool { alone = s.alone(broker); return alone > 0 })
+		return withDisruption(ctx, s.InterBroker[broker:broker+1], disrupt, func() (int, error) {
+			err := waitFor(ctx, "a leader without replicas", func() bool { alone = s.unreplicatedPartitions(broker); return alone > 0 })
 			return alone, err
 		})
 	}
 }
 
-// alone counts the partitions of which nobody but their leader, this broker, has all records.
-func (s *Stage) alone(broker int) (count int) {
+// unreplicatedPartitions counts the partitions whose only in-sync replica is this broker.
+func (s *System) unreplicatedPartitions(broker int) (count int) {
 	for _, fleet := range s.Fleets {
 		partitions, err := s.Brokers.Admin().DescribeTopic(fleet.Name)
 		if err != nil {
@@ -114,38 +109,37 @@ func (s *Stage) alone(broker int) (count int) {
 	return count
 }
 
-// slowBetweenBrokers lets replicas be late, until every relay has waited for them.
-func slowBetweenBrokers(delay func(*network.Link) error) func(context.Context, *Stage, *rand.Rand) (int, error) {
-	return func(ctx context.Context, s *Stage, _ *rand.Rand) (int, error) {
-		return disturbed(ctx, s.Between, delay, func() (int, error) {
-			return allHurt(ctx, s.Pods(), "slow sends", func(c report.Report) bool { return isSlow(c.Latencies.SendMillis) })
+// slowBetweenBrokers delays replication until every relay reports slow sends.
+func slowBetweenBrokers(delay func(*network.Link) error) func(context.Context, *System, *rand.Rand) (int, error) {
+	return func(ctx context.Context, s *System, _ *rand.Rand) (int, error) {
+		return withDisruption(ctx, s.InterBroker, delay, func() (int, error) {
+			return awaitAffected(ctx, s.Pods(), "slow sends", func(c report.Report) bool { return isSlow(c.Latencies.SendMillis) })
 		})
 	}
 }
 
-// isSlow tells whether something has taken as long as only a disturbed link makes it.
 func isSlow(latency *report.Latency) bool { return latency != nil && latency.Max >= 200 }
 
-// disturbed disturbs links until felt returns, and mends them.
-func disturbed(ctx context.Context, links []*network.Link, disturb func(*network.Link) error, felt func() (int, error)) (hits int, err error) {
+// withDisruption disrupts the links until observe returns.
+func withDisruption(ctx context.Context, links []*network.Link, disrupt func(*network.Link) error, observe func() (int, error)) (hits int, err error) {
 	for _, link := range links {
-		if err := disturb(link); err != nil {
+		if err := disrupt(link); err != nil {
 			return 0, err
 		}
 		defer func() { err = errors.Join(err, link.Mend(ctx)) }()
 	}
-	return felt()
+	return observe()
 }
 
-// awaitHurt waits until every relay of the site has felt a fault, and counts them.
-func (s *Stage) awaitHurt(ctx context.Context, site *Site, what string, hurt func(report.Report) bool) (relays int, err error) {
+// awaitSiteAffected waits until every relay of the site reports a fault, and counts the relays.
+func (s *System) awaitSiteAffected(ctx context.Context, site *Site, what string, affected func(report.Report) bool) (relays int, err error) {
 	there := slices.DeleteFunc(s.Pods(), func(pod *Pod) bool { return pod.Site != site })
-	return allHurt(ctx, there, what, hurt)
+	return awaitAffected(ctx, there, what, affected)
 }
 
-func allHurt(ctx context.Context, pods []*Pod, what string, hurt func(report.Report) bool) (relays int, err error) {
+func awaitAffected(ctx context.Context, pods []*Pod, what string, affected func(report.Report) bool) (relays int, err error) {
 	for _, pod := range pods {
-		if err := pod.Await(ctx, what, hurt); err != nil {
+		if err := pod.Await(ctx, what, affected); err != nil {
 			return relays, err
 		}
 		relays++

@@ -13,37 +13,35 @@ import (
 
 func poolerFaults() []Fault {
 	return []Fault{
-		{Name: "pooler in transaction mode, restarted", Expensive: needsAnotherServer, Strike: restartPooler},
+		{Name: "pooler in transaction mode, restarted", Expensive: needsAnotherServer, Inject: restartPooler},
 	}
 }
 
-// restartPooler moves the relays of a site behind a pooler that shares sessions between
-// them, ends that at work several times, and moves them back.
-func restartPooler(ctx context.Context, s *Stage, r *rand.Rand) (int, error) {
+// restartPooler moves a site's relays behind a pooler in transaction mode and restarts it several times.
+func restartPooler(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 	site := pick(r, s.Sites)
-	return mending(func() (hits int, err error) {
-		if err := s.pool(ctx, site, settings.PoolingTransaction); err != nil {
+	return withRepair(func() (hits int, err error) {
+		if err := s.setPooling(ctx, site, settings.PoolingTransaction); err != nil {
 			return 0, err
 		}
 		for range 2 + r.IntN(3) {
-			hurt, err := s.endPooler(ctx, site)
+			affected, err := s.endPooler(ctx, site)
 			if err != nil {
 				return 0, err
 			}
-			hits += hurt
+			hits += affected
 		}
 		return hits, nil
 	}, func() error {
 		if err := site.Database.LeadTo(s.Database.Address()); err != nil {
 			return err
 		}
-		return s.pool(ctx, site, settings.PoolingSession)
+		return s.setPooling(ctx, site, settings.PoolingSession)
 	})
 }
 
-// endPooler puts a pooler in front of the database, and ends it when the site's relays
-// work through it. It returns how many of them have felt that.
-func (s *Stage) endPooler(ctx context.Context, site *Site) (hurt int, err error) {
+// endPooler starts a pooler, stops it once the site's relays use it, and counts the affected relays.
+func (s *System) endPooler(ctx context.Context, site *Site) (affected int, err error) {
 	pooler, err := s.startPooler(ctx, site)
 	if err != nil {
 		return 0, err
@@ -52,10 +50,10 @@ func (s *Stage) endPooler(ctx context.Context, site *Site) (hurt int, err error)
 	if err := errors.Join(runErr, pooler.Remove(context.WithoutCancel(ctx))); err != nil {
 		return 0, err
 	}
-	return s.awaitHurt(ctx, site, "a pooler that is away", func(c report.Report) bool { return c.Database.Code != report.OK })
+	return s.awaitSiteAffected(ctx, site, "an unreachable pooler", func(c report.Report) bool { return c.Database.Code != report.OK })
 }
 
-func (s *Stage) startPooler(ctx context.Context, site *Site) (*pgbouncer.Pooler, error) {
+func (s *System) startPooler(ctx context.Context, site *Site) (*pgbouncer.Pooler, error) {
 	var roles []string
 	for _, fleet := range s.Fleets {
 		roles = append(roles, fleet.Name)
@@ -68,8 +66,8 @@ func (s *Stage) startPooler(ctx context.Context, site *Site) (*pgbouncer.Pooler,
 	return pooler, site.Database.LeadTo(pooler.Address())
 }
 
-// pool tells the relays of the site what is between them and the database.
-func (s *Stage) pool(ctx context.Context, site *Site, how settings.Pooling) error {
+// setPooling restarts the site's relays with this pooling mode.
+func (s *System) setPooling(ctx context.Context, site *Site, how settings.Pooling) error {
 	for _, pod := range s.Pods() {
 		if pod.Site != site {
 			continue

@@ -14,28 +14,26 @@ import (
 
 func secretFaults() []Fault {
 	return []Fault{
-		{Name: "Secret deleted", Strike: deleteSecret},
-		{Name: "Secret with wrong passwords", Expensive: waitsForBackOff, Strike: writeWrongPasswords},
-		{Name: "password for the database changed", Strike: changeDatabasePassword},
-		{Name: "password for the brokers changed", Expensive: waitsForBackOff, Strike: changeBrokerPassword},
+		{Name: "Secret deleted", Inject: deleteSecret},
+		{Name: "Secret with wrong passwords", Expensive: waitsForBackOff, Inject: writeWrongPasswords},
+		{Name: "password for the database changed", Inject: changeDatabasePassword},
+		{Name: "password for the brokers changed", Expensive: waitsForBackOff, Inject: changeBrokerPassword},
 	}
 }
 
 func databaseRefuses(c report.Report) bool { return c.Database.Code == report.AuthenticationFailed }
 func brokersRefuse(c report.Report) bool   { return c.Broker.Code == report.AuthenticationFailed }
 
-// deleteSecret takes all files away: a relay that runs goes on without them, and one that
-// starts waits for them.
-func deleteSecret(ctx context.Context, s *Stage, r *mathrand.Rand) (int, error) {
-	return s.spoilSecret(ctx, r, func(dir string, _ *Fleet) error { return volume.Remove(dir) },
+// deleteSecret removes the credential files. A restarted relay must wait for them.
+func deleteSecret(ctx context.Context, s *System, r *mathrand.Rand) (int, error) {
+	return s.corruptSecret(ctx, r, func(dir string, _ *Fleet) error { return volume.Remove(dir) },
 		func(c report.Report) bool {
 			return c.Database.Code == report.CredentialsMissing && c.Broker.Code == report.CredentialsMissing
 		})
 }
 
-// writeWrongPasswords does the same with passwords that no server takes.
-func writeWrongPasswords(ctx context.Context, s *Stage, r *mathrand.Rand) (int, error) {
-	return s.spoilSecret(ctx, r, func(dir string, fleet *Fleet) error {
+func writeWrongPasswords(ctx context.Context, s *System, r *mathrand.Rand) (int, error) {
+	return s.corruptSecret(ctx, r, func(dir string, fleet *Fleet) error {
 		uri := fmt.Sprintf("postgres://%s:%s@%s/%s", fleet.Name, rand.Text(), s.Database.Address(), database)
 		if err := volume.Write(dir, "uri", uri); err != nil {
 			return err
@@ -44,45 +42,43 @@ func writeWrongPasswords(ctx context.Context, s *Stage, r *mathrand.Rand) (int, 
 	}, func(c report.Report) bool { return databaseRefuses(c) && brokersRefuse(c) })
 }
 
-// spoilSecret does that to the Secret of one relay and starts it again, until the new
-// process says what is wrong.
-func (s *Stage) spoilSecret(ctx context.Context, r *mathrand.Rand, spoil func(dir string, fleet *Fleet) error, felt func(report.Report) bool) (int, error) {
+// corruptSecret corrupts the Secret of one relay, restarts the relay, and waits until it reports the cause.
+func (s *System) corruptSecret(ctx context.Context, r *mathrand.Rand, corrupt func(dir string, fleet *Fleet) error, observe func(report.Report) bool) (int, error) {
 	fleet, place := pick(r, s.Fleets), r.IntN(len(s.Sites))
 	pod := fleet.Pods[place]
-	return mending(func() (int, error) {
-		if err := spoil(s.Secret(fleet, pod.Site), fleet); err != nil {
+	return withRepair(func() (int, error) {
+		if err := corrupt(s.Secret(fleet, pod.Site), fleet); err != nil {
 			return 0, err
 		}
 		if err := pod.Relay().Signal(syscall.SIGKILL); err != nil {
 			return 0, err
 		}
-		return 1, pod.Await(ctx, "credentials that do not serve", felt)
+		return 1, pod.Await(ctx, "missing or rejected credentials", observe)
 	}, func() error { return s.WriteSecret(fleet, pod.Site) })
 }
 
 // changeDatabasePassword changes a role's password and ends its sessions: the relays
 // cannot come back until their Secrets have followed.
-func changeDatabasePassword(ctx context.Context, s *Stage, r *mathrand.Rand) (int, error) {
+func changeDatabasePassword(ctx context.Context, s *System, r *mathrand.Rand) (int, error) {
 	fleet := pick(r, s.Fleets)
 	return s.withOldSecrets(ctx, []*Fleet{fleet}, databaseRefuses, func() error {
 		if err := s.Database.ChangePassword(ctx, fleet.Name); err != nil {
 			return err
 		}
-		if _, err := s.Owner.Exec(ctx, "SELECT pg_terminate_backend(pid)"+ofRelays+" AND usename = $1", fleet.Name); err != nil {
+		if _, err := s.Owner.Exec(ctx, "SELECT pg_terminate_backend(pid)"+fromRelaySessions+" AND usename = $1", fleet.Name); err != nil {
 			return fmt.Errorf("end the fleet's sessions: %w", err)
 		}
 		return nil
 	})
 }
 
-// changeBrokerPassword does the same to the brokers' user of all relays.
-func changeBrokerPassword(ctx context.Context, s *Stage, _ *mathrand.Rand) (int, error) {
+func changeBrokerPassword(ctx context.Context, s *System, _ *mathrand.Rand) (int, error) {
 	return s.withOldSecrets(ctx, s.Fleets, brokersRefuse, func() error {
 		if err := s.ChangeBrokerPassword(); err != nil {
 			return err
 		}
 		for _, site := range s.Sites {
-			for _, link := range site.Brokers { // Sessions that are logged in stay so.
+			for _, link := range site.Brokers { // Open connections stay authenticated.
 				if err := errors.Join(link.Cut(), link.Mend(ctx)); err != nil {
 					return err
 				}
@@ -94,16 +90,16 @@ func changeBrokerPassword(ctx context.Context, s *Stage, _ *mathrand.Rand) (int,
 
 // withOldSecrets changes a password, and lets the Secrets follow when all relays of the
 // fleets have been refused.
-func (s *Stage) withOldSecrets(ctx context.Context, fleets []*Fleet, refused func(report.Report) bool, change func() error) (int, error) {
+func (s *System) withOldSecrets(ctx context.Context, fleets []*Fleet, refused func(report.Report) bool, change func() error) (int, error) {
 	var pods []*Pod
 	for _, fleet := range fleets {
 		pods = append(pods, fleet.Pods...)
 	}
-	return mending(func() (int, error) {
+	return withRepair(func() (int, error) {
 		if err := change(); err != nil {
 			return 0, err
 		}
-		return allHurt(ctx, pods, "a password that is refused", refused)
+		return awaitAffected(ctx, pods, "a password that is refused", refused)
 	}, func() (err error) {
 		for _, fleet := range fleets {
 			for _, site := range s.Sites {

@@ -11,20 +11,20 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// statementFaults are those of a database that answers, and does not do what it is asked.
+// statementFaults make statements fail or wait on a reachable database.
 func statementFaults() []Fault {
 	return []Fault{
-		{Name: "outbox locked by somebody else", Strike: lockTable},
-		{Name: "claimed rows locked by somebody else", Expensive: waitsForTimeouts, Strike: lockClaimed},
-		{Name: "statements cancelled", Strike: cancelStatements},
-		{Name: "statements that take too long", Expensive: waitsForTimeouts, Strike: slowStatements},
-		{Name: "long transaction that keeps dead rows", Strike: holdSnapshot},
+		{Name: "outbox locked by another session", Inject: lockTable},
+		{Name: "claimed rows locked by another session", Expensive: waitsForTimeouts, Inject: lockClaimed},
+		{Name: "statements cancelled", Inject: cancelStatements},
+		{Name: "statements that take too long", Expensive: waitsForTimeouts, Inject: slowStatements},
+		{Name: "long transaction that keeps dead rows", Inject: holdSnapshot},
 	}
 }
 
 // lockTable locks the whole table, as a migration does, until every claim has ended and
 // relays have given up waiting.
-func lockTable(ctx context.Context, s *Stage, r *rand.Rand) (hits int, err error) {
+func lockTable(ctx context.Context, s *System, r *rand.Rand) (hits int, err error) {
 	fleet := pick(r, s.Fleets)
 	mode := pick(r, []string{"ACCESS EXCLUSIVE", "EXCLUSIVE"})
 	log := s.logFromHere()
@@ -32,19 +32,19 @@ func lockTable(ctx context.Context, s *Stage, r *rand.Rand) (hits int, err error
 		if _, err := tx.Exec(ctx, "LOCK TABLE "+fleet.Tables.Outbox().SQL()+" IN "+mode+" MODE"); err != nil {
 			return err
 		}
-		return until(ctx, "relays that wait for a locked table", func() bool {
+		return waitFor(ctx, "relays that wait for a locked table", func() bool {
 			hits = log.refused(fleet, "due to lock timeout")
-			return hits >= len(fleet.Pods) && !leases(ctx, tx, fleet)
+			return hits >= len(fleet.Pods) && !hasLiveLease(ctx, tx, fleet)
 		})
 	})
 	return hits, err
 }
 
 // lockClaimed locks rows that a relay holds, until its claim has ended.
-func lockClaimed(ctx context.Context, s *Stage, r *rand.Rand) (hits int, err error) {
+func lockClaimed(ctx context.Context, s *System, r *rand.Rand) (hits int, err error) {
 	fleet := pick(r, s.Fleets)
 	err = pgx.BeginFunc(ctx, s.Owner, func(tx pgx.Tx) error {
-		err := until(ctx, "claimed rows to lock", func() bool {
+		err := waitFor(ctx, "claimed rows to lock", func() bool {
 			locked, err := tx.Exec(ctx, "SELECT FROM "+fleet.Tables.Outbox().SQL()+" WHERE status = 'INPROGRESS' FOR UPDATE SKIP LOCKED")
 			hits = int(locked.RowsAffected())
 			return err != nil || hits > 0
@@ -52,34 +52,33 @@ func lockClaimed(ctx context.Context, s *Stage, r *rand.Rand) (hits int, err err
 		if err != nil {
 			return err
 		}
-		return until(ctx, "the end of claims that cannot be renewed", func() bool { return !leases(ctx, tx, fleet) })
+		return waitFor(ctx, "the end of claims that cannot be renewed", func() bool { return !hasLiveLease(ctx, tx, fleet) })
 	})
 	return hits, err
 }
 
-// leases tells whether any claim of the fleet still holds.
-func leases(ctx context.Context, tx pgx.Tx, fleet *Fleet) (any bool) {
+func hasLiveLease(ctx context.Context, tx pgx.Tx, fleet *Fleet) (any bool) {
 	err := tx.QueryRow(ctx, "SELECT EXISTS (SELECT FROM "+fleet.Tables.Outbox().SQL()+
 		" WHERE status = 'INPROGRESS' AND lease_until > clock_timestamp())").Scan(&any)
 	return any || err != nil
 }
 
-// cancelStatements has the database give up whatever the relays ask for at the moment.
-func cancelStatements(ctx context.Context, s *Stage, r *rand.Rand) (hits int, err error) {
+// cancelStatements cancels the running statements of the relays.
+func cancelStatements(ctx context.Context, s *System, r *rand.Rand) (hits int, err error) {
 	log, wanted := s.logFromHere(), 10+r.IntN(30)
-	for began := time.Now(); hits < wanted; hits = log.refusedAll(s, "due to user request") {
-		if _, err := s.Owner.Exec(ctx, "SELECT pg_cancel_backend(pid)"+ofRelays+" AND state = 'active'"); err != nil {
+	for began := time.Now(); hits < wanted; hits = log.refusedInAllFleets(s, "due to user request") {
+		if _, err := s.Owner.Exec(ctx, "SELECT pg_cancel_backend(pid)"+fromRelaySessions+" AND state = 'active'"); err != nil {
 			return hits, fmt.Errorf("cancel the relays' statements: %w", err)
 		}
-		if time.Since(began) > patience {
+		if time.Since(began) > waitTimeout {
 			return hits, fmt.Errorf("only %d statements could be cancelled", hits)
 		}
 	}
 	return hits, nil
 }
 
-// slowStatements makes claims or their ends take longer than a relay lets the database try.
-func slowStatements(ctx context.Context, s *Stage, r *rand.Rand) (hits int, err error) {
+// slowStatements makes claims or settles exceed the statement timeout.
+func slowStatements(ctx context.Context, s *System, r *rand.Rand) (hits int, err error) {
 	fleet, status := pick(r, s.Fleets), pick(r, []string{"INPROGRESS", "SENT"})
 	table := fleet.Tables.Outbox().SQL()
 	log := s.logFromHere()
@@ -89,8 +88,8 @@ func slowStatements(ctx context.Context, s *Stage, r *rand.Rand) (hits int, err 
 	if err != nil {
 		return 0, fmt.Errorf("make statements slow: %w", err)
 	}
-	return mending(func() (int, error) {
-		err := until(ctx, "statements that are given up", func() bool {
+	return withRepair(func() (int, error) {
+		err := waitFor(ctx, "statement timeouts", func() bool {
 			// Near the end of its lease a relay gives up before the database does.
 			hits = log.refused(fleet, "canceling statement due to")
 			return hits >= 2*len(fleet.Pods)
@@ -99,9 +98,8 @@ func slowStatements(ctx context.Context, s *Stage, r *rand.Rand) (hits int, err 
 	}, func() error { return s.execute(ctx, "DROP TRIGGER slow ON "+table) })
 }
 
-// holdSnapshot keeps a transaction open that could still read every row as it was, so
-// that claims have to pass by more and more dead ones. It counts those.
-func holdSnapshot(ctx context.Context, s *Stage, r *rand.Rand) (dead int, err error) {
+// holdSnapshot keeps an old snapshot open, so that claims scan more and more dead rows. It counts the dead rows.
+func holdSnapshot(ctx context.Context, s *System, r *rand.Rand) (dead int, err error) {
 	fleet, wanted := pick(r, s.Fleets), 300+r.IntN(1000)
 	table := fleet.Tables.Outbox().SQL()
 	old := pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly}
@@ -109,7 +107,7 @@ func holdSnapshot(ctx context.Context, s *Stage, r *rand.Rand) (dead int, err er
 		if _, err := tx.Exec(ctx, "SELECT FROM "+table+" LIMIT 1"); err != nil {
 			return err
 		}
-		return until(ctx, "dead rows that cannot be removed", func() bool {
+		return waitFor(ctx, "dead rows that cannot be removed", func() bool {
 			if _, err := s.Owner.Exec(ctx, "VACUUM "+table); err != nil {
 				return false
 			}
@@ -120,13 +118,13 @@ func holdSnapshot(ctx context.Context, s *Stage, r *rand.Rand) (dead int, err er
 	return dead, err
 }
 
-// serverLog is what the database has said since a moment.
+// serverLog is the PostgreSQL log from an offset on.
 type serverLog struct {
 	file string
 	from int64
 }
 
-func (s *Stage) logFromHere() serverLog {
+func (s *System) logFromHere() serverLog {
 	log := serverLog{file: s.Database.LogFile()}
 	if info, err := os.Stat(log.file); err == nil {
 		log.from = info.Size()
@@ -134,7 +132,7 @@ func (s *Stage) logFromHere() serverLog {
 	return log
 }
 
-// refused counts the refusals for that reason which the fleet's relays have got.
+// refused counts the logged errors of the fleet's role that contain reason.
 func (l serverLog) refused(fleet *Fleet, reason string) (n int) {
 	text, err := os.ReadFile(l.file)
 	if err != nil || int64(len(text)) < l.from {
@@ -148,7 +146,7 @@ func (l serverLog) refused(fleet *Fleet, reason string) (n int) {
 	return n
 }
 
-func (l serverLog) refusedAll(s *Stage, reason string) (n int) {
+func (l serverLog) refusedInAllFleets(s *System, reason string) (n int) {
 	for _, fleet := range s.Fleets {
 		n += l.refused(fleet, reason)
 	}

@@ -20,32 +20,31 @@ import (
 
 func topicFaults() []Fault {
 	return []Fault{
-		{Name: "topic forbidden", Strike: forbidTopic},
-		{Name: "too few replicas in sync", Expensive: waitsForKafka, Strike: lackReplicas},
-		{Name: "relays throttled by a quota", Expensive: waitsForKafka, Strike: throttleRelays},
-		{Name: "one slow broker", Strike: slowLeader},
-		{Name: "event larger than its topic takes", Strike: oversizeEvent},
-		{Name: "topic deleted and made again", Expensive: waitsForKafka, Strike: replaceTopic},
-		{Name: "partitions added", Expensive: waitsForKafka, Strike: addPartitions},
+		{Name: "topic forbidden", Inject: forbidTopic},
+		{Name: "too few replicas in sync", Expensive: waitsForKafka, Inject: violateMinInSync},
+		{Name: "relays throttled by a quota", Expensive: waitsForKafka, Inject: throttleRelays},
+		{Name: "one slow broker", Inject: slowLeader},
+		{Name: "event larger than its topic takes", Inject: oversizeEvent},
+		{Name: "topic deleted and made again", Expensive: waitsForKafka, Inject: recreateTopic},
+		{Name: "partitions added", Expensive: waitsForKafka, Inject: addPartitions},
 	}
 }
 
-// forbidTopic takes the right to write to a topic, or every right, from a fleet's
-// relays.
-func forbidTopic(ctx context.Context, s *Stage, r *rand.Rand) (int, error) {
+// forbidTopic denies a fleet either writes or all operations on its topic.
+func forbidTopic(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 	fleet, brokers := pick(r, s.Fleets), s.Brokers.Admin()
 	if err := brokers.Forbid(brokerUser, fleet.Name, pick(r, []sarama.AclOperation{sarama.AclOperationWrite, sarama.AclOperationAll})); err != nil {
 		return 0, err
 	}
-	return mending(func() (int, error) {
-		return allHurt(ctx, fleet.Pods, "a topic that is forbidden", func(c report.Report) bool { return c.Broker.Code == report.TopicForbidden })
+	return withRepair(func() (int, error) {
+		return awaitAffected(ctx, fleet.Pods, "a topic that is forbidden", func(c report.Report) bool { return c.Broker.Code == report.TopicForbidden })
 	}, func() error { return brokers.AllowAgain(fleet.Name) })
 }
 
-// lackReplicas wants every replica of a topic in sync and takes one away. Either the
-// broker comes back, or fewer are wanted.
-func lackReplicas(ctx context.Context, s *Stage, r *rand.Rand) (int, error) {
-	fleet, broker, patient := pick(r, s.Fleets), r.IntN(Brokers), r.IntN(2) == 0
+// violateMinInSync raises min.insync.replicas to all replicas and stops one. Then either the broker returns or the setting is
+// lowered.
+func violateMinInSync(ctx context.Context, s *System, r *rand.Rand) (int, error) {
+	fleet, broker, waitForBroker := pick(r, s.Fleets), r.IntN(Brokers), r.IntN(2) == 0
 	if err := s.awaitInSync(ctx); err != nil {
 		return 0, err
 	}
@@ -55,12 +54,12 @@ func lackReplicas(ctx context.Context, s *Stage, r *rand.Rand) (int, error) {
 	if err := want(fmt.Sprint(Brokers)); err != nil {
 		return 0, err
 	}
-	return mending(func() (int, error) {
+	return withRepair(func() (int, error) {
 		if err := s.Brokers.StopBroker(ctx, broker); err != nil {
 			return 0, err
 		}
-		hits, err := allHurt(ctx, fleet.Pods, "a topic that takes no records", func(c report.Report) bool { return c.Broker.Code == report.BrokerFailed })
-		if err != nil || patient {
+		hits, err := awaitAffected(ctx, fleet.Pods, "a topic that takes no records", func(c report.Report) bool { return c.Broker.Code == report.BrokerFailed })
+		if err != nil || waitForBroker {
 			return hits, err
 		}
 		if err := want(minInSync); err != nil {
@@ -71,41 +70,39 @@ func lackReplicas(ctx context.Context, s *Stage, r *rand.Rand) (int, error) {
 }
 
 const (
-	// tight is a small part of what the relays of a site send to a broker in a second.
-	tight = 1000
-	// quota is less than what all relays send to it. A broker counts how much less, and
-	// lets them wait for long when it is far less.
+	// lowBandwidth is in bytes per second, far below a site's traffic to one broker.
+	lowBandwidth = 1000
+	// quota is only a little below the traffic of all relays: the throttle time grows with the excess.
 	quota = 3_000
-	// longHeld is far longer than a relay holds a row when the broker is fast, and
-	// shorter than a third of a lease, when it is renewed.
-	longHeld = time.Second
+	// slowClaimAge is far longer than a normal claim, and shorter than the renewal interval (a third of the lease).
+	slowClaimAge = time.Second
 )
 
-func throttleRelays(ctx context.Context, s *Stage, r *rand.Rand) (hits int, err error) {
+func throttleRelays(ctx context.Context, s *System, r *rand.Rand) (hits int, err error) {
 	if err := s.Brokers.Admin().Throttle(brokerUser, quota+r.IntN(quota)); err != nil {
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, s.Brokers.Admin().Throttle(brokerUser, 0)) }()
-	return s.awaitLongHeld(ctx)
+	return s.awaitSlowClaims(ctx)
 }
 
-// slowLeader makes the way from one site to one broker slow.
-func slowLeader(ctx context.Context, s *Stage, r *rand.Rand) (int, error) {
-	slow := func(l *network.Link) error { return l.Delay(longHeld, 0) }
+// slowLeader slows the link from one site to one broker.
+func slowLeader(ctx context.Context, s *System, r *rand.Rand) (int, error) {
+	slow := func(l *network.Link) error { return l.Delay(slowClaimAge, 0) }
 	if r.IntN(2) == 0 {
-		slow = func(l *network.Link) error { return l.Narrow(tight) }
+		slow = func(l *network.Link) error { return l.Narrow(lowBandwidth) }
 	}
-	return disturbed(ctx, []*network.Link{pick(r, pick(r, s.Sites).Brokers)}, slow, func() (int, error) { return s.awaitLongHeld(ctx) })
+	return withDisruption(ctx, []*network.Link{pick(r, pick(r, s.Sites).Brokers)}, slow, func() (int, error) { return s.awaitSlowClaims(ctx) })
 }
 
-// awaitLongHeld waits until relays of each fleet have waited long for the brokers, and
+// awaitSlowClaims waits until relays of each fleet have waited long for the brokers, and
 // counts the rows that they hold meanwhile.
-func (s *Stage) awaitLongHeld(ctx context.Context) (rows int, err error) {
+func (s *System) awaitSlowClaims(ctx context.Context) (rows int, err error) {
 	for _, fleet := range s.Fleets {
 		// The end of a lease tells when it began.
-		where := fmt.Sprintf("status = 'INPROGRESS' AND lease_until < clock_timestamp() + interval '%d milliseconds'", (s.Lease - longHeld).Milliseconds())
+		where := fmt.Sprintf("status = 'INPROGRESS' AND lease_until < clock_timestamp() + interval '%d milliseconds'", (s.Lease - slowClaimAge).Milliseconds())
 		var held int64
-		err := until(ctx, "rows that "+fleet.Name+" holds for long", func() bool {
+		err := waitFor(ctx, "rows that "+fleet.Name+" holds for long", func() bool {
 			held, err = fleet.Count(ctx, s, where)
 			return err == nil && held > 0
 		})
@@ -125,7 +122,7 @@ const (
 
 // oversizeEvent lets a topic take only small batches, and has an event that is too
 // large by itself. When that has FAILED the limit is raised, and a replay repairs it.
-func oversizeEvent(ctx context.Context, s *Stage, r *rand.Rand) (int, error) {
+func oversizeEvent(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 	fleet, large := pick(r, s.Fleets), load.NewEvent(fmt.Sprintf("large-%x", r.Uint64()), oversize)
 	limit := func(bytes string) error {
 		return s.Brokers.Admin().ConfigureTopic(fleet.Name, map[string]string{"max.message.bytes": bytes})
@@ -137,16 +134,16 @@ func oversizeEvent(ctx context.Context, s *Stage, r *rand.Rand) (int, error) {
 	if err := limit(fmt.Sprint(lowLimit)); err != nil {
 		return 0, err
 	}
-	hits, err := mending(func() (int, error) {
+	hits, err := withRepair(func() (int, error) {
 		for {
 			if err := load.NewProducer(fleet.Tables, load.Plan{}).Commit(ctx, large); err != nil {
 				return 0, err
 			}
-			err := until(ctx, "the end of a large event", func() bool { return is("FAILED") || is("SENT") })
+			err := waitFor(ctx, "the end of a large event", func() bool { return is("FAILED") || is("SENT") })
 			if err != nil || is("FAILED") {
 				return 1, err
 			}
-			large = load.NewEvent(large.Key, oversize) // The leader had not heard of the limit yet.
+			large = load.NewEvent(large.Key, oversize) // The leader had not applied the limit yet.
 		}
 	}, func() error { return limit("") })
 	if err != nil {
@@ -155,11 +152,11 @@ func oversizeEvent(ctx context.Context, s *Stage, r *rand.Rand) (int, error) {
 	if err := fleet.replay(ctx, s, large.Key); err != nil {
 		return 0, err
 	}
-	return hits, until(ctx, "a large event that is sent again", func() bool { return is("SENT") })
+	return hits, waitFor(ctx, "a large event that is sent again", func() bool { return is("SENT") })
 }
 
 // replay runs a replay of the FAILED events of one key to its end.
-func (f *Fleet) replay(ctx context.Context, s *Stage, key string) error {
+func (f *Fleet) replay(ctx context.Context, s *System, key string) error {
 	var now time.Time
 	if err := s.Owner.QueryRow(ctx, "SELECT clock_timestamp()").Scan(&now); err != nil {
 		return err
@@ -183,22 +180,21 @@ func (f *Fleet) replay(ctx context.Context, s *Stage, key string) error {
 	return nil
 }
 
-// replaceTopic deletes a topic and makes it again when its relays have missed it. What
-// nobody has read goes with a topic, so it is read to its end first, while no relay can
-// add to it. The other fleet goes on meanwhile.
-func replaceTopic(ctx context.Context, s *Stage, r *rand.Rand) (int, error) {
+// recreateTopic deletes a topic and recreates it once the relays report it missing; the other fleet must keep publishing.
+// Unread records would count as lost, so the consumer first catches up while the relays are cut off.
+func recreateTopic(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 	at := r.IntN(len(s.Fleets))
 	fleet, other := s.Fleets[at], s.Fleets[1-at]
 	var links []*network.Link
 	for _, site := range s.Sites {
 		links = append(links, site.Brokers...)
 	}
-	_, err := disturbed(ctx, links, (*network.Link).Cut, func() (int, error) { return 0, fleet.deleteTopic(ctx, s) })
+	_, err := withDisruption(ctx, links, (*network.Link).Cut, func() (int, error) { return 0, fleet.deleteTopic(ctx, s) })
 	if err != nil {
 		return 0, err
 	}
-	return mending(func() (int, error) {
-		hits, err := allHurt(ctx, fleet.Pods, "a topic that is missing", func(c report.Report) bool { return c.Broker.Code == report.TopicMissing })
+	return withRepair(func() (int, error) {
+		hits, err := awaitAffected(ctx, fleet.Pods, "a topic that is missing", func(c report.Report) bool { return c.Broker.Code == report.TopicMissing })
 		if err != nil {
 			return 0, err
 		}
@@ -210,7 +206,7 @@ func replaceTopic(ctx context.Context, s *Stage, r *rand.Rand) (int, error) {
 }
 
 // deleteTopic ends the consumer when it has read everything, and deletes the topic.
-func (f *Fleet) deleteTopic(ctx context.Context, s *Stage) error {
+func (f *Fleet) deleteTopic(ctx context.Context, s *System) error {
 	if err := f.awaitAllRead(ctx, s); err != nil {
 		return err
 	}
@@ -220,13 +216,12 @@ func (f *Fleet) deleteTopic(ctx context.Context, s *Stage) error {
 	return s.Brokers.Admin().DeleteTopic(ctx, f.Name)
 }
 
-// awaitAllRead waits until the consumer has read all that the topic holds.
-func (f *Fleet) awaitAllRead(ctx context.Context, s *Stage) error {
+func (f *Fleet) awaitAllRead(ctx context.Context, s *System) error {
 	topic, err := s.Brokers.Admin().TopicID(f.Name)
 	if err != nil {
 		return err
 	}
-	return until(ctx, "the consumer of "+f.Name, func() bool {
+	return waitFor(ctx, "the consumer of "+f.Name, func() bool {
 		held, err := s.Brokers.Admin().Records(f.Name)
 		if err != nil {
 			return false
@@ -237,9 +232,8 @@ func (f *Fleet) awaitAllRead(ctx context.Context, s *Stage) error {
 	})
 }
 
-// addPartitions adds some to the topic of the fleet that has an order, whose relays look
-// for them often, and counts the events that the consumer found there.
-func addPartitions(ctx context.Context, s *Stage, r *rand.Rand) (arrived int, err error) {
+// addPartitions uses the ordered fleet, whose relays refresh metadata often. It counts the events in the new partitions.
+func addPartitions(ctx context.Context, s *System, r *rand.Rand) (arrived int, err error) {
 	fleet := s.Fleets[slices.IndexFunc(s.Fleets, func(f *Fleet) bool { return f.Ordered })]
 	topic, err := s.Brokers.Admin().TopicID(fleet.Name)
 	if err != nil {
@@ -253,7 +247,7 @@ func addPartitions(ctx context.Context, s *Stage, r *rand.Rand) (arrived int, er
 	if err := s.Brokers.Admin().AddPartitions(ctx, fleet.Name, int32(len(before)+1+r.IntN(3))); err != nil {
 		return 0, err
 	}
-	err = until(ctx, "events in an added partition", func() bool {
+	err = waitFor(ctx, "events in an added partition", func() bool {
 		err := s.Owner.QueryRow(ctx, "SELECT count(*) FROM "+fleet.Name+".receipts WHERE topic = $1 AND partition >= $2", topic, len(before)).Scan(&arrived)
 		return err == nil && arrived > 0
 	})

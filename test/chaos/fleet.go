@@ -26,7 +26,7 @@ type Fleet struct {
 	Tables  load.Tables
 	// Pods have one relay at each site.
 	Pods []*Pod
-	// Faults explain duplicates. Play records what it does itself.
+	// Faults explains duplicates. Run records its injections here.
 	Faults *load.Faults
 
 	mayFail int64
@@ -42,14 +42,14 @@ const maxClaimLeases = 4
 
 func outboxOf(fleet string) outbox.Table { return outbox.Table{Schema: fleet, Name: "outbox"} }
 
-func (s *Stage) startFleet(ctx context.Context, binary string, order settings.Ordering, perSecond float64) (*Fleet, error) {
+func (s *System) startFleet(ctx context.Context, binary string, order settings.Ordering, perSecond float64) (*Fleet, error) {
 	f := &Fleet{Name: "plain", Ordered: order.Mode == settings.OrderKey, Faults: &load.Faults{}}
 	if f.Ordered {
 		f.Name = "ordered"
 	}
 	f.Tables = s.tables(f.Name)
-	if err := s.furnish(ctx, f); err != nil {
-		return nil, fmt.Errorf("furnish fleet %s: %w", f.Name, err)
+	if err := s.provision(ctx, f); err != nil {
+		return nil, fmt.Errorf("provision fleet %s: %w", f.Name, err)
 	}
 	f.startLoad(ctx, s, perSecond)
 	for _, site := range s.Sites {
@@ -67,8 +67,7 @@ func (s *Stage) startFleet(ctx context.Context, binary string, order settings.Or
 	return f, nil
 }
 
-// furnish makes role, tables and topic.
-func (s *Stage) furnish(ctx context.Context, f *Fleet) error {
+func (s *System) provision(ctx context.Context, f *Fleet) error {
 	if err := s.Database.CreateRole(ctx, f.Name); err != nil {
 		return err
 	}
@@ -78,7 +77,7 @@ func (s *Stage) furnish(ctx context.Context, f *Fleet) error {
 	if _, err := s.Owner.Exec(ctx, f.Tables.Grants(f.Name)); err != nil {
 		return err
 	}
-	// Without them claims in order take seconds as soon as there is a backlog.
+	// Without these indexes, ordered claims take seconds as soon as there is a backlog.
 	for _, index := range rows.OrderIndexes(f.Tables.Outbox(), outbox.Relayfleet(), rows.Order{ByKey: f.Ordered, Halt: true}) {
 		if _, err := s.Owner.Exec(ctx, index.Create); err != nil {
 			return err
@@ -90,11 +89,11 @@ func (s *Stage) furnish(ctx context.Context, f *Fleet) error {
 	return f.createTopic(ctx, s)
 }
 
-func (f *Fleet) createTopic(ctx context.Context, s *Stage) error {
+func (f *Fleet) createTopic(ctx context.Context, s *System) error {
 	return s.Brokers.Admin().CreateTopic(ctx, admin.Topic{Name: f.Name, Partitions: 6, Replicas: Brokers})
 }
 
-func (s *Stage) settings(f *Fleet, site *Site, order settings.Ordering) (settings.Settings, error) {
+func (s *System) settings(f *Fleet, site *Site, order settings.Ordering) (settings.Settings, error) {
 	if err := s.WriteSecret(f, site); err != nil {
 		return settings.Settings{}, err
 	}
@@ -121,7 +120,7 @@ func (s *Stage) settings(f *Fleet, site *Site, order settings.Ordering) (setting
 }
 
 // WriteSecret gives the relay of that site the right credentials.
-func (s *Stage) WriteSecret(f *Fleet, site *Site) error {
+func (s *System) WriteSecret(f *Fleet, site *Site) error {
 	dir := s.Secret(f, site)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
@@ -140,7 +139,7 @@ func (s *Stage) WriteSecret(f *Fleet, site *Site) error {
 }
 
 // startLoad commits and consumes events until the fleet closes.
-func (f *Fleet) startLoad(ctx context.Context, s *Stage, perSecond float64) {
+func (f *Fleet) startLoad(ctx context.Context, s *System, perSecond float64) {
 	producing, stop := context.WithCancel(context.WithoutCancel(ctx))
 	produced := make(chan struct{})
 	producer := load.NewProducer(f.Tables, load.Plan{Keys: 200, RollBack: 0.1})
@@ -149,8 +148,8 @@ func (f *Fleet) startLoad(ctx context.Context, s *Stage, perSecond float64) {
 	f.consume(ctx, s)
 }
 
-// consume goes on where the last consumer ended.
-func (f *Fleet) consume(ctx context.Context, s *Stage) {
+// consume starts a consumer at the offsets of the previous one.
+func (f *Fleet) consume(ctx context.Context, s *System) {
 	consuming, stop := context.WithCancel(context.WithoutCancel(ctx))
 	consumed := make(chan error, 1)
 	consumer := load.NewConsumer(f.Tables, s.Brokers.Admin(), f.Name)
@@ -158,29 +157,29 @@ func (f *Fleet) consume(ctx context.Context, s *Stage) {
 	f.stopConsumer = sync.OnceValue(func() error { stop(); return <-consumed })
 }
 
-// MayFail says that so many more events end as FAILED, and rightly.
+// MayFail allows this many more events to end as FAILED.
 func (f *Fleet) MayFail(events int64) { f.mayFail += events }
 
 // Secret is the folder that is mounted for the relay of that site: uri, ca.crt,
 // broker-ca.crt and password (the broker's). See test/volume for how its files change.
-func (s *Stage) Secret(f *Fleet, site *Site) string { return s.path(f.Name + "-" + site.Name) }
+func (s *System) Secret(f *Fleet, site *Site) string { return s.path(f.Name + "-" + site.Name) }
 
 // Count counts rows of the outbox.
-func (f *Fleet) Count(ctx context.Context, s *Stage, where string) (n int64, err error) {
+func (f *Fleet) Count(ctx context.Context, s *System, where string) (n int64, err error) {
 	err = s.Owner.QueryRow(ctx, "SELECT count(*) FROM "+f.Tables.Outbox().SQL()+" WHERE "+where).Scan(&n)
 	return n, err
 }
 
-// errHalted says that relays do not work, although nothing keeps them from it.
-var errHalted = errors.New("nothing is published")
+// errNoProgress means that a fleet which should be able to publish does not.
+var errNoProgress = errors.New("nothing is published")
 
 // AwaitProgress waits until events have been published since it was called.
-func (f *Fleet) AwaitProgress(ctx context.Context, s *Stage) error {
+func (f *Fleet) AwaitProgress(ctx context.Context, s *System) error {
 	before := int64(-1)
-	err := until(ctx, "publications by "+f.Name, func() bool {
+	err := waitFor(ctx, "publications by "+f.Name, func() bool {
 		now, err := f.newestSent(ctx, s)
 		if err != nil {
-			return false // The database may be away.
+			return false // The database may be down.
 		}
 		if before < 0 {
 			before = now
@@ -188,13 +187,12 @@ func (f *Fleet) AwaitProgress(ctx context.Context, s *Stage) error {
 		return now > before
 	})
 	if err != nil {
-		return fmt.Errorf("%w: %w", errHalted, err)
+		return fmt.Errorf("%w: %w", errNoProgress, err)
 	}
 	return nil
 }
 
-// awaitProgress waits for that of every fleet.
-func (s *Stage) awaitProgress(ctx context.Context) error {
+func (s *System) awaitProgress(ctx context.Context) error {
 	for _, fleet := range s.Fleets {
 		if err := fleet.AwaitProgress(ctx, s); err != nil {
 			return err
@@ -203,12 +201,12 @@ func (s *Stage) awaitProgress(ctx context.Context) error {
 	return nil
 }
 
-func (f *Fleet) newestSent(ctx context.Context, s *Stage) (id int64, err error) {
+func (f *Fleet) newestSent(ctx context.Context, s *System) (id int64, err error) {
 	err = s.Owner.QueryRow(ctx, "SELECT COALESCE(max(id), 0) FROM "+f.Tables.Outbox().SQL()+" WHERE status = 'SENT'").Scan(&id)
 	return id, err
 }
 
-func (f *Fleet) checker(s *Stage) load.Checker {
+func (f *Fleet) checker(s *System) load.Checker {
 	return load.Checker{
 		Tables: f.Tables, Faults: f.Faults, Lease: s.Lease, MaxClaim: maxClaimLeases * s.Lease, Ordered: f.Ordered,
 		Repartitioned: f.repartitioned, MayFail: f.mayFail,
@@ -224,13 +222,13 @@ func (f *Fleet) close() error {
 	return errors.Join(append(errs, f.stopConsumer())...)
 }
 
-// until waits for something that must come.
-func until(ctx context.Context, what string, done func() bool) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// waitFor polls done for up to waitTimeout.
+func waitFor(ctx context.Context, what string, done func() bool) error {
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	for !done() {
-		if service.Sleep(ctx, often) != nil {
-			return fmt.Errorf("waited too long for %s", what)
+		if service.Sleep(ctx, pollInterval) != nil {
+			return fmt.Errorf("timed out waiting for %s", what)
 		}
 	}
 	return nil

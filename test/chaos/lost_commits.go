@@ -18,24 +18,23 @@ import (
 // one does not know.
 type LostCommits struct {
 	Fleet *Fleet
-	// Behind is for how long the standby had heard nothing of the primary.
+	// Behind is the replication lag at the failover.
 	Behind time.Duration
 	events [][16]byte
 }
 
-// Events is how many there are.
+// Events returns the number of lost events.
 func (l LostCommits) Events() int { return len(l.events) }
 
 // Published is how many of them a consumer has received.
-func (l LostCommits) Published(ctx context.Context, s *Stage) (n int64, err error) {
+func (l LostCommits) Published(ctx context.Context, s *System) (n int64, err error) {
 	err = s.Owner.QueryRow(ctx, "SELECT count(*) FROM "+l.Fleet.Name+".receipts WHERE event_id = ANY($1)", l.events).Scan(&n)
 	return n, err
 }
 
-// LoseCommits lets the primary die after its standby has heard nothing of it for behind,
-// and goes on with that standby, as an asynchronous fail-over does. This is no Fault: what
-// it breaks cannot be mended.
-func (s *Stage) LoseCommits(ctx context.Context, behind time.Duration) ([]LostCommits, error) {
+// LoseCommits fails over to an asynchronous standby that lags by behind. It is not a Fault, because the loss cannot be
+// repaired.
+func (s *System) LoseCommits(ctx context.Context, behind time.Duration) ([]LostCommits, error) {
 	primary := s.Database
 	standby, err := primary.StartStandby(ctx)
 	if err != nil {
@@ -46,7 +45,7 @@ func (s *Stage) LoseCommits(ctx context.Context, behind time.Duration) ([]LostCo
 	}
 	for _, fleet := range s.Fleets {
 		defer fleet.Faults.Begin("commits lost", fleet.Name)()
-		// What it has written down may be lost, too: it has to look again where it is.
+		// The consumer's stored offsets may be lost too, so it has to reload them.
 		if err := fleet.stopConsumer(); err != nil {
 			return nil, err
 		}
@@ -55,7 +54,7 @@ func (s *Stage) LoseCommits(ctx context.Context, behind time.Duration) ([]LostCo
 	if err := fallBehind(ctx, standby, behind); err != nil {
 		return nil, err
 	}
-	if err := errors.Join(primary.StopImmediate(ctx), standby.Promote(ctx), s.Promoted(standby)); err != nil {
+	if err := errors.Join(primary.StopImmediate(ctx), standby.Promote(ctx), s.SetPrimary(standby)); err != nil {
 		return nil, err
 	}
 	lost, err := s.lostFrom(ctx, primary, behind)
@@ -65,8 +64,7 @@ func (s *Stage) LoseCommits(ctx context.Context, behind time.Duration) ([]LostCo
 	return lost, errors.Join(primary.Remove(ctx), s.awaitRecovery(ctx))
 }
 
-// fallBehind lets a standby hear nothing more of its primary, and returns after so much
-// time.
+// fallBehind disconnects a standby from its primary and waits for the given time.
 func fallBehind(ctx context.Context, standby *postgres.Server, by time.Duration) error {
 	if by == 0 {
 		return nil
@@ -76,7 +74,7 @@ func fallBehind(ctx context.Context, standby *postgres.Server, by time.Duration)
 		return err
 	}
 	defer conn.Close(ctx)
-	// The setting itself is taken back at once: a standby of this one would have it, too.
+	// The setting is reset below, because the next standby would inherit it.
 	for _, statement := range []string{"ALTER SYSTEM SET primary_conninfo = ''", "SELECT pg_reload_conf()"} {
 		if _, err := conn.Exec(ctx, statement); err != nil {
 			return fmt.Errorf("cut a standby off: %w", err)
@@ -89,19 +87,18 @@ func fallBehind(ctx context.Context, standby *postgres.Server, by time.Duration)
 	return err
 }
 
-// lostFrom starts the old primary again, which nobody else reaches any more, and looks for
-// what only it knows.
-func (s *Stage) lostFrom(ctx context.Context, old *postgres.Server, behind time.Duration) ([]LostCommits, error) {
+// lostFrom restarts the old primary, which no link reaches, and finds the commits that the new one lacks.
+func (s *System) lostFrom(ctx context.Context, old *postgres.Server, behind time.Duration) ([]LostCommits, error) {
 	if err := old.Resume(ctx); err != nil {
 		return nil, err
 	}
 	var all []LostCommits
 	for _, fleet := range s.Fleets {
-		committed, err := fleet.orders(ctx, old)
+		committed, err := fleet.committedEvents(ctx, old)
 		if err != nil {
 			return nil, err
 		}
-		kept, err := fleet.orders(ctx, s.Database)
+		kept, err := fleet.committedEvents(ctx, s.Database)
 		if err != nil {
 			return nil, err
 		}
@@ -115,8 +112,8 @@ func (s *Stage) lostFrom(ctx context.Context, old *postgres.Server, behind time.
 	return all, nil
 }
 
-// orders are the events that a server knows to be committed.
-func (f *Fleet) orders(ctx context.Context, server *postgres.Server) ([][16]byte, error) {
+// committedEvents returns the IDs of the events committed on a server.
+func (f *Fleet) committedEvents(ctx context.Context, server *postgres.Server) ([][16]byte, error) {
 	conn, err := server.Connect(ctx, database)
 	if err != nil {
 		return nil, err
@@ -129,12 +126,11 @@ func (f *Fleet) orders(ctx context.Context, server *postgres.Server) ([][16]byte
 	return pgx.CollectRows(rows, pgx.RowTo[[16]byte])
 }
 
-// Verdict ends the load of a fleet and says what became of it, when everything that was
-// published has been read.
-func (s *Stage) Verdict(ctx context.Context, fleet *Fleet) (load.Verdict, error) {
+// Verdict stops the fleet's producer, waits for the consumer, and checks every event.
+func (s *System) Verdict(ctx context.Context, fleet *Fleet) (load.Verdict, error) {
 	fleet.stopProducer()
 	if err := errors.Join(fleet.awaitRecovery(ctx, s), fleet.awaitAllRead(ctx, s)); err != nil {
 		return load.Verdict{}, err
 	}
-	return fleet.checker(s).Await(ctx, patience)
+	return fleet.checker(s).Await(ctx, waitTimeout)
 }

@@ -11,19 +11,18 @@ import (
 	"github.com/relayfleet/relayfleet/test/chaos"
 )
 
-// An asynchronous fail-over loses commits, and some of their events have been published
-// before. That is all: what the new primary knows is published, and relays that held rows
-// of the old one write nothing over what has taken their place.
-func TestAnAsynchronousFailOverLosesWhatTheDatabaseLosesAndNoMore(t *testing.T) {
-	stage := start(t)
+// An asynchronous failover loses commits whose events may already be published. Every surviving event must be published,
+// and a claim from the old primary must not overwrite a new row with the same ID.
+func TestAsyncFailoverLosesOnlyUnreplicatedCommits(t *testing.T) {
+	system := start(t)
 	var all []chaos.LostCommits
 	for _, behind := range []time.Duration{0, 100 * time.Millisecond, time.Second, 5 * time.Second} {
-		lost, err := stage.LoseCommits(t.Context(), behind)
+		lost, err := system.LoseCommits(t.Context(), behind)
 		require.NoError(t, err)
 		all = append(all, lost...)
 	}
-	for _, fleet := range stage.Fleets {
-		verdict, err := stage.Verdict(t.Context(), fleet)
+	for _, fleet := range system.Fleets {
+		verdict, err := system.Verdict(t.Context(), fleet)
 		require.NoError(t, err)
 		t.Logf("%s: %s", fleet.Name, verdict)
 		commits, phantoms := 0, int64(0)
@@ -31,13 +30,13 @@ func TestAnAsynchronousFailOverLosesWhatTheDatabaseLosesAndNoMore(t *testing.T) 
 			if lost.Fleet != fleet {
 				continue
 			}
-			published, err := lost.Published(t.Context(), stage)
+			published, err := lost.Published(t.Context(), system)
 			require.NoError(t, err)
 			t.Logf("standby behind by %s: %d events lost with their commits, %d of them published", lost.Behind, lost.Events(), published)
 			commits, phantoms = commits+lost.Events(), phantoms+published
 		}
 		require.Positive(t, commits)
-		require.Equal(t, phantoms, verdict.Phantoms, "received and never committed, but for what was lost")
+		require.Equal(t, phantoms, verdict.Phantoms, "only lost commits may appear as phantoms")
 		verdict.Phantoms = 0
 		require.NoError(t, verdict.Err())
 	}

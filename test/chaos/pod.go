@@ -16,10 +16,9 @@ import (
 	"github.com/relayfleet/relayfleet/test/relays"
 )
 
-// Pod is the place of one relay: a process that ends is followed by a new one, after a
-// short pause, until the stage closes.
+// Pod runs one relay process and restarts it when it exits, as a kubelet does.
 type Pod struct {
-	// Name is unique on the stage.
+	// Name is unique in the system.
 	Name string
 	// Fleet is the name of its fleet.
 	Fleet string
@@ -34,8 +33,8 @@ type Pod struct {
 	starts  int
 }
 
-// restartPause is what a kubelet takes at least.
-const restartPause = time.Second
+// restartDelay is a kubelet's shortest restart delay.
+const restartDelay = time.Second
 
 func startPod(ctx context.Context, fleet string, site *Site, options relays.Options) (*Pod, error) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
@@ -44,7 +43,7 @@ func startPod(ctx context.Context, fleet string, site *Site, options relays.Opti
 		cancel()
 		return nil, err
 	}
-	go p.keep(ctx)
+	go p.supervise(ctx)
 	return p, nil
 }
 
@@ -62,24 +61,22 @@ func (p *Pod) start() error {
 	return nil
 }
 
-// keep starts a relay again whenever it has ended.
-func (p *Pod) keep(ctx context.Context) {
+func (p *Pod) supervise(ctx context.Context) {
 	defer close(p.ended)
 	for {
 		if _, err := p.Relay().Wait(ctx); err != nil {
 			return
 		}
-		if service.Sleep(ctx, restartPause) != nil {
+		if service.Sleep(ctx, restartDelay) != nil {
 			return
 		}
-		if err := p.start(); err != nil { // No port, or no memory: that passes.
+		if err := p.start(); err != nil { // A shortage of ports or memory is temporary.
 			continue
 		}
 	}
 }
 
-// Change gives the pod other options and ends its relay, as a roll-out does: the next
-// one has them.
+// Change restarts the relay with changed options, as a rollout does.
 func (p *Pod) Change(ctx context.Context, change func(*relays.Options)) error {
 	p.mu.Lock()
 	change(&p.options)
@@ -92,7 +89,7 @@ func (p *Pod) Change(ctx context.Context, change func(*relays.Options)) error {
 	return err
 }
 
-// Relay is the process of this moment, which may have ended.
+// Relay returns the current process, which may have exited.
 func (p *Pod) Relay() *relays.Relay {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -108,7 +105,7 @@ func (p *Pod) Starts() int {
 
 // Await waits for a report that is as wanted.
 func (p *Pod) Await(ctx context.Context, what string, wanted func(report.Report) bool) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	var current report.Report
 	for {
@@ -119,8 +116,8 @@ func (p *Pod) Await(ctx context.Context, what string, wanted func(report.Report)
 		if err == nil {
 			current = answer
 		}
-		if service.Sleep(ctx, often) != nil {
-			return fmt.Errorf("%s: waited too long for %s (state %s %v, database %s, broker %s, table %s)",
+		if service.Sleep(ctx, pollInterval) != nil {
+			return fmt.Errorf("%s: timed out waiting for %s (state %s %v, database %s, broker %s, table %s)",
 				p.Name, what, current.State, current.Refused, current.Database.Code, current.Broker.Code, current.Table.Code)
 		}
 	}
@@ -141,7 +138,7 @@ func (p *Pod) close() error {
 	return errors.Join(err, waitErr)
 }
 
-// Output is what all processes of the pod have printed.
+// Output returns the output of all processes of the pod.
 func (p *Pod) Output() (string, error) {
 	var all strings.Builder
 	for n := range p.Starts() {

@@ -9,27 +9,26 @@ import (
 	"github.com/relayfleet/relayfleet/test/load"
 )
 
-// Record is what was done to a system, one strike after the other.
-type Record struct{ strikes []strike }
+// Record lists the injections of a run.
+type Record struct{ injections []injection }
 
-// Add notes a strike that has ended.
+// Add records a finished injection.
 func (r *Record) Add(fault string, began time.Time, hits int, recovered time.Duration) {
-	r.strikes = append(r.strikes, strike{fault: fault, began: began, hits: hits, recovered: recovered})
+	r.injections = append(r.injections, injection{fault: fault, began: began, hits: hits, recovered: recovered})
 }
 
-// Load is one of the loads that went on all the time, and that now commits no more.
+// Load is a fleet's workload whose producer has stopped.
 type Load struct {
 	Name    string
 	Checker load.Checker
 }
 
-// Judge waits until the loads have come to rest, and draws up the table. The error says
-// all that is not as it must be.
-func (r *Record) Judge(ctx context.Context, loads []Load) (Table, error) {
+// Evaluate waits for the loads to drain and builds the table. The error lists every violated guarantee.
+func (r *Record) Evaluate(ctx context.Context, loads []Load) (Table, error) {
 	var errs []error
-	table := newTable(r.strikes)
+	table := newTable(r.injections)
 	for _, l := range loads {
-		verdict, err := l.Checker.Await(ctx, patience)
+		verdict, err := l.Checker.Await(ctx, waitTimeout)
 		if err != nil {
 			return table, err
 		}
@@ -38,17 +37,17 @@ func (r *Record) Judge(ctx context.Context, loads []Load) (Table, error) {
 		}
 		table.Verdicts = append(table.Verdicts, l.Name+": "+verdict.String())
 		table.countDuplicates(verdict)
-		begins := make([]time.Time, len(r.strikes))
-		for i, one := range r.strikes {
-			begins[i] = one.began
+		begins := make([]time.Time, len(r.injections))
+		for i, attempt := range r.injections {
+			begins[i] = attempt.began
 		}
 		wrong, err := l.Checker.Between(ctx, begins)
 		if err != nil {
 			return table, err
 		}
-		table.countWrong(r.strikes, wrong)
+		table.countWrong(r.injections, wrong)
 	}
-	return table, errors.Join(append(errs, table.neverHit())...)
+	return table, errors.Join(append(errs, table.requireHits())...)
 }
 
 func (t Table) countDuplicates(v load.Verdict) {
@@ -59,9 +58,9 @@ func (t Table) countDuplicates(v load.Verdict) {
 	}
 }
 
-func (t Table) countWrong(strikes []strike, wrong []load.Wrong) {
+func (t Table) countWrong(injections []injection, wrong []load.Wrong) {
 	for i, w := range wrong {
-		row := t.row(strikes[i].fault)
+		row := t.row(injections[i].fault)
 		row.Lost += w.Lost
 		row.StaleWrites += w.StaleWrites
 	}

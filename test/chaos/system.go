@@ -28,14 +28,14 @@ import (
 )
 
 const (
-	// patience is far more than anything here takes on a busy machine.
-	patience = 2 * time.Minute
-	often    = 50 * time.Millisecond
-	// Brokers is how many there are; each topic has a replica on all of them.
+	// waitTimeout is far more than anything here takes on a busy machine.
+	waitTimeout  = 2 * time.Minute
+	pollInterval = 50 * time.Millisecond
+	// Brokers is the number of brokers and the replication factor.
 	Brokers = 3
-	// minInSync is how many of them have to have a record.
+	// minInSync is min.insync.replicas.
 	minInSync = "2"
-	// brokerUser is who the relays log in as: what it may do can be taken away.
+	// brokerUser is the relays' Kafka user, to which faults apply ACLs and quotas.
 	brokerUser = "relay"
 	// betweenBrokers is the listener for the brokers themselves.
 	betweenBrokers = "OTHERS"
@@ -44,7 +44,7 @@ const (
 	maxConnections = 100
 )
 
-// Options say which stage to build. The zero value is usable.
+// Options configure a System. The zero value is usable.
 type Options struct {
 	// Lease is that of the relays; unset: 5 s.
 	Lease time.Duration
@@ -54,23 +54,21 @@ type Options struct {
 	Progress io.Writer
 }
 
-// Stage is a running system, and all that a fault may break.
-type Stage struct {
-	// Database is the primary of this moment; a fail-over replaces it, and calls
-	// Promoted.
+// System is the system under test.
+type System struct {
+	// Database is the current primary; see SetPrimary.
 	Database *postgres.Server
 	Brokers  *kafka.Cluster
-	// Between are the ways to each broker from the others: replicas go there.
-	Between []*network.Link
-	Sites   []*Site
-	Fleets  []*Fleet
-	// Owner is the tables' owner's way to the database: undisturbed, and after a
-	// fail-over to the new primary.
+	// InterBroker has the replication link to each broker.
+	InterBroker []*network.Link
+	Sites       []*Site
+	Fleets      []*Fleet
+	// Owner connects to the current primary as the tables' owner. Network faults do not affect it.
 	Owner *pgxpool.Pool
 	Lease time.Duration
 
-	front *network.Link
-	// dir has the relays' settings and output. It outlives a play that failed.
+	ownerLink *network.Link
+	// dir holds the relays' settings and logs. It is kept after a failed run.
 	dir    string
 	failed bool
 	// brokerCA has signed the brokers' certificate.
@@ -87,28 +85,27 @@ type Site struct {
 	Brokers  []*network.Link
 }
 
-// Links are all of the site's.
+// Links returns the site's database and broker links.
 func (s *Site) Links() []*network.Link { return append([]*network.Link{s.Database}, s.Brokers...) }
 
-// Start builds a stage and returns when all its relays publish. Close ends it, also
-// after an error.
-func Start(ctx context.Context, o Options) (*Stage, error) {
+// Start starts a system and returns when all relays publish.
+func Start(ctx context.Context, o Options) (*System, error) {
 	o.Lease, o.EventsPerSecond = cmp.Or(o.Lease, 5*time.Second), cmp.Or(o.EventsPerSecond, 100)
-	s := &Stage{Lease: o.Lease}
+	s := &System{Lease: o.Lease}
 	if err := s.start(ctx, o); err != nil {
-		return nil, errors.Join(err, s.Close()) //nolint:contextcheck // It has to end everything, whatever has ended ctx.
+		return nil, errors.Join(err, s.Close()) //nolint:contextcheck // Cleanup must outlive ctx.
 	}
 	return s, nil
 }
 
-func (s *Stage) start(ctx context.Context, o Options) (err error) {
+func (s *System) start(ctx context.Context, o Options) (err error) {
 	if s.dir, err = os.MkdirTemp("", "relayfleet-chaos"); err != nil {
 		return err
 	}
-	if s.front, err = network.NewLink("front"); err != nil {
+	if s.ownerLink, err = network.NewLink("front"); err != nil {
 		return err
 	}
-	if s.Between, err = newLinks("others"); err != nil {
+	if s.InterBroker, err = newLinks("others"); err != nil {
 		return err
 	}
 	for _, name := range []string{"a", "b"} {
@@ -168,13 +165,12 @@ func addresses(links []*network.Link) []string {
 	return list
 }
 
-// listener is the name of the brokers' listener for the site's relays, who are told
-// to come back through its links.
+// listener names the Kafka listener that advertises the site's links.
 func (s *Site) listener() string { return "SITE" + strings.ToUpper(s.Name) }
 
 // startServices starts database and brokers, builds the binary, and lets the links
 // lead to them.
-func (s *Stage) startServices(ctx context.Context, o Options) (binary string, err error) {
+func (s *System) startServices(ctx context.Context, o Options) (binary string, err error) {
 	var starting sync.WaitGroup
 	var buildErr, brokersErr, databaseErr error
 	starting.Go(func() { binary, buildErr = relays.Build(ctx, s.dir) })
@@ -188,25 +184,24 @@ func (s *Stage) startServices(ctx context.Context, o Options) (binary string, er
 	if err := errors.Join(buildErr, brokersErr, databaseErr); err != nil {
 		return "", err
 	}
-	if err := s.Promoted(s.Database); err != nil {
+	if err := s.SetPrimary(s.Database); err != nil {
 		return "", err
 	}
 	if err := s.ChangeBrokerPassword(); err != nil {
 		return "", err
 	}
-	return binary, s.leadToBrokers()
+	return binary, s.connectBrokerLinks()
 }
 
-// leadToBrokers lets the links lead to the brokers, which have told everybody to come
-// through them.
-func (s *Stage) leadToBrokers() error {
-	links := map[string][]*network.Link{betweenBrokers: s.Between}
+// connectBrokerLinks points each advertised link at its broker.
+func (s *System) connectBrokerLinks() error {
+	links := map[string][]*network.Link{betweenBrokers: s.InterBroker}
 	for _, site := range s.Sites {
 		links[site.listener()] = site.Brokers
 	}
-	for listener, ways := range links {
+	for listener, brokerLinks := range links {
 		for broker, address := range s.Brokers.ListenerAddresses(listener) {
-			if err := ways[broker].LeadTo(address); err != nil {
+			if err := brokerLinks[broker].LeadTo(address); err != nil {
 				return err
 			}
 		}
@@ -214,7 +209,7 @@ func (s *Stage) leadToBrokers() error {
 	return nil
 }
 
-func (s *Stage) startBrokers(ctx context.Context, progress io.Writer) (*kafka.Cluster, error) {
+func (s *System) startBrokers(ctx context.Context, progress io.Writer) (*kafka.Cluster, error) {
 	ca, err := authority.New("brokers")
 	if err != nil {
 		return nil, err
@@ -224,7 +219,7 @@ func (s *Stage) startBrokers(ctx context.Context, progress io.Writer) (*kafka.Cl
 		return nil, err
 	}
 	s.brokerCA = ca.PEM()
-	listeners := []kafka.Listener{{Name: betweenBrokers, Advertised: addresses(s.Between)}}
+	listeners := []kafka.Listener{{Name: betweenBrokers, Advertised: addresses(s.InterBroker)}}
 	for _, site := range s.Sites {
 		listeners = append(listeners, kafka.Listener{
 			Name: site.listener(), Server: pair, Mechanisms: []string{sarama.SASLTypeSCRAMSHA512}, Advertised: addresses(site.Brokers),
@@ -233,7 +228,7 @@ func (s *Stage) startBrokers(ctx context.Context, progress io.Writer) (*kafka.Cl
 	// With eligible leaders Kafka 4.3.1 can remember replicas of a topic that was deleted. Then a broker that was killed is
 	// never let in again: the controller fails at it ("existed in isrMembers, but not in the topics map").
 	return kafka.Start(ctx, kafka.Options{Count: Brokers, DieWithCaller: true, Progress: progress, Listeners: listeners, NoEligibleLeaders: true, Settings: map[string]string{
-		// Only what a fault forbids is forbidden.
+		// Operations are allowed unless a fault adds an ACL.
 		"authorizer.class.name":                   "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
 		"inter.broker.listener.name":              betweenBrokers,
 		"super.users":                             "User:ANONYMOUS",
@@ -247,17 +242,16 @@ func (s *Stage) startBrokers(ctx context.Context, progress io.Writer) (*kafka.Cl
 	}})
 }
 
-// ChangeBrokerPassword gives the relays' user of the brokers another password, which
-// WriteSecret then knows.
-func (s *Stage) ChangeBrokerPassword() error {
+// ChangeBrokerPassword rotates the password of brokerUser. WriteSecret delivers it to a relay.
+func (s *System) ChangeBrokerPassword() error {
 	s.brokerPassword = rand.Text()
 	return s.Brokers.Admin().SetScramUser(sarama.SASLTypeSCRAMSHA512, brokerUser, s.brokerPassword)
 }
 
-// Promoted makes server the database of everybody.
-func (s *Stage) Promoted(server *postgres.Server) error {
+// SetPrimary points all database links at server.
+func (s *System) SetPrimary(server *postgres.Server) error {
 	s.Database = server
-	links := []*network.Link{s.front}
+	links := []*network.Link{s.ownerLink}
 	for _, site := range s.Sites {
 		links = append(links, site.Database)
 	}
@@ -269,11 +263,11 @@ func (s *Stage) Promoted(server *postgres.Server) error {
 	return nil
 }
 
-func (s *Stage) connect(ctx context.Context) error {
+func (s *System) connect(ctx context.Context) error {
 	if err := s.Database.CreateDatabase(ctx, database, "postgres"); err != nil {
 		return err
 	}
-	uri := strings.Replace(s.Database.URL(database, "postgres"), s.Database.Address(), s.front.Address(), 1)
+	uri := strings.Replace(s.Database.URL(database, "postgres"), s.Database.Address(), s.ownerLink.Address(), 1)
 	pool, err := pgxpool.New(ctx, uri+"&pool_max_conns=12&application_name=chaos")
 	if err != nil {
 		return fmt.Errorf("connect to the database: %w", err)
@@ -282,8 +276,8 @@ func (s *Stage) connect(ctx context.Context) error {
 	return nil
 }
 
-// Pods are the relays' places, of all fleets.
-func (s *Stage) Pods() []*Pod {
+// Pods returns the pods of all fleets.
+func (s *System) Pods() []*Pod {
 	var pods []*Pod
 	for _, fleet := range s.Fleets {
 		pods = append(pods, fleet.Pods...)
@@ -292,7 +286,7 @@ func (s *Stage) Pods() []*Pod {
 }
 
 // AwaitRunning waits until every relay claims and publishes.
-func (s *Stage) AwaitRunning(ctx context.Context) error {
+func (s *System) AwaitRunning(ctx context.Context) error {
 	for _, pod := range s.Pods() {
 		if err := pod.AwaitRunning(ctx); err != nil {
 			return err
@@ -301,8 +295,8 @@ func (s *Stage) AwaitRunning(ctx context.Context) error {
 	return nil
 }
 
-// Close ends everything. Only the output of relays that a play has found wanting is left.
-func (s *Stage) Close() error {
+// Close stops and removes everything, except the relays' files after a failed run.
+func (s *System) Close() error {
 	ctx := context.Background()
 	var errs []error
 	for _, fleet := range s.Fleets {
@@ -322,11 +316,11 @@ func (s *Stage) Close() error {
 			link.Close()
 		}
 	}
-	for _, link := range s.Between {
+	for _, link := range s.InterBroker {
 		link.Close()
 	}
-	if s.front != nil {
-		s.front.Close()
+	if s.ownerLink != nil {
+		s.ownerLink.Close()
 	}
 	if !s.failed {
 		errs = append(errs, os.RemoveAll(s.dir))
@@ -334,8 +328,8 @@ func (s *Stage) Close() error {
 	return errors.Join(errs...)
 }
 
-func (s *Stage) path(parts ...string) string {
+func (s *System) path(parts ...string) string {
 	return filepath.Join(append([]string{s.dir}, parts...)...)
 }
 
-func (s *Stage) tables(name string) load.Tables { return load.NewTables(s.Owner, outboxOf(name)) }
+func (s *System) tables(name string) load.Tables { return load.NewTables(s.Owner, outboxOf(name)) }

@@ -8,40 +8,38 @@ import (
 	"time"
 )
 
-// Table says what each fault did.
+// Table summarizes a run by fault.
 type Table struct {
 	Rows []*Row
 	// Verdicts are those of the loads, a line each.
 	Verdicts []string
 }
 
-// Row is what all strikes of one fault did.
+// Row sums up the injections of one fault.
 type Row struct {
 	Fault string
-	// Strikes is how often it was tried, Missed how often in vain, Hits how often somebody
-	// felt it.
-	Strikes, Missed, Hits int
+	// Injections counts attempts, Missed the attempts without effect, and Hits the observed effects.
+	Injections, Missed, Hits int
 	// Lost counts events, StaleWrites rows, Duplicates deliveries.
 	Lost, StaleWrites, Duplicates int64
-	// Recovered are the times from the mending until everything that had been
-	// committed before it was out.
+	// Recovered has, for each injection, the time from the repair until all earlier events were settled.
 	Recovered []time.Duration
 }
 
-func newTable(strikes []strike) Table {
+func newTable(injections []injection) Table {
 	var t Table
-	for _, one := range strikes {
-		row := t.row(one.fault)
+	for _, attempt := range injections {
+		row := t.row(attempt.fault)
 		if row == nil {
-			row = &Row{Fault: one.fault}
+			row = &Row{Fault: attempt.fault}
 			t.Rows = append(t.Rows, row)
 		}
-		row.Strikes++
-		if one.missed != nil {
+		row.Injections++
+		if attempt.missed != nil {
 			row.Missed++
 		}
-		row.Hits += one.hits
-		row.Recovered = append(row.Recovered, one.recovered)
+		row.Hits += attempt.hits
+		row.Recovered = append(row.Recovered, attempt.recovered)
 	}
 	slices.SortFunc(t.Rows, func(a, b *Row) int { return strings.Compare(a.Fault, b.Fault) })
 	return t
@@ -56,12 +54,11 @@ func (t Table) row(fault string) *Row {
 	return nil
 }
 
-// neverHit names the faults that nobody felt: they prove nothing.
-func (t Table) neverHit() error {
+func (t Table) requireHits() error {
 	var errs []error
 	for _, row := range t.Rows {
 		if row.Hits == 0 {
-			errs = append(errs, fmt.Errorf("fault %q was tried %d times and never hit", row.Fault, row.Strikes))
+			errs = append(errs, fmt.Errorf("fault %q was tried %d times and never hit", row.Fault, row.Injections))
 		}
 	}
 	return errors.Join(errs...)
@@ -70,11 +67,11 @@ func (t Table) neverHit() error {
 // String is the table in Markdown.
 func (t Table) String() string {
 	var text strings.Builder
-	text.WriteString("| fault | strikes | hits | lost | stale writes | duplicates | recovered in (median, longest) |\n")
+	text.WriteString("| fault | injections | hits | lost | stale writes | duplicates | recovered in (median, longest) |\n")
 	text.WriteString("| --- | --- | --- | --- | --- | --- | --- |\n")
 	for _, row := range t.Rows {
 		fmt.Fprintf(&text, "| %s | %s | %d | %d | %d | %d | %s |\n",
-			row.Fault, row.strikes(), row.Hits, row.Lost, row.StaleWrites, row.Duplicates, row.recovery())
+			row.Fault, row.injections(), row.Hits, row.Lost, row.StaleWrites, row.Duplicates, row.recovery())
 	}
 	for _, verdict := range t.Verdicts {
 		text.WriteString("\n" + verdict + "\n")
@@ -82,11 +79,11 @@ func (t Table) String() string {
 	return text.String()
 }
 
-func (r Row) strikes() string {
+func (r Row) injections() string {
 	if r.Missed > 0 {
-		return fmt.Sprintf("%d, %d in vain", r.Strikes, r.Missed)
+		return fmt.Sprintf("%d, %d missed", r.Injections, r.Missed)
 	}
-	return fmt.Sprint(r.Strikes)
+	return fmt.Sprint(r.Injections)
 }
 
 func (r Row) recovery() string {

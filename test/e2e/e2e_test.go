@@ -1,5 +1,5 @@
-// Package e2e tests the whole on a real cluster, database and broker: the demo,
-// and mistakes that a user makes and corrects. It needs root or a Docker engine.
+// Package e2e runs the demo and common configuration mistakes on a real cluster, database and broker. It needs root or a
+// Docker engine.
 package e2e
 
 import (
@@ -19,7 +19,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/service"
 )
 
-var onStage *stage.Stage
+var testStack *stack.Stack
 
 func TestMain(m *testing.M) { os.Exit(run(m)) }
 
@@ -27,7 +27,7 @@ func TestMain(m *testing.M) { os.Exit(run(m)) }
 func run(m *testing.M) int {
 	ctx, cancel := context.WithTimeout(context.Background(), 40*time.Minute)
 	defer cancel()
-	wasUp := stage.IsUp(ctx)
+	wasUp := stack.IsUp(ctx)
 	if err := start(ctx); err != nil {
 		service.Explain(os.Stderr, err)
 		return 1
@@ -36,9 +36,9 @@ func run(m *testing.M) int {
 	if wasUp {
 		return code
 	}
-	namespace := inode(namespaceFile)                       // Its name goes with the cluster.
-	clusterType, _ := stage.Cluster(ctx, os.Stderr, "type") // Up has asked the same.
-	if err := stage.Down(ctx, os.Stderr); err != nil {
+	namespace := inode(namespaceFile)                       // The file is removed with the cluster.
+	clusterType, _ := stack.Cluster(ctx, os.Stderr, "type") // The same call succeeded in Up.
+	if err := stack.Down(ctx, os.Stderr); err != nil {
 		fmt.Fprintln(os.Stderr, "end the cluster:", err)
 		return 1
 	}
@@ -50,17 +50,16 @@ func run(m *testing.M) int {
 }
 
 func start(ctx context.Context) (err error) {
-	if _, err := stage.Cluster(ctx, os.Stderr, "fetch"); err != nil { // It fails where no cluster can be had.
+	if _, err := stack.Cluster(ctx, os.Stderr, "fetch"); err != nil { // Fails if no type of cluster is available.
 		return err
 	}
-	onStage, err = stage.Up(ctx, os.Stderr)
+	testStack, err = stack.Up(ctx, os.Stderr)
 	return err
 }
 
 const namespaceFile = "/run/netns/relayfleet"
 
-// leftovers is what an ended cluster must not leave: its network namespace, a
-// mount of its pods, a running program of its own.
+// leftovers lists the network namespace, mounts and processes that remain of a removed cluster.
 func leftovers(namespace uint64) []string {
 	var left []string
 	if _, err := os.Stat(namespaceFile); err == nil {
@@ -82,9 +81,8 @@ func leftovers(namespace uint64) []string {
 	return append(left, programs...)
 }
 
-// runningPrograms are those of the cache's that run in the cluster's network
-// namespace, where all of a cluster are started. Tests of other packages run some of
-// the same programs outside it, and a test that was interrupted may have left one.
+// runningPrograms lists the cached programs that run in the cluster's network namespace. Other tests run the same programs
+// outside it.
 func runningPrograms(namespace uint64) ([]string, error) {
 	cache, err := service.CacheDir()
 	if err != nil {
@@ -111,45 +109,45 @@ func inode(path string) uint64 {
 	return info.Sys().(*syscall.Stat_t).Ino
 }
 
-func TestTheDemo(t *testing.T) {
-	result, err := play.Run(t.Context(), onStage, t.Output())
+func TestDemo(t *testing.T) {
+	result, err := scenario.Run(t.Context(), testStack, t.Output())
 	require.NoError(t, err)
 	require.Zero(t, result.Verdict.Lost)
 	require.Empty(t, result.Verdict.Unexplained())
-	require.Greater(t, result.Verdict.Committed, int64(play.Burst))
-	require.Positive(t, result.Helped, "the fleet has grown")
-	t.Logf("more relays were decided %s after the burst had begun, the first of them published after %s", result.Decided, result.Helped)
-	if onStage.Database() != nil {
-		mendedByHand(t)
+	require.Greater(t, result.Verdict.Committed, int64(scenario.Burst))
+	require.Positive(t, result.ScaledOutAfter, "the fleet has grown")
+	t.Logf("more relays were decided %s after the burst had begun, the first of them published after %s", result.DecidedAfter, result.ScaledOutAfter)
+	if testStack.Database() != nil {
+		checkManualReplay(t)
 	}
-	if onStage.CanKill() {
+	if testStack.CanKill() {
 		require.Equal(t, 137, result.ExitCode, "a relay was killed by the container runtime")
-		upgraded(t)
+		checkUpgrade(t)
 	}
 }
 
-// mendedByHand does what the README proposes after the demo: an event fails because of
-// a header, is corrected, and goes out by the command for a terminal.
-func mendedByHand(t *testing.T) {
+// checkManualReplay follows the documented steps after the demo: an event fails on a header, is corrected, and is replayed with
+// `relayfleet failed replay`.
+func checkManualReplay(t *testing.T) {
 	t.Helper()
 	sql := func(statement string) string {
-		var said strings.Builder
-		require.NoError(t, play.SQL(t.Context(), &said, statement))
-		return said.String()
+		var output strings.Builder
+		require.NoError(t, scenario.SQL(t.Context(), &output, statement))
+		return output.String()
 	}
-	awaits := func(what, query, answer string) {
-		require.NoError(t, stage.Await(t.Context(), time.Minute, what, func(context.Context) (bool, string, error) {
-			said := sql(query)
-			return strings.HasPrefix(said, answer), said, nil
+	awaitResult := func(what, query, answer string) {
+		require.NoError(t, stack.Await(t.Context(), time.Minute, what, func(context.Context) (bool, string, error) {
+			output := sql(query)
+			return strings.HasPrefix(output, answer), output, nil
 		}))
 	}
 	sql(`INSERT INTO outbox (event_id, key, headers) VALUES (gen_random_uuid(), 'order-7', '{"type": 7}')`)
-	awaits("the event fails", "SELECT last_error FROM outbox WHERE status = 'FAILED'", "headers has a value that is not a string")
+	awaitResult("the event fails", "SELECT last_error FROM outbox WHERE status = 'FAILED'", "headers has a value that is not a string")
 	require.Equal(t, "UPDATE 1\n", sql("UPDATE outbox SET headers = '{}' WHERE status = 'FAILED'"))
-	said, err := onStage.Kubectl.Run(t.Context(), "exec", "-n", "shop", "deploy/orders-relay", "--",
+	output, err := testStack.Kubectl.Run(t.Context(), "exec", "-n", "shop", "deploy/orders-relay", "--",
 		"/relayfleet", "failed", "replay", "--config", "/etc/relayfleet/settings/settings.yaml",
 		"--failed-before", time.Now().Format(time.RFC3339Nano), "--reason", "the header is text", "--requested-by", "the test", "--execute")
 	require.NoError(t, err)
-	require.Contains(t, said, "1 events wait for publication again")
-	awaits("the event is published", "SELECT count(*) FROM outbox WHERE status <> 'SENT'", "0\n")
+	require.Contains(t, output, "1 events wait for publication again")
+	awaitResult("the event is published", "SELECT count(*) FROM outbox WHERE status <> 'SENT'", "0\n")
 }

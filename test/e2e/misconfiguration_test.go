@@ -18,16 +18,14 @@ import (
 	"github.com/relayfleet/relayfleet/test/secrecy"
 )
 
-const mistakes = "mistakes"
+const mistakesNamespace = "mistakes"
 
-// resource is what `kubectl get` shows of an OutboxRelay.
 type resource struct {
 	Status struct {
 		Conditions []struct{ Type, Status, Reason, Message string }
 	}
 }
 
-// podList is what `kubectl get pods` shows.
 type podList struct {
 	Items []struct {
 		Metadata struct{ UID string }
@@ -37,16 +35,15 @@ type podList struct {
 	}
 }
 
-// A resource is applied before anything that it needs: each thing that is
-// missing or wrong has a reason and a sentence of its own, nothing is lost, and
-// each is mended without a new pod.
-func TestMistakesAreNamedAndMendedWithoutARestart(t *testing.T) {
-	kubectl := onStage.Kubectl
-	_, err := kubectl.Run(t.Context(), "delete", "namespace", mistakes, "--ignore-not-found", "--wait")
+// The resource is applied before its Secret, table and topic. Each problem must have its own reason and message, and be
+// fixable without a new pod or a lost event.
+func TestMisconfigurationIsReportedAndFixedWithoutRestart(t *testing.T) {
+	kubectl := testStack.Kubectl
+	_, err := kubectl.Run(t.Context(), "delete", "namespace", mistakesNamespace, "--ignore-not-found", "--wait")
 	require.NoError(t, err)
-	database, err := onStage.FreshDatabase(t.Context(), mistakes)
+	database, err := testStack.FreshDatabase(t.Context(), mistakesNamespace)
 	require.NoError(t, err)
-	_ = onStage.Admin().DeleteTopic(t.Context(), mistakes) // It may be there from an earlier run.
+	_ = testStack.Admin().DeleteTopic(t.Context(), mistakesNamespace) // It may be there from an earlier run.
 	t.Parallel()
 	require.NoError(t, kubectl.Apply(t.Context(), fmt.Sprintf(`
 apiVersion: v1
@@ -64,18 +61,18 @@ spec:
     uriFrom: {secretKeyRef: {name: db-app, key: uri}}
     tls: {caFrom: {secretKeyRef: {name: db-ca, key: ca.crt}}}
   kafka: {bootstrapServers: [%[2]q]}
-`, mistakes, onStage.PodBrokers[0])))
+`, mistakesNamespace, testStack.PodBrokers[0])))
 
-	logs := onStage.ReadLogs(t.Context(), mistakes)
+	logs := testStack.ReadLogs(t.Context(), mistakesNamespace)
 	t.Cleanup(logs.Stop)
-	awaitReason(t, mistakes, "DatabaseReachable", "CredentialsMissing", `Secret "db-app" with key "uri" is missing`)
+	awaitReason(t, mistakesNamespace, "DatabaseReachable", "CredentialsMissing", `Secret "db-app" with key "uri" is missing`)
 	pods := relayPods(t)
 
 	require.NoError(t, kubectl.Apply(t.Context(), secrets(wrongPassword(t, database.PodURL), database.CA)))
-	awaitReason(t, mistakes, "DatabaseReachable", "DatabaseAuthenticationFailed", `Secret "db-app"`)
+	awaitReason(t, mistakesNamespace, "DatabaseReachable", "DatabaseAuthenticationFailed", `Secret "db-app"`)
 
 	require.NoError(t, kubectl.Apply(t.Context(), secrets(database.PodURL, database.CA)))
-	awaitReason(t, mistakes, "SchemaValid", "TableMissing", `"public.outbox"`)
+	awaitReason(t, mistakesNamespace, "SchemaValid", "TableMissing", `"public.outbox"`)
 
 	pool, err := pgxpool.New(t.Context(), database.URL)
 	require.NoError(t, err)
@@ -85,34 +82,33 @@ spec:
 	checker := load.Checker{Tables: tables, Faults: &load.Faults{}, Lease: 10 * time.Second}
 	checker.Faults.Listen("orders", logs.Of("orders"))
 	require.NoError(t, load.NewProducer(tables, load.Plan{}).Burst(t.Context(), 2000))
-	awaitReason(t, mistakes, "BrokerReachable", "TopicMissing", `"mistakes"`)
+	awaitReason(t, mistakesNamespace, "BrokerReachable", "TopicMissing", `"mistakes"`)
 
-	require.NoError(t, onStage.Admin().CreateTopic(t.Context(), admin.Topic{Name: mistakes, Partitions: 3, Replicas: 1}))
-	awaitReason(t, mistakes, "Ready", "RelaysRunning")
-	require.NoError(t, drained(t, checker).Err())
-	_, err = kubectl.Run(t.Context(), "wait", "--for=jsonpath={.status.lease.shortestSafeSeconds}", "outboxrelay/orders", "-n", mistakes, "--timeout=60s")
-	require.NoError(t, err, "its relay was seen at work")
+	require.NoError(t, testStack.Admin().CreateTopic(t.Context(), admin.Topic{Name: mistakesNamespace, Partitions: 3, Replicas: 1}))
+	awaitReason(t, mistakesNamespace, "Ready", "RelaysRunning")
+	require.NoError(t, awaitDrained(t, checker).Err())
+	_, err = kubectl.Run(t.Context(), "wait", "--for=jsonpath={.status.lease.shortestSafeSeconds}", "outboxrelay/orders", "-n", mistakesNamespace, "--timeout=60s")
+	require.NoError(t, err, "the operator has received the relay's latencies")
 
-	brokerDown(t, checker)
+	checkBrokerOutage(t, checker)
 	require.Equal(t, pods, relayPods(t), "the same pod, never restarted")
-	reordered(t, checker)
-	restored(t, checker)
-	repaired(t, pool)
-	require.Empty(t, secrecy.Found(everythingSaid(t, mistakes), odd+"Wrong", password(t, database.PodURL)))
+	checkOrderingChange(t, checker)
+	checkRestore(t, checker)
+	checkOutboxReplay(t, pool)
+	require.Empty(t, secrecy.Found(visibleOutput(t, mistakesNamespace), specialChars+"Wrong", password(t, database.PodURL)))
 }
 
-// repaired lets an OutboxReplay publish events that have failed: a Job of the cluster
-// does it, and says how many.
-func repaired(t *testing.T, pool *pgxpool.Pool) {
+// checkOutboxReplay republishes failed events with an OutboxReplay and checks its counts.
+func checkOutboxReplay(t *testing.T, pool *pgxpool.Pool) {
 	t.Helper()
 	_, err := pool.Exec(t.Context(), `INSERT INTO outbox (event_id, key, payload, status, failed_at, last_error)
 		SELECT gen_random_uuid(), 'again', 'again', 'FAILED', now() - interval '1 minute', 'refused' FROM generate_series(1, 20)`)
 	require.NoError(t, err)
-	listed, err := onStage.Kubectl.Run(t.Context(), "exec", "-n", mistakes, "deploy/orders-relay", "--",
+	listed, err := testStack.Kubectl.Run(t.Context(), "exec", "-n", mistakesNamespace, "deploy/orders-relay", "--",
 		"/relayfleet", "failed", "list", "--config", "/etc/relayfleet/settings/settings.yaml")
 	require.NoError(t, err)
 	require.Equal(t, 20, strings.Count(listed, "refused"), listed)
-	require.NoError(t, onStage.Kubectl.Apply(t.Context(), fmt.Sprintf(`
+	require.NoError(t, testStack.Kubectl.Apply(t.Context(), fmt.Sprintf(`
 apiVersion: outbox.relayfleet.io/v1alpha1
 kind: OutboxReplay
 metadata: {name: again, namespace: %s}
@@ -120,15 +116,15 @@ spec:
   relay: {name: orders}
   selection: {failedBefore: %q}
   execute: true
-  reason: mended
+  reason: fixed
   requestedBy: the test
-`, mistakes, time.Now().UTC().Add(-30*time.Second).Format(time.RFC3339))))
-	_, err = onStage.Kubectl.Run(t.Context(), "wait", "--for=condition=Complete", "outboxreplay/again", "-n", mistakes, "--timeout=120s")
+`, mistakesNamespace, time.Now().UTC().Add(-30*time.Second).Format(time.RFC3339))))
+	_, err = testStack.Kubectl.Run(t.Context(), "wait", "--for=condition=Complete", "outboxreplay/again", "-n", mistakesNamespace, "--timeout=120s")
 	require.NoError(t, err)
-	said, err := onStage.Kubectl.Run(t.Context(), "get", "outboxreplay", "again", "-n", mistakes, "-o", "jsonpath={.status.selected} {.status.replayed} {.status.skipped}")
+	output, err := testStack.Kubectl.Run(t.Context(), "get", "outboxreplay", "again", "-n", mistakesNamespace, "-o", "jsonpath={.status.selected} {.status.replayed} {.status.skipped}")
 	require.NoError(t, err)
-	require.Equal(t, "20 20 0", said)
-	err = stage.Await(t.Context(), time.Minute, "the repaired events are published", func(ctx context.Context) (bool, string, error) {
+	require.Equal(t, "20 20 0", output)
+	err = stack.Await(t.Context(), time.Minute, "the repaired events are published", func(ctx context.Context) (bool, string, error) {
 		var left int
 		err := pool.QueryRow(ctx, "SELECT count(*) FROM outbox WHERE status <> 'SENT'").Scan(&left)
 		return left == 0, fmt.Sprintf("%d are not", left), err
@@ -136,20 +132,19 @@ spec:
 	require.NoError(t, err)
 }
 
-// reordered asks for another order under load. New relays cannot claim beside those of
-// before, and the Deployment takes none away before a new one is ready: neither waits
-// for the other for ever.
-func reordered(t *testing.T, checker load.Checker) {
+// checkOrderingChange changes the ordering under load. New relays cannot claim while old ones run, and the Deployment keeps the old
+// ones until a new one is ready. This must not deadlock.
+func checkOrderingChange(t *testing.T, checker load.Checker) {
 	t.Helper()
 	before := relayPods(t)
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan struct{})
 	go func() { defer close(ended); load.NewProducer(checker.Tables, load.Plan{}).Run(ctx, 200) }()
-	_, err := onStage.Kubectl.Run(t.Context(), "patch", "outboxrelay", "orders", "-n", mistakes, "--type=merge", "-p", `{"spec":{"ordering":{"mode":"Key"}}}`)
+	_, err := testStack.Kubectl.Run(t.Context(), "patch", "outboxrelay", "orders", "-n", mistakesNamespace, "--type=merge", "-p", `{"spec":{"ordering":{"mode":"Key"}}}`)
 	require.NoError(t, err)
-	err = stage.Await(t.Context(), 2*time.Minute, "the relay is replaced", func(ctx context.Context) (bool, string, error) {
+	err = stack.Await(t.Context(), 2*time.Minute, "the relay is replaced", func(ctx context.Context) (bool, string, error) {
 		var pods podList
-		if err := onStage.Kubectl.Get(ctx, &pods, "pods", "-n", mistakes, "-l", "app.kubernetes.io/component=relay"); err != nil {
+		if err := testStack.Kubectl.Get(ctx, &pods, "pods", "-n", mistakesNamespace, "-l", "app.kubernetes.io/component=relay"); err != nil {
 			return false, "", err
 		}
 		if len(pods.Items) != 1 {
@@ -161,31 +156,31 @@ func reordered(t *testing.T, checker load.Checker) {
 	require.NoError(t, err)
 	stop()
 	<-ended
-	require.NoError(t, drained(t, checker).Err())
+	require.NoError(t, awaitDrained(t, checker).Err())
 }
 
-// brokerDown stops the broker, commits events meanwhile, and starts it again.
-func brokerDown(t *testing.T, checker load.Checker) {
+// checkBrokerOutage stops the broker, commits events meanwhile, and starts it again.
+func checkBrokerOutage(t *testing.T, checker load.Checker) {
 	t.Helper()
-	broker := onStage.Broker()
+	broker := testStack.Broker()
 	if broker == nil {
 		t.Log("no real broker here: not stopped")
 		return
 	}
 	require.NoError(t, broker.StopBroker(t.Context(), 0))
 	require.NoError(t, load.NewProducer(checker.Tables, load.Plan{}).Burst(t.Context(), 2000))
-	awaitReason(t, mistakes, "BrokerReachable", "BrokerUnreachable", onStage.PodBrokers[0])
+	awaitReason(t, mistakesNamespace, "BrokerReachable", "BrokerUnreachable", testStack.PodBrokers[0])
 	require.NoError(t, broker.StartBroker(t.Context(), 0))
-	awaitReason(t, mistakes, "BrokerReachable", "Reachable")
-	verdict := drained(t, checker)
-	require.NoError(t, verdict.Err(), "an outage charges nobody and loses nothing")
+	awaitReason(t, mistakesNamespace, "BrokerReachable", "Reachable")
+	verdict := awaitDrained(t, checker)
+	require.NoError(t, verdict.Err(), "an outage uses no attempt and loses no event")
 }
 
-func drained(t *testing.T, checker load.Checker) load.Verdict {
+func awaitDrained(t *testing.T, checker load.Checker) load.Verdict {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan error)
-	go func() { ended <- load.NewConsumer(checker.Tables, onStage.Admin(), mistakes).Run(ctx) }()
+	go func() { ended <- load.NewConsumer(checker.Tables, testStack.Admin(), mistakesNamespace).Run(ctx) }()
 	verdict, err := checker.Await(t.Context(), time.Minute)
 	stop()
 	require.NoError(t, err)
@@ -193,14 +188,13 @@ func drained(t *testing.T, checker load.Checker) load.Verdict {
 	return verdict
 }
 
-// awaitReason waits until a condition has a reason, and wants its message to name
-// things.
+// awaitReason waits for a condition's reason and checks that its message contains names.
 func awaitReason(t *testing.T, namespace, condition, reason string, names ...string) {
 	t.Helper()
 	var message string
-	err := stage.Await(t.Context(), 3*time.Minute, namespace+": "+condition+" has reason "+reason, func(ctx context.Context) (bool, string, error) {
+	err := stack.Await(t.Context(), 3*time.Minute, namespace+": "+condition+" has reason "+reason, func(ctx context.Context) (bool, string, error) {
 		var r resource
-		if err := onStage.Kubectl.Get(ctx, &r, "outboxrelay", "orders", "-n", namespace); err != nil {
+		if err := testStack.Kubectl.Get(ctx, &r, "outboxrelay", "orders", "-n", namespace); err != nil {
 			return false, "", err
 		}
 		for _, c := range r.Status.Conditions {
@@ -217,11 +211,11 @@ func awaitReason(t *testing.T, namespace, condition, reason string, names ...str
 	}
 }
 
-// relayPods are the uids of the relays' pods with how often they were restarted.
+// relayPods returns the restart counts by pod UID.
 func relayPods(t *testing.T) map[string]int {
 	t.Helper()
 	var pods podList
-	require.NoError(t, onStage.Kubectl.Get(t.Context(), &pods, "pods", "-n", mistakes, "-l", "app.kubernetes.io/component=relay"))
+	require.NoError(t, testStack.Kubectl.Get(t.Context(), &pods, "pods", "-n", mistakesNamespace, "-l", "app.kubernetes.io/component=relay"))
 	result := map[string]int{}
 	for _, pod := range pods.Items {
 		for _, container := range pod.Status.ContainerStatuses {
@@ -243,14 +237,14 @@ apiVersion: v1
 kind: Secret
 metadata: {name: db-ca, namespace: %[1]s}
 stringData: {ca.crt: %[3]q}
-`, mistakes, uri, ca)
+`, mistakesNamespace, uri, ca)
 }
 
 func wrongPassword(t *testing.T, uri string) string {
 	t.Helper()
 	u, err := url.Parse(uri)
 	require.NoError(t, err)
-	u.User = url.UserPassword(u.User.Username(), odd+"Wrong")
+	u.User = url.UserPassword(u.User.Username(), specialChars+"Wrong")
 	return u.String()
 }
 

@@ -16,24 +16,23 @@ import (
 	"github.com/relayfleet/relayfleet/test/secrecy"
 )
 
-const keeping = "keeping"
+const secretsNamespace = "secrets"
 
-// odd begins a secret with what every encoding treats in its own way.
-const odd = `?#/@:%&=+,"\ü s3cret`
+// specialChars has characters that URLs, JSON and YAML escape differently.
+const specialChars = `?#/@:%&=+,"\ü s3cret`
 
-// A Secret that is immutable, and made again under its name, does not reach the pods
-// that mount it; one of a new name does. Whatever passwords, client secrets and keys
-// are like, nothing that a person can read of the cluster has them.
-func TestSecretsAreKeptAndAnImmutableOneNeedsANewName(t *testing.T) {
-	kubectl := onStage.Kubectl
-	_, err := kubectl.Run(t.Context(), "delete", "namespace", keeping, "--ignore-not-found", "--wait")
+// A recreated immutable Secret does not reach running pods; a Secret with a new name does. No credential may appear in any
+// object, log, report or metric.
+func TestImmutableSecretRotationLeaksNoCredentials(t *testing.T) {
+	kubectl := testStack.Kubectl
+	_, err := kubectl.Run(t.Context(), "delete", "namespace", secretsNamespace, "--ignore-not-found", "--wait")
 	require.NoError(t, err)
-	database, err := onStage.FreshDatabase(t.Context(), keeping)
+	database, err := testStack.FreshDatabase(t.Context(), secretsNamespace)
 	require.NoError(t, err)
-	_ = onStage.Admin().DeleteTopic(t.Context(), keeping) // It may be there from an earlier run.
+	_ = testStack.Admin().DeleteTopic(t.Context(), secretsNamespace) // It may be there from an earlier run.
 	t.Parallel()
 
-	require.NoError(t, onStage.Admin().CreateTopic(t.Context(), admin.Topic{Name: keeping, Partitions: 3, Replicas: 1}))
+	require.NoError(t, testStack.Admin().CreateTopic(t.Context(), admin.Topic{Name: secretsNamespace, Partitions: 3, Replicas: 1}))
 	pool, err := pgxpool.New(t.Context(), database.URL)
 	require.NoError(t, err)
 	defer pool.Close()
@@ -48,31 +47,31 @@ func TestSecretsAreKeptAndAnImmutableOneNeedsANewName(t *testing.T) {
 	original := password(t, database.PodURL)
 	defer rotate(original)
 
-	rotate(odd + "First")
-	require.NoError(t, kubectl.Apply(t.Context(), fmt.Sprintf(fleets, keeping, onStage.PodBrokers[0], odd+"Broker", odd+"Client")))
-	require.NoError(t, kubectl.Apply(t.Context(), immutable("first", database, odd+"First")))
-	awaitReason(t, keeping, "Ready", "RelaysRunning")
+	rotate(specialChars + "First")
+	require.NoError(t, kubectl.Apply(t.Context(), fmt.Sprintf(fleets, secretsNamespace, testStack.PodBrokers[0], specialChars+"Broker", specialChars+"Client")))
+	require.NoError(t, kubectl.Apply(t.Context(), immutableSecret("first", database, specialChars+"First")))
+	awaitReason(t, secretsNamespace, "Ready", "RelaysRunning")
 
-	rotate(odd + "Second")
-	_, err = kubectl.Run(t.Context(), "delete", "secret", "first", "-n", keeping)
+	rotate(specialChars + "Second")
+	_, err = kubectl.Run(t.Context(), "delete", "secret", "first", "-n", secretsNamespace)
 	require.NoError(t, err)
-	require.NoError(t, kubectl.Apply(t.Context(), immutable("first", database, odd+"Second")))
+	require.NoError(t, kubectl.Apply(t.Context(), immutableSecret("first", database, specialChars+"Second")))
 	_, err = owner.Exec(t.Context(), "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = CURRENT_USER AND pid <> pg_backend_pid()")
 	require.NoError(t, err)
-	awaitReason(t, keeping, "DatabaseReachable", "DatabaseAuthenticationFailed", `Secret "first"`)
-	said := everythingSaid(t, keeping) // Its pod will go.
+	awaitReason(t, secretsNamespace, "DatabaseReachable", "DatabaseAuthenticationFailed", `Secret "first"`)
+	output := visibleOutput(t, secretsNamespace) // Read before the pod is replaced.
 
-	require.NoError(t, kubectl.Apply(t.Context(), immutable("second", database, odd+"Second")))
-	_, err = kubectl.Run(t.Context(), "patch", "outboxrelay", "orders", "-n", keeping, "--type=merge",
+	require.NoError(t, kubectl.Apply(t.Context(), immutableSecret("second", database, specialChars+"Second")))
+	_, err = kubectl.Run(t.Context(), "patch", "outboxrelay", "orders", "-n", secretsNamespace, "--type=merge",
 		`--patch={"spec": {"database": {"uriFrom": {"secretKeyRef": {"name": "second"}}}}}`)
 	require.NoError(t, err)
-	awaitReason(t, keeping, "DatabaseReachable", "Reachable")
+	awaitReason(t, secretsNamespace, "DatabaseReachable", "Reachable")
 
-	require.Empty(t, secrecy.Found(said+everythingSaid(t, keeping),
-		odd+"First", odd+"Second", odd+"Broker", odd+"Client", original))
+	require.Empty(t, secrecy.Found(output+visibleOutput(t, secretsNamespace),
+		specialChars+"First", specialChars+"Second", specialChars+"Broker", specialChars+"Client", original))
 }
 
-// fleets are one that works, and two whose broker and token endpoint let nobody in.
+// fleets has one working fleet, and two that cannot authenticate to Kafka.
 const fleets = `
 apiVersion: v1
 kind: Namespace
@@ -120,8 +119,8 @@ spec:
       oauth: {tokenEndpoint: "https://127.0.0.1:1/token", clientID: relay, clientSecretFrom: {secretKeyRef: {name: broker, key: client}}}
 `
 
-func immutable(name string, database stage.Database, password string) string {
-	u, _ := url.Parse(database.PodURL) // It has been used.
+func immutableSecret(name string, database stack.Database, password string) string {
+	u, _ := url.Parse(database.PodURL) // The URL has been parsed before.
 	u.User = url.UserPassword(u.User.Username(), password)
 	return fmt.Sprintf(`
 apiVersion: v1
@@ -129,16 +128,16 @@ kind: Secret
 metadata: {name: %[1]s, namespace: %[2]s}
 immutable: true
 stringData: {uri: %[3]q, ca.crt: %[4]q}
-`, name, keeping, u, database.CA)
+`, name, secretsNamespace, u, database.CA)
 }
 
-// everythingSaid is what a person can read of a namespace and of the operator, but
-// for the Secrets.
-func everythingSaid(t *testing.T, namespace string) string {
+// visibleOutput returns the objects (except Secrets), logs, reports and metrics of a namespace, and the operator's
+// objects and logs.
+func visibleOutput(t *testing.T, namespace string) string {
 	t.Helper()
 	var all strings.Builder
 	read := func(args ...string) string {
-		out, err := onStage.Kubectl.Run(t.Context(), args...)
+		out, err := testStack.Kubectl.Run(t.Context(), args...)
 		require.NoError(t, err)
 		require.NotEmpty(t, out, args)
 		all.WriteString(out)

@@ -12,18 +12,17 @@ import (
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
 )
 
-// upgraded gives the managers another image. One of the new ones leads then, and the
-// relays of the fleet that the demo has left follow.
-func upgraded(t *testing.T) {
+// checkUpgrade changes the managers' image. A new manager must become leader and upgrade the demo's relays.
+func checkUpgrade(t *testing.T) {
 	t.Helper()
-	kubectl := onStage.Kubectl
-	next, err := onStage.NextVersion(t.Context())
+	kubectl := testStack.Kubectl
+	next, err := testStack.NextVersion(t.Context())
 	require.NoError(t, err)
 	_, err = kubectl.Run(t.Context(), "set", "image", "deployment/relayfleet-manager", "manager="+next, "-n", "relayfleet-system")
 	require.NoError(t, err)
 	_, err = kubectl.Run(t.Context(), "rollout", "status", "deployment/relayfleet-manager", "-n", "relayfleet-system", "--timeout=180s")
 	require.NoError(t, err)
-	err = stage.Await(t.Context(), 2*time.Minute, "the relays are of the next version", func(ctx context.Context) (bool, string, error) {
+	err = stack.Await(t.Context(), 2*time.Minute, "the relays are of the next version", func(ctx context.Context) (bool, string, error) {
 		images, err := kubectl.Run(ctx, "get", "pods", "-n", "shop", "-l", "app.kubernetes.io/component=relay",
 			"-o", "jsonpath={range .items[*]}{.spec.containers[0].image} {end}")
 		all := strings.Fields(images)

@@ -1,5 +1,4 @@
-# The operator as config/install has it, asking its relays more often than usual:
-# a demo has no time to lose.
+# The operator from config/install, with a shorter poll interval to keep the demo short.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,4 +1,4 @@
-package play
+package scenario
 
 import (
 	"context"
@@ -7,9 +7,9 @@ import (
 	"github.com/relayfleet/relayfleet/test/load"
 )
 
-// fleet is the relays of a play: pods, or processes where there is no cluster.
+// fleet abstracts over relay pods and, without a cluster, relay processes.
 type fleet interface {
-	start(ctx context.Context, database stage.Database) error
+	start(ctx context.Context, database stack.Database) error
 	state(ctx context.Context) (fleetState, error)
 	// killOne sends SIGKILL to a relay, which is then started again.
 	killOne(ctx context.Context) (exitCode int, err error)
@@ -24,10 +24,10 @@ type fleetState struct {
 	detail string
 }
 
-// newFleet has the relays' logs explain duplicates to faults.
-func newFleet(ctx context.Context, s *stage.Stage, faults *load.Faults) (fleet, error) {
+// newFleet feeds the relays' logs to faults, which uses them to explain duplicates.
+func newFleet(ctx context.Context, s *stack.Stack, faults *load.Faults) (fleet, error) {
 	if s.HasCluster() {
 		return newPods(ctx, s, faults)
 	}
-	return &processes{stage: s, faults: faults}, nil
+	return &processes{stack: s, faults: faults}, nil
 }

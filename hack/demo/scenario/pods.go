@@ -1,4 +1,4 @@
-package play
+package scenario
 
 import (
 	"context"
@@ -17,17 +17,17 @@ var ordersYAML string
 
 // pods is a fleet that the operator runs and scales.
 type pods struct {
-	stage *stage.Stage
-	logs  *stage.Logs
+	stack *stack.Stack
+	logs  *stack.Logs
 }
 
-// newPods first removes the fleet of an earlier play, which would publish from the new table.
-func newPods(ctx context.Context, s *stage.Stage, faults *load.Faults) (*pods, error) {
+// newPods first removes the fleet of an earlier run, which would publish from the new table.
+func newPods(ctx context.Context, s *stack.Stack, faults *load.Faults) (*pods, error) {
 	if _, err := s.Kubectl.Run(ctx, "delete", "outboxrelay", "orders", "-n", namespace, "--ignore-not-found"); err != nil {
 		return nil, err
 	}
-	p := &pods{stage: s}
-	err := stage.Await(ctx, time.Minute, "the relays of an earlier play end", func(ctx context.Context) (bool, string, error) {
+	p := &pods{stack: s}
+	err := stack.Await(ctx, time.Minute, "the relays of an earlier run end", func(ctx context.Context) (bool, string, error) {
 		names, err := p.names(ctx)
 		return len(names) == 0, fmt.Sprintf("%d are still there", len(names)), err
 	})
@@ -39,8 +39,8 @@ func newPods(ctx context.Context, s *stage.Stage, faults *load.Faults) (*pods, e
 	return p, nil
 }
 
-func (p *pods) start(ctx context.Context, database stage.Database) error {
-	return p.stage.Kubectl.Apply(ctx, namespaceAndSecrets(database)+"---\n"+outboxRelay(p.stage, database))
+func (p *pods) start(ctx context.Context, database stack.Database) error {
+	return p.stack.Kubectl.Apply(ctx, namespaceAndSecrets(database)+"---\n"+outboxRelay(p.stack, database))
 }
 
 func (p *pods) state(ctx context.Context) (fleetState, error) {
@@ -54,7 +54,7 @@ func (p *pods) state(ctx context.Context) (fleetState, error) {
 			}
 		}
 	}
-	err := p.stage.Kubectl.Get(ctx, &resource, "outboxrelay", "orders", "-n", namespace)
+	err := p.stack.Kubectl.Get(ctx, &resource, "outboxrelay", "orders", "-n", namespace)
 	status := resource.Status
 	state := fleetState{ready: status.ReadyReplicas, desired: status.Scaling.DesiredReplicas, decision: status.Scaling.Reason, detail: status.Scaling.Message}
 	for _, c := range status.Conditions {
@@ -66,7 +66,7 @@ func (p *pods) state(ctx context.Context) (fleetState, error) {
 }
 
 func (p *pods) names(ctx context.Context) ([]string, error) {
-	out, err := p.stage.Kubectl.Run(ctx, "get", "pods", "-n", namespace, "-o", "jsonpath={.items[*].metadata.name}",
+	out, err := p.stack.Kubectl.Run(ctx, "get", "pods", "-n", namespace, "-o", "jsonpath={.items[*].metadata.name}",
 		"-l", "app.kubernetes.io/component=relay,app.kubernetes.io/instance=orders")
 	return strings.Fields(out), err
 }
@@ -79,7 +79,7 @@ func (p *pods) killOne(ctx context.Context) (exitCode int, err error) {
 	if len(names) == 0 {
 		return 0, errors.New("there is no relay to kill")
 	}
-	return p.stage.Kill(ctx, namespace, names[0])
+	return p.stack.Kill(ctx, namespace, names[0])
 }
 
 // close leaves the relays running, for the user to look at.
@@ -87,7 +87,7 @@ func (p *pods) close() { p.logs.Stop() }
 
 // namespaceAndSecrets are as a database operator leaves them, in a namespace
 // that admits only pods of the restricted profile.
-func namespaceAndSecrets(d stage.Database) string {
+func namespaceAndSecrets(d stack.Database) string {
 	return fmt.Sprintf(`
 apiVersion: v1
 kind: Namespace
@@ -105,7 +105,7 @@ stringData: {ca.crt: %[3]q}
 `, namespace, d.PodURL, d.CA)
 }
 
-func outboxRelay(s *stage.Stage, d stage.Database) string {
+func outboxRelay(s *stack.Stack, d stack.Database) string {
 	tls := "{caFrom: {secretKeyRef: {name: orders-db-ca, key: ca.crt}}}"
 	switch {
 	case d.CA == "" && strings.Contains(d.PodURL, "sslmode=disable"):

@@ -1,4 +1,4 @@
-package play
+package scenario
 
 import (
 	"context"
@@ -18,7 +18,7 @@ import (
 
 // processes is a fleet of two relays without Kubernetes.
 type processes struct {
-	stage    *stage.Stage
+	stack    *stack.Stack
 	faults   *load.Faults
 	settings settings.Settings
 
@@ -26,17 +26,17 @@ type processes struct {
 	started []*relays.Relay
 }
 
-func (p *processes) start(_ context.Context, database stage.Database) error {
+func (p *processes) start(_ context.Context, database stack.Database) error {
 	uri, _, _ := strings.Cut(database.URL, "?")
-	uriFile := filepath.Join(p.stage.Dir(), "uri")
+	uriFile := filepath.Join(p.stack.Dir(), "uri")
 	if err := os.WriteFile(uriFile, []byte(uri), 0o600); err != nil {
 		return err
 	}
 	p.settings = settings.Settings{
 		Fleet: settings.Fleet{Namespace: namespace, Name: "orders"}, Table: settings.Table(table), Topic: topic,
 		BatchSize: batchSize, LeaseDurationSeconds: int(lease.Seconds()),
-		Database: settings.Database{URIFile: uriFile, TLS: settings.TLS{CAFile: p.stage.Database().CAFile()}},
-		Kafka:    settings.Kafka{BootstrapServers: p.stage.Admin().Addresses},
+		Database: settings.Database{URIFile: uriFile, TLS: settings.TLS{CAFile: p.stack.Database().CAFile()}},
+		Kafka:    settings.Kafka{BootstrapServers: p.stack.Admin().Addresses},
 	}
 	return errors.Join(p.add(), p.add())
 }
@@ -45,7 +45,7 @@ func (p *processes) add() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	name := fmt.Sprintf("relay-%d", len(p.started)+1)
-	relay, err := relays.Start(relays.Options{Binary: p.stage.Binary, Dir: p.stage.Dir(), Name: name, Settings: p.settings})
+	relay, err := relays.Start(relays.Options{Binary: p.stack.Binary, Dir: p.stack.Dir(), Name: name, Settings: p.settings})
 	if err != nil {
 		return err
 	}

@@ -1,7 +1,6 @@
-// Package play is what the demo shows on its stage: a shop whose orders are
-// published by a fleet that grows under a burst, survives the death of a relay,
-// and shrinks again, with every event checked.
-package play
+// Package scenario is the demo's script: a fleet publishes a shop's orders, scales out under a burst, survives a killed
+// relay, and scales in. Every event is checked.
+package scenario
 
 import (
 	"context"
@@ -22,24 +21,24 @@ const (
 	Burst = 6000
 	// perSecond is the rate of the steady load.
 	perSecond = 50
-	// patience is how long one act may take.
-	patience = 2 * time.Minute
+	// stepTimeout limits each step.
+	stepTimeout = 2 * time.Minute
 	// sigkilled is the exit code of a process that SIGKILL ended.
 	sigkilled = 137
 )
 
-// Result is how a play ended.
+// Result is the outcome of a run.
 type Result struct {
 	Verdict load.Verdict
-	// Decided is how long after the burst the operator decided on another relay, Helped
-	// when that one was ready, which it is once it has claimed. Both are 0 without a cluster.
-	Decided, Helped time.Duration
+	// DecidedAfter is the time from the burst to the decision to scale out, ScaledOutAfter the time until the new relay was ready.
+	// Both are 0 without a cluster.
+	DecidedAfter, ScaledOutAfter time.Duration
 	// ExitCode is the killed relay's; 0 where nothing could be killed.
 	ExitCode int
 }
 
-type play struct {
-	stage    *stage.Stage
+type runner struct {
+	stack    *stack.Stack
 	out      io.Writer
 	faults   load.Faults
 	fleet    fleet
@@ -49,154 +48,153 @@ type play struct {
 	result   Result
 }
 
-// Run plays, and shows on w what happens. Its error says what went wrong, the
-// verdict's own included.
-func Run(ctx context.Context, s *stage.Stage, w io.Writer) (Result, error) {
-	p := &play{stage: s, out: w}
-	defer p.close()
-	err := service.Steps{Out: w}.Do("create table and topic, start relays", 6*time.Second, func() error { return p.open(ctx) })
+// Run runs the demo and prints its progress to w. A failed verdict is an error.
+func Run(ctx context.Context, s *stack.Stack, w io.Writer) (Result, error) {
+	r := &runner{stack: s, out: w}
+	defer r.close()
+	err := service.Steps{Out: w}.Do("create table and topic, start relays", 6*time.Second, func() error { return r.open(ctx) })
 	if err == nil {
-		err = p.perform(ctx)
+		err = r.runUnderLoad(ctx)
 	}
-	return p.result, err
+	return r.result, err
 }
 
-func (p *play) open(ctx context.Context) error {
-	relays, err := newFleet(ctx, p.stage, &p.faults)
+func (r *runner) open(ctx context.Context) error {
+	relays, err := newFleet(ctx, r.stack, &r.faults)
 	if err != nil {
 		return err
 	}
-	p.fleet = relays
-	if p.shop, err = openShop(ctx, p.stage); err != nil {
+	r.fleet = relays
+	if r.shop, err = openShop(ctx, r.stack); err != nil {
 		return err
 	}
-	p.live, p.producer = load.NewLive(p.shop.tables), load.NewProducer(p.shop.tables, load.Plan{Keys: 1000, RollBack: 0.05})
-	if err := p.fleet.start(ctx, p.shop.database); err != nil {
+	r.live, r.producer = load.NewLive(r.shop.tables), load.NewProducer(r.shop.tables, load.Plan{Keys: 1000, RollBack: 0.05})
+	if err := r.fleet.start(ctx, r.shop.database); err != nil {
 		return err
 	}
-	err = p.awaitFleet(ctx, "the relays are ready", func(f fleetState) bool { return f.ready > 0 && f.ready == f.desired })
+	err = r.awaitFleet(ctx, "the relays are ready", func(f fleetState) bool { return f.ready > 0 && f.ready == f.desired })
 	if err != nil && strings.Contains(err.Error(), "Unreachable") {
 		return &service.Failure{Err: err, WayOn: "A firewall may keep the pods from that address. Allow it, or run `CLUSTER=none make demo`."}
 	}
 	return err
 }
 
-func (p *play) close() {
-	if p.fleet != nil {
-		p.fleet.close()
+func (r *runner) close() {
+	if r.fleet != nil {
+		r.fleet.close()
 	}
-	if p.shop != nil {
-		p.shop.pool.Close()
+	if r.shop != nil {
+		r.shop.pool.Close()
 	}
 }
 
-// perform runs load and table beside the acts, and ends with the verdict.
-func (p *play) perform(ctx context.Context) error {
-	p.announce("%d orders a second; each relay is slowed to about 400 events a second, so that a backlog can be seen", perSecond)
+// runUnderLoad runs the steps under load, prints the table meanwhile, and checks every event.
+func (r *runner) runUnderLoad(ctx context.Context) error {
+	r.announce("%d orders a second; each relay is slowed to about 400 events a second, so that a backlog can be seen", perSecond)
 	consuming, stopConsuming := context.WithCancel(ctx)
 	producing, stopProducing := context.WithCancel(ctx)
 	var observers, producers sync.WaitGroup
 	var consumerErr error
-	observers.Go(func() { consumerErr = load.NewConsumer(p.shop.tables, p.stage.Admin(), topic).Run(consuming) })
-	observers.Go(func() { showTable(consuming, p.out, p.shop.tables, p.fleet) })
-	producers.Go(func() { p.producer.Run(producing, perSecond) })
+	observers.Go(func() { consumerErr = load.NewConsumer(r.shop.tables, r.stack.Admin(), topic).Run(consuming) })
+	observers.Go(func() { showTable(consuming, r.out, r.shop.tables, r.fleet) })
+	producers.Go(func() { r.producer.Run(producing, perSecond) })
 
-	err := p.acts(ctx)
+	err := r.steps(ctx)
 	stopProducing()
 	producers.Wait()
 	if err == nil {
-		p.announce("checking every event")
-		p.result.Verdict, err = load.Checker{Tables: p.shop.tables, Faults: &p.faults, Lease: lease}.Await(ctx, time.Minute)
+		r.announce("checking every event")
+		r.result.Verdict, err = load.Checker{Tables: r.shop.tables, Faults: &r.faults, Lease: lease}.Await(ctx, time.Minute)
 	}
 	stopConsuming()
 	observers.Wait()
-	return errors.Join(err, consumerErr, p.result.Verdict.Err())
+	return errors.Join(err, consumerErr, r.result.Verdict.Err())
 }
 
-func (p *play) acts(ctx context.Context) error {
-	acts := []func(context.Context) error{p.burst, p.awaitBusy, p.kill, p.drain}
-	if p.stage.HasCluster() {
-		acts = []func(context.Context) error{p.burst, p.scaleOut, p.kill, p.drain, p.scaleIn}
+func (r *runner) steps(ctx context.Context) error {
+	steps := []func(context.Context) error{r.burst, r.awaitBusy, r.kill, r.drain}
+	if r.stack.HasCluster() {
+		steps = []func(context.Context) error{r.burst, r.scaleOut, r.kill, r.drain, r.scaleIn}
 	}
-	for _, act := range acts {
-		if err := act(ctx); err != nil {
+	for _, step := range steps {
+		if err := step(ctx); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (p *play) announce(format string, args ...any) { fmt.Fprintf(p.out, "-- "+format+"\n", args...) }
+func (r *runner) announce(format string, args ...any) { fmt.Fprintf(r.out, "-- "+format+"\n", args...) }
 
-func (p *play) burst(ctx context.Context) error {
+func (r *runner) burst(ctx context.Context) error {
 	if err := service.Sleep(ctx, 2500*time.Millisecond); err != nil { // For one line of the steady load.
 		return err
 	}
-	p.announce("a burst of %d orders", Burst)
-	return p.producer.Burst(ctx, Burst)
+	r.announce("a burst of %d orders", Burst)
+	return r.producer.Burst(ctx, Burst)
 }
 
 // awaitBusy lets the kill hit a relay that holds rows.
-func (p *play) awaitBusy(ctx context.Context) error {
-	return stage.Await(ctx, patience, "the relays begin on the burst", func(ctx context.Context) (bool, string, error) {
-		sample, err := p.live.Sample(ctx)
+func (r *runner) awaitBusy(ctx context.Context) error {
+	return stack.Await(ctx, stepTimeout, "the relays begin on the burst", func(ctx context.Context) (bool, string, error) {
+		sample, err := r.live.Sample(ctx)
 		return sample.Received > Burst/10, fmt.Sprintf("%d events have arrived", sample.Received), err
 	})
 }
 
 // scaleOut keeps a backlog until the fleet has grown, however long pods take to start: the kill has to hit a busy relay.
-func (p *play) scaleOut(ctx context.Context) error {
-	const least = Burst / 4
+func (r *runner) scaleOut(ctx context.Context) error {
+	const minBacklog = Burst / 4
 	began := time.Now()
-	err := p.awaitFleet(ctx, "the fleet grows", func(f fleetState) bool {
-		if p.result.Decided == 0 && f.desired > 1 {
-			p.result.Decided = time.Since(began)
+	err := r.awaitFleet(ctx, "the fleet grows", func(f fleetState) bool {
+		if r.result.DecidedAfter == 0 && f.desired > 1 {
+			r.result.DecidedAfter = time.Since(began)
 		}
-		if sample, err := p.live.Sample(ctx); err == nil && sample.Unsent < least {
-			_ = p.producer.Burst(ctx, least) // The next round tries again.
+		if sample, err := r.live.Sample(ctx); err == nil && sample.Unsent < minBacklog {
+			_ = r.producer.Burst(ctx, minBacklog) // The next round tries again.
 		}
 		return f.ready > 1
 	})
 	if err == nil {
-		p.result.Helped = time.Since(began)
-		p.announce("scaled out to two relays")
+		r.result.ScaledOutAfter = time.Since(began)
+		r.announce("scaled out to two relays")
 	}
 	return err
 }
 
-func (p *play) kill(ctx context.Context) (err error) {
-	if !p.stage.CanKill() {
-		p.announce("no SIGKILL: this cluster's container runtime is out of reach")
+func (r *runner) kill(ctx context.Context) (err error) {
+	if !r.stack.CanKill() {
+		r.announce("no SIGKILL: this cluster's container runtime is out of reach")
 		return nil
 	}
-	p.announce("SIGKILL to a relay; the rows that it holds wait for its lease of %s", lease)
-	defer p.faults.Begin("SIGKILL", "a relay")()
-	if p.result.ExitCode, err = p.fleet.killOne(ctx); err == nil && p.result.ExitCode != sigkilled {
-		return fmt.Errorf("the relay ended with exit code %d, not %d", p.result.ExitCode, sigkilled)
+	r.announce("SIGKILL to a relay; the rows that it holds wait for its lease of %s", lease)
+	defer r.faults.Begin("SIGKILL", "a relay")()
+	if r.result.ExitCode, err = r.fleet.killOne(ctx); err == nil && r.result.ExitCode != sigkilled {
+		return fmt.Errorf("the relay ended with exit code %d, not %d", r.result.ExitCode, sigkilled)
 	}
 	return err
 }
 
-func (p *play) drain(ctx context.Context) error {
+func (r *runner) drain(ctx context.Context) error {
 	began := time.Now()
-	return stage.Await(ctx, patience, "the burst is published", func(ctx context.Context) (bool, string, error) {
-		sample, err := p.live.Sample(ctx)
+	return stack.Await(ctx, stepTimeout, "the burst is published", func(ctx context.Context) (bool, string, error) {
+		sample, err := r.live.Sample(ctx)
 		return sample.Lag < sample.At.Sub(began), fmt.Sprintf("%d rows are unsent", sample.Unsent), err
 	})
 }
 
-func (p *play) scaleIn(ctx context.Context) error {
-	p.announce("the burst is published; the operator waits for a calm window")
-	err := p.awaitFleet(ctx, "the fleet shrinks", func(f fleetState) bool { return f.desired == 1 && f.ready == 1 })
+func (r *runner) scaleIn(ctx context.Context) error {
+	r.announce("the burst is published; the operator waits for the scale-down window")
+	err := r.awaitFleet(ctx, "the fleet shrinks", func(f fleetState) bool { return f.desired == 1 && f.ready == 1 })
 	if err == nil {
-		p.announce("scaled in to one relay")
+		r.announce("scaled in to one relay")
 	}
 	return err
 }
 
-func (p *play) awaitFleet(ctx context.Context, what string, reached func(fleetState) bool) error {
-	return stage.Await(ctx, patience, what, func(ctx context.Context) (bool, string, error) {
-		f, err := p.fleet.state(ctx)
+func (r *runner) awaitFleet(ctx context.Context, what string, reached func(fleetState) bool) error {
+	return stack.Await(ctx, stepTimeout, what, func(ctx context.Context) (bool, string, error) {
+		f, err := r.fleet.state(ctx)
 		return reached(f), fmt.Sprintf("%d of %d relays are ready; %s", f.ready, f.desired, f.detail), err
 	})
 }

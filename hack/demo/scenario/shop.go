@@ -1,4 +1,4 @@
-package play
+package scenario
 
 import (
 	"context"
@@ -32,13 +32,13 @@ var table = outbox.Table{Schema: "relayfleet_demo", Name: "outbox"}
 
 // shop is a fresh database and topic.
 type shop struct {
-	database stage.Database
+	database stack.Database
 	pool     *pgxpool.Pool
 	tables   load.Tables
 }
 
-// openShop removes what an earlier play left, and begins anew.
-func openShop(ctx context.Context, s *stage.Stage) (*shop, error) {
+// openShop replaces the database and topic of an earlier run.
+func openShop(ctx context.Context, s *stack.Stack) (*shop, error) {
 	if err := freshTopic(ctx, s.Admin()); err != nil {
 		return nil, err
 	}

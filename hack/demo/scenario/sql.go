@@ -1,4 +1,4 @@
-package play
+package scenario
 
 import (
 	"bytes"
@@ -9,10 +9,9 @@ import (
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
 )
 
-// SQL runs statements in the database of a play that has ended, whose outbox is
-// the table outbox, and writes what they return on w, a row a line.
+// SQL runs statements in the demo's database and schema, and prints one line per row.
 func SQL(ctx context.Context, w io.Writer, statements string) error {
-	conn, err := stage.Connect(ctx, databaseName)
+	conn, err := stack.Connect(ctx, databaseName)
 	if err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package stage
+package stack
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/service"
 )
 
-// The types of cluster that get another treatment than one that hack/cluster starts.
+// The cluster types that hack/cluster does not start.
 const (
 	noCluster       = "none"
 	existingCluster = "existing"
@@ -47,7 +47,7 @@ func IsUp(ctx context.Context) bool {
 	return err == nil
 }
 
-func (s *Stage) startCluster(ctx context.Context) error {
+func (s *Stack) startCluster(ctx context.Context) error {
 	out, err := Cluster(ctx, s.steps.Out, "up")
 	status := map[string]string{}
 	for line := range strings.SplitSeq(out, "\n") {
@@ -60,14 +60,14 @@ func (s *Stage) startCluster(ctx context.Context) error {
 }
 
 // HasCluster is false where relays run as plain processes.
-func (s *Stage) HasCluster() bool { return s.clusterType != noCluster }
+func (s *Stack) HasCluster() bool { return s.clusterType != noCluster }
 
 // CanKill says whether relays can get a SIGKILL here.
-func (s *Stage) CanKill() bool { return s.clusterType != existingCluster }
+func (s *Stack) CanKill() bool { return s.clusterType != existingCluster }
 
 // Kill ends a pod's container by a SIGKILL from the container runtime, and returns the exit code that
 // the kubelet reports. `kubectl delete --force` would send a SIGTERM first.
-func (s *Stage) Kill(ctx context.Context, namespace, pod string) (exitCode int, err error) {
+func (s *Stack) Kill(ctx context.Context, namespace, pod string) (exitCode int, err error) {
 	id, err := s.Kubectl.Run(ctx, "get", "pod", pod, "-n", namespace, "-o", "jsonpath={.status.containerStatuses[0].containerID}")
 	if err != nil {
 		return 0, err

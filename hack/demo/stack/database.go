@@ -1,4 +1,4 @@
-package stage
+package stack
 
 import (
 	"context"
@@ -10,15 +10,15 @@ import (
 	"github.com/relayfleet/relayfleet/hack/database/postgres"
 )
 
-// Database is one database for one play, as this process and as pods reach it.
+// Database describes how this process and pods reach one database.
 type Database struct {
 	// URL is for this process, PodURL for pods. Both hold a password.
 	URL, PodURL string
-	// CA is the certificate that both have to trust; empty where the system's do.
+	// CA is the server's CA certificate; empty means the system's roots.
 	CA string
 }
 
-// Connect returns a connection to a database of the stage that is up, as its superuser.
+// Connect returns a connection to a database of the running stack, as its superuser.
 func Connect(ctx context.Context, database string) (*pgx.Conn, error) {
 	server, err := postgres.Find(serviceName(true))
 	if err != nil {
@@ -27,9 +27,8 @@ func Connect(ctx context.Context, database string) (*pgx.Conn, error) {
 	return server.Connect(ctx, database)
 }
 
-// FreshDatabase makes a database of that name, empty, owned by a role of the
-// same name. One that is there is dropped, whoever is connected to it.
-func (s *Stage) FreshDatabase(ctx context.Context, database string) (Database, error) {
+// FreshDatabase drops and recreates a database, owned by a role of the same name. Open sessions are terminated.
+func (s *Stack) FreshDatabase(ctx context.Context, database string) (Database, error) {
 	if s.database == nil {
 		return Database{URL: s.external, PodURL: s.external}, nil
 	}

@@ -1,4 +1,4 @@
-package stage
+package stack
 
 import (
 	"bufio"
@@ -13,19 +13,19 @@ import (
 	"time"
 )
 
-// Kubectl runs kubectl, as a person would, against one cluster.
+// Kubectl runs kubectl against one cluster.
 type Kubectl struct {
 	Program, Kubeconfig string
 	noProxy             string
 }
 
-// Run returns what kubectl prints; its error holds what kubectl complained of.
+// Run returns kubectl's standard output. An error includes its standard error.
 func (k Kubectl) Run(ctx context.Context, args ...string) (string, error) {
-	return k.With(ctx, "", args...)
+	return k.RunWithInput(ctx, "", args...)
 }
 
-// With is Run with standard input.
-func (k Kubectl) With(ctx context.Context, stdin string, args ...string) (string, error) {
+// RunWithInput is Run with standard input.
+func (k Kubectl) RunWithInput(ctx context.Context, stdin string, args ...string) (string, error) {
 	var out strings.Builder
 	err := k.run(ctx, stdin, &out, args)
 	return out.String(), err
@@ -50,17 +50,17 @@ func (k Kubectl) stream(ctx context.Context, handle func(line string), args ...s
 func (k Kubectl) run(ctx context.Context, stdin string, stdout io.Writer, args []string) error {
 	cmd := exec.CommandContext(ctx, k.Program, args...)
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+k.Kubeconfig, "NO_PROXY="+k.noProxy)
-	var complaint strings.Builder
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(stdin), stdout, &complaint
+	var stderr strings.Builder
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(stdin), stdout, &stderr
 	if err := cmd.Run(); err != nil {
-		return fmt.Errorf("kubectl %s: %w: %s", strings.Join(args, " "), err, strings.TrimSpace(complaint.String()))
+		return fmt.Errorf("kubectl %s: %w: %s", strings.Join(args, " "), err, strings.TrimSpace(stderr.String()))
 	}
 	return nil
 }
 
 // Apply applies manifests.
 func (k Kubectl) Apply(ctx context.Context, manifests string) error {
-	_, err := k.With(ctx, manifests, "apply", "--server-side", "--force-conflicts", "-f", "-")
+	_, err := k.RunWithInput(ctx, manifests, "apply", "--server-side", "--force-conflicts", "-f", "-")
 	return err
 }
 
@@ -76,21 +76,21 @@ func (k Kubectl) Get(ctx context.Context, v any, args ...string) error {
 	return nil
 }
 
-// Ask says whether something has come; its sentence says what is missing.
-type Ask func(context.Context) (done bool, missing string, err error)
+// Condition reports whether a wait is over. missing describes the state for the timeout error.
+type Condition func(context.Context) (done bool, missing string, err error)
 
-// Await asks every second until ask says yes.
-func Await(ctx context.Context, limit time.Duration, what string, ask Ask) error {
-	return AwaitEvery(ctx, time.Second, limit, what, ask)
+// Await polls condition every second until it holds or limit expires.
+func Await(ctx context.Context, limit time.Duration, what string, condition Condition) error {
+	return AwaitEvery(ctx, time.Second, limit, what, condition)
 }
 
-// AwaitEvery is Await with another pause between two questions.
-func AwaitEvery(ctx context.Context, pause, limit time.Duration, what string, ask Ask) error {
+// AwaitEvery is Await with a custom interval.
+func AwaitEvery(ctx context.Context, interval, limit time.Duration, what string, condition Condition) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	last := "nothing was answered"
+	last := "no response"
 	for {
-		done, missing, err := ask(ctx)
+		done, missing, err := condition(ctx)
 		switch {
 		case err == nil && done:
 			return nil
@@ -100,7 +100,7 @@ func AwaitEvery(ctx context.Context, pause, limit time.Duration, what string, as
 			last = err.Error()
 		}
 		select {
-		case <-time.After(pause):
+		case <-time.After(interval):
 		case <-ctx.Done():
 			return fmt.Errorf("%s: not within %s: %s", what, limit, last)
 		}

@@ -1,4 +1,4 @@
-package stage
+package stack
 
 import (
 	"context"
@@ -9,10 +9,9 @@ import (
 	"github.com/relayfleet/relayfleet/hack/service"
 )
 
-// Logs is what the relays of a namespace have logged, those that are gone included: a
-// cluster forgets a pod's log together with the pod.
+// Logs collects the relay logs of a namespace, because Kubernetes deletes a log with its pod.
 type Logs struct {
-	// Stop ends the reading; what was read stays.
+	// Stop stops collecting and keeps the lines.
 	Stop func()
 
 	kubectl   Kubectl
@@ -20,14 +19,14 @@ type Logs struct {
 	readers   sync.WaitGroup
 
 	mu sync.Mutex
-	// lines are by fleet, each once: a log that is read again comes from its beginning.
+	// lines holds each fleet's lines without duplicates: a reopened log starts from the beginning.
 	lines map[string][]string
 	known map[string]bool
 }
 
 // ReadLogs reads on until Stop is called; a cluster that cannot be reached is asked again.
 // It uses kubectl, so that the demo without a cluster need not compile client-go.
-func (s *Stage) ReadLogs(ctx context.Context, namespace string) *Logs {
+func (s *Stack) ReadLogs(ctx context.Context, namespace string) *Logs {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	l := &Logs{kubectl: s.Kubectl, namespace: namespace, lines: map[string][]string{}, known: map[string]bool{}}
 	l.readers.Go(func() { l.watchPods(ctx) })
@@ -69,7 +68,7 @@ func (l *Logs) add(fleet, pod, line string) {
 	}
 }
 
-// Of returns what the relays of a fleet have logged until it is asked.
+// Of returns a function that reads a fleet's log so far.
 func (l *Logs) Of(fleet string) func() (string, error) {
 	return func() (string, error) {
 		l.mu.Lock()

@@ -1,4 +1,4 @@
-package stage
+package stack
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/service"
 )
 
-func (s *Stage) compile(ctx context.Context) error {
+func (s *Stack) compile(ctx context.Context) error {
 	s.Binary = s.files.Path("relayfleet")
 	tags, usual := "", 2*time.Minute
 	if !s.HasCluster() {
@@ -25,7 +25,7 @@ func (s *Stage) compile(ctx context.Context) error {
 }
 
 // loadOperatorImage names the image by its binary's hash, so that an unchanged source rolls nothing.
-func (s *Stage) loadOperatorImage(ctx context.Context) error {
+func (s *Stack) loadOperatorImage(ctx context.Context) error {
 	data, err := os.ReadFile(s.Binary)
 	if err != nil {
 		return err
@@ -35,14 +35,13 @@ func (s *Stage) loadOperatorImage(ctx context.Context) error {
 	return s.loadImage(ctx, s.Image, s.files.Path("relayfleet.tar"))
 }
 
-// NextVersion brings the operator's image to the cluster under another name too, as the
-// next version has one. An existing cluster takes none.
-func (s *Stage) NextVersion(ctx context.Context) (image string, err error) {
+// NextVersion loads the operator's image under a second tag, to simulate an upgrade. CLUSTER=existing does not support it.
+func (s *Stack) NextVersion(ctx context.Context) (image string, err error) {
 	image = s.Image + "-next"
 	return image, s.loadImage(ctx, image, s.files.Path("next.tar"))
 }
 
-func (s *Stage) loadImage(ctx context.Context, image, archive string) error {
+func (s *Stack) loadImage(ctx context.Context, image, archive string) error {
 	return s.steps.Do("build and load the image", 3*time.Second, func() error {
 		build := filepath.Join(Root(), "hack", "image", "build")
 		if err := service.Run(ctx, nil, Root(), nil, build, "--archive", archive, "--image", image, "--binary", s.Binary); err != nil {
@@ -54,7 +53,7 @@ func (s *Stage) loadImage(ctx context.Context, image, archive string) error {
 }
 
 // install applies the operator with this image and waits until it is ready.
-func (s *Stage) install(ctx context.Context) error {
+func (s *Stack) install(ctx context.Context) error {
 	return s.steps.Do("install the operator", 8*time.Second, func() error {
 		manifests, err := s.Kubectl.Run(ctx, "kustomize", filepath.Join(Root(), "hack", "demo", "operator"))
 		if err != nil {

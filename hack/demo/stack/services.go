@@ -1,4 +1,4 @@
-package stage
+package stack
 
 import (
 	"context"
@@ -29,7 +29,7 @@ func serviceName(withCluster bool) string {
 // FetchServices downloads PostgreSQL and, where there is Java, Kafka.
 func FetchServices(ctx context.Context, w io.Writer) error {
 	steps := service.Steps{Out: w}
-	return sideBySide(
+	return parallel(
 		func(ctx context.Context) error { return postgres.Fetch(ctx, steps) },
 		func(ctx context.Context) error {
 			if err := kafka.Fetch(ctx, steps); !errors.Is(err, kafka.ErrNoJava) {
@@ -41,7 +41,7 @@ func FetchServices(ctx context.Context, w io.Writer) error {
 }
 
 // startDatabase replaces a stopped server instead of resuming it, because its port may be in use by now.
-func (s *Stage) startDatabase(ctx context.Context) (err error) {
+func (s *Stack) startDatabase(ctx context.Context) (err error) {
 	if old, err := postgres.Find(s.files.Name); err == nil && (!old.Running() || old.Options().Pods != s.pods) {
 		if err := old.Remove(ctx); err != nil {
 			return err
@@ -51,7 +51,7 @@ func (s *Stage) startDatabase(ctx context.Context) (err error) {
 	return err
 }
 
-func (s *Stage) startBroker(ctx context.Context) error {
+func (s *Stack) startBroker(ctx context.Context) error {
 	if old, err := kafka.Find(s.files.Name); err == nil && (!old.Running() || old.Options().Pods != s.pods) {
 		if err := old.Remove(ctx); err != nil {
 			return err
@@ -69,7 +69,7 @@ func (s *Stage) startBroker(ctx context.Context) error {
 	return nil
 }
 
-func (s *Stage) startEmbeddedBroker(ctx context.Context) error {
+func (s *Stack) startEmbeddedBroker(ctx context.Context) error {
 	if old, err := embedded.Find(s.files.Name); err == nil && old.Options().Pods != s.pods {
 		if err := old.Remove(ctx); err != nil {
 			return err

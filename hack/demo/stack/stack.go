@@ -1,6 +1,6 @@
-// Package stage sets up what the demo and the end-to-end test play on: a PostgreSQL, a Kafka and,
-// where one can be had, a Kubernetes with the operator installed from config/.
-package stage
+// Package stack starts the services for the demo and the end-to-end tests: PostgreSQL, Kafka and, if available, Kubernetes
+// with the operator installed from config/.
+package stack
 
 import (
 	"context"
@@ -17,8 +17,8 @@ import (
 	"github.com/relayfleet/relayfleet/hack/service"
 )
 
-// Stage is what Up has set up.
-type Stage struct {
+// Stack is a running database and broker, with an optional cluster.
+type Stack struct {
 	Kubectl Kubectl
 	// PodBrokers are the broker's addresses for pods.
 	PodBrokers []string
@@ -37,29 +37,29 @@ type Stage struct {
 	steps    service.Steps
 }
 
-// Up sets everything up, or finds it set up. Several goroutines say on w what they do.
-func Up(ctx context.Context, w io.Writer) (*Stage, error) {
+// Up starts the stack or reuses a running one. Several goroutines write progress to w.
+func Up(ctx context.Context, w io.Writer) (*Stack, error) {
 	clusterType, err := Cluster(ctx, w, "type")
 	if err != nil {
 		return nil, err
 	}
-	s := &Stage{clusterType: clusterType, steps: service.Steps{Out: w}}
+	s := &Stack{clusterType: clusterType, steps: service.Steps{Out: w}}
 	if s.files, err = service.OpenInstance(filesKind, serviceName(s.HasCluster())); err != nil {
 		return nil, err
 	}
 	var setUp task
 	switch clusterType {
 	case noCluster:
-		setUp = sideBySide(s.compile, s.startDatabase, s.startBroker)
+		setUp = parallel(s.compile, s.startDatabase, s.startBroker)
 	case existingCluster:
 		s.Image, s.external, s.PodBrokers = os.Getenv("IMAGE"), os.Getenv("DATABASE_URL"), strings.Split(os.Getenv("BROKERS"), ",")
 		s.admin = admin.Cluster{Addresses: s.PodBrokers}
-		setUp = inTurn(s.startCluster, s.install)
+		setUp = sequential(s.startCluster, s.install)
 	default:
 		fetch := func(ctx context.Context) error { return FetchServices(ctx, w) }
 		// Database and broker listen on an address of the cluster's network.
-		services := inTurn(s.startCluster, sideBySide(s.startDatabase, s.startBroker))
-		setUp = inTurn(sideBySide(s.compile, fetch, services), s.loadOperatorImage, s.install)
+		services := sequential(s.startCluster, parallel(s.startDatabase, s.startBroker))
+		setUp = sequential(parallel(s.compile, fetch, services), s.loadOperatorImage, s.install)
 	}
 	if err := setUp(ctx); err != nil {
 		return nil, errors.Join(err, s.Close(context.WithoutCancel(ctx)))
@@ -67,8 +67,8 @@ func Up(ctx context.Context, w io.Writer) (*Stage, error) {
 	return s, nil
 }
 
-// Close removes a stage without a cluster. One with a cluster stays until Down.
-func (s *Stage) Close(ctx context.Context) error {
+// Close removes a stack without a cluster. One with a cluster stays until Down.
+func (s *Stack) Close(ctx context.Context) error {
 	if s.HasCluster() {
 		return nil
 	}
@@ -82,23 +82,21 @@ func Down(ctx context.Context, w io.Writer) error {
 	return errors.Join(services, err)
 }
 
-// Broker is the Kafka of this stage, to be broken on purpose; nil where another
-// one stands in for it.
-func (s *Stage) Broker() *kafka.Cluster { return s.broker }
+// Broker returns the Kafka cluster; nil with an embedded or external broker.
+func (s *Stack) Broker() *kafka.Cluster { return s.broker }
 
-// Database is the PostgreSQL of this stage, to be changed on purpose; nil where it
-// belongs to an existing cluster.
-func (s *Stage) Database() *postgres.Server { return s.database }
+// Database returns the PostgreSQL server; nil with an external database.
+func (s *Stack) Database() *postgres.Server { return s.database }
 
 // Admin makes, removes and describes the broker's topics.
-func (s *Stage) Admin() admin.Cluster { return s.admin }
+func (s *Stack) Admin() admin.Cluster { return s.admin }
 
-// Dir takes files that go with the stage.
-func (s *Stage) Dir() string { return s.files.Dir }
+// Dir returns a directory that is removed with the stack.
+func (s *Stack) Dir() string { return s.files.Dir }
 
 type task func(context.Context) error
 
-func inTurn(tasks ...task) task {
+func sequential(tasks ...task) task {
 	return func(ctx context.Context) error {
 		for _, run := range tasks {
 			if err := run(ctx); err != nil {
@@ -109,8 +107,8 @@ func inTurn(tasks ...task) task {
 	}
 }
 
-// sideBySide ends the other tasks when one fails.
-func sideBySide(tasks ...task) task {
+// parallel ends the other tasks when one fails.
+func parallel(tasks ...task) task {
 	return func(ctx context.Context) error {
 		group, ctx := errgroup.WithContext(ctx)
 		for _, run := range tasks {

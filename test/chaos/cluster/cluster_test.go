@@ -17,19 +17,19 @@ import (
 	"github.com/relayfleet/relayfleet/test/chaos/cluster"
 )
 
-// CHAOS_FAULT, a regular expression, has only those faults whose name it matches.
-func TestNothingIsLostWhateverHappensToPodsAndNodes(t *testing.T) {
-	ctrllog.SetLogger(logr.Discard()) // The client asks for one.
+// CHAOS_FAULT selects faults by a regular expression.
+func TestNothingIsLostUnderClusterFaults(t *testing.T) {
+	ctrllog.SetLogger(logr.Discard()) // controller-runtime warns without a logger.
 	wanted := regexp.MustCompile(os.Getenv("CHAOS_FAULT"))
 	faults := slices.DeleteFunc(cluster.Faults(), func(f cluster.Fault) bool { return !wanted.MatchString(f.Name) })
 	require.NotEmpty(t, faults)
-	if !stage.IsUp(t.Context()) { // One that was up stays up.
-		t.Cleanup(func() { require.NoError(t, stage.Down(context.WithoutCancel(t.Context()), t.Output())) })
+	if !stack.IsUp(t.Context()) { // A cluster that was already running is kept.
+		t.Cleanup(func() { require.NoError(t, stack.Down(context.WithoutCancel(t.Context()), t.Output())) })
 	}
 	s, err := cluster.Start(t.Context(), t.Output())
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.Close()) })
-	table, err := cluster.Play(t.Context(), s, faults, t.Output())
+	table, err := cluster.Run(t.Context(), s, faults, t.Output())
 	t.Logf("\n%s", table)
 	require.NoError(t, err)
 }

@@ -1,13 +1,8 @@
-// Package cluster breaks the operator and its relays where they live: on a real
-// Kubernetes with two nodes, whose pods, nodes, API server and Secrets it takes away
-// under load. Package chaos beside it breaks the rest (processes, database, brokers,
-// networks) without a cluster, in seconds; its text says what a fault, a strike and
-// the table are, which are the same here.
+// Package cluster injects faults into the pods, nodes, API server and Secrets of a real two-node Kubernetes under load.
+// The parent package covers the faults that need no cluster, and explains faults, hits and the result table.
 //
-// A Stage is that cluster with the operator of this source and two fleets, one of them
-// ordered by key. A strike is over when all that was committed before its end is
-// published, every relay is ready again, and the operator has taken note of a change
-// of the resource.
+// A System is that cluster with the operator of this checkout and two fleets, one of them with ordering by key. It has
+// recovered when all earlier events are published, every relay is ready, and the operator has observed a spec change.
 //
 // To add a fault, write a function like those in the files faults_*.go and put it into
 // Faults.

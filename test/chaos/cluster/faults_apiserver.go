@@ -10,15 +10,14 @@ import (
 )
 
 func apiServerFaults() []Fault {
-	return []Fault{{Name: "API server away for two minutes", Polite: true, Strike: stopAPIServer}}
+	return []Fault{{Name: "API server away for two minutes", Graceful: true, Inject: stopAPIServer}}
 }
 
-// apiServerAway is longer than the leader's lease, and than a node may be silent.
-const apiServerAway = 2 * time.Minute
+// apiServerDowntime exceeds the leader election lease and the node monitor grace period.
+const apiServerDowntime = 2 * time.Minute
 
-// stopAPIServer wants the relays to publish all the time, and every one of them to be
-// the same as before. The hits are the managers' restarts.
-func stopAPIServer(ctx context.Context, s *Stage) (hits int, err error) {
+// stopAPIServer checks that the relays keep publishing and are not restarted. The hits are the managers' restarts.
+func stopAPIServer(ctx context.Context, s *System) (hits int, err error) {
 	managers, err := s.managers(ctx)
 	if err != nil {
 		return 0, err
@@ -32,7 +31,7 @@ func stopAPIServer(ctx context.Context, s *Stage) (hits int, err error) {
 	if err := s.cluster(ctx, "stop", "kube-apiserver"); err != nil {
 		return 0, err
 	}
-	for began := time.Now(); time.Since(began) < apiServerAway; {
+	for began := time.Now(); time.Since(began) < apiServerDowntime; {
 		if err := s.awaitProgress(ctx); err != nil {
 			return 0, err
 		}
@@ -40,8 +39,8 @@ func stopAPIServer(ctx context.Context, s *Stage) (hits int, err error) {
 	if err := s.cluster(ctx, "start", "kube-apiserver"); err != nil {
 		return 0, err
 	}
-	s.mended = time.Now()
-	err = await(ctx, "the kubelets say how often managers have ended", func(ctx context.Context) (bool, string, error) {
+	s.repairedAt = time.Now()
+	err = await(ctx, "the kubelets report manager restarts", func(ctx context.Context) (bool, string, error) {
 		now, err := s.managers(ctx)
 		hits = int(restarts(managers, now))
 		return hits > 0, "none has", err
@@ -53,20 +52,20 @@ func stopAPIServer(ctx context.Context, s *Stage) (hits int, err error) {
 		return 0, err
 	}
 	for f, pods := range before {
-		if err := s.isUntouched(ctx, f, pods); err != nil {
+		if err := s.requireSamePods(ctx, f, pods); err != nil {
 			return 0, err
 		}
 	}
 	return hits, nil
 }
 
-// isUntouched wants the same relays as before, none of them started again.
-func (s *Stage) isUntouched(ctx context.Context, f *Fleet, before []corev1.Pod) error {
+// requireSamePods fails if a relay was replaced or restarted.
+func (s *System) requireSamePods(ctx context.Context, f *Fleet, before []corev1.Pod) error {
 	now, err := s.pods(ctx, f)
 	if err != nil {
 		return err
 	}
-	isNew := func(p corev1.Pod) bool { return p.DeletionTimestamp != nil || !among(before, p) }
+	isNew := func(p corev1.Pod) bool { return p.DeletionTimestamp != nil || !containsPod(before, p) }
 	if len(now) != len(before) || slices.ContainsFunc(now, isNew) || restarts(before, now) > 0 {
 		return fmt.Errorf("fleet %s had %d relays, and has %d, not all of them the same", f.Name, len(before), len(now))
 	}

@@ -17,22 +17,21 @@ const managerNamespace = "relayfleet-system"
 
 func managerFaults() []Fault {
 	return []Fault{
-		{Name: "leading manager killed", Polite: true, Strike: killLeader},
-		{Name: "leading manager frozen beyond its lease", Polite: true, Strike: freezeLeader},
-		{Name: "leading manager cut off from API server and relays", Polite: true, Strike: isolateLeader},
-		{Name: "both managers killed", Polite: true, Strike: killManagers},
+		{Name: "leading manager killed", Graceful: true, Inject: killLeader},
+		{Name: "leading manager frozen beyond its lease", Graceful: true, Inject: freezeLeader},
+		{Name: "leading manager cut off from API server and relays", Graceful: true, Inject: isolateLeader},
+		{Name: "both managers killed", Graceful: true, Inject: killManagers},
 	}
 }
 
-func (s *Stage) managers(ctx context.Context) ([]corev1.Pod, error) {
+func (s *System) managers(ctx context.Context) ([]corev1.Pod, error) {
 	var list corev1.PodList
 	err := s.API.List(ctx, &list, client.InNamespace(managerNamespace), client.MatchingLabels{"app.kubernetes.io/component": "manager"})
 	return list.Items, err
 }
 
-// leader is the pod of the manager that leads, and the name it leads under, which each of
-// its processes has anew.
-func (s *Stage) leader(ctx context.Context) (p corev1.Pod, holder string, err error) {
+// leader returns the leading manager's pod and its holder identity, which is unique to a process.
+func (s *System) leader(ctx context.Context) (p corev1.Pod, holder string, err error) {
 	var lease coordinationv1.Lease
 	if err := s.API.Get(ctx, client.ObjectKey{Namespace: managerNamespace, Name: "relayfleet-controller"}, &lease); err != nil {
 		return corev1.Pod{}, "", err
@@ -53,14 +52,14 @@ func (s *Stage) leader(ctx context.Context) (p corev1.Pod, holder string, err er
 	return corev1.Pod{}, "", fmt.Errorf("no manager leads: the lease is of %q", holder)
 }
 
-func (s *Stage) awaitNextLeader(ctx context.Context, before string) error {
+func (s *System) awaitNextLeader(ctx context.Context, before string) error {
 	return await(ctx, "another manager leads", func(ctx context.Context) (bool, string, error) {
 		_, now, err := s.leader(ctx)
 		return now != before, "it is still " + now, err
 	})
 }
 
-func killLeader(ctx context.Context, s *Stage) (hits int, err error) {
+func killLeader(ctx context.Context, s *System) (hits int, err error) {
 	leader, holder, err := s.leader(ctx)
 	if err != nil {
 		return 0, err
@@ -71,9 +70,8 @@ func killLeader(ctx context.Context, s *Stage) (hits int, err error) {
 	return 1, s.awaitNextLeader(ctx, holder)
 }
 
-// freezeLeader lets the old leader go on when the other one has done some work. It has
-// to end at once: two would write over each other.
-func freezeLeader(ctx context.Context, s *Stage) (hits int, err error) {
+// freezeLeader resumes the old leader after the new one has reconciled. The old one must exit, or both would write.
+func freezeLeader(ctx context.Context, s *System) (hits int, err error) {
 	old, holder, err := s.leader(ctx)
 	if err != nil {
 		return 0, err
@@ -81,7 +79,7 @@ func freezeLeader(ctx context.Context, s *Stage) (hits int, err error) {
 	if err := signal(old, syscall.SIGSTOP); err != nil {
 		return 0, err
 	}
-	s.mended = time.Now() // From here on the other one can take over.
+	s.repairedAt = time.Now() // From here on the other one can take over.
 	if err := s.awaitNextLeader(ctx, holder); err != nil {
 		return 0, err
 	}
@@ -94,30 +92,30 @@ func freezeLeader(ctx context.Context, s *Stage) (hits int, err error) {
 	return 1, s.awaitEnded(ctx, old)
 }
 
-func (s *Stage) awaitEnded(ctx context.Context, old corev1.Pod) error {
+func (s *System) awaitEnded(ctx context.Context, old corev1.Pod) error {
 	return await(ctx, "the old leader ends", func(ctx context.Context) (bool, string, error) {
 		now, err := s.managers(ctx)
 		return restarts([]corev1.Pod{old}, now) > 0, "it goes on", err
 	})
 }
 
-// own are the ports of connections that a pod has begun itself; probes come to others.
-const own = "32768:65535"
+// ephemeralPorts matches a pod's outgoing connections, and not the kubelet's probes.
+const ephemeralPorts = "32768:65535"
 
-// isolateLeader lets no answer reach the leader, whoever it asks. The other one has to
-// lead, and the old one to end by itself. The hits are packets.
-func isolateLeader(ctx context.Context, s *Stage) (hits int, err error) {
+// isolateLeader drops all responses to the leader. The other manager must take over and the old one exit. The hits are
+// packets.
+func isolateLeader(ctx context.Context, s *System) (hits int, err error) {
 	old, holder, err := s.leader(ctx)
 	if err != nil {
 		return 0, err
 	}
-	if _, err := filter(ctx, old, "-A", lossy, "-p", "tcp", "--dport", own, "-j", "DROP"); err != nil {
+	if _, err := iptables(ctx, old, "-A", dropChain, "-p", "tcp", "--dport", ephemeralPorts, "-j", "DROP"); err != nil {
 		return 0, err
 	}
-	s.mended = time.Now()
+	s.repairedAt = time.Now()
 	defer func() {
-		// Its container may be between two lives.
-		err = errors.Join(err, await(context.WithoutCancel(ctx), "the old leader hears again", func(ctx context.Context) (bool, string, error) {
+		// The container may be restarting.
+		err = errors.Join(err, await(context.WithoutCancel(ctx), "the old leader's network is restored", func(ctx context.Context) (bool, string, error) {
 			err := endLoss(ctx, old)
 			return err == nil, fmt.Sprint(err), nil
 		}))
@@ -138,7 +136,7 @@ func isolateLeader(ctx context.Context, s *Stage) (hits int, err error) {
 	return hits, s.awaitEnded(ctx, old)
 }
 
-func killManagers(ctx context.Context, s *Stage) (hits int, err error) {
+func killManagers(ctx context.Context, s *System) (hits int, err error) {
 	managers, err := s.managers(ctx)
 	if err != nil {
 		return 0, err

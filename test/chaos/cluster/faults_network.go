@@ -12,21 +12,20 @@ import (
 )
 
 const (
-	// lossy is the chain, in a pod's own network namespace, that drops packets.
-	lossy = "INPUT"
-	// lossShare is how many packets get lost: far more than a network does that anybody
-	// would keep, and so few that connections live on.
+	// dropChain is the chain, in a pod's own network namespace, that drops packets.
+	dropChain = "INPUT"
+	// lossShare is far above the loss of a usable network, but low enough for connections to survive.
 	lossShare = 0.2
-	// enoughLost is how many a relay has to miss.
-	enoughLost = 100
+	// minLostPackets is the number of packets that a relay has to miss.
+	minLostPackets = 100
 )
 
 func networkFaults() []Fault {
-	return []Fault{{Name: "every fifth packet to a relay lost", Strike: losePackets}}
+	return []Fault{{Name: "every fifth packet to a relay lost", Inject: losePackets}}
 }
 
 // losePackets lets a relay of each fleet work with a network that loses packets.
-func losePackets(ctx context.Context, s *Stage) (hits int, err error) {
+func losePackets(ctx context.Context, s *System) (hits int, err error) {
 	for _, f := range s.Fleets {
 		pods, err := s.pods(ctx, f)
 		if err != nil {
@@ -42,12 +41,12 @@ func losePackets(ctx context.Context, s *Stage) (hits int, err error) {
 }
 
 // workWithLoss waits until a relay has claimed several batches while packets to it got lost.
-func (s *Stage) workWithLoss(ctx context.Context, f *Fleet, p corev1.Pod) (lost int, err error) {
-	before, err := s.claims(ctx, f, p)
+func (s *System) workWithLoss(ctx context.Context, f *Fleet, p corev1.Pod) (lost int, err error) {
+	before, err := s.claimedBatches(ctx, f, p)
 	if err != nil {
 		return 0, err
 	}
-	_, err = filter(ctx, p, "-A", lossy, "-m", "statistic", "--mode", "random", "--probability", fmt.Sprint(lossShare), "-j", "DROP")
+	_, err = iptables(ctx, p, "-A", dropChain, "-m", "statistic", "--mode", "random", "--probability", fmt.Sprint(lossShare), "-j", "DROP")
 	if err != nil {
 		return 0, err
 	}
@@ -56,24 +55,23 @@ func (s *Stage) workWithLoss(ctx context.Context, f *Fleet, p corev1.Pod) (lost 
 		return 0, err
 	}
 	err = await(ctx, "pod "+p.Name+" works although packets to it get lost", func(ctx context.Context) (bool, string, error) {
-		now, err := s.claims(ctx, f, p)
+		now, err := s.claimedBatches(ctx, f, p)
 		if err != nil {
 			return false, "", err
 		}
 		lost, err = lostPackets(ctx, p)
-		return now > before+2 && lost > enoughLost, fmt.Sprintf("it has claimed %d batches and missed %d packets", now-before, lost), err
+		return now > before+2 && lost > minLostPackets, fmt.Sprintf("it has claimed %d batches and missed %d packets", now-before, lost), err
 	})
 	return lost, err
 }
 
 func endLoss(ctx context.Context, p corev1.Pod) error {
-	_, err := filter(ctx, p, "-F", lossy)
+	_, err := iptables(ctx, p, "-F", dropChain)
 	return err
 }
 
-// lostPackets reads the counter of the rule that drops them.
 func lostPackets(ctx context.Context, p corev1.Pod) (int, error) {
-	rules, err := filter(ctx, p, "-L", lossy, "-v", "-x", "-n")
+	rules, err := iptables(ctx, p, "-L", dropChain, "-v", "-x", "-n")
 	if err != nil {
 		return 0, err
 	}
@@ -85,8 +83,8 @@ func lostPackets(ctx context.Context, p corev1.Pod) (int, error) {
 	return 0, fmt.Errorf("nothing drops packets to pod %s", p.Name)
 }
 
-// filter runs iptables where the pod has its network, which ends with the pod.
-func filter(ctx context.Context, p corev1.Pod, args ...string) (string, error) {
+// iptables runs iptables in the pod's network namespace, so the rules end with the pod.
+func iptables(ctx context.Context, p corev1.Pod, args ...string) (string, error) {
 	pids, err := processes(p)
 	if err != nil {
 		return "", err
@@ -95,9 +93,9 @@ func filter(ctx context.Context, p corev1.Pod, args ...string) (string, error) {
 		return "", fmt.Errorf("pod %s has no process", p.Name)
 	}
 	network := "--net=/proc/" + strconv.Itoa(pids[0]) + "/ns/net"
-	said, err := exec.CommandContext(ctx, "nsenter", append([]string{network, "iptables", "--wait"}, args...)...).CombinedOutput()
+	output, err := exec.CommandContext(ctx, "nsenter", append([]string{network, "iptables", "--wait"}, args...)...).CombinedOutput()
 	if err != nil {
-		return "", fmt.Errorf("filter the network of pod %s: %w: %s", p.Name, err, said)
+		return "", fmt.Errorf("filter the network of pod %s: %w: %s", p.Name, err, output)
 	}
-	return string(said), nil
+	return string(output), nil
 }

@@ -11,16 +11,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// secondNode can be taken away: broker, database and API server are beside it.
+// secondNode can be stopped: broker, database and API server do not run on it.
 const secondNode = "relayfleet-second"
 
 func nodeFaults() []Fault {
-	return []Fault{{Name: "node gone, its relays removed by force, and alive", Strike: loseNode}}
+	return []Fault{{Name: "node gone, its relays removed by force, and alive", Inject: loseNode}}
 }
 
-// podsOfSecondNode are the relays there. A fleet that has none, since another fault has
-// driven it away, is replaced first, which spreads it over the nodes.
-func (s *Stage) podsOfSecondNode(ctx context.Context) (map[*Fleet][]corev1.Pod, error) {
+// podsOfSecondNode returns the relays on that node. A fleet without any is rolled first, which spreads it over the nodes.
+func (s *System) podsOfSecondNode(ctx context.Context) (map[*Fleet][]corev1.Pod, error) {
 	found := map[*Fleet][]corev1.Pod{}
 	for _, f := range s.Fleets {
 		isElsewhere := func(p corev1.Pod) bool { return p.Spec.NodeName != secondNode }
@@ -38,11 +37,9 @@ func (s *Stage) podsOfSecondNode(ctx context.Context) (map[*Fleet][]corev1.Pod, 
 	return found, nil
 }
 
-// loseNode ends a node's kubelet. Kubernetes takes the node for gone, somebody removes its
-// pods by force, and others come elsewhere, while those of before live on where nobody
-// sees them. They are frozen in the middle of a batch until others have taken it, go on,
-// and must not write. Then the kubelet comes back and ends them.
-func loseNode(ctx context.Context, s *Stage) (hits int, err error) {
+// loseNode stops a kubelet and force-deletes its pods, whose processes keep running beside their replacements. These
+// zombies are frozen until their rows are reclaimed, and must not overwrite the rows when they resume.
+func loseNode(ctx context.Context, s *System) (hits int, err error) {
 	zombies, err := s.podsOfSecondNode(ctx)
 	if err != nil {
 		return 0, err
@@ -54,7 +51,7 @@ func loseNode(ctx context.Context, s *Stage) (hits int, err error) {
 		return 0, err
 	}
 	for f, pods := range zombies {
-		held, err := s.haunt(ctx, f, pods)
+		held, err := s.runZombies(ctx, f, pods)
 		if err != nil {
 			return hits, err
 		}
@@ -63,29 +60,28 @@ func loseNode(ctx context.Context, s *Stage) (hits int, err error) {
 	if err := s.cluster(ctx, "start", "kubelet-second"); err != nil {
 		return 0, err
 	}
-	return hits, s.awaitLaidToRest(ctx, zombies)
+	return hits, s.awaitZombiesStopped(ctx, zombies)
 }
 
-// haunt removes a fleet's pods of the lost node, and counts the rows that they believe to
-// hold when they wake up.
-func (s *Stage) haunt(ctx context.Context, f *Fleet, zombies []corev1.Pod) (hits int, err error) {
+// runZombies force-deletes the pods, freezes them beyond their lease, and counts their stale claims.
+func (s *System) runZombies(ctx context.Context, f *Fleet, zombies []corev1.Pod) (hits int, err error) {
 	for _, p := range zombies {
 		if err := s.API.Delete(ctx, &p, client.GracePeriodSeconds(0)); err != nil {
 			return 0, err
 		}
 	}
-	if err := s.awaitWhole(ctx, f); err != nil {
+	if err := s.awaitRollout(ctx, f); err != nil {
 		return 0, err
 	}
 	for _, p := range zombies {
-		held, err := s.freezeHolding(ctx, f, p)
+		held, err := s.freezeWithClaims(ctx, f, p)
 		if err != nil {
 			return 0, err
 		}
-		if err := s.awaitTaken(ctx, f, p); err != nil {
+		if err := s.awaitReclaimed(ctx, f, p); err != nil {
 			return 0, err
 		}
-		before, err := s.claims(ctx, f, p)
+		before, err := s.claimedBatches(ctx, f, p)
 		if err != nil {
 			return 0, err
 		}
@@ -93,7 +89,7 @@ func (s *Stage) haunt(ctx context.Context, f *Fleet, zombies []corev1.Pod) (hits
 			return 0, err
 		}
 		err = await(ctx, "pod "+p.Name+" works on, though it is removed", func(ctx context.Context) (bool, string, error) {
-			now, err := s.claims(ctx, f, p)
+			now, err := s.claimedBatches(ctx, f, p)
 			return now > before, "it has claimed nothing", err
 		})
 		if err != nil {
@@ -104,8 +100,8 @@ func (s *Stage) haunt(ctx context.Context, f *Fleet, zombies []corev1.Pod) (hits
 	return hits, nil
 }
 
-// awaitLaidToRest waits until the kubelet has ended what Kubernetes had forgotten.
-func (s *Stage) awaitLaidToRest(ctx context.Context, zombies map[*Fleet][]corev1.Pod) error {
+// awaitZombiesStopped waits until the restarted kubelet has stopped the force-deleted pods.
+func (s *System) awaitZombiesStopped(ctx context.Context, zombies map[*Fleet][]corev1.Pod) error {
 	return await(ctx, "the kubelet ends the relays that were removed", func(context.Context) (bool, string, error) {
 		alive := 0
 		var errs []error
@@ -119,7 +115,7 @@ func (s *Stage) awaitLaidToRest(ctx context.Context, zombies map[*Fleet][]corev1
 	})
 }
 
-func (s *Stage) awaitNodes(ctx context.Context) error {
+func (s *System) awaitNodes(ctx context.Context) error {
 	var nodes corev1.NodeList
 	if err := s.API.List(ctx, &nodes); err != nil {
 		return err
@@ -132,7 +128,7 @@ func (s *Stage) awaitNodes(ctx context.Context) error {
 	return nil
 }
 
-func (s *Stage) awaitNode(ctx context.Context, name string, ready corev1.ConditionStatus) error {
+func (s *System) awaitNode(ctx context.Context, name string, ready corev1.ConditionStatus) error {
 	return await(ctx, "node "+name+" has Ready "+string(ready), func(ctx context.Context) (bool, string, error) {
 		var node corev1.Node
 		err := s.API.Get(ctx, client.ObjectKey{Name: name}, &node)

@@ -9,15 +9,15 @@ import (
 
 func relayFaults() []Fault {
 	return []Fault{
-		{Name: "relay's container killed while it holds claims", Strike: killRelay},
-		{Name: "relay's container frozen beyond its lease", Strike: freezeRelay},
-		{Name: "relay's container frozen until the kubelet replaces it", Strike: freezeRelayForGood},
+		{Name: "relay's container killed while it holds claims", Inject: killRelay},
+		{Name: "relay's container frozen beyond its lease", Inject: freezeRelay},
+		{Name: "relay's container frozen until the kubelet replaces it", Inject: freezeUntilRestart},
 	}
 }
 
-func killRelay(ctx context.Context, s *Stage) (hits int, err error) {
+func killRelay(ctx context.Context, s *System) (hits int, err error) {
 	for _, f := range s.Fleets {
-		pod, held, err := s.catch(ctx, f)
+		pod, held, err := s.freezeOne(ctx, f)
 		if err != nil {
 			return hits, err
 		}
@@ -29,14 +29,14 @@ func killRelay(ctx context.Context, s *Stage) (hits int, err error) {
 	return hits, nil
 }
 
-// freezeRelay lets it go on when others have taken what it held.
-func freezeRelay(ctx context.Context, s *Stage) (hits int, err error) {
+// freezeRelay resumes the relay after other relays have reclaimed its rows.
+func freezeRelay(ctx context.Context, s *System) (hits int, err error) {
 	for _, f := range s.Fleets {
-		pod, held, err := s.catch(ctx, f)
+		pod, held, err := s.freezeOne(ctx, f)
 		if err != nil {
 			return hits, err
 		}
-		if err := s.awaitTaken(ctx, f, pod); err != nil {
+		if err := s.awaitReclaimed(ctx, f, pod); err != nil {
 			return hits, err
 		}
 		if err := signal(pod, syscall.SIGCONT); err != nil {
@@ -47,10 +47,10 @@ func freezeRelay(ctx context.Context, s *Stage) (hits int, err error) {
 	return hits, nil
 }
 
-// freezeRelayForGood leaves it to the liveness probe.
-func freezeRelayForGood(ctx context.Context, s *Stage) (hits int, err error) {
+// freezeUntilRestart relies on the liveness probe for recovery.
+func freezeUntilRestart(ctx context.Context, s *System) (hits int, err error) {
 	f := s.Fleets[0]
-	pod, held, err := s.catch(ctx, f)
+	pod, held, err := s.freezeOne(ctx, f)
 	if err != nil {
 		return 0, err
 	}

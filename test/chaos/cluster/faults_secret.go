@@ -19,14 +19,13 @@ import (
 
 func secretFaults() []Fault {
 	return []Fault{
-		{Name: "Secret of the database deleted", Strike: deleteSecret},
-		{Name: "password of the database rotated", Strike: rotateSecret},
-		{Name: "Secret of the database wrong", Strike: spoilSecret},
+		{Name: "Secret of the database deleted", Inject: deleteSecret},
+		{Name: "password of the database rotated", Inject: rotateSecret},
+		{Name: "Secret of the database wrong", Inject: corruptSecret},
 	}
 }
 
-// writeSecret writes the relays' URI with that password.
-func (s *Stage) writeSecret(ctx context.Context, password string) error {
+func (s *System) writeSecret(ctx context.Context, password string) error {
 	uri, err := url.Parse(s.Database().PodURL(namespace, relayRole))
 	if err != nil {
 		return errors.New("write the Secret: the database's URL cannot be read") // The cause would show the password.
@@ -41,7 +40,7 @@ stringData: {uri: %q}
 }
 
 // setPassword gives the relays' role a new password, and returns it.
-func (s *Stage) setPassword(ctx context.Context) (string, error) {
+func (s *System) setPassword(ctx context.Context) (string, error) {
 	superuser, err := s.Database().Connect(ctx, namespace)
 	if err != nil {
 		return "", err
@@ -53,7 +52,7 @@ func (s *Stage) setPassword(ctx context.Context) (string, error) {
 }
 
 // endSessions lets every relay log in again, and returns how many sessions it has ended.
-func (s *Stage) endSessions(ctx context.Context) (n int, err error) {
+func (s *System) endSessions(ctx context.Context) (n int, err error) {
 	superuser, err := s.Database().Connect(ctx, namespace)
 	if err != nil {
 		return 0, err
@@ -63,9 +62,9 @@ func (s *Stage) endSessions(ctx context.Context) (n int, err error) {
 	return n, err
 }
 
-// awaitMounted waits until the volume of every relay shows a URI that is as wanted, and
-// counts the relays; empty: there is no file.
-func (s *Stage) awaitMounted(ctx context.Context, what string, wanted func(uri string) bool) (relays int, err error) {
+// awaitMounted waits until every relay's mounted URI satisfies wanted, and counts the relays. A missing file is an empty
+// URI.
+func (s *System) awaitMounted(ctx context.Context, what string, wanted func(uri string) bool) (relays int, err error) {
 	err = await(ctx, "the relays' volumes show "+what, func(ctx context.Context) (bool, string, error) {
 		relays = 0
 		for _, f := range s.Fleets {
@@ -76,7 +75,7 @@ func (s *Stage) awaitMounted(ctx context.Context, what string, wanted func(uri s
 			for _, p := range pods {
 				uri, err := mountedURI(p)
 				if err != nil || !wanted(uri) {
-					return false, "pod " + p.Name + " sees what was before", err
+					return false, "pod " + p.Name + " still has the old Secret", err
 				}
 				relays++
 			}
@@ -86,7 +85,7 @@ func (s *Stage) awaitMounted(ctx context.Context, what string, wanted func(uri s
 	return relays, err
 }
 
-// mountedURI is what the relay itself would read.
+// mountedURI reads the URI from the relay's own file system.
 func mountedURI(p corev1.Pod) (string, error) {
 	pids, err := processes(p)
 	if err != nil {
@@ -102,8 +101,8 @@ func mountedURI(p corev1.Pod) (string, error) {
 	return string(text), err
 }
 
-// deleteSecret wants the relays to log in again with what they know.
-func deleteSecret(ctx context.Context, s *Stage) (hits int, err error) {
+// deleteSecret checks that relays reconnect with their cached credentials.
+func deleteSecret(ctx context.Context, s *System) (hits int, err error) {
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "database"}}
 	if err := s.API.Delete(ctx, secret); err != nil {
 		return 0, err
@@ -117,16 +116,15 @@ func deleteSecret(ctx context.Context, s *Stage) (hits int, err error) {
 	return hits, s.writeSecret(ctx, s.password)
 }
 
-func (s *Stage) logInAgain(ctx context.Context) error {
+func (s *System) logInAgain(ctx context.Context) error {
 	if _, err := s.endSessions(ctx); err != nil {
 		return err
 	}
 	return s.awaitProgress(ctx)
 }
 
-// rotateSecret changes the password first and the Secret then: in between nobody can log
-// in.
-func rotateSecret(ctx context.Context, s *Stage) (hits int, err error) {
+// rotateSecret changes the password before the Secret, so logins fail in between.
+func rotateSecret(ctx context.Context, s *System) (hits int, err error) {
 	if s.password, err = s.setPassword(ctx); err != nil {
 		return 0, err
 	}
@@ -136,9 +134,9 @@ func rotateSecret(ctx context.Context, s *Stage) (hits int, err error) {
 	return hits, s.writeSecret(ctx, s.password)
 }
 
-// spoilSecret wants the relays to go on with the password that was right, and a new one,
-// which knows only the wrong one, to say so in the status.
-func spoilSecret(ctx context.Context, s *Stage) (hits int, err error) {
+// corruptSecret checks that running relays keep the working password, and that a new relay's failed login appears in the
+// status.
+func corruptSecret(ctx context.Context, s *System) (hits int, err error) {
 	const wrong = "Wrong1"
 	if err := s.writeSecret(ctx, wrong); err != nil {
 		return 0, err

@@ -21,21 +21,19 @@ import (
 	"github.com/relayfleet/relayfleet/hack/service"
 )
 
-// leavingFaults tell relays to end, each in another way. None may leave a row to the end
-// of its lease. None may publish one twice, but the first: it freezes relays, on a busy
-// machine beyond their lease.
-func leavingFaults() []Fault {
+// shutdownFaults terminate relays in different ways. No relay may leave a leased row behind. Only scaleIn may cause
+// duplicates: on a busy machine it freezes relays beyond their lease.
+func shutdownFaults() []Fault {
 	return []Fault{
-		{Name: "fleet made smaller in the middle of batches", Strike: scaleIn},
-		{Name: "all relays evicted at once", Polite: true, Strike: evict},
-		{Name: "relays replaced after a change", Polite: true, Strike: replace},
-		{Name: "node drained", Polite: true, Strike: drain},
+		{Name: "fleet made smaller in the middle of batches", Inject: scaleIn},
+		{Name: "all relays evicted at once", Graceful: true, Inject: evict},
+		{Name: "relays replaced after a change", Graceful: true, Inject: replace},
+		{Name: "node drained", Graceful: true, Inject: drain},
 	}
 }
 
-// scaleIn freezes every relay in the middle of a batch, and lets them go on when those
-// that have to leave have their signal.
-func scaleIn(ctx context.Context, s *Stage) (hits int, err error) {
+// scaleIn freezes every relay in mid-batch, scales in, and resumes the relays once SIGTERM is pending.
+func scaleIn(ctx context.Context, s *System) (hits int, err error) {
 	f := s.Fleets[0]
 	pods, err := s.pods(ctx, f)
 	if err != nil {
@@ -44,14 +42,14 @@ func scaleIn(ctx context.Context, s *Stage) (hits int, err error) {
 	size := int32(len(pods))
 	held := map[string]int{}
 	for _, p := range pods {
-		if held[p.Name], err = s.freezeHolding(ctx, f, p); err != nil {
+		if held[p.Name], err = s.freezeWithClaims(ctx, f, p); err != nil {
 			return 0, err
 		}
 	}
 	if err := s.change(ctx, f, func(spec *v1alpha1.OutboxRelaySpec) { spec.Replicas = new(int32(1)) }); err != nil {
 		return 0, err
 	}
-	leaving, err := s.awaitTold(ctx, f, len(pods)-1)
+	terminating, err := s.awaitPendingSIGTERM(ctx, f, len(pods)-1)
 	if err != nil {
 		return 0, err
 	}
@@ -60,36 +58,35 @@ func scaleIn(ctx context.Context, s *Stage) (hits int, err error) {
 			return 0, err
 		}
 	}
-	for _, p := range leaving {
+	for _, p := range terminating {
 		hits += held[p.Name]
 	}
-	if err := s.awaitGone(ctx, f, leaving); err != nil {
+	if err := s.awaitGone(ctx, f, terminating); err != nil {
 		return 0, err
 	}
 	return hits, s.change(ctx, f, func(spec *v1alpha1.OutboxRelaySpec) { spec.Replicas = new(size) })
 }
 
-// awaitTold waits until that many frozen relays have been sent a SIGTERM, which they will
-// notice only when they go on.
-func (s *Stage) awaitTold(ctx context.Context, f *Fleet, count int) (told []corev1.Pod, err error) {
-	err = await(ctx, "relays of "+f.Name+" are told to end", func(ctx context.Context) (bool, string, error) {
+// awaitPendingSIGTERM waits until count frozen relays have a pending SIGTERM.
+func (s *System) awaitPendingSIGTERM(ctx context.Context, f *Fleet, count int) (signalled []corev1.Pod, err error) {
+	err = await(ctx, "relays of "+f.Name+" have a pending SIGTERM", func(ctx context.Context) (bool, string, error) {
 		pods, err := s.pods(ctx, f)
 		if err != nil {
 			return false, "", err
 		}
-		told = nil
+		signalled = nil
 		for _, p := range pods {
 			pending, err := hasPending(p, syscall.SIGTERM)
 			if err != nil {
 				return false, "", err
 			}
 			if pending {
-				told = append(told, p)
+				signalled = append(signalled, p)
 			}
 		}
-		return len(told) == count, fmt.Sprintf("%d of %d are", len(told), count), nil
+		return len(signalled) == count, fmt.Sprintf("%d of %d are", len(signalled), count), nil
 	})
-	return told, err
+	return signalled, err
 }
 
 // hasPending tells whether a frozen process has been sent a signal.
@@ -108,21 +105,20 @@ func hasPending(p corev1.Pod, signal syscall.Signal) (bool, error) {
 	return pending>>(signal-1)&1 == 1, err
 }
 
-// evict asks for all relays at once, as somebody does who empties nodes. The disruption
-// budget lets go of one at a time.
-func evict(ctx context.Context, s *Stage) (hits int, err error) {
+// evict evicts all relays at once. The disruption budget must admit one at a time.
+func evict(ctx context.Context, s *System) (hits int, err error) {
 	for _, f := range s.Fleets {
 		pods, err := s.busyPods(ctx, f)
 		if err != nil {
 			return hits, err
 		}
 		refused, errs := make([]int, len(pods)), make([]error, len(pods))
-		var asking sync.WaitGroup
+		var evictions sync.WaitGroup
 		for i, p := range pods {
-			asking.Go(func() { refused[i], errs[i] = s.evictOne(ctx, p) })
+			evictions.Go(func() { refused[i], errs[i] = s.evictOne(ctx, p) })
 		}
 		gone := s.awaitGone(ctx, f, pods)
-		asking.Wait()
+		evictions.Wait()
 		if err := errors.Join(gone, errors.Join(errs...)); err != nil {
 			return hits, err
 		}
@@ -135,7 +131,7 @@ func evict(ctx context.Context, s *Stage) (hits int, err error) {
 }
 
 // evictOne asks until the budget allows it, and counts the refusals.
-func (s *Stage) evictOne(ctx context.Context, p corev1.Pod) (refused int, err error) {
+func (s *System) evictOne(ctx context.Context, p corev1.Pod) (refused int, err error) {
 	eviction := &policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{Namespace: p.Namespace, Name: p.Name}}
 	for {
 		err := s.API.SubResource("eviction").Create(ctx, &p, eviction.DeepCopy())
@@ -149,15 +145,15 @@ func (s *Stage) evictOne(ctx context.Context, p corev1.Pod) (refused int, err er
 	}
 }
 
-// busyPods are those of the fleet, with so much work that they hold rows when they are told to end.
-func (s *Stage) busyPods(ctx context.Context, f *Fleet) ([]corev1.Pod, error) {
+// busyPods commits a burst, so that the returned pods hold rows when they are terminated.
+func (s *System) busyPods(ctx context.Context, f *Fleet) ([]corev1.Pod, error) {
 	if err := f.producer.Burst(ctx, burst); err != nil {
 		return nil, err
 	}
 	return s.pods(ctx, f)
 }
 
-func replace(ctx context.Context, s *Stage) (hits int, err error) {
+func replace(ctx context.Context, s *System) (hits int, err error) {
 	for _, f := range s.Fleets {
 		pods, err := s.busyPods(ctx, f)
 		if err != nil {
@@ -171,30 +167,30 @@ func replace(ctx context.Context, s *Stage) (hits int, err error) {
 	return hits, nil
 }
 
-// replaceRelays changes what every relay has to know, and waits until those have ended.
-func (s *Stage) replaceRelays(ctx context.Context, f *Fleet, pods []corev1.Pod) error {
+// replaceRelays triggers a rollout and waits until the given pods are gone.
+func (s *System) replaceRelays(ctx context.Context, f *Fleet, pods []corev1.Pod) error {
 	if err := s.change(ctx, f, func(spec *v1alpha1.OutboxRelaySpec) { spec.BatchSize++ }); err != nil {
 		return err
 	}
 	return s.awaitGone(ctx, f, pods)
 }
 
-func drain(ctx context.Context, s *Stage) (hits int, err error) {
-	leaving, err := s.podsOfSecondNode(ctx)
+func drain(ctx context.Context, s *System) (hits int, err error) {
+	terminating, err := s.podsOfSecondNode(ctx)
 	if err != nil {
 		return 0, err
 	}
-	for f := range leaving {
+	for f := range terminating {
 		if err := f.producer.Burst(ctx, burst); err != nil {
 			return 0, err
 		}
 	}
 	drained := make(chan error, 1)
 	go func() {
-		_, err := s.Kubectl.Run(ctx, "drain", secondNode, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout="+patience.String())
+		_, err := s.Kubectl.Run(ctx, "drain", secondNode, "--ignore-daemonsets", "--delete-emptydir-data", "--timeout="+waitTimeout.String())
 		drained <- err
 	}()
-	for f, pods := range leaving {
+	for f, pods := range terminating {
 		if err := s.awaitGone(ctx, f, pods); err != nil {
 			return 0, errors.Join(err, <-drained)
 		}

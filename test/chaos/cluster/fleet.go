@@ -38,7 +38,7 @@ type Fleet struct {
 	endLoad      func() error
 }
 
-func (s *Stage) startFleet(ctx context.Context, name string) (*Fleet, error) {
+func (s *System) startFleet(ctx context.Context, name string) (*Fleet, error) {
 	f := &Fleet{Name: name, Tables: load.NewTables(s.Owner, outbox.Table{Schema: name, Name: "outbox"}), Faults: &load.Faults{}}
 	f.Faults.Listen(name, s.logs.Of(name))
 	if err := s.createTables(ctx, f); err != nil {
@@ -57,7 +57,7 @@ func (s *Stage) startFleet(ctx context.Context, name string) (*Fleet, error) {
 	return f, fmt.Errorf("fleets.yaml has no %s", name)
 }
 
-func (s *Stage) createTables(ctx context.Context, f *Fleet) error {
+func (s *System) createTables(ctx context.Context, f *Fleet) error {
 	if err := f.Tables.Create(ctx); err != nil {
 		return err
 	}
@@ -75,7 +75,7 @@ func (s *Stage) createTables(ctx context.Context, f *Fleet) error {
 	return f.Tables.Watch(ctx)
 }
 
-func (f *Fleet) startLoad(ctx context.Context, s *Stage) {
+func (f *Fleet) startLoad(ctx context.Context, s *System) {
 	consuming, stopConsumer := context.WithCancel(context.WithoutCancel(ctx))
 	producing, stopProducer := context.WithCancel(consuming)
 	produced, consumed := make(chan struct{}), make(chan error, 1)
@@ -87,13 +87,12 @@ func (f *Fleet) startLoad(ctx context.Context, s *Stage) {
 	f.endLoad = sync.OnceValue(func() error { f.stopProducer(); stopConsumer(); return <-consumed })
 }
 
-func (s *Stage) resource(ctx context.Context, f *Fleet) (*v1alpha1.OutboxRelay, error) {
+func (s *System) resource(ctx context.Context, f *Fleet) (*v1alpha1.OutboxRelay, error) {
 	var r v1alpha1.OutboxRelay
 	return &r, s.API.Get(ctx, client.ObjectKey{Namespace: namespace, Name: f.Name}, &r)
 }
 
-// change changes the spec, as a user does.
-func (s *Stage) change(ctx context.Context, f *Fleet, change func(*v1alpha1.OutboxRelaySpec)) error {
+func (s *System) change(ctx context.Context, f *Fleet, change func(*v1alpha1.OutboxRelaySpec)) error {
 	r, err := s.resource(ctx, f)
 	if err != nil {
 		return err
@@ -103,9 +102,8 @@ func (s *Stage) change(ctx context.Context, f *Fleet, change func(*v1alpha1.Outb
 	return s.API.Patch(ctx, r, client.MergeFrom(before))
 }
 
-// awaitWhole waits until the fleet has as many ready relays as were decided, all of one
-// template, and no other.
-func (s *Stage) awaitWhole(ctx context.Context, f *Fleet) error {
+// awaitRollout waits until the fleet has exactly the desired relays, all ready and up to date.
+func (s *System) awaitRollout(ctx context.Context, f *Fleet) error {
 	return await(ctx, "the relays of "+f.Name+" are ready", func(ctx context.Context) (bool, string, error) {
 		var d appsv1.Deployment
 		if err := s.API.Get(ctx, client.ObjectKey{Namespace: namespace, Name: f.Name + "-relay"}, &d); err != nil {
@@ -113,22 +111,21 @@ func (s *Stage) awaitWhole(ctx context.Context, f *Fleet) error {
 		}
 		pods, err := s.pods(ctx, f)
 		now, wanted := d.Status, *d.Spec.Replicas
-		whole := now.ObservedGeneration == d.Generation && now.Replicas == wanted && now.ReadyReplicas == wanted &&
+		complete := now.ObservedGeneration == d.Generation && now.Replicas == wanted && now.ReadyReplicas == wanted &&
 			now.UpdatedReplicas == wanted && len(pods) == int(wanted)
-		return whole, fmt.Sprintf("%d of %d are ready, %d pods are there", now.ReadyReplicas, wanted, len(pods)), err
+		return complete, fmt.Sprintf("%d of %d are ready, %d pods are there", now.ReadyReplicas, wanted, len(pods)), err
 	})
 }
 
-// awaitOperator changes a field that concerns no relay, and waits until every resource
-// has a status of that change.
-func (s *Stage) awaitOperator(ctx context.Context) error {
+// awaitOperator changes a field that causes no rollout, and waits until every status has observed the new generation.
+func (s *System) awaitOperator(ctx context.Context) error {
 	s.changes++
 	for _, f := range s.Fleets {
 		err := s.change(ctx, f, func(spec *v1alpha1.OutboxRelaySpec) { spec.Backlog.LimitRows = 1_000_000 + s.changes })
 		if err != nil {
 			return err
 		}
-		err = await(ctx, "the operator takes note of a change of "+f.Name, func(ctx context.Context) (bool, string, error) {
+		err = await(ctx, "the operator observes a change of "+f.Name, func(ctx context.Context) (bool, string, error) {
 			r, err := s.resource(ctx, f)
 			return r.Status.ObservedGeneration == r.Generation, fmt.Sprintf("it knows generation %d of %d", r.Status.ObservedGeneration, r.Generation), err
 		})
@@ -139,11 +136,11 @@ func (s *Stage) awaitOperator(ctx context.Context) error {
 	return nil
 }
 
-// ask asks for a number about the rows of the fleet's outbox.
-func (f *Fleet) ask(ctx context.Context, s *Stage, what, where string) (n int, err error) {
+// aggregate evaluates an aggregate over the fleet's outbox.
+func (f *Fleet) aggregate(ctx context.Context, s *System, what, where string) (n int, err error) {
 	err = s.Owner.QueryRow(ctx, "SELECT "+what+" FROM "+f.Tables.Outbox().SQL()+" WHERE "+where).Scan(&n)
 	if err != nil {
-		return 0, fmt.Errorf("ask for the rows of %s: %w", f.Name, err)
+		return 0, fmt.Errorf("query the rows of %s: %w", f.Name, err)
 	}
 	return n, nil
 }

@@ -1,4 +1,4 @@
-# Three relays in a fleet that the operator may only keep as it is.
+# Three relays, scaled manually.
 apiVersion: outbox.relayfleet.io/v1alpha1
 kind: OutboxRelay
 metadata:
@@ -19,7 +19,7 @@ spec:
   replicas: 3
   pod: {resources: {requests: {cpu: 50m, memory: 64Mi}}}
 ---
-# Two relays that keep the order. The operator decides their number, and has no choice: none shall come or go by itself.
+# Two relays with ordering by key. Equal bounds keep the autoscaler from changing their number.
 apiVersion: outbox.relayfleet.io/v1alpha1
 kind: OutboxRelay
 metadata:

@@ -16,15 +16,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-func (s *Stage) pods(ctx context.Context, f *Fleet) ([]corev1.Pod, error) {
+func (s *System) pods(ctx context.Context, f *Fleet) ([]corev1.Pod, error) {
 	var list corev1.PodList
 	err := s.API.List(ctx, &list, client.InNamespace(namespace),
 		client.MatchingLabels{"app.kubernetes.io/component": "relay", "app.kubernetes.io/instance": f.Name})
 	return list.Items, err
 }
 
-// among tells whether a pod is one of those, and not another one of its name.
-func among(pods []corev1.Pod, p corev1.Pod) bool {
+// containsPod compares by UID, because names can be reused.
+func containsPod(pods []corev1.Pod, p corev1.Pod) bool {
 	return slices.ContainsFunc(pods, func(other corev1.Pod) bool { return other.UID == p.UID })
 }
 
@@ -46,8 +46,7 @@ func restarts(before, now []corev1.Pod) (n int32) {
 	return n
 }
 
-// processes finds the running program of a pod's container by its cgroup, whatever the
-// API server or the kubelet know of it.
+// processes finds a pod's processes by cgroup, which also works after a forced deletion.
 func processes(p corev1.Pod) ([]int, error) {
 	groups, err := filepath.Glob("/proc/[0-9]*/cgroup")
 	if err != nil {
@@ -90,11 +89,11 @@ func signal(p corev1.Pod, signal syscall.Signal) error {
 }
 
 // kill ends a pod's container by SIGKILL, and waits until the kubelet says so.
-func (s *Stage) kill(ctx context.Context, p corev1.Pod) error {
+func (s *System) kill(ctx context.Context, p corev1.Pod) error {
 	if err := signal(p, syscall.SIGKILL); err != nil {
 		return err
 	}
-	s.mended = time.Now()
+	s.repairedAt = time.Now()
 	return await(ctx, "the kubelet says that pod "+p.Name+" was killed", func(ctx context.Context) (bool, string, error) {
 		var now corev1.Pod
 		if err := s.API.Get(ctx, client.ObjectKeyFromObject(&p), &now); err != nil {
@@ -108,30 +107,29 @@ func (s *Stage) kill(ctx context.Context, p corev1.Pod) error {
 	})
 }
 
-// awaitGone waits until relays have ended by themselves, and wants each of them to have
-// given back what it held: nobody shall wait for the end of a lease.
-func (s *Stage) awaitGone(ctx context.Context, f *Fleet, leaving []corev1.Pod) error {
-	var forgot error
+// awaitGone waits until the relays have exited, and fails if one did not release its rows.
+func (s *System) awaitGone(ctx context.Context, f *Fleet, terminating []corev1.Pod) error {
+	var unreleased error
 	err := await(ctx, "relays of "+f.Name+" end", func(ctx context.Context) (bool, string, error) {
 		now, err := s.pods(ctx, f)
 		if err != nil {
 			return false, "", err
 		}
-		for _, p := range leaving {
-			if among(now, p) {
+		for _, p := range terminating {
+			if containsPod(now, p) {
 				continue
 			}
-			left, err := s.left(ctx, f, p)
+			leasedRows, err := s.leasedRows(ctx, f, p)
 			if err != nil {
 				return false, "", err
 			}
-			if left > 0 {
-				forgot = fmt.Errorf("pod %s has ended and left %d rows to the end of their lease", p.Name, left)
+			if leasedRows > 0 {
+				unreleased = fmt.Errorf("pod %s has ended and left %d rows to the end of their lease", p.Name, leasedRows)
 				return true, "", nil
 			}
 		}
-		leaving = slices.DeleteFunc(slices.Clone(leaving), func(p corev1.Pod) bool { return !among(now, p) })
-		return len(leaving) == 0, fmt.Sprintf("%d are still there", len(leaving)), nil
+		terminating = slices.DeleteFunc(slices.Clone(terminating), func(p corev1.Pod) bool { return !containsPod(now, p) })
+		return len(terminating) == 0, fmt.Sprintf("%d are still there", len(terminating)), nil
 	})
-	return errors.Join(err, forgot)
+	return errors.Join(err, unreleased)
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-// mend undoes whatever a strike has left that ended half way.
-func (s *Stage) mend(ctx context.Context) error {
+// repair cleans up after an injection that failed halfway.
+func (s *System) repair(ctx context.Context) error {
 	errs := []error{s.cluster(ctx, "start", "kube-apiserver"), s.cluster(ctx, "start", "kubelet-second")}
 	errs = append(errs, await(ctx, "the API server answers", func(ctx context.Context) (bool, string, error) {
 		_, err := s.managers(ctx)
@@ -23,8 +23,8 @@ func (s *Stage) mend(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// thaw lets every relay and manager go on that is frozen.
-func (s *Stage) thaw(ctx context.Context) error {
+// thaw sends SIGCONT to every relay and manager.
+func (s *System) thaw(ctx context.Context) error {
 	all, err := s.managers(ctx)
 	errs := []error{err}
 	for _, f := range s.Fleets {

@@ -11,19 +11,18 @@ import (
 	"github.com/relayfleet/relayfleet/test/load"
 )
 
-// Play breaks the stage by one fault after the other, lets it come to rest, and returns
-// what each did. It goes on after a fault that did not go as it should, and ends at the
-// first that the system does not get over.
-func Play(ctx context.Context, s *Stage, faults []Fault, progress io.Writer) (chaos.Table, error) {
+// Run injects the faults in turn and returns their effects. It continues after a failed injection, and stops when the
+// system does not recover.
+func Run(ctx context.Context, s *System, faults []Fault, progress io.Writer) (chaos.Table, error) {
 	var record chaos.Record
 	var errs []error
 	for _, fault := range faults {
-		struck, recovered := s.play(ctx, fault, &record, progress)
-		if err := errors.Join(struck, recovered); err != nil {
+		injectErr, recoveryErr := s.inject(ctx, fault, &record, progress)
+		if err := errors.Join(injectErr, recoveryErr); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", fault.Name, err))
 			fmt.Fprintln(progress, errs[len(errs)-1])
 		}
-		if recovered != nil {
+		if recoveryErr != nil {
 			break
 		}
 	}
@@ -34,46 +33,45 @@ func Play(ctx context.Context, s *Stage, faults []Fault, progress io.Writer) (ch
 			Tables: f.Tables, Faults: f.Faults, Lease: lease, Ordered: f.Name == ordered,
 		}})
 	}
-	table, err := record.Judge(ctx, loads)
+	table, err := record.Evaluate(ctx, loads)
 	return table, errors.Join(append(errs, err)...)
 }
 
-func (s *Stage) play(ctx context.Context, fault Fault, record *chaos.Record, progress io.Writer) (struck, recovered error) {
+func (s *System) inject(ctx context.Context, fault Fault, record *chaos.Record, progress io.Writer) (injectErr, recoveryErr error) {
 	if err := s.awaitProgress(ctx); err != nil {
 		return nil, err
 	}
-	if !fault.Polite {
+	if !fault.Graceful {
 		for _, f := range s.Fleets {
-			defer f.Faults.Begin(fault.Name, f.Name)() // What comes late is the fault's, too.
+			defer f.Faults.Begin(fault.Name, f.Name)() // The fault also explains duplicates during recovery.
 		}
 	}
 	began := time.Now()
-	s.mended = time.Time{}
-	hits, struck := fault.Strike(ctx, s)
-	if struck != nil {
-		recovered = s.mend(ctx)
+	s.repairedAt = time.Time{}
+	hits, injectErr := fault.Inject(ctx, s)
+	if injectErr != nil {
+		recoveryErr = s.repair(ctx)
 	}
-	if s.mended.IsZero() {
-		s.mended = time.Now()
+	if s.repairedAt.IsZero() {
+		s.repairedAt = time.Now()
 	}
-	recovered = errors.Join(recovered, s.awaitRecovery(ctx))
-	took := time.Since(s.mended)
+	recoveryErr = errors.Join(recoveryErr, s.awaitRecovery(ctx))
+	took := time.Since(s.repairedAt)
 	record.Add(fault.Name, began, hits, took)
 	fmt.Fprintf(progress, "%s  %s: hit %d within %s, recovered in %s\n", began.UTC().Format(time.TimeOnly), fault.Name, hits,
-		s.mended.Sub(began).Round(time.Second), took.Round(100*time.Millisecond))
-	return struck, recovered
+		s.repairedAt.Sub(began).Round(time.Second), took.Round(100*time.Millisecond))
+	return injectErr, recoveryErr
 }
 
-// awaitRecovery waits until all that was committed before now has left the outbox, and
-// everything runs.
-func (s *Stage) awaitRecovery(ctx context.Context) error {
+// awaitRecovery waits until all events committed so far are settled and everything runs.
+func (s *System) awaitRecovery(ctx context.Context) error {
 	for _, f := range s.Fleets {
-		newest, err := f.ask(ctx, s, "COALESCE(max(id), 0)", "true")
+		newest, err := f.aggregate(ctx, s, "COALESCE(max(id), 0)", "true")
 		if err != nil {
 			return err
 		}
-		err = await(ctx, "the events of "+f.Name+" are out", func(ctx context.Context) (bool, string, error) {
-			waiting, err := f.ask(ctx, s, "count(*)", fmt.Sprintf("status IN ('READY', 'INPROGRESS') AND id <= %d", newest))
+		err = await(ctx, "the events of "+f.Name+" are published", func(ctx context.Context) (bool, string, error) {
+			waiting, err := f.aggregate(ctx, s, "count(*)", fmt.Sprintf("status IN ('READY', 'INPROGRESS') AND id <= %d", newest))
 			return waiting == 0, fmt.Sprintf("%d are not", waiting), err
 		})
 		if err != nil {
@@ -84,14 +82,14 @@ func (s *Stage) awaitRecovery(ctx context.Context) error {
 }
 
 // awaitProgress waits until every fleet has published something since it was called.
-func (s *Stage) awaitProgress(ctx context.Context) error {
+func (s *System) awaitProgress(ctx context.Context) error {
 	for _, f := range s.Fleets {
-		before, err := f.ask(ctx, s, "count(*)", "status = 'SENT'")
+		before, err := f.aggregate(ctx, s, "count(*)", "status = 'SENT'")
 		if err != nil {
 			return err
 		}
 		err = await(ctx, f.Name+" publishes", func(ctx context.Context) (bool, string, error) {
-			now, err := f.ask(ctx, s, "count(*)", "status = 'SENT'")
+			now, err := f.aggregate(ctx, s, "count(*)", "status = 'SENT'")
 			return now > before, "it does not", err
 		})
 		if err != nil {

@@ -18,47 +18,46 @@ import (
 
 const (
 	namespace = "chaos"
-	// relayRole is who the relays log in as; it must not own their tables.
+	// relayRole is the relays' database role. It must not own the tables.
 	relayRole = "chaos_relay"
 	lease     = 10 * time.Second
-	// patience is far more than anything here takes on a busy machine.
-	patience = 5 * time.Minute
-	often    = 100 * time.Millisecond
+	// waitTimeout is far more than anything here takes on a busy machine.
+	waitTimeout  = 5 * time.Minute
+	pollInterval = 100 * time.Millisecond
 )
 
-// Stage is a cluster of two nodes, the operator, and two fleets under load.
-type Stage struct {
-	*stage.Stage
-	// API is the way to the API server as its administrator.
+// System is a cluster of two nodes, the operator, and two fleets under load.
+type System struct {
+	*stack.Stack
+	// API has administrator rights.
 	API client.Client
-	// Owner is the way of the tables' owner to the database.
+	// Owner connects as the tables' owner.
 	Owner  *pgxpool.Pool
 	Fleets []*Fleet
 
-	logs *stage.Logs
+	logs *stack.Logs
 	// password is that of relayRole.
 	password string
-	// changes counts those that the operator was asked to take note of.
+	// changes counts the spec changes made by awaitOperator.
 	changes int64
-	// mended is when a strike has done its worst, where that is before its end.
-	mended time.Time
+	// repairedAt starts the recovery time. A fault sets it if recovery can begin before Inject returns.
+	repairedAt time.Time
 }
 
-// Start sets the stage up, and returns when every relay publishes. Close ends the load;
-// the cluster stays.
-func Start(ctx context.Context, w io.Writer) (*Stage, error) {
-	up, err := stage.Up(ctx, w)
+// Start sets the system up and returns when every relay publishes.
+func Start(ctx context.Context, w io.Writer) (*System, error) {
+	up, err := stack.Up(ctx, w)
 	if err != nil {
 		return nil, err
 	}
-	s := &Stage{Stage: up}
-	if err := s.furnish(ctx); err != nil {
+	s := &System{Stack: up}
+	if err := s.provision(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
 }
 
-func (s *Stage) furnish(ctx context.Context) error {
+func (s *System) provision(ctx context.Context) error {
 	if err := s.cluster(ctx, "join"); err != nil {
 		return err
 	}
@@ -68,7 +67,7 @@ func (s *Stage) furnish(ctx context.Context) error {
 	if _, err := s.Kubectl.Run(ctx, "delete", "namespace", namespace, "--ignore-not-found", "--wait"); err != nil {
 		return err
 	}
-	if err := s.furnishDatabase(ctx); err != nil {
+	if err := s.provisionDatabase(ctx); err != nil {
 		return err
 	}
 	for _, name := range []string{plain, ordered} {
@@ -83,7 +82,7 @@ func (s *Stage) furnish(ctx context.Context) error {
 	return s.awaitRunning(ctx)
 }
 
-func (s *Stage) connect(ctx context.Context) error {
+func (s *System) connect(ctx context.Context) error {
 	config, err := clientcmd.BuildConfigFromFlags("", s.Kubectl.Kubeconfig)
 	if err != nil {
 		return fmt.Errorf("read the cluster's kubeconfig: %w", err)
@@ -101,9 +100,8 @@ func (s *Stage) connect(ctx context.Context) error {
 	return nil
 }
 
-// furnishDatabase makes an empty database, the relays' role, and the Secrets that lead
-// them there.
-func (s *Stage) furnishDatabase(ctx context.Context) error {
+// provisionDatabase creates an empty database, the relays' role, and their Secrets.
+func (s *System) provisionDatabase(ctx context.Context) error {
 	database, err := s.FreshDatabase(ctx, namespace)
 	if err != nil {
 		return err
@@ -135,7 +133,7 @@ stringData: {ca.crt: %[2]q}
 `
 
 // Close ends the load.
-func (s *Stage) Close() error {
+func (s *System) Close() error {
 	var errs []error
 	for _, fleet := range s.Fleets {
 		errs = append(errs, fleet.endLoad())
@@ -150,29 +148,27 @@ func (s *Stage) Close() error {
 }
 
 // cluster runs a command of hack/cluster.
-func (s *Stage) cluster(ctx context.Context, args ...string) error {
-	var said strings.Builder
-	if _, err := stage.Cluster(ctx, &said, args...); err != nil {
-		return fmt.Errorf("%w: %s", err, said.String())
+func (s *System) cluster(ctx context.Context, args ...string) error {
+	var output strings.Builder
+	if _, err := stack.Cluster(ctx, &output, args...); err != nil {
+		return fmt.Errorf("%w: %s", err, output.String())
 	}
 	return nil
 }
 
-// awaitRunning waits until both nodes serve, all relays are ready, and the operator
-// takes note of a change.
-func (s *Stage) awaitRunning(ctx context.Context) error {
+// awaitRunning waits until both nodes and all relays are ready and the operator reconciles.
+func (s *System) awaitRunning(ctx context.Context) error {
 	if err := s.awaitNodes(ctx); err != nil {
 		return err
 	}
 	for _, fleet := range s.Fleets {
-		if err := s.awaitWhole(ctx, fleet); err != nil {
+		if err := s.awaitRollout(ctx, fleet); err != nil {
 			return err
 		}
 	}
 	return s.awaitOperator(ctx)
 }
 
-// await asks until ask says yes.
-func await(ctx context.Context, what string, ask stage.Ask) error {
-	return stage.AwaitEvery(ctx, often, patience, what, ask)
+func await(ctx context.Context, what string, condition stack.Condition) error {
+	return stack.AwaitEvery(ctx, pollInterval, waitTimeout, what, condition)
 }

@@ -1,6 +1,4 @@
-// Command soak breaks a running system at random for an hour, or as long as it is told,
-// and says what became of every event. It prints its seed first: with the same seed it
-// deals the same faults again.
+// Command soak injects random faults for an hour by default and checks every event. It prints a seed that repeats the run.
 //
 //	go run ./test/chaos/soak --for 1h --seed 42
 package main
@@ -21,9 +19,9 @@ import (
 )
 
 func main() {
-	plan := chaos.Plan{Faults: chaos.Faults(), Kills: 0.3, Progress: os.Stderr}
-	flag.DurationVar(&plan.For, "for", time.Hour, "how long faults are dealt")
-	flag.Uint64Var(&plan.Seed, "seed", rand.Uint64(), "seed that deals the faults")
+	plan := chaos.Plan{Faults: chaos.Faults(), KillProbability: 0.3, Progress: os.Stderr}
+	flag.DurationVar(&plan.For, "for", time.Hour, "duration of the run")
+	flag.Uint64Var(&plan.Seed, "seed", rand.Uint64(), "seed for the order of the faults and their random choices")
 	options := chaos.Options{Progress: os.Stderr}
 	flag.DurationVar(&options.Lease, "lease", 10*time.Second, "lease of the relays")
 	flag.Float64Var(&options.EventsPerSecond, "rate", 100, "events per second for each of the two fleets")
@@ -41,12 +39,12 @@ func main() {
 func soak(ctx context.Context, options chaos.Options, plan chaos.Plan, out io.Writer) error {
 	fmt.Fprintf(out, "seed %d, %s, lease %s, %.0f events/s for each fleet, begun %s\n\n",
 		plan.Seed, plan.For, options.Lease, options.EventsPerSecond, time.Now().UTC().Format(time.DateTime))
-	stage, err := chaos.Start(ctx, options)
+	system, err := chaos.Start(ctx, options)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = stage.Close() }() //nolint:contextcheck // It has to end everything; the verdict is what counts.
-	table, err := chaos.Play(ctx, stage, plan)
+	defer func() { _ = system.Close() }() //nolint:contextcheck // Cleanup must outlive ctx, and does not change the verdict.
+	table, err := chaos.Run(ctx, system, plan)
 	fmt.Fprintln(out, table)
 	if err != nil {
 		return fmt.Errorf("the soak with seed %d FAILED: %w", plan.Seed, err)
