@@ -1,5 +1,4 @@
-# A bare `make` lists the targets. What a target needs and this machine lacks, it
-# installs where it may (root on a Debian-like system), and names first.
+# A bare `make` lists the targets. As root on a Debian-like system, targets announce and install missing packages.
 
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
@@ -17,7 +16,7 @@ help: ## List the targets
 ##@ Try it
 
 .PHONY: demo
-demo: ## Show it all on a real PostgreSQL, Kafka and (with root or Docker) Kubernetes; `make cluster-down` ends it
+demo: ## Run the demo on a real PostgreSQL, Kafka and (with root or Docker) Kubernetes; `make cluster-down` ends it
 	@hack/demo/run
 
 .PHONY: cluster
@@ -45,11 +44,11 @@ generated: ## Generate deep copies, apply configurations, CRDs, roles and the li
 ##@ Check
 
 .PHONY: test
-test: ## Test everything on real parts, from nothing; E2E=0 leaves the cluster out
+test: ## Run all tests against real services, which it downloads and starts; E2E=0 leaves the cluster out
 	@hack/test
 
 .PHONY: test-unit
-test-unit: ## Test what needs no service
+test-unit: ## Run the tests that need no service
 	@hack/test unit
 
 .PHONY: lint
@@ -61,18 +60,18 @@ format: ## Format the Go files
 	@hack/lint fmt
 
 .PHONY: vulnerabilities
-vulnerabilities: ## Look for known vulnerabilities in what the binary calls; not part of CI, since their list changes by itself
+vulnerabilities: ## Run govulncheck; not part of CI, because its database changes independently
 	@hack/vulnerabilities
 
 .PHONY: verify
-verify: ## What takes longer, by hand; AREAS="kind faults" picks some
+verify: ## Run the slow checks; AREAS="kind faults" picks some
 	@hack/verify $(AREAS)
 
 .PHONY: soak
-soak: ## Break a running system at random for an hour; SEED=42 repeats a run, FOR=10m shortens it
+soak: ## Inject random faults for an hour; SEED=42 repeats a run, FOR=10m shortens it
 	@. hack/lib.sh && install_packages pgbouncer libfaketime
 	@go run ./test/chaos/soak --for $(or $(FOR),1h) $(if $(SEED),--seed $(SEED))
 
 .PHONY: bench
-bench: ## Measure one relay beside its bounds; BENCH_PEERS=1: its peers too; BENCH=history, xmin, retention or order: see test/bench/doc.go
+bench: ## Benchmark one relay; BENCH_PEERS=1 adds Debezium and watermill; BENCH=history, xmin, retention or order: see test/bench/doc.go
 	@go run ./test/bench

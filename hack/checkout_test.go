@@ -54,16 +54,16 @@ func (c checkout) run(line string) (string, error) {
 	return string(output), err
 }
 
-func (c checkout) succeeds(line, saying string) {
+func (c checkout) succeeds(line, want string) {
 	c.t.Helper()
 	output, err := c.run(line)
 	require.NoError(c.t, err, output)
-	require.Contains(c.t, output, saying)
+	require.Contains(c.t, output, want)
 }
 
-func (c checkout) fails(line, saying string) {
+func (c checkout) fails(line, want string) {
 	c.t.Helper()
 	output, err := c.run(line)
 	require.Error(c.t, err, output)
-	require.Contains(c.t, output, saying)
+	require.Contains(c.t, output, want)
 }

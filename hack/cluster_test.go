@@ -2,20 +2,20 @@ package hack
 
 import "testing"
 
-func TestMakePassesOnTheUsersChoiceOfCluster(t *testing.T) {
+func TestMakeForwardsClusterType(t *testing.T) {
 	c := newCheckout(t)
-	for choice, sentence := range map[string]string{
+	for choice, message := range map[string]string{
 		"kind":     "Start Docker",
 		"node":     "CLUSTER=node needs root on a Debian-like system",
 		"existing": "Missing: KUBECONFIG IMAGE DATABASE_URL BROKERS.",
 		"minikube": "CLUSTER=minikube is unknown",
 	} {
-		c.fails("CLUSTER="+choice+" make cluster", sentence)
-		c.fails("make cluster CLUSTER="+choice, sentence)
+		c.fails("CLUSTER="+choice+" make cluster", message)
+		c.fails("make cluster CLUSTER="+choice, message)
 	}
 }
 
-func TestKindIsChosenOnlyWhereDockerCanServe(t *testing.T) {
+func TestKindNeedsRootfulDocker(t *testing.T) {
 	c := newCheckout(t)
 	c.fake("bin/docker", "exit 1")
 	c.succeeds("hack/cluster/cluster type", "Start it to get a cluster.\nnone\n")

@@ -50,7 +50,7 @@ func TestWithoutMicromambaOfficialBinariesAreFetchedOnce(t *testing.T) {
 	c.succeeds(`"$(hack/fetch kubernetes)/etcd"`, "unpacked")
 }
 
-func TestAChangedDownloadIsRefusedAndNotKept(t *testing.T) {
+func TestChecksumMismatchIsRejectedAndNotCached(t *testing.T) {
 	c := newCheckout(t)
 	c.serveReleases()
 	c.fake("binary", "echo changed")
@@ -59,7 +59,7 @@ func TestAChangedDownloadIsRefusedAndNotKept(t *testing.T) {
 	c.succeeds(`"$(hack/fetch kubernetes)/kubelet"`, "downloaded")
 }
 
-func TestAFailedDownloadSaysWhatToDo(t *testing.T) {
+func TestFailedDownloadPrintsRemedy(t *testing.T) {
 	c := newCheckout(t)
 	c.serveReleases().Close()
 	c.fails("hack/fetch kind", "Check the network")

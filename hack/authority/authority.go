@@ -35,8 +35,7 @@ type Request struct {
 	Hosts []string
 	// Lifetime is how long it is valid from now; zero means ten years.
 	Lifetime time.Duration
-	// Begin is from when on it is valid, counted from now; zero means an hour ago, so that a server with a slightly wrong
-	// clock accepts it.
+	// Begin is the start of validity, relative to the current time. Zero means an hour ago, to tolerate clock skew.
 	Begin time.Duration
 }
 
@@ -65,7 +64,7 @@ func New(name string) (*Authority, error) {
 	return &Authority{certificate: certificate, key: key}, nil
 }
 
-// PEM is the authority's certificate, which those who shall trust it need.
+// PEM returns the CA certificate.
 func (a *Authority) PEM() []byte { return encode("CERTIFICATE", a.certificate.Raw) }
 
 // Issue makes a new key and a certificate for it, good for servers and clients.
@@ -105,7 +104,7 @@ func sign(template *x509.Certificate, valid Request, parent *x509.Certificate, p
 	return x509.CreateCertificate(rand.Reader, template, parent, public, signer)
 }
 
-// Save writes the certificate for everybody and the key for the owner.
+// Save writes a world-readable certificate and a private key file.
 func (a *Authority) Save(certificateFile, keyFile string) error {
 	key, err := encodeKey(a.key)
 	if err != nil {
@@ -117,7 +116,7 @@ func (a *Authority) Save(certificateFile, keyFile string) error {
 	return os.WriteFile(certificateFile, a.PEM(), 0o644)
 }
 
-// Load reads what Save wrote.
+// Load reads the files that Save wrote.
 func Load(certificateFile, keyFile string) (*Authority, error) {
 	certificateDER, err := readPEM(certificateFile)
 	if err != nil {

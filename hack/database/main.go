@@ -1,6 +1,6 @@
 // Command database starts, stops and shows a PostgreSQL for development: go run ./hack/database start --name demo.
 //
-// Standard output has lines KEY=value for programs, standard error says what is going on.
+// It prints KEY=value lines to standard output and progress to standard error.
 package main
 
 import (
@@ -56,7 +56,7 @@ func startCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := provide(cmd.Context(), server, database, role); err != nil {
+			if err := createRoleAndDatabase(cmd.Context(), server, database, role); err != nil {
 				return err
 			}
 			describe(cmd.OutOrStdout(), server, database, role)
@@ -77,7 +77,7 @@ func startCommand() *cobra.Command {
 	return cmd
 }
 
-func provide(ctx context.Context, server *postgres.Server, database, role string) error {
+func createRoleAndDatabase(ctx context.Context, server *postgres.Server, database, role string) error {
 	if role != "postgres" {
 		if err := server.CreateRole(ctx, role); err != nil {
 			return err

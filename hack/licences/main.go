@@ -28,7 +28,7 @@ func main() {
 }
 
 func run(texts string) error {
-	modules, err := linked(root)
+	modules, err := linkedModules(root)
 	if err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/google/licensecheck"
 )
 
-// module is one that is linked into the binary. Go's own library is one here, without a version, as our own module is.
+// module is a module linked into the binary. The standard library and the main module have no version.
 type module struct {
 	path, version, folder string
 	// files are the texts of its licences, from folder on.
@@ -29,18 +29,18 @@ func (m module) name() string {
 	return m.path + "@" + m.version
 }
 
-// legal are the files that have to come with a program.
-var legal = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice|patents)([.-].*)?$`)
+// legalFile matches the files that must be distributed with a binary.
+var legalFile = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice|patents)([.-].*)?$`)
 
-// linked are the modules of all packages that the program in folder consists of.
-func linked(folder string) ([]module, error) {
-	goroot, err := ask(folder, "env", "GOROOT")
+// linkedModules are the modules of all packages that the program in folder consists of.
+func linkedModules(folder string) ([]module, error) {
+	goroot, err := runGo(folder, "env", "GOROOT")
 	if err != nil {
 		return nil, err
 	}
 	library := module{path: "std", folder: strings.TrimSpace(goroot)}
 	library.add(library.folder) // Those further down are of code that is linked only on request.
-	output, err := ask(folder, "list", "-deps", "-json=Dir,Module,Standard", ".")
+	output, err := runGo(folder, "list", "-deps", "-json=Dir,Module,Standard", ".")
 	if err != nil {
 		return nil, err
 	}
@@ -76,8 +76,8 @@ func linked(folder string) ([]module, error) {
 	return all, nil
 }
 
-// ask runs the go command, for the image's kind of machine.
-func ask(folder string, args ...string) (string, error) {
+// runGo runs the go command for the image's platform.
+func runGo(folder string, args ...string) (string, error) {
 	cmd := exec.Command("go", args...)
 	cmd.Dir, cmd.Stderr = folder, os.Stderr
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOFLAGS=")
@@ -94,7 +94,7 @@ func (m *module) add(folder string) {
 		entries, _ := os.ReadDir(folder) // Go has just listed it.
 		for _, e := range entries {
 			file, err := filepath.Rel(m.folder, filepath.Join(folder, e.Name()))
-			if err == nil && !e.IsDir() && legal.MatchString(e.Name()) && filepath.Ext(file) != ".go" && !slices.Contains(m.files, file) {
+			if err == nil && !e.IsDir() && legalFile.MatchString(e.Name()) && filepath.Ext(file) != ".go" && !slices.Contains(m.files, file) {
 				m.files = append(m.files, file)
 			}
 		}
@@ -105,18 +105,17 @@ func (m *module) add(folder string) {
 	}
 }
 
-// further are files that are no licence: they name authors, or give rights to patents.
-var further = regexp.MustCompile(`(?i)^(notice|patents)`)
+// noticeFile matches attribution and patent files, which are not licences.
+var noticeFile = regexp.MustCompile(`(?i)^(notice|patents)`)
 
-// known are the licences that ask for no more than to be named, and MPL-2.0, which binds its own files alone: they are
-// used as they are.
-var known = []string{"Apache-2.0", "BSD-2-Clause", "BSD-2-Clause-Views", "BSD-3-Clause", "ISC", "MIT", "MPL-2.0"}
+// allowed lists the attribution-only licences and MPL-2.0, whose copyleft covers only its own, unmodified files.
+var allowed = []string{"Apache-2.0", "BSD-2-Clause", "BSD-2-Clause-Views", "BSD-3-Clause", "ISC", "MIT", "MPL-2.0"}
 
 // licences are those of a module, sorted. The error names what is not known, or not allowed.
 func (m module) licences() ([]string, error) {
 	var all []string
 	for _, file := range m.files {
-		if further.MatchString(filepath.Base(file)) {
+		if noticeFile.MatchString(filepath.Base(file)) {
 			continue
 		}
 		text, err := os.ReadFile(filepath.Join(m.folder, file))
@@ -139,13 +138,13 @@ func (m module) licences() ([]string, error) {
 // identify names the licences that a text consists of.
 func identify(text []byte) (names []string, err error) {
 	for _, match := range licensecheck.Scan(text).Match {
-		if !slices.Contains(known, match.ID) {
-			return nil, fmt.Errorf("%s is no licence that is known here: replace the module, or look what it asks for and add it", match.ID)
+		if !slices.Contains(allowed, match.ID) {
+			return nil, fmt.Errorf("%s is not an allowed licence: replace the module, or review the terms and add the licence", match.ID)
 		}
 		names = append(names, match.ID)
 	}
 	if len(names) == 0 {
-		return nil, errors.New("nobody knows this licence: replace the module")
+		return nil, errors.New("unknown licence: replace the module")
 	}
 	return names, nil
 }

@@ -17,7 +17,7 @@ func TestOnlyKnownLicences(t *testing.T) {
 		"as published by the Free Software Foundation, either version 3 of the License, or (at your option) any later version."))
 	require.ErrorContains(t, err, "GPL-3.0")
 	_, err = identify([]byte("You may look at it, and no more."))
-	require.ErrorContains(t, err, "nobody knows")
+	require.ErrorContains(t, err, "unknown licence")
 	_, err = module{path: "example.com/none"}.licences()
 	require.ErrorContains(t, err, "has no licence")
 }

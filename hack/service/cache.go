@@ -13,7 +13,7 @@ import (
 )
 
 // CacheDir is the folder for downloads and for the data of running services: $RELAYFLEET_CACHE when that is set, else
-// /var/cache/relayfleet for root and relayfleet in the user's cache folder for everybody else.
+// /var/cache/relayfleet for root and relayfleet in the user's cache folder for other users.
 func CacheDir() (string, error) {
 	if dir := os.Getenv("RELAYFLEET_CACHE"); dir != "" {
 		return filepath.Abs(dir)
@@ -28,9 +28,8 @@ func CacheDir() (string, error) {
 	return filepath.Join(dir, "relayfleet"), nil
 }
 
-// Cached returns the folder name in the cache and has fill make it when it is not there. Several processes may ask at
-// once: one fills, the others wait. A folder that is there is complete, because fill writes to another one that is
-// renamed at the end.
+// Cached returns the cache folder called name, and calls fill to create it if it is missing. Concurrent processes wait for
+// one fill. The folder is renamed into place, so it is never incomplete.
 func Cached(ctx context.Context, name string, fill func(ctx context.Context, dir string) error) (string, error) {
 	cache, err := CacheDir()
 	if err != nil {
@@ -52,7 +51,7 @@ func Cached(ctx context.Context, name string, fill func(ctx context.Context, dir
 	}
 	content := filepath.Join(partial, "content")
 	if err := os.RemoveAll(content); err != nil {
-		return "", fmt.Errorf("clear what an earlier try left: %w", err)
+		return "", fmt.Errorf("remove an incomplete download: %w", err)
 	}
 	if err := os.Mkdir(content, 0o755); err != nil {
 		return "", err
@@ -102,7 +101,7 @@ func lockDir(ctx context.Context, dir string) (unlock func(), err error) {
 			f.Close()
 			return nil, fmt.Errorf("lock %s: %w", dir, err)
 		}
-		// Whoever held the lock before may have removed the folder; then the lock is on something that no path names.
+		// The previous lock holder may have removed the folder.
 		if sameFile(f, dir) {
 			return func() { f.Close() }, nil
 		}

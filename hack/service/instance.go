@@ -57,7 +57,7 @@ func (i Instance) Path(parts ...string) string {
 	return filepath.Join(append([]string{i.Dir}, parts...)...)
 }
 
-// Clear removes what is in the folder and keeps the folder, whose lock somebody holds.
+// Clear empties the folder without removing it, because the lock is on the folder.
 func (i Instance) Clear() error {
 	entries, err := os.ReadDir(i.Dir)
 	if err != nil {
@@ -95,7 +95,7 @@ func (i Instance) Own() error {
 // SaveState records state, which may hold passwords, readable by the owner alone. A reader sees the old or the new one.
 func (i Instance) SaveState(state any) error { return i.write(stateFile, state) }
 
-// LoadState reads what SaveState recorded; ErrNotFound when nothing was.
+// LoadState reads the saved state, or returns ErrNotFound.
 func (i Instance) LoadState(state any) error {
 	text, err := os.ReadFile(i.Path(stateFile))
 	if errors.Is(err, fs.ErrNotExist) {

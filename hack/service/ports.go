@@ -13,29 +13,27 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// given are the ports that this process has got. Others see them as locked bytes of a file, one for each port,
-// until the process ends.
-var given struct {
+// reserved holds this process's ports. Each is a locked byte of a shared file, so the reservation ends with the process.
+var reserved struct {
 	sync.Mutex
 	ports map[int]bool
 	file  *os.File
 }
 
-// FreePorts finds count consecutive ports on loopback that nobody listens on, and that no other call gives away while
-// this process lives: a service may take its time before it listens, and may be down for a moment. They lie below the
-// range from which the kernel takes the ports of outgoing connections.
+// FreePorts reserves count consecutive loopback ports for the life of this process, because a service may start slowly or
+// restart. The ports lie below the kernel's ephemeral range.
 func FreePorts(count int) (int, error) {
 	const first, last = 20000, 32000
-	given.Lock()
-	defer given.Unlock()
-	if err := openGiven(); err != nil {
-		return 0, fmt.Errorf("note which ports are taken: %w", err)
+	reserved.Lock()
+	defer reserved.Unlock()
+	if err := openReservations(); err != nil {
+		return 0, fmt.Errorf("open the port reservations: %w", err)
 	}
 	for range 200 {
 		port := first + rand.IntN(last-first-count)
-		taken, err := take(port, count)
+		taken, err := reserve(port, count)
 		if err != nil {
-			return 0, fmt.Errorf("note that port %d is taken: %w", port, err)
+			return 0, fmt.Errorf("reserve port %d: %w", port, err)
 		}
 		if taken && CheckPorts(port, count) == nil {
 			return port, nil
@@ -44,8 +42,8 @@ func FreePorts(count int) (int, error) {
 	return 0, fmt.Errorf("no %d free ports in a row between %d and %d", count, first, last)
 }
 
-func openGiven() error {
-	if given.file != nil {
+func openReservations() error {
+	if reserved.file != nil {
 		return nil
 	}
 	cache, err := CacheDir()
@@ -55,25 +53,25 @@ func openGiven() error {
 	if err := os.MkdirAll(cache, 0o755); err != nil {
 		return err
 	}
-	given.ports = map[int]bool{}
-	given.file, err = os.OpenFile(filepath.Join(cache, "ports"), os.O_RDWR|os.O_CREATE, 0o600)
+	reserved.ports = map[int]bool{}
+	reserved.file, err = os.OpenFile(filepath.Join(cache, "ports"), os.O_RDWR|os.O_CREATE, 0o600)
 	return err
 }
 
-// take is false where one of the ports belongs to somebody.
-func take(first, count int) (bool, error) {
+// reserve returns false if one of the ports is already reserved.
+func reserve(first, count int) (bool, error) {
 	for port := first; port < first+count; port++ {
-		if given.ports[port] {
+		if reserved.ports[port] {
 			return false, nil
 		}
 	}
 	lock := unix.Flock_t{Type: unix.F_WRLCK, Start: int64(first), Len: int64(count)}
-	err := unix.FcntlFlock(given.file.Fd(), unix.F_OFD_SETLK, &lock)
+	err := unix.FcntlFlock(reserved.file.Fd(), unix.F_OFD_SETLK, &lock)
 	if errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EACCES) {
 		return false, nil
 	}
 	for port := first; port < first+count && err == nil; port++ {
-		given.ports[port] = true
+		reserved.ports[port] = true
 	}
 	return err == nil, err
 }

@@ -30,7 +30,7 @@ type Command struct {
 	DeathSignal syscall.Signal
 }
 
-// User is whom a process runs as.
+// User is the identity of a process.
 type User struct{ UID, GID int }
 
 // Process is a process that is recognised even after its id was given to another one.
@@ -136,8 +136,7 @@ func (p Process) Signal(signal syscall.Signal) error {
 	return nil
 }
 
-// Freeze stops the process where it is (SIGSTOP) and returns when every thread of it stands still: until then one that
-// runs on another processor may go on. SIGCONT lets it go on.
+// Freeze sends SIGSTOP and waits until every thread has stopped: a thread on another core can run a little longer.
 func (p Process) Freeze(ctx context.Context) error {
 	if err := p.Signal(syscall.SIGSTOP); err != nil {
 		return err
@@ -170,20 +169,20 @@ func (p Process) isFrozen() (bool, error) {
 	return true, nil
 }
 
-// End sends signal, waits for grace, and kills what is left then.
+// End sends signal, and SIGKILL if the process is still alive after grace.
 func (p Process) End(ctx context.Context, signal syscall.Signal, grace time.Duration) error {
 	if err := p.Signal(signal); err != nil {
 		return err
 	}
-	patient, cancel := context.WithTimeout(ctx, grace)
+	graceCtx, cancel := context.WithTimeout(ctx, grace)
 	defer cancel()
-	if p.wait(patient) == nil {
+	if p.wait(graceCtx) == nil {
 		return nil
 	}
 	if err := p.Signal(syscall.SIGKILL); err != nil {
 		return err
 	}
-	// Not under ctx: whoever lost patience still wants to know that nothing is left.
+	// A cancelled caller still needs to know that the process is gone.
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), 30*time.Second)
 	defer cancel()
 	if p.wait(last) != nil {

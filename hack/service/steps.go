@@ -9,13 +9,13 @@ import (
 	"time"
 )
 
-// Steps shows what is being done, how long it has taken and how long it is expected to take. The zero value is silent.
+// Steps prints the progress of long steps. The zero value is silent.
 type Steps struct {
 	// Out gets the lines. A step has one at its start, every 15 s and at its end, so steps may run side by side.
 	Out io.Writer
 }
 
-// Do runs one step. A usual of zero says nothing about how long it takes.
+// Do runs one step. usual is the expected duration, or 0 if unknown.
 func (s Steps) Do(name string, usual time.Duration, step func() error) error {
 	if s.Out == nil {
 		return step()
@@ -53,7 +53,7 @@ func (s Steps) heartbeat(name string, began time.Time) (stop func()) {
 	return func() { finish <- struct{}{} }
 }
 
-// DownloadFailed adds to the error of a download what to do about it.
+// DownloadFailed adds a remedy to a download error.
 func DownloadFailed(what string, err error) error {
 	return &Failure{
 		Err:   fmt.Errorf("fetch %s: %w", what, err),
@@ -61,9 +61,8 @@ func DownloadFailed(what string, err error) error {
 	}
 }
 
-// Failure is a service that did not start, with what helps to find out why.
+// Failure is an error with a service's log and a remedy.
 type Failure struct {
-	// Err is what went wrong.
 	Err error
 	// Log is the last lines of the service's log; empty when it wrote none.
 	Log []string
@@ -77,7 +76,7 @@ func (f *Failure) Error() string { return f.Err.Error() }
 // Unwrap gives the cause.
 func (f *Failure) Unwrap() error { return f.Err }
 
-// Explain writes an error for a person: what happened and, where known, the log's last lines and the way to go on.
+// Explain prints err, followed by the log and remedy of a Failure.
 func Explain(w io.Writer, err error) {
 	fmt.Fprintf(w, "error: %v\n", err)
 	var failure *Failure

@@ -6,11 +6,11 @@ import (
 	"strconv"
 )
 
-// unprivileged is the id that systems without a better user keep for nobody.
+// unprivileged is the conventional ID of the user "nobody".
 const unprivileged = 65534
 
-// Unprivileged is whom a service runs as that refuses root: nil, the caller, unless that is root; then the user postgres or
-// nobody.
+// Unprivileged returns the user for a service that refuses root: "postgres" or "nobody" if the caller is root, otherwise
+// nil.
 func Unprivileged() *User {
 	if os.Geteuid() != 0 {
 		return nil
@@ -32,11 +32,11 @@ func WriteOwned(file string, content []byte, owner *User) error {
 	if err := os.WriteFile(file, content, 0o600); err != nil {
 		return err
 	}
-	return owner.Give(file)
+	return owner.Chown(file)
 }
 
-// Give makes u the owner of a file or folder; nil leaves it the caller's.
-func (u *User) Give(path string) error {
+// Chown makes u the owner of a file or folder; nil leaves it the caller's.
+func (u *User) Chown(path string) error {
 	if u == nil {
 		return nil
 	}

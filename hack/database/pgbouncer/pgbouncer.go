@@ -21,11 +21,11 @@ import (
 
 const (
 	kind = "pooler"
-	// patience is how long a start or an end may take before it counts as failed.
-	patience = time.Minute
+	// startStopTimeout is how long a start or an end may take before it counts as failed.
+	startStopTimeout = time.Minute
 )
 
-// ErrNotInstalled says that the system does not have it.
+// ErrNotInstalled means that the pgbouncer program was not found.
 var ErrNotInstalled = errors.New("PgBouncer is not installed (Debian: apt-get install pgbouncer)")
 
 // Options say how the pooler behaves.
@@ -55,7 +55,7 @@ func Start(ctx context.Context, server *postgres.Server, o Options) (*Pooler, er
 	}
 	p := &Pooler{server: server}
 	if err := removeAbandoned(); err != nil {
-		return nil, fmt.Errorf("clear what an earlier run left: %w", err)
+		return nil, fmt.Errorf("remove abandoned instances: %w", err)
 	}
 	if p.instance, err = service.OpenInstance(kind, service.TemporaryName()); err != nil {
 		return nil, err
@@ -154,7 +154,7 @@ func (p *Pooler) launch(ctx context.Context, program string) (err error) {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, startStopTimeout)
 	defer cancel()
 	for {
 		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", p.Address())
@@ -162,7 +162,7 @@ func (p *Pooler) launch(ctx context.Context, program string) (err error) {
 			return conn.Close()
 		}
 		if !p.process.Alive() {
-			return errors.New("it ended")
+			return errors.New("the process exited")
 		}
 		if err := service.Sleep(ctx, 20*time.Millisecond); err != nil {
 			return err
@@ -181,7 +181,7 @@ func (p *Pooler) URI(database, role string) string {
 	return u.String()
 }
 
-// Remove ends the pooler and deletes what it had.
+// Remove stops the pooler and deletes its files.
 func (p *Pooler) Remove(ctx context.Context) error {
-	return errors.Join(p.process.End(ctx, syscall.SIGTERM, patience), p.instance.Remove())
+	return errors.Join(p.process.End(ctx, syscall.SIGTERM, startStopTimeout), p.instance.Remove())
 }

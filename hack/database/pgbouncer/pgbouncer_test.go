@@ -13,7 +13,7 @@ import (
 func TestTransactionModeSharesASession(t *testing.T) {
 	server := postgres.StartForTest(t, postgres.Options{NotDurable: true})
 	pooler := pgbouncer.StartForTest(t, server, pgbouncer.Options{Roles: []string{"postgres"}, PoolSize: 1})
-	ask := func() (pid int) {
+	backendPID := func() (pid int) {
 		config, err := pgx.ParseConfig(pooler.URI("postgres", "postgres") + "?sslmode=verify-full&sslrootcert=" + server.CAFile())
 		require.NoError(t, err)
 		config.DefaultQueryExecMode = pgx.QueryExecModeSimpleProtocol
@@ -23,6 +23,6 @@ func TestTransactionModeSharesASession(t *testing.T) {
 		require.NoError(t, conn.QueryRow(t.Context(), "SELECT pg_backend_pid()").Scan(&pid))
 		return pid
 	}
-	first := ask()
-	require.Equal(t, first, ask(), "two connections, one session")
+	first := backendPID()
+	require.Equal(t, first, backendPID(), "two connections, one session")
 }

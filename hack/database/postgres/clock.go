@@ -11,12 +11,12 @@ import (
 // ErrNoFaketime says that the system lacks the library that a Clock needs.
 var ErrNoFaketime = errors.New("libfaketime is not installed (Debian: apt-get install libfaketime)")
 
-// Clock is what a server takes for the time, if it runs with the clock's environment. The machine's own clock is left alone.
+// Clock fakes the time of a server that runs with its Environment. The machine's clock is unchanged.
 type Clock struct{ library, dir string }
 
-// NewClock makes a clock that is right.
+// NewClock returns a clock without an offset.
 func NewClock() (*Clock, error) {
-	found, _ := filepath.Glob("/usr/lib/*/faketime/libfaketime.so.1") // The pattern is a good one.
+	found, _ := filepath.Glob("/usr/lib/*/faketime/libfaketime.so.1") // The pattern is valid.
 	if len(found) == 0 {
 		return nil, ErrNoFaketime
 	}
@@ -41,7 +41,7 @@ func (c *Clock) Environment() []string {
 
 func (c *Clock) file() string { return filepath.Join(c.dir, "offset") }
 
-// Step puts the clock that far away from the true time, forward or back, at once.
+// Step sets the clock's offset from the real time.
 func (c *Clock) Step(offset time.Duration) error {
 	next := c.file() + ".next"
 	if err := os.WriteFile(next, fmt.Appendf(nil, "%+d\n", int64(offset.Seconds())), 0o600); err != nil {
@@ -53,5 +53,5 @@ func (c *Clock) Step(offset time.Duration) error {
 	return os.Rename(next, c.file())
 }
 
-// Remove deletes what the clock had; its server must have ended.
+// Remove deletes the clock's files. Stop its server first.
 func (c *Clock) Remove() error { return os.RemoveAll(c.dir) }

@@ -54,7 +54,7 @@ func (s *Server) settings() string {
 		"timezone":            "UTC",
 		"log_timezone":        "UTC",
 		"log_line_prefix":     "%m [%p] %q%u@%d %a ",
-		// A socket's path has a limit that a cache folder may pass, and nobody uses it.
+		// No Unix socket: its path in the cache could exceed the length limit.
 		"unix_socket_directories": "",
 		// In the data folder: memory in /dev/shm would stay behind when the server is killed.
 		"dynamic_shared_memory_type": "mmap",

@@ -21,7 +21,7 @@ const VersionVariable = "RELAYFLEET_TEST_POSTGRES"
 
 // Options say which server to start. The zero value is a server on loopback at a free port.
 type Options struct {
-	// Name is what the server is found by later; empty takes a name that no other has.
+	// Name identifies the server for Find; empty generates a unique name.
 	Name string
 	// Port is where it listens; 0 takes a free one.
 	Port int
@@ -36,7 +36,7 @@ type Options struct {
 	Authority *authority.Authority `json:"-"`
 	// Hosts are further names and addresses for which the certificate is valid.
 	Hosts []string
-	// HBA are lines for the beginning of pg_hba.conf, before those that admit everybody with a password.
+	// HBA are lines for the beginning of pg_hba.conf, before those that allow password logins.
 	HBA []string
 	// Settings are lines for postgresql.conf; they win over the ones of this package.
 	Settings map[string]string
@@ -44,16 +44,16 @@ type Options struct {
 	Environment []string
 	// NotDurable switches fsync off: faster, and a crash of the machine (not of PostgreSQL) loses data.
 	NotDurable bool
-	// DieWithCaller ends the server when the calling process ends, however that ends; the next Start of anybody removes
-	// the data that was left.
+	// DieWithCaller stops the server when the calling process exits or is killed. The next Start of any server removes its
+	// data.
 	DieWithCaller bool
 	// Progress gets a line for each step; nil is silent.
 	Progress io.Writer `json:"-"`
 }
 
-// defaulted fills in what the caller left open, except the port, which a stopped server of that name may know.
+// defaulted fills in the defaults, except the port: a stopped server keeps its own.
 func (o Options) defaulted() Options {
-	chosen, _ := strconv.Atoi(os.Getenv(VersionVariable)) // What is no number chooses nothing.
+	chosen, _ := strconv.Atoi(os.Getenv(VersionVariable)) // An invalid value selects the default.
 	o.Version = cmp.Or(o.Version, chosen, DefaultVersion)
 	if o.Name == "" {
 		o.Name = service.TemporaryName()
@@ -61,7 +61,7 @@ func (o Options) defaulted() Options {
 	return o
 }
 
-// conflict says why a running server with the options o cannot stand for the wanted ones; empty when it can.
+// conflict returns why a server running with o cannot be reused for wanted, or "".
 func (o Options) conflict(wanted Options) string {
 	switch {
 	case wanted.Port != 0 && wanted.Port != o.Port:

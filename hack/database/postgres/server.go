@@ -20,8 +20,8 @@ import (
 const (
 	kind      = "database"
 	superuser = "postgres"
-	// patience is how long a start or a stop may take before it counts as failed.
-	patience = 2 * time.Minute
+	// startStopTimeout is how long a start or a stop may take before it counts as failed.
+	startStopTimeout = 2 * time.Minute
 )
 
 // Server is a PostgreSQL server that this package started, running or not. It is for one goroutine at a time.
@@ -31,7 +31,7 @@ type Server struct {
 	steps    service.Steps
 }
 
-// state is what a later command needs to find and use the server again.
+// state is saved to disk, so that a later command can find the server.
 type state struct {
 	Options   Options           `json:"options"`
 	Binaries  string            `json:"binaries"`
@@ -43,7 +43,7 @@ type state struct {
 // the options; one that was stopped or killed resumes with its data.
 func Start(ctx context.Context, options Options) (*Server, error) {
 	options = options.defaulted()
-	ctx, cancel := context.WithTimeout(ctx, 2*patience)
+	ctx, cancel := context.WithTimeout(ctx, 2*startStopTimeout)
 	defer cancel()
 	s := &Server{steps: service.Steps{Out: options.Progress}}
 	bin, err := binaries(ctx, options.Version, s.steps)
@@ -51,7 +51,7 @@ func Start(ctx context.Context, options Options) (*Server, error) {
 		return nil, err
 	}
 	if err := removeAbandoned(ctx); err != nil {
-		return nil, fmt.Errorf("clear what an earlier run left: %w", err)
+		return nil, fmt.Errorf("remove abandoned instances: %w", err)
 	}
 	if s.instance, err = service.OpenInstance(kind, options.Name); err != nil {
 		return nil, err
@@ -74,9 +74,9 @@ func Start(ctx context.Context, options Options) (*Server, error) {
 	return s, nil
 }
 
-// discard cleans up after a launch that failed for the reason err. Only data that nobody can come back to is removed.
+// discard cleans up after a failed launch. It removes the data only with DieWithCaller.
 func (s *Server) discard(ctx context.Context, err error) error {
-	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
+	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), startStopTimeout)
 	defer cancel()
 	if endErr := s.end(cleanup, syscall.SIGINT); endErr != nil {
 		return errors.Join(err, endErr)
@@ -85,7 +85,7 @@ func (s *Server) discard(ctx context.Context, err error) error {
 	if s.state.Options.DieWithCaller {
 		return errors.Join(failure, removeSharedMemory(s.dataDir()), s.instance.Remove())
 	}
-	failure.WayOn = "The data is kept in " + s.instance.Dir + ". Mend the cause and start again, or stop it to remove the data."
+	failure.WayOn = "The data is kept in " + s.instance.Dir + ". Fix the cause and start again, or stop it to remove the data."
 	return failure
 }
 
@@ -128,7 +128,7 @@ func (s *Server) prepare(ctx context.Context, options Options, bin string) (kept
 	return false, s.configure(options, bin)
 }
 
-// create makes a new data folder. A folder without a recorded state is what a start left that was killed.
+// create initializes the data folder, replacing the remains of an interrupted start.
 func (s *Server) create(ctx context.Context, options Options, bin string) error {
 	if err := s.instance.Clear(); err != nil {
 		return err
@@ -150,7 +150,7 @@ func (s *Server) create(ctx context.Context, options Options, bin string) error 
 
 func (s *Server) initdb(ctx context.Context, options Options, bin string) error {
 	user := service.Unprivileged()
-	if err := reachable(s.instance.Dir, user); err != nil {
+	if err := checkAccess(s.instance.Dir, user); err != nil {
 		return err
 	}
 	if err := s.makeOwned(s.dataDir(), user); err != nil {
@@ -190,7 +190,7 @@ func (s *Server) run(ctx context.Context) (err error) {
 		User: service.Unprivileged(),
 	}
 	if s.state.Options.DieWithCaller {
-		// Not SIGKILL: PostgreSQL then has no chance to take its shared memory along.
+		// SIGKILL would leak the server's shared memory.
 		command.DeathSignal = syscall.SIGQUIT
 	}
 	if s.state.Process, err = service.Start(command); err != nil {
@@ -203,7 +203,7 @@ func (s *Server) run(ctx context.Context) (err error) {
 }
 
 func (s *Server) waitUntilReady(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, startStopTimeout)
 	defer cancel()
 	for {
 		err := s.Ping(ctx)
@@ -211,7 +211,7 @@ func (s *Server) waitUntilReady(ctx context.Context) error {
 			return nil
 		}
 		if !s.state.Process.Alive() {
-			return errors.New("it ended")
+			return errors.New("the process exited")
 		}
 		if service.Sleep(ctx, 50*time.Millisecond) != nil {
 			return fmt.Errorf("it does not answer: %w", err)
@@ -233,7 +233,7 @@ func (s *Server) Kill(ctx context.Context) error {
 	}
 	// The parent first: seeing a backend die it would begin to recover.
 	for _, process := range append([]service.Process{s.state.Process}, backends...) {
-		if err := process.End(ctx, syscall.SIGKILL, patience); err != nil {
+		if err := process.End(ctx, syscall.SIGKILL, startStopTimeout); err != nil {
 			return err
 		}
 	}
@@ -256,7 +256,7 @@ func (s *Server) Restart(ctx context.Context) error {
 	return s.Resume(ctx)
 }
 
-// Remove ends the server and deletes all that it had. A server that does not end in time is killed.
+// Remove stops the server, by SIGKILL if necessary, and deletes its files.
 func (s *Server) Remove(ctx context.Context) error {
 	unlock, err := s.instance.Lock(ctx)
 	if err != nil {
@@ -280,12 +280,12 @@ func (s *Server) end(ctx context.Context, signal syscall.Signal) error {
 	if err != nil {
 		return err
 	}
-	if err := s.state.Process.End(ctx, signal, patience); err != nil {
+	if err := s.state.Process.End(ctx, signal, startStopTimeout); err != nil {
 		return err
 	}
-	// They end with their parent; only after a SIGKILL of the parent they may need a moment or more.
+	// Backends can briefly outlive a killed parent.
 	for _, backend := range backends {
-		if err := backend.End(ctx, syscall.SIGQUIT, patience); err != nil {
+		if err := backend.End(ctx, syscall.SIGQUIT, startStopTimeout); err != nil {
 			return err
 		}
 	}
@@ -373,7 +373,7 @@ func (s *Server) Authority() (*authority.Authority, error) {
 // LogFile is the server's log.
 func (s *Server) LogFile() string { return s.instance.Path("server.log") }
 
-// Dir is the folder with all that the server has.
+// Dir returns the folder with the server's files.
 func (s *Server) Dir() string { return s.instance.Dir }
 
 func (s *Server) dataDir() string { return s.instance.Path("data") }

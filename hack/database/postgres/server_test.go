@@ -30,7 +30,7 @@ func query[T any](t *testing.T, url, statement string) T {
 	return value
 }
 
-func exec1(t *testing.T, url, statement string) {
+func execute(t *testing.T, url, statement string) {
 	t.Helper()
 	conn, err := pgx.Connect(t.Context(), url)
 	require.NoError(t, err)
@@ -64,7 +64,7 @@ func sharedMemory(t *testing.T) string {
 	return string(text)
 }
 
-func TestServerKeepsCommittedRowsWhateverEndsIt(t *testing.T) {
+func TestCommittedRowsSurviveStopAndKill(t *testing.T) {
 	server := postgres.StartForTest(t, postgres.Options{})
 	require.NoError(t, server.CreateRole(t.Context(), "shop"))
 	require.NoError(t, server.CreateDatabase(t.Context(), "shop", "shop"))
@@ -73,13 +73,13 @@ func TestServerKeepsCommittedRowsWhateverEndsIt(t *testing.T) {
 
 	require.True(t, strings.HasPrefix(query[string](t, url, "SHOW server_version"), "18."))
 	require.Equal(t, "on", query[string](t, url, "SHOW fsync"))
-	exec1(t, url, "CREATE TABLE t (how text)")
+	execute(t, url, "CREATE TABLE t (how text)")
 
 	ways := map[string]func(context.Context) error{
 		"stop": server.Stop, "stop at once": server.StopImmediate, "kill": server.Kill,
 	}
 	for how, end := range ways {
-		exec1(t, url, "INSERT INTO t VALUES ('"+how+"')")
+		execute(t, url, "INSERT INTO t VALUES ('"+how+"')")
 		before := processes(t, server)
 		require.NoError(t, end(t.Context()), how)
 		for _, process := range before {
@@ -152,7 +152,7 @@ func TestTLSIsVerifiedAndRequired(t *testing.T) {
 	})
 }
 
-func TestStartKeepsWhatRunsAndResumesWhatWasStopped(t *testing.T) {
+func TestStartReusesOrResumesServer(t *testing.T) {
 	options := postgres.Options{Name: service.TemporaryName(), DieWithCaller: true, NotDurable: true}
 	first := postgres.StartForTest(t, options)
 
@@ -176,7 +176,7 @@ func TestStartKeepsWhatRunsAndResumesWhatWasStopped(t *testing.T) {
 	require.ErrorIs(t, err, service.ErrNotFound)
 }
 
-func TestStartSaysWhyItFailed(t *testing.T) {
+func TestStartExplainsFailures(t *testing.T) {
 	options := postgres.Options{
 		Name: service.TemporaryName(), NotDurable: true,
 		Settings: map[string]string{"shared_buffers": "nonsense"},

@@ -38,7 +38,7 @@ func removeSharedMemory(dataDir string) error {
 	return removeSegment(id, fields[0])
 }
 
-// removeSegment removes the segment if it is still the one with that key and nobody uses it.
+// removeSegment removes the segment if it still has that key and no process is attached.
 func removeSegment(id int, key string) error {
 	var segment unix.SysvShmDesc
 	_, err := unix.SysvShmCtl(id, unix.IPC_STAT, &segment)
@@ -46,7 +46,7 @@ func removeSegment(id int, key string) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("look at shared memory segment %d: %w", id, err)
+		return fmt.Errorf("inspect shared memory segment %d: %w", id, err)
 	}
 	if strconv.FormatUint(uint64(uint32(segment.Perm.Key)), 10) != key || segment.Nattch > 0 {
 		return nil

@@ -49,7 +49,7 @@ func (s *Server) StartStandby(ctx context.Context) (*Server, error) {
 	if err := standby.configure(options, s.state.Binaries); err != nil {
 		return nil, err
 	}
-	// It may have a standby of its own one day.
+	// A standby of this standby needs the CA key.
 	if err := ca.Save(standby.CAFile(), standby.instance.Path("tls", "ca.key")); err != nil {
 		return nil, err
 	}
@@ -66,7 +66,7 @@ func (s *Server) backup(ctx context.Context, to *Server) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // What matters has been answered by then.
+	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // The backup is over by then.
 	if _, err := conn.Exec(ctx, "SELECT pg_backup_start('standby', true)"); err != nil {
 		return err
 	}
@@ -97,7 +97,7 @@ func (s *Server) Promote(ctx context.Context) error {
 	if err := s.execute(ctx, "SELECT pg_promote(true, 60)"); err != nil {
 		return fmt.Errorf("promote: %w", err)
 	}
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); {
+	for deadline := time.Now().Add(startStopTimeout); time.Now().Before(deadline); {
 		if s.execute(ctx, "CREATE TEMPORARY TABLE writable ()") == nil {
 			return nil
 		}
@@ -105,5 +105,5 @@ func (s *Server) Promote(ctx context.Context) error {
 			return err
 		}
 	}
-	return fmt.Errorf("promote: the server still takes no writes after %s", patience)
+	return fmt.Errorf("promote: the server still takes no writes after %s", startStopTimeout)
 }

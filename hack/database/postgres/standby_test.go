@@ -10,8 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/database/postgres"
 )
 
-// A standby follows its primary, refuses writes, and goes on alone when it is promoted.
-func TestAStandbyFollowsAndIsPromoted(t *testing.T) {
+func TestStandbyReplicatesAndIsPromoted(t *testing.T) {
 	primary := postgres.StartForTest(t, postgres.Options{NotDurable: true})
 	ctx := t.Context()
 	require.NoError(t, primary.CreateRole(ctx, "shop"))

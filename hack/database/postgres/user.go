@@ -9,8 +9,8 @@ import (
 	"github.com/relayfleet/relayfleet/hack/service"
 )
 
-// reachable refuses a folder that user cannot enter, in better words than initdb's.
-func reachable(dir string, user *service.User) error {
+// checkAccess fails if user cannot enter dir, with a clearer error than initdb's.
+func checkAccess(dir string, user *service.User) error {
 	if user == nil {
 		return nil
 	}
@@ -22,7 +22,7 @@ func reachable(dir string, user *service.User) error {
 		owner, ok := info.Sys().(*syscall.Stat_t)
 		owned := ok && int(owner.Uid) == user.UID
 		if info.Mode().Perm()&0o001 == 0 && !owned {
-			return fmt.Errorf("PostgreSQL runs as user id %d, which cannot enter %s: set RELAYFLEET_CACHE to a folder that everybody can enter", user.UID, dir)
+			return fmt.Errorf("PostgreSQL runs as user id %d, which cannot enter %s: set RELAYFLEET_CACHE to a folder that all users can enter", user.UID, dir)
 		}
 	}
 	return nil
@@ -32,10 +32,10 @@ func (s *Server) makeOwned(dir string, user *service.User) error {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
 	}
-	return user.Give(dir)
+	return user.Chown(dir)
 }
 
-// environment is all that the programs of PostgreSQL get, so that a caller's PGDATA or PGPORT means nothing to them.
+// environment replaces the caller's environment, so that PGDATA or PGPORT have no effect.
 func environment() []string {
 	return []string{"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", "TZ=UTC", "HOME=/"}
 }
