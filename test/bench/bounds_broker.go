@@ -13,8 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/publish"
 )
 
-// producers measures the bound that the broker sets: the same events, from
-// memory.
+// producers measures the broker's upper bound by sending the same events from memory.
 func (b *bench) producers(ctx context.Context) error {
 	const own, library = "producer alone", "sarama's AsyncProducer alone"
 	err := b.repeat(ctx, own, func() (result, error) { return b.produce(ctx, own, publishAll) })
@@ -24,26 +23,25 @@ func (b *bench) producers(ctx context.Context) error {
 	return b.repeat(ctx, library, func() (result, error) { return b.produce(ctx, library, produceAll) })
 }
 
-// warmBroker gives the broker's virtual machine a thousand requests to compile
-// itself by: before them it uses four times the processor time per event, and
-// whoever came first would pay for it.
+// warmBroker sends a thousand requests to warm up the broker's JIT compiler. A cold broker uses four times the CPU per
+// event, which would penalize the first measurement.
 func (b *bench) warmBroker(ctx context.Context) error {
 	return b.steps.Do("warm the broker", 10*time.Second, func() (err error) {
-		s, err := b.brokerStage(ctx)
+		s, err := b.brokerOnly(ctx)
 		if err != nil {
 			return err
 		}
-		defer b.clear(ctx, s, &err)
+		defer b.cleanUp(ctx, s, &err)
 		return publishAll(ctx, s, eventsInMemory(1000*batchSize))
 	})
 }
 
-func (b *bench) produce(ctx context.Context, name string, send func(context.Context, *stage, []event.Event) error) (r result, err error) {
-	s, err := b.brokerStage(ctx)
+func (b *bench) produce(ctx context.Context, name string, send func(context.Context, *services, []event.Event) error) (r result, err error) {
+	s, err := b.brokerOnly(ctx)
 	if err != nil {
 		return r, err
 	}
-	defer b.clear(ctx, s, &err)
+	defer b.cleanUp(ctx, s, &err)
 	events := eventsInMemory(b.events)
 	before, err := s.used(ownTime)
 	if err != nil {
@@ -67,8 +65,8 @@ func eventsInMemory(count int) []event.Event {
 	return events
 }
 
-// publishAll sends batches as a slot of the relay does, one after another.
-func publishAll(ctx context.Context, s *stage, events []event.Event) error {
+// publishAll sends one batch after another, like a worker of the relay.
+func publishAll(ctx context.Context, s *services, events []event.Event) error {
 	producer, err := publish.New(publish.Config{Servers: s.cluster.Addresses(), Topic: s.topic})
 	if err != nil {
 		return err
@@ -88,9 +86,8 @@ func publishAll(ctx context.Context, s *stage, events []event.Event) error {
 	return nil
 }
 
-// produceAll sends with what most programs in Go use, set to be as safe: acks
-// from all, idempotent, with the partitions of Java's clients.
-func produceAll(_ context.Context, s *stage, events []event.Event) error {
+// produceAll uses sarama's usual producer with equivalent settings: acks=all, idempotence, and Java's partitioner.
+func produceAll(_ context.Context, s *services, events []event.Event) error {
 	config := s.cluster.Admin().Config()
 	config.Producer.RequiredAcks = sarama.WaitForAll
 	config.Producer.Idempotent = true

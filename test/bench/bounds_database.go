@@ -10,19 +10,16 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// The two changes that a guarded claim loop cannot do without, stripped of all
-// that makes them safe.
+// The minimal claim and settle, without locking or guards.
 const (
 	plainClaim  = "UPDATE outbox SET status = 'INPROGRESS', lease_until = now() + interval '30 seconds' WHERE id = ANY ($1::bigint[])"
 	plainSettle = "UPDATE outbox SET status = 'SENT', lease_until = NULL, sent_at = now() WHERE id = ANY ($1::bigint[])"
 )
 
-// updates measures the bound that the database sets: one connection does both
-// changes in turn, or one does the first and another the second behind it, as
-// the relay overlaps claims and settles.
+// updates measures the database's upper bound: both updates on one connection, and pipelined on two as in the relay.
 func (b *bench) updates(ctx context.Context) error {
-	one := func() (result, error) { return b.bound(ctx, "two UPDATEs, 1 connection", inTurn) }
-	two := func() (result, error) { return b.bound(ctx, "two UPDATEs, 2 connections", overlapping) }
+	one := func() (result, error) { return b.bound(ctx, "two UPDATEs, 1 connection", sequential) }
+	two := func() (result, error) { return b.bound(ctx, "two UPDATEs, 2 connections", pipelined) }
 	if err := b.repeat(ctx, "two UPDATEs, 1 connection", one); err != nil {
 		return err
 	}
@@ -30,12 +27,12 @@ func (b *bench) updates(ctx context.Context) error {
 }
 
 // bound measures change, which gets the ids of all rows.
-func (b *bench) bound(ctx context.Context, name string, change func(context.Context, *stage, []int64) error) (r result, err error) {
-	s, err := b.stage(ctx, nil, nil)
+func (b *bench) bound(ctx context.Context, name string, change func(context.Context, *services, []int64) error) (r result, err error) {
+	s, err := b.startServices(ctx, nil, nil)
 	if err != nil {
 		return r, err
 	}
-	defer b.clear(ctx, s, &err)
+	defer b.cleanUp(ctx, s, &err)
 	if err := s.createOutbox(ctx); err != nil {
 		return r, err
 	}
@@ -60,7 +57,7 @@ func (b *bench) bound(ctx context.Context, name string, change func(context.Cont
 	return newResult(name, b.events, float64(b.events)/took.Seconds(), after.since(before)), err
 }
 
-func inTurn(ctx context.Context, s *stage, ids []int64) error {
+func sequential(ctx context.Context, s *services, ids []int64) error {
 	for batch := range slices.Chunk(ids, batchSize) {
 		if err := s.update(ctx, plainClaim, batch); err != nil {
 			return err
@@ -72,7 +69,7 @@ func inTurn(ctx context.Context, s *stage, ids []int64) error {
 	return nil
 }
 
-func overlapping(ctx context.Context, s *stage, ids []int64) error {
+func pipelined(ctx context.Context, s *services, ids []int64) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	claimed := make(chan []int64)
@@ -96,7 +93,7 @@ func overlapping(ctx context.Context, s *stage, ids []int64) error {
 	return context.Cause(ctx)
 }
 
-func (s *stage) update(ctx context.Context, statement string, ids []int64) error {
+func (s *services) update(ctx context.Context, statement string, ids []int64) error {
 	tag, err := s.pool.Exec(ctx, statement, ids)
 	if err != nil {
 		return fmt.Errorf("update: %w", err)

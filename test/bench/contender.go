@@ -10,20 +10,17 @@ import (
 // contender moves events from a table to a topic: the relay, or one of its peers.
 type contender interface {
 	name() string
-	// serverSettings are what it needs of the database's server.
+	// serverSettings returns the PostgreSQL settings that it needs.
 	serverSettings() map[string]string
 	// insert is the statement that puts events into its table: $1 are identities,
 	// $2 keys, $3 payloads.
 	insert() string
-	// prepare makes the table, and whatever may be done before there is work. It
-	// returns how many events it has published itself, to be warm.
-	prepare(ctx context.Context, s *stage) (events int, err error)
-	// start lets it work.
-	start(ctx context.Context, s *stage) error
-	// settled waits for what it has to do after all is published. It returns the
-	// rate of the whole by its own count; 0 leaves that to the topic.
-	settled(ctx context.Context, s *stage) (perSecond float64, err error)
-	// process is what start or prepare has started last: before that, it may be the ended one of an earlier run.
+	// prepare creates the table and warms up. It returns the number of warm-up events published.
+	prepare(ctx context.Context, s *services) (events int, err error)
+	start(ctx context.Context, s *services) error
+	// settled waits for the bookkeeping after publication. It returns its own rate, or 0 to use the rate seen on the topic.
+	settled(ctx context.Context, s *services) (perSecond float64, err error)
+	// process returns the most recently started process, which may belong to an earlier run.
 	process() service.Process
 	stop(ctx context.Context) error
 }
@@ -31,17 +28,17 @@ type contender interface {
 // run measures a contender: how fast it drains a full table, and then how long
 // an event takes at a steady rate.
 func (b *bench) run(ctx context.Context, c contender, events int) (r result, err error) {
-	s, err := b.stage(ctx, b.cluster, c.serverSettings())
+	s, err := b.startServices(ctx, b.cluster, c.serverSettings())
 	if err != nil {
 		return r, err
 	}
-	defer b.clear(ctx, s, &err)
+	defer b.cleanUp(ctx, s, &err)
 	reader, err := openTopic(b.cluster, s.topic)
 	if err != nil {
 		return r, err
 	}
 	defer reader.close()
-	defer c.stop(context.WithoutCancel(ctx)) //nolint:errcheck // The end below counts.
+	defer c.stop(context.WithoutCancel(ctx)) //nolint:errcheck // The explicit stop below is checked.
 
 	warm, err := c.prepare(ctx, s)
 	if err != nil {
@@ -53,11 +50,11 @@ func (b *bench) run(ctx context.Context, c contender, events int) (r result, err
 	if r, err = drain(ctx, s, c, reader, warm, events); err != nil {
 		return r, err
 	}
-	late, sent, err := b.latency(ctx, s, c.insert(), reader)
+	latencies, sent, err := b.latency(ctx, s, c.insert(), reader)
 	if err != nil {
 		return r, err
 	}
-	r.Latency = percentilesOf(late)
+	r.Latency = percentilesOf(latencies)
 	resident, err := maxResident(c.process().PID)
 	if err != nil {
 		return r, err
@@ -69,9 +66,8 @@ func (b *bench) run(ctx context.Context, c contender, events int) (r result, err
 	return r, reader.check(ctx, warm+events+sent)
 }
 
-// drain measures from the start of c to the last event's end; the rate leaves
-// out what comes before the first event, which is the start of a process.
-func drain(ctx context.Context, s *stage, c contender, reader *topic, warm, events int) (r result, err error) {
+// drain measures until the last event is settled. The rate starts at the first event, to exclude process startup.
+func drain(ctx context.Context, s *services, c contender, reader *topic, warm, events int) (r result, err error) {
 	before, err := s.used(func() (time.Duration, error) { return timeBeforeStart(c.process()) })
 	if err != nil {
 		return r, err
@@ -79,11 +75,11 @@ func drain(ctx context.Context, s *stage, c contender, reader *topic, warm, even
 	if err := c.start(ctx, s); err != nil {
 		return r, err
 	}
-	first, began, err := reader.reach(ctx, warm+1)
+	first, began, err := reader.awaitRecords(ctx, warm+1)
 	if err != nil {
 		return r, err
 	}
-	last, ended, err := reader.reach(ctx, warm+events)
+	last, ended, err := reader.awaitRecords(ctx, warm+events)
 	if err != nil {
 		return r, err
 	}

@@ -15,18 +15,18 @@ import (
 // towards programs.
 const tick = 10 * time.Millisecond
 
-// usage is the processor time that somebody has used so far.
+// usage is the CPU time of each component.
 type usage struct{ relay, database, broker time.Duration }
 
 func (u usage) since(before usage) usage {
 	return usage{u.relay - before.relay, u.database - before.database, u.broker - before.broker}
 }
 
-// familyTime is the processor time of a process, of its children, and of those
+// processTreeTime is the processor time of a process, of its children, and of those
 // that have ended: a PostgreSQL server is one process with a child per session.
 // The parent is read first, so that a child that ends meanwhile counts once at
 // most.
-func familyTime(p service.Process) (time.Duration, error) {
+func processTreeTime(p service.Process) (time.Duration, error) {
 	total, err := processTime(p.PID)
 	if err != nil {
 		return 0, err
@@ -36,7 +36,7 @@ func familyTime(p service.Process) (time.Duration, error) {
 		return 0, fmt.Errorf("find the children of process %d: %w", p.PID, err)
 	}
 	for _, child := range children {
-		if used, err := processTime(child.PID); err == nil { // One that has ended is the parent's.
+		if used, err := processTime(child.PID); err == nil { // A reaped child counts in the parent.
 			total += used
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/service"
 )
 
-func TestTheTimesOfAProcessAndOfItsReapedChildrenAreAdded(t *testing.T) {
+func TestParseTimeIncludesReapedChildren(t *testing.T) {
 	stat := "7 (a (b) c) S 1 7 7 0 -1 4194560 1 2 3 4 100 20 3000 400 20 0 1 0 99 0 0"
 	used, err := parseTime(stat)
 	require.NoError(t, err)
@@ -24,21 +24,21 @@ func TestTheTimesOfAProcessAndOfItsReapedChildrenAreAdded(t *testing.T) {
 	require.Error(t, err)
 }
 
-func TestAFamilysTimeOutlivesItsChildren(t *testing.T) {
+func TestProcessTreeTimeIncludesExitedChildren(t *testing.T) {
 	self, err := service.Find(os.Getpid())
 	require.NoError(t, err)
-	before, err := familyTime(self)
+	before, err := processTreeTime(self)
 	require.NoError(t, err)
 	const busy = "i=0; while [ $i -lt 300000 ]; do i=$((i+1)); done"
 	require.NoError(t, exec.CommandContext(context.Background(), "sh", "-c", busy).Run())
-	after, err := familyTime(self)
+	after, err := processTreeTime(self)
 	require.NoError(t, err)
 	require.Greater(t, after-before, 5*tick, "the child's time has gone to its parent")
 	require.Less(t, after-before, time.Minute)
 }
 
 // With BENCH_RUNS=2 a contender still names the process of its first run when the second begins.
-func TestTheProcessOfAnEarlierRunHasUsedNothing(t *testing.T) {
+func TestExitedProcessHasNoWarmUpTime(t *testing.T) {
 	earlier, err := background(t.TempDir(), "earlier", "sleep", "60")
 	require.NoError(t, err)
 	require.NoError(t, earlier.End(t.Context(), syscall.SIGKILL, time.Minute))

@@ -13,8 +13,7 @@ import (
 
 const (
 	connector = "bench"
-	// warmUp is how many events Debezium moves before it is measured: a virtual
-	// machine gets faster with what it has done.
+	// warmUp is the number of events that Debezium publishes before the measurement, for the JIT compiler.
 	warmUp = 500_000
 	// routedTopics is what the router puts before a row's aggregate type to get its topic.
 	routedTopics = "outbox.event."
@@ -50,7 +49,7 @@ func (*debezium) insert() string {
 		FROM unnest($1::uuid[], $2::text[], $3::bytea[]) AS e (id, key, payload)`
 }
 
-func (d *debezium) prepare(ctx context.Context, s *stage) (int, error) {
+func (d *debezium) prepare(ctx context.Context, s *services) (int, error) {
 	if err := s.exec(ctx, fmt.Sprintf(routerTable, strings.TrimPrefix(s.topic, routedTopics))); err != nil {
 		return 0, err
 	}
@@ -71,7 +70,7 @@ func (d *debezium) prepare(ctx context.Context, s *stage) (int, error) {
 		return 0, err
 	}
 	defer reader.close()
-	if _, _, err := reader.reach(ctx, warmUp); err != nil {
+	if _, _, err := reader.awaitRecords(ctx, warmUp); err != nil {
 		return 0, err
 	}
 	if err := d.worker.Call(ctx, http.MethodPut, "/connectors/"+connector+"/stop", nil); err != nil {
@@ -80,11 +79,11 @@ func (d *debezium) prepare(ctx context.Context, s *stage) (int, error) {
 	return warmUp, d.awaitSlot(ctx, s, false)
 }
 
-func (d *debezium) start(ctx context.Context, _ *stage) error {
+func (d *debezium) start(ctx context.Context, _ *services) error {
 	return d.worker.Call(ctx, http.MethodPut, "/connectors/"+connector+"/resume", nil)
 }
 
-func (*debezium) settled(context.Context, *stage) (float64, error) { return 0, nil }
+func (*debezium) settled(context.Context, *services) (float64, error) { return 0, nil }
 
 func (d *debezium) process() service.Process { return d.worker.Process }
 
@@ -92,7 +91,7 @@ func (d *debezium) stop(ctx context.Context) error { return d.worker.Stop(ctx) }
 
 // launch tunes Connect as far as its documentation goes: large producer batches,
 // and a linger of 1 ms.
-func (d *debezium) launch(ctx context.Context, s *stage) (err error) {
+func (d *debezium) launch(ctx context.Context, s *services) (err error) {
 	d.worker, err = connect.Start(ctx, connect.Options{
 		Libraries: d.libraries, Dir: s.dir, Bootstrap: s.cluster.Addresses()[0], Java: []string{"-Xms256m", "-Xmx2g", "-Dlog4j2.level=WARN"},
 		Worker: `key.converter=org.apache.kafka.connect.storage.StringConverter
@@ -107,7 +106,7 @@ producer.compression.type=lz4
 	return err
 }
 
-func (d *debezium) config(s *stage) map[string]string {
+func (d *debezium) config(s *services) map[string]string {
 	host, port, _ := net.SplitHostPort(s.server.Address())
 	return map[string]string{
 		"connector.class": "io.debezium.connector.postgresql.PostgresConnector", "tasks.max": "1",
@@ -123,7 +122,7 @@ func (d *debezium) config(s *stage) map[string]string {
 
 // awaitSlot waits until changes are followed, or no longer: the connector does not see what
 // was committed before its first start, and must not begin on the measured events early.
-func (d *debezium) awaitSlot(ctx context.Context, s *stage, followed bool) error {
+func (d *debezium) awaitSlot(ctx context.Context, s *services, followed bool) error {
 	return d.worker.Await(ctx, "the connector has started or stopped", func() (active bool, err error) {
 		err = s.pool.QueryRow(ctx, "SELECT EXISTS (SELECT 1 FROM pg_replication_slots WHERE slot_name = $1 AND active)", connector).Scan(&active)
 		return active == followed, err

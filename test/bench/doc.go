@@ -1,12 +1,11 @@
-// Command bench measures one relay beside what bounds it and, if wanted, beside
-// its peers, all in one run on one machine. It reports and judges no speed; that
-// nothing is lost on the way is asserted.
+// Command bench measures one relay, the upper bounds that database and broker set, and optionally Debezium and watermill,
+// in one run on one machine. It fails on a lost event, never on speed.
 //
 //	make bench                 throughput, processor time, memory and latency
 //	BENCH=history make bench   the claim over 10 thousand, 1 and 5 million SENT rows
 //	BENCH=xmin make bench      the claim while a transaction is held open for 120 s
 //	BENCH=retention make bench claims while a relay deletes a million published rows
-//	BENCH=order make bench     what order by key costs: uniform, hot and blocked keys
+//	BENCH=order make bench     the cost of ordering by key: uniform, hot and blocked keys
 //
 // The environment changes it:
 //
@@ -15,7 +14,7 @@
 //	BENCH_EVENTS=500000   events that are drained; unset: 200000, and with peers 1000000 for relay and Debezium
 //	BENCH_RATE=2000       events per second while latency is measured; unset: 1000, 3000 for xmin
 //	BENCH_SECONDS=30      how long latency is measured; unset: 60, 120 for xmin
-//	BENCH_ONLY=relay      measure only what has this in its name
+//	BENCH_ONLY=relay      run only measurements whose name contains this
 //	BENCH_JSON=FILE       write the table as JSON too
 //
 // It can drain a table of yours, and then starts no database and no broker,

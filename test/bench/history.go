@@ -9,8 +9,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// claimed is how long claims took under some circumstance.
-type claimed struct {
+// claimResult holds claim and settle latencies for one scenario.
+type claimResult struct {
 	Circumstance string       `json:"circumstance"`
 	Claims       int          `json:"claims"`
 	Claim        *percentiles `json:"claimMilliseconds"`
@@ -19,41 +19,40 @@ type claimed struct {
 	Age *percentiles `json:"ageMilliseconds,omitempty"`
 }
 
-func newClaimed(circumstance string, t *timings) claimed {
+func newClaimResult(circumstance string, t *timings) claimResult {
 	claims, settles, ages := t.take()
-	return claimed{
+	return claimResult{
 		Circumstance: circumstance, Claims: len(claims),
 		Claim: percentilesOf(claims), Settle: percentilesOf(settles), Age: percentilesOf(ages),
 	}
 }
 
-// histories are the numbers of SENT rows that claims are measured over.
-var histories = []int{10_000, 1_000_000, 5_000_000}
+// historySizes are the numbers of SENT rows that claims are measured over.
+var historySizes = []int{10_000, 1_000_000, 5_000_000}
 
-// sentEvents puts published events in. Their payloads are small, for room: a
-// claim does not look at them.
+// sentEvents inserts published rows. Small payloads save disk space; a claim does not read them.
 const sentEvents = `INSERT INTO outbox (event_id, key, payload, status, generation, attempts, sent_at)
 	SELECT gen_random_uuid(), 'key-' || n % 10000, '{}', 'SENT', 1, 1, statement_timestamp()
 	FROM generate_series(1, $1::int) AS n`
 
-// history measures claims of full batches beside ever more published rows.
+// history measures full claims as the number of published rows grows.
 func (b *bench) history(ctx context.Context) (err error) {
-	s, err := b.stage(ctx, nil, nil)
+	s, err := b.startServices(ctx, nil, nil)
 	if err != nil {
 		return err
 	}
-	defer b.clear(ctx, s, &err)
+	defer b.cleanUp(ctx, s, &err)
 	if err := s.createOutbox(ctx); err != nil {
 		return err
 	}
 	there := 0
-	for _, sent := range histories {
+	for _, sent := range historySizes {
 		title := fmt.Sprintf("%d SENT rows", sent)
 		err := b.steps.Do("measure claims beside "+title, 0, func() error {
 			if _, err := s.pool.Exec(ctx, sentEvents, sent-there); err != nil {
-				return fmt.Errorf("put history in: %w", err)
+				return fmt.Errorf("insert published rows: %w", err)
 			}
-			c, err := b.claimsBeside(ctx, s, title)
+			c, err := b.measureClaims(ctx, s, title)
 			b.table.Claims = append(b.table.Claims, c)
 			return err
 		})
@@ -65,12 +64,12 @@ func (b *bench) history(ctx context.Context) (err error) {
 	return b.report()
 }
 
-func (b *bench) claimsBeside(ctx context.Context, s *stage, title string) (c claimed, err error) {
+func (b *bench) measureClaims(ctx context.Context, s *services, title string) (c claimResult, err error) {
 	if err := s.fill(ctx, insertEvents, b.events); err != nil {
 		return c, err
 	}
 	var t timings
-	stop, err := s.startNull(ctx, t.events(batchSize), rows.Config{})
+	stop, err := s.startWithoutBroker(ctx, t.events(batchSize), rows.Config{})
 	if err != nil {
 		return c, err
 	}
@@ -78,12 +77,11 @@ func (b *bench) claimsBeside(ctx context.Context, s *stage, title string) (c cla
 	if err := t.awaitSent(ctx, b.events); err != nil {
 		return c, err
 	}
-	c = newClaimed(title, &t)
+	c = newClaimResult(title, &t)
 	c.Age = nil // It only says how long the drain has taken.
 	return c, nil
 }
 
-// printClaims writes what claims took.
 func (t table) printClaims(w *tabwriter.Writer) {
 	fmt.Fprintln(w, "\tclaims\tclaim ms p50\tp99\tmax\tsettle ms p50\tp99\toldest event ms p50\tp99\t")
 	for _, c := range t.Claims {
@@ -100,5 +98,5 @@ func orNone(p *percentiles) percentiles {
 	return *p
 }
 
-// window is how long the claims are looked at together while xmin is held.
+// window is the length of one measurement interval.
 const window = 30 * time.Second

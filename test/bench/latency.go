@@ -17,8 +17,8 @@ const (
 	// writers commit while latency is measured, each perTransaction events at once.
 	writers        = 2
 	perTransaction = 5
-	// settleDown is how long a contender may rest between the drain and this.
-	settleDown = 2 * time.Second
+	// cooldown separates the drain from the latency measurement.
+	cooldown = 2 * time.Second
 )
 
 // commits remembers when an event's COMMIT was sent.
@@ -44,8 +44,8 @@ func (c *commits) of(id uuid.UUID) (time.Time, bool) {
 
 // latency commits events at the chosen rate and returns how long each took from
 // just before its COMMIT to a consumer in this program, and how many there were.
-func (b *bench) latency(ctx context.Context, s *stage, insert string, reader *topic) (late []time.Duration, sent int, err error) {
-	if err := service.Sleep(ctx, settleDown); err != nil {
+func (b *bench) latency(ctx context.Context, s *services, insert string, reader *topic) (latencies []time.Duration, sent int, err error) {
+	if err := service.Sleep(ctx, cooldown); err != nil {
 		return nil, 0, err
 	}
 	following, stop := context.WithCancel(ctx)
@@ -58,12 +58,12 @@ func (b *bench) latency(ctx context.Context, s *stage, insert string, reader *to
 	written := make(chan error, 1)
 	go func() { written <- s.write(ctx, insert, b.rate, b.latencyFor(), committed) }()
 
-	expected, timeout := b.rate*b.seconds, time.After(b.latencyFor()+patience)
-	for writing := true; writing || len(late) < expected; {
+	expected, timeout := b.rate*b.seconds, time.After(b.latencyFor()+progressTimeout)
+	for writing := true; writing || len(latencies) < expected; {
 		select {
 		case a := <-arrivals:
 			if at, found := committed.of(a.event); found {
-				late = append(late, a.at.Sub(at))
+				latencies = append(latencies, a.at.Sub(at))
 			}
 		case err := <-written:
 			if err != nil {
@@ -71,14 +71,14 @@ func (b *bench) latency(ctx context.Context, s *stage, insert string, reader *to
 			}
 			writing, expected = false, len(committed.at)
 		case <-timeout:
-			return nil, 0, fmt.Errorf("latency: %d events of %d came", len(late), expected)
+			return nil, 0, fmt.Errorf("latency: %d events of %d came", len(latencies), expected)
 		}
 	}
-	return late, expected, nil
+	return latencies, expected, nil
 }
 
 // write commits events at a rate. A writer that falls behind catches up.
-func (s *stage) write(ctx context.Context, insert string, rate int, d time.Duration, committed *commits) error {
+func (s *services) write(ctx context.Context, insert string, rate int, d time.Duration, committed *commits) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var group sync.WaitGroup
@@ -101,7 +101,7 @@ func (s *stage) write(ctx context.Context, insert string, rate int, d time.Durat
 	return context.Cause(ctx)
 }
 
-func (s *stage) commit(ctx context.Context, insert string, first int, committed *commits) error {
+func (s *services) commit(ctx context.Context, insert string, first int, committed *commits) error {
 	return pgx.BeginFunc(ctx, s.pool, func(tx pgx.Tx) error {
 		ids, names, payloads := newEvents(first, perTransaction)
 		_, err := tx.Exec(ctx, insert, ids, names, payloads)

@@ -35,8 +35,8 @@ func run(ctx context.Context, out, progress io.Writer) (err error) {
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	b := &bench{options: o, out: out, steps: service.Steps{Out: progress}, dir: dir, table: table{Machine: thisMachine()}}
 	switch {
-	case o.yours != nil:
-		return b.yourTable(ctx)
+	case o.userSettings != nil:
+		return b.userTable(ctx)
 	case o.benchmark == history:
 		return b.history(ctx)
 	case o.benchmark == heldXmin:
@@ -55,14 +55,14 @@ type bench struct {
 	options
 	out   io.Writer
 	steps service.Steps
-	// dir takes files and goes with the run.
+	// dir is removed after the run.
 	dir string
 	// cluster is the run's broker.
 	cluster *kafka.Cluster
 	table   table
 }
 
-// throughput measures everything that moves events, and what bounds it.
+// throughput measures the relay, its upper bounds and its peers.
 func (b *bench) throughput(ctx context.Context) (err error) {
 	b.cluster, err = kafka.Start(ctx, kafka.Options{DieWithCaller: true, FullSpeed: true})
 	if err != nil {
@@ -72,16 +72,18 @@ func (b *bench) throughput(ctx context.Context) (err error) {
 	if err := b.warmBroker(ctx); err != nil {
 		return err
 	}
-	relay, err := newOurs(ctx, b.dir)
+	relay, err := newRelayProcess(ctx, b.dir)
 	if err != nil {
 		return err
 	}
 	steps := []func() error{
-		func() error { return b.contend(ctx, relay, b.comparedEvents) },
-		func() error { return b.repeat(ctx, nullName, func() (result, error) { return b.withoutBroker(ctx) }) },
+		func() error { return b.measureContender(ctx, relay, b.comparedEvents) },
+		func() error {
+			return b.repeat(ctx, noBrokerName, func() (result, error) { return b.withoutBroker(ctx) })
+		},
 		func() error { return b.updates(ctx) },
 		func() error { return b.producers(ctx) },
-		func() error { return b.peersBeside(ctx) },
+		func() error { return b.measurePeers(ctx) },
 	}
 	for _, step := range steps {
 		if err := step(); err != nil {
@@ -91,7 +93,7 @@ func (b *bench) throughput(ctx context.Context) (err error) {
 	return b.report()
 }
 
-func (b *bench) contend(ctx context.Context, c contender, events int) error {
+func (b *bench) measureContender(ctx context.Context, c contender, events int) error {
 	return b.repeat(ctx, c.name(), func() (result, error) { return b.run(ctx, c, events) })
 }
 
@@ -118,8 +120,8 @@ func (b *bench) repeat(ctx context.Context, name string, measure func() (result,
 	return nil
 }
 
-// clear ends a stage; its failure fails the measurement.
-func (b *bench) clear(ctx context.Context, s *stage, err *error) {
+// cleanUp closes the services and adds a failure to err.
+func (b *bench) cleanUp(ctx context.Context, s *services, err *error) {
 	*err = errors.Join(*err, s.close(ctx))
 }
 

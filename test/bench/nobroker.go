@@ -13,14 +13,13 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// nullName is the relay whose publisher answers at once: what the database
-// allows.
-const nullName = "relay without a broker"
+// noBrokerName labels the relay with a no-op publisher, which only the database limits.
+const noBrokerName = "relay without a broker"
 
-// instant is a broker that costs nothing.
-type instant struct{}
+// noopPublisher acknowledges every event at once.
+type noopPublisher struct{}
 
-func (instant) Publish(_ context.Context, batch event.Batch, _ *event.Deadline) ([]event.Outcome, error) {
+func (noopPublisher) Publish(_ context.Context, batch event.Batch, _ *event.Deadline) ([]event.Outcome, error) {
 	outcomes := make([]event.Outcome, len(batch.Events))
 	for i := range outcomes {
 		outcomes[i].Kind = event.Published
@@ -28,7 +27,7 @@ func (instant) Publish(_ context.Context, batch event.Batch, _ *event.Deadline) 
 	return outcomes, nil
 }
 
-// timings are what a relay in this program tells of its statements.
+// timings collects the statement durations of an in-process relay.
 type timings struct {
 	mu              sync.Mutex
 	claims, settles []time.Duration
@@ -38,7 +37,7 @@ type timings struct {
 	ages []time.Duration
 }
 
-// take returns what was noted since the last call.
+// take returns and resets the durations.
 func (t *timings) take() (claims, settles, ages []time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -67,8 +66,7 @@ func (t *timings) events(atLeast int) relay.Events {
 	}
 }
 
-// awaitSent waits until that many events are settled. It asks the relay, not the
-// table: a look for what is unsent would read all that is sent.
+// awaitSent polls the relay's counter, because a query for unsent rows would scan all sent ones.
 func (t *timings) awaitSent(ctx context.Context, events int) error {
 	last, moved := 0, time.Now()
 	for {
@@ -81,7 +79,7 @@ func (t *timings) awaitSent(ctx context.Context, events int) error {
 		if sent != last {
 			last, moved = sent, time.Now()
 		}
-		if time.Since(moved) > patience {
+		if time.Since(moved) > progressTimeout {
 			return fmt.Errorf("%d of %d events were settled, and then no more", sent, events)
 		}
 		if err := service.Sleep(ctx, 20*time.Millisecond); err != nil {
@@ -90,9 +88,8 @@ func (t *timings) awaitSent(ctx context.Context, events int) error {
 	}
 }
 
-// startNull runs a relay without a broker in this program until the returned
-// function is called. Of want it takes order and retention.
-func (s *stage) startNull(ctx context.Context, listener relay.Events, want rows.Config) (stop func(), err error) {
+// startWithoutBroker runs an in-process relay without a broker. It uses only Order and Retention of want.
+func (s *services) startWithoutBroker(ctx context.Context, listener relay.Events, want rows.Config) (stop func(), err error) {
 	uri, err := s.uriFile(relayRole)
 	if err != nil {
 		return nil, err
@@ -110,7 +107,7 @@ func (s *stage) startNull(ctx context.Context, listener relay.Events, want rows.
 		purge = store.Purge
 	}
 	r := relay.New(relay.Config{
-		Store: store, Publishers: []relay.Publisher{instant{}},
+		Store: store, Publishers: []relay.Publisher{noopPublisher{}},
 		CheckDatabase: db.Refresh,
 		CheckBroker:   func(context.Context) error { return nil },
 		BatchSize:     batchSize,
@@ -126,11 +123,11 @@ func (s *stage) startNull(ctx context.Context, listener relay.Events, want rows.
 
 // withoutBroker drains a table into nothing.
 func (b *bench) withoutBroker(ctx context.Context) (r result, err error) {
-	s, err := b.stage(ctx, nil, nil)
+	s, err := b.startServices(ctx, nil, nil)
 	if err != nil {
 		return r, err
 	}
-	defer b.clear(ctx, s, &err)
+	defer b.cleanUp(ctx, s, &err)
 	if err := s.createOutbox(ctx); err != nil {
 		return r, err
 	}
@@ -142,7 +139,7 @@ func (b *bench) withoutBroker(ctx context.Context) (r result, err error) {
 		return r, err
 	}
 	var t timings
-	stop, err := s.startNull(ctx, t.events(batchSize), rows.Config{})
+	stop, err := s.startWithoutBroker(ctx, t.events(batchSize), rows.Config{})
 	if err != nil {
 		return r, err
 	}
@@ -155,5 +152,5 @@ func (b *bench) withoutBroker(ctx context.Context) (r result, err error) {
 		return r, err
 	}
 	rate, err := s.settleRate(ctx)
-	return newResult(nullName, b.events, rate, after.since(before)), err
+	return newResult(noBrokerName, b.events, rate, after.since(before)), err
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// options are the environment's wishes; doc.go lists them.
+// options holds the environment variables that doc.go lists.
 type options struct {
 	benchmark string
 	only      string
@@ -24,10 +24,10 @@ type options struct {
 	seconds   int
 	peers     bool
 	json      string
-	// comparedEvents is what relay and Debezium drain: over a short run Java spends its time on compiling.
+	// comparedEvents is the event count for the relay and Debezium. A short run would mostly measure Java's JIT compiler.
 	comparedEvents int
-	// yours is nil unless a table of the user's is to be drained.
-	yours *settings.Settings
+	// userSettings is nil unless a table of the user's is to be drained.
+	userSettings *settings.Settings
 }
 
 // The benchmarks by the name that BENCH has.
@@ -57,7 +57,7 @@ func readOptions() (options, error) {
 		compared = 1_000_000
 	}
 	var err error
-	o.yours, err = readYours()
+	o.userSettings, err = readUserSettings()
 	return o, errors.Join(err,
 		cmp.Or(number("BENCH_EVENTS", &o.events, 200_000), number("BENCH_EVENTS", &o.comparedEvents, compared)),
 		number("BENCH_RUNS", &o.runs, 1),
@@ -80,11 +80,10 @@ func number(name string, value *int, unset int) error {
 
 func (o options) latencyFor() time.Duration { return time.Duration(o.seconds) * time.Second }
 
-// wants tells whether something of that name is to be measured.
 func (o options) wants(name string) bool { return strings.Contains(name, o.only) }
 
-// readYours is the settings for a table of the user's; nil when none is named.
-func readYours() (*settings.Settings, error) {
+// readUserSettings is the settings for a table of the user's; nil when none is named.
+func readUserSettings() (*settings.Settings, error) {
 	file, uri := os.Getenv("BENCH_SETTINGS"), os.Getenv("BENCH_URI_FILE")
 	if file == "" && uri == "" {
 		return nil, nil
@@ -99,8 +98,8 @@ func readYours() (*settings.Settings, error) {
 			return nil, fmt.Errorf("BENCH_SETTINGS: %w", err)
 		}
 	}
-	complete(&s.Database.URIFile, uri)
-	complete(&s.Topic, os.Getenv("BENCH_TOPIC"))
+	override(&s.Database.URIFile, uri)
+	override(&s.Topic, os.Getenv("BENCH_TOPIC"))
 	if servers := os.Getenv("BENCH_SERVERS"); servers != "" {
 		s.Kafka.BootstrapServers = strings.Split(servers, ",")
 	}
@@ -117,7 +116,7 @@ func readYours() (*settings.Settings, error) {
 	return &s, nil
 }
 
-func complete(field *string, value string) {
+func override(field *string, value string) {
 	if value != "" {
 		*field = value
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-func TestTheEnvironmentsWishes(t *testing.T) {
+func TestOptionsFromEnvironment(t *testing.T) {
 	o, err := readOptions()
 	require.NoError(t, err)
 	require.Equal(t, options{events: 200_000, comparedEvents: 200_000, runs: 1, rate: 1000, seconds: 60}, o)
@@ -32,7 +32,7 @@ func TestTheEnvironmentsWishes(t *testing.T) {
 	require.ErrorContains(t, err, "BENCH_RATE=many")
 }
 
-func TestATableOfTheUsers(t *testing.T) {
+func TestUserTableOptions(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "relay.yaml")
 	require.NoError(t, os.WriteFile(file, []byte("topic: a\nmapping: {preset: Lab}\nkafka: {bootstrapServers: [x:1]}\n"), 0o600))
 	t.Setenv("BENCH_SETTINGS", file)
@@ -41,9 +41,9 @@ func TestATableOfTheUsers(t *testing.T) {
 	t.Setenv("BENCH_TOPIC", "b")
 	o, err := readOptions()
 	require.NoError(t, err)
-	require.Equal(t, settings.PresetLab, o.yours.Mapping.Preset)
-	require.Equal(t, settings.Table{Schema: "shop", Name: "events"}, o.yours.Table)
-	require.Equal(t, "b", o.yours.Topic)
-	require.Equal(t, "/secret/uri", o.yours.Database.URIFile)
-	require.Equal(t, []string{"x:1"}, o.yours.Kafka.BootstrapServers)
+	require.Equal(t, settings.PresetLab, o.userSettings.Mapping.Preset)
+	require.Equal(t, settings.Table{Schema: "shop", Name: "events"}, o.userSettings.Table)
+	require.Equal(t, "b", o.userSettings.Topic)
+	require.Equal(t, "/secret/uri", o.userSettings.Database.URIFile)
+	require.Equal(t, []string{"x:1"}, o.userSettings.Kafka.BootstrapServers)
 }

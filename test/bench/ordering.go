@@ -12,8 +12,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// ordered is what draining a table cost in one mode over one spread of keys.
-type ordered struct {
+// orderingResult is the result for one ordering mode and key distribution.
+type orderingResult struct {
 	Keys string `json:"keys"`
 	Mode string `json:"mode"`
 	// Without a broker.
@@ -25,14 +25,13 @@ type ordered struct {
 	WithBroker float64 `json:"eventsPerSecondWithBroker"`
 }
 
-// spread is how the keys of a table's rows are chosen.
-type spread struct {
+// keyDistribution is a distribution of keys over the rows.
+type keyDistribution struct {
 	name string
 	// before is run before the table is filled by insert.
 	before, insert string
-	// alsoInPlain are events of before that are published unless an order holds
-	// them.
-	alsoInPlain int
+	// blockedRows counts the extra rows that are published only without ordering.
+	blockedRows int
 }
 
 const (
@@ -41,14 +40,14 @@ const (
 	isNotBlocked = "status IN ('READY', 'INPROGRESS') AND key NOT LIKE 'blocked-%'"
 )
 
-// spreads leave the number of rows to be drained by order the same.
-var spreads = []spread{
+// keyDistributions all leave the same number of rows to publish with ordering.
+var keyDistributions = []keyDistribution{
 	{name: "10,000 keys", insert: insertEvents},
 	{name: "half of one key", insert: `INSERT INTO outbox (event_id, key, payload)
 		SELECT e.id, CASE e.place % 2 WHEN 0 THEN 'hot' ELSE e.key END, e.payload
 		FROM unnest($1::uuid[], $2::text[], $3::bytea[]) WITH ORDINALITY AS e (id, key, payload, place) ORDER BY e.place`},
 	{
-		name: "1,000 keys blocked", insert: insertEvents, alsoInPlain: blockedKeys * rowsEach,
+		name: "1,000 keys blocked", insert: insertEvents, blockedRows: blockedKeys * rowsEach,
 		before: fmt.Sprintf(`INSERT INTO outbox (event_id, key, payload, next_attempt_at)
 			SELECT gen_random_uuid(), 'blocked-' || k, convert_to(repeat('x', %d), 'UTF8'),
 				statement_timestamp() + CASE n WHEN 0 THEN interval '1 hour' ELSE interval '0' END
@@ -56,7 +55,6 @@ var spreads = []spread{
 	},
 }
 
-// mode is a way to publish.
 type mode struct {
 	name     string
 	order    rows.Order
@@ -71,7 +69,7 @@ var modes = []mode{
 	},
 }
 
-// order measures what order by key costs.
+// order measures the cost of ordering by key.
 func (b *bench) order(ctx context.Context) (err error) {
 	b.cluster, err = kafka.Start(ctx, kafka.Options{DieWithCaller: true, FullSpeed: true})
 	if err != nil {
@@ -81,20 +79,20 @@ func (b *bench) order(ctx context.Context) (err error) {
 	if err := b.warmBroker(ctx); err != nil {
 		return err
 	}
-	relay, err := newOurs(ctx, b.dir)
+	relay, err := newRelayProcess(ctx, b.dir)
 	if err != nil {
 		return err
 	}
-	for _, keys := range spreads {
+	for _, keys := range keyDistributions {
 		for _, m := range modes {
 			title := keys.name + ", " + m.name
 			if !b.wants(title) {
 				continue
 			}
-			o := ordered{Keys: keys.name, Mode: m.name}
+			o := orderingResult{Keys: keys.name, Mode: m.name}
 			err := errors.Join(
-				b.steps.Do("measure "+title+", without a broker", 0, func() error { return b.orderedIntoNothing(ctx, keys, m, &o) }),
-				b.steps.Do("measure "+title, 0, func() error { return b.orderedToBroker(ctx, relay, keys, m, &o) }))
+				b.steps.Do("measure "+title+", without a broker", 0, func() error { return b.orderingWithoutBroker(ctx, keys, m, &o) }),
+				b.steps.Do("measure "+title, 0, func() error { return b.orderingWithBroker(ctx, relay, keys, m, &o) }))
 			if err != nil {
 				return fmt.Errorf("measure %s: %w", title, err)
 			}
@@ -106,8 +104,8 @@ func (b *bench) order(ctx context.Context) (err error) {
 	return b.report()
 }
 
-// fillSpread makes the table, and returns how many events are to be published.
-func (s *stage) fillSpread(ctx context.Context, keys spread, m mode, events int) (int, error) {
+// fillWithKeys makes the table, and returns how many events are to be published.
+func (s *services) fillWithKeys(ctx context.Context, keys keyDistribution, m mode, events int) (int, error) {
 	if err := s.createOutbox(ctx); err != nil {
 		return 0, err
 	}
@@ -122,18 +120,18 @@ func (s *stage) fillSpread(ctx context.Context, keys spread, m mode, events int)
 		}
 	}
 	if !m.order.ByKey {
-		return events + keys.alsoInPlain, s.fill(ctx, keys.insert, events)
+		return events + keys.blockedRows, s.fill(ctx, keys.insert, events)
 	}
 	return events, s.fill(ctx, keys.insert, events)
 }
 
-func (b *bench) orderedIntoNothing(ctx context.Context, keys spread, m mode, o *ordered) (err error) {
-	s, err := b.stage(ctx, nil, nil)
+func (b *bench) orderingWithoutBroker(ctx context.Context, keys keyDistribution, m mode, o *orderingResult) (err error) {
+	s, err := b.startServices(ctx, nil, nil)
 	if err != nil {
 		return err
 	}
-	defer b.clear(ctx, s, &err)
-	events, err := s.fillSpread(ctx, keys, m, b.events)
+	defer b.cleanUp(ctx, s, &err)
+	events, err := s.fillWithKeys(ctx, keys, m, b.events)
 	if err != nil {
 		return err
 	}
@@ -142,7 +140,7 @@ func (b *bench) orderedIntoNothing(ctx context.Context, keys spread, m mode, o *
 		return err
 	}
 	var t timings
-	stop, err := s.startNull(ctx, t.events(1), rows.Config{Order: m.order})
+	stop, err := s.startWithoutBroker(ctx, t.events(1), rows.Config{Order: m.order})
 	if err != nil {
 		return err
 	}
@@ -157,24 +155,24 @@ func (b *bench) orderedIntoNothing(ctx context.Context, keys spread, m mode, o *
 	if o.PerSecond, err = s.settleRate(ctx); err != nil {
 		return err
 	}
-	claimed := newClaimed("", &t)
+	claimed := newClaimResult("", &t)
 	o.Claims, o.Claim = claimed.Claims, claimed.Claim
 	o.Database = newResult("", events, o.PerSecond, after.since(before)).Database
 	return nil
 }
 
-func (b *bench) orderedToBroker(ctx context.Context, relay *ours, keys spread, m mode, o *ordered) (err error) {
-	s, err := b.stage(ctx, b.cluster, nil)
+func (b *bench) orderingWithBroker(ctx context.Context, relay *relayProcess, keys keyDistribution, m mode, o *orderingResult) (err error) {
+	s, err := b.startServices(ctx, b.cluster, nil)
 	if err != nil {
 		return err
 	}
-	defer b.clear(ctx, s, &err)
+	defer b.cleanUp(ctx, s, &err)
 	reader, err := openTopic(b.cluster, s.topic)
 	if err != nil {
 		return err
 	}
 	defer reader.close()
-	events, err := s.fillSpread(ctx, keys, m, b.events)
+	events, err := s.fillWithKeys(ctx, keys, m, b.events)
 	if err != nil {
 		return err
 	}
@@ -182,8 +180,8 @@ func (b *bench) orderedToBroker(ctx context.Context, relay *ours, keys spread, m
 	if err := relay.start(ctx, s); err != nil {
 		return err
 	}
-	defer relay.stop(context.WithoutCancel(ctx)) //nolint:errcheck // The end below counts.
-	if _, _, err := reader.reach(ctx, events); err != nil {
+	defer relay.stop(context.WithoutCancel(ctx)) //nolint:errcheck // The explicit stop below is checked.
+	if _, _, err := reader.awaitRecords(ctx, events); err != nil {
 		return err
 	}
 	if err := s.awaitNone(ctx, isNotBlocked); err != nil {
@@ -195,7 +193,6 @@ func (b *bench) orderedToBroker(ctx context.Context, relay *ours, keys spread, m
 	return relay.stop(ctx)
 }
 
-// printOrders writes what the order costs.
 func (t table) printOrders(w *tabwriter.Writer) {
 	fmt.Fprintln(w, "\t\twithout a broker:\t\t\t\t\twith one:\t")
 	fmt.Fprintln(w, "\t\tevents/s\tper database CPU-second\tclaims\tclaim ms p50\tp99\tevents/s\t")

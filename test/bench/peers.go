@@ -11,8 +11,8 @@ import (
 	"github.com/relayfleet/relayfleet/hack/service"
 )
 
-// peersBeside measures the peers, or names them as left out.
-func (b *bench) peersBeside(ctx context.Context) error {
+// measurePeers measures the peers, or names them as left out.
+func (b *bench) measurePeers(ctx context.Context) error {
 	if !b.peers {
 		b.table.Notes = append(b.table.Notes, "Left out: Debezium and watermill (BENCH_PEERS=1 installs and measures them).")
 		return nil
@@ -25,10 +25,10 @@ func (b *bench) peersBeside(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := b.contend(ctx, debezium, b.comparedEvents); err != nil {
+	if err := b.measureContender(ctx, debezium, b.comparedEvents); err != nil {
 		return err
 	}
-	return b.contend(ctx, watermill, b.events)
+	return b.measureContender(ctx, watermill, b.events)
 }
 
 // background starts a program that ends with this one at the latest.

@@ -20,7 +20,7 @@ const insertEvents = `INSERT INTO outbox (event_id, key, payload)
 	SELECT * FROM unnest($1::uuid[], $2::text[], $3::bytea[])`
 
 // createOutbox makes the preset's table with its own indexes.
-func (s *stage) createOutbox(ctx context.Context) error {
+func (s *services) createOutbox(ctx context.Context) error {
 	ddl, err := schema.DDL("Relayfleet", outboxTable)
 	if err != nil {
 		return err
@@ -28,26 +28,28 @@ func (s *stage) createOutbox(ctx context.Context) error {
 	return s.exec(ctx, ddl, schema.Grants(outboxTable, outbox.Relayfleet(), relayRole), "GRANT SELECT ON SEQUENCE outbox_id_seq TO "+relayRole)
 }
 
-// ours is one relay process.
-type ours struct {
+// relayProcess is one relay process.
+type relayProcess struct {
 	binary string
 	relay  *relays.Relay
 	// ordering is that of the settings; the zero value is none.
 	ordering settings.Ordering
 }
 
-func newOurs(ctx context.Context, dir string) (*ours, error) {
+func newRelayProcess(ctx context.Context, dir string) (*relayProcess, error) {
 	binary, err := relays.Build(ctx, dir)
-	return &ours{binary: binary}, err
+	return &relayProcess{binary: binary}, err
 }
 
-func (*ours) name() string                      { return "relay" }
-func (*ours) serverSettings() map[string]string { return nil }
-func (*ours) insert() string                    { return insertEvents }
+func (*relayProcess) name() string                      { return "relay" }
+func (*relayProcess) serverSettings() map[string]string { return nil }
+func (*relayProcess) insert() string                    { return insertEvents }
 
-func (*ours) prepare(ctx context.Context, s *stage) (int, error) { return 0, s.createOutbox(ctx) }
+func (*relayProcess) prepare(ctx context.Context, s *services) (int, error) {
+	return 0, s.createOutbox(ctx)
+}
 
-func (o *ours) start(_ context.Context, s *stage) (err error) {
+func (o *relayProcess) start(_ context.Context, s *services) (err error) {
 	uri, err := s.uriFile(relayRole)
 	if err != nil {
 		return err
@@ -64,29 +66,29 @@ func (o *ours) start(_ context.Context, s *stage) (err error) {
 	})
 }
 
-func (o *ours) launch(dir string, with settings.Settings) (err error) {
+func (o *relayProcess) launch(dir string, with settings.Settings) (err error) {
 	o.relay, err = relays.Start(relays.Options{Binary: o.binary, Dir: dir, Name: "relay", Settings: with})
 	return err
 }
 
 // settled waits until nothing is unsent. The rate is that between the first
 // settle and the last, on the database's clock.
-func (*ours) settled(ctx context.Context, s *stage) (perSecond float64, err error) {
+func (*relayProcess) settled(ctx context.Context, s *services) (perSecond float64, err error) {
 	if err := s.awaitNone(ctx, "status IN ('READY', 'INPROGRESS')"); err != nil {
 		return 0, err
 	}
 	return s.settleRate(ctx)
 }
 
-func (o *ours) process() service.Process {
+func (o *relayProcess) process() service.Process {
 	if o.relay == nil {
 		return service.Process{}
 	}
-	process, _ := service.Find(o.relay.PID()) // One that has ended is none.
+	process, _ := service.Find(o.relay.PID()) // The zero value stands for an exited process.
 	return process
 }
 
-func (o *ours) stop(ctx context.Context) error {
+func (o *relayProcess) stop(ctx context.Context) error {
 	if o.relay == nil || !o.relay.Running() {
 		return nil
 	}
@@ -97,25 +99,24 @@ func (o *ours) stop(ctx context.Context) error {
 	if err != nil || code == 0 {
 		return err
 	}
-	output, _ := o.relay.Output() // It only explains.
+	output, _ := o.relay.Output() // Best effort, for the error text.
 	return fmt.Errorf("the relay ended with %d: %s", code, output[max(0, len(output)-2000):])
 }
 
-// awaitNone waits until there is no such row. It asks seldom, because asking is
-// not part of what is measured.
-func (s *stage) awaitNone(ctx context.Context, where string) error {
-	deadline := time.Now().Add(10 * patience)
+// awaitNone waits until no row matches. It polls slowly, to keep its own cost out of the measurement.
+func (s *services) awaitNone(ctx context.Context, where string) error {
+	deadline := time.Now().Add(10 * progressTimeout)
 	for {
 		var unsent bool
 		err := s.pool.QueryRow(ctx, "SELECT EXISTS (SELECT 1 FROM outbox WHERE "+where+")").Scan(&unsent)
 		if err != nil {
-			return fmt.Errorf("look whether all is sent: %w", err)
+			return fmt.Errorf("wait for unsent rows: %w", err)
 		}
 		if !unsent {
 			return nil
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("look whether all is sent: %w", os.ErrDeadlineExceeded)
+			return fmt.Errorf("wait for unsent rows: %w", os.ErrDeadlineExceeded)
 		}
 		if err := service.Sleep(ctx, 100*time.Millisecond); err != nil {
 			return err
@@ -123,7 +124,7 @@ func (s *stage) awaitNone(ctx context.Context, where string) error {
 	}
 }
 
-func (s *stage) settleRate(ctx context.Context) (perSecond float64, err error) {
+func (s *services) settleRate(ctx context.Context) (perSecond float64, err error) {
 	err = s.pool.QueryRow(ctx, `
 		SELECT count(*) FILTER (WHERE sent_at > (SELECT min(sent_at) FROM outbox)) / extract(epoch FROM max(sent_at) - min(sent_at))::float8
 		FROM outbox WHERE status = 'SENT'`).Scan(&perSecond)

@@ -2,7 +2,7 @@ package main
 
 import "time"
 
-// result is what was measured of one thing. A figure that is 0 was not measured.
+// result holds the figures of one measurement; 0 means not measured.
 type result struct {
 	Name      string  `json:"name"`
 	PerSecond float64 `json:"eventsPerSecond"`

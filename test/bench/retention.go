@@ -23,12 +23,12 @@ const (
 // retention measures claims at a steady rate before, while and after a relay
 // deletes a million old rows.
 func (b *bench) retention(ctx context.Context) (err error) {
-	s, err := b.stage(ctx, nil, nil)
+	s, err := b.startServices(ctx, nil, nil)
 	if err != nil {
 		return err
 	}
-	defer b.clear(ctx, s, &err)
-	if err := b.steps.Do("put published rows in", time.Minute, func() error { return s.createAged(ctx) }); err != nil {
+	defer b.cleanUp(ctx, s, &err)
+	if err := b.steps.Do("insert published rows", time.Minute, func() error { return s.createAged(ctx) }); err != nil {
 		return err
 	}
 	writing, end := context.WithCancel(ctx)
@@ -47,13 +47,13 @@ func (b *bench) retention(ctx context.Context) (err error) {
 	if err := s.requirePurged(ctx); err != nil {
 		return err
 	}
-	b.table.Notes = append(b.table.Notes, fmt.Sprintf("%d events/s, without a broker; autovacuum as PostgreSQL has it.", b.rate))
+	b.table.Notes = append(b.table.Notes, fmt.Sprintf("%d events/s, without a broker; default autovacuum settings.", b.rate))
 	return b.report()
 }
 
 // createAged makes a table with old and young published rows, and a FAILED one
 // that is old as well.
-func (s *stage) createAged(ctx context.Context) error {
+func (s *services) createAged(ctx context.Context) error {
 	if err := s.createOutbox(ctx); err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (s *stage) createAged(ctx context.Context) error {
 	}
 	for _, n := range []int{oldRows, youngRows} {
 		if _, err := s.pool.Exec(ctx, sentEvents, n); err != nil {
-			return fmt.Errorf("put history in: %w", err)
+			return fmt.Errorf("insert published rows: %w", err)
 		}
 		if n == oldRows {
 			if err := s.exec(ctx, "UPDATE outbox SET sent_at = sent_at - interval '1 day'", "VACUUM FULL ANALYZE outbox"); err != nil {
@@ -75,9 +75,9 @@ func (s *stage) createAged(ctx context.Context) error {
 		VALUES (gen_random_uuid(), 'FAILED', now() - interval '1 day', now() - interval '1 day')`)
 }
 
-func (b *bench) aroundDelete(ctx context.Context, s *stage) error {
+func (b *bench) aroundDelete(ctx context.Context, s *services) error {
 	var t timings
-	stop, err := s.startNull(ctx, t.events(1), rows.Config{})
+	stop, err := s.startWithoutBroker(ctx, t.events(1), rows.Config{})
 	if err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ func (b *bench) aroundDelete(ctx context.Context, s *stage) error {
 	var deleted, batches atomic.Int64
 	events := t.events(1)
 	events.Purged = func(n int, _ time.Duration) { deleted.Add(int64(n)); batches.Add(1) }
-	if stop, err = s.startNull(ctx, events, rows.Config{Retention: &rows.Retention{Window: keepFor}}); err != nil {
+	if stop, err = s.startWithoutBroker(ctx, events, rows.Config{Retention: &rows.Retention{Window: keepFor}}); err != nil {
 		return err
 	}
 	defer stop()
@@ -112,19 +112,19 @@ func (b *bench) aroundDelete(ctx context.Context, s *stage) error {
 		return err
 	}
 	took := time.Since(begin)
-	b.table.Claims = append(b.table.Claims, newClaimed("beside the delete", &t))
+	b.table.Claims = append(b.table.Claims, newClaimResult("beside the delete", &t))
 	b.table.Notes = append(b.table.Notes, fmt.Sprintf("%d rows were deleted in %.0f s by %d statements.", oldRows, took.Seconds(), batches.Load()))
 	return b.window(ctx, &t, "after")
 }
 
-// requirePurged fails when the delete took what it must not.
-func (s *stage) requirePurged(ctx context.Context) error {
+// requirePurged checks that exactly the old published rows were deleted.
+func (s *services) requirePurged(ctx context.Context) error {
 	var old, young, failed int
 	err := s.pool.QueryRow(ctx, `SELECT count(*) FILTER (WHERE status = 'SENT' AND sent_at < now() - interval '1 hour'),
 		count(*) FILTER (WHERE status = 'SENT' AND generation = 1 AND payload = '{}'), count(*) FILTER (WHERE status = 'FAILED') FROM outbox`).
 		Scan(&old, &young, &failed)
 	if err != nil {
-		return fmt.Errorf("count what is left: %w", err)
+		return fmt.Errorf("count the remaining rows: %w", err)
 	}
 	if old != 0 || young != youngRows || failed != 1 {
 		return fmt.Errorf("the delete left %d old rows, %d of %d young ones and %d of 1 FAILED", old, young, youngRows, failed)

@@ -27,36 +27,33 @@ const (
 	lease        = 30 * time.Second
 	database     = "shop"
 	relayRole    = "relay"
-	// patience is how long nothing may happen before a run has failed.
-	patience = time.Minute
+	// progressTimeout fails a run that makes no progress.
+	progressTimeout = time.Minute
 )
 
-// serverSettings are those of a server whose memory is meant for its tables: the
-// default of 128 MB is less than the outbox, and would measure the disk. It is
-// as durable as PostgreSQL is unless somebody says otherwise.
+// serverSettings keeps the outbox in memory: with the default 128 MB the benchmark would measure the disk. Durability
+// stays on.
 var serverSettings = map[string]string{"shared_buffers": "2GB", "max_wal_size": "4GB"}
 
-// stage is one measurement's surroundings: a server, database and topic that
-// nobody has used before, on the run's one broker.
-type stage struct {
+// services is a fresh server, database and topic for one measurement. The broker is shared.
+type services struct {
 	server  *postgres.Server
 	pool    *pgxpool.Pool
 	cluster *kafka.Cluster
 	topic   string
-	// dir takes files and goes with the stage.
+	// dir is removed by close.
 	dir string
 }
 
-// stage starts a server with these settings beside the usual ones, and makes a
-// topic unless cluster is nil.
-func (b *bench) stage(ctx context.Context, cluster *kafka.Cluster, settings map[string]string) (s *stage, err error) {
-	s = &stage{cluster: cluster}
+// startServices starts a server with these extra settings, and creates a topic unless cluster is nil.
+func (b *bench) startServices(ctx context.Context, cluster *kafka.Cluster, settings map[string]string) (s *services, err error) {
+	s = &services{cluster: cluster}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, s.close(ctx))
 		}
 	}()
-	if s.dir, err = os.MkdirTemp(b.dir, "stage-"); err != nil {
+	if s.dir, err = os.MkdirTemp(b.dir, "run-"); err != nil {
 		return s, err
 	}
 	all := maps.Clone(serverSettings)
@@ -82,23 +79,23 @@ func (b *bench) stage(ctx context.Context, cluster *kafka.Cluster, settings map[
 	return s, s.newTopic(ctx)
 }
 
-// brokerStage is a stage without a database.
-func (b *bench) brokerStage(ctx context.Context) (s *stage, err error) {
-	s = &stage{cluster: b.cluster}
-	if s.dir, err = os.MkdirTemp(b.dir, "stage-"); err != nil {
+// brokerOnly creates a topic and no database.
+func (b *bench) brokerOnly(ctx context.Context) (s *services, err error) {
+	s = &services{cluster: b.cluster}
+	if s.dir, err = os.MkdirTemp(b.dir, "run-"); err != nil {
 		return s, err
 	}
 	return s, s.newTopic(ctx)
 }
 
-func (s *stage) newTopic(ctx context.Context) error {
+func (s *services) newTopic(ctx context.Context) error {
 	s.topic = routedTopics + filepath.Base(s.dir)
 	return s.cluster.Admin().CreateTopic(ctx, admin.Topic{Name: s.topic, Partitions: partitions, Replicas: 1})
 }
 
 // close removes everything. It works after ctx has ended, too.
-func (s *stage) close(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience)
+func (s *services) close(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), progressTimeout)
 	defer cancel()
 	var errs []error
 	if s.pool != nil {
@@ -113,7 +110,7 @@ func (s *stage) close(ctx context.Context) error {
 	return errors.Join(append(errs, os.RemoveAll(s.dir))...)
 }
 
-func (s *stage) exec(ctx context.Context, statements ...string) error {
+func (s *services) exec(ctx context.Context, statements ...string) error {
 	for _, statement := range statements {
 		if _, err := s.pool.Exec(ctx, statement); err != nil {
 			return fmt.Errorf("%.60s: %w", statement, err)
@@ -124,7 +121,7 @@ func (s *stage) exec(ctx context.Context, statements ...string) error {
 
 // fill commits that many events by insert, which takes arrays of identities,
 // keys and payloads, and leaves the table as a server at rest would have it.
-func (s *stage) fill(ctx context.Context, insert string, events int) error {
+func (s *services) fill(ctx context.Context, insert string, events int) error {
 	const chunk = 5000
 	var (
 		group sync.WaitGroup
@@ -145,8 +142,7 @@ func (s *stage) fill(ctx context.Context, insert string, events int) error {
 	return s.exec(ctx, "VACUUM ANALYZE", "CHECKPOINT")
 }
 
-// newEvents makes count events, the first of which is the number first: keys go
-// round.
+// newEvents generates count events, numbered from first, with round-robin keys.
 func newEvents(first, count int) (ids [][16]byte, names []string, payloads [][]byte) {
 	for i := range count {
 		e := load.NewEvent(fmt.Sprintf("key-%d", (first+i)%keys), payloadBytes)
@@ -156,7 +152,7 @@ func newEvents(first, count int) (ids [][16]byte, names []string, payloads [][]b
 }
 
 // uriFile is a file with the URI of a role, as a relay takes it.
-func (s *stage) uriFile(role string) (string, error) {
+func (s *services) uriFile(role string) (string, error) {
 	u, err := url.Parse(s.server.URL(database, role))
 	if err != nil {
 		return "", err
@@ -166,13 +162,13 @@ func (s *stage) uriFile(role string) (string, error) {
 	return file, os.WriteFile(file, []byte(u.String()), 0o600)
 }
 
-// used is the processor time so far; relay says that of the relay.
-func (s *stage) used(relay func() (time.Duration, error)) (u usage, err error) {
+// used returns the CPU time so far. The argument reads the relay's.
+func (s *services) used(relay func() (time.Duration, error)) (u usage, err error) {
 	if u.relay, err = relay(); err != nil {
 		return u, err
 	}
 	if s.server != nil {
-		if u.database, err = familyTime(s.server.Process()); err != nil {
+		if u.database, err = processTreeTime(s.server.Process()); err != nil {
 			return u, err
 		}
 	}

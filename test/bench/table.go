@@ -9,19 +9,16 @@ import (
 	"text/tabwriter"
 )
 
-// table is what a run of the benchmark has found.
+// table holds the results of a run.
 type table struct {
-	Machine machine  `json:"machine"`
-	Results []result `json:"results,omitempty"`
-	// Claims are what the benchmarks of the claim find.
-	Claims []claimed `json:"claims,omitempty"`
-	// Orders are what the benchmark of the order finds.
-	Orders []ordered `json:"orders,omitempty"`
+	Machine machine          `json:"machine"`
+	Results []result         `json:"results,omitempty"`
+	Claims  []claimResult    `json:"claims,omitempty"`
+	Orders  []orderingResult `json:"orders,omitempty"`
 	// Notes are sentences that belong under the table.
 	Notes []string `json:"notes,omitempty"`
 }
 
-// print writes the table for a person.
 func (t table) print(out io.Writer) error {
 	fmt.Fprintf(out, "\n%s\n\n", t.Machine)
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
@@ -49,7 +46,7 @@ func (t table) printResults(w *tabwriter.Writer) {
 	fmt.Fprintln(w, "\t\trelay\tdatabase\tbroker\tall\tresident\tp50\tp90\tp99\tmax\t")
 	for _, r := range t.Results {
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t", r.Name, whole(r.PerSecond), whole(r.Relay), whole(r.Database),
-			whole(r.Broker), whole(together(r)), whole(r.ResidentMB))
+			whole(r.Broker), whole(perTotalCPUSecond(r)), whole(r.ResidentMB))
 		l := orNone(r.Latency)
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t\n", tenths(l.P50), tenths(l.P90), tenths(l.P99), tenths(l.Max))
 	}
@@ -67,8 +64,8 @@ func (t table) save(file string) error {
 	return nil
 }
 
-// together is events per second of processor time of all three.
-func together(r result) float64 {
+// perTotalCPUSecond is events per second of processor time of all three.
+func perTotalCPUSecond(r result) float64 {
 	seconds := 0.0
 	for _, per := range []float64{r.Relay, r.Database, r.Broker} {
 		if per > 0 {

@@ -26,8 +26,8 @@ func TestAResultIsPerSecondOfProcessorTime(t *testing.T) {
 	require.InEpsilon(t, 1000, r.Relay, 1e-9)
 	require.InEpsilon(t, 333.33, r.Database, 1e-4)
 	require.Zero(t, r.Broker)
-	require.InEpsilon(t, 250, together(r), 1e-9)
-	require.Zero(t, together(result{}))
+	require.InEpsilon(t, 250, perTotalCPUSecond(r), 1e-9)
+	require.Zero(t, perTotalCPUSecond(result{}))
 }
 
 func TestSeveralRunsGiveTheirMedians(t *testing.T) {
@@ -43,8 +43,8 @@ func TestATableIsPrintedAndSaved(t *testing.T) {
 	whole := table{
 		Machine: machine{Date: "2026-01-01", Cores: 2},
 		Results: []result{{Name: "relay", PerSecond: 41234.4, Latency: &percentiles{P50: 4.25}}},
-		Claims:  []claimed{{Circumstance: "10000 SENT rows", Claims: 400, Claim: &percentiles{P50: 5}}},
-		Notes:   []string{"Left out: nobody."},
+		Claims:  []claimResult{{Circumstance: "10000 SENT rows", Claims: 400, Claim: &percentiles{P50: 5}}},
+		Notes:   []string{"Left out: none."},
 	}
 	var text strings.Builder
 	require.NoError(t, whole.print(&text))

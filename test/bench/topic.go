@@ -14,7 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/service"
 )
 
-// topic is a reader of a stage's topic.
+// topic reads the topic of one measurement.
 type topic struct {
 	name   string
 	client sarama.Client
@@ -33,7 +33,6 @@ func openTopic(cluster *kafka.Cluster, name string) (*topic, error) {
 
 func (t *topic) close() { _ = t.client.Close() }
 
-// count is how many records there are.
 func (t *topic) count() (int, error) {
 	broker, err := t.client.Leader(t.name, 0)
 	if err != nil {
@@ -58,12 +57,11 @@ func (t *topic) count() (int, error) {
 	return total, nil
 }
 
-// countEvery is seldom: the answers cost the broker processor time, which counts.
+// countEvery is long because offset requests add to the broker's measured CPU time.
 const countEvery = 200 * time.Millisecond
 
-// reach waits until there are that many records and returns how many there were
-// then, and when that was. A minute without a new one ends the wait.
-func (t *topic) reach(ctx context.Context, records int) (int, time.Time, error) {
+// awaitRecords waits for at least that many records and returns their count and the time.
+func (t *topic) awaitRecords(ctx context.Context, records int) (int, time.Time, error) {
 	last, moved := 0, time.Now()
 	for {
 		n, err := t.count()
@@ -76,7 +74,7 @@ func (t *topic) reach(ctx context.Context, records int) (int, time.Time, error) 
 		if n >= records {
 			return n, time.Now(), nil
 		}
-		if time.Since(moved) > patience {
+		if time.Since(moved) > progressTimeout {
 			return n, moved, fmt.Errorf("%d of %d events came, and then no more", n, records)
 		}
 		if err := service.Sleep(ctx, countEvery); err != nil {
@@ -163,15 +161,15 @@ func (t *topic) check(ctx context.Context, events int) error {
 		select {
 		case a := <-arrivals:
 			seen[a.event] = true
-		case <-time.After(patience):
-			return errors.New("check what was published: the broker gives no more records")
+		case <-time.After(progressTimeout):
+			return errors.New("check the topic: the broker gives no more records")
 		}
 	}
 	if seen[uuid.UUID{}] || len(seen) != events {
-		return fmt.Errorf("check what was published: %d events of %d came", len(seen), events)
+		return fmt.Errorf("check the topic: %d events of %d came", len(seen), events)
 	}
 	if records > events {
-		return fmt.Errorf("check what was published: %d duplicates that nothing explains", records-events)
+		return fmt.Errorf("check the topic: %d duplicates that nothing explains", records-events)
 	}
 	return nil
 }

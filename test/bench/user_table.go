@@ -9,15 +9,14 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// yourTable drains a table of the user's with one relay process and reports what
-// the relay says of it.
-func (b *bench) yourTable(ctx context.Context) error {
-	relay, err := newOurs(ctx, b.dir)
+// userTable drains the user's table with one relay process and takes the rate from its report.
+func (b *bench) userTable(ctx context.Context) error {
+	relay, err := newRelayProcess(ctx, b.dir)
 	if err != nil {
 		return err
 	}
-	defer relay.stop(context.WithoutCancel(ctx)) //nolint:errcheck // The end below counts.
-	if err := relay.launch(b.dir, *b.yours); err != nil {
+	defer relay.stop(context.WithoutCancel(ctx)) //nolint:errcheck // The explicit stop below is checked.
+	if err := relay.launch(b.dir, *b.userSettings); err != nil {
 		return err
 	}
 	r, err := b.watch(ctx, relay)
@@ -34,7 +33,7 @@ func (b *bench) yourTable(ctx context.Context) error {
 
 // watch follows a relay until it finds nothing that is due. The rate is that of
 // the last minute in which there was work, or of all when it took less.
-func (b *bench) watch(ctx context.Context, relay *ours) (result, error) {
+func (b *bench) watch(ctx context.Context, relay *relayProcess) (result, error) {
 	var (
 		best       result
 		began      time.Time
@@ -44,39 +43,39 @@ func (b *bench) watch(ctx context.Context, relay *ours) (result, error) {
 		if err := service.Sleep(ctx, time.Second); err != nil {
 			return best, err
 		}
-		said, err := relay.relay.Report(ctx)
+		latest, err := relay.relay.Report(ctx)
 		if err != nil {
 			if !relay.relay.Running() {
 				return best, relay.stop(ctx)
 			}
 			continue
 		}
-		if said.Rates.Published == 0 && began.IsZero() {
-			if time.Since(lastMoment) > patience {
+		if latest.Rates.Published == 0 && began.IsZero() {
+			if time.Since(lastMoment) > progressTimeout {
 				return best, fmt.Errorf("nothing was published for a minute: database %s, schema %s, broker %s",
-					said.Database.Code, said.Schema.Code, said.Broker.Code)
+					latest.Database.Code, latest.Schema.Code, latest.Broker.Code)
 			}
 			continue
 		}
 		if began.IsZero() {
 			began = time.Now().Add(-time.Second)
 		}
-		if isDrained(said) {
+		if isDrained(latest) {
 			return best, nil
 		}
-		if best, err = rateOf(relay, said, time.Since(began)); err != nil {
+		if best, err = rateOf(relay, latest, time.Since(began)); err != nil {
 			return best, err
 		}
 	}
 }
 
-func isDrained(said report.Report) bool {
-	return said.Backlog != nil && said.Backlog.Eligible == 0 && said.Backlog.InFlight == 0
+func isDrained(latest report.Report) bool {
+	return latest.Backlog != nil && latest.Backlog.Eligible == 0 && latest.Backlog.InFlight == 0
 }
 
 // rateOf is the relay's rate over the time that its report covers.
-func rateOf(relay *ours, said report.Report, worked time.Duration) (r result, err error) {
-	perSecond := float64(said.Rates.Published) / min(worked, time.Minute).Seconds()
+func rateOf(relay *relayProcess, latest report.Report, worked time.Duration) (r result, err error) {
+	perSecond := float64(latest.Rates.Published) / min(worked, time.Minute).Seconds()
 	used, err := processTime(relay.relay.PID())
 	if err != nil {
 		return r, err

@@ -32,24 +32,24 @@ func newWatermill(ctx context.Context, dir string) (*watermill, error) {
 func (*watermill) name() string                      { return "watermill-sql 4.1" }
 func (*watermill) serverSettings() map[string]string { return nil }
 
-// insert is what watermill's own publisher does in the application's transaction.
+// insert imitates watermill's publisher in the application's transaction.
 func (*watermill) insert() string {
 	return `INSERT INTO watermill_outbox (uuid, payload, metadata, transaction_id)
 		SELECT e.id::text, e.payload, json_build_object('key', e.key), pg_current_xact_id()
 		FROM unnest($1::uuid[], $2::text[], $3::bytea[]) AS e (id, key, payload)`
 }
 
-func (w *watermill) prepare(ctx context.Context, s *stage) (int, error) {
+func (w *watermill) prepare(ctx context.Context, s *services) (int, error) {
 	err := service.Run(ctx, nil, s.dir, nil, w.binary, "init", s.server.URL(database, "postgres"))
 	return 0, err
 }
 
-func (w *watermill) start(_ context.Context, s *stage) (err error) {
+func (w *watermill) start(_ context.Context, s *services) (err error) {
 	w.mover, err = background(s.dir, "watermill", w.binary, "move", s.server.URL(database, "postgres"), s.cluster.Addresses()[0], s.topic)
 	return err
 }
 
-func (*watermill) settled(context.Context, *stage) (float64, error) { return 0, nil }
+func (*watermill) settled(context.Context, *services) (float64, error) { return 0, nil }
 
 func (w *watermill) process() service.Process { return w.mover }
 

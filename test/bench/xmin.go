@@ -12,19 +12,18 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// heldXmin measures claims at a steady rate while a transaction keeps the server
-// from removing what they leave behind: before it, and for every window of it.
+// heldXmin measures claims at a steady rate, before and while an old snapshot keeps vacuum from removing dead rows.
 func (b *bench) heldXmin(ctx context.Context) (err error) {
-	s, err := b.stage(ctx, nil, nil)
+	s, err := b.startServices(ctx, nil, nil)
 	if err != nil {
 		return err
 	}
-	defer b.clear(ctx, s, &err)
+	defer b.cleanUp(ctx, s, &err)
 	if err := s.createOutbox(ctx); err != nil {
 		return err
 	}
 	var t timings
-	stop, err := s.startNull(ctx, t.events(1), rows.Config{})
+	stop, err := s.startWithoutBroker(ctx, t.events(1), rows.Config{})
 	if err != nil {
 		return err
 	}
@@ -43,11 +42,11 @@ func (b *bench) heldXmin(ctx context.Context) (err error) {
 	if err := <-written; !errors.Is(err, context.Canceled) {
 		return err
 	}
-	b.table.Notes = append(b.table.Notes, fmt.Sprintf("%d events/s, without a broker; autovacuum as PostgreSQL has it.", b.rate))
+	b.table.Notes = append(b.table.Notes, fmt.Sprintf("%d events/s, without a broker; default autovacuum settings.", b.rate))
 	return b.report()
 }
 
-func (b *bench) windows(ctx context.Context, s *stage, t *timings) error {
+func (b *bench) windows(ctx context.Context, s *services, t *timings) error {
 	if err := b.window(ctx, t, "before"); err != nil {
 		return err
 	}
@@ -76,7 +75,7 @@ func (b *bench) window(ctx context.Context, t *timings, title string) error {
 		if err := service.Sleep(ctx, window); err != nil {
 			return err
 		}
-		b.table.Claims = append(b.table.Claims, newClaimed(title, t))
+		b.table.Claims = append(b.table.Claims, newClaimResult(title, t))
 		return nil
 	})
 }

@@ -23,8 +23,8 @@ import (
 // Version is Debezium's.
 const Version = "3.6.1.Final"
 
-// patience is how long Connect may take to start.
-const patience = 2 * time.Minute
+// waitTimeout is how long Connect may take to start.
+const waitTimeout = 2 * time.Minute
 
 //go:embed pom.xml
 var pom []byte
@@ -101,10 +101,9 @@ func (c *Connect) Stop(ctx context.Context) error {
 	return c.Process.End(ctx, syscall.SIGTERM, 10*time.Second)
 }
 
-// Await asks until done says yes; it gives up when the worker has ended or it
-// takes too long, and then shows the worker's log.
+// Await polls done. If the worker exits or the wait times out, the error includes the worker's log.
 func (c *Connect) Await(ctx context.Context, what string, done func() (bool, error)) error {
-	for deadline := time.Now().Add(patience); c.Process.Alive() && time.Now().Before(deadline); {
+	for deadline := time.Now().Add(waitTimeout); c.Process.Alive() && time.Now().Before(deadline); {
 		ok, err := done()
 		if ok || err != nil {
 			return err
@@ -132,12 +131,12 @@ func (c *Connect) Call(ctx context.Context, method, path string, body any) error
 	request.Header.Set("Content-Type", "application/json")
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
-		return fmt.Errorf("ask Connect: %w", err)
+		return fmt.Errorf("call Connect: %w", err)
 	}
 	defer response.Body.Close()
 	if response.StatusCode < 300 {
 		return nil
 	}
-	answer, _ := io.ReadAll(io.LimitReader(response.Body, 2000)) // It only explains.
-	return fmt.Errorf("ask Connect: %s %s: %s: %s", method, path, response.Status, answer)
+	answer, _ := io.ReadAll(io.LimitReader(response.Body, 2000)) // Best effort, for the error text.
+	return fmt.Errorf("call Connect: %s %s: %s: %s", method, path, response.Status, answer)
 }

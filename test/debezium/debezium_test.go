@@ -22,13 +22,12 @@ import (
 	"github.com/relayfleet/relayfleet/test/relays"
 )
 
-// patience is more than any step takes on a busy machine.
-const patience = 2 * time.Minute
+// waitTimeout is more than any step takes on a busy machine.
+const waitTimeout = 2 * time.Minute
 
-// The relay's messages are the router's: topic, partition, key, value and headers
-// are the same bytes. What Connect adds, unless it is switched off, to say which of
-// its connectors has run, nobody else can have.
-func TestMessagesAreTheRouters(t *testing.T) {
+// Topic, partition, key, value and headers must equal the router's byte for byte, except the headers in which Connect
+// identifies its connector.
+func TestMessagesMatchDebeziumRouter(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts PostgreSQL and Kafka")
 	}
@@ -46,7 +45,7 @@ func TestMessagesAreTheRouters(t *testing.T) {
 				require.NoError(t, cluster.Admin().CreateTopic(t.Context(), admin.Topic{Name: topic, Partitions: Partitions, Replicas: 1}))
 			}
 			began := time.Now().Truncate(time.Millisecond)
-			got := r.relayed(t, binary, server, cluster)
+			got := r.publishWithRelay(t, binary, server, cluster)
 			for i := range want {
 				require.False(t, got[i].At.Before(began), "the time of a message is that of its sending, as the router's")
 				got[i].At = time.Time{}
@@ -61,17 +60,17 @@ func TestMessagesAreTheRouters(t *testing.T) {
 
 // withoutContext takes away the headers that name the connector, its task and its run.
 func (r Recording) withoutContext(m Message) Message {
-	if r.Bare {
+	if r.NoContextHeaders {
 		return m
 	}
 	m.Headers = slices.DeleteFunc(m.Headers, func(h Header) bool { return strings.HasPrefix(h.Key, "__debezium.context.") })
 	return m
 }
 
-// relayed is what a relay makes of the rows.
-func (r Recording) relayed(t *testing.T, binary string, server *postgres.Server, cluster *kafka.Cluster) []Message {
+// publishWithRelay publishes the rows with a relay and returns the messages.
+func (r Recording) publishWithRelay(t *testing.T, binary string, server *postgres.Server, cluster *kafka.Cluster) []Message {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	conn, err := server.Connect(ctx, "postgres")
 	require.NoError(t, err)
@@ -102,7 +101,7 @@ func requireSent(t *testing.T, conn *pgx.Conn, table outbox.Table) {
 		var left int
 		require.NoError(t, conn.QueryRow(t.Context(), "SELECT count(*) FROM "+pgx.Identifier{table.Name}.Sanitize()+" WHERE status <> 'SENT'").Scan(&left))
 		return left == 0
-	}, patience, 20*time.Millisecond)
+	}, waitTimeout, 20*time.Millisecond)
 }
 
 func (r Recording) settings(t *testing.T, server *postgres.Server, cluster *kafka.Cluster) settings.Settings {

@@ -1,5 +1,5 @@
-// Package debezium compares what a relay publishes with preset Debezium with what
-// Debezium's outbox event router makes of the same rows, byte by byte.
+// Package debezium compares, byte for byte, the messages of a relay with preset Debezium with those of Debezium's outbox
+// event router for the same rows.
 //
 //	go run ./test/debezium/record    records testdata/ from the real router anew
 //	go test ./test/debezium          publishes the rows and compares

@@ -12,8 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Message is what a consumer sees of a record, but for offset and time. All bytes
-// are UTF-8, so that the recording can be read; null is no value, not an empty one.
+// Message is a consumed record. All test data is UTF-8, which keeps the recording readable; null differs from empty.
 type Message struct {
 	Topic     string    `json:"topic"`
 	Partition int32     `json:"partition"`
@@ -79,7 +78,7 @@ func (m Message) id() string {
 // File is where the recording is, seen from folder dir of this package.
 func (r Recording) File(dir string) string { return filepath.Join(dir, "testdata", r.Name+".json") }
 
-// Save writes what the router made.
+// Save writes the router's messages.
 func (r Recording) Save(dir string, messages []Message) error {
 	data, err := json.MarshalIndent(messages, "", "  ")
 	if err != nil {
@@ -88,7 +87,7 @@ func (r Recording) Save(dir string, messages []Message) error {
 	return os.WriteFile(r.File(dir), append(data, '\n'), 0o600)
 }
 
-// Load reads what the router made.
+// Load reads the router's messages.
 func (r Recording) Load(dir string) (messages []Message, err error) {
 	data, err := os.ReadFile(r.File(dir))
 	if err != nil {

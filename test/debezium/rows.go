@@ -10,17 +10,17 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 )
 
-// Recording is a table of the router's, with a configuration of the router.
+// Recording describes a table and a router configuration.
 type Recording struct {
-	// Name is the table's; testdata/NAME.json is what the router made of its rows.
+	// Name is the table's name; testdata/NAME.json holds the router's messages.
 	Name string
 	// PayloadType is the type of the column payload.
 	PayloadType string
 	// Placement is table.fields.additional.placement; empty: the default, none.
 	Placement string
-	// Bare switches off, by extended.headers.enabled, the headers that tell about the
+	// NoContextHeaders switches off, by extended.headers.enabled, the headers that tell about the
 	// connector and its run.
-	Bare bool
+	NoContextHeaders bool
 }
 
 // Recordings are the tables.
@@ -28,7 +28,7 @@ var Recordings = []Recording{
 	{Name: "outboxevent", PayloadType: "jsonb"},
 	{Name: "outboxevent_json", PayloadType: "json"},
 	{Name: "outboxevent_text", PayloadType: "text"},
-	{Name: "outboxevent_placement", PayloadType: "jsonb", Placement: "type:header:eventType,aggregatetype:header", Bare: true},
+	{Name: "outboxevent_placement", PayloadType: "jsonb", Placement: "type:header:eventType,aggregatetype:header", NoContextHeaders: true},
 }
 
 // Partitions is how many partitions each topic has.
@@ -37,14 +37,14 @@ const Partitions = 12
 // Topics are where the rows' messages go.
 var Topics = []string{"outbox.event.order", "outbox.event.Customer_v1.x-y"}
 
-// row is one event. What is empty is an empty text.
+// row is one event. An empty field is an empty string, not NULL.
 type row struct {
 	topic, key, kind string
 	// payload is SQL.
 	payload string
 }
 
-// rows has what the router may treat in a way of its own.
+// rows covers the edge cases of keys and payloads.
 var rows = []row{
 	{"order", "1", "Created", `'{"a": 1}'`},
 	{"order", "1", "Created", `'{"a":1,"b":[1,2,{"c":null}]}'`},

@@ -25,9 +25,9 @@ import (
 )
 
 const (
-	nodeName  = "played"
+	nodeName  = "simulated"
 	namespace = "fleets"
-	// auditPolicy writes down what the manager writes.
+	// auditPolicy logs the manager's writes.
 	auditPolicy = `
 apiVersion: audit.k8s.io/v1
 kind: Policy
@@ -61,7 +61,7 @@ func startCluster(t *testing.T) *cluster {
 		Set("audit-log-maxsize", "1000").
 		// With the packaged etcd, this feature ends every watch that names no resource version.
 		Set("feature-gates", "WatchList=false").
-		Set("advertise-address", "192.0.2.1") // Nobody uses it, and there is no route to find one by.
+		Set("advertise-address", "192.0.2.1") // Unused, but cannot be detected without a default route.
 	config, err := environment.Start()
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, environment.Stop()) })
@@ -136,8 +136,8 @@ func (c *cluster) run(t *testing.T, program string, args ...string) *exec.Cmd {
 	return command
 }
 
-// bind does what a scheduler would, and tells of every pod that has an address.
-func (c *cluster) bind(ctx context.Context, t *testing.T, runs func(*corev1.Pod)) {
+// bind replaces the scheduler, and calls register for every pod that has an address.
+func (c *cluster) bind(ctx context.Context, t *testing.T, register func(*corev1.Pod)) {
 	t.Helper()
 	pods, err := c.admin.Watch(ctx, &corev1.PodList{}, client.InNamespace(namespace))
 	require.NoError(t, err)
@@ -152,7 +152,7 @@ func (c *cluster) bind(ctx context.Context, t *testing.T, runs func(*corev1.Pod)
 					t.Error(fmt.Errorf("bind %s: %w", pod.Name, err))
 				}
 			case pod.Status.PodIP != "":
-				runs(pod)
+				register(pod)
 			}
 		}
 	}()

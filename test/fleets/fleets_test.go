@@ -31,42 +31,42 @@ import (
 
 const (
 	pollInterval = 15 * time.Second
-	patience     = 10 * time.Minute
+	waitTimeout  = 10 * time.Minute
 	metrics      = "127.0.0.1:9090"
 
-	// The limits of what does not depend on the machine's speed.
-	mostMegabytes    = 200
-	mostCalmWrites   = 0.2
-	mostMovingWrites = 2.
+	// These limits do not depend on the machine's speed.
+	maxMegabytes         = 200
+	maxSteadyWrites      = 0.2
+	maxFluctuatingWrites = 2.
 )
 
-// measured is a line of the table.
-type measured struct {
+// result is a line of the table.
+type result struct {
 	resources int
-	// calm and moving are writes of a status per object and minute.
-	calm, moving float64
-	reconciles   float64
-	cpuPercent   float64
-	megabytes    int
-	widest       time.Duration
-	decisions    []time.Duration
+	// steady and fluctuating are status writes per object and minute.
+	steady, fluctuating float64
+	reconciles          float64
+	cpuPercent          float64
+	megabytes           int
+	maxPollGap          time.Duration
+	decisions           []time.Duration
 }
 
 func TestFleets(t *testing.T) {
 	c := startCluster(t)
-	f := &fleet{cluster: c, relays: serveRelays(t), decided: map[types.UID]chan struct{}{}}
-	c.bind(t.Context(), t, f.relays.runs)
+	f := &scaleTest{cluster: c, relays: serveRelays(t), decided: map[types.UID]chan struct{}{}}
+	c.bind(t.Context(), t, f.relays.register)
 	f.watch(t.Context(), t)
-	table := []string{"resources  writes per object and minute  reconciles  CPU  MB resident  asked every  decided after s"}
-	table = append(table, "               calm  moving                  per s    %         most       s, most     p50  p99  max")
+	table := []string{"resources  writes per object and minute  reconciles  CPU  MB resident     poll gap  decided after s"}
+	table = append(table, "             steady  fluctuating             per s    %         most       s, most     p50  p99  max")
 	for _, size := range sizes(t) {
 		t.Run(strconv.Itoa(size), func(t *testing.T) {
 			m := f.measure(t, size)
 			table = append(table, m.String())
-			assert.Less(t, m.megabytes, mostMegabytes, "MB resident")
-			assert.LessOrEqual(t, m.calm, mostCalmWrites, "writes per calm object and minute")
-			assert.LessOrEqual(t, m.moving, mostMovingWrites, "writes per moving object and minute")
-			assert.LessOrEqual(t, m.widest, 2*pollInterval, "between two questions to a relay")
+			assert.Less(t, m.megabytes, maxMegabytes, "MB resident")
+			assert.LessOrEqual(t, m.steady, maxSteadyWrites, "writes per steady object and minute")
+			assert.LessOrEqual(t, m.fluctuating, maxFluctuatingWrites, "writes per fluctuating object and minute")
+			assert.LessOrEqual(t, m.maxPollGap, 2*pollInterval, "between two polls of a relay")
 			assert.LessOrEqual(t, slices.Max(m.decisions), 2*pollInterval, "until a decision")
 		})
 	}
@@ -84,8 +84,7 @@ func sizes(t *testing.T) []int {
 	return list
 }
 
-// window is how long writes are counted. It has to hold a heartbeat of every object
-// to be fair to calm ones.
+// window is how long writes are counted. It must include a status heartbeat of every object.
 func window(t *testing.T) time.Duration {
 	t.Helper()
 	d, err := time.ParseDuration(cmp.Or(os.Getenv("FLEETS_WINDOW"), "2m"))
@@ -93,72 +92,71 @@ func window(t *testing.T) time.Duration {
 	return d
 }
 
-// fleet is all resources of the run.
-type fleet struct {
+// scaleTest is all resources of the run.
+type scaleTest struct {
 	*cluster
 	relays *relays
 	all    []*v1alpha1.OutboxRelay
 
 	mu sync.Mutex
-	// ready are the resources whose last status says that one relay is all there is
-	// and shall be.
+	// ready marks the resources with one desired and one ready relay.
 	ready map[types.UID]bool
-	// decided are closed when the resource shall have two relays.
+	// decided has channels that are closed when a resource's desired replicas reach two.
 	decided map[types.UID]chan struct{}
 }
 
 // measure adds resources up to that number and runs a new manager over all of them.
-func (f *fleet) measure(t *testing.T, size int) measured {
+func (f *scaleTest) measure(t *testing.T, size int) result {
 	t.Helper()
 	manager := f.startManager(t)
 	f.grow(t, size)
-	f.settle(t)
+	f.awaitSteadyState(t)
 	f.endManager(t, manager)
 
-	// Anew, so that its memory is that of a manager which finds them all.
+	// A restart measures the memory of a manager that lists all resources at once.
 	manager = f.startManager(t)
-	f.settle(t)
-	m := measured{resources: size}
-	f.relays.anew()
-	before := f.reconciles(t) // To be let in costs writes, which are none of the fleets'.
-	log, cpu, begin := f.size(t), processorTime(t, manager), time.Now()
+	f.awaitSteadyState(t)
+	m := result{resources: size}
+	f.relays.resetPollGap()
+	before := f.reconciles(t) // Authentication causes writes that must not be counted.
+	log, cpu, begin := f.auditOffset(t), processorTime(t, manager), time.Now()
 	time.Sleep(window(t))
 	minutes := time.Since(begin).Minutes()
 	status, others := f.writes(t, log)
 	m.reconciles = (f.reconciles(t) - before) / minutes / 60
 	m.cpuPercent = 100 * (processorTime(t, manager) - cpu).Minutes() / minutes
-	m.widest = f.relays.anew()
+	m.maxPollGap = f.relays.resetPollGap()
 	delete(others, "update leases") // One for the whole manager.
 	delete(others, "create events") // Of relays that a busy machine has kept from answering.
 	require.Empty(t, others, "a steady state writes status alone")
 	for i, o := range f.all {
-		if isMoving(i) {
-			m.moving += float64(status[o.Name]) / minutes / float64(size/2)
+		if isFluctuating(i) {
+			m.fluctuating += float64(status[o.Name]) / minutes / float64(size/2)
 		} else {
-			m.calm += float64(status[o.Name]) / minutes / float64(size-size/2)
+			m.steady += float64(status[o.Name]) / minutes / float64(size-size/2)
 		}
 	}
 	m.decisions = f.bursts(t)
-	m.megabytes = mostResident(t, manager)
+	m.megabytes = peakResident(t, manager)
 	f.endManager(t, manager)
 	return m
 }
 
-func isMoving(i int) bool { return i%2 == 1 }
+func isFluctuating(i int) bool { return i%2 == 1 }
 
-func (f *fleet) startManager(t *testing.T) *exec.Cmd {
+func (f *scaleTest) startManager(t *testing.T) *exec.Cmd {
 	t.Helper()
 	return f.run(t, os.Getenv("RELAYFLEET"), "manager", "--kubeconfig="+f.manager, "--relay-image=relayfleet:test",
 		"--poll-interval="+pollInterval.String(), "--metrics-bind-address="+metrics, "--health-probe-bind-address=0")
 }
 
-func (f *fleet) endManager(t *testing.T, manager *exec.Cmd) {
+func (f *scaleTest) endManager(t *testing.T, manager *exec.Cmd) {
 	t.Helper()
 	require.NoError(t, manager.Process.Signal(os.Interrupt))
 	require.NoError(t, manager.Wait())
 }
 
-func (f *fleet) grow(t *testing.T, size int) {
+func (f *scaleTest) grow(t *testing.T, size int) {
 	t.Helper()
 	for i := len(f.all); i < size; i++ {
 		o := &v1alpha1.OutboxRelay{
@@ -174,15 +172,14 @@ func (f *fleet) grow(t *testing.T, size int) {
 			},
 		}
 		require.NoError(t, f.admin.Create(t.Context(), o))
-		if isMoving(i) {
-			f.relays.set(o.UID, moving)
+		if isFluctuating(i) {
+			f.relays.set(o.UID, fluctuating)
 		}
 		f.all = append(f.all, o)
 	}
 }
 
-// watch follows what status says.
-func (f *fleet) watch(ctx context.Context, t *testing.T) {
+func (f *scaleTest) watch(ctx context.Context, t *testing.T) {
 	t.Helper()
 	f.ready = map[types.UID]bool{}
 	list, err := f.admin.Watch(ctx, &v1alpha1.OutboxRelayList{}, client.InNamespace(namespace))
@@ -190,13 +187,13 @@ func (f *fleet) watch(ctx context.Context, t *testing.T) {
 	go func() {
 		for event := range list.ResultChan() {
 			if o, isRelay := event.Object.(*v1alpha1.OutboxRelay); isRelay {
-				f.see(o)
+				f.observe(o)
 			}
 		}
 	}()
 }
 
-func (f *fleet) see(o *v1alpha1.OutboxRelay) {
+func (f *scaleTest) observe(o *v1alpha1.OutboxRelay) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	s := o.Status
@@ -208,8 +205,8 @@ func (f *fleet) see(o *v1alpha1.OutboxRelay) {
 	}
 }
 
-// settle waits until every fleet has one relay, and for two polls more.
-func (f *fleet) settle(t *testing.T) {
+// awaitSteadyState waits until every fleet has one relay, and for two polls more.
+func (f *scaleTest) awaitSteadyState(t *testing.T) {
 	t.Helper()
 	require.Eventually(t, func() bool {
 		f.mu.Lock()
@@ -220,13 +217,12 @@ func (f *fleet) settle(t *testing.T) {
 			}
 		}
 		return true
-	}, patience, time.Second)
+	}, waitTimeout, time.Second)
 	time.Sleep(2 * pollInterval)
 }
 
-// bursts lets one backlog after the other grow, and returns how long after that each
-// was decided, sorted, when all fleets are small again.
-func (f *fleet) bursts(t *testing.T) []time.Duration {
+// bursts raises one backlog after another and returns the sorted times until each scale-out decision.
+func (f *scaleTest) bursts(t *testing.T) []time.Duration {
 	t.Helper()
 	var mu sync.Mutex
 	var took []time.Duration
@@ -247,29 +243,29 @@ func (f *fleet) bursts(t *testing.T) []time.Duration {
 			mu.Lock()
 			took = append(took, time.Since(begin))
 			mu.Unlock()
-			f.relays.set(o.UID, calm)
+			f.relays.set(o.UID, steady)
 		})
 		time.Sleep(300 * time.Millisecond)
 	}
 	waiting.Wait()
 	slices.Sort(took)
-	f.settle(t) // A backlog that moves may keep the second relay.
+	f.awaitSteadyState(t) // A backlog that moves may keep the second relay.
 	for i, o := range f.all {
-		if isMoving(i) {
-			f.relays.set(o.UID, moving)
+		if isFluctuating(i) {
+			f.relays.set(o.UID, fluctuating)
 		}
 	}
 	return took
 }
 
-func (m measured) String() string {
+func (m result) String() string {
 	at := func(percent int) float64 { return m.decisions[(len(m.decisions)-1)*percent/100].Seconds() }
-	return fmt.Sprintf("%9d %10.2f %7.2f %22.1f %4.0f %12d %13.1f %7.1f %4.1f %4.1f", m.resources, m.calm, m.moving,
-		m.reconciles, m.cpuPercent, m.megabytes, m.widest.Seconds(), at(50), at(99), at(100))
+	return fmt.Sprintf("%9d %10.2f %7.2f %22.1f %4.0f %12d %13.1f %7.1f %4.1f %4.1f", m.resources, m.steady, m.fluctuating,
+		m.reconciles, m.cpuPercent, m.megabytes, m.maxPollGap.Seconds(), at(50), at(99), at(100))
 }
 
 // reconciles is how many passes over a resource the manager has made.
-func (f *fleet) reconciles(t *testing.T) float64 {
+func (f *scaleTest) reconciles(t *testing.T) float64 {
 	t.Helper()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+metrics+"/metrics", nil)
 	require.NoError(t, err)
@@ -292,8 +288,8 @@ func (f *fleet) reconciles(t *testing.T) float64 {
 	return sum
 }
 
-// mostResident is the most memory that the process has had, in MB.
-func mostResident(t *testing.T, process *exec.Cmd) int {
+// peakResident is the most memory that the process has had, in MB.
+func peakResident(t *testing.T, process *exec.Cmd) int {
 	t.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", process.Process.Pid))
 	require.NoError(t, err)

@@ -17,41 +17,41 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// motion is what the backlog of a resource does.
-type motion int
+// backlogPattern is the shape of a simulated backlog over time.
+type backlogPattern int
 
 const (
-	// calm: a few rows that come and go.
-	calm motion = iota
-	// moving: every number goes up and down by far more than a factor of two, and
+	// steady: a few rows that come and go.
+	steady backlogPattern = iota
+	// fluctuating: every number goes up and down by far more than a factor of two, and
 	// stays below what would be a decision.
-	moving
+	fluctuating
 	// burst: so many rows that one relay is too few.
 	burst
 )
 
-// wave is how long a moving backlog takes to be again where it was.
-const wave = 2 * time.Minute
+// period is the period of a fluctuating backlog.
+const period = 2 * time.Minute
 
 // relays answer for every pod at the pod's own address.
 type relays struct {
 	mu sync.Mutex
 	// pods are those that run, by address.
 	pods map[string]*relay
-	// motions are the backlogs', by uid of the resource.
-	motions map[string]motion
-	// widest is the longest time between two questions to one relay.
-	widest time.Duration
+	// patterns are the backlogs', by uid of the resource.
+	patterns map[string]backlogPattern
+	// maxPollGap is the longest time between two polls of one relay.
+	maxPollGap time.Duration
 }
 
 type relay struct {
 	identity report.Report
-	asked    time.Time
+	polledAt time.Time
 }
 
 func serveRelays(t *testing.T) *relays {
 	t.Helper()
-	r := &relays{pods: map[string]*relay{}, motions: map[string]motion{}}
+	r := &relays{pods: map[string]*relay{}, patterns: map[string]backlogPattern{}}
 	listener, err := net.Listen("tcp", net.JoinHostPort("0.0.0.0", "8080"))
 	require.NoError(t, err)
 	server := &http.Server{Handler: r, ReadHeaderTimeout: time.Second}
@@ -60,7 +60,7 @@ func serveRelays(t *testing.T) *relays {
 	return r
 }
 
-func (r *relays) runs(pod *corev1.Pod) {
+func (r *relays) register(pod *corev1.Pod) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if known := r.pods[pod.Status.PodIP]; known == nil || known.identity.Pod != string(pod.UID) {
@@ -70,22 +70,22 @@ func (r *relays) runs(pod *corev1.Pod) {
 	}
 }
 
-func (r *relays) set(resource types.UID, m motion) {
+func (r *relays) set(resource types.UID, m backlogPattern) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.motions[string(resource)] = m
+	r.patterns[string(resource)] = m
 }
 
-// anew returns the widest gap and begins to measure again.
-func (r *relays) anew() time.Duration {
+// resetPollGap returns the longest poll gap and restarts the measurement.
+func (r *relays) resetPollGap() time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	widest := r.widest
-	r.widest = 0
+	maxPollGap := r.maxPollGap
+	r.maxPollGap = 0
 	for _, pod := range r.pods {
-		pod.asked = time.Time{}
+		pod.polledAt = time.Time{}
 	}
-	return widest
+	return maxPollGap
 }
 
 func (r *relays) ServeHTTP(w http.ResponseWriter, request *http.Request) {
@@ -98,32 +98,31 @@ func (r *relays) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 		http.Error(w, "no relay has this address", http.StatusNotFound)
 		return
 	}
-	if !pod.asked.IsZero() {
-		r.widest = max(r.widest, now.Sub(pod.asked))
+	if !pod.polledAt.IsZero() {
+		r.maxPollGap = max(r.maxPollGap, now.Sub(pod.polledAt))
 	}
-	pod.asked = now
-	answer := reportOf(pod.identity, r.motions[pod.identity.Resource], now)
+	pod.polledAt = now
+	answer := reportOf(pod.identity, r.patterns[pod.identity.Resource], now)
 	r.mu.Unlock()
 	data, err := report.Encode(answer)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
-	_, _ = w.Write(data) // A manager that has gone is its own affair.
+	_, _ = w.Write(data) // The manager may have disconnected.
 }
 
-// reportOf is a healthy relay's, with a backlog in that motion. Resources are at
-// different places of the wave.
-func reportOf(r report.Report, m motion, now time.Time) report.Report {
+// reportOf builds a healthy relay's report. Each resource has its own phase.
+func reportOf(r report.Report, m backlogPattern, now time.Time) report.Report {
 	ok := report.Health{Code: report.OK}
 	r.State, r.Database, r.Schema, r.Broker = report.Running, ok, ok, ok
 	r.Backlog = &report.Backlog{OldestEligibleAgeSeconds: 1, OldestUnsentAgeSeconds: 1, Eligible: 30, Cap: 100_000, SampledAt: now}
 	r.Rates.Published, r.Backlog.ArrivalsPerMinute = 600, new(600.)
 	switch m {
-	case calm:
-	case moving:
+	case steady:
+	case fluctuating:
 		offset := time.Duration(r.Resource[0]^r.Resource[1]) * time.Second
-		height := now.Add(offset).UnixMilli() % wave.Milliseconds() * 20 / wave.Milliseconds()
+		height := now.Add(offset).UnixMilli() % period.Milliseconds() * 20 / period.Milliseconds()
 		r.Backlog.OldestEligibleAgeSeconds, r.Backlog.OldestUnsentAgeSeconds = float64(height), float64(2*height)
 		r.Backlog.Eligible, r.Rates.Published = 300*height, 600+600*height
 	case burst:

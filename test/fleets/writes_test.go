@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// audited is a line of the API server's audit log.
-type audited struct {
+// auditEvent is a line of the API server's audit log.
+type auditEvent struct {
 	Verb      string `json:"verb"`
 	ObjectRef struct {
 		Resource    string `json:"resource"`
@@ -22,16 +22,14 @@ type audited struct {
 	} `json:"objectRef"`
 }
 
-// size is where the log ends now.
-func (c *cluster) size(t *testing.T) int64 {
+func (c *cluster) auditOffset(t *testing.T) int64 {
 	t.Helper()
 	info, err := os.Stat(c.audit)
 	require.NoError(t, err)
 	return info.Size()
 }
 
-// writes are what the manager has written since then: of each resource's status, by
-// name, and of everything else by kind and verb.
+// writes counts the manager's writes after a log offset: status writes by name, others by verb and kind.
 func (c *cluster) writes(t *testing.T, since int64) (status, others map[string]int) {
 	t.Helper()
 	log, err := os.Open(c.audit)
@@ -43,7 +41,7 @@ func (c *cluster) writes(t *testing.T, since int64) (status, others map[string]i
 	lines := bufio.NewScanner(log)
 	lines.Buffer(nil, 1<<20)
 	for lines.Scan() {
-		var line audited
+		var line auditEvent
 		require.NoError(t, json.Unmarshal(lines.Bytes(), &line))
 		if line.ObjectRef.Resource == "outboxrelays" {
 			status[line.ObjectRef.Name]++

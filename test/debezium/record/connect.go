@@ -40,7 +40,7 @@ offset.flush.interval.ms=500
 	return err
 }
 
-// config leaves everything of the router that has a default at it.
+// config keeps the router's defaults.
 func (c *router) config() map[string]string {
 	host, port, _ := net.SplitHostPort(c.server.Address())
 	config := map[string]string{
@@ -55,15 +55,14 @@ func (c *router) config() map[string]string {
 	if c.recording.Placement != "" {
 		config["transforms.outbox.table.fields.additional.placement"] = c.recording.Placement
 	}
-	if c.recording.Bare {
+	if c.recording.NoContextHeaders {
 		config["extended.headers.enabled"] = "false"
 	}
 	return config
 }
 
-// follow makes the connector, and stops it as soon as it would see what is
-// committed from then on.
-func (c *router) follow(ctx context.Context, conn *pgx.Conn) error {
+// createSlot creates the connector and stops it once its replication slot is active.
+func (c *router) createSlot(ctx context.Context, conn *pgx.Conn) error {
 	if err := c.Call(ctx, http.MethodPost, "/connectors", map[string]any{"name": "recording", "config": c.config()}); err != nil {
 		return err
 	}

@@ -21,8 +21,8 @@ import (
 	"github.com/relayfleet/relayfleet/test/debezium"
 )
 
-// patience is more than any step takes on a busy machine.
-const patience = 5 * time.Minute
+// waitTimeout is more than any step takes on a busy machine.
+const waitTimeout = 5 * time.Minute
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -94,7 +94,7 @@ func recordOne(ctx context.Context, server *postgres.Server, conn *pgx.Conn, r d
 // route inserts the rows while the connector is stopped, so that the time of a
 // message tells whether it is the row's or that of the routing.
 func route(ctx context.Context, c *router, conn *pgx.Conn) ([]debezium.Message, error) {
-	if err := c.follow(ctx, conn); err != nil {
+	if err := c.createSlot(ctx, conn); err != nil {
 		return nil, err
 	}
 	if err := c.recording.Insert(ctx, conn); err != nil {
@@ -107,7 +107,7 @@ func route(ctx context.Context, c *router, conn *pgx.Conn) ([]debezium.Message, 
 	if err := c.resume(ctx); err != nil {
 		return nil, err
 	}
-	within, cancel := context.WithTimeout(ctx, patience)
+	within, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	messages, err := debezium.Read(within, c.cluster.Addresses(), debezium.Count())
 	if err != nil {

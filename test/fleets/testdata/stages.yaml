@@ -1,4 +1,4 @@
-# What becomes of a node and of a pod that was bound to it: both are well at once.
+# Nodes and bound pods become ready at once.
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata: {name: node}
@@ -11,7 +11,7 @@ spec:
     statusTemplate: |
       phase: Running
       conditions:
-      - {type: Ready, status: "True", reason: Played, lastTransitionTime: {{ Now | Quote }}}
+      - {type: Ready, status: "True", reason: Simulated, lastTransitionTime: {{ Now | Quote }}}
 ---
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
