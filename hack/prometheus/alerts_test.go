@@ -17,14 +17,13 @@ import (
 
 const addons = "../../config/addons"
 
-// story is what an alert is tested with: series that call for it, and series beside
-// those that do not. They are written as for promtool, one sample a minute.
-type story struct {
+// alertCase has series that fire an alert and similar ones (Quiet) that do not, in promtool notation with one sample a minute.
+type alertCase struct {
 	Alert  string
 	Series string
-	// Fires is the minute since when it does.
+	// Fires is the first minute in which the alert fires.
 	Fires int
-	// For are the labels of what it is about.
+	// For holds the alert's expected labels.
 	For   map[string]string
 	Quiet string
 }
@@ -38,14 +37,14 @@ func alerts(t *testing.T) monitoring.PrometheusRule {
 	return rule
 }
 
-func TestEveryAlertFiresOnItsSeriesAndNotBesideThem(t *testing.T) {
+func TestAlertsFireOnlyOnTheirSeries(t *testing.T) {
 	data, err := os.ReadFile("testdata/alerts.yaml")
 	require.NoError(t, err)
-	var stories []story
-	require.NoError(t, yaml.UnmarshalStrict(data, &stories))
-	var told, all []string
-	for _, s := range stories {
-		told = append(told, s.Alert)
+	var cases []alertCase
+	require.NoError(t, yaml.UnmarshalStrict(data, &cases))
+	var tested, all []string
+	for _, s := range cases {
+		tested = append(tested, s.Alert)
 		t.Run(s.Alert, func(t *testing.T) {
 			tests := []object{firing(s.Series, s), firing(s.Quiet)}
 			if relabelled := onOpenShift(s.Series); relabelled != s.Series {
@@ -61,7 +60,7 @@ func TestEveryAlertFiresOnItsSeriesAndNotBesideThem(t *testing.T) {
 			all = append(all, rule.Alert)
 		}
 	}
-	require.Equal(t, all, slices.Compact(told), "every alert has its stories, in the order of the rules")
+	require.Equal(t, all, slices.Compact(tested), "every alert has its test cases, in the order of the rules")
 }
 
 // onOpenShift labels the operator's series as overrideHonorLabels and enforcedNamespaceLabel do.
@@ -75,7 +74,7 @@ type object = map[string]any
 const firstMinutes = `min without (alertstate, severity, exported_namespace) (min_over_time(timestamp(ALERTS{alertstate="firing"})[2h:1m])) / 60`
 
 // firing is a test for promtool: over these series exactly those alerts fire.
-func firing(series string, expected ...story) object {
+func firing(series string, expected ...alertCase) object {
 	samples := []object{}
 	for _, s := range expected {
 		labels := []string{fmt.Sprintf("alertname=%q", s.Alert)}
@@ -84,19 +83,19 @@ func firing(series string, expected ...story) object {
 		}
 		samples = append(samples, object{"labels": "{" + strings.Join(labels, ", ") + "}", "value": s.Fires})
 	}
-	return over(series, "promql_expr_test", object{"expr": firstMinutes, "eval_time": "119m", "exp_samples": samples})
+	return ruleTest(series, "promql_expr_test", object{"expr": firstMinutes, "eval_time": "119m", "exp_samples": samples})
 }
 
 // requireSummary checks the alert's templates. promtool prints annotations only of an alert that is not expected.
-func requireSummary(t *testing.T, s story) {
+func requireSummary(t *testing.T, s alertCase) {
 	t.Helper()
-	output, _ := promtool(t, over(s.Series, "alert_rule_test", object{"alertname": s.Alert, "eval_time": fmt.Sprintf("%dm", s.Fires)}))
+	output, _ := promtool(t, ruleTest(s.Series, "alert_rule_test", object{"alertname": s.Alert, "eval_time": fmt.Sprintf("%dm", s.Fires)}))
 	_, summary, found := strings.Cut(output, "summary=")
 	require.True(t, found, output)
 	require.NotContains(t, summary, "error")
 }
 
-func over(series, kind string, test object) object {
+func ruleTest(series, kind string, test object) object {
 	if !strings.Contains(series, "leader_election") {
 		series += "\n" + `leader_election_master_status{name="relayfleet-controller"} 1x120`
 	}

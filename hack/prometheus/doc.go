@@ -1,4 +1,3 @@
-// Package prometheus has the tests of what config/addons gives to Prometheus and
-// Grafana, with Prometheus' own parser and promtool. It is a module of its own,
-// because of what those bring along.
+// Package prometheus tests the alerts and the dashboard in config/addons with Prometheus' parser and promtool. It is a
+// separate module to keep their dependencies out of the main one.
 package prometheus

@@ -19,15 +19,14 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// others are metrics that our libraries make, with the one of their labels that is asked for.
-var others = map[string]map[string][]string{
+// libraryMetrics lists the metrics of libraries that the add-ons query, with their labels.
+var libraryMetrics = map[string]map[string][]string{
 	"leader_election_master_status": {"name": {"relayfleet-controller"}},
 	"process_resident_memory_bytes": {},
 }
 
-// reference is what docs/reference/metrics.md says, which tests hold to the code:
-// the metrics, each with its labels and their values.
-func reference(t *testing.T) map[string]map[string][]string {
+// documentedMetrics reads the metrics, labels and values from docs/reference/metrics.md, which other tests compare with the code.
+func documentedMetrics(t *testing.T) map[string]map[string][]string {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/reference/metrics.md")
 	require.NoError(t, err)
@@ -46,13 +45,13 @@ func reference(t *testing.T) map[string]map[string][]string {
 	return metrics
 }
 
-// requireMetrics parses an expression, and asks whether what it selects exists.
+// requireMetrics checks that every metric and label in a PromQL expression exists.
 func requireMetrics(t *testing.T, expression string) {
 	t.Helper()
 	parsed, err := parser.NewParser(parser.Options{}).ParseExpr(expression)
 	require.NoError(t, err, expression)
-	known := reference(t)
-	maps.Copy(known, others)
+	known := documentedMetrics(t)
+	maps.Copy(known, libraryMetrics)
 	for _, selector := range parser.ExtractSelectors(parsed) {
 		name := ""
 		for _, matcher := range selector {
@@ -73,7 +72,7 @@ func requireMetrics(t *testing.T, expression string) {
 	}
 }
 
-func TestAlertsAskForMetricsThatExist(t *testing.T) {
+func TestAlertsUseExistingMetrics(t *testing.T) {
 	for _, group := range alerts(t).Spec.Groups {
 		for _, rule := range group.Rules {
 			requireMetrics(t, rule.Expr.String())
@@ -81,7 +80,6 @@ func TestAlertsAskForMetricsThatExist(t *testing.T) {
 	}
 }
 
-// panel is what matters of one.
 type panel struct {
 	ID      uint32
 	Title   string
@@ -89,16 +87,16 @@ type panel struct {
 	Targets []struct{ Expr string }
 }
 
-func TestTheDashboardAsksForMetricsThatExist(t *testing.T) {
+func TestDashboardUsesExistingMetrics(t *testing.T) {
 	data, err := os.ReadFile(filepath.Join(addons, "grafana/relayfleet.json"))
 	require.NoError(t, err)
 	plugins.RegisterDefaultPlugins()
 	//nolint:staticcheck // Its successor is for another format, which only the newest Grafana reads.
 	err = new(dashboard.Dashboard).UnmarshalJSONStrict(data)
-	require.EqualError(t, err, "", "Grafana would not know the file") // An error without text is its way to say that all is well.
+	require.EqualError(t, err, "", "Grafana would not know the file") // The SDK returns an empty error on success.
 	var board struct{ Panels []panel }
 	require.NoError(t, json.Unmarshal(data, &board))
-	// What Grafana fills in; the variables stand in quotes.
+	// Only this Grafana variable needs a value; the others are inside quotes.
 	filledIn := strings.NewReplacer("$__rate_interval", "5m")
 	ids, taken := map[uint32]bool{}, map[[2]int]string{}
 	for _, p := range board.Panels {
@@ -120,7 +118,7 @@ func TestTheDashboardAsksForMetricsThatExist(t *testing.T) {
 	require.NotEmpty(t, ids)
 }
 
-func TestThePrometheusOperatorKnowsTheServiceMonitor(t *testing.T) {
+func TestServiceMonitorIsValid(t *testing.T) {
 	data, err := os.ReadFile(filepath.Join(addons, "prometheus/servicemonitor.yaml"))
 	require.NoError(t, err)
 	var monitor monitoring.ServiceMonitor

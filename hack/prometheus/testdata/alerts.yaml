@@ -31,7 +31,7 @@
   quiet: relayfleet_fleet_backlog_over_limit{namespace="shop", name="orders"} 0x110
 
 - alert: RelayfleetNoRelayAnswers
-  # Nobody says anything of the database then.
+  # Without a report, the database metric is absent.
   series: |
     relayfleet_fleet_backlog_known{namespace="shop", name="orders"} 1x9 0x100
     relayfleet_fleet_database_reachable{namespace="shop", name="orders"} 1x9 _x100
@@ -94,7 +94,7 @@
     relayfleet_refused_records_total{kind="stale", namespace="shop", name="orders", pod="b"} 0x9 5+5x100
   fires: 25
   for: {namespace: shop, name: orders}
-  # One long pause; and what a consumer has overtaken, which is no trouble.
+  # One process stall, and rows that a consumer updated first, which is harmless.
   quiet: |
     relayfleet_refused_records_total{kind="stale", namespace="shop", name="orders", pod="a"} 0x9 500x100
     relayfleet_refused_records_total{kind="overtaken", namespace="shop", name="orders", pod="a"} 0+5x110
@@ -154,13 +154,13 @@
     leader_election_master_status{name="relayfleet-controller", pod="b"} 0x11 1x110
 
 - alert: RelayfleetUpgradeStuck
-  # One gets them, and then no more does.
+  # One fleet is upgraded, then the rollout stops.
   series: |
     relayfleet_fleet_outdated{namespace="shop", name="orders"} 0x9 1x4 0x100
     relayfleet_fleet_outdated{namespace="shop", name="letters"} 0x9 1x100
     relayfleet_fleet_outdated{namespace="shop", name="parcels"} 0x9 1x100
   fires: 60
-  # One after the other gets them.
+  # The fleets are upgraded one after the other.
   quiet: |
     relayfleet_fleet_outdated{namespace="shop", name="orders"} 0x9 1x19 0x80
     relayfleet_fleet_outdated{namespace="shop", name="letters"} 0x9 1x39 0x60
