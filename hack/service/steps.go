@@ -56,8 +56,8 @@ func (s Steps) heartbeat(name string, began time.Time) (stop func()) {
 // DownloadFailed adds a remedy to a download error.
 func DownloadFailed(what string, err error) error {
 	return &Failure{
-		Err:   fmt.Errorf("fetch %s: %w", what, err),
-		WayOn: "Check the network and its proxy settings, then run the same command again.",
+		Err:    fmt.Errorf("fetch %s: %w", what, err),
+		Remedy: "Check the network and its proxy settings, then run the same command again.",
 	}
 }
 
@@ -66,8 +66,8 @@ type Failure struct {
 	Err error
 	// Log is the last lines of the service's log; empty when it wrote none.
 	Log []string
-	// WayOn says what to do next, as a sentence.
-	WayOn string
+	// Remedy says what to do next, as a sentence.
+	Remedy string
 }
 
 // Error is the cause alone; Explain has the rest.
@@ -86,8 +86,8 @@ func Explain(w io.Writer, err error) {
 	if len(failure.Log) > 0 {
 		fmt.Fprintf(w, "the log's last lines:\n  %s\n", strings.Join(failure.Log, "\n  "))
 	}
-	if failure.WayOn != "" {
-		fmt.Fprintln(w, failure.WayOn)
+	if failure.Remedy != "" {
+		fmt.Fprintln(w, failure.Remedy)
 	}
 }
 

@@ -217,7 +217,7 @@ func (c *Cluster) abortLaunch(ctx context.Context, err error) error {
 	if c.state.Options.DieWithCaller {
 		return errors.Join(failure, c.stopAll(cleanup, syscall.SIGKILL), c.instance.Remove())
 	}
-	failure.WayOn = "The data is kept in " + c.instance.Dir + ". Fix the cause and start again, or stop it to remove the data."
+	failure.Remedy = "The data is kept in " + c.instance.Dir + ". Fix the cause and start again, or stop it to remove the data."
 	return errors.Join(failure, c.stopAll(cleanup, syscall.SIGKILL))
 }
 

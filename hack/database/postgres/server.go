@@ -85,7 +85,7 @@ func (s *Server) discard(ctx context.Context, err error) error {
 	if s.state.Options.DieWithCaller {
 		return errors.Join(failure, removeSharedMemory(s.dataDir()), s.instance.Remove())
 	}
-	failure.WayOn = "The data is kept in " + s.instance.Dir + ". Fix the cause and start again, or stop it to remove the data."
+	failure.Remedy = "The data is kept in " + s.instance.Dir + ". Fix the cause and start again, or stop it to remove the data."
 	return failure
 }
 

@@ -74,7 +74,7 @@ func (r *runner) open(ctx context.Context) error {
 	}
 	err = r.awaitFleet(ctx, "the relays are ready", func(f fleetState) bool { return f.ready > 0 && f.ready == f.desired })
 	if err != nil && strings.Contains(err.Error(), "Unreachable") {
-		return &service.Failure{Err: err, WayOn: "A firewall may keep the pods from that address. Allow it, or run `CLUSTER=none make demo`."}
+		return &service.Failure{Err: err, Remedy: "A firewall may keep the pods from that address. Allow it, or run `CLUSTER=none make demo`."}
 	}
 	return err
 }
