@@ -176,7 +176,9 @@ func (r *checkRun) runBlockingChecks(ctx context.Context) error {
 
 // runWarningChecks skips the checks that need a usable table if there is a blocking finding.
 func (r *checkRun) runWarningChecks(ctx context.Context) error {
-	steps := []func(context.Context) error{r.checkUnlogged, r.checkChildren, r.checkTriggers, r.checkRetention, r.checkAutovacuum, r.checkOldSnapshots}
+	steps := []func(context.Context) error{
+		r.checkUnlogged, r.checkChildren, r.checkTriggers, r.checkRetention, r.checkAutovacuum, r.checkOldSnapshots, r.checkSearchPath,
+	}
 	if !r.blocked() {
 		steps = append([]func(context.Context) error{
 			r.checkNullable, r.checkSequenceVerified, r.checkSequenceReuse,

@@ -78,6 +78,8 @@ const (
 	OldSnapshot = "OldSnapshot"
 	// AsynchronousCommit: a server crash loses the latest outcomes.
 	AsynchronousCommit = "AsynchronousCommit"
+	// SearchPathWritable: other roles may create functions and operators on the role's search path.
+	SearchPathWritable = "SearchPathWritable"
 )
 
 // Finding is a problem with the table or its server.

@@ -8,7 +8,8 @@ SELECT c.conname::text AS name,
              WHERE a.attrelid = c.conrelid AND a.attnum = ANY (c.conkey)) AS columns,
        -- An inherited constraint can be dropped only where it was defined.
        (WITH RECURSIVE ancestor AS (SELECT c.conrelid AS oid UNION SELECT i.inhparent FROM pg_inherits AS i JOIN ancestor ON i.inhrelid = ancestor.oid)
-        SELECT min(p.conrelid::regclass::text) FROM ancestor JOIN pg_constraint AS p ON p.conrelid = ancestor.oid
+        SELECT min((pg_identify_object('pg_class'::regclass::oid, p.conrelid, 0)).identity)
+        FROM ancestor JOIN pg_constraint AS p ON p.conrelid = ancestor.oid
         WHERE p.conname = c.conname AND p.coninhcount = 0) AS defined_on
 FROM pg_constraint AS c
 WHERE c.conrelid = @table_oid::oid AND c.contype = 'c'

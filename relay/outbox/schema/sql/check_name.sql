@@ -9,7 +9,7 @@ SELECT n.oid IS NOT NULL AS schema_exists,
             WHEN c.relkind IN ('r', 'p') THEN 'a table'
             WHEN EXISTS (SELECT FROM pg_type AS t WHERE t.typnamespace = n.oid AND t.typname = @name::text::name) THEN 'a type'
             ELSE '' END AS kind,
-       ARRAY(SELECT DISTINCT d.refobjid::regclass::text
+       ARRAY(SELECT DISTINCT (pg_identify_object('pg_class'::regclass::oid, d.refobjid, 0)).identity
              FROM pg_rewrite AS r
              JOIN pg_depend AS d ON d.classid = 'pg_rewrite'::regclass AND d.objid = r.oid AND d.refclassid = 'pg_class'::regclass
              WHERE r.ev_class = c.oid AND d.refobjid <> c.oid LIMIT 10) AS reads

@@ -1,0 +1,46 @@
+package schema
+
+import "context"
+
+// createGrant is a row of check_search_path.sql.
+type createGrant struct {
+	Schema, Role string
+	Grantable    bool
+}
+
+// checkSearchPath only warns: a database created before PostgreSQL 15 grants CREATE on schema public to all roles.
+// Relays do not choose a search_path themselves, because the application's triggers would inherit it.
+func (r *checkRun) checkSearchPath(ctx context.Context) error {
+	grants, err := queryRows[createGrant](ctx, r, r.render("check_search_path", nil), r.tableOID())
+	if err != nil || len(grants) == 0 {
+		return err
+	}
+	var descriptions, statements []string
+	for _, grant := range grants {
+		descriptions = append(descriptions, grant.grantee()+" in "+quoted(grant.Schema))
+		statements = append(statements, grant.revoke())
+	}
+	r.addFinding(Finding{
+		Code: SearchPathWritable, Severity: Warning, Statements: statements,
+		Message: "roles other than the owner may create objects in a schema on the search path: " + list(descriptions) +
+			". Their functions and operators could replace built-in ones and run as " + quoted(r.server.Role),
+		Advice: "revoke CREATE as the role that granted it, usually the schema's owner; " +
+			"if migrations need the grant, remove the schema from this role's search_path instead",
+	})
+	return nil
+}
+
+func (g createGrant) grantee() string {
+	if g.Role == "" {
+		return "PUBLIC"
+	}
+	return quoted(g.Role)
+}
+
+func (g createGrant) revoke() string {
+	statement := "REVOKE CREATE ON SCHEMA " + quoted(g.Schema) + " FROM " + g.grantee()
+	if g.Grantable {
+		statement += " CASCADE" // The role may have passed the grant on.
+	}
+	return statement + ";"
+}
