@@ -9,14 +9,14 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 )
 
-// The reference has a line for every field of the CRD, and none for others.
-func TestTheReferenceHasEveryField(t *testing.T) {
+// This checks the output of hack/fields against the CRDs. hack/lint checks that the page is up to date.
+func TestReferenceListsEveryField(t *testing.T) {
 	t.Parallel()
 	forEachKind(t, func(t *testing.T, k kind) {
 		t.Helper()
 		schema := k.schema(t)
-		require.ElementsMatch(t, fieldsOf(schema.Properties["spec"], ""), documented(t, k.spec))
-		require.ElementsMatch(t, fieldsOf(schema.Properties["status"], ""), documented(t, k.status))
+		require.ElementsMatch(t, fieldsOf(schema.Properties["spec"], ""), documentedFields(t, k.spec))
+		require.ElementsMatch(t, fieldsOf(schema.Properties["status"], ""), documentedFields(t, k.status))
 	})
 }
 
@@ -39,7 +39,7 @@ func reference(t *testing.T) string {
 	return string(data)
 }
 
-func documented(t *testing.T, part string) []string {
+func documentedFields(t *testing.T, part string) []string {
 	t.Helper()
 	_, section, found := strings.Cut(reference(t), "\n## "+part+"\n")
 	require.True(t, found)
@@ -54,7 +54,7 @@ func documented(t *testing.T, part string) []string {
 	return fields
 }
 
-func TestTheReferenceHasEveryDecision(t *testing.T) {
+func TestScalingGuideListsEveryReason(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../docs/guides/scaling.md")
 	require.NoError(t, err)

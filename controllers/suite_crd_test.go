@@ -24,7 +24,7 @@ type kind struct {
 func kinds() []kind {
 	return []kind{
 		{
-			plural: "outboxrelays", spec: "spec", status: "status", samples: "../config/samples/*.yaml", invalid: invalidRelays,
+			plural: "outboxrelays", spec: "OutboxRelay spec", status: "OutboxRelay status", samples: "../config/samples/*.yaml", invalid: invalidRelays,
 		},
 		{
 			plural: "outboxreplays", spec: "OutboxReplay spec", status: "OutboxReplay status", samples: "../config/samples/replays/*.yaml",

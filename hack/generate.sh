@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Regenerates everything that is generated: deep copies, apply configurations,
-# the CRD, the roles, and the list of licences. Run from anywhere; the controller-gen of
+# Regenerates deep copies, apply configurations, CRDs, roles, the field reference
+# and the list of licences. Run from anywhere; the controller-gen of
 # hack/tools/go.mod is used, or the binary that CONTROLLER_GEN names.
 . "$(dirname "$0")/lib.sh"
 cd "$ROOT"
@@ -28,4 +28,5 @@ replace_quantity_schema() {
 		paths=./cmd/... output:rbac:dir=config/install/rbac
 }
 replace_quantity_schema config/install/crd/outbox.relayfleet.io_outboxrelays.yaml
+go run ./hack/fields config/install/crd/outbox.*.yaml >docs/reference/fields.md
 go -C hack/licences run .
