@@ -72,7 +72,7 @@ func invalidReplayChanges(t *testing.T) []invalid {
 		{name: "another reason", change: spec("b", "reason"), want: "write another OutboxReplay"},
 		{name: "another requester", change: spec("b", "requestedBy"), want: "write another OutboxReplay"},
 		{name: "republish added", change: spec(true, "republish"), want: "write another OutboxReplay"},
-		{name: "execute reverted", change: spec(false, "execute"), want: "execute cannot be taken back: write suspend: true"},
-		{name: "execute left out", change: spec(nil, "execute"), want: "execute cannot be taken back: write suspend: true"},
+		{name: "execute reverted", change: spec(false, "execute"), want: "execute cannot be turned off: write suspend: true"},
+		{name: "execute left out", change: spec(nil, "execute"), want: "execute cannot be turned off: write suspend: true"},
 	}
 }

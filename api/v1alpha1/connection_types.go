@@ -70,7 +70,7 @@ type KafkaTLS struct {
 // +kubebuilder:validation:XValidation:rule="self.type == 'OAUTHBEARER' ? has(self.oauth) != has(self.tokenFrom) : !has(self.oauth) && !has(self.tokenFrom)",message="write oauth with type OAUTHBEARER, or tokenFrom instead of oauth; other types take neither"
 // +kubebuilder:validation:XValidation:rule="self.type == 'OAUTHBEARER' || !has(self.extensions)",message="extensions are only for type OAUTHBEARER"
 // +kubebuilder:validation:XValidation:rule="self.type == 'OAUTHBEARER' || has(self.username) != has(self.usernameFrom)",message="write exactly one of username and usernameFrom"
-// +kubebuilder:validation:XValidation:rule="self.type == 'OAUTHBEARER' || has(self.passwordFrom)",message="write passwordFrom: where the relays find the password"
+// +kubebuilder:validation:XValidation:rule="self.type == 'OAUTHBEARER' || has(self.passwordFrom)",message="write passwordFrom: PLAIN and SCRAM need a password"
 // +kubebuilder:validation:XValidation:rule="self.type != 'OAUTHBEARER' || !(has(self.username) || has(self.usernameFrom) || has(self.passwordFrom))",message="OAUTHBEARER takes no username and no password: write oauth alone, or tokenFrom"
 type KafkaAuthentication struct {
 	// type is the SASL mechanism.

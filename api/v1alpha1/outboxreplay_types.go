@@ -51,8 +51,8 @@ type OutboxReplayList struct {
 
 // OutboxReplaySpec describes a replay.
 //
-// +kubebuilder:validation:XValidation:rule="self.relay == oldSelf.relay && self.selection == oldSelf.selection && self.reason == oldSelf.reason && self.requestedBy == oldSelf.requestedBy && has(self.republish) == has(oldSelf.republish) && (!has(self.republish) || self.republish == oldSelf.republish)",message="what is replayed, why and for whom cannot change: write another OutboxReplay; execute, suspend and the rate can"
-// +kubebuilder:validation:XValidation:rule="!(has(oldSelf.execute) && oldSelf.execute) || (has(self.execute) && self.execute)",message="execute cannot be taken back: write suspend: true to stop"
+// +kubebuilder:validation:XValidation:rule="self.relay == oldSelf.relay && self.selection == oldSelf.selection && self.reason == oldSelf.reason && self.requestedBy == oldSelf.requestedBy && has(self.republish) == has(oldSelf.republish) && (!has(self.republish) || self.republish == oldSelf.republish)",message="relay, selection, republish, reason and requestedBy are immutable: write another OutboxReplay instead"
+// +kubebuilder:validation:XValidation:rule="!(has(oldSelf.execute) && oldSelf.execute) || (has(self.execute) && self.execute)",message="execute cannot be turned off: write suspend: true to stop"
 type OutboxReplaySpec struct {
 	// relay names the OutboxRelay, in the same namespace, whose table contains the rows.
 	// +required

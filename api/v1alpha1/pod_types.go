@@ -14,7 +14,7 @@ type PodOverrides struct {
 	// pod-template-hash are reserved.
 	// +kubebuilder:validation:MaxProperties=20
 	// +kubebuilder:validation:XValidation:rule="self.all(k, k.matches('^([a-z0-9]([-a-z0-9.]{0,250}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))",message="write labels as name or prefix/name: letters, digits, '-', '_' and '.'"
-	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.startsWith('app.kubernetes.io/') && !k.contains('relayfleet.io/') && k != 'pod-template-hash')",message="labels of app.kubernetes.io/, relayfleet.io/ and pod-template-hash are what the relays are found by: choose other names"
+	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.startsWith('app.kubernetes.io/') && !k.contains('relayfleet.io/') && k != 'pod-template-hash')",message="labels of app.kubernetes.io/, relayfleet.io/ and pod-template-hash are reserved for selecting relays: choose other names"
 	// +optional
 	Labels map[string]LabelValue `json:"labels,omitempty"`
 
@@ -22,7 +22,7 @@ type PodOverrides struct {
 	// annotations are not allowed.
 	// +kubebuilder:validation:MaxProperties=20
 	// +kubebuilder:validation:XValidation:rule="self.all(k, k.matches('^([a-z0-9]([-a-z0-9.]{0,250}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))",message="write annotations as name or prefix/name: letters, digits, '-', '_' and '.'"
-	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.contains('relayfleet.io/'))",message="annotations of relayfleet.io/ are the operator's own: choose other names"
+	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.contains('relayfleet.io/'))",message="annotations of relayfleet.io/ are reserved for the operator: choose other names"
 	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.contains('apparmor.security.') && !k.contains('seccomp.security.'))",message="relays run with the container runtime's own AppArmor and seccomp profiles: leave these annotations out"
 	// +optional
 	Annotations map[string]AnnotationValue `json:"annotations,omitempty"`
@@ -107,7 +107,7 @@ type Scheduling struct {
 
 // Toleration has the same meaning as in a pod spec.
 //
-// +kubebuilder:validation:XValidation:rule="has(self.key) || (has(self.operator) && self.operator == 'Exists')",message="write a key, or operator Exists to put up with every taint"
+// +kubebuilder:validation:XValidation:rule="has(self.key) || (has(self.operator) && self.operator == 'Exists')",message="write a key, or operator Exists to tolerate every taint"
 // +kubebuilder:validation:XValidation:rule="!has(self.value) || !has(self.operator) || self.operator == 'Equal'",message="operator Exists takes no value: leave value out, or write Equal"
 // +kubebuilder:validation:XValidation:rule="!has(self.tolerationSeconds) || (has(self.effect) && self.effect == 'NoExecute')",message="tolerationSeconds is only for effect NoExecute"
 type Toleration struct {
@@ -185,7 +185,7 @@ type PodMonitor struct {
 	// Requires mode Create.
 	// +kubebuilder:validation:MaxProperties=20
 	// +kubebuilder:validation:XValidation:rule="self.all(k, k.matches('^([a-z0-9]([-a-z0-9.]{0,250}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))",message="write labels as name or prefix/name: letters, digits, '-', '_' and '.'"
-	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.startsWith('app.kubernetes.io/') && !k.contains('relayfleet.io/'))",message="labels of app.kubernetes.io/ and relayfleet.io/ are the operator's own: choose other names"
+	// +kubebuilder:validation:XValidation:rule="self.all(k, !k.startsWith('app.kubernetes.io/') && !k.contains('relayfleet.io/'))",message="labels of app.kubernetes.io/ and relayfleet.io/ are reserved for the operator: choose other names"
 	// +optional
 	Labels map[string]LabelValue `json:"labels,omitempty"`
 }

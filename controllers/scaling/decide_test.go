@@ -96,7 +96,7 @@ func TestDecide(t *testing.T) {
 		},
 		"keys limit": {
 			overloaded, func(s *Sample, _ *History) { s.Backlog.ActiveKeys = new(int64(3)) },
-			Decision{3, 6, LimitKeys, BacklogOverTarget, "oldest eligible row 74 s, target 30 s; 12000 events/min arrive, 6000 are published, which takes 6 relays: from 2 to 6 relays; limited to the 3 keys that wait"},
+			Decision{3, 6, LimitKeys, BacklogOverTarget, "oldest eligible row 74 s, target 30 s; 12000 events/min arrive, 6000 are published, which takes 6 relays: from 2 to 6 relays; limited to the 3 active keys"},
 		},
 		"between low and target nothing changes": {
 			func() fleet { f := oversized; f.age, f.watched = 20*time.Second, 30*time.Second; return f }(), nil,
@@ -118,7 +118,7 @@ func TestConnectionsLimitTheFleet(t *testing.T) {
 	s, h := overloaded.atNoon(nil)
 	d := Decide(noon, p, s, h)
 	require.Equal(t, Decision{3, 6, LimitConnections, BacklogOverTarget, d.Message}, d)
-	require.Contains(t, d.Message, "limited to what 30 connections to the database allow")
+	require.Contains(t, d.Message, "limited by the maximum of 30 database connections")
 	s.Current = 9
 	require.Equal(t, int32(3), Decide(noon, p, s, h).Desired, "a limit that is lowered counts at once")
 	p.MinReplicas = 5
@@ -144,7 +144,7 @@ func TestHoldRules(t *testing.T) {
 		},
 		"a short history": {
 			func() fleet { f := oversized; f.watched = time.Minute; return f }(), nil,
-			HistoryIncomplete, ": the size stays 8 until the backlog has been watched for another 240 s",
+			HistoryIncomplete, ": the size stays 8 until the backlog has been observed for another 240 s",
 		},
 		"a broker outage": {
 			overloaded, func(s *Sample, _ *History) { s.Broker = Unavailable },
@@ -168,7 +168,7 @@ func TestHoldRules(t *testing.T) {
 		},
 		"relays that have not started": {
 			overloaded, func(s *Sample, _ *History) { s.Ready = new(int32(1)) },
-			RelaysNotReady, ": only 1 of 2 relays are ready, and no more are added before they are",
+			RelaysNotReady, ": only 1 of 2 relays are ready, so the scale-up waits",
 		},
 		"no connection left": {
 			overloaded, func(s *Sample, _ *History) { s.SpareConnections = new(int64(7)) },
@@ -176,23 +176,23 @@ func TestHoldRules(t *testing.T) {
 		},
 		"aborted statements": {
 			overloaded, func(s *Sample, _ *History) { s.Overloads = 3 },
-			DatabaseSaturated, ": the database has given up 3 statements within a minute: the size stays 2",
+			DatabaseSaturated, ": the database aborted 3 statements within a minute: the size stays 2",
 		},
 		"relays that did not help": {
 			overloaded, func(_ *Sample, h *History) { h.BlockedUntil = noon.Add(20 * time.Minute) },
-			ScaleUpIneffective, ": the relays that were added last did not help, so none is added for another 20 min: the size stays 2",
+			ScaleUpIneffective, ": the last scale-up was ineffective, so scale-ups are blocked for another 20 min: the size stays 2",
 		},
 		"as many keys as relays": {
 			overloaded, func(s *Sample, _ *History) { s.Backlog.ActiveKeys = new(int64(2)) },
-			KeyParallelism, ": the size stays 2, because one at a time works on each key; limited to the 2 keys that wait",
+			KeyParallelism, ": the size stays 2, because only one relay at a time publishes a key; limited to the 2 active keys",
 		},
 		"rows behind a FAILED one": {
 			func() fleet { f := oversized; f.relays = 1; return f }(), func(s *Sample, _ *History) { s.Backlog.HeldBack = 70 },
-			HeadOfLineBlocked, ": 70 rows wait for an earlier one of their key that is FAILED or tried again later: the size stays 1, more relays could not help",
+			HeadOfLineBlocked, ": 70 rows are blocked by an earlier event of their key that is FAILED or awaits a retry: the size stays 1, more relays could not help",
 		},
 		"only blocked rows within the count limit": {
 			oversized, func(s *Sample, _ *History) { s.Backlog.HeldBack, s.Backlog.Capped = 10_000, true },
-			HeadOfLineBlocked, ": 10000 rows wait for an earlier one of their key that is FAILED or tried again later: the size stays 8, more relays could not help",
+			HeadOfLineBlocked, ": 10000 rows are blocked by an earlier event of their key that is FAILED or awaits a retry: the size stays 8, more relays could not help",
 		},
 		"a recent change": {
 			overloaded, func(_ *Sample, h *History) { h.LastScale = noon.Add(-20 * time.Second) },
@@ -200,32 +200,32 @@ func TestHoldRules(t *testing.T) {
 		},
 		"a sample from before the last change": {
 			oversized, func(_ *Sample, h *History) { h.LastScale = noon },
-			Cooldown, ": the size stays 8 until the table has been looked at again after the last change",
+			Cooldown, ": the size stays 8 until the first backlog sample after the last change",
 		},
 		"a scale-up that is not evaluated yet": {
 			overloaded, func(_ *Sample, h *History) {
 				h.BaselineRate, h.From, h.To, h.LastScale, h.ReadySince = 50, 1, 2, noon.Add(-90*time.Second), noon.Add(-59*time.Second)
 			},
-			Stabilizing, ": the size stays 2 until it is known how much the last ones help",
+			Stabilizing, ": the size stays 2 until the effect of the last scale-up is measured",
 		},
 		"a backlog that falls": {
 			func() fleet { f := overloaded; f.arrive, f.publish, f.waiting = 90, 130, 9000; return f }(), nil,
-			CatchingUp, ": the size stays 2, which takes another 225 s for what waits",
+			CatchingUp, ": the size stays 2, and the backlog clears in 225 s",
 		},
 		"over the target for too short": {
 			func() fleet { f := overloaded; f.arrive, f.publish, f.watched = 100, 100, 15*time.Second; return f }(), nil,
-			Stabilizing, ": the size stays 2, because it has been so for 15 s of 30 s",
+			Stabilizing, ": the size stays 2 during the stabilization window: 15 s of 30 s",
 		},
 		"low for too short": {
 			oversized, func(_ *Sample, h *History) { h.Points[len(h.Points)-5].Required = 8 },
-			Stabilizing, ": the size stays 8, because it has been so for 60 s of 300 s",
+			Stabilizing, ": the size stays 8 during the stabilization window: 60 s of 300 s",
 		},
 		"a gap in the history": {
 			oversized, func(_ *Sample, h *History) {
 				n := len(h.Points)
 				h.Points = append(h.Points[:n-9:n-9], h.Points[n-5:]...)
 			},
-			Stabilizing, ": the size stays 8, because it has been so for 75 s of 300 s",
+			Stabilizing, ": the size stays 8 during the stabilization window: 75 s of 300 s",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

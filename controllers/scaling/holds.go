@@ -30,7 +30,7 @@ func sampleUnavailable(in input) (verdict, bool) {
 
 func historyIncomplete(in input) (verdict, bool) {
 	left := in.history.CompleteAt(in.policy).Sub(in.now)
-	return in.hold(HistoryIncomplete, "the size stays %d until the backlog has been watched for another %s", in.current, seconds(left)),
+	return in.hold(HistoryIncomplete, "the size stays %d until the backlog has been observed for another %s", in.current, seconds(left)),
 		in.shrinks() && left > 0
 }
 
@@ -58,7 +58,7 @@ func relaysNotReady(in input) (verdict, bool) {
 	if !in.grows() || in.sample.Ready == nil || *in.sample.Ready >= in.current {
 		return verdict{}, false
 	}
-	return in.hold(RelaysNotReady, "only %d of %d relays are ready, and no more are added before they are", *in.sample.Ready, in.current), true
+	return in.hold(RelaysNotReady, "only %d of %d relays are ready, so the scale-up waits", *in.sample.Ready, in.current), true
 }
 
 func databaseSaturated(in input) (verdict, bool) {
@@ -70,14 +70,14 @@ func databaseSaturated(in input) (verdict, bool) {
 		return in.hold(DatabaseSaturated, "the database has %d connections left and a relay may need %d: the size stays %d",
 			max(0, *spare), relayConnections, in.current), true
 	default:
-		return in.hold(DatabaseSaturated, "the database has given up %d statements within a minute: the size stays %d", in.sample.Overloads, in.current),
+		return in.hold(DatabaseSaturated, "the database aborted %d statements within a minute: the size stays %d", in.sample.Overloads, in.current),
 			in.sample.Overloads > 0
 	}
 }
 
 func scaleUpBlocked(in input) (verdict, bool) {
 	left := in.history.BlockedUntil.Sub(in.now)
-	return in.hold(ScaleUpIneffective, "the relays that were added last did not help, so none is added for another %.0f min: the size stays %d",
+	return in.hold(ScaleUpIneffective, "the last scale-up was ineffective, so scale-ups are blocked for another %.0f min: the size stays %d",
 		left.Minutes(), in.current), in.grows() && left > 0 && in.policy.Ineffective != Ignore
 }
 
@@ -86,7 +86,7 @@ func keyParallelism(in input) (verdict, bool) {
 	if !limited || !in.grows() || keys > in.current {
 		return verdict{}, false
 	}
-	v := in.hold(KeyParallelism, "the size stays %d, because one at a time works on each key", in.current)
+	v := in.hold(KeyParallelism, "the size stays %d, because only one relay at a time publishes a key", in.current)
 	v.recommended = in.wanted
 	return v, true
 }
@@ -98,7 +98,7 @@ func headOfLineBlocked(in input) (verdict, bool) {
 	if !in.hasLoad() || b.HeldBack == 0 || in.grows() || in.shrinks() && (!b.Capped || b.Eligible > 0) {
 		return verdict{}, false
 	}
-	return in.hold(HeadOfLineBlocked, "%d rows wait for an earlier one of their key that is FAILED or tried again later: the size stays %d, more relays could not help",
+	return in.hold(HeadOfLineBlocked, "%d rows are blocked by an earlier event of their key that is FAILED or awaits a retry: the size stays %d, more relays could not help",
 		b.HeldBack, in.current), true
 }
 
@@ -107,20 +107,20 @@ func cooldown(in input) (verdict, bool) {
 		return verdict{}, false
 	}
 	if !in.sample.Backlog.At.After(in.history.LastScale) { // At most one change per sample.
-		return in.hold(Cooldown, "the size stays %d until the table has been looked at again after the last change", in.current), true
+		return in.hold(Cooldown, "the size stays %d until the first backlog sample after the last change", in.current), true
 	}
 	left := in.policy.Cooldown - in.now.Sub(in.history.LastScale)
 	return in.hold(Cooldown, "the size stays %d for another %s after the last change", in.current, seconds(left)), left > 0
 }
 
 func effectUnknown(in input) (verdict, bool) {
-	return in.hold(Stabilizing, "the size stays %d until it is known how much the last ones help", in.current),
+	return in.hold(Stabilizing, "the size stays %d until the effect of the last scale-up is measured", in.current),
 		in.grows() && in.history.BaselineRate > 0
 }
 
 func catchingUp(in input) (verdict, bool) {
 	left, falls := in.load.drain()
-	return in.hold(CatchingUp, "the size stays %d, which takes another %s for what waits", in.current, seconds(left)),
+	return in.hold(CatchingUp, "the size stays %d, and the backlog clears in %s", in.current, seconds(left)),
 		in.grows() && falls && left <= in.policy.CatchUp
 }
 
@@ -133,6 +133,6 @@ func stabilizing(in input) (verdict, bool) {
 		fewer := func(p Point) bool { return p.Required < in.current }
 		held, window = in.history.heldFor(in.now, in.policy, fewer), in.policy.ScaleDownWindow
 	}
-	return in.hold(Stabilizing, "the size stays %d, because it has been so for %s of %s", in.current, seconds(max(0, held)), seconds(window)),
+	return in.hold(Stabilizing, "the size stays %d during the stabilization window: %s of %s", in.current, seconds(max(0, held)), seconds(window)),
 		held < window
 }

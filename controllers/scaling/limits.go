@@ -36,9 +36,9 @@ func (in input) limit(v verdict) Decision {
 	p := in.policy
 	d := Decision{Desired: v.recommended, Recommended: v.recommended, Reason: v.reason, Message: v.message}
 	if keys, limited := in.keys(); limited {
-		d.lower(max(in.current, keys), LimitKeys, "limited to the %d keys that wait", keys)
+		d.lower(max(in.current, keys), LimitKeys, "limited to the %d active keys", keys)
 	}
-	d.lower(max(p.MinReplicas, p.byConnections()), LimitConnections, "limited to what %d connections to the database allow", p.MaxConnections)
+	d.lower(max(p.MinReplicas, p.byConnections()), LimitConnections, "limited by the maximum of %d database connections", p.MaxConnections)
 	d.lower(p.MaxReplicas, LimitMax, "limited to the maximum of %d", p.MaxReplicas)
 	if d.Desired < p.MinReplicas {
 		d.Desired, d.LimitedBy = p.MinReplicas, LimitMin

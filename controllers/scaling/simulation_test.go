@@ -96,7 +96,7 @@ func TestSimulation(t *testing.T) {
 		hpa, ours := simulate(p.scenario, &ageHPA{}), simulate(p.scenario, newRelayfleet())
 		table.add(p.name, "autoscaler on the age, reference", p.hpa)
 		table.add("", "the same, in this simulation", hpa)
-		table.add("", "sketch of our rule, reference", p.bound)
+		table.add("", "prototype, reference", p.bound)
 		table.add("", "Relayfleet", ours)
 		for i, figure := range hpa.figures() {
 			// The reference figures are rounded.

@@ -15,7 +15,7 @@ const (
 func Standby(auto Decision) Decision {
 	return Decision{
 		Desired: 1, Recommended: max(1, auto.Recommended), LimitedBy: LimitTableOwner, Reason: TableOwnedBy,
-		Message: "another fleet works on the table: one relay waits until it has gone",
+		Message: "another fleet owns the table: one relay is on standby",
 	}
 }
 
@@ -26,6 +26,6 @@ func AtBarrier(current int32, auto Decision) Decision {
 	}
 	return Decision{
 		Desired: current, Recommended: current, Reason: RelaysOfBefore,
-		Message: fmt.Sprintf("all relays wait for those of before: the size stays %d, more relays could not help", current),
+		Message: fmt.Sprintf("all relays wait for relays of the previous configuration: the size stays %d, more relays could not help", current),
 	}
 }

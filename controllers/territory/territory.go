@@ -163,10 +163,10 @@ func (t *Territory) reportHolderChange(name, previous, current string) {
 	case current != "":
 		t.Log.Info("skipping namespace owned by another operator", "namespace", name, "holder", current)
 		t.Events.Eventf(lease, nil, corev1.EventTypeWarning, "HeldByAnotherOperator", "Claim",
-			"the operator %q wants to work in this namespace too, and leaves it to %q: let their namespaces differ", t.Holder, current)
+			"operator %q skips this namespace because %q owns it: give the operators different namespaces", t.Holder, current)
 	default:
 		t.Log.Info("took over namespace", "namespace", name, "previousHolder", previous)
-		t.Events.Eventf(lease, nil, corev1.EventTypeNormal, "TakenOver", "Claim", "the operator %q works in this namespace now", t.Holder)
+		t.Events.Eventf(lease, nil, corev1.EventTypeNormal, "TakenOver", "Claim", "operator %q took over this namespace", t.Holder)
 	}
 }
 
@@ -183,7 +183,7 @@ func (t *Territory) Lost(name string) bool {
 func (t *Territory) Check(*http.Request) error {
 	lost := slices.DeleteFunc(slices.Clone(t.Namespaces), func(name string) bool { return !t.Lost(name) })
 	if len(lost) > 0 {
-		return fmt.Errorf("another operator works in %s", strings.Join(lost, ", "))
+		return fmt.Errorf("another operator owns %s", strings.Join(lost, ", "))
 	}
 	return nil
 }

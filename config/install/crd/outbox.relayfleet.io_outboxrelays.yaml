@@ -164,10 +164,11 @@ spec:
                     x-kubernetes-validations:
                     - message: write a database name without '@' and '/'
                       rule: '!self.contains(''@'') && !self.contains(''/'')'
-                    - message: 'write at most 63 bytes: PostgreSQL cuts longer names,
-                        and letters outside ASCII take several bytes'
+                    - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                        names, and non-ASCII characters take several bytes'
                       rule: size(bytes(self)) <= 63
-                    - message: 'write a name without NUL: PostgreSQL has no such character'
+                    - message: 'write a name without NUL: PostgreSQL does not allow
+                        it'
                       rule: '!self.contains(''\u0000'')'
                   passwordFrom:
                     description: passwordFrom selects the role's password. Requires
@@ -747,7 +748,7 @@ spec:
                       rule: self.type == 'OAUTHBEARER' || !has(self.extensions)
                     - message: write exactly one of username and usernameFrom
                       rule: self.type == 'OAUTHBEARER' || has(self.username) != has(self.usernameFrom)
-                    - message: 'write passwordFrom: where the relays find the password'
+                    - message: 'write passwordFrom: PLAIN and SCRAM need a password'
                       rule: self.type == 'OAUTHBEARER' || has(self.passwordFrom)
                     - message: 'OAUTHBEARER takes no username and no password: write
                         oauth alone, or tokenFrom'
@@ -916,9 +917,8 @@ spec:
                 - bootstrapServers
                 type: object
                 x-kubernetes-validations:
-                - message: 'PLAIN and OAUTHBEARER would send their secret readable
-                    for everybody on the way: write tls too ({} is enough where the
-                    image trusts the brokers)'
+                - message: 'PLAIN and OAUTHBEARER would send credentials in clear
+                    text: write tls too ({} is enough where the image trusts the brokers)'
                   rule: '!has(self.authentication) || has(self.tls) || self.authentication.type
                     in [''SCRAM-SHA-256'', ''SCRAM-SHA-512'']'
               leaseDurationSeconds:
@@ -948,11 +948,11 @@ spec:
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                       claimToken:
                         description: |-
@@ -962,11 +962,11 @@ spec:
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                       contentType:
                         description: |-
@@ -975,11 +975,11 @@ spec:
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                       createdAt:
                         description: |-
@@ -988,11 +988,11 @@ spec:
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                       eventID:
                         description: 'eventID identifies the event: uuid, text, bigint
@@ -1001,11 +1001,11 @@ spec:
                         minLength: 1
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                       failedAt:
                         description: |-
@@ -1014,11 +1014,11 @@ spec:
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                       generation:
                         description: |-
@@ -1027,11 +1027,11 @@ spec:
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                       headers:
                         description: 'headers contains record headers as a JSON object
@@ -1039,11 +1039,11 @@ spec:
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                       id:
                         description: 'id is the primary key: bigint, integer, uuid
@@ -1052,11 +1052,11 @@ spec:
                         minLength: 1
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                       key:
                         description: 'key is the record key: text, uuid, bigint or
@@ -1064,11 +1064,11 @@ spec:
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                       lastError:
                         description: 'lastError is the most recent publish error:
@@ -1076,11 +1076,11 @@ spec:
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                       leaseUntil:
                         description: 'leaseUntil is when the claim expires: timestamptz.'
@@ -1088,11 +1088,11 @@ spec:
                         minLength: 1
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                       nextAttemptAt:
                         description: 'nextAttemptAt is when a waiting row is due:
@@ -1101,11 +1101,11 @@ spec:
                         minLength: 1
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                       partitionKey:
                         description: |-
@@ -1114,11 +1114,11 @@ spec:
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                       payload:
                         description: 'payload is the record value: bytea, text, json
@@ -1127,11 +1127,11 @@ spec:
                         minLength: 1
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                       priority:
                         description: 'priority is the event''s priority, highest first:
@@ -1139,11 +1139,11 @@ spec:
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                       sentAt:
                         description: |-
@@ -1152,11 +1152,11 @@ spec:
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                       sequence:
                         description: |-
@@ -1166,11 +1166,11 @@ spec:
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                       status:
                         description: 'status is the row''s state: text, smallint,
@@ -1179,22 +1179,22 @@ spec:
                         minLength: 1
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                       topic:
                         description: 'topic is the row''s topic: text.'
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                     type: object
                   headers:
@@ -1211,11 +1211,12 @@ spec:
                           minLength: 1
                           type: string
                           x-kubernetes-validations:
-                          - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                              names, and letters outside ASCII take several bytes'
+                          - message: 'write at most 63 bytes: PostgreSQL truncates
+                              longer names, and non-ASCII characters take several
+                              bytes'
                             rule: size(bytes(self)) <= 63
-                          - message: 'write a name without NUL: PostgreSQL has no
-                              such character'
+                          - message: 'write a name without NUL: PostgreSQL does not
+                              allow it'
                             rule: '!self.contains(''\u0000'')'
                         name:
                           description: name is the header name.
@@ -1254,11 +1255,11 @@ spec:
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                       inProgress:
                         description: inProgress marks a claimed row. If empty, claimToken
@@ -1266,11 +1267,11 @@ spec:
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                       ready:
                         description: ready marks a row that is waiting to be claimed.
@@ -1278,11 +1279,11 @@ spec:
                         minLength: 1
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                       sent:
                         description: sent marks a published row.
@@ -1290,29 +1291,30 @@ spec:
                         minLength: 1
                         type: string
                         x-kubernetes-validations:
-                        - message: 'write at most 63 bytes: PostgreSQL cuts longer
-                            names, and letters outside ASCII take several bytes'
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
                           rule: size(bytes(self)) <= 63
-                        - message: 'write a name without NUL: PostgreSQL has no such
-                            character'
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
                           rule: '!self.contains(''\u0000'')'
                     type: object
                 type: object
                 x-kubernetes-validations:
-                - message: 'map columns.generation or columns.claimToken: a claim
-                    needs one of them as its fence'
+                - message: 'map columns.generation or columns.claimToken: one of them
+                    is needed to reject writes from expired claims'
                   rule: '[self.?preset.orValue(''Relayfleet'')].all(preset, (self.?columns.?generation.hasValue()
                     ? size(self.columns.generation) > 0 : preset != ''Token'') ||
                     (self.?columns.?claimToken.hasValue() ? size(self.columns.claimToken)
                     > 0 : preset != ''Lab''))'
                 - message: 'map columns.claimToken where statuses.inProgress is empty:
-                    nothing else tells a claimed row'
+                    no other column marks a row as claimed'
                   rule: '[self.?preset.orValue(''Relayfleet'')].all(preset, (self.?statuses.?inProgress.hasValue()
                     ? size(self.statuses.inProgress) > 0 : preset != ''Token'') ||
                     (self.?columns.?claimToken.hasValue() ? size(self.columns.claimToken)
                     > 0 : preset != ''Lab''))'
-                - message: 'write four different statuses: two states with one value
-                    could not be told apart (what is unset is the preset''s)'
+                - message: 'write four different statuses: ready, inProgress, sent
+                    and failed must not share a value (unset fields come from the
+                    preset)'
                   rule: '[self.?preset.orValue(''Relayfleet'')].all(preset, [[self.?statuses.?ready.orValue({''StatusCodes'':
                     ''0'', ''Token'': ''PENDING''}[?preset].orValue(''READY'')), self.?statuses.?inProgress.orValue({''StatusCodes'':
                     ''1'', ''Token'': ""}[?preset].orValue(''INPROGRESS'')), self.?statuses.?sent.orValue({''StatusCodes'':
@@ -1320,11 +1322,11 @@ spec:
                     ''3'', ''Lab'': ""}[?preset].orValue(''FAILED''))].filter(value,
                     size(value) > 0)].all(values, values.all(value, values.exists_one(other,
                     other == value))))'
-                - message: 'what a claim writes needs a column of its own: give status,
+                - message: 'columns that relays write must be distinct: give status,
                     generation, claimToken, attempts, leaseUntil, nextAttemptAt, sentAt,
                     failedAt and lastError names that differ from each other and from
                     id, eventID, sequence, partitionKey, key, payload and createdAt,
-                    or "" where the table has none (what is unset is the preset''s)'
+                    or "" where the table has none (unset fields come from the preset)'
                   rule: '[self.?preset.orValue(''Relayfleet'')].all(preset, [[self.?columns.?status.orValue({''StatusCodes'':
                     ''send_status''}[?preset].orValue(''status'')), self.?columns.?generation.orValue({''Token'':
                     ""}[?preset].orValue(''generation'')), self.?columns.?claimToken.orValue({''Lab'':
@@ -1432,8 +1434,8 @@ spec:
                     - message: 'write annotations as name or prefix/name: letters,
                         digits, ''-'', ''_'' and ''.'''
                       rule: self.all(k, k.matches('^([a-z0-9]([-a-z0-9.]{0,250}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
-                    - message: 'annotations of relayfleet.io/ are the operator''s
-                        own: choose other names'
+                    - message: 'annotations of relayfleet.io/ are reserved for the
+                        operator: choose other names'
                       rule: self.all(k, !k.contains('relayfleet.io/'))
                     - message: 'relays run with the container runtime''s own AppArmor
                         and seccomp profiles: leave these annotations out'
@@ -1512,7 +1514,7 @@ spec:
                         ''-'', ''_'' and ''.'''
                       rule: self.all(k, k.matches('^([a-z0-9]([-a-z0-9.]{0,250}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                     - message: 'labels of app.kubernetes.io/, relayfleet.io/ and pod-template-hash
-                        are what the relays are found by: choose other names'
+                        are reserved for selecting relays: choose other names'
                       rule: self.all(k, !k.startsWith('app.kubernetes.io/') && !k.contains('relayfleet.io/')
                         && k != 'pod-template-hash')
                   resources:
@@ -1627,8 +1629,8 @@ spec:
                                 rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
                           type: object
                           x-kubernetes-validations:
-                          - message: write a key, or operator Exists to put up with
-                              every taint
+                          - message: write a key, or operator Exists to tolerate every
+                              taint
                             rule: has(self.key) || (has(self.operator) && self.operator
                               == 'Exists')
                           - message: 'operator Exists takes no value: leave value
@@ -1673,7 +1675,7 @@ spec:
                         ''-'', ''_'' and ''.'''
                       rule: self.all(k, k.matches('^([a-z0-9]([-a-z0-9.]{0,250}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
                     - message: 'labels of app.kubernetes.io/ and relayfleet.io/ are
-                        the operator''s own: choose other names'
+                        reserved for the operator: choose other names'
                       rule: self.all(k, !k.startsWith('app.kubernetes.io/') && !k.contains('relayfleet.io/'))
                   mode:
                     description: |-
@@ -1934,10 +1936,11 @@ spec:
                     minLength: 1
                     type: string
                     x-kubernetes-validations:
-                    - message: 'write at most 63 bytes: PostgreSQL cuts longer names,
-                        and letters outside ASCII take several bytes'
+                    - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                        names, and non-ASCII characters take several bytes'
                       rule: size(bytes(self)) <= 63
-                    - message: 'write a name without NUL: PostgreSQL has no such character'
+                    - message: 'write a name without NUL: PostgreSQL does not allow
+                        it'
                       rule: '!self.contains(''\u0000'')'
                   schema:
                     description: schema is the unquoted schema name.
@@ -1945,10 +1948,11 @@ spec:
                     minLength: 1
                     type: string
                     x-kubernetes-validations:
-                    - message: 'write at most 63 bytes: PostgreSQL cuts longer names,
-                        and letters outside ASCII take several bytes'
+                    - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                        names, and non-ASCII characters take several bytes'
                       rule: size(bytes(self)) <= 63
-                    - message: 'write a name without NUL: PostgreSQL has no such character'
+                    - message: 'write a name without NUL: PostgreSQL does not allow
+                        it'
                       rule: '!self.contains(''\u0000'')'
                 required:
                 - name
@@ -1979,10 +1983,11 @@ spec:
                     minLength: 1
                     type: string
                     x-kubernetes-validations:
-                    - message: 'write at most 63 bytes: PostgreSQL cuts longer names,
-                        and letters outside ASCII take several bytes'
+                    - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                        names, and non-ASCII characters take several bytes'
                       rule: size(bytes(self)) <= 63
-                    - message: 'write a name without NUL: PostgreSQL has no such character'
+                    - message: 'write a name without NUL: PostgreSQL does not allow
+                        it'
                       rule: '!self.contains(''\u0000'')'
                   template:
                     description: |-
@@ -2014,10 +2019,11 @@ spec:
                     minLength: 1
                     type: string
                     x-kubernetes-validations:
-                    - message: 'write at most 63 bytes: PostgreSQL cuts longer names,
-                        and letters outside ASCII take several bytes'
+                    - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                        names, and non-ASCII characters take several bytes'
                       rule: size(bytes(self)) <= 63
-                    - message: 'write a name without NUL: PostgreSQL has no such character'
+                    - message: 'write a name without NUL: PostgreSQL does not allow
+                        it'
                       rule: '!self.contains(''\u0000'')'
                   mode:
                     description: |-
@@ -2038,10 +2044,10 @@ spec:
             type: object
             x-kubernetes-validations:
             - message: write exactly one of table ("schema.table" in lower case) and
-                tableRef (schema and name as PostgreSQL has them)
+                tableRef (exact schema and name)
               rule: has(self.table) != has(self.tableRef)
-            - message: 'write topic: it is where events go that name no topic of their
-                own (only topicFrom.template, or preset Debezium, can do without)'
+            - message: 'write topic: the default topic is required (optional only
+                with topicFrom.template or preset Debezium)'
               rule: has(self.topic) || (has(self.topicFrom) && has(self.topicFrom.template))
                 || (has(self.mapping) && has(self.mapping.preset) && self.mapping.preset
                 == 'Debezium' && !has(self.topicFrom))
@@ -2049,8 +2055,9 @@ spec:
                 (30 when unset)
               rule: '!has(self.maxClaimSeconds) || self.maxClaimSeconds >= (has(self.leaseDurationSeconds)
                 ? self.leaseDurationSeconds : 30)'
-            - message: 'priority contradicts ordering mode Key, because an urgent
-                event would overtake earlier ones of its key: write one of them'
+            - message: 'priority cannot be combined with ordering mode Key, because
+                an urgent event would overtake earlier ones of its key: write one
+                of them'
               rule: '!(has(self.ordering) && has(self.ordering.mode) && self.ordering.mode
                 == ''Key'' && has(self.priority) && has(self.priority.enabled) &&
                 self.priority.enabled)'
@@ -2067,19 +2074,20 @@ spec:
               rule: '!self.?priority.?enabled.orValue(false) || (self.?mapping.?columns.?priority.hasValue()
                 ? size(self.mapping.columns.priority) > 0 : self.?mapping.?preset.orValue(''Relayfleet'')
                 in [''Relayfleet'', ''StatusCodes''])'
-            - message: 'wakeUp mode Notify contradicts database.pooling Transaction:
-                such a pooler passes no notifications on; write mode Poll'
+            - message: 'wakeUp mode Notify cannot be combined with database.pooling
+                Transaction: a transaction pooler does not forward notifications;
+                write mode Poll'
               rule: '!(has(self.wakeUp) && has(self.wakeUp.mode) && self.wakeUp.mode
                 == ''Notify'' && has(self.database.pooling) && self.database.pooling
                 == ''Transaction'')'
-            - message: 'write retention.statuses: with preset StatusCodes what is
-                SENT (2) is not consumed yet; ["4"] deletes what is'
+            - message: 'write retention.statuses: with preset StatusCodes, SENT rows
+                (2) are not consumed yet; ["4"] deletes consumed rows'
               rule: '!(has(self.retention) && has(self.retention.policy) && self.retention.policy
                 == ''Delete'' && has(self.mapping) && has(self.mapping.preset) &&
                 self.mapping.preset == ''StatusCodes'') || has(self.retention.statuses)'
-            - message: 'retention.statuses must name only what is done: rows that
-                wait, are claimed or have FAILED are never deleted; leave out the
-                ready, inProgress and failed status of the mapping'
+            - message: 'retention.statuses must list only completed statuses: rows
+                that wait, are claimed or have FAILED are never deleted; leave out
+                the ready, inProgress and failed status of the mapping'
               rule: '!has(self.retention) || !has(self.retention.statuses) || [self.?mapping.?preset.orValue(''Relayfleet'')].all(preset,
                 [self.?mapping.?statuses.?ready.orValue({''StatusCodes'': ''0'', ''Token'':
                 ''PENDING''}[?preset].orValue(''READY'')), self.?mapping.?statuses.?inProgress.orValue({''StatusCodes'':
@@ -2087,7 +2095,7 @@ spec:
                 ''3'', ''Lab'': ""}[?preset].orValue(''FAILED''))].all(value, !(value
                 in self.retention.statuses)))'
             - message: 'a fleet has at least one relay: write replicas 1 or more,
-                or suspend: true to have none'
+                or suspend: true to stop all relays'
               rule: self.?scaling.?mode.orValue('Auto') != 'Manual' || !has(self.replicas)
                 || self.replicas >= 1
           status:

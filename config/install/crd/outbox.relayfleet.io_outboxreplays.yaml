@@ -199,13 +199,13 @@ spec:
             - selection
             type: object
             x-kubernetes-validations:
-            - message: 'what is replayed, why and for whom cannot change: write another
-                OutboxReplay; execute, suspend and the rate can'
+            - message: 'relay, selection, republish, reason and requestedBy are immutable:
+                write another OutboxReplay instead'
               rule: self.relay == oldSelf.relay && self.selection == oldSelf.selection
                 && self.reason == oldSelf.reason && self.requestedBy == oldSelf.requestedBy
                 && has(self.republish) == has(oldSelf.republish) && (!has(self.republish)
                 || self.republish == oldSelf.republish)
-            - message: 'execute cannot be taken back: write suspend: true to stop'
+            - message: 'execute cannot be turned off: write suspend: true to stop'
               rule: '!(has(oldSelf.execute) && oldSelf.execute) || (has(self.execute)
                 && self.execute)'
           status:
