@@ -32,8 +32,8 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
+	"github.com/relayfleet/relayfleet/controllers/namespaces"
 	"github.com/relayfleet/relayfleet/controllers/resources"
-	"github.com/relayfleet/relayfleet/controllers/territory"
 	"github.com/relayfleet/relayfleet/controllers/upgrades"
 )
 

@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
-	"github.com/relayfleet/relayfleet/controllers/territory"
+	"github.com/relayfleet/relayfleet/controllers/namespaces"
 )
 
 func TestOutOfClusterManagerLeavesInstalledOneAlone(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
-	"github.com/relayfleet/relayfleet/controllers/territory"
+	"github.com/relayfleet/relayfleet/controllers/namespaces"
 	"github.com/relayfleet/relayfleet/controllers/upgrades"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
