@@ -127,7 +127,7 @@ func NewManager(ctx context.Context, config *rest.Config, o Options) (manager.Ma
 	if o.Metrics == nil {
 		o.Metrics = metrics.Registry
 	}
-	namespaceOwner, err := addTerritory(m, o)
+	namespaceOwner, err := addNamespaceOwner(m, o)
 	if err != nil {
 		return nil, err
 	}
@@ -149,7 +149,7 @@ func managerOptions(scheme *runtime.Scheme, o Options) manager.Options {
 			},
 			// Reading a kind by mistake must not start a watch of the whole cluster.
 			ReaderFailOnMissingInformer: true,
-			DefaultNamespaces:           namespaces(o.Namespaces),
+			DefaultNamespaces:           cachedNamespaces(o.Namespaces),
 		},
 		Metrics: metricsserver.Options{
 			BindAddress: o.MetricsAddress, CertDir: o.MetricsCertificate,
@@ -164,14 +164,14 @@ func managerOptions(scheme *runtime.Scheme, o Options) manager.Options {
 	}
 }
 
-func addTerritory(m manager.Manager, o Options) (*territory.Territory, error) {
+func addNamespaceOwner(m manager.Manager, o Options) (*namespaces.Owner, error) {
 	holder, err := o.identity()
 	if err != nil {
 		return nil, err
 	}
-	namespaceOwner := territory.New(territory.Options{
+	namespaceOwner := namespaces.NewOwner(namespaces.Options{
 		Client: m.GetClient(), Live: m.GetAPIReader(), Holder: holder, Standalone: !o.isInstalled(), Namespaces: o.Namespaces,
-		Events: newRecorder(m), Log: m.GetLogger().WithName("territory"),
+		Events: newRecorder(m), Log: m.GetLogger().WithName("namespaces"),
 	})
 	if err := m.Add(namespaceOwner); err != nil {
 		return nil, fmt.Errorf("add namespace ownership: %w", err)
@@ -182,7 +182,7 @@ func addTerritory(m manager.Manager, o Options) (*territory.Territory, error) {
 	return namespaceOwner, nil
 }
 
-func addOutboxRelays(ctx context.Context, m manager.Manager, o Options, namespaceOwner *territory.Territory, image relayImage) error {
+func addOutboxRelays(ctx context.Context, m manager.Manager, o Options, namespaceOwner *namespaces.Owner, image relayImage) error {
 	if o.Upgrades < 1 {
 		return fmt.Errorf("%d upgrades at once: the minimum is 1", o.Upgrades)
 	}
@@ -216,7 +216,7 @@ func addOutboxRelays(ctx context.Context, m manager.Manager, o Options, namespac
 		events:  newRecorder(m),
 		states:  newStateStore[relayState](),
 		metrics: fleets,
-		limits:  o.Limits, territory: namespaceOwner,
+		limits:  o.Limits, namespaceOwner: namespaceOwner,
 		upgrades: upgrades.NewQueue(o.Upgrades, fleetsIn(m.GetClient(), namespaceOwner)),
 		image:    image, namespace: cmp.Or(o.Pod.Namespace, installNamespace),
 		now: time.Now,
@@ -224,14 +224,14 @@ func addOutboxRelays(ctx context.Context, m manager.Manager, o Options, namespac
 	return r.watch(m, o)
 }
 
-func addOutboxReplays(m manager.Manager, o Options, namespaceOwner *territory.Territory, image relayImage) error {
+func addOutboxReplays(m manager.Manager, o Options, namespaceOwner *namespaces.Owner, image relayImage) error {
 	r := &OutboxReplayReconciler{
 		client:  m.GetClient(),
 		applier: &applier{client: m.GetClient(), live: m.GetAPIReader(), applied: map[childID]appliedState{}},
 		reader:  o.Reader, polls: make(chan struct{}, max(1, o.Workers/2)),
 		events: newRecorder(m),
 		states: newStateStore[replayState](),
-		image:  image, territory: namespaceOwner,
+		image:  image, namespaceOwner: namespaceOwner,
 		interval: o.PollInterval, now: time.Now,
 	}
 	err := builder.ControllerManagedBy(m).

@@ -31,7 +31,7 @@ func newTolerantCache(config *rest.Config, options cache.Options) (cache.Cache, 
 	return cache.New(config, options)
 }
 
-func namespaces(names []string) map[string]cache.Config {
+func cachedNamespaces(names []string) map[string]cache.Config {
 	if len(names) == 0 {
 		return nil
 	}

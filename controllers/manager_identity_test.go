@@ -34,7 +34,7 @@ func TestStandaloneManagerFreesItsNamespaces(t *testing.T) {
 	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonRelaysNotReady)
 	stop()
 	var lease coordinationv1.Lease
-	require.NoError(t, admin.Get(t.Context(), client.ObjectKey{Namespace: f.namespace, Name: territory.LeaseName}, &lease))
+	require.NoError(t, admin.Get(t.Context(), client.ObjectKey{Namespace: f.namespace, Name: namespaces.LeaseName}, &lease))
 	require.Nil(t, lease.Spec.HolderIdentity)
 }
 

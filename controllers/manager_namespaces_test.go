@@ -51,7 +51,7 @@ func TestTwoOperatorsDoNotWorkInOneNamespace(t *testing.T) {
 	require.Equal(t, "a", image(f.deployment().Spec))
 
 	// A cluster-wide operator stays ready, or the users of one namespace could take it down.
-	everywhere := territory.New(territory.Options{
+	everywhere := namespaces.NewOwner(namespaces.Options{
 		Client: admin, Live: admin, Holder: "relayfleet-system", Events: events.NewFakeRecorder(9), Log: logr.Discard(),
 	})
 	held, err := everywhere.Holds(t.Context(), f.namespace)
@@ -61,7 +61,7 @@ func TestTwoOperatorsDoNotWorkInOneNamespace(t *testing.T) {
 
 	stop()
 	var lease coordinationv1.Lease
-	require.NoError(t, admin.Get(t.Context(), types.NamespacedName{Namespace: f.namespace, Name: territory.LeaseName}, &lease))
+	require.NoError(t, admin.Get(t.Context(), types.NamespacedName{Namespace: f.namespace, Name: namespaces.LeaseName}, &lease))
 	require.Equal(t, "team-a", *lease.Spec.HolderIdentity)
 	require.EqualValues(t, 60, *lease.Spec.LeaseDurationSeconds, "a successor of the first one would come first")
 	require.Equal(t, resources.FieldOwner, lease.Labels[resources.LabelManagedBy], "by which docs/operations/install.md removes it")

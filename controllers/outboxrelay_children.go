@@ -54,7 +54,7 @@ func (r *OutboxRelayReconciler) applyDeployment(ctx context.Context, s *relaySco
 	}
 	if s.deployment == nil || !equality.Semantic.DeepEqual(s.deployment.Spec.Template, deployment.Spec.Template) {
 		s.state.templateGeneration = deployment.Generation
-		if s.upgrade.Begun.Equal(s.now) {
+		if s.upgrade.StartedAt.Equal(s.now) {
 			r.events.Eventf(s.relay, nil, corev1.EventTypeNormal, "Upgraded", "Upgrade", "the relays are replaced by ones of the operator's version")
 		}
 	}

@@ -48,8 +48,8 @@ type OutboxRelayReconciler struct {
 	metrics *fleetMetrics
 	limits  Limits
 
-	territory *territory.Territory
-	upgrades  *upgrades.Queue
+	namespaceOwner *namespaces.Owner
+	upgrades       *upgrades.Queue
 	// image is the relays' image where the resource names none.
 	image relayImage
 	// namespace is the operator's own.
@@ -88,11 +88,11 @@ type relayScope struct {
 
 // Reconcile runs the steps for one OutboxRelay until one fails, then writes the status.
 func (r *OutboxRelayReconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
-	held, err := r.territory.Holds(ctx, request.Namespace)
+	held, err := r.namespaceOwner.Holds(ctx, request.Namespace)
 	refusal := leaseRefusal(err)
 	if !held && refusal == nil {
 		r.forget(request.NamespacedName) // Another operator may make the state stale.
-		return reconcile.Result{RequeueAfter: territory.Retry, Priority: new(0)}, err
+		return reconcile.Result{RequeueAfter: namespaces.RetryInterval, Priority: new(0)}, err
 	}
 	var relay v1alpha1.OutboxRelay
 	if err := r.client.Get(ctx, request.NamespacedName, &relay); err != nil {
@@ -164,7 +164,7 @@ func (s *relayScope) result() (reconcile.Result, error) {
 	case s.problem != nil:
 		after = retryStalled
 	}
-	if s.upgrade.Waits {
+	if s.upgrade.Waiting {
 		after = min(after, retryUpgrade)
 	}
 	if left := s.recheckAfter; left > 0 {

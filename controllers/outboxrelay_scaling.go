@@ -43,7 +43,7 @@ func (r *OutboxRelayReconciler) decideSize(_ context.Context, s *relayScope) err
 	case spec.Suspend:
 		s.decision = scaling.Suspend()
 	case spec.Scaling.Effective().Mode == v1alpha1.ScalingManual:
-		s.decision = scaling.ByHand(state.desired, spec.Replicas, s.decision)
+		s.decision = scaling.DecideManual(state.desired, spec.Replicas, s.decision)
 	}
 	s.decision = s.limitByOwnership(r.limits.apply(s.decision, s.relay.Spec.Scaling.Effective()))
 	if isFirst := state.desired == 0 && s.relay.Status.Scaling == nil; !isFirst && state.desired != s.decision.Desired {
@@ -85,7 +85,7 @@ func sampleOf(s *relayScope) scaling.Sample {
 		Inserted:           b.Inserted,
 		PublishedPerMinute: &rates.Published,
 		ActiveKeys:         b.ActiveKeys,
-		HeldBack:           b.HeldBack,
+		Blocked:            b.HeldBack,
 	}
 	if keys := b.ActiveKeys; keys != nil && *keys > maxKeys {
 		sample.Backlog.ActiveKeys = nil

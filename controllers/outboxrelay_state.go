@@ -27,7 +27,7 @@ type relayState struct {
 	templateGeneration int64
 	// annotations are those last applied to the Deployment.
 	annotations map[string]string
-	lease       lease.Memory
+	lease       lease.Peaks
 	// adoptedRelaysSeen is when relays of an earlier resource of this name last ran.
 	adoptedRelaysSeen time.Time
 	// podMonitor is nil until the PodMonitor has been applied or found absent.
@@ -59,7 +59,7 @@ func (s *relayState) restoreScaling(last *v1alpha1.ScalingStatus) {
 	if last.DesiredReplicas != nil {
 		s.desired = *last.DesiredReplicas
 	}
-	kept := scaling.Kept{From: valueOf(last.LastScaleFrom), To: valueOf(last.LastScaleTo)}
+	kept := scaling.Saved{From: valueOf(last.LastScaleFrom), To: valueOf(last.LastScaleTo)}
 	if last.LastScaleTime != nil {
 		kept.LastScale = last.LastScaleTime.Time
 	}
@@ -69,7 +69,7 @@ func (s *relayState) restoreScaling(last *v1alpha1.ScalingStatus) {
 	if last.PerRelayPerMinute != nil {
 		kept.PerRelay = float64(*last.PerRelayPerMinute) / 60
 	}
-	s.history, s.recent = scaling.Remember(kept), last.Recent
+	s.history, s.recent = scaling.Restore(kept), last.Recent
 }
 
 // newestStatus prefers the last written status while the cache is behind.

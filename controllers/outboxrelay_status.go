@@ -17,7 +17,7 @@ import (
 func (r *OutboxRelayReconciler) writeStatus(ctx context.Context, s *relayScope) error {
 	before := s.state.newestStatus(s.relay)
 	after := s.status(before)
-	r.metrics.set(client.ObjectKeyFromObject(s.relay), fleetSnapshot{after, s.upgrade.Waits})
+	r.metrics.set(client.ObjectKeyFromObject(s.relay), fleetSnapshot{after, s.upgrade.Waiting})
 	if !shouldWriteStatus(before, after, s.now.Sub(s.state.writtenAt)) {
 		return nil
 	}

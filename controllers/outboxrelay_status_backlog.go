@@ -132,7 +132,7 @@ func (s *relayScope) setBacklogKnown(status *v1alpha1.OutboxRelayStatus) {
 	switch {
 	case known:
 		set(metav1.ConditionTrue, reasonSampled, "a relay has sampled the backlog recently")
-	case len(s.observation.Answers) > 0:
+	case len(s.observation.Responses) > 0:
 		set(metav1.ConditionFalse, reasonTableNotSampled,
 			"the relays respond but cannot sample the backlog: see DatabaseReachable and SchemaValid"+staleBacklogNote(status.Backlog))
 	case s.observation.Running > 0:

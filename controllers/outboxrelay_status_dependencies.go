@@ -33,7 +33,7 @@ func brokerHealth(o backlog.Observation) fleetHealth {
 func combineHealth(o backlog.Observation, pick func(report.Report) report.Health) fleetHealth {
 	found := fleetHealth{code: report.Unchecked}
 	byCode := map[report.Code]*fleetHealth{}
-	for _, answer := range o.Answers {
+	for _, answer := range o.Responses {
 		health := pick(answer.Report)
 		if health.Code == report.Unchecked {
 			continue

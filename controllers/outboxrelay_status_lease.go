@@ -14,9 +14,9 @@ import (
 // setLease keeps the last measured times while relays are idle, and restores them from the status after a restart.
 func (s *relayScope) setLease(status *v1alpha1.OutboxRelayStatus) {
 	if s.state.lease.IsEmpty() {
-		s.state.lease = lease.Remember(s.now, storedTimes(status.Lease))
+		s.state.lease = lease.Restore(s.now, storedTimes(status.Lease))
 	}
-	s.state.lease = s.state.lease.See(s.now, slowestTimes(s.observation))
+	s.state.lease = s.state.lease.Observe(s.now, slowestTimes(s.observation))
 	times := s.state.lease.Slowest()
 	if !times.AreKnown() {
 		return
@@ -25,7 +25,7 @@ func (s *relayScope) setLease(status *v1alpha1.OutboxRelayStatus) {
 		ClaimP99Milliseconds:  inMilliseconds(times.Claim),
 		SendP99Milliseconds:   inMilliseconds(times.Send),
 		SettleP99Milliseconds: inMilliseconds(times.Settle),
-		PauseMaxMilliseconds:  inMilliseconds(times.Pause),
+		PauseMaxMilliseconds:  inMilliseconds(times.Stall),
 		ShortestSafeSeconds:   new(int64(lease.ShortestSafe(times).Seconds())),
 		RecoverySeconds:       new(int64(lease.Recovery(inSeconds(s.relay.Spec.EffectiveLeaseDurationSeconds()), times).Seconds())),
 	}
@@ -51,8 +51,8 @@ func (s *relayScope) setLeaseSafe(status *v1alpha1.OutboxRelayStatus) {
 // slowestTimes covers all relays, because they share one lease duration.
 func slowestTimes(o backlog.Observation) lease.Times {
 	var slowest lease.Times
-	for _, a := range o.Answers {
-		slowest = slowest.Slowest(lease.Of(a.Report))
+	for _, a := range o.Responses {
+		slowest = slowest.Slowest(lease.FromReport(a.Report))
 	}
 	return slowest
 }
@@ -63,7 +63,7 @@ func storedTimes(l *v1alpha1.LeaseStatus) lease.Times {
 	}
 	return lease.Times{
 		Claim: fromMilliseconds(l.ClaimP99Milliseconds), Send: fromMilliseconds(l.SendP99Milliseconds),
-		Settle: fromMilliseconds(l.SettleP99Milliseconds), Pause: fromMilliseconds(l.PauseMaxMilliseconds),
+		Settle: fromMilliseconds(l.SettleP99Milliseconds), Stall: fromMilliseconds(l.PauseMaxMilliseconds),
 	}
 }
 

@@ -78,7 +78,7 @@ func TestLeaseSafeDoesNotFlap(t *testing.T) {
 		now = now.Add(15 * time.Second)
 		r := healthy()
 		change(&r)
-		s := &relayScope{relay: o, now: now, state: state, observation: backlog.Observation{Answers: []backlog.Answer{{At: now, Report: r}}}}
+		s := &relayScope{relay: o, now: now, state: state, observation: backlog.Observation{Responses: []backlog.Response{{At: now, Report: r}}}}
 		s.setLease(&current)
 		s.setLeaseSafe(&current)
 		if is := meta.FindStatusCondition(current.Conditions, v1alpha1.ConditionLeaseSafe).Status; len(changes) == 0 || changes[len(changes)-1] != is {

@@ -20,7 +20,7 @@ func (s *relayScope) setNotificationsHeard(status *v1alpha1.OutboxRelayStatus) {
 		s.set(status, v1alpha1.ConditionNotificationsHeard, value, reason, message)
 	}
 	answers := map[report.Code]int{}
-	for _, a := range s.observation.Answers {
+	for _, a := range s.observation.Responses {
 		answers[a.Report.Notifications]++
 	}
 	channel := fmt.Sprintf("channel %q", s.relay.Spec.WakeUp.Channel)

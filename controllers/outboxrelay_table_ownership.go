@@ -57,7 +57,7 @@ func (s *relayScope) ownershipHealth() fleetHealth {
 // findTableOwner looks for the table's owner in the resource's namespace.
 func (r *OutboxRelayReconciler) findTableOwner(ctx context.Context, s *relayScope) error {
 	var tags []string
-	for _, a := range s.observation.Answers {
+	for _, a := range s.observation.Responses {
 		if a.Report.Table.Code == report.TableOwnedBy {
 			tags = append(tags, a.Report.Table.Slots...)
 		}
@@ -94,7 +94,7 @@ func (s *relayScope) limitByOwnership(d scaling.Decision) scaling.Decision {
 	case h.code == report.TableOwnedBy:
 		return scaling.Standby(d)
 	case h.code == report.RelaysOfBefore && d.Reason != scaling.Manual:
-		return scaling.AtBarrier(s.state.desired, d)
+		return scaling.HoldForPreviousRelays(s.state.desired, d)
 	}
 	return d
 }

@@ -39,7 +39,7 @@ func (r *OutboxRelayReconciler) mayRollOut(ctx context.Context, s *relayScope, w
 		return false, err
 	}
 	next := map[string]string{annotationSpec: spec, annotationTemplate: template}
-	s.upgrade = upgrades.Fleet{Name: client.ObjectKeyFromObject(s.relay), Well: s.isHealthy()}
+	s.upgrade = upgrades.Fleet{Name: client.ObjectKeyFromObject(s.relay), Healthy: s.isHealthy()}
 	if s.deployment != nil {
 		annotations := s.deployment.Annotations
 		if s.state.annotations != nil { // The cache may be behind, and users can edit annotations.
@@ -51,19 +51,19 @@ func (r *OutboxRelayReconciler) mayRollOut(ctx context.Context, s *relayScope, w
 		}
 		switch {
 		case annotations[annotationTemplate] == template:
-			s.upgrade.Begun = begun
+			s.upgrade.StartedAt = begun
 		case s.changedByUser(annotations[annotationSpec], spec) || valueOf(s.deployment.Spec.Replicas) == 0:
 		case !isCreatedFor(s.relay, s.deployment.Spec.Template.Labels): // Adopted relays do not report to this resource.
 		default:
-			s.upgrade.Waits, s.upgrade.Begun = true, begun
+			s.upgrade.Waiting, s.upgrade.StartedAt = true, begun
 			if !r.upgrades.Begin(ctx, s.now, s.upgrade) {
 				return false, nil
 			}
-			s.upgrade = upgrades.Fleet{Name: s.upgrade.Name, Begun: s.now}
+			s.upgrade = upgrades.Fleet{Name: s.upgrade.Name, StartedAt: s.now}
 		}
 	}
-	if !s.upgrade.Begun.IsZero() {
-		next[annotationUpgraded] = s.upgrade.Begun.UTC().Format(time.RFC3339)
+	if !s.upgrade.StartedAt.IsZero() {
+		next[annotationUpgraded] = s.upgrade.StartedAt.UTC().Format(time.RFC3339)
 	}
 	wanted.WithAnnotations(next)
 	return true, nil
@@ -97,7 +97,7 @@ func (r *OutboxRelayReconciler) reportUpgrade(ctx context.Context, s *relayScope
 		r.upgrades.Blocked(ctx, s.now, client.ObjectKeyFromObject(s.relay))
 		return
 	}
-	s.upgrade.Well = s.isHealthy() && !s.refused
+	s.upgrade.Healthy = s.isHealthy() && !s.refused
 	r.upgrades.Report(ctx, s.now, s.upgrade)
 }
 
@@ -124,7 +124,7 @@ func (r *OutboxRelayReconciler) checkImage(_ context.Context, s *relayScope) err
 }
 
 // fleetsIn lists the fleets in the namespaces that this operator owns.
-func fleetsIn(reader client.Reader, namespaceOwner *territory.Territory) func(context.Context) ([]types.NamespacedName, error) {
+func fleetsIn(reader client.Reader, namespaceOwner *namespaces.Owner) func(context.Context) ([]types.NamespacedName, error) {
 	return func(ctx context.Context) (names []types.NamespacedName, err error) {
 		var list v1alpha1.OutboxRelayList
 		if err := reader.List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {

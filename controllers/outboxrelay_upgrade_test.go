@@ -195,7 +195,7 @@ func TestStaleDeploymentIsNotQueuedAgain(t *testing.T) {
 	at := time.Now()
 	now, begun := turn(at)
 	require.True(t, now)
-	other := upgrades.Fleet{Name: types.NamespacedName{Namespace: "shop", Name: "aaa"}, Waits: true, Well: true}
+	other := upgrades.Fleet{Name: types.NamespacedName{Namespace: "shop", Name: "aaa"}, Waiting: true, Healthy: true}
 	require.False(t, r.upgrades.Begin(t.Context(), at, other))
 	now, again := turn(at.Add(time.Minute))
 	require.True(t, now)
@@ -227,15 +227,15 @@ func TestEditedAnnotationCannotBlockUpgrades(t *testing.T) {
 				r.reportUpgrade(t.Context(), s)
 				deployment.Annotations[annotationUpgraded] = written(now).Format(time.RFC3339)
 			}
-			other := upgrades.Fleet{Name: types.NamespacedName{Namespace: "ours", Name: "orders"}, Waits: true, Well: true}
+			other := upgrades.Fleet{Name: types.NamespacedName{Namespace: "ours", Name: "orders"}, Waiting: true, Healthy: true}
 			reconcileOnce(begin)
 			state = &relayState{} // The operator starts anew, and knows no more than the annotation says.
 			reconcileOnce(begin.Add(time.Second))
 			require.False(t, r.upgrades.Begin(t.Context(), begin.Add(time.Second), other))
-			for passed := time.Minute; passed <= upgrades.Patience; passed += time.Minute {
+			for passed := time.Minute; passed <= upgrades.Timeout; passed += time.Minute {
 				reconcileOnce(begin.Add(passed))
 			}
-			require.True(t, r.upgrades.Begin(t.Context(), begin.Add(upgrades.Patience+time.Minute), other))
+			require.True(t, r.upgrades.Begin(t.Context(), begin.Add(upgrades.Timeout+time.Minute), other))
 		})
 	}
 }

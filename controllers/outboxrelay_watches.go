@@ -34,8 +34,8 @@ func (r *OutboxRelayReconciler) watch(m manager.Manager, o Options) error {
 		Owns(&corev1.ServiceAccount{}).
 		Owns(&policyv1.PodDisruptionBudget{}, builder.WithPredicates(specOrLabelsChanged())).
 		Owns(&networkingv1.NetworkPolicy{}).
-		WatchesRawSource(source.TypedChannel(r.poller.Woken(), toRequest())).
-		WatchesRawSource(source.TypedChannel(r.upgrades.Woken(), toRequest())).
+		WatchesRawSource(source.TypedChannel(r.poller.Triggers(), toRequest())).
+		WatchesRawSource(source.TypedChannel(r.upgrades.Triggers(), toRequest())).
 		WithOptions(controller.Options{
 			MaxConcurrentReconciles: o.Workers,
 			ReconciliationTimeout:   reconcileTimeout,

@@ -34,10 +34,10 @@ type OutboxReplayReconciler struct {
 	applier *applier
 	reader  backlog.Reader
 	// polls is a semaphore with half as many places as workers, so that hanging pods do not block other replays.
-	polls     chan struct{}
-	events    events.EventRecorder
-	states    *stateStore[replayState]
-	territory *territory.Territory
+	polls          chan struct{}
+	events         events.EventRecorder
+	states         *stateStore[replayState]
+	namespaceOwner *namespaces.Owner
 	// image is the relays' image where the relay names none.
 	image relayImage
 	// interval is the time between two polls of a replay's pod.
@@ -71,11 +71,11 @@ type replayScope struct {
 
 // Reconcile runs the steps for one OutboxReplay until one fails, then writes the status.
 func (r *OutboxReplayReconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
-	held, err := r.territory.Holds(ctx, request.Namespace)
+	held, err := r.namespaceOwner.Holds(ctx, request.Namespace)
 	refusal := leaseRefusal(err)
 	if !held && refusal == nil {
 		r.states.forget(request.NamespacedName)
-		return reconcile.Result{RequeueAfter: territory.Retry, Priority: new(0)}, err
+		return reconcile.Result{RequeueAfter: namespaces.RetryInterval, Priority: new(0)}, err
 	}
 	var replay v1alpha1.OutboxReplay
 	if err := r.client.Get(ctx, request.NamespacedName, &replay); err != nil {

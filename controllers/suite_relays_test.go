@@ -123,7 +123,7 @@ func brokerProblem(code report.Code) func(*report.Report) {
 func scopeWith(o *v1alpha1.OutboxRelay, reports ...report.Report) *relayScope {
 	s := &relayScope{relay: o, now: time.Now(), state: &relayState{}}
 	for i, r := range reports {
-		s.observation.Answers = append(s.observation.Answers, backlog.Answer{Pod: types.UID(rune('a' + i)), At: s.now, Report: r})
+		s.observation.Responses = append(s.observation.Responses, backlog.Response{Pod: types.UID(rune('a' + i)), At: s.now, Report: r})
 	}
 	return s
 }

@@ -16,17 +16,17 @@ type Observation struct {
 	At time.Time
 	// Running is the number of running relays at that poll.
 	Running int
-	// Unasked is the number of running relays outside the recently polled subsets.
-	Unasked int
+	// Unpolled is the number of running relays outside the recently polled subsets.
+	Unpolled int
 	// Failure is the most severe error of the relays' last polls, or nil.
 	Failure error
-	// Answers holds each running pod's newest report, sorted by pod UID. Reports and backlog samples older than
+	// Responses holds each running pod's newest report, sorted by pod UID. Reports and backlog samples older than
 	// three intervals are omitted.
-	Answers []Answer
+	Responses []Response
 }
 
-// Answer is one relay's report.
-type Answer struct {
+// Response is one relay's report.
+type Response struct {
 	Pod types.UID
 	// At is when the report arrived, by the operator's clock.
 	At     time.Time
@@ -34,25 +34,25 @@ type Answer struct {
 }
 
 // sampledAt is when the backlog was sampled, by the operator's clock.
-func (a Answer) sampledAt() time.Time {
+func (a Response) sampledAt() time.Time {
 	return a.At.Add(-time.Duration(a.Report.Backlog.AgeSeconds * float64(time.Second)))
 }
 
-// Look is one measurement of the backlog.
-type Look struct {
+// Sample is one measurement of the backlog.
+type Sample struct {
 	// At uses the operator's clock, because relay and database clocks may be skewed.
 	At      time.Time
 	Backlog report.Backlog
 }
 
 // Newest returns the newest backlog sample of any relay.
-func (o Observation) Newest() (sample Look, known bool) {
-	for _, a := range o.Answers {
+func (o Observation) Newest() (sample Sample, known bool) {
+	for _, a := range o.Responses {
 		if a.Report.Backlog == nil {
 			continue
 		}
 		if at := a.sampledAt(); !known || at.After(sample.At) {
-			sample, known = Look{At: at, Backlog: *a.Report.Backlog}, true
+			sample, known = Sample{At: at, Backlog: *a.Report.Backlog}, true
 		}
 	}
 	return sample, known
@@ -61,7 +61,7 @@ func (o Observation) Newest() (sample Look, known bool) {
 // Limits returns the table limits reported by any relay, sorted.
 func (o Observation) Limits() []string {
 	var limits []string
-	for _, a := range o.Answers {
+	for _, a := range o.Responses {
 		limits = append(limits, a.Report.Limits...)
 	}
 	slices.Sort(limits)
@@ -72,7 +72,7 @@ func (o Observation) Limits() []string {
 func (o Observation) Findings() []report.Code {
 	var found []report.Code
 	for _, code := range report.FindingCodes() {
-		if slices.ContainsFunc(o.Answers, func(a Answer) bool { return slices.Contains(a.Report.Findings, code) }) {
+		if slices.ContainsFunc(o.Responses, func(a Response) bool { return slices.Contains(a.Report.Findings, code) }) {
 			found = append(found, code)
 		}
 	}
@@ -83,7 +83,7 @@ func (o Observation) Findings() []report.Code {
 // grows, so the largest value is the newest.
 func (o Observation) Partitions(settings string) int64 {
 	var most int64
-	for _, a := range o.Answers {
+	for _, a := range o.Responses {
 		if a.Report.Settings == settings {
 			most = max(most, a.Report.Partitions)
 		}
@@ -94,7 +94,7 @@ func (o Observation) Partitions(settings string) int64 {
 // Refused returns the settings keys that relays with this settings hash do not support.
 func (o Observation) Refused(settings string) []string {
 	var keys []string
-	for _, a := range o.Answers {
+	for _, a := range o.Responses {
 		if a.Report.Settings == settings {
 			keys = append(keys, a.Report.Refused...)
 		}
@@ -108,7 +108,7 @@ func (o Observation) Refused(settings string) []string {
 func (o Observation) Rates() report.Rates {
 	var all, healthy report.Rates
 	var number int64
-	for _, a := range o.Answers {
+	for _, a := range o.Responses {
 		all = all.Add(a.Report.Rates)
 		if isHealthy(a.Report) {
 			healthy = healthy.Add(a.Report.Rates)
@@ -118,7 +118,7 @@ func (o Observation) Rates() report.Rates {
 	if number == 0 {
 		return all
 	}
-	return all.Add(healthy.Scaled(int64(o.Unasked), number))
+	return all.Add(healthy.Scaled(int64(o.Unpolled), number))
 }
 
 func (f *fleet) observe(now time.Time, limit time.Duration) Observation {
@@ -132,13 +132,13 @@ func (f *fleet) observe(now time.Time, limit time.Duration) Observation {
 			if last.Report.Backlog != nil && now.Sub(last.sampledAt()) > limit {
 				last.Report.Backlog = nil
 			}
-			o.Answers = append(o.Answers, last)
+			o.Responses = append(o.Responses, last)
 		case now.Sub(r.polledAt) > limit:
-			o.Unasked++
+			o.Unpolled++
 		}
 		failures = append(failures, r.failure)
 	}
 	o.Failure = mostSevere(failures)
-	slices.SortFunc(o.Answers, func(a, b Answer) int { return strings.Compare(string(a.Pod), string(b.Pod)) })
+	slices.SortFunc(o.Responses, func(a, b Response) int { return strings.Compare(string(a.Pod), string(b.Pod)) })
 	return o
 }

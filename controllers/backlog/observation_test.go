@@ -16,7 +16,7 @@ func TestNewestSampleWins(t *testing.T) {
 	sample := func(age, eligible float64) *report.Backlog {
 		return &report.Backlog{AgeSeconds: age, OldestEligibleAgeSeconds: eligible}
 	}
-	o := Observation{Answers: []Answer{
+	o := Observation{Responses: []Response{
 		{At: now, Report: report.Report{Backlog: sample(10, 1), Rates: report.Rates{Published: 3}}},
 		{At: now.Add(-5 * time.Second), Report: report.Report{Backlog: sample(1, 2), Rates: report.Rates{Published: 4}}},
 		{At: now, Report: report.Report{}},
@@ -36,13 +36,13 @@ func TestStaleSampleIsDropped(t *testing.T) {
 	now := time.Unix(1000, 0)
 	observeWithAge := func(age float64) Observation {
 		r := report.Report{Backlog: &report.Backlog{AgeSeconds: age}}
-		f := fleet{relays: map[types.UID]relay{"a": {polledAt: now, last: &Answer{At: now.Add(-5 * time.Second), Report: r}}}}
+		f := fleet{relays: map[types.UID]relay{"a": {polledAt: now, last: &Response{At: now.Add(-5 * time.Second), Report: r}}}}
 		return f.observe(now, 45*time.Second)
 	}
 	_, known := observeWithAge(40).Newest()
 	require.True(t, known)
 	old := observeWithAge(41)
-	require.Len(t, old.Answers, 1)
+	require.Len(t, old.Responses, 1)
 	_, known = old.Newest()
 	require.False(t, known)
 }

@@ -92,8 +92,8 @@ func New(o Options) (*Poller, error) {
 // MaxSampleAge is how long a report stays valid.
 func (p *Poller) MaxSampleAge() time.Duration { return validIntervals * p.interval }
 
-// Woken delivers a fleet's name after each poll, to trigger a reconcile.
-func (p *Poller) Woken() <-chan event.TypedGenericEvent[types.NamespacedName] { return p.wake }
+// Triggers delivers a fleet's name after each poll, to trigger a reconcile.
+func (p *Poller) Triggers() <-chan event.TypedGenericEvent[types.NamespacedName] { return p.wake }
 
 // Observation returns the fleet's cached reports, or the zero value before the first poll.
 func (p *Poller) Observation(now time.Time, resource types.UID) Observation {
@@ -258,7 +258,7 @@ func (p *Poller) readReport(ctx context.Context, t target, pod *corev1.Pod) rela
 		p.log.V(1).Info("reading relay report failed", "namespace", t.name.Namespace, "pod", pod.Name, "error", err.Error())
 		return relay{polledAt: now, failure: mostSevere([]error{err})}
 	}
-	return relay{polledAt: now, last: &Answer{Pod: pod.UID, At: now, Report: clamp(r)}}
+	return relay{polledAt: now, last: &Response{Pod: pod.UID, At: now, Report: clamp(r)}}
 }
 
 // relayStates returns a map that is never modified, so it can be read without the lock.

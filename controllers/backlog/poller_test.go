@@ -97,7 +97,7 @@ func (c *fakeCluster) run(t *testing.T, interval time.Duration) (p *Poller, stop
 	running.Go(func() {
 		for {
 			select {
-			case <-p.Woken():
+			case <-p.Triggers():
 			case <-ctx.Done():
 				return
 			}
@@ -201,7 +201,7 @@ func TestFaultyRelaysDoNotBlockOthers(t *testing.T) {
 	for range 2 {
 		require.Eventually(t, func() bool {
 			o := p.Observation(time.Now(), uid)
-			return len(o.Answers) == 1 && o.Answers[0].At.After(last)
+			return len(o.Responses) == 1 && o.Responses[0].At.After(last)
 		}, 2*time.Minute, 20*time.Millisecond)
 		last = time.Now()
 	}
@@ -230,7 +230,7 @@ func TestLargeFleetIsPolledInSubsets(t *testing.T) {
 		defer stop()
 		countUnhealthy := func() int {
 			n := 0
-			for _, a := range p.Observation(time.Now(), uid).Answers {
+			for _, a := range p.Observation(time.Now(), uid).Responses {
 				if a.Report.Broker.Code == report.Unreachable {
 					n++
 				}
@@ -241,9 +241,9 @@ func TestLargeFleetIsPolledInSubsets(t *testing.T) {
 		// No time may pass here, because the second poll comes after a random delay.
 		synctest.Wait()
 		o := p.Observation(time.Now(), uid)
-		require.Len(t, o.Answers, subsetSize)
+		require.Len(t, o.Responses, subsetSize)
 		require.Equal(t, size, o.Running)
-		require.Equal(t, size-subsetSize, o.Unasked)
+		require.Equal(t, size-subsetSize, o.Unpolled)
 		require.InDelta(t, 600*size, o.Rates().Published, 600)
 
 		time.Sleep(size / maxUnhealthy * interval)

@@ -21,7 +21,7 @@ const (
 type relay struct {
 	polledAt time.Time
 	// last is the newest report. It may be stale or nil.
-	last *Answer
+	last *Response
 	// failure is the error of the last request.
 	failure error
 }

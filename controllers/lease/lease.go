@@ -15,15 +15,15 @@ import (
 type Times struct {
 	// Claim, Send and Settle are 99th percentiles.
 	Claim, Send, Settle time.Duration
-	// Pause is the longest process stall.
-	Pause time.Duration
+	// Stall is the longest process stall.
+	Stall time.Duration
 }
 
-// Of extracts the latencies from a report.
-func Of(r report.Report) Times {
+// FromReport extracts the latencies from a report.
+func FromReport(r report.Report) Times {
 	return Times{
 		Claim: p99(r.Latencies.ClaimMillis), Send: p99(r.Latencies.SendMillis), Settle: p99(r.Latencies.SettleMillis),
-		Pause: time.Duration(r.StandstillMillis) * time.Millisecond,
+		Stall: time.Duration(r.StandstillMillis) * time.Millisecond,
 	}
 }
 
@@ -40,14 +40,14 @@ func (t Times) AreKnown() bool { return t.Claim > 0 && t.Send > 0 && t.Settle > 
 // Slowest returns the maximum of each field.
 func (t Times) Slowest(o Times) Times {
 	return Times{
-		Claim: max(t.Claim, o.Claim), Send: max(t.Send, o.Send), Settle: max(t.Settle, o.Settle), Pause: max(t.Pause, o.Pause),
+		Claim: max(t.Claim, o.Claim), Send: max(t.Send, o.Send), Settle: max(t.Settle, o.Settle), Stall: max(t.Stall, o.Stall),
 	}
 }
 
 // ShortestSafe returns the shortest lease, in whole seconds, that covers a slow batch and a process stall. Send
 // and settle count twice, because a batch may queue behind another.
 func ShortestSafe(t Times) time.Duration {
-	sent := t.Claim + 2*t.Send + t.Pause
+	sent := t.Claim + 2*t.Send + t.Stall
 	recorded := sent + 2*t.Settle
 	lease := max(settings.MinLease, wholeSeconds(recorded))
 	for lease-settings.Margin(lease) < sent {

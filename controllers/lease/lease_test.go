@@ -19,12 +19,12 @@ func TestTheShortestSafeLease(t *testing.T) {
 		times Times
 		want  time.Duration
 	}{
-		"all is fast":              {Times{Claim: 5 * ms, Send: 10 * ms, Settle: 5 * ms, Pause: ms}, 5 * time.Second},
+		"all is fast":              {Times{Claim: 5 * ms, Send: 10 * ms, Settle: 5 * ms, Stall: ms}, 5 * time.Second},
 		"just within the shortest": {Times{Claim: 10 * ms, Send: 1995 * ms, Settle: 10 * ms}, 5 * time.Second},
 		"just beyond it":           {Times{Claim: 11 * ms, Send: 1995 * ms, Settle: 10 * ms}, 6 * time.Second},
 		"sends take 5 s":           {Times{Claim: 5 * ms, Send: 5 * time.Second, Settle: 5 * ms}, 13 * time.Second},
-		"and relays stall for 3 s": {Times{Claim: 5 * ms, Send: 5 * time.Second, Settle: 5 * ms, Pause: 3 * time.Second}, 17 * time.Second},
-		"only stalls":              {Times{Claim: 5 * ms, Send: 5 * ms, Settle: 5 * ms, Pause: 9 * time.Second}, 12 * time.Second},
+		"and relays stall for 3 s": {Times{Claim: 5 * ms, Send: 5 * time.Second, Settle: 5 * ms, Stall: 3 * time.Second}, 17 * time.Second},
+		"only stalls":              {Times{Claim: 5 * ms, Send: 5 * ms, Settle: 5 * ms, Stall: 9 * time.Second}, 12 * time.Second},
 		"slow settles":             {Times{Claim: 5 * ms, Send: 5 * ms, Settle: 10 * time.Second}, 21 * time.Second},
 		"the margin is capped":     {Times{Claim: 5 * ms, Send: 50 * time.Second, Settle: 5 * ms}, 106 * time.Second},
 	} {
@@ -41,7 +41,7 @@ func TestASlowBatchEndsWithinTheShortestSafeLease(t *testing.T) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	any := func() time.Duration { return time.Duration(random.ExpFloat64()*2000+1) * ms }
 	for range 1000 {
-		times := Times{Claim: any(), Send: any(), Settle: any(), Pause: any()}
+		times := Times{Claim: any(), Send: any(), Settle: any(), Stall: any()}
 		fits := func(lease time.Duration) bool {
 			steps := []time.Duration{times.Claim, times.Send, times.Send, times.Settle, times.Settle}
 			const sent = 3 // The send ends with the third step.
@@ -50,7 +50,7 @@ func TestASlowBatchEndsWithinTheShortestSafeLease(t *testing.T) {
 				for i, took := range steps {
 					now += took
 					if i == stalledAt {
-						now += times.Pause
+						now += times.Stall
 					}
 					if i+1 == sent && now > lease-settings.Margin(lease) {
 						return false
@@ -76,15 +76,15 @@ func TestRecoveryTime(t *testing.T) {
 
 func TestRecommendationRisesAtOnceAndFallsSlowly(t *testing.T) {
 	t.Parallel()
-	fast := Times{Claim: ms, Send: ms, Settle: ms, Pause: ms}
+	fast := Times{Claim: ms, Send: ms, Settle: ms, Stall: ms}
 	slow := fast
 	slow.Send = 5 * time.Second
 	now := time.Now()
-	m := Memory{}.See(now, fast)
+	p := Peaks{}.Observe(now, fast)
 	observe := func(t Times) time.Duration {
 		now = now.Add(15 * time.Second)
-		m = m.See(now, t)
-		return ShortestSafe(m.Slowest())
+		p = p.Observe(now, t)
+		return ShortestSafe(p.Slowest())
 	}
 	require.Equal(t, 5*time.Second, observe(fast))
 	require.Equal(t, 13*time.Second, observe(slow))
@@ -107,13 +107,13 @@ func TestPeaksDoNotExpireWhileIdle(t *testing.T) {
 	t.Parallel()
 	slow := Times{Claim: ms, Send: 5 * time.Second, Settle: ms}
 	now := time.Now()
-	m := Remember(now, slow)
+	p := Restore(now, slow)
 	for range 100 {
 		now = now.Add(Window)
-		m = m.See(now, Times{Pause: ms})
+		p = p.Observe(now, Times{Stall: ms})
 	}
-	require.Equal(t, 5*time.Second, m.Slowest().Send)
-	require.True(t, Memory{}.IsEmpty())
-	require.False(t, m.IsEmpty())
-	require.False(t, Memory{}.See(now, Times{Pause: time.Hour}).Slowest().AreKnown())
+	require.Equal(t, 5*time.Second, p.Slowest().Send)
+	require.True(t, Peaks{}.IsEmpty())
+	require.False(t, p.IsEmpty())
+	require.False(t, Peaks{}.Observe(now, Times{Stall: time.Hour}).Slowest().AreKnown())
 }

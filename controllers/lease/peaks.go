@@ -6,31 +6,31 @@ import "time"
 // rises at once and falls slowly.
 const Window = 5 * time.Minute
 
-// Memory holds the highest recent latencies. The zero value is empty.
-type Memory struct {
+// Peaks holds the highest recent latencies. The zero value is empty.
+type Peaks struct {
 	// since is the start of the current window.
 	since             time.Time
 	current, previous Times
 }
 
-// Remember starts a window with saved latencies.
-func Remember(now time.Time, t Times) Memory { return Memory{since: now, current: t} }
+// Restore starts a window with saved latencies.
+func Restore(now time.Time, t Times) Peaks { return Peaks{since: now, current: t} }
 
 // IsEmpty reports whether there has been no measurement.
-func (m Memory) IsEmpty() bool { return m.since.IsZero() }
+func (p Peaks) IsEmpty() bool { return p.since.IsZero() }
 
-// See adds a measurement. Peaks do not expire while relays are idle, because only a busy relay can show that
+// Observe adds a measurement. Peaks do not expire while relays are idle, because only a busy relay can show that
 // latencies have recovered.
-func (m Memory) See(now time.Time, t Times) Memory {
-	if m.since.IsZero() {
-		m.since = now
+func (p Peaks) Observe(now time.Time, t Times) Peaks {
+	if p.since.IsZero() {
+		p.since = now
 	}
-	if t.AreKnown() && now.Sub(m.since) >= Window {
-		m.since, m.previous, m.current = now, m.current, Times{}
+	if t.AreKnown() && now.Sub(p.since) >= Window {
+		p.since, p.previous, p.current = now, p.current, Times{}
 	}
-	m.current = m.current.Slowest(t)
-	return m
+	p.current = p.current.Slowest(t)
+	return p
 }
 
 // Slowest returns the maximum over the current and previous windows.
-func (m Memory) Slowest() Times { return m.current.Slowest(m.previous) }
+func (p Peaks) Slowest() Times { return p.current.Slowest(p.previous) }

@@ -1,11 +1,11 @@
-// Package territory ensures that only one operator installation manages a namespace.
+// Package namespaces ensures that only one operator installation manages a namespace.
 //
 // The owner holds the Lease "relayfleet" in the namespace. It acquires the Lease at the first reconcile and
 // renews it while resources exist. Other installations skip the namespace and retry. They can take over a minute
 // after a clean shutdown, or Duration after a crash.
 //
 // The replicas of one installation share an identity. Leader election decides between them.
-package territory
+package namespaces
 
 import (
 	"context"
@@ -37,8 +37,8 @@ const (
 	LeaseName = "relayfleet"
 	// Duration is how long the Lease outlasts a crashed operator.
 	Duration = 15 * time.Minute
-	// Retry is the interval between attempts to acquire a Lease that another operator holds.
-	Retry = 10 * time.Second
+	// RetryInterval is the interval between attempts to acquire a Lease that another operator holds.
+	RetryInterval = 10 * time.Second
 
 	renewEvery = Duration / 3
 	// handoverGrace keeps the Lease after a shutdown, long enough for this installation's next leader to renew it.
@@ -61,8 +61,8 @@ type Options struct {
 	Log        logr.Logger
 }
 
-// Territory acquires, renews and releases this operator's namespace Leases.
-type Territory struct {
+// Owner acquires, renews and releases this operator's namespace Leases.
+type Owner struct {
 	Options
 
 	mu         sync.Mutex
@@ -80,22 +80,24 @@ type namespace struct {
 	otherHolder string
 }
 
-// New acquires no Lease until Holds or Start is called.
-func New(o Options) *Territory { return &Territory{Options: o, namespaces: map[string]*namespace{}} }
+// NewOwner acquires no Lease until Holds or Start is called.
+func NewOwner(options Options) *Owner {
+	return &Owner{Options: options, namespaces: map[string]*namespace{}}
+}
 
 // Holds reports whether this operator owns the namespace. It acquires or renews the Lease as needed.
-func (t *Territory) Holds(ctx context.Context, name string) (bool, error) {
-	n := t.state(name)
+func (o *Owner) Holds(ctx context.Context, name string) (bool, error) {
+	n := o.state(name)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	now := time.Now()
 	switch {
 	case !n.renewed.IsZero() && now.Sub(n.renewed) < renewEvery:
 		return true, nil
-	case n.renewed.IsZero() && now.Sub(n.checked) < Retry:
+	case n.renewed.IsZero() && now.Sub(n.checked) < RetryInterval:
 		return false, nil
 	}
-	otherHolder, err := t.acquire(ctx, name, now)
+	otherHolder, err := o.acquire(ctx, name, now)
 	if err != nil {
 		// A failed renewal is harmless while the Lease is far from expiry.
 		held := now.Sub(n.renewed) < Duration-renewEvery
@@ -104,7 +106,7 @@ func (t *Territory) Holds(ctx context.Context, name string) (bool, error) {
 		}
 		return held, err
 	}
-	t.reportHolderChange(name, n.otherHolder, otherHolder)
+	o.reportHolderChange(name, n.otherHolder, otherHolder)
 	n.otherHolder, n.checked, n.renewed = otherHolder, now, time.Time{}
 	if otherHolder == "" {
 		n.renewed = now
@@ -112,38 +114,38 @@ func (t *Territory) Holds(ctx context.Context, name string) (bool, error) {
 	return otherHolder == "", nil
 }
 
-func (t *Territory) state(name string) *namespace {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.namespaces[name] == nil {
-		t.namespaces[name] = &namespace{}
+func (o *Owner) state(name string) *namespace {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.namespaces[name] == nil {
+		o.namespaces[name] = &namespace{}
 	}
-	return t.namespaces[name]
+	return o.namespaces[name]
 }
 
 // acquire writes the Lease, or returns the name of the operator that holds it.
-func (t *Territory) acquire(ctx context.Context, name string, now time.Time) (otherHolder string, err error) {
+func (o *Owner) acquire(ctx context.Context, name string, now time.Time) (otherHolder string, err error) {
 	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: name, Name: LeaseName}}
-	if err := t.Live.Get(ctx, client.ObjectKeyFromObject(lease), lease); client.IgnoreNotFound(err) != nil {
+	if err := o.Live.Get(ctx, client.ObjectKeyFromObject(lease), lease); client.IgnoreNotFound(err) != nil {
 		return "", fmt.Errorf("read the lease of namespace %s: %w", name, err)
 	}
-	if holder := ptr.Deref(lease.Spec.HolderIdentity, ""); holder != t.Holder {
+	if holder := ptr.Deref(lease.Spec.HolderIdentity, ""); holder != o.Holder {
 		if holder != "" && now.Before(expiry(lease)) {
 			return holder, nil
 		}
 		lease.Spec.AcquireTime = new(metav1.NewMicroTime(now))
 	}
 	metav1.SetMetaDataLabel(&lease.ObjectMeta, resources.LabelManagedBy, resources.FieldOwner)
-	return "", t.write(ctx, lease, now, Duration)
+	return "", o.write(ctx, lease, now, Duration)
 }
 
 // write also creates the Lease with an update. Unlike a create request, RBAC can restrict that by name. It fails
 // if the Lease changed since it was read.
-func (t *Territory) write(ctx context.Context, lease *coordinationv1.Lease, now time.Time, duration time.Duration) error {
-	lease.Spec.HolderIdentity = new(t.Holder)
+func (o *Owner) write(ctx context.Context, lease *coordinationv1.Lease, now time.Time, duration time.Duration) error {
+	lease.Spec.HolderIdentity = new(o.Holder)
 	lease.Spec.RenewTime = new(metav1.NewMicroTime(now))
 	lease.Spec.LeaseDurationSeconds = new(int32(duration.Seconds()))
-	if err := t.Client.Update(ctx, lease); err != nil {
+	if err := o.Client.Update(ctx, lease); err != nil {
 		return fmt.Errorf("write the lease of namespace %s: %w", lease.Namespace, err)
 	}
 	return nil
@@ -156,23 +158,23 @@ func expiry(lease *coordinationv1.Lease) time.Time {
 	return lease.Spec.RenewTime.Add(time.Duration(ptr.Deref(lease.Spec.LeaseDurationSeconds, 0)) * time.Second)
 }
 
-func (t *Territory) reportHolderChange(name, previous, current string) {
+func (o *Owner) reportHolderChange(name, previous, current string) {
 	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: name, Name: LeaseName}}
 	switch {
 	case previous == current:
 	case current != "":
-		t.Log.Info("skipping namespace owned by another operator", "namespace", name, "holder", current)
-		t.Events.Eventf(lease, nil, corev1.EventTypeWarning, "HeldByAnotherOperator", "Claim",
-			"operator %q skips this namespace because %q owns it: give the operators different namespaces", t.Holder, current)
+		o.Log.Info("skipping namespace owned by another operator", "namespace", name, "holder", current)
+		o.Events.Eventf(lease, nil, corev1.EventTypeWarning, "HeldByAnotherOperator", "Claim",
+			"operator %q skips this namespace because %q owns it: give the operators different namespaces", o.Holder, current)
 	default:
-		t.Log.Info("took over namespace", "namespace", name, "previousHolder", previous)
-		t.Events.Eventf(lease, nil, corev1.EventTypeNormal, "TakenOver", "Claim", "operator %q took over this namespace", t.Holder)
+		o.Log.Info("took over namespace", "namespace", name, "previousHolder", previous)
+		o.Events.Eventf(lease, nil, corev1.EventTypeNormal, "TakenOver", "Claim", "operator %q took over this namespace", o.Holder)
 	}
 }
 
 // Lost reports, from cached state, whether another operator owns the namespace.
-func (t *Territory) Lost(name string) bool {
-	n := t.state(name)
+func (o *Owner) Lost(name string) bool {
+	n := o.state(name)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.otherHolder != ""
@@ -180,8 +182,8 @@ func (t *Territory) Lost(name string) bool {
 
 // Check fails readiness while another operator owns a configured namespace. A cluster-wide operator stays ready,
 // or any user who can write a Lease could take it down.
-func (t *Territory) Check(*http.Request) error {
-	lost := slices.DeleteFunc(slices.Clone(t.Namespaces), func(name string) bool { return !t.Lost(name) })
+func (o *Owner) Check(*http.Request) error {
+	lost := slices.DeleteFunc(slices.Clone(o.Namespaces), func(name string) bool { return !o.Lost(name) })
 	if len(lost) > 0 {
 		return fmt.Errorf("another operator owns %s", strings.Join(lost, ", "))
 	}
@@ -189,33 +191,33 @@ func (t *Territory) Check(*http.Request) error {
 }
 
 // NeedLeaderElection restricts ownership to the leader.
-func (t *Territory) NeedLeaderElection() bool { return true }
+func (o *Owner) NeedLeaderElection() bool { return true }
 
 // Start holds the configured namespaces, even empty ones, until ctx ends. Then it releases all Leases.
-func (t *Territory) Start(ctx context.Context) error {
-	ticker := time.NewTicker(Retry)
+func (o *Owner) Start(ctx context.Context) error {
+	ticker := time.NewTicker(RetryInterval)
 	defer ticker.Stop()
 	for {
-		for _, name := range t.Namespaces {
-			if _, err := t.Holds(ctx, name); err != nil && ctx.Err() == nil {
-				t.Log.Error(err, "checking namespace ownership failed", "namespace", name)
+		for _, name := range o.Namespaces {
+			if _, err := o.Holds(ctx, name); err != nil && ctx.Err() == nil {
+				o.Log.Error(err, "checking namespace ownership failed", "namespace", name)
 			}
 		}
 		select {
 		case <-ctx.Done():
-			t.releaseAll(context.WithoutCancel(ctx))
+			o.releaseAll(context.WithoutCancel(ctx))
 			return nil
 		case <-ticker.C:
 		}
 	}
 }
 
-func (t *Territory) releaseAll(ctx context.Context) {
+func (o *Owner) releaseAll(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, releaseTimeout)
 	defer cancel()
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for name, n := range t.namespaces {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for name, n := range o.namespaces {
 		n.mu.Lock()
 		held := !n.renewed.IsZero()
 		n.mu.Unlock()
@@ -223,20 +225,20 @@ func (t *Territory) releaseAll(ctx context.Context) {
 			continue
 		}
 		var lease coordinationv1.Lease
-		err := t.Live.Get(ctx, types.NamespacedName{Namespace: name, Name: LeaseName}, &lease)
-		if err == nil && ptr.Deref(lease.Spec.HolderIdentity, "") == t.Holder {
-			err = t.release(ctx, &lease)
+		err := o.Live.Get(ctx, types.NamespacedName{Namespace: name, Name: LeaseName}, &lease)
+		if err == nil && ptr.Deref(lease.Spec.HolderIdentity, "") == o.Holder {
+			err = o.release(ctx, &lease)
 		}
 		if client.IgnoreNotFound(err) != nil {
-			t.Log.Info("releasing namespace lease failed", "namespace", name, "error", err.Error())
+			o.Log.Info("releasing namespace lease failed", "namespace", name, "error", err.Error())
 		}
 	}
 }
 
-func (t *Territory) release(ctx context.Context, lease *coordinationv1.Lease) error {
-	if !t.Standalone {
-		return t.write(ctx, lease, time.Now(), handoverGrace)
+func (o *Owner) release(ctx context.Context, lease *coordinationv1.Lease) error {
+	if !o.Standalone {
+		return o.write(ctx, lease, time.Now(), handoverGrace)
 	}
 	lease.Spec.HolderIdentity = nil
-	return t.Client.Update(ctx, lease)
+	return o.Client.Update(ctx, lease)
 }

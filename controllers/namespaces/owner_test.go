@@ -1,4 +1,4 @@
-package territory
+package namespaces
 
 import (
 	"context"
@@ -36,7 +36,7 @@ func TestALeaseIsWrittenEveryFiveMinutes(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		server := &fakeClient{}
-		owner := New(Options{Client: server, Live: server, Holder: "one", Events: events.NewFakeRecorder(9), Log: logr.Discard()})
+		owner := NewOwner(Options{Client: server, Live: server, Holder: "one", Events: events.NewFakeRecorder(9), Log: logr.Discard()})
 		for began := time.Now(); time.Since(began) < time.Hour; time.Sleep(10 * time.Second) {
 			held, err := owner.Holds(t.Context(), "shop")
 			require.NoError(t, err)

@@ -187,11 +187,11 @@ func TestHoldRules(t *testing.T) {
 			KeyParallelism, ": the size stays 2, because only one relay at a time publishes a key; limited to the 2 active keys",
 		},
 		"rows behind a FAILED one": {
-			func() fleet { f := oversized; f.relays = 1; return f }(), func(s *Sample, _ *History) { s.Backlog.HeldBack = 70 },
+			func() fleet { f := oversized; f.relays = 1; return f }(), func(s *Sample, _ *History) { s.Backlog.Blocked = 70 },
 			HeadOfLineBlocked, ": 70 rows are blocked by an earlier event of their key that is FAILED or awaits a retry: the size stays 1, more relays could not help",
 		},
 		"only blocked rows within the count limit": {
-			oversized, func(s *Sample, _ *History) { s.Backlog.HeldBack, s.Backlog.Capped = 10_000, true },
+			oversized, func(s *Sample, _ *History) { s.Backlog.Blocked, s.Backlog.Capped = 10_000, true },
 			HeadOfLineBlocked, ": 10000 rows are blocked by an earlier event of their key that is FAILED or awaits a retry: the size stays 8, more relays could not help",
 		},
 		"a recent change": {

@@ -95,11 +95,11 @@ func keyParallelism(in input) (verdict, bool) {
 // count found nothing but blocked rows, because eligible rows may follow them.
 func headOfLineBlocked(in input) (verdict, bool) {
 	b := in.sample.Backlog
-	if !in.hasLoad() || b.HeldBack == 0 || in.grows() || in.shrinks() && (!b.Capped || b.Eligible > 0) {
+	if !in.hasLoad() || b.Blocked == 0 || in.grows() || in.shrinks() && (!b.Capped || b.Eligible > 0) {
 		return verdict{}, false
 	}
 	return in.hold(HeadOfLineBlocked, "%d rows are blocked by an earlier event of their key that is FAILED or awaits a retry: the size stays %d, more relays could not help",
-		b.HeldBack, in.current), true
+		b.Blocked, in.current), true
 }
 
 func cooldown(in input) (verdict, bool) {

@@ -10,9 +10,9 @@ func Suspend() Decision {
 	return Decision{Reason: Suspended, Message: "spec.suspend is true: no relay runs and nothing is published"}
 }
 
-// ByHand is the decision in mode Manual: replicas, or the current size if that is nil. The policy's bounds do
+// DecideManual is the decision in mode Manual: replicas, or the current size if that is nil. The policy's bounds do
 // not apply, and the automatic decision is only a recommendation.
-func ByHand(current int32, replicas *int32, auto Decision) Decision {
+func DecideManual(current int32, replicas *int32, auto Decision) Decision {
 	d := Decision{Desired: max(1, current), Recommended: auto.Recommended, Reason: Manual}
 	d.Message = fmt.Sprintf("scaling mode Manual without spec.replicas: the size stays %d", d.Desired)
 	if replicas != nil {

@@ -28,7 +28,7 @@ func TestManualDecision(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			require.Equal(t, tc.want, ByHand(tc.current, tc.replicas, auto))
+			require.Equal(t, tc.want, DecideManual(tc.current, tc.replicas, auto))
 		})
 	}
 }

@@ -52,13 +52,13 @@ func drawBacklog(t *rapid.T, at time.Time) *Backlog {
 	return &Backlog{
 		At: at, OldestEligibleAge: drawSeconds(t, "age", -10, 600), Eligible: count.Draw(t, "eligible"), Capped: rapid.Bool().Draw(t, "capped"),
 		Inserted: drawMaybe(t, count, "inserted"), PublishedPerMinute: drawMaybe(t, count, "published"),
-		ActiveKeys: drawMaybe(t, rapid.Int64Range(0, 200), "keys"), HeldBack: rapid.SampledFrom([]int64{0, 0, 50}).Draw(t, "heldBack"),
+		ActiveKeys: drawMaybe(t, rapid.Int64Range(0, 200), "keys"), Blocked: rapid.SampledFrom([]int64{0, 0, 50}).Draw(t, "heldBack"),
 	}
 }
 
 // drawHistory draws up to twenty minutes of history.
 func drawHistory(t *rapid.T, now time.Time, p Policy) History {
-	h := Remember(Kept{PerRelay: rapid.Float64Range(-1, 100).Draw(t, "perRelay")})
+	h := Restore(Saved{PerRelay: rapid.Float64Range(-1, 100).Draw(t, "perRelay")})
 	f := fleet{
 		relays: rapid.Int32Range(1, 100).Draw(t, "relays"), age: drawSeconds(t, "ageBefore", 0, 600),
 		arrive: rapid.Int64Range(0, 500).Draw(t, "arrive"), publish: rapid.Int64Range(0, 500).Draw(t, "publish"),
@@ -136,7 +136,7 @@ func TestRestartNeverLowersSize(t *testing.T) {
 		before := drawHistory(t, noon, p)
 		size := p.clamp(s.Current)
 		s.Current = size
-		h := Remember(before.Kept())
+		h := Restore(before.Saved())
 		for at := noon; at.Sub(noon) < p.ScaleDownWindow; at = at.Add(poll) {
 			if s.Backlog != nil {
 				s.Backlog.At = at

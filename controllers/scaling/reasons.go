@@ -12,7 +12,7 @@ const (
 	// WithinBounds: the size was outside minimum and maximum, or there was none.
 	WithinBounds Reason = "WithinBounds"
 
-	// SampleUnavailable: no relay has reported the backlog lately.
+	// SampleUnavailable: no relay has reported the backlog recently.
 	SampleUnavailable Reason = "SampleUnavailable"
 	// HistoryIncomplete: the history is too short for a scale-down.
 	HistoryIncomplete Reason = "HistoryIncomplete"

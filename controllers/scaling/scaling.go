@@ -100,9 +100,9 @@ type Backlog struct {
 	// ActiveKeys limits parallelism under key ordering. It is nil without ordering, or if there are more keys than a
 	// fleet can have relays.
 	ActiveKeys *int64
-	// HeldBack counts due rows blocked by an earlier event of their key that is FAILED or awaits a retry. Eligible
+	// Blocked counts due rows blocked by an earlier event of their key that is FAILED or awaits a retry. Eligible
 	// excludes them.
-	HeldBack int64
+	Blocked int64
 }
 
 func (b *Backlog) age() time.Duration { return max(0, b.OldestEligibleAge) }

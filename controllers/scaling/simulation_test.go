@@ -181,7 +181,7 @@ func TestSimulationOfRestarts(t *testing.T) {
 			require.GreaterOrEqual(t, int(d.Desired), size, "%s: shrunk at %d s: %s", p.name, sim.second, d.Message)
 			size = int(d.Desired)
 			if sim.second%240 == 0 {
-				restarted.history = Remember(restarted.history.Kept())
+				restarted.history = Restore(restarted.history.Saved())
 			}
 		}
 		with, without := simulate(p.scenario, restarted), simulate(p.scenario, steady)

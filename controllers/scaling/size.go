@@ -41,7 +41,7 @@ func loadOf(b *Backlog, h History) load {
 		newest, older := insertsPerSecond(before[n-1], Point{At: b.At, Inserted: b.Inserted}), insertsPerSecond(before[n-2], before[n-1])
 		l.recentArrivals = median(l.arrivals, newest, older)
 	}
-	if b.Capped && b.HeldBack == 0 { // A short history underestimates the backlog, so estimate from the age too.
+	if b.Capped && b.Blocked == 0 { // A short history underestimates the backlog, so estimate from the age too.
 		l.waiting = max(l.waiting, l.recentArrivals*b.age().Seconds())
 	}
 	return l
@@ -80,7 +80,7 @@ func median(a, b, c float64) float64 {
 func (b *Backlog) waiting(policy Policy, before Count) float64 {
 	counted := float64(max(0, b.Eligible))
 	passed := b.At.Sub(before.At)
-	if !b.Capped || b.HeldBack > 0 || b.PublishedPerMinute == nil || passed > policy.MaxSampleAge ||
+	if !b.Capped || b.Blocked > 0 || b.PublishedPerMinute == nil || passed > policy.MaxSampleAge ||
 		b.Inserted == nil || before.Inserted == nil {
 		return counted
 	}

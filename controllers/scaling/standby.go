@@ -19,8 +19,8 @@ func Standby(auto Decision) Decision {
 	}
 }
 
-// AtBarrier prevents a scale-up while relays wait for those of the previous configuration.
-func AtBarrier(current int32, auto Decision) Decision {
+// HoldForPreviousRelays prevents a scale-up while relays wait for those of the previous configuration.
+func HoldForPreviousRelays(current int32, auto Decision) Decision {
 	if current == 0 || auto.Desired <= current {
 		return auto
 	}

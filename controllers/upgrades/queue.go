@@ -38,8 +38,8 @@ func NewQueue(maxConcurrent int, listFleets func(context.Context) ([]types.Names
 	return q
 }
 
-// Woken delivers fleets that may be next. Events can be dropped, so a waiting fleet must also requeue itself.
-func (q *Queue) Woken() <-chan event.TypedGenericEvent[types.NamespacedName] { return q.wake }
+// Triggers delivers fleets that may be next. Events can be dropped, so a waiting fleet must also requeue itself.
+func (q *Queue) Triggers() <-chan event.TypedGenericEvent[types.NamespacedName] { return q.wake }
 
 // Begin reports whether the waiting fleet may upgrade. If so, the upgrade counts as in progress until Report
 // says otherwise.
@@ -50,7 +50,7 @@ func (q *Queue) Begin(ctx context.Context, now time.Time, f Fleet) bool {
 	if !slices.Contains(q.next(ctx, now), f.Name) {
 		return false
 	}
-	q.mu.fleets[f.Name] = Fleet{Name: f.Name, Begun: now}
+	q.mu.fleets[f.Name] = Fleet{Name: f.Name, StartedAt: now}
 	return true
 }
 
@@ -71,7 +71,7 @@ func (q *Queue) Blocked(ctx context.Context, now time.Time, name types.Namespace
 	q.mu.Lock()
 	f := q.mu.fleets[name]
 	q.mu.Unlock()
-	f.Name, f.Waits = name, false
+	f.Name, f.Waiting = name, false
 	q.Report(ctx, now, f)
 }
 

@@ -15,19 +15,19 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Patience is how long an unfinished upgrade counts against the limit.
-const Patience = time.Hour
+// Timeout is how long an unfinished upgrade counts against the limit.
+const Timeout = time.Hour
 
 // Fleet is the upgrade state of one fleet.
 type Fleet struct {
 	// Name orders the fleets, so that the order is the same after a restart.
 	Name types.NamespacedName
-	// Waits is set while the pod template is outdated and the upgrade has not started.
-	Waits bool
-	// Well is set when a relay is ready and no rollout is in progress.
-	Well bool
-	// Begun is when the last upgrade started, or zero.
-	Begun time.Time
+	// Waiting is set while the pod template is outdated and the upgrade has not started.
+	Waiting bool
+	// Healthy is set when a relay is ready and no rollout is in progress.
+	Healthy bool
+	// StartedAt is when the last upgrade started, or zero.
+	StartedAt time.Time
 }
 
 // Next returns the fleets that may start their upgrade.
@@ -35,15 +35,15 @@ func Next(now time.Time, fleets []Fleet, maxConcurrent int) []types.NamespacedNa
 	var waiting []Fleet
 	for _, f := range fleets {
 		switch {
-		case f.Waits:
+		case f.Waiting:
 			waiting = append(waiting, f)
-		case !f.Well && now.Sub(f.Begun) < Patience:
+		case !f.Healthy && now.Sub(f.StartedAt) < Timeout:
 			maxConcurrent--
 		}
 	}
 	slices.SortFunc(waiting, func(a, b Fleet) int {
-		if a.Well != b.Well {
-			if a.Well {
+		if a.Healthy != b.Healthy {
+			if a.Healthy {
 				return -1
 			}
 			return 1

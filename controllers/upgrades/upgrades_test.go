@@ -19,20 +19,20 @@ var now = time.Date(2026, 2, 3, 4, 5, 6, 0, time.UTC)
 func TestNextFleets(t *testing.T) {
 	t.Parallel()
 	ago := func(d time.Duration) time.Time { return now.Add(-d) }
-	waits := func(name string) Fleet { return Fleet{Name: named(name), Waits: true, Well: true} }
+	waits := func(name string) Fleet { return Fleet{Name: named(name), Waiting: true, Healthy: true} }
 	for name, tc := range map[string]struct {
 		fleets []Fleet
 		want   []string
 	}{
-		"none waiting":             {[]Fleet{{Name: named("a"), Well: true}}, nil},
+		"none waiting":             {[]Fleet{{Name: named("a"), Healthy: true}}, nil},
 		"up to the limit":          {[]Fleet{waits("c"), waits("a"), waits("b")}, []string{"a", "b"}},
-		"one in progress":          {[]Fleet{{Name: named("a"), Begun: ago(time.Minute)}, waits("b"), waits("c")}, []string{"b"}},
-		"one finished":             {[]Fleet{{Name: named("a"), Well: true, Begun: ago(time.Minute)}, waits("b"), waits("c")}, []string{"b", "c"}},
-		"two stuck":                {[]Fleet{{Name: named("a"), Begun: ago(time.Minute)}, {Name: named("b"), Begun: ago(59 * time.Minute)}, waits("c")}, nil},
-		"one timed out":            {[]Fleet{{Name: named("a"), Begun: ago(time.Minute)}, {Name: named("b"), Begun: ago(time.Hour)}, waits("c")}, []string{"c"}},
+		"one in progress":          {[]Fleet{{Name: named("a"), StartedAt: ago(time.Minute)}, waits("b"), waits("c")}, []string{"b"}},
+		"one finished":             {[]Fleet{{Name: named("a"), Healthy: true, StartedAt: ago(time.Minute)}, waits("b"), waits("c")}, []string{"b", "c"}},
+		"two stuck":                {[]Fleet{{Name: named("a"), StartedAt: ago(time.Minute)}, {Name: named("b"), StartedAt: ago(59 * time.Minute)}, waits("c")}, nil},
+		"one timed out":            {[]Fleet{{Name: named("a"), StartedAt: ago(time.Minute)}, {Name: named("b"), StartedAt: ago(time.Hour)}, waits("c")}, []string{"c"}},
 		"unhealthy, never started": {[]Fleet{{Name: named("a")}, {Name: named("b")}, waits("c")}, []string{"c"}},
-		"unhealthy fleets go last": {[]Fleet{{Name: named("a"), Waits: true}, waits("b"), waits("c")}, []string{"b", "c"}},
-		"unhealthy fleets upgrade": {[]Fleet{{Name: named("a"), Waits: true}, waits("b")}, []string{"b", "a"}},
+		"unhealthy fleets go last": {[]Fleet{{Name: named("a"), Waiting: true}, waits("b"), waits("c")}, []string{"b", "c"}},
+		"unhealthy fleets upgrade": {[]Fleet{{Name: named("a"), Waiting: true}, waits("b")}, []string{"b", "a"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -54,7 +54,7 @@ func TestEveryFleetIsEventuallyUpgraded(t *testing.T) {
 		fleets := map[types.NamespacedName]Fleet{}
 		for i := range rapid.IntRange(0, 40).Draw(t, "fleets") {
 			name := named(strconv.Itoa(i))
-			fleets[name] = Fleet{Name: name, Waits: true, Well: rapid.Bool().Draw(t, "healthy")}
+			fleets[name] = Fleet{Name: name, Waiting: true, Healthy: rapid.Bool().Draw(t, "healthy")}
 			broken[name] = rapid.IntRange(0, 4).Draw(t, "broken") == 0
 		}
 		at := now
@@ -62,9 +62,9 @@ func TestEveryFleetIsEventuallyUpgraded(t *testing.T) {
 			list, inProgress, waiting := []Fleet{}, 0, 0
 			for _, f := range fleets {
 				list = append(list, f)
-				if f.Waits {
+				if f.Waiting {
 					waiting++
-				} else if !f.Well && at.Sub(f.Begun) < Patience {
+				} else if !f.Healthy && at.Sub(f.StartedAt) < Timeout {
 					inProgress++
 				}
 			}
@@ -75,12 +75,12 @@ func TestEveryFleetIsEventuallyUpgraded(t *testing.T) {
 			next := Next(at, list, maxConcurrent)
 			require.LessOrEqual(t, inProgress+len(next), maxConcurrent)
 			for _, name := range next {
-				fleets[name] = Fleet{Name: name, Begun: at}
+				fleets[name] = Fleet{Name: name, StartedAt: at}
 			}
 			at = at.Add(time.Minute)
 			for name, f := range fleets {
-				if !f.Waits && !broken[name] && rapid.Bool().Draw(t, "starts") {
-					f.Well = true
+				if !f.Waiting && !broken[name] && rapid.Bool().Draw(t, "starts") {
+					f.Healthy = true
 					fleets[name] = f
 				}
 			}

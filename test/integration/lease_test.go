@@ -13,14 +13,14 @@ import (
 type adviser struct {
 	*relay
 	now    time.Time
-	memory lease.Memory
+	memory lease.Peaks
 }
 
 // next is the shortest safe lease after another minute of the operator's time.
 func (a *adviser) next() time.Duration {
 	a.f.t.Helper()
 	a.now = a.now.Add(time.Minute)
-	a.memory = a.memory.See(a.now, lease.Of(a.report()))
+	a.memory = a.memory.Observe(a.now, lease.FromReport(a.report()))
 	return lease.ShortestSafe(a.memory.Slowest())
 }
 
@@ -60,7 +60,7 @@ func TestSlowSendsAndStallsRaiseShortestSafeLease(t *testing.T) {
 	require.NoError(t, r.Thaw())
 	// The broker delay alone may reach this value before the relay reports the stall.
 	a.awaitAdvice("a process stall", func(d time.Duration) bool {
-		return a.memory.Slowest().Pause >= 2900*time.Millisecond && d >= slow+3*time.Second
+		return a.memory.Slowest().Stall >= 2900*time.Millisecond && d >= slow+3*time.Second
 	})
 
 	l.delay(0)

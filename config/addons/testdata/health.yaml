@@ -44,7 +44,7 @@
       Available: True 2 relays are ready
       DatabaseReachable: True the relays can use the database
       BrokerReachable: True the relays can publish to orders
-      BacklogKnown: True a relay has looked at the table lately
+      BacklogKnown: True a relay has reported the backlog recently
       BacklogWithinTarget: True the oldest event has waited for 1s
       FailedEvents: False no row is FAILED
       LeaseSafe: True the lease of 30s covers what was seen
