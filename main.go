@@ -5,8 +5,7 @@ package main
 import (
 	"os"
 
-	// The image has no certificates of a system: without these, VerifyFull
-	// would accept no public authority. A system's own go before them.
+	// The image has no system CAs. Without this fallback, VerifyFull would accept no public CA.
 	_ "golang.org/x/crypto/x509roots/fallback"
 
 	"github.com/relayfleet/relayfleet/cmd"

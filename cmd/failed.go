@@ -2,17 +2,12 @@ package cmd
 
 import (
 	"context"
-	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os/user"
 	"strings"
-	"text/tabwriter"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -23,12 +18,11 @@ import (
 )
 
 func newFailed() *cobra.Command {
-	c := &cobra.Command{Use: "failed", Short: "Looks at FAILED events, and replays them"}
+	c := &cobra.Command{Use: "failed", Short: "Lists, shows and replays FAILED events"}
 	c.AddCommand(newFailedList(), newFailedShow(), newFailedReplay())
 	return c
 }
 
-// selectionFlags are those that say which rows.
 type selectionFlags struct {
 	config string
 	before string
@@ -38,14 +32,14 @@ type selectionFlags struct {
 func (f *selectionFlags) add(c *cobra.Command, limit int64) {
 	c.Flags().StringVar(&f.config, "config", "", "the relay's settings file (required)")
 	c.Flags().StringVar(&f.before, "failed-before", "", "events that failed before then, such as 2026-12-01T10:00:00Z")
-	c.Flags().StringSliceVar(&f.rows.IDs, "id", nil, "primary keys of rows (default: every one)")
-	c.Flags().StringSliceVar(&f.rows.Keys, "key", nil, "keys of events (default: every one)")
-	c.Flags().StringVar(&f.rows.ErrorPattern, "error", "", "what the error is like: % stands for anything, _ for one character")
-	c.Flags().Int64Var(&f.rows.Limit, "limit", limit, "how many at most, the oldest first")
-	_ = c.MarkFlagRequired("config") // The flag exists: it stands a few lines up.
+	c.Flags().StringSliceVar(&f.rows.IDs, "id", nil, "primary keys of rows (default: all)")
+	c.Flags().StringSliceVar(&f.rows.Keys, "key", nil, "keys of events (default: all)")
+	c.Flags().StringVar(&f.rows.ErrorPattern, "error", "", "a LIKE pattern for the error: % matches any text, _ one character")
+	c.Flags().Int64Var(&f.rows.Limit, "limit", limit, "the maximum number of events, oldest first")
+	_ = c.MarkFlagRequired("config") // Fails only for an unknown flag.
 }
 
-// anyTime is later than whatever has failed.
+// anyTime is later than any failure.
 var anyTime = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func (f *selectionFlags) load() (settings.Settings, settings.ReplaySelection, error) {
@@ -113,7 +107,7 @@ func newFailedShow() *cobra.Command {
 	}
 	c.Flags().StringVar(&f.config, "config", "", "the relay's settings file (required)")
 	c.Flags().BoolVar(&payload, "payload", false, "show headers and payload too")
-	_ = c.MarkFlagRequired("config") // The flag exists: it stands two lines up.
+	_ = c.MarkFlagRequired("config") // Fails only for an unknown flag.
 	return c
 }
 
@@ -127,7 +121,7 @@ func (f *selectionFlags) find(ctx context.Context, payloads bool) ([]rows.Failed
 		return nil, err
 	}
 	defer closeAll()
-	return store.List(ctx, relay.SelectionOf(settings.Replay{Selection: selection}), selection.Most(), payloads)
+	return store.List(ctx, relay.SelectionOf(settings.Replay{Selection: selection}), selection.EffectiveLimit(), payloads)
 }
 
 func newFailedReplay() *cobra.Command {
@@ -135,9 +129,9 @@ func newFailedReplay() *cobra.Command {
 	var r settings.Replay
 	c := &cobra.Command{
 		Use:   "replay --config FILE --failed-before TIME --reason TEXT",
-		Short: "Makes FAILED events wait for publication again; only looks, without --execute",
-		Long: "Makes FAILED events wait for publication again, once, and records it in the table relayfleet_replay. Without --execute it\n" +
-			"says how many it would be. The same command again goes on where it was interrupted, and does no event twice.",
+		Short: "Queues FAILED events again; a dry run without --execute",
+		Long: "Queues FAILED events again and records them in the table relayfleet_replay. Without --execute it\n" +
+			"only counts them. Repeating an interrupted command resumes it and replays no event twice.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			s, selection, err := f.load()
@@ -146,7 +140,7 @@ func newFailedReplay() *cobra.Command {
 			}
 			r.Selection = selection
 			if r.RequestedBy == "" {
-				return errNobodyAsked
+				return errNoRequester
 			}
 			if err := r.Validate(); err != nil {
 				return err
@@ -155,20 +149,20 @@ func newFailedReplay() *cobra.Command {
 		},
 	}
 	f.add(c, 0)
-	c.Flags().Lookup("limit").Usage = "how many at most, the oldest first (default: 100000)"
-	c.Flags().BoolVar(&r.Execute, "execute", false, "do it")
+	c.Flags().Lookup("limit").Usage = "the maximum number of events, oldest first (default: 100000)"
+	c.Flags().BoolVar(&r.Execute, "execute", false, "change the rows instead of counting them")
 	c.Flags().BoolVar(&r.Republish, "republish", false, "take published events in place of FAILED ones, which publishes them once more")
-	c.Flags().StringVar(&r.Reason, "reason", "", "why, for the record (required)")
-	c.Flags().StringVar(&r.RequestedBy, "requested-by", currentUser(), "who wants it, for the record")
-	c.Flags().IntVar(&r.RowsPerSecond, "rows-per-second", 500, "how fast it goes at most")
+	c.Flags().StringVar(&r.Reason, "reason", "", "the reason, for the audit table (required)")
+	c.Flags().StringVar(&r.RequestedBy, "requested-by", currentUser(), "the requester, for the audit table")
+	c.Flags().IntVar(&r.RowsPerSecond, "rows-per-second", 500, "the rate limit")
 	for _, name := range []string{"failed-before", "reason"} {
-		_ = c.MarkFlagRequired(name) // The flags exist: they stand a few lines up.
+		_ = c.MarkFlagRequired(name) // Fails only for an unknown flag.
 	}
 	return c
 }
 
-// errNobodyAsked is for containers, where the user has no name.
-var errNobodyAsked = errors.New("add --requested-by: the user of this process has no name, and the record wants to know who asked")
+// errNoRequester occurs in containers, where the user has no name.
+var errNoRequester = errors.New("add --requested-by: the user of this process has no name, and the audit table needs one")
 
 func currentUser() string {
 	if u, err := user.Current(); err == nil {
@@ -183,7 +177,7 @@ func replayNow(c *cobra.Command, s settings.Settings, r settings.Replay) error {
 		return err
 	}
 	defer closeAll()
-	stop := tellProgress(c.ErrOrStderr(), run)
+	stop := printProgress(c.ErrOrStderr(), run)
 	err = run.Once(c.Context())
 	stop()
 	p := run.Progress()
@@ -210,11 +204,11 @@ func examples(ids []string) string {
 	return ", beginning with " + strings.Join(ids, ", ") + "."
 }
 
-// tellProgress writes a line now and then, until stop is called.
-func tellProgress(w io.Writer, run *replay.Run) (stop func()) {
-	ended, told := make(chan struct{}), make(chan struct{})
+// printProgress writes a line every five seconds until stop is called.
+func printProgress(w io.Writer, run *replay.Run) (stop func()) {
+	ended, done := make(chan struct{}), make(chan struct{})
 	go func() {
-		defer close(told)
+		defer close(done)
 		every := time.NewTicker(5 * time.Second)
 		defer every.Stop()
 		for {
@@ -228,100 +222,5 @@ func tellProgress(w io.Writer, run *replay.Run) (stop func()) {
 			}
 		}
 	}()
-	return func() { close(ended); <-told }
-}
-
-func writeJSON(w io.Writer, found []rows.FailedRow) error {
-	type event struct {
-		ID       string     `json:"id"`
-		Event    *string    `json:"event,omitempty"`
-		Topic    *string    `json:"topic,omitempty"`
-		Key      *string    `json:"key,omitempty"`
-		Attempts int64      `json:"attempts"`
-		Created  *time.Time `json:"createdAt,omitempty"`
-		Failed   *time.Time `json:"failedAt,omitempty"`
-		Error    *string    `json:"error,omitempty"`
-		Size     *int64     `json:"payloadBytes,omitempty"`
-	}
-	all := make([]event, 0, len(found))
-	for _, g := range found {
-		all = append(all, event{g.ID, g.Event, g.Topic, g.EventKey, g.Attempts, g.CreatedAt, g.FailedAt, g.Error, g.Size})
-	}
-	encoder := json.NewEncoder(w)
-	encoder.SetIndent("", "  ")
-	encoder.SetEscapeHTML(false)
-	return encoder.Encode(all)
-}
-
-func writeList(w io.Writer, found []rows.FailedRow) error {
-	if len(found) == 0 {
-		_, err := fmt.Fprintln(w, "no FAILED event found")
-		return err
-	}
-	table := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)
-	fmt.Fprintln(table, "ID\tEVENT\tKEY\tATTEMPTS\tFAILED\tERROR")
-	for _, g := range found {
-		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%s\t%s\n", printable(g.ID), text(g.Event), text(g.EventKey), g.Attempts, moment(g.FailedAt), text(g.Error))
-	}
-	return table.Flush()
-}
-
-func writeOne(w io.Writer, g rows.FailedRow, payload bool) error {
-	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	for _, line := range [][2]string{
-		{"id", printable(g.ID)},
-		{"event", text(g.Event)},
-		{"topic", text(g.Topic)},
-		{"key", text(g.EventKey)},
-		{"attempts", fmt.Sprint(g.Attempts)},
-		{"created", moment(g.CreatedAt)},
-		{"failed", moment(g.FailedAt)},
-		{"error", text(g.Error)},
-	} {
-		fmt.Fprintf(table, "%s:\t%s\n", line[0], line[1])
-	}
-	if g.Size != nil {
-		fmt.Fprintf(table, "payload:\t%d bytes\n", *g.Size)
-	}
-	if payload {
-		fmt.Fprintf(table, "headers:\t%s\n", text(g.Headers))
-	}
-	err := table.Flush()
-	if payload && g.Payload != nil {
-		_, problem := fmt.Fprintf(w, "\n%s\n", content(g.Payload))
-		err = errors.Join(err, problem)
-	}
-	return err
-}
-
-// content is the payload as text where it is one, else in base64.
-func content(payload []byte) string {
-	if utf8.Valid(payload) && !strings.ContainsFunc(string(payload), func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }) {
-		return string(payload)
-	}
-	return base64.StdEncoding.EncodeToString(payload)
-}
-
-func moment(t *time.Time) string {
-	if t == nil {
-		return "-"
-	}
-	return t.UTC().Format(time.RFC3339)
-}
-
-func text(s *string) string {
-	if s == nil {
-		return "-"
-	}
-	return printable(*s)
-}
-
-// printable keeps what a row says from moving the cursor of who reads it.
-func printable(s string) string {
-	return strings.Map(func(r rune) rune {
-		if !unicode.IsPrint(r) {
-			return '\uFFFD'
-		}
-		return r
-	}, s)
+	return func() { close(ended); <-done }
 }

@@ -103,7 +103,7 @@ func TestFailedEventsFromATerminal(t *testing.T) {
 	require.ErrorContains(t, err, "`relayfleet schema apply` makes it")
 }
 
-// What the operator runs: a settings file with the key replay, and a result that it reads.
+// The operator runs this command and reads its result file.
 func TestReplayWritesItsResult(t *testing.T) {
 	config, conn := failedEvents(t)
 	settings, err := os.ReadFile(config)

@@ -18,7 +18,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers"
 )
 
-// What a manager needs wherever it works: its own pod, which names the relays' image,
+// Every manager needs access to its own pod, which names the relays' image,
 // and the lease of the leader.
 //
 // +kubebuilder:rbac:groups="",resources=pods,verbs=get,namespace=relayfleet-system
@@ -50,9 +50,9 @@ func newManager() *cobra.Command {
 	c.Flags().IntVar(&o.Limits.Fleets, "max-relays-per-namespace", 0, "how many OutboxRelays of one namespace get relays, the oldest first; 0: all")
 	c.Flags().Int32Var(&o.Limits.Replicas, "max-replicas", 0, "how many relays a fleet has at most, whatever its resource says; 0: no limit")
 	c.Flags().IntVar(&o.Upgrades, "max-upgrades", 5, "how many fleets are replaced at once after an upgrade of the operator; at least 1")
-	c.Flags().IntVar(&o.Workers, "workers", 8, "how many resources are worked on at once")
+	c.Flags().IntVar(&o.Workers, "workers", 8, "how many resources are reconciled at once")
 	c.Flags().StringVar(&o.ProbeAddress, "health-probe-bind-address", ":8081", "where the probes are served; 0 serves none")
-	c.Flags().StringVar(&o.MetricsAddress, "metrics-bind-address", "0", "where metrics are served, over TLS and to whom the API server allows it; 0 serves none")
+	c.Flags().StringVar(&o.MetricsAddress, "metrics-bind-address", "0", "where metrics are served, over TLS and to clients that the API server authorizes; 0 serves none")
 	c.Flags().StringVar(&o.MetricsCertificate, "metrics-cert-dir", "", "a folder with tls.crt and tls.key for the metrics (default: a self-signed certificate)")
 	c.Flags().StringVar(&f.kubeconfig, "kubeconfig", "", "the cluster to work in (default: the one that it runs in)")
 	c.Flags().BoolVar(&f.verbose, "verbose", false, "log debug lines too")
@@ -74,11 +74,11 @@ func runManager(c *cobra.Command, f managerFlags) error {
 	if err != nil {
 		return err
 	}
-	log.Info("Manager starts", "version", version)
+	log.Info("manager starting", "version", version)
 	if err := m.Start(c.Context()); err != nil {
 		return fmt.Errorf("run the manager: %w", err)
 	}
-	log.Info("Manager has ended")
+	log.Info("manager stopped")
 	return nil
 }
 

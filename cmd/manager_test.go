@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestThePageOfInstallationHasEveryFlag(t *testing.T) {
+func TestInstallPageListsEveryFlag(t *testing.T) {
 	page, err := os.ReadFile("../docs/operations/install.md")
 	require.NoError(t, err)
 	var documented, defined []string

@@ -2,9 +2,7 @@ package cmd
 
 import (
 	"context"
-	"log/slog"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -37,14 +35,14 @@ func newRelay() *cobra.Command {
 	c.Flags().StringVar(&f.pprof, "pprof-listen", "", "where Go's profiles are served, on the loopback address unless another is given; empty serves none")
 	c.Flags().DurationVar(&f.grace, "grace", 20*time.Second, "how long sends may go on after SIGTERM")
 	c.Flags().BoolVar(&f.verbose, "verbose", false, "log debug lines too")
-	_ = c.MarkFlagRequired("config") // The flag exists: it stands three lines up.
+	_ = c.MarkFlagRequired("config") // Fails only for an unknown flag.
 	return c
 }
 
 func runRelay(ctx context.Context, f relayFlags) error {
 	s, err := settings.Load(f.config)
 	if err != nil {
-		return refuse(ctx, f, err)
+		return serveRefusal(ctx, f, err)
 	}
 	log := newLog(f.verbose).With("fleet", s.Fleet.Namespace+"/"+s.Fleet.Name)
 	who, err := identity(s)
@@ -72,29 +70,29 @@ func runRelay(ctx context.Context, f relayFlags) error {
 	}
 	defer stopServing()
 	context.AfterFunc(ctx, tracker.Stopping)
-	log.Info("Relay starts", "version", version, "table", s.Table.Schema+"."+s.Table.Name, "topic", s.Topic)
+	log.Info("relay starting", "version", version, "table", s.Table.Schema+"."+s.Table.Name, "topic", s.Topic)
 	opened.Run(ctx)
-	log.Info("Relay has ended")
+	log.Info("relay stopped")
 	return nil
 }
 
-// refuse tells an operator, which asks for reports, why this relay does nothing: an exit
-// would tell it no more than that. Without an operator err is for whoever has started it.
-func refuse(ctx context.Context, f relayFlags, err error) error {
-	data, unread := os.ReadFile(f.config)
+// serveRefusal reports unsupported settings to the operator, which would see an exit only as a crash. Without an
+// operator it returns err.
+func serveRefusal(ctx context.Context, f relayFlags, err error) error {
+	data, readErr := os.ReadFile(f.config)
 	refused := settings.Refused(data)
-	if unread != nil || refused.Fleet.UID == "" || len(refused.Keys) == 0 {
+	if readErr != nil || refused.Fleet.UID == "" || len(refused.Keys) == 0 {
 		return err
 	}
-	said := report.Report{
+	refusal := report.Report{
 		Version: report.Version, State: report.Refusing, Refused: refused.Keys[:min(len(refused.Keys), report.MaxFindings)],
 		Namespace: refused.Fleet.Namespace, Resource: refused.Fleet.UID, Pod: os.Getenv("POD_UID"), Settings: refused.Hash, Build: version,
 	}
 	log := newLog(f.verbose).With("fleet", refused.Fleet.Namespace+"/"+refused.Fleet.Name)
-	log.Error("This relay is too old for its settings, and does nothing", "version", version, "error", err)
+	log.Error("relay is too old for its settings, staying idle", "version", version, "error", err)
 	never, always := func() bool { return false }, func() bool { return true }
 	stopServing, err := serveAll(ctx, log, []endpoint{
-		{"reports", f.listen, report.Handler(func() report.Report { return said }, never, always), 5 * time.Second},
+		{"reports", f.listen, report.Handler(func() report.Report { return refusal }, never, always), 5 * time.Second},
 	})
 	if err != nil {
 		return err
@@ -102,25 +100,6 @@ func refuse(ctx context.Context, f relayFlags, err error) error {
 	defer stopServing()
 	<-ctx.Done()
 	return nil
-}
-
-func newLog(verbose bool) *slog.Logger {
-	level := slog.LevelInfo
-	if verbose {
-		level = slog.LevelDebug
-	}
-	return slog.New(slog.NewJSONHandler(os.Stderr, &slog.HandlerOptions{Level: level, ReplaceAttr: short}))
-}
-
-// maxLogged bounds what one line says of one thing: an error may quote a server, which may
-// say a lot.
-const maxLogged = 4000
-
-func short(_ []string, a slog.Attr) slog.Attr {
-	if err, isError := a.Value.Any().(error); isError && len(err.Error()) > maxLogged {
-		a.Value = slog.StringValue(strings.ToValidUTF8(err.Error()[:maxLogged], "") + "...")
-	}
-	return a
 }
 
 func identity(s settings.Settings) (report.Report, error) {

@@ -26,9 +26,9 @@ func newReplay() *cobra.Command {
 	var f replayFlags
 	c := &cobra.Command{
 		Use:   "replay --config FILE",
-		Short: "Does what an OutboxReplay asks for; the operator runs it",
-		Long: "Does what an OutboxReplay asks for, and waits for whatever is missing. FILE is a relay's settings file with the key\n" +
-			"replay. For a person there is `relayfleet failed`.",
+		Short: "Executes an OutboxReplay; the operator runs this command",
+		Long: "Executes an OutboxReplay and retries until it is done. FILE is a relay's settings file with the key\n" +
+			"replay. For interactive use, see `relayfleet failed`.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return runReplay(c.Context(), f) },
 	}
@@ -36,7 +36,7 @@ func newReplay() *cobra.Command {
 	c.Flags().StringVar(&f.listen, "listen", ":8080", "where the report is served; empty serves none")
 	c.Flags().StringVar(&f.result, "result", "", "a file for the result, as JSON (default: none)")
 	c.Flags().BoolVar(&f.verbose, "verbose", false, "log debug lines too")
-	_ = c.MarkFlagRequired("config") // The flag exists: it stands four lines up.
+	_ = c.MarkFlagRequired("config") // Fails only for an unknown flag.
 	return c
 }
 
@@ -46,7 +46,7 @@ func runReplay(ctx context.Context, f replayFlags) error {
 		return err
 	}
 	log := newLog(f.verbose).With("replay", s.Fleet.Namespace+"/"+r.Name)
-	run, closeAll, err := relay.OpenReplay(s, r, func(err error) { log.Warn("Waiting to go on", "error", err) }) //nolint:contextcheck // Opening connects nowhere.
+	run, closeAll, err := relay.OpenReplay(s, r, func(err error) { log.Warn("replay failed, will retry", "error", err) }) //nolint:contextcheck // Opening connects nowhere.
 	if err != nil {
 		return err
 	}
@@ -57,11 +57,11 @@ func runReplay(ctx context.Context, f replayFlags) error {
 		return err
 	}
 	defer stopServing()
-	log.Info("Replay starts", "version", version, "table", s.Table.Schema+"."+s.Table.Name, "execute", r.Execute)
-	err = run.ToTheEnd(ctx)
+	log.Info("replay starting", "version", version, "table", s.Table.Schema+"."+s.Table.Name, "execute", r.Execute)
+	err = run.UntilDone(ctx)
 	logResult(log, run.Progress())
 	if problem := writeResult(f.result, run.Progress()); problem != nil {
-		log.Error("The result cannot be written", "error", problem)
+		log.Error("writing the result failed", "error", problem)
 	}
 	if ctx.Err() != nil && !run.Progress().Done {
 		return errInterrupted
@@ -93,11 +93,10 @@ func logResult(log *slog.Logger, p report.Replay) {
 		}
 		return *n
 	}
-	log.Info("Replay has ended", "done", p.Done, "selected", count(p.Selected), "replayed", count(p.Replayed), "skipped", count(p.Skipped))
+	log.Info("replay ended", "done", p.Done, "selected", count(p.Selected), "replayed", count(p.Replayed), "skipped", count(p.Skipped))
 }
 
-// writeResult writes into a file that is there, as the termination log of a container
-// is, or makes one.
+// writeResult writes in place, because the file may be a container's termination log.
 func writeResult(path string, p report.Replay) error {
 	if path == "" {
 		return nil

@@ -14,21 +14,19 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// interruptedStatus is the exit status of a command that was ended before its work
-// was: as of a process that SIGTERM ends, so that whoever runs it does it again.
+// interruptedStatus is that of a process killed by SIGTERM, so that the caller runs the command again.
 const interruptedStatus = 128 + int(syscall.SIGTERM)
 
-var errInterrupted = errors.New("interrupted: what is done stays done, and the same command does the rest")
+var errInterrupted = errors.New("interrupted: run the same command again to resume")
 
-// Execute runs the command line and returns the exit status: 0, or after a sentence
-// on standard error interruptedStatus or 1. SIGTERM and an interrupt end the context
-// of the command; a second one ends the process.
+// Execute runs the command line and returns the exit status. The first SIGTERM or interrupt cancels the command;
+// the second ends the process.
 func Execute() int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 	context.AfterFunc(ctx, stop)
 	if err := newRoot().ExecuteContext(ctx); err != nil {
-		fmt.Fprintln(os.Stderr, "relayfleet:", legible(err))
+		fmt.Fprintln(os.Stderr, "relayfleet:", printableError(err))
 		if errors.Is(err, errInterrupted) {
 			return interruptedStatus
 		}
@@ -37,8 +35,8 @@ func Execute() int {
 	return 0
 }
 
-// legible is the text of an error, which may quote a server, for a terminal.
-func legible(err error) string {
+// printableError sanitizes an error, which may quote a server, for a terminal.
+func printableError(err error) string {
 	lines := strings.Split(err.Error(), "\n")
 	for i := range lines {
 		lines[i] = printable(lines[i])
@@ -49,7 +47,7 @@ func legible(err error) string {
 func newRoot() *cobra.Command {
 	root := &cobra.Command{
 		Use:           "relayfleet",
-		Short:         "Runs fleets of outbox relays: PostgreSQL to Kafka by a guarded claim loop",
+		Short:         "Runs fleets of outbox relays: PostgreSQL to Kafka, at least once",
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}

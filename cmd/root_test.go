@@ -9,14 +9,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// What a server says in an error neither moves the cursor of who reads it nor fills the
-// disk that logs are kept on.
-func TestErrorsThatQuoteAHostileServer(t *testing.T) {
+// An error that quotes a server must not control the terminal or flood the log.
+func TestServerErrorsAreSanitizedAndTruncated(t *testing.T) {
 	hostile := errors.New("refused: \x1b[2J\x07 gone\nnext\tline")
-	require.Equal(t, "refused: \uFFFD[2J\uFFFD gone\nnext\uFFFDline", legible(hostile))
+	require.Equal(t, "refused: \uFFFD[2J\uFFFD gone\nnext\uFFFDline", printableError(hostile))
 
-	cut := short(nil, slog.Any("error", errors.New(strings.Repeat("é", 1<<20)))).Value.String()
+	cut := truncateError(nil, slog.Any("error", errors.New(strings.Repeat("é", 1<<20)))).Value.String()
 	require.Less(t, len(cut), 2*maxLogged)
 	require.True(t, strings.HasPrefix(cut, "éé"))
-	require.Equal(t, "short", short(nil, slog.Any("error", errors.New("short"))).Value.Any().(error).Error())
+	require.Equal(t, "short", truncateError(nil, slog.Any("error", errors.New("short"))).Value.Any().(error).Error())
 }

@@ -11,16 +11,15 @@ import (
 	"time"
 )
 
-// endpoint is something that is served at an address; an empty one serves nothing.
+// endpoint is an HTTP server. An empty address disables it.
 type endpoint struct {
-	what     string
-	address  string
-	handler  http.Handler
-	patience time.Duration
+	name         string
+	address      string
+	handler      http.Handler
+	writeTimeout time.Duration
 }
 
-// serveAll answers until the returned function is called: also while a relay
-// stops, so that its last state can be read.
+// serveAll serves until stop is called, not until ctx ends, so that a relay reports during its shutdown.
 func serveAll(ctx context.Context, log *slog.Logger, endpoints []endpoint) (stop func(), err error) {
 	var stops []func()
 	stop = func() {
@@ -45,17 +44,17 @@ func serveAll(ctx context.Context, log *slog.Logger, endpoints []endpoint) (stop
 func (e endpoint) serve(ctx context.Context, log *slog.Logger) (stop func(), err error) {
 	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", e.address)
 	if err != nil {
-		return nil, fmt.Errorf("serve %s: %w", e.what, err)
+		return nil, fmt.Errorf("serve %s: %w", e.name, err)
 	}
 	server := &http.Server{
-		Handler: e.handler, ReadHeaderTimeout: 2 * time.Second, ReadTimeout: 5 * time.Second, WriteTimeout: e.patience,
+		Handler: e.handler, ReadHeaderTimeout: 2 * time.Second, ReadTimeout: 5 * time.Second, WriteTimeout: e.writeTimeout,
 		MaxHeaderBytes: 8 << 10,
 	}
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
 		if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
-			log.Error("An endpoint is not served any more", "what", e.what, "error", err)
+			log.Error("endpoint failed", "endpoint", e.name, "error", err)
 		}
 	}()
 	return func() { _ = server.Close(); <-ended }, nil
@@ -70,8 +69,7 @@ func loopback(address string) string {
 	return net.JoinHostPort("127.0.0.1", port)
 }
 
-// profiles are Go's own; they tell what is in memory, so they are served only on
-// request.
+// profiles serves pprof. It reveals process internals, so it is off by default.
 func profiles() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/debug/pprof/", pprof.Index)

@@ -27,7 +27,7 @@ func TestProfilesStayOnTheLoopbackAddressUnlessAnotherIsGiven(t *testing.T) {
 
 func TestAnEmptyAddressServesNothingAndATakenOneIsAnError(t *testing.T) {
 	log := slog.New(slog.DiscardHandler)
-	stop, err := serveAll(t.Context(), log, []endpoint{{what: "metrics"}})
+	stop, err := serveAll(t.Context(), log, []endpoint{{name: "metrics"}})
 	require.NoError(t, err)
 	stop()
 
@@ -37,7 +37,7 @@ func TestAnEmptyAddressServesNothingAndATakenOneIsAnError(t *testing.T) {
 	require.Nil(t, stop)
 }
 
-func TestARelayServesMetricsAndProfilesWhereItIsTold(t *testing.T) {
+func TestRelayServesMetricsAndProfiles(t *testing.T) {
 	first, err := service.FreePorts(3)
 	require.NoError(t, err)
 	var ports []string
@@ -66,8 +66,8 @@ mapping: {preset: Lab}
 }
 
 // The operator learns from the relay itself that an image is too old; an exit would only
-// look like a crash. Somebody who runs a relay by hand gets the error.
-func TestARelayThatDoesNotKnowItsSettingsSaysSo(t *testing.T) {
+// look like a crash. A user who runs a relay by hand gets the error.
+func TestRelayReportsUnsupportedSettings(t *testing.T) {
 	port, err := service.FreePorts(1)
 	require.NoError(t, err)
 	address := net.JoinHostPort(service.Loopback, strconv.Itoa(port))

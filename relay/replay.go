@@ -29,7 +29,7 @@ func OpenFailed(s settings.Settings) (store *rows.Store, closeAll func(), err er
 // replay.Config.Waits. closeAll ends its connections. It connects to nothing yet.
 func OpenReplay(s settings.Settings, r settings.Replay, waits func(error)) (run *replay.Run, closeAll func(), err error) {
 	patience := searchTimeout
-	if r.Republish || r.Selection.Most() > manyRows {
+	if r.Republish || r.Selection.EffectiveLimit() > manyRows {
 		patience = longSearchTimeout
 	}
 	store, closeAll, err := openRows(s, patience)
@@ -41,7 +41,7 @@ func OpenReplay(s settings.Settings, r settings.Replay, waits func(error)) (run 
 		Replay: rows.Replay{
 			Selection: SelectionOf(r), Request: r.Request(s.Fleet), Reason: r.Reason, RequestedBy: r.RequestedBy,
 		},
-		Limit: r.Selection.Most(), RowsPerSecond: r.Speed(), Execute: r.Execute, Waits: waits,
+		Limit: r.Selection.EffectiveLimit(), RowsPerSecond: r.EffectiveRate(), Execute: r.Execute, OnRetry: waits,
 	}), closeAll, nil
 }
 

@@ -24,7 +24,7 @@ func (d *Deadline) Extend(t time.Time) {
 	defer d.mu.Unlock()
 	if !d.passed() {
 		d.at = t
-		d.tell()
+		d.broadcast()
 	}
 }
 
@@ -34,11 +34,11 @@ func (d *Deadline) Cut() {
 	defer d.mu.Unlock()
 	if !d.cut {
 		d.cut = true
-		d.tell()
+		d.broadcast()
 	}
 }
 
-func (d *Deadline) tell() {
+func (d *Deadline) broadcast() {
 	close(d.changed)
 	d.changed = make(chan struct{})
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestADeadlineThatIsExtendedEndsItsContextsLater(t *testing.T) {
+func TestExtendDelaysDeadlineContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		begin := time.Now()
 		d := NewDeadline(begin.Add(10 * time.Second))
@@ -26,7 +26,7 @@ func TestADeadlineThatIsExtendedEndsItsContextsLater(t *testing.T) {
 	})
 }
 
-func TestACutEndsADeadlineAtOnce(t *testing.T) {
+func TestDeadlineCanBeEndedEarly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := NewDeadline(time.Now().Add(time.Hour))
 		ctx, cancel := d.Context(t.Context())
@@ -51,7 +51,7 @@ func TestAContextOfADeadlineEndsWithItsParent(t *testing.T) {
 }
 
 // shifted is t with another time on the wall clock and the same on the monotonic
-// one, as after somebody has set the clock, or the machine was suspended. Package
+// one, as after the clock was set, or the machine was suspended. Package
 // time has no way to make one; its layout is checked by what comes out.
 func shifted(t *testing.T, at time.Time, by time.Duration) time.Time {
 	t.Helper()

@@ -1,14 +1,12 @@
-// Package event holds the words that the rooms of the relay share: what a claim
-// took (Batch, Event), what the broker said of it (Outcome), and what is to be
-// recorded of it (Settlement). It imports nothing of ours and does nothing.
+// Package event holds the types that pipeline, store and publisher share: claimed events (Batch), the broker's
+// result for each (Outcome), and the change to record in the table (Settlement).
 package event
 
 import "time"
 
 // Event is one row of an outbox, as the publisher needs it.
 type Event struct {
-	// ID is the identity of the event: the same in every attempt, and what a
-	// consumer recognises a duplicate by. The generation is not the identity.
+	// ID is the same in every attempt. Consumers deduplicate by it.
 	ID string
 	// Row is the primary key of the row as text.
 	Row string
@@ -20,16 +18,15 @@ type Event struct {
 	Payload []byte
 	// Headers are the row's own, in the order in which they are sent.
 	Headers []Header
-	// ContentType is the payload's media type; empty: nobody knows.
+	// ContentType is the payload's media type, or empty if unknown.
 	ContentType string
 	// Generation counts the claims of this row, this one included; 0 where the
 	// table does not count.
 	Generation int64
 	// CreatedAt is when the row was inserted; zero where the table does not say.
 	CreatedAt time.Time
-	// Attempts counts the claims of this row that are charged, this one included.
-	// Where the table does not count them it is Generation, good for a back-off
-	// but for no budget; see Abilities.
+	// Attempts includes this claim. Without an attempts column it is Generation, which serves for backoff but never
+	// makes an event FAILED.
 	Attempts int
 	// Invalid says why this row cannot be published as it is; empty for all others.
 	Invalid string
@@ -44,45 +41,41 @@ type Header struct {
 	Value []byte
 }
 
-// Ask says what a claim may take.
+// Ask limits one claim.
 type Ask struct {
-	// Rows is the most rows.
+	// Rows is the maximum number of rows.
 	Rows int
-	// Bytes is the most payload bytes; a single larger row comes alone.
+	// Bytes limits the payloads. A single larger row is claimed alone.
 	Bytes int64
-	// Suspects asks for rows, and only those, whose lease has run out after two
-	// or more attempts: the oldest one and others, ever fewer as its attempts
-	// go on, down to itself alone. Without it none of them comes.
+	// Suspects claims only rows whose lease expired after two or more attempts; other claims skip them. The batch
+	// shrinks to one row as the attempts of the oldest row rise.
 	Suspects bool
-	// MaxAttempts is when an attempt budget is used up: such a suspect comes
-	// alone, and one that was alone already becomes FAILED instead.
+	// MaxAttempts is the attempt at which a suspected poison event is isolated, or FAILED if it already was.
 	MaxAttempts int
 }
 
-// Abilities are what a table can record. What it cannot is off.
+// Abilities lists the optional features that a table has columns or statuses for.
 type Abilities struct {
-	// Attempts: it counts attempts, so that they can be used up.
+	// Attempts are counted.
 	Attempts bool
-	// Failed: it can say that an event is given up.
+	// Failed is a status of the table.
 	Failed bool
-	// Age: it says when an event was inserted.
+	// Age is known from the time of the insert.
 	Age bool
-	// Token: a claim is fenced by a random token, and a lone claim can be marked.
+	// Token is a random fencing token, which can also mark an isolated claim.
 	Token bool
 }
 
-// Batch is what one claim took. It passes from claimer to slot to settler, and
-// whoever holds it is the only one who touches it.
+// Batch is the result of one claim. Claimer, worker and settler own it in turn.
 type Batch struct {
-	// Token is the claim's random fence; it is never reused.
+	// Token is the claim's random fencing token.
 	Token [16]byte
-	// Lone marks a claim of a single suspect row: only the end of such a claim
-	// tells that this very row is what kills its relays.
+	// Lone marks a claim of one suspected poison event. Only such a claim can prove that the event crashes relays.
 	Lone bool
-	// SuspectsWait: rows wait that only a claim for suspects takes.
+	// SuspectsWait is set if suspected poison events are waiting to be claimed.
 	SuspectsWait bool
-	// Abandoned counts rows that this claim has ended as FAILED, because they were
-	// alone when their last relay died and their attempts are used up.
+	// Abandoned counts the poison events that this claim marked FAILED: their last attempt was isolated and its lease
+	// expired.
 	Abandoned int
 	// Started was read from the local clock before the claim was sent, so that
 	// Started plus Lease is never later than the lease's end in the database.
@@ -93,7 +86,7 @@ type Batch struct {
 	Reclaimed int
 	// Events are in the order in which they are to be published.
 	Events []Event
-	// Claim is the store's own memory of the rows; nobody else looks into it.
+	// Claim is private to the store.
 	Claim any
 }
 
@@ -101,22 +94,20 @@ type Batch struct {
 type OutcomeKind int
 
 const (
-	// Unknown: handed over, and no answer that can be believed. The row keeps
-	// its claim until the lease ends. It is the zero value, because it is the
-	// only kind that is safe to assume.
+	// Unknown: sent without a reliable acknowledgement. The row stays claimed until its lease ends. It is the zero
+	// value because it is the only safe assumption.
 	Unknown OutcomeKind = iota
 	// Published: the broker has acknowledged the record.
 	Published
-	// Refused: the broker refused this very record, and may take it later.
+	// Refused: a retriable error of this record.
 	Refused
-	// Rejected: the broker, or the relay on its behalf, refuses this very
-	// record for good.
+	// Rejected: a permanent error of this record, found by the broker or the relay.
 	Rejected
-	// Unsent: never handed over to the broker.
+	// Unsent: never sent to the broker.
 	Unsent
 )
 
-// Outcome is what became of one event at the broker.
+// Outcome is the result of publishing one event.
 type Outcome struct {
 	Kind OutcomeKind
 	// Reason says in one short, stable, secret-free sentence why an event was
@@ -138,7 +129,7 @@ const (
 	Fail
 )
 
-// Settlement is what is to be recorded of one event.
+// Settlement is the change to record for one event.
 type Settlement struct {
 	Action Action
 	// Delay is how long a Retry waits, counted from the settle by the database.
@@ -147,32 +138,26 @@ type Settlement struct {
 	Reason string
 }
 
-// ReleaseCause says why rows, or only the attempt that their claim has charged,
-// are given back.
+// ReleaseCause decides how rows are released. Every release refunds the attempt.
 type ReleaseCause int
 
 const (
-	// Stopping: the relay ends. The rows are due at once, for anybody.
+	// Stopping: the relay shuts down. The rows are due at once.
 	Stopping ReleaseCause = iota
-	// Outage: the broker cannot be used. The rows keep their due time, so that
-	// their age goes on.
+	// Outage: the broker is unavailable. The rows keep their due time, and so their age.
 	Outage
-	// Unanswered: the rows were handed over and the broker gave no answer. They
-	// keep claim and lease, because the broker may have them; only the attempt
-	// is given back, because the record is not to blame.
+	// Unanswered: the broker may have the events, so the rows stay claimed until the lease ends.
 	Unanswered
 )
 
-// Settled counts what a settle, release or renewal did, row by row. The last
-// three count the rows that the guard refused.
+// Settled counts the rows of a settle, release or renewal. The last three fields count unchanged rows.
 type Settled struct {
 	Sent, Retried, Failed, Released, Renewed int
-	// AlreadyMine: an earlier try of the same statement, whose answer was lost,
-	// had already recorded it.
+	// AlreadyMine: an earlier try of the statement succeeded, but its response was lost.
 	AlreadyMine int
 	// Overtaken: a consumer has moved the row on from INPROGRESS or SENT.
 	Overtaken int
-	// Stale: the claim is not ours any more.
+	// Stale: the lease has expired, or another relay has claimed the row.
 	Stale int
 }
 
@@ -187,10 +172,9 @@ func (s Settled) Add(o Settled) Settled {
 	}
 }
 
-// Backlog is one look at the table, on the database's clock. Counts stop at a
-// cap, so that looking stays cheap however long the backlog is.
+// Backlog is one sample of the table. Counts stop at Cap, so that sampling a long backlog stays cheap.
 type Backlog struct {
-	// SampledAt is the database's time of the look.
+	// SampledAt is on the database's clock, like the ages.
 	SampledAt time.Time
 	// OldestEligible is the age, since it became due, of the oldest row that
 	// could be claimed now; 0 when there is none.
@@ -200,12 +184,10 @@ type Backlog struct {
 	OldestUnsent time.Duration
 	// Eligible, InFlight, ExpiredLeases and Failed count rows.
 	Eligible, InFlight, ExpiredLeases, Failed int
-	// HeldBack counts rows that are due and wait for an earlier one of their key, which
-	// has FAILED or is due later. They are not Eligible.
+	// HeldBack counts due rows that are blocked by an earlier event of their key. They are not Eligible.
 	HeldBack int
-	// ActiveKeys is how many keys relays can work on side by side, and 101 or more where
-	// there are more than that; nil without an order of keys, or where they took too
-	// long to count.
+	// ActiveKeys counts the keys that can be published in parallel; counting may stop at 101. It is nil without
+	// ordering, or if counting timed out.
 	ActiveKeys *int
 	// Cap is where counting stopped: a count that equals it means "or more".
 	Cap int

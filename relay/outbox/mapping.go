@@ -10,9 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// Mapping says which columns and values of a table mean what. Names are verbatim,
-// as PostgreSQL's catalogue has them. An empty name says that the table has no
-// such column, and what needs it is off.
+// Mapping names columns. An empty name means that the table lacks the column.
 type Mapping struct {
 	// ID is the primary key.
 	ID string
@@ -27,7 +25,7 @@ type Mapping struct {
 	Topic, Key, Payload string
 	// Headers is a JSON object of strings; ContentType is the payload's media type.
 	Headers, ContentType string
-	// Priority: larger goes first, where priority is asked for.
+	// Priority is empty unless priorities are enabled. Larger values go first.
 	Priority string
 
 	// Status holds one of the four values below.
@@ -35,18 +33,16 @@ type Mapping struct {
 	// Generation rises with every claim; ClaimToken is random for every claim. A
 	// table has at least one of them.
 	Generation, ClaimToken string
-	// Attempts is charged by each claim.
+	// Attempts is incremented by each claim.
 	Attempts string
 	// LeaseUntil is when a claim runs out, NextAttemptAt when a waiting row is due.
 	LeaseUntil, NextAttemptAt string
-	// CreatedAt is when a row was inserted. Where SentAt or FailedAt is not there,
-	// that time goes into NextAttemptAt, which means nothing else then.
+	// CreatedAt is the time of the insert. Without SentAt or FailedAt, that time is stored in NextAttemptAt.
 	CreatedAt, SentAt, FailedAt string
 	LastError                   string
 
-	// Ready, InProgress, Sent and Failed are values of Status, as text. Without
-	// InProgress a claimed row keeps Ready and is told by its ClaimToken.
-	// Without Failed no row can be given up.
+	// These are values of Status, as text. Without InProgress, a claimed row stays Ready and has a ClaimToken. Without
+	// Failed, events are retried forever.
 	Ready, InProgress, Sent, Failed string
 
 	// HeaderColumns are further columns that become headers.
@@ -136,7 +132,7 @@ func (m Mapping) Abilities() event.Abilities {
 	}
 }
 
-// Order is the column that tells rows of one due time apart.
+// Order is the column that orders rows with the same due time.
 func (m Mapping) Order() string {
 	if m.Sequence != "" {
 		return m.Sequence
@@ -153,7 +149,7 @@ func (m Mapping) Counter() string {
 	return m.Generation
 }
 
-// Slot is a column with what it is for, under its name in the Relayfleet table.
+// Slot pairs a role, named after the column of the Relayfleet preset, with the mapped column.
 type Slot struct{ Name, Column string }
 
 // Slots are all columns that the table is expected to have.

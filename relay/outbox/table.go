@@ -6,15 +6,13 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// Table names an outbox verbatim, as PostgreSQL's catalogue has it.
+// Table is the name of an outbox table.
 type Table struct{ Schema, Name string }
 
-// SQL is the table's name as it stands in a statement: quoted, never resolved
-// by a search path.
+// SQL returns the quoted, schema-qualified name.
 func (t Table) SQL() string { return pgx.Identifier{t.Schema, t.Name}.Sanitize() }
 
-// Literal is a string constant; its type follows from where it stands, so that
-// it fits text, numbers and enums alike.
+// Literal returns an untyped SQL string constant, which fits text, number and enum columns.
 func Literal(value string) string {
 	if strings.Contains(value, `\`) {
 		return `E'` + strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace(value) + `'`

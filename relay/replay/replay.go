@@ -18,15 +18,14 @@ import (
 const (
 	// pageRows is how many keys a run holds at once.
 	pageRows = 100_000
-	// batchRows is how many rows one statement changes at most: a relay's claim waits
-	// for none of them for long.
+	// batchRows keeps the row locks of one statement short.
 	batchRows = 500
 
 	firstWait = time.Second
-	lastWait  = 15 * time.Second
+	maxWait   = 15 * time.Second
 )
 
-// Store is what a run needs of an outbox; rows.Store says what each does.
+// Store is the part of rows.Store that a replay uses.
 type Store interface {
 	Begin(ctx context.Context, r rows.Replay) (done int64, err error)
 	Remaining(ctx context.Context, r rows.Replay, limit int64) (int64, error)
@@ -34,24 +33,23 @@ type Store interface {
 	Replay(ctx context.Context, r rows.Replay, keys []rows.Key) ([]rows.Key, error)
 }
 
-// Config says what is to be done.
+// Config describes one replay.
 type Config struct {
 	Store  Store
 	Replay rows.Replay
 	// Limit is how many rows at most, those of earlier runs included.
-	Limit int64
-	// RowsPerSecond is how fast it goes at most.
+	Limit         int64
 	RowsPerSecond int
 	// Execute: without it, rows are only counted.
 	Execute bool
-	// Waits is told, unless it is nil, why a run does not go on, each time anew.
-	Waits func(error)
+	// OnRetry, if set, receives each error that UntilDone retries.
+	OnRetry func(error)
 }
 
 // Run is one run of a replay.
 type Run struct {
 	Config
-	speed *rate.Limiter
+	limiter *rate.Limiter
 
 	mu struct {
 		sync.Mutex
@@ -62,10 +60,10 @@ type Run struct {
 
 // New makes a run that has not begun.
 func New(c Config) *Run {
-	return &Run{Config: c, speed: rate.NewLimiter(rate.Limit(c.RowsPerSecond), min(c.RowsPerSecond, batchRows))}
+	return &Run{Config: c, limiter: rate.NewLimiter(rate.Limit(c.RowsPerSecond), min(c.RowsPerSecond, batchRows))}
 }
 
-// Progress is how far it is.
+// Progress returns the current counts.
 func (r *Run) Progress() report.Replay {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -76,10 +74,9 @@ func (r *Run) Progress() report.Replay {
 	return p
 }
 
-// ToTheEnd goes on until nothing is left to be done: it waits for whatever passes
-// or is mended meanwhile. The error is that of ctx, or rows.ErrNoFailed.
-func (r *Run) ToTheEnd(ctx context.Context) error {
-	for wait := firstWait; ; wait = min(2*wait, lastWait) {
+// UntilDone retries Once with backoff. Its error is that of ctx, or rows.ErrNoFailed.
+func (r *Run) UntilDone(ctx context.Context) error {
+	for wait := firstWait; ; wait = min(2*wait, maxWait) {
 		before := r.replayed()
 		err := r.Once(ctx)
 		switch {
@@ -90,7 +87,7 @@ func (r *Run) ToTheEnd(ctx context.Context) error {
 		case r.replayed() > before:
 			wait = firstWait
 		}
-		r.waits(err)
+		r.recordRetry(err)
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
@@ -99,8 +96,7 @@ func (r *Run) ToTheEnd(ctx context.Context) error {
 	}
 }
 
-// Once goes through all that is left, and ends at the first error. It stops between
-// two batches when ctx ends.
+// Once replays the remaining rows and returns at the first error. If ctx ends, it stops between two batches.
 func (r *Run) Once(ctx context.Context) error {
 	done, err := r.Store.Begin(ctx, r.Replay)
 	if err != nil {
@@ -115,13 +111,13 @@ func (r *Run) Once(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.begun(done, remaining, page)
+	r.recordStart(done, remaining, page)
 	if !r.Execute {
-		r.ended()
+		r.recordEnd()
 		return nil
 	}
 	for len(page) > 0 {
-		moved, err := r.through(ctx, page)
+		moved, err := r.replayPage(ctx, page)
 		if err != nil {
 			return err
 		}
@@ -130,33 +126,31 @@ func (r *Run) Once(ctx context.Context) error {
 			return err
 		}
 		if moved == 0 && len(page) > 0 {
-			return errors.New("selected rows cannot be changed: see whether a trigger of the table keeps them")
+			return errors.New("selected rows cannot be changed: check whether a trigger cancels the update")
 		}
 	}
-	r.ended()
+	r.recordEnd()
 	return nil
 }
 
-// through does the rows of a page, a batch at a time.
-func (r *Run) through(ctx context.Context, page []rows.Key) (moved int64, err error) {
-	for batch := range slices.Chunk(page, r.speed.Burst()) {
-		if err := r.speed.WaitN(ctx, len(batch)); err != nil {
+func (r *Run) replayPage(ctx context.Context, page []rows.Key) (moved int64, err error) {
+	for batch := range slices.Chunk(page, r.limiter.Burst()) {
+		if err := r.limiter.WaitN(ctx, len(batch)); err != nil {
 			return moved, fmt.Errorf("wait for the next batch: %w", err)
 		}
-		// A batch that has begun is ended, so that it is counted. It is bounded by itself.
+		// A started batch must finish to be counted. The store has its own timeout.
 		replayed, err := r.Store.Replay(context.WithoutCancel(ctx), r.Replay, batch)
 		if err != nil {
 			return moved, err
 		}
 		moved += int64(len(replayed))
-		r.counted(int64(len(replayed)))
+		r.recordBatch(int64(len(replayed)))
 	}
 	return moved, nil
 }
 
-// begun takes up the counts of earlier runs. What was selected once and is not any
-// more has been skipped, so the number never falls within a run.
-func (r *Run) begun(done, remaining int64, page []rows.Key) {
+// recordStart includes earlier runs. Selected never falls: rows that stop matching count as skipped.
+func (r *Run) recordStart(done, remaining int64, page []rows.Key) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	p := &r.mu.progress
@@ -173,13 +167,13 @@ func (r *Run) begun(done, remaining int64, page []rows.Key) {
 	}
 }
 
-func (r *Run) counted(replayed int64) {
+func (r *Run) recordBatch(replayed int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.mu.progress.Replayed = new(*r.mu.progress.Replayed + replayed)
 }
 
-func (r *Run) ended() {
+func (r *Run) recordEnd() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	p := &r.mu.progress
@@ -198,7 +192,7 @@ func (r *Run) replayed() int64 {
 	return *r.mu.progress.Replayed
 }
 
-func (r *Run) waits(err error) {
+func (r *Run) recordRetry(err error) {
 	problem := outbox.Classify(err)
 	r.mu.Lock()
 	p := &r.mu.progress
@@ -207,7 +201,7 @@ func (r *Run) waits(err error) {
 	}
 	p.Waiting = &report.Health{Code: report.Code(problem.Code), Slots: problem.Slots}
 	r.mu.Unlock()
-	if r.Waits != nil {
-		r.Waits(err)
+	if r.OnRetry != nil {
+		r.OnRetry(err)
 	}
 }

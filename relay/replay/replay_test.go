@@ -63,8 +63,8 @@ func config(s replay.Store) replay.Config {
 
 var errDied = errors.New("the process has died")
 
-// mortal dies at its n-th batch, before the database has heard of it or after.
-type mortal struct {
+// crashingStore fails at its n-th batch, before or after the commit.
+type crashingStore struct {
 	*rows.Store
 	left  int
 	after bool
@@ -72,11 +72,11 @@ type mortal struct {
 	size int
 }
 
-func (m *mortal) Find(ctx context.Context, r rows.Replay, limit int64) ([]rows.Key, error) {
+func (m *crashingStore) Find(ctx context.Context, r rows.Replay, limit int64) ([]rows.Key, error) {
 	return m.Store.Find(ctx, r, min(limit, int64(m.size)))
 }
 
-func (m *mortal) Replay(ctx context.Context, r rows.Replay, keys []rows.Key) ([]rows.Key, error) {
+func (m *crashingStore) Replay(ctx context.Context, r rows.Replay, keys []rows.Key) ([]rows.Key, error) {
 	m.left--
 	if m.left < 0 && !m.after {
 		return nil, errDied
@@ -90,15 +90,15 @@ func (m *mortal) Replay(ctx context.Context, r rows.Replay, keys []rows.Key) ([]
 
 // A run dies again and again, and the next one goes on: no row is done twice, none is
 // left out.
-func TestRunsThatDieDoEachRowOnce(t *testing.T) {
+func TestCrashingRunsReplayEachRowOnce(t *testing.T) {
 	for preset := range failedRows {
 		t.Run(preset, func(t *testing.T) {
 			const all = 200
 			d := open(t, preset, all)
 			s := store(t, d)
-			deaths := 0
+			crashes := 0
 			for {
-				run := replay.New(config(&mortal{Store: s, left: rand.IntN(4), after: rand.IntN(2) == 0, size: 7}))
+				run := replay.New(config(&crashingStore{Store: s, left: rand.IntN(4), after: rand.IntN(2) == 0, size: 7}))
 				err := run.Once(t.Context())
 				require.EqualValues(t, all, *run.Progress().Selected)
 				if err == nil {
@@ -107,19 +107,19 @@ func TestRunsThatDieDoEachRowOnce(t *testing.T) {
 					break
 				}
 				require.ErrorIs(t, err, errDied)
-				deaths++
-				if deaths == 15 { // The rest in one go.
+				crashes++
+				if crashes == 15 { // The rest in one go.
 					require.NoError(t, replay.New(config(s)).Once(t.Context()))
 					break
 				}
 			}
-			require.Positive(t, deaths)
+			require.Positive(t, crashes)
 			require.EqualValues(t, all, database.Query[int64](t, d.Owner, "SELECT count(*) FROM changes"))
 			require.EqualValues(t, all, database.Query[int64](t, d.Owner, "SELECT count(DISTINCT event) FROM changes"))
 			require.EqualValues(t, all, database.Query[int64](t, d.Owner,
 				"SELECT count(*) FROM relayfleet_replay JOIN changes USING (event) WHERE reason = 'mended' AND previous_error = 'refused'"))
 
-			// As in a cluster that was built anew: nobody knows of it but the database.
+			// As in a rebuilt cluster, only the database knows the replay.
 			again := replay.New(config(s))
 			require.NoError(t, again.Once(t.Context()))
 			require.EqualValues(t, all, *again.Progress().Replayed)
@@ -128,12 +128,12 @@ func TestRunsThatDieDoEachRowOnce(t *testing.T) {
 	}
 }
 
-func TestADryRunOnlyLooks(t *testing.T) {
+func TestDryRunChangesNoRow(t *testing.T) {
 	d := open(t, "Relayfleet", 30)
 	c := config(store(t, d))
 	c.Execute, c.Limit = false, 25
 	run := replay.New(c)
-	require.NoError(t, run.ToTheEnd(t.Context()))
+	require.NoError(t, run.UntilDone(t.Context()))
 	p := run.Progress()
 	require.True(t, p.Done)
 	require.EqualValues(t, 25, *p.Selected)
@@ -147,7 +147,7 @@ func TestADryRunOnlyLooks(t *testing.T) {
 func TestTheLimitHoldsOverAllRuns(t *testing.T) {
 	d := open(t, "Relayfleet", 30)
 	s := store(t, d)
-	c := config(&mortal{Store: s, left: 1, size: 4})
+	c := config(&crashingStore{Store: s, left: 1, size: 4})
 	c.Limit = 10
 	require.ErrorIs(t, replay.New(c).Once(t.Context()), errDied)
 	c.Store = s
@@ -159,17 +159,16 @@ func TestTheLimitHoldsOverAllRuns(t *testing.T) {
 	require.EqualValues(t, 10, database.Query[int64](t, d.Owner, "SELECT count(*) FROM changes"))
 }
 
-// What is missing is waited for, and said; when it is there the run goes on by itself.
 func TestARunWaitsForTheAuditTable(t *testing.T) {
 	d := open(t, "Relayfleet", 3)
 	database.Exec(t, d.Owner, "DROP TABLE relayfleet_replay")
 	c := config(store(t, d))
-	waits := make(chan error, 100)
-	c.Waits = func(err error) { waits <- err }
+	recordRetry := make(chan error, 100)
+	c.OnRetry = func(err error) { recordRetry <- err }
 	run := replay.New(c)
 	var runs sync.WaitGroup
-	runs.Go(func() { require.NoError(t, run.ToTheEnd(t.Context())) })
-	require.ErrorContains(t, <-waits, "relayfleet schema apply")
+	runs.Go(func() { require.NoError(t, run.UntilDone(t.Context())) })
+	require.ErrorContains(t, <-recordRetry, "relayfleet schema apply")
 	require.Equal(t, report.AuditTableMissing, run.Progress().Waiting.Code)
 	require.Zero(t, database.Query[int64](t, d.Owner, "SELECT count(*) FROM changes"))
 	database.Exec(t, d.Owner, schema.AuditTable(d.Table, d.Mapping)+schema.Grants(d.Table, d.Mapping, d.Role))
@@ -178,31 +177,31 @@ func TestARunWaitsForTheAuditTable(t *testing.T) {
 	require.Nil(t, run.Progress().Waiting)
 }
 
-// full is an outbox in memory of which others take every tenth row.
-type full struct {
+// memoryStore is an outbox in which every tenth row changes concurrently.
+type memoryStore struct {
 	rows int
 	now  []time.Time
 }
 
-func (f *full) Begin(context.Context, rows.Replay) (int64, error) { return 0, nil }
+func (f *memoryStore) Begin(context.Context, rows.Replay) (int64, error) { return 0, nil }
 
-func (f *full) Remaining(_ context.Context, _ rows.Replay, limit int64) (int64, error) {
+func (f *memoryStore) Remaining(_ context.Context, _ rows.Replay, limit int64) (int64, error) {
 	return min(int64(f.rows), limit), nil
 }
 
-func (f *full) Find(_ context.Context, _ rows.Replay, limit int64) ([]rows.Key, error) {
+func (f *memoryStore) Find(_ context.Context, _ rows.Replay, limit int64) ([]rows.Key, error) {
 	return make([]rows.Key, min(int64(f.rows), limit)), nil
 }
 
-func (f *full) Replay(_ context.Context, _ rows.Replay, keys []rows.Key) ([]rows.Key, error) {
+func (f *memoryStore) Replay(_ context.Context, _ rows.Replay, keys []rows.Key) ([]rows.Key, error) {
 	f.rows -= len(keys)
 	f.now = append(f.now, time.Now())
 	return keys[len(keys)/10:], nil
 }
 
-func TestItIsNotFasterThanAskedFor(t *testing.T) {
+func TestReplayKeepsRateLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		outbox := &full{rows: 150_000}
+		outbox := &memoryStore{rows: 150_000}
 		c := config(outbox)
 		c.Limit, c.RowsPerSecond = 1_000_000, 1000
 		run, began := replay.New(c), time.Now()
@@ -217,15 +216,15 @@ func TestItIsNotFasterThanAskedFor(t *testing.T) {
 }
 
 // It ends between two batches, and the batch that has begun is counted.
-func TestItStopsBetweenTwoBatches(t *testing.T) {
+func TestReplayStopsBetweenBatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		outbox := &full{rows: 10_000}
+		outbox := &memoryStore{rows: 10_000}
 		c := config(outbox)
 		c.Limit, c.RowsPerSecond = 10_000, 100
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second+time.Millisecond)
 		defer cancel()
 		run := replay.New(c)
-		require.ErrorIs(t, run.ToTheEnd(ctx), context.DeadlineExceeded)
+		require.ErrorIs(t, run.UntilDone(ctx), context.DeadlineExceeded)
 		require.False(t, run.Progress().Done)
 		require.EqualValues(t, 90*len(outbox.now), *run.Progress().Replayed)
 		require.Less(t, len(outbox.now), 12)

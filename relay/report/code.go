@@ -1,21 +1,19 @@
 package report
 
-// Code says in one word how something that a relay depends on is doing. The
-// operator turns it into a condition's reason and a sentence.
+// Code is the state of a dependency. The operator turns it into a condition's reason and message.
 type Code string
 
 const (
 	// OK: usable.
 	OK Code = "OK"
-	// Unchecked: not looked at yet; nothing is known.
+	// Unchecked: no check has finished yet.
 	Unchecked Code = "Unchecked"
 
 	// CredentialsMissing: the Secret, or the key in it, is not there.
 	CredentialsMissing Code = "CredentialsMissing"
-	// CredentialsInvalid: what the Secret holds cannot be read as what it should be.
+	// CredentialsInvalid: the Secret's value is malformed.
 	CredentialsInvalid Code = "CredentialsInvalid"
-	// TLSTooWeak: the connection URI rules out the resource's TLS mode, or
-	// the server wants the password readable without any.
+	// TLSTooWeak: the URI contradicts the TLS mode, or the server asks for a cleartext password without TLS.
 	TLSTooWeak Code = "TLSTooWeak"
 	// TLSFailed: the server's certificate was not accepted, or it speaks no TLS.
 	TLSFailed Code = "TLSFailed"
@@ -37,14 +35,14 @@ const (
 	TableMissing Code = "TableMissing"
 	// ColumnsMissing: the table lacks the columns named in Slots.
 	ColumnsMissing Code = "ColumnsMissing"
-	// ColumnsMistyped: the columns named in Slots have a type that cannot serve.
+	// ColumnsMistyped: the columns named in Slots have an unsupported type.
 	ColumnsMistyped Code = "ColumnsMistyped"
 	// PermissionDenied: the role lacks a grant on the table.
 	PermissionDenied Code = "PermissionDenied"
 
 	// ColumnsUnwritable: the columns named in Slots are generated, or refuse NULL.
 	ColumnsUnwritable Code = "ColumnsUnwritable"
-	// IDNotUnique: nothing keeps two rows from having one id.
+	// IDNotUnique: the ID column has no unique constraint.
 	IDNotUnique Code = "IDNotUnique"
 	// StatusNotAllowed: the table refuses a status of the mapping.
 	StatusNotAllowed Code = "StatusNotAllowed"
@@ -53,14 +51,14 @@ const (
 	// SequenceBehind: with ordering by key, new rows get lower numbers than rows that wait.
 	SequenceBehind Code = "SequenceBehind"
 
-	// TooEarly: the time before which rows must have failed is still to come.
+	// TooEarly: a replay's failedBefore is in the future.
 	TooEarly Code = "TooEarly"
 
 	// TableOwnedBy: another fleet works on the table; nothing is claimed until it has gone.
 	TableOwnedBy Code = "TableOwnedBy"
-	// RelaysOfBefore: relays whose settings do not go with these have to go first.
+	// RelaysOfBefore: relays with an incompatible previous configuration must exit first.
 	RelaysOfBefore Code = "RelaysOfBefore"
-	// TableNotOwned: the session that kept the table has ended; it is taken again.
+	// TableNotOwned: the session with the ownership lock has ended; the relay acquires the lock again.
 	TableNotOwned Code = "TableNotOwned"
 
 	// TopicMissing: the broker knows no topic of that name.
@@ -83,7 +81,7 @@ func Codes() []Code {
 	}
 }
 
-// The codes of Findings: what a relay has found at its table that stops nothing.
+// The codes of Findings: warnings of the schema check, which do not stop a relay.
 const (
 	// Unlogged: a crash of the server empties the table.
 	Unlogged Code = "Unlogged"
@@ -97,16 +95,16 @@ const (
 	IndexLimitsKeys Code = "IndexLimitsKeys"
 	// VirtualKey: the key is a virtual generated column.
 	VirtualKey Code = "VirtualKey"
-	// ColumnsNullable: rows may lack what a claim needs.
+	// ColumnsNullable: columns that a claim needs allow NULL.
 	ColumnsNullable Code = "ColumnsNullable"
-	// LeaseUnchecked and FailedUnchecked: a CHECK that others could break is missing.
+	// LeaseUnchecked and FailedUnchecked: a CHECK constraint is missing.
 	LeaseUnchecked  Code = "LeaseUnchecked"
 	FailedUnchecked Code = "FailedUnchecked"
 	// IndexMissing, IndexInvalid and IndexDifferent: a statement lacks its index.
 	IndexMissing   Code = "IndexMissing"
 	IndexInvalid   Code = "IndexInvalid"
 	IndexDifferent Code = "IndexDifferent"
-	// PlanUnsuitable: the planner passes over the indexes.
+	// PlanUnsuitable: the planner does not use the indexes.
 	PlanUnsuitable Code = "PlanUnsuitable"
 	// AuditTableMissing: FAILED rows cannot be replayed, because nothing could record it.
 	AuditTableMissing Code = "AuditTableMissing"
@@ -120,7 +118,7 @@ const (
 	RowsWithoutDueTime Code = "RowsWithoutDueTime"
 	// StrayLeases: waiting rows with a lease.
 	StrayLeases Code = "StrayLeases"
-	// RowsVanish: rows are deleted before anybody can claim them.
+	// RowsVanish: rows are deleted before a relay can claim them.
 	RowsVanish Code = "RowsVanish"
 	// AutovacuumSlow and OldSnapshot: dead rows pile up.
 	AutovacuumSlow Code = "AutovacuumSlow"
@@ -131,14 +129,13 @@ const (
 
 // The codes of Notifications beside OK.
 const (
-	// NotHeard: the relay listens in vain, or cannot listen.
+	// NotHeard: LISTEN fails, or the relay's heartbeat does not arrive.
 	NotHeard Code = "NotHeard"
-	// NotAnnounced: notifications could be heard, and new rows come without one.
+	// NotAnnounced: LISTEN works, but inserts send no notification.
 	NotAnnounced Code = "NotAnnounced"
 )
 
-// FindingCodes lists every code that Findings may have, the gravest first; a
-// reader passes over others.
+// FindingCodes lists the codes of Findings, most severe first. Readers ignore other codes.
 func FindingCodes() []Code {
 	return []Code{
 		Unlogged, ChildTables, SequenceReused, SequenceUnverified, IndexLimitsKeys,

@@ -15,11 +15,11 @@ func Handler(current func() Report, ready, live func() bool) http.Handler {
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")
-		_, _ = w.Write(data) // A reader that went away is its own affair.
+		_, _ = w.Write(data) // The client may have disconnected.
 	})
 	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) {
 		if !live() {
-			http.Error(w, "something has been stuck for far longer than its own bound", http.StatusServiceUnavailable)
+			http.Error(w, "a claim, send or settle is stuck", http.StatusServiceUnavailable)
 		}
 	})
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {

@@ -11,8 +11,7 @@ const (
 	MaxSampleBytes = 2000
 )
 
-// Replay is how far an OutboxReplay is: ids and numbers only. Its last one is the
-// termination message of the pod.
+// Replay is the progress of an OutboxReplay. The final value is the pod's termination message.
 type Replay struct {
 	// Selected, Replayed and Skipped count rows; nil is not known yet.
 	Selected *int64 `json:"selected,omitempty"`
@@ -20,9 +19,9 @@ type Replay struct {
 	Skipped  *int64 `json:"skipped,omitempty"`
 	// Sample are ids of selected rows, the first ones.
 	Sample []string `json:"sample,omitempty"`
-	// Waiting is why nothing is done at the moment; nil: something is.
+	// Waiting is the cause if the replay cannot proceed.
 	Waiting *Health `json:"waiting,omitempty"`
-	// Done: nothing is left to be done; of a dry run, it has looked.
+	// Done is set when the replay or dry run has finished.
 	Done bool `json:"done,omitempty"`
 }
 

@@ -1,10 +1,7 @@
-// Package report is what a relay tells the operator about itself and about its
-// table: versioned JSON of at most MaxBytes, served at Path.
+// Package report defines the status that a relay serves to the operator: versioned JSON of at most MaxBytes.
 //
-// Whoever reads a report believes nothing: values are hints, to be clamped;
-// what is absent is unknown, never zero; a report counts only for the resource
-// and the pod whose identity it echoes. It carries codes and numbers, never a
-// sentence and never a secret: sentences are the operator's own.
+// A report is untrusted input. Readers clamp its values, treat absent ones as unknown, and check the identity of
+// resource and pod. It carries codes and numbers, never free text or secrets.
 package report
 
 import (
@@ -24,11 +21,10 @@ const (
 	MaxFindings = 10
 )
 
-// Report is one relay's view at the moment of asking.
+// Report is the current status of one relay.
 type Report struct {
 	Version int `json:"version"`
-	// Namespace and Resource (its uid) name whose relay this is; Pod is the uid
-	// of the pod. Addresses are reused, identities are not.
+	// Resource and Pod are UIDs, because pod addresses are reused.
 	Namespace string `json:"namespace"`
 	Resource  string `json:"resource"`
 	Pod       string `json:"pod"`
@@ -44,19 +40,17 @@ type Report struct {
 	Database Health `json:"database"`
 	Schema   Health `json:"schema"`
 	Broker   Health `json:"broker"`
-	// Table says whether the table is this fleet's to claim from. With TableOwnedBy the
-	// slot is the tag of the fleet that has it, as settings.Fleet.Tag in hexadecimal.
+	// Table is the state of the fleet's ownership. With TableOwnedBy, Slots has the owner's tag in hexadecimal.
 	Table Health `json:"table"`
 
 	// Partitions is how many partitions the fleet's topic has; 0: unknown, or the
 	// fleet has no topic of its own.
 	Partitions int64 `json:"partitions,omitempty"`
-	// Backlog is nil until the table could be looked at.
+	// Backlog is nil until the first sample.
 	Backlog *Backlog `json:"backlog,omitempty"`
-	// Limits name what the table cannot record, so that what needs it is off.
+	// Limits names the capabilities that the table lacks.
 	Limits []string `json:"limits,omitempty"`
-	// Findings are what the newest look at the table as a whole has found, at most
-	// MaxFindings; nil until there was one.
+	// Findings has at most MaxFindings warnings of the latest schema check.
 	Findings []Code `json:"findings,omitempty"`
 	// Notifications is OK, NotHeard or NotAnnounced; empty: not asked for, or not
 	// known yet.
@@ -68,8 +62,7 @@ type Report struct {
 	Rates Rates `json:"rates"`
 	// Latencies are this relay's own, of the last minute.
 	Latencies Latencies `json:"latencies"`
-	// StandstillMillis is the longest time for which the relay did not run although
-	// it wanted to, in the last minute, rounded up; 0: unknown.
+	// StandstillMillis is the longest process stall of the last minute, rounded up; 0 if unknown.
 	StandstillMillis int64 `json:"standstillMillis,omitempty"`
 }
 
@@ -77,26 +70,22 @@ type Report struct {
 const (
 	// LimitAttempts: attempts are not counted, so that they are never used up.
 	LimitAttempts = "attempts"
-	// LimitFailed: nothing can be FAILED; what is refused for good is tried again
-	// after the longest wait.
+	// LimitFailed: there is no FAILED status, so rejected events are retried at the maximum backoff.
 	LimitFailed = "failed"
-	// LimitAge: nobody knows how old an event is; attempts alone decide.
+	// LimitAge: the age of events is unknown, so attempts alone decide.
 	LimitAge = "age"
-	// LimitToken: claims have no random fence and no mark of a lone event, so that
-	// no event is FAILED because its relays died.
+	// LimitToken: there is no claim token to mark an isolated event, so relay crashes never make an event FAILED.
 	LimitToken = "token"
 )
 
-// Latencies say how long the parts of a batch's life took in the last minute, in
-// milliseconds, rounded up; absent is unknown.
+// Latencies cover the last minute, in milliseconds, rounded up. nil is unknown.
 type Latencies struct {
 	ClaimMillis  *Latency `json:"claim,omitempty"`
 	SendMillis   *Latency `json:"send,omitempty"`
 	SettleMillis *Latency `json:"settle,omitempty"`
 }
 
-// Latency is the middle, the slow hundredth and the worst of many. The first two
-// are not more than two fifths too large, and never too small.
+// Latency summarizes a histogram. The percentiles are up to 40 % too high, and never too low.
 type Latency struct {
 	P50 int64 `json:"p50"`
 	P99 int64 `json:"p99"`
@@ -107,30 +96,28 @@ type Latency struct {
 type State string
 
 const (
-	// Waiting: something is missing or out of reach; Database, Schema and Broker
-	// say what. Nothing is claimed.
+	// Waiting: a dependency is unavailable, and the relay does not claim.
 	Waiting State = "Waiting"
 	// Running: it claims and publishes.
 	Running State = "Running"
-	// Refusing: it was made for older settings than it has been given, and does nothing.
+	// Refusing: the relay is too old for its settings and stays idle.
 	Refusing State = "Refusing"
-	// Stopping: it claims no more and ends what it holds.
+	// Stopping: the relay finishes its batches in flight.
 	Stopping State = "Stopping"
 )
 
-// Health is what a relay knows of one thing that it depends on.
+// Health is the state of one dependency.
 type Health struct {
 	Code Code `json:"code"`
-	// Slots name what the code is about: columns of the mapping, or "uri" and "ca"
-	// for files of credentials.
+	// Slots names the affected mapped columns or credential files, such as "uri" and "ca".
 	Slots []string `json:"slots,omitempty"`
 	// ForSeconds is how long the code has been the same.
 	ForSeconds int64 `json:"forSeconds"`
 }
 
-// Backlog is the newest look at the table; see event.Backlog for the meanings.
+// Backlog is the latest sample of the table; see event.Backlog.
 type Backlog struct {
-	// AgeSeconds is how long ago the look was taken, by the relay's own clock.
+	// AgeSeconds is the age of the sample on the relay's clock.
 	AgeSeconds               float64 `json:"ageSeconds"`
 	OldestEligibleAgeSeconds float64 `json:"oldestEligibleAgeSeconds"`
 	OldestUnsentAgeSeconds   float64 `json:"oldestUnsentAgeSeconds"`
@@ -140,10 +127,9 @@ type Backlog struct {
 	Failed                   int64   `json:"failed"`
 	HeldBack                 int64   `json:"heldBack,omitempty"`
 	Cap                      int64   `json:"cap"`
-	// ArrivalsPerMinute counts inserts, those of rolled-back transactions too; nil
-	// until two looks can be compared.
+	// ArrivalsPerMinute includes rolled-back inserts. It is nil until there are two samples.
 	ArrivalsPerMinute *float64 `json:"arrivalsPerMinute,omitempty"`
-	// Inserted, ActiveKeys, TableBytes and SpareConnections are nil where nobody knows.
+	// These are nil if unknown.
 	Inserted         *int64    `json:"inserted,omitempty"`
 	ActiveKeys       *int64    `json:"activeKeys,omitempty"`
 	TableBytes       *int64    `json:"tableBytes,omitempty"`
@@ -165,10 +151,9 @@ type Rates struct {
 	Suspected   int64 `json:"suspected"`
 	Batches     int64 `json:"batches"`
 	FullBatches int64 `json:"fullBatches"`
-	// Hinted counts the waits for rows that a notification has ended.
+	// Hinted counts wake-ups by a notification.
 	Hinted int64 `json:"hinted"`
-	// Overloads counts the times that the database gave up a statement, or refused a
-	// session, for lack of time or room.
+	// Overloads counts statement timeouts and errors for insufficient database resources.
 	Overloads int64 `json:"overloads,omitempty"`
 }
 
@@ -184,8 +169,7 @@ func (r Rates) Add(o Rates) Rates {
 	}
 }
 
-// Scaled is what n relays count that are like the average of the given number, which
-// together count r.
+// Scaled extrapolates the total of number relays to n relays.
 func (r Rates) Scaled(n, number int64) Rates {
 	for _, count := range []*int64{
 		&r.Published, &r.Retried, &r.Failed, &r.Released, &r.Reclaimed, &r.Stale, &r.Overtaken, &r.AlreadyMine,
@@ -208,8 +192,7 @@ func Encode(r Report) ([]byte, error) {
 	return data, nil
 }
 
-// Decode reads a report of this version. Keys that it does not know are passed
-// over, so that a newer relay can be read by an older operator.
+// Decode ignores unknown keys, so that an older operator can read a newer relay's report.
 func Decode(data []byte) (Report, error) {
 	var r Report
 	if len(data) > MaxBytes {

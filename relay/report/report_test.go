@@ -40,7 +40,7 @@ func TestTheLargestReportFits(t *testing.T) {
 	require.LessOrEqual(t, len(data), MaxBytes)
 }
 
-// Of a replay both the report and its last words.
+// The limit applies to the report and to the termination message.
 func TestTheLargestReportOfAReplayFits(t *testing.T) {
 	long, big := strings.Repeat("x", 253), int64(1)<<40
 	for _, id := range []string{"7", strings.Repeat("x", 200), strings.Repeat("\x01<", 100)} {
@@ -69,7 +69,7 @@ func TestAbsentIsNotZero(t *testing.T) {
 	require.Nil(t, r.Backlog)
 }
 
-func TestDecodeTakesNothingElse(t *testing.T) {
+func TestDecodeRejectsInvalidReports(t *testing.T) {
 	for name, data := range map[string]string{
 		"another version": `{"version":2}`,
 		"no JSON":         `<html>`,

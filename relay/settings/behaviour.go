@@ -23,9 +23,9 @@ const (
 type OnFailed string
 
 const (
-	// Halt holds them back until somebody repairs it. The default.
+	// Halt blocks them until the FAILED event is repaired. The default.
 	Halt OnFailed = "Halt"
-	// Skip lets them go.
+	// Skip publishes them.
 	Skip OnFailed = "Skip"
 )
 
@@ -62,7 +62,7 @@ const (
 type WakeUp struct {
 	// Mode is WakeUpPoll unless it is set.
 	Mode WakeUpMode `json:"mode,omitempty"`
-	// Channel is what a trigger of the user's notifies; with WakeUpNotify.
+	// Channel is the one that the table's trigger notifies; only with WakeUpNotify.
 	Channel string `json:"channel,omitempty"`
 }
 
@@ -70,8 +70,8 @@ type WakeUp struct {
 type WakeUpMode string
 
 const (
-	// WakeUpPoll asks the table. The default.
+	// WakeUpPoll only polls the table. The default.
 	WakeUpPoll WakeUpMode = "Poll"
-	// WakeUpNotify listens as well, and asks less often.
+	// WakeUpNotify also uses LISTEN, and polls less often.
 	WakeUpNotify WakeUpMode = "Notify"
 )

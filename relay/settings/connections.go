@@ -17,7 +17,7 @@ type Database struct {
 	Pooling Pooling `json:"pooling,omitempty"`
 }
 
-// Pooling says what stands between the relay and the server.
+// Pooling is the mode of a connection pooler in front of the database.
 type Pooling string
 
 const (
@@ -27,7 +27,7 @@ const (
 	PoolingTransaction Pooling = "Transaction"
 )
 
-// TLSMode says how much the server must prove, in PostgreSQL's words.
+// TLSMode is the level of server verification, named after PostgreSQL's sslmode.
 type TLSMode string
 
 const (
@@ -42,7 +42,7 @@ const (
 	TLSDisable TLSMode = "Disable"
 )
 
-// TLS says what is asked of the server, and what the relay shows it.
+// TLS configures server verification and the client certificate.
 type TLS struct {
 	// Mode is one of the TLSMode values; unset: VerifyFull.
 	Mode TLSMode `json:"mode,omitempty"`
@@ -112,6 +112,6 @@ type OAuth struct {
 	// Scope and Audience are asked for when they are set.
 	Scope    string `json:"scope,omitempty"`
 	Audience string `json:"audience,omitempty"`
-	// CAFile holds the certificates that the endpoint may show; unset: the system's.
+	// CAFile holds the CAs to trust for the endpoint; unset: the system's.
 	CAFile string `json:"caFile,omitempty"`
 }

@@ -13,8 +13,7 @@ const (
 	defaultSentSeconds       = 7 * 86400
 )
 
-// withDefaults fills in what is unset. An explicit value, a wrong one too, is
-// kept: validate speaks about it.
+// withDefaults fills in unset values. It keeps invalid ones for validate to report.
 func (s Settings) withDefaults() Settings {
 	setDefault(&s.LeaseDurationSeconds, defaultLeaseSeconds)
 	setDefault(&s.BatchSize, defaultBatchSize)

@@ -17,9 +17,8 @@ type Fleet struct {
 	UID string `json:"uid,omitempty"`
 }
 
-// Tag is a number that tells fleets apart in the database, which learns no name. A
-// resource that is deleted and made again is another fleet, and so is one of the same
-// name in another cluster.
+// Tag identifies the fleet in advisory locks. A recreated resource, or one of the same name in another cluster,
+// has a different tag.
 func (f Fleet) Tag() uint32 {
 	if f.UID != "" {
 		return tag("uid", f.UID)

@@ -11,6 +11,5 @@ const (
 	maxMargin = 5 * time.Second
 )
 
-// Margin is what of a lease is kept for recording outcomes, a fifth of it, 1 s to
-// 5 s: sends have ended by then.
+// Margin is the end of a lease that is reserved for settling: a fifth, between 1 s and 5 s.
 func Margin(lease time.Duration) time.Duration { return min(max(lease/5, MinMargin), maxMargin) }

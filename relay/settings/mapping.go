@@ -1,7 +1,6 @@
 package settings
 
-// Mapping says which columns and values of the table mean what. Column names are
-// verbatim, as PostgreSQL's catalogue has them.
+// Mapping is a preset with overrides, as written in the file. Names are verbatim, as in PostgreSQL's catalog.
 type Mapping struct {
 	// Preset is the table that the rest starts from; unset: Relayfleet.
 	Preset Preset `json:"preset,omitempty"`
@@ -13,7 +12,7 @@ type Mapping struct {
 	Headers []HeaderColumn `json:"headers,omitempty"`
 }
 
-// Preset names one of the tables that are described in docs/tables.
+// Preset names one of the table layouts in docs/guides/tables.md.
 type Preset string
 
 // The presets.
@@ -25,7 +24,7 @@ const (
 	PresetDebezium    Preset = "Debezium"
 )
 
-// Columns are names by what they hold; for the meanings see outbox.Mapping.
+// Columns overrides column names; TableMapping explains them.
 type Columns struct {
 	ID            *string `json:"id,omitempty"`
 	EventID       *string `json:"eventID,omitempty"`

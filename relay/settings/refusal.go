@@ -9,37 +9,36 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// Refusal is what an operator has to know of a file that Parse refuses. It has checked
-// the file by its own version of this package, so the relay's is another one.
+// Refusal tells the operator why Parse refuses a file. The operator has validated the file, so the cause is a
+// version mismatch.
 type Refusal struct {
-	// Fleet is whose file it is; empty where that cannot be read.
+	// Fleet is empty if it cannot be read.
 	Fleet Fleet
 	Hash  string
-	// Keys are the paths of what this version does not know, or does not accept. Empty
-	// where the file has no keys.
+	// Keys are the paths of unknown keys or invalid values.
 	Keys []string
 }
 
 // Refused explains why Parse refuses the file.
 func Refused(data []byte) Refusal {
 	var known Settings
-	_ = yaml.Unmarshal(data, &known) // What can be read of it is enough.
+	_ = yaml.Unmarshal(data, &known) // A partial result is enough.
 	r := Refusal{Fleet: known.Fleet, Hash: Hash(data)}
 	var tree map[string]any
 	if yaml.Unmarshal(data, &tree) != nil {
 		return r
 	}
-	r.Keys = unknown(tree, func(below map[string]any) map[string]any { return below })
+	r.Keys = unknownKeys(tree, func(below map[string]any) map[string]any { return below })
 	if len(r.Keys) == 0 {
-		// What is missing only because of that is no cause.
-		r.Keys = slices.DeleteFunc(known.withDefaults().unaccepted(), func(path string) bool { return !isSet(tree, path) })
+		// Unset keys fail only as a consequence.
+		r.Keys = slices.DeleteFunc(known.withDefaults().invalidKeys(), func(path string) bool { return !isSet(tree, path) })
 	}
 	return r
 }
 
-// unknown are the deepest keys that cannot be read, each being tried alone; place puts a
-// part of the tree where it belongs in a whole file.
-func unknown(tree map[string]any, place func(map[string]any) map[string]any) (keys []string) {
+// unknownKeys tries each key alone and returns the deepest that do not decode. place wraps a subtree into a whole
+// file.
+func unknownKeys(tree map[string]any, place func(map[string]any) map[string]any) (keys []string) {
 	for _, key := range slices.Sorted(maps.Keys(tree)) {
 		here := func(value any) map[string]any { return place(map[string]any{key: value}) }
 		if isKnown(here(tree[key])) {
@@ -47,7 +46,7 @@ func unknown(tree map[string]any, place func(map[string]any) map[string]any) (ke
 		}
 		var deeper []string
 		if below, isMap := tree[key].(map[string]any); isMap && isKnown(here(map[string]any{})) {
-			deeper = unknown(below, func(part map[string]any) map[string]any { return here(part) })
+			deeper = unknownKeys(below, func(part map[string]any) map[string]any { return here(part) })
 		}
 		if len(deeper) == 0 {
 			keys = append(keys, key)
@@ -79,8 +78,7 @@ func isSet(tree map[string]any, path string) bool {
 	return set && !isDeeper
 }
 
-// unaccepted are the paths of the values that validate refuses.
-func (s Settings) unaccepted() (paths []string) {
+func (s Settings) invalidKeys() (paths []string) {
 	joined, isJoined := s.validate().(interface{ Unwrap() []error })
 	if !isJoined {
 		return nil

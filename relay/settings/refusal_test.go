@@ -6,9 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A newer operator writes what this version does not know: the keys are named, and
-// nothing else of the file.
-func TestWhatAnOlderRelayRefusesIsNamed(t *testing.T) {
+// A refusal names the unsupported keys and reveals nothing else of the file.
+func TestRefusalNamesUnsupportedKeys(t *testing.T) {
 	t.Parallel()
 	const head = `
 version: 1

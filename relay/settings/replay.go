@@ -13,33 +13,32 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// Replay is what a run of `relayfleet replay` is asked to do. It stands in a
-// relay's settings file under the key replay; a relay refuses such a file.
+// Replay configures `relayfleet replay`, under the key replay of a settings file. A relay refuses such a file.
 type Replay struct {
 	// Name and UID are those of the OutboxReplay; its namespace is the fleet's.
 	Name string `json:"name,omitempty"`
 	UID  string `json:"uid,omitempty"`
 
 	Selection ReplaySelection `json:"selection"`
-	// Execute says that it is to be done; without, it is only looked.
+	// Execute is false for a dry run.
 	Execute bool `json:"execute,omitempty"`
 	// Republish takes SENT rows in place of FAILED ones.
 	Republish bool `json:"republish,omitempty"`
-	// Reason is why and RequestedBy for whom; both go into the audit table.
+	// Reason and RequestedBy go into the audit table.
 	Reason      string `json:"reason"`
 	RequestedBy string `json:"requestedBy"`
-	// RowsPerSecond is how fast it goes at most. 1 to 100000; unset: 500.
+	// RowsPerSecond is a rate limit. 1 to 100000; unset: 500.
 	RowsPerSecond int `json:"rowsPerSecond,omitempty"`
 }
 
-// ReplaySelection says which rows: those that match everything that is set.
+// ReplaySelection selects the rows that match all of its set fields.
 type ReplaySelection struct {
 	// FailedBefore is by the database's clock; required.
 	FailedBefore time.Time `json:"failedBefore"`
 	// IDs are primary keys and Keys are keys of events, as text; unset: all.
 	IDs  []string `json:"ids,omitempty"`
 	Keys []string `json:"keys,omitempty"`
-	// ErrorPattern is what the recorded error is like, with SQL's % and _.
+	// ErrorPattern is a LIKE pattern for the recorded error.
 	ErrorPattern string `json:"errorPattern,omitempty"`
 	// Limit is how many rows at most. 1 to 10000000; unset: 100000.
 	Limit int64 `json:"limit,omitempty"`
@@ -50,25 +49,24 @@ const (
 	defaultRowsPerSecond = 500
 )
 
-// Most is Limit.
-func (s ReplaySelection) Most() int64 {
+// EffectiveLimit is Limit or its default.
+func (s ReplaySelection) EffectiveLimit() int64 {
 	if s.Limit == 0 {
 		return defaultReplayLimit
 	}
 	return s.Limit
 }
 
-// Speed is RowsPerSecond.
-func (r Replay) Speed() int {
+// EffectiveRate is RowsPerSecond or its default.
+func (r Replay) EffectiveRate() int {
 	if r.RowsPerSecond == 0 {
 		return defaultRowsPerSecond
 	}
 	return r.RowsPerSecond
 }
 
-// Request tells what is done once in the audit table: a digest of whose it is and of
-// all that says what is done. It must stay the same in every version, and in a
-// cluster that was built anew.
+// Request is the replay's idempotency key in the audit table. It must not change between versions or when a
+// cluster is rebuilt.
 func (r Replay) Request(fleet Fleet) []byte {
 	r.Selection.IDs, r.Selection.Keys = sorted(r.Selection.IDs), sorted(r.Selection.Keys)
 	r.Selection.FailedBefore = r.Selection.FailedBefore.UTC()
@@ -138,8 +136,8 @@ func (r Replay) Validate() error {
 	s := r.Selection
 	year := s.FailedBefore.Year()
 	p.check(!s.FailedBefore.IsZero() && year > 0 && year < 10000, "replay.selection.failedBefore", "is required: a time, such as 2026-12-01T10:00:00Z")
-	between(&p, "replay.selection.limit", s.Most(), 1, 10_000_000)
-	between(&p, "replay.rowsPerSecond", r.Speed(), 1, 100_000)
+	between(&p, "replay.selection.limit", s.EffectiveLimit(), 1, 10_000_000)
+	between(&p, "replay.rowsPerSecond", r.EffectiveRate(), 1, 100_000)
 	p.check(r.Reason != "", "replay.reason", "is required: say why")
 	p.check(r.RequestedBy != "", "replay.requestedBy", "is required: say who wants it")
 	for _, text := range slices.Concat(s.IDs, s.Keys, []string{s.ErrorPattern, r.Reason, r.RequestedBy}) {

@@ -19,8 +19,7 @@ replay:
   requestedBy: somebody
 `
 
-// The audit tables of the world have these digests: another one would do everything
-// that was done a second time.
+// Users' audit tables contain these digests. A changed digest would repeat finished replays.
 func TestTheDigestOfAReplayNeverChanges(t *testing.T) {
 	s, r, err := ParseReplay([]byte(replayed))
 	require.NoError(t, err)

@@ -1,11 +1,8 @@
-// Package settings is a relay's configuration file: the one contract between
-// the operator, which renders it, and the relay, which reads it. A relay
-// without an operator reads the same file.
+// Package settings defines, defaults and validates the configuration of a relay. The operator renders it as a
+// file, the relay reads that file, and the store and the publisher use its types.
 //
-// A file is parsed, defaulted, validated as a whole, and read-only from then
-// on. It carries a version and only the keys that are set; a key that the relay
-// does not know is refused, because what it asks for would silently not happen.
-// It carries no credentials, only the paths of files that do.
+// Unknown keys are refused, because ignoring them would silently drop a feature. The file holds no credentials,
+// only the paths of files that do.
 package settings
 
 import (
@@ -24,7 +21,7 @@ const Version = 1
 // key, as in the resource.
 type Settings struct {
 	Version int `json:"version"`
-	// Fleet names whose relay this is; echoed in reports.
+	// Fleet identifies the OutboxRelay; reports repeat it.
 	Fleet Fleet `json:"fleet"`
 	// Table is the outbox.
 	Table Table `json:"table"`
@@ -64,7 +61,7 @@ type TopicFrom struct {
 	Template string `json:"template,omitempty"`
 }
 
-// Table names the outbox verbatim, as PostgreSQL's catalogue has it.
+// Table names the outbox verbatim, as in PostgreSQL's catalog.
 type Table struct {
 	Schema string `json:"schema"`
 	Name   string `json:"name"`

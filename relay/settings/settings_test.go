@@ -29,7 +29,7 @@ func TestUnsetMeansTheDocumentedDefault(t *testing.T) {
 	require.Equal(t, 24*time.Hour, s.Retry.MaxAge())
 }
 
-func TestAnAgeOfZeroIsAChoiceAndNotUnset(t *testing.T) {
+func TestMaxAgeZeroIsNotUnset(t *testing.T) {
 	s, err := Parse([]byte(minimal + "retry: {maxAgeSeconds: 0}\n"))
 	require.NoError(t, err)
 	require.Zero(t, s.Retry.MaxAge())

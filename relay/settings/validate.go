@@ -88,8 +88,7 @@ func (p *problems) servers(path string, servers []string) {
 	}
 }
 
-// server is a name, an IPv4 address or an IPv6 address in brackets, and a port, as
-// admission has it.
+// server matches a name, IPv4 address or bracketed IPv6 address with a port. The CRD has the same pattern.
 var server = regexp.MustCompile(`^([a-zA-Z0-9]([a-zA-Z0-9._-]*[a-zA-Z0-9])?|[[][0-9a-fA-F:.]+[]]):` +
 	`([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$`)
 

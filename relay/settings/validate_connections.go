@@ -92,7 +92,7 @@ func (p *problems) bearer(path string, a *Authentication) {
 }
 
 func (p *problems) oauth(path string, o OAuth) {
-	// The address is not repeated: what is wrong with it may be a password in it.
+	// The error omits the address, which may contain a password.
 	p.check(isTokenEndpoint(o.TokenEndpoint), path+".tokenEndpoint",
 		"must be an https address without user and fragment (http only on loopback)")
 	p.check(o.ClientID != "", path+".clientID", "is required")

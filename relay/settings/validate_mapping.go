@@ -79,7 +79,7 @@ func (s Statuses) named() []status {
 	return []status{{"ready", s.Ready, true}, {"inProgress", s.InProgress, false}, {"sent", s.Sent, true}, {"failed", s.Failed, false}}
 }
 
-// destination: every event must have somewhere to go.
+// destination checks that every event has a topic.
 func (p *problems) destination(s Settings) {
 	from := s.TopicFrom
 	if s.Topic != "" {
@@ -124,14 +124,14 @@ func splitTemplate(value string) (fixed string, columns []string, ok bool) {
 	return fixed, columns, !strings.Contains(fixed, "}")
 }
 
-// behaviour checks what contradicts itself.
+// behaviour checks ordering, priority, retention and wake-up against each other.
 func (p *problems) behaviour(s Settings) {
 	oneOf(p, "ordering.mode", s.Ordering.Mode, OrderNone, OrderKey)
 	if s.Ordering.Mode == OrderKey {
 		oneOf(p, "ordering.onFailed", s.Ordering.OnFailed, Halt, Skip)
 		p.check(!s.Priority.Enabled, "priority.enabled", "contradicts ordering.mode Key: an urgent event would overtake earlier ones of its key")
 		p.check(!isEmpty(s.Mapping.Columns.Key), "ordering.mode", "Key needs a key: map mapping.columns.key")
-		p.check(s.Mapping.rises(), "ordering.mode", "Key needs a number that rises with every insert: map mapping.columns.sequence")
+		p.check(s.Mapping.hasRisingColumn(), "ordering.mode", "Key needs a number that rises with every insert: map mapping.columns.sequence")
 	} else {
 		p.check(s.Ordering.OnFailed == "", "ordering.onFailed", "is only for ordering.mode Key")
 	}
@@ -151,8 +151,8 @@ func (p *problems) behaviour(s Settings) {
 	}
 }
 
-// rises: the ids of Token and Debezium are random; Debezium has a sequence beside.
-func (m Mapping) rises() bool {
+// hasRisingColumn is false for the random IDs of Token and Debezium, unless a sequence is mapped.
+func (m Mapping) hasRisingColumn() bool {
 	sequence := m.Columns.Sequence
 	switch m.Preset {
 	case PresetToken:

@@ -1,6 +1,5 @@
-// Package standstill measures for how long this process did not run although it
-// wanted to: it was frozen, or its machine was, or others had the processors, or
-// its share of them was used up. Leases run on meanwhile.
+// Package standstill measures process stalls: a frozen process or machine, CPU starvation or CPU throttling.
+// Leases keep running during a stall.
 package standstill
 
 import (
@@ -11,25 +10,23 @@ import (
 )
 
 const (
-	// tick is how often a timer is asked to be on time.
-	tick = 50 * time.Millisecond
-	// span is how often the longest standstill is told.
-	span = time.Second
+	// tick is the period of the timer whose delay is measured.
+	tick        = 50 * time.Millisecond
+	reportEvery = time.Second
 )
 
-// Watch tells about once a second the longest standstill since it last did, until
-// ctx ends. Time for which the CPU limit of the process's cgroup held it back counts
-// as one, however many pieces it came in.
-func Watch(ctx context.Context, tell func(time.Duration)) {
-	watch(ctx, os.DirFS("/"), tell)
+// Watch reports the longest stall of each second until ctx ends. All CPU throttling of that second counts as one
+// stall.
+func Watch(ctx context.Context, report func(time.Duration)) {
+	watch(ctx, os.DirFS("/"), report)
 }
 
-func watch(ctx context.Context, root fs.FS, tell func(time.Duration)) {
+func watch(ctx context.Context, root fs.FS, report func(time.Duration)) {
 	ticker := time.NewTicker(tick)
 	defer ticker.Stop()
 	throttled := throttling(root)
 	last := time.Now()
-	told, longest := last, time.Duration(0)
+	reported, longest := last, time.Duration(0)
 	for {
 		select {
 		case <-ctx.Done():
@@ -37,17 +34,16 @@ func watch(ctx context.Context, root fs.FS, tell func(time.Duration)) {
 		case <-ticker.C:
 		}
 		now := time.Now()
-		longest = max(longest, passed(last, now)-tick)
+		longest = max(longest, elapsed(last, now)-tick)
 		last = now
-		if took := passed(told, now); took >= span {
-			tell(max(longest, min(throttled(), took)))
-			told, longest = now, 0
+		if took := elapsed(reported, now); took >= reportEvery {
+			report(max(longest, min(throttled(), took)))
+			reported, longest = now, 0
 		}
 	}
 }
 
-// passed believes the clock that has moved more. The monotonic one stands still
-// while the machine is suspended, and the lease does not.
-func passed(from, to time.Time) time.Duration {
+// elapsed also reads the wall clock, because the monotonic one stops while the machine is suspended.
+func elapsed(from, to time.Time) time.Duration {
 	return max(to.Sub(from), to.Round(0).Sub(from.Round(0)))
 }

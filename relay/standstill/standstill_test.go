@@ -16,11 +16,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// beWatched makes of this test binary a process that says how long it stood still.
-const beWatched = "RELAYFLEET_TEST_BE_WATCHED"
+// childVariable turns this test binary into a child process that prints its stalls.
+const childVariable = "RELAYFLEET_TEST_BE_WATCHED"
 
 func TestMain(m *testing.M) {
-	if os.Getenv(beWatched) == "" {
+	if os.Getenv(childVariable) == "" {
 		os.Exit(m.Run())
 	}
 	// It waits until it is where it shall be watched, and then wants to run all the time.
@@ -33,18 +33,18 @@ func TestMain(m *testing.M) {
 	Watch(context.Background(), func(took time.Duration) { fmt.Fprintln(os.Stdout, took.Milliseconds()) })
 }
 
-// watched is another process, and what it says.
-type watched struct {
+// child is a process that prints its stalls.
+type child struct {
 	t       *testing.T
 	process *os.Process
 	said    *bufio.Scanner
 }
 
 // start starts a process that is watched once place has returned, which may be nil.
-func start(t *testing.T, place func(pid int)) watched {
+func start(t *testing.T, place func(pid int)) child {
 	t.Helper()
 	c := exec.CommandContext(t.Context(), os.Args[0])
-	c.Env = append(os.Environ(), beWatched+"=1", "GOMAXPROCS=2")
+	c.Env = append(os.Environ(), childVariable+"=1", "GOMAXPROCS=2")
 	output, err := c.StdoutPipe()
 	require.NoError(t, err)
 	begin, err := c.StdinPipe()
@@ -55,12 +55,11 @@ func start(t *testing.T, place func(pid int)) watched {
 		place(c.Process.Pid)
 	}
 	require.NoError(t, begin.Close())
-	return watched{t, c.Process, bufio.NewScanner(output)}
+	return child{t, c.Process, bufio.NewScanner(output)}
 }
 
-// awaits reads until it has stood still for as long as that within a second. It says
-// something once a second.
-func (w watched) awaits(atLeast time.Duration) {
+// awaitStall reads the child's reports, one per second, until a stall is at least that long.
+func (w child) awaitStall(atLeast time.Duration) {
 	w.t.Helper()
 	for range 60 {
 		require.True(w.t, w.said.Scan(), "the process has ended")
@@ -73,19 +72,19 @@ func (w watched) awaits(atLeast time.Duration) {
 	require.Fail(w.t, "it has not stood still for that long")
 }
 
-func TestAFrozenProcessKnowsForHowLong(t *testing.T) {
+func TestFrozenProcessReportsStall(t *testing.T) {
 	t.Parallel()
 	w := start(t, nil)
-	w.awaits(0)
+	w.awaitStall(0)
 	require.NoError(t, w.process.Signal(syscall.SIGSTOP))
 	time.Sleep(1500 * time.Millisecond)
 	require.NoError(t, w.process.Signal(syscall.SIGCONT))
-	w.awaits(1500*time.Millisecond - tick)
+	w.awaitStall(1500*time.Millisecond - tick)
 }
 
 // A limit of a fiftieth of a processor stops the process for at most 0.1 s at a time,
 // ten times a second. Others may want the processors too, so it need not be that often.
-func TestAProcessWithoutAShareOfTheProcessorsKnows(t *testing.T) {
+func TestThrottledProcessReportsStall(t *testing.T) {
 	t.Parallel()
 	group := filepath.Join("/sys/fs/cgroup/cpu", "relayfleet-test-"+strconv.Itoa(os.Getpid()))
 	if err := os.Mkdir(group, 0o755); err != nil {
@@ -99,10 +98,10 @@ func TestAProcessWithoutAShareOfTheProcessorsKnows(t *testing.T) {
 	})
 	set("cpu.cfs_period_us", "100000")
 	set("cpu.cfs_quota_us", "2000")
-	start(t, func(pid int) { set("cgroup.procs", strconv.Itoa(pid)) }).awaits(300 * time.Millisecond)
+	start(t, func(pid int) { set("cgroup.procs", strconv.Itoa(pid)) }).awaitStall(300 * time.Millisecond)
 }
 
-func TestWhereThrottlingIsCounted(t *testing.T) {
+func TestThrottlingReadsCgroupFiles(t *testing.T) {
 	t.Parallel()
 	const version1, version2 = "nr_periods 7\nnr_throttled 3\nthrottled_time 2000000000\n", "usage_usec 5\nnr_throttled 3\nthrottled_usec 2000000\n"
 	for name, files := range map[string]map[string]string{
@@ -129,7 +128,7 @@ func TestWhereThrottlingIsCounted(t *testing.T) {
 			for file, content := range files {
 				root[file] = &fstest.MapFile{Data: []byte(content)}
 			}
-			file, counted := statistics(root)
+			file, counted := findCPUStat(root)
 			since := throttling(root)
 			require.Zero(t, since(), "nothing since it was asked before")
 			if len(files) < 2 || file == "" {

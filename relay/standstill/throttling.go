@@ -9,10 +9,9 @@ import (
 	"time"
 )
 
-// throttling returns a function that says for how long the CPU limit has held the
-// process back since it was called before; nothing where that cannot be read.
+// throttling returns a function that gives the throttled time since its previous call, or 0 if unknown.
 func throttling(root fs.FS) func() time.Duration {
-	file, before := statistics(root)
+	file, before := findCPUStat(root)
 	return func() time.Duration {
 		if file == "" {
 			return 0
@@ -27,9 +26,8 @@ func throttling(root fs.FS) func() time.Duration {
 	}
 }
 
-// statistics finds the file that counts, and what it says now. In a container the
-// process's cgroup may be mounted as the root, whatever its path is called outside.
-func statistics(root fs.FS) (file string, now time.Duration) {
+// findCPUStat also tries the mount's root, where containers see their own cgroup.
+func findCPUStat(root fs.FS) (file string, now time.Duration) {
 	own, err := fs.ReadFile(root, "proc/self/cgroup")
 	if err != nil {
 		return "", 0
@@ -58,8 +56,7 @@ func statistics(root fs.FS) (file string, now time.Duration) {
 	return "", 0
 }
 
-// throttledTime is all that the cgroup was ever held back. Version 1 counts it in
-// nanoseconds, version 2 in microseconds.
+// throttledTime reads the total, which is in nanoseconds in cgroup v1 and in microseconds in v2.
 func throttledTime(root fs.FS, file string) (time.Duration, bool) {
 	content, err := fs.ReadFile(root, file)
 	if err != nil {

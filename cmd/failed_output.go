@@ -1,0 +1,111 @@
+package cmd
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"text/tabwriter"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+)
+
+func writeJSON(w io.Writer, found []rows.FailedRow) error {
+	type event struct {
+		ID       string     `json:"id"`
+		Event    *string    `json:"event,omitempty"`
+		Topic    *string    `json:"topic,omitempty"`
+		Key      *string    `json:"key,omitempty"`
+		Attempts int64      `json:"attempts"`
+		Created  *time.Time `json:"createdAt,omitempty"`
+		Failed   *time.Time `json:"failedAt,omitempty"`
+		Error    *string    `json:"error,omitempty"`
+		Size     *int64     `json:"payloadBytes,omitempty"`
+	}
+	all := make([]event, 0, len(found))
+	for _, row := range found {
+		all = append(all, event{row.ID, row.Event, row.Topic, row.EventKey, row.Attempts, row.CreatedAt, row.FailedAt, row.Error, row.Size})
+	}
+	encoder := json.NewEncoder(w)
+	encoder.SetIndent("", "  ")
+	encoder.SetEscapeHTML(false)
+	return encoder.Encode(all)
+}
+
+func writeList(w io.Writer, found []rows.FailedRow) error {
+	if len(found) == 0 {
+		_, err := fmt.Fprintln(w, "no FAILED event found")
+		return err
+	}
+	table := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)
+	fmt.Fprintln(table, "ID\tEVENT\tKEY\tATTEMPTS\tFAILED\tERROR")
+	for _, row := range found {
+		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%s\t%s\n", printable(row.ID), formatText(row.Event), formatText(row.EventKey), row.Attempts, formatTime(row.FailedAt), formatText(row.Error))
+	}
+	return table.Flush()
+}
+
+func writeOne(w io.Writer, row rows.FailedRow, payload bool) error {
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	for _, line := range [][2]string{
+		{"id", printable(row.ID)},
+		{"event", formatText(row.Event)},
+		{"topic", formatText(row.Topic)},
+		{"key", formatText(row.EventKey)},
+		{"attempts", fmt.Sprint(row.Attempts)},
+		{"created", formatTime(row.CreatedAt)},
+		{"failed", formatTime(row.FailedAt)},
+		{"error", formatText(row.Error)},
+	} {
+		fmt.Fprintf(table, "%s:\t%s\n", line[0], line[1])
+	}
+	if row.Size != nil {
+		fmt.Fprintf(table, "payload:\t%d bytes\n", *row.Size)
+	}
+	if payload {
+		fmt.Fprintf(table, "headers:\t%s\n", formatText(row.Headers))
+	}
+	err := table.Flush()
+	if payload && row.Payload != nil {
+		_, problem := fmt.Fprintf(w, "\n%s\n", formatPayload(row.Payload))
+		err = errors.Join(err, problem)
+	}
+	return err
+}
+
+// formatPayload returns text unchanged and binary data in base64.
+func formatPayload(payload []byte) string {
+	if utf8.Valid(payload) && !strings.ContainsFunc(string(payload), func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }) {
+		return string(payload)
+	}
+	return base64.StdEncoding.EncodeToString(payload)
+}
+
+func formatTime(t *time.Time) string {
+	if t == nil {
+		return "-"
+	}
+	return t.UTC().Format(time.RFC3339)
+}
+
+func formatText(s *string) string {
+	if s == nil {
+		return "-"
+	}
+	return printable(*s)
+}
+
+// printable keeps control characters in table data away from the terminal.
+func printable(s string) string {
+	return strings.Map(func(r rune) rune {
+		if !unicode.IsPrint(r) {
+			return '\uFFFD'
+		}
+		return r
+	}, s)
+}

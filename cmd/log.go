@@ -1,0 +1,25 @@
+package cmd
+
+import (
+	"log/slog"
+	"os"
+	"strings"
+)
+
+func newLog(verbose bool) *slog.Logger {
+	level := slog.LevelInfo
+	if verbose {
+		level = slog.LevelDebug
+	}
+	return slog.New(slog.NewJSONHandler(os.Stderr, &slog.HandlerOptions{Level: level, ReplaceAttr: truncateError}))
+}
+
+// maxLogged limits logged errors, which may quote a server's response of any length.
+const maxLogged = 4000
+
+func truncateError(_ []string, a slog.Attr) slog.Attr {
+	if err, isError := a.Value.Any().(error); isError && len(err.Error()) > maxLogged {
+		a.Value = slog.StringValue(strings.ToValidUTF8(err.Error()[:maxLogged], "") + "...")
+	}
+	return a
+}
