@@ -10,8 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// A relay can be made of every settings file that is accepted: what it could not work with
-// is refused by its key, and not found out later.
+// Settings that cannot work must be refused when the file is parsed, not later.
 func FuzzAcceptedSettingsMakeARelay(f *testing.F) {
 	const minimal = "version: 1\nfleet: {namespace: shop, name: orders}\ntable: {schema: public, name: outbox}\ntopic: orders.events\n" +
 		"database: {uriFile: /uri}\nkafka: {bootstrapServers: ['kafka:9092']}\n"

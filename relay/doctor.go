@@ -10,22 +10,21 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// examineEvery is how often the table is looked at as a whole.
-const examineEvery = 5 * time.Minute
+const schemaCheckEvery = 5 * time.Minute
 
-// examine looks at the table as soon as it can be used, after it has changed, and every few
-// minutes. What it finds stops nothing: what does is checked at the gate.
-func (o *Opened) examine(ctx context.Context) {
-	for o.database.wait(ctx, true) == nil {
+// checkSchema runs the full schema check at the start, after a table change and periodically. It only reports;
+// blocking findings trip the database's circuit breaker through checkDatabase.
+func (o *Opened) checkSchema(ctx context.Context) {
+	for o.database.waitHealthy(ctx) == nil {
 		found, err := o.doctor.Examine(ctx)
 		switch {
 		case err == nil:
 			o.events.Examined(found.Findings)
 		case ctx.Err() == nil:
-			o.events.Warned("examine the table", err)
+			o.events.Warned("check the schema", err)
 		}
 		select {
-		case <-time.After(jittered(examineEvery)):
+		case <-time.After(Jittered(schemaCheckEvery)):
 		case <-o.tableChanged:
 		case <-ctx.Done():
 		}
@@ -48,12 +47,12 @@ func checkAndSignal(doctor *schema.Doctor, passed chan<- struct{}) func(context.
 
 func newDoctor(s settings.Settings, db *outbox.DB, m outbox.Mapping) *schema.Doctor {
 	table := outbox.Table{Schema: s.Table.Schema, Name: s.Table.Name}
-	use := schema.Use{Order: orderOf(s), Retention: retentionOf(s.Retention), Pooling: outbox.Pooling(s.Database.Pooling), Preset: unchanged(s, m)}
+	use := schema.Use{Order: orderOf(s), Retention: retentionOf(s.Retention), Pooling: outbox.Pooling(s.Database.Pooling), Preset: unmodifiedPreset(s, m)}
 	return schema.New(db, table, m, use)
 }
 
-// unchanged names the preset that m is; empty if it is another mapping.
-func unchanged(s settings.Settings, m outbox.Mapping) string {
+// unmodifiedPreset returns the name of the preset if m overrides nothing of it, else "".
+func unmodifiedPreset(s settings.Settings, m outbox.Mapping) string {
 	preset, _ := outbox.Preset(string(s.Mapping.Preset))
 	if m.Priority == "" {
 		preset.Priority = ""

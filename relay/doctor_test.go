@@ -21,7 +21,6 @@ func warnings(codes ...string) (findings []schema.Finding) {
 	return findings
 }
 
-// The report's words are those of the doctor.
 func TestEveryWarningCanBeReported(t *testing.T) {
 	all := []string{
 		schema.ColumnsNullable, schema.LeaseUnchecked, schema.FailedUnchecked, schema.IndexMissing, schema.IndexInvalid,
@@ -50,7 +49,7 @@ func TestEveryWarningCanBeReported(t *testing.T) {
 	require.Empty(t, tracker.Report().Findings)
 }
 
-func TestAFindingIsLoggedOnceUntilItIsGone(t *testing.T) {
+func TestFindingIsLoggedOnce(t *testing.T) {
 	var text bytes.Buffer
 	events := Logs(slog.New(slog.NewTextHandler(&text, nil)))
 	for range 3 {
@@ -63,8 +62,8 @@ func TestAFindingIsLoggedOnceUntilItIsGone(t *testing.T) {
 	require.Equal(t, 2, strings.Count(text.String(), "message of IndexMissing"))
 }
 
-// A table that is not there can be created only for a mapping that is a preset's own.
-func TestWhichMappingsAreAPresetsOwn(t *testing.T) {
+// A missing table can be created only for an unmodified preset.
+func TestUnmodifiedPreset(t *testing.T) {
 	for text, want := range map[string]string{
 		"": "Relayfleet", "mapping: {preset: Lab}\n": "Lab", "priority: {enabled: true}\n": "Relayfleet",
 		"mapping: {columns: {key: other}}\n": "", "mapping: {headers: [{name: a, column: b}]}\n": "", "topicFrom: {column: other}\n": "",
@@ -72,11 +71,11 @@ func TestWhichMappingsAreAPresetsOwn(t *testing.T) {
 		s := parse(t, text)
 		m, err := mappingOf(s)
 		require.NoError(t, err)
-		require.Equal(t, want, unchanged(s, m), text)
+		require.Equal(t, want, unmodifiedPreset(s, m), text)
 	}
 }
 
-func TestTheDoctorOfSettings(t *testing.T) {
+func TestOpenChecker(t *testing.T) {
 	doctor, end, err := OpenDoctor(parse(t, "retention: {policy: Delete}\nordering: {mode: Key}\n"), "")
 	require.NoError(t, err)
 	defer end()

@@ -10,9 +10,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// What a file may say of a table is refused when it is read exactly when the table's
-// store would refuse it: validate, the operator and a relay that starts agree.
-func TestReadingAndOpeningRefuseTheSame(t *testing.T) {
+// The validate command, the operator and a starting relay must agree on which mappings are valid.
+func TestParseAndOpenRejectTheSameMappings(t *testing.T) {
 	var accepted, refused int
 	rapid.Check(t, func(rt *rapid.T) {
 		s := parse(t, "")
@@ -36,7 +35,7 @@ func TestReadingAndOpeningRefuseTheSame(t *testing.T) {
 	require.Positive(t, min(accepted, refused))
 }
 
-// name and value are those of all presets, so that what is unset is met too.
+// Names and values come from all presets, so that overrides collide with defaults too.
 var name, value = rapid.SampledFrom(ofPresets(outbox.Mapping.Slots)), rapid.SampledFrom(ofPresets(states))
 
 func ofPresets(slots func(outbox.Mapping) []outbox.Slot) (words []string) {

@@ -32,9 +32,9 @@ type Events struct {
 	Holding func(events int, bytes int64)
 	// Paused: claiming stops, because of err; or it has stopped already, and err
 	// is another reason than before.
-	Paused func(s Subject, err error)
+	Paused func(s Dependency, err error)
 	// Resumed: the subject of a pause can be used again.
-	Resumed func(s Subject, paused time.Duration)
+	Resumed func(s Dependency, paused time.Duration)
 	// Sampled: the table was looked at.
 	Sampled func(b event.Backlog)
 	// Examined: the table was looked at as a whole; findings are all that is not as
@@ -60,14 +60,14 @@ type Events struct {
 }
 
 // Subject is something that a relay depends on.
-type Subject string
+type Dependency string
 
 // The subjects.
 const (
-	Database Subject = "database"
-	Broker   Subject = "broker"
+	Database Dependency = "database"
+	Broker   Dependency = "broker"
 	// Table: whether it is this fleet's.
-	Table Subject = "table"
+	Table Dependency = "table"
 )
 
 // Tee returns Events that tell every one of all, in order.
@@ -108,12 +108,12 @@ func Tee(all ...Events) Events {
 				call(e.Holding != nil, func() { e.Holding(events, bytes) })
 			}
 		},
-		Paused: func(s Subject, err error) {
+		Paused: func(s Dependency, err error) {
 			for _, e := range all {
 				call(e.Paused != nil, func() { e.Paused(s, err) })
 			}
 		},
-		Resumed: func(s Subject, paused time.Duration) {
+		Resumed: func(s Dependency, paused time.Duration) {
 			for _, e := range all {
 				call(e.Resumed != nil, func() { e.Resumed(s, paused) })
 			}

@@ -13,12 +13,11 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// fakeStore is an outbox in memory: enough of one to drive the pipeline. What a
-// store must really do is tested on a real database, in outboxtest.
+// fakeStore is an in-memory outbox. Package outboxtest tests real stores.
 type fakeStore struct {
-	mu       sync.Mutex
-	ready    []string
-	suspects []string
+	mu     sync.Mutex
+	ready  []string
+	poison []string
 	// payload is what every event carries, which the byte budget of a claim bounds.
 	payload int
 	// keys is how many keys the events have in turn; 0: they have none.
@@ -30,33 +29,31 @@ type fakeStore struct {
 	retried  []string
 	failed   map[string]string
 	released []string
-	// unanswered got only their attempt back.
-	unanswered []string
-	claims     int
-	asked      []event.Ask
+	// unknown events only had their attempt refunded.
+	unknown []string
+	claims  int
+	asked   []event.Ask
 	// claimErr, settleErr, renewErr and releaseErr answer the next calls.
 	claimErr, settleErr, renewErr, releaseErr []error
 	// renew answers a renewal in place of the store, if it is set.
 	renew func(ctx context.Context) (event.Settled, error)
-	// renewed counts renewals; busy is set during one, contended if somebody else
-	// came in between.
+	// busy is set during a renewal, and contended if a settle or release overlapped one.
 	renewed         int
 	busy, contended bool
 	lease           time.Duration
-	// othersSuspects: suspects wait that another relay holds.
-	othersSuspects bool
-	// claimTakes is how long a claim takes before its lease begins, commitTakes how
-	// long after that. away: nothing but claims is answered.
+	// poisonElsewhere reports suspected poison events that this relay cannot claim.
+	poisonElsewhere bool
+	// claimTakes passes ahead of the lease, commitTakes within it. While down is set, settles and releases fail.
 	claimTakes, commitTakes time.Duration
 	// hang keeps claims until it is closed.
 	hang chan struct{}
-	away bool
-	// locked: somebody has this event's row, and no settle gets it.
+	down bool
+	// locked is an event whose row another session has locked.
 	locked string
 	causes []event.ReleaseCause
 }
 
-var errAway = errors.New("the database is away")
+var errDown = errors.New("the database is away")
 
 func newFakeStore(ids ...string) *fakeStore {
 	return &fakeStore{ready: ids, held: map[string]time.Time{}, failed: map[string]string{}, attempts: 1, lease: 30 * time.Second}
@@ -71,7 +68,7 @@ func next(errs *[]error) error {
 	return err
 }
 
-func (s *fakeStore) Claim(ctx context.Context, ask event.Ask) (event.Batch, error) {
+func (s *fakeStore) Claim(ctx context.Context, request event.Ask) (event.Batch, error) {
 	time.Sleep(s.claimTakes)
 	if ctx.Err() != nil {
 		return event.Batch{}, ctx.Err()
@@ -84,19 +81,19 @@ func (s *fakeStore) Claim(ctx context.Context, ask event.Ask) (event.Batch, erro
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.claims++
-	s.asked = append(s.asked, ask)
+	s.asked = append(s.asked, request)
 	if err := next(&s.claimErr); err != nil {
 		return event.Batch{}, err
 	}
 	from := &s.ready
-	if ask.Suspects {
-		from = &s.suspects
+	if request.Suspects {
+		from = &s.poison
 	}
-	n := min(ask.Rows, len(*from))
+	n := min(request.Rows, len(*from))
 	if s.payload > 0 {
-		n = min(n, max(1, int(ask.Bytes)/s.payload))
+		n = min(n, max(1, int(request.Bytes)/s.payload))
 	}
-	b := event.Batch{Started: started, Lease: s.lease, Lone: ask.Suspects && n == 1}
+	b := event.Batch{Started: started, Lease: s.lease, Lone: request.Suspects && n == 1}
 	for _, id := range (*from)[:n] {
 		e := event.Event{ID: id, Attempts: s.attempts, Payload: make([]byte, s.payload)}
 		if s.keys > 0 {
@@ -106,7 +103,7 @@ func (s *fakeStore) Claim(ctx context.Context, ask event.Ask) (event.Batch, erro
 		s.held[id] = leaseEnd(b)
 	}
 	*from = (*from)[n:]
-	b.SuspectsWait = len(s.suspects) > 0 || s.othersSuspects
+	b.SuspectsWait = len(s.poison) > 0 || s.poisonElsewhere
 	return b, nil
 }
 
@@ -120,8 +117,8 @@ func (s *fakeStore) Settle(ctx context.Context, b event.Batch, settlements []eve
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.contended = s.contended || s.busy
-	if s.away {
-		return event.Settled{}, errAway
+	if s.down {
+		return event.Settled{}, errDown
 	}
 	if err := errors.Join(ctx.Err(), next(&s.settleErr)); err != nil {
 		return event.Settled{}, err
@@ -185,8 +182,8 @@ func (s *fakeStore) Release(ctx context.Context, b event.Batch, events []int, ca
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.contended = s.contended || s.busy
-	if s.away {
-		return event.Settled{}, errAway
+	if s.down {
+		return event.Settled{}, errDown
 	}
 	if err := errors.Join(ctx.Err(), next(&s.releaseErr)); err != nil {
 		return event.Settled{}, err
@@ -195,7 +192,7 @@ func (s *fakeStore) Release(ctx context.Context, b event.Batch, events []int, ca
 	for _, i := range events {
 		id := b.Events[i].ID
 		if cause == event.Unanswered {
-			s.unanswered = append(s.unanswered, id)
+			s.unknown = append(s.unknown, id)
 			continue
 		}
 		delete(s.held, id)
@@ -211,13 +208,13 @@ func (s *fakeStore) Backlog(context.Context) (event.Backlog, error) {
 	return event.Backlog{SampledAt: time.Now(), Eligible: len(s.ready), Cap: 1000}, nil
 }
 
-func (s *fakeStore) snapshot() (sent, released, unanswered []string, claims int) {
+func (s *fakeStore) snapshot() (sent, released, unknown []string, claims int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Clone(s.sent), slices.Clone(s.released), slices.Clone(s.unanswered), s.claims
+	return slices.Clone(s.sent), slices.Clone(s.released), slices.Clone(s.unknown), s.claims
 }
 
-// fakePublisher answers with what answer says, after took.
+// fakePublisher returns the result of answer after the delay took.
 type fakePublisher struct {
 	took   time.Duration
 	mu     sync.Mutex
@@ -227,7 +224,7 @@ type fakePublisher struct {
 	calls  int
 }
 
-func (p *fakePublisher) tell(b event.Batch, begin bool) {
+func (p *fakePublisher) callDuring(b event.Batch, begin bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.during != nil {
@@ -240,8 +237,8 @@ func (p *fakePublisher) Publish(ctx context.Context, b event.Batch, deadline *ev
 	p.calls++
 	answer := p.answer
 	p.mu.Unlock()
-	p.tell(b, true)
-	defer p.tell(b, false)
+	p.callDuring(b, true)
+	defer p.callDuring(b, false)
 	ctx, cancel := deadline.Context(ctx)
 	defer cancel()
 	select {

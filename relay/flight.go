@@ -7,24 +7,21 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// flight knows what this relay holds: the batches that are claimed and not yet
-// settled, and the payloads of those that are not yet sent.
-type flight struct {
-	// told is called with every change.
+// inFlight counts the batches that are claimed but not settled, and the payload bytes that are not yet sent.
+type inFlight struct {
 	told func(events int, bytes int64)
 
 	mu              sync.Mutex
 	batches, events int
 	bytes           int64
-	// empty is closed, and forgotten, when no batch is left.
+	// empty is closed when the last batch ends.
 	empty chan struct{}
 }
 
-func (f *flight) begin(b event.Batch) { f.add(1, len(b.Events), payloadBytes(b)) }
+func (f *inFlight) begin(b event.Batch) { f.add(1, len(b.Events), payloadBytes(b)) }
 
-// forget lets the memory of what is sent go: to record an outcome it is not
-// needed. What it frees may be claimed anew.
-func (f *flight) forget(b event.Batch) {
+// dropPayloads frees memory for the next claim: settling needs no payloads.
+func (f *inFlight) dropPayloads(b event.Batch) {
 	bytes := payloadBytes(b)
 	for i := range b.Events {
 		b.Events[i].Payload, b.Events[i].Headers = nil, nil
@@ -32,9 +29,9 @@ func (f *flight) forget(b event.Batch) {
 	f.add(0, 0, -bytes)
 }
 
-func (f *flight) end(b event.Batch) { f.add(-1, -len(b.Events), -payloadBytes(b)) }
+func (f *inFlight) end(b event.Batch) { f.add(-1, -len(b.Events), -payloadBytes(b)) }
 
-func (f *flight) add(batches, events int, bytes int64) {
+func (f *inFlight) add(batches, events int, bytes int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.batches += batches
@@ -47,10 +44,10 @@ func (f *flight) add(batches, events int, bytes int64) {
 	}
 }
 
-// landed returns nil when no batch is in flight, and an error when ctx has ended.
-func (f *flight) landed(ctx context.Context) error {
+// waitEmpty blocks until no batch is in flight or ctx ends.
+func (f *inFlight) waitEmpty(ctx context.Context) error {
 	for ctx.Err() == nil {
-		empty := f.waiting()
+		empty := f.emptySignal()
 		if empty == nil {
 			return nil
 		}
@@ -62,8 +59,8 @@ func (f *flight) landed(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// waiting is nil when no batch is in flight, and else closed when the last ends.
-func (f *flight) waiting() <-chan struct{} {
+// emptySignal returns nil if no batch is in flight.
+func (f *inFlight) emptySignal() <-chan struct{} {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.batches > 0 && f.empty == nil {

@@ -16,7 +16,7 @@ type finding struct {
 }
 
 // findingOf explains an error of a subject.
-func findingOf(s Subject, err error) finding {
+func findingOf(s Dependency, err error) finding {
 	if s == Broker {
 		return brokerFinding(err)
 	}

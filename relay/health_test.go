@@ -15,8 +15,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// The rooms do not know each other, so that their words agree is held here.
-func TestEveryCodeOfStoreAndPublisherIsOneOfTheReport(t *testing.T) {
+// The import rules keep these packages apart, so the compiler cannot check this.
+func TestStoreAndPublisherCodesAreReportCodes(t *testing.T) {
 	for _, file := range []string{"outbox/problem.go", "publish/problem.go"} {
 		codes := constants(t, file)
 		require.NotEmpty(t, codes, file)
@@ -28,7 +28,7 @@ func TestEveryCodeOfStoreAndPublisherIsOneOfTheReport(t *testing.T) {
 	}
 }
 
-func TestAnErrorOfASubjectIsExplained(t *testing.T) {
+func TestDiagnose(t *testing.T) {
 	require.Equal(t, finding{code: report.TopicMissing},
 		findingOf(Broker, &publish.Problem{Code: publish.TopicMissing, Err: errors.New("no topic")}))
 	require.Equal(t, finding{code: report.BrokerFailed}, findingOf(Broker, errors.New("anything else")))

@@ -5,31 +5,27 @@ import (
 	"time"
 )
 
-// stuckAfter is how long after its own bound something is taken to be stuck.
+// stuckAfter is how far a step may overrun its deadline before the liveness probe fails.
 const stuckAfter = 30 * time.Second
 
-// step is something that a goroutine of the pipeline does within a bound. It is
-// idle while it waits for work.
-type step struct {
-	// bound is when it must have ended; nil: idle. It keeps the monotonic reading:
-	// a wall clock that is set makes nothing stuck.
+// watchdog holds the deadline of a goroutine's current step.
+type watchdog struct {
+	// bound is nil while idle. A time.Time keeps the monotonic reading, so a clock change has no effect.
 	bound atomic.Pointer[time.Time]
 }
 
-func (s *step) begin(bound time.Time) { s.bound.Store(&bound) }
+func (s *watchdog) begin(bound time.Time) { s.bound.Store(&bound) }
 
-func (s *step) end() { s.bound.Store(nil) }
+func (s *watchdog) end() { s.bound.Store(nil) }
 
-func (s *step) isStuck() bool {
+func (s *watchdog) isStuck() bool {
 	bound := s.bound.Load()
 	return bound != nil && time.Since(*bound) > stuckAfter
 }
 
-// Live says whether the pipeline moves. Everything that it does has a bound, so
-// something that is far beyond it will not end by itself. An outage is no reason:
-// whoever waits for it is idle.
+// Live reports whether no claim, send or settle is stuck. Waiting for an outage to end counts as idle.
 func (r *Relay) Live() bool {
-	for _, s := range r.steps {
+	for _, s := range r.watchdogs {
 		if s.isStuck() {
 			return false
 		}
@@ -37,8 +33,8 @@ func (r *Relay) Live() bool {
 	return true
 }
 
-func (r *Relay) newStep() *step {
-	s := &step{}
-	r.steps = append(r.steps, s)
+func (r *Relay) newWatchdog() *watchdog {
+	s := &watchdog{}
+	r.watchdogs = append(r.watchdogs, s)
 	return s
 }

@@ -11,69 +11,69 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-func TestAnOutageOrAnIdleTableIsNoReasonToRestartARelay(t *testing.T) {
+func TestLiveDuringOutageAndIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(0)
-		stop := b.start(t)
+		f := newFixture(0)
+		stop := f.start(t)
 		time.Sleep(time.Hour)
-		require.True(t, b.relay.Live())
-		b.broker.set(errors.New("away"))
-		b.database.set(errors.New("away"))
-		b.relay.database.fail(errors.New("away"))
-		b.relay.broker.fail(errors.New("away"))
+		require.True(t, f.relay.Live())
+		f.broker.set(errors.New("away"))
+		f.database.set(errors.New("away"))
+		f.relay.database.trip(errors.New("away"))
+		f.relay.broker.trip(errors.New("away"))
 		time.Sleep(time.Hour)
-		require.True(t, b.relay.Live())
+		require.True(t, f.relay.Live())
 		stop()
 	})
 }
 
-func TestALongSendWithinItsBoundIsAlive(t *testing.T) {
+func TestLiveDuringLongSend(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(10)
-		b.publisher.took = time.Hour
-		c := b.config()
+		f := newFixture(10)
+		f.publisher.took = time.Hour
+		c := f.config()
 		c.MaxClaim = 2 * time.Minute
-		b.relay = New(c)
-		stop := b.start(t)
+		f.relay = New(c)
+		stop := f.start(t)
 		for range 300 {
 			time.Sleep(time.Second)
-			require.True(t, b.relay.Live())
+			require.True(t, f.relay.Live())
 		}
 		stop()
 	})
 }
 
-func TestARelayIsNotAliveWhen(t *testing.T) {
+func TestNotLiveWhenStuck(t *testing.T) {
 	for name, tc := range map[string]struct {
-		hang  func(b *bench, release chan struct{})
+		hang  func(f *fixture, release chan struct{})
 		bound time.Duration
 	}{
-		"a claim hangs": {func(b *bench, release chan struct{}) { b.store.hang = release }, claimTimeout + stuckAfter},
-		"a slot hangs": {func(b *bench, release chan struct{}) {
-			b.publisher.answer = func(batch event.Batch) ([]event.Outcome, error) {
+		"a claim hangs": {func(f *fixture, release chan struct{}) { f.store.hang = release }, claimTimeout + stuckAfter},
+		"a worker hangs": {func(f *fixture, release chan struct{}) {
+			f.publisher.answer = func(batch event.Batch) ([]event.Outcome, error) {
 				<-release
 				return allOfKind(batch, event.Unsent), nil
 			}
 		}, 30*time.Second + stuckAfter},
-		"a settler hangs": {func(b *bench, release chan struct{}) {
-			c := b.config()
+		"a settler hangs": {func(f *fixture, release chan struct{}) {
+			c := f.config()
 			c.Events.Settled = func(event.Batch, event.Settled, time.Duration) { <-release }
-			b.relay = New(c)
-		}, 30*time.Second + lastLook + SettleGrace + stuckAfter},
+			f.relay = New(c)
+		}, 30*time.Second + minSettleTime + SettleGrace + stuckAfter},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				b := newBench(10)
+				f := newFixture(10)
 				release := make(chan struct{})
-				tc.hang(b, release)
-				stop := b.start(t)
+				tc.hang(f, release)
+				stop := f.start(t)
 				time.Sleep(tc.bound - time.Second)
-				require.True(t, b.relay.Live())
+				require.True(t, f.relay.Live())
 				time.Sleep(2 * time.Second)
-				require.False(t, b.relay.Live())
+				require.False(t, f.relay.Live())
 				close(release)
 				time.Sleep(time.Second)
-				require.True(t, b.relay.Live(), "it moves again")
+				require.True(t, f.relay.Live(), "it moves again")
 				stop()
 			})
 		})

@@ -85,10 +85,10 @@ func Logs(log *slog.Logger) Events {
 		Abandoned: func(_ event.Batch, rows int, err error) {
 			log.Error("Outcomes could not be recorded; the rows are left to their lease", "rows", rows, "error", err)
 		},
-		Paused: func(s Subject, err error) {
+		Paused: func(s Dependency, err error) {
 			log.Warn("Claiming pauses", "because", s, "error", err)
 		},
-		Resumed: func(s Subject, paused time.Duration) {
+		Resumed: func(s Dependency, paused time.Duration) {
 			log.Info("Usable", "what", s, "after", paused.Round(time.Millisecond).String())
 		},
 		Warned: func(doing string, err error) {

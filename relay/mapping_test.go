@@ -8,7 +8,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-func TestWhatATableCannotRecordIsNamed(t *testing.T) {
+func TestLimitsNameMissingCapabilities(t *testing.T) {
 	for preset, want := range map[settings.Preset][]string{
 		settings.PresetRelayfleet:  nil,
 		settings.PresetLab:         {"attempts", "failed", "age", "token"},

@@ -16,25 +16,24 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// Metrics listens to a relay and counts for Prometheus. docs/reference/metrics.md
-// is their reference. No label has more values than are written here.
+// Metrics exports a relay's notices to Prometheus; see docs/reference/metrics.md. All label values are fixed.
 type Metrics struct {
 	registry *prometheus.Registry
 
 	published, abandoned, reclaimed, unrecorded prometheus.Counter
-	emptyClaims, suspected, purged, hinted      prometheus.Counter
-	standstill                                  prometheus.Counter
+	emptyClaims, suspected, purged, wakeUps     prometheus.Counter
+	stalled                                     prometheus.Counter
 	unpublished, recorded, refused              *prometheus.CounterVec
 	claim, send, settle                         prometheus.Histogram
 	events, bytes                               prometheus.Gauge
 	table                                       tableGauges
 	findings                                    *prometheus.GaugeVec
-	pauses                                      map[Subject]*pauseMetrics
+	pauses                                      map[Dependency]*pauseMetrics
 }
 
-// tableGauges are the newest look at the table; NaN before the first.
+// tableGauges show the latest backlog sample, or NaN until there is one.
 type tableGauges struct {
-	lookedAt, oldestEligible, oldestUnsent, eligible, claimed, expired, failed prometheus.Gauge
+	sampledAt, oldestEligible, oldestUnsent, eligible, claimed, expired, failed prometheus.Gauge
 }
 
 // outcomeNames are the values of the label outcome.
@@ -51,17 +50,17 @@ func NewMetrics() *Metrics {
 	m.published = m.counter("published_events_total", "Events that the broker has acknowledged.")
 	m.unpublished = m.counters("unpublished_events_total", "Claimed events that were not acknowledged, by outcome.",
 		"outcome", "refused", "rejected", "unknown", "unsent")
-	m.recorded = m.counters("recorded_events_total", "Rows whose outcome was recorded in the table, by what it was.",
+	m.recorded = m.counters("recorded_events_total", "Rows whose outcome was recorded in the table, by outcome.",
 		"as", "sent", "retried", "failed", "released", "renewed")
-	m.refused = m.counters("refused_records_total", "Rows of which nothing was recorded because the claim no longer covers them, by kind.",
+	m.refused = m.counters("refused_records_total", "Rows left unchanged because the claim no longer covers them, by kind.",
 		"kind", "stale", "already_mine", "overtaken")
-	m.unrecorded = m.counter("unrecorded_events_total", "Events that were left to their lease because the table could not be reached in time.")
-	m.abandoned = m.counter("abandoned_events_total", "Events that a claim has ended as FAILED because they were alone when their last relay died.")
-	m.reclaimed = m.counter("reclaimed_events_total", "Claimed events whose former claim had run out.")
-	m.suspected = m.counter("suspected_batches_total", "Batches without an answer from a broker that is well.")
+	m.unrecorded = m.counter("unrecorded_events_total", "Events whose outcome could not be recorded within the lease.")
+	m.abandoned = m.counter("abandoned_events_total", "Poison events marked FAILED after relays crashed repeatedly while publishing them.")
+	m.reclaimed = m.counter("reclaimed_events_total", "Claimed events whose previous lease had expired.")
+	m.suspected = m.counter("suspected_batches_total", "Batches that a healthy broker did not acknowledge; they may contain a poison event.")
 	m.purged = m.counter("purged_rows_total", "Published rows that retention has deleted.")
-	m.hinted = m.counter("hinted_waits_total", "Waits for rows that a notification has ended.")
-	m.standstill = m.counter("standstill_seconds_total", "How long the process did not run although it wanted to: the longest piece of each second.")
+	m.wakeUps = m.counter("hinted_waits_total", "Wake-ups by a notification.")
+	m.stalled = m.counter("standstill_seconds_total", "Time lost to process stalls, counting the longest stall of each second.")
 	m.emptyClaims = m.counter("empty_claims_total", "Claims that found nothing due.")
 
 	m.claim = m.histogram("claim_seconds", "How long claims took that found events.")
@@ -72,25 +71,25 @@ func NewMetrics() *Metrics {
 	m.bytes = m.gauge("payload_bytes_in_flight", "Payload bytes that this relay holds.")
 	m.table = m.tableGauges()
 	m.findings = prometheus.NewGaugeVec(prometheus.GaugeOpts{
-		Name: metricsPrefix + "table_findings", Help: "Whether the last look at the table as a whole has found this; see docs/guides/tables.md.",
+		Name: metricsPrefix + "table_findings", Help: "1 if the latest schema check has this finding; see docs/guides/tables.md.",
 	}, []string{"code"})
 	m.registry.MustRegister(m.findings)
 	m.setFindings(func(report.Code) float64 { return math.NaN() })
-	m.pauses = map[Subject]*pauseMetrics{Database: m.pause(Database), Broker: m.pause(Broker), Table: m.pause(Table)}
+	m.pauses = map[Dependency]*pauseMetrics{Database: m.pause(Database), Broker: m.pause(Broker), Table: m.pause(Table)}
 	return m
 }
 
 func (m *Metrics) tableGauges() tableGauges {
 	g := tableGauges{
-		lookedAt:       m.gauge("table_looked_at_timestamp_seconds", "When the table was last looked at; the other table metrics are of then."),
+		sampledAt:      m.gauge("table_looked_at_timestamp_seconds", "Time of the backlog sample that the other table metrics show."),
 		oldestEligible: m.gauge("table_oldest_eligible_age_seconds", "Age, since it was due, of the oldest row that could be claimed; 0 when there is none."),
 		oldestUnsent:   m.gauge("table_oldest_unsent_age_seconds", "Age, since its insert, of the oldest row that is neither SENT nor FAILED; 0 when there is none."),
 		eligible:       m.gauge("table_eligible_rows", "Rows that could be claimed; counting stops at a cap."),
 		claimed:        m.gauge("table_claimed_rows", "Rows under a claim of any relay; counting stops at a cap."),
-		expired:        m.gauge("table_expired_leases", "Rows whose claim has run out and that nobody has claimed since; counting stops at a cap."),
+		expired:        m.gauge("table_expired_leases", "Rows with an expired lease that are not yet reclaimed; counting stops at a cap."),
 		failed:         m.gauge("table_failed_rows", "Rows that are FAILED; counting stops at a cap."),
 	}
-	for _, unknown := range []prometheus.Gauge{g.lookedAt, g.oldestEligible, g.oldestUnsent, g.eligible, g.claimed, g.expired, g.failed} {
+	for _, unknown := range []prometheus.Gauge{g.sampledAt, g.oldestEligible, g.oldestUnsent, g.eligible, g.claimed, g.expired, g.failed} {
 		unknown.Set(math.NaN())
 	}
 	return g
@@ -108,16 +107,16 @@ func (m *Metrics) Events() Events {
 		Published:  m.onPublished,
 		Renewed:    m.onRecorded,
 		Suspected:  func(event.Batch, time.Duration, error) { m.suspected.Inc() },
-		Hinted:     m.hinted.Inc,
-		StoodStill: func(took time.Duration) { m.standstill.Add(took.Seconds()) },
+		Hinted:     m.wakeUps.Inc,
+		StoodStill: func(took time.Duration) { m.stalled.Add(took.Seconds()) },
 		Settled: func(_ event.Batch, done event.Settled, took time.Duration) {
 			m.settle.Observe(took.Seconds())
 			m.onRecorded(done)
 		},
 		Abandoned: func(_ event.Batch, rows int, _ error) { m.unrecorded.Add(float64(rows)) },
 		Holding:   func(events int, bytes int64) { m.events.Set(float64(events)); m.bytes.Set(float64(bytes)) },
-		Paused:    func(s Subject, _ error) { m.pauses[s].begin() },
-		Resumed:   func(s Subject, _ time.Duration) { m.pauses[s].end() },
+		Paused:    func(s Dependency, _ error) { m.pauses[s].begin() },
+		Resumed:   func(s Dependency, _ time.Duration) { m.pauses[s].end() },
 		Sampled:   m.onSampled,
 		Examined:  m.onExamined,
 		Purged:    func(deleted int, _ time.Duration) { m.purged.Add(float64(deleted)) },
@@ -158,7 +157,7 @@ func (m *Metrics) onRecorded(done event.Settled) {
 
 func (m *Metrics) onSampled(b event.Backlog) {
 	t := m.table
-	t.lookedAt.SetToCurrentTime()
+	t.sampledAt.SetToCurrentTime()
 	t.oldestEligible.Set(b.OldestEligible.Seconds())
 	t.oldestUnsent.Set(b.OldestUnsent.Seconds())
 	t.eligible.Set(float64(b.Eligible))
@@ -182,7 +181,7 @@ func (m *Metrics) setFindings(value func(report.Code) float64) {
 	}
 }
 
-// pauseMetrics are those of one subject, which begins paused: it is not checked yet.
+// pauseMetrics describe one circuit breaker, which starts tripped.
 type pauseMetrics struct {
 	count prometheus.Counter
 
@@ -191,16 +190,16 @@ type pauseMetrics struct {
 	before time.Duration
 }
 
-func (m *Metrics) pause(s Subject) *pauseMetrics {
+func (m *Metrics) pause(s Dependency) *pauseMetrics {
 	p := &pauseMetrics{since: time.Now()}
 	labels := prometheus.Labels{"subject": string(s)}
 	p.count = prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "relayfleet_pauses_total", ConstLabels: labels,
-		Help: "How often claiming had to stop, by what could not be used.",
+		Help: "Circuit breaker trips, by dependency.",
 	})
 	m.registry.MustRegister(p.count, prometheus.NewCounterFunc(prometheus.CounterOpts{
 		Name: "relayfleet_paused_seconds_total", ConstLabels: labels,
-		Help: "How long claiming has been stopped, a pause that goes on and the start included, by what could not be used.",
+		Help: "Time with a tripped circuit breaker, including startup, by dependency.",
 	}, p.seconds))
 	return p
 }

@@ -55,7 +55,7 @@ func registered(t *testing.T) (rows []string) {
 	return rows
 }
 
-func TestTheReferenceListsEveryMetricWithItsLabels(t *testing.T) {
+func TestReferenceListsEveryMetric(t *testing.T) {
 	want := documented(t)
 	for i, row := range want { // The page lists values in their usual order.
 		head, values, found := strings.Cut(row, ": ")
@@ -75,7 +75,7 @@ func served(m *Metrics) string {
 	return w.Body.String()
 }
 
-func TestMetricsCountWhatHappens(t *testing.T) {
+func TestMetricsCountNotices(t *testing.T) {
 	m := NewMetrics()
 	told := m.Events()
 	told.Claimed(event.Batch{}, time.Millisecond)
@@ -112,7 +112,7 @@ func TestMetricsCountWhatHappens(t *testing.T) {
 	}
 }
 
-func TestAPauseIsCountedOnceHoweverOftenItsReasonChanges(t *testing.T) {
+func TestBreakerTripIsCountedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := NewMetrics()
 		told := m.Events()

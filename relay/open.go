@@ -92,10 +92,10 @@ func Open(s settings.Settings, o Options) (*Opened, error) {
 	opened.tableChanged = tableChanged
 	c := Config{
 		Store: store, Abilities: store.Abilities(),
-		CheckDatabase: func(ctx context.Context) error { return checkDatabase(ctx, db, doctor) },
-		CheckBroker:   producers[slots].Probe,
-		Own:           owned.Keep,
-		BatchSize:     s.BatchSize, MaxBytes: s.MaxBytesInFlight, MaxClaim: s.MaxClaim(),
+		CheckDatabase:  func(ctx context.Context) error { return checkDatabase(ctx, db, doctor) },
+		CheckBroker:    producers[slots].Probe,
+		CheckOwnership: owned.Keep,
+		BatchSize:      s.BatchSize, MaxBytes: s.MaxBytesInFlight, MaxClaim: s.MaxClaim(),
 		Ordered: s.Ordering.Mode == settings.OrderKey,
 		Retry: RetryPolicy{
 			MaxAttempts: s.Retry.MaxAttempts, MaxAge: s.Retry.MaxAge(), Backoff: s.Retry.Backoff(), MaxBackoff: s.Retry.MaxBackoff(),
@@ -109,7 +109,7 @@ func Open(s settings.Settings, o Options) (*Opened, error) {
 	}
 	if s.WakeUp.Mode == settings.WakeUpNotify {
 		opened.listener = db.Listen(s.WakeUp.Channel, listenEvery, opened.heard)
-		c.Hints, c.Hinted = opened.listener.Hints(), opened.listener.Working
+		c.Notifications, c.Listening = opened.listener.Hints(), opened.listener.Working
 	}
 	opened.Relay = New(c)
 	return opened, nil
@@ -148,7 +148,7 @@ func (o *Opened) heard(working bool, err error) {
 func (o *Opened) Run(ctx context.Context) {
 	var beside sync.WaitGroup
 	beside.Go(func() { o.refresh(ctx) })
-	beside.Go(func() { o.examine(ctx) })
+	beside.Go(func() { o.checkSchema(ctx) })
 	beside.Go(func() { standstill.Watch(ctx, o.events.StoodStill) })
 	if o.watchesTopic {
 		beside.Go(func() { o.watchTopic(ctx) })
@@ -163,7 +163,7 @@ func (o *Opened) Run(ctx context.Context) {
 
 // listen begins when there are credentials that work.
 func (o *Opened) listen(ctx context.Context) {
-	if o.database.wait(ctx, true) == nil {
+	if o.database.waitHealthy(ctx) == nil {
 		o.listener.Run(ctx)
 	}
 }
@@ -171,7 +171,7 @@ func (o *Opened) listen(ctx context.Context) {
 // refresh takes up rotated credentials. New ones that do not work are reported
 // and change nothing: the old ones stay in use.
 func (o *Opened) refresh(ctx context.Context) {
-	for sleep(ctx, refreshEvery) == nil {
+	for Sleep(ctx, refreshEvery) == nil {
 		if err := o.db.Refresh(ctx); err != nil && ctx.Err() == nil {
 			o.events.Warned("take up changed credentials", err)
 		}
@@ -188,8 +188,8 @@ const topicEvery = 15 * time.Second
 // watchTopic notices added partitions also while nothing is published. A failure
 // says nothing here: sends meet it too.
 func (o *Opened) watchTopic(ctx context.Context) {
-	for sleep(ctx, topicEvery) == nil {
-		if o.broker.isOpen() {
+	for Sleep(ctx, topicEvery) == nil {
+		if o.broker.isHealthy() {
 			_ = o.producers[slots].Probe(ctx)
 		}
 	}

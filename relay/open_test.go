@@ -32,7 +32,7 @@ func parse(t *testing.T, text string) settings.Settings {
 	return s
 }
 
-func TestConnectionsAreThoseOfTheSettings(t *testing.T) {
+func TestConnectionsUseTheSettings(t *testing.T) {
 	s := parse(t, "  authentication: {type: SCRAM-SHA-512, usernameFile: /kafka/username, passwordFile: /kafka/password}\n")
 	require.Equal(t, publish.Config{
 		Servers: []string{"kafka:9093"}, Topic: "orders.events", ClientID: "relayfleet a", Compression: publish.Zstd,

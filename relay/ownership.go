@@ -8,66 +8,63 @@ import (
 )
 
 const (
-	// confirmEvery is how often the ownership of the table is confirmed: several times
-	// within what the server takes for the death of a relay.
+	// confirmEvery must fit several times into the idle timeout of the session that holds the ownership lock.
 	confirmEvery = 4 * time.Second
-	// barrierEvery is how often it is looked whether the relays of before have gone:
-	// nobody claims between their end and this look.
-	barrierEvery = 500 * time.Millisecond
-	// standbyEvery is the same for another fleet. Each look reads all locks of the server.
-	standbyEvery = 5 * time.Second
-	// ownAgain is the wait after trouble with the database.
-	ownAgain = time.Second
+	// handoverEvery polls for the exit of relays with the previous configuration. It is short: the table has no active
+	// relay until the next poll.
+	handoverEvery = 500 * time.Millisecond
+	// standbyEvery polls for the exit of another fleet. Each poll reads all locks of the server.
+	standbyEvery       = 5 * time.Second
+	ownershipRetryWait = time.Second
 )
 
-// own keeps the table this fleet's, from before the first claim until ctx ends, after
-// the last settle (I11). A claim that finds the table lost closes the gate too.
-func (r *Relay) own(ctx context.Context) {
-	if r.config.Own == nil {
-		r.table.pass()
+// keepOwnership holds the table for this fleet from the first claim to the last settle (guarantee I11).
+func (r *Relay) keepOwnership(ctx context.Context) {
+	if r.config.CheckOwnership == nil {
+		r.table.reset()
 		return
 	}
 	for ctx.Err() == nil {
-		if !r.table.isOpen() && (sleep(ctx, r.table.probeWait()) != nil || r.database.wait(ctx, true) != nil) {
+		if !r.table.isHealthy() && (Sleep(ctx, r.table.probeWait()) != nil || r.database.waitHealthy(ctx) != nil) {
 			return
 		}
-		err := runCheck(ctx, r.config.Own)
+		err := runCheck(ctx, r.config.CheckOwnership)
 		switch {
 		case ctx.Err() != nil:
 			return
 		case err == nil:
-			r.table.pass()
+			r.table.reset()
 			confirmed, cancel := context.WithTimeout(ctx, confirmEvery)
-			_ = r.table.wait(confirmed, false) // Either way it is time to look.
+			_ = r.table.waitTripped(confirmed) // A timeout also calls for the next check.
 			cancel()
 		default:
-			_ = sleep(ctx, r.disowned(err)) // The loop sees that ctx has ended.
+			_ = Sleep(ctx, r.ownershipFailed(err)) // The loop sees that ctx has ended.
 		}
 	}
 }
 
-// disowned closes the gate and says when to try again.
-func (r *Relay) disowned(err error) time.Duration {
-	r.table.fail(err)
+// ownershipFailed trips the table's breaker and returns the wait until the next try.
+func (r *Relay) ownershipFailed(err error) time.Duration {
+	r.table.trip(err)
 	switch outbox.Classify(err).Code {
 	case outbox.TableOwnedBy:
 		return standbyEvery
 	case outbox.RelaysOfBefore:
-		r.nextOnce.Store(true)
-		return barrierEvery
+		r.awaitedHandover.Store(true)
+		return handoverEvery
 	case outbox.Unreachable:
-		r.database.fail(err) // Nobody else would notice: no claim is made without the table.
+		r.database.trip(err) // No claim runs without ownership, so no claim would notice.
 	}
-	return ownAgain
+	return ownershipRetryWait
 }
 
-// storeFailed closes the gate that an error of a claim or a renewal is about.
+// storeFailed trips the breaker that a claim or renewal error belongs to.
 func (r *Relay) storeFailed(err error) {
 	if outbox.Classify(err).Code != outbox.TableNotOwned {
-		r.database.fail(err)
+		r.database.trip(err)
 		return
 	}
-	if r.table.isOpen() { // Else it is known, and perhaps better.
-		r.table.fail(err)
+	if r.table.isHealthy() { // A tripped breaker may have a more precise cause.
+		r.table.trip(err)
 	}
 }

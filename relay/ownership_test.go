@@ -11,31 +11,31 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 )
 
-// While the table is not ours nothing is claimed, so nobody else would notice.
-func TestAnOutageThatTheOwnershipMeetsFirstIsOneOfTheDatabase(t *testing.T) {
+// No claim runs without ownership, so only the ownership check can notice the outage.
+func TestOwnershipCheckDetectsDatabaseOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(5)
+		f := newFixture(5)
 		var own fakeCheck
-		config := b.config()
-		config.Own = own.check
-		b.relay = New(config)
-		stop := b.start(t)
+		config := f.config()
+		config.CheckOwnership = own.check
+		f.relay = New(config)
+		stop := f.start(t)
 		time.Sleep(time.Minute)
-		require.True(t, b.relay.database.isOpen())
+		require.True(t, f.relay.database.isHealthy())
 
-		away := &outbox.Problem{Code: outbox.Unreachable, Err: errors.New("connection refused")}
-		own.set(away)
-		b.database.set(away)
+		down := &outbox.Problem{Code: outbox.Unreachable, Err: errors.New("connection refused")}
+		own.set(down)
+		f.database.set(down)
 		time.Sleep(time.Minute)
-		open, err := b.relay.database.state()
-		require.False(t, open)
-		require.ErrorIs(t, err, away)
+		healthy, err := f.relay.database.state()
+		require.False(t, healthy)
+		require.ErrorIs(t, err, down)
 
 		own.set(nil)
-		b.database.set(nil)
+		f.database.set(nil)
 		time.Sleep(time.Minute)
-		require.True(t, b.relay.database.isOpen())
-		require.True(t, b.relay.table.isOpen())
+		require.True(t, f.relay.database.isHealthy())
+		require.True(t, f.relay.table.isHealthy())
 		stop()
 	})
 }

@@ -10,104 +10,102 @@ import (
 const (
 	firstProbeWait = 100 * time.Millisecond
 	maxProbeWait   = 5 * time.Second
-	// probeTimeout bounds one check, so that a silent peer is asked again.
+	// probeTimeout keeps an unresponsive server from blocking further checks.
 	probeTimeout = 10 * time.Second
 )
 
-// gate says whether one subject can be used. It begins closed. Anybody who meets
-// a failure closes it; only its keeper opens it, after a check that passed.
-type gate struct {
-	subject Subject
-	events  Events
+// breaker is the circuit breaker of one dependency. It starts tripped. Any failure trips it, and only a successful
+// health check resets it.
+type breaker struct {
+	dependency Dependency
+	events     Events
 
 	mu struct {
 		sync.Mutex
-		// changed is closed, and replaced, whenever open changes.
+		// changed is closed and replaced whenever healthy changes.
 		changed chan struct{}
-		open    bool
+		healthy bool
 		since   time.Time
 		problem error
-		// told is what listeners know of problem: only news is told, not every
-		// check that fails.
-		told finding
-		// failures counts closings since the subject last did real work, so
-		// that one which passes its check but fails at work is not tried hotly.
+		// reported suppresses repeated notices of the same cause.
+		reported finding
+		// failures counts trips since the last real success. It slows down retries of a dependency that passes its health
+		// check but fails in use.
 		failures int
 	}
 }
 
-func newGate(s Subject, events Events) *gate {
-	g := &gate{subject: s, events: events}
-	g.mu.changed = make(chan struct{})
-	g.mu.since = time.Now()
-	return g
+func newBreaker(d Dependency, events Events) *breaker {
+	b := &breaker{dependency: d, events: events}
+	b.mu.changed = make(chan struct{})
+	b.mu.since = time.Now()
+	return b
 }
 
-// fail closes the gate because of err, or keeps it closed and remembers err.
-func (g *gate) fail(err error) {
-	found := findingOf(g.subject, err)
-	g.mu.Lock()
-	wasOpen, news := g.mu.open, !found.equals(g.mu.told)
-	g.mu.problem, g.mu.told = err, found
-	if wasOpen {
-		g.mu.failures++
-		g.setOpen(false)
+func (b *breaker) trip(err error) {
+	cause := findingOf(b.dependency, err)
+	b.mu.Lock()
+	wasHealthy, isNew := b.mu.healthy, !cause.equals(b.mu.reported)
+	b.mu.problem, b.mu.reported = err, cause
+	if wasHealthy {
+		b.mu.failures++
+		b.setHealthy(false)
 	}
-	g.mu.Unlock()
-	if wasOpen || news {
-		g.events.Paused(g.subject, err)
-	}
-}
-
-// pass opens the gate.
-func (g *gate) pass() {
-	g.mu.Lock()
-	wasOpen, paused := g.mu.open, time.Since(g.mu.since)
-	if !wasOpen {
-		g.mu.problem, g.mu.told = nil, finding{}
-		g.setOpen(true)
-	}
-	g.mu.Unlock()
-	if !wasOpen {
-		g.events.Resumed(g.subject, paused)
+	b.mu.Unlock()
+	if wasHealthy || isNew {
+		b.events.Paused(b.dependency, err)
 	}
 }
 
-func (g *gate) setOpen(open bool) {
-	g.mu.open = open
-	g.mu.since = time.Now()
-	close(g.mu.changed)
-	g.mu.changed = make(chan struct{})
+func (b *breaker) reset() {
+	b.mu.Lock()
+	wasHealthy, downtime := b.mu.healthy, time.Since(b.mu.since)
+	if !wasHealthy {
+		b.mu.problem, b.mu.reported = nil, finding{}
+		b.setHealthy(true)
+	}
+	b.mu.Unlock()
+	if !wasHealthy {
+		b.events.Resumed(b.dependency, downtime)
+	}
 }
 
-// worked notes that the subject did real work.
-func (g *gate) worked() {
-	g.mu.Lock()
-	g.mu.failures = 0
-	g.mu.Unlock()
+func (b *breaker) setHealthy(healthy bool) {
+	b.mu.healthy = healthy
+	b.mu.since = time.Now()
+	close(b.mu.changed)
+	b.mu.changed = make(chan struct{})
 }
 
-// state returns whether the gate is open, and else why not; err is nil while
-// nothing is known yet.
-func (g *gate) state() (open bool, err error) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return g.mu.open, g.mu.problem
+func (b *breaker) recordSuccess() {
+	b.mu.Lock()
+	b.mu.failures = 0
+	b.mu.Unlock()
 }
 
-func (g *gate) isOpen() bool {
-	open, _ := g.state()
-	return open
+// state returns a nil error until the first check has failed.
+func (b *breaker) state() (healthy bool, err error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.mu.healthy, b.mu.problem
 }
 
-// wait returns nil when the gate is open (or closed, for open false), and an
-// error when ctx has ended.
-func (g *gate) wait(ctx context.Context, open bool) error {
+func (b *breaker) isHealthy() bool {
+	healthy, _ := b.state()
+	return healthy
+}
+
+func (b *breaker) waitHealthy(ctx context.Context) error { return b.waitFor(ctx, true) }
+
+func (b *breaker) waitTripped(ctx context.Context) error { return b.waitFor(ctx, false) }
+
+// waitFor blocks until the breaker is in the given state or ctx ends.
+func (b *breaker) waitFor(ctx context.Context, healthy bool) error {
 	for ctx.Err() == nil {
-		g.mu.Lock()
-		is, changed := g.mu.open, g.mu.changed
-		g.mu.Unlock()
-		if is == open {
+		b.mu.Lock()
+		current, changed := b.mu.healthy, b.mu.changed
+		b.mu.Unlock()
+		if current == healthy {
 			return nil
 		}
 		select {
@@ -118,30 +116,29 @@ func (g *gate) wait(ctx context.Context, open bool) error {
 	return context.Cause(ctx)
 }
 
-// keep checks the subject whenever its gate is closed, until ctx ends.
-func (g *gate) keep(ctx context.Context, check Check) {
-	for g.wait(ctx, false) == nil {
-		wait := g.probeWait()
-		for !g.isOpen() && sleep(ctx, wait) == nil {
+// probeWhileTripped repeats the health check with backoff after every trip, until ctx ends.
+func (b *breaker) probeWhileTripped(ctx context.Context, check Check) {
+	for b.waitTripped(ctx) == nil {
+		wait := b.probeWait()
+		for !b.isHealthy() && Sleep(ctx, wait) == nil {
 			err := runCheck(ctx, check)
 			switch {
 			case ctx.Err() != nil:
 				return
 			case err != nil:
-				g.fail(err)
+				b.trip(err)
 				wait = nextProbeWait(wait)
 			default:
-				g.pass()
+				b.reset()
 			}
 		}
 	}
 }
 
-// probeWait is the wait before the first check of this pause.
-func (g *gate) probeWait() time.Duration {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return probeWait(g.mu.failures)
+func (b *breaker) probeWait() time.Duration {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return probeWait(b.mu.failures)
 }
 
 func runCheck(ctx context.Context, check Check) error {
@@ -150,8 +147,7 @@ func runCheck(ctx context.Context, check Check) error {
 	return check(ctx)
 }
 
-// probeWait is the wait before the first check of a pause that came after so
-// many failures in a row: none for the first.
+// probeWait is the wait between a trip and the first check.
 func probeWait(failures int) time.Duration {
 	if failures == 0 {
 		return 0
@@ -167,12 +163,12 @@ func nextProbeWait(wait time.Duration) time.Duration {
 	return min(max(2*wait, firstProbeWait), maxProbeWait)
 }
 
-// sleep waits for d, give or take a tenth, or until ctx ends.
-func sleep(ctx context.Context, d time.Duration) error {
+// Sleep waits for Jittered(d) or until ctx ends.
+func Sleep(ctx context.Context, d time.Duration) error {
 	if d <= 0 {
 		return ctx.Err()
 	}
-	timer := time.NewTimer(jittered(d))
+	timer := time.NewTimer(Jittered(d))
 	defer timer.Stop()
 	select {
 	case <-timer.C:
@@ -182,7 +178,7 @@ func sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// jittered is d, give or take a tenth.
-func jittered(d time.Duration) time.Duration {
+// Jittered returns d ± 10 %, so that the relays of a fleet do not act in step.
+func Jittered(d time.Duration) time.Duration {
 	return time.Duration(float64(d) * (0.9 + 0.2*rand.Float64())) //nolint:gosec // Jitter needs no secrecy.
 }

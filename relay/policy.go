@@ -7,7 +7,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// RetryPolicy bounds what is tried again after a refusal of the record itself.
+// RetryPolicy applies to events that the broker refuses individually.
 type RetryPolicy struct {
 	// MaxAttempts and MaxAge must both be used up before an event is FAILED.
 	MaxAttempts int
@@ -16,23 +16,19 @@ type RetryPolicy struct {
 	Backoff, MaxBackoff time.Duration
 }
 
-// plan says what is to be recorded of a batch: settlements, one per event, and
-// the indexes of events to give back.
+// plan has one settlement per event of a batch, and the indexes of the events to release.
 type plan struct {
 	settlements []event.Settlement
 	unsent      []int
-	unanswered  []int
+	unknown     []int
 }
 
-// mayBePublished is why a lone event is given up on which the broker goes silent
-// although it answers for everything else.
-const mayBePublished = "the broker gave no answer for this event, which was sent alone, and answers for others; it may have been published"
+// mayBePublished is the last error of a poison event that the broker never acknowledges.
+const mayBePublished = "a healthy broker did not acknowledge this event, which was sent alone; it may have been published"
 
-// plan decides for every event of b by its outcome. suspected says that the
-// broker is well although some outcomes are unknown: then those stay charged, so
-// that the culprit is isolated. spread is in [0, 1) and keeps the events of one
-// refused batch from coming back all at once.
-func (p RetryPolicy) plan(a event.Abilities, b event.Batch, outcomes []event.Outcome, suspected bool, spread func() float64) plan {
+// plan maps outcomes to settlements. With suspectedPoison, an unknown outcome counts as an attempt, which
+// eventually isolates the poison event. jitter returns a number in [0, 1).
+func (p RetryPolicy) plan(a event.Abilities, b event.Batch, outcomes []event.Outcome, suspectedPoison bool, jitter func() float64) plan {
 	result := plan{settlements: make([]event.Settlement, len(b.Events))}
 	for i := range b.Events {
 		e := b.Events[i]
@@ -40,15 +36,15 @@ func (p RetryPolicy) plan(a event.Abilities, b event.Batch, outcomes []event.Out
 		case event.Published:
 			result.settlements[i] = event.Settlement{Action: event.Sent}
 		case event.Refused:
-			result.settlements[i] = p.afterRefusal(a, e, outcomes[i].Reason, spread())
+			result.settlements[i] = p.afterRefusal(a, e, outcomes[i].Reason, jitter())
 		case event.Rejected:
 			result.settlements[i] = p.afterRejection(a, outcomes[i].Reason)
 		case event.Unsent:
 			result.unsent = append(result.unsent, i)
 		case event.Unknown:
 			switch {
-			case !suspected:
-				result.unanswered = append(result.unanswered, i)
+			case !suspectedPoison:
+				result.unknown = append(result.unknown, i)
 			case b.Lone && a.Failed && a.Attempts && e.Attempts >= p.MaxAttempts:
 				result.settlements[i] = event.Settlement{Action: event.Fail, Reason: mayBePublished}
 			}
@@ -57,17 +53,16 @@ func (p RetryPolicy) plan(a event.Abilities, b event.Batch, outcomes []event.Out
 	return result
 }
 
-// afterRefusal is FAILED when attempts and age are both used up, else a retry.
-// What the table does not count is never used up; without an age attempts decide.
-func (p RetryPolicy) afterRefusal(a event.Abilities, e event.Event, reason string, spread float64) event.Settlement {
+// afterRefusal never fails an event of a table without an attempts column. Without createdAt, attempts alone
+// decide.
+func (p RetryPolicy) afterRefusal(a event.Abilities, e event.Event, reason string, jitter float64) event.Settlement {
 	usedUp := a.Attempts && e.Attempts >= p.MaxAttempts && (!a.Age || e.Age >= p.MaxAge)
 	if usedUp && a.Failed {
 		return event.Settlement{Action: event.Fail, Reason: reason}
 	}
-	return event.Settlement{Action: event.Retry, Delay: p.delay(e.Attempts, spread), Reason: reason}
+	return event.Settlement{Action: event.Retry, Delay: p.delay(e.Attempts, jitter), Reason: reason}
 }
 
-// afterRejection is FAILED at once, where the table can say so.
 func (p RetryPolicy) afterRejection(a event.Abilities, reason string) event.Settlement {
 	if a.Failed {
 		return event.Settlement{Action: event.Fail, Reason: reason}
@@ -75,21 +70,20 @@ func (p RetryPolicy) afterRejection(a event.Abilities, reason string) event.Sett
 	return event.Settlement{Action: event.Retry, Delay: p.MaxBackoff, Reason: reason}
 }
 
-// delay is Backoff after the first attempt, then doubles up to MaxBackoff; up to
-// a tenth of it is taken off again by spread.
-func (p RetryPolicy) delay(attempts int, spread float64) time.Duration {
+// delay is an exponential backoff, less up to 10 % of jitter.
+func (p RetryPolicy) delay(attempts int, jitter float64) time.Duration {
 	d := p.Backoff
 	for n := 1; n < attempts && d < p.MaxBackoff; n++ {
 		d *= 2
 	}
 	d = min(d, p.MaxBackoff)
-	return d - time.Duration(float64(d)/10*spread)
+	return d - time.Duration(float64(d)/10*jitter)
 }
 
-// deadline is when b's sending must have ended: the rest is kept for the settle.
+// deadline ends the sending of b early enough to settle it within the lease.
 func deadline(b event.Batch) time.Time {
 	return b.Started.Add(b.Lease - settings.Margin(b.Lease))
 }
 
-// leaseEnd is when the claim of b ends, at the latest, by the local clock.
+// leaseEnd is on the local clock, and never later than the lease's end in the database.
 func leaseEnd(b event.Batch) time.Time { return b.Started.Add(b.Lease) }

@@ -12,12 +12,11 @@ import (
 
 var testPolicy = RetryPolicy{MaxAttempts: 3, MaxAge: time.Hour, Backoff: 5 * time.Second, MaxBackoff: 60 * time.Second}
 
-// able is a table that can record everything.
-var able = event.Abilities{Attempts: true, Failed: true, Age: true, Token: true}
+var capable = event.Abilities{Attempts: true, Failed: true, Age: true, Token: true}
 
-func noSpread() float64 { return 0 }
+func noJitter() float64 { return 0 }
 
-func TestTheFirstRefusalWaitsTheBaseThenItDoublesAndReachesTheCap(t *testing.T) {
+func TestBackoffDoublesUpToCap(t *testing.T) {
 	for i, want := range []string{"5s", "10s", "20s", "40s", "1m0s", "1m0s"} {
 		require.Equal(t, want, testPolicy.delay(i+1, 0).String(), "attempt %d", i+1)
 	}
@@ -27,19 +26,19 @@ func TestTheFirstRefusalWaitsTheBaseThenItDoublesAndReachesTheCap(t *testing.T) 
 
 func TestJitterTakesAtMostATenthOffAndNeverExceedsTheCap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		attempts, spread := rapid.IntRange(0, 40).Draw(t, "attempts"), rapid.Float64Range(0, 0.999999).Draw(t, "spread")
-		full, got := testPolicy.delay(attempts, 0), testPolicy.delay(attempts, spread)
+		attempts, jitter := rapid.IntRange(0, 40).Draw(t, "attempts"), rapid.Float64Range(0, 0.999999).Draw(t, "spread")
+		full, got := testPolicy.delay(attempts, 0), testPolicy.delay(attempts, jitter)
 		require.LessOrEqual(t, got, full)
 		require.LessOrEqual(t, got, testPolicy.MaxBackoff)
 		require.GreaterOrEqual(t, got, full-full/10)
 	})
 }
 
-func TestWhatATableCannotRecordIsOff(t *testing.T) {
+func TestRetryPolicyWithMissingCapabilities(t *testing.T) {
 	old := event.Event{Attempts: 50, Age: 100 * time.Hour}
 	refused, rejected := event.Outcome{Kind: event.Refused, Reason: "why"}, event.Outcome{Kind: event.Rejected, Reason: "why"}
 	for name, tc := range map[string]struct {
-		able    event.Abilities
+		capable event.Abilities
 		event   event.Event
 		outcome event.Outcome
 		want    event.Settlement
@@ -71,31 +70,31 @@ func TestWhatATableCannotRecordIsOff(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := event.Batch{Events: []event.Event{tc.event}}
-			got := testPolicy.plan(tc.able, b, []event.Outcome{tc.outcome}, false, noSpread)
+			got := testPolicy.plan(tc.capable, b, []event.Outcome{tc.outcome}, false, noJitter)
 			require.Equal(t, []event.Settlement{tc.want}, got.settlements)
 		})
 	}
 }
 
-func TestASuspectedEventStaysChargedUntilItFailsAlone(t *testing.T) {
+func TestPoisonEventFailsOnlyInIsolation(t *testing.T) {
 	unknown := []event.Outcome{{Kind: event.Unknown}}
 	for name, tc := range map[string]struct {
-		able     event.Abilities
+		capable  event.Abilities
 		lone     bool
 		attempts int
 		want     event.Action
 	}{
-		"alone and used up":      {able, true, 3, event.Fail},
-		"alone, with tries left": {able, true, 2, event.Leave},
-		"used up among others":   {able, false, 3, event.Leave},
+		"alone and used up":      {capable, true, 3, event.Fail},
+		"alone, with tries left": {capable, true, 2, event.Leave},
+		"used up among others":   {capable, false, 3, event.Leave},
 		"nothing counts tries":   {event.Abilities{Failed: true, Age: true}, true, 3, event.Leave},
 		"nothing can be FAILED":  {event.Abilities{Attempts: true, Age: true}, true, 3, event.Leave},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := event.Batch{Lone: tc.lone, Events: []event.Event{{Attempts: tc.attempts}}}
-			got := testPolicy.plan(tc.able, b, unknown, true, noSpread)
+			got := testPolicy.plan(tc.capable, b, unknown, true, noJitter)
 			require.Equal(t, tc.want, got.settlements[0].Action)
-			require.Empty(t, got.unanswered)
+			require.Empty(t, got.unknown)
 			require.Empty(t, got.unsent)
 		})
 	}
@@ -113,7 +112,7 @@ func TestFailedNeedsAttemptsAndAge(t *testing.T) {
 		"both":          {3, time.Hour, event.Fail},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := testPolicy.afterRefusal(able, event.Event{Attempts: tc.attempts, Age: tc.age}, "too large", 0)
+			got := testPolicy.afterRefusal(capable, event.Event{Attempts: tc.attempts, Age: tc.age}, "too large", 0)
 			require.Equal(t, tc.want, got.Action)
 			require.Equal(t, "too large", got.Reason)
 		})
@@ -129,7 +128,7 @@ func TestEachOutcomeHasItsSettlement(t *testing.T) {
 		{Kind: event.Unknown},
 	}
 	b := event.Batch{Events: make([]event.Event, len(outcomes))}
-	got := testPolicy.plan(able, b, outcomes, false, noSpread)
+	got := testPolicy.plan(capable, b, outcomes, false, noJitter)
 	require.Equal(t, []event.Settlement{
 		{Action: event.Sent},
 		{Action: event.Retry, Delay: 5 * time.Second, Reason: "later"},
@@ -138,20 +137,19 @@ func TestEachOutcomeHasItsSettlement(t *testing.T) {
 		{},
 	}, got.settlements)
 	require.Equal(t, []int{3}, got.unsent)
-	require.Equal(t, []int{4}, got.unanswered)
+	require.Equal(t, []int{4}, got.unknown)
 }
 
-// Whatever the broker says, an event is settled as SENT only when it was
-// acknowledged, and nothing that was not the record's fault can make it FAILED.
-func TestOnlyTheRecordItselfIsCharged(t *testing.T) {
+// Only an acknowledged event becomes SENT, and an outage never makes an event FAILED.
+func TestOnlyEventErrorsCostAttempts(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		kind := event.OutcomeKind(rapid.IntRange(0, 4).Draw(t, "kind"))
 		e := event.Event{Attempts: rapid.IntRange(0, 100).Draw(t, "attempts"), Age: time.Duration(rapid.Int64Range(0, 1e15).Draw(t, "age"))}
-		got := testPolicy.plan(able, event.Batch{Events: []event.Event{e}}, []event.Outcome{{Kind: kind}}, false, noSpread)
+		got := testPolicy.plan(capable, event.Batch{Events: []event.Event{e}}, []event.Outcome{{Kind: kind}}, false, noJitter)
 		action := got.settlements[0].Action
 		require.Equal(t, kind == event.Published, action == event.Sent)
 		require.Equal(t, kind == event.Unsent, len(got.unsent) == 1)
-		require.Equal(t, kind == event.Unknown, len(got.unanswered) == 1)
+		require.Equal(t, kind == event.Unknown, len(got.unknown) == 1)
 		if kind == event.Unsent || kind == event.Unknown {
 			require.Equal(t, event.Leave, action)
 		}

@@ -6,35 +6,29 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// Store is an outbox, seen as claims. Every change it makes is guarded: it
-// touches a row only while the claim is still ours and its lease has not ended,
-// on the database's clock (I2).
+// Store is an outbox table. It changes a claimed row only while this relay still holds the claim and the lease has
+// not expired on the database's clock (guarantee I2).
 type Store interface {
-	// Claim takes rows that are due, or whose lease has ended, as ask allows, and
-	// returns them after its commit. A batch without events: nothing is due. Once
-	// it is sent it is bounded by itself, within a few tens of seconds.
-	Claim(ctx context.Context, ask event.Ask) (event.Batch, error)
-	// Settle records s, one settlement per event of b. Doing it again after an
-	// error is safe: what was already recorded is counted as AlreadyMine.
+	// Claim takes rows that are due or whose lease has expired, and returns them after its commit. It has its own
+	// timeout of a few tens of seconds.
+	Claim(ctx context.Context, request event.Ask) (event.Batch, error)
+	// Settle records one settlement per event of b. It is safe to retry: recorded rows count as AlreadyMine.
 	Settle(ctx context.Context, b event.Batch, s []event.Settlement) (event.Settled, error)
-	// Renew makes the lease of b begin anew, and counts the rows that are not
-	// ours any more. It reads no payloads and headers: a slot may drop them meanwhile.
+	// Renew restarts the lease of b and counts lost rows. It must not read payloads or headers, which a worker may
+	// drop concurrently.
 	Renew(ctx context.Context, b event.Batch) (event.Settled, error)
-	// Release gives back the events of b with these indexes, and the attempt
-	// that their claim has charged.
+	// Release returns the events with these indexes to the table and refunds their attempt.
 	Release(ctx context.Context, b event.Batch, events []int, cause event.ReleaseCause) (event.Settled, error)
-	// Backlog looks at the table.
+	// Backlog samples the table.
 	Backlog(ctx context.Context) (event.Backlog, error)
 }
 
-// Publisher sends batches to the broker, one at a time: every slot has its own.
+// Publisher sends one batch at a time to the broker. Each worker has its own.
 type Publisher interface {
-	// Publish returns one outcome per event of b, in order, by the deadline at
-	// the latest; the deadline may move meanwhile. The error is about the broker
-	// or the fleet's topic, never about a record; the outcomes are valid beside it.
+	// Publish returns one outcome per event of b by the deadline, which may move. An error concerns the broker or the
+	// fleet's topic, never a record, and leaves the outcomes valid.
 	Publish(ctx context.Context, b event.Batch, deadline *event.Deadline) ([]event.Outcome, error)
 }
 
-// Check asks whether something that the relay depends on can be used now. nil
-// means yes.
+// Check is the health check of a dependency.
 type Check func(ctx context.Context) error

@@ -9,35 +9,29 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// Config is what a Relay needs. Required are Store, Abilities, Publishers, the
-// checks, BatchSize and Retry.
+// Config requires Store, Abilities, Publishers, both checks, Diagnose, BatchSize and Retry.
 type Config struct {
-	Store Store
-	// Abilities are what the store's table can record.
+	Store     Store
 	Abilities event.Abilities
-	// Publishers holds one publisher per slot.
+	// Publishers has one entry per worker.
 	Publishers []Publisher
-	// CheckDatabase and CheckBroker open the gates.
+	// CheckDatabase and CheckBroker reset the circuit breakers.
 	CheckDatabase, CheckBroker Check
-	// Own makes the table this fleet's, or makes sure that it still is: nil means yes.
-	// It is asked every few seconds until the last settle has ended. Unset: nobody else
-	// wants the table.
-	Own Check
+	// CheckOwnership acquires or confirms the fleet's ownership of the table. nil skips ownership.
+	CheckOwnership Check
 	// BatchSize is how many rows a claim takes at most.
 	BatchSize int
 	// MaxBytes bounds the payloads that the relay holds; unset: 32 MiB.
 	MaxBytes int64
 	// MaxClaim is how long a claim is renewed at most; unset: it is not renewed.
 	MaxClaim time.Duration
-	// Ordered: later events of a key must not come before earlier ones, so that no
-	// release moves a due time.
+	// Ordered preserves the order of each key's events when settling and releasing.
 	Ordered bool
 	Retry   RetryPolicy
-	// Hints says that there may be new rows, Hinted whether hints can be heard.
-	// nil: nobody does.
-	Hints  <-chan struct{}
-	Hinted func() bool
-	// Purge deletes published rows after their window; nil: they stay.
+	// Notifications signals new rows, and Listening reports whether LISTEN works. Both are nil when only polling.
+	Notifications <-chan struct{}
+	Listening     func() bool
+	// Purge is nil if published rows are kept.
 	Purge Purge
 	// Grace is how long sends may go on after a stop; unset: 20 s. Settles have
 	// SettleGrace more.
@@ -48,45 +42,36 @@ type Config struct {
 const (
 	defaultGrace    = 20 * time.Second
 	defaultMaxBytes = 32 << 20
-	// SettleGrace bounds what a stop waits for the database.
+	// SettleGrace limits how long a shutdown waits for the database.
 	SettleGrace = 5 * time.Second
-	// claimTimeout is only a last resort: the store bounds a claim, and has the
-	// server end it, well before; a claim that is given up may have committed.
+	// claimTimeout is a last resort. The store times out much earlier, and can tell whether the claim committed.
 	claimTimeout = 45 * time.Second
 	sampleEvery  = 5 * time.Second
 )
 
-// Relay moves rows of one table to Kafka; see the package's text for the steps.
-//
-// It keeps I2 and I4 by its shape: the store's guard is the only way to record
-// anything, and a batch reaches a slot only after its claim has committed.
-// Several claimers in one relay were measured and lost: they contend for the
-// same index pages, and the database is the bottleneck already with one.
+// Pipeline claims, publishes and settles the events of one table.
 type Relay struct {
 	config   Config
 	events   Events
-	database *gate
-	broker   *gate
-	// table is open while the table is this fleet's.
-	table *gate
-	// claimed carries batches from the claimer to the slots. Unbuffered: a batch
-	// that waits in a buffer only lets its lease run.
-	claimed chan *tenure
-	flight  *flight
-	// These latch: see Ready.
-	claimedOnce, nextOnce, brokerOnce atomic.Bool
-	stopping                          atomic.Bool
-	witness                           witness
-	// steps are all that Live looks at; claiming is the claimer's.
-	steps    []*step
-	claiming *step
-	slots    []slotSteps
+	database *breaker
+	broker   *breaker
+	// table is healthy while this fleet owns the table.
+	table *breaker
+	// claimed carries batches to the workers. It is unbuffered, because a waiting batch uses up its lease.
+	claimed  chan *leasedBatch
+	inFlight *inFlight
+	// These flags are never cleared; see Ready.
+	claimedOnce, awaitedHandover, reachedBroker atomic.Bool
+	stopping                                    atomic.Bool
+	outageDetector                              outageDetector
+	watchdogs                                   []*watchdog
+	claiming                                    *watchdog
+	workers                                     []workerWatchdogs
 }
 
-// slotSteps are those of one slot and its settler.
-type slotSteps struct{ sending, settling *step }
+type workerWatchdogs struct{ sending, settling *watchdog }
 
-// New returns a relay that does nothing yet.
+// New returns a pipeline that starts with Run.
 func New(c Config) *Relay {
 	if c.Grace == 0 {
 		c.Grace = defaultGrace
@@ -97,51 +82,50 @@ func New(c Config) *Relay {
 	events := Tee(c.Events)
 	r := &Relay{
 		config: c, events: events,
-		database: newGate(Database, events), broker: newGate(Broker, events), table: newGate(Table, events),
-		claimed: make(chan *tenure), flight: &flight{told: events.Holding},
+		database: newBreaker(Database, events), broker: newBreaker(Broker, events), table: newBreaker(Table, events),
+		claimed: make(chan *leasedBatch), inFlight: &inFlight{told: events.Holding},
 	}
-	r.claiming = r.newStep()
+	r.claiming = r.newWatchdog()
 	for range c.Publishers {
-		r.slots = append(r.slots, slotSteps{r.newStep(), r.newStep()})
+		r.workers = append(r.workers, workerWatchdogs{r.newWatchdog(), r.newWatchdog()})
 	}
 	return r
 }
 
-// Ready says whether this relay has ever claimed from its table and reached its
-// broker. Once true it stays so: an outage takes no relay away, but a roll-out
-// to settings that cannot work does not go on. A relay that waits for those of
-// before is ready too: they go only when it is.
+// Ready reports whether the relay has ever claimed and reached the broker. It stays true during an outage, but
+// stops a rollout of broken settings. A relay that waits for the previous configuration's relays is ready too,
+// because the rollout removes them only then.
 func (r *Relay) Ready() bool {
-	return (r.claimedOnce.Load() || r.nextOnce.Load()) && r.brokerOnce.Load()
+	return (r.claimedOnce.Load() || r.awaitedHandover.Load()) && r.reachedBroker.Load()
 }
 
-// Run works until ctx ends, then ends what is under way and returns.
+// Run works until ctx ends, then finishes the batches in flight.
 func (r *Relay) Run(ctx context.Context) {
 	work, endWork := r.workContext(ctx)
 	defer endWork()
 
-	var keepers, pipeline sync.WaitGroup
-	keepers.Go(func() { r.database.keep(ctx, r.config.CheckDatabase) })
-	keepers.Go(func() { r.broker.keep(ctx, r.checkBroker) })
-	keepers.Go(func() { r.sample(ctx) })
-	keepers.Go(func() { r.retain(ctx) })
-	owning, disown := context.WithCancel(context.WithoutCancel(ctx))
-	defer disown()
-	keepers.Go(func() { r.own(owning) })
+	var background, stages sync.WaitGroup
+	background.Go(func() { r.database.probeWhileTripped(ctx, r.config.CheckDatabase) })
+	background.Go(func() { r.broker.probeWhileTripped(ctx, r.checkBroker) })
+	background.Go(func() { r.sampleBacklog(ctx) })
+	background.Go(func() { r.runRetention(ctx) })
+	owning, endOwnership := context.WithCancel(context.WithoutCancel(ctx))
+	defer endOwnership()
+	background.Go(func() { r.keepOwnership(owning) })
 
-	claimer := &claimer{Relay: r, giveBack: func(t *tenure) { r.giveBack(work, t) }}
-	pipeline.Go(func() { claimer.run(ctx) })
-	for i, p := range r.config.Publishers {
-		done := make(chan published)
-		pipeline.Go(func() { r.publish(work, p, r.slots[i].sending, done) })
-		pipeline.Go(func() { r.settle(work, r.slots[i].settling, done) })
+	claimer := &claimer{Relay: r, releaseBatch: func(leased *leasedBatch) { r.releaseBatch(work, leased) }}
+	stages.Go(func() { claimer.run(ctx) })
+	for i, publisher := range r.config.Publishers {
+		done := make(chan sentBatch)
+		stages.Go(func() { r.runWorker(work, publisher, r.workers[i].sending, done) })
+		stages.Go(func() { r.runSettler(work, r.workers[i].settling, done) })
 	}
-	pipeline.Wait()
-	disown()
-	keepers.Wait()
+	stages.Wait()
+	endOwnership()
+	background.Wait()
 }
 
-// workContext outlives ctx by the grace: what was begun may end.
+// workContext outlives ctx by the grace period.
 func (r *Relay) workContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	work, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() {
@@ -155,22 +139,21 @@ func (r *Relay) workContext(ctx context.Context) (context.Context, context.Cance
 func (r *Relay) checkBroker(ctx context.Context) error {
 	err := r.config.CheckBroker(ctx)
 	if err == nil {
-		r.brokerOnce.Store(true)
+		r.reachedBroker.Store(true)
 	}
 	return err
 }
 
-// sample looks at the backlog at once and then every few seconds.
-func (r *Relay) sample(ctx context.Context) {
-	for r.database.wait(ctx, true) == nil {
+func (r *Relay) sampleBacklog(ctx context.Context) {
+	for r.database.waitHealthy(ctx) == nil {
 		b, err := r.config.Store.Backlog(ctx)
 		switch {
 		case err == nil:
 			r.events.Sampled(b)
 		case ctx.Err() == nil:
-			r.events.Warned("look at the backlog", err)
+			r.events.Warned("sample the backlog", err)
 		}
-		if sleep(ctx, sampleEvery) != nil {
+		if Sleep(ctx, sampleEvery) != nil {
 			return
 		}
 	}

@@ -11,105 +11,95 @@ import (
 )
 
 const (
-	// renewAfter is the part of a lease after which it is renewed: early enough
-	// for a renewal that fails to be tried again.
-	renewAfter = 3
-	// renewAgain is the wait after a renewal that failed.
-	renewAgain = 250 * time.Millisecond
+	// renewalsPerLease leaves time to retry a failed renewal.
+	renewalsPerLease = 3
+	renewRetryWait   = 250 * time.Millisecond
 )
 
-// tenure is a claimed batch on its way from the claimer to its settler, with the
-// end of its claim. Whoever holds it is the only one who touches the batch; the
-// renewer reads only Claim, which nobody changes.
-type tenure struct {
+// leasedBatch is a claimed batch with the current end of its lease. One goroutine owns it at a time; the renewal
+// reads only the immutable Claim.
+type leasedBatch struct {
 	batch event.Batch
 	// deadline is when sending must have ended.
 	deadline *event.Deadline
-	// suspects: the batch is from the lane of the suspects, and alone in its relay.
-	suspects bool
-	// lost: a renewal found rows that are not ours any more.
+	// poison marks a batch of suspected poison events.
+	poison bool
+	// lost is set when a renewal finds rows that this relay no longer holds.
 	lost atomic.Bool
 
 	mu sync.Mutex
-	// end is when the claim ends, at the latest, by the local clock.
+	// end is the end of the lease on the local clock.
 	end time.Time
 
-	stopRenewing context.CancelFunc
-	renewing     sync.WaitGroup
+	cancelRenewal context.CancelFunc
+	renewing      sync.WaitGroup
 }
 
-// hold begins the tenure of b and renews its claim until letGo; a stop does not
-// end that, because sends go on for a while.
-func (r *Relay) hold(ctx context.Context, b event.Batch, suspects bool) *tenure {
-	t := &tenure{batch: b, suspects: suspects, deadline: event.NewDeadline(deadline(b)), end: leaseEnd(b)}
+// startRenewal renews the lease of b until stopRenewal, also during a shutdown's grace period.
+func (r *Relay) startRenewal(ctx context.Context, b event.Batch, poison bool) *leasedBatch {
+	leased := &leasedBatch{batch: b, poison: poison, deadline: event.NewDeadline(deadline(b)), end: leaseEnd(b)}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	t.stopRenewing = cancel
-	r.flight.begin(b)
+	leased.cancelRenewal = cancel
+	r.inFlight.begin(b)
 	if r.config.MaxClaim > b.Lease {
-		t.renewing.Go(func() { r.renew(ctx, t) })
+		leased.renewing.Go(func() { r.renew(ctx, leased) })
 	}
-	return t
+	return leased
 }
 
-// letGo ends the renewals. One that is under way is given up and awaited, so that
-// it and the settle do not contend for the same rows.
-func (t *tenure) letGo() {
-	t.stopRenewing()
-	t.renewing.Wait()
+// stopRenewal waits for a running renewal, which would contend with the settle for the same rows.
+func (leased *leasedBatch) stopRenewal() {
+	leased.cancelRenewal()
+	leased.renewing.Wait()
 }
 
-// ends is when the claim ends, at the latest.
-func (t *tenure) ends() time.Time {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.end
+func (leased *leasedBatch) leaseEnd() time.Time {
+	leased.mu.Lock()
+	defer leased.mu.Unlock()
+	return leased.end
 }
 
-// renew makes the lease begin anew at each third of it, as long as it then ends
-// within MaxClaim: sends may take longer than a lease, but not for ever. After a
-// claim that took longer than a third itself that is at once: the rest may not be
-// enough to send, and who sends in vain makes duplicates. A row that is not ours any
-// more ends the sends of the whole batch; when no answer comes until the margin, the
-// deadline passes by itself.
-func (r *Relay) renew(ctx context.Context, t *tenure) {
-	last := t.batch.Started.Add(r.config.MaxClaim - t.batch.Lease)
-	wait := time.Until(t.batch.Started.Add(t.batch.Lease / renewAfter))
-	for sleep(ctx, wait) == nil && !t.deadline.Passed() && !time.Now().After(last) {
-		renewed, err := r.renewOnce(ctx, t)
+// renew restarts the lease at each third of it, up to MaxClaim. The first third counts from the start of the
+// claim, so a slow claim is renewed at once. One lost row ends the sending of the whole batch.
+func (r *Relay) renew(ctx context.Context, leased *leasedBatch) {
+	last := leased.batch.Started.Add(r.config.MaxClaim - leased.batch.Lease)
+	wait := time.Until(leased.batch.Started.Add(leased.batch.Lease / renewalsPerLease))
+	for Sleep(ctx, wait) == nil && !leased.deadline.Passed() && !time.Now().After(last) {
+		renewed, err := r.renewOnce(ctx, leased)
 		switch {
 		case renewed.Stale > 0:
 			return
 		case err != nil:
-			wait = renewAgain
+			wait = renewRetryWait
 		default:
-			wait = t.batch.Lease / renewAfter
+			wait = leased.batch.Lease / renewalsPerLease
 		}
 	}
 }
 
-func (r *Relay) renewOnce(ctx context.Context, t *tenure) (event.Settled, error) {
-	bounded, cancel := context.WithDeadline(ctx, t.ends())
+func (r *Relay) renewOnce(ctx context.Context, leased *leasedBatch) (event.Settled, error) {
+	bounded, cancel := context.WithDeadline(ctx, leased.leaseEnd())
 	defer cancel()
 	begun := time.Now()
-	renewed, err := r.config.Store.Renew(bounded, t.batch)
+	renewed, err := r.config.Store.Renew(bounded, leased.batch)
 	switch {
-	case bounded.Err() != nil: // Time that is up says nothing of the database.
+	case bounded.Err() != nil: // The relay's own timeout is not a database failure.
 	case err != nil:
 		r.storeFailed(err)
 	case renewed.Stale > 0:
-		t.lost.Store(true)
-		t.deadline.Cut()
+		leased.lost.Store(true)
+		leased.deadline.Cut()
 		r.events.Renewed(renewed)
 	default:
-		t.extend(begun.Add(t.batch.Lease))
+		leased.extend(begun.Add(leased.batch.Lease))
 		r.events.Renewed(renewed)
 	}
 	return renewed, err
 }
 
-func (t *tenure) extend(end time.Time) {
-	t.mu.Lock()
-	t.end = end
-	t.mu.Unlock()
-	t.deadline.Extend(end.Add(-settings.Margin(t.batch.Lease)))
+func (leased *leasedBatch) extend(end time.Time) {
+	leased.mu.Lock()
+	leased.end = end
+	leased.mu.Unlock()
+	leased.deadline.Extend(end.Add(-settings.Margin(leased.batch.Lease)))
 }

@@ -13,26 +13,23 @@ import (
 const (
 	// searchTimeout bounds a search for rows.
 	searchTimeout = time.Minute
-	// longSearchTimeout bounds one that may read all of the table, or that has more than
-	// manyRows to find.
+	// longSearchTimeout applies to a search that may scan the whole table or return more than manyRows.
 	longSearchTimeout = 30 * time.Minute
 	manyRows          = 1_000_000
 )
 
-// OpenFailed opens the table that settings name, without a relay, for whoever looks at
-// its FAILED rows. closeAll ends its connections. It connects to nothing yet.
+// OpenFailed returns a store for listing FAILED rows. It does not connect yet.
 func OpenFailed(s settings.Settings) (store *rows.Store, closeAll func(), err error) {
 	return openRows(s, searchTimeout)
 }
 
-// OpenReplay opens the table that settings name for one run of a replay; waits is
-// replay.Config.Waits. closeAll ends its connections. It connects to nothing yet.
-func OpenReplay(s settings.Settings, r settings.Replay, waits func(error)) (run *replay.Run, closeAll func(), err error) {
-	patience := searchTimeout
+// OpenReplay prepares one run of a replay. It does not connect yet.
+func OpenReplay(s settings.Settings, r settings.Replay, onRetry func(error)) (run *replay.Run, closeAll func(), err error) {
+	timeout := searchTimeout
 	if r.Republish || r.Selection.EffectiveLimit() > manyRows {
-		patience = longSearchTimeout
+		timeout = longSearchTimeout
 	}
-	store, closeAll, err := openRows(s, patience)
+	store, closeAll, err := openRows(s, timeout)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -41,17 +38,17 @@ func OpenReplay(s settings.Settings, r settings.Replay, waits func(error)) (run 
 		Replay: rows.Replay{
 			Selection: SelectionOf(r), Request: r.Request(s.Fleet), Reason: r.Reason, RequestedBy: r.RequestedBy,
 		},
-		Limit: r.Selection.EffectiveLimit(), RowsPerSecond: r.EffectiveRate(), Execute: r.Execute, OnRetry: waits,
+		Limit: r.Selection.EffectiveLimit(), RowsPerSecond: r.EffectiveRate(), Execute: r.Execute, OnRetry: onRetry,
 	}), closeAll, nil
 }
 
-func openRows(s settings.Settings, patience time.Duration) (*rows.Store, func(), error) {
+func openRows(s settings.Settings, timeout time.Duration) (*rows.Store, func(), error) {
 	mapping, err := mappingOf(s)
 	if err != nil {
 		return nil, nil, err
 	}
 	config := databaseConfig(s, "replay")
-	config.StatementTimeout, config.MaxConnections = patience, 2
+	config.StatementTimeout, config.MaxConnections = timeout, 2
 	db, err := outbox.Open(config)
 	if err != nil {
 		return nil, nil, fmt.Errorf("open database: %w", err)
@@ -65,7 +62,7 @@ func openRows(s settings.Settings, patience time.Duration) (*rows.Store, func(),
 	return store, db.Close, nil
 }
 
-// SelectionOf are the rows that a replay is about.
+// SelectionOf returns the row filter of a replay.
 func SelectionOf(r settings.Replay) rows.Selection {
 	s := r.Selection
 	selection := rows.Selection{Before: s.FailedBefore, ErrorPattern: s.ErrorPattern, Republish: r.Republish}

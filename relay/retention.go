@@ -9,22 +9,17 @@ import (
 type Purge func(ctx context.Context) (deleted int, more bool, err error)
 
 const (
-	// purgeEvery is how often it is looked for rows to delete. It is jittered, so
-	// that the relays of a fleet take turns.
 	purgeEvery = 15 * time.Second
-	// purgeShare is how long deleting rests for each span that it took: claims of
-	// the same table come first.
-	purgeShare = 2
+	// purgeWaitFactor times the duration of a delete is the wait after it, so that claims come first.
+	purgeWaitFactor = 2
 )
 
-// retain deletes published rows, if anything is to be deleted at all, until ctx
-// ends. It is nobody's way: it starts when the table can be used, and a
-// failure is told and tried again.
-func (r *Relay) retain(ctx context.Context) {
+// runRetention deletes published rows until ctx ends. Its failures trip no breaker.
+func (r *Relay) runRetention(ctx context.Context) {
 	if r.config.Purge == nil {
 		return
 	}
-	for sleep(ctx, purgeEvery) == nil && r.database.wait(ctx, true) == nil && r.table.wait(ctx, true) == nil {
+	for Sleep(ctx, purgeEvery) == nil && r.database.waitHealthy(ctx) == nil && r.table.waitHealthy(ctx) == nil {
 		for more := true; more && ctx.Err() == nil; {
 			more = r.purgeOnce(ctx)
 		}
@@ -41,5 +36,5 @@ func (r *Relay) purgeOnce(ctx context.Context) (more bool) {
 	case err != nil && ctx.Err() == nil:
 		r.events.Warned("delete published rows", err)
 	}
-	return err == nil && more && sleep(ctx, purgeShare*took) == nil
+	return err == nil && more && Sleep(ctx, purgeWaitFactor*took) == nil
 }

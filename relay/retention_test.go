@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestRetentionGoesOnUntilNothingIsLeftAndBeginsAgain(t *testing.T) {
+func TestRetentionDrainsAndRepeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var left, rounds atomic.Int64
 		left.Store(5)
@@ -22,10 +22,10 @@ func TestRetentionGoesOnUntilNothingIsLeftAndBeginsAgain(t *testing.T) {
 			}
 			return 1, left.Add(-1) > 0, nil
 		}})
-		r.database.pass()
-		r.table.pass()
+		r.database.reset()
+		r.table.reset()
 		ctx, cancel := context.WithCancel(t.Context())
-		go r.retain(ctx)
+		go r.runRetention(ctx)
 		time.Sleep(2 * purgeEvery)
 		require.Zero(t, left.Load())
 		before := rounds.Load()
@@ -38,20 +38,20 @@ func TestRetentionGoesOnUntilNothingIsLeftAndBeginsAgain(t *testing.T) {
 	})
 }
 
-func TestRetentionThatFailsIsToldAndTriedAgainLater(t *testing.T) {
+func TestRetentionFailureIsReportedAndRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var tries, told atomic.Int64
+		var tries, reported atomic.Int64
 		r := New(Config{
 			Purge:  func(context.Context) (int, bool, error) { tries.Add(1); return 0, true, errors.New("no grant") },
-			Events: Events{Warned: func(string, error) { told.Add(1) }},
+			Events: Events{Warned: func(string, error) { reported.Add(1) }},
 		})
-		r.database.pass()
-		r.table.pass()
+		r.database.reset()
+		r.table.reset()
 		ctx, cancel := context.WithCancel(t.Context())
-		go r.retain(ctx)
+		go r.runRetention(ctx)
 		time.Sleep(10 * purgeEvery)
-		require.InDelta(t, 10, tries.Load(), 2, "not hotly")
-		require.Equal(t, tries.Load(), told.Load())
+		require.InDelta(t, 10, tries.Load(), 2, "once per interval")
+		require.Equal(t, tries.Load(), reported.Load())
 		cancel()
 		synctest.Wait()
 	})

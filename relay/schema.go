@@ -8,9 +8,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// OpenDoctor opens the doctor of the table that settings name, without a relay:
-// as the relay's role, or with the connection URI in adminURIFile as another one.
-// close ends its connections. It connects to nothing yet.
+// OpenDoctor returns the schema checker of the configured table. It uses the relay's role, or the URI in
+// adminURIFile if that is set. It does not connect yet.
 func OpenDoctor(s settings.Settings, adminURIFile string) (doctor *schema.Doctor, closeAll func(), err error) {
 	mapping, err := mappingOf(s)
 	if err != nil {

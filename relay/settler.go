@@ -14,38 +14,38 @@ import (
 const (
 	firstSettleWait = 20 * time.Millisecond
 	maxSettleWait   = time.Second
-	// lastLook is what a settle has at least, though the lease be over: the guard
-	// then refuses, and tells what became of the rows.
-	lastLook = time.Second
+	// minSettleTime applies even after the lease has expired: the store then changes nothing, but reports the state of
+	// the rows.
+	minSettleTime = time.Second
 )
 
-// settle records the outcomes of one slot, batch by batch.
-func (r *Relay) settle(work context.Context, settling *step, done <-chan published) {
-	for p := range done {
-		settling.begin(p.ends().Add(lastLook + SettleGrace))
-		r.settleOne(work, p)
+// runSettler records the outcomes of one worker.
+func (r *Relay) runSettler(work context.Context, settling *watchdog, done <-chan sentBatch) {
+	for sent := range done {
+		settling.begin(sent.leaseEnd().Add(minSettleTime + SettleGrace))
+		r.settleOne(work, sent)
 		settling.end()
 	}
 }
 
-func (r *Relay) settleOne(work context.Context, p published) {
-	defer r.flight.end(p.batch)
-	p.letGo()
-	todo := r.config.Retry.plan(r.config.Abilities, p.batch, p.outcomes, p.suspected, rand.Float64)
-	r.settlePlanned(work, p.tenure, todo.settlements)
-	r.release(work, p.tenure, todo.unsent, r.unsentCause())
-	r.release(work, p.tenure, todo.unanswered, event.Unanswered)
+func (r *Relay) settleOne(work context.Context, sent sentBatch) {
+	defer r.inFlight.end(sent.batch)
+	sent.stopRenewal()
+	todo := r.config.Retry.plan(r.config.Abilities, sent.batch, sent.outcomes, sent.suspectedPoison, rand.Float64)
+	r.settlePlanned(work, sent.leasedBatch, todo.settlements)
+	r.release(work, sent.leasedBatch, todo.unsent, r.unsentCause())
+	r.release(work, sent.leasedBatch, todo.unknown, event.Unanswered)
 }
 
-// giveBack ends a batch that no slot has begun.
-func (r *Relay) giveBack(work context.Context, t *tenure) {
-	defer r.flight.end(t.batch)
-	t.letGo()
-	all := make([]int, len(t.batch.Events))
+// releaseBatch releases a batch that no worker has started.
+func (r *Relay) releaseBatch(work context.Context, leased *leasedBatch) {
+	defer r.inFlight.end(leased.batch)
+	leased.stopRenewal()
+	all := make([]int, len(leased.batch.Events))
 	for i := range all {
 		all[i] = i
 	}
-	r.release(work, t, all, event.Stopping)
+	r.release(work, leased, all, event.Stopping)
 }
 
 func (r *Relay) unsentCause() event.ReleaseCause {
@@ -55,24 +55,23 @@ func (r *Relay) unsentCause() event.ReleaseCause {
 	return event.Outage
 }
 
-// settlePlanned records one kind of outcome after the other, so that an error leaves no
-// outcomes that are recorded and not counted.
-func (r *Relay) settlePlanned(work context.Context, t *tenure, s []event.Settlement) {
+// settlePlanned records each action separately, so that an error leaves no recorded outcome uncounted.
+func (r *Relay) settlePlanned(work context.Context, leased *leasedBatch, s []event.Settlement) {
 	var parts [][]int
 	for _, action := range []event.Action{event.Sent, event.Retry, event.Fail} {
 		if some := indexes(s, action); len(some) > 0 {
 			parts = append(parts, some)
 		}
 	}
-	r.record(work, t, parts, func(ctx context.Context, events []int) (event.Settled, error) {
+	r.record(work, leased, parts, func(ctx context.Context, events []int) (event.Settled, error) {
 		if len(events) == len(s) {
-			return r.config.Store.Settle(ctx, t.batch, s)
+			return r.config.Store.Settle(ctx, leased.batch, s)
 		}
 		some := make([]event.Settlement, len(s))
 		for _, i := range events {
 			some[i] = s[i]
 		}
-		return r.config.Store.Settle(ctx, t.batch, some)
+		return r.config.Store.Settle(ctx, leased.batch, some)
 	})
 }
 
@@ -86,55 +85,53 @@ func indexes(s []event.Settlement, action event.Action) []int {
 	return found
 }
 
-func (r *Relay) release(work context.Context, t *tenure, events []int, cause event.ReleaseCause) {
+func (r *Relay) release(work context.Context, leased *leasedBatch, events []int, cause event.ReleaseCause) {
 	if len(events) == 0 {
 		return
 	}
 	if cause == event.Stopping && r.config.Ordered {
-		cause = event.Outage // It moves no due time, which could change the order of a key.
+		cause = event.Outage // Outage keeps the due time, and with it the order of the key.
 	}
-	r.record(work, t, [][]int{events}, func(ctx context.Context, events []int) (event.Settled, error) {
-		return r.config.Store.Release(ctx, t.batch, events, cause)
+	r.record(work, leased, [][]int{events}, func(ctx context.Context, events []int) (event.Settled, error) {
+		return r.config.Store.Release(ctx, leased.batch, events, cause)
 	})
 }
 
-// record repeats a guarded statement about each part of the events until it is answered or
-// the lease is over. Repeating is safe (see Store); giving up is too: the lease gives the
-// rows back.
-func (r *Relay) record(work context.Context, t *tenure, parts [][]int, do func(ctx context.Context, events []int) (event.Settled, error)) {
-	ctx, cancel := settleContext(work, t.ends())
+// record retries do for each part until it succeeds or the lease ends. Giving up is safe: the rows are claimed
+// again.
+func (r *Relay) record(work context.Context, leased *leasedBatch, parts [][]int, do func(ctx context.Context, events []int) (event.Settled, error)) {
+	ctx, cancel := settleContext(work, leased.leaseEnd())
 	defer cancel()
 	wait := firstSettleWait
 	for len(parts) > 0 {
 		begin := time.Now()
 		done, err := do(ctx, parts[0])
 		if err == nil {
-			r.events.Settled(t.batch, done, time.Since(begin))
+			r.events.Settled(leased.batch, done, time.Since(begin))
 			parts, wait = parts[1:], firstSettleWait
 			continue
 		}
-		// Time that is up says nothing of the database.
+		// The relay's own timeout is not a database failure.
 		if ctx.Err() == nil {
-			r.database.fail(err)
+			r.database.trip(err)
 		}
-		if sleep(ctx, wait) != nil {
-			r.events.Abandoned(t.batch, len(slices.Concat(parts...)), err)
+		if Sleep(ctx, wait) != nil {
+			r.events.Abandoned(leased.batch, len(slices.Concat(parts...)), err)
 			return
 		}
 		wait = min(2*wait, maxSettleWait)
 		if rows.FewerMayDo(err) {
-			parts = r.divide(t.batch.Events, parts)
+			parts = r.split(leased.batch.Events, parts)
 		}
 	}
 }
 
-// settleParts is into how many parts events are divided that could not be recorded together:
-// few enough for a busy database, and enough to find one row among 500 in three steps.
+// settleParts is small enough for a busy database, and isolates one row among 500 in three splits.
 const settleParts = 8
 
-// divide has what hinders one event hinder no other: the first of parts becomes several, and
-// what fails alone comes last.
-func (r *Relay) divide(events []event.Event, parts [][]int) [][]int {
+// split divides the first part, which has failed, so that one locked row does not block the others. A single
+// failed event moves to the end.
+func (r *Relay) split(events []event.Event, parts [][]int) [][]int {
 	failed, others := parts[0], slices.Clip(parts[1:])
 	if len(failed) == 1 {
 		if r.config.Ordered && events[failed[0]].Key != nil {
@@ -150,8 +147,8 @@ func (r *Relay) divide(events []event.Event, parts [][]int) [][]int {
 	return append(others, divided...)
 }
 
-// postpone puts an event behind others, and the later ones of its key with it: it may be
-// published again, and must not come after them.
+// postpone moves an event and the later events of its key to the end: it may be published again, and must not
+// follow them.
 func postpone(events []event.Event, failed int, others [][]int) [][]int {
 	last := []int{failed}
 	free := make([][]int, 0, len(others)+1)
@@ -171,10 +168,9 @@ func postpone(events []event.Event, failed int, others [][]int) [][]int {
 	return append(free, last)
 }
 
-// settleContext ends with the lease, or SettleGrace after work, if that is
-// sooner: the last write of a relay outlives its context, but not for ever.
+// settleContext ends with the lease or SettleGrace after work, whichever is first.
 func settleContext(work context.Context, end time.Time) (context.Context, context.CancelFunc) {
-	if soonest := time.Now().Add(lastLook); end.Before(soonest) {
+	if soonest := time.Now().Add(minSettleTime); end.Before(soonest) {
 		end = soonest
 	}
 	ctx, cancel := context.WithDeadline(context.WithoutCancel(work), end)

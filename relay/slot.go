@@ -9,56 +9,53 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// published is a batch with its outcomes, on its way from a slot to its settler.
-type published struct {
-	*tenure
+// sentBatch passes from a worker to its settler.
+type sentBatch struct {
+	*leasedBatch
 	outcomes []event.Outcome
-	// suspected: some outcomes are unknown although the broker is well, so that
-	// one of the records may be the cause.
-	suspected bool
+	// suspectedPoison is set if outcomes are unknown although the broker is healthy.
+	suspectedPoison bool
 }
 
-// publish is a slot: it sends one claimed batch after another and passes each on
-// to its settler. work ends when the grace after a stop has passed.
-func (r *Relay) publish(work context.Context, p Publisher, sending *step, done chan<- published) {
+// runWorker publishes claimed batches and passes them to its settler.
+func (r *Relay) runWorker(work context.Context, publisher Publisher, sending *watchdog, done chan<- sentBatch) {
 	defer close(done)
-	for t := range r.claimed {
-		sent := published{tenure: t, outcomes: allUnsent(t.batch)}
-		// A batch that arrives while the broker is out of reach would only lose time.
-		if r.broker.isOpen() {
-			sending.begin(t.batch.Started.Add(max(r.config.MaxClaim, t.batch.Lease)))
-			sent = r.publishOnce(work, p, t)
+	for leased := range r.claimed {
+		sent := sentBatch{leasedBatch: leased, outcomes: allUnsent(leased.batch)}
+		// Sending during a known outage would only use up the lease.
+		if r.broker.isHealthy() {
+			sending.begin(leased.batch.Started.Add(max(r.config.MaxClaim, leased.batch.Lease)))
+			sent = r.publishOnce(work, publisher, leased)
 			sending.end()
 		}
-		r.flight.forget(t.batch)
+		r.inFlight.dropPayloads(leased.batch)
 		done <- sent
 	}
 }
 
-// publishOnce returns one outcome per event.
-func (r *Relay) publishOnce(work context.Context, p Publisher, t *tenure) published {
-	b, begin := t.batch, time.Now()
-	outcomes, err := p.Publish(work, b, t.deadline)
+func (r *Relay) publishOnce(work context.Context, publisher Publisher, leased *leasedBatch) sentBatch {
+	b, begin := leased.batch, time.Now()
+	outcomes, err := publisher.Publish(work, b, leased.deadline)
 	if len(outcomes) != len(b.Events) {
 		err = fmt.Errorf("publish: %d outcomes for %d events: %w", len(outcomes), len(b.Events), err)
 		outcomes = make([]event.Outcome, len(b.Events))
 	}
 	took := time.Since(begin)
 	r.events.Published(b, outcomes, took, err)
-	sent := published{tenure: t, outcomes: outcomes}
+	sent := sentBatch{leasedBatch: leased, outcomes: outcomes}
 	switch {
 	case err == nil:
-		r.broker.worked()
+		r.broker.recordSuccess()
 		if hasKind(outcomes, event.Published) {
-			r.witness.sawPublished()
+			r.outageDetector.sawPublished()
 		}
-	case work.Err() != nil || t.lost.Load():
-		// The relay ended it itself.
-	case hasKind(outcomes, event.Unknown) && r.brokerIsWell(work, t):
-		sent.suspected = true
+	case work.Err() != nil || leased.lost.Load():
+		// A shutdown or a lost claim ended the send; the broker did not fail.
+	case hasKind(outcomes, event.Unknown) && r.brokerIsHealthy(work, leased):
+		sent.suspectedPoison = true
 		r.events.Suspected(b, took, err)
 	default:
-		r.broker.fail(err)
+		r.broker.trip(err)
 	}
 	return sent
 }

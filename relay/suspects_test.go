@@ -13,25 +13,24 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// withSlots gives the relay more slots, all like the first.
-func (b *bench) withSlots(n int, change func(*Config)) {
-	c := b.config()
+func (f *fixture) withWorkers(n int, change func(*Config)) {
+	c := f.config()
 	for range n - 1 {
-		c.Publishers = append(c.Publishers, b.publisher)
+		c.Publishers = append(c.Publishers, f.publisher)
 	}
 	if change != nil {
 		change(&c)
 	}
-	b.relay = New(c)
+	f.relay = New(c)
 }
 
-func TestSuspectsAreAloneInTheirRelay(t *testing.T) {
+func TestSuspectedPoisonIsPublishedInIsolation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(60)
-		b.store.suspects = []string{"s1", "s2", "s3"}
-		b.publisher.took = time.Second
+		f := newFixture(60)
+		f.store.poison = []string{"s1", "s2", "s3"}
+		f.publisher.took = time.Second
 		inFlight, alone := 0, true
-		b.publisher.during = func(batch event.Batch, begin bool) {
+		f.publisher.during = func(batch event.Batch, begin bool) {
 			if begin {
 				inFlight++
 			}
@@ -42,82 +41,82 @@ func TestSuspectsAreAloneInTheirRelay(t *testing.T) {
 				inFlight--
 			}
 		}
-		b.withSlots(3, nil)
-		stop := b.start(t)
+		f.withWorkers(3, nil)
+		stop := f.start(t)
 		time.Sleep(time.Minute)
 		stop()
-		sent, _, _, _ := b.store.snapshot()
+		sent, _, _, _ := f.store.snapshot()
 		require.Len(t, sent, 63)
 		require.True(t, alone)
-		require.Equal(t, testPolicy.MaxAttempts, b.store.asked[1].MaxAttempts)
+		require.Equal(t, testPolicy.MaxAttempts, f.store.asked[1].MaxAttempts)
 	})
 }
 
-func TestBetweenTwoClaimsForSuspectsThereIsAnOrdinaryOne(t *testing.T) {
+func TestPoisonAndOrdinaryClaimsAlternate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(1000)
+		f := newFixture(1000)
 		for i := range 200 {
-			b.store.suspects = append(b.store.suspects, "s"+strconv.Itoa(i))
+			f.store.poison = append(f.store.poison, "s"+strconv.Itoa(i))
 		}
-		stop := b.start(t)
+		stop := f.start(t)
 		time.Sleep(10 * time.Second)
 		stop()
-		for i, ask := range b.store.asked {
-			suspectsLeft := i < 40
-			require.Equal(t, suspectsLeft && i%2 == 1, ask.Suspects, "claim %d", i)
+		for i, request := range f.store.asked {
+			poisonLeft := i < 40
+			require.Equal(t, poisonLeft && i%2 == 1, request.Suspects, "claim %d", i)
 		}
-		sent, _, _, _ := b.store.snapshot()
+		sent, _, _, _ := f.store.snapshot()
 		require.Len(t, sent, 1200)
 	})
 }
 
-func TestSuspectsThatNobodyCanTakeAreAskedForEverLessOften(t *testing.T) {
+func TestEmptyPoisonClaimsBackOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(0)
-		b.store.othersSuspects = true
-		stop := b.start(t)
+		f := newFixture(0)
+		f.store.poisonElsewhere = true
+		stop := f.start(t)
 		time.Sleep(time.Minute)
 		stop()
-		suspects := 0
-		for _, ask := range b.store.asked {
-			if ask.Suspects {
-				suspects++
+		poison := 0
+		for _, request := range f.store.asked {
+			if request.Suspects {
+				poison++
 			}
 		}
-		require.LessOrEqual(t, suspects, 11)
-		require.Greater(t, suspects, 5)
-		require.Less(t, len(b.store.asked), 1000)
+		require.LessOrEqual(t, poison, 11)
+		require.Greater(t, poison, 5)
+		require.Less(t, len(f.store.asked), 1000)
 	})
 }
 
-func TestAStopDoesNotWaitForSuspects(t *testing.T) {
+func TestShutdownSkipsPoisonClaim(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(10)
-		b.store.suspects = []string{"s"}
-		b.publisher.took = 5 * time.Second
-		stop := b.start(t)
+		f := newFixture(10)
+		f.store.poison = []string{"s"}
+		f.publisher.took = 5 * time.Second
+		stop := f.start(t)
 		time.Sleep(time.Second) // The claimer waits for the first batch to end.
 		begin := time.Now()
 		stop()
 		require.Less(t, time.Since(begin), 6*time.Second)
-		require.Equal(t, []string{"s"}, b.store.suspects, "not claimed")
-		sent, _, _, _ := b.store.snapshot()
+		require.Equal(t, []string{"s"}, f.store.poison, "not claimed")
+		sent, _, _, _ := f.store.snapshot()
 		require.Len(t, sent, 10)
 	})
 }
 
-func TestNoSuspectIsClaimedDuringAnOutage(t *testing.T) {
+func TestNoPoisonClaimDuringOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newBench(10)
-		b.store.suspects = []string{"s"}
-		b.publisher.answer = func(batch event.Batch) ([]event.Outcome, error) {
-			b.broker.set(errors.New("away"))
+		f := newFixture(10)
+		f.store.poison = []string{"s"}
+		f.publisher.answer = func(batch event.Batch) ([]event.Outcome, error) {
+			f.broker.set(errors.New("away"))
 			return allOfKind(batch, event.Unsent), errors.New("away")
 		}
-		stop := b.start(t)
+		stop := f.start(t)
 		time.Sleep(time.Minute)
 		stop()
-		require.Equal(t, []string{"s"}, b.store.suspects)
+		require.Equal(t, []string{"s"}, f.store.poison)
 	})
 }
 

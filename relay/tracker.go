@@ -10,7 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// Tracker listens to a relay and makes its reports.
+// Tracker builds the relay's report from its notices.
 type Tracker struct {
 	identity  report.Report
 	batchSize int
@@ -20,13 +20,12 @@ type Tracker struct {
 		database, schema, table, broker health
 		backlog                         *event.Backlog
 		sampled                         time.Time
-		// arrivals per minute, between the last two looks; nil: unknown.
+		// arrivals is per minute, between the last two samples; nil if unknown.
 		arrivals *float64
 		findings []report.Code
 		// partitions of the fleet's topic; 0: unknown.
 		partitions int
-		// heard is why notifications are not heard, unless listens is false: then
-		// nobody has said yet.
+		// listenErr is meaningful once listens is set.
 		listens     bool
 		heard       error
 		unannounced bool
@@ -35,7 +34,7 @@ type Tracker struct {
 	}
 }
 
-// health is a finding, and since when it has been the same.
+// health is a cause and the time at which it last changed.
 type health struct {
 	finding
 	since time.Time
@@ -51,9 +50,7 @@ func (h health) report() report.Health {
 	return report.Health{Code: h.code, Slots: h.slots, ForSeconds: int64(time.Since(h.since).Seconds())}
 }
 
-// NewTracker returns a tracker whose reports carry the identity that is set in
-// r: Namespace, Resource, Pod, Settings and Build. A claim of batchSize rows is
-// a full one.
+// NewTracker returns a tracker whose reports start from r, the relay's identity.
 func NewTracker(r report.Report, batchSize int) *Tracker {
 	r.Version = report.Version
 	t := &Tracker{identity: r, batchSize: batchSize}
@@ -69,21 +66,21 @@ func (t *Tracker) Events() Events {
 		Claimed:   func(b event.Batch, took time.Duration) { t.count(t.claimed(b, took)) },
 		Published: t.published,
 		Suspected: func(_ event.Batch, took time.Duration, _ error) {
-			t.count(counts{rates: report.Rates{Suspected: 1}, send: span(took)})
+			t.count(counts{rates: report.Rates{Suspected: 1}, send: histogramOf(took)})
 		},
 		Renewed: func(done event.Settled) { t.count(settled(done)) },
 		Settled: func(_ event.Batch, done event.Settled, took time.Duration) {
 			c := settled(done)
-			c.settle = span(took)
+			c.settle = histogramOf(took)
 			t.count(c)
 		},
-		Paused: func(s Subject, err error) {
+		Paused: func(s Dependency, err error) {
 			t.paused(s, err)
 			if s == Database && outbox.Classify(err).Overload {
 				t.count(counts{rates: report.Rates{Overloads: 1}})
 			}
 		},
-		Resumed:  func(s Subject, _ time.Duration) { t.resumed(s) },
+		Resumed:  func(s Dependency, _ time.Duration) { t.resumed(s) },
 		Sampled:  t.sampled,
 		Examined: t.examined,
 
@@ -91,7 +88,7 @@ func (t *Tracker) Events() Events {
 		Heard:       t.heard,
 		Announced:   t.announced,
 		Hinted:      func() { t.count(counts{rates: report.Rates{Hinted: 1}}) },
-		StoodStill:  func(took time.Duration) { t.count(counts{standstill: took}) },
+		StoodStill:  func(took time.Duration) { t.count(counts{longestStall: took}) },
 	}
 }
 
@@ -136,14 +133,14 @@ func (t *Tracker) notifications() report.Code {
 	}
 }
 
-// Stopping makes the reports say that the relay ends.
+// Stopping marks the relay as shutting down.
 func (t *Tracker) Stopping() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.mu.stopping = true
 }
 
-// Report is the report of this moment.
+// Report returns the current report.
 func (t *Tracker) Report() report.Report {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -160,7 +157,7 @@ func (t *Tracker) Report() report.Report {
 	r.Latencies = report.Latencies{
 		ClaimMillis: minute.claim.latency(), SendMillis: minute.send.latency(), SettleMillis: minute.settle.latency(),
 	}
-	r.StandstillMillis = milliseconds(minute.standstill)
+	r.StandstillMillis = milliseconds(minute.longestStall)
 	return r
 }
 
@@ -206,7 +203,7 @@ func activeKeys(n *int) *int64 {
 	return new(int64(*n))
 }
 
-func (t *Tracker) paused(s Subject, err error) {
+func (t *Tracker) paused(s Dependency, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch s {
@@ -227,7 +224,7 @@ func (t *Tracker) paused(s Subject, err error) {
 	t.mu.database.set(f)
 }
 
-func (t *Tracker) resumed(s Subject) {
+func (t *Tracker) resumed(s Dependency) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	ok := finding{code: report.OK}
@@ -251,8 +248,7 @@ func (t *Tracker) sampled(b event.Backlog) {
 	t.mu.backlog, t.mu.sampled = &b, time.Now()
 }
 
-// arrivals per minute between two looks; nil when they cannot be compared: the
-// first look, another server, or statistics that began anew.
+// arrivals returns inserts per minute, or nil for the first sample and after a failover or statistics reset.
 func arrivals(before *event.Backlog, now event.Backlog) *float64 {
 	if before == nil || now.Inserted < before.Inserted || !now.SampledAt.After(before.SampledAt) {
 		return nil
@@ -271,7 +267,7 @@ func (t *Tracker) claimed(b event.Batch, took time.Duration) counts {
 	if len(b.Events) == 0 {
 		return c
 	}
-	c.claim = span(took)
+	c.claim = histogramOf(took)
 	c.rates.Batches, c.rates.Reclaimed = 1, int64(b.Reclaimed)
 	if len(b.Events) == t.batchSize {
 		c.rates.FullBatches = 1
@@ -283,7 +279,7 @@ func (t *Tracker) claimed(b event.Batch, took time.Duration) counts {
 // sends take. One without an answer from a broker that is well takes at least as long.
 func (t *Tracker) published(_ event.Batch, _ []event.Outcome, took time.Duration, err error) {
 	if err == nil {
-		t.count(counts{send: span(took)})
+		t.count(counts{send: histogramOf(took)})
 	}
 }
 

@@ -14,28 +14,28 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-func TestArrivalsAreCountedBetweenTwoLooks(t *testing.T) {
+func TestArrivalRateBetweenSamples(t *testing.T) {
 	now := time.Now()
-	look := func(inserted int64, at time.Duration) event.Backlog {
+	sample := func(inserted int64, at time.Duration) event.Backlog {
 		return event.Backlog{Inserted: inserted, SampledAt: now.Add(at)}
 	}
-	first := look(100, 0)
+	first := sample(100, 0)
 	for name, tc := range map[string]struct {
 		before *event.Backlog
 		now    event.Backlog
 		want   *float64
 	}{
-		"the first look":           {nil, look(100, 0), nil},
-		"ten in five seconds":      {&first, look(110, 5*time.Second), new(120.0)},
-		"none":                     {&first, look(100, 5*time.Second), new(0.0)},
-		"statistics were reset":    {&first, look(99, 5*time.Second), nil},
-		"the server's clock stood": {&first, look(110, 0), nil},
+		"first sample":             {nil, sample(100, 0), nil},
+		"ten in five seconds":      {&first, sample(110, 5*time.Second), new(120.0)},
+		"none":                     {&first, sample(100, 5*time.Second), new(0.0)},
+		"statistics were reset":    {&first, sample(99, 5*time.Second), nil},
+		"the server's clock stood": {&first, sample(110, 0), nil},
 	} {
 		t.Run(name, func(t *testing.T) { require.Equal(t, tc.want, arrivals(tc.before, tc.now)) })
 	}
 }
 
-func TestAReportCountsTheLastMinuteByKind(t *testing.T) {
+func TestReportCountsLastMinute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tracker := NewTracker(report.Report{}, 2)
 		told := tracker.Events()
@@ -69,7 +69,7 @@ func TestAReportCountsTheLastMinuteByKind(t *testing.T) {
 	})
 }
 
-func TestAReportTellsTheWholeLook(t *testing.T) {
+func TestReportIncludesBacklogSample(t *testing.T) {
 	tracker := NewTracker(report.Report{}, 2)
 	told := tracker.Events()
 	told.Sampled(event.Backlog{Inserted: 7, HeldBack: 2, ActiveKeys: new(3), TableBytes: 8192, SpareConnections: 90})
@@ -84,9 +84,9 @@ func TestAReportTellsTheWholeLook(t *testing.T) {
 }
 
 func TestPercentilesAreNeverTooSmallAndNotMuchTooLarge(t *testing.T) {
-	var all spans
+	var all histogram
 	for i := 1; i <= 1000; i++ {
-		s := span(time.Duration(i) * time.Millisecond)
+		s := histogramOf(time.Duration(i) * time.Millisecond)
 		all.add(&s)
 	}
 	got := all.latency()
@@ -95,6 +95,6 @@ func TestPercentilesAreNeverTooSmallAndNotMuchTooLarge(t *testing.T) {
 	require.GreaterOrEqual(t, got.P99, int64(990))
 	require.LessOrEqual(t, got.P99, int64(1000), "never more than the worst")
 	require.EqualValues(t, 1000, got.Max)
-	long := span(time.Hour)
+	long := histogramOf(time.Hour)
 	require.EqualValues(t, 3_600_000, long.latency().P50)
 }

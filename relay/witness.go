@@ -8,46 +8,42 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// witness remembers what tells an outage from a record that the broker never
-// answers (I10). That another slot has published meanwhile does not: the broker
-// may have gone away right after it, or only the leaders of other partitions.
-type witness struct {
+// outageDetector tells a broker outage from a poison event that is never acknowledged (guarantee I10). Another
+// worker's success proves nothing: the broker may have failed right after it, or only for some partitions.
+type outageDetector struct {
 	mu sync.Mutex
-	// silent are the events of the last batch without an answer, until something
-	// is published.
-	silent map[string]bool
+	// unacknowledged has the event IDs of the last batch with unknown outcomes, until an event is published.
+	unacknowledged map[string]bool
 }
 
-func (w *witness) sawPublished() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.silent = nil
+func (d *outageDetector) sawPublished() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.unacknowledged = nil
 }
 
-// sawSilence notes that there was no answer for b. It returns whether entirely
-// other events have had none either, and nothing was published since.
-func (w *witness) sawSilence(b event.Batch) (othersToo bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	othersToo = w.silent != nil
-	now := make(map[string]bool, len(b.Events))
+// sawUnknown records b and reports whether the previous batch with unknown outcomes had no event in common with
+// it.
+func (d *outageDetector) sawUnknown(b event.Batch) (unrelated bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	unrelated = d.unacknowledged != nil
+	ids := make(map[string]bool, len(b.Events))
 	for i := range b.Events {
-		now[b.Events[i].ID] = true
-		othersToo = othersToo && !w.silent[b.Events[i].ID]
+		ids[b.Events[i].ID] = true
+		unrelated = unrelated && !d.unacknowledged[b.Events[i].ID]
 	}
-	w.silent = now
-	return othersToo
+	d.unacknowledged = ids
+	return unrelated
 }
 
-// brokerIsWell asks for a second witness of an outage when there was no answer for
-// a batch. Other events without an answer are one, except against suspects, which
-// are alone because they may all be as bad. Else the broker's check decides, in
-// the time that the settle does not need.
-func (r *Relay) brokerIsWell(work context.Context, t *tenure) bool {
-	if r.witness.sawSilence(t.batch) && !t.suspects {
+// brokerIsHealthy is called after unknown outcomes. Two unrelated batches in a row mean an outage, unless this one
+// consists of suspected poison events. Otherwise the health check decides.
+func (r *Relay) brokerIsHealthy(work context.Context, leased *leasedBatch) bool {
+	if r.outageDetector.sawUnknown(leased.batch) && !leased.poison {
 		return false
 	}
-	ctx, cancel := context.WithDeadline(work, t.ends().Add(-settings.MinMargin))
+	ctx, cancel := context.WithDeadline(work, leased.leaseEnd().Add(-settings.MinMargin))
 	defer cancel()
 	return runCheck(ctx, r.config.CheckBroker) == nil
 }
