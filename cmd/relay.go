@@ -51,9 +51,9 @@ func runRelay(ctx context.Context, f relayFlags) error {
 	}
 	tracker, metrics := relay.NewTracker(who, s.BatchSize), relay.NewMetrics()
 	opened, err := relay.Open(s, relay.Options{ //nolint:contextcheck // Opening connects nowhere; Run has the context.
-		Name:   os.Getenv("POD_NAME"),
-		Grace:  f.grace,
-		Events: relay.Tee(tracker.Events(), metrics.Events(), relay.Logs(log)),
+		Name:     os.Getenv("POD_NAME"),
+		Grace:    f.grace,
+		Observer: relay.Observers(tracker.Observe, metrics.Observe, relay.Logs(log)),
 	})
 	if err != nil {
 		return err

@@ -143,7 +143,7 @@ func openDoctor(config, adminURIFile string) (*schema.Doctor, func(), error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	return relay.OpenDoctor(s, adminURIFile)
+	return relay.OpenChecker(s, adminURIFile)
 }
 
 func verdict(r schema.Report) error {

@@ -2,7 +2,6 @@ package relay
 
 import (
 	"context"
-	"math/rand/v2"
 	"sync"
 	"time"
 )
@@ -18,7 +17,8 @@ const (
 // health check resets it.
 type breaker struct {
 	dependency Dependency
-	events     Events
+	diagnose   func(Dependency, error) Cause
+	observe    Observer
 
 	mu struct {
 		sync.Mutex
@@ -28,24 +28,24 @@ type breaker struct {
 		since   time.Time
 		problem error
 		// reported suppresses repeated notices of the same cause.
-		reported finding
+		reported Cause
 		// failures counts trips since the last real success. It slows down retries of a dependency that passes its health
 		// check but fails in use.
 		failures int
 	}
 }
 
-func newBreaker(d Dependency, events Events) *breaker {
-	b := &breaker{dependency: d, events: events}
+func newBreaker(d Dependency, c Config) *breaker {
+	b := &breaker{dependency: d, diagnose: c.Diagnose, observe: c.Observer}
 	b.mu.changed = make(chan struct{})
 	b.mu.since = time.Now()
 	return b
 }
 
 func (b *breaker) trip(err error) {
-	cause := findingOf(b.dependency, err)
+	cause := b.diagnose(b.dependency, err)
 	b.mu.Lock()
-	wasHealthy, isNew := b.mu.healthy, !cause.equals(b.mu.reported)
+	wasHealthy, isNew := b.mu.healthy, !cause.Same(b.mu.reported)
 	b.mu.problem, b.mu.reported = err, cause
 	if wasHealthy {
 		b.mu.failures++
@@ -53,7 +53,7 @@ func (b *breaker) trip(err error) {
 	}
 	b.mu.Unlock()
 	if wasHealthy || isNew {
-		b.events.Paused(b.dependency, err)
+		b.observe(BreakerTripped{Dependency: b.dependency, Cause: cause, Err: err})
 	}
 }
 
@@ -61,12 +61,12 @@ func (b *breaker) reset() {
 	b.mu.Lock()
 	wasHealthy, downtime := b.mu.healthy, time.Since(b.mu.since)
 	if !wasHealthy {
-		b.mu.problem, b.mu.reported = nil, finding{}
+		b.mu.problem, b.mu.reported = nil, Cause{}
 		b.setHealthy(true)
 	}
 	b.mu.Unlock()
 	if !wasHealthy {
-		b.events.Resumed(b.dependency, downtime)
+		b.observe(BreakerReset{Dependency: b.dependency, Downtime: downtime})
 	}
 }
 
@@ -161,24 +161,4 @@ func probeWait(failures int) time.Duration {
 
 func nextProbeWait(wait time.Duration) time.Duration {
 	return min(max(2*wait, firstProbeWait), maxProbeWait)
-}
-
-// Sleep waits for Jittered(d) or until ctx ends.
-func Sleep(ctx context.Context, d time.Duration) error {
-	if d <= 0 {
-		return ctx.Err()
-	}
-	timer := time.NewTimer(Jittered(d))
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-}
-
-// Jittered returns d ± 10 %, so that the relays of a fleet do not act in step.
-func Jittered(d time.Duration) time.Duration {
-	return time.Duration(float64(d) * (0.9 + 0.2*rand.Float64())) //nolint:gosec // Jitter needs no secrecy.
 }

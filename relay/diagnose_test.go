@@ -2,12 +2,14 @@ package relay
 
 import (
 	"errors"
+	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
 	"strconv"
 	"testing"
 
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
@@ -29,12 +31,16 @@ func TestStoreAndPublisherCodesAreReportCodes(t *testing.T) {
 }
 
 func TestDiagnose(t *testing.T) {
-	require.Equal(t, finding{code: report.TopicMissing},
-		findingOf(Broker, &publish.Problem{Code: publish.TopicMissing, Err: errors.New("no topic")}))
-	require.Equal(t, finding{code: report.BrokerFailed}, findingOf(Broker, errors.New("anything else")))
-	require.Equal(t, finding{code: report.ColumnsMissing, slots: []string{"claim_token"}},
-		findingOf(Database, &outbox.Problem{Code: outbox.ColumnsMissing, Slots: []string{"claim_token"}, Err: errors.New("columns")}))
-	require.Equal(t, finding{code: report.DatabaseFailed}, findingOf(Database, errors.New("anything else")))
+	require.Equal(t, Cause{Code: report.TopicMissing},
+		Diagnose(Broker, &publish.Problem{Code: publish.TopicMissing, Err: errors.New("no topic")}))
+	require.Equal(t, Cause{Code: report.BrokerFailed}, Diagnose(Broker, errors.New("anything else")))
+	require.Equal(t, Cause{Code: report.ColumnsMissing, Slots: []string{"claim_token"}},
+		Diagnose(Database, &outbox.Problem{Code: outbox.ColumnsMissing, Slots: []string{"claim_token"}, Err: errors.New("columns")}))
+	require.Equal(t, Cause{Code: report.DatabaseFailed}, Diagnose(Database, errors.New("anything else")))
+	require.Equal(t, Cause{Code: report.DatabaseFailed, Overload: true},
+		Diagnose(Database, fmt.Errorf("claim: %w", &outbox.Problem{Code: outbox.DatabaseFailed, Overload: true, Err: errors.New("canceled")})))
+	const lockTimeout = "55P03"
+	require.Equal(t, Cause{Code: report.DatabaseFailed, Splittable: true}, Diagnose(Database, &pgconn.PgError{Code: lockTimeout}))
 }
 
 // constants are the string constants of a file, by name.

@@ -8,9 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgconn"
-
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 // fakeStore is an in-memory outbox. Package outboxtest tests real stores.
@@ -111,7 +110,7 @@ func (s *fakeStore) Settle(ctx context.Context, b event.Batch, settlements []eve
 	for i, settlement := range settlements {
 		if settlement.Action != event.Leave && b.Events[i].ID == s.locked {
 			time.Sleep(2 * time.Second)
-			return event.Settled{}, &pgconn.PgError{Code: "55P03", Message: "canceling statement due to lock timeout"}
+			return event.Settled{}, &fakeError{Cause{Code: report.DatabaseFailed, Splittable: true}}
 		}
 	}
 	s.mu.Lock()
@@ -290,4 +289,15 @@ func (c *fakeCheck) count() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.asked
+}
+
+type fakeError struct{ cause Cause }
+
+func (e *fakeError) Error() string { return string(e.cause.Code) }
+
+func diagnoseFake(_ Dependency, err error) Cause {
+	if fake, ok := errors.AsType[*fakeError](err); ok {
+		return fake.cause
+	}
+	return Cause{Code: report.DatabaseFailed}
 }

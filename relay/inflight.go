@@ -9,7 +9,7 @@ import (
 
 // inFlight counts the batches that are claimed but not settled, and the payload bytes that are not yet sent.
 type inFlight struct {
-	told func(events int, bytes int64)
+	observe Observer
 
 	mu              sync.Mutex
 	batches, events int
@@ -37,7 +37,7 @@ func (f *inFlight) add(batches, events int, bytes int64) {
 	f.batches += batches
 	f.events += events
 	f.bytes += bytes
-	f.told(f.events, f.bytes)
+	f.observe(InFlightChanged{Events: f.events, Bytes: f.bytes})
 	if f.batches == 0 && f.empty != nil {
 		close(f.empty)
 		f.empty = nil

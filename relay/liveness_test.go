@@ -57,7 +57,7 @@ func TestNotLiveWhenStuck(t *testing.T) {
 		}, 30*time.Second + stuckAfter},
 		"a settler hangs": {func(f *fixture, release chan struct{}) {
 			c := f.config()
-			c.Events.Settled = func(event.Batch, event.Settled, time.Duration) { <-release }
+			on(&c, func(Settled) { <-release })
 			f.relay = New(c)
 		}, 30*time.Second + minSettleTime + SettleGrace + stuckAfter},
 	} {

@@ -10,90 +10,93 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 )
 
-// longStandstill is worth a line. A CPU limit that holds the relay back in every
-// second stays below it.
-const longStandstill = 2 * time.Second
+// minLoggedStall is above the stalls that ordinary CPU throttling causes.
+const minLoggedStall = 2 * time.Second
 
-// Logs returns Events that write what a person who runs the relay needs to know.
-// Batches that went well are not logged; no payload, key or credential ever is.
-func Logs(log *slog.Logger) Events {
-	var examined []string // Examined has one caller.
-	return Events{
-		Examined: func(findings []schema.Finding) {
-			var messages []string
-			for _, f := range findings {
-				messages = append(messages, f.Message)
-				if !slices.Contains(examined, f.Message) {
-					log.Warn("Found at the table: "+f.Message, "code", f.Code, "advice", f.Advice, "statements", strings.Join(f.Statements, " "))
-				}
+// Logs returns an observer that logs problems and recoveries. It never logs a payload, key or credential.
+func Logs(log *slog.Logger) Observer {
+	return Observers(logBatches(log), logHealth(log), logFindings(log))
+}
+
+func logBatches(log *slog.Logger) Observer {
+	return func(notice any) {
+		switch n := notice.(type) {
+		case Claimed:
+			if n.Batch.Abandoned > 0 {
+				log.Error("poison events marked FAILED after repeated relay crashes", "events", n.Batch.Abandoned)
 			}
-			examined = messages
-		},
-		Claimed: func(b event.Batch, _ time.Duration) {
-			if b.Abandoned > 0 {
-				log.Error("Events were given up: their relays ended while they held them, alone", "events", b.Abandoned)
+		case Renewed:
+			if n.Rows.Stale > 0 {
+				log.Warn("claim lost, send cancelled", "stale", n.Rows.Stale, "kept", n.Rows.Renewed)
 			}
-		},
-		Renewed: func(done event.Settled) {
-			if done.Stale > 0 {
-				log.Warn("A claim was lost while its events were being sent; the sends are cut", "stale", done.Stale, "kept", done.Renewed)
-			}
-		},
-		Suspected: func(b event.Batch, _ time.Duration, err error) {
-			log.Warn("The broker gave no answer for a batch and is well; one of its events may be the cause", "events", len(b.Events), "error", err)
-		},
-		Partitioned: func(now, before int) {
-			if before > 0 {
-				log.Warn("The topic has another number of partitions; later events of a key may go to another one", "partitions", now, "before", before)
-			}
-		},
-		Heard: func(err error) {
-			if err != nil {
-				log.Warn("Notifications are not heard; the table is polled instead", "error", err)
-				return
-			}
-			log.Info("Notifications are heard")
-		},
-		Announced: func(yes bool) {
-			if !yes {
-				log.Warn("New rows come without a notification; the table is polled instead. Is there a trigger that notifies the channel?")
-				return
-			}
-			log.Info("New rows come with a notification")
-		},
-		StoodStill: func(took time.Duration) {
-			if took >= longStandstill {
-				log.Warn("The relay did not run for a while: it was frozen, or had no processor", "for", took.Round(time.Millisecond).String())
-			}
-		},
-		Purged: func(deleted int, took time.Duration) {
-			log.Debug("Published rows were deleted after their window", "rows", deleted, "took", took.String())
-		},
-		Published: func(b event.Batch, outcomes []event.Outcome, took time.Duration, _ error) {
-			if kinds := countKinds(outcomes); kinds[event.Published] != len(b.Events) {
-				log.Warn("Part of a batch was not published", "events", len(b.Events),
+		case Published:
+			if kinds := countKinds(n.Outcomes); kinds[event.Published] != len(n.Batch.Events) {
+				log.Warn("batch not fully published", "events", len(n.Batch.Events),
 					"published", kinds[event.Published], "refused", kinds[event.Refused], "rejected", kinds[event.Rejected],
-					"unsent", kinds[event.Unsent], "unanswered", kinds[event.Unknown], "took", took.String())
+					"unsent", kinds[event.Unsent], "unknown", kinds[event.Unknown], "took", n.Took.String())
 			}
-		},
-		Settled: func(_ event.Batch, done event.Settled, _ time.Duration) {
-			if done.Failed+done.Refused() > 0 {
-				log.Warn("Part of a batch was not recorded as sent", "failed", done.Failed,
-					"stale", done.Stale, "alreadyMine", done.AlreadyMine, "overtaken", done.Overtaken)
+		case PoisonSuspected:
+			log.Warn("healthy broker did not acknowledge a batch, poison event suspected", "events", len(n.Batch.Events), "error", n.Err)
+		case Settled:
+			if n.Rows.Failed+n.Rows.Refused() > 0 {
+				log.Warn("batch not fully recorded as sent", "failed", n.Rows.Failed,
+					"stale", n.Rows.Stale, "alreadyMine", n.Rows.AlreadyMine, "overtaken", n.Rows.Overtaken)
 			}
-		},
-		Abandoned: func(_ event.Batch, rows int, err error) {
-			log.Error("Outcomes could not be recorded; the rows are left to their lease", "rows", rows, "error", err)
-		},
-		Paused: func(s Dependency, err error) {
-			log.Warn("Claiming pauses", "because", s, "error", err)
-		},
-		Resumed: func(s Dependency, paused time.Duration) {
-			log.Info("Usable", "what", s, "after", paused.Round(time.Millisecond).String())
-		},
-		Warned: func(doing string, err error) {
-			log.Warn("Failed, and goes on", "doing", doing, "error", err)
-		},
+		case SettleFailed:
+			log.Error("outcomes not recorded, rows will be claimed again", "rows", n.Rows, "error", n.Err)
+		case Purged:
+			log.Debug("retention deleted published rows", "rows", n.Rows, "took", n.Took.String())
+		}
+	}
+}
+
+func logHealth(log *slog.Logger) Observer {
+	return func(notice any) {
+		switch n := notice.(type) {
+		case BreakerTripped:
+			log.Warn("dependency failed, claiming stopped", "dependency", n.Dependency, "error", n.Err)
+		case BreakerReset:
+			log.Info("dependency recovered", "dependency", n.Dependency, "downtime", n.Downtime.Round(time.Millisecond).String())
+		case TaskFailed:
+			log.Warn("background task failed, will retry", "task", n.Task, "error", n.Err)
+		case PartitionsChanged:
+			if n.Previous > 0 {
+				log.Warn("partition count changed, keys may move to other partitions", "partitions", n.Count, "previous", n.Previous)
+			}
+		case ListenerChanged:
+			if n.Err != nil {
+				log.Warn("notifications unavailable, polling instead", "error", n.Err)
+			} else {
+				log.Info("listening for notifications")
+			}
+		case NotifyTriggerChanged:
+			if n.Working {
+				log.Info("new rows arrive with a notification")
+			} else {
+				log.Warn("new rows arrive without a notification, polling instead", "remedy", "add a trigger that notifies wakeUp.channel")
+			}
+		case ProcessStalled:
+			if n.Duration >= minLoggedStall {
+				log.Warn("process stalled", "duration", n.Duration.Round(time.Millisecond).String())
+			}
+		}
+	}
+}
+
+// logFindings logs a finding only if the previous schema check did not have it.
+func logFindings(log *slog.Logger) Observer {
+	var previous []schema.Finding // Only one goroutine checks the schema.
+	return func(notice any) {
+		n, ok := notice.(SchemaChecked)
+		if !ok {
+			return
+		}
+		for _, f := range n.Findings {
+			if !slices.ContainsFunc(previous, func(p schema.Finding) bool { return p.Message == f.Message }) {
+				log.Warn("schema check found a problem", "code", f.Code, "finding", f.Message, "advice", f.Advice, "statements", strings.Join(f.Statements, " "))
+			}
+		}
+		previous = n.Findings
 	}
 }
 

@@ -28,7 +28,7 @@ type Metrics struct {
 	events, bytes                               prometheus.Gauge
 	table                                       tableGauges
 	findings                                    *prometheus.GaugeVec
-	pauses                                      map[Dependency]*pauseMetrics
+	breakers                                    map[Dependency]*breakerMetrics
 }
 
 // tableGauges show the latest backlog sample, or NaN until there is one.
@@ -75,7 +75,7 @@ func NewMetrics() *Metrics {
 	}, []string{"code"})
 	m.registry.MustRegister(m.findings)
 	m.setFindings(func(report.Code) float64 { return math.NaN() })
-	m.pauses = map[Dependency]*pauseMetrics{Database: m.pause(Database), Broker: m.pause(Broker), Table: m.pause(Table)}
+	m.breakers = map[Dependency]*breakerMetrics{Database: m.newBreakerMetrics(Database), Broker: m.newBreakerMetrics(Broker), Table: m.newBreakerMetrics(Table)}
 	return m
 }
 
@@ -100,26 +100,39 @@ func (m *Metrics) Handler() http.Handler {
 	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{Registry: m.registry})
 }
 
-// Events is what the metrics listen to.
-func (m *Metrics) Events() Events {
-	return Events{
-		Claimed:    m.onClaimed,
-		Published:  m.onPublished,
-		Renewed:    m.onRecorded,
-		Suspected:  func(event.Batch, time.Duration, error) { m.suspected.Inc() },
-		Hinted:     m.wakeUps.Inc,
-		StoodStill: func(took time.Duration) { m.stalled.Add(took.Seconds()) },
-		Settled: func(_ event.Batch, done event.Settled, took time.Duration) {
-			m.settle.Observe(took.Seconds())
-			m.onRecorded(done)
-		},
-		Abandoned: func(_ event.Batch, rows int, _ error) { m.unrecorded.Add(float64(rows)) },
-		Holding:   func(events int, bytes int64) { m.events.Set(float64(events)); m.bytes.Set(float64(bytes)) },
-		Paused:    func(s Dependency, _ error) { m.pauses[s].begin() },
-		Resumed:   func(s Dependency, _ time.Duration) { m.pauses[s].end() },
-		Sampled:   m.onSampled,
-		Examined:  m.onExamined,
-		Purged:    func(deleted int, _ time.Duration) { m.purged.Add(float64(deleted)) },
+// Observe is the metrics' pipeline.Observer.
+func (m *Metrics) Observe(notice any) {
+	switch n := notice.(type) {
+	case Claimed:
+		m.onClaimed(n.Batch, n.Took)
+	case Published:
+		m.onPublished(n.Outcomes, n.Took)
+	case PoisonSuspected:
+		m.suspected.Inc()
+	case Renewed:
+		m.onRecorded(n.Rows)
+	case Settled:
+		m.settle.Observe(n.Took.Seconds())
+		m.onRecorded(n.Rows)
+	case SettleFailed:
+		m.unrecorded.Add(float64(n.Rows))
+	case InFlightChanged:
+		m.events.Set(float64(n.Events))
+		m.bytes.Set(float64(n.Bytes))
+	case BreakerTripped:
+		m.breakers[n.Dependency].begin()
+	case BreakerReset:
+		m.breakers[n.Dependency].end()
+	case BacklogSampled:
+		m.onSampled(n.Backlog)
+	case WokenUp:
+		m.wakeUps.Inc()
+	case Purged:
+		m.purged.Add(float64(n.Rows))
+	case SchemaChecked:
+		m.onSchemaChecked(n.Findings)
+	case ProcessStalled:
+		m.stalled.Add(n.Duration.Seconds())
 	}
 }
 
@@ -133,7 +146,7 @@ func (m *Metrics) onClaimed(b event.Batch, took time.Duration) {
 	m.reclaimed.Add(float64(b.Reclaimed))
 }
 
-func (m *Metrics) onPublished(_ event.Batch, outcomes []event.Outcome, took time.Duration, _ error) {
+func (m *Metrics) onPublished(outcomes []event.Outcome, took time.Duration) {
 	m.send.Observe(took.Seconds())
 	for kind, n := range countKinds(outcomes) {
 		if kind == event.Published {
@@ -166,7 +179,7 @@ func (m *Metrics) onSampled(b event.Backlog) {
 	t.failed.Set(float64(b.Failed))
 }
 
-func (m *Metrics) onExamined(findings []schema.Finding) {
+func (m *Metrics) onSchemaChecked(findings []schema.Finding) {
 	m.setFindings(func(code report.Code) float64 {
 		if slices.ContainsFunc(findings, func(f schema.Finding) bool { return f.Code == string(code) }) {
 			return 1
@@ -181,8 +194,8 @@ func (m *Metrics) setFindings(value func(report.Code) float64) {
 	}
 }
 
-// pauseMetrics describe one circuit breaker, which starts tripped.
-type pauseMetrics struct {
+// breakerMetrics describe one circuit breaker, which starts tripped.
+type breakerMetrics struct {
 	count prometheus.Counter
 
 	mu     sync.Mutex
@@ -190,8 +203,8 @@ type pauseMetrics struct {
 	before time.Duration
 }
 
-func (m *Metrics) pause(s Dependency) *pauseMetrics {
-	p := &pauseMetrics{since: time.Now()}
+func (m *Metrics) newBreakerMetrics(s Dependency) *breakerMetrics {
+	p := &breakerMetrics{since: time.Now()}
 	labels := prometheus.Labels{"subject": string(s)}
 	p.count = prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "relayfleet_pauses_total", ConstLabels: labels,
@@ -205,7 +218,7 @@ func (m *Metrics) pause(s Dependency) *pauseMetrics {
 }
 
 // begin is also called in the middle of a pause, when its reason changes.
-func (p *pauseMetrics) begin() {
+func (p *breakerMetrics) begin() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.since.IsZero() {
@@ -214,7 +227,7 @@ func (p *pauseMetrics) begin() {
 	}
 }
 
-func (p *pauseMetrics) end() {
+func (p *breakerMetrics) end() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.since.IsZero() {
@@ -223,7 +236,7 @@ func (p *pauseMetrics) end() {
 	}
 }
 
-func (p *pauseMetrics) seconds() float64 {
+func (p *breakerMetrics) seconds() float64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	total := p.before

@@ -27,8 +27,8 @@ func neverAcknowledge(id string) func(event.Batch) ([]event.Outcome, error) {
 
 func countFailures(suspected, paused *int) func(*Config) {
 	return func(c *Config) {
-		c.Events.Suspected = func(event.Batch, time.Duration, error) { *suspected++ }
-		c.Events.Paused = func(Dependency, error) { *paused++ }
+		on(c, func(PoisonSuspected) { *suspected++ })
+		on(c, func(BreakerTripped) { *paused++ })
 	}
 }
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 const (
@@ -46,21 +46,23 @@ func (r *Relay) keepOwnership(ctx context.Context) {
 // ownershipFailed trips the table's breaker and returns the wait until the next try.
 func (r *Relay) ownershipFailed(err error) time.Duration {
 	r.table.trip(err)
-	switch outbox.Classify(err).Code {
-	case outbox.TableOwnedBy:
+	switch r.config.Diagnose(Table, err).Code {
+	case report.TableOwnedBy:
 		return standbyEvery
-	case outbox.RelaysOfBefore:
+	case report.RelaysOfBefore:
 		r.awaitedHandover.Store(true)
 		return handoverEvery
-	case outbox.Unreachable:
+	case report.Unreachable:
 		r.database.trip(err) // No claim runs without ownership, so no claim would notice.
+		return ownershipRetryWait
+	default:
+		return ownershipRetryWait
 	}
-	return ownershipRetryWait
 }
 
 // storeFailed trips the breaker that a claim or renewal error belongs to.
 func (r *Relay) storeFailed(err error) {
-	if outbox.Classify(err).Code != outbox.TableNotOwned {
+	if r.config.Diagnose(Table, err).Code != report.TableNotOwned {
 		r.database.trip(err)
 		return
 	}

@@ -1,14 +1,13 @@
 package relay
 
 import (
-	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 // No claim runs without ownership, so only the ownership check can notice the outage.
@@ -23,7 +22,7 @@ func TestOwnershipCheckDetectsDatabaseOutage(t *testing.T) {
 		time.Sleep(time.Minute)
 		require.True(t, f.relay.database.isHealthy())
 
-		down := &outbox.Problem{Code: outbox.Unreachable, Err: errors.New("connection refused")}
+		down := &fakeError{Cause{Code: report.Unreachable}}
 		own.set(down)
 		f.database.set(down)
 		time.Sleep(time.Minute)

@@ -19,6 +19,8 @@ type Config struct {
 	CheckDatabase, CheckBroker Check
 	// CheckOwnership acquires or confirms the fleet's ownership of the table. nil skips ownership.
 	CheckOwnership Check
+	// Diagnose explains an error of the store, a publisher or a check.
+	Diagnose func(Dependency, error) Cause
 	// BatchSize is how many rows a claim takes at most.
 	BatchSize int
 	// MaxBytes bounds the payloads that the relay holds; unset: 32 MiB.
@@ -35,8 +37,8 @@ type Config struct {
 	Purge Purge
 	// Grace is how long sends may go on after a stop; unset: 20 s. Settles have
 	// SettleGrace more.
-	Grace  time.Duration
-	Events Events
+	Grace    time.Duration
+	Observer Observer
 }
 
 const (
@@ -52,7 +54,7 @@ const (
 // Pipeline claims, publishes and settles the events of one table.
 type Relay struct {
 	config   Config
-	events   Events
+	observe  Observer
 	database *breaker
 	broker   *breaker
 	// table is healthy while this fleet owns the table.
@@ -63,10 +65,11 @@ type Relay struct {
 	// These flags are never cleared; see Ready.
 	claimedOnce, awaitedHandover, reachedBroker atomic.Bool
 	stopping                                    atomic.Bool
-	outageDetector                              outageDetector
-	watchdogs                                   []*watchdog
-	claiming                                    *watchdog
-	workers                                     []workerWatchdogs
+
+	outageDetector outageDetector
+	watchdogs      []*watchdog
+	claiming       *watchdog
+	workers        []workerWatchdogs
 }
 
 type workerWatchdogs struct{ sending, settling *watchdog }
@@ -79,11 +82,11 @@ func New(c Config) *Relay {
 	if c.MaxBytes == 0 {
 		c.MaxBytes = defaultMaxBytes
 	}
-	events := Tee(c.Events)
+	c.Observer = Observers(c.Observer)
 	r := &Relay{
-		config: c, events: events,
-		database: newBreaker(Database, events), broker: newBreaker(Broker, events), table: newBreaker(Table, events),
-		claimed: make(chan *leasedBatch), inFlight: &inFlight{told: events.Holding},
+		config: c, observe: c.Observer,
+		database: newBreaker(Database, c), broker: newBreaker(Broker, c), table: newBreaker(Table, c),
+		claimed: make(chan *leasedBatch), inFlight: &inFlight{observe: c.Observer},
 	}
 	r.claiming = r.newWatchdog()
 	for range c.Publishers {
@@ -98,6 +101,12 @@ func New(c Config) *Relay {
 func (r *Relay) Ready() bool {
 	return (r.claimedOnce.Load() || r.awaitedHandover.Load()) && r.reachedBroker.Load()
 }
+
+// WaitForDatabase blocks until the database is healthy or ctx ends.
+func (r *Relay) WaitForDatabase(ctx context.Context) error { return r.database.waitHealthy(ctx) }
+
+// BrokerAvailable reports whether the broker's circuit breaker allows claims.
+func (r *Relay) BrokerAvailable() bool { return r.broker.isHealthy() }
 
 // Run works until ctx ends, then finishes the batches in flight.
 func (r *Relay) Run(ctx context.Context) {
@@ -149,9 +158,9 @@ func (r *Relay) sampleBacklog(ctx context.Context) {
 		b, err := r.config.Store.Backlog(ctx)
 		switch {
 		case err == nil:
-			r.events.Sampled(b)
+			r.observe(BacklogSampled{Backlog: b})
 		case ctx.Err() == nil:
-			r.events.Warned("sample the backlog", err)
+			r.observe(TaskFailed{Task: "sample the backlog", Err: err})
 		}
 		if Sleep(ctx, sampleEvery) != nil {
 			return

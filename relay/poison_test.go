@@ -10,19 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/report"
 )
-
-func (f *fixture) withWorkers(n int, change func(*Config)) {
-	c := f.config()
-	for range n - 1 {
-		c.Publishers = append(c.Publishers, f.publisher)
-	}
-	if change != nil {
-		change(&c)
-	}
-	f.relay = New(c)
-}
 
 func TestSuspectedPoisonIsPublishedInIsolation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -118,10 +106,4 @@ func TestNoPoisonClaimDuringOutage(t *testing.T) {
 		stop()
 		require.Equal(t, []string{"s"}, f.store.poison)
 	})
-}
-
-func TestAbandonedEventsAreReported(t *testing.T) {
-	tracker := NewTracker(report.Report{}, 10)
-	tracker.Events().Claimed(event.Batch{Abandoned: 2}, time.Millisecond)
-	require.EqualValues(t, 2, tracker.Report().Rates.Abandoned)
 }

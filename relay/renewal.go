@@ -89,10 +89,10 @@ func (r *Relay) renewOnce(ctx context.Context, leased *leasedBatch) (event.Settl
 	case renewed.Stale > 0:
 		leased.lost.Store(true)
 		leased.deadline.Cut()
-		r.events.Renewed(renewed)
+		r.observe(Renewed{Rows: renewed})
 	default:
 		leased.extend(begun.Add(leased.batch.Lease))
-		r.events.Renewed(renewed)
+		r.observe(Renewed{Rows: renewed})
 	}
 	return renewed, err
 }

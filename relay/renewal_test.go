@@ -18,7 +18,7 @@ func runSlowSend(t *testing.T, f *fixture, took time.Duration, change func(*Conf
 	f.publisher.took = took
 	c := f.config()
 	c.MaxClaim = 4 * f.store.lease
-	c.Events.Published = func(_ event.Batch, _ []event.Outcome, d time.Duration, _ error) { sent = d }
+	on(&c, func(n Published) { sent = n.Took })
 	if change != nil {
 		change(&c)
 	}
@@ -59,8 +59,8 @@ func TestLostClaimEndsSendWithoutTrippingBreaker(t *testing.T) {
 		f.store.renew = func(context.Context) (event.Settled, error) { return event.Settled{Renewed: 2, Stale: 1}, nil }
 		failures := 0
 		sent := runSlowSend(t, f, time.Hour, func(c *Config) {
-			c.Events.Paused = func(Dependency, error) { failures++ }
-			c.Events.Suspected = func(event.Batch, time.Duration, error) { failures++ }
+			on(c, func(BreakerTripped) { failures++ })
+			on(c, func(PoisonSuspected) { failures++ })
 		})
 		require.InDelta(t, 10, sent.Seconds(), 2, "at the first renewal")
 		require.Zero(t, failures)
@@ -139,7 +139,7 @@ func TestHangingRenewalDoesNotDelaySettle(t *testing.T) {
 			return event.Settled{}, ctx.Err()
 		}
 		paused := 0
-		runSlowSend(t, f, 15*time.Second, func(c *Config) { c.Events.Paused = func(Dependency, error) { paused++ } })
+		runSlowSend(t, f, 15*time.Second, func(c *Config) { on(c, func(BreakerTripped) { paused++ }) })
 		sent, _, _, _ := f.store.snapshot()
 		require.Len(t, sent, 3)
 		require.False(t, f.store.contended, "a settle waits for the end of the renewal")

@@ -32,9 +32,9 @@ func (r *Relay) purgeOnce(ctx context.Context) (more bool) {
 	took := time.Since(begin)
 	switch {
 	case err == nil && deleted > 0:
-		r.events.Purged(deleted, took)
+		r.observe(Purged{Rows: deleted, Took: took})
 	case err != nil && ctx.Err() == nil:
-		r.events.Warned("delete published rows", err)
+		r.observe(TaskFailed{Task: "delete published rows", Err: err})
 	}
 	return err == nil && more && Sleep(ctx, purgeWaitFactor*took) == nil
 }

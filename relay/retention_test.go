@@ -41,10 +41,9 @@ func TestRetentionDrainsAndRepeats(t *testing.T) {
 func TestRetentionFailureIsReportedAndRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var tries, reported atomic.Int64
-		r := New(Config{
-			Purge:  func(context.Context) (int, bool, error) { tries.Add(1); return 0, true, errors.New("no grant") },
-			Events: Events{Warned: func(string, error) { reported.Add(1) }},
-		})
+		c := Config{Purge: func(context.Context) (int, bool, error) { tries.Add(1); return 0, true, errors.New("no grant") }}
+		on(&c, func(TaskFailed) { reported.Add(1) })
+		r := New(c)
 		r.database.reset()
 		r.table.reset()
 		ctx, cancel := context.WithCancel(t.Context())

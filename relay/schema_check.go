@@ -2,6 +2,7 @@ package relay
 
 import (
 	"context"
+	"fmt"
 	"reflect"
 	"time"
 
@@ -15,13 +16,13 @@ const schemaCheckEvery = 5 * time.Minute
 // checkSchema runs the full schema check at the start, after a table change and periodically. It only reports;
 // blocking findings trip the database's circuit breaker through checkDatabase.
 func (o *Opened) checkSchema(ctx context.Context) {
-	for o.database.waitHealthy(ctx) == nil {
-		found, err := o.doctor.Examine(ctx)
+	for o.WaitForDatabase(ctx) == nil {
+		found, err := o.checker.Examine(ctx)
 		switch {
 		case err == nil:
-			o.events.Examined(found.Findings)
+			o.observe(SchemaChecked{Findings: found.Findings})
 		case ctx.Err() == nil:
-			o.events.Warned("check the schema", err)
+			o.observe(TaskFailed{Task: "check the schema", Err: err})
 		}
 		select {
 		case <-time.After(Jittered(schemaCheckEvery)):
@@ -32,9 +33,9 @@ func (o *Opened) checkSchema(ctx context.Context) {
 }
 
 // checkAndSignal returns the check that a changed table must pass before the next claim.
-func checkAndSignal(doctor *schema.Doctor, passed chan<- struct{}) func(context.Context) error {
+func checkAndSignal(checker *schema.Doctor, passed chan<- struct{}) func(context.Context) error {
 	return func(ctx context.Context) error {
-		if err := doctor.Check(ctx); err != nil {
+		if err := checker.Check(ctx); err != nil {
 			return err
 		}
 		select {
@@ -45,7 +46,7 @@ func checkAndSignal(doctor *schema.Doctor, passed chan<- struct{}) func(context.
 	}
 }
 
-func newDoctor(s settings.Settings, db *outbox.DB, m outbox.Mapping) *schema.Doctor {
+func newChecker(s settings.Settings, db *outbox.DB, m outbox.Mapping) *schema.Doctor {
 	table := outbox.Table{Schema: s.Table.Schema, Name: s.Table.Name}
 	use := schema.Use{Order: orderOf(s), Retention: retentionOf(s.Retention), Pooling: outbox.Pooling(s.Database.Pooling), Preset: unmodifiedPreset(s, m)}
 	return schema.New(db, table, m, use)
@@ -61,4 +62,33 @@ func unmodifiedPreset(s settings.Settings, m outbox.Mapping) string {
 		return ""
 	}
 	return string(s.Mapping.Preset)
+}
+
+// checkDatabase reloads the credentials first. Bad new ones matter only if the current ones fail too.
+func checkDatabase(ctx context.Context, db *outbox.DB, checker *schema.Doctor) error {
+	refused := db.Refresh(ctx)
+	err := checker.Check(ctx)
+	if err != nil && refused != nil {
+		return refused
+	}
+	return err
+}
+
+// OpenChecker returns the schema checker of the configured table. It uses the relay's role, or the URI in
+// adminURIFile if that is set. It does not connect yet.
+func OpenChecker(s settings.Settings, adminURIFile string) (checker *schema.Doctor, closeAll func(), err error) {
+	mapping, err := mappingOf(s)
+	if err != nil {
+		return nil, nil, err
+	}
+	config := databaseConfig(s, "schema")
+	if adminURIFile != "" {
+		config = schema.AdminConfig(config, adminURIFile)
+		s.Database.Pooling = settings.PoolingSession
+	}
+	db, err := outbox.Open(config)
+	if err != nil {
+		return nil, nil, fmt.Errorf("open database: %w", err)
+	}
+	return newChecker(s, db, mapping), db.Close, nil
 }

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
 const (
@@ -107,7 +106,7 @@ func (r *Relay) record(work context.Context, leased *leasedBatch, parts [][]int,
 		begin := time.Now()
 		done, err := do(ctx, parts[0])
 		if err == nil {
-			r.events.Settled(leased.batch, done, time.Since(begin))
+			r.observe(Settled{Batch: leased.batch, Rows: done, Took: time.Since(begin)})
 			parts, wait = parts[1:], firstSettleWait
 			continue
 		}
@@ -116,11 +115,11 @@ func (r *Relay) record(work context.Context, leased *leasedBatch, parts [][]int,
 			r.database.trip(err)
 		}
 		if Sleep(ctx, wait) != nil {
-			r.events.Abandoned(leased.batch, len(slices.Concat(parts...)), err)
+			r.observe(SettleFailed{Rows: len(slices.Concat(parts...)), Err: err})
 			return
 		}
 		wait = min(2*wait, maxSettleWait)
-		if rows.FewerMayDo(err) {
+		if r.config.Diagnose(Database, err).Splittable {
 			parts = r.split(leased.batch.Events, parts)
 		}
 	}

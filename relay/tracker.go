@@ -1,11 +1,11 @@
 package relay
 
 import (
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -26,28 +26,28 @@ type Tracker struct {
 		// partitions of the fleet's topic; 0: unknown.
 		partitions int
 		// listenErr is meaningful once listens is set.
-		listens     bool
-		heard       error
-		unannounced bool
-		stopping    bool
-		minute      lastMinute
+		listens       bool
+		listenErr     error
+		notifyMissing bool
+		stopping      bool
+		minute        lastMinute
 	}
 }
 
 // health is a cause and the time at which it last changed.
 type health struct {
-	finding
+	cause Cause
 	since time.Time
 }
 
-func (h *health) set(f finding) {
-	if !f.equals(h.finding) {
-		*h = health{f, time.Now()}
+func (h *health) set(c Cause) {
+	if !c.Same(h.cause) {
+		*h = health{c, time.Now()}
 	}
 }
 
 func (h health) report() report.Health {
-	return report.Health{Code: h.code, Slots: h.slots, ForSeconds: int64(time.Since(h.since).Seconds())}
+	return report.Health{Code: h.cause.Code, Slots: h.cause.Slots, ForSeconds: int64(time.Since(h.since).Seconds())}
 }
 
 // NewTracker returns a tracker whose reports start from r, the relay's identity.
@@ -55,78 +55,95 @@ func NewTracker(r report.Report, batchSize int) *Tracker {
 	r.Version = report.Version
 	t := &Tracker{identity: r, batchSize: batchSize}
 	for _, h := range []*health{&t.mu.database, &t.mu.schema, &t.mu.table, &t.mu.broker} {
-		h.set(finding{code: report.Unchecked})
+		h.set(Cause{Code: report.Unchecked})
 	}
 	return t
 }
 
-// Events is what the tracker listens to.
-func (t *Tracker) Events() Events {
-	return Events{
-		Claimed:   func(b event.Batch, took time.Duration) { t.count(t.claimed(b, took)) },
-		Published: t.published,
-		Suspected: func(_ event.Batch, took time.Duration, _ error) {
-			t.count(counts{rates: report.Rates{Suspected: 1}, send: histogramOf(took)})
-		},
-		Renewed: func(done event.Settled) { t.count(settled(done)) },
-		Settled: func(_ event.Batch, done event.Settled, took time.Duration) {
-			c := settled(done)
-			c.settle = histogramOf(took)
-			t.count(c)
-		},
-		Paused: func(s Dependency, err error) {
-			t.paused(s, err)
-			if s == Database && outbox.Classify(err).Overload {
-				t.count(counts{rates: report.Rates{Overloads: 1}})
-			}
-		},
-		Resumed:  func(s Dependency, _ time.Duration) { t.resumed(s) },
-		Sampled:  t.sampled,
-		Examined: t.examined,
+// Observe is the tracker's pipeline.Observer.
+func (t *Tracker) Observe(notice any) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.updateState(notice)
+	t.mu.minute.add(time.Now(), new(t.countsOf(notice)))
+}
 
-		Partitioned: func(now, _ int) { t.partitioned(now) },
-		Heard:       t.heard,
-		Announced:   t.announced,
-		Hinted:      func() { t.count(counts{rates: report.Rates{Hinted: 1}}) },
-		StoodStill:  func(took time.Duration) { t.count(counts{longestStall: took}) },
+func (t *Tracker) updateState(notice any) {
+	switch n := notice.(type) {
+	case BreakerTripped:
+		t.setHealth(n.Dependency, n.Cause)
+	case BreakerReset:
+		t.setHealth(n.Dependency, Cause{Code: report.OK})
+	case BacklogSampled:
+		t.mu.arrivals = arrivals(t.mu.backlog, n.Backlog)
+		t.mu.backlog, t.mu.sampled = &n.Backlog, time.Now()
+	case NotifyTriggerChanged:
+		t.mu.notifyMissing = !n.Working
+	case ListenerChanged:
+		t.mu.listens, t.mu.listenErr = true, n.Err
+	case PartitionsChanged:
+		t.mu.partitions = n.Count
+	case SchemaChecked:
+		t.mu.findings = warningCodes(n.Findings)
 	}
 }
 
-func (t *Tracker) examined(findings []schema.Finding) {
-	var codes []report.Code
+func (t *Tracker) countsOf(notice any) (c counts) {
+	switch n := notice.(type) {
+	case Claimed:
+		c = t.claimed(n.Batch, n.Took)
+	case Published:
+		if n.Err == nil { // A send that an outage ended says nothing about latency.
+			c.send = histogramOf(n.Took)
+		}
+	case PoisonSuspected:
+		c.rates.Suspected, c.send = 1, histogramOf(n.Took)
+	case Renewed:
+		c = settled(n.Rows)
+	case Settled:
+		c = settled(n.Rows)
+		c.settle = histogramOf(n.Took)
+	case BreakerTripped:
+		if n.Dependency == Database && n.Cause.Overload {
+			c.rates.Overloads = 1
+		}
+	case WokenUp:
+		c.rates.Hinted = 1
+	case ProcessStalled:
+		c.longestStall = n.Duration
+	}
+	return c
+}
+
+// setHealth reports the database's one circuit breaker as two entries, database and schema.
+func (t *Tracker) setHealth(d Dependency, c Cause) {
+	switch {
+	case d == Broker:
+		t.mu.broker.set(c)
+	case d == Table:
+		t.mu.table.set(c)
+	case c.Code == report.OK || isSchemaProblem(c.Code):
+		t.mu.database.set(Cause{Code: report.OK})
+		t.mu.schema.set(c)
+	default:
+		t.mu.database.set(c)
+	}
+}
+
+func warningCodes(findings []schema.Finding) (codes []report.Code) {
 	for _, code := range schema.Codes(findings, schema.Warning) {
 		codes = append(codes, report.Code(code))
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.mu.findings = codes[:min(len(codes), report.MaxFindings)]
-}
-
-func (t *Tracker) partitioned(now int) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.mu.partitions = now
-}
-
-func (t *Tracker) heard(err error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.mu.listens, t.mu.heard = true, err
-}
-
-func (t *Tracker) announced(yes bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.mu.unannounced = !yes
+	return codes[:min(len(codes), report.MaxFindings)]
 }
 
 func (t *Tracker) notifications() report.Code {
 	switch {
 	case !t.mu.listens:
 		return ""
-	case t.mu.heard != nil:
+	case t.mu.listenErr != nil:
 		return report.NotHeard
-	case t.mu.unannounced:
+	case t.mu.notifyMissing:
 		return report.NotAnnounced
 	default:
 		return report.OK
@@ -165,7 +182,7 @@ func (t *Tracker) state() report.State {
 	switch {
 	case t.mu.stopping:
 		return report.Stopping
-	case t.mu.database.code == report.OK && t.mu.schema.code == report.OK && t.mu.table.code == report.OK && t.mu.broker.code == report.OK:
+	case t.mu.database.cause.Code == report.OK && t.mu.schema.cause.Code == report.OK && t.mu.table.cause.Code == report.OK && t.mu.broker.cause.Code == report.OK:
 		return report.Running
 	default:
 		return report.Waiting
@@ -203,63 +220,12 @@ func activeKeys(n *int) *int64 {
 	return new(int64(*n))
 }
 
-func (t *Tracker) paused(s Dependency, err error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	switch s {
-	case Broker:
-		t.mu.broker.set(brokerFinding(err))
-		return
-	case Table:
-		t.mu.table.set(databaseFinding(err))
-		return
-	case Database:
-	}
-	f := databaseFinding(err)
-	if f.aboutSchema() {
-		t.mu.database.set(finding{code: report.OK})
-		t.mu.schema.set(f)
-		return
-	}
-	t.mu.database.set(f)
-}
-
-func (t *Tracker) resumed(s Dependency) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	ok := finding{code: report.OK}
-	switch s {
-	case Broker:
-		t.mu.broker.set(ok)
-		return
-	case Table:
-		t.mu.table.set(ok)
-		return
-	case Database:
-	}
-	t.mu.database.set(ok)
-	t.mu.schema.set(ok)
-}
-
-func (t *Tracker) sampled(b event.Backlog) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.mu.arrivals = arrivals(t.mu.backlog, b)
-	t.mu.backlog, t.mu.sampled = &b, time.Now()
-}
-
 // arrivals returns inserts per minute, or nil for the first sample and after a failover or statistics reset.
 func arrivals(before *event.Backlog, now event.Backlog) *float64 {
 	if before == nil || now.Inserted < before.Inserted || !now.SampledAt.After(before.SampledAt) {
 		return nil
 	}
 	return new(float64(now.Inserted-before.Inserted) / now.SampledAt.Sub(before.SampledAt).Minutes())
-}
-
-func (t *Tracker) count(c counts) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.mu.minute.add(time.Now(), &c)
 }
 
 func (t *Tracker) claimed(b event.Batch, took time.Duration) counts {
@@ -275,17 +241,17 @@ func (t *Tracker) claimed(b event.Batch, took time.Duration) counts {
 	return c
 }
 
-// published counts no send that an outage has ended: it says nothing of how long
-// sends take. One without an answer from a broker that is well takes at least as long.
-func (t *Tracker) published(_ event.Batch, _ []event.Outcome, took time.Duration, err error) {
-	if err == nil {
-		t.count(counts{send: histogramOf(took)})
-	}
-}
-
 func settled(done event.Settled) counts {
 	return counts{rates: report.Rates{
 		Published: int64(done.Sent), Retried: int64(done.Retried), Failed: int64(done.Failed),
 		Released: int64(done.Released), Stale: int64(done.Stale), Overtaken: int64(done.Overtaken), AlreadyMine: int64(done.AlreadyMine),
 	}}
+}
+
+// isSchemaProblem reports whether the database is reachable but the table is unusable.
+func isSchemaProblem(code report.Code) bool {
+	return slices.Contains([]report.Code{
+		report.TableMissing, report.ColumnsMissing, report.ColumnsMistyped, report.PermissionDenied,
+		report.ColumnsUnwritable, report.IDNotUnique, report.StatusNotAllowed, report.RowSecurity, report.SequenceBehind,
+	}, code)
 }

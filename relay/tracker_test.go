@@ -2,7 +2,6 @@ package relay
 
 import (
 	"errors"
-	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -10,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -38,18 +37,18 @@ func TestArrivalRateBetweenSamples(t *testing.T) {
 func TestReportCountsLastMinute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tracker := NewTracker(report.Report{}, 2)
-		told := tracker.Events()
+		observe := tracker.Observe
 		tell := func() {
-			told.Claimed(event.Batch{Events: make([]event.Event, 2), Reclaimed: 1}, 3*time.Millisecond)
-			told.Published(event.Batch{}, nil, 80*time.Millisecond, nil)
-			told.Published(event.Batch{}, nil, time.Minute, errors.New("no answer"))
-			told.StoodStill(2999500 * time.Microsecond)
-			told.StoodStill(time.Millisecond)
-			told.Suspected(event.Batch{}, 80*time.Millisecond, nil)
-			told.Renewed(event.Settled{Renewed: 9, Stale: 1})
-			told.Settled(event.Batch{}, event.Settled{
+			observe(Claimed{Batch: event.Batch{Events: make([]event.Event, 2), Reclaimed: 1}, Took: 3 * time.Millisecond})
+			observe(Published{Took: 80 * time.Millisecond})
+			observe(Published{Took: time.Minute, Err: errors.New("no answer")})
+			observe(ProcessStalled{Duration: 2999500 * time.Microsecond})
+			observe(ProcessStalled{Duration: time.Millisecond})
+			observe(PoisonSuspected{Took: 80 * time.Millisecond})
+			observe(Renewed{Rows: event.Settled{Renewed: 9, Stale: 1}})
+			observe(Settled{Rows: event.Settled{
 				Sent: 1, Retried: 2, Failed: 3, Released: 4, AlreadyMine: 5, Overtaken: 6, Stale: 7,
-			}, 900*time.Microsecond)
+			}, Took: 900 * time.Microsecond})
 		}
 		tell()
 		r := tracker.Report()
@@ -71,15 +70,15 @@ func TestReportCountsLastMinute(t *testing.T) {
 
 func TestReportIncludesBacklogSample(t *testing.T) {
 	tracker := NewTracker(report.Report{}, 2)
-	told := tracker.Events()
-	told.Sampled(event.Backlog{Inserted: 7, HeldBack: 2, ActiveKeys: new(3), TableBytes: 8192, SpareConnections: 90})
-	told.Paused(Database, fmt.Errorf("claim: %w", &outbox.Problem{Code: outbox.DatabaseFailed, Overload: true, Err: errors.New("canceled")}))
-	told.Paused(Database, errors.New("another trouble"))
+	observe := tracker.Observe
+	observe(BacklogSampled{Backlog: event.Backlog{Inserted: 7, HeldBack: 2, ActiveKeys: new(3), TableBytes: 8192, SpareConnections: 90}})
+	observe(BreakerTripped{Dependency: Database, Cause: Cause{Code: report.DatabaseFailed, Overload: true}})
+	observe(BreakerTripped{Dependency: Database, Cause: Cause{Code: report.DatabaseFailed}})
 	r := tracker.Report()
 	require.EqualValues(t, 1, r.Rates.Overloads)
 	b := r.Backlog
 	require.Equal(t, []int64{7, 2, 3, 8192, 90}, []int64{*b.Inserted, b.HeldBack, *b.ActiveKeys, *b.TableBytes, *b.SpareConnections})
-	told.Sampled(event.Backlog{})
+	observe(BacklogSampled{Backlog: event.Backlog{}})
 	require.Nil(t, tracker.Report().Backlog.ActiveKeys, "there is no order of keys")
 }
 
@@ -97,4 +96,45 @@ func TestPercentilesAreNeverTooSmallAndNotMuchTooLarge(t *testing.T) {
 	require.EqualValues(t, 1000, got.Max)
 	long := histogramOf(time.Hour)
 	require.EqualValues(t, 3_600_000, long.latency().P50)
+}
+
+func TestAbandonedEventsAreReported(t *testing.T) {
+	tracker := NewTracker(report.Report{}, 10)
+	tracker.Observe(Claimed{Batch: event.Batch{Abandoned: 2}, Took: time.Millisecond})
+	require.EqualValues(t, 2, tracker.Report().Rates.Abandoned)
+}
+
+func warnings(codes ...string) (findings []schema.Finding) {
+	for _, code := range codes {
+		findings = append(findings, schema.Finding{Code: code, Severity: schema.Warning, Message: "message of " + code, Statements: []string{"VACUUM;"}})
+	}
+	return findings
+}
+
+func TestEveryWarningCanBeReported(t *testing.T) {
+	all := []string{
+		schema.ColumnsNullable, schema.LeaseUnchecked, schema.FailedUnchecked, schema.IndexMissing, schema.IndexInvalid,
+		schema.IndexDifferent, schema.PlanUnsuitable, schema.DeleteDenied, schema.ForeignKeys, schema.UpdateTriggers,
+		schema.RowsWithoutLease, schema.RowsWithoutDueTime, schema.StrayLeases, schema.RowsVanish, schema.AutovacuumSlow,
+		schema.OldSnapshot, schema.AsynchronousCommit, schema.AuditTableMissing,
+		schema.Unlogged, schema.ChildTables, schema.SequenceReused, schema.SequenceUnverified, schema.IndexLimitsKeys, schema.VirtualKey,
+	}
+	known := []string{}
+	for _, code := range report.FindingCodes() {
+		known = append(known, string(code))
+	}
+	require.ElementsMatch(t, all, known)
+	for _, code := range []string{schema.ColumnsUnwritable, schema.IDNotUnique, schema.StatusNotAllowed, schema.RowSecurity} {
+		require.Contains(t, report.Codes(), report.Code(code))
+		require.True(t, isSchemaProblem(report.Code(code)))
+	}
+
+	tracker := NewTracker(report.Report{}, 10)
+	require.Nil(t, tracker.Report().Findings)
+	tracker.Observe(SchemaChecked{Findings: append(warnings(all...), schema.Finding{Code: "TableMissing", Severity: schema.Blocking})})
+	require.Len(t, tracker.Report().Findings, report.MaxFindings)
+	tracker.Observe(SchemaChecked{Findings: warnings(schema.IndexMissing, schema.IndexMissing)})
+	require.Equal(t, []report.Code{report.IndexMissing}, tracker.Report().Findings)
+	tracker.Observe(SchemaChecked{})
+	require.Empty(t, tracker.Report().Findings)
 }

@@ -41,7 +41,7 @@ func (r *Relay) publishOnce(work context.Context, publisher Publisher, leased *l
 		outcomes = make([]event.Outcome, len(b.Events))
 	}
 	took := time.Since(begin)
-	r.events.Published(b, outcomes, took, err)
+	r.observe(Published{Batch: b, Outcomes: outcomes, Took: took, Err: err})
 	sent := sentBatch{leasedBatch: leased, outcomes: outcomes}
 	switch {
 	case err == nil:
@@ -53,7 +53,7 @@ func (r *Relay) publishOnce(work context.Context, publisher Publisher, leased *l
 		// A shutdown or a lost claim ended the send; the broker did not fail.
 	case hasKind(outcomes, event.Unknown) && r.brokerIsHealthy(work, leased):
 		sent.suspectedPoison = true
-		r.events.Suspected(b, took, err)
+		r.observe(PoisonSuspected{Batch: b, Took: took, Err: err})
 	default:
 		r.broker.trip(err)
 	}

@@ -47,22 +47,22 @@ func (t *timings) take() (claims, settles, ages []time.Duration) {
 }
 
 // events notes claims of at least that many rows, and settles.
-func (t *timings) events(atLeast int) relay.Events {
-	return relay.Events{
-		Claimed: func(b event.Batch, took time.Duration) {
-			if len(b.Events) < atLeast {
+func (t *timings) events(atLeast int) relay.Observer {
+	return func(notice any) {
+		switch n := notice.(type) {
+		case relay.Claimed:
+			if len(n.Batch.Events) < atLeast {
 				return
 			}
 			t.mu.Lock()
 			defer t.mu.Unlock()
-			t.claims, t.ages = append(t.claims, took), append(t.ages, b.Events[0].Age)
-		},
-		Settled: func(_ event.Batch, done event.Settled, took time.Duration) {
+			t.claims, t.ages = append(t.claims, n.Took), append(t.ages, n.Batch.Events[0].Age)
+		case relay.Settled:
 			t.mu.Lock()
 			defer t.mu.Unlock()
-			t.sent += done.Sent
-			t.settles = append(t.settles, took)
-		},
+			t.sent += n.Rows.Sent
+			t.settles = append(t.settles, n.Took)
+		}
 	}
 }
 
@@ -89,7 +89,7 @@ func (t *timings) awaitSent(ctx context.Context, events int) error {
 }
 
 // startWithoutBroker runs an in-process relay without a broker. It uses only Order and Retention of want.
-func (s *services) startWithoutBroker(ctx context.Context, listener relay.Events, want rows.Config) (stop func(), err error) {
+func (s *services) startWithoutBroker(ctx context.Context, listener relay.Observer, want rows.Config) (stop func(), err error) {
 	uri, err := s.uriFile(relayRole)
 	if err != nil {
 		return nil, err
@@ -109,11 +109,12 @@ func (s *services) startWithoutBroker(ctx context.Context, listener relay.Events
 	r := relay.New(relay.Config{
 		Store: store, Publishers: []relay.Publisher{noopPublisher{}},
 		CheckDatabase: db.Refresh,
+		Diagnose:      relay.Diagnose,
 		CheckBroker:   func(context.Context) error { return nil },
 		BatchSize:     batchSize,
 		Ordered:       want.Order.ByKey,
 		Purge:         purge,
-		Events:        listener,
+		Observer:      listener,
 	})
 	running, cancel := context.WithCancel(ctx)
 	ended := make(chan struct{})

@@ -10,6 +10,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/relayfleet/relayfleet/hack/service"
+	"github.com/relayfleet/relayfleet/relay"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
@@ -88,8 +89,12 @@ func (b *bench) aroundDelete(ctx context.Context, s *services) error {
 	}
 
 	var deleted, batches atomic.Int64
-	events := t.events(1)
-	events.Purged = func(n int, _ time.Duration) { deleted.Add(int64(n)); batches.Add(1) }
+	events := relay.Observers(t.events(1), func(notice any) {
+		if n, ok := notice.(relay.Purged); ok {
+			deleted.Add(int64(n.Rows))
+			batches.Add(1)
+		}
+	})
 	if stop, err = s.startWithoutBroker(ctx, events, rows.Config{Retention: &rows.Retention{Window: keepFor}}); err != nil {
 		return err
 	}

@@ -66,7 +66,7 @@ func TestNotificationsWakeARelay(t *testing.T) {
 	hinted := r.report().Rates.Hinted
 	require.GreaterOrEqual(t, hinted, int64(commits/2), "a timer may be faster now and then")
 	require.LessOrEqual(t, hinted, int64(commits))
-	require.Contains(t, r.log(), "Notifications are heard")
+	require.Contains(t, r.log(), "listening for notifications")
 	f.requireDelivered()
 
 	// A relay in polling mode ignores notifications and reports no state for them.
@@ -92,7 +92,7 @@ func TestDroppedNotifyTriggerIsReportedAndFallsBackToPolling(t *testing.T) {
 	r.awaitNotifications(report.OK)
 	f.exec("DROP TRIGGER outbox_notify ON outbox; DROP FUNCTION outbox_notify")
 	f.commitUntil(r, report.NotAnnounced)
-	require.Contains(t, r.log(), "New rows come without a notification")
+	require.Contains(t, r.log(), "new rows arrive without a notification")
 	require.Equal(t, report.Running, r.report().State)
 	f.exec(documentedTrigger(t))
 	f.commitUntil(r, report.OK)
@@ -121,7 +121,7 @@ func TestLostListenConnectionIsReportedAndFallsBackToPolling(t *testing.T) {
 	for range 3 {
 		f.commit()
 	}
-	require.Contains(t, r.log(), "Notifications are not heard")
+	require.Contains(t, r.log(), "notifications unavailable")
 	r.awaitNotifications(report.OK)
 	f.commit()
 	f.requireDelivered()

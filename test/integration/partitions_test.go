@@ -53,6 +53,6 @@ func TestPartitionsThatAreAddedUnderLoad(t *testing.T) {
 	require.NoError(t, f.owner.QueryRow(t.Context(), keyInversions).Scan(&inversions))
 	require.Zero(t, inversions)
 	for _, r := range both {
-		require.Contains(t, r.log(), "The topic has another number of partitions")
+		require.Contains(t, r.log(), "partition count changed")
 	}
 }

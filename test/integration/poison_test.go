@@ -68,5 +68,5 @@ func TestNeverAcknowledgedRecordFailsAlone(t *testing.T) {
 	require.EqualValues(t, 2000, f.count("status = 'SENT'"))
 	require.EqualValues(t, 1, f.count("status = 'FAILED' AND event_id = $1 AND last_error LIKE '%may have been published%'", poison))
 	require.GreaterOrEqual(t, sends.count(cutBefore), 3)
-	require.NotContains(t, r.log(), "Claiming pauses", "the circuit breaker must stay closed")
+	require.NotContains(t, r.log(), "dependency failed, claiming stopped", "the circuit breaker must stay closed")
 }

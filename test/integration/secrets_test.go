@@ -87,7 +87,7 @@ func TestLogsAndReportsContainNoSecret(t *testing.T) {
 			// The password is not escaped, so the URI is invalid.
 			f.secrets = append(f.secrets, secretPrefix+"Next")
 			f.write("uri", "postgres://"+f.role+":"+secretPrefix+"Next@"+database.Address()+"/"+f.name)
-			r.awaitLog("take up changed credentials")
+			r.awaitLog("reload credentials")
 			r.report()
 			// A crash dump prints every goroutine with its arguments.
 			require.NoError(t, r.Signal(syscall.SIGQUIT))

@@ -89,7 +89,7 @@ func (f *fleet) freezeBeyondLease(first *relay) (refused int64) {
 	require.Eventually(f.t, func() bool { return f.count("status <> 'SENT'") == 0 }, soon, often)
 	digest := f.tableDigest()
 
-	const gaveUp = "Outcomes could not be recorded"
+	const gaveUp = "outcomes not recorded"
 	before := strings.Count(first.log(), gaveUp)
 	require.NoError(f.t, first.Thaw())
 	endFault()

@@ -75,7 +75,8 @@ func childRelay(ctx context.Context) error {
 	config := relay.Config{
 		Store: store, Abilities: store.Abilities(), BatchSize: s.Setup.Batch, Ordered: s.Setup.Ordered, MaxClaim: 4 * shortLease,
 		CheckDatabase: func(ctx context.Context) error { return db.Pool().Ping(ctx) }, CheckBroker: producers[s.Setup.Workers].Probe,
-		Retry: relay.RetryPolicy{MaxAttempts: 1000, Backoff: 10 * time.Millisecond, MaxBackoff: 100 * time.Millisecond},
+		Diagnose: relay.Diagnose,
+		Retry:    relay.RetryPolicy{MaxAttempts: 1000, Backoff: 10 * time.Millisecond, MaxBackoff: 100 * time.Millisecond},
 	}
 	for _, p := range producers[:s.Setup.Workers] {
 		config.Publishers = append(config.Publishers, p)

@@ -51,7 +51,7 @@ type entry struct {
 	Time       time.Time
 	Msg, Error string
 	Rows       int
-	Unanswered int
+	Unknown    int
 	Stale      int
 }
 
@@ -67,13 +67,13 @@ func noticesIn(text, relay string, within time.Duration) (found []notice) {
 		kind, events := "", 0
 		switch {
 		// A failed release does not count: its rows were not published, or have their own entry.
-		case strings.HasPrefix(e.Msg, "Outcomes could not be recorded") && strings.HasPrefix(e.Error, "settle: "):
+		case strings.HasPrefix(e.Msg, "outcomes not recorded") && strings.HasPrefix(e.Error, "settle: "):
 			kind, events = "outcomes not recorded in time", e.Rows
-		case e.Msg == "Part of a batch was not published":
-			kind, events = "acknowledgement missing", e.Unanswered
-		case e.Msg == "Part of a batch was not recorded as sent" && e.Time.Sub(lastDelay) < within:
+		case e.Msg == "batch not fully published":
+			kind, events = "acknowledgement missing", e.Unknown
+		case e.Msg == "batch not fully recorded as sent" && e.Time.Sub(lastDelay) < within:
 			kind, events = "lease expired before settle", e.Stale
-		case strings.HasPrefix(e.Msg, "The relay did not run for a while") || e.Msg == "Claiming pauses":
+		case strings.HasPrefix(e.Msg, "process stalled") || e.Msg == "dependency failed, claiming stopped":
 			lastDelay = e.Time
 		}
 		if events > 0 {

@@ -20,7 +20,7 @@ type relayLog struct {
 	at time.Time
 }
 
-func (j *relayLog) events() relay.Events {
+func (j *relayLog) events() relay.Observer {
 	return relay.Logs(slog.New(slog.NewJSONHandler(j, &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 		if a.Key == slog.TimeKey {
 			a.Value = slog.TimeValue(j.at)
@@ -48,28 +48,28 @@ func TestRelayLogExplainsOnlyAsManyDuplicatesAsItReports(t *testing.T) {
 
 	settle, release := errors.New("settle: no answer"), errors.New("release: no answer")
 	log.at = sent.Add(-time.Second)
-	logger.Abandoned(event.Batch{}, 6, settle)
+	logger(relay.SettleFailed{Rows: 6, Err: settle})
 	log.at = sent.Add(3 * lease)
-	logger.Abandoned(event.Batch{}, 6, settle)
+	logger(relay.SettleFailed{Rows: 6, Err: settle})
 	require.Equal(t, 6, unexplained(), "logged before the events were sent, or long after")
 
 	log.at = sent.Add(lease)
-	logger.Abandoned(event.Batch{}, 6, release)
-	logger.Published(event.Batch{Events: make([]event.Event, 1)}, []event.Outcome{{Kind: event.Unsent}}, 0, nil)
+	logger(relay.SettleFailed{Rows: 6, Err: release})
+	logger(relay.Published{Batch: event.Batch{Events: make([]event.Event, 1)}, Outcomes: []event.Outcome{{Kind: event.Unsent}}})
 	require.Equal(t, 6, unexplained(), "nothing was published")
 
-	logger.Abandoned(event.Batch{}, 2, settle)
+	logger(relay.SettleFailed{Rows: 2, Err: settle})
 	require.Equal(t, 4, unexplained())
 	outcomes := []event.Outcome{{Kind: event.Unknown}, {Kind: event.Unknown}, {Kind: event.Published}}
-	logger.Published(event.Batch{Events: make([]event.Event, 3)}, outcomes, 0, nil)
-	logger.Settled(event.Batch{}, event.Settled{Stale: 2}, 0)
+	logger(relay.Published{Batch: event.Batch{Events: make([]event.Event, 3)}, Outcomes: outcomes})
+	logger(relay.Settled{Rows: event.Settled{Stale: 2}})
 	v := f.verdict()
 	require.ErrorContains(t, v.Err(), "2 duplicates are not explained by a fault", "a relay that lets its claim end for no reason is at fault")
 	require.Contains(t, v.String(), "duplicates 6 (acknowledgement missing: 2, outcomes not recorded in time: 2, unexplained: 2)")
 
-	logger.StoodStill(time.Minute)
-	logger.Settled(event.Batch{}, event.Settled{Stale: 1}, 0)
-	logger.Paused(relay.Database, errors.New("no answer"))
-	logger.Settled(event.Batch{}, event.Settled{Stale: 1}, 0)
+	logger(relay.ProcessStalled{Duration: time.Minute})
+	logger(relay.Settled{Rows: event.Settled{Stale: 1}})
+	logger(relay.BreakerTripped{Dependency: relay.Database, Err: errors.New("no answer")})
+	logger(relay.Settled{Rows: event.Settled{Stale: 1}})
 	require.NoError(t, f.verdict().Err())
 }
