@@ -18,7 +18,7 @@ linters:
     - unconvert
     - unparam
     - unused
-    # borders: the arrows of the house
+    # import rules
     - depguard
     - forbidigo
     - importas
@@ -49,19 +49,19 @@ linters:
     depguard:
       rules:
         # cmd -> all; controllers -> api, relay/settings, relay/report;
-        # relay -> event, outbox, publish, report, settings; outbox, publish -> event. Never back.
+        # relay -> its subpackages; observe -> pipeline; pipeline, outbox, publish -> event.
         pgx:
           list-mode: lax
           files: ["**/*.go", "!**/relay/outbox/**", "!**/test/**", "!**/hack/**", "!$test"]
           deny:
             - pkg: github.com/jackc/pgx
-              desc: PostgreSQL is spoken to only in relay/outbox
+              desc: PostgreSQL is used only in relay/outbox
         sarama:
           list-mode: lax
           files: ["**/*.go", "!**/relay/publish/**", "!**/test/**", "!**/hack/**", "!$test"]
           deny:
             - pkg: github.com/IBM/sarama
-              desc: Kafka is spoken to only in relay/publish
+              desc: Kafka is used only in relay/publish
         relay:
           list-mode: lax
           files: ["**/relay/**/*.go"]
@@ -73,10 +73,10 @@ linters:
             - pkg: github.com/relayfleet/relayfleet/api
               desc: the data plane knows nothing of Kubernetes
             - pkg: github.com/relayfleet/relayfleet/controllers
-              desc: the data plane does not look up
+              desc: the data plane must not import its callers
             - pkg: github.com/relayfleet/relayfleet/cmd
-              desc: the data plane does not look up
-        words:
+              desc: the data plane must not import its callers
+        event:
           list-mode: strict
           files: ["**/relay/event/*.go", "!$test"]
           allow: ["$gostd"]
@@ -88,6 +88,24 @@ linters:
           list-mode: strict
           files: ["**/relay/settings/*.go", "!$test"]
           allow: ["$gostd", "sigs.k8s.io/yaml"]
+        pipeline:
+          list-mode: strict
+          files: ["**/relay/pipeline/**", "!$test"]
+          allow:
+            - $gostd
+            - github.com/relayfleet/relayfleet/relay/event
+            - github.com/relayfleet/relayfleet/relay/report
+            - github.com/relayfleet/relayfleet/relay/settings
+        observe:
+          list-mode: strict
+          files: ["**/relay/observe/**", "!$test"]
+          allow:
+            - $gostd
+            - github.com/prometheus/client_golang
+            - github.com/relayfleet/relayfleet/relay/event
+            - github.com/relayfleet/relayfleet/relay/outbox/schema
+            - github.com/relayfleet/relayfleet/relay/pipeline
+            - github.com/relayfleet/relayfleet/relay/report
         outbox:
           list-mode: lax
           files: ["**/relay/outbox/**/*.go", "!$test"]
@@ -99,7 +117,11 @@ linters:
             - pkg: github.com/relayfleet/relayfleet/relay/settings
               desc: the store is configured by its own Config
             - pkg: github.com/relayfleet/relayfleet/relay$
-              desc: the store does not look up
+              desc: the store must not import its callers
+            - pkg: github.com/relayfleet/relayfleet/relay/pipeline
+              desc: the store must not import its callers
+            - pkg: github.com/relayfleet/relayfleet/relay/observe
+              desc: the store must not import its callers
         publish:
           list-mode: lax
           files: ["**/relay/publish/**/*.go", "!$test"]
@@ -111,7 +133,11 @@ linters:
             - pkg: github.com/relayfleet/relayfleet/relay/settings
               desc: the publisher is configured by its own Config
             - pkg: github.com/relayfleet/relayfleet/relay$
-              desc: the publisher does not look up
+              desc: the publisher must not import its callers
+            - pkg: github.com/relayfleet/relayfleet/relay/pipeline
+              desc: the publisher must not import its callers
+            - pkg: github.com/relayfleet/relayfleet/relay/observe
+              desc: the publisher must not import its callers
         controllers:
           list-mode: lax
           files: ["**/controllers/**/*.go"]
@@ -124,8 +150,12 @@ linters:
               desc: the operator connects to no broker
             - pkg: github.com/relayfleet/relayfleet/relay$
               desc: the operator knows reports and settings, not the data plane
+            - pkg: github.com/relayfleet/relayfleet/relay/pipeline
+              desc: the operator knows reports and settings, not the data plane
+            - pkg: github.com/relayfleet/relayfleet/relay/observe
+              desc: the operator knows reports and settings, not the data plane
             - pkg: github.com/relayfleet/relayfleet/cmd
-              desc: the operator does not look up
+              desc: the operator must not import its callers
         scaling:
           list-mode: strict
           files: ["**/controllers/scaling/*.go", "!$test"]

@@ -8,6 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/relayfleet/relayfleet/relay"
+	"github.com/relayfleet/relayfleet/relay/observe"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -49,11 +51,11 @@ func runRelay(ctx context.Context, f relayFlags) error {
 	if err != nil {
 		return err
 	}
-	tracker, metrics := relay.NewTracker(who, s.BatchSize), relay.NewMetrics()
+	tracker, metrics := observe.NewTracker(who, s.BatchSize), observe.NewMetrics()
 	opened, err := relay.Open(s, relay.Options{ //nolint:contextcheck // Opening connects nowhere; Run has the context.
 		Name:     os.Getenv("POD_NAME"),
 		Grace:    f.grace,
-		Observer: relay.Observers(tracker.Observe, metrics.Observe, relay.Logs(log)),
+		Observer: pipeline.Observers(tracker.Observe, metrics.Observe, observe.Logs(log)),
 	})
 	if err != nil {
 		return err

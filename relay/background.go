@@ -4,8 +4,10 @@ import (
 	"context"
 	"time"
 
+	"github.com/relayfleet/relayfleet/relay/observe"
+	"github.com/relayfleet/relayfleet/relay/observe/stall"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/relay/standstill"
 )
 
 const (
@@ -14,42 +16,42 @@ const (
 )
 
 // reloadCredentials follows rotations. If new credentials fail, the old ones stay in use.
-func (o *Opened) reloadCredentials(ctx context.Context) {
-	for Sleep(ctx, reloadCredentialsEvery) == nil {
-		if err := o.db.Refresh(ctx); err != nil && ctx.Err() == nil {
-			o.observe(TaskFailed{Task: "reload credentials of the database", Err: err})
+func (r *Relay) reloadCredentials(ctx context.Context) {
+	for pipeline.Sleep(ctx, reloadCredentialsEvery) == nil {
+		if err := r.db.Refresh(ctx); err != nil && ctx.Err() == nil {
+			r.observe(pipeline.TaskFailed{Task: "reload credentials of the database", Err: err})
 		}
-		if err := o.producers[0].Credentials().Refresh(ctx); err != nil && ctx.Err() == nil {
-			o.observe(TaskFailed{Task: "reload credentials of the broker", Err: err})
+		if err := r.producers[0].Credentials().Refresh(ctx); err != nil && ctx.Err() == nil {
+			r.observe(pipeline.TaskFailed{Task: "reload credentials of the broker", Err: err})
 		}
 	}
 }
 
 // watchPartitions notices added partitions while the relay is idle. They matter only for ordering.
-func (o *Opened) watchPartitions(ctx context.Context) {
-	if o.settings.Ordering.Mode != settings.OrderKey || o.settings.Topic == "" {
+func (r *Relay) watchPartitions(ctx context.Context) {
+	if r.settings.Ordering.Mode != settings.OrderKey || r.settings.Topic == "" {
 		return
 	}
-	for Sleep(ctx, watchPartitionsEvery) == nil {
-		if o.BrokerAvailable() {
-			_ = o.producers[workers].Probe(ctx) // The next send reports a failure.
+	for pipeline.Sleep(ctx, watchPartitionsEvery) == nil {
+		if r.BrokerAvailable() {
+			_ = r.producers[workers].Probe(ctx) // The next send reports a failure.
 		}
 	}
 }
 
-func (o *Opened) watchStalls(ctx context.Context) {
-	standstill.Watch(ctx, func(d time.Duration) { o.observe(ProcessStalled{Duration: d}) })
+func (r *Relay) watchStalls(ctx context.Context) {
+	stall.Watch(ctx, func(d time.Duration) { r.observe(observe.ProcessStalled{Duration: d}) })
 }
 
-func (o *Opened) listen(ctx context.Context) {
-	if o.listener != nil && o.WaitForDatabase(ctx) == nil {
-		o.listener.Run(ctx)
+func (r *Relay) listen(ctx context.Context) {
+	if r.listener != nil && r.WaitForDatabase(ctx) == nil {
+		r.listener.Run(ctx)
 	}
 }
 
-func (o *Opened) listenerChanged(working bool, err error) {
+func (r *Relay) listenerChanged(working bool, err error) {
 	if working {
 		err = nil
 	}
-	o.observe(ListenerChanged{Err: err})
+	r.observe(observe.ListenerChanged{Err: err})
 }

@@ -5,18 +5,19 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 // Diagnose translates an error of PostgreSQL or Kafka for the pipeline.
-func Diagnose(d Dependency, err error) Cause {
-	if d != Broker {
+func Diagnose(d pipeline.Dependency, err error) pipeline.Cause {
+	if d != pipeline.Broker {
 		problem := outbox.Classify(err)
-		return Cause{Code: report.Code(problem.Code), Slots: problem.Slots, Overload: problem.Overload, Splittable: rows.FewerMayDo(err)}
+		return pipeline.Cause{Code: report.Code(problem.Code), Slots: problem.Slots, Overload: problem.Overload, Splittable: rows.FewerMayDo(err)}
 	}
 	if problem, ok := errors.AsType[*publish.Problem](err); ok {
-		return Cause{Code: report.Code(problem.Code), Slots: problem.Slots}
+		return pipeline.Cause{Code: report.Code(problem.Code), Slots: problem.Slots}
 	}
-	return Cause{Code: report.BrokerFailed}
+	return pipeline.Cause{Code: report.BrokerFailed}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -31,16 +32,16 @@ func TestStoreAndPublisherCodesAreReportCodes(t *testing.T) {
 }
 
 func TestDiagnose(t *testing.T) {
-	require.Equal(t, Cause{Code: report.TopicMissing},
-		Diagnose(Broker, &publish.Problem{Code: publish.TopicMissing, Err: errors.New("no topic")}))
-	require.Equal(t, Cause{Code: report.BrokerFailed}, Diagnose(Broker, errors.New("anything else")))
-	require.Equal(t, Cause{Code: report.ColumnsMissing, Slots: []string{"claim_token"}},
-		Diagnose(Database, &outbox.Problem{Code: outbox.ColumnsMissing, Slots: []string{"claim_token"}, Err: errors.New("columns")}))
-	require.Equal(t, Cause{Code: report.DatabaseFailed}, Diagnose(Database, errors.New("anything else")))
-	require.Equal(t, Cause{Code: report.DatabaseFailed, Overload: true},
-		Diagnose(Database, fmt.Errorf("claim: %w", &outbox.Problem{Code: outbox.DatabaseFailed, Overload: true, Err: errors.New("canceled")})))
+	require.Equal(t, pipeline.Cause{Code: report.TopicMissing},
+		Diagnose(pipeline.Broker, &publish.Problem{Code: publish.TopicMissing, Err: errors.New("no topic")}))
+	require.Equal(t, pipeline.Cause{Code: report.BrokerFailed}, Diagnose(pipeline.Broker, errors.New("anything else")))
+	require.Equal(t, pipeline.Cause{Code: report.ColumnsMissing, Slots: []string{"claim_token"}},
+		Diagnose(pipeline.Database, &outbox.Problem{Code: outbox.ColumnsMissing, Slots: []string{"claim_token"}, Err: errors.New("columns")}))
+	require.Equal(t, pipeline.Cause{Code: report.DatabaseFailed}, Diagnose(pipeline.Database, errors.New("anything else")))
+	require.Equal(t, pipeline.Cause{Code: report.DatabaseFailed, Overload: true},
+		Diagnose(pipeline.Database, fmt.Errorf("claim: %w", &outbox.Problem{Code: outbox.DatabaseFailed, Overload: true, Err: errors.New("canceled")})))
 	const lockTimeout = "55P03"
-	require.Equal(t, Cause{Code: report.DatabaseFailed, Splittable: true}, Diagnose(Database, &pgconn.PgError{Code: lockTimeout}))
+	require.Equal(t, pipeline.Cause{Code: report.DatabaseFailed, Splittable: true}, Diagnose(pipeline.Database, &pgconn.PgError{Code: lockTimeout}))
 }
 
 // constants are the string constants of a file, by name.

@@ -6,8 +6,10 @@ import (
 	"reflect"
 	"time"
 
+	"github.com/relayfleet/relayfleet/relay/observe"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -15,18 +17,18 @@ const schemaCheckEvery = 5 * time.Minute
 
 // checkSchema runs the full schema check at the start, after a table change and periodically. It only reports;
 // blocking findings trip the database's circuit breaker through checkDatabase.
-func (o *Opened) checkSchema(ctx context.Context) {
-	for o.WaitForDatabase(ctx) == nil {
-		found, err := o.checker.Examine(ctx)
+func (r *Relay) checkSchema(ctx context.Context) {
+	for r.WaitForDatabase(ctx) == nil {
+		found, err := r.checker.Examine(ctx)
 		switch {
 		case err == nil:
-			o.observe(SchemaChecked{Findings: found.Findings})
+			r.observe(observe.SchemaChecked{Findings: found.Findings})
 		case ctx.Err() == nil:
-			o.observe(TaskFailed{Task: "check the schema", Err: err})
+			r.observe(pipeline.TaskFailed{Task: "check the schema", Err: err})
 		}
 		select {
-		case <-time.After(Jittered(schemaCheckEvery)):
-		case <-o.tableChanged:
+		case <-time.After(pipeline.Jittered(schemaCheckEvery)):
+		case <-r.tableChanged:
 		case <-ctx.Done():
 		}
 	}

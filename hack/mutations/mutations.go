@@ -10,8 +10,9 @@ type mutation struct {
 }
 
 const (
-	relay = "relay"
-	store = "relay/outbox/rows"
+	relay    = "relay"
+	pipeline = "relay/pipeline"
+	store    = "relay/outbox/rows"
 
 	guard    = store + "/fragments/guard.sql"
 	claim    = store + "/claim.sql"
@@ -163,26 +164,26 @@ var mutations = []mutation{
 	},
 	{
 		"a settle that is given up after one try",
-		overlay.Change{File: relay + "/settler.go", Old: `if sleep(ctx, wait) != nil {`, New: `if sleep(ctx, wait) == nil {`},
-		test{relay, "TestASettleIsRepeatedUntilItIsAnswered"},
+		overlay.Change{File: pipeline + "/settler.go", Old: `if Sleep(ctx, wait) != nil {`, New: `if Sleep(ctx, wait) == nil {`},
+		test{pipeline, "TestASettleIsRepeatedUntilItIsAnswered"},
 	},
 	{
 		"a locked row that keeps its whole batch from being recorded",
-		overlay.Change{File: relay + "/settler.go", Old: `settleParts = 8`, New: `settleParts = 1`},
-		test{relay, "TestWhoKeepsOneRowHindersNoOther"},
+		overlay.Change{File: pipeline + "/settler.go", Old: `settleParts = 8`, New: `settleParts = 1`},
+		test{pipeline, "TestWhoKeepsOneRowHindersNoOther"},
 	},
 	{
 		"a later event of a key that is recorded before an earlier one",
-		overlay.Change{File: relay + "/settler.go", Old: `bytes.Equal(events[i].Key, events[failed].Key)`, New: `bytes.Equal(nil, events[failed].Key)`},
-		test{relay, "TestWhoKeepsARowKeepsTheLaterOnesOfItsKeyWhereOrderCounts"},
+		overlay.Change{File: pipeline + "/settler.go", Old: `bytes.Equal(events[i].Key, events[failed].Key)`, New: `bytes.Equal(nil, events[failed].Key)`},
+		test{pipeline, "TestWhoKeepsARowKeepsTheLaterOnesOfItsKeyWhereOrderCounts"},
 	},
 	{
 		"an event without an answer that counts as published",
 		overlay.Change{
-			File: relay + "/policy.go", Old: `result.unanswered = append(result.unanswered, i)`,
+			File: pipeline + "/retry.go", Old: `result.unknown = append(result.unknown, i)`,
 			New: `result.settlements[i] = event.Settlement{Action: event.Sent}`,
 		},
-		test{relay, "TestEachOutcomeHasItsSettlement"},
+		test{pipeline, "TestEachOutcomeHasItsSettlement"},
 	},
 
 	// The ordered claim.
@@ -243,8 +244,8 @@ var mutations = []mutation{
 	},
 	{
 		"a release that moves the due time of an ordered event",
-		overlay.Change{File: relay + "/settler.go", Old: `cause == event.Stopping && r.config.Ordered`, New: `false`},
-		test{relay, "TestInOrderedModeNoReleaseMovesADueTime"},
+		overlay.Change{File: pipeline + "/settler.go", Old: `cause == event.Stopping && p.config.Ordered`, New: `false`},
+		test{pipeline, "TestInOrderedModeNoReleaseMovesADueTime"},
 	},
 
 	// The watermark.
@@ -272,8 +273,8 @@ var mutations = []mutation{
 	// The deadline: the end of the lease, and its renewal.
 	{
 		"a deadline without a margin for the settle",
-		overlay.Change{File: relay + "/policy.go", Old: `b.Lease - settings.Margin(b.Lease)`, New: `b.Lease - 0*settings.Margin(b.Lease)`},
-		test{relay, "TestTheDeadlineLeavesTimeForTheSettle"},
+		overlay.Change{File: pipeline + "/retry.go", Old: `b.Lease - settings.Margin(b.Lease)`, New: `b.Lease - 0*settings.Margin(b.Lease)`},
+		test{pipeline, "TestTheDeadlineLeavesTimeForTheSettle"},
 	},
 	{
 		"a deadline that comes back",
@@ -287,23 +288,23 @@ var mutations = []mutation{
 	},
 	{
 		"a renewed lease that is counted from the answer",
-		overlay.Change{File: relay + "/renewer.go", Old: `t.extend(begun.Add(t.batch.Lease))`, New: `t.extend(begun.Add(time.Since(begun) + t.batch.Lease))`},
-		test{relay, "TestARenewedLeaseCountsFromBeforeTheRenewal"},
+		overlay.Change{File: pipeline + "/renewal.go", Old: `leased.extend(begun.Add(leased.batch.Lease))`, New: `leased.extend(begun.Add(time.Since(begun) + leased.batch.Lease))`},
+		test{pipeline, "TestARenewedLeaseCountsFromBeforeTheRenewal"},
 	},
 	{
 		"a lost claim that goes on sending",
-		overlay.Change{File: relay + "/renewer.go", Old: `t.deadline.Cut()`},
-		test{relay, "TestALostClaimEndsItsSendsAndNobodyIsBlamed"},
+		overlay.Change{File: pipeline + "/renewal.go", Old: `leased.deadline.Cut()`},
+		test{pipeline, "TestALostClaimEndsItsSendsAndNobodyIsBlamed"},
 	},
 	{
 		"a claim that is renewed for ever",
-		overlay.Change{File: relay + "/renewer.go", Old: ` && !time.Now().After(last)`, New: ` && !last.IsZero()`},
-		test{relay, "TestNoClaimOutlivesMaxClaim"},
+		overlay.Change{File: pipeline + "/renewal.go", Old: ` && !time.Now().After(last)`, New: ` && !last.IsZero()`},
+		test{pipeline, "TestNoClaimOutlivesMaxClaim"},
 	},
 	{
 		"a settle that does not wait for the last renewal",
-		overlay.Change{File: relay + "/renewer.go", Old: `t.renewing.Wait()`},
-		test{relay, "TestARenewalWithoutAnAnswerDelaysNoSettle"},
+		overlay.Change{File: pipeline + "/renewal.go", Old: `leased.renewing.Wait()`},
+		test{pipeline, "TestARenewalWithoutAnAnswerDelaysNoSettle"},
 	},
 	{
 		"a renewal by who has lost the table",

@@ -11,6 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
 )
 
 // noBrokerName labels the relay with a no-op publisher, which only the database limits.
@@ -47,17 +48,17 @@ func (t *timings) take() (claims, settles, ages []time.Duration) {
 }
 
 // events notes claims of at least that many rows, and settles.
-func (t *timings) events(atLeast int) relay.Observer {
+func (t *timings) events(atLeast int) pipeline.Observer {
 	return func(notice any) {
 		switch n := notice.(type) {
-		case relay.Claimed:
+		case pipeline.Claimed:
 			if len(n.Batch.Events) < atLeast {
 				return
 			}
 			t.mu.Lock()
 			defer t.mu.Unlock()
 			t.claims, t.ages = append(t.claims, n.Took), append(t.ages, n.Batch.Events[0].Age)
-		case relay.Settled:
+		case pipeline.Settled:
 			t.mu.Lock()
 			defer t.mu.Unlock()
 			t.sent += n.Rows.Sent
@@ -89,7 +90,7 @@ func (t *timings) awaitSent(ctx context.Context, events int) error {
 }
 
 // startWithoutBroker runs an in-process relay without a broker. It uses only Order and Retention of want.
-func (s *services) startWithoutBroker(ctx context.Context, listener relay.Observer, want rows.Config) (stop func(), err error) {
+func (s *services) startWithoutBroker(ctx context.Context, listener pipeline.Observer, want rows.Config) (stop func(), err error) {
 	uri, err := s.uriFile(relayRole)
 	if err != nil {
 		return nil, err
@@ -102,12 +103,12 @@ func (s *services) startWithoutBroker(ctx context.Context, listener relay.Observ
 	if err != nil {
 		return nil, err
 	}
-	var purge relay.Purge
+	var purge pipeline.Purge
 	if want.Retention != nil {
 		purge = store.Purge
 	}
-	r := relay.New(relay.Config{
-		Store: store, Publishers: []relay.Publisher{noopPublisher{}},
+	r := pipeline.New(pipeline.Config{
+		Store: store, Publishers: []pipeline.Publisher{noopPublisher{}},
 		CheckDatabase: db.Refresh,
 		Diagnose:      relay.Diagnose,
 		CheckBroker:   func(context.Context) error { return nil },

@@ -10,9 +10,9 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/relayfleet/relayfleet/hack/service"
-	"github.com/relayfleet/relayfleet/relay"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
 )
 
 const (
@@ -89,8 +89,8 @@ func (b *bench) aroundDelete(ctx context.Context, s *services) error {
 	}
 
 	var deleted, batches atomic.Int64
-	events := relay.Observers(t.events(1), func(notice any) {
-		if n, ok := notice.(relay.Purged); ok {
+	events := pipeline.Observers(t.events(1), func(notice any) {
+		if n, ok := notice.(pipeline.Purged); ok {
 			deleted.Add(int64(n.Rows))
 			batches.Add(1)
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/publish"
 )
 
@@ -72,16 +73,16 @@ func childRelay(ctx context.Context) error {
 		defer p.Close()
 		producers = append(producers, p)
 	}
-	config := relay.Config{
+	config := pipeline.Config{
 		Store: store, Abilities: store.Abilities(), BatchSize: s.Setup.Batch, Ordered: s.Setup.Ordered, MaxClaim: 4 * shortLease,
 		CheckDatabase: func(ctx context.Context) error { return db.Pool().Ping(ctx) }, CheckBroker: producers[s.Setup.Workers].Probe,
 		Diagnose: relay.Diagnose,
-		Retry:    relay.RetryPolicy{MaxAttempts: 1000, Backoff: 10 * time.Millisecond, MaxBackoff: 100 * time.Millisecond},
+		Retry:    pipeline.RetryPolicy{MaxAttempts: 1000, Backoff: 10 * time.Millisecond, MaxBackoff: 100 * time.Millisecond},
 	}
 	for _, p := range producers[:s.Setup.Workers] {
 		config.Publishers = append(config.Publishers, p)
 	}
-	relay.New(config).Run(ctx)
+	pipeline.New(config).Run(ctx)
 	return nil
 }
 

@@ -9,8 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay"
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/observe"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/test/load"
 )
 
@@ -20,8 +21,8 @@ type relayLog struct {
 	at time.Time
 }
 
-func (j *relayLog) events() relay.Observer {
-	return relay.Logs(slog.New(slog.NewJSONHandler(j, &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
+func (j *relayLog) events() pipeline.Observer {
+	return observe.Logs(slog.New(slog.NewJSONHandler(j, &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 		if a.Key == slog.TimeKey {
 			a.Value = slog.TimeValue(j.at)
 		}
@@ -48,28 +49,28 @@ func TestRelayLogExplainsOnlyAsManyDuplicatesAsItReports(t *testing.T) {
 
 	settle, release := errors.New("settle: no answer"), errors.New("release: no answer")
 	log.at = sent.Add(-time.Second)
-	logger(relay.SettleFailed{Rows: 6, Err: settle})
+	logger(pipeline.SettleFailed{Rows: 6, Err: settle})
 	log.at = sent.Add(3 * lease)
-	logger(relay.SettleFailed{Rows: 6, Err: settle})
+	logger(pipeline.SettleFailed{Rows: 6, Err: settle})
 	require.Equal(t, 6, unexplained(), "logged before the events were sent, or long after")
 
 	log.at = sent.Add(lease)
-	logger(relay.SettleFailed{Rows: 6, Err: release})
-	logger(relay.Published{Batch: event.Batch{Events: make([]event.Event, 1)}, Outcomes: []event.Outcome{{Kind: event.Unsent}}})
+	logger(pipeline.SettleFailed{Rows: 6, Err: release})
+	logger(pipeline.Published{Batch: event.Batch{Events: make([]event.Event, 1)}, Outcomes: []event.Outcome{{Kind: event.Unsent}}})
 	require.Equal(t, 6, unexplained(), "nothing was published")
 
-	logger(relay.SettleFailed{Rows: 2, Err: settle})
+	logger(pipeline.SettleFailed{Rows: 2, Err: settle})
 	require.Equal(t, 4, unexplained())
 	outcomes := []event.Outcome{{Kind: event.Unknown}, {Kind: event.Unknown}, {Kind: event.Published}}
-	logger(relay.Published{Batch: event.Batch{Events: make([]event.Event, 3)}, Outcomes: outcomes})
-	logger(relay.Settled{Rows: event.Settled{Stale: 2}})
+	logger(pipeline.Published{Batch: event.Batch{Events: make([]event.Event, 3)}, Outcomes: outcomes})
+	logger(pipeline.Settled{Rows: event.Settled{Stale: 2}})
 	v := f.verdict()
 	require.ErrorContains(t, v.Err(), "2 duplicates are not explained by a fault", "a relay that lets its claim end for no reason is at fault")
 	require.Contains(t, v.String(), "duplicates 6 (acknowledgement missing: 2, outcomes not recorded in time: 2, unexplained: 2)")
 
-	logger(relay.ProcessStalled{Duration: time.Minute})
-	logger(relay.Settled{Rows: event.Settled{Stale: 1}})
-	logger(relay.BreakerTripped{Dependency: relay.Database, Err: errors.New("no answer")})
-	logger(relay.Settled{Rows: event.Settled{Stale: 1}})
+	logger(observe.ProcessStalled{Duration: time.Minute})
+	logger(pipeline.Settled{Rows: event.Settled{Stale: 1}})
+	logger(pipeline.BreakerTripped{Dependency: pipeline.Database, Err: errors.New("no answer")})
+	logger(pipeline.Settled{Rows: event.Settled{Stale: 1}})
 	require.NoError(t, f.verdict().Err())
 }

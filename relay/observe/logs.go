@@ -1,0 +1,110 @@
+package observe
+
+import (
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
+)
+
+// minLoggedStall is above the stalls that ordinary CPU throttling causes.
+const minLoggedStall = 2 * time.Second
+
+// Logs returns an observer that logs problems and recoveries. It never logs a payload, key or credential.
+func Logs(log *slog.Logger) pipeline.Observer {
+	return pipeline.Observers(logBatches(log), logHealth(log), logFindings(log))
+}
+
+func logBatches(log *slog.Logger) pipeline.Observer {
+	return func(notice any) {
+		switch n := notice.(type) {
+		case pipeline.Claimed:
+			if n.Batch.Abandoned > 0 {
+				log.Error("poison events marked FAILED after repeated relay crashes", "events", n.Batch.Abandoned)
+			}
+		case pipeline.Renewed:
+			if n.Rows.Stale > 0 {
+				log.Warn("claim lost, send cancelled", "stale", n.Rows.Stale, "kept", n.Rows.Renewed)
+			}
+		case pipeline.Published:
+			if kinds := countKinds(n.Outcomes); kinds[event.Published] != len(n.Batch.Events) {
+				log.Warn("batch not fully published", "events", len(n.Batch.Events),
+					"published", kinds[event.Published], "refused", kinds[event.Refused], "rejected", kinds[event.Rejected],
+					"unsent", kinds[event.Unsent], "unknown", kinds[event.Unknown], "took", n.Took.String())
+			}
+		case pipeline.PoisonSuspected:
+			log.Warn("healthy broker did not acknowledge a batch, poison event suspected", "events", len(n.Batch.Events), "error", n.Err)
+		case pipeline.Settled:
+			if n.Rows.Failed+n.Rows.Refused() > 0 {
+				log.Warn("batch not fully recorded as sent", "failed", n.Rows.Failed,
+					"stale", n.Rows.Stale, "alreadyMine", n.Rows.AlreadyMine, "overtaken", n.Rows.Overtaken)
+			}
+		case pipeline.SettleFailed:
+			log.Error("outcomes not recorded, rows will be claimed again", "rows", n.Rows, "error", n.Err)
+		case pipeline.Purged:
+			log.Debug("retention deleted published rows", "rows", n.Rows, "took", n.Took.String())
+		}
+	}
+}
+
+func logHealth(log *slog.Logger) pipeline.Observer {
+	return func(notice any) {
+		switch n := notice.(type) {
+		case pipeline.BreakerTripped:
+			log.Warn("dependency failed, claiming stopped", "dependency", n.Dependency, "error", n.Err)
+		case pipeline.BreakerReset:
+			log.Info("dependency recovered", "dependency", n.Dependency, "downtime", n.Downtime.Round(time.Millisecond).String())
+		case pipeline.TaskFailed:
+			log.Warn("background task failed, will retry", "task", n.Task, "error", n.Err)
+		case PartitionsChanged:
+			if n.Previous > 0 {
+				log.Warn("partition count changed, keys may move to other partitions", "partitions", n.Count, "previous", n.Previous)
+			}
+		case ListenerChanged:
+			if n.Err != nil {
+				log.Warn("notifications unavailable, polling instead", "error", n.Err)
+			} else {
+				log.Info("listening for notifications")
+			}
+		case pipeline.NotifyTriggerChanged:
+			if n.Working {
+				log.Info("new rows arrive with a notification")
+			} else {
+				log.Warn("new rows arrive without a notification, polling instead", "remedy", "add a trigger that notifies wakeUp.channel")
+			}
+		case ProcessStalled:
+			if n.Duration >= minLoggedStall {
+				log.Warn("process stalled", "duration", n.Duration.Round(time.Millisecond).String())
+			}
+		}
+	}
+}
+
+// logFindings logs a finding only if the previous schema check did not have it.
+func logFindings(log *slog.Logger) pipeline.Observer {
+	var previous []schema.Finding // Only one goroutine checks the schema.
+	return func(notice any) {
+		n, ok := notice.(SchemaChecked)
+		if !ok {
+			return
+		}
+		for _, f := range n.Findings {
+			if !slices.ContainsFunc(previous, func(p schema.Finding) bool { return p.Message == f.Message }) {
+				log.Warn("schema check found a problem", "code", f.Code, "finding", f.Message, "advice", f.Advice, "statements", strings.Join(f.Statements, " "))
+			}
+		}
+		previous = n.Findings
+	}
+}
+
+func countKinds(outcomes []event.Outcome) map[event.OutcomeKind]int {
+	kinds := map[event.OutcomeKind]int{}
+	for _, o := range outcomes {
+		kinds[o.Kind]++
+	}
+	return kinds
+}

@@ -1,0 +1,25 @@
+package observe
+
+import (
+	"bytes"
+	"log/slog"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+)
+
+func TestFindingIsLoggedOnce(t *testing.T) {
+	var text bytes.Buffer
+	observe := Logs(slog.New(slog.NewTextHandler(&text, nil)))
+	for range 3 {
+		observe(SchemaChecked{Findings: warnings(schema.IndexMissing)})
+	}
+	require.Equal(t, 1, strings.Count(text.String(), "message of IndexMissing"))
+	require.Contains(t, text.String(), "VACUUM;")
+	observe(SchemaChecked{})
+	observe(SchemaChecked{Findings: warnings(schema.IndexMissing)})
+	require.Equal(t, 2, strings.Count(text.String(), "message of IndexMissing"))
+}

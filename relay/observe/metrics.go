@@ -1,0 +1,286 @@
+package observe
+
+import (
+	"math"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/report"
+)
+
+// Metrics exports a relay's notices to Prometheus; see docs/reference/metrics.md. All label values are fixed.
+type Metrics struct {
+	registry *prometheus.Registry
+
+	published, abandoned, reclaimed, unrecorded prometheus.Counter
+	emptyClaims, suspected, purged, wakeUps     prometheus.Counter
+	stalled                                     prometheus.Counter
+	unpublished, recorded, refused              *prometheus.CounterVec
+	claim, send, settle                         prometheus.Histogram
+	events, bytes                               prometheus.Gauge
+	table                                       tableGauges
+	findings                                    *prometheus.GaugeVec
+	breakers                                    map[pipeline.Dependency]*breakerMetrics
+}
+
+// tableGauges show the latest backlog sample, or NaN until there is one.
+type tableGauges struct {
+	sampledAt, oldestEligible, oldestUnsent, eligible, claimed, expired, failed prometheus.Gauge
+}
+
+// outcomeNames are the values of the label outcome.
+var outcomeNames = map[event.OutcomeKind]string{
+	event.Refused: "refused", event.Rejected: "rejected", event.Unknown: "unknown", event.Unsent: "unsent",
+}
+
+// NewMetrics returns metrics in a registry of their own, with those of the Go
+// runtime and of the process.
+func NewMetrics() *Metrics {
+	m := &Metrics{registry: prometheus.NewRegistry()}
+	m.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+
+	m.published = m.counter("published_events_total", "Events that the broker has acknowledged.")
+	m.unpublished = m.counters("unpublished_events_total", "Claimed events that were not acknowledged, by outcome.",
+		"outcome", "refused", "rejected", "unknown", "unsent")
+	m.recorded = m.counters("recorded_events_total", "Rows whose outcome was recorded in the table, by outcome.",
+		"as", "sent", "retried", "failed", "released", "renewed")
+	m.refused = m.counters("refused_records_total", "Rows left unchanged because the claim no longer covers them, by kind.",
+		"kind", "stale", "already_mine", "overtaken")
+	m.unrecorded = m.counter("unrecorded_events_total", "Events whose outcome could not be recorded within the lease.")
+	m.abandoned = m.counter("abandoned_events_total", "Poison events marked FAILED after relays crashed repeatedly while publishing them.")
+	m.reclaimed = m.counter("reclaimed_events_total", "Claimed events whose previous lease had expired.")
+	m.suspected = m.counter("suspected_batches_total", "Batches that a healthy broker did not acknowledge; they may contain a poison event.")
+	m.purged = m.counter("purged_rows_total", "Published rows that retention has deleted.")
+	m.wakeUps = m.counter("hinted_waits_total", "Wake-ups by a notification.")
+	m.stalled = m.counter("standstill_seconds_total", "Time lost to process stalls, counting the longest stall of each second.")
+	m.emptyClaims = m.counter("empty_claims_total", "Claims that found nothing due.")
+
+	m.claim = m.histogram("claim_seconds", "How long claims took that found events.")
+	m.send = m.histogram("send_seconds", "How long batches took from the first send to their outcomes.")
+	m.settle = m.histogram("settle_seconds", "How long recording the outcomes of a batch took.")
+
+	m.events = m.gauge("events_in_flight", "Events that are claimed and not yet settled by this relay.")
+	m.bytes = m.gauge("payload_bytes_in_flight", "Payload bytes that this relay holds.")
+	m.table = m.tableGauges()
+	m.findings = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		Name: metricsPrefix + "table_findings", Help: "1 if the latest schema check has this finding; see docs/guides/tables.md.",
+	}, []string{"code"})
+	m.registry.MustRegister(m.findings)
+	m.setFindings(func(report.Code) float64 { return math.NaN() })
+	m.breakers = map[pipeline.Dependency]*breakerMetrics{}
+	for _, d := range []pipeline.Dependency{pipeline.Database, pipeline.Broker, pipeline.Table} {
+		m.breakers[d] = m.newBreakerMetrics(d)
+	}
+	return m
+}
+
+func (m *Metrics) tableGauges() tableGauges {
+	g := tableGauges{
+		sampledAt:      m.gauge("table_looked_at_timestamp_seconds", "Time of the backlog sample that the other table metrics show."),
+		oldestEligible: m.gauge("table_oldest_eligible_age_seconds", "Age, since it was due, of the oldest row that could be claimed; 0 when there is none."),
+		oldestUnsent:   m.gauge("table_oldest_unsent_age_seconds", "Age, since its insert, of the oldest row that is neither SENT nor FAILED; 0 when there is none."),
+		eligible:       m.gauge("table_eligible_rows", "Rows that could be claimed; counting stops at a cap."),
+		claimed:        m.gauge("table_claimed_rows", "Rows under a claim of any relay; counting stops at a cap."),
+		expired:        m.gauge("table_expired_leases", "Rows with an expired lease that are not yet reclaimed; counting stops at a cap."),
+		failed:         m.gauge("table_failed_rows", "Rows that are FAILED; counting stops at a cap."),
+	}
+	for _, unknown := range []prometheus.Gauge{g.sampledAt, g.oldestEligible, g.oldestUnsent, g.eligible, g.claimed, g.expired, g.failed} {
+		unknown.Set(math.NaN())
+	}
+	return g
+}
+
+// Handler serves the metrics.
+func (m *Metrics) Handler() http.Handler {
+	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{Registry: m.registry})
+}
+
+// Observe is the metrics' pipeline.Observer.
+func (m *Metrics) Observe(notice any) {
+	switch n := notice.(type) {
+	case pipeline.Claimed:
+		m.onClaimed(n.Batch, n.Took)
+	case pipeline.Published:
+		m.onPublished(n.Outcomes, n.Took)
+	case pipeline.PoisonSuspected:
+		m.suspected.Inc()
+	case pipeline.Renewed:
+		m.onRecorded(n.Rows)
+	case pipeline.Settled:
+		m.settle.Observe(n.Took.Seconds())
+		m.onRecorded(n.Rows)
+	case pipeline.SettleFailed:
+		m.unrecorded.Add(float64(n.Rows))
+	case pipeline.InFlightChanged:
+		m.events.Set(float64(n.Events))
+		m.bytes.Set(float64(n.Bytes))
+	case pipeline.BreakerTripped:
+		m.breakers[n.Dependency].begin()
+	case pipeline.BreakerReset:
+		m.breakers[n.Dependency].end()
+	case pipeline.BacklogSampled:
+		m.onSampled(n.Backlog)
+	case pipeline.WokenUp:
+		m.wakeUps.Inc()
+	case pipeline.Purged:
+		m.purged.Add(float64(n.Rows))
+	case SchemaChecked:
+		m.onSchemaChecked(n.Findings)
+	case ProcessStalled:
+		m.stalled.Add(n.Duration.Seconds())
+	}
+}
+
+func (m *Metrics) onClaimed(b event.Batch, took time.Duration) {
+	m.abandoned.Add(float64(b.Abandoned))
+	if len(b.Events) == 0 {
+		m.emptyClaims.Inc()
+		return
+	}
+	m.claim.Observe(took.Seconds())
+	m.reclaimed.Add(float64(b.Reclaimed))
+}
+
+func (m *Metrics) onPublished(outcomes []event.Outcome, took time.Duration) {
+	m.send.Observe(took.Seconds())
+	for kind, n := range countKinds(outcomes) {
+		if kind == event.Published {
+			m.published.Add(float64(n))
+		} else {
+			m.unpublished.WithLabelValues(outcomeNames[kind]).Add(float64(n))
+		}
+	}
+}
+
+func (m *Metrics) onRecorded(done event.Settled) {
+	for as, n := range map[string]int{
+		"sent": done.Sent, "retried": done.Retried, "failed": done.Failed, "released": done.Released, "renewed": done.Renewed,
+	} {
+		m.recorded.WithLabelValues(as).Add(float64(n))
+	}
+	for kind, n := range map[string]int{"stale": done.Stale, "already_mine": done.AlreadyMine, "overtaken": done.Overtaken} {
+		m.refused.WithLabelValues(kind).Add(float64(n))
+	}
+}
+
+func (m *Metrics) onSampled(b event.Backlog) {
+	t := m.table
+	t.sampledAt.SetToCurrentTime()
+	t.oldestEligible.Set(b.OldestEligible.Seconds())
+	t.oldestUnsent.Set(b.OldestUnsent.Seconds())
+	t.eligible.Set(float64(b.Eligible))
+	t.claimed.Set(float64(b.InFlight))
+	t.expired.Set(float64(b.ExpiredLeases))
+	t.failed.Set(float64(b.Failed))
+}
+
+func (m *Metrics) onSchemaChecked(findings []schema.Finding) {
+	m.setFindings(func(code report.Code) float64 {
+		if slices.ContainsFunc(findings, func(f schema.Finding) bool { return f.Code == string(code) }) {
+			return 1
+		}
+		return 0
+	})
+}
+
+func (m *Metrics) setFindings(value func(report.Code) float64) {
+	for _, code := range report.FindingCodes() {
+		m.findings.WithLabelValues(string(code)).Set(value(code))
+	}
+}
+
+// breakerMetrics describe one circuit breaker, which starts tripped.
+type breakerMetrics struct {
+	count prometheus.Counter
+
+	mu     sync.Mutex
+	since  time.Time // zero: not paused
+	before time.Duration
+}
+
+func (m *Metrics) newBreakerMetrics(s pipeline.Dependency) *breakerMetrics {
+	p := &breakerMetrics{since: time.Now()}
+	labels := prometheus.Labels{"subject": string(s)}
+	p.count = prometheus.NewCounter(prometheus.CounterOpts{
+		Name: "relayfleet_pauses_total", ConstLabels: labels,
+		Help: "Circuit breaker trips, by dependency.",
+	})
+	m.registry.MustRegister(p.count, prometheus.NewCounterFunc(prometheus.CounterOpts{
+		Name: "relayfleet_paused_seconds_total", ConstLabels: labels,
+		Help: "Time with a tripped circuit breaker, including startup, by dependency.",
+	}, p.seconds))
+	return p
+}
+
+// begin is also called in the middle of a pause, when its reason changes.
+func (p *breakerMetrics) begin() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.since.IsZero() {
+		p.since = time.Now()
+		p.count.Inc()
+	}
+}
+
+func (p *breakerMetrics) end() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.since.IsZero() {
+		p.before += time.Since(p.since)
+		p.since = time.Time{}
+	}
+}
+
+func (p *breakerMetrics) seconds() float64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	total := p.before
+	if !p.since.IsZero() {
+		total += time.Since(p.since)
+	}
+	return total.Seconds()
+}
+
+const metricsPrefix = "relayfleet_"
+
+func (m *Metrics) counter(name, help string) prometheus.Counter {
+	c := prometheus.NewCounter(prometheus.CounterOpts{Name: metricsPrefix + name, Help: help})
+	m.registry.MustRegister(c)
+	return c
+}
+
+// counters has all values of its label from the start, so that a rate sees the
+// first event of each.
+func (m *Metrics) counters(name, help, label string, values ...string) *prometheus.CounterVec {
+	c := prometheus.NewCounterVec(prometheus.CounterOpts{Name: metricsPrefix + name, Help: help}, []string{label})
+	for _, value := range values {
+		c.WithLabelValues(value)
+	}
+	m.registry.MustRegister(c)
+	return c
+}
+
+func (m *Metrics) gauge(name, help string) prometheus.Gauge {
+	g := prometheus.NewGauge(prometheus.GaugeOpts{Name: metricsPrefix + name, Help: help})
+	m.registry.MustRegister(g)
+	return g
+}
+
+// histogram has buckets from half a millisecond to more than a minute.
+func (m *Metrics) histogram(name, help string) prometheus.Histogram {
+	const first, factor, count = 0.0005, 2, 18
+	h := prometheus.NewHistogram(prometheus.HistogramOpts{
+		Name: metricsPrefix + name, Help: help, Buckets: prometheus.ExponentialBuckets(first, factor, count),
+	})
+	m.registry.MustRegister(h)
+	return h
+}

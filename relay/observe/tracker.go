@@ -1,0 +1,258 @@
+package observe
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/report"
+)
+
+// Tracker builds the relay's report from its notices.
+type Tracker struct {
+	identity  report.Report
+	batchSize int
+
+	mu struct {
+		sync.Mutex
+		database, schema, table, broker health
+		backlog                         *event.Backlog
+		sampled                         time.Time
+		// arrivals is per minute, between the last two samples; nil if unknown.
+		arrivals *float64
+		findings []report.Code
+		// partitions of the fleet's topic; 0: unknown.
+		partitions int
+		// listenErr is meaningful once listens is set.
+		listens       bool
+		listenErr     error
+		notifyMissing bool
+		stopping      bool
+		minute        lastMinute
+	}
+}
+
+// health is a cause and the time at which it last changed.
+type health struct {
+	cause pipeline.Cause
+	since time.Time
+}
+
+func (h *health) set(c pipeline.Cause) {
+	if !c.Same(h.cause) {
+		*h = health{c, time.Now()}
+	}
+}
+
+func (h health) report() report.Health {
+	return report.Health{Code: h.cause.Code, Slots: h.cause.Slots, ForSeconds: int64(time.Since(h.since).Seconds())}
+}
+
+// NewTracker returns a tracker whose reports start from r, the relay's identity.
+func NewTracker(r report.Report, batchSize int) *Tracker {
+	r.Version = report.Version
+	t := &Tracker{identity: r, batchSize: batchSize}
+	for _, h := range []*health{&t.mu.database, &t.mu.schema, &t.mu.table, &t.mu.broker} {
+		h.set(pipeline.Cause{Code: report.Unchecked})
+	}
+	return t
+}
+
+// Observe is the tracker's pipeline.Observer.
+func (t *Tracker) Observe(notice any) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.updateState(notice)
+	t.mu.minute.add(time.Now(), new(t.countsOf(notice)))
+}
+
+func (t *Tracker) updateState(notice any) {
+	switch n := notice.(type) {
+	case pipeline.BreakerTripped:
+		t.setHealth(n.Dependency, n.Cause)
+	case pipeline.BreakerReset:
+		t.setHealth(n.Dependency, pipeline.Cause{Code: report.OK})
+	case pipeline.BacklogSampled:
+		t.mu.arrivals = arrivals(t.mu.backlog, n.Backlog)
+		t.mu.backlog, t.mu.sampled = &n.Backlog, time.Now()
+	case pipeline.NotifyTriggerChanged:
+		t.mu.notifyMissing = !n.Working
+	case ListenerChanged:
+		t.mu.listens, t.mu.listenErr = true, n.Err
+	case PartitionsChanged:
+		t.mu.partitions = n.Count
+	case SchemaChecked:
+		t.mu.findings = warningCodes(n.Findings)
+	}
+}
+
+func (t *Tracker) countsOf(notice any) (c counts) {
+	switch n := notice.(type) {
+	case pipeline.Claimed:
+		c = t.claimed(n.Batch, n.Took)
+	case pipeline.Published:
+		if n.Err == nil { // A send that an outage ended says nothing about latency.
+			c.send = histogramOf(n.Took)
+		}
+	case pipeline.PoisonSuspected:
+		c.rates.Suspected, c.send = 1, histogramOf(n.Took)
+	case pipeline.Renewed:
+		c = settled(n.Rows)
+	case pipeline.Settled:
+		c = settled(n.Rows)
+		c.settle = histogramOf(n.Took)
+	case pipeline.BreakerTripped:
+		if n.Dependency == pipeline.Database && n.Cause.Overload {
+			c.rates.Overloads = 1
+		}
+	case pipeline.WokenUp:
+		c.rates.Hinted = 1
+	case ProcessStalled:
+		c.longestStall = n.Duration
+	}
+	return c
+}
+
+// setHealth reports the database's one circuit breaker as two entries, database and schema.
+func (t *Tracker) setHealth(d pipeline.Dependency, c pipeline.Cause) {
+	switch {
+	case d == pipeline.Broker:
+		t.mu.broker.set(c)
+	case d == pipeline.Table:
+		t.mu.table.set(c)
+	case c.Code == report.OK || isSchemaProblem(c.Code):
+		t.mu.database.set(pipeline.Cause{Code: report.OK})
+		t.mu.schema.set(c)
+	default:
+		t.mu.database.set(c)
+	}
+}
+
+func warningCodes(findings []schema.Finding) (codes []report.Code) {
+	for _, code := range schema.Codes(findings, schema.Warning) {
+		codes = append(codes, report.Code(code))
+	}
+	return codes[:min(len(codes), report.MaxFindings)]
+}
+
+func (t *Tracker) notifications() report.Code {
+	switch {
+	case !t.mu.listens:
+		return ""
+	case t.mu.listenErr != nil:
+		return report.NotHeard
+	case t.mu.notifyMissing:
+		return report.NotAnnounced
+	default:
+		return report.OK
+	}
+}
+
+// Stopping marks the relay as shutting down.
+func (t *Tracker) Stopping() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.mu.stopping = true
+}
+
+// Report returns the current report.
+func (t *Tracker) Report() report.Report {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	r := t.identity
+	r.Database, r.Schema, r.Broker = t.mu.database.report(), t.mu.schema.report(), t.mu.broker.report()
+	r.Table = t.mu.table.report()
+	r.State = t.state()
+	r.Backlog = t.backlog()
+	r.Findings = t.mu.findings
+	r.Partitions = int64(t.mu.partitions)
+	r.Notifications = t.notifications()
+	minute := t.mu.minute.sum(time.Now())
+	r.Rates = minute.rates
+	r.Latencies = report.Latencies{
+		ClaimMillis: minute.claim.latency(), SendMillis: minute.send.latency(), SettleMillis: minute.settle.latency(),
+	}
+	r.StandstillMillis = milliseconds(minute.longestStall)
+	return r
+}
+
+func (t *Tracker) state() report.State {
+	switch {
+	case t.mu.stopping:
+		return report.Stopping
+	case t.mu.database.cause.Code == report.OK && t.mu.schema.cause.Code == report.OK && t.mu.table.cause.Code == report.OK && t.mu.broker.cause.Code == report.OK:
+		return report.Running
+	default:
+		return report.Waiting
+	}
+}
+
+func (t *Tracker) backlog() *report.Backlog {
+	b := t.mu.backlog
+	if b == nil {
+		return nil
+	}
+	return &report.Backlog{
+		AgeSeconds:               time.Since(t.mu.sampled).Seconds(),
+		SampledAt:                b.SampledAt.UTC(),
+		OldestEligibleAgeSeconds: b.OldestEligible.Seconds(),
+		OldestUnsentAgeSeconds:   b.OldestUnsent.Seconds(),
+		Eligible:                 int64(b.Eligible),
+		InFlight:                 int64(b.InFlight),
+		ExpiredLeases:            int64(b.ExpiredLeases),
+		Failed:                   int64(b.Failed),
+		Cap:                      int64(b.Cap),
+		HeldBack:                 int64(b.HeldBack),
+		ArrivalsPerMinute:        t.mu.arrivals,
+		Inserted:                 new(b.Inserted),
+		ActiveKeys:               activeKeys(b.ActiveKeys),
+		TableBytes:               new(b.TableBytes),
+		SpareConnections:         new(b.SpareConnections),
+	}
+}
+
+func activeKeys(n *int) *int64 {
+	if n == nil {
+		return nil
+	}
+	return new(int64(*n))
+}
+
+// arrivals returns inserts per minute, or nil for the first sample and after a failover or statistics reset.
+func arrivals(before *event.Backlog, now event.Backlog) *float64 {
+	if before == nil || now.Inserted < before.Inserted || !now.SampledAt.After(before.SampledAt) {
+		return nil
+	}
+	return new(float64(now.Inserted-before.Inserted) / now.SampledAt.Sub(before.SampledAt).Minutes())
+}
+
+func (t *Tracker) claimed(b event.Batch, took time.Duration) counts {
+	c := counts{rates: report.Rates{Abandoned: int64(b.Abandoned)}}
+	if len(b.Events) == 0 {
+		return c
+	}
+	c.claim = histogramOf(took)
+	c.rates.Batches, c.rates.Reclaimed = 1, int64(b.Reclaimed)
+	if len(b.Events) == t.batchSize {
+		c.rates.FullBatches = 1
+	}
+	return c
+}
+
+func settled(done event.Settled) counts {
+	return counts{rates: report.Rates{
+		Published: int64(done.Sent), Retried: int64(done.Retried), Failed: int64(done.Failed),
+		Released: int64(done.Released), Stale: int64(done.Stale), Overtaken: int64(done.Overtaken), AlreadyMine: int64(done.AlreadyMine),
+	}}
+}
+
+// isSchemaProblem reports whether the database is reachable but the table is unusable.
+func isSchemaProblem(code report.Code) bool {
+	return slices.Contains([]report.Code{
+		report.TableMissing, report.ColumnsMissing, report.ColumnsMistyped, report.PermissionDenied,
+		report.ColumnsUnwritable, report.IDNotUnique, report.StatusNotAllowed, report.RowSecurity, report.SequenceBehind,
+	}, code)
+}

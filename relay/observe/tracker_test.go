@@ -1,0 +1,141 @@
+package observe
+
+import (
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/report"
+)
+
+func TestArrivalRateBetweenSamples(t *testing.T) {
+	now := time.Now()
+	sample := func(inserted int64, at time.Duration) event.Backlog {
+		return event.Backlog{Inserted: inserted, SampledAt: now.Add(at)}
+	}
+	first := sample(100, 0)
+	for name, tc := range map[string]struct {
+		before *event.Backlog
+		now    event.Backlog
+		want   *float64
+	}{
+		"first sample":             {nil, sample(100, 0), nil},
+		"ten in five seconds":      {&first, sample(110, 5*time.Second), new(120.0)},
+		"none":                     {&first, sample(100, 5*time.Second), new(0.0)},
+		"statistics were reset":    {&first, sample(99, 5*time.Second), nil},
+		"the server's clock stood": {&first, sample(110, 0), nil},
+	} {
+		t.Run(name, func(t *testing.T) { require.Equal(t, tc.want, arrivals(tc.before, tc.now)) })
+	}
+}
+
+func TestReportCountsLastMinute(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tracker := NewTracker(report.Report{}, 2)
+		observe := tracker.Observe
+		tell := func() {
+			observe(pipeline.Claimed{Batch: event.Batch{Events: make([]event.Event, 2), Reclaimed: 1}, Took: 3 * time.Millisecond})
+			observe(pipeline.Published{Took: 80 * time.Millisecond})
+			observe(pipeline.Published{Took: time.Minute, Err: errors.New("no answer")})
+			observe(ProcessStalled{Duration: 2999500 * time.Microsecond})
+			observe(ProcessStalled{Duration: time.Millisecond})
+			observe(pipeline.PoisonSuspected{Took: 80 * time.Millisecond})
+			observe(pipeline.Renewed{Rows: event.Settled{Renewed: 9, Stale: 1}})
+			observe(pipeline.Settled{Rows: event.Settled{
+				Sent: 1, Retried: 2, Failed: 3, Released: 4, AlreadyMine: 5, Overtaken: 6, Stale: 7,
+			}, Took: 900 * time.Microsecond})
+		}
+		tell()
+		r := tracker.Report()
+		require.Equal(t, report.Rates{
+			Published: 1, Retried: 2, Failed: 3, Released: 4, Reclaimed: 1, Stale: 8, Overtaken: 6, AlreadyMine: 5,
+			Suspected: 1, Batches: 1, FullBatches: 1,
+		}, r.Rates)
+		require.Equal(t, report.Latencies{
+			ClaimMillis: &report.Latency{P50: 3, P99: 3, Max: 3}, SendMillis: &report.Latency{P50: 80, P99: 80, Max: 80},
+			SettleMillis: &report.Latency{P50: 1, P99: 1, Max: 1},
+		}, r.Latencies)
+		require.EqualValues(t, 3000, r.StandstillMillis)
+		time.Sleep(62 * time.Second)
+		require.Equal(t, report.Rates{}, tracker.Report().Rates)
+		require.Equal(t, report.Latencies{}, tracker.Report().Latencies)
+		require.Zero(t, tracker.Report().StandstillMillis)
+	})
+}
+
+func TestReportIncludesBacklogSample(t *testing.T) {
+	tracker := NewTracker(report.Report{}, 2)
+	observe := tracker.Observe
+	observe(pipeline.BacklogSampled{Backlog: event.Backlog{Inserted: 7, HeldBack: 2, ActiveKeys: new(3), TableBytes: 8192, SpareConnections: 90}})
+	observe(pipeline.BreakerTripped{Dependency: pipeline.Database, Cause: pipeline.Cause{Code: report.DatabaseFailed, Overload: true}})
+	observe(pipeline.BreakerTripped{Dependency: pipeline.Database, Cause: pipeline.Cause{Code: report.DatabaseFailed}})
+	r := tracker.Report()
+	require.EqualValues(t, 1, r.Rates.Overloads)
+	b := r.Backlog
+	require.Equal(t, []int64{7, 2, 3, 8192, 90}, []int64{*b.Inserted, b.HeldBack, *b.ActiveKeys, *b.TableBytes, *b.SpareConnections})
+	observe(pipeline.BacklogSampled{Backlog: event.Backlog{}})
+	require.Nil(t, tracker.Report().Backlog.ActiveKeys, "there is no order of keys")
+}
+
+func TestPercentilesAreNeverTooSmallAndNotMuchTooLarge(t *testing.T) {
+	var all histogram
+	for i := 1; i <= 1000; i++ {
+		s := histogramOf(time.Duration(i) * time.Millisecond)
+		all.add(&s)
+	}
+	got := all.latency()
+	require.GreaterOrEqual(t, got.P50, int64(500))
+	require.LessOrEqual(t, got.P50, int64(667))
+	require.GreaterOrEqual(t, got.P99, int64(990))
+	require.LessOrEqual(t, got.P99, int64(1000), "never more than the worst")
+	require.EqualValues(t, 1000, got.Max)
+	long := histogramOf(time.Hour)
+	require.EqualValues(t, 3_600_000, long.latency().P50)
+}
+
+func TestAbandonedEventsAreReported(t *testing.T) {
+	tracker := NewTracker(report.Report{}, 10)
+	tracker.Observe(pipeline.Claimed{Batch: event.Batch{Abandoned: 2}, Took: time.Millisecond})
+	require.EqualValues(t, 2, tracker.Report().Rates.Abandoned)
+}
+
+func warnings(codes ...string) (findings []schema.Finding) {
+	for _, code := range codes {
+		findings = append(findings, schema.Finding{Code: code, Severity: schema.Warning, Message: "message of " + code, Statements: []string{"VACUUM;"}})
+	}
+	return findings
+}
+
+func TestEveryWarningCanBeReported(t *testing.T) {
+	all := []string{
+		schema.ColumnsNullable, schema.LeaseUnchecked, schema.FailedUnchecked, schema.IndexMissing, schema.IndexInvalid,
+		schema.IndexDifferent, schema.PlanUnsuitable, schema.DeleteDenied, schema.ForeignKeys, schema.UpdateTriggers,
+		schema.RowsWithoutLease, schema.RowsWithoutDueTime, schema.StrayLeases, schema.RowsVanish, schema.AutovacuumSlow,
+		schema.OldSnapshot, schema.AsynchronousCommit, schema.AuditTableMissing,
+		schema.Unlogged, schema.ChildTables, schema.SequenceReused, schema.SequenceUnverified, schema.IndexLimitsKeys, schema.VirtualKey,
+	}
+	known := []string{}
+	for _, code := range report.FindingCodes() {
+		known = append(known, string(code))
+	}
+	require.ElementsMatch(t, all, known)
+	for _, code := range []string{schema.ColumnsUnwritable, schema.IDNotUnique, schema.StatusNotAllowed, schema.RowSecurity} {
+		require.Contains(t, report.Codes(), report.Code(code))
+		require.True(t, isSchemaProblem(report.Code(code)))
+	}
+
+	tracker := NewTracker(report.Report{}, 10)
+	require.Nil(t, tracker.Report().Findings)
+	tracker.Observe(SchemaChecked{Findings: append(warnings(all...), schema.Finding{Code: "TableMissing", Severity: schema.Blocking})})
+	require.Len(t, tracker.Report().Findings, report.MaxFindings)
+	tracker.Observe(SchemaChecked{Findings: warnings(schema.IndexMissing, schema.IndexMissing)})
+	require.Equal(t, []report.Code{report.IndexMissing}, tracker.Report().Findings)
+	tracker.Observe(SchemaChecked{})
+	require.Empty(t, tracker.Report().Findings)
+}

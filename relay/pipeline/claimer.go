@@ -1,0 +1,102 @@
+package pipeline
+
+import (
+	"context"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+)
+
+// claimer is the only goroutine that claims. Several were slower: they contend for the same index pages.
+type claimer struct {
+	*Pipeline
+	// releaseBatch releases a batch that no worker has started.
+	releaseBatch func(*leasedBatch)
+	idle         time.Duration
+	// waitTimedOut is set if the last wait was long and ended without a notification. missedNotifies counts
+	// consecutive claims that found new rows after such a wait; at maxMissedNotifies, notifyMissing is set.
+	waitTimedOut   bool
+	missedNotifies int
+	notifyMissing  bool
+
+	nextPoisonClaim time.Time
+	poisonBackoff   time.Duration
+}
+
+// run passes batches to the workers until ctx ends.
+func (c *claimer) run(ctx context.Context) {
+	defer close(c.claimed)
+	for c.waitAllHealthy(ctx) == nil {
+		b, ok := c.claim(ctx, event.Ask{Rows: c.config.BatchSize, Bytes: c.batchBytes()})
+		if !ok {
+			continue
+		}
+		c.detectMissingNotify(b)
+		taken := len(b.Events)
+		c.dispatch(ctx, b, false)
+		if b.SuspectsWait {
+			taken += c.claimPoison(ctx)
+		}
+		full := len(b.Events) >= c.config.BatchSize
+		if !full && c.waitForRows(ctx, taken > 0) != nil {
+			return
+		}
+	}
+}
+
+// batchBytes divides MaxBytes between one batch per worker and one that waits in the claimer.
+func (c *claimer) batchBytes() int64 {
+	return c.config.MaxBytes / int64(len(c.config.Publishers)+1)
+}
+
+func (c *claimer) waitAllHealthy(ctx context.Context) error {
+	for {
+		for _, b := range []*breaker{c.database, c.table, c.broker} {
+			if err := b.waitHealthy(ctx); err != nil {
+				return err
+			}
+		}
+		if c.allHealthy() {
+			return nil
+		}
+	}
+}
+
+func (c *claimer) allHealthy() bool {
+	return c.database.isHealthy() && c.table.isHealthy() && c.broker.isHealthy()
+}
+
+// claim is not cancelled by a shutdown, because it may already have committed.
+func (c *claimer) claim(ctx context.Context, request event.Ask) (event.Batch, bool) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), claimTimeout)
+	defer cancel()
+	begin := time.Now()
+	c.claiming.begin(begin.Add(claimTimeout))
+	defer c.claiming.end()
+	b, err := c.config.Store.Claim(ctx, request)
+	if err != nil {
+		c.storeFailed(err)
+		return event.Batch{}, false
+	}
+	c.database.recordSuccess()
+	c.table.recordSuccess()
+	c.claimedOnce.Store(true)
+	c.observe(Claimed{Batch: b, Took: time.Since(begin)})
+	return b, true
+}
+
+// dispatch passes b to the next free worker, or releases it if ctx ends first.
+func (c *claimer) dispatch(ctx context.Context, b event.Batch, poison bool) {
+	if len(b.Events) == 0 {
+		return
+	}
+	leased := c.startRenewal(ctx, b, poison)
+	if ctx.Err() == nil {
+		select {
+		case c.claimed <- leased:
+			return
+		case <-ctx.Done():
+		}
+	}
+	c.releaseBatch(leased)
+}

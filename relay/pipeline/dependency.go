@@ -1,0 +1,33 @@
+package pipeline
+
+import (
+	"slices"
+
+	"github.com/relayfleet/relayfleet/relay/report"
+)
+
+// Dependency is something that claiming needs. Each has a circuit breaker.
+type Dependency string
+
+const (
+	Database Dependency = "database"
+	Broker   Dependency = "broker"
+	// Table is the fleet's ownership of the table.
+	Table Dependency = "table"
+)
+
+// Cause describes the error of a dependency without the types of its driver.
+type Cause struct {
+	// Code and Slots are those of report.Health.
+	Code  report.Code
+	Slots []string
+	// Overload is set if the database ran out of time or resources.
+	Overload bool
+	// Splittable is set if the statement may succeed with fewer rows.
+	Splittable bool
+}
+
+// Same reports whether both causes look the same in a report.
+func (c Cause) Same(other Cause) bool {
+	return c.Code == other.Code && slices.Equal(c.Slots, other.Slots)
+}

@@ -1,0 +1,41 @@
+// Package pipeline claims events from a Store, sends them through Publishers and records the outcomes. It contains
+// no SQL and no Kafka code. Numbers such as I4 refer to docs/guarantees.md.
+//
+// # The path of a batch
+//
+//  1. The claimer claims a batch (claimer.go). The claim is committed and holds until its lease ends.
+//  2. A worker publishes the batch and gets one outcome per event (worker.go). No transaction is open meanwhile (I4).
+//  3. The retry policy turns each outcome into SENT, a retry, FAILED or a release (retry.go).
+//  4. The worker's settler records the result in the table (settler.go). This step is called settling. If an outcome
+//     is not recorded within the lease, the event is published again.
+//
+// The steps overlap for consecutive batches. There is one claimer, because the database is the bottleneck, and
+// there are several workers, because a send waits for the broker. Payloads in memory stay within MaxBytes, unless a
+// single row exceeds the share of its batch.
+//
+// # Leases
+//
+// The database's clock decides when a lease ends. The relay counts from just before it sent the claim, so it never
+// assumes a later end. Sending stops at a deadline that leaves a margin for settling. Renewals move the lease and the
+// deadline, up to MaxClaim (renewal.go).
+//
+// # Attempts and poison events
+//
+// Each claim counts as an attempt, so that a crash counts too. The attempt is refunded if the event was not sent or an
+// outage left its outcome unknown. If a healthy broker leaves the outcome unknown, the attempt counts (outage.go, I10).
+//
+// An event whose lease expired after two or more attempts is a suspected poison event: it may crash relays, or never be
+// acknowledged. Such events are claimed separately, with nothing else in flight, in ever smaller batches (poison.go).
+// Only an event that was isolated in a batch of one becomes FAILED for this reason. Ordinary claims alternate with
+// these claims, so neither kind starves.
+//
+// # Circuit breakers
+//
+// The database, the broker and the ownership of the table (ownership.go, I11) each have a circuit breaker
+// (breaker.go). Claiming stops while any of them is tripped.
+//
+// # Shutdown
+//
+// Cancelling the context of Run stops claiming and releases the batches that no worker has started. Sends continue for
+// at most Config.Grace, and settles for SettleGrace after that.
+package pipeline

@@ -1,0 +1,34 @@
+package pipeline
+
+import (
+	"context"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+)
+
+// Store is an outbox table. It changes a claimed row only while this relay still holds the claim and the lease has
+// not expired on the database's clock (guarantee I2).
+type Store interface {
+	// Claim takes rows that are due or whose lease has expired, and returns them after its commit. It has its own
+	// timeout of a few tens of seconds.
+	Claim(ctx context.Context, request event.Ask) (event.Batch, error)
+	// Settle records one settlement per event of b. It is safe to retry: recorded rows count as AlreadyMine.
+	Settle(ctx context.Context, b event.Batch, s []event.Settlement) (event.Settled, error)
+	// Renew restarts the lease of b and counts lost rows. It must not read payloads or headers, which a worker may
+	// drop concurrently.
+	Renew(ctx context.Context, b event.Batch) (event.Settled, error)
+	// Release returns the events with these indexes to the table and refunds their attempt.
+	Release(ctx context.Context, b event.Batch, events []int, cause event.ReleaseCause) (event.Settled, error)
+	// Backlog samples the table.
+	Backlog(ctx context.Context) (event.Backlog, error)
+}
+
+// Publisher sends one batch at a time to the broker. Each worker has its own.
+type Publisher interface {
+	// Publish returns one outcome per event of b by the deadline, which may move. An error concerns the broker or the
+	// fleet's topic, never a record, and leaves the outcomes valid.
+	Publish(ctx context.Context, b event.Batch, deadline *event.Deadline) ([]event.Outcome, error)
+}
+
+// Check is the health check of a dependency.
+type Check func(ctx context.Context) error

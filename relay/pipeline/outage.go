@@ -1,0 +1,49 @@
+package pipeline
+
+import (
+	"context"
+	"sync"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+// outageDetector tells a broker outage from a poison event that is never acknowledged (guarantee I10). Another
+// worker's success proves nothing: the broker may have failed right after it, or only for some partitions.
+type outageDetector struct {
+	mu sync.Mutex
+	// unacknowledged has the event IDs of the last batch with unknown outcomes, until an event is published.
+	unacknowledged map[string]bool
+}
+
+func (d *outageDetector) sawPublished() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.unacknowledged = nil
+}
+
+// sawUnknown records b and reports whether the previous batch with unknown outcomes had no event in common with
+// it.
+func (d *outageDetector) sawUnknown(b event.Batch) (unrelated bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	unrelated = d.unacknowledged != nil
+	ids := make(map[string]bool, len(b.Events))
+	for i := range b.Events {
+		ids[b.Events[i].ID] = true
+		unrelated = unrelated && !d.unacknowledged[b.Events[i].ID]
+	}
+	d.unacknowledged = ids
+	return unrelated
+}
+
+// brokerIsHealthy is called after unknown outcomes. Two unrelated batches in a row mean an outage, unless this one
+// consists of suspected poison events. Otherwise the health check decides.
+func (p *Pipeline) brokerIsHealthy(work context.Context, leased *leasedBatch) bool {
+	if p.outageDetector.sawUnknown(leased.batch) && !leased.poison {
+		return false
+	}
+	ctx, cancel := context.WithDeadline(work, leased.leaseEnd().Add(-settings.MinMargin))
+	defer cancel()
+	return runCheck(ctx, p.config.CheckBroker) == nil
+}

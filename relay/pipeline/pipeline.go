@@ -1,0 +1,169 @@
+package pipeline
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+)
+
+// Config requires Store, Abilities, Publishers, both checks, Diagnose, BatchSize and Retry.
+type Config struct {
+	Store     Store
+	Abilities event.Abilities
+	// Publishers has one entry per worker.
+	Publishers []Publisher
+	// CheckDatabase and CheckBroker reset the circuit breakers.
+	CheckDatabase, CheckBroker Check
+	// CheckOwnership acquires or confirms the fleet's ownership of the table. nil skips ownership.
+	CheckOwnership Check
+	// Diagnose explains an error of the store, a publisher or a check.
+	Diagnose func(Dependency, error) Cause
+	// BatchSize is how many rows a claim takes at most.
+	BatchSize int
+	// MaxBytes bounds the payloads that the relay holds; unset: 32 MiB.
+	MaxBytes int64
+	// MaxClaim is how long a claim is renewed at most; unset: it is not renewed.
+	MaxClaim time.Duration
+	// Ordered preserves the order of each key's events when settling and releasing.
+	Ordered bool
+	Retry   RetryPolicy
+	// Notifications signals new rows, and Listening reports whether LISTEN works. Both are nil when only polling.
+	Notifications <-chan struct{}
+	Listening     func() bool
+	// Purge is nil if published rows are kept.
+	Purge Purge
+	// Grace is how long sends may go on after a stop; unset: 20 s. Settles have
+	// SettleGrace more.
+	Grace    time.Duration
+	Observer Observer
+}
+
+const (
+	defaultGrace    = 20 * time.Second
+	defaultMaxBytes = 32 << 20
+	// SettleGrace limits how long a shutdown waits for the database.
+	SettleGrace = 5 * time.Second
+	// claimTimeout is a last resort. The store times out much earlier, and can tell whether the claim committed.
+	claimTimeout = 45 * time.Second
+	sampleEvery  = 5 * time.Second
+)
+
+// Pipeline claims, publishes and settles the events of one table.
+type Pipeline struct {
+	config   Config
+	observe  Observer
+	database *breaker
+	broker   *breaker
+	// table is healthy while this fleet owns the table.
+	table *breaker
+	// claimed carries batches to the workers. It is unbuffered, because a waiting batch uses up its lease.
+	claimed  chan *leasedBatch
+	inFlight *inFlight
+	// These flags are never cleared; see Ready.
+	claimedOnce, awaitedHandover, reachedBroker atomic.Bool
+	stopping                                    atomic.Bool
+
+	outageDetector outageDetector
+	watchdogs      []*watchdog
+	claiming       *watchdog
+	workers        []workerWatchdogs
+}
+
+type workerWatchdogs struct{ sending, settling *watchdog }
+
+// New returns a pipeline that starts with Run.
+func New(c Config) *Pipeline {
+	if c.Grace == 0 {
+		c.Grace = defaultGrace
+	}
+	if c.MaxBytes == 0 {
+		c.MaxBytes = defaultMaxBytes
+	}
+	c.Observer = Observers(c.Observer)
+	p := &Pipeline{
+		config: c, observe: c.Observer,
+		database: newBreaker(Database, c), broker: newBreaker(Broker, c), table: newBreaker(Table, c),
+		claimed: make(chan *leasedBatch), inFlight: &inFlight{observe: c.Observer},
+	}
+	p.claiming = p.newWatchdog()
+	for range c.Publishers {
+		p.workers = append(p.workers, workerWatchdogs{p.newWatchdog(), p.newWatchdog()})
+	}
+	return p
+}
+
+// Ready reports whether the relay has ever claimed and reached the broker. It stays true during an outage, but
+// stops a rollout of broken settings. A relay that waits for the previous configuration's relays is ready too,
+// because the rollout removes them only then.
+func (p *Pipeline) Ready() bool {
+	return (p.claimedOnce.Load() || p.awaitedHandover.Load()) && p.reachedBroker.Load()
+}
+
+// WaitForDatabase blocks until the database is healthy or ctx ends.
+func (p *Pipeline) WaitForDatabase(ctx context.Context) error { return p.database.waitHealthy(ctx) }
+
+// BrokerAvailable reports whether the broker's circuit breaker allows claims.
+func (p *Pipeline) BrokerAvailable() bool { return p.broker.isHealthy() }
+
+// Run works until ctx ends, then finishes the batches in flight.
+func (p *Pipeline) Run(ctx context.Context) {
+	work, endWork := p.workContext(ctx)
+	defer endWork()
+
+	var background, stages sync.WaitGroup
+	background.Go(func() { p.database.probeWhileTripped(ctx, p.config.CheckDatabase) })
+	background.Go(func() { p.broker.probeWhileTripped(ctx, p.checkBroker) })
+	background.Go(func() { p.sampleBacklog(ctx) })
+	background.Go(func() { p.runRetention(ctx) })
+	owning, endOwnership := context.WithCancel(context.WithoutCancel(ctx))
+	defer endOwnership()
+	background.Go(func() { p.keepOwnership(owning) })
+
+	claimer := &claimer{Pipeline: p, releaseBatch: func(leased *leasedBatch) { p.releaseBatch(work, leased) }}
+	stages.Go(func() { claimer.run(ctx) })
+	for i, publisher := range p.config.Publishers {
+		done := make(chan sentBatch)
+		stages.Go(func() { p.runWorker(work, publisher, p.workers[i].sending, done) })
+		stages.Go(func() { p.runSettler(work, p.workers[i].settling, done) })
+	}
+	stages.Wait()
+	endOwnership()
+	background.Wait()
+}
+
+// workContext outlives ctx by the grace period.
+func (p *Pipeline) workContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	work, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	stop := context.AfterFunc(ctx, func() {
+		p.stopping.Store(true)
+		timer := time.AfterFunc(p.config.Grace, cancel)
+		context.AfterFunc(work, func() { timer.Stop() })
+	})
+	return work, func() { stop(); cancel() }
+}
+
+func (p *Pipeline) checkBroker(ctx context.Context) error {
+	err := p.config.CheckBroker(ctx)
+	if err == nil {
+		p.reachedBroker.Store(true)
+	}
+	return err
+}
+
+func (p *Pipeline) sampleBacklog(ctx context.Context) {
+	for p.database.waitHealthy(ctx) == nil {
+		b, err := p.config.Store.Backlog(ctx)
+		switch {
+		case err == nil:
+			p.observe(BacklogSampled{Backlog: b})
+		case ctx.Err() == nil:
+			p.observe(TaskFailed{Task: "sample the backlog", Err: err})
+		}
+		if Sleep(ctx, sampleEvery) != nil {
+			return
+		}
+	}
+}

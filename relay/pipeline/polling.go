@@ -1,0 +1,73 @@
+package pipeline
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+)
+
+const (
+	// An empty claim costs the database about 0.2 ms, so polling starts fast and backs off while the table is idle.
+	minIdleWait = 3 * time.Millisecond
+	maxIdleWait = 150 * time.Millisecond
+	// notifiedIdleWait replaces maxIdleWait while notifications arrive. Polling continues because they can get lost.
+	notifiedIdleWait = time.Second
+)
+
+// waitForRows sleeps until the next poll or notification, but at least minIdleWait, so that commits are batched.
+func (c *claimer) waitForRows(ctx context.Context, active bool) error {
+	c.waitTimedOut = false
+	c.idle = min(max(2*c.idle, minIdleWait), c.maxIdle())
+	if active {
+		c.idle = minIdleWait
+	}
+	if err := Sleep(ctx, minIdleWait); err != nil || c.idle == minIdleWait {
+		return err
+	}
+	timer := time.NewTimer(Jittered(c.idle - minIdleWait))
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		c.waitTimedOut = c.idle >= maxIdleWait
+	case <-c.config.Notifications: // nil without LISTEN
+		c.idle = 0
+		c.notified()
+	case <-ctx.Done():
+	}
+	return ctx.Err()
+}
+
+func (c *claimer) maxIdle() time.Duration {
+	if c.isListening() && !c.notifyMissing {
+		return notifiedIdleWait
+	}
+	return maxIdleWait
+}
+
+func (c *claimer) isListening() bool { return c.config.Listening != nil && c.config.Listening() }
+
+// maxMissedNotifies is above 1 because a claim can outrun the notification, and rows can be scheduled for later.
+const maxMissedNotifies = 3
+
+// detectMissingNotify notices a missing trigger. The listener cannot: its own heartbeat still arrives.
+func (c *claimer) detectMissingNotify(b event.Batch) {
+	isNew := func(e event.Event) bool { return e.Attempts <= 1 }
+	if !c.waitTimedOut || !c.isListening() || len(c.config.Notifications) > 0 || b.Reclaimed > 0 || !slices.ContainsFunc(b.Events, isNew) {
+		return
+	}
+	if c.missedNotifies++; c.missedNotifies == maxMissedNotifies {
+		c.notifyMissing = true
+		c.observe(NotifyTriggerChanged{Working: false})
+	}
+}
+
+func (c *claimer) notified() {
+	c.missedNotifies = 0
+	c.observe(WokenUp{})
+	if c.notifyMissing {
+		c.notifyMissing = false
+		c.observe(NotifyTriggerChanged{Working: true})
+	}
+}

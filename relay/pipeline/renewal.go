@@ -1,0 +1,105 @@
+package pipeline
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+const (
+	// renewalsPerLease leaves time to retry a failed renewal.
+	renewalsPerLease = 3
+	renewRetryWait   = 250 * time.Millisecond
+)
+
+// leasedBatch is a claimed batch with the current end of its lease. One goroutine owns it at a time; the renewal
+// reads only the immutable Claim.
+type leasedBatch struct {
+	batch event.Batch
+	// deadline is when sending must have ended.
+	deadline *event.Deadline
+	// poison marks a batch of suspected poison events.
+	poison bool
+	// lost is set when a renewal finds rows that this relay no longer holds.
+	lost atomic.Bool
+
+	mu sync.Mutex
+	// end is the end of the lease on the local clock.
+	end time.Time
+
+	cancelRenewal context.CancelFunc
+	renewing      sync.WaitGroup
+}
+
+// startRenewal renews the lease of b until stopRenewal, also during a shutdown's grace period.
+func (p *Pipeline) startRenewal(ctx context.Context, b event.Batch, poison bool) *leasedBatch {
+	leased := &leasedBatch{batch: b, poison: poison, deadline: event.NewDeadline(deadline(b)), end: leaseEnd(b)}
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	leased.cancelRenewal = cancel
+	p.inFlight.begin(b)
+	if p.config.MaxClaim > b.Lease {
+		leased.renewing.Go(func() { p.renew(ctx, leased) })
+	}
+	return leased
+}
+
+// stopRenewal waits for a running renewal, which would contend with the settle for the same rows.
+func (leased *leasedBatch) stopRenewal() {
+	leased.cancelRenewal()
+	leased.renewing.Wait()
+}
+
+func (leased *leasedBatch) leaseEnd() time.Time {
+	leased.mu.Lock()
+	defer leased.mu.Unlock()
+	return leased.end
+}
+
+// renew restarts the lease at each third of it, up to MaxClaim. The first third counts from the start of the
+// claim, so a slow claim is renewed at once. One lost row ends the sending of the whole batch.
+func (p *Pipeline) renew(ctx context.Context, leased *leasedBatch) {
+	last := leased.batch.Started.Add(p.config.MaxClaim - leased.batch.Lease)
+	wait := time.Until(leased.batch.Started.Add(leased.batch.Lease / renewalsPerLease))
+	for Sleep(ctx, wait) == nil && !leased.deadline.Passed() && !time.Now().After(last) {
+		renewed, err := p.renewOnce(ctx, leased)
+		switch {
+		case renewed.Stale > 0:
+			return
+		case err != nil:
+			wait = renewRetryWait
+		default:
+			wait = leased.batch.Lease / renewalsPerLease
+		}
+	}
+}
+
+func (p *Pipeline) renewOnce(ctx context.Context, leased *leasedBatch) (event.Settled, error) {
+	bounded, cancel := context.WithDeadline(ctx, leased.leaseEnd())
+	defer cancel()
+	begun := time.Now()
+	renewed, err := p.config.Store.Renew(bounded, leased.batch)
+	switch {
+	case bounded.Err() != nil: // The relay's own timeout is not a database failure.
+	case err != nil:
+		p.storeFailed(err)
+	case renewed.Stale > 0:
+		leased.lost.Store(true)
+		leased.deadline.Cut()
+		p.observe(Renewed{Rows: renewed})
+	default:
+		leased.extend(begun.Add(leased.batch.Lease))
+		p.observe(Renewed{Rows: renewed})
+	}
+	return renewed, err
+}
+
+func (leased *leasedBatch) extend(end time.Time) {
+	leased.mu.Lock()
+	leased.end = end
+	leased.mu.Unlock()
+	leased.deadline.Extend(end.Add(-settings.Margin(leased.batch.Lease)))
+}

@@ -1,0 +1,57 @@
+package pipeline
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestRetentionDrainsAndRepeats(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var left, rounds atomic.Int64
+		left.Store(5)
+		p := New(Config{Purge: func(context.Context) (int, bool, error) {
+			rounds.Add(1)
+			if left.Load() == 0 {
+				return 0, false, nil
+			}
+			return 1, left.Add(-1) > 0, nil
+		}})
+		p.database.reset()
+		p.table.reset()
+		ctx, cancel := context.WithCancel(t.Context())
+		go p.runRetention(ctx)
+		time.Sleep(2 * purgeEvery)
+		require.Zero(t, left.Load())
+		before := rounds.Load()
+		left.Store(2)
+		time.Sleep(2 * purgeEvery)
+		require.Zero(t, left.Load())
+		require.Greater(t, rounds.Load(), before)
+		cancel()
+		synctest.Wait()
+	})
+}
+
+func TestRetentionFailureIsReportedAndRetried(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var tries, reported atomic.Int64
+		c := Config{Purge: func(context.Context) (int, bool, error) { tries.Add(1); return 0, true, errors.New("no grant") }}
+		on(&c, func(TaskFailed) { reported.Add(1) })
+		p := New(c)
+		p.database.reset()
+		p.table.reset()
+		ctx, cancel := context.WithCancel(t.Context())
+		go p.runRetention(ctx)
+		time.Sleep(10 * purgeEvery)
+		require.InDelta(t, 10, tries.Load(), 2, "once per interval")
+		require.Equal(t, tries.Load(), reported.Load())
+		cancel()
+		synctest.Wait()
+	})
+}

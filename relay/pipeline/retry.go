@@ -1,0 +1,89 @@
+package pipeline
+
+import (
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+// RetryPolicy applies to events that the broker refuses individually.
+type RetryPolicy struct {
+	// MaxAttempts and MaxAge must both be used up before an event is FAILED.
+	MaxAttempts int
+	MaxAge      time.Duration
+	// Backoff is the wait after the first refusal; it doubles up to MaxBackoff.
+	Backoff, MaxBackoff time.Duration
+}
+
+// plan has one settlement per event of a batch, and the indexes of the events to release.
+type plan struct {
+	settlements []event.Settlement
+	unsent      []int
+	unknown     []int
+}
+
+// mayBePublished is the last error of a poison event that the broker never acknowledges.
+const mayBePublished = "a healthy broker did not acknowledge this event, which was sent alone; it may have been published"
+
+// plan maps outcomes to settlements. With suspectedPoison, an unknown outcome counts as an attempt, which
+// eventually isolates the poison event. jitter returns a number in [0, 1).
+func (p RetryPolicy) plan(a event.Abilities, b event.Batch, outcomes []event.Outcome, suspectedPoison bool, jitter func() float64) plan {
+	result := plan{settlements: make([]event.Settlement, len(b.Events))}
+	for i := range b.Events {
+		e := b.Events[i]
+		switch outcomes[i].Kind {
+		case event.Published:
+			result.settlements[i] = event.Settlement{Action: event.Sent}
+		case event.Refused:
+			result.settlements[i] = p.afterRefusal(a, e, outcomes[i].Reason, jitter())
+		case event.Rejected:
+			result.settlements[i] = p.afterRejection(a, outcomes[i].Reason)
+		case event.Unsent:
+			result.unsent = append(result.unsent, i)
+		case event.Unknown:
+			switch {
+			case !suspectedPoison:
+				result.unknown = append(result.unknown, i)
+			case b.Lone && a.Failed && a.Attempts && e.Attempts >= p.MaxAttempts:
+				result.settlements[i] = event.Settlement{Action: event.Fail, Reason: mayBePublished}
+			}
+		}
+	}
+	return result
+}
+
+// afterRefusal never fails an event of a table without an attempts column. Without createdAt, attempts alone
+// decide.
+func (p RetryPolicy) afterRefusal(a event.Abilities, e event.Event, reason string, jitter float64) event.Settlement {
+	usedUp := a.Attempts && e.Attempts >= p.MaxAttempts && (!a.Age || e.Age >= p.MaxAge)
+	if usedUp && a.Failed {
+		return event.Settlement{Action: event.Fail, Reason: reason}
+	}
+	return event.Settlement{Action: event.Retry, Delay: p.delay(e.Attempts, jitter), Reason: reason}
+}
+
+func (p RetryPolicy) afterRejection(a event.Abilities, reason string) event.Settlement {
+	if a.Failed {
+		return event.Settlement{Action: event.Fail, Reason: reason}
+	}
+	return event.Settlement{Action: event.Retry, Delay: p.MaxBackoff, Reason: reason}
+}
+
+// delay is an exponential backoff, less up to 10 % of jitter.
+func (p RetryPolicy) delay(attempts int, jitter float64) time.Duration {
+	d := p.Backoff
+	for n := 1; n < attempts && d < p.MaxBackoff; n++ {
+		d *= 2
+	}
+	d = min(d, p.MaxBackoff)
+	return d - time.Duration(float64(d)/10*jitter)
+}
+
+// deadline ends the sending of b early enough to settle it within the lease.
+func deadline(b event.Batch) time.Time {
+	return b.Started.Add(b.Lease - settings.Margin(b.Lease))
+}
+
+// leaseEnd is on the local clock, and never later than the lease's end in the database.
+func leaseEnd(b event.Batch) time.Time { return b.Started.Add(b.Lease) }

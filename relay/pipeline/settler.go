@@ -1,0 +1,181 @@
+package pipeline
+
+import (
+	"bytes"
+	"context"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+)
+
+const (
+	firstSettleWait = 20 * time.Millisecond
+	maxSettleWait   = time.Second
+	// minSettleTime applies even after the lease has expired: the store then changes nothing, but reports the state of
+	// the rows.
+	minSettleTime = time.Second
+)
+
+// runSettler records the outcomes of one worker.
+func (p *Pipeline) runSettler(work context.Context, settling *watchdog, done <-chan sentBatch) {
+	for sent := range done {
+		settling.begin(sent.leaseEnd().Add(minSettleTime + SettleGrace))
+		p.settleOne(work, sent)
+		settling.end()
+	}
+}
+
+func (p *Pipeline) settleOne(work context.Context, sent sentBatch) {
+	defer p.inFlight.end(sent.batch)
+	sent.stopRenewal()
+	todo := p.config.Retry.plan(p.config.Abilities, sent.batch, sent.outcomes, sent.suspectedPoison, rand.Float64)
+	p.settlePlanned(work, sent.leasedBatch, todo.settlements)
+	p.release(work, sent.leasedBatch, todo.unsent, p.unsentCause())
+	p.release(work, sent.leasedBatch, todo.unknown, event.Unanswered)
+}
+
+// releaseBatch releases a batch that no worker has started.
+func (p *Pipeline) releaseBatch(work context.Context, leased *leasedBatch) {
+	defer p.inFlight.end(leased.batch)
+	leased.stopRenewal()
+	all := make([]int, len(leased.batch.Events))
+	for i := range all {
+		all[i] = i
+	}
+	p.release(work, leased, all, event.Stopping)
+}
+
+func (p *Pipeline) unsentCause() event.ReleaseCause {
+	if p.stopping.Load() {
+		return event.Stopping
+	}
+	return event.Outage
+}
+
+// settlePlanned records each action separately, so that an error leaves no recorded outcome uncounted.
+func (p *Pipeline) settlePlanned(work context.Context, leased *leasedBatch, s []event.Settlement) {
+	var parts [][]int
+	for _, action := range []event.Action{event.Sent, event.Retry, event.Fail} {
+		if some := indexes(s, action); len(some) > 0 {
+			parts = append(parts, some)
+		}
+	}
+	p.record(work, leased, parts, func(ctx context.Context, events []int) (event.Settled, error) {
+		if len(events) == len(s) {
+			return p.config.Store.Settle(ctx, leased.batch, s)
+		}
+		some := make([]event.Settlement, len(s))
+		for _, i := range events {
+			some[i] = s[i]
+		}
+		return p.config.Store.Settle(ctx, leased.batch, some)
+	})
+}
+
+func indexes(s []event.Settlement, action event.Action) []int {
+	var found []int
+	for i := range s {
+		if s[i].Action == action {
+			found = append(found, i)
+		}
+	}
+	return found
+}
+
+func (p *Pipeline) release(work context.Context, leased *leasedBatch, events []int, cause event.ReleaseCause) {
+	if len(events) == 0 {
+		return
+	}
+	if cause == event.Stopping && p.config.Ordered {
+		cause = event.Outage // Outage keeps the due time, and with it the order of the key.
+	}
+	p.record(work, leased, [][]int{events}, func(ctx context.Context, events []int) (event.Settled, error) {
+		return p.config.Store.Release(ctx, leased.batch, events, cause)
+	})
+}
+
+// record retries do for each part until it succeeds or the lease ends. Giving up is safe: the rows are claimed
+// again.
+func (p *Pipeline) record(work context.Context, leased *leasedBatch, parts [][]int, do func(ctx context.Context, events []int) (event.Settled, error)) {
+	ctx, cancel := settleContext(work, leased.leaseEnd())
+	defer cancel()
+	wait := firstSettleWait
+	for len(parts) > 0 {
+		begin := time.Now()
+		done, err := do(ctx, parts[0])
+		if err == nil {
+			p.observe(Settled{Batch: leased.batch, Rows: done, Took: time.Since(begin)})
+			parts, wait = parts[1:], firstSettleWait
+			continue
+		}
+		// The relay's own timeout is not a database failure.
+		if ctx.Err() == nil {
+			p.database.trip(err)
+		}
+		if Sleep(ctx, wait) != nil {
+			p.observe(SettleFailed{Rows: len(slices.Concat(parts...)), Err: err})
+			return
+		}
+		wait = min(2*wait, maxSettleWait)
+		if p.config.Diagnose(Database, err).Splittable {
+			parts = p.split(leased.batch.Events, parts)
+		}
+	}
+}
+
+// settleParts is small enough for a busy database, and isolates one row among 500 in three splits.
+const settleParts = 8
+
+// split divides the first part, which has failed, so that one locked row does not block the others. A single
+// failed event moves to the end.
+func (p *Pipeline) split(events []event.Event, parts [][]int) [][]int {
+	failed, others := parts[0], slices.Clip(parts[1:])
+	if len(failed) == 1 {
+		if p.config.Ordered && events[failed[0]].Key != nil {
+			return postpone(events, failed[0], others)
+		}
+		return append(others, failed)
+	}
+	size := (len(failed) + settleParts - 1) / settleParts
+	divided := slices.Collect(slices.Chunk(failed, size))
+	if p.config.Ordered {
+		return append(divided, others...)
+	}
+	return append(others, divided...)
+}
+
+// postpone moves an event and the later events of its key to the end: it may be published again, and must not
+// follow them.
+func postpone(events []event.Event, failed int, others [][]int) [][]int {
+	last := []int{failed}
+	free := make([][]int, 0, len(others)+1)
+	for _, part := range others {
+		var rest []int
+		for _, i := range part {
+			if bytes.Equal(events[i].Key, events[failed].Key) {
+				last = append(last, i)
+			} else {
+				rest = append(rest, i)
+			}
+		}
+		if len(rest) > 0 {
+			free = append(free, rest)
+		}
+	}
+	return append(free, last)
+}
+
+// settleContext ends with the lease or SettleGrace after work, whichever is first.
+func settleContext(work context.Context, end time.Time) (context.Context, context.CancelFunc) {
+	if soonest := time.Now().Add(minSettleTime); end.Before(soonest) {
+		end = soonest
+	}
+	ctx, cancel := context.WithDeadline(context.WithoutCancel(work), end)
+	stop := context.AfterFunc(work, func() {
+		timer := time.AfterFunc(SettleGrace, cancel)
+		context.AfterFunc(ctx, func() { timer.Stop() })
+	})
+	return ctx, func() { stop(); cancel() }
+}

@@ -1,0 +1,73 @@
+package pipeline
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+)
+
+// sentBatch passes from a worker to its settler.
+type sentBatch struct {
+	*leasedBatch
+	outcomes []event.Outcome
+	// suspectedPoison is set if outcomes are unknown although the broker is healthy.
+	suspectedPoison bool
+}
+
+// runWorker publishes claimed batches and passes them to its settler.
+func (p *Pipeline) runWorker(work context.Context, publisher Publisher, sending *watchdog, done chan<- sentBatch) {
+	defer close(done)
+	for leased := range p.claimed {
+		sent := sentBatch{leasedBatch: leased, outcomes: allUnsent(leased.batch)}
+		// Sending during a known outage would only use up the lease.
+		if p.broker.isHealthy() {
+			sending.begin(leased.batch.Started.Add(max(p.config.MaxClaim, leased.batch.Lease)))
+			sent = p.publishOnce(work, publisher, leased)
+			sending.end()
+		}
+		p.inFlight.dropPayloads(leased.batch)
+		done <- sent
+	}
+}
+
+func (p *Pipeline) publishOnce(work context.Context, publisher Publisher, leased *leasedBatch) sentBatch {
+	b, begin := leased.batch, time.Now()
+	outcomes, err := publisher.Publish(work, b, leased.deadline)
+	if len(outcomes) != len(b.Events) {
+		err = fmt.Errorf("publish: %d outcomes for %d events: %w", len(outcomes), len(b.Events), err)
+		outcomes = make([]event.Outcome, len(b.Events))
+	}
+	took := time.Since(begin)
+	p.observe(Published{Batch: b, Outcomes: outcomes, Took: took, Err: err})
+	sent := sentBatch{leasedBatch: leased, outcomes: outcomes}
+	switch {
+	case err == nil:
+		p.broker.recordSuccess()
+		if hasKind(outcomes, event.Published) {
+			p.outageDetector.sawPublished()
+		}
+	case work.Err() != nil || leased.lost.Load():
+		// A shutdown or a lost claim ended the send; the broker did not fail.
+	case hasKind(outcomes, event.Unknown) && p.brokerIsHealthy(work, leased):
+		sent.suspectedPoison = true
+		p.observe(PoisonSuspected{Batch: b, Took: took, Err: err})
+	default:
+		p.broker.trip(err)
+	}
+	return sent
+}
+
+func hasKind(outcomes []event.Outcome, kind event.OutcomeKind) bool {
+	return slices.ContainsFunc(outcomes, func(o event.Outcome) bool { return o.Kind == kind })
+}
+
+func allUnsent(b event.Batch) []event.Outcome {
+	outcomes := make([]event.Outcome, len(b.Events))
+	for i := range outcomes {
+		outcomes[i].Kind = event.Unsent
+	}
+	return outcomes
+}

@@ -1,0 +1,158 @@
+package relay
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/observe"
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
+	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+const (
+	// workers is the number of batches sent in parallel. More gave no measurable gain.
+	workers = 3
+	// poolSize excludes the connection that holds the ownership lock.
+	poolSize = 7
+	// takeoverDelay is how long another fleet must be gone from the table: longer than replacing a relay takes.
+	takeoverDelay = 30 * time.Second
+	// listenerHeartbeat is how often an idle listener tests its connection.
+	listenerHeartbeat = 30 * time.Second
+)
+
+// Options holds the inputs of a relay that are not in its settings file.
+type Options struct {
+	// Name appears in pg_stat_activity and in the Kafka client ID.
+	Name string
+	// Grace is how long sends may continue during a shutdown.
+	Grace    time.Duration
+	Observer pipeline.Observer
+}
+
+// Relay is a pipeline with its connections and background tasks.
+type Relay struct {
+	*pipeline.Pipeline
+
+	settings  settings.Settings
+	observe   pipeline.Observer
+	db        *outbox.DB
+	store     *rows.Store
+	ownership *ownership.Ownership
+	checker   *schema.Doctor
+	listener  *outbox.Listener
+	// producers has one entry per worker, and a last one so that health checks never wait for a send.
+	producers []*publish.Producer
+	// tableChanged requests an early schema check.
+	tableChanged chan struct{}
+}
+
+// Open assembles a relay. It does not connect or read credentials; Run waits for them.
+func Open(s settings.Settings, options Options) (*Relay, error) {
+	r := &Relay{settings: s, observe: pipeline.Observers(options.Observer), tableChanged: make(chan struct{}, 1)}
+	var err error
+	if r.db, err = outbox.Open(databaseConfig(s, options.Name)); err != nil {
+		return nil, fmt.Errorf("open database: %w", err)
+	}
+	if err := r.openStore(); err != nil {
+		r.Close()
+		return nil, fmt.Errorf("open store: %w", err)
+	}
+	if err := r.openProducers(brokerConfig(s, options.Name)); err != nil {
+		r.Close()
+		return nil, fmt.Errorf("open broker: %w", err)
+	}
+	if s.WakeUp.Mode == settings.WakeUpNotify {
+		r.listener = r.db.Listen(s.WakeUp.Channel, listenerHeartbeat, r.listenerChanged)
+	}
+	r.Pipeline = pipeline.New(r.pipelineConfig(options.Grace))
+	return r, nil
+}
+
+func (r *Relay) openStore() (err error) {
+	mapping, err := mappingOf(r.settings)
+	if err != nil {
+		return err
+	}
+	config := storeConfig(r.settings, mapping)
+	r.ownership = ownership.New(r.db, ownership.Config{
+		Table: config.Table, Fleet: r.settings.FleetTag(), Contract: config.Contract(), Absence: takeoverDelay, Claims: config.ClaimedUntil,
+	})
+	r.checker = newChecker(r.settings, r.db, mapping)
+	config.Guard, config.Check = r.ownership.Guard, checkAndSignal(r.checker, r.tableChanged)
+	r.store, err = rows.New(r.db, config)
+	return err
+}
+
+func (r *Relay) openProducers(c publish.Config) (err error) {
+	c.Partitions = publish.NewPartitions(func(count, previous int) {
+		r.observe(observe.PartitionsChanged{Count: count, Previous: previous})
+	})
+	if c.Credentials, err = publish.NewCredentials(c); err != nil {
+		return err
+	}
+	for range workers + 1 {
+		producer, err := publish.New(c)
+		if err != nil {
+			return err
+		}
+		r.producers = append(r.producers, producer)
+	}
+	return nil
+}
+
+func (r *Relay) pipelineConfig(grace time.Duration) pipeline.Config {
+	s := r.settings
+	c := pipeline.Config{
+		Store:          r.store,
+		Abilities:      r.store.Abilities(),
+		CheckDatabase:  func(ctx context.Context) error { return checkDatabase(ctx, r.db, r.checker) },
+		CheckBroker:    r.producers[workers].Probe,
+		CheckOwnership: r.ownership.Keep,
+		Diagnose:       Diagnose,
+		BatchSize:      s.BatchSize,
+		MaxBytes:       s.MaxBytesInFlight,
+		MaxClaim:       s.MaxClaim(),
+		Ordered:        s.Ordering.Mode == settings.OrderKey,
+		Retry: pipeline.RetryPolicy{
+			MaxAttempts: s.Retry.MaxAttempts, MaxAge: s.Retry.MaxAge(), Backoff: s.Retry.Backoff(), MaxBackoff: s.Retry.MaxBackoff(),
+		},
+		Grace:    grace,
+		Observer: r.observe,
+	}
+	for _, p := range r.producers[:workers] {
+		c.Publishers = append(c.Publishers, p)
+	}
+	if s.Retention.Policy == settings.RetentionDelete {
+		c.Purge = r.store.Purge
+	}
+	if r.listener != nil {
+		c.Notifications, c.Listening = r.listener.Hints(), r.listener.Working
+	}
+	return c
+}
+
+// Run runs the pipeline and the background tasks until ctx ends.
+func (r *Relay) Run(ctx context.Context) {
+	var background sync.WaitGroup
+	for _, task := range []func(context.Context){r.reloadCredentials, r.checkSchema, r.watchStalls, r.watchPartitions, r.listen} {
+		background.Go(func() { task(ctx) })
+	}
+	r.Pipeline.Run(ctx)
+	r.ownership.End(ctx)
+	background.Wait()
+}
+
+// Close ends the connections.
+func (r *Relay) Close() {
+	r.db.Close()
+	for _, p := range r.producers {
+		p.Close()
+	}
+}
