@@ -49,7 +49,7 @@ linters:
     depguard:
       rules:
         # cmd -> all; controllers -> api, relay/settings, relay/report;
-        # relay -> its subpackages; observe -> pipeline; pipeline, outbox, publish -> event.
+        # relay -> its subpackages; observe -> pipeline; pipeline, outbox, publish -> event, settings.
         pgx:
           list-mode: lax
           files: ["**/*.go", "!**/relay/outbox/**", "!**/test/**", "!**/hack/**", "!$test"]
@@ -106,38 +106,39 @@ linters:
             - github.com/relayfleet/relayfleet/relay/outbox/schema
             - github.com/relayfleet/relayfleet/relay/pipeline
             - github.com/relayfleet/relayfleet/relay/report
-        outbox:
+        outbox: # the store knows no broker, pipeline or operator
+          list-mode: strict
+          files: ["**/relay/outbox/**", "!$test", "!**/outboxtest/**"]
+          allow:
+            - $gostd
+            - github.com/google/uuid
+            - github.com/jackc/pgx
+            - github.com/relayfleet/relayfleet/relay/event
+            - github.com/relayfleet/relayfleet/relay/outbox
+            - github.com/relayfleet/relayfleet/relay/settings
+        outboxtest:
           list-mode: lax
-          files: ["**/relay/outbox/**/*.go", "!$test"]
+          files: ["**/relay/outbox/outboxtest/**", "!$test"]
           deny:
             - pkg: github.com/relayfleet/relayfleet/relay/publish
               desc: the store knows no broker
             - pkg: github.com/relayfleet/relayfleet/relay/report
               desc: the store knows no operator
-            - pkg: github.com/relayfleet/relayfleet/relay/settings
-              desc: the store is configured by its own Config
             - pkg: github.com/relayfleet/relayfleet/relay$
               desc: the store must not import its callers
             - pkg: github.com/relayfleet/relayfleet/relay/pipeline
               desc: the store must not import its callers
             - pkg: github.com/relayfleet/relayfleet/relay/observe
               desc: the store must not import its callers
-        publish:
-          list-mode: lax
-          files: ["**/relay/publish/**/*.go", "!$test"]
-          deny:
-            - pkg: github.com/relayfleet/relayfleet/relay/outbox
-              desc: the publisher knows no table
-            - pkg: github.com/relayfleet/relayfleet/relay/report
-              desc: the publisher knows no operator
-            - pkg: github.com/relayfleet/relayfleet/relay/settings
-              desc: the publisher is configured by its own Config
-            - pkg: github.com/relayfleet/relayfleet/relay$
-              desc: the publisher must not import its callers
-            - pkg: github.com/relayfleet/relayfleet/relay/pipeline
-              desc: the publisher must not import its callers
-            - pkg: github.com/relayfleet/relayfleet/relay/observe
-              desc: the publisher must not import its callers
+        publish: # the publisher knows no table, pipeline or operator
+          list-mode: strict
+          files: ["**/relay/publish/**", "!$test"]
+          allow:
+            - $gostd
+            - github.com/IBM/sarama
+            - github.com/xdg-go/scram
+            - github.com/relayfleet/relayfleet/relay/event
+            - github.com/relayfleet/relayfleet/relay/settings
         controllers:
           list-mode: lax
           files: ["**/controllers/**/*.go"]

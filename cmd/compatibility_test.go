@@ -139,8 +139,8 @@ func metricLabels(t *testing.T) (names []string) {
 
 func sqlObjects(t *testing.T) (names []string) {
 	t.Helper()
-	for _, preset := range outbox.Presets() {
-		mapping, _ := outbox.Preset(preset)
+	for _, preset := range settings.Presets() {
+		mapping, _ := settings.LookupPreset(preset)
 		use := schema.Use{Order: rows.Order{ByKey: true, Halt: true, ByPriority: mapping.Priority != ""}, Retention: &rows.Retention{}}
 		ddl, err := schema.Print(preset, outbox.Table{Schema: "public", Name: "outbox"}, "relay", use)
 		require.NoError(t, err)

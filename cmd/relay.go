@@ -47,11 +47,7 @@ func runRelay(ctx context.Context, f relayFlags) error {
 		return serveRefusal(ctx, f, err)
 	}
 	log := newLog(f.verbose).With("fleet", s.Fleet.Namespace+"/"+s.Fleet.Name)
-	who, err := identity(s)
-	if err != nil {
-		return err
-	}
-	tracker, metrics := observe.NewTracker(who, s.BatchSize), observe.NewMetrics()
+	tracker, metrics := observe.NewTracker(identity(s), s.BatchSize), observe.NewMetrics()
 	opened, err := relay.Open(s, relay.Options{ //nolint:contextcheck // Opening connects nowhere; Run has the context.
 		Name:     os.Getenv("POD_NAME"),
 		Grace:    f.grace,
@@ -104,10 +100,9 @@ func serveRefusal(ctx context.Context, f relayFlags, err error) error {
 	return nil
 }
 
-func identity(s settings.Settings) (report.Report, error) {
-	limits, err := relay.Limits(s)
+func identity(s settings.Settings) report.Report {
 	return report.Report{
 		Namespace: s.Fleet.Namespace, Resource: s.Fleet.UID, Pod: os.Getenv("POD_UID"),
-		Settings: s.Hash(), Build: version, Limits: limits,
-	}, err
+		Settings: s.Hash(), Build: version, Limits: relay.Limits(s),
+	}
 }

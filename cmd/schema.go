@@ -43,7 +43,7 @@ func newSchemaPrint() *cobra.Command {
 			return err
 		},
 	}
-	c.Flags().StringVar(&preset, "preset", "", strings.Join(outbox.Presets(), ", ")+" (required)")
+	c.Flags().StringVar(&preset, "preset", "", strings.Join(settings.Presets(), ", ")+" (required)")
 	c.Flags().StringVar(&table, "table", "public.outbox", "the table, schema.name")
 	c.Flags().StringVar(&role, "role", "relayfleet", "the relays' role, which gets the grants")
 	c.Flags().BoolVar(&byKey, "ordering-key", false, "with what ordering.mode Key needs")

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/hack/database/postgres"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // run runs the command line and returns what it prints.
@@ -29,7 +29,7 @@ func run(t *testing.T, args ...string) (string, error) {
 }
 
 func TestSchemaPrintNeedsNoDatabase(t *testing.T) {
-	for _, preset := range outbox.Presets() {
+	for _, preset := range settings.Presets() {
 		text, err := run(t, "schema", "print", "--preset", preset, "--table", "shop.events", "--role", "relay 1")
 		require.NoError(t, err)
 		require.Contains(t, text, `CREATE TABLE "shop"."events"`)

@@ -1,7 +1,6 @@
 package relay
 
 import (
-	"strings"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
@@ -11,43 +10,18 @@ import (
 )
 
 func databaseConfig(s settings.Settings, name string) outbox.Config {
-	return outbox.Config{
-		URIFile: s.Database.URIFile, TLSMode: outbox.TLSMode(s.Database.TLS.Mode), CAFile: s.Database.TLS.CAFile,
-		CertificateFile: s.Database.TLS.CertificateFile, PrivateKeyFile: s.Database.TLS.PrivateKeyFile,
-		ApplicationName: clientName(name), Pooling: outbox.Pooling(s.Database.Pooling), MaxConnections: poolSize,
-		Parts: outbox.Parts{
-			Host: s.Database.Host, Port: s.Database.Port, Database: s.Database.Name,
-			UsernameFile: s.Database.UsernameFile, PasswordFile: s.Database.PasswordFile,
-		},
-	}
+	return outbox.Config{Database: s.Database, ApplicationName: clientName(name), MaxConnections: poolSize}
 }
 
-// brokerConfig is for all producers of a relay, which share its Credentials.
 func brokerConfig(s settings.Settings, name string) publish.Config {
 	c := publish.Config{
-		Servers: s.Kafka.BootstrapServers, Topic: s.Topic, ClientID: clientName(name),
-		Compression: publish.Compression(strings.ToLower(string(s.Kafka.Compression))),
-		Ordered:     s.Ordering.Mode == settings.OrderKey,
-		// What takes longer than half a lease could not be recorded within it, if it
-		// had to wait for another batch before.
+		Kafka: s.Kafka, Topic: s.Topic, ClientID: clientName(name),
+		Ordered: s.Ordering.Mode == settings.OrderKey,
+		// A batch may first wait for another one, and must still be settled within its lease.
 		ReplicationTimeout: s.Lease() / 2,
 	}
 	if s.Mapping.Preset == settings.PresetDebezium {
 		c.Headers = publish.Debezium
-	}
-	if t := s.Kafka.TLS; t != nil {
-		c.TLS = &publish.TLS{
-			Mode: publish.TLSMode(t.Mode), CAFile: t.CAFile, CertificateFile: t.CertificateFile, PrivateKeyFile: t.PrivateKeyFile,
-		}
-	}
-	if a := s.Kafka.Authentication; a != nil {
-		c.Authentication = &publish.Authentication{
-			Mechanism: publish.Mechanism(a.Type), Username: a.Username, UsernameFile: a.UsernameFile, PasswordFile: a.PasswordFile,
-			TokenFile: a.TokenFile, Extensions: a.Extensions,
-		}
-		if a.OAuth != nil {
-			c.Authentication.OAuth = new(publish.OAuth(*a.OAuth))
-		}
 	}
 	return c
 }

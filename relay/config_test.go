@@ -35,28 +35,42 @@ func parse(t *testing.T, text string) settings.Settings {
 func TestConnectionsUseTheSettings(t *testing.T) {
 	s := parse(t, "  authentication: {type: SCRAM-SHA-512, usernameFile: /kafka/username, passwordFile: /kafka/password}\n")
 	require.Equal(t, publish.Config{
-		Servers: []string{"kafka:9093"}, Topic: "orders.events", ClientID: "relayfleet a", Compression: publish.Zstd,
+		Kafka: settings.Kafka{
+			BootstrapServers: []string{"kafka:9093"},
+			Compression:      settings.Zstd,
+			TLS: &settings.TLS{
+				Mode: settings.TLSVerifyFull, CAFile: "/kafka/ca", CertificateFile: "/kafka/certificate", PrivateKeyFile: "/kafka/key",
+			},
+			Authentication: &settings.Authentication{
+				Type: settings.ScramSHA512, UsernameFile: "/kafka/username", PasswordFile: "/kafka/password",
+			},
+		},
+		Topic:              "orders.events",
+		ClientID:           "relayfleet a",
 		ReplicationTimeout: 15 * time.Second,
-		TLS: &publish.TLS{
-			Mode: publish.TLSVerifyFull, CAFile: "/kafka/ca", CertificateFile: "/kafka/certificate", PrivateKeyFile: "/kafka/key",
-		},
-		Authentication: &publish.Authentication{
-			Mechanism: publish.ScramSHA512, UsernameFile: "/kafka/username", PasswordFile: "/kafka/password",
-		},
 	}, brokerConfig(s, "a"))
 	require.Equal(t, outbox.Config{
-		URIFile: "/database/uri", TLSMode: outbox.TLSVerifyCA, CAFile: "/database/ca", ApplicationName: "relayfleet a",
-		CertificateFile: "/database/certificate", PrivateKeyFile: "/database/key", Pooling: outbox.SessionPooling,
-		MaxConnections: 7,
+		Database: settings.Database{
+			URIFile: "/database/uri",
+			Pooling: settings.PoolingSession,
+			TLS: settings.TLS{
+				Mode:            settings.TLSVerifyCA,
+				CAFile:          "/database/ca",
+				CertificateFile: "/database/certificate",
+				PrivateKeyFile:  "/database/key",
+			},
+		},
+		ApplicationName: "relayfleet a",
+		MaxConnections:  7,
 	}, databaseConfig(s, "a"))
 }
 
 func TestPartsAndTokenFileReachTheConnections(t *testing.T) {
 	s := parse(t, "  authentication: {type: OAUTHBEARER, tokenFile: /t, extensions: {a: b}}\n")
-	require.Equal(t, &publish.Authentication{Mechanism: publish.OAuthBearer, TokenFile: "/t", Extensions: map[string]string{"a": "b"}},
+	require.Equal(t, &settings.Authentication{Type: settings.OAuthBearer, TokenFile: "/t", Extensions: map[string]string{"a": "b"}},
 		brokerConfig(s, "").Authentication)
 	s.Database = settings.Database{Host: "db", Port: 1, Name: "shop", UsernameFile: "/u", PasswordFile: "/p"}
-	require.Equal(t, outbox.Parts{Host: "db", Port: 1, Database: "shop", UsernameFile: "/u", PasswordFile: "/p"}, databaseConfig(s, "").Parts)
+	require.Equal(t, s.Database, databaseConfig(s, "").Database)
 }
 
 // Every mechanism and mode that settings take is one that publish takes too.

@@ -34,7 +34,6 @@ func FuzzAcceptedSettingsMakeARelay(f *testing.F) {
 		opened, err := Open(s, Options{})
 		require.NoError(t, err)
 		opened.Close()
-		_, err = Limits(s)
-		require.NoError(t, err)
+		require.NoError(t, s.TableMapping().Validate())
 	})
 }

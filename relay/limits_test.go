@@ -16,12 +16,10 @@ func TestLimitsNameMissingCapabilities(t *testing.T) {
 		settings.PresetToken:       nil,
 		settings.PresetDebezium:    {"age"},
 	} {
-		got, err := Limits(settings.Settings{Mapping: settings.Mapping{Preset: preset}})
-		require.NoError(t, err)
+		got := Limits(settings.Settings{Mapping: settings.Mapping{Preset: preset}})
 		require.Equal(t, want, got, preset)
 	}
 	without := settings.Mapping{Preset: settings.PresetRelayfleet, Columns: settings.Columns{Attempts: new("")}}
-	got, err := Limits(settings.Settings{Mapping: without})
-	require.NoError(t, err)
+	got := Limits(settings.Settings{Mapping: without})
 	require.Equal(t, []string{"attempts"}, got)
 }

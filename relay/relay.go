@@ -76,10 +76,7 @@ func Open(s settings.Settings, options Options) (*Relay, error) {
 }
 
 func (r *Relay) openStore() (err error) {
-	mapping, err := mappingOf(r.settings)
-	if err != nil {
-		return err
-	}
+	mapping := r.settings.TableMapping()
 	config := storeConfig(r.settings, mapping)
 	r.ownership = ownership.New(r.db, ownership.Config{
 		Table: config.Table, Fleet: r.settings.FleetTag(), Contract: config.Contract(), Absence: takeoverDelay, Claims: config.ClaimedUntil,

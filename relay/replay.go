@@ -43,17 +43,14 @@ func OpenReplay(s settings.Settings, r settings.Replay, onRetry func(error)) (ru
 }
 
 func openRows(s settings.Settings, timeout time.Duration) (*rows.Store, func(), error) {
-	mapping, err := mappingOf(s)
-	if err != nil {
-		return nil, nil, err
-	}
+	mapping := s.TableMapping()
 	config := databaseConfig(s, "replay")
 	config.StatementTimeout, config.MaxConnections = timeout, 2
 	db, err := outbox.Open(config)
 	if err != nil {
 		return nil, nil, fmt.Errorf("open database: %w", err)
 	}
-	table := outbox.Table{Schema: s.Table.Schema, Name: s.Table.Name}
+	table := outbox.Table(s.Table)
 	store, err := rows.New(db, rows.Config{Table: table, Mapping: mapping, Lease: s.Lease()})
 	if err != nil {
 		db.Close()

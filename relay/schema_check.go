@@ -49,14 +49,14 @@ func checkAndSignal(checker *schema.Doctor, passed chan<- struct{}) func(context
 }
 
 func newChecker(s settings.Settings, db *outbox.DB, m outbox.Mapping) *schema.Doctor {
-	table := outbox.Table{Schema: s.Table.Schema, Name: s.Table.Name}
-	use := schema.Use{Order: orderOf(s), Retention: retentionOf(s.Retention), Pooling: outbox.Pooling(s.Database.Pooling), Preset: unmodifiedPreset(s, m)}
+	table := outbox.Table(s.Table)
+	use := schema.Use{Order: orderOf(s), Retention: retentionOf(s.Retention), Pooling: s.Database.Pooling, Preset: unmodifiedPreset(s, m)}
 	return schema.New(db, table, m, use)
 }
 
 // unmodifiedPreset returns the name of the preset if m overrides nothing of it, else "".
 func unmodifiedPreset(s settings.Settings, m outbox.Mapping) string {
-	preset, _ := outbox.Preset(string(s.Mapping.Preset))
+	preset := s.Mapping.Preset.Mapping()
 	if m.Priority == "" {
 		preset.Priority = ""
 	}
@@ -79,8 +79,8 @@ func checkDatabase(ctx context.Context, db *outbox.DB, checker *schema.Doctor) e
 // OpenChecker returns the schema checker of the configured table. It uses the relay's role, or the URI in
 // adminURIFile if that is set. It does not connect yet.
 func OpenChecker(s settings.Settings, adminURIFile string) (checker *schema.Doctor, closeAll func(), err error) {
-	mapping, err := mappingOf(s)
-	if err != nil {
+	mapping := s.TableMapping()
+	if err := mapping.Validate(); err != nil {
 		return nil, nil, err
 	}
 	config := databaseConfig(s, "schema")

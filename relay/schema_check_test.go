@@ -16,8 +16,7 @@ func TestUnmodifiedPreset(t *testing.T) {
 		"mapping: {columns: {key: other}}\n": "", "mapping: {headers: [{name: a, column: b}]}\n": "", "topicFrom: {column: other}\n": "",
 	} {
 		s := parse(t, text)
-		m, err := mappingOf(s)
-		require.NoError(t, err)
+		m := s.TableMapping()
 		require.Equal(t, want, unmodifiedPreset(s, m), text)
 	}
 }
@@ -29,4 +28,12 @@ func TestOpenChecker(t *testing.T) {
 	require.Contains(t, checker.Grants("relay", rows.Sequence{}), "GRANT DELETE")
 	_, _, err = OpenChecker(settings.Settings{Mapping: settings.Mapping{Preset: "Other"}}, "")
 	require.Error(t, err)
+}
+
+func TestAdminURIReplacesHostAndPassword(t *testing.T) {
+	s := parse(t, "")
+	s.Database = settings.Database{Host: "db", Port: 1, Name: "shop", UsernameFile: "/u", PasswordFile: "/p"}
+	_, closeAll, err := OpenChecker(s, "/admin/uri")
+	require.NoError(t, err)
+	closeAll()
 }

@@ -38,9 +38,9 @@ func TestParseAndOpenRejectTheSameMappings(t *testing.T) {
 // Names and values come from all presets, so that overrides collide with defaults too.
 var name, value = rapid.SampledFrom(ofPresets(outbox.Mapping.Slots)), rapid.SampledFrom(ofPresets(states))
 
-func ofPresets(slots func(outbox.Mapping) []outbox.Slot) (words []string) {
-	for _, preset := range outbox.Presets() {
-		m, _ := outbox.Preset(preset)
+func ofPresets(slots func(outbox.Mapping) []settings.Slot) (words []string) {
+	for _, preset := range settings.Presets() {
+		m, _ := settings.LookupPreset(preset)
 		for _, slot := range slots(m) {
 			words = append(words, slot.Column)
 		}
@@ -48,10 +48,10 @@ func ofPresets(slots func(outbox.Mapping) []outbox.Slot) (words []string) {
 	return append(words, "another")
 }
 
-func states(m outbox.Mapping) (slots []outbox.Slot) {
+func states(m outbox.Mapping) (slots []settings.Slot) {
 	for _, state := range []string{m.Ready, m.InProgress, m.Sent, m.Failed} {
 		if state != "" {
-			slots = append(slots, outbox.Slot{Column: state})
+			slots = append(slots, settings.Slot{Column: state})
 		}
 	}
 	return slots
@@ -59,7 +59,7 @@ func states(m outbox.Mapping) (slots []outbox.Slot) {
 
 // drawMapping replaces a few names of a preset, with others or with none.
 func drawMapping(t *rapid.T) settings.Mapping {
-	m := settings.Mapping{Preset: settings.Preset(rapid.SampledFrom(outbox.Presets()).Draw(t, "preset"))}
+	m := settings.Mapping{Preset: settings.Preset(rapid.SampledFrom(settings.Presets()).Draw(t, "preset"))}
 	c, st := &m.Columns, &m.Statuses
 	columns := []**string{
 		&c.Sequence, &c.PartitionKey, &c.Key, &c.Generation, &c.ClaimToken, &c.Attempts, &c.CreatedAt, &c.SentAt, &c.FailedAt, &c.LastError,

@@ -12,6 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/database/postgres"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 const (
@@ -41,8 +42,14 @@ func startMutualTLS(t *testing.T) mutualTLS {
 	require.NoError(t, server.CreateRole(t.Context(), passwordRole))
 	dir := t.TempDir()
 	return mutualTLS{server, ca, outbox.Config{
-		URIFile: filepath.Join(dir, "uri"), CAFile: server.CAFile(),
-		CertificateFile: filepath.Join(dir, "tls.crt"), PrivateKeyFile: filepath.Join(dir, "tls.key"),
+		Database: settings.Database{
+			URIFile: filepath.Join(dir, "uri"),
+			TLS: settings.TLS{
+				CAFile:          server.CAFile(),
+				CertificateFile: filepath.Join(dir, "tls.crt"),
+				PrivateKeyFile:  filepath.Join(dir, "tls.key"),
+			},
+		},
 	}}
 }
 
@@ -60,8 +67,8 @@ func (m mutualTLS) issue(t *testing.T, ca *authority.Authority, role string, lif
 
 func (m mutualTLS) install(t *testing.T, p authority.Pair) {
 	t.Helper()
-	write(t, m.config.CertificateFile, p.Certificate)
-	write(t, m.config.PrivateKeyFile, p.Key)
+	write(t, m.config.TLS.CertificateFile, p.Certificate)
+	write(t, m.config.TLS.PrivateKeyFile, p.Key)
 }
 
 func write(t *testing.T, path string, content []byte) {
@@ -106,7 +113,7 @@ func TestClientCertificates(t *testing.T) {
 	t.Run("none", func(t *testing.T) {
 		m.writeURI(t, passwordRole, ":"+right)
 		config := m.config
-		config.CertificateFile, config.PrivateKeyFile = "", ""
+		config.TLS.CertificateFile, config.TLS.PrivateKeyFile = "", ""
 		requireCode(t, outbox.AuthenticationFailed, database.Open(t, config).Pool().Ping(t.Context()))
 	})
 	t.Run("rotated", func(t *testing.T) { clientCertificateIsRotated(t, m) })
@@ -124,7 +131,7 @@ func clientCertificateIsRotated(t *testing.T, m mutualTLS) {
 	}
 	before := session()
 	next := m.issue(t, m.ca, certificateRole, 0)
-	write(t, m.config.CertificateFile, next.Certificate)
+	write(t, m.config.TLS.CertificateFile, next.Certificate)
 	err := db.Refresh(t.Context())
 	requireCode(t, outbox.CredentialsInvalid, err)
 	require.Equal(t, []string{outbox.SlotCertificate, outbox.SlotKey}, outbox.Classify(err).Slots)
@@ -132,11 +139,11 @@ func clientCertificateIsRotated(t *testing.T, m mutualTLS) {
 	db.Reconnect()
 	before = session() // A new connection still has the old pair.
 
-	write(t, m.config.PrivateKeyFile, next.Key)
+	write(t, m.config.TLS.PrivateKeyFile, next.Key)
 	require.NoError(t, db.Refresh(t.Context()))
 	require.NotEqual(t, before, session())
 
-	require.NoError(t, os.Remove(m.config.PrivateKeyFile))
+	require.NoError(t, os.Remove(m.config.TLS.PrivateKeyFile))
 	err = db.Refresh(t.Context())
 	requireCode(t, outbox.CredentialsMissing, err)
 	require.Equal(t, []string{outbox.SlotKey}, outbox.Classify(err).Slots)

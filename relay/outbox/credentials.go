@@ -10,6 +10,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // credentials are the files' content at one moment.
@@ -26,9 +28,9 @@ func (c Config) readCredentials() (credentials, error) {
 		content                 *string
 		slot, description, path string
 	}{
-		{&found.ca, SlotCA, "CA certificates", c.CAFile},
-		{&found.certificate, SlotCertificate, "certificate", c.CertificateFile},
-		{&found.key, SlotKey, "private key", c.PrivateKeyFile},
+		{&found.ca, SlotCA, "CA certificates", c.TLS.CAFile},
+		{&found.certificate, SlotCertificate, "certificate", c.TLS.CertificateFile},
+		{&found.key, SlotKey, "private key", c.TLS.PrivateKeyFile},
 	} {
 		if f.path == "" {
 			continue
@@ -72,10 +74,10 @@ func (c Config) connection(found credentials) (*pgx.ConnConfig, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.TLSMode == TLSDisable && parsed.RequireAuth == "" {
+	if c.TLS.Mode == settings.TLSDisable && parsed.RequireAuth == "" {
 		parsed.RequireAuth = noCleartextPassword
 	}
-	c.TLSMode = mode
+	c.TLS.Mode = mode
 	if err := c.setTLS(parsed, found); err != nil {
 		return nil, err
 	}
@@ -108,9 +110,9 @@ func (c Config) setTLS(parsed *pgx.ConnConfig, found credentials) error {
 	}
 	named := hosts(parsed)
 	for _, host := range named {
-		if network, _ := pgconn.NetworkAddress(host.Host, host.Port); network == "unix" && c.TLSMode != TLSDisable {
+		if network, _ := pgconn.NetworkAddress(host.Host, host.Port); network == "unix" && c.TLS.Mode != settings.TLSDisable {
 			return &Problem{Code: TLSTooWeak, Err: fmt.Errorf(
-				"the host in the connection URI is a Unix socket, which does not support %s: set database.tls.mode to Disable and remove sslmode", c.TLSMode)}
+				"the host in the connection URI is a Unix socket, which does not support %s: set database.tls.mode to Disable and remove sslmode", c.TLS.Mode)}
 		}
 		host.TLSConfig = c.tls(host.Host, roots)
 		if host.TLSConfig != nil {
@@ -152,19 +154,19 @@ func (c credentials) clientCertificates() ([]tls.Certificate, error) {
 }
 
 func (c Config) tls(host string, roots *x509.CertPool) *tls.Config {
-	settings := &tls.Config{ServerName: host, RootCAs: roots, MinVersion: tls.VersionTLS12}
-	switch c.TLSMode {
-	case TLSDisable:
+	tlsConfig := &tls.Config{ServerName: host, RootCAs: roots, MinVersion: tls.VersionTLS12}
+	switch c.TLS.Mode {
+	case settings.TLSDisable:
 		return nil
-	case TLSRequire:
-		settings.InsecureSkipVerify = true
-	case TLSVerifyCA:
+	case settings.TLSRequire:
+		tlsConfig.InsecureSkipVerify = true
+	case settings.TLSVerifyCA:
 		// The library checks host name and chain together or neither; the chain is checked here.
-		settings.InsecureSkipVerify = true
-		settings.VerifyConnection = func(state tls.ConnectionState) error { return verifyChain(state, roots) }
-	case TLSVerifyFull:
+		tlsConfig.InsecureSkipVerify = true
+		tlsConfig.VerifyConnection = func(state tls.ConnectionState) error { return verifyChain(state, roots) }
+	case settings.TLSVerifyFull:
 	}
-	return settings
+	return tlsConfig
 }
 
 func verifyChain(state tls.ConnectionState, roots *x509.CertPool) error {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 const password = "hunter2"
@@ -17,7 +18,7 @@ const password = "hunter2"
 func TestURIsThatCannotBeUsed(t *testing.T) {
 	for name, test := range map[string]struct {
 		uri  string
-		mode outbox.TLSMode
+		mode settings.TLSMode
 		code string
 	}{
 		"empty":                  {"", "", outbox.CredentialsMissing},
@@ -30,7 +31,7 @@ func TestURIsThatCannotBeUsed(t *testing.T) {
 		"password with slash":    {"postgres://u:" + password + "/" + password + "@h:x/d", "", outbox.CredentialsInvalid},
 		"password with slashes":  {"postgres://u:12/" + password + "@h/d", "", outbox.CredentialsInvalid},
 		"password with a query":  {"postgres://u:12/?user=u&dbname=" + password + "@h", "", outbox.CredentialsInvalid},
-		"password with a socket": {"postgres://u:x@%2F" + password + "@h/d", outbox.TLSDisable, outbox.CredentialsInvalid},
+		"password with a socket": {"postgres://u:x@%2F" + password + "@h/d", settings.TLSDisable, outbox.CredentialsInvalid},
 		"password as parameter":  {"postgres://h/d?user=u&password=x&dbname=" + password, "", outbox.CredentialsInvalid},
 		"another line":           {"postgres://u:x@h/d\nPASSWORD=" + password, "", outbox.CredentialsInvalid},
 		"no user":                {"postgres://h/" + password, "", outbox.CredentialsInvalid},
@@ -53,23 +54,23 @@ func TestURIsThatCannotBeUsed(t *testing.T) {
 		"an IPv6 address":              {"postgres://u:" + password + "@[::1]:1/d", "", outbox.Unreachable},
 		"two hosts":                    {"postgres://u:" + password + "@127.0.0.1:1,127.0.0.2:1/d", "", outbox.Unreachable},
 		"verify-full under VerifyFull": {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-full", "", outbox.Unreachable},
-		"verify-full under Disable":    {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-full", outbox.TLSDisable, outbox.Unreachable},
-		"disable under Disable":        {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=disable", outbox.TLSDisable, outbox.Unreachable},
-		"verify-ca under VerifyCA":     {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-ca", outbox.TLSVerifyCA, outbox.Unreachable},
-		"require under Require":        {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=require", outbox.TLSRequire, outbox.Unreachable},
+		"verify-full under Disable":    {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-full", settings.TLSDisable, outbox.Unreachable},
+		"disable under Disable":        {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=disable", settings.TLSDisable, outbox.Unreachable},
+		"verify-ca under VerifyCA":     {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-ca", settings.TLSVerifyCA, outbox.Unreachable},
+		"require under Require":        {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=require", settings.TLSRequire, outbox.Unreachable},
 		"allow under VerifyFull":       {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=allow", "", outbox.Unreachable},
 		"prefer under VerifyFull":      {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=prefer", "", outbox.Unreachable},
 		"require under VerifyFull":     {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=require", "", outbox.Unreachable},
 		"ssl under VerifyFull":         {"postgres://u:" + password + "@127.0.0.1:1/d?ssl=true", "", outbox.Unreachable},
 		"verify-ca under VerifyFull":   {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-ca", "", outbox.Unreachable},
-		"require under VerifyCA":       {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=require", outbox.TLSVerifyCA, outbox.Unreachable},
-		"prefer under Require":         {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=prefer", outbox.TLSRequire, outbox.Unreachable},
+		"require under VerifyCA":       {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=require", settings.TLSVerifyCA, outbox.Unreachable},
+		"prefer under Require":         {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=prefer", settings.TLSRequire, outbox.Unreachable},
 		"percent-encoded sslmode":      {"postgres://u:" + password + "@127.0.0.1:1/d?%73slmode=disable", "", outbox.TLSTooWeak},
 	} {
 		t.Run(name, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "uri")
 			require.NoError(t, os.WriteFile(file, []byte(test.uri), 0o600))
-			db := database.Open(t, outbox.Config{URIFile: file, TLSMode: test.mode})
+			db := database.Open(t, outbox.Config{Database: settings.Database{URIFile: file, TLS: settings.TLS{Mode: test.mode}}})
 			for _, err := range []error{db.Refresh(t.Context()), db.Pool().Ping(t.Context())} {
 				require.Error(t, err)
 				require.Equal(t, test.code, outbox.Classify(err).Code, err)
@@ -83,12 +84,12 @@ func TestURIsThatCannotBeUsed(t *testing.T) {
 func TestConfigurationsThatCannotBeUsed(t *testing.T) {
 	for name, config := range map[string]outbox.Config{
 		"no file":        {},
-		"unknown mode":   {URIFile: "f", TLSMode: "Strict"},
-		"unknown pooler": {URIFile: "f", Pooling: "Statement"},
-		"no connections": {URIFile: "f", MaxConnections: -1},
-		"no time":        {URIFile: "f", StatementTimeout: -1},
-		"half a pair":    {URIFile: "f", CertificateFile: "c"},
-		"pair unused":    {URIFile: "f", TLSMode: outbox.TLSDisable, CertificateFile: "c", PrivateKeyFile: "k"},
+		"unknown mode":   {Database: settings.Database{URIFile: "f", TLS: settings.TLS{Mode: "Strict"}}},
+		"unknown pooler": {Database: settings.Database{URIFile: "f", Pooling: "Statement"}},
+		"no connections": {Database: settings.Database{URIFile: "f"}, MaxConnections: -1},
+		"no time":        {Database: settings.Database{URIFile: "f"}, StatementTimeout: -1},
+		"half a pair":    {Database: settings.Database{URIFile: "f", TLS: settings.TLS{CertificateFile: "c"}}},
+		"pair unused":    {Database: settings.Database{URIFile: "f", TLS: settings.TLS{Mode: settings.TLSDisable, CertificateFile: "c", PrivateKeyFile: "k"}}},
 	} {
 		_, err := outbox.Open(config)
 		require.Error(t, err, name)
@@ -98,7 +99,7 @@ func TestConfigurationsThatCannotBeUsed(t *testing.T) {
 func TestProblemNamesMissingCredentialFile(t *testing.T) {
 	dir := t.TempDir()
 	uri := filepath.Join(dir, "uri")
-	db, err := outbox.Open(outbox.Config{URIFile: uri, CAFile: filepath.Join(dir, "ca.crt")})
+	db, err := outbox.Open(outbox.Config{Database: settings.Database{URIFile: uri, TLS: settings.TLS{CAFile: filepath.Join(dir, "ca.crt")}}})
 	require.NoError(t, err)
 	t.Cleanup(db.Close)
 	missing := func() []string { return outbox.Classify(db.Refresh(t.Context())).Slots }

@@ -10,6 +10,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // DB is a small connection pool whose credential files may appear late and change.
@@ -39,16 +41,16 @@ func Open(config Config) (*DB, error) {
 		return nil, fmt.Errorf("open outbox: %w", err)
 	}
 	// The pool requires a parsed configuration; beforeConnect replaces this placeholder.
-	settings, err := pgxpool.ParseConfig("postgres://unused@localhost/unused")
+	parsed, err := pgxpool.ParseConfig("postgres://unused@localhost/unused")
 	if err != nil {
 		return nil, fmt.Errorf("open outbox: %w", errors.New("the environment's PG variables cannot be used"))
 	}
 	db := &DB{config: config, settingsSQL: config.settingsSQL(config.sessionSettings())}
-	settings.MaxConns = int32(config.MaxConnections) //nolint:gosec // validate bounds it.
-	settings.BeforeConnect = db.beforeConnect
-	settings.PingTimeout = config.StatementTimeout
-	settings.MaxConnLifetimeJitter = time.Minute
-	if db.pool, err = pgxpool.NewWithConfig(context.Background(), settings); err != nil {
+	parsed.MaxConns = config.MaxConnections
+	parsed.BeforeConnect = db.beforeConnect
+	parsed.PingTimeout = config.StatementTimeout
+	parsed.MaxConnLifetimeJitter = time.Minute
+	if db.pool, err = pgxpool.NewWithConfig(context.Background(), parsed); err != nil {
 		return nil, fmt.Errorf("open outbox: %w", err)
 	}
 	return db, nil
@@ -64,7 +66,7 @@ func (db *DB) Pool() *pgxpool.Pool { return db.pool }
 func (db *DB) StatementTimeout() time.Duration { return db.config.StatementTimeout }
 
 // Pooling is Config.Pooling.
-func (db *DB) Pooling() Pooling { return db.config.Pooling }
+func (db *DB) Pooling() settings.Pooling { return db.config.Pooling }
 
 // Connect opens a connection outside the pool, with the current credentials. The caller closes it.
 func (db *DB) Connect(ctx context.Context) (*pgx.Conn, error) {
@@ -72,12 +74,12 @@ func (db *DB) Connect(ctx context.Context) (*pgx.Conn, error) {
 }
 
 func (db *DB) connect(ctx context.Context, onNotification pgconn.NotificationHandler) (*pgx.Conn, error) {
-	settings := &pgx.ConnConfig{}
-	if err := db.beforeConnect(ctx, settings); err != nil {
+	parsed := &pgx.ConnConfig{}
+	if err := db.beforeConnect(ctx, parsed); err != nil {
 		return nil, err
 	}
-	settings.OnNotification = onNotification
-	conn, err := pgx.ConnectConfig(ctx, settings)
+	parsed.OnNotification = onNotification
+	conn, err := pgx.ConnectConfig(ctx, parsed)
 	if err != nil {
 		return nil, Classify(err)
 	}

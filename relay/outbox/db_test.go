@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/database/postgres"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/volume"
 )
 
@@ -156,7 +157,7 @@ func TestTLSModes(t *testing.T) {
 	require.NoError(t, os.WriteFile(garbage, []byte("no certificate"), 0o600))
 	right := database.Server.CAFile()
 	for _, test := range []struct {
-		mode outbox.TLSMode
+		mode settings.TLSMode
 		ca   string
 		code string // empty: it works
 	}{
@@ -165,12 +166,12 @@ func TestTLSModes(t *testing.T) {
 		{"", "", outbox.TLSFailed},
 		{"", garbage, outbox.CredentialsInvalid},
 		{"", filepath.Join(t.TempDir(), "nothing"), outbox.CredentialsMissing},
-		{outbox.TLSVerifyCA, right, ""},
-		{outbox.TLSVerifyCA, foreign, outbox.TLSFailed},
-		{outbox.TLSRequire, "", ""},
-		{outbox.TLSDisable, "", outbox.AuthenticationFailed}, // The server takes encrypted connections only.
+		{settings.TLSVerifyCA, right, ""},
+		{settings.TLSVerifyCA, foreign, outbox.TLSFailed},
+		{settings.TLSRequire, "", ""},
+		{settings.TLSDisable, "", outbox.AuthenticationFailed}, // The server takes encrypted connections only.
 	} {
-		db := database.Open(t, outbox.Config{URIFile: d.URIFile, TLSMode: test.mode, CAFile: test.ca})
+		db := database.Open(t, outbox.Config{Database: settings.Database{URIFile: d.URIFile, TLS: settings.TLS{Mode: test.mode, CAFile: test.ca}}})
 		err := db.Pool().Ping(t.Context())
 		if test.code == "" {
 			require.NoError(t, err, "%+v", test)
@@ -189,9 +190,9 @@ func TestServerStopsAndStarts(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "uri")
 	require.NoError(t, os.WriteFile(file, []byte(server.URL("postgres", "postgres")), 0o600))
 
-	requireCode(t, outbox.TLSFailed, database.Open(t, outbox.Config{URIFile: file}).Pool().Ping(t.Context()))
+	requireCode(t, outbox.TLSFailed, database.Open(t, outbox.Config{Database: settings.Database{URIFile: file}}).Pool().Ping(t.Context()))
 
-	db := database.Open(t, outbox.Config{URIFile: file, TLSMode: outbox.TLSDisable})
+	db := database.Open(t, outbox.Config{Database: settings.Database{URIFile: file, TLS: settings.TLS{Mode: settings.TLSDisable}}})
 	query := func() error {
 		if _, err := db.Pool().Exec(t.Context(), "SELECT"); err != nil {
 			return db.Failed(err)
@@ -212,6 +213,6 @@ func TestHostNameIsVerified(t *testing.T) {
 	d.WriteURI(t, strings.Replace(d.URI(d.Role), database.Server.Address(), database.NewProxy(t, "127.0.0.2").Address(), 1))
 	config := d.Config()
 	requireCode(t, outbox.TLSFailed, database.Open(t, config).Pool().Ping(t.Context()))
-	config.TLSMode = outbox.TLSVerifyCA
+	config.TLS.Mode = settings.TLSVerifyCA
 	require.NoError(t, database.Open(t, config).Pool().Ping(t.Context()))
 }

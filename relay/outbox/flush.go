@@ -5,12 +5,14 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // Flush sends a batch as one transaction and returns when the commit is confirmed. Behind a pooler in transaction
 // mode it applies the session settings inside the transaction.
 func (db *DB) Flush(ctx context.Context, conn *pgxpool.Conn, statements *pgx.Batch) error {
-	if db.config.Pooling != TransactionPooling {
+	if db.config.Pooling != settings.PoolingTransaction {
 		// Without an explicit begin the batch is one implicit transaction.
 		return conn.SendBatch(ctx, statements).Close()
 	}

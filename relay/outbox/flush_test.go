@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/hack/database/pgbouncer"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // Behind a pooler every statement runs with the settings of a relay's session,
@@ -18,7 +18,7 @@ func TestFlushAppliesSettingsPerPooledTransaction(t *testing.T) {
 	pooler := pgbouncer.StartForTest(t, database.Server, pgbouncer.Options{Roles: []string{d.Role}, PoolSize: 1})
 	d.WriteURI(t, pooler.URI(d.Name, d.Role))
 	config := d.Config()
-	config.Pooling = outbox.TransactionPooling
+	config.Pooling = settings.PoolingTransaction
 	db := database.Open(t, config)
 	conn, err := db.Pool().Acquire(t.Context())
 	require.NoError(t, err)

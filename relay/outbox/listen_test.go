@@ -11,6 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/database/pgbouncer"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 const listenTimeout = 30 * time.Second
@@ -99,7 +100,7 @@ func TestListenerDetectsTransactionPooler(t *testing.T) {
 	pooler := pgbouncer.StartForTest(t, database.Server, pgbouncer.Options{Roles: []string{d.Role}, PoolSize: 3})
 	d.WriteURI(t, pooler.URI(d.Name, d.Role))
 	config := d.Config()
-	config.Pooling = outbox.TransactionPooling
+	config.Pooling = settings.PoolingTransaction
 	db := database.Open(t, config)
 	require.NoError(t, db.Refresh(t.Context()))
 	l, changes := startListener(t, db, "outbox")

@@ -10,35 +10,37 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // setSession overrides the defaults of role and database. The settings are sent after the login, because PgBouncer
 // refuses them as startup parameters. Behind a pooler in transaction mode, Flush sets them instead.
 func (c Config) setSession(parsed *pgx.ConnConfig) {
-	parsed.ConnectTimeout = c.ConnectTimeout
+	parsed.ConnectTimeout = connectTimeout
 	parsed.ValidateConnect = requireWritable
 	parsed.RuntimeParams["application_name"] = c.ApplicationName
 	// Statements and payloads are UTF-8, whatever the URI or the role says.
 	parsed.RuntimeParams["client_encoding"] = "UTF8"
-	if c.Pooling == TransactionPooling {
+	if c.Pooling == settings.PoolingTransaction {
 		parsed.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
 		return
 	}
 	parsed.DefaultQueryExecMode = pgx.QueryExecModeCacheStatement
-	settings := c.sessionSettings()
+	parameters := c.sessionSettings()
 	if path, ok := parsed.RuntimeParams["search_path"]; ok {
-		settings["search_path"] = path
+		parameters["search_path"] = path
 		delete(parsed.RuntimeParams, "search_path")
 	}
 	probe := &poolerProbe{config: &parsed.Config}
 	parsed.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
-		ctx, cancel := context.WithTimeout(ctx, c.ConnectTimeout)
+		ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 		defer cancel()
 		// Probe first, or the settings would leak into sessions that other clients use.
 		if err := probe.requireOwnSession(ctx, conn); err != nil {
 			return err
 		}
-		return conn.Exec(ctx, c.settingsSQL(settings)).Close()
+		return conn.Exec(ctx, c.settingsSQL(parameters)).Close()
 	}
 }
 
@@ -71,7 +73,7 @@ func (c Config) settingsSQL(values map[string]string) string {
 func (c Config) settingsData(values map[string]string) map[string]any {
 	type setting struct{ Name, Value string }
 	var quoted []setting
-	local := c.Pooling == TransactionPooling
+	local := c.Pooling == settings.PoolingTransaction
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if !local || name != "default_transaction_isolation" { // BeginSQL sets the level of a single transaction.
 			quoted = append(quoted, setting{Literal(name), Literal(values[name])})

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // Column is a column's catalog entry and the role's privileges on it.
@@ -97,18 +99,18 @@ var (
 	}
 )
 
-// Find compares a table with the mapping. It returns the first kind of problem with all affected columns: missing
+// Check compares a table with the mapping. It returns the first kind of problem with all affected columns: missing
 // columns, then unsupported types, then missing grants.
-func (m Mapping) Find(shape Shape) *Problem {
+func (shape Shape) Check(m Mapping) *Problem {
 	for _, check := range []struct {
 		code, message string
-		failed        func(Slot) bool
+		failed        func(settings.Slot) bool
 	}{
-		{ColumnsMissing, "columns are missing", func(s Slot) bool { _, exists := shape[s.Column]; return !exists }},
-		{ColumnsMistyped, "columns have an unsupported type", func(s Slot) bool {
+		{ColumnsMissing, "columns are missing", func(s settings.Slot) bool { _, exists := shape[s.Column]; return !exists }},
+		{ColumnsMistyped, "columns have an unsupported type", func(s settings.Slot) bool {
 			return !slices.Contains(supportedTypes[s.Name], shape[s.Column].Type)
 		}},
-		{PermissionDenied, "the role lacks SELECT or UPDATE on columns", func(s Slot) bool {
+		{PermissionDenied, "the role lacks SELECT or UPDATE on columns", func(s settings.Slot) bool {
 			c := shape[s.Column]
 			return !c.Readable || slices.Contains(writtenSlots, s.Name) && !c.Writable
 		}},
@@ -127,7 +129,7 @@ func (m Mapping) Find(shape Shape) *Problem {
 }
 
 // WrittenColumns are the columns that a relay's role needs UPDATE on.
-func (m Mapping) WrittenColumns() []string {
+func WrittenColumns(m Mapping) []string {
 	var columns []string
 	for _, s := range m.Slots() {
 		if slices.Contains(writtenSlots, s.Name) {

@@ -18,10 +18,11 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 func statementsByFolder() map[string][]outbox.Statement {
-	store := rows.Config{Table: outbox.Table{Schema: "public", Name: "outbox"}, Mapping: outbox.Relayfleet()}
+	store := rows.Config{Table: outbox.Table{Schema: "public", Name: "outbox"}, Mapping: settings.PresetRelayfleet.Mapping()}
 	return map[string][]outbox.Statement{
 		".":         outbox.Statements(outbox.Config{}, "outbox"),
 		"ownership": ownership.Statements(),

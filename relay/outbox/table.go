@@ -4,10 +4,12 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // Table is the name of an outbox table.
-type Table struct{ Schema, Name string }
+type Table settings.Table
 
 // SQL returns the quoted, schema-qualified name.
 func (t Table) SQL() string { return pgx.Identifier{t.Schema, t.Name}.Sanitize() }

@@ -11,21 +11,22 @@ import (
 	"github.com/relayfleet/relayfleet/hack/authority"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/impostor"
 )
 
 // The server accepts only TLS, and the system does not trust its CA.
 func TestStricterTLSIsEnforcedAtTheServer(t *testing.T) {
 	d := database.New(t)
-	ping := func(mode outbox.TLSMode, ca, query string) error {
+	ping := func(mode settings.TLSMode, ca, query string) error {
 		d.WriteURI(t, d.URI(d.Role)+"?"+query)
-		return database.Open(t, outbox.Config{URIFile: d.URIFile, TLSMode: mode, CAFile: ca}).Pool().Ping(t.Context())
+		return database.Open(t, outbox.Config{Database: settings.Database{URIFile: d.URIFile, TLS: settings.TLS{Mode: mode, CAFile: ca}}}).Pool().Ping(t.Context())
 	}
-	requireCode(t, outbox.TLSFailed, ping(outbox.TLSRequire, "", "sslmode=verify-full"))
-	requireCode(t, outbox.TLSFailed, ping(outbox.TLSDisable, "", "sslmode=verify-ca"))
+	requireCode(t, outbox.TLSFailed, ping(settings.TLSRequire, "", "sslmode=verify-full"))
+	requireCode(t, outbox.TLSFailed, ping(settings.TLSDisable, "", "sslmode=verify-ca"))
 	requireCode(t, outbox.TLSFailed, ping("", "", "sslmode=require"))
-	require.ErrorContains(t, ping(outbox.TLSDisable, "", "sslmode=verify-full"), "sslmode")
-	require.NoError(t, ping(outbox.TLSDisable, "", "sslmode=require"))
+	require.ErrorContains(t, ping(settings.TLSDisable, "", "sslmode=verify-full"), "sslmode")
+	require.NoError(t, ping(settings.TLSDisable, "", "sslmode=require"))
 	require.NoError(t, ping("", database.Server.CAFile(),
 		"sslmode=require&channel_binding=require&sslrootcert=/absent&gssencmode=disable&keepalives=1&schema=public"))
 }

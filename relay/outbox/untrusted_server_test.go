@@ -10,6 +10,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/impostor"
 )
 
@@ -55,11 +56,11 @@ func TestUntrustedDatabaseReceivesNoCredentials(t *testing.T) {
 			require.NoError(t, db.Pool().Ping(t.Context()))
 		})
 	}
-	for name, settings := range impostor.Unacceptable(t, ca) {
-		refuse(name, d.Config(), reply("S", func(conn net.Conn) { impostor.Encrypt(conn, settings) }))
+	for name, tlsConfig := range impostor.Unacceptable(t, ca) {
+		refuse(name, d.Config(), reply("S", func(conn net.Conn) { impostor.Encrypt(conn, tlsConfig) }))
 	}
 	unverified := d.Config()
-	unverified.TLSMode, unverified.CAFile = outbox.TLSRequire, ""
+	unverified.TLS.Mode, unverified.TLS.CAFile = settings.TLSRequire, ""
 	for name, answer := range plain {
 		refuse(name, unverified, answer)
 	}
@@ -76,7 +77,7 @@ func TestCleartextPasswordIsNotSentWithoutTLS(t *testing.T) {
 	uri := strings.Replace(d.URI(d.Role), database.Server.Address(), server.Address(), 1)
 	d.WriteURI(t, uri)
 	config := d.Config()
-	config.TLSMode = outbox.TLSDisable
+	config.TLS.Mode = settings.TLSDisable
 	requireCode(t, outbox.TLSTooWeak, database.Open(t, config).Pool().Ping(t.Context()))
 	require.Contains(t, server.Heard(), d.Role)
 	require.NotContains(t, server.Heard(), database.Server.Password(d.Role))

@@ -10,6 +10,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // errURI replaces the driver's parse error, which may quote the password.
@@ -17,7 +19,7 @@ var errURI = &Problem{Code: CredentialsInvalid, Err: errors.New(
 	"the connection URI is not of the form postgres://user:password@host:port/database with %40 for an @ and %2F for a slash in the password, and %40 for an @ in a parameter")}
 
 // readURI returns the driver's configuration and the TLS mode to connect with.
-func (c Config) readURI(uri string) (*pgx.ConnConfig, TLSMode, error) {
+func (c Config) readURI(uri string) (*pgx.ConnConfig, settings.TLSMode, error) {
 	base, parameters, err := splitURI(uri)
 	if err != nil {
 		return nil, "", err

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // parameter is one name=value pair of a connection URI's query.
@@ -32,13 +34,13 @@ var ignoredKeys = []string{
 }
 
 // sslModes gives the least protection that each sslmode accepts.
-var sslModes = map[string]TLSMode{
-	"disable": TLSDisable, "allow": TLSDisable, "prefer": TLSDisable,
-	"require": TLSRequire, "verify-ca": TLSVerifyCA, "verify-full": TLSVerifyFull,
+var sslModes = map[string]settings.TLSMode{
+	"disable": settings.TLSDisable, "allow": settings.TLSDisable, "prefer": settings.TLSDisable,
+	"require": settings.TLSRequire, "verify-ca": settings.TLSVerifyCA, "verify-full": settings.TLSVerifyFull,
 }
 
 // parameterRemedy says how to replace p. It is empty if p is accepted.
-func (c Config) parameterRemedy(p parameter, mode TLSMode) string {
+func (c Config) parameterRemedy(p parameter, mode settings.TLSMode) string {
 	unless := func(accepted bool, remedy string) string {
 		if accepted {
 			return ""
@@ -51,48 +53,48 @@ func (c Config) parameterRemedy(p parameter, mode TLSMode) string {
 	case "ssl":
 		return unless(p.value == "true", "write sslmode instead")
 	case "sslrootcert":
-		return unless(mode == TLSDisable || p.value == "system" || c.CAFile != "",
+		return unless(mode == settings.TLSDisable || p.value == "system" || c.TLS.CAFile != "",
 			"provide the certificates in database.tls.caFrom (settings file: caFile), with mode VerifyCA or VerifyFull")
 	case "sslcert", "sslkey":
-		return unless(mode == TLSDisable || c.CertificateFile != "",
+		return unless(mode == settings.TLSDisable || c.TLS.CertificateFile != "",
 			"provide the pair in database.tls.clientCertificateFrom (settings file: certificateFile, privateKeyFile)")
 	case "gssencmode":
 		return unless(p.value == "disable" || p.value == "prefer", "write gssencmode=disable; the relay encrypts with TLS only")
 	case "pgbouncer":
-		return unless(p.value == "false" || c.Pooling == TransactionPooling,
+		return unless(p.value == "false" || c.Pooling == settings.PoolingTransaction,
 			"set database.pooling to Transaction, or remove the parameter if the pooler is in session mode")
 	default:
 		return unless(slices.Contains(driverKeys, p.name) || slices.Contains(ignoredKeys, p.name), "it is not supported; remove it")
 	}
 }
 
-// strictestMode is the strictest of Config.TLSMode and what the parameters demand.
-func (c Config) strictestMode(parameters []parameter) (TLSMode, error) {
-	mode := c.TLSMode
+// strictestMode is the strictest of Config.TLS.Mode and what the parameters demand.
+func (c Config) strictestMode(parameters []parameter) (settings.TLSMode, error) {
+	mode := c.TLS.Mode
 	for _, p := range parameters {
 		// Every other sslmode permits verified TLS. This one contradicts it.
-		if p.name == "sslmode" && p.value == "disable" && c.TLSMode != TLSDisable {
+		if p.name == "sslmode" && p.value == "disable" && c.TLS.Mode != settings.TLSDisable {
 			return "", &Problem{Code: TLSTooWeak, Err: fmt.Errorf(
-				"sslmode=disable in the connection URI contradicts database.tls.mode %s: remove sslmode, or set the mode to Disable", c.TLSMode)}
+				"sslmode=disable in the connection URI contradicts database.tls.mode %s: remove sslmode, or set the mode to Disable", c.TLS.Mode)}
 		}
-		if demanded := p.demandedMode(); demanded.strength() > mode.strength() {
+		if demanded := p.demandedMode(); strength(demanded) > strength(mode) {
 			mode = demanded
 		}
 	}
 	return mode, nil
 }
 
-func (p parameter) demandedMode() TLSMode {
+func (p parameter) demandedMode() settings.TLSMode {
 	if p.name == "sslmode" {
 		return sslModes[p.value]
 	}
 	switch p.name + "=" + p.value {
 	case "sslrootcert=system":
-		return TLSVerifyFull
+		return settings.TLSVerifyFull
 	case "ssl=true", "channel_binding=require", "sslnegotiation=direct":
-		return TLSRequire
+		return settings.TLSRequire
 	default:
-		return TLSDisable
+		return settings.TLSDisable
 	}
 }
 

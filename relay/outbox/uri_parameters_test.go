@@ -7,33 +7,35 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // These tests only parse URIs. They resolve and dial nothing.
 
-func modeOf(settings *tls.Config) TLSMode {
+func modeOf(tlsConfig *tls.Config) settings.TLSMode {
 	switch {
-	case settings == nil:
-		return TLSDisable
-	case !settings.InsecureSkipVerify:
-		return TLSVerifyFull
-	case settings.VerifyConnection != nil:
-		return TLSVerifyCA
+	case tlsConfig == nil:
+		return settings.TLSDisable
+	case !tlsConfig.InsecureSkipVerify:
+		return settings.TLSVerifyFull
+	case tlsConfig.VerifyConnection != nil:
+		return settings.TLSVerifyCA
 	}
-	return TLSRequire
+	return settings.TLSRequire
 }
 
 func TestStricterOfURIAndModeAppliesToEveryHost(t *testing.T) {
-	for query, demanded := range map[string]TLSMode{
-		"": TLSDisable, "sslmode=allow": TLSDisable, "sslmode=prefer": TLSDisable,
-		"sslmode=require": TLSRequire, "ssl=true": TLSRequire, "channel_binding=require": TLSRequire, "sslnegotiation=direct": TLSRequire,
-		"sslmode=verify-ca": TLSVerifyCA, "sslmode=verify-full": TLSVerifyFull, "sslrootcert=system": TLSVerifyFull,
-		"sslmode=verify-full&ssl=true": TLSVerifyFull, "%73slmode=verify%2Dfull&sslmode=prefer": TLSVerifyFull,
+	for query, demanded := range map[string]settings.TLSMode{
+		"": settings.TLSDisable, "sslmode=allow": settings.TLSDisable, "sslmode=prefer": settings.TLSDisable,
+		"sslmode=require": settings.TLSRequire, "ssl=true": settings.TLSRequire, "channel_binding=require": settings.TLSRequire, "sslnegotiation=direct": settings.TLSRequire,
+		"sslmode=verify-ca": settings.TLSVerifyCA, "sslmode=verify-full": settings.TLSVerifyFull, "sslrootcert=system": settings.TLSVerifyFull,
+		"sslmode=verify-full&ssl=true": settings.TLSVerifyFull, "%73slmode=verify%2Dfull&sslmode=prefer": settings.TLSVerifyFull,
 	} {
 		for _, mode := range strengths {
-			parsed, err := Config{TLSMode: mode}.withDefaults().connection(credentials{uri: "postgres://u:p@a,b/d?" + query})
+			parsed, err := Config{Database: settings.Database{TLS: settings.TLS{Mode: mode}}}.withDefaults().connection(credentials{uri: "postgres://u:p@a,b/d?" + query})
 			require.NoError(t, err, query)
-			want := strengths[max(mode.strength(), demanded.strength())]
+			want := strengths[max(strength(mode), strength(demanded))]
 			require.Equal(t, want, modeOf(parsed.TLSConfig), "%s with %s", query, mode)
 			require.Len(t, parsed.Fallbacks, 1)
 			require.Equal(t, want, modeOf(parsed.Fallbacks[0].TLSConfig), "%s with %s", query, mode)
@@ -42,7 +44,7 @@ func TestStricterOfURIAndModeAppliesToEveryHost(t *testing.T) {
 }
 
 func TestProviderURIsAreAccepted(t *testing.T) {
-	config := Config{CAFile: "ca", CertificateFile: "crt", Pooling: TransactionPooling}.withDefaults()
+	config := Config{Database: settings.Database{Pooling: settings.PoolingTransaction, TLS: settings.TLS{CAFile: "ca", CertificateFile: "crt"}}}.withDefaults()
 	for name, uri := range map[string]string{
 		"CloudNativePG": "postgresql://app:pw@orders-db-rw.shop:5432/app",
 		"Crunchy":       "postgresql://hippo:%7BqX%2F%3B%40%29@hippo-primary.ns.svc:5432/app",
@@ -58,7 +60,7 @@ func TestProviderURIsAreAccepted(t *testing.T) {
 		parsed, err := config.connection(credentials{uri: uri})
 		require.NoError(t, err, name)
 		require.Equal(t, "app", parsed.Database, name)
-		require.Equal(t, TLSVerifyFull, modeOf(parsed.TLSConfig), name)
+		require.Equal(t, settings.TLSVerifyFull, modeOf(parsed.TLSConfig), name)
 		require.Subset(t, []string{"application_name", "client_encoding", "options"}, slices.Collect(maps.Keys(parsed.RuntimeParams)), name)
 	}
 }
@@ -85,7 +87,7 @@ func TestRefusedParameterIsNamedWithAdvice(t *testing.T) {
 }
 
 func TestCertificatePathsAreIgnoredOnlyWithoutTLS(t *testing.T) {
-	config := Config{TLSMode: TLSDisable}.withDefaults()
+	config := Config{Database: settings.Database{TLS: settings.TLS{Mode: settings.TLSDisable}}}.withDefaults()
 	const uri = "postgres://u:p@h/d?sslrootcert=/absent&sslcert=/absent&sslmode="
 	_, err := config.connection(credentials{uri: uri + "disable"})
 	require.NoError(t, err)

@@ -12,36 +12,22 @@ import (
 
 const defaultPort = 5432
 
-// Parts describes a connection without a URI.
-type Parts struct {
-	Host string
-	// Port is 5432 unless it is set.
-	Port     int
-	Database string
-	// UsernameFile and PasswordFile hold unencoded values. They need not exist yet.
-	UsernameFile, PasswordFile string
-}
-
-func (p Parts) isComplete() bool {
-	return p.Host != "" && p.Database != "" && p.UsernameFile != "" && p.PasswordFile != ""
-}
-
 // loadURI reads the URI or builds it from the parts, so that both rotate the same way.
 func (c Config) loadURI() (string, error) {
 	if c.URIFile != "" {
 		return readFile(SlotURI, "connection URI", c.URIFile)
 	}
-	username, err := readPart(SlotUsername, c.Parts.UsernameFile)
+	username, err := readPart(SlotUsername, c.UsernameFile)
 	if err != nil {
 		return "", err
 	}
-	password, err := readPart(SlotPassword, c.Parts.PasswordFile)
+	password, err := readPart(SlotPassword, c.PasswordFile)
 	if err != nil {
 		return "", err
 	}
 	uri := url.URL{
-		Scheme: "postgres", User: url.UserPassword(username, password), Path: "/" + c.Parts.Database,
-		Host: net.JoinHostPort(c.Parts.Host, strconv.Itoa(cmp.Or(c.Parts.Port, defaultPort))),
+		Scheme: "postgres", User: url.UserPassword(username, password), Path: "/" + c.Name,
+		Host: net.JoinHostPort(c.Host, strconv.Itoa(cmp.Or(c.Port, defaultPort))),
 	}
 	return uri.String(), nil
 }

@@ -9,16 +9,17 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 func TestPartsArriveLateAndRotate(t *testing.T) {
 	d, dir := database.New(t), t.TempDir()
 	address := netip.MustParseAddrPort(database.Server.Address())
-	parts := outbox.Parts{
-		Host: address.Addr().String(), Port: int(address.Port()), Database: d.Name,
+	parts := settings.Database{
+		Host: address.Addr().String(), Port: int(address.Port()), Name: d.Name, TLS: settings.TLS{CAFile: database.Server.CAFile()},
 		UsernameFile: filepath.Join(dir, "username"), PasswordFile: filepath.Join(dir, "password"),
 	}
-	db := database.Open(t, outbox.Config{Parts: parts, CAFile: database.Server.CAFile()})
+	db := database.Open(t, outbox.Config{Database: parts})
 	requireUser := func(want string) {
 		var user string
 		require.NoError(t, db.Pool().QueryRow(t.Context(), "SELECT current_user").Scan(&user))

@@ -10,6 +10,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // forms are ways to write a connection, right and wrong; %s is the password as it is.
@@ -46,7 +48,7 @@ func passwordStaysHidden(t *rapid.T) {
 	password := strings.Join(rapid.SliceOfN(rapid.OneOf(word, rapid.SampledFrom(parts)), 1, 8).Draw(t, "password"), "")
 	uri := fmt.Sprintf(rapid.SampledFrom(forms).Draw(t, "form"), password)
 	// This mode accepts the most URIs.
-	parsed, err := Config{TLSMode: TLSDisable}.withDefaults().connection(credentials{uri: strings.TrimSpace(uri)})
+	parsed, err := Config{Database: settings.Database{TLS: settings.TLS{Mode: settings.TLSDisable}}}.withDefaults().connection(credentials{uri: strings.TrimSpace(uri)})
 	if err != nil {
 		requireHidden(t, password, err.Error())
 		return
@@ -101,7 +103,7 @@ func FuzzURI(f *testing.F) {
 	} {
 		f.Add(uri)
 	}
-	strict, plain := Config{URIFile: "f"}.withDefaults(), Config{URIFile: "f", TLSMode: TLSDisable}.withDefaults()
+	strict, plain := Config{Database: settings.Database{URIFile: "f"}}.withDefaults(), Config{Database: settings.Database{URIFile: "f", TLS: settings.TLS{Mode: settings.TLSDisable}}}.withDefaults()
 	f.Fuzz(func(t *testing.T, uri string) {
 		if parsed, err := plain.connection(credentials{uri: uri}); err != nil {
 			require.LessOrEqual(t, len(err.Error()), 200, "the error must not quote the URI")

@@ -4,6 +4,8 @@ import (
 	"errors"
 
 	"github.com/IBM/sarama"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // Token implements sarama.AccessTokenProvider.
@@ -19,7 +21,7 @@ func (l *login) Token() (*sarama.AccessToken, error) {
 	return token, nil
 }
 
-func (l *login) setBearer(a *Authentication, m fileContents) (err error) {
+func (l *login) setBearer(a *settings.Authentication, m fileContents) (err error) {
 	l.extensions = a.Extensions
 	if a.OAuth != nil {
 		l.tokens, err = newTokenSource(*a.OAuth, m)

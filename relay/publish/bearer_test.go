@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 var confluentExtensions = map[string]string{"logicalCluster": "lkc-1", "identityPoolId": "pool-2"}
@@ -24,11 +25,11 @@ func TestExtensionsAreSentWithEveryKindOfToken(t *testing.T) {
 		}
 		return r.ResponseKind(), nil, isLogin || r.Key() == kmsg.SASLHandshake.Int16()
 	})
-	endpoint := &publish.OAuth{
+	endpoint := &settings.OAuth{
 		TokenEndpoint: issuer.URL, ClientID: clientID, ClientSecretFile: secret(t, clientSecret), CAFile: file(t, issuer.CA()),
 	}
-	for token, a := range map[string]*publish.Authentication{"from-file": {TokenFile: secret(t, "from-file")}, `ey[\w.-]+`: {OAuth: endpoint}} {
-		a.Mechanism, a.Extensions = publish.OAuthBearer, confluentExtensions
+	for token, a := range map[string]*settings.Authentication{"from-file": {TokenFile: secret(t, "from-file")}, `ey[\w.-]+`: {OAuth: endpoint}} {
+		a.Type, a.Extensions = settings.OAuthBearer, confluentExtensions
 		requirePublished(t, newProducer(t, cluster.ListenAddrs(), func(c *publish.Config) { c.Authentication = a }), numbered(1))
 		require.Regexp(t, "^n,,\x01auth=Bearer "+token+"\x01identityPoolId=pool-2\x01logicalCluster=lkc-1\x01\x01$", sent.Load())
 	}
@@ -38,7 +39,7 @@ func tokenFileIsRotated(t *testing.T, s *secureCluster) {
 	t.Helper()
 	path := secret(t, s.issuer.sign(audience, time.Hour))
 	p, topic := s.producer(t, bearer, s.trusting(t),
-		&publish.Authentication{Mechanism: publish.OAuthBearer, TokenFile: path, Extensions: confluentExtensions})
+		&settings.Authentication{Type: settings.OAuthBearer, TokenFile: path, Extensions: confluentExtensions})
 	first := sessionID(t, s, p, topic)
 
 	remove(t, path)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // BenchmarkPublish sends batches of 500 events of 512 bytes with 10,000 keys. BENCH_SERVER names a broker with a
@@ -22,7 +23,7 @@ import (
 func BenchmarkPublish(b *testing.B) {
 	server := os.Getenv("BENCH_SERVER")
 	for _, workers := range []int{1, 2, 4} {
-		for _, compression := range []publish.Compression{publish.LZ4, publish.Zstd, publish.None} {
+		for _, compression := range []settings.Compression{settings.LZ4, settings.Zstd, settings.CompressionNone} {
 			b.Run(fmt.Sprintf("workers=%d/%s", workers, compression), func(b *testing.B) {
 				benchmarkPublish(b, server, workers, compression)
 			})
@@ -30,7 +31,7 @@ func BenchmarkPublish(b *testing.B) {
 	}
 }
 
-func benchmarkPublish(b *testing.B, server string, workers int, compression publish.Compression) {
+func benchmarkPublish(b *testing.B, server string, workers int, compression settings.Compression) {
 	b.Helper()
 	const size = 500
 	servers, topic := []string{server}, "bench"

@@ -1,144 +1,83 @@
 package publish
 
 import (
-	"errors"
+	"cmp"
 	"fmt"
 	"math"
 	"time"
 
 	"github.com/IBM/sarama"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// Compression is how record batches are compressed.
-type Compression string
-
-const (
-	// LZ4 is the default: the least processor time and memory per record.
-	LZ4 Compression = "lz4"
-	// Zstd makes smaller batches for more processor time and memory.
-	Zstd Compression = "zstd"
-	// Gzip is the only compression that Azure Event Hubs accepts.
-	Gzip Compression = "gzip"
-	// None sends records as they are.
-	None Compression = "none"
-)
-
-// Config says where and how to publish. Servers are required.
+// Config is the user's Kafka settings plus the values that the relay derives for its producers.
 type Config struct {
-	// Servers are the bootstrap servers, host:port.
-	Servers []string
-	// Topic is the fleet's: where events go that name no topic of their own. Empty
-	// where each names one.
-	Topic string
-	// ClientID names this relay in the broker's logs and quotas; unset: relayfleet.
-	ClientID string
-	// Compression of the record batches; unset: LZ4.
-	Compression Compression
-	// RequestTimeout is how long a connection may take to be made; unset: 3 s. An
-	// answer is waited for 2 s longer.
-	RequestTimeout time.Duration
-	// ReplicationTimeout is how long the broker may take to replicate a batch, at least
-	// RequestTimeout. Its answer is waited for 2 s longer.
-	ReplicationTimeout time.Duration
-	// RetryFor is how long, from its first failure, a batch is tried again
-	// within one Publish, its deadline permitting; unset: 3 s. The time starts anew
-	// whenever another partition recovers.
-	RetryFor time.Duration
-	// Ordered: events of a key are published in the order of their batch, or not
-	// at all.
-	Ordered bool
-	// Headers is the set of headers that every record gets; unset: Standard.
-	Headers HeaderStyle
-	// TLS is nil for connections that are not encrypted.
-	TLS *TLS
-	// Authentication is nil for connections without a login.
-	Authentication *Authentication
-	// Credentials are made of TLS and Authentication, for all producers of a relay;
-	// nil: this producer has its own.
-	Credentials *Credentials
-	// Partitions is shared by all producers of a relay; nil: this producer has its own.
-	Partitions *Partitions
-	// MaxMessageBytes is the largest batch that a topic is taken to allow when it
-	// does not tell; unset: 1 MiB, which is Kafka's own default.
-	MaxMessageBytes int
+	settings.Kafka
 
-	// maxRequestBytes bounds the batches of one produce request, before compression.
+	// Topic receives the events that name no topic. It may be empty if all do.
+	Topic string
+	// ClientID names the relay in the broker's logs and quotas.
+	ClientID string
+	// RequestTimeout limits connecting and requests other than produce.
+	RequestTimeout time.Duration
+	// ReplicationTimeout is how long the broker may take to replicate a batch, at least RequestTimeout.
+	ReplicationTimeout time.Duration
+	// RetryFor limits the retries within one Publish. It restarts whenever another partition recovers.
+	RetryFor time.Duration
+	// Ordered publishes the events of a key in the order of their batch, or not at all.
+	Ordered bool
+	// Headers selects the headers that every record gets.
+	Headers HeaderStyle
+	// Credentials and Partitions are shared by the producers of a relay. With nil, the producer has its own.
+	Credentials *Credentials
+	Partitions  *Partitions
+
+	// maxRequestBytes limits the batches of one produce request, before compression.
 	maxRequestBytes int
 }
 
 const (
-	defaultClientID       = "relayfleet"
-	defaultRequestTimeout = 3 * time.Second
-	defaultRetryFor       = 3 * time.Second
-	defaultMessageBytes   = 1 << 20
-	// answerMargin is what the network and a busy broker get beyond
-	// ReplicationTimeout, so that the broker's own time-out is heard.
+	// defaultMessageBytes is Kafka's default, assumed for a topic whose limit cannot be read.
+	defaultMessageBytes = 1 << 20
+	// answerMargin is added to read timeouts, so that the broker's own timeout error arrives first.
 	answerMargin = 2 * time.Second
 )
 
 func (c Config) withDefaults() (Config, error) {
-	var errs []error
-	if len(c.Servers) == 0 {
-		errs = append(errs, errors.New("no bootstrap servers"))
+	c.Kafka = c.WithDefaults()
+	if err := c.Validate(); err != nil {
+		return c, err
 	}
-	if c.ClientID == "" {
-		c.ClientID = defaultClientID
-	}
-	if c.Compression == "" {
-		c.Compression = LZ4
-	}
-	if _, err := c.Compression.codec(); err != nil {
-		errs = append(errs, err)
-	}
-	if c.Headers == "" {
-		c.Headers = Standard
-	}
+	c.Headers = cmp.Or(c.Headers, Standard)
 	if c.Headers != Standard && c.Headers != Debezium {
-		errs = append(errs, fmt.Errorf("unknown style of headers %q", string(c.Headers)))
+		return c, fmt.Errorf("unknown header style %q", string(c.Headers))
 	}
-	if c.RequestTimeout <= 0 {
-		c.RequestTimeout = defaultRequestTimeout
-	}
+	c.ClientID = cmp.Or(c.ClientID, "relayfleet")
+	c.RequestTimeout = cmp.Or(c.RequestTimeout, 3*time.Second)
 	c.ReplicationTimeout = max(c.ReplicationTimeout, c.RequestTimeout)
-	if c.RetryFor <= 0 {
-		c.RetryFor = defaultRetryFor
-	}
+	c.RetryFor = cmp.Or(c.RetryFor, 3*time.Second)
 	if c.Partitions == nil {
 		c.Partitions = NewPartitions(nil)
-	}
-	if c.MaxMessageBytes <= 0 {
-		c.MaxMessageBytes = defaultMessageBytes
 	}
 	c.maxRequestBytes = math.MaxInt32
 	if c.isEventHubs() {
 		c = c.withEventHubsLimits()
 	}
-	errs = append(errs, c.validateSecurity())
-	return c, errors.Join(errs...)
+	return c, nil
 }
 
-func (c Compression) codec() (sarama.CompressionCodec, error) {
-	switch c {
-	case LZ4:
-		return sarama.CompressionLZ4, nil
-	case Zstd:
-		return sarama.CompressionZSTD, nil
-	case Gzip:
-		return sarama.CompressionGZIP, nil
-	case None:
-		return sarama.CompressionNone, nil
-	default:
-		return 0, fmt.Errorf("unknown compression %q", string(c))
-	}
+var codecs = map[settings.Compression]sarama.CompressionCodec{
+	settings.LZ4:             sarama.CompressionLZ4,
+	settings.Zstd:            sarama.CompressionZSTD,
+	settings.Gzip:            sarama.CompressionGZIP,
+	settings.CompressionNone: sarama.CompressionNone,
 }
 
 // kafkaVersion is the oldest supported Apache Kafka. Lower request versions are negotiated.
 var kafkaVersion = sarama.V3_9_0_0
 
-// sarama returns the library's configuration for one session behind g, which
-// logs in with l. Nothing
-// in it retries, sleeps or works in the background: what is tried again, and
-// when, is decided here, where the deadline is known.
+// sarama disables the library's retries and background work: only this package knows the deadline.
 func (c Config) sarama(g *gate, l *login) *sarama.Config {
 	s := sarama.NewConfig()
 	s.ClientID = c.ClientID

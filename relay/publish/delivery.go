@@ -47,7 +47,7 @@ type queue struct {
 
 func newDelivery(c Config, events []event.Event, refusals refusedTopics) *delivery {
 	d := &delivery{config: c, events: events, outcomes: make([]event.Outcome, len(events)), refusals: refusals}
-	d.codec, _ = c.Compression.codec() // New has checked it.
+	d.codec = codecs[c.Compression]
 	for i := range events {
 		d.outcomes[i].Kind = event.Unsent
 		if why := events[i].Invalid; why != "" {

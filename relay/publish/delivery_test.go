@@ -17,6 +17,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
@@ -41,7 +42,7 @@ func TestTransientErrorIsRetriedWithoutDuplicates(t *testing.T) {
 	}
 }
 
-func uncompressed(c *publish.Config) { c.Compression = publish.None }
+func uncompressed(c *publish.Config) { c.Compression = settings.CompressionNone }
 
 func shortRetries(c *publish.Config) { c.RetryFor = 200 * time.Millisecond }
 

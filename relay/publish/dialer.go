@@ -29,8 +29,8 @@ type dialer struct {
 	dials       map[*context.CancelFunc]struct{}
 }
 
-func newDialer(timeout time.Duration, settings *tls.Config, p *throttles) *dialer {
-	return &dialer{timeout: timeout, tls: settings, throttles: p, conns: map[*deadlineConn]struct{}{}, dials: map[*context.CancelFunc]struct{}{}}
+func newDialer(timeout time.Duration, tlsConfig *tls.Config, p *throttles) *dialer {
+	return &dialer{timeout: timeout, tls: tlsConfig, throttles: p, conns: map[*deadlineConn]struct{}{}, dials: map[*context.CancelFunc]struct{}{}}
 }
 
 func (d *dialer) setDeadline(deadline *event.Deadline) {

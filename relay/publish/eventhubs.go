@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // Azure Event Hubs has limits that its Kafka endpoint does not announce:
@@ -24,7 +26,7 @@ var eventHubsDomains = []string{
 }
 
 func (c Config) isEventHubs() bool {
-	return slices.ContainsFunc(c.Servers, isEventHubsAddress) || c.Authentication != nil && c.Authentication.Username == eventHubsUsername
+	return slices.ContainsFunc(c.BootstrapServers, isEventHubsAddress) || c.Authentication != nil && c.Authentication.Username == eventHubsUsername
 }
 
 func isEventHubsAddress(address string) bool {
@@ -35,8 +37,8 @@ func isEventHubsAddress(address string) bool {
 func (c Config) withEventHubsLimits() Config {
 	c.maxRequestBytes = eventHubsRequestBytes
 	c.ReplicationTimeout = max(c.ReplicationTimeout, eventHubsTimeout)
-	if c.Compression != Gzip {
-		c.Compression = None
+	if c.Compression != settings.Gzip {
+		c.Compression = settings.CompressionNone
 	}
 	return c
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 const (
@@ -60,10 +61,10 @@ func TestEventHubsLimitsAreKept(t *testing.T) {
 	}
 	batch.Events[0].Payload = noise(1_046_528)
 	batch.Events[1].Payload = noise(1_039_000)
-	for host, compression := range map[string]publish.Compression{
+	for host, compression := range map[string]settings.Compression{
 		"orders.servicebus.windows.net":       "",
-		"orders.servicebus.usgovcloudapi.net": publish.Gzip,
-		"Orders.ServiceBus.ChinaCloudAPI.cn":  publish.Zstd,
+		"orders.servicebus.usgovcloudapi.net": settings.Gzip,
+		"Orders.ServiceBus.ChinaCloudAPI.cn":  settings.Zstd,
 	} {
 		t.Run(host, func(t *testing.T) {
 			cluster := newEventHubs(t)
@@ -82,7 +83,7 @@ func TestEventHubsLimitsAreKept(t *testing.T) {
 func TestEventHubsIsRecognisedByItsUsername(t *testing.T) {
 	cluster := newEventHubs(t, kfake.EnableSASL(), kfake.Superuser("PLAIN", "$ConnectionString", secretWord))
 	requirePublished(t, newProducer(t, cluster.ListenAddrs(), defaultTimeouts, func(c *publish.Config) {
-		c.Authentication = &publish.Authentication{Mechanism: publish.Plain, Username: "$ConnectionString", PasswordFile: secret(t, secretWord)}
+		c.Authentication = &settings.Authentication{Type: settings.Plain, Username: "$ConnectionString", PasswordFile: secret(t, secretWord)}
 	}), numbered(500))
 }
 

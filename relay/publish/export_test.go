@@ -13,7 +13,7 @@ func (p *Producer) Redirect(ctx context.Context, servers []string, deadline *eve
 	if err != nil {
 		return err
 	}
-	p.session, p.config.Servers, s.config.Servers = s, servers, servers
+	p.session, p.config.BootstrapServers, s.config.BootstrapServers = s, servers, servers
 	if err := s.client.RefreshBrokers(servers); err != nil {
 		return err
 	}

@@ -12,6 +12,8 @@ import (
 	"testing/iotest"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // Read as a length prefix, "HTTP" is more than a gigabyte.
@@ -20,8 +22,8 @@ func TestNonKafkaPortIsDetected(t *testing.T) {
 	defer server.Close()
 	file := filepath.Join(t.TempDir(), "password")
 	require.NoError(t, os.WriteFile(file, []byte(secretWord), 0o600))
-	for _, login := range []*Authentication{nil, {Mechanism: Plain, Username: "u", PasswordFile: file}} {
-		p, err := New(Config{Servers: []string{server.Listener.Addr().String()}, Topic: "t", Authentication: login})
+	for _, login := range []*settings.Authentication{nil, {Type: settings.Plain, Username: "u", PasswordFile: file}} {
+		p, err := New(Config{Kafka: settings.Kafka{BootstrapServers: []string{server.Listener.Addr().String()}, Authentication: login}, Topic: "t"})
 		require.NoError(t, err)
 		err = p.Probe(t.Context())
 		var problem *Problem

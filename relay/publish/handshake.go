@@ -25,10 +25,10 @@ var (
 )
 
 // handshake secures a connection and closes it when that fails.
-func handshake(ctx context.Context, conn net.Conn, settings *tls.Config, address string) (net.Conn, error) {
-	settings = settings.Clone()
-	settings.ServerName, _, _ = net.SplitHostPort(address) // Dialed already.
-	secure := tls.Client(conn, settings)
+func handshake(ctx context.Context, conn net.Conn, tlsConfig *tls.Config, address string) (net.Conn, error) {
+	tlsConfig = tlsConfig.Clone()
+	tlsConfig.ServerName, _, _ = net.SplitHostPort(address) // Dialed already.
+	secure := tls.Client(conn, tlsConfig)
 	err := secure.HandshakeContext(ctx)
 	if err == nil {
 		return secure, nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/hack/authority"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
@@ -16,7 +17,7 @@ func TestCertificateWithoutSubjectAltNameIsExplained(t *testing.T) {
 	ca := newAuthority(t)
 	serverTLS := testnet.ServerTLS(t, ca, authority.Request{CommonName: "127.0.0.1"})
 	cluster := newCluster(t, kfake.TLS(serverTLS))
-	p := newProducer(t, cluster.ListenAddrs(), func(c *publish.Config) { c.TLS = &publish.TLS{CAFile: file(t, ca.PEM())} })
+	p := newProducer(t, cluster.ListenAddrs(), func(c *publish.Config) { c.TLS = &settings.TLS{CAFile: file(t, ca.PEM())} })
 	err := p.Probe(t.Context())
 	requireSlots(t, publish.TLSFailed, []string{publish.SlotNoSubjectAltName}, err)
 	require.ErrorContains(t, err, "no subject alternative name")

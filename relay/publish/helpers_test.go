@@ -15,6 +15,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
@@ -36,7 +37,7 @@ func newCluster(tb testing.TB, options ...kfake.Opt) *kfake.Cluster {
 
 func newProducer(tb testing.TB, servers []string, change ...func(*publish.Config)) *publish.Producer {
 	tb.Helper()
-	config := publish.Config{Servers: servers, Topic: fleetTopic, RequestTimeout: timeout}
+	config := publish.Config{Kafka: settings.Kafka{BootstrapServers: servers}, Topic: fleetTopic, RequestTimeout: timeout}
 	for _, c := range change {
 		c(&config)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 func TestPoisonIsIsolated(t *testing.T) {
@@ -115,7 +116,7 @@ func TestOneOversizeAmongAHundred(t *testing.T) {
 }
 
 func TestOversizeCostsFewRequests(t *testing.T) {
-	for _, compression := range []publish.Compression{publish.LZ4, publish.Zstd, publish.None} {
+	for _, compression := range []settings.Compression{settings.LZ4, settings.Zstd, settings.CompressionNone} {
 		for size, most := range map[int]int{150_000: 20, 600_000: 5} { // Less and more than all others together.
 			t.Run(fmt.Sprint(compression, "/", size), func(t *testing.T) {
 				cluster := newCluster(t, kfake.SeedTopics(1, "narrow"), kfake.BrokerConfigs(map[string]string{"message.max.bytes": "100000"}))
@@ -131,7 +132,7 @@ func TestOversizeCostsFewRequests(t *testing.T) {
 				require.Equal(t, event.Rejected, outcomes[437].Kind)
 				require.Equal(t, 999, count(outcomes, event.Published))
 				t.Logf("%d requests", produced.Hits())
-				if compression != publish.None { // Without compression the others do not fit either.
+				if compression != settings.CompressionNone { // Without compression the others do not fit either.
 					require.LessOrEqual(t, produced.Hits(), most)
 				}
 				require.Len(t, consume(t, cluster.ListenAddrs(), "narrow"), 999)

@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/broker/kafka"
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // The subtests share one broker and use separate topics.
@@ -52,7 +53,7 @@ func to(topic string) func(*publish.Config) {
 
 func realRecords(t *testing.T, c *kafka.Cluster) {
 	t.Helper()
-	for _, compression := range []publish.Compression{publish.LZ4, publish.Zstd, publish.Gzip, publish.None} {
+	for _, compression := range []settings.Compression{settings.LZ4, settings.Zstd, settings.Gzip, settings.CompressionNone} {
 		topic := "records." + string(compression)
 		createTopic(t, c, admin.Topic{Name: topic, Partitions: 12})
 		p := newProducer(t, c.Addresses(), to(topic), func(c *publish.Config) { c.Compression = compression })
@@ -118,7 +119,7 @@ func realExactLimit(t *testing.T, c *kafka.Cluster) {
 	plain := newProducer(t, c.Addresses(), to("exact"), uncompressed)
 	fits := sort.Search(limit, func(n int) bool { return !publishes(t, plain, value+n) }) - 1
 	require.Positive(t, fits)
-	for _, compression := range []publish.Compression{publish.LZ4, publish.Zstd} {
+	for _, compression := range []settings.Compression{settings.LZ4, settings.Zstd} {
 		p := newProducer(t, c.Addresses(), to("exact"), func(c *publish.Config) { c.Compression = compression })
 		require.True(t, publishes(t, p, value+fits), compression)
 		require.False(t, publishes(t, p, value+fits+1), compression)

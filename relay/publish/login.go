@@ -13,6 +13,8 @@ import (
 
 	"github.com/IBM/sarama"
 	"github.com/xdg-go/scram"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // Values of Problem.Slots. Each names one credential.
@@ -88,7 +90,7 @@ func (r *fileReader) read(content *string, slot, path string) {
 type login struct {
 	// tls is nil for connections that are not encrypted.
 	tls                *tls.Config
-	mechanism          Mechanism
+	mechanism          settings.Mechanism
 	username, password string
 	scram              *scram.Client
 	tokens             *tokenSource
@@ -101,20 +103,20 @@ func newLogin(c Config, m fileContents) (*login, error) {
 	l := &login{username: m.username, password: m.password}
 	var err error
 	if c.TLS != nil {
-		if l.tls, err = c.TLS.settings(m); err != nil {
+		if l.tls, err = newTLSConfig(c.TLS, m); err != nil {
 			return nil, err
 		}
 	}
 	if c.Authentication == nil {
 		return l, nil
 	}
-	l.mechanism = c.Authentication.Mechanism
+	l.mechanism = c.Authentication.Type
 	switch l.mechanism {
-	case OAuthBearer:
+	case settings.OAuthBearer:
 		err = l.setBearer(c.Authentication, m)
-	case ScramSHA256, ScramSHA512:
+	case settings.ScramSHA256, settings.ScramSHA512:
 		l.scram, err = newScramClient(l.mechanism, m)
-	case Plain:
+	case settings.Plain:
 		if strings.ContainsRune(m.username+m.password, 0) { // PLAIN separates its fields with NUL.
 			err = &Problem{
 				Code: CredentialsInvalid, Slots: []string{SlotUsername, SlotPassword}, Err: errors.New("user name or password holds a NUL"),
@@ -124,21 +126,21 @@ func newLogin(c Config, m fileContents) (*login, error) {
 	return l, err
 }
 
-// settings leaves ServerName unset, because it differs per connection.
-func (t TLS) settings(m fileContents) (*tls.Config, error) {
+// newTLSConfig leaves ServerName unset, because it differs per connection.
+func newTLSConfig(t *settings.TLS, m fileContents) (*tls.Config, error) {
 	roots, err := certificates(SlotCA, m.ca)
 	if err != nil {
 		return nil, err
 	}
 	s := &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
 	switch t.Mode {
-	case TLSRequire:
+	case settings.TLSRequire:
 		s.InsecureSkipVerify = true
-	case TLSVerifyCA:
+	case settings.TLSVerifyCA:
 		// The library checks host name and chain together or neither; the chain is checked here.
 		s.InsecureSkipVerify = true
 		s.VerifyConnection = func(state tls.ConnectionState) error { return verifyChain(state, roots) }
-	case TLSVerifyFull:
+	case settings.TLSVerifyFull:
 	}
 	if m.certificate != "" {
 		pair, err := tls.X509KeyPair([]byte(m.certificate), []byte(m.key))
@@ -218,7 +220,7 @@ func (l *login) configure(s *sarama.Config) {
 	if l.scram != nil {
 		s.Net.SASL.SCRAMClientGeneratorFunc = func() sarama.SCRAMClient { return &conversation{client: l.scram} }
 	}
-	if l.mechanism == OAuthBearer {
+	if l.mechanism == settings.OAuthBearer {
 		s.Net.SASL.TokenProvider = l
 	}
 }

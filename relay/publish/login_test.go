@@ -11,6 +11,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/hack/authority"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
@@ -28,13 +29,13 @@ func TestUntrustedBrokerReceivesNoCredentials(t *testing.T) {
 			testnet.Discard(conn)
 		},
 	}
-	for name, settings := range testnet.UntrustedTLS(t, ca) {
-		handlers[name] = func(conn net.Conn) { testnet.DiscardTLS(conn, settings) }
+	for name, tlsConfig := range testnet.UntrustedTLS(t, ca) {
+		handlers[name] = func(conn net.Conn) { testnet.DiscardTLS(conn, tlsConfig) }
 	}
 	for name, handler := range handlers {
 		t.Run(name, func(t *testing.T) {
 			p := newProducer(t, []string{server.Address()}, func(c *publish.Config) {
-				c.TLS, c.Authentication = &publish.TLS{CAFile: file(t, ca.PEM())}, plain(t, password)
+				c.TLS, c.Authentication = &settings.TLS{CAFile: file(t, ca.PEM())}, plain(t, password)
 			})
 			server.Handle(handler)
 			requireRefused(t, publish.TLSFailed, p.Probe(t.Context()))
@@ -62,7 +63,7 @@ func TestLoginErrorOmitsBrokerMessage(t *testing.T) {
 			return response, nil, true
 		})
 		p := newProducer(t, broker.ListenAddrs(), func(c *publish.Config) {
-			c.TLS, c.Authentication = &publish.TLS{CAFile: file(t, ca.PEM())}, plain(t, password)
+			c.TLS, c.Authentication = &settings.TLS{CAFile: file(t, ca.PEM())}, plain(t, password)
 		})
 		requireRefused(t, publish.AuthenticationFailed, p.Probe(t.Context()))
 	}

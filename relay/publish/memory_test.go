@@ -16,6 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/broker/kafka"
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // Three workers send 210 incompressible payloads of 1 MiB, with the default budget of 32 MiB in flight. The heap
@@ -28,8 +29,8 @@ func realMemory(t *testing.T, c *kafka.Cluster) {
 	runtime.GC()
 	var before runtime.MemStats // Excludes memory that other tests left.
 	runtime.ReadMemStats(&before)
-	for compression, most := range map[publish.Compression]int64{
-		publish.None: budget * 5 / 2, publish.LZ4: budget * 5 / 2, publish.Zstd: budget * 3,
+	for compression, most := range map[settings.Compression]int64{
+		settings.CompressionNone: budget * 5 / 2, settings.LZ4: budget * 5 / 2, settings.Zstd: budget * 3,
 	} {
 		var running sync.WaitGroup
 		for n := range workers {

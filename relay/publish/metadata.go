@@ -153,7 +153,7 @@ func (s *session) partitions(name string) (*topic, error) {
 // and split, which costs some requests.
 func (s *session) setLimits(ctx context.Context, topics map[string]*topic) {
 	for _, t := range topics {
-		t.limit = s.config.MaxMessageBytes
+		t.limit = defaultMessageBytes
 	}
 	if s.limitsUnavailable || len(topics) == 0 {
 		return

@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/IBM/sarama"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 const (
@@ -34,7 +36,7 @@ const (
 
 // tokenSource fetches and caches OAuth access tokens for all sessions.
 type tokenSource struct {
-	config OAuth
+	config settings.OAuth
 	secret string
 	client *http.Client
 	// lock allows one request at a time. It is a channel so that a context can end the wait.
@@ -50,7 +52,7 @@ type tokenSource struct {
 	err                error
 }
 
-func newTokenSource(c OAuth, m fileContents) (*tokenSource, error) {
+func newTokenSource(c settings.OAuth, m fileContents) (*tokenSource, error) {
 	roots, err := certificates(SlotTokenCA, m.tokenCertificate)
 	if err != nil {
 		return nil, err

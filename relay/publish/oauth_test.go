@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
@@ -20,7 +21,7 @@ const secretWord = "hunter2"
 
 func tokensFrom(t *testing.T, e *testnet.TokenEndpoint) *tokenSource {
 	t.Helper()
-	tokens, err := newTokenSource(OAuth{TokenEndpoint: e.URL, ClientID: "relay"}, fileContents{clientSecret: secretWord, tokenCertificate: string(e.CA())})
+	tokens, err := newTokenSource(settings.OAuth{TokenEndpoint: e.URL, ClientID: "relay"}, fileContents{clientSecret: secretWord, tokenCertificate: string(e.CA())})
 	require.NoError(t, err)
 	return tokens
 }
@@ -208,32 +209,32 @@ func requireTokenProblem(t *testing.T, code, slot string, err error) {
 
 func TestUntrustedTokenEndpoint(t *testing.T) {
 	e := testnet.NewTokenEndpoint(t, numberedTokens())
-	tokens, err := newTokenSource(OAuth{TokenEndpoint: e.URL, ClientID: "relay"}, fileContents{clientSecret: secretWord})
+	tokens, err := newTokenSource(settings.OAuth{TokenEndpoint: e.URL, ClientID: "relay"}, fileContents{clientSecret: secretWord})
 	require.NoError(t, err)
 	_, err = tokens.get(t.Context())
 	requireTokenProblem(t, TLSFailed, SlotTokenEndpoint, err)
-	_, err = newTokenSource(OAuth{TokenEndpoint: e.URL}, fileContents{tokenCertificate: "no certificate"})
+	_, err = newTokenSource(settings.OAuth{TokenEndpoint: e.URL}, fileContents{tokenCertificate: "no certificate"})
 	requireTokenProblem(t, CredentialsInvalid, SlotTokenCA, err)
 	require.Zero(t, e.Requests())
 }
 
 func TestSecurityThatCannotBeConfigured(t *testing.T) {
-	oauth := func(endpoint string) *Authentication {
-		return &Authentication{Mechanism: OAuthBearer, OAuth: &OAuth{TokenEndpoint: endpoint, ClientID: "c", ClientSecretFile: "f"}}
+	oauth := func(endpoint string) *settings.Authentication {
+		return &settings.Authentication{Type: settings.OAuthBearer, OAuth: &settings.OAuth{TokenEndpoint: endpoint, ClientID: "c", ClientSecretFile: "f"}}
 	}
 	for name, c := range map[string]Config{
-		"mode":              {TLS: &TLS{Mode: "Disable"}},
-		"half a pair":       {TLS: &TLS{CertificateFile: "f"}},
-		"mechanism":         {Authentication: &Authentication{Mechanism: "GSSAPI"}},
-		"no user":           {Authentication: &Authentication{Mechanism: Plain, PasswordFile: "f"}},
-		"two users":         {Authentication: &Authentication{Mechanism: Plain, Username: "u", UsernameFile: "f", PasswordFile: "f"}},
-		"no password":       {Authentication: &Authentication{Mechanism: ScramSHA256, Username: "u"}},
-		"no endpoint":       {Authentication: oauth("")},
-		"readable endpoint": {Authentication: oauth("http://example.com/token")},
-		"user in endpoint":  {Authentication: oauth("https://u:" + secretWord + "@example.com/token")},
-		"no OAuth":          {Authentication: &Authentication{Mechanism: OAuthBearer}},
+		"mode":              {Kafka: settings.Kafka{TLS: &settings.TLS{Mode: "Disable"}}},
+		"half a pair":       {Kafka: settings.Kafka{TLS: &settings.TLS{CertificateFile: "f"}}},
+		"mechanism":         {Kafka: settings.Kafka{Authentication: &settings.Authentication{Type: "GSSAPI"}}},
+		"no user":           {Kafka: settings.Kafka{Authentication: &settings.Authentication{Type: settings.Plain, PasswordFile: "f"}}},
+		"two users":         {Kafka: settings.Kafka{Authentication: &settings.Authentication{Type: settings.Plain, Username: "u", UsernameFile: "f", PasswordFile: "f"}}},
+		"no password":       {Kafka: settings.Kafka{Authentication: &settings.Authentication{Type: settings.ScramSHA256, Username: "u"}}},
+		"no endpoint":       {Kafka: settings.Kafka{Authentication: oauth("")}},
+		"readable endpoint": {Kafka: settings.Kafka{Authentication: oauth("http://example.com/token")}},
+		"user in endpoint":  {Kafka: settings.Kafka{Authentication: oauth("https://u:" + secretWord + "@example.com/token")}},
+		"no OAuth":          {Kafka: settings.Kafka{Authentication: &settings.Authentication{Type: settings.OAuthBearer}}},
 	} {
-		c.Servers, c.Topic = []string{"127.0.0.1:1"}, "t"
+		c.BootstrapServers, c.Topic = []string{"127.0.0.1:1"}, "t"
 		_, err := New(c)
 		require.Error(t, err, name)
 		require.NotContains(t, err.Error(), secretWord)
@@ -244,7 +245,7 @@ func TestSecurityThatCannotBeConfigured(t *testing.T) {
 }
 
 func TestPasswordWithNUL(t *testing.T) {
-	_, err := newLogin(Config{Authentication: &Authentication{Mechanism: Plain}}, fileContents{username: "u", password: "\x00" + secretWord})
+	_, err := newLogin(Config{Kafka: settings.Kafka{Authentication: &settings.Authentication{Type: settings.Plain}}}, fileContents{username: "u", password: "\x00" + secretWord})
 	require.Equal(t, CredentialsInvalid, problemOf("log in", err).Code)
 	require.NotContains(t, err.Error(), secretWord)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 func TestUnpublishedEventBlocksLaterEventsOfItsKey(t *testing.T) {
@@ -34,7 +35,7 @@ func TestUnpublishedEventBlocksLaterEventsOfItsKey(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			cluster := newCluster(t, kfake.BrokerConfigs(map[string]string{"message.max.bytes": "1000000"}))
-			p := newProducer(t, cluster.ListenAddrs(), func(c *publish.Config) { c.Ordered, c.Compression = true, publish.None })
+			p := newProducer(t, cluster.ListenAddrs(), func(c *publish.Config) { c.Ordered, c.Compression = true, settings.CompressionNone })
 			batch := event.Batch{Events: []event.Event{
 				keyed("a1", "a"), keyed("b1", "b"), keyed("a2", "a", tc.spoil), keyed("b2", "b"), keyed("a3", "a"), keyed("a4", "a"),
 				{ID: "free", Payload: []byte("no key")},
@@ -52,7 +53,7 @@ func TestUnpublishedEventBlocksLaterEventsOfItsKey(t *testing.T) {
 
 func TestBisectingKeepsTheOrder(t *testing.T) {
 	cluster := newCluster(t, kfake.BrokerConfigs(map[string]string{"message.max.bytes": "1000000"}))
-	p := newProducer(t, cluster.ListenAddrs(), func(c *publish.Config) { c.Ordered, c.Compression = true, publish.None })
+	p := newProducer(t, cluster.ListenAddrs(), func(c *publish.Config) { c.Ordered, c.Compression = true, settings.CompressionNone })
 	var batch event.Batch
 	for i := range 200 {
 		e := event.Event{ID: fmt.Sprintf("k%03d", i), Key: []byte("k"), Payload: filler(100)}

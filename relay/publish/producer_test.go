@@ -11,11 +11,12 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 func TestPublishAndReadBack(t *testing.T) {
-	for _, compression := range []publish.Compression{publish.LZ4, publish.Zstd, publish.None} {
+	for _, compression := range []settings.Compression{settings.LZ4, settings.Zstd, settings.CompressionNone} {
 		t.Run(string(compression), func(t *testing.T) {
 			cluster := newCluster(t)
 			p := newProducer(t, cluster.ListenAddrs(), func(c *publish.Config) { c.Compression = compression })

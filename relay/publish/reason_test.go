@@ -10,6 +10,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 func TestBrokerErrorsRejectNoEvent(t *testing.T) {
@@ -51,7 +52,7 @@ func TestBrokerReasonReachesTheOutcome(t *testing.T) {
 			return response, nil, true
 		})
 		p := newProducer(t, cluster.ListenAddrs(), uncompressed, func(c *publish.Config) {
-			c.Authentication = &publish.Authentication{Mechanism: publish.Plain, Username: "relay", PasswordFile: secret(t, secretWord)}
+			c.Authentication = &settings.Authentication{Type: settings.Plain, Username: "relay", PasswordFile: secret(t, secretWord)}
 		})
 		keyless := event.Event{ID: "1", Topic: "own", Headers: []event.Header{{Key: "baggage", Value: filler(1000)}}}
 		outcomes, err := publishBatch(t, p, event.Batch{Events: []event.Event{keyless}})

@@ -11,6 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/authority"
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/volume"
 )
 
@@ -70,7 +71,7 @@ func passwordIsRotated(t *testing.T, s *secureCluster) {
 	t.Helper()
 	const name, first, next = "rotated", secretWord + "-first", secretWord + "-next"
 	require.NoError(t, s.Admin().SetScramUser("SCRAM-SHA-256", name, first))
-	login := scram(t, publish.ScramSHA256, first)
+	login := scram(t, settings.ScramSHA256, first)
 	login.Username = name
 	p, topic := s.producer(t, passwords, s.trusting(t), login)
 	before := sessionID(t, s, p, topic)
@@ -101,7 +102,7 @@ func passwordIsRevoked(t *testing.T, s *secureCluster) {
 	t.Helper()
 	const name, first, next = "revoked", secretWord + "-first", secretWord + "-next"
 	require.NoError(t, s.Admin().SetScramUser("SCRAM-SHA-512", name, first))
-	login := scram(t, publish.ScramSHA512, first)
+	login := scram(t, settings.ScramSHA512, first)
 	login.Username = name
 	p, topic := s.producer(t, passwords, s.trusting(t), login)
 	requirePublished(t, p, numbered(10))
@@ -140,8 +141,8 @@ func userIsRotated(t *testing.T, s *secureCluster) {
 
 func certificateIsRotated(t *testing.T, s *secureCluster) {
 	t.Helper()
-	settings := s.mutual(t, s.clients)
-	p, topic := s.producer(t, mutual, settings, nil)
+	tlsConfig := s.mutual(t, s.clients)
+	p, topic := s.producer(t, mutual, tlsConfig, nil)
 	before := sessionID(t, s, p, topic)
 	pair := func(a *authority.Authority) authority.Pair {
 		return issue(t, a, authority.Request{CommonName: "relay"})
@@ -149,34 +150,34 @@ func certificateIsRotated(t *testing.T, s *secureCluster) {
 	next, untrusted := pair(s.clients), pair(newAuthority(t))
 	both := []string{publish.SlotCertificate, publish.SlotKey}
 
-	rewrite(t, settings.CertificateFile, string(next.Certificate))
+	rewrite(t, tlsConfig.CertificateFile, string(next.Certificate))
 	requireSlots(t, publish.CredentialsInvalid, both, p.Credentials().Refresh(t.Context()))
 	requirePublished(t, sharingProducer(t, s, mutual, topic, p.Credentials()), numbered(1))
-	rewrite(t, settings.CertificateFile, string(untrusted.Certificate))
-	rewrite(t, settings.PrivateKeyFile, string(untrusted.Key))
+	rewrite(t, tlsConfig.CertificateFile, string(untrusted.Certificate))
+	rewrite(t, tlsConfig.PrivateKeyFile, string(untrusted.Key))
 	requireRefused(t, publish.TLSFailed, p.Credentials().Refresh(t.Context()))
 	requirePublished(t, sharingProducer(t, s, mutual, topic, p.Credentials()), numbered(1))
-	rewrite(t, settings.CertificateFile, string(next.Certificate))
-	rewrite(t, settings.PrivateKeyFile, string(next.Key))
+	rewrite(t, tlsConfig.CertificateFile, string(next.Certificate))
+	rewrite(t, tlsConfig.PrivateKeyFile, string(next.Key))
 	require.NoError(t, p.Credentials().Refresh(t.Context()))
 	require.NotEqual(t, before, sessionID(t, s, p, topic))
 }
 
 func authorityIsRotated(t *testing.T, s *secureCluster) {
 	t.Helper()
-	settings := s.trusting(t)
-	p, topic := s.producer(t, passwords, settings, plain(t, password))
+	tlsConfig := s.trusting(t)
+	p, topic := s.producer(t, passwords, tlsConfig, plain(t, password))
 	before := sessionID(t, s, p, topic)
 	untrusted := newAuthority(t)
 	for content, code := range map[string]string{
 		"no certificate":        publish.CredentialsInvalid,
 		string(untrusted.PEM()): publish.TLSFailed,
 	} {
-		rewrite(t, settings.CAFile, content)
+		rewrite(t, tlsConfig.CAFile, content)
 		requireRefused(t, code, p.Credentials().Refresh(t.Context()))
 		require.Equal(t, before, sessionID(t, s, p, topic))
 	}
-	rewrite(t, settings.CAFile, string(untrusted.PEM())+string(s.ca.PEM()))
+	rewrite(t, tlsConfig.CAFile, string(untrusted.PEM())+string(s.ca.PEM()))
 	require.NoError(t, p.Credentials().Refresh(t.Context()))
 	require.NotEqual(t, before, sessionID(t, s, p, topic))
 }

@@ -6,12 +6,14 @@ import (
 	"strconv"
 
 	"github.com/xdg-go/scram"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // newScramClient skips SASLprep (RFC 4013), as Kafka does.
-func newScramClient(mechanism Mechanism, m fileContents) (*scram.Client, error) {
+func newScramClient(mechanism settings.Mechanism, m fileContents) (*scram.Client, error) {
 	hash := scram.SHA256
-	if mechanism == ScramSHA512 {
+	if mechanism == settings.ScramSHA512 {
 		hash = scram.SHA512
 	}
 	client, err := hash.NewClientUnprepped(m.username, m.password, "")

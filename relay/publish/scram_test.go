@@ -5,10 +5,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 func TestInvalidSCRAMChallengeIsRefused(t *testing.T) {
-	client, err := newScramClient(ScramSHA512, fileContents{username: "u", password: secretWord})
+	client, err := newScramClient(settings.ScramSHA512, fileContents{username: "u", password: secretWord})
 	require.NoError(t, err)
 	for _, challenge := range []string{"", secretWord, "r=,s=c2FsdA==,i=4096", "r=%s,s=c2FsdA==,i=999999999999", "r=%s,s=c2FsdA==,i=1", "e=" + secretWord} {
 		c := &conversation{client: client}
@@ -28,7 +30,7 @@ func FuzzChallenge(f *testing.F) {
 	f.Add("r=%s3rfcNHYJY1ZVvWVs7j,s=QSXCR+Q6sek8bf92,i=4096", "v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=")
 	f.Add("r=x,s=,i=99999999999999999999", "e=other-error")
 	f.Add("m=ext,r=x,s=QQ==,i=2147483647", "")
-	client, err := newScramClient(ScramSHA256, fileContents{username: "u", password: "hunter2"})
+	client, err := newScramClient(settings.ScramSHA256, fileContents{username: "u", password: "hunter2"})
 	require.NoError(f, err)
 	f.Fuzz(func(t *testing.T, first, last string) {
 		c := &conversation{client: client}

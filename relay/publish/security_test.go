@@ -16,6 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/broker/kafka"
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
@@ -96,39 +97,39 @@ func file(t *testing.T, content []byte) string {
 func secret(t *testing.T, content string) string { t.Helper(); return file(t, []byte(content+"\n")) }
 
 // trusting is TLS that trusts the broker's authority.
-func (s *secureCluster) trusting(t *testing.T) *publish.TLS {
+func (s *secureCluster) trusting(t *testing.T) *settings.TLS {
 	t.Helper()
-	return &publish.TLS{CAFile: file(t, s.ca.PEM())}
+	return &settings.TLS{CAFile: file(t, s.ca.PEM())}
 }
 
-func (s *secureCluster) mutual(t *testing.T, from *authority.Authority) *publish.TLS {
+func (s *secureCluster) mutual(t *testing.T, from *authority.Authority) *settings.TLS {
 	t.Helper()
 	pair := issue(t, from, authority.Request{CommonName: "relay"})
-	settings := s.trusting(t)
-	settings.CertificateFile, settings.PrivateKeyFile = file(t, pair.Certificate), file(t, pair.Key)
-	return settings
+	tlsConfig := s.trusting(t)
+	tlsConfig.CertificateFile, tlsConfig.PrivateKeyFile = file(t, pair.Certificate), file(t, pair.Key)
+	return tlsConfig
 }
 
-func scram(t *testing.T, mechanism publish.Mechanism, password string) *publish.Authentication {
+func scram(t *testing.T, mechanism settings.Mechanism, password string) *settings.Authentication {
 	t.Helper()
-	return &publish.Authentication{Mechanism: mechanism, Username: user, PasswordFile: secret(t, password)}
+	return &settings.Authentication{Type: mechanism, Username: user, PasswordFile: secret(t, password)}
 }
 
-func plain(t *testing.T, password string) *publish.Authentication {
+func plain(t *testing.T, password string) *settings.Authentication {
 	t.Helper()
-	return &publish.Authentication{Mechanism: publish.Plain, UsernameFile: secret(t, "relay"), PasswordFile: secret(t, password)}
+	return &settings.Authentication{Type: settings.Plain, UsernameFile: secret(t, "relay"), PasswordFile: secret(t, password)}
 }
 
-func (s *secureCluster) oauth(t *testing.T, clientSecret string) *publish.Authentication {
+func (s *secureCluster) oauth(t *testing.T, clientSecret string) *settings.Authentication {
 	t.Helper()
-	return &publish.Authentication{Mechanism: publish.OAuthBearer, OAuth: &publish.OAuth{
+	return &settings.Authentication{Type: settings.OAuthBearer, OAuth: &settings.OAuth{
 		TokenEndpoint: s.issuer.URL, ClientID: clientID, ClientSecretFile: secret(t, clientSecret), Audience: audience,
 		CAFile: file(t, s.issuer.CA()),
 	}}
 }
 
 // producer has a topic of its own.
-func (s *secureCluster) producer(t *testing.T, listener string, tls *publish.TLS, a *publish.Authentication) (*publish.Producer, string) {
+func (s *secureCluster) producer(t *testing.T, listener string, tls *settings.TLS, a *settings.Authentication) (*publish.Producer, string) {
 	t.Helper()
 	name := strings.NewReplacer("/", ".", " ", "-").Replace(t.Name())
 	createTopic(t, s.Cluster, admin.Topic{Name: name, Partitions: 3})
@@ -160,18 +161,18 @@ func realLogins(t *testing.T, s *secureCluster) {
 	t.Helper()
 	for name, test := range map[string]struct {
 		listener string
-		tls      *publish.TLS
-		login    *publish.Authentication
+		tls      *settings.TLS
+		login    *settings.Authentication
 	}{
 		"PLAIN":                        {passwords, s.trusting(t), plain(t, password)},
-		"SCRAM-SHA-256":                {passwords, s.trusting(t), scram(t, publish.ScramSHA256, password)},
-		"SCRAM-SHA-512":                {passwords, s.trusting(t), scram(t, publish.ScramSHA512, password)},
-		"SCRAM-SHA-256 without TLS":    {scramOnly, nil, scram(t, publish.ScramSHA256, password)},
-		"SCRAM-SHA-512 without TLS":    {scramOnly, nil, scram(t, publish.ScramSHA512, password)},
+		"SCRAM-SHA-256":                {passwords, s.trusting(t), scram(t, settings.ScramSHA256, password)},
+		"SCRAM-SHA-512":                {passwords, s.trusting(t), scram(t, settings.ScramSHA512, password)},
+		"SCRAM-SHA-256 without TLS":    {scramOnly, nil, scram(t, settings.ScramSHA256, password)},
+		"SCRAM-SHA-512 without TLS":    {scramOnly, nil, scram(t, settings.ScramSHA512, password)},
 		"OAUTHBEARER":                  {bearer, s.trusting(t), s.oauth(t, clientSecret)},
 		"mutual TLS":                   {mutual, s.mutual(t, s.clients), nil},
-		"Require asks for no CA":       {passwords, &publish.TLS{Mode: publish.TLSRequire}, plain(t, password)},
-		"Require takes an expired one": {expired, &publish.TLS{Mode: publish.TLSRequire}, nil},
+		"Require asks for no CA":       {passwords, &settings.TLS{Mode: settings.TLSRequire}, plain(t, password)},
+		"Require takes an expired one": {expired, &settings.TLS{Mode: settings.TLSRequire}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p, topic := s.producer(t, test.listener, test.tls, test.login)
@@ -185,36 +186,36 @@ func realLogins(t *testing.T, s *secureCluster) {
 func realRefusals(t *testing.T, s *secureCluster) {
 	t.Helper()
 	untrusted, verifyCA := newAuthority(t), s.trusting(t)
-	verifyCA.Mode = publish.TLSVerifyCA
-	verifyOther := &publish.TLS{Mode: publish.TLSVerifyCA, CAFile: file(t, untrusted.PEM())}
+	verifyCA.Mode = settings.TLSVerifyCA
+	verifyOther := &settings.TLS{Mode: settings.TLSVerifyCA, CAFile: file(t, untrusted.PEM())}
 	_, port, _ := net.SplitHostPort(s.servers(passwords)[0])
 	for name, test := range map[string]struct {
 		listener string
 		host     string // instead of the broker's address
-		tls      *publish.TLS
-		login    *publish.Authentication
+		tls      *settings.TLS
+		login    *settings.Authentication
 		code     string
 	}{
 		"wrong password, PLAIN":    {passwords, "", s.trusting(t), plain(t, secretWord), publish.AuthenticationFailed},
-		"wrong password, SCRAM":    {passwords, "", s.trusting(t), scram(t, publish.ScramSHA512, secretWord), publish.AuthenticationFailed},
-		"wrong password, no TLS":   {scramOnly, "", nil, scram(t, publish.ScramSHA256, secretWord), publish.AuthenticationFailed},
+		"wrong password, SCRAM":    {passwords, "", s.trusting(t), scram(t, settings.ScramSHA512, secretWord), publish.AuthenticationFailed},
+		"wrong password, no TLS":   {scramOnly, "", nil, scram(t, settings.ScramSHA256, secretWord), publish.AuthenticationFailed},
 		"unknown user":             {passwords, "", s.trusting(t), unknownUser(t), publish.AuthenticationFailed},
 		"mechanism not offered":    {scramOnly, "", nil, plain(t, password), publish.AuthenticationFailed},
 		"login without SASL":       {"", "", nil, plain(t, password), publish.AuthenticationFailed},
 		"wrong client secret":      {bearer, "", s.trusting(t), s.oauth(t, secretWord), publish.AuthenticationFailed},
 		"wrong audience":           {bearer, "", s.trusting(t), otherAudience(s.oauth(t, clientSecret)), publish.AuthenticationFailed},
-		"another authority":        {passwords, "", &publish.TLS{CAFile: file(t, untrusted.PEM())}, plain(t, password), publish.TLSFailed},
+		"another authority":        {passwords, "", &settings.TLS{CAFile: file(t, untrusted.PEM())}, plain(t, password), publish.TLSFailed},
 		"another, VerifyCA":        {passwords, "", verifyOther, plain(t, password), publish.TLSFailed},
-		"system roots":             {passwords, "", &publish.TLS{}, plain(t, password), publish.TLSFailed},
+		"system roots":             {passwords, "", &settings.TLS{}, plain(t, password), publish.TLSFailed},
 		"wrong host name":          {passwords, "localhost", s.trusting(t), plain(t, password), publish.TLSFailed},
 		"expired certificate":      {expired, "", s.trusting(t), nil, publish.TLSFailed},
 		"expired, VerifyCA":        {expired, "", verifyCA, nil, publish.TLSFailed},
 		"no client certificate":    {mutual, "", s.trusting(t), nil, publish.TLSFailed},
 		"untrusted client":         {mutual, "", s.mutual(t, untrusted), nil, publish.TLSFailed},
 		"plain text to a TLS port": {mutual, "", nil, nil, publish.TLSFailed},
-		"plain login to TLS port":  {passwords, "", nil, scram(t, publish.ScramSHA256, password), publish.TLSFailed},
+		"plain login to TLS port":  {passwords, "", nil, scram(t, settings.ScramSHA256, password), publish.TLSFailed},
 		"TLS to a plain port":      {"", "", s.trusting(t), nil, publish.TLSFailed},
-		"TLS to a plain login":     {scramOnly, "", s.trusting(t), scram(t, publish.ScramSHA256, password), publish.TLSFailed},
+		"TLS to a plain login":     {scramOnly, "", s.trusting(t), scram(t, settings.ScramSHA256, password), publish.TLSFailed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			proxy := testnet.NewProxy(t, s.servers(test.listener)[0])
@@ -257,14 +258,14 @@ func unwrapped(err error) error {
 	return nil
 }
 
-func unknownUser(t *testing.T) *publish.Authentication {
+func unknownUser(t *testing.T) *settings.Authentication {
 	t.Helper()
-	a := scram(t, publish.ScramSHA512, password)
+	a := scram(t, settings.ScramSHA512, password)
 	a.Username = "none"
 	return a
 }
 
-func otherAudience(a *publish.Authentication) *publish.Authentication {
+func otherAudience(a *settings.Authentication) *settings.Authentication {
 	a.OAuth.Audience = "another audience"
 	return a
 }
@@ -280,10 +281,10 @@ func realReauthentication(t *testing.T, s *secureCluster) {
 	var all []loggedIn
 	for _, test := range []struct {
 		name, listener string
-		login          *publish.Authentication
+		login          *settings.Authentication
 	}{
 		{"PLAIN", passwords, plain(t, password)},
-		{"SCRAM", passwords, scram(t, publish.ScramSHA512, password)},
+		{"SCRAM", passwords, scram(t, settings.ScramSHA512, password)},
 		{"OAUTHBEARER", bearer, s.oauth(t, clientSecret)},
 	} {
 		topic := "again." + test.name

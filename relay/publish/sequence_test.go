@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // Before a partition's sequence numbers run out, the session takes a new
@@ -17,7 +18,7 @@ func TestSequenceNumbersRunOut(t *testing.T) {
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "t"))
 	require.NoError(t, err)
 	defer cluster.Close()
-	p, err := New(Config{Servers: cluster.ListenAddrs(), Topic: "t"})
+	p, err := New(Config{Kafka: settings.Kafka{BootstrapServers: cluster.ListenAddrs()}, Topic: "t"})
 	require.NoError(t, err)
 	defer p.Close()
 	batch := event.Batch{Events: []event.Event{{ID: "1"}, {ID: "2"}}}

@@ -44,7 +44,7 @@ type topicPartition struct {
 // newSession does not connect.
 func newSession(c Config, l *login, p *throttles, background *sync.WaitGroup) (*session, error) {
 	d := newDialer(c.RequestTimeout, l.tls, p)
-	client, err := sarama.NewClient(c.Servers, c.sarama(d, l))
+	client, err := sarama.NewClient(c.BootstrapServers, c.sarama(d, l))
 	if err != nil {
 		return nil, err
 	}
@@ -150,7 +150,7 @@ func (s *session) requestProducerID() (*sarama.InitProducerIDResponse, error) {
 // probeServers logs in to each bootstrap server until one succeeds. sarama's client would hide why they failed.
 func (s *session) probeServers() error {
 	var failures []error
-	for _, address := range s.config.Servers {
+	for _, address := range s.config.BootstrapServers {
 		err := s.probeServer(address)
 		if err == nil {
 			return nil

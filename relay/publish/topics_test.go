@@ -12,6 +12,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
@@ -230,14 +231,14 @@ func TestLeaderlessPartition(t *testing.T) {
 func TestUnconfigured(t *testing.T) {
 	for name, c := range map[string]publish.Config{
 		"no server":           {Topic: "t"},
-		"unknown compression": {Servers: []string{"h:1"}, Topic: "t", Compression: "rar"},
-		"unknown headers":     {Servers: []string{"h:1"}, Topic: "t", Headers: "Many"},
+		"unknown compression": {Kafka: settings.Kafka{BootstrapServers: []string{"h:1"}, Compression: "rar"}, Topic: "t"},
+		"unknown headers":     {Kafka: settings.Kafka{BootstrapServers: []string{"h:1"}}, Topic: "t", Headers: "Many"},
 	} {
 		_, err := publish.New(c)
 		require.Error(t, err, name)
 	}
 	// No broker is needed, and nothing is left behind.
-	p, err := publish.New(publish.Config{Servers: []string{"h:1"}, Topic: "t", RequestTimeout: time.Second})
+	p, err := publish.New(publish.Config{Kafka: settings.Kafka{BootstrapServers: []string{"h:1"}}, Topic: "t", RequestTimeout: time.Second})
 	require.NoError(t, err)
 	p.Close()
 }

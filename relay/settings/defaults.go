@@ -17,16 +17,9 @@ const (
 func (s Settings) withDefaults() Settings {
 	setDefault(&s.LeaseDurationSeconds, defaultLeaseSeconds)
 	setDefault(&s.BatchSize, defaultBatchSize)
-	setDefault(&s.Database.TLS.Mode, TLSVerifyFull)
 	setDefault(&s.MaxClaimSeconds, min(defaultClaimLeases*max(s.LeaseDurationSeconds, 0), maxClaimSeconds))
 	setDefault(&s.MaxBytesInFlight, defaultMaxBytesInFlight)
-	setDefault(&s.Database.Pooling, PoolingSession)
-	if s.Kafka.TLS != nil {
-		encrypted := *s.Kafka.TLS
-		setDefault(&encrypted.Mode, TLSVerifyFull)
-		s.Kafka.TLS = &encrypted
-	}
-	setDefault(&s.Kafka.Compression, LZ4)
+	s.Database, s.Kafka = s.Database.WithDefaults(), s.Kafka.WithDefaults()
 	setDefault(&s.Mapping.Preset, PresetRelayfleet)
 	setDefault(&s.Ordering.Mode, OrderNone)
 	if s.Ordering.Mode == OrderKey {
@@ -47,6 +40,23 @@ func (s Settings) withDefaults() Settings {
 		s.Retry.MaxAgeSeconds = new(defaultMaxAgeSeconds)
 	}
 	return s
+}
+
+// WithDefaults fills in unset values.
+func (d Database) WithDefaults() Database {
+	setDefault(&d.TLS.Mode, TLSVerifyFull)
+	setDefault(&d.Pooling, PoolingSession)
+	return d
+}
+
+// WithDefaults fills in unset values.
+func (k Kafka) WithDefaults() Kafka {
+	if k.TLS != nil {
+		k.TLS = new(*k.TLS)
+		setDefault(&k.TLS.Mode, TLSVerifyFull)
+	}
+	setDefault(&k.Compression, LZ4)
+	return k
 }
 
 func setDefault[T comparable](field *T, value T) {

@@ -1,56 +1,59 @@
 package settings
 
-import "maps"
+import "slices"
 
-// presets are the columns and statuses that a mapping starts from, by slot. What
-// reads the table has them too; that both are equal a test of relay holds.
-var presets = map[Preset]map[string]string{
+var presets = map[Preset]TableMapping{
 	PresetRelayfleet: {
-		"id": "id", "eventID": "event_id", "topic": "topic", "key": "key", "payload": "payload", "headers": "headers",
-		"priority": "priority", "status": "status", "generation": "generation", "claimToken": "claim_token", "attempts": "attempts",
-		"leaseUntil": "lease_until", "nextAttemptAt": "next_attempt_at", "createdAt": "created_at", "sentAt": "sent_at",
-		"failedAt": "failed_at", "lastError": "last_error",
-		"ready": "READY", "inProgress": "INPROGRESS", "sent": "SENT", "failed": "FAILED",
+		ID: "id", EventID: "event_id", Topic: "topic", Key: "key", Payload: "payload", Headers: "headers", Priority: "priority",
+		Status: "status", Generation: "generation", ClaimToken: "claim_token", Attempts: "attempts",
+		LeaseUntil: "lease_until", NextAttemptAt: "next_attempt_at",
+		CreatedAt: "created_at", SentAt: "sent_at", FailedAt: "failed_at", LastError: "last_error",
+		Ready: "READY", InProgress: "INPROGRESS", Sent: "SENT", Failed: "FAILED",
 	},
+	// Lab has no attempts, no FAILED status and no claim token.
 	PresetLab: {
-		"id": "id", "eventID": "event_id", "key": "aggregate_key", "payload": "payload",
-		"status": "status", "generation": "generation", "leaseUntil": "lease_until", "nextAttemptAt": "next_attempt_at",
-		"ready": "READY", "inProgress": "INPROGRESS", "sent": "SENT",
+		ID: "id", EventID: "event_id", Key: "aggregate_key", Payload: "payload",
+		Status: "status", Generation: "generation", LeaseUntil: "lease_until", NextAttemptAt: "next_attempt_at",
+		Ready: "READY", InProgress: "INPROGRESS", Sent: "SENT",
 	},
+	// The statuses 4 and 5 belong to the consumer.
 	PresetStatusCodes: {
-		"id": "id", "eventID": "event_id", "key": "aggregate_key", "payload": "payload", "priority": "priority",
-		"status": "send_status", "generation": "generation", "claimToken": "claim_token", "attempts": "attempts",
-		"leaseUntil": "lease_until", "nextAttemptAt": "next_attempt_at", "createdAt": "created_at", "lastError": "last_error",
-		"ready": "0", "inProgress": "1", "sent": "2", "failed": "3",
+		ID: "id", EventID: "event_id", Key: "aggregate_key", Payload: "payload", Priority: "priority",
+		Status: "send_status", Generation: "generation", ClaimToken: "claim_token", Attempts: "attempts",
+		LeaseUntil: "lease_until", NextAttemptAt: "next_attempt_at", CreatedAt: "created_at", LastError: "last_error",
+		Ready: "0", InProgress: "1", Sent: "2", Failed: "3",
 	},
+	// A claimed row stays PENDING and has a token and a lease.
 	PresetToken: {
-		"id": "event_id", "eventID": "event_id", "key": "aggregate_key", "payload": "payload",
-		"status": "status", "claimToken": "claim_token", "attempts": "attempts",
-		"leaseUntil": "lease_until", "nextAttemptAt": "next_attempt_at", "createdAt": "created_at", "lastError": "last_error",
-		"ready": "PENDING", "sent": "SENT", "failed": "FAILED",
+		ID: "event_id", EventID: "event_id", Key: "aggregate_key", Payload: "payload",
+		Status: "status", ClaimToken: "claim_token", Attempts: "attempts",
+		LeaseUntil: "lease_until", NextAttemptAt: "next_attempt_at", CreatedAt: "created_at", LastError: "last_error",
+		Ready: "PENDING", Sent: "SENT", Failed: "FAILED",
 	},
+	// The table of Debezium's outbox event router, plus the columns for claims.
 	PresetDebezium: {
-		"id": "id", "eventID": "id", "sequence": "seq", "key": "aggregateid", "payload": "payload",
-		"status": "status", "generation": "generation", "claimToken": "claim_token", "attempts": "attempts",
-		"leaseUntil": "lease_until", "nextAttemptAt": "next_attempt_at", "failedAt": "failed_at", "lastError": "last_error",
-		"ready": "READY", "inProgress": "INPROGRESS", "sent": "SENT", "failed": "FAILED",
+		ID: "id", EventID: "id", Sequence: "seq", Key: "aggregateid", Payload: "payload",
+		TopicTemplate: "outbox.event.{aggregatetype}",
+		Status:        "status", Generation: "generation", ClaimToken: "claim_token", Attempts: "attempts",
+		LeaseUntil: "lease_until", NextAttemptAt: "next_attempt_at", FailedAt: "failed_at", LastError: "last_error",
+		Ready: "READY", InProgress: "INPROGRESS", Sent: "SENT", Failed: "FAILED",
 	},
 }
 
-// names are the columns and statuses by slot, as the file has them or else the
-// preset; "" is none.
-func (m Mapping) names() map[string]string {
-	names := map[string]string{}
-	maps.Copy(names, presets[m.Preset])
-	for _, c := range m.Columns.named() {
-		if c.name != nil {
-			names[c.slot] = *c.name
-		}
+// Mapping returns the preset without overrides. It is empty for an unknown preset.
+func (p Preset) Mapping() TableMapping { return presets[p] }
+
+// LookupPreset returns the preset of that name.
+func LookupPreset(name string) (TableMapping, bool) {
+	m, ok := presets[Preset(name)]
+	return m, ok
+}
+
+// Presets returns the sorted names of all presets.
+func Presets() (names []string) {
+	for preset := range presets {
+		names = append(names, string(preset))
 	}
-	for _, s := range m.Statuses.named() {
-		if s.value != nil {
-			names[s.slot] = *s.value
-		}
-	}
+	slices.Sort(names)
 	return names
 }

@@ -27,10 +27,20 @@ func (s Settings) validate() error {
 	between(&p, "maxBytesInFlight", s.MaxBytesInFlight, 1<<20, 1<<30)
 	p.database(s.Database)
 	p.kafka(s.Kafka)
-	p.mapping(s.Mapping)
-	p.behaviour(s)
+	p.transportSecurity(s)
+	table := s.withKnownPreset().TableMapping()
+	p.mapping(s.Mapping, table)
+	p.behaviour(s, table)
 	p.retry(s.Retry)
 	return errors.Join(p...)
+}
+
+// withKnownPreset keeps an unknown preset from causing a further error for each column.
+func (s Settings) withKnownPreset() Settings {
+	if _, known := presets[s.Mapping.Preset]; !known {
+		s.Mapping.Preset = PresetRelayfleet
+	}
+	return s
 }
 
 type problems []error

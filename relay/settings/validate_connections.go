@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"errors"
 	"maps"
 	"net"
 	"net/url"
@@ -8,6 +9,36 @@ import (
 	"slices"
 	"strings"
 )
+
+// Validate checks that d, with its defaults set, describes a connection. Parse includes the check.
+func (d Database) Validate() error {
+	var p problems
+	p.database(d)
+	return errors.Join(p...)
+}
+
+// Validate checks that k, with its defaults set, describes a connection. Parse includes the check.
+func (k Kafka) Validate() error {
+	var p problems
+	p.kafka(k)
+	return errors.Join(p...)
+}
+
+// transportSecurity refuses connections that would work, but with less protection than the file suggests.
+func (p *problems) transportSecurity(s Settings) {
+	p.unusedCA("database.tls", s.Database.TLS)
+	if s.Kafka.TLS != nil {
+		p.unusedCA("kafka.tls", *s.Kafka.TLS)
+	} else if a := s.Kafka.Authentication; a != nil {
+		p.check(a.Type == ScramSHA256 || a.Type == ScramSHA512, "kafka.authentication",
+			"%s would send its secret in cleartext: write kafka.tls too", a.Type)
+	}
+}
+
+func (p *problems) unusedCA(path string, t TLS) {
+	p.check(t.Mode != TLSDisable || t.CAFile == "", path, "certificates are not used with mode Disable")
+	p.check(t.Mode != TLSRequire || t.CAFile == "", path, "caFile is not used with mode Require: write VerifyFull or VerifyCA, or leave it out")
+}
 
 func (p *problems) database(d Database) {
 	switch {
@@ -50,23 +81,19 @@ func (p *problems) kafka(k Kafka) {
 		p.certificate("kafka.tls", *k.TLS)
 	}
 	if k.Authentication != nil {
-		p.authentication(k)
+		p.authentication(k.Authentication)
 	}
 }
 
 func (p *problems) certificate(path string, t TLS) {
 	p.check((t.CertificateFile == "") == (t.PrivateKeyFile == ""), path,
 		"certificateFile and privateKeyFile belong together: write both or none")
-	p.check(t.Mode != TLSDisable || t.CAFile == "" && t.CertificateFile == "", path, "certificates are not used with mode Disable")
-	p.check(t.Mode != TLSRequire || t.CAFile == "", path, "caFile is not used with mode Require: write VerifyFull or VerifyCA, or leave it out")
+	p.check(t.Mode != TLSDisable || t.CertificateFile == "", path, "certificates are not used with mode Disable")
 }
 
-func (p *problems) authentication(k Kafka) {
+func (p *problems) authentication(a *Authentication) {
 	const path = "kafka.authentication"
-	a := k.Authentication
 	oneOf(p, path+".type", a.Type, Plain, ScramSHA256, ScramSHA512, OAuthBearer)
-	p.check(k.TLS != nil || a.Type == ScramSHA256 || a.Type == ScramSHA512, path,
-		"%s would send its secret readable for everybody on the way: write kafka.tls too", a.Type)
 	if a.Type == OAuthBearer {
 		p.bearer(path, a)
 		return

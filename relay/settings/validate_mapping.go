@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"unicode/utf8"
@@ -9,21 +10,10 @@ import (
 // maxHeaders bounds Mapping.Headers.
 const maxHeaders = 20
 
-func (p *problems) mapping(m Mapping) {
+func (p *problems) mapping(m Mapping, table TableMapping) {
 	oneOf(p, "mapping.preset", m.Preset, PresetRelayfleet, PresetLab, PresetStatusCodes, PresetToken, PresetDebezium)
-	for _, c := range m.Columns.named() {
-		path := "mapping.columns." + c.slot
-		if c.name != nil && *c.name != "" {
-			p.identifier(path, *c.name)
-		}
-		p.check(!c.required || c.name == nil || *c.name != "", path, "must not be empty: no table can do without it")
-	}
-	for _, st := range m.Statuses.named() {
-		if path := "mapping.statuses." + st.slot; st.value != nil {
-			p.check(*st.value != "" || !st.required, path, "must not be empty")
-			p.name(path, *st.value)
-		}
-	}
+	p.overrides("mapping.columns", table.columns(m.Columns))
+	p.overrides("mapping.statuses", table.statuses(m.Statuses))
 	p.check(len(m.Headers) <= maxHeaders, "mapping.headers", "must have at most %d entries", maxHeaders)
 	seen := map[string]bool{}
 	for i, h := range m.Headers {
@@ -33,50 +23,45 @@ func (p *problems) mapping(m Mapping) {
 		p.check(!seen[h.Name], path+".name", "%q is there twice", h.Name)
 		seen[h.Name] = true
 	}
-	p.meanings(m)
+	p.tableMapping(table)
 }
 
-// column is one entry of Columns.
-type column struct {
-	slot     string
-	name     *string
-	required bool
-}
-
-func (c Columns) named() []column {
-	return []column{
-		{"id", c.ID, true},
-		{"eventID", c.EventID, true},
-		{"sequence", c.Sequence, false},
-		{"partitionKey", c.PartitionKey, false},
-		{"topic", c.Topic, false},
-		{"key", c.Key, false},
-		{"payload", c.Payload, true},
-		{"headers", c.Headers, false},
-		{"contentType", c.ContentType, false},
-		{"priority", c.Priority, false},
-		{"status", c.Status, true},
-		{"generation", c.Generation, false},
-		{"claimToken", c.ClaimToken, false},
-		{"attempts", c.Attempts, false},
-		{"leaseUntil", c.LeaseUntil, true},
-		{"nextAttemptAt", c.NextAttemptAt, true},
-		{"createdAt", c.CreatedAt, false},
-		{"sentAt", c.SentAt, false},
-		{"failedAt", c.FailedAt, false},
-		{"lastError", c.LastError, false},
+func (p *problems) overrides(path string, fields []mappedField) {
+	for _, f := range fields {
+		if f.override != nil {
+			p.name(path+"."+f.key, *f.override)
+		}
 	}
 }
 
-// status is one entry of Statuses.
-type status struct {
-	slot     string
-	value    *string
-	required bool
+// Validate checks that relays can claim rows with this mapping. Parse includes the check.
+func (m TableMapping) Validate() error {
+	var p problems
+	p.tableMapping(m)
+	return errors.Join(p...)
 }
 
-func (s Statuses) named() []status {
-	return []status{{"ready", s.Ready, true}, {"inProgress", s.InProgress, false}, {"sent", s.Sent, true}, {"failed", s.Failed, false}}
+func (p *problems) tableMapping(m TableMapping) {
+	p.check(m.Generation != "" || m.ClaimToken != "", "mapping.columns",
+		"map generation or claimToken: a claim needs one of them as its fence")
+	p.check(m.InProgress != "" || m.ClaimToken != "", "mapping.columns.claimToken",
+		"must be mapped where statuses.inProgress is empty: nothing else marks a claimed row")
+	p.fieldRules("mapping.statuses", m.statuses(Statuses{}), "each state needs its own value")
+	p.fieldRules("mapping.columns", m.columns(Columns{}), "a column that relays write cannot have a second role")
+}
+
+func (p *problems) fieldRules(path string, fields []mappedField, why string) {
+	for i, f := range fields {
+		p.check(f.rules&required == 0 || *f.value != "", path+"."+f.key, "must not be empty")
+		if f.rules&exclusive == 0 || *f.value == "" {
+			continue
+		}
+		for j, other := range fields {
+			if other.rules&identifying != 0 || other.rules&exclusive != 0 && j < i {
+				p.check(*f.value != *other.value, path, "%s and %s are both %q: %s", other.key, f.key, *f.value, why)
+			}
+		}
+	}
 }
 
 // destination checks that every event has a topic.
@@ -123,46 +108,3 @@ func splitTemplate(value string) (fixed string, columns []string, ok bool) {
 	}
 	return fixed, columns, !strings.Contains(fixed, "}")
 }
-
-// behaviour checks ordering, priority, retention and wake-up against each other.
-func (p *problems) behaviour(s Settings) {
-	oneOf(p, "ordering.mode", s.Ordering.Mode, OrderNone, OrderKey)
-	if s.Ordering.Mode == OrderKey {
-		oneOf(p, "ordering.onFailed", s.Ordering.OnFailed, Halt, Skip)
-		p.check(!s.Priority.Enabled, "priority.enabled", "contradicts ordering.mode Key: an urgent event would overtake earlier ones of its key")
-		p.check(!isEmpty(s.Mapping.Columns.Key), "ordering.mode", "Key needs a key: map mapping.columns.key")
-		p.check(s.Mapping.hasRisingColumn(), "ordering.mode", "Key needs a number that rises with every insert: map mapping.columns.sequence")
-	} else {
-		p.check(s.Ordering.OnFailed == "", "ordering.onFailed", "is only for ordering.mode Key")
-	}
-	if s.Priority.Enabled {
-		p.check(s.Mapping.names()["priority"] != "", "priority.enabled", "needs a column: map mapping.columns.priority")
-		between(p, "priority.oldestPercent", s.Priority.OldestPercent, 1, 50)
-	} else {
-		p.check(s.Priority.OldestPercent == 0, "priority.oldestPercent", "is only for priority.enabled true")
-	}
-	p.retention(s)
-	oneOf(p, "wakeUp.mode", s.WakeUp.Mode, WakeUpPoll, WakeUpNotify)
-	if s.WakeUp.Mode == WakeUpNotify {
-		p.identifier("wakeUp.channel", s.WakeUp.Channel)
-		p.check(s.Database.Pooling != PoolingTransaction, "wakeUp.mode", "Notify contradicts database.pooling Transaction: such a pooler passes no notifications on")
-	} else {
-		p.check(s.WakeUp.Channel == "", "wakeUp.channel", "is only for wakeUp.mode Notify")
-	}
-}
-
-// hasRisingColumn is false for the random IDs of Token and Debezium, unless a sequence is mapped.
-func (m Mapping) hasRisingColumn() bool {
-	sequence := m.Columns.Sequence
-	switch m.Preset {
-	case PresetToken:
-		return sequence != nil && *sequence != ""
-	case PresetDebezium:
-		return sequence == nil || *sequence != ""
-	default:
-		return true
-	}
-}
-
-// isEmpty: the table is said to have no such column.
-func isEmpty(name *string) bool { return name != nil && *name == "" }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // producers measures the broker's upper bound by sending the same events from memory.
@@ -67,7 +68,7 @@ func eventsInMemory(count int) []event.Event {
 
 // publishAll sends one batch after another, like a worker of the relay.
 func publishAll(ctx context.Context, s *services, events []event.Event) error {
-	producer, err := publish.New(publish.Config{Servers: s.cluster.Addresses(), Topic: s.topic})
+	producer, err := publish.New(publish.Config{Kafka: settings.Kafka{BootstrapServers: s.cluster.Addresses()}, Topic: s.topic})
 	if err != nil {
 		return err
 	}

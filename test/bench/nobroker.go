@@ -12,6 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // noBrokerName labels the relay with a no-op publisher, which only the database limits.
@@ -95,11 +96,11 @@ func (s *services) startWithoutBroker(ctx context.Context, listener pipeline.Obs
 	if err != nil {
 		return nil, err
 	}
-	db, err := outbox.Open(outbox.Config{URIFile: uri, CAFile: s.server.CAFile()}) //nolint:contextcheck // Opening connects nowhere.
+	db, err := outbox.Open(outbox.Config{Database: settings.Database{URIFile: uri, TLS: settings.TLS{CAFile: s.server.CAFile()}}}) //nolint:contextcheck // Opening connects nowhere.
 	if err != nil {
 		return nil, err
 	}
-	store, err := rows.New(db, rows.Config{Table: outboxTable, Mapping: outbox.Relayfleet(), Lease: lease, Order: want.Order, Retention: want.Retention})
+	store, err := rows.New(db, rows.Config{Table: outboxTable, Mapping: settings.PresetRelayfleet.Mapping(), Lease: lease, Order: want.Order, Retention: want.Retention})
 	if err != nil {
 		return nil, err
 	}

@@ -7,7 +7,6 @@ import (
 	"text/tabwriter"
 
 	"github.com/relayfleet/relayfleet/hack/broker/kafka"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -109,7 +108,7 @@ func (s *services) fillWithKeys(ctx context.Context, keys keyDistribution, m mod
 	if err := s.createOutbox(ctx); err != nil {
 		return 0, err
 	}
-	for _, index := range rows.OrderIndexes(outboxTable, outbox.Relayfleet(), m.order) {
+	for _, index := range rows.OrderIndexes(outboxTable, settings.PresetRelayfleet.Mapping(), m.order) {
 		if err := s.exec(ctx, index.Create); err != nil {
 			return 0, err
 		}

@@ -25,7 +25,7 @@ func (s *services) createOutbox(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.exec(ctx, ddl, schema.Grants(outboxTable, outbox.Relayfleet(), relayRole), "GRANT SELECT ON SEQUENCE outbox_id_seq TO "+relayRole)
+	return s.exec(ctx, ddl, schema.Grants(outboxTable, settings.PresetRelayfleet.Mapping(), relayRole), "GRANT SELECT ON SEQUENCE outbox_id_seq TO "+relayRole)
 }
 
 // relayProcess is one relay process.

@@ -10,9 +10,9 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/relayfleet/relayfleet/hack/service"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 const (
@@ -58,7 +58,7 @@ func (s *services) createAged(ctx context.Context) error {
 	if err := s.createOutbox(ctx); err != nil {
 		return err
 	}
-	index := rows.RetentionIndex(outboxTable, outbox.Relayfleet(), rows.Retention{}).Create
+	index := rows.RetentionIndex(outboxTable, settings.PresetRelayfleet.Mapping(), rows.Retention{}).Create
 	if err := s.exec(ctx, index, "GRANT DELETE ON outbox TO "+relayRole); err != nil {
 		return err
 	}

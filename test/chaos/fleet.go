@@ -78,7 +78,7 @@ func (s *System) provision(ctx context.Context, f *Fleet) error {
 		return err
 	}
 	// Without these indexes, ordered claims take seconds as soon as there is a backlog.
-	for _, index := range rows.OrderIndexes(f.Tables.Outbox(), outbox.Relayfleet(), rows.Order{ByKey: f.Ordered, Halt: true}) {
+	for _, index := range rows.OrderIndexes(f.Tables.Outbox(), settings.PresetRelayfleet.Mapping(), rows.Order{ByKey: f.Ordered, Halt: true}) {
 		if _, err := s.Owner.Exec(ctx, index.Create); err != nil {
 			return err
 		}

@@ -77,7 +77,7 @@ func (r Recording) publishWithRelay(t *testing.T, binary string, server *postgre
 	defer conn.Close(ctx)
 	require.NoError(t, r.CreateTable(ctx, conn))
 	require.NoError(t, r.Insert(ctx, conn))
-	_, err = conn.Exec(ctx, schema.Grants(r.Table(), outbox.Debezium(), "relay"))
+	_, err = conn.Exec(ctx, schema.Grants(r.Table(), settings.PresetDebezium.Mapping(), "relay"))
 	require.NoError(t, err)
 
 	process, err := relays.Start(relays.Options{Binary: binary, Dir: t.TempDir(), Name: "relay", Settings: r.settings(t, server, cluster)})

@@ -11,9 +11,9 @@ import (
 	"github.com/relayfleet/relayfleet/hack/authority"
 	"github.com/relayfleet/relayfleet/hack/database/pgbouncer"
 	"github.com/relayfleet/relayfleet/hack/service"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/impostor"
 	"github.com/relayfleet/relayfleet/test/volume"
 )
@@ -116,7 +116,7 @@ func badInputs(t *testing.T) []badInput {
 				f.exec("REVOKE ALL ON TABLE outbox FROM " + f.role)
 				f.exec("REVOKE UPDATE (status, generation, claim_token, attempts, lease_until, next_attempt_at, sent_at, failed_at, last_error) ON TABLE outbox FROM " + f.role)
 			},
-			fix:      func(f *fleet) { f.exec(schema.Grants(f.tables.Outbox(), outbox.Relayfleet(), f.role)) },
+			fix:      func(f *fleet) { f.exec(schema.Grants(f.tables.Outbox(), settings.PresetRelayfleet.Mapping(), f.role)) },
 			database: report.OK, schema: report.PermissionDenied, broker: report.OK,
 		}, {
 			input:    "the table refuses a status of the mapping",

@@ -7,7 +7,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -70,7 +69,7 @@ func TestLockedRowDoesNotBlockItsBatch(t *testing.T) {
 			f.lease = soon
 			f.settings.LeaseDurationSeconds = int(f.lease.Seconds())
 			f.settings.Ordering.Mode = mode
-			for _, index := range rows.OrderIndexes(f.tables.Outbox(), outbox.Relayfleet(), rows.Order{ByKey: mode == settings.OrderKey, Halt: true}) {
+			for _, index := range rows.OrderIndexes(f.tables.Outbox(), settings.PresetRelayfleet.Mapping(), rows.Order{ByKey: mode == settings.OrderKey, Halt: true}) {
 				f.exec(index.Create)
 			}
 			f.consume()

@@ -76,7 +76,7 @@ func newOrdered(t *testing.T, onFailed settings.OnFailed) *ordered {
 	o.settings.Ordering = settings.Ordering{Mode: settings.OrderKey, OnFailed: onFailed}
 	o.settings.BatchSize = 40
 	o.settings.Retry = settings.Retry{MaxAttempts: 1000, BackoffSeconds: 1, MaxBackoffSeconds: 2}
-	for _, index := range rows.OrderIndexes(o.tables.Outbox(), outbox.Relayfleet(), rows.Order{ByKey: true, Halt: o.halt}) {
+	for _, index := range rows.OrderIndexes(o.tables.Outbox(), settings.PresetRelayfleet.Mapping(), rows.Order{ByKey: true, Halt: o.halt}) {
 		o.exec(index.Create)
 	}
 	o.sends.counts = map[fate]int{}
@@ -192,9 +192,9 @@ func (o *ordered) freeze(i int) {
 // replay replays FAILED events in the background until stopReplay is called.
 func (o *ordered) replay() {
 	o.t.Helper()
-	db, err := outbox.Open(outbox.Config{URIFile: filepath.Join(o.dir, "uri"), CAFile: filepath.Join(o.dir, "ca.crt")})
+	db, err := outbox.Open(outbox.Config{Database: settings.Database{URIFile: filepath.Join(o.dir, "uri"), TLS: settings.TLS{CAFile: filepath.Join(o.dir, "ca.crt")}}})
 	require.NoError(o.t, err)
-	store, err := rows.New(db, rows.Config{Table: o.tables.Outbox(), Mapping: outbox.Relayfleet(), Lease: o.lease})
+	store, err := rows.New(db, rows.Config{Table: o.tables.Outbox(), Mapping: settings.PresetRelayfleet.Mapping(), Lease: o.lease})
 	require.NoError(o.t, err)
 	ended := make(chan struct{})
 	var ending sync.WaitGroup

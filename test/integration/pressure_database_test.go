@@ -13,7 +13,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/hack/database/postgres"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -36,7 +35,7 @@ func TestPressureOfAMillionFailedRows(t *testing.T) {
 	}
 
 	f.exec("GRANT DELETE ON outbox TO " + f.role)
-	f.exec(rows.RetentionIndex(f.tables.Outbox(), outbox.Relayfleet(), rows.Retention{}).Create)
+	f.exec(rows.RetentionIndex(f.tables.Outbox(), settings.PresetRelayfleet.Mapping(), rows.Retention{}).Create)
 	f.exec("UPDATE outbox SET sent_at = sent_at - interval '1 hour' WHERE status = 'SENT'")
 	f.settings.Retention = settings.Retention{Policy: settings.RetentionDelete, SentSeconds: 60}
 	f.start()

@@ -14,7 +14,6 @@ import (
 
 	"github.com/relayfleet/relayfleet/hack/broker/admin"
 	"github.com/relayfleet/relayfleet/hack/database/postgres"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -35,7 +34,7 @@ func newPressureFleetOn(t *testing.T, server *postgres.Server) *fleet {
 	f.settings.BatchSize, f.settings.MaxBytesInFlight = 500, 32*mebibyte
 	f.memory = memoryFor(f.settings.MaxBytesInFlight)
 	for _, o := range []rows.Order{{ByKey: true, Halt: true}, {ByPriority: true}} {
-		for _, index := range rows.OrderIndexes(f.tables.Outbox(), outbox.Relayfleet(), o) {
+		for _, index := range rows.OrderIndexes(f.tables.Outbox(), settings.PresetRelayfleet.Mapping(), o) {
 			f.exec(index.Create)
 		}
 	}

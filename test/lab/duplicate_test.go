@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/broker/kafka"
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 const (
@@ -45,7 +46,7 @@ type publishing struct {
 
 func newPublishing(w *guarded, preset, server string) (*publishing, error) {
 	style, _ := headersOf(preset)
-	producer, err := publish.New(publish.Config{Servers: []string{server}, Topic: topic, Headers: style})
+	producer, err := publish.New(publish.Config{Kafka: settings.Kafka{BootstrapServers: []string{server}}, Topic: topic, Headers: style})
 	return &publishing{guarded: w, producer: producer}, err
 }
 

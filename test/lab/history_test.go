@@ -22,8 +22,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/relayfleet/relayfleet/hack/database/pgbouncer"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/effort"
 )
 
@@ -220,7 +220,7 @@ func newHistoryRun(t *testing.T, s setup, b fixture) *historyRun {
 	if s.Pooled {
 		pooler := pgbouncer.StartForTest(t, database.Server, pgbouncer.Options{Roles: []string{p.Role}, PoolSize: 3})
 		p.WriteURI(t, pooler.URI(p.Name, p.Role))
-		p.settings.Database.Pooling = outbox.TransactionPooling
+		p.settings.Database.Pooling = settings.PoolingTransaction
 	}
 	for i := range p.relays {
 		p.relays[i] = startRelay(t, p.settings)

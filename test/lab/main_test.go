@@ -12,6 +12,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // childVariable makes the test binary run as a child process of the given kind.
@@ -40,7 +41,7 @@ func child(kind string) int {
 		return 0
 	}
 	table := outbox.Table{Schema: os.Getenv("LAB_SCHEMA"), Name: os.Getenv("LAB_TABLE")}
-	m, _ := outbox.Preset(os.Getenv("LAB_PRESET"))
+	m, _ := settings.LookupPreset(os.Getenv("LAB_PRESET"))
 	w, err := childWorker(ctx, kind, table, m)
 	var id string
 	if err == nil {
@@ -60,7 +61,7 @@ func childWorker(ctx context.Context, kind string, table outbox.Table, m outbox.
 		conn, err := pgx.Connect(ctx, os.Getenv("LAB_URL"))
 		return &unsafe{conn: conn, table: table, m: m}, err
 	}
-	db, err := outbox.Open(outbox.Config{URIFile: os.Getenv("LAB_URI_FILE"), CAFile: os.Getenv("LAB_CA_FILE")}) //nolint:contextcheck // Opening connects nowhere.
+	db, err := outbox.Open(outbox.Config{Database: settings.Database{URIFile: os.Getenv("LAB_URI_FILE"), TLS: settings.TLS{CAFile: os.Getenv("LAB_CA_FILE")}}}) //nolint:contextcheck // Opening connects nowhere.
 	if err != nil {
 		return nil, err
 	}

@@ -138,7 +138,7 @@ func (m *model) claimSuspectedPoison(o rows.Order, limit int) []*row {
 
 // abandon fails the poison events that were claimed alone and have no attempts left, and returns their number.
 func (m *model) abandon() int {
-	a := m.mapping.Abilities()
+	a := outbox.Abilities(m.mapping)
 	if !a.Attempts || !a.Failed || !a.Token {
 		return 0
 	}

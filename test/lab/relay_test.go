@@ -19,6 +19,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // kindRelay makes a child process a whole relay: the project's store, publishers and
@@ -56,7 +57,7 @@ func childRelay(ctx context.Context) error {
 		return err
 	}
 	defer db.Close()
-	m, _ := outbox.Preset(s.Setup.Preset)
+	m, _ := settings.LookupPreset(s.Setup.Preset)
 	store, err := rows.New(db, rows.Config{Table: s.Table, Mapping: m, Lease: shortLease, Order: rows.Order{ByKey: s.Setup.Ordered}})
 	if err != nil {
 		return err
@@ -65,7 +66,11 @@ func childRelay(ctx context.Context) error {
 	var producers []*publish.Producer
 	for range s.Setup.Workers + 1 {
 		p, err := publish.New(publish.Config{
-			Servers: s.Broker, Topic: topic, Headers: headers, Ordered: s.Setup.Ordered, Compression: publish.None, RetryFor: 200 * time.Millisecond,
+			Kafka:    settings.Kafka{BootstrapServers: s.Broker, Compression: settings.CompressionNone},
+			Topic:    topic,
+			Headers:  headers,
+			Ordered:  s.Setup.Ordered,
+			RetryFor: 200 * time.Millisecond,
 		})
 		if err != nil {
 			return err

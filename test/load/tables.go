@@ -11,6 +11,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 //go:embed tables.sql
@@ -43,7 +44,7 @@ func (t Tables) Create(ctx context.Context) error {
 
 // Grants returns the GRANT statements for the relays' role, with or without ordering by key.
 func (t Tables) Grants(role string) string {
-	return schema.Grants(t.outbox, outbox.Relayfleet(), role) +
+	return schema.Grants(t.outbox, settings.PresetRelayfleet.Mapping(), role) +
 		"GRANT SELECT ON SEQUENCE " + pgx.Identifier{t.outbox.Schema, t.outbox.Name + "_id_seq"}.Sanitize() + " TO " + pgx.Identifier{role}.Sanitize()
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 const (
@@ -64,7 +65,7 @@ func New(db *outbox.DB, config Config) *Ownership { return &Ownership{db: db, co
 // Keep acquires or confirms ownership. Call it every few seconds, also after errors. The error is an
 // *outbox.Problem: TableOwnedBy, RelaysOfBefore, or a database error.
 func (o *Ownership) Keep(ctx context.Context) error {
-	if o.db.Pooling() == outbox.TransactionPooling {
+	if o.db.Pooling() == settings.PoolingTransaction {
 		return o.keepWithoutLocks(ctx)
 	}
 	if o.heldID != 0 && (o.sessionID.Load() == 0 || o.heartbeat(ctx) != nil) {
@@ -266,7 +267,7 @@ func (o *Ownership) lock(ctx context.Context) error {
 // Guard queues a statement that fails the transaction if ownership is lost. It must precede every claim and
 // renewal.
 func (o *Ownership) Guard(batch *pgx.Batch) {
-	if o.db.Pooling() == outbox.TransactionPooling {
+	if o.db.Pooling() == settings.PoolingTransaction {
 		return
 	}
 	t, sessionID := o.config.Table, o.sessionID.Load()

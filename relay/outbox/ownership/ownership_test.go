@@ -15,6 +15,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 func TestMain(m *testing.M) { database.Main(m) }
@@ -340,7 +341,7 @@ func TestTransactionPoolingTakesNoOwnershipLocks(t *testing.T) {
 	pooler := pgbouncer.StartForTest(t, database.Server, pgbouncer.Options{Roles: []string{d.Role}, PoolSize: 3})
 	d.WriteURI(t, pooler.URI(d.Name, d.Role))
 	config := d.Config()
-	config.Pooling = outbox.TransactionPooling
+	config.Pooling = settings.PoolingTransaction
 	var until time.Time
 	claims := func(c *ownership.Config) {
 		c.Claims = func(context.Context, outbox.Querier, bool) (time.Time, time.Time, error) {

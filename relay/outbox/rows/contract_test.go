@@ -13,12 +13,13 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 func TestContractCoversOnlySettingsThatAffectClaims(t *testing.T) {
 	t.Parallel()
 	base := func() rows.Config {
-		return rows.Config{Table: outbox.Table{Schema: "public", Name: "outbox"}, Mapping: outbox.Relayfleet(), Lease: time.Minute}
+		return rows.Config{Table: outbox.Table{Schema: "public", Name: "outbox"}, Mapping: settings.PresetRelayfleet.Mapping(), Lease: time.Minute}
 	}
 	for change, do := range map[string]func(*rows.Config){
 		"the lease":         func(c *rows.Config) { c.Lease = time.Hour },

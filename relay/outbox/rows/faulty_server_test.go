@@ -19,6 +19,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/effort"
 )
 
@@ -29,7 +30,9 @@ func openWithFaultyServer(t *testing.T) (table, *database.Liar, *rows.Store) {
 	proxy := database.NewLiar(t, database.Server.Address())
 	d.WriteURI(t, proxy.URI(d.URI(d.Role)))
 	db := database.Open(t, outbox.Config{
-		URIFile: d.URIFile, TLSMode: outbox.TLSDisable, StatementTimeout: 500 * time.Millisecond, MaxAnswerBytes: 4 << 20,
+		Database:         settings.Database{URIFile: d.URIFile, TLS: settings.TLS{Mode: settings.TLSDisable}},
+		StatementTimeout: 500 * time.Millisecond,
+		MaxAnswerBytes:   4 << 20,
 	})
 	store, err := rows.New(db, rows.Config{Table: d.Table, Mapping: d.Mapping, Lease: outboxtest.Lease})
 	require.NoError(t, err)

@@ -24,7 +24,7 @@ func (c Config) ReadLayout(ctx context.Context, q outbox.Querier) (l Layout, err
 	if l.Shape, err = outbox.ReadShape(ctx, q, c.Table); err != nil {
 		return l, err
 	}
-	if problem := c.Mapping.Find(l.Shape); problem != nil {
+	if problem := l.Shape.Check(c.Mapping); problem != nil {
 		return l, problem
 	}
 	if !c.Order.ByKey {

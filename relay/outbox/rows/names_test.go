@@ -11,6 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // hostileNames are names that would like to be more than names.
@@ -21,7 +22,7 @@ var hostileNames = []string{
 
 // named is a mapping in which every name and value has to do with one name.
 func named(name string) outbox.Mapping {
-	m := outbox.Relayfleet()
+	m := settings.PresetRelayfleet.Mapping()
 	for i, place := range []*string{
 		&m.ID, &m.EventID, &m.Sequence, &m.Topic, &m.Key, &m.Payload, &m.Headers, &m.ContentType, &m.Priority, &m.Status, &m.Generation,
 		&m.ClaimToken, &m.Attempts, &m.LeaseUntil, &m.NextAttemptAt, &m.CreatedAt, &m.SentAt, &m.FailedAt, &m.LastError,
@@ -29,7 +30,7 @@ func named(name string) outbox.Mapping {
 	} {
 		*place = string(rune('a'+i)) + name
 	}
-	m.HeaderColumns = []outbox.HeaderColumn{{Name: name, Column: name + "1"}}
+	m.HeaderColumns = []settings.HeaderColumn{{Name: name, Column: name + "1"}}
 	if !strings.ContainsAny(name, "{}") {
 		m.TopicTemplate = "events.{" + name + "}"
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/effort"
 )
 
@@ -91,7 +92,7 @@ func TestStoreWithOrdering(t *testing.T) {
 }
 
 func TestOrderingRejectsUnsuitableConfig(t *testing.T) {
-	m := outbox.Relayfleet()
+	m := settings.PresetRelayfleet.Mapping()
 	_, err := rows.New(nil, rows.Config{Mapping: m, Order: rows.Order{ByKey: true, ByPriority: true}})
 	require.ErrorContains(t, err, "contradicts")
 	m.Key = ""

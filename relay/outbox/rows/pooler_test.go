@@ -11,6 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // pooled is a table whose stores reach it through PgBouncer in transaction mode.
@@ -26,7 +27,7 @@ func openPooled(t *testing.T, preset string, name outbox.Table) pooled {
 	pooler := pgbouncer.StartForTest(t, database.Server, pgbouncer.Options{Roles: []string{p.Role}, PoolSize: 3})
 	p.WriteURI(t, pooler.URI(p.Name, p.Role))
 	p.config = p.Config()
-	p.config.Pooling = outbox.TransactionPooling
+	p.config.Pooling = settings.PoolingTransaction
 	return p
 }
 

@@ -69,7 +69,7 @@ func quote(name string) string { return pgx.Identifier{name}.Sanitize() }
 
 func (d table) Abilities() outboxtest.Abilities {
 	m := d.Mapping
-	return outboxtest.Abilities{Abilities: m.Abilities(), Generation: m.Generation != "", Reasons: m.LastError != ""}
+	return outboxtest.Abilities{Abilities: outbox.Abilities(m), Generation: m.Generation != "", Reasons: m.LastError != ""}
 }
 
 func (d table) Store(t *testing.T) outboxtest.Store {

@@ -17,6 +17,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write the golden files instead of comparing with them")
@@ -107,10 +108,10 @@ func TestNamesCannotChangeAStatement(t *testing.T) {
 		`x" WHERE canary() --`, ` DESC`,
 	} {
 		d := database.NewEmpty(t, outbox.Table{Schema: name, Name: name + "0"})
-		m := outbox.Relayfleet()
+		m := settings.PresetRelayfleet.Mapping()
 		m.Key, m.LastError, m.ContentType = name, name+"2", name+"3"
 		m.InProgress, m.Failed = name, name+"4"
-		m.HeaderColumns = []outbox.HeaderColumn{{Name: "h", Column: name + "5"}}
+		m.HeaderColumns = []settings.HeaderColumn{{Name: "h", Column: name + "5"}}
 		d.Mapping = m
 		q := quote
 		database.Exec(t, d.Owner, `CREATE TABLE `+d.Table.SQL()+` (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, event_id uuid DEFAULT gen_random_uuid(),

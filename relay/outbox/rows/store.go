@@ -75,7 +75,7 @@ func New(db *outbox.DB, config Config) (*Store, error) {
 }
 
 // Abilities are what the table can record.
-func (s *Store) Abilities() event.Abilities { return s.config.Mapping.Abilities() }
+func (s *Store) Abilities() event.Abilities { return outbox.Abilities(s.config.Mapping) }
 
 // answerMargin is how much longer than the server's own limit the relay waits
 // for an answer: whoever gives up first decides whether the outcome is known.

@@ -14,6 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // enumTable uses types that no preset has: an integer key, an enum whose name needs quotes, json, a text token and
@@ -192,9 +193,9 @@ func TestColumnsBecomeHeadersAndTopics(t *testing.T) {
 	database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, tenant, kind, media, headers) VALUES
 		(gen_random_uuid(), 7, 'order', 'application/avro', '{"traceparent": "00-1-2-01"}'), (gen_random_uuid(), NULL, 'order', NULL, '{}'),
 		(gen_random_uuid(), 8, NULL, NULL, '{}')`)
-	m := outbox.Relayfleet()
+	m := settings.PresetRelayfleet.Mapping()
 	m.ContentType = "media"
-	m.HeaderColumns = []outbox.HeaderColumn{{Name: "tenant", Column: "tenant"}}
+	m.HeaderColumns = []settings.HeaderColumn{{Name: "tenant", Column: "tenant"}}
 	m.TopicTemplate = "events.{kind}.v1"
 	store, err := rows.New(d.Open(t), rows.Config{Table: d.Table, Mapping: m, Lease: outboxtest.Lease})
 	require.NoError(t, err)

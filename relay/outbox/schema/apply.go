@@ -10,6 +10,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // ddlLockTimeout is short because all other statements on the table queue behind waiting DDL.
@@ -126,7 +127,8 @@ func firstLine(statement string) string {
 func AdminConfig(c outbox.Config, uriFile string) outbox.Config {
 	const aDay = 24 * time.Hour
 	c.URIFile, c.StatementTimeout, c.LockTimeout = uriFile, aDay, ddlLockTimeout
-	c.CertificateFile, c.PrivateKeyFile = "", "" // They identify the relay's role.
-	c.ApplicationName, c.Pooling, c.MaxConnections = "relayfleet schema", outbox.SessionPooling, 4
+	c.Host, c.Port, c.Name, c.UsernameFile, c.PasswordFile = "", 0, "", "", "" // The URI replaces them.
+	c.TLS.CertificateFile, c.TLS.PrivateKeyFile = "", ""                       // They identify the relay's role.
+	c.ApplicationName, c.Pooling, c.MaxConnections = "relayfleet schema", settings.PoolingSession, 4
 	return c
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // ownerChecker connects as the table's owner.
@@ -36,7 +37,7 @@ func TestApplyCreatesTableAndIsIdempotent(t *testing.T) {
 	for _, preset := range presets {
 		t.Run(preset, func(t *testing.T) {
 			d := database.NewEmpty(t, outbox.Table{Schema: "Shop 1", Name: `out"box`})
-			d.Mapping, _ = outbox.Preset(preset)
+			d.Mapping, _ = settings.LookupPreset(preset)
 			use := schema.Use{Preset: preset, Retention: &rows.Retention{}}
 			checker := ownerChecker(t, d, use)
 			shown, _ := apply(t, checker, true, d.Role)
@@ -55,7 +56,7 @@ func TestApplyCreatesTableAndIsIdempotent(t *testing.T) {
 
 func TestApplyAddsColumnsAndKeepsRows(t *testing.T) {
 	d := database.NewEmpty(t, outbox.Table{Schema: "public", Name: "outbox"})
-	d.Mapping = outbox.Relayfleet()
+	d.Mapping = settings.PresetRelayfleet.Mapping()
 	database.Exec(t, d.Owner, `CREATE TABLE outbox (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, event_id uuid NOT NULL DEFAULT gen_random_uuid(),
 		key text, payload bytea, status text NOT NULL DEFAULT 'SENT')`)
 	database.Exec(t, d.Owner, "INSERT INTO outbox SELECT FROM generate_series(1, 1000)")
@@ -115,7 +116,7 @@ func testApplyToPartitions(t *testing.T, use schema.Use) {
 	database.Exec(t, d.Owner, "CREATE TABLE outbox_old PARTITION OF outbox FOR VALUES FROM ('2020-01-01') TO ('2025-01-01')")
 	database.Exec(t, d.Owner, "CREATE TABLE outbox_new PARTITION OF outbox FOR VALUES FROM ('2025-01-01') TO ('2100-01-01')")
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) SELECT gen_random_uuid() FROM generate_series(1, 100)")
-	d.Mapping = outbox.Relayfleet()
+	d.Mapping = settings.PresetRelayfleet.Mapping()
 	d.Mapping.PartitionKey = "created_at"
 	shown, report := apply(t, ownerChecker(t, d, use), false, d.Role)
 	require.Empty(t, report.Findings, shown)

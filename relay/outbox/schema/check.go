@@ -16,6 +16,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // checkTimeout limits one run of all checks.
@@ -42,8 +43,8 @@ type Use struct {
 	Order rows.Order
 	// Retention is nil if published rows are kept.
 	Retention *rows.Retention
-	// Pooling is how the database is reached; unset: outbox.SessionPooling.
-	Pooling outbox.Pooling
+	// Pooling is how the database is reached; unset: settings.PoolingSession.
+	Pooling settings.Pooling
 	// Preset is set if the mapping is an unchanged preset. A missing table can then be created.
 	Preset string
 }

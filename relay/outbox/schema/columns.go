@@ -8,6 +8,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 func (r *checkRun) checkColumns(ctx context.Context) (err error) {
@@ -101,7 +102,7 @@ func (r *checkRun) column(name string) column {
 func (r *checkRun) checkWritable() {
 	var slots, columns, statements []string
 	for _, slot := range r.mapping.Slots() {
-		if !slices.Contains(r.mapping.WrittenColumns(), slot.Column) {
+		if !slices.Contains(outbox.WrittenColumns(r.mapping), slot.Column) {
 			continue
 		}
 		c, shape := r.column(slot.Column), r.layout.Shape[slot.Column]
@@ -160,7 +161,7 @@ func (r *checkRun) checkNullable(ctx context.Context) error {
 }
 
 // forbidNull has no statement while rows lack a value that only the application knows.
-func (r *checkRun) forbidNull(ctx context.Context, slot outbox.Slot) ([]string, error) {
+func (r *checkRun) forbidNull(ctx context.Context, slot settings.Slot) ([]string, error) {
 	name := quoted(slot.Column)
 	forbid := fmt.Sprintf("ALTER TABLE %s ALTER %s SET NOT NULL;", r.target(), name)
 	if value, ok := nullReplacements[slot.Name]; ok {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 //go:embed ddl/*.sql
@@ -20,7 +21,7 @@ var ddlTemplates = template.Must(template.New("").Option("missingkey=error").Par
 // DDL returns a preset's table with its indexes, autovacuum settings and audit table. It fails for an unknown
 // preset.
 func DDL(preset string, table outbox.Table) (string, error) {
-	m, ok := outbox.Preset(preset)
+	m, ok := settings.LookupPreset(preset)
 	if !ok {
 		return "", fmt.Errorf("there is no preset %q", preset)
 	}
@@ -43,7 +44,7 @@ func AuditTable(table outbox.Table, m outbox.Mapping) string {
 // Grants returns the minimal GRANT statements for a relay's role.
 func Grants(table outbox.Table, m outbox.Mapping, role string) string {
 	var columns []string
-	for _, column := range m.WrittenColumns() {
+	for _, column := range outbox.WrittenColumns(m) {
 		columns = append(columns, quoted(column))
 	}
 	text := renderDDL("grants.sql", fragments{
@@ -65,7 +66,7 @@ func Print(preset string, table outbox.Table, role string, use Use) (string, err
 	if err != nil {
 		return "", err
 	}
-	mapping, _ := outbox.Preset(preset) // DDL has found it.
+	mapping, _ := settings.LookupPreset(preset) // DDL has found it.
 	c := New(nil, table, mapping, use)
 	for _, index := range c.store().Indexes(rows.Layout{})[len(rows.Indexes(table, mapping)):] {
 		ddl += index.Create + "\n"

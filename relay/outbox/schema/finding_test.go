@@ -11,6 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 var presets = []string{"Relayfleet", "Lab", "StatusCodes", "Token", "Debezium"}
@@ -188,7 +189,7 @@ var findingCases = []findingCase{
 		setup: "ALTER TABLE outbox SET (autovacuum_enabled = false)", fix: "ALTER TABLE outbox RESET (autovacuum_enabled)",
 	}, {
 		name: "no table for replays", code: schema.AuditTableMissing, severity: schema.Warning, setup: "DROP TABLE relayfleet_replay",
-		fix: schema.AuditTable(outbox.Table{Schema: "public"}, outbox.Relayfleet()) + "GRANT SELECT, INSERT ON relayfleet_replay TO %role", message: "there is no table",
+		fix: schema.AuditTable(outbox.Table{Schema: "public"}, settings.PresetRelayfleet.Mapping()) + "GRANT SELECT, INSERT ON relayfleet_replay TO %role", message: "there is no table",
 	}, {
 		name: "a table for replays that is not granted", code: schema.AuditTableMissing, severity: schema.Warning,
 		setup: "REVOKE INSERT ON relayfleet_replay FROM %role", message: "may not use",

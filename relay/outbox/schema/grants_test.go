@@ -12,6 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // grantedPrivileges lists the role's privileges in the syntax of GRANT and REVOKE.
@@ -37,7 +38,7 @@ func TestEachMissingGrantIsReported(t *testing.T) {
 	for preset := range tableNames {
 		t.Run(preset, func(t *testing.T) {
 			d := database.NewEmpty(t, outbox.Table{Schema: "public", Name: "outbox"})
-			mapping, _ := outbox.Preset(preset)
+			mapping, _ := settings.LookupPreset(preset)
 			use := schema.Use{Retention: &rows.Retention{Window: time.Hour}}
 			printed, err := schema.Print(preset, d.Table, d.Role, use)
 			require.NoError(t, err)

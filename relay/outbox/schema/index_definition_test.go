@@ -10,6 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // The parsed parts are run as SQL again, so an identifier must never be mistaken for syntax.
@@ -21,7 +22,7 @@ func FuzzDefinition(f *testing.F) {
 		f.Add("key", name)
 	}
 	indexes := func(table outbox.Table, column string) []indexDefinition {
-		m := outbox.Relayfleet()
+		m := settings.PresetRelayfleet.Mapping()
 		m.Key, m.Priority, m.Status, m.Sequence, m.Ready, m.Failed = column, column+"1", column+"2", column+"3", column+"4", column+"5"
 		var found []indexDefinition
 		for _, o := range []rows.Order{{}, {ByKey: true, Halt: true}, {ByPriority: true, OldestPercent: 10}} {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
@@ -42,7 +43,7 @@ func (r *checkRun) checkTriggers(ctx context.Context) error {
 		return nil
 	}
 	triggers, err := queryNames(ctx, r, r.render("check_triggers", nil),
-		pgx.StrictNamedArgs{"table_oid": r.relation.OID, "columns": r.mapping.WrittenColumns()})
+		pgx.StrictNamedArgs{"table_oid": r.relation.OID, "columns": outbox.WrittenColumns(r.mapping)})
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 const (
@@ -106,7 +107,7 @@ func runPrintedFixes(t *testing.T, d database.Database, use schema.Use) []schema
 func TestPrintedOrderedTablesHaveNoFindings(t *testing.T) {
 	for preset, name := range map[string]string{"Relayfleet": strings.Repeat("ä", 31), "Debezium": `Out "box"`} {
 		d := database.NewEmpty(t, outbox.Table{Schema: "Shop", Name: name})
-		d.Mapping, _ = outbox.Preset(preset)
+		d.Mapping, _ = settings.LookupPreset(preset)
 		use := schema.Use{Order: rows.Order{ByKey: true, Halt: true}}
 		ddl, err := schema.Print(preset, d.Table, d.Role, use)
 		require.NoError(t, err)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 func (r *checkRun) checkServer(ctx context.Context) (err error) {
@@ -34,7 +35,7 @@ func (r *checkRun) checkServer(ctx context.Context) (err error) {
 // connections are checked when they are made.
 func (r *checkRun) checkPooling(context.Context) error {
 	configured := r.db.StatementTimeout()
-	if r.use.Pooling == outbox.TransactionPooling || sameDuration(r.server.StatementTimeout, configured) && r.server.Isolation == "read committed" {
+	if r.use.Pooling == settings.PoolingTransaction || sameDuration(r.server.StatementTimeout, configured) && r.server.Isolation == "read committed" {
 		return nil
 	}
 	return outbox.ErrSharedSession

@@ -19,6 +19,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 func TestTransactionPoolerIsDetected(t *testing.T) {
@@ -32,12 +33,12 @@ func TestTransactionPoolerIsDetected(t *testing.T) {
 			require.ErrorContains(t, err, "does not keep its session")
 
 			config := d.Config()
-			config.Pooling = outbox.TransactionPooling
+			config.Pooling = settings.PoolingTransaction
 			db := database.Open(t, config)
 			var scans string
 			require.NoError(t, db.Pool().QueryRow(t.Context(), "SHOW enable_seqscan").Scan(&scans))
 			require.Equal(t, "on", scans, "the refused relay has left its settings in a shared session")
-			configured := schema.New(db, d.Table, d.Mapping, schema.Use{Pooling: outbox.TransactionPooling})
+			configured := schema.New(db, d.Table, d.Mapping, schema.Use{Pooling: settings.PoolingTransaction})
 			require.NoError(t, configured.Check(t.Context()))
 			require.Empty(t, checkAll(t, configured).Findings)
 		})
@@ -166,8 +167,8 @@ func TestOldSnapshotNamesPreparedTransaction(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "uri")
 	uri, _, _ := strings.Cut(server.URL("postgres", "postgres"), "?")
 	require.NoError(t, os.WriteFile(file, []byte(uri), 0o600))
-	db := database.Open(t, outbox.Config{URIFile: file, CAFile: server.CAFile()})
-	found := find(checkAll(t, schema.New(db, table, outbox.Relayfleet(), schema.Use{})), schema.OldSnapshot)
+	db := database.Open(t, outbox.Config{Database: settings.Database{URIFile: file, TLS: settings.TLS{CAFile: server.CAFile()}}})
+	found := find(checkAll(t, schema.New(db, table, settings.PresetRelayfleet.Mapping(), schema.Use{})), schema.OldSnapshot)
 	require.NotNil(t, found)
 	require.Contains(t, found.Message, "prepared transaction lost and found")
 }

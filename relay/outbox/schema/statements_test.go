@@ -9,12 +9,13 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 func TestNamesThatLookLikeParametersOrTemplatesStayText(t *testing.T) {
 	const odd = `@table_oid {{.Table}} $1 '\`
 	d := database.NewEmpty(t, outbox.Table{Schema: odd, Name: odd})
-	d.Mapping = outbox.Relayfleet()
+	d.Mapping = settings.PresetRelayfleet.Mapping()
 	d.Mapping.Status, d.Mapping.LeaseUntil, d.Mapping.InProgress = "s"+odd, "l"+odd, odd
 	status := pgx.Identifier{d.Mapping.Status}.Sanitize()
 	database.Exec(t, d.Owner, "CREATE TABLE "+d.Table.SQL()+" (id bigserial, event_id uuid, payload bytea, "+status+" text)")

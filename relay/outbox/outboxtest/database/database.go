@@ -18,6 +18,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/database/postgres"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/volume"
 )
 
@@ -70,7 +71,7 @@ func NewNamed(t testing.TB, table outbox.Table) Database { return NewPreset(t, "
 func NewPreset(t testing.TB, preset string, table outbox.Table) Database {
 	t.Helper()
 	d := NewEmpty(t, table)
-	mapping, ok := outbox.Preset(preset)
+	mapping, ok := settings.LookupPreset(preset)
 	require.True(t, ok, preset)
 	d.Mapping = mapping
 	ddl, err := schema.DDL(preset, table)
@@ -127,7 +128,7 @@ func (d Database) Connect(t testing.TB, role string) *pgx.Conn {
 
 // Config is the relay's configuration for this database.
 func (d Database) Config() outbox.Config {
-	return outbox.Config{URIFile: d.URIFile, CAFile: Server.CAFile()}
+	return outbox.Config{Database: settings.Database{URIFile: d.URIFile, TLS: settings.TLS{CAFile: Server.CAFile()}}}
 }
 
 // Open opens it as the relay does, until the test ends.

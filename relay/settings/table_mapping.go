@@ -1,0 +1,189 @@
+package settings
+
+import (
+	"slices"
+	"strings"
+)
+
+// TableMapping is a Mapping with its preset resolved. An empty name means that the table lacks the column.
+type TableMapping struct {
+	// ID is the primary key.
+	ID string
+	// EventID is the identity of the event: the same in every attempt.
+	EventID string
+	// Sequence rises with every insert; empty: ID is used.
+	Sequence string
+	// PartitionKey is the column by which the table is partitioned.
+	PartitionKey string
+
+	// Topic is a row's own topic, Key decides the partition, Payload is sent.
+	Topic, Key, Payload string
+	// Headers is a JSON object of strings; ContentType is the payload's media type.
+	Headers, ContentType string
+	// Priority is empty unless priorities are enabled. Larger values go first.
+	Priority string
+
+	// Status holds one of the four values below.
+	Status string
+	// Generation rises with every claim; ClaimToken is random for every claim. A
+	// table has at least one of them.
+	Generation, ClaimToken string
+	// Attempts is incremented by each claim.
+	Attempts string
+	// LeaseUntil is when a claim runs out, NextAttemptAt when a waiting row is due.
+	LeaseUntil, NextAttemptAt string
+	// CreatedAt is the time of the insert. Without SentAt or FailedAt, that time is stored in NextAttemptAt.
+	CreatedAt, SentAt, FailedAt string
+	LastError                   string
+
+	// These are values of Status, as text. Without InProgress, a claimed row stays Ready and has a ClaimToken. Without
+	// Failed, events are retried forever.
+	Ready, InProgress, Sent, Failed string
+
+	// HeaderColumns are further columns that become headers.
+	HeaderColumns []HeaderColumn
+	// TopicTemplate, when it is set, is a topic in which {column} stands for a
+	// row's value; it replaces Topic.
+	TopicTemplate string
+}
+
+// TableMapping applies the overrides of s to its preset.
+func (s Settings) TableMapping() TableMapping {
+	m := s.Mapping.Preset.Mapping()
+	for _, f := range slices.Concat(m.columns(s.Mapping.Columns), m.statuses(s.Mapping.Statuses)) {
+		if f.override != nil {
+			*f.value = *f.override
+		}
+	}
+	switch {
+	case s.TopicFrom.Template != "":
+		m.TopicTemplate = s.TopicFrom.Template
+	case s.TopicFrom.Column != "":
+		m.TopicTemplate, m.Topic = "", s.TopicFrom.Column
+	}
+	m.HeaderColumns = append(m.HeaderColumns, s.Mapping.Headers...)
+	if !s.Priority.Enabled {
+		m.Priority = "" // The table need not have an unused column.
+	}
+	return m
+}
+
+// mappedField links a key of the settings file to its field of a TableMapping.
+type mappedField struct {
+	key, slot       string
+	value, override *string
+	rules           int
+}
+
+// The rules of a mappedField.
+const (
+	required = 1 << iota
+	// identifying columns define the event, so a relay must never write them.
+	identifying
+	// exclusive fields are written by relays, and must differ from each other and from identifying ones.
+	exclusive
+)
+
+func (m *TableMapping) columns(c Columns) []mappedField {
+	return []mappedField{
+		{"id", "id", &m.ID, c.ID, identifying | required},
+		{"eventID", "event_id", &m.EventID, c.EventID, identifying | required},
+		{"sequence", "sequence", &m.Sequence, c.Sequence, identifying},
+		{"partitionKey", "partition_key", &m.PartitionKey, c.PartitionKey, identifying},
+		{"topic", "topic", &m.Topic, c.Topic, 0},
+		{"key", "key", &m.Key, c.Key, identifying},
+		{"payload", "payload", &m.Payload, c.Payload, identifying | required},
+		{"headers", "headers", &m.Headers, c.Headers, 0},
+		{"contentType", "content_type", &m.ContentType, c.ContentType, 0},
+		{"priority", "priority", &m.Priority, c.Priority, 0},
+		{"status", "status", &m.Status, c.Status, exclusive | required},
+		{"generation", "generation", &m.Generation, c.Generation, exclusive},
+		{"claimToken", "claim_token", &m.ClaimToken, c.ClaimToken, exclusive},
+		{"attempts", "attempts", &m.Attempts, c.Attempts, exclusive},
+		{"leaseUntil", "lease_until", &m.LeaseUntil, c.LeaseUntil, exclusive | required},
+		{"nextAttemptAt", "next_attempt_at", &m.NextAttemptAt, c.NextAttemptAt, exclusive | required},
+		{"createdAt", "created_at", &m.CreatedAt, c.CreatedAt, identifying},
+		{"sentAt", "sent_at", &m.SentAt, c.SentAt, exclusive},
+		{"failedAt", "failed_at", &m.FailedAt, c.FailedAt, exclusive},
+		{"lastError", "last_error", &m.LastError, c.LastError, exclusive},
+	}
+}
+
+func (m *TableMapping) statuses(s Statuses) []mappedField {
+	return []mappedField{
+		{"ready", "", &m.Ready, s.Ready, exclusive | required},
+		{"inProgress", "", &m.InProgress, s.InProgress, exclusive},
+		{"sent", "", &m.Sent, s.Sent, exclusive | required},
+		{"failed", "", &m.Failed, s.Failed, exclusive},
+	}
+}
+
+// Order is the column that orders rows with the same due time.
+func (m TableMapping) Order() string {
+	if m.Sequence != "" {
+		return m.Sequence
+	}
+	return m.ID
+}
+
+// Counter is the column that counts how often a row was claimed: attempts, or
+// else the generation. Empty: nothing counts.
+func (m TableMapping) Counter() string {
+	if m.Attempts != "" {
+		return m.Attempts
+	}
+	return m.Generation
+}
+
+// ClaimedStatus is the status of a claimed row.
+func (m TableMapping) ClaimedStatus() string {
+	if m.InProgress != "" {
+		return m.InProgress
+	}
+	return m.Ready
+}
+
+// Slot pairs a role, named after the column of the Relayfleet preset, with the mapped column.
+type Slot struct{ Name, Column string }
+
+// Slots are all columns that the table is expected to have.
+func (m TableMapping) Slots() (slots []Slot) {
+	if m.TopicTemplate != "" {
+		m.Topic = ""
+	}
+	for _, f := range m.columns(Columns{}) {
+		if *f.value != "" {
+			slots = append(slots, Slot{f.slot, *f.value})
+		}
+	}
+	for _, h := range m.HeaderColumns {
+		slots = append(slots, Slot{"header", h.Column})
+	}
+	for _, part := range m.TopicParts() {
+		if part.Column != "" {
+			slots = append(slots, Slot{"topic_part", part.Column})
+		}
+	}
+	return slots
+}
+
+// TopicPart is a piece of a topic: text, or the value of a column.
+type TopicPart struct{ Text, Column string }
+
+// TopicParts takes TopicTemplate apart; nil without one.
+func (m TableMapping) TopicParts() []TopicPart {
+	var parts []TopicPart
+	for rest := m.TopicTemplate; rest != ""; {
+		before, behind, found := strings.Cut(rest, "{")
+		if before != "" {
+			parts = append(parts, TopicPart{Text: before})
+		}
+		if !found {
+			break
+		}
+		name, after, _ := strings.Cut(behind, "}")
+		parts = append(parts, TopicPart{Column: name})
+		rest = after
+	}
+	return parts
+}
