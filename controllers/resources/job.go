@@ -73,11 +73,18 @@ func ReplayDeadlineSeconds(replay *v1alpha1.OutboxReplay) int64 {
 }
 
 // RecordsFailed reports whether the fleet's mapping has a FAILED status.
-func RecordsFailed(relay *v1alpha1.OutboxRelay) bool { return settingsOf(relay).RecordsFailed() }
+func RecordsFailed(relay *v1alpha1.OutboxRelay) bool {
+	s, err := settingsOf(relay)
+	return err == nil && s.RecordsFailed()
+}
 
 // RenderReplay renders and validates a replay's settings file: the fleet's settings plus the request.
 func RenderReplay(relay *v1alpha1.OutboxRelay, replay *v1alpha1.OutboxReplay) (Settings, error) {
-	content, err := settings.RenderReplay(settingsOf(relay), requestOf(replay))
+	s, err := settingsOf(relay)
+	if err != nil {
+		return Settings{}, err
+	}
+	content, err := settings.RenderReplay(s, requestOf(replay))
 	if err != nil {
 		return Settings{}, err
 	}

@@ -1,6 +1,8 @@
 package resources
 
 import (
+	"encoding/json"
+	"fmt"
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -39,7 +41,11 @@ type Settings struct {
 // RenderSettings renders and validates the relays' settings file. It contains only values that the user set,
 // because the relay applies the defaults.
 func RenderSettings(relay *v1alpha1.OutboxRelay) (Settings, error) {
-	content, err := settings.Render(settingsOf(relay))
+	s, err := settingsOf(relay)
+	if err != nil {
+		return Settings{}, err
+	}
+	content, err := settings.Render(s)
 	if err != nil {
 		return Settings{}, err
 	}
@@ -71,120 +77,59 @@ func ConfigMap(relay *v1alpha1.OutboxRelay, s Settings) *applycorev1.ConfigMapAp
 		WithData(map[string]string{SettingsKey: string(s.Content)})
 }
 
-func settingsOf(relay *v1alpha1.OutboxRelay) settings.Settings {
-	spec := &relay.Spec
-	table := spec.EffectiveTable()
-	s := settings.Settings{
-		Fleet:                settings.Fleet{Namespace: relay.Namespace, Name: relay.Name, UID: string(relay.UID)},
-		Table:                settings.Table{Schema: table.Schema, Name: table.Name},
-		Topic:                spec.Topic,
-		LeaseDurationSeconds: int(spec.LeaseDurationSeconds),
-		BatchSize:            int(spec.BatchSize),
-		MaxClaimSeconds:      int(spec.MaxClaimSeconds),
-		MaxBytesInFlight:     spec.MaxBytesInFlight,
-		Database:             databaseOf(spec.Database),
-		Kafka:                kafkaOf(spec.Kafka),
-		Mapping:              mappingOf(spec.Mapping),
-		Ordering: settings.Ordering{
-			Mode: settings.OrderingMode(spec.Ordering.Mode), OnFailed: settings.OnFailed(spec.Ordering.OnFailed),
-		},
-		Priority: settings.Priority{Enabled: spec.Priority.Enabled, OldestPercent: int(spec.Priority.OldestPercent)},
-		Retry:    retryOf(spec.Retry),
-		Retention: settings.Retention{
-			Policy: settings.RetentionPolicy(spec.Retention.Policy), SentSeconds: int(spec.Retention.SentSeconds),
-			Statuses: spec.Retention.Statuses,
-		},
-		WakeUp: settings.WakeUp{Mode: settings.WakeUpMode(spec.WakeUp.Mode), Channel: spec.WakeUp.Channel},
+// settingsOf copies every field whose JSON path is the same in the spec and in the settings file.
+// Only the table's name and the references to Secrets and ConfigMaps differ.
+func settingsOf(relay *v1alpha1.OutboxRelay) (s settings.Settings, err error) {
+	spec := relay.Spec
+	spec.Table = ""                    // It is a string here and an object there.
+	spec.Pod = v1alpha1.PodOverrides{} // It is large and holds no settings.
+	data, err := json.Marshal(spec)
+	if err == nil {
+		err = json.Unmarshal(data, &s)
 	}
-	if from := spec.TopicFrom; from != nil {
-		s.TopicFrom = settings.TopicFrom{Column: from.Column, Template: from.Template}
+	if err != nil {
+		return s, fmt.Errorf("convert the spec: %w", err)
 	}
-	return s
+	s.Fleet = settings.Fleet{Namespace: relay.Namespace, Name: relay.Name, UID: string(relay.UID)}
+	s.Table = settings.Table(relay.Spec.EffectiveTable())
+	setDatabaseFiles(&s.Database, spec.Database)
+	setKafkaFiles(&s.Kafka, spec.Kafka)
+	return s, nil
 }
 
-func databaseOf(database v1alpha1.Database) settings.Database {
-	d := settings.Database{
-		TLS: tlsOf(databaseDirectory, settings.TLSMode(database.TLS.Mode), database.TLS.CAFrom,
-			database.TLS.ClientCertificateFrom),
-		Pooling: settings.Pooling(database.Pooling),
-	}
-	if database.Host == "" {
-		d.URIFile = databaseDirectory + "/" + uriFile
-		return d
-	}
-	d.Host, d.Port, d.Name = database.Host, int(database.Port), database.Name
-	d.UsernameFile, d.PasswordFile = databaseDirectory+"/"+usernameFile, databaseDirectory+"/"+passwordFile
-	return d
+func setDatabaseFiles(d *settings.Database, spec v1alpha1.Database) {
+	d.URIFile = pathIf(spec.Host == "", databaseDirectory, uriFile)
+	d.UsernameFile = pathIf(spec.Host != "", databaseDirectory, usernameFile)
+	d.PasswordFile = pathIf(spec.Host != "", databaseDirectory, passwordFile)
+	setTLSFiles(&d.TLS, databaseDirectory, spec.TLS.CAFrom, spec.TLS.ClientCertificateFrom)
 }
 
-func tlsOf(
-	directory string, mode settings.TLSMode, ca *v1alpha1.CertificateSource, client *v1alpha1.ClientCertificateSource,
-) settings.TLS {
-	t := settings.TLS{Mode: mode}
-	if ca != nil {
-		t.CAFile = directory + "/" + caFile
+func setKafkaFiles(k *settings.Kafka, spec v1alpha1.Kafka) {
+	if spec.TLS != nil {
+		setTLSFiles(k.TLS, kafkaDirectory, spec.TLS.CAFrom, spec.TLS.ClientCertificateFrom)
 	}
-	if client != nil {
-		t.CertificateFile, t.PrivateKeyFile = directory+"/"+certificateFile, directory+"/"+privateKeyFile
+	from, to := spec.Authentication, k.Authentication
+	if from == nil {
+		return
 	}
-	return t
+	to.UsernameFile = pathIf(from.UsernameFrom != nil, kafkaDirectory, usernameFile)
+	to.PasswordFile = pathIf(from.PasswordFrom != nil, kafkaDirectory, passwordFile)
+	to.TokenFile = pathIf(from.TokenFrom != nil, kafkaDirectory, tokenFile)
+	if from.OAuth != nil {
+		to.OAuth.ClientSecretFile = kafkaDirectory + "/" + clientSecretFile
+		to.OAuth.CAFile = pathIf(from.OAuth.CAFrom != nil, kafkaDirectory, tokenCAFile)
+	}
 }
 
-func kafkaOf(kafka v1alpha1.Kafka) settings.Kafka {
-	k := settings.Kafka{BootstrapServers: kafka.BootstrapServers, Compression: settings.Compression(kafka.Compression)}
-	if t := kafka.TLS; t != nil {
-		k.TLS = new(tlsOf(kafkaDirectory, settings.TLSMode(t.Mode), t.CAFrom, t.ClientCertificateFrom))
-	}
-	if a := kafka.Authentication; a != nil {
-		k.Authentication = authenticationOf(a)
-	}
-	return k
+func setTLSFiles(t *settings.TLS, directory string, ca *v1alpha1.CertificateSource, client *v1alpha1.ClientCertificateSource) {
+	t.CAFile = pathIf(ca != nil, directory, caFile)
+	t.CertificateFile = pathIf(client != nil, directory, certificateFile)
+	t.PrivateKeyFile = pathIf(client != nil, directory, privateKeyFile)
 }
 
-func authenticationOf(a *v1alpha1.KafkaAuthentication) *settings.Authentication {
-	auth := &settings.Authentication{Type: settings.Mechanism(a.Type), Username: a.Username}
-	if a.Extensions != nil {
-		auth.Extensions = stringMap(*a.Extensions)
+func pathIf(mounted bool, directory, file string) string {
+	if !mounted {
+		return ""
 	}
-	if a.TokenFrom != nil {
-		auth.TokenFile = kafkaDirectory + "/" + tokenFile
-	}
-	if a.UsernameFrom != nil {
-		auth.UsernameFile = kafkaDirectory + "/" + usernameFile
-	}
-	if a.PasswordFrom != nil {
-		auth.PasswordFile = kafkaDirectory + "/" + passwordFile
-	}
-	if o := a.OAuth; o != nil {
-		auth.OAuth = &settings.OAuth{
-			TokenEndpoint: o.TokenEndpoint, ClientID: o.ClientID, ClientSecretFile: kafkaDirectory + "/" + clientSecretFile,
-			Scope: o.Scope, Audience: o.Audience,
-		}
-		if o.CAFrom != nil {
-			auth.OAuth.CAFile = kafkaDirectory + "/" + tokenCAFile
-		}
-	}
-	return auth
-}
-
-func mappingOf(m v1alpha1.Mapping) settings.Mapping {
-	mapping := settings.Mapping{
-		Preset: settings.Preset(m.Preset), Columns: settings.Columns(m.Columns), Statuses: settings.Statuses(m.Statuses),
-	}
-	for _, h := range m.Headers {
-		mapping.Headers = append(mapping.Headers, settings.HeaderColumn{Name: h.Name, Column: h.Column})
-	}
-	return mapping
-}
-
-func retryOf(retry v1alpha1.Retry) settings.Retry {
-	r := settings.Retry{
-		MaxAttempts:       int(retry.MaxAttempts),
-		BackoffSeconds:    int(retry.BackoffSeconds),
-		MaxBackoffSeconds: int(retry.MaxBackoffSeconds),
-	}
-	if retry.MaxAgeSeconds != nil {
-		r.MaxAgeSeconds = new(int(*retry.MaxAgeSeconds))
-	}
-	return r
+	return directory + "/" + file
 }

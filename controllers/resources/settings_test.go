@@ -3,7 +3,10 @@ package resources
 import (
 	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -11,6 +14,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 func TestSettingsNameExactlyTheMountedFiles(t *testing.T) {
@@ -48,6 +52,30 @@ func projectedFiles(r *v1alpha1.OutboxRelay) (paths []string) {
 			for _, item := range source.Secret.Items {
 				paths = append(paths, directory+*item.Path)
 			}
+		}
+	}
+	return paths
+}
+
+// settingsOf matches fields by their JSON path, which the compiler cannot check.
+func TestEverySettingHasItsPathInTheSpec(t *testing.T) {
+	inSpec := jsonPaths("", reflect.TypeFor[v1alpha1.OutboxRelaySpec]())
+	setByOperator := regexp.MustCompile(`^\.(version$|fleet\.|table\.)|File$`)
+	for _, path := range jsonPaths("", reflect.TypeFor[settings.Settings]()) {
+		require.Equal(t, !setByOperator.MatchString(path), slices.Contains(inSpec, path), path)
+	}
+}
+
+func jsonPaths(prefix string, t reflect.Type) (paths []string) {
+	if t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice {
+		return jsonPaths(prefix, t.Elem())
+	}
+	if t.Kind() != reflect.Struct {
+		return []string{prefix}
+	}
+	for field := range t.Fields() {
+		if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "" {
+			paths = append(paths, jsonPaths(prefix+"."+name, field.Type)...)
 		}
 	}
 	return paths
