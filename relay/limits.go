@@ -10,7 +10,7 @@ import (
 func Limits(s settings.Settings) []string {
 	m := s.TableMapping()
 	var limits []string
-	has := outbox.Abilities(m)
+	has := outbox.Capabilities(m)
 	for _, capability := range []struct {
 		name    string
 		present bool

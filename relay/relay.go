@@ -108,7 +108,7 @@ func (r *Relay) pipelineConfig(grace time.Duration) pipeline.Config {
 	s := r.settings
 	c := pipeline.Config{
 		Store:          r.store,
-		Abilities:      r.store.Abilities(),
+		Capabilities:   r.store.Capabilities(),
 		CheckDatabase:  func(ctx context.Context) error { return checkDatabase(ctx, r.db, r.checker) },
 		CheckBroker:    r.producers[workers].Probe,
 		CheckOwnership: r.ownership.Keep,

@@ -105,7 +105,7 @@ var mutations = []mutation{
 	},
 	{
 		"a claim whose lease is counted from its answer",
-		overlay.Change{File: store + "/claim.go", Old: `Lone: t.isLone(), Started: t.started,`, New: `Lone: t.isLone(), Started: time.Now(),`},
+		overlay.Change{File: store + "/claim.go", Old: `Isolated: t.isLone(), Started: t.started,`, New: `Isolated: t.isLone(), Started: time.Now(),`},
 		test{store, "TestLeaseExpiresInRelayNoLaterThanInDatabase"},
 	},
 	{
@@ -278,7 +278,7 @@ var mutations = []mutation{
 	},
 	{
 		"a deadline that comes back",
-		overlay.Change{File: relay + "/event/deadline.go", Old: `if !d.passed() {`, New: `if !d.cut {`},
+		overlay.Change{File: relay + "/event/deadline.go", Old: `if !d.passed() {`, New: `if !d.expired {`},
 		test{relay + "/event", "TestADeadlineThatIsExtendedEndsItsContextsLater"},
 	},
 	{
@@ -293,7 +293,7 @@ var mutations = []mutation{
 	},
 	{
 		"a lost claim that goes on sending",
-		overlay.Change{File: pipeline + "/renewal.go", Old: `leased.deadline.Cut()`},
+		overlay.Change{File: pipeline + "/renewal.go", Old: `leased.deadline.Expire()`},
 		test{pipeline, "TestALostClaimEndsItsSendsAndNobodyIsBlamed"},
 	},
 	{

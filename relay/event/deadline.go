@@ -11,7 +11,7 @@ import (
 type Deadline struct {
 	mu      sync.Mutex
 	at      time.Time
-	cut     bool
+	expired bool
 	changed chan struct{}
 }
 
@@ -28,12 +28,12 @@ func (d *Deadline) Extend(t time.Time) {
 	}
 }
 
-// Cut makes the deadline pass now.
-func (d *Deadline) Cut() {
+// Expire makes the deadline pass now.
+func (d *Deadline) Expire() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if !d.cut {
-		d.cut = true
+	if !d.expired {
+		d.expired = true
 		d.broadcast()
 	}
 }
@@ -61,7 +61,7 @@ func (d *Deadline) Passed() bool {
 
 func (d *Deadline) passed() bool {
 	now := time.Now()
-	return d.cut || !now.Before(d.at) || !now.Round(0).Before(d.at.Round(0))
+	return d.expired || !now.Before(d.at) || !now.Round(0).Before(d.at.Round(0))
 }
 
 // Context ends when the deadline passes, with the cause

@@ -32,7 +32,7 @@ func TestDeadlineCanBeEndedEarly(t *testing.T) {
 		ctx, cancel := d.Context(t.Context())
 		defer cancel()
 		require.False(t, d.Passed())
-		d.Cut()
+		d.Expire()
 		<-ctx.Done()
 		require.True(t, d.Passed())
 		require.ErrorIs(t, context.Cause(ctx), context.DeadlineExceeded)

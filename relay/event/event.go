@@ -41,21 +41,21 @@ type Header struct {
 	Value []byte
 }
 
-// Ask limits one claim.
-type Ask struct {
+// ClaimRequest limits one claim.
+type ClaimRequest struct {
 	// Rows is the maximum number of rows.
 	Rows int
 	// Bytes limits the payloads. A single larger row is claimed alone.
 	Bytes int64
-	// Suspects claims only rows whose lease expired after two or more attempts; other claims skip them. The batch
+	// SuspectedPoison claims only rows whose lease expired after two or more attempts; other claims skip them. The batch
 	// shrinks to one row as the attempts of the oldest row rise.
-	Suspects bool
+	SuspectedPoison bool
 	// MaxAttempts is the attempt at which a suspected poison event is isolated, or FAILED if it already was.
 	MaxAttempts int
 }
 
-// Abilities lists the optional features that a table has columns or statuses for.
-type Abilities struct {
+// Capabilities lists the optional features that a table has columns or statuses for.
+type Capabilities struct {
 	// Attempts are counted.
 	Attempts bool
 	// Failed is a status of the table.
@@ -70,10 +70,10 @@ type Abilities struct {
 type Batch struct {
 	// Token is the claim's random fencing token.
 	Token [16]byte
-	// Lone marks a claim of one suspected poison event. Only such a claim can prove that the event crashes relays.
-	Lone bool
-	// SuspectsWait is set if suspected poison events are waiting to be claimed.
-	SuspectsWait bool
+	// Isolated marks a claim of one suspected poison event. Only such a claim can prove that the event crashes relays.
+	Isolated bool
+	// PoisonWaiting is set if suspected poison events are waiting to be claimed.
+	PoisonWaiting bool
 	// Abandoned counts the poison events that this claim marked FAILED: their last attempt was isolated and its lease
 	// expired.
 	Abandoned int
@@ -146,15 +146,15 @@ const (
 	Stopping ReleaseCause = iota
 	// Outage: the broker is unavailable. The rows keep their due time, and so their age.
 	Outage
-	// Unanswered: the broker may have the events, so the rows stay claimed until the lease ends.
-	Unanswered
+	// UnknownOutcome: the broker may have the events, so the rows stay claimed until the lease ends.
+	UnknownOutcome
 )
 
 // Settled counts the rows of a settle, release or renewal. The last three fields count unchanged rows.
 type Settled struct {
 	Sent, Retried, Failed, Released, Renewed int
-	// AlreadyMine: an earlier try of the statement succeeded, but its response was lost.
-	AlreadyMine int
+	// AlreadyRecorded: an earlier try of the statement succeeded, but its response was lost.
+	AlreadyRecorded int
 	// Overtaken: a consumer has moved the row on from INPROGRESS or SENT.
 	Overtaken int
 	// Stale: the lease has expired, or another relay has claimed the row.
@@ -162,13 +162,13 @@ type Settled struct {
 }
 
 // Refused counts the rows of which nothing was recorded.
-func (s Settled) Refused() int { return s.AlreadyMine + s.Overtaken + s.Stale }
+func (s Settled) Refused() int { return s.AlreadyRecorded + s.Overtaken + s.Stale }
 
 // Add adds the counts of o.
 func (s Settled) Add(o Settled) Settled {
 	return Settled{
 		Sent: s.Sent + o.Sent, Retried: s.Retried + o.Retried, Failed: s.Failed + o.Failed, Released: s.Released + o.Released,
-		Renewed: s.Renewed + o.Renewed, AlreadyMine: s.AlreadyMine + o.AlreadyMine, Overtaken: s.Overtaken + o.Overtaken, Stale: s.Stale + o.Stale,
+		Renewed: s.Renewed + o.Renewed, AlreadyRecorded: s.AlreadyRecorded + o.AlreadyRecorded, Overtaken: s.Overtaken + o.Overtaken, Stale: s.Stale + o.Stale,
 	}
 }
 
@@ -184,8 +184,8 @@ type Backlog struct {
 	OldestUnsent time.Duration
 	// Eligible, InFlight, ExpiredLeases and Failed count rows.
 	Eligible, InFlight, ExpiredLeases, Failed int
-	// HeldBack counts due rows that are blocked by an earlier event of their key. They are not Eligible.
-	HeldBack int
+	// Blocked counts due rows that are blocked by an earlier event of their key. They are not Eligible.
+	Blocked int
 	// ActiveKeys counts the keys that can be published in parallel; counting may stop at 101. It is nil without
 	// ordering, or if counting timed out.
 	ActiveKeys *int

@@ -41,7 +41,7 @@ func logBatches(log *slog.Logger) pipeline.Observer {
 		case pipeline.Settled:
 			if n.Rows.Failed+n.Rows.Refused() > 0 {
 				log.Warn("batch not fully recorded as sent", "failed", n.Rows.Failed,
-					"stale", n.Rows.Stale, "alreadyMine", n.Rows.AlreadyMine, "overtaken", n.Rows.Overtaken)
+					"stale", n.Rows.Stale, "alreadyMine", n.Rows.AlreadyRecorded, "overtaken", n.Rows.Overtaken)
 			}
 		case pipeline.SettleFailed:
 			log.Error("outcomes not recorded, rows will be claimed again", "rows", n.Rows, "error", n.Err)

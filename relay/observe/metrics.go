@@ -167,7 +167,7 @@ func (m *Metrics) onRecorded(done event.Settled) {
 	} {
 		m.recorded.WithLabelValues(as).Add(float64(n))
 	}
-	for kind, n := range map[string]int{"stale": done.Stale, "already_mine": done.AlreadyMine, "overtaken": done.Overtaken} {
+	for kind, n := range map[string]int{"stale": done.Stale, "already_mine": done.AlreadyRecorded, "overtaken": done.Overtaken} {
 		m.refused.WithLabelValues(kind).Add(float64(n))
 	}
 }

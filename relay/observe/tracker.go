@@ -205,7 +205,7 @@ func (t *Tracker) backlog() *report.Backlog {
 		ExpiredLeases:            int64(b.ExpiredLeases),
 		Failed:                   int64(b.Failed),
 		Cap:                      int64(b.Cap),
-		HeldBack:                 int64(b.HeldBack),
+		HeldBack:                 int64(b.Blocked),
 		ArrivalsPerMinute:        t.mu.arrivals,
 		Inserted:                 new(b.Inserted),
 		ActiveKeys:               activeKeys(b.ActiveKeys),
@@ -245,7 +245,7 @@ func (t *Tracker) claimed(b event.Batch, took time.Duration) counts {
 func settled(done event.Settled) counts {
 	return counts{rates: report.Rates{
 		Published: int64(done.Sent), Retried: int64(done.Retried), Failed: int64(done.Failed),
-		Released: int64(done.Released), Stale: int64(done.Stale), Overtaken: int64(done.Overtaken), AlreadyMine: int64(done.AlreadyMine),
+		Released: int64(done.Released), Stale: int64(done.Stale), Overtaken: int64(done.Overtaken), AlreadyMine: int64(done.AlreadyRecorded),
 	}}
 }
 

@@ -48,7 +48,7 @@ func TestReportCountsLastMinute(t *testing.T) {
 			observe(pipeline.PoisonSuspected{Took: 80 * time.Millisecond})
 			observe(pipeline.Renewed{Rows: event.Settled{Renewed: 9, Stale: 1}})
 			observe(pipeline.Settled{Rows: event.Settled{
-				Sent: 1, Retried: 2, Failed: 3, Released: 4, AlreadyMine: 5, Overtaken: 6, Stale: 7,
+				Sent: 1, Retried: 2, Failed: 3, Released: 4, AlreadyRecorded: 5, Overtaken: 6, Stale: 7,
 			}, Took: 900 * time.Microsecond})
 		}
 		tell()
@@ -72,7 +72,7 @@ func TestReportCountsLastMinute(t *testing.T) {
 func TestReportIncludesBacklogSample(t *testing.T) {
 	tracker := NewTracker(report.Report{}, 2)
 	observe := tracker.Observe
-	observe(pipeline.BacklogSampled{Backlog: event.Backlog{Inserted: 7, HeldBack: 2, ActiveKeys: new(3), TableBytes: 8192, SpareConnections: 90}})
+	observe(pipeline.BacklogSampled{Backlog: event.Backlog{Inserted: 7, Blocked: 2, ActiveKeys: new(3), TableBytes: 8192, SpareConnections: 90}})
 	observe(pipeline.BreakerTripped{Dependency: pipeline.Database, Cause: pipeline.Cause{Code: report.DatabaseFailed, Overload: true}})
 	observe(pipeline.BreakerTripped{Dependency: pipeline.Database, Cause: pipeline.Cause{Code: report.DatabaseFailed}})
 	r := tracker.Report()

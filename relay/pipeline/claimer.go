@@ -27,14 +27,14 @@ type claimer struct {
 func (c *claimer) run(ctx context.Context) {
 	defer close(c.claimed)
 	for c.waitAllHealthy(ctx) == nil {
-		b, ok := c.claim(ctx, event.Ask{Rows: c.config.BatchSize, Bytes: c.batchBytes()})
+		b, ok := c.claim(ctx, event.ClaimRequest{Rows: c.config.BatchSize, Bytes: c.batchBytes()})
 		if !ok {
 			continue
 		}
 		c.detectMissingNotify(b)
 		taken := len(b.Events)
 		c.dispatch(ctx, b, false)
-		if b.SuspectsWait {
+		if b.PoisonWaiting {
 			taken += c.claimPoison(ctx)
 		}
 		full := len(b.Events) >= c.config.BatchSize
@@ -67,7 +67,7 @@ func (c *claimer) allHealthy() bool {
 }
 
 // claim is not cancelled by a shutdown, because it may already have committed.
-func (c *claimer) claim(ctx context.Context, request event.Ask) (event.Batch, bool) {
+func (c *claimer) claim(ctx context.Context, request event.ClaimRequest) (event.Batch, bool) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), claimTimeout)
 	defer cancel()
 	begin := time.Now()

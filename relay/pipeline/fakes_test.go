@@ -31,7 +31,7 @@ type fakeStore struct {
 	// unknown events only had their attempt refunded.
 	unknown []string
 	claims  int
-	asked   []event.Ask
+	asked   []event.ClaimRequest
 	// claimErr, settleErr, renewErr and releaseErr answer the next calls.
 	claimErr, settleErr, renewErr, releaseErr []error
 	// renew answers a renewal in place of the store, if it is set.
@@ -67,7 +67,7 @@ func next(errs *[]error) error {
 	return err
 }
 
-func (s *fakeStore) Claim(ctx context.Context, request event.Ask) (event.Batch, error) {
+func (s *fakeStore) Claim(ctx context.Context, request event.ClaimRequest) (event.Batch, error) {
 	time.Sleep(s.claimTakes)
 	if ctx.Err() != nil {
 		return event.Batch{}, ctx.Err()
@@ -85,14 +85,14 @@ func (s *fakeStore) Claim(ctx context.Context, request event.Ask) (event.Batch, 
 		return event.Batch{}, err
 	}
 	from := &s.ready
-	if request.Suspects {
+	if request.SuspectedPoison {
 		from = &s.poison
 	}
 	n := min(request.Rows, len(*from))
 	if s.payload > 0 {
 		n = min(n, max(1, int(request.Bytes)/s.payload))
 	}
-	b := event.Batch{Started: started, Lease: s.lease, Lone: request.Suspects && n == 1}
+	b := event.Batch{Started: started, Lease: s.lease, Isolated: request.SuspectedPoison && n == 1}
 	for _, id := range (*from)[:n] {
 		e := event.Event{ID: id, Attempts: s.attempts, Payload: make([]byte, s.payload)}
 		if s.keys > 0 {
@@ -102,7 +102,7 @@ func (s *fakeStore) Claim(ctx context.Context, request event.Ask) (event.Batch, 
 		s.held[id] = leaseEnd(b)
 	}
 	*from = (*from)[n:]
-	b.SuspectsWait = len(s.poison) > 0 || s.poisonElsewhere
+	b.PoisonWaiting = len(s.poison) > 0 || s.poisonElsewhere
 	return b, nil
 }
 
@@ -190,7 +190,7 @@ func (s *fakeStore) Release(ctx context.Context, b event.Batch, events []int, ca
 	s.causes = append(s.causes, cause)
 	for _, i := range events {
 		id := b.Events[i].ID
-		if cause == event.Unanswered {
+		if cause == event.UnknownOutcome {
 			s.unknown = append(s.unknown, id)
 			continue
 		}

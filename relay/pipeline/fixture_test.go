@@ -27,7 +27,7 @@ func newFixture(rows int) *fixture {
 
 func (f *fixture) config() Config {
 	return Config{
-		Store: f.store, Abilities: capable, Publishers: []Publisher{f.publisher}, CheckDatabase: f.database.check, CheckBroker: f.broker.check,
+		Store: f.store, Capabilities: capable, Publishers: []Publisher{f.publisher}, CheckDatabase: f.database.check, CheckBroker: f.broker.check,
 		BatchSize: 10, Diagnose: diagnoseFake, Retry: testPolicy, Grace: 10 * time.Second,
 	}
 }

@@ -11,8 +11,8 @@ import (
 type Store interface {
 	// Claim takes rows that are due or whose lease has expired, and returns them after its commit. It has its own
 	// timeout of a few tens of seconds.
-	Claim(ctx context.Context, request event.Ask) (event.Batch, error)
-	// Settle records one settlement per event of b. It is safe to retry: recorded rows count as AlreadyMine.
+	Claim(ctx context.Context, request event.ClaimRequest) (event.Batch, error)
+	// Settle records one settlement per event of b. It is safe to retry: recorded rows count as AlreadyRecorded.
 	Settle(ctx context.Context, b event.Batch, s []event.Settlement) (event.Settled, error)
 	// Renew restarts the lease of b and counts lost rows. It must not read payloads or headers, which a worker may
 	// drop concurrently.

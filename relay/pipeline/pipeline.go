@@ -9,10 +9,10 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// Config requires Store, Abilities, Publishers, both checks, Diagnose, BatchSize and Retry.
+// Config requires Store, Capabilities, Publishers, both checks, Diagnose, BatchSize and Retry.
 type Config struct {
-	Store     Store
-	Abilities event.Abilities
+	Store        Store
+	Capabilities event.Capabilities
 	// Publishers has one entry per worker.
 	Publishers []Publisher
 	// CheckDatabase and CheckBroker reset the circuit breakers.

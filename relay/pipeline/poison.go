@@ -19,8 +19,8 @@ func (c *claimer) claimPoison(ctx context.Context) int {
 	if time.Now().Before(c.nextPoisonClaim) || c.inFlight.waitEmpty(ctx) != nil || !c.allHealthy() {
 		return 0
 	}
-	b, ok := c.claim(ctx, event.Ask{
-		Rows: c.config.BatchSize, Bytes: c.batchBytes(), Suspects: true, MaxAttempts: c.config.Retry.MaxAttempts,
+	b, ok := c.claim(ctx, event.ClaimRequest{
+		Rows: c.config.BatchSize, Bytes: c.batchBytes(), SuspectedPoison: true, MaxAttempts: c.config.Retry.MaxAttempts,
 	})
 	if ok && len(b.Events)+b.Abandoned > 0 {
 		c.poisonBackoff = 0

@@ -51,7 +51,7 @@ func TestPoisonAndOrdinaryClaimsAlternate(t *testing.T) {
 		stop()
 		for i, request := range f.store.asked {
 			poisonLeft := i < 40
-			require.Equal(t, poisonLeft && i%2 == 1, request.Suspects, "claim %d", i)
+			require.Equal(t, poisonLeft && i%2 == 1, request.SuspectedPoison, "claim %d", i)
 		}
 		sent, _, _, _ := f.store.snapshot()
 		require.Len(t, sent, 1200)
@@ -67,7 +67,7 @@ func TestEmptyPoisonClaimsBackOff(t *testing.T) {
 		stop()
 		poison := 0
 		for _, request := range f.store.asked {
-			if request.Suspects {
+			if request.SuspectedPoison {
 				poison++
 			}
 		}

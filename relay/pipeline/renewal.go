@@ -88,7 +88,7 @@ func (p *Pipeline) renewOnce(ctx context.Context, leased *leasedBatch) (event.Se
 		p.storeFailed(err)
 	case renewed.Stale > 0:
 		leased.lost.Store(true)
-		leased.deadline.Cut()
+		leased.deadline.Expire()
 		p.observe(Renewed{Rows: renewed})
 	default:
 		leased.extend(begun.Add(leased.batch.Lease))

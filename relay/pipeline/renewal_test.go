@@ -73,7 +73,7 @@ func TestFinishedRowsDoNotEndSend(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(3)
 		f.store.renew = func(context.Context) (event.Settled, error) {
-			return event.Settled{Renewed: 1, AlreadyMine: 1, Overtaken: 1}, nil
+			return event.Settled{Renewed: 1, AlreadyRecorded: 1, Overtaken: 1}, nil
 		}
 		sent := runSlowSend(t, f, 60*time.Second, nil)
 		require.Equal(t, 60*time.Second, sent)

@@ -28,7 +28,7 @@ const mayBePublished = "a healthy broker did not acknowledge this event, which w
 
 // plan maps outcomes to settlements. With suspectedPoison, an unknown outcome counts as an attempt, which
 // eventually isolates the poison event. jitter returns a number in [0, 1).
-func (p RetryPolicy) plan(a event.Abilities, b event.Batch, outcomes []event.Outcome, suspectedPoison bool, jitter func() float64) plan {
+func (p RetryPolicy) plan(a event.Capabilities, b event.Batch, outcomes []event.Outcome, suspectedPoison bool, jitter func() float64) plan {
 	result := plan{settlements: make([]event.Settlement, len(b.Events))}
 	for i := range b.Events {
 		e := b.Events[i]
@@ -45,7 +45,7 @@ func (p RetryPolicy) plan(a event.Abilities, b event.Batch, outcomes []event.Out
 			switch {
 			case !suspectedPoison:
 				result.unknown = append(result.unknown, i)
-			case b.Lone && a.Failed && a.Attempts && e.Attempts >= p.MaxAttempts:
+			case b.Isolated && a.Failed && a.Attempts && e.Attempts >= p.MaxAttempts:
 				result.settlements[i] = event.Settlement{Action: event.Fail, Reason: mayBePublished}
 			}
 		}
@@ -55,7 +55,7 @@ func (p RetryPolicy) plan(a event.Abilities, b event.Batch, outcomes []event.Out
 
 // afterRefusal never fails an event of a table without an attempts column. Without createdAt, attempts alone
 // decide.
-func (p RetryPolicy) afterRefusal(a event.Abilities, e event.Event, reason string, jitter float64) event.Settlement {
+func (p RetryPolicy) afterRefusal(a event.Capabilities, e event.Event, reason string, jitter float64) event.Settlement {
 	usedUp := a.Attempts && e.Attempts >= p.MaxAttempts && (!a.Age || e.Age >= p.MaxAge)
 	if usedUp && a.Failed {
 		return event.Settlement{Action: event.Fail, Reason: reason}
@@ -63,7 +63,7 @@ func (p RetryPolicy) afterRefusal(a event.Abilities, e event.Event, reason strin
 	return event.Settlement{Action: event.Retry, Delay: p.delay(e.Attempts, jitter), Reason: reason}
 }
 
-func (p RetryPolicy) afterRejection(a event.Abilities, reason string) event.Settlement {
+func (p RetryPolicy) afterRejection(a event.Capabilities, reason string) event.Settlement {
 	if a.Failed {
 		return event.Settlement{Action: event.Fail, Reason: reason}
 	}

@@ -12,7 +12,7 @@ import (
 
 var testPolicy = RetryPolicy{MaxAttempts: 3, MaxAge: time.Hour, Backoff: 5 * time.Second, MaxBackoff: 60 * time.Second}
 
-var capable = event.Abilities{Attempts: true, Failed: true, Age: true, Token: true}
+var capable = event.Capabilities{Attempts: true, Failed: true, Age: true, Token: true}
 
 func noJitter() float64 { return 0 }
 
@@ -38,31 +38,31 @@ func TestRetryPolicyWithMissingCapabilities(t *testing.T) {
 	old := event.Event{Attempts: 50, Age: 100 * time.Hour}
 	refused, rejected := event.Outcome{Kind: event.Refused, Reason: "why"}, event.Outcome{Kind: event.Rejected, Reason: "why"}
 	for name, tc := range map[string]struct {
-		capable event.Abilities
+		capable event.Capabilities
 		event   event.Event
 		outcome event.Outcome
 		want    event.Settlement
 	}{
 		"no attempts: a refusal is retried for ever": {
-			event.Abilities{Failed: true, Age: true}, old, refused, event.Settlement{Action: event.Retry, Delay: time.Minute, Reason: "why"},
+			event.Capabilities{Failed: true, Age: true}, old, refused, event.Settlement{Action: event.Retry, Delay: time.Minute, Reason: "why"},
 		},
 		"no attempts: a rejection still fails": {
-			event.Abilities{Failed: true, Age: true}, old, rejected, event.Settlement{Action: event.Fail, Reason: "why"},
+			event.Capabilities{Failed: true, Age: true}, old, rejected, event.Settlement{Action: event.Fail, Reason: "why"},
 		},
 		"no FAILED: a refusal is retried": {
-			event.Abilities{Attempts: true, Age: true}, old, refused, event.Settlement{Action: event.Retry, Delay: time.Minute, Reason: "why"},
+			event.Capabilities{Attempts: true, Age: true}, old, refused, event.Settlement{Action: event.Retry, Delay: time.Minute, Reason: "why"},
 		},
 		"no FAILED: a rejection waits the longest": {
-			event.Abilities{Attempts: true, Age: true},
+			event.Capabilities{Attempts: true, Age: true},
 			event.Event{Attempts: 1},
 			rejected,
 			event.Settlement{Action: event.Retry, Delay: time.Minute, Reason: "why"},
 		},
 		"no age: attempts alone decide": {
-			event.Abilities{Attempts: true, Failed: true}, event.Event{Attempts: 3}, refused, event.Settlement{Action: event.Fail, Reason: "why"},
+			event.Capabilities{Attempts: true, Failed: true}, event.Event{Attempts: 3}, refused, event.Settlement{Action: event.Fail, Reason: "why"},
 		},
 		"no age: and they are not used up": {
-			event.Abilities{Attempts: true, Failed: true},
+			event.Capabilities{Attempts: true, Failed: true},
 			event.Event{Attempts: 2},
 			refused,
 			event.Settlement{Action: event.Retry, Delay: 10 * time.Second, Reason: "why"},
@@ -79,7 +79,7 @@ func TestRetryPolicyWithMissingCapabilities(t *testing.T) {
 func TestPoisonEventFailsOnlyInIsolation(t *testing.T) {
 	unknown := []event.Outcome{{Kind: event.Unknown}}
 	for name, tc := range map[string]struct {
-		capable  event.Abilities
+		capable  event.Capabilities
 		lone     bool
 		attempts int
 		want     event.Action
@@ -87,11 +87,11 @@ func TestPoisonEventFailsOnlyInIsolation(t *testing.T) {
 		"alone and used up":      {capable, true, 3, event.Fail},
 		"alone, with tries left": {capable, true, 2, event.Leave},
 		"used up among others":   {capable, false, 3, event.Leave},
-		"nothing counts tries":   {event.Abilities{Failed: true, Age: true}, true, 3, event.Leave},
-		"nothing can be FAILED":  {event.Abilities{Attempts: true, Age: true}, true, 3, event.Leave},
+		"nothing counts tries":   {event.Capabilities{Failed: true, Age: true}, true, 3, event.Leave},
+		"nothing can be FAILED":  {event.Capabilities{Attempts: true, Age: true}, true, 3, event.Leave},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := event.Batch{Lone: tc.lone, Events: []event.Event{{Attempts: tc.attempts}}}
+			b := event.Batch{Isolated: tc.lone, Events: []event.Event{{Attempts: tc.attempts}}}
 			got := testPolicy.plan(tc.capable, b, unknown, true, noJitter)
 			require.Equal(t, tc.want, got.settlements[0].Action)
 			require.Empty(t, got.unknown)

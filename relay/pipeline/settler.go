@@ -30,10 +30,10 @@ func (p *Pipeline) runSettler(work context.Context, settling *watchdog, done <-c
 func (p *Pipeline) settleOne(work context.Context, sent sentBatch) {
 	defer p.inFlight.end(sent.batch)
 	sent.stopRenewal()
-	todo := p.config.Retry.plan(p.config.Abilities, sent.batch, sent.outcomes, sent.suspectedPoison, rand.Float64)
+	todo := p.config.Retry.plan(p.config.Capabilities, sent.batch, sent.outcomes, sent.suspectedPoison, rand.Float64)
 	p.settlePlanned(work, sent.leasedBatch, todo.settlements)
 	p.release(work, sent.leasedBatch, todo.unsent, p.unsentCause())
-	p.release(work, sent.leasedBatch, todo.unknown, event.Unanswered)
+	p.release(work, sent.leasedBatch, todo.unknown, event.UnknownOutcome)
 }
 
 // releaseBatch releases a batch that no worker has started.

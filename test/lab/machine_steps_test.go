@@ -81,7 +81,7 @@ func (m *machine) admits(h *simRelay) bool {
 
 // requireNotOwned asserts that claims and renewals fail.
 func (m *machine) requireNotOwned(r *rapid.T, h *simRelay) {
-	_, err := h.store.Claim(m.t.Context(), event.Ask{Rows: 1})
+	_, err := h.store.Claim(m.t.Context(), event.ClaimRequest{Rows: 1})
 	require.Error(r, err)
 	require.Equal(r, outbox.TableNotOwned, outbox.Classify(err).Code)
 	for _, c := range h.held {
@@ -97,9 +97,9 @@ func (m *machine) claimRows(r *rapid.T) {
 		return
 	}
 	poisonWaits, queue, want := len(m.filter((*row).isSuspectedPoison)) > 0, m.queue(h.order), m.claim(h.order, limit)
-	batch, err := h.store.Claim(m.t.Context(), event.Ask{Rows: limit})
+	batch, err := h.store.Claim(m.t.Context(), event.ClaimRequest{Rows: limit})
 	require.NoError(r, err)
-	require.Equal(r, poisonWaits, batch.SuspectsWait)
+	require.Equal(r, poisonWaits, batch.PoisonWaiting)
 	require.Subset(r, ids(queue), eventIDs(batch))
 	require.LessOrEqual(r, len(batch.Events), limit)
 	isHidden := func(w *row) bool { return w.hidden }
@@ -149,11 +149,11 @@ func (m *machine) claimPoisonRows(r *rapid.T) {
 	}
 	abandoned := m.abandon()
 	want := m.claimSuspectedPoison(h.order, limit)
-	batch, err := h.store.Claim(m.t.Context(), event.Ask{Rows: limit, Suspects: true, MaxAttempts: maxAttempts})
+	batch, err := h.store.Claim(m.t.Context(), event.ClaimRequest{Rows: limit, SuspectedPoison: true, MaxAttempts: maxAttempts})
 	require.NoError(r, err)
 	require.Equal(r, abandoned, batch.Abandoned)
 	require.ElementsMatch(r, ids(want), eventIDs(batch))
-	require.Equal(r, len(want) == 1, batch.Lone)
+	require.Equal(r, len(want) == 1, batch.Isolated)
 	m.recordClaim(r, h, batch)
 }
 
@@ -167,7 +167,7 @@ func (m *machine) recordClaim(r *rapid.T, h *simRelay, batch event.Batch) *held 
 	for _, e := range batch.Events {
 		taken = append(taken, m.find(e.ID))
 	}
-	m.take(c, h.contract, taken, batch.Lone)
+	m.take(c, h.contract, taken, batch.Isolated)
 	for i, e := range batch.Events {
 		require.Equal(r, c.counters[i], e.Attempts)
 	}
@@ -229,13 +229,13 @@ func (m *machine) settleRows(r *rapid.T) {
 
 func requireSettled(r *rapid.T, want event.Settled, refused int, got event.Settled) {
 	require.Equal(r, refused, got.Refused(), "%+v", got)
-	got.Stale, got.AlreadyMine, got.Overtaken = 0, 0, 0
+	got.Stale, got.AlreadyRecorded, got.Overtaken = 0, 0, 0
 	require.Equal(r, want, got)
 }
 
 func (m *machine) releaseRows(r *rapid.T) {
 	h, c := m.pick(r)
-	cause := rapid.SampledFrom([]event.ReleaseCause{event.Stopping, event.Outage, event.Unanswered}).Draw(r, "cause")
+	cause := rapid.SampledFrom([]event.ReleaseCause{event.Stopping, event.Outage, event.UnknownOutcome}).Draw(r, "cause")
 	released, now := 0, m.now()
 	var named []int
 	for i := range c.rows {

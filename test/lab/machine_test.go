@@ -221,13 +221,13 @@ func (m *machine) finish(r *rapid.T, last *simRelay) {
 	for done := -1; done != 0; {
 		done = 0
 		for _, poison := range []bool{false, true} {
-			done += m.finishSome(r, last, event.Ask{Rows: 10, Suspects: poison, MaxAttempts: maxAttempts})
+			done += m.finishSome(r, last, event.ClaimRequest{Rows: 10, SuspectedPoison: poison, MaxAttempts: maxAttempts})
 		}
 	}
 }
 
-func (m *machine) finishSome(r *rapid.T, last *simRelay, ask event.Ask) (done int) {
-	if ask.Suspects {
+func (m *machine) finishSome(r *rapid.T, last *simRelay, ask event.ClaimRequest) (done int) {
+	if ask.SuspectedPoison {
 		m.abandon()
 	}
 	batch, err := last.store.Claim(m.t.Context(), ask)

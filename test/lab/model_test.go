@@ -138,7 +138,7 @@ func (m *model) claimSuspectedPoison(o rows.Order, limit int) []*row {
 
 // abandon fails the poison events that were claimed alone and have no attempts left, and returns their number.
 func (m *model) abandon() int {
-	a := outbox.Abilities(m.mapping)
+	a := outbox.Capabilities(m.mapping)
 	if !a.Attempts || !a.Failed || !a.Token {
 		return 0
 	}
@@ -184,10 +184,10 @@ func (m *model) settle(c *held, w *row, action event.Action) (accepted bool) {
 // release releases row i of a claim. After an unknown outcome it only refunds the attempt.
 func (m *model) release(c *held, i int, cause event.ReleaseCause, now int) (accepted bool) {
 	w, attempts := c.rows[i], m.mapping.Attempts != ""
-	if cause == event.Unanswered && !attempts {
+	if cause == event.UnknownOutcome && !attempts {
 		return true // There is nothing to give back.
 	}
-	if !c.owns(w) || cause == event.Unanswered && w.counter != c.counters[i] {
+	if !c.owns(w) || cause == event.UnknownOutcome && w.counter != c.counters[i] {
 		return false
 	}
 	if attempts && w.counter > 0 {
@@ -199,7 +199,7 @@ func (m *model) release(c *held, i int, cause event.ReleaseCause, now int) (acce
 	case event.Outage:
 		w.makeReady(w.due)
 		w.hidden = true
-	case event.Unanswered:
+	case event.UnknownOutcome:
 	}
 	return true
 }

@@ -38,7 +38,7 @@ func newGuarded(db *outbox.DB, table outbox.Table, m outbox.Mapping) (*guarded, 
 }
 
 func (w *guarded) claim(ctx context.Context) (string, error) {
-	batch, err := w.store.Claim(ctx, event.Ask{Rows: 1})
+	batch, err := w.store.Claim(ctx, event.ClaimRequest{Rows: 1})
 	if err != nil || len(batch.Events) == 0 {
 		return "", err
 	}

@@ -24,11 +24,11 @@ func outcomes(table Table) []outcome {
 		{"released at shutdown", releasing(event.Stopping)},
 		{"released in an outage", releasing(event.Outage)},
 	}
-	if table.Abilities().Failed {
+	if table.Capabilities().Failed {
 		all = append(all, outcome{"failed", settling(event.Settlement{Action: event.Fail})})
 	}
-	if table.Abilities().Attempts {
-		all = append(all, outcome{"unknown outcome", releasing(event.Unanswered)})
+	if table.Capabilities().Attempts {
+		all = append(all, outcome{"unknown outcome", releasing(event.UnknownOutcome)})
 	}
 	return all
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // claimAndCrash claims a batch and expires its leases, as after a relay crash.
-func claimAndCrash(t *testing.T, table Table, ask event.Ask) event.Batch {
+func claimAndCrash(t *testing.T, table Table, ask event.ClaimRequest) event.Batch {
 	t.Helper()
 	batch, err := table.Store(t).Claim(t.Context(), ask)
 	require.NoError(t, err)
@@ -22,11 +22,11 @@ func claimAndCrash(t *testing.T, table Table, ask event.Ask) event.Batch {
 
 // After two expired leases, an event is returned only by claims for suspected poison events.
 func poisonBatchesAreHalved(t *testing.T, table Table) {
-	if !table.Abilities().Attempts {
+	if !table.Capabilities().Attempts {
 		return
 	}
 	ids := table.Insert(t, 8)
-	ordinary, suspectedPoison := event.Ask{Rows: 8}, event.Ask{Rows: 8, Suspects: true, MaxAttempts: 10}
+	ordinary, suspectedPoison := event.ClaimRequest{Rows: 8}, event.ClaimRequest{Rows: 8, SuspectedPoison: true, MaxAttempts: 10}
 	require.Empty(t, claimAndCrash(t, table, suspectedPoison).Events, "no lease has expired yet")
 	require.Len(t, claimAndCrash(t, table, ordinary).Events, 8)
 	require.Len(t, claimAndCrash(t, table, ordinary).Events, 8, "one expired lease is not enough for suspicion")
@@ -34,12 +34,12 @@ func poisonBatchesAreHalved(t *testing.T, table Table) {
 	other := table.Insert(t, 1)
 	batch := claimAndCrash(t, table, ordinary)
 	require.Equal(t, other, eventIDs(batch), "suspected poison events do not block other events")
-	require.True(t, batch.SuspectsWait)
+	require.True(t, batch.PoisonWaiting)
 	sizes := []int{4, 2, 1}
 	for i, size := range sizes {
 		batch := claimAndCrash(t, table, suspectedPoison)
 		require.Len(t, batch.Events, size)
-		require.Equal(t, size == 1, batch.Lone)
+		require.Equal(t, size == 1, batch.Isolated)
 		require.Equal(t, 3+i, batch.Events[0].Attempts)
 		require.Equal(t, size, batch.Reclaimed)
 		for _, id := range eventIDs(batch) {
@@ -51,12 +51,12 @@ func poisonBatchesAreHalved(t *testing.T, table Table) {
 // Only a crash with a batch of one identifies the poison event. The others of its earlier batches must not fail.
 func isolatedPoisonIsAbandoned(t *testing.T, table Table) {
 	const budget = 2
-	a := table.Abilities()
+	a := table.Capabilities()
 	if !a.Attempts {
 		return
 	}
 	ids := table.Insert(t, 3)
-	ordinary, suspectedPoison := event.Ask{Rows: 3}, event.Ask{Rows: 3, Suspects: true, MaxAttempts: budget}
+	ordinary, suspectedPoison := event.ClaimRequest{Rows: 3}, event.ClaimRequest{Rows: 3, SuspectedPoison: true, MaxAttempts: budget}
 	claimAndCrash(t, table, ordinary)
 	claimAndCrash(t, table, ordinary)
 	// All have used up their attempts, but none was alone: each gets one more try.
@@ -84,12 +84,12 @@ func isolatedPoisonIsAbandoned(t *testing.T, table Table) {
 
 func poisonUsesAllAttempts(t *testing.T, table Table) {
 	const budget = 5
-	a := table.Abilities()
+	a := table.Capabilities()
 	if !a.Attempts {
 		return
 	}
 	ids := table.Insert(t, 1)
-	ordinary, suspectedPoison := event.Ask{Rows: 1}, event.Ask{Rows: 1, Suspects: true, MaxAttempts: budget}
+	ordinary, suspectedPoison := event.ClaimRequest{Rows: 1}, event.ClaimRequest{Rows: 1, SuspectedPoison: true, MaxAttempts: budget}
 	claimAndCrash(t, table, ordinary)
 	claimAndCrash(t, table, ordinary)
 	for attempt := 3; attempt <= budget; attempt++ {
@@ -107,14 +107,14 @@ func poisonUsesAllAttempts(t *testing.T, table Table) {
 
 func suspectedPoisonIsSettled(t *testing.T, table Table) {
 	ids := table.Insert(t, 1)
-	ordinary, suspectedPoison := event.Ask{Rows: 1}, event.Ask{Rows: 1, Suspects: true, MaxAttempts: 10}
+	ordinary, suspectedPoison := event.ClaimRequest{Rows: 1}, event.ClaimRequest{Rows: 1, SuspectedPoison: true, MaxAttempts: 10}
 	claimAndCrash(t, table, ordinary)
 	claimAndCrash(t, table, ordinary)
 	store := table.Store(t)
 	batch, err := store.Claim(t.Context(), suspectedPoison)
 	require.NoError(t, err)
 	require.Equal(t, ids, eventIDs(batch))
-	require.True(t, batch.Lone)
+	require.True(t, batch.Isolated)
 	settled, err := store.Renew(t.Context(), batch)
 	require.NoError(t, err)
 	require.Equal(t, event.Settled{Renewed: 1}, settled)
@@ -133,18 +133,18 @@ func retriedEventIsNotSuspected(t *testing.T, table Table) {
 		_, err := store.Settle(t.Context(), batch, []event.Settlement{{Action: event.Retry, Delay: -time.Hour}})
 		require.NoError(t, err)
 	}
-	require.False(t, claim(t, table.Store(t), 1).SuspectsWait)
+	require.False(t, claim(t, table.Store(t), 1).PoisonWaiting)
 }
 
 func suspectedPoisonIsInBacklog(t *testing.T, table Table) {
 	table.Insert(t, 2)
-	claimAndCrash(t, table, event.Ask{Rows: 2})
-	claimAndCrash(t, table, event.Ask{Rows: 2})
+	claimAndCrash(t, table, event.ClaimRequest{Rows: 2})
+	claimAndCrash(t, table, event.ClaimRequest{Rows: 2})
 	backlog, err := table.Store(t).Backlog(t.Context())
 	require.NoError(t, err)
 	require.Equal(t, 2, backlog.Eligible)
 	require.Equal(t, 2, backlog.ExpiredLeases)
 	require.Zero(t, backlog.InFlight)
 	require.Positive(t, backlog.OldestEligible)
-	require.Equal(t, table.Abilities().Age, backlog.OldestUnsent > 0)
+	require.Equal(t, table.Capabilities().Age, backlog.OldestUnsent > 0)
 }

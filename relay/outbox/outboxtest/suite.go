@@ -101,7 +101,7 @@ func claimsAreDisjoint(t *testing.T, table Table) {
 		store := table.Store(t)
 		done.Go(func() {
 			for {
-				batch, err := store.Claim(t.Context(), event.Ask{Rows: limit})
+				batch, err := store.Claim(t.Context(), event.ClaimRequest{Rows: limit})
 				if err != nil {
 					t.Error(err)
 					return
@@ -167,7 +167,7 @@ func settleRecords(t *testing.T, table Table) {
 	})
 	require.NoError(t, err)
 	failed := 0
-	if table.Abilities().Failed {
+	if table.Capabilities().Failed {
 		failed = 1
 	}
 	require.Equal(t, event.Settled{Sent: 1, Retried: 1, Failed: failed}, settled)
@@ -177,10 +177,10 @@ func settleRecords(t *testing.T, table Table) {
 	require.Equal(t, Ready, retried.Status)
 	require.Equal(t, 1, retried.Attempts)
 	require.InDelta(t, time.Hour.Seconds(), retried.DueIn.Seconds(), 60)
-	if table.Abilities().Reasons {
+	if table.Capabilities().Reasons {
 		require.Equal(t, "refused? for now", retried.Error)
 	}
-	if table.Abilities().Failed {
+	if table.Capabilities().Failed {
 		failed := table.Look(t, ids[2])
 		require.Equal(t, Failed, failed.Status)
 		require.Equal(t, "refused for good", failed.Error)
@@ -191,7 +191,7 @@ func settleRecords(t *testing.T, table Table) {
 
 // failIfSupported returns Leave for a table without a FAILED status.
 func failIfSupported(table Table) event.Action {
-	if table.Abilities().Failed {
+	if table.Capabilities().Failed {
 		return event.Fail
 	}
 	return event.Leave
@@ -200,7 +200,7 @@ func failIfSupported(table Table) event.Action {
 func requireGeneration(t *testing.T, table Table, want int64, ids ...string) {
 	t.Helper()
 	for _, id := range ids {
-		if table.Abilities().Generation {
+		if table.Capabilities().Generation {
 			require.Equal(t, want, table.Look(t, id).Generation)
 		}
 	}
@@ -218,12 +218,12 @@ func settleIsIdempotent(t *testing.T, table Table) {
 	before := rowTexts(t, table, ids)
 	settled, err := store.Settle(t.Context(), batch, settlements)
 	require.NoError(t, err)
-	want := event.Settled{AlreadyMine: 2}
-	if table.Abilities().Failed {
-		want.AlreadyMine++
+	want := event.Settled{AlreadyRecorded: 2}
+	if table.Capabilities().Failed {
+		want.AlreadyRecorded++
 	}
-	if !table.Abilities().Generation { // Only the generation shows which claim scheduled a retry.
-		want.AlreadyMine, want.Stale = want.AlreadyMine-1, 1
+	if !table.Capabilities().Generation { // Only the generation shows which claim scheduled a retry.
+		want.AlreadyRecorded, want.Stale = want.AlreadyRecorded-1, 1
 	}
 	require.Equal(t, want, settled)
 	require.Equal(t, before, rowTexts(t, table, ids))
@@ -243,7 +243,7 @@ func retryWaits(t *testing.T, table Table) {
 }
 
 func failedIsVisible(t *testing.T, table Table) {
-	if !table.Abilities().Failed {
+	if !table.Capabilities().Failed {
 		return
 	}
 	table.Insert(t, 1)
@@ -270,15 +270,15 @@ func releaseRefundsAttempt(t *testing.T, table Table) {
 		for _, id := range ids {
 			row := table.Look(t, id)
 			require.Equal(t, Ready, row.Status)
-			if table.Abilities().Attempts {
+			if table.Capabilities().Attempts {
 				require.Zero(t, row.Attempts)
 			}
 		}
 		settled, err = store.Release(t.Context(), batch, []int{0, 1}, cause)
 		require.NoError(t, err)
 		require.Equal(t, 2, settled.Refused())
-		if table.Abilities().Generation {
-			require.Equal(t, 2, settled.AlreadyMine)
+		if table.Capabilities().Generation {
+			require.Equal(t, 2, settled.AlreadyRecorded)
 		}
 	}
 	requireGeneration(t, table, 2, ids[0])
@@ -305,16 +305,16 @@ func unknownOutcomeKeepsClaim(t *testing.T, table Table) {
 	claim(t, store, 1)
 	table.Disturb(t, ids[0], LeaseEnded)
 	batch := claim(t, store, 1)
-	settled, err := store.Release(t.Context(), batch, []int{0}, event.Unanswered)
+	settled, err := store.Release(t.Context(), batch, []int{0}, event.UnknownOutcome)
 	require.NoError(t, err)
 	require.Equal(t, event.Settled{Released: 1}, settled)
 	row := table.Look(t, ids[0])
 	require.Equal(t, InProgress, row.Status)
-	settled, err = store.Release(t.Context(), batch, []int{0}, event.Unanswered)
+	settled, err = store.Release(t.Context(), batch, []int{0}, event.UnknownOutcome)
 	require.NoError(t, err)
-	if table.Abilities().Attempts {
+	if table.Capabilities().Attempts {
 		require.Equal(t, 1, row.Attempts)
-		require.Equal(t, event.Settled{AlreadyMine: 1}, settled)
+		require.Equal(t, event.Settled{AlreadyRecorded: 1}, settled)
 	}
 	require.Equal(t, row.All, table.Look(t, ids[0]).All)
 	require.Empty(t, claim(t, store, 1).Events)
@@ -383,12 +383,12 @@ func backlogCounts(t *testing.T, table Table) {
 	require.NoError(t, err)
 	require.Equal(t, 3, backlog.Eligible, "two never claimed, one whose lease has ended")
 	require.Equal(t, 1, backlog.ExpiredLeases)
-	if table.Abilities().Failed {
+	if table.Capabilities().Failed {
 		require.Equal(t, 1, backlog.InFlight)
 		require.Equal(t, 1, backlog.Failed)
 	}
 	require.Positive(t, backlog.OldestEligible)
-	if table.Abilities().Age {
+	if table.Capabilities().Age {
 		require.GreaterOrEqual(t, backlog.OldestUnsent, backlog.OldestEligible)
 	}
 	require.False(t, backlog.SampledAt.IsZero())
@@ -398,13 +398,13 @@ func backlogCounts(t *testing.T, table Table) {
 	if backlog.ActiveKeys != nil { // Set only with ordering by key.
 		require.Positive(t, *backlog.ActiveKeys)
 	}
-	require.Zero(t, backlog.HeldBack)
+	require.Zero(t, backlog.Blocked)
 }
 
 func invalidArgumentsAreErrors(t *testing.T, table Table) {
 	table.Insert(t, 2)
 	store := table.Store(t)
-	_, err := store.Claim(t.Context(), event.Ask{})
+	_, err := store.Claim(t.Context(), event.ClaimRequest{})
 	require.Error(t, err)
 	batch := claim(t, store, 2)
 	_, err = store.Settle(t.Context(), batch, []event.Settlement{{Action: event.Sent}})
@@ -421,7 +421,7 @@ func invalidArgumentsAreErrors(t *testing.T, table Table) {
 
 func claim(t *testing.T, store Store, limit int) event.Batch {
 	t.Helper()
-	batch, err := store.Claim(t.Context(), event.Ask{Rows: limit})
+	batch, err := store.Claim(t.Context(), event.ClaimRequest{Rows: limit})
 	require.NoError(t, err)
 	return batch
 }

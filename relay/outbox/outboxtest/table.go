@@ -12,7 +12,7 @@ import (
 
 // Store mirrors the interface that the pipeline requires of an outbox.
 type Store interface {
-	Claim(ctx context.Context, ask event.Ask) (event.Batch, error)
+	Claim(ctx context.Context, ask event.ClaimRequest) (event.Batch, error)
 	Settle(ctx context.Context, b event.Batch, settlements []event.Settlement) (event.Settled, error)
 	Renew(ctx context.Context, b event.Batch) (event.Settled, error)
 	Release(ctx context.Context, b event.Batch, events []int, cause event.ReleaseCause) (event.Settled, error)
@@ -22,9 +22,9 @@ type Store interface {
 // Lease is the lease that the stores of a Table must use. It is so long that only the suite expires it.
 const Lease = 10 * time.Minute
 
-// Abilities lists the optional features of a table.
-type Abilities struct {
-	event.Abilities
+// Capabilities lists the optional features of a table.
+type Capabilities struct {
+	event.Capabilities
 	// Generation is true if the table counts claims.
 	Generation bool
 	// Reasons is true if the table stores the last error.
@@ -33,8 +33,8 @@ type Abilities struct {
 
 // Table is an outbox for one run of the suite.
 type Table interface {
-	// Abilities are the same for all tables of one kind.
-	Abilities() Abilities
+	// Capabilities are the same for all tables of one kind.
+	Capabilities() Capabilities
 	// Disturbances lists the concurrent changes that are possible on this table.
 	Disturbances() []Disturbance
 	// Store opens one more store, as one more relay would.

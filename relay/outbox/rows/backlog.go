@@ -59,13 +59,13 @@ func scanBacklog(row pgx.CollectableRow) (event.Backlog, error) {
 
 // keyedBacklog is what backlog_ordered.sql returns.
 type keyedBacklog struct {
-	OldestEligible                pgtype.Timestamptz
-	HeldBack, ActiveKeys, DueKeys int
+	OldestEligible               pgtype.Timestamptz
+	Blocked, ActiveKeys, DueKeys int
 }
 
 // correct takes what the order of keys holds back out of what is eligible.
 func (k keyedBacklog) correct(b *event.Backlog) {
-	b.HeldBack, b.ActiveKeys = k.HeldBack, &k.ActiveKeys
-	b.Eligible = max(b.Eligible-k.HeldBack, k.DueKeys)
+	b.Blocked, b.ActiveKeys = k.Blocked, &k.ActiveKeys
+	b.Eligible = max(b.Eligible-k.Blocked, k.DueKeys)
 	b.OldestEligible = age(b.SampledAt, k.OldestEligible)
 }

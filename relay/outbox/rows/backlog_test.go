@@ -38,7 +38,7 @@ func TestBacklogExcludesBlockedRows(t *testing.T) {
 				}
 			}
 			b := look(t, store)
-			require.Equal(t, 2, b.HeldBack)
+			require.Equal(t, 2, b.Blocked)
 			require.Zero(t, b.Eligible)
 			require.Zero(t, b.OldestEligible, "the age of a blocked row would grow without limit")
 			require.Zero(t, *b.ActiveKeys)
@@ -72,7 +72,7 @@ func TestBacklogExcludesBlockedRows(t *testing.T) {
 		d.put(t, "k", -1000)
 		b := look(t, d.store(t))
 		require.Equal(t, 1, b.Eligible)
-		require.Zero(t, b.HeldBack)
+		require.Zero(t, b.Blocked)
 	})
 }
 
@@ -120,7 +120,7 @@ func TestBacklogFindsEligibleRowsBehindBlockedRows(t *testing.T) {
 	b := look(t, store)
 	require.Zero(t, b.Eligible)
 	require.Zero(t, b.OldestEligible)
-	require.Equal(t, b.Cap, b.HeldBack)
+	require.Equal(t, b.Cap, b.Blocked)
 
 	// The backlog query samples the first 1,000 keys of the index.
 	free := database.Query[string](t, d.Owner, "SELECT n::text FROM generate_series(1, 1000) AS n ORDER BY hashtextextended(n::text, 0) LIMIT 1")
@@ -182,6 +182,6 @@ func TestBacklogExcludesBlockedSuspectedPoison(t *testing.T) {
 	database.Exec(t, d.Owner, "UPDATE outbox SET status = 'FAILED', failed_at = now(), lease_until = NULL WHERE id = $1", poison)
 	b = look(t, store)
 	require.Zero(t, b.Eligible)
-	require.Equal(t, 1, b.HeldBack)
+	require.Equal(t, 1, b.Blocked)
 	require.Zero(t, b.OldestEligible, "the age of a blocked row would grow without limit")
 }

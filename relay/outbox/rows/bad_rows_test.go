@@ -24,7 +24,7 @@ func TestAShortColumnForErrorsHoldsUpNoSuspect(t *testing.T) {
 		claim_token = '00000000-0000-8000-8000-000000000000' WHERE id = $1`, poison)
 	database.Exec(t, d.Owner, `UPDATE outbox SET status = 'INPROGRESS', generation = 2, attempts = 2, lease_until = now(),
 		claim_token = '00000000-0000-4000-8000-000000000000' WHERE id = $1`, other)
-	b, err := d.store(t).Claim(t.Context(), event.Ask{Rows: 10, Suspects: true, MaxAttempts: 10})
+	b, err := d.store(t).Claim(t.Context(), event.ClaimRequest{Rows: 10, SuspectedPoison: true, MaxAttempts: 10})
 	require.NoError(t, err)
 	require.Equal(t, 1, b.Abandoned)
 	require.Len(t, b.Events, 1)
@@ -36,7 +36,7 @@ func TestAttemptsOverflowDoesNotBlockClaims(t *testing.T) {
 	database.Exec(t, d.Owner, "ALTER TABLE outbox ALTER attempts TYPE smallint")
 	refused, other := d.put(t, nil, -2000), d.put(t, nil, -1000)
 	database.Exec(t, d.Owner, "UPDATE outbox SET attempts = 32767 WHERE id = $1", refused)
-	require.Equal(t, texts(refused, other), taken(t, d.store(t), event.Ask{Rows: 10}))
+	require.Equal(t, texts(refused, other), taken(t, d.store(t), event.ClaimRequest{Rows: 10}))
 }
 
 func TestRowThatRejectsUpdatesDoesNotBlockOthers(t *testing.T) {
@@ -56,7 +56,7 @@ func TestRowThatRejectsUpdatesDoesNotBlockOthers(t *testing.T) {
 			var err error
 			for range 50 {
 				var b event.Batch
-				if b, err = store.Claim(t.Context(), event.Ask{Rows: 10}); len(b.Events) > 0 {
+				if b, err = store.Claim(t.Context(), event.ClaimRequest{Rows: 10}); len(b.Events) > 0 {
 					got = append(got, b.Events[0].Row)
 				}
 			}
@@ -79,7 +79,7 @@ func TestUnreadableRowFailsAlone(t *testing.T) {
 	require.NoError(t, err)
 	published := 0
 	for until := time.Now().Add(time.Minute); d.Look(t, ids[0]).Status != outboxtest.Failed && time.Now().Before(until); {
-		for _, ask := range []event.Ask{{Rows: 10}, {Rows: 10, Suspects: true, MaxAttempts: 3}} {
+		for _, ask := range []event.ClaimRequest{{Rows: 10}, {Rows: 10, SuspectedPoison: true, MaxAttempts: 3}} {
 			batch, err := store.Claim(t.Context(), ask)
 			if err != nil {
 				continue

@@ -28,7 +28,7 @@ func BenchmarkClaimAndSettle(b *testing.B) {
 	}
 	b.ResetTimer()
 	for range b.N {
-		claimed, err := store.Claim(b.Context(), event.Ask{Rows: batch})
+		claimed, err := store.Claim(b.Context(), event.ClaimRequest{Rows: batch})
 		require.NoError(b, err)
 		settled, err := store.Settle(b.Context(), claimed, settlements)
 		require.NoError(b, err)
@@ -54,7 +54,7 @@ func BenchmarkEmptyClaim(b *testing.B) {
 			store, err := rows.New(db, config)
 			require.NoError(b, err)
 			for b.Loop() {
-				_, err := store.Claim(b.Context(), event.Ask{Rows: 500})
+				_, err := store.Claim(b.Context(), event.ClaimRequest{Rows: 500})
 				require.NoError(b, err)
 			}
 		})

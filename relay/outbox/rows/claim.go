@@ -60,7 +60,7 @@ type claimed struct {
 // are read after the commit, and at most ask.Bytes of them: rows beyond are given
 // back at once. A claim whose answer is lost is looked for by the next Claim,
 // which gives its rows and their attempts back.
-func (s *Store) Claim(ctx context.Context, ask event.Ask) (event.Batch, error) {
+func (s *Store) Claim(ctx context.Context, ask event.ClaimRequest) (event.Batch, error) {
 	if ask.Rows < 1 {
 		return event.Batch{}, fmt.Errorf("claim: %d rows are not a positive number", ask.Rows)
 	}
@@ -94,7 +94,7 @@ func (s *Store) beforeClaim(ctx context.Context, conn *pgxpool.Conn, all *statem
 	return nil
 }
 
-func (s *Store) claim(ctx context.Context, conn *pgxpool.Conn, all *statements, ask event.Ask) (event.Batch, error) {
+func (s *Store) claim(ctx context.Context, conn *pgxpool.Conn, all *statements, ask event.ClaimRequest) (event.Batch, error) {
 	begun := s.begin(ask)
 	err := s.take(ctx, conn, all, begun)
 	if err == nil && begun.isPartial && len(begun.taken) == 0 {
@@ -147,14 +147,14 @@ func cannotBeRead(rows []claimed, err error) bool {
 	return isOfOneRow(err)
 }
 
-func (s *Store) begin(ask event.Ask) *taking {
+func (s *Store) begin(ask event.ClaimRequest) *taking {
 	ask.Rows = s.fitting(ask.Rows)
 	return &taking{token: signed(newToken(), s.contract), started: time.Now(), ask: ask}
 }
 
 // taking is a claim from before it is sent until its rows are read.
 type taking struct {
-	ask     event.Ask
+	ask     event.ClaimRequest
 	token   uuid.UUID
 	started time.Time
 
@@ -186,7 +186,7 @@ func (t *taking) lone() uuid.UUID {
 	return token
 }
 
-func (t *taking) isLone() bool { return t.ask.Suspects && len(t.taken) == 1 }
+func (t *taking) isLone() bool { return t.ask.SuspectedPoison && len(t.taken) == 1 }
 
 // used is the token that the rows have got.
 func (t *taking) used() uuid.UUID {
@@ -198,8 +198,8 @@ func (t *taking) used() uuid.UUID {
 
 func (t *taking) batch(lease time.Duration) event.Batch {
 	return event.Batch{
-		Token: t.used(), Lone: t.isLone(), Started: t.started, Lease: lease,
-		SuspectsWait: t.suspectsWait, Abandoned: t.abandoned,
+		Token: t.used(), Isolated: t.isLone(), Started: t.started, Lease: lease,
+		PoisonWaiting: t.suspectsWait, Abandoned: t.abandoned,
 	}
 }
 
@@ -215,7 +215,7 @@ func (s *Store) fence(t *taking) string {
 func (s *Store) take(ctx context.Context, conn *pgxpool.Conn, all *statements, t *taking) error {
 	look := s.look(t.started)
 	t.walks = look.walks && look.reach == far
-	t.isPartial = s.config.Order.ByKey && !t.ask.Suspects && (look.reach != everywhere || look.reached != nil)
+	t.isPartial = s.config.Order.ByKey && !t.ask.SuspectedPoison && (look.reach != everywhere || look.reached != nil)
 	flush := &pgx.Batch{}
 	s.guard(flush)
 	if s.config.Order.ByKey {
@@ -225,7 +225,7 @@ func (s *Store) take(ctx context.Context, conn *pgxpool.Conn, all *statements, t
 	flush.Queue(all.durable.sql).QueryRow(func(row pgx.Row) error {
 		return row.Scan(&t.now, &t.server, &t.suspectsWait, nil)
 	})
-	if t.ask.Suspects {
+	if t.ask.SuspectedPoison {
 		s.queueSuspects(flush, all, t, look.outages)
 	} else {
 		do := all.limited(s.config.Order.claimStatement(look.reach), t.ask.Rows)
@@ -280,12 +280,12 @@ func (s *Store) looked(t *taking, r reach) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.mu.outages.claimed(t.now)
-	if !t.ask.Suspects {
+	if !t.ask.SuspectedPoison {
 		s.mu.watermark.advance(t, r)
 		s.mu.reached = t.reached
 	}
 	// Claims by key find overdue rows by their keys, and look far to pass over old ones.
-	if !t.ask.Suspects && !s.config.Order.ByKey {
+	if !t.ask.SuspectedPoison && !s.config.Order.ByKey {
 		s.mu.watermark.lookback.finished(r, t.started, time.Since(t.started))
 	}
 }
@@ -293,7 +293,7 @@ func (s *Store) looked(t *taking, r reach) {
 // lookedInVain notes that a claim has failed.
 func (s *Store) lookedInVain(t *taking, r reach, err error) {
 	overload := outbox.Classify(err).Overload
-	if t.now.IsZero() || t.ask.Suspects || !overload && !isOfOneRow(err) {
+	if t.now.IsZero() || t.ask.SuspectedPoison || !overload && !isOfOneRow(err) {
 		return
 	}
 	if overload {

@@ -36,7 +36,7 @@ func shape(t testing.TB, d database.Database) outbox.Shape {
 
 func claim(t *testing.T, store *rows.Store, limit int) event.Batch {
 	t.Helper()
-	batch, err := store.Claim(t.Context(), event.Ask{Rows: limit})
+	batch, err := store.Claim(t.Context(), event.ClaimRequest{Rows: limit})
 	require.NoError(t, err)
 	return batch
 }
@@ -191,7 +191,7 @@ func TestPayloadsAreBounded(t *testing.T) {
 	store := newStore(t, d)
 	var taken []string
 	for range 10 {
-		batch, err := store.Claim(t.Context(), event.Ask{Rows: 500, Bytes: budget})
+		batch, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 500, Bytes: budget})
 		require.NoError(t, err)
 		bytes := 0
 		for _, e := range batch.Events {
@@ -217,7 +217,7 @@ func TestReadTimeoutShrinksClaims(t *testing.T) {
 	config.StatementTimeout = time.Second
 	store, got := openStore(t, d, config), 0
 	require.Eventually(t, func() bool {
-		b, err := store.Claim(t.Context(), event.Ask{Rows: 16})
+		b, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 16})
 		got = len(b.Events)
 		return err == nil && got > 0
 	}, patience, often)
@@ -237,7 +237,7 @@ func TestSlowLargeRowDoesNotBlockOthers(t *testing.T) {
 	config.StatementTimeout = 200 * time.Millisecond
 	store, got := openStore(t, d, config), 0
 	require.Eventually(t, func() bool {
-		b, _ := store.Claim(t.Context(), event.Ask{Rows: 4})
+		b, _ := store.Claim(t.Context(), event.ClaimRequest{Rows: 4})
 		got += len(b.Events)
 		return got == 3
 	}, patience, often)
@@ -253,7 +253,7 @@ func TestSlowJSONSizingShrinksClaims(t *testing.T) {
 	config.StatementTimeout = 500 * time.Millisecond
 	store := openStore(t, d, config)
 	require.Eventually(t, func() bool {
-		b, err := store.Claim(t.Context(), event.Ask{Rows: 128})
+		b, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 128})
 		return err == nil && len(b.Events) > 0
 	}, patience, often)
 }
@@ -293,9 +293,9 @@ func TestFullScanTimeoutDoesNotBlockNewEvents(t *testing.T) {
 			t.Parallel()
 			slowDownFullScans(t, d)
 			store := d.store(t)
-			_, err := store.Claim(t.Context(), event.Ask{Rows: 10})
+			_, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 10})
 			require.True(t, outbox.Classify(err).Overload, err)
-			require.ElementsMatch(t, texts(waits, d.put(t, "a", 0)), taken(t, store, event.Ask{Rows: 10}))
+			require.ElementsMatch(t, texts(waits, d.put(t, "a", 0)), taken(t, store, event.ClaimRequest{Rows: 10}))
 		})
 	}
 }
@@ -325,12 +325,12 @@ func TestRowsFromOutageAreClaimedDespiteFullScanTimeout(t *testing.T) {
 			require.Len(t, b.Events, 1)
 			slowDownFullScans(t, d)
 			store.SweepIsDue()
-			_, err := store.Claim(t.Context(), event.Ask{Rows: 10})
+			_, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 10})
 			require.True(t, outbox.Classify(err).Overload, err)
 			inserted := d.put(t, "b", -30_000)
 			_, err = store.Release(t.Context(), b, []int{0}, event.Outage)
 			require.NoError(t, err)
-			require.ElementsMatch(t, texts(held, inserted), taken(t, store, event.Ask{Rows: 10}))
+			require.ElementsMatch(t, texts(held, inserted), taken(t, store, event.ClaimRequest{Rows: 10}))
 		})
 	}
 }

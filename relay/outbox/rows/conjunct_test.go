@@ -67,7 +67,7 @@ func TestEveryConjunctOfTheGuardIsNeeded(t *testing.T) {
 			t.Run(name+" without the "+c.name, func(t *testing.T) {
 				changes := func(statement string) int64 {
 					d.Insert(t, 2)
-					batch, err := d.Store(t).Claim(t.Context(), event.Ask{Rows: 2})
+					batch, err := d.Store(t).Claim(t.Context(), event.ClaimRequest{Rows: 2})
 					require.NoError(t, err)
 					if c.is != "" {
 						d.Disturb(t, batch.Events[0].ID, c.is)

@@ -105,11 +105,11 @@ func TestFaultyServerCostsBoundedMemory(t *testing.T) {
 			d, proxy, store := openWithFaultyServer(t)
 			t.Parallel()
 			d.Insert(t, 3)
-			awaitClaim(t, store, event.Ask{Rows: 1})
+			awaitClaim(t, store, event.ClaimRequest{Rows: 1})
 
 			proxy.Tell(fault)
 			begin := time.Now()
-			_, err := store.Claim(t.Context(), event.Ask{Rows: 1})
+			_, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 1})
 			require.Error(t, err)
 			t.Log(time.Since(begin).Round(time.Millisecond), err)
 			require.Less(t, len(err.Error()), 2000)
@@ -119,13 +119,13 @@ func TestFaultyServerCostsBoundedMemory(t *testing.T) {
 
 			proxy.Tell(nil)
 			proxy.Cut()
-			awaitClaim(t, store, event.Ask{Rows: 10})
+			awaitClaim(t, store, event.ClaimRequest{Rows: 10})
 		})
 	}
 }
 
 // awaitClaim retries, because the first claim may time out on a busy machine.
-func awaitClaim(t *testing.T, store *rows.Store, ask event.Ask) {
+func awaitClaim(t *testing.T, store *rows.Store, ask event.ClaimRequest) {
 	t.Helper()
 	require.Eventually(t, func() bool {
 		b, err := store.Claim(t.Context(), ask)
@@ -145,7 +145,7 @@ func TestStoreSurvivesCorruptServerMessages(t *testing.T) {
 			proxy.Tell(garble(random))
 			failed := 0
 			for range *garbled {
-				batch, err := store.Claim(t.Context(), event.Ask{Rows: 3})
+				batch, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 3})
 				if err != nil {
 					failed++
 				} else if len(batch.Events) > 0 {
@@ -207,7 +207,7 @@ func TestOversizedRowFailsAlone(t *testing.T) {
 	database.Exec(t, d.Owner, "UPDATE outbox SET payload = convert_to(repeat('x', 3 << 20), 'UTF8') WHERE event_id::text = $1", ids[0])
 	published := 0
 	for range 20 {
-		for _, ask := range []event.Ask{{Rows: 10, Bytes: 1 << 20}, {Rows: 10, Bytes: 1 << 20, Suspects: true, MaxAttempts: 3}} {
+		for _, ask := range []event.ClaimRequest{{Rows: 10, Bytes: 1 << 20}, {Rows: 10, Bytes: 1 << 20, SuspectedPoison: true, MaxAttempts: 3}} {
 			batch, err := store.Claim(t.Context(), ask)
 			if err != nil {
 				require.ErrorIs(t, err, outbox.ErrTooMuch)

@@ -32,7 +32,7 @@ func TestClaimedRowWithoutLeaseIsNeverReclaimed(t *testing.T) {
 			}
 			store := newStore(t, d.Database)
 			for _, poison := range []bool{false, true} {
-				b, err := store.Claim(t.Context(), event.Ask{Rows: 10, Suspects: poison, MaxAttempts: 1})
+				b, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 10, SuspectedPoison: poison, MaxAttempts: 1})
 				require.NoError(t, err)
 				require.Empty(t, b.Events)
 				require.Zero(t, b.Abandoned)
@@ -45,7 +45,7 @@ func TestClaimedRowWithoutLeaseIsNeverReclaimed(t *testing.T) {
 
 func claimSuspectedPoison(t *testing.T, store *rows.Store) []event.Event {
 	t.Helper()
-	b, err := store.Claim(t.Context(), event.Ask{Rows: 10, Suspects: true, MaxAttempts: 100})
+	b, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 10, SuspectedPoison: true, MaxAttempts: 100})
 	require.NoError(t, err)
 	return b.Events
 }

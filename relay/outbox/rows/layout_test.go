@@ -94,7 +94,7 @@ func TestLongKeysAreOrderedAndHalted(t *testing.T) {
 	_, err := store.Settle(t.Context(), b, []event.Settlement{{Action: event.Fail}})
 	require.NoError(t, err)
 	d.put(t, key, 0)
-	require.Equal(t, texts(d.put(t, key+"2", 0)), taken(t, store, event.Ask{Rows: 10}))
+	require.Equal(t, texts(d.put(t, key+"2", 0)), taken(t, store, event.ClaimRequest{Rows: 10}))
 }
 
 // openPlainKeys has the indexes that commit 64e1924 made.
@@ -124,7 +124,7 @@ func TestIndexesOnTheKeyServeUntilTheyAreReplaced(t *testing.T) {
 	}
 	require.Empty(t, d.apply(t))
 	require.Equal(t, 1, publish(t, store, inFlight))
-	require.Equal(t, texts(second, d.put(t, longKey(), 0)), taken(t, store, event.Ask{Rows: 10}))
+	require.Equal(t, texts(second, d.put(t, longKey(), 0)), taken(t, store, event.ClaimRequest{Rows: 10}))
 }
 
 func TestGeneratedKeysAreIndexed(t *testing.T) {
@@ -143,8 +143,8 @@ func TestGeneratedKeysAreIndexed(t *testing.T) {
 			database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, headers)
 				SELECT gen_random_uuid(), jsonb_build_object('order', n) FROM unnest('{7,7,8}'::text[]) AS n`)
 			store := d.store(t)
-			require.Equal(t, texts(1), taken(t, store, event.Ask{Rows: 1}))
-			require.Equal(t, texts(3), taken(t, store, event.Ask{Rows: 10}))
+			require.Equal(t, texts(1), taken(t, store, event.ClaimRequest{Rows: 1}))
+			require.Equal(t, texts(3), taken(t, store, event.ClaimRequest{Rows: 10}))
 			d.requireKeyLookups(t, store, "outbox_ordered", "outbox_halted")
 		})
 	}

@@ -33,7 +33,7 @@ func (s *Store) remember(t *taking) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.mu.lost = append(s.mu.lost, lostClaim{token: t.token.String(), started: t.started})
-	if t.ask.Suspects {
+	if t.ask.SuspectedPoison {
 		s.mu.lost = append(s.mu.lost, lostClaim{token: t.lone().String(), started: t.started})
 	}
 }

@@ -36,7 +36,7 @@ func TestClaimWithLostResponseIsRecovered(t *testing.T) {
 	p.SetMute(true)
 	failed := make(chan error, 1)
 	go func() {
-		_, err := store.Claim(t.Context(), event.Ask{Rows: 10})
+		_, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 10})
 		failed <- err
 	}()
 	require.Eventually(t, func() bool {
@@ -76,7 +76,7 @@ func TestClaimIsReleasedWhenReadFails(t *testing.T) {
 	database.Exec(t, d.Connect(t, "postgres"), "REVOKE pg_read_all_data FROM "+d.Role)
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) VALUES (gen_random_uuid())")
 	for range 3 {
-		_, err := store.Claim(t.Context(), event.Ask{Rows: 10})
+		_, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 10})
 		require.Equal(t, outbox.PermissionDenied, outbox.Classify(err).Code)
 	}
 	database.Exec(t, d.Connect(t, "postgres"), "GRANT pg_read_all_data TO "+d.Role)
@@ -92,7 +92,7 @@ func TestLostPoisonClaimReleasesOnlyItsOwnRows(t *testing.T) {
 	require.Empty(t, claim(t, store, 10).Events, "the table is readable at first")
 	database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, status, attempts, generation, claim_token, lease_until)
 		SELECT gen_random_uuid(), 'INPROGRESS', 2, 2, gen_random_uuid(), now() - interval '1 s' FROM generate_series(1, 2)`)
-	suspectedPoison := event.Ask{Rows: 2, Suspects: true, MaxAttempts: 10}
+	suspectedPoison := event.ClaimRequest{Rows: 2, SuspectedPoison: true, MaxAttempts: 10}
 	theirs, err := others.Claim(t.Context(), suspectedPoison)
 	require.NoError(t, err)
 	require.Len(t, theirs.Events, 1)
@@ -119,7 +119,7 @@ func TestClaimThatTimesOutHoldsNothing(t *testing.T) {
 	config := d.Config()
 	config.StatementTimeout = 2 * time.Second
 	store := openStore(t, d, config)
-	_, err := store.Claim(t.Context(), event.Ask{Rows: 1})
+	_, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 1})
 	require.Equal(t, outbox.DatabaseFailed, outbox.Classify(err).Code)
 	database.Exec(t, d.Owner, "DROP TRIGGER wait ON outbox")
 	batch := claim(t, store, 1)

@@ -20,11 +20,11 @@ func TestNewEventOvertakesBlockedKeys(t *testing.T) {
 		SELECT gen_random_uuid(), 'key ' || n, now() + i * interval '1 hour' FROM unnest('{1,-1}'::int[]) AS i, generate_series(1, $1::int) AS n`, keys)
 	store := d.storeWithLongTimeouts(t)
 	for n := range 3 {
-		require.Empty(t, taken(t, store, event.Ask{Rows: limit}))
+		require.Empty(t, taken(t, store, event.ClaimRequest{Rows: limit}))
 		free := d.put(t, fmt.Sprint("zero ", n), 0)
-		got := taken(t, store, event.Ask{Rows: limit})
+		got := taken(t, store, event.ClaimRequest{Rows: limit})
 		if len(got) == 0 {
-			got = taken(t, store, event.Ask{Rows: limit})
+			got = taken(t, store, event.ClaimRequest{Rows: limit})
 		}
 		require.Equal(t, texts(free), got)
 	}
@@ -42,7 +42,7 @@ func TestLockedRowsDoNotBlockOtherKeys(t *testing.T) {
 	store, got := d.storeWithLongTimeouts(t), 0
 	for claims := 0; got < others; claims++ {
 		require.Less(t, claims, 4*(locked+others)/limit, "%d of %d", got, others)
-		got += len(taken(t, store, event.Ask{Rows: limit}))
+		got += len(taken(t, store, event.ClaimRequest{Rows: limit}))
 	}
 }
 
@@ -87,9 +87,9 @@ func TestEventsWithoutKeyAreNeverBlocked(t *testing.T) {
 			database.Exec(t, d.Owner, "UPDATE outbox SET status = 'FAILED', failed_at = now() WHERE id = (SELECT min(id) FROM outbox)")
 			free := d.put(t, nil, -60_000)
 			store := d.storeWithLongTimeouts(t)
-			got := taken(t, store, event.Ask{Rows: limit})
+			got := taken(t, store, event.ClaimRequest{Rows: limit})
 			if len(got) == 0 {
-				got = taken(t, store, event.Ask{Rows: limit})
+				got = taken(t, store, event.ClaimRequest{Rows: limit})
 			}
 			require.Equal(t, texts(free), got)
 		})
@@ -107,11 +107,11 @@ func TestClaimUnderHeldSnapshotScansOnlyNewRows(t *testing.T) {
 		SELECT gen_random_uuid(), 'key ' || n % 1000, now() - interval '1 minute' FROM generate_series(1, $1::int) AS n`, published)
 	database.Exec(t, d.Owner, "UPDATE outbox SET status = 'SENT'")
 	store := d.storeWithLongTimeouts(t)
-	require.Empty(t, taken(t, store, event.Ask{Rows: 100}))
+	require.Empty(t, taken(t, store, event.ClaimRequest{Rows: 100}))
 	store.SweepsAreDear()
 	store.AWalkWasGivenUp()
 	for n := range claims {
-		require.Equal(t, texts(d.put(t, fmt.Sprint("key ", n), 0)), taken(t, store, event.Ask{Rows: 100}))
+		require.Equal(t, texts(d.put(t, fmt.Sprint("key ", n), 0)), taken(t, store, event.ClaimRequest{Rows: 100}))
 	}
 	store.Close()
 	requireKeyIndexReads(t, d, claims, published)
@@ -143,7 +143,7 @@ func TestOrderedBacklogDrainsWithoutFullScans(t *testing.T) {
 				SELECT gen_random_uuid(), 'key ' || n % $1::int, convert_to(repeat('x', 1000), 'UTF8'), now() - interval '1 hour' + n * interval '10 s'
 				FROM generate_series(1, $2::int) AS n`, c.keys, c.rows)
 			store := d.storeWithLongTimeouts(t)
-			ask := event.Ask{Rows: limit, Bytes: c.bytes}
+			ask := event.ClaimRequest{Rows: limit, Bytes: c.bytes}
 			before, err := store.Claim(t.Context(), ask)
 			require.NoError(t, err)
 			store.SweepsAreDear()

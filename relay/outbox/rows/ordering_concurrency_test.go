@@ -27,7 +27,7 @@ func TestConcurrentlySettledRowIsNotClaimed(t *testing.T) {
 				d.put(t, nil, -1000)
 				d.put(t, write, -1000)
 			}
-			require.Len(t, taken(t, d.store(t), event.Ask{Rows: 10}), 2*len(writes))
+			require.Len(t, taken(t, d.store(t), event.ClaimRequest{Rows: 10}), 2*len(writes))
 			database.Exec(t, d.Owner, "UPDATE outbox SET lease_until = now()")
 			owner, resumeClaims := d.Connect(t, database.Owner), d.holdClaims(t)
 			database.Exec(t, owner, "BEGIN")
@@ -37,7 +37,7 @@ func TestConcurrentlySettledRowIsNotClaimed(t *testing.T) {
 			store := d.storeWithLongTimeouts(t)
 			claimed := make(chan event.Batch, 1)
 			go func() {
-				b, err := store.Claim(context.WithoutCancel(t.Context()), event.Ask{Rows: 10})
+				b, err := store.Claim(context.WithoutCancel(t.Context()), event.ClaimRequest{Rows: 10})
 				if err != nil {
 					t.Error(err)
 				}
@@ -77,5 +77,5 @@ func TestOrderingWithCaseInsensitiveCollation(t *testing.T) {
 	holder := d.Connect(t, database.Owner)
 	database.Exec(t, holder, "BEGIN")
 	database.Exec(t, holder, "SELECT FROM outbox WHERE id = $1 FOR UPDATE", locked)
-	require.NotContains(t, taken(t, d.store(t), event.Ask{Rows: 10}), strings.Join(texts(behind), ""))
+	require.NotContains(t, taken(t, d.store(t), event.ClaimRequest{Rows: 10}), strings.Join(texts(behind), ""))
 }

@@ -177,7 +177,7 @@ func (h *history) relay(ctx context.Context, t *testing.T, store *rows.Store, br
 	t.Helper()
 	uncanceled := context.WithoutCancel(ctx) // Lets the last round finish.
 	for n := 0; ctx.Err() == nil; n++ {
-		b, err := store.Claim(uncanceled, event.Ask{Rows: 20, Suspects: n%5 == 4, MaxAttempts: 1000})
+		b, err := store.Claim(uncanceled, event.ClaimRequest{Rows: 20, SuspectedPoison: n%5 == 4, MaxAttempts: 1000})
 		if err != nil {
 			t.Error(err)
 			return

@@ -102,7 +102,7 @@ func TestOrderingRejectsUnsuitableConfig(t *testing.T) {
 	d := database.NewPreset(t, "Token", outbox.Table{Schema: "public", Name: "delivery_outbox"})
 	store, err := rows.New(d.Open(t), rows.Config{Table: d.Table, Mapping: d.Mapping, Lease: outboxtest.Lease, Order: rows.Order{ByKey: true}})
 	require.NoError(t, err)
-	_, err = store.Claim(t.Context(), event.Ask{Rows: 1})
+	_, err = store.Claim(t.Context(), event.ClaimRequest{Rows: 1})
 	problem := outbox.Classify(err)
 	require.Equal(t, outbox.ColumnsMistyped, problem.Code)
 	require.Equal(t, []string{"sequence"}, problem.Slots)
@@ -130,14 +130,14 @@ func TestOrderingRequiresIncreasingSequence(t *testing.T) {
 			if strings.Contains(test.ddl, "ADD seq") {
 				d.Mapping.Sequence = "seq"
 			}
-			_, err := d.store(t).Claim(t.Context(), event.Ask{Rows: 1})
+			_, err := d.store(t).Claim(t.Context(), event.ClaimRequest{Rows: 1})
 			if test.refused == "" {
 				require.NoError(t, err)
 				return
 			}
 			require.ErrorContains(t, err, test.refused)
 			require.Equal(t, []string{"sequence"}, outbox.Classify(err).Slots)
-			_, err = newStore(t, d.Database).Claim(t.Context(), event.Ask{Rows: 1})
+			_, err = newStore(t, d.Database).Claim(t.Context(), event.ClaimRequest{Rows: 1})
 			require.NoError(t, err, "without an order it does not matter")
 		})
 	}
@@ -151,7 +151,7 @@ func (d orderedTable) put(t *testing.T, key any, due int) (id int64) {
 }
 
 // taken claims a batch and returns its row ids.
-func taken(t *testing.T, store *rows.Store, ask event.Ask) []string {
+func taken(t *testing.T, store *rows.Store, ask event.ClaimRequest) []string {
 	t.Helper()
 	b, err := store.Claim(t.Context(), ask)
 	require.NoError(t, err)
@@ -186,13 +186,13 @@ func testClaimTakesPrefixesOfKeys(t *testing.T, open func(*testing.T, rows.Order
 	free := d.put(t, nil, -10)
 	d.put(t, nil, hour)
 	store := d.store(t)
-	require.Equal(t, texts(a1, a2, free), taken(t, store, event.Ask{Rows: 10}))
-	require.Empty(t, taken(t, store, event.Ask{Rows: 10}), "an event in flight blocks its key")
+	require.Equal(t, texts(a1, a2, free), taken(t, store, event.ClaimRequest{Rows: 10}))
+	require.Empty(t, taken(t, store, event.ClaimRequest{Rows: 10}), "an event in flight blocks its key")
 	a3 := d.put(t, "a", -1)
-	require.Empty(t, taken(t, store, event.Ask{Rows: 10}))
+	require.Empty(t, taken(t, store, event.ClaimRequest{Rows: 10}))
 	database.Exec(t, d.Owner, "UPDATE outbox SET status = 'SENT', lease_until = NULL WHERE id IN ($1, $2)", a1, a2)
 	database.Exec(t, d.Owner, "UPDATE outbox SET next_attempt_at = now() WHERE id = $1", waits)
-	require.Equal(t, texts(waits, held, a3), taken(t, store, event.Ask{Rows: 10}))
+	require.Equal(t, texts(waits, held, a3), taken(t, store, event.ClaimRequest{Rows: 10}))
 }
 
 // A claim takes its snapshot after the previous claim has committed.
@@ -206,7 +206,7 @@ func TestOrderedClaimsWaitForEachOther(t *testing.T) {
 	var batch event.Batch
 	go func() {
 		var err error
-		batch, err = store.Claim(t.Context(), event.Ask{Rows: 10})
+		batch, err = store.Claim(t.Context(), event.ClaimRequest{Rows: 10})
 		claimed <- err
 	}()
 	observer := d.Connect(t, database.Owner)
@@ -228,9 +228,9 @@ func TestClaimLimitKeepsPrefixes(t *testing.T) {
 func testClaimLimitKeepsPrefixes(t *testing.T, open func(*testing.T, rows.Order) orderedTable) {
 	d := open(t, rows.Order{ByKey: true})
 	first, second, third := d.put(t, "a", -1), d.put(t, "a", -2), d.put(t, "a", -9000)
-	require.Equal(t, texts(first), taken(t, d.store(t), event.Ask{Rows: 1}))
+	require.Equal(t, texts(first), taken(t, d.store(t), event.ClaimRequest{Rows: 1}))
 	database.Exec(t, d.Owner, "UPDATE outbox SET status = 'SENT', lease_until = NULL WHERE id = $1", first)
-	require.Equal(t, texts(second, third), taken(t, d.store(t), event.Ask{Rows: 2}))
+	require.Equal(t, texts(second, third), taken(t, d.store(t), event.ClaimRequest{Rows: 2}))
 }
 
 func TestFailedEventHaltsItsKeyOrIsSkipped(t *testing.T) {
@@ -239,9 +239,9 @@ func TestFailedEventHaltsItsKeyOrIsSkipped(t *testing.T) {
 		failed := d.put(t, "a", -2)
 		d.put(t, "a", -1)
 		database.Exec(t, d.Owner, "UPDATE outbox SET status = 'FAILED', failed_at = now() WHERE id = $1", failed)
-		require.Len(t, taken(t, d.store(t), event.Ask{Rows: 10}), want.before)
+		require.Len(t, taken(t, d.store(t), event.ClaimRequest{Rows: 10}), want.before)
 		database.Exec(t, d.Owner, "UPDATE outbox SET status = 'READY', failed_at = NULL, next_attempt_at = now() WHERE id = $1", failed)
-		require.Len(t, taken(t, d.store(t), event.Ask{Rows: 10}), want.after)
+		require.Len(t, taken(t, d.store(t), event.ClaimRequest{Rows: 10}), want.after)
 	}
 }
 
@@ -259,7 +259,7 @@ func testLockedRowBlocksLaterRowsOfItsKey(t *testing.T, open func(*testing.T, ro
 	require.NoError(t, err)
 	_, err = tx.Exec(t.Context(), "SELECT FROM outbox WHERE id = $1 FOR UPDATE", locked)
 	require.NoError(t, err)
-	got := taken(t, d.store(t), event.Ask{Rows: 10})
+	got := taken(t, d.store(t), event.ClaimRequest{Rows: 10})
 	require.NotContains(t, got, fmt.Sprint(behind))
 	require.Equal(t, texts(first), got)
 	require.NoError(t, tx.Rollback(t.Context()))
@@ -273,7 +273,7 @@ func TestLockedRowDoesNotBlockSameIDInOtherPartition(t *testing.T) {
 	require.NoError(t, err)
 	_, err = tx.Exec(t.Context(), "SELECT FROM outbox WHERE id = 1 AND key = 'b' FOR UPDATE")
 	require.NoError(t, err)
-	require.Equal(t, texts(1), taken(t, d.store(t), event.Ask{Rows: 10}), "the one of key a")
+	require.Equal(t, texts(1), taken(t, d.store(t), event.ClaimRequest{Rows: 10}), "the one of key a")
 	require.NoError(t, tx.Rollback(t.Context()))
 }
 
@@ -283,11 +283,11 @@ func TestFailedEventBlocksSuspectedPoisonOfItsKey(t *testing.T) {
 		first := d.put(t, "a", -2)
 		d.put(t, "a", -1)
 		for range 2 {
-			require.Len(t, taken(t, d.store(t), event.Ask{Rows: 10}), 2)
+			require.Len(t, taken(t, d.store(t), event.ClaimRequest{Rows: 10}), 2)
 			database.Exec(t, d.Owner, "UPDATE outbox SET lease_until = clock_timestamp() WHERE status = 'INPROGRESS'")
 		}
 		database.Exec(t, d.Owner, "UPDATE outbox SET status = 'FAILED', failed_at = now(), lease_until = NULL WHERE id = $1", first)
-		require.Len(t, taken(t, d.store(t), event.Ask{Rows: 10, Suspects: true, MaxAttempts: 10}), want)
+		require.Len(t, taken(t, d.store(t), event.ClaimRequest{Rows: 10, SuspectedPoison: true, MaxAttempts: 10}), want)
 	}
 }
 
@@ -303,13 +303,13 @@ func testSuspectedPoisonKeepsOrdering(t *testing.T, open func(*testing.T, rows.O
 	store := d.store(t)
 	first, second := d.put(t, "a", -2), d.put(t, "a", -1)
 	for range 2 {
-		require.Equal(t, texts(first, second), taken(t, store, event.Ask{Rows: 10}))
+		require.Equal(t, texts(first, second), taken(t, store, event.ClaimRequest{Rows: 10}))
 		database.Exec(t, d.Owner, "UPDATE outbox SET lease_until = clock_timestamp() WHERE status = 'INPROGRESS'")
 	}
 	d.put(t, "a", -1)
-	require.Empty(t, taken(t, store, event.Ask{Rows: 10}), "a suspected poison event blocks the later events of its key")
-	require.Equal(t, texts(first), taken(t, store, event.Ask{Rows: 10, Suspects: true, MaxAttempts: 10}))
-	require.Empty(t, taken(t, store, event.Ask{Rows: 10, Suspects: true, MaxAttempts: 10}))
+	require.Empty(t, taken(t, store, event.ClaimRequest{Rows: 10}), "a suspected poison event blocks the later events of its key")
+	require.Equal(t, texts(first), taken(t, store, event.ClaimRequest{Rows: 10, SuspectedPoison: true, MaxAttempts: 10}))
+	require.Empty(t, taken(t, store, event.ClaimRequest{Rows: 10, SuspectedPoison: true, MaxAttempts: 10}))
 }
 
 func TestRowWithoutLeaseOrDueTimeBlocksItsKey(t *testing.T) {
@@ -323,7 +323,7 @@ func TestRowWithoutLeaseOrDueTimeBlocksItsKey(t *testing.T) {
 				before, stranded := d.put(t, "a", -3), d.put(t, "a", -2)
 				d.put(t, "a", -1)
 				database.Exec(t, d.Owner, "UPDATE outbox SET "+change+" WHERE id = $1", stranded)
-				require.Equal(t, texts(before), taken(t, d.store(t), event.Ask{Rows: 10}))
+				require.Equal(t, texts(before), taken(t, d.store(t), event.ClaimRequest{Rows: 10}))
 			})
 		}
 	}
@@ -338,7 +338,7 @@ func TestPriorityReservesShareForOldestEvents(t *testing.T) {
 		database.Exec(t, d.Owner, "UPDATE outbox SET priority = 9 WHERE id = $1", urgent[i])
 	}
 	usual := d.put(t, "usual", -500)
-	got := taken(t, d.store(t), event.Ask{Rows: 10})
+	got := taken(t, d.store(t), event.ClaimRequest{Rows: 10})
 	require.Len(t, got, 10)
 	require.Equal(t, fmt.Sprint(old), got[9], "the oldest event is included, in last place")
 	require.Equal(t, texts(urgent[:9]...), got[:9])
@@ -352,7 +352,7 @@ func TestPriorityStillAppliesAfterSlowClaim(t *testing.T) {
 	require.Len(t, claim(t, store, 10).Events, 10)
 	store.SweepsAreDear()
 	urgent := database.Query[int64](t, d.Owner, "INSERT INTO outbox (event_id, priority) VALUES (gen_random_uuid(), 9) RETURNING id")
-	require.Contains(t, taken(t, store, event.Ask{Rows: 10}), texts(urgent)[0])
+	require.Contains(t, taken(t, store, event.ClaimRequest{Rows: 10}), texts(urgent)[0])
 }
 
 // Under constant high-priority overload, an event waits for at most (rows due before it) / (rows per claim reserved
@@ -371,7 +371,7 @@ func TestPriorityDoesNotStarveOldEvents(t *testing.T) {
 	for claims := 1; ; claims++ {
 		require.LessOrEqual(t, claims, bound, "the old event has not been claimed")
 		insertUrgent(2*batch, 0) // Twice what a claim takes.
-		got := taken(t, store, event.Ask{Rows: batch})
+		got := taken(t, store, event.ClaimRequest{Rows: batch})
 		require.Len(t, got, batch)
 		if got[batch-1] == old {
 			return

@@ -42,7 +42,7 @@ func (d distant) outage(t *testing.T) {
 	t.Helper()
 	d.SetAway(true)
 	database.Exec(t, d.Owner, leasesEnd)
-	_, err := d.Claim(t.Context(), event.Ask{Rows: 10})
+	_, err := d.Claim(t.Context(), event.ClaimRequest{Rows: 10})
 	require.Equal(t, outbox.Unreachable, outbox.Classify(err).Code)
 	d.SetAway(false)
 }
@@ -58,7 +58,7 @@ func TestALeaseThatEndsInAnOutageCostsNoAttempt(t *testing.T) {
 		require.Len(t, batch.Events, 1)
 		require.Equal(t, 1, batch.Events[0].Attempts)
 		require.Equal(t, 1, batch.Reclaimed)
-		require.False(t, batch.SuspectsWait)
+		require.False(t, batch.PoisonWaiting)
 	}
 	database.Exec(t, d.Owner, leasesEnd)
 	batch := claim(t, d.Store, 10)
@@ -69,7 +69,7 @@ func TestALeaseThatEndsInAnOutageCostsNoAttempt(t *testing.T) {
 // only; and what an outage has ended when it was alone is not abandoned.
 func TestAnOutageAbandonsNothing(t *testing.T) {
 	d := newDistant(t)
-	suspects := event.Ask{Rows: 10, Suspects: true, MaxAttempts: 3}
+	suspects := event.ClaimRequest{Rows: 10, SuspectedPoison: true, MaxAttempts: 3}
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) VALUES (gen_random_uuid())")
 	for range 2 {
 		require.Len(t, claim(t, d.Store, 10).Events, 1)
@@ -80,7 +80,7 @@ func TestAnOutageAbandonsNothing(t *testing.T) {
 		require.NoError(t, err)
 		return batch
 	}
-	require.True(t, take().Lone)
+	require.True(t, take().Isolated)
 	d.outage(t)
 	for range 2 {
 		batch := take()
@@ -89,7 +89,7 @@ func TestAnOutageAbandonsNothing(t *testing.T) {
 		require.Equal(t, 3, batch.Events[0].Attempts)
 		d.outage(t)
 	}
-	require.True(t, take().Lone)
+	require.True(t, take().Isolated)
 	database.Exec(t, d.Owner, leasesEnd)
 	require.Equal(t, 1, take().Abandoned, "then it is what ended its relay")
 }
@@ -103,7 +103,7 @@ func TestALockOfTheTableIsAnOutage(t *testing.T) {
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) VALUES (gen_random_uuid())")
 	require.Len(t, claim(t, store, 10).Events, 1)
 	database.Exec(t, d.Owner, "BEGIN; LOCK TABLE outbox; "+leasesEnd)
-	_, err := store.Claim(t.Context(), event.Ask{Rows: 10})
+	_, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 10})
 	require.Equal(t, outbox.DatabaseFailed, outbox.Classify(err).Code)
 	database.Exec(t, d.Owner, "COMMIT")
 	require.Equal(t, 1, claim(t, store, 10).Events[0].Attempts)

@@ -97,7 +97,7 @@ func (s *Store) explain(ctx context.Context, c *claim, rows []int, changed int, 
 		}
 		switch {
 		case there && do.already(found):
-			seen.AlreadyMine++
+			seen.AlreadyRecorded++
 		case there && s.isOvertaken(found):
 			seen.Overtaken++
 		default:
@@ -108,10 +108,10 @@ func (s *Store) explain(ctx context.Context, c *claim, rows []int, changed int, 
 	// A renewal leaves a row as it was: living, ours, and so counted as stale above.
 	stale := min(seen.Stale, refused)
 	if do.count(1).Renewed > 0 {
-		stale = max(0, refused-seen.AlreadyMine-seen.Overtaken)
+		stale = max(0, refused-seen.AlreadyRecorded-seen.Overtaken)
 	}
 	overtaken := min(seen.Overtaken, refused-stale)
-	return event.Settled{Stale: stale, Overtaken: overtaken, AlreadyMine: refused - stale - overtaken}, nil
+	return event.Settled{Stale: stale, Overtaken: overtaken, AlreadyRecorded: refused - stale - overtaken}, nil
 }
 
 // isOvertaken: a consumer moved a row that was still ours to a status of its own.

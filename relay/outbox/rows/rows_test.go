@@ -36,7 +36,7 @@ func TestStore(t *testing.T) {
 func TestStoreOfATableWithAnOddName(t *testing.T) {
 	table := open(t, "Relayfleet", oddTable)
 	ids := table.Insert(t, 1)
-	batch, err := table.Store(t).Claim(t.Context(), event.Ask{Rows: 10})
+	batch, err := table.Store(t).Claim(t.Context(), event.ClaimRequest{Rows: 10})
 	require.NoError(t, err)
 	require.Equal(t, ids[0], batch.Events[0].ID)
 }
@@ -67,9 +67,9 @@ func (d table) dropChecks(t *testing.T) {
 
 func quote(name string) string { return pgx.Identifier{name}.Sanitize() }
 
-func (d table) Abilities() outboxtest.Abilities {
+func (d table) Capabilities() outboxtest.Capabilities {
 	m := d.Mapping
-	return outboxtest.Abilities{Abilities: outbox.Abilities(m), Generation: m.Generation != "", Reasons: m.LastError != ""}
+	return outboxtest.Capabilities{Capabilities: outbox.Capabilities(m), Generation: m.Generation != "", Reasons: m.LastError != ""}
 }
 
 func (d table) Store(t *testing.T) outboxtest.Store {

@@ -15,7 +15,7 @@ import (
 func requireRefused(t *testing.T, store *rows.Store, code, text string) {
 	t.Helper()
 	for range 2 {
-		b, err := store.Claim(t.Context(), event.Ask{Rows: 10})
+		b, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 10})
 		require.ErrorContains(t, err, text)
 		require.Equal(t, code, outbox.Classify(err).Code)
 		require.Empty(t, b.Events)
@@ -57,7 +57,7 @@ func TestSequenceBehindStopsClaimsUntilItIsRepaired(t *testing.T) {
 func TestSequenceBehindPublishedRowsStopsNothing(t *testing.T) {
 	d := openOrdered(t, orders["halting"])
 	database.Exec(t, d.Owner, "INSERT INTO outbox (id, event_id, key, status) OVERRIDING SYSTEM VALUE VALUES (9000, gen_random_uuid(), 'a', 'SENT')")
-	require.Equal(t, texts(d.put(t, "a", 0)), taken(t, d.store(t), event.Ask{Rows: 10}))
+	require.Equal(t, texts(d.put(t, "a", 0)), taken(t, d.store(t), event.ClaimRequest{Rows: 10}))
 }
 
 func TestSequenceChangeStopsClaimsButNotSettles(t *testing.T) {
@@ -77,7 +77,7 @@ func TestSequenceChangeStopsClaimsButNotSettles(t *testing.T) {
 			require.Equal(t, 1, publish(t, store, inFlight))
 			database.Exec(t, d.Owner, test.fix)
 			require.Eventually(t, func() bool {
-				b, _ := store.Claim(t.Context(), event.Ask{Rows: 1})
+				b, _ := store.Claim(t.Context(), event.ClaimRequest{Rows: 1})
 				return len(b.Events) == 1
 			}, patience, often)
 		})

@@ -161,7 +161,7 @@ func (s *Store) Release(
 		listed[i] = true
 	}
 	rows := c.chosen(func(row int) bool { return listed[row] })
-	if cause == event.Unanswered && s.config.Mapping.Attempts == "" {
+	if cause == event.UnknownOutcome && s.config.Mapping.Attempts == "" {
 		return event.Settled{Released: len(rows)}, nil // There is no attempt to give back.
 	}
 	settled, err := s.change(ctx, c, rows, s.giving(cause, c, rows))
@@ -174,7 +174,7 @@ func (s *Store) Release(
 // giving is the statement that gives rows, or only their attempts, back.
 func (s *Store) giving(cause event.ReleaseCause, c *claim, rows []int) change {
 	count := func(n int) event.Settled { return event.Settled{Released: n} }
-	if cause == event.Unanswered {
+	if cause == event.UnknownOutcome {
 		attempts := make(map[string]string, len(rows))
 		for _, row := range rows {
 			attempts[c.ids[row]] = strconv.FormatInt(c.attempts[row], 10)

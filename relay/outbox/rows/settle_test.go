@@ -96,7 +96,7 @@ func TestLostOwnershipAllowsOnlySettles(t *testing.T) {
 	require.NoError(t, err)
 	batch := claim(t, store, 1)
 	isLost = true
-	_, err = store.Claim(t.Context(), event.Ask{Rows: 1})
+	_, err = store.Claim(t.Context(), event.ClaimRequest{Rows: 1})
 	require.ErrorContains(t, err, "not ours")
 	_, err = store.Renew(t.Context(), batch)
 	require.ErrorContains(t, err, "not ours")

@@ -74,8 +74,8 @@ func New(db *outbox.DB, config Config) (*Store, error) {
 	return &Store{db: db, config: config, contract: config.Contract()}, nil
 }
 
-// Abilities are what the table can record.
-func (s *Store) Abilities() event.Abilities { return outbox.Abilities(s.config.Mapping) }
+// Capabilities are what the table can record.
+func (s *Store) Capabilities() event.Capabilities { return outbox.Capabilities(s.config.Mapping) }
 
 // answerMargin is how much longer than the server's own limit the relay waits
 // for an answer: whoever gives up first decides whether the outcome is known.

@@ -92,7 +92,7 @@ func changeUnderLoad(t *testing.T, d database.Database, config outbox.Config, ch
 
 func claimAndSettle(ctx context.Context, t *testing.T, store *rows.Store) int {
 	t.Helper()
-	b, claimErr := store.Claim(ctx, event.Ask{Rows: 10})
+	b, claimErr := store.Claim(ctx, event.ClaimRequest{Rows: 10})
 	settlements := make([]event.Settlement, len(b.Events))
 	for i, e := range b.Events {
 		assert.Equal(t, string(e.Key), string(e.Payload))
@@ -114,7 +114,7 @@ func TestChangedTableIsCheckedBeforeTheNextClaim(t *testing.T) {
 	database.Exec(t, d.Owner, swap)
 	d.Insert(t, 1)
 	for range 2 {
-		_, err = store.Claim(t.Context(), event.Ask{Rows: 1})
+		_, err = store.Claim(t.Context(), event.ClaimRequest{Rows: 1})
 		require.ErrorIs(t, err, checkErr)
 	}
 	checkErr = nil
