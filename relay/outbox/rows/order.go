@@ -1,25 +1,11 @@
 package rows
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 )
-
-// validate says what the mapping cannot do.
-func (o Order) validate(m outbox.Mapping) error {
-	switch {
-	case o.ByKey && o.ByPriority:
-		return errors.New("order by key contradicts priority: an urgent event would overtake earlier ones of its key")
-	case o.ByKey && m.Key == "":
-		return errors.New("order by key needs columns.key")
-	case o.ByPriority && m.Priority == "":
-		return errors.New("priority needs columns.priority")
-	}
-	return nil
-}
 
 // Problem says what the table cannot do: order needs a number that rises with
 // every insert.

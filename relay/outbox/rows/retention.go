@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -27,16 +26,6 @@ type Retention struct {
 // purgeRows is how many rows one Purge deletes at most: few enough to be done in
 // milliseconds.
 const purgeRows = 1000
-
-// validate says what must not be deleted.
-func (r Retention) validate(m outbox.Mapping) error {
-	for _, state := range []string{m.Ready, m.InProgress, m.Failed} {
-		if state != "" && slices.Contains(r.Statuses, state) {
-			return fmt.Errorf("retention.statuses: rows with status %q are not done and must not be deleted", state)
-		}
-	}
-	return nil
-}
 
 func (r Retention) statuses(m outbox.Mapping) []string {
 	if len(r.Statuses) == 0 {

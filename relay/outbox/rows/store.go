@@ -63,13 +63,12 @@ func New(db *outbox.DB, config Config) (*Store, error) {
 	if err := config.Mapping.Validate(); err != nil {
 		return nil, fmt.Errorf("mapping of the table: %w", err)
 	}
-	if err := config.Order.validate(config.Mapping); err != nil {
-		return nil, err
-	}
+	var deleted []string
 	if config.Retention != nil {
-		if err := config.Retention.validate(config.Mapping); err != nil {
-			return nil, err
-		}
+		deleted = config.Retention.Statuses
+	}
+	if err := config.Mapping.Supports(config.Order.ByKey, config.Order.ByPriority, deleted); err != nil {
+		return nil, err
 	}
 	return &Store{db: db, config: config, contract: config.Contract()}, nil
 }
