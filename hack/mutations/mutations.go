@@ -165,17 +165,17 @@ var mutations = []mutation{
 	{
 		"a settle that is given up after one try",
 		overlay.Change{File: pipeline + "/settler.go", Old: `if Sleep(ctx, wait) != nil {`, New: `if Sleep(ctx, wait) == nil {`},
-		test{pipeline, "TestASettleIsRepeatedUntilItIsAnswered"},
+		test{pipeline, "TestSettleIsRetried"},
 	},
 	{
 		"a locked row that keeps its whole batch from being recorded",
 		overlay.Change{File: pipeline + "/settler.go", Old: `settleParts = 8`, New: `settleParts = 1`},
-		test{pipeline, "TestWhoKeepsOneRowHindersNoOther"},
+		test{pipeline, "TestLockedRowDoesNotBlockOthers"},
 	},
 	{
 		"a later event of a key that is recorded before an earlier one",
 		overlay.Change{File: pipeline + "/settler.go", Old: `bytes.Equal(events[i].Key, events[failed].Key)`, New: `bytes.Equal(nil, events[failed].Key)`},
-		test{pipeline, "TestWhoKeepsARowKeepsTheLaterOnesOfItsKeyWhereOrderCounts"},
+		test{pipeline, "TestLockedRowBlocksLaterEventsOfItsKey"},
 	},
 	{
 		"an event without an answer that counts as published",
@@ -245,7 +245,7 @@ var mutations = []mutation{
 	{
 		"a release that moves the due time of an ordered event",
 		overlay.Change{File: pipeline + "/settler.go", Old: `cause == event.Stopping && p.config.Ordered`, New: `false`},
-		test{pipeline, "TestInOrderedModeNoReleaseMovesADueTime"},
+		test{pipeline, "TestReleaseKeepsDueTimeWithOrdering"},
 	},
 
 	// The watermark.
@@ -279,7 +279,7 @@ var mutations = []mutation{
 	{
 		"a deadline that comes back",
 		overlay.Change{File: relay + "/event/deadline.go", Old: `if !d.passed() {`, New: `if !d.expired {`},
-		test{relay + "/event", "TestADeadlineThatIsExtendedEndsItsContextsLater"},
+		test{relay + "/event", "TestExtendDelaysDeadlineContext"},
 	},
 	{
 		"a deadline that a suspended machine does not notice",
@@ -289,12 +289,12 @@ var mutations = []mutation{
 	{
 		"a renewed lease that is counted from the answer",
 		overlay.Change{File: pipeline + "/renewal.go", Old: `leased.extend(begun.Add(leased.batch.Lease))`, New: `leased.extend(begun.Add(time.Since(begun) + leased.batch.Lease))`},
-		test{pipeline, "TestARenewedLeaseCountsFromBeforeTheRenewal"},
+		test{pipeline, "TestRenewedLeaseCountsFromRequest"},
 	},
 	{
 		"a lost claim that goes on sending",
 		overlay.Change{File: pipeline + "/renewal.go", Old: `leased.deadline.Expire()`},
-		test{pipeline, "TestALostClaimEndsItsSendsAndNobodyIsBlamed"},
+		test{pipeline, "TestLostClaimEndsSendWithoutTrippingBreaker"},
 	},
 	{
 		"a claim that is renewed for ever",
@@ -304,7 +304,7 @@ var mutations = []mutation{
 	{
 		"a settle that does not wait for the last renewal",
 		overlay.Change{File: pipeline + "/renewal.go", Old: `leased.renewing.Wait()`},
-		test{pipeline, "TestARenewalWithoutAnAnswerDelaysNoSettle"},
+		test{pipeline, "TestHangingRenewalDoesNotDelaySettle"},
 	},
 	{
 		"a renewal by who has lost the table",
