@@ -16,6 +16,7 @@ var schemaWarnings = map[report.Code]string{
 	report.SequenceUnverified: "relays cannot verify that its numbers rise",
 	report.IndexLimitsKeys:    "an index rejects the INSERT of a long key",
 	report.VirtualKey:         "the key is a virtual column",
+	report.SearchPathWritable: "other roles may create objects on the search path of the relay role",
 	report.RowsWithoutLease:   "claimed rows without a lease, which no relay takes",
 	report.RowsWithoutDueTime: "waiting rows without a due time, which no relay takes",
 	report.RowsVanish:         "rows are deleted before a relay can claim them",

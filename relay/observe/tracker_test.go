@@ -119,6 +119,7 @@ func TestEveryWarningCanBeReported(t *testing.T) {
 		schema.RowsWithoutLease, schema.RowsWithoutDueTime, schema.StrayLeases, schema.RowsVanish, schema.AutovacuumSlow,
 		schema.OldSnapshot, schema.AsynchronousCommit, schema.AuditTableMissing,
 		schema.Unlogged, schema.ChildTables, schema.SequenceReused, schema.SequenceUnverified, schema.IndexLimitsKeys, schema.VirtualKey,
+		schema.SearchPathWritable,
 	}
 	known := []string{}
 	for _, code := range report.FindingCodes() {

@@ -95,6 +95,8 @@ const (
 	IndexLimitsKeys Code = "IndexLimitsKeys"
 	// VirtualKey: the key is a virtual generated column.
 	VirtualKey Code = "VirtualKey"
+	// SearchPathWritable: other roles may create objects on the search path of the relay role.
+	SearchPathWritable Code = "SearchPathWritable"
 	// ColumnsNullable: columns that a claim needs allow NULL.
 	ColumnsNullable Code = "ColumnsNullable"
 	// LeaseUnchecked and FailedUnchecked: a CHECK constraint is missing.
@@ -141,6 +143,6 @@ func FindingCodes() []Code {
 		Unlogged, ChildTables, SequenceReused, SequenceUnverified, IndexLimitsKeys,
 		RowsWithoutLease, RowsWithoutDueTime, RowsVanish, IndexMissing, IndexInvalid, IndexDifferent, PlanUnsuitable,
 		OldSnapshot, AutovacuumSlow, AuditTableMissing, UpdateTriggers, ForeignKeys, DeleteDenied, AsynchronousCommit, ColumnsNullable,
-		LeaseUnchecked, FailedUnchecked, StrayLeases, VirtualKey,
+		LeaseUnchecked, FailedUnchecked, StrayLeases, VirtualKey, SearchPathWritable,
 	}
 }
