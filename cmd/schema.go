@@ -138,7 +138,7 @@ func newSchemaApply() *cobra.Command {
 	return c
 }
 
-func openDoctor(config, adminURIFile string) (*schema.Doctor, func(), error) {
+func openDoctor(config, adminURIFile string) (*schema.Checker, func(), error) {
 	s, err := settings.Load(config)
 	if err != nil {
 		return nil, nil, err

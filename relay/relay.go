@@ -45,7 +45,7 @@ type Relay struct {
 	db        *outbox.DB
 	store     *rows.Store
 	ownership *ownership.Ownership
-	checker   *schema.Doctor
+	checker   *schema.Checker
 	listener  *outbox.Listener
 	// producers has one entry per worker, and a last one so that health checks never wait for a send.
 	producers []*publish.Producer

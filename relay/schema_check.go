@@ -19,7 +19,7 @@ const schemaCheckEvery = 5 * time.Minute
 // blocking findings trip the database's circuit breaker through checkDatabase.
 func (r *Relay) checkSchema(ctx context.Context) {
 	for r.WaitForDatabase(ctx) == nil {
-		found, err := r.checker.Examine(ctx)
+		found, err := r.checker.CheckAll(ctx)
 		switch {
 		case err == nil:
 			r.observe(observe.SchemaChecked{Findings: found.Findings})
@@ -35,7 +35,7 @@ func (r *Relay) checkSchema(ctx context.Context) {
 }
 
 // checkAndSignal returns the check that a changed table must pass before the next claim.
-func checkAndSignal(checker *schema.Doctor, passed chan<- struct{}) func(context.Context) error {
+func checkAndSignal(checker *schema.Checker, passed chan<- struct{}) func(context.Context) error {
 	return func(ctx context.Context) error {
 		if err := checker.Check(ctx); err != nil {
 			return err
@@ -48,7 +48,7 @@ func checkAndSignal(checker *schema.Doctor, passed chan<- struct{}) func(context
 	}
 }
 
-func newChecker(s settings.Settings, db *outbox.DB, m outbox.Mapping) *schema.Doctor {
+func newChecker(s settings.Settings, db *outbox.DB, m outbox.Mapping) *schema.Checker {
 	table := outbox.Table(s.Table)
 	use := schema.Use{Order: orderOf(s), Retention: retentionOf(s.Retention), Pooling: s.Database.Pooling, Preset: unmodifiedPreset(s, m)}
 	return schema.New(db, table, m, use)
@@ -67,7 +67,7 @@ func unmodifiedPreset(s settings.Settings, m outbox.Mapping) string {
 }
 
 // checkDatabase reloads the credentials first. Bad new ones matter only if the current ones fail too.
-func checkDatabase(ctx context.Context, db *outbox.DB, checker *schema.Doctor) error {
+func checkDatabase(ctx context.Context, db *outbox.DB, checker *schema.Checker) error {
 	refused := db.Refresh(ctx)
 	err := checker.Check(ctx)
 	if err != nil && refused != nil {
@@ -78,7 +78,7 @@ func checkDatabase(ctx context.Context, db *outbox.DB, checker *schema.Doctor) e
 
 // OpenChecker returns the schema checker of the configured table. It uses the relay's role, or the URI in
 // adminURIFile if that is set. It does not connect yet.
-func OpenChecker(s settings.Settings, adminURIFile string) (checker *schema.Doctor, closeAll func(), err error) {
+func OpenChecker(s settings.Settings, adminURIFile string) (checker *schema.Checker, closeAll func(), err error) {
 	mapping := s.TableMapping()
 	if err := mapping.Validate(); err != nil {
 		return nil, nil, err

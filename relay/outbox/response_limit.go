@@ -19,10 +19,10 @@ const (
 	maxParameters = 200
 )
 
-// ErrTooMuch means that a response exceeded a limit and the connection was closed. A single row can cause it.
-var ErrTooMuch = errors.New("response from PostgreSQL exceeds the size limit")
+// ErrResponseTooLarge means that a response exceeded a limit and the connection was closed. A single row can cause it.
+var ErrResponseTooLarge = errors.New("response from PostgreSQL exceeds the size limit")
 
-// responseLimiter passes the server's messages through, and fails with ErrTooMuch when one exceeds a limit.
+// responseLimiter passes the server's messages through, and fails with ErrResponseTooLarge when one exceeds a limit.
 type responseLimiter struct {
 	source io.Reader
 	// maxRowBytes limits the total size of the rows in one response.
@@ -112,7 +112,7 @@ func (l *responseLimiter) checkSize() error {
 		l.rowBytes = 0
 	}
 	if l.remaining > limit {
-		return ErrTooMuch
+		return ErrResponseTooLarge
 	}
 	return nil
 }
@@ -123,7 +123,7 @@ func (l *responseLimiter) countParameter() error {
 	l.parameters[string(name)] = true
 	l.parameter = l.parameter[:0]
 	if len(l.parameters) > maxParameters {
-		return ErrTooMuch
+		return ErrResponseTooLarge
 	}
 	return nil
 }

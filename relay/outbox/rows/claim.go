@@ -137,7 +137,7 @@ func (s *Store) claim(ctx context.Context, conn *pgxpool.Conn, all *statements, 
 // taken until it is known.
 func cannotBeRead(rows []claimed, err error) bool {
 	switch problem := outbox.Classify(err); {
-	case errors.Is(err, outbox.ErrTooMuch):
+	case errors.Is(err, outbox.ErrResponseTooLarge):
 		return true
 	case len(rows) > 1:
 		return false

@@ -210,7 +210,7 @@ func TestOversizedRowFailsAlone(t *testing.T) {
 		for _, ask := range []event.ClaimRequest{{Rows: 10, Bytes: 1 << 20}, {Rows: 10, Bytes: 1 << 20, SuspectedPoison: true, MaxAttempts: 3}} {
 			batch, err := store.Claim(t.Context(), ask)
 			if err != nil {
-				require.ErrorIs(t, err, outbox.ErrTooMuch)
+				require.ErrorIs(t, err, outbox.ErrResponseTooLarge)
 				d.Disturb(t, ids[0], outboxtest.LeaseEnded)
 				continue
 			}

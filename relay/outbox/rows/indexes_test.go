@@ -35,7 +35,7 @@ func TestIndexesThatEndInATextIDStillServe(t *testing.T) {
 		CREATE INDEX outbox_suspects ON outbox (attempts DESC, lease_until, event_id)
 			WHERE status = 'PENDING' AND claim_token IS NOT NULL AND attempts >= 2;
 		CREATE INDEX outbox_failed ON outbox (next_attempt_at, event_id) WHERE status = 'FAILED'`)
-	report, err := schema.New(d.Open(t), d.Table, d.Mapping, schema.Use{}).Examine(t.Context())
+	report, err := schema.New(d.Open(t), d.Table, d.Mapping, schema.Use{}).CheckAll(t.Context())
 	require.NoError(t, err)
 	require.Empty(t, report.Findings)
 }

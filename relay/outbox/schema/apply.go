@@ -33,11 +33,11 @@ type Changes struct {
 
 // Apply adds the missing table, columns, constraints, indexes and autovacuum settings, and reports the remaining
 // findings. It drops only invalid indexes. The DB must connect as the table's owner.
-func (c *Doctor) Apply(ctx context.Context, changes Changes) (Report, error) {
+func (c *Checker) Apply(ctx context.Context, changes Changes) (Report, error) {
 	done := map[string]bool{}
 	report, err := Report{}, error(nil)
 	for range maxRounds {
-		if report, err = c.Examine(ctx); err != nil {
+		if report, err = c.CheckAll(ctx); err != nil {
 			return report, err
 		}
 		statements := changes.additiveStatements(report, done)
@@ -58,7 +58,7 @@ func (c *Doctor) Apply(ctx context.Context, changes Changes) (Report, error) {
 }
 
 // Grants returns the GRANT statements for a relay's role, including those for retention and ordering.
-func (c *Doctor) Grants(role string, sequence rows.Sequence) string {
+func (c *Checker) Grants(role string, sequence rows.Sequence) string {
 	text := Grants(c.table, c.mapping, role)
 	if c.use.Retention != nil {
 		text += fmt.Sprintf("GRANT DELETE ON TABLE %s TO %s;\n", c.table.SQL(), quoted(role))
@@ -84,7 +84,7 @@ func (changes Changes) additiveStatements(report Report, done map[string]bool) (
 	return statements
 }
 
-func (c *Doctor) execute(ctx context.Context, statements []string, changes Changes) error {
+func (c *Checker) execute(ctx context.Context, statements []string, changes Changes) error {
 	if changes.DryRun {
 		for _, statement := range statements {
 			changes.Show(statement)

@@ -17,14 +17,14 @@ import (
 )
 
 // ownerChecker connects as the table's owner.
-func ownerChecker(t *testing.T, d database.Database, use schema.Use) *schema.Doctor {
+func ownerChecker(t *testing.T, d database.Database, use schema.Use) *schema.Checker {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "uri")
 	require.NoError(t, os.WriteFile(file, []byte(d.URI(database.Owner)), 0o600))
 	return schema.New(database.Open(t, schema.AdminConfig(d.Config(), file)), d.Table, d.Mapping, use)
 }
 
-func apply(t *testing.T, checker *schema.Doctor, dryRun bool, role string) (shown []string, report schema.Report) {
+func apply(t *testing.T, checker *schema.Checker, dryRun bool, role string) (shown []string, report schema.Report) {
 	t.Helper()
 	report, err := checker.Apply(t.Context(), schema.Changes{
 		DryRun: dryRun, Role: role, Show: func(statement string) { shown = append(shown, statement) },
@@ -137,7 +137,7 @@ func TestCanceledCheckReportsUnreachable(t *testing.T) {
 	db := d.Open(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, err := newChecker(d, db).Examine(ctx)
+	_, err := newChecker(d, db).CheckAll(ctx)
 	require.Equal(t, outbox.Unreachable, outbox.Classify(err).Code)
 }
 

@@ -22,8 +22,8 @@ import (
 // checkTimeout limits one run of all checks.
 const checkTimeout = 30 * time.Second
 
-// Doctor checks one table. It keeps the row counters of its last run, because RowsVanish needs two readings.
-type Doctor struct {
+// Checker checks one table. It keeps the row counters of its last run, because RowsVanish needs two readings.
+type Checker struct {
 	db      *outbox.DB
 	table   outbox.Table
 	mapping outbox.Mapping
@@ -50,11 +50,11 @@ type Use struct {
 }
 
 // New returns a checker without connecting.
-func New(db *outbox.DB, table outbox.Table, m outbox.Mapping, use Use) *Doctor {
-	return &Doctor{db: db, table: table, mapping: m, use: use}
+func New(db *outbox.DB, table outbox.Table, m outbox.Mapping, use Use) *Checker {
+	return &Checker{db: db, table: table, mapping: m, use: use}
 }
 
-func (c *Doctor) store() rows.Config {
+func (c *Checker) store() rows.Config {
 	return rows.Config{Table: c.table, Mapping: c.mapping, Order: c.use.Order, Retention: c.use.Retention}
 }
 
@@ -78,7 +78,7 @@ type Report struct {
 }
 
 // Check runs only the blocking checks. It returns an *outbox.Problem for a blocking finding or a database error.
-func (c *Doctor) Check(ctx context.Context) error {
+func (c *Checker) Check(ctx context.Context) error {
 	report, err := c.run(ctx, (*checkRun).runBlockingChecks)
 	if err == nil {
 		err = Blocks(report.Findings)
@@ -89,8 +89,8 @@ func (c *Doctor) Check(ctx context.Context) error {
 	return nil
 }
 
-// Examine runs all checks. It reads a bounded number of rows and writes none. Findings are not errors.
-func (c *Doctor) Examine(ctx context.Context) (Report, error) {
+// CheckAll runs all checks. It reads a bounded number of rows and writes none. Findings are not errors.
+func (c *Checker) CheckAll(ctx context.Context) (Report, error) {
 	report, err := c.run(ctx, func(r *checkRun, ctx context.Context) error {
 		if err := r.runBlockingChecks(ctx); err != nil {
 			return err
@@ -105,8 +105,8 @@ func (c *Doctor) Examine(ctx context.Context) (Report, error) {
 
 // Watch runs all checks twice, interval apart, and returns the second report. Without an interval it runs them
 // once.
-func (c *Doctor) Watch(ctx context.Context, interval time.Duration) (Report, error) {
-	report, err := c.Examine(ctx)
+func (c *Checker) Watch(ctx context.Context, interval time.Duration) (Report, error) {
+	report, err := c.CheckAll(ctx)
 	if err != nil || interval <= 0 {
 		return report, err
 	}
@@ -114,11 +114,11 @@ func (c *Doctor) Watch(ctx context.Context, interval time.Duration) (Report, err
 	case <-ctx.Done():
 		return report, fmt.Errorf("check the table: %w", ctx.Err())
 	case <-time.After(interval):
-		return c.Examine(ctx)
+		return c.CheckAll(ctx)
 	}
 }
 
-func (c *Doctor) run(ctx context.Context, step func(*checkRun, context.Context) error) (Report, error) {
+func (c *Checker) run(ctx context.Context, step func(*checkRun, context.Context) error) (Report, error) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	conn, err := c.db.Pool().Acquire(ctx)
@@ -126,7 +126,7 @@ func (c *Doctor) run(ctx context.Context, step func(*checkRun, context.Context) 
 		return Report{}, c.db.Failed(err)
 	}
 	defer conn.Release()
-	r := &checkRun{Doctor: c, conn: conn}
+	r := &checkRun{Checker: c, conn: conn}
 	if err := step(r, ctx); err != nil {
 		return Report{}, c.db.Failed(err)
 	}
@@ -135,7 +135,7 @@ func (c *Doctor) run(ctx context.Context, step func(*checkRun, context.Context) 
 
 // checkRun is the state of one run of the checks, on one connection.
 type checkRun struct {
-	*Doctor
+	*Checker
 	conn        *pgxpool.Conn
 	server      Server
 	layout      rows.Layout

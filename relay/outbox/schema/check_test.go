@@ -13,7 +13,7 @@ import (
 
 func TestMain(m *testing.M) { database.Main(m) }
 
-func newChecker(d database.Database, db *outbox.DB) *schema.Doctor {
+func newChecker(d database.Database, db *outbox.DB) *schema.Checker {
 	return schema.New(db, d.Table, d.Mapping, schema.Use{})
 }
 

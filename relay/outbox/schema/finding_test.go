@@ -16,9 +16,9 @@ import (
 
 var presets = []string{"Relayfleet", "Lab", "StatusCodes", "Token", "Debezium"}
 
-func checkAll(t *testing.T, d *schema.Doctor) schema.Report {
+func checkAll(t *testing.T, d *schema.Checker) schema.Report {
 	t.Helper()
-	report, err := d.Examine(t.Context())
+	report, err := d.CheckAll(t.Context())
 	require.NoError(t, err)
 	return report
 }

@@ -46,7 +46,7 @@ func TestEachMissingGrantIsReported(t *testing.T) {
 			check := func() (schema.Report, error) {
 				db := d.Open(t)
 				defer db.Close()
-				return schema.New(db, d.Table, mapping, use).Examine(t.Context())
+				return schema.New(db, d.Table, mapping, use).CheckAll(t.Context())
 			}
 			report, err := check()
 			require.NoError(t, err)

@@ -142,7 +142,7 @@ func (r *checkRun) checkSequenceReuse(ctx context.Context) error {
 	return err
 }
 
-func (c *Doctor) grantSequence(s rows.Sequence, role string) string {
+func (c *Checker) grantSequence(s rows.Sequence, role string) string {
 	grant := fmt.Sprintf("GRANT SELECT ON SEQUENCE %s TO %s;\n", s.Name, quoted(role))
 	if s.Schema != "" && s.Schema != c.table.Schema && s.Schema != quoted(c.table.Schema) {
 		grant += fmt.Sprintf("GRANT USAGE ON SCHEMA %s TO %s;\n", s.Schema, quoted(role))
