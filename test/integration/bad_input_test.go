@@ -3,18 +3,16 @@ package integration
 import (
 	"net"
 	"net/url"
-	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/hack/authority"
 	"github.com/relayfleet/relayfleet/hack/database/pgbouncer"
-	"github.com/relayfleet/relayfleet/hack/service"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/impostor"
+	"github.com/relayfleet/relayfleet/test/testnet"
 	"github.com/relayfleet/relayfleet/test/volume"
 )
 
@@ -37,8 +35,8 @@ func restoreURI(f *fleet) { f.write("uri", f.uri()) }
 
 func badInputs(t *testing.T) []badInput {
 	t.Helper()
-	port := freePort(t)
-	proxy := impostor.New(t)
+	lateDatabase, lateBroker := testnet.UnusedAddress(t), testnet.UnusedAddress(t)
+	proxy := testnet.NewFakeServer(t)
 	return []badInput{
 		{
 			input:    "the file with the URI is missing",
@@ -60,9 +58,9 @@ func badInputs(t *testing.T) []badInput {
 		}, {
 			input: "the database cannot be reached",
 			breakIt: badURI(func(f *fleet) string {
-				return f.changedURI(func(u *url.URL) { u.Host = net.JoinHostPort(service.Loopback, strconv.Itoa(port)) })
+				return f.changedURI(func(u *url.URL) { u.Host = lateDatabase })
 			}),
-			fix:      func(f *fleet) { forward(f.t, port, database.Address()) },
+			fix:      func(f *fleet) { testnet.NewProxyAt(f.t, lateDatabase, database.Address()) },
 			database: report.Unreachable, broker: report.OK,
 		}, {
 			input: "the password is wrong",
@@ -89,15 +87,15 @@ func badInputs(t *testing.T) []badInput {
 		}, {
 			input: "a proxy claims that the server does not support TLS",
 			breakIt: func(f *fleet) {
-				proxy.Answer(func(conn net.Conn) {
+				proxy.Handle(func(conn net.Conn) {
 					_, _ = conn.Write([]byte("N"))
-					impostor.Listen(conn)
+					testnet.Discard(conn)
 				})
 				f.write("uri", f.changedURI(func(u *url.URL) { u.Host = proxy.Address() }))
 			},
 			fix: func(f *fleet) {
-				f.requireNoSecret(proxy.Heard())
-				proxy.Answer(impostor.Forward(database.Address()))
+				f.requireNoSecret(proxy.Received())
+				proxy.Handle(testnet.Forward(database.Address()))
 			},
 			database: report.TLSFailed, broker: report.OK,
 		}, {
@@ -146,9 +144,9 @@ func badInputs(t *testing.T) []badInput {
 		}, {
 			input: "the broker cannot be reached",
 			breakIt: func(f *fleet) {
-				f.settings.Kafka.BootstrapServers = []string{net.JoinHostPort(service.Loopback, strconv.Itoa(port+1))}
+				f.settings.Kafka.BootstrapServers = []string{lateBroker}
 			},
-			fix:      func(f *fleet) { forward(f.t, port+1, broker.Addresses()[0]) },
+			fix:      func(f *fleet) { testnet.NewProxyAt(f.t, lateBroker, broker.Addresses()[0]) },
 			database: report.OK, schema: report.OK, broker: report.Unreachable,
 		}, {
 			input:    "the topic does not exist",

@@ -42,8 +42,8 @@ func TestSlowSendsAndStallsRaiseShortestSafeLease(t *testing.T) {
 	f := newFleet(t)
 	f.lease = 30 * time.Second
 	f.settings.LeaseDurationSeconds = int(f.lease.Seconds())
-	l := newLink(t, broker.Addresses()[0], &produceFaults{counts: map[fate]int{}})
-	f.settings.Kafka.BootstrapServers = []string{l.address()}
+	l := newFaultProxy(t, broker.Addresses()[0], &produceFaults{})
+	f.settings.Kafka.BootstrapServers = []string{l.Address()}
 	f.consume()
 	r := f.start()
 	r.awaitRunning()

@@ -57,10 +57,10 @@ func TestOrderByKeyThatSkips(t *testing.T) {
 // ordered is a fleet of four relays with ordering by key. Each has its own proxy to the broker.
 type ordered struct {
 	*fleet
-	halt   bool
-	links  []*link
-	relays []*relay
-	sends  produceFaults
+	halt    bool
+	proxies []*faultProxy
+	relays  []*relay
+	sends   produceFaults
 	// stop ends the load.
 	stop       func() load.Produced
 	stopReplay func()
@@ -79,9 +79,8 @@ func newOrdered(t *testing.T, onFailed settings.OnFailed) *ordered {
 	for _, index := range rows.OrderIndexes(o.tables.Outbox(), settings.PresetRelayfleet.Mapping(), rows.Order{ByKey: true, Halt: o.halt}) {
 		o.exec(index.Create)
 	}
-	o.sends.counts = map[fate]int{}
 	for range 4 {
-		o.links = append(o.links, newLink(t, broker.Addresses()[0], &o.sends))
+		o.proxies = append(o.proxies, newFaultProxy(t, broker.Addresses()[0], &o.sends))
 	}
 	return o
 }
@@ -89,8 +88,8 @@ func newOrdered(t *testing.T, onFailed settings.OnFailed) *ordered {
 // begin starts the relays, the consumer, the load and the failures of produce requests.
 func (o *ordered) begin() {
 	o.t.Helper()
-	o.relays = make([]*relay, len(o.links))
-	for i := range o.links {
+	o.relays = make([]*relay, len(o.proxies))
+	for i := range o.proxies {
 		o.launch(i)
 	}
 	for _, r := range o.relays {
@@ -101,13 +100,13 @@ func (o *ordered) begin() {
 		Keys: 100, Hot: 0.3, Delayed: 0.05, MaxDelay: time.Second, EventsPerTransaction: 3, Writers: 3, RollBack: 0.1,
 	}, 300)
 	o.endFault = o.faults.Begin("produce requests fail", "all")
-	o.sends.set(fates{cutBefore: 2, cutAfter: 2, refused: 3, rejected: 2})
+	o.sends.set(faultRates{requestLost: 2, responseLost: 2, refused: 3, rejected: 2})
 }
 
 // launch starts relay i.
 func (o *ordered) launch(i int) {
 	o.t.Helper()
-	o.settings.Kafka.BootstrapServers = []string{o.links[i].address()}
+	o.settings.Kafka.BootstrapServers = []string{o.proxies[i].Address()}
 	o.relays[i] = o.start()
 }
 
@@ -143,7 +142,7 @@ func (o *ordered) requireFaults() {
 	o.t.Helper()
 	o.t.Logf("produce requests: %v; relays: %v; repaired: %d; tried again: %d; claimed again: %d", o.sends.counts, o.relayFaults,
 		o.replayed, o.count("attempts > 1"), o.count("generation > 1"))
-	for _, f := range []fate{cutBefore, cutAfter, refused, rejected} {
+	for _, f := range []produceFault{requestLost, responseLost, refused, rejected} {
 		require.Positive(o.t, o.sends.count(f), "%s", f)
 	}
 	require.Positive(o.t, o.count("attempts > 1"))
@@ -152,7 +151,7 @@ func (o *ordered) requireFaults() {
 // kill sends SIGKILL to relay i while an acknowledgement is pending, and replaces the relay.
 func (o *ordered) kill(i int) {
 	o.t.Helper()
-	release := o.links[i].catch(o.t)
+	release := o.proxies[i].holdNextResponse(o.t)
 	o.relays[i].kill()
 	release()
 	o.relayFaults["killed"]++
@@ -162,7 +161,7 @@ func (o *ordered) kill(i int) {
 // terminate is kill with SIGTERM.
 func (o *ordered) terminate(i int) {
 	o.t.Helper()
-	release := o.links[i].catch(o.t)
+	release := o.proxies[i].holdNextResponse(o.t)
 	require.NoError(o.t, o.relays[i].Signal(syscall.SIGTERM))
 	release()
 	require.Zero(o.t, o.relays[i].awaitExit())
@@ -173,7 +172,7 @@ func (o *ordered) terminate(i int) {
 // freeze stops relay i while an acknowledgement is pending, until other relays have taken over its claims.
 func (o *ordered) freeze(i int) {
 	o.t.Helper()
-	release := o.links[i].catch(o.t)
+	release := o.proxies[i].holdNextResponse(o.t)
 	require.NoError(o.t, o.relays[i].Freeze(o.t.Context()))
 	endFault := o.faults.Begin("freeze", o.relays[i].Name)
 	release()

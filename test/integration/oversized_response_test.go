@@ -6,9 +6,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	wire "github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 // The relay reports the problem, stays within its memory limit and recovers.
@@ -17,10 +17,10 @@ func TestRelaySurvivesOversizedDatabaseResponse(t *testing.T) {
 	f := newFleet(t)
 	f.produce(200)
 	f.consume()
-	proxy := wire.NewLiar(t, f.server.Address())
+	proxy := testnet.NewPostgresProxy(t, f.server.Address())
 	f.settings.Database.TLS = settings.TLS{Mode: settings.TLSDisable}
 	f.write("uri", proxy.URI(f.uri()))
-	proxy.Tell(func(client io.Writer, m wire.Message) error {
+	proxy.OnResponse(func(client io.Writer, m testnet.PostgresMessage) error {
 		if m.Kind != 'D' {
 			return m.Send(client)
 		}
@@ -36,8 +36,8 @@ func TestRelaySurvivesOversizedDatabaseResponse(t *testing.T) {
 		// The relay may see only a closed connection.
 		return c.State == report.Waiting && (c.Database.Code == report.DatabaseFailed || c.Database.Code == report.Unreachable)
 	})
-	proxy.Tell(nil)
-	proxy.Cut()
+	proxy.OnResponse(nil)
+	proxy.CloseConnections()
 	r.awaitRunning()
 	f.requireDelivered()
 	r.requireWithinDefaultMemory()
@@ -49,22 +49,22 @@ func TestRelaySurvivesOversizedBrokerResponse(t *testing.T) {
 	f := newFleet(t)
 	f.produce(200)
 	f.consume()
-	proxy := newLink(t, broker.Addresses()[0], &produceFaults{counts: map[fate]int{}})
-	f.settings.Kafka.BootstrapServers = []string{proxy.address()}
+	proxy := testnet.NewKafkaProxy(t, broker.Addresses()[0])
+	f.settings.Kafka.BootstrapServers = []string{proxy.Address()}
 	defer f.faults.Begin("oversized responses", "broker")()
-	proxy.flooding.Store(true)
+	proxy.OnResponse(testnet.Flood(1 << 30))
 	r := f.start()
 	for range 2 {
 		r.await("a broker failure", func(c report.Report) bool { return c.State == report.Waiting && c.Broker.Code != report.OK })
-		proxy.flooding.Store(false)
+		proxy.OnResponse(nil)
 		r.awaitRunning()
 		f.produce(200)
 		f.requireDelivered()
-		proxy.flooding.Store(true)
+		proxy.OnResponse(testnet.Flood(1 << 30))
 		f.produce(200)
 	}
 	r.await("a broker failure", func(c report.Report) bool { return c.State == report.Waiting && c.Broker.Code != report.OK })
-	proxy.flooding.Store(false)
+	proxy.OnResponse(nil)
 	f.requireDelivered()
 	r.requireWithinDefaultMemory()
 }

@@ -56,8 +56,8 @@ func TestNeverAcknowledgedRecordFailsAlone(t *testing.T) {
 	poison := f.addPoison()
 	f.produce(1000)
 	f.consume()
-	sends := &produceFaults{counts: map[fate]int{}, poison: []byte(poison)}
-	f.settings.Kafka.BootstrapServers = []string{newLink(t, broker.Addresses()[0], sends).address()}
+	sends := &produceFaults{poison: []byte(poison)}
+	f.settings.Kafka.BootstrapServers = []string{newFaultProxy(t, broker.Addresses()[0], sends).Address()}
 	f.settings.Kafka.Compression = settings.CompressionNone // The link has to find the event.
 	f.settings.Retry = settings.Retry{MaxAttempts: 3, BackoffSeconds: 1, MaxBackoffSeconds: 60}
 	defer f.faults.Begin("a record that the broker does not answer", "broker")()
@@ -67,6 +67,6 @@ func TestNeverAcknowledgedRecordFailsAlone(t *testing.T) {
 	require.NoError(t, v.Err())
 	require.EqualValues(t, 2000, f.count("status = 'SENT'"))
 	require.EqualValues(t, 1, f.count("status = 'FAILED' AND event_id = $1 AND last_error LIKE '%may have been published%'", poison))
-	require.GreaterOrEqual(t, sends.count(cutBefore), 3)
+	require.GreaterOrEqual(t, sends.count(requestLost), 3)
 	require.NotContains(t, r.log(), "dependency failed, claiming stopped", "the circuit breaker must stay closed")
 }

@@ -2,10 +2,8 @@ package integration
 
 import (
 	"encoding/json"
-	"encoding/pem"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,6 +15,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/authority"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 // secretPrefix contains the characters that URIs, JSON and SCRAM escape or use as separators.
@@ -135,14 +134,13 @@ func (f *fleet) useCertificate(certificate, key []byte) {
 // useOAuth gives the relay a token endpoint that responds through answer.
 func (f *fleet) useOAuth(answer func(w http.ResponseWriter, secret string)) {
 	f.t.Helper()
-	endpoint := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	endpoint := testnet.NewTokenEndpoint(f.t, func(w http.ResponseWriter, r *http.Request) {
 		_, secret, _ := r.BasicAuth()
 		answer(w, secret)
-	}))
-	f.t.Cleanup(endpoint.Close)
+	})
 	f.secrets = append(f.secrets, secretPrefix+"Client")
 	f.write("secret", secretPrefix+"Client")
-	f.write("issuer.crt", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: endpoint.Certificate().Raw})))
+	f.write("issuer.crt", string(endpoint.CA()))
 	f.useListener(passwords).Authentication = &settings.Authentication{Type: settings.OAuthBearer, OAuth: &settings.OAuth{
 		TokenEndpoint: endpoint.URL, ClientID: "relay", ClientSecretFile: filepath.Join(f.dir, "secret"), CAFile: filepath.Join(f.dir, "issuer.crt"),
 	}}

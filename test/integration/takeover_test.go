@@ -13,7 +13,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/test/effort"
-	"github.com/relayfleet/relayfleet/test/network"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 // backlog keeps a relay busy until a test has caught it in the middle of a batch.
@@ -117,9 +117,9 @@ func TestOutcomesThatArriveAfterTheLeaseOverwriteNothing(t *testing.T) {
 			AS 'BEGIN INSERT INTO public.settles VALUES (clock_timestamp()); RETURN NULL; END';
 		CREATE TRIGGER note_settle AFTER UPDATE OF sent_at ON outbox EXECUTE FUNCTION note_settle()`)
 	direct := f.settings.Database.URIFile
-	proxy := f.link()
-	f.settings.Database.URIFile = filepath.Join(f.dir, "uri-by-link")
-	f.write("uri-by-link", f.changedURI(func(u *url.URL) { u.Host = proxy.Address() }))
+	proxy := testnet.NewProxy(t, f.server.Address())
+	f.settings.Database.URIFile = filepath.Join(f.dir, "uri-by-proxy")
+	f.write("uri-by-proxy", f.changedURI(func(u *url.URL) { u.Host = proxy.Address() }))
 	late := f.start()
 	late.awaitRunning()
 	f.settings.Database.URIFile = direct
@@ -134,11 +134,11 @@ func TestOutcomesThatArriveAfterTheLeaseOverwriteNothing(t *testing.T) {
 }
 
 // holdBeyondLease returns whether outcomes of the relay have arrived late.
-func (f *fleet) holdBeyondLease(late *relay, proxy *network.Link) (arrived bool) {
+func (f *fleet) holdBeyondLease(late *relay, proxy *testnet.Proxy) (arrived bool) {
 	f.t.Helper()
 	f.produce(backlog)
 	late.freezeHolding(true) // Its next step is a settle.
-	require.NoError(f.t, proxy.Hold())
+	release := proxy.HoldRequests()
 	require.NoError(f.t, late.Thaw())
 	endFault := f.faults.Begin("network delay", late.Name)
 	time.Sleep(inFlight)
@@ -152,7 +152,7 @@ func (f *fleet) holdBeyondLease(late *relay, proxy *network.Link) (arrived bool)
 
 	var released time.Time
 	require.NoError(f.t, f.owner.QueryRow(f.t.Context(), "SELECT clock_timestamp()").Scan(&released))
-	require.NoError(f.t, proxy.Mend(f.t.Context()))
+	release()
 	endFault()
 	arrived = f.becomesTrue(fmt.Sprintf("SELECT EXISTS (SELECT FROM settles WHERE at > '%s')", released.Format(time.RFC3339Nano)), time.Second)
 	require.Equal(f.t, digest, f.tableDigest(), "the table is as the other relay left it")
@@ -160,18 +160,6 @@ func (f *fleet) holdBeyondLease(late *relay, proxy *network.Link) (arrived bool)
 	late.awaitRunning()
 	require.Equal(f.t, digest, f.tableDigest(), "the table is as the other relay left it")
 	return arrived
-}
-
-// link starts a fault-injecting proxy to the fleet's database.
-func (f *fleet) link() *network.Link {
-	f.t.Helper()
-	l, err := network.NewLink("database")
-	require.NoError(f.t, err)
-	f.t.Cleanup(l.Close)
-	server, err := url.Parse(f.uri())
-	require.NoError(f.t, err)
-	require.NoError(f.t, l.LeadTo(server.Host))
-	return l
 }
 
 // awaitReclaimed must be called promptly: a report covers only the last minute.
