@@ -14,6 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/testnet"
 	"github.com/relayfleet/relayfleet/test/volume"
 )
 
@@ -210,7 +211,7 @@ func TestServerStopsAndStarts(t *testing.T) {
 // A certificate for another address is what tells VerifyFull from VerifyCA.
 func TestHostNameIsVerified(t *testing.T) {
 	d := database.New(t)
-	d.WriteURI(t, strings.Replace(d.URI(d.Role), database.Server.Address(), database.NewProxy(t, "127.0.0.2").Address(), 1))
+	d.WriteURI(t, strings.Replace(d.URI(d.Role), database.Server.Address(), testnet.NewProxyAt(t, "127.0.0.2:0", database.Server.Address()).Address(), 1))
 	config := d.Config()
 	requireCode(t, outbox.TLSFailed, database.Open(t, config).Pool().Ping(t.Context()))
 	config.TLS.Mode = settings.TLSVerifyCA

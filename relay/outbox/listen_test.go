@@ -2,7 +2,6 @@ package outbox_test
 
 import (
 	"context"
-	"strings"
 	"testing"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 const listenTimeout = 30 * time.Second
@@ -76,13 +76,13 @@ func TestListenerReportsDisconnectAndReconnects(t *testing.T) {
 // Only a probe detects a connection that is open but delivers nothing.
 func TestListenerDetectsLostNotifications(t *testing.T) {
 	d := database.New(t)
-	p := database.NewProxy(t, "127.0.0.1")
-	d.WriteURI(t, strings.Replace(d.URI(d.Role), database.Server.Address(), p.Address(), 1))
+	p := testnet.NewProxy(t, database.Server.Address())
+	d.WriteURI(t, p.URI(d.URI(d.Role)))
 	db := d.Open(t)
 	require.NoError(t, db.Refresh(t.Context()))
 	l, changes := startListener(t, db, "outbox")
 	requireChange(t, changes, true)
-	p.SetMute(true)
+	p.DropResponses(true)
 	database.Exec(t, d.Owner, "SELECT pg_notify('outbox', '')")
 	select {
 	case working := <-changes:
@@ -91,7 +91,7 @@ func TestListenerDetectsLostNotifications(t *testing.T) {
 		require.Fail(t, "no state change was reported")
 	}
 	require.False(t, l.Working())
-	p.SetMute(false)
+	p.DropResponses(false)
 }
 
 // PgBouncer in transaction mode accepts LISTEN, then gives the session to another client.

@@ -1,7 +1,6 @@
 package outbox_test
 
 import (
-	"crypto/tls"
 	"net"
 	"strings"
 	"testing"
@@ -12,7 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/impostor"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 // The server accepts only TLS, and the system does not trust its CA.
@@ -32,16 +31,13 @@ func TestStricterTLSIsEnforcedAtTheServer(t *testing.T) {
 }
 
 func TestCertificateWithoutSubjectAltNameIsExplained(t *testing.T) {
-	d, server := database.New(t), impostor.New(t)
+	d, server := database.New(t), testnet.NewFakeServer(t)
 	d.WriteURI(t, strings.Replace(d.URI(d.Role), database.Server.Address(), server.Address(), 1))
 	ca, err := database.Server.Authority()
 	require.NoError(t, err)
 	connect := func(hosts ...string) *outbox.Problem {
-		pair, err := ca.Issue(authority.Request{CommonName: "127.0.0.1", Hosts: hosts})
-		require.NoError(t, err)
-		certificate, err := tls.X509KeyPair(pair.Certificate, pair.Key)
-		require.NoError(t, err)
-		server.Answer(reply("S", func(conn net.Conn) { impostor.Encrypt(conn, &tls.Config{Certificates: []tls.Certificate{certificate}}) }))
+		serverTLS := testnet.ServerTLS(t, ca, authority.Request{CommonName: "127.0.0.1", Hosts: hosts})
+		server.Handle(reply("S", func(conn net.Conn) { testnet.DiscardTLS(conn, serverTLS) }))
 		err = d.Open(t).Refresh(t.Context())
 		requireCode(t, outbox.TLSFailed, err)
 		return outbox.Classify(err)

@@ -11,7 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/impostor"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 const (
@@ -34,30 +34,30 @@ func reply(answer string, next func(net.Conn)) func(net.Conn) {
 // An unverified server receives neither user name nor password. The same DB works once the real server responds.
 func TestUntrustedDatabaseReceivesNoCredentials(t *testing.T) {
 	d := database.New(t)
-	server := impostor.New(t)
+	server := testnet.NewFakeServer(t)
 	d.WriteURI(t, strings.Replace(d.URI(d.Role), database.Server.Address(), server.Address(), 1))
 	ca, err := database.Server.Authority()
 	require.NoError(t, err)
 	plain := map[string]func(net.Conn){
-		"no TLS":                             reply("N", impostor.Listen),
-		"an error instead of an answer":      reply("E", impostor.Listen),
-		"TLS, and plain text in front of it": reply("S"+cleartextPasswordRequest, impostor.Listen),
-		"no TLS, and a password request":     reply("N"+cleartextPasswordRequest, impostor.Listen),
+		"no TLS":                             reply("N", testnet.Discard),
+		"an error instead of an answer":      reply("E", testnet.Discard),
+		"TLS, and plain text in front of it": reply("S"+cleartextPasswordRequest, testnet.Discard),
+		"no TLS, and a password request":     reply("N"+cleartextPasswordRequest, testnet.Discard),
 	}
 	refuse := func(name string, config outbox.Config, answer func(net.Conn)) {
 		t.Run(name, func(t *testing.T) {
 			db := database.Open(t, config)
-			server.Answer(answer)
+			server.Handle(answer)
 			requireCode(t, outbox.TLSFailed, db.Pool().Ping(t.Context()))
 			requireCode(t, outbox.TLSFailed, db.Refresh(t.Context()))
-			require.NotContains(t, server.Heard(), d.Role)
-			require.NotContains(t, server.Heard(), database.Server.Password(d.Role))
-			server.Answer(impostor.Forward(database.Server.Address()))
+			require.NotContains(t, server.Received(), d.Role)
+			require.NotContains(t, server.Received(), database.Server.Password(d.Role))
+			server.Handle(testnet.Forward(database.Server.Address()))
 			require.NoError(t, db.Pool().Ping(t.Context()))
 		})
 	}
-	for name, tlsConfig := range impostor.Unacceptable(t, ca) {
-		refuse(name, d.Config(), reply("S", func(conn net.Conn) { impostor.Encrypt(conn, tlsConfig) }))
+	for name, tlsConfig := range testnet.UntrustedTLS(t, ca) {
+		refuse(name, d.Config(), reply("S", func(conn net.Conn) { testnet.DiscardTLS(conn, tlsConfig) }))
 	}
 	unverified := d.Config()
 	unverified.TLS.Mode, unverified.TLS.CAFile = settings.TLSRequire, ""
@@ -68,8 +68,8 @@ func TestUntrustedDatabaseReceivesNoCredentials(t *testing.T) {
 
 func TestCleartextPasswordIsNotSentWithoutTLS(t *testing.T) {
 	d := database.New(t)
-	server := impostor.New(t)
-	server.Answer(func(conn net.Conn) {
+	server := testnet.NewFakeServer(t)
+	server.Handle(func(conn net.Conn) {
 		_, _ = conn.Read(make([]byte, 1<<10))
 		_, _ = io.WriteString(conn, cleartextPasswordRequest)
 		_, _ = conn.Read(make([]byte, 1<<10))
@@ -79,10 +79,10 @@ func TestCleartextPasswordIsNotSentWithoutTLS(t *testing.T) {
 	config := d.Config()
 	config.TLS.Mode = settings.TLSDisable
 	requireCode(t, outbox.TLSTooWeak, database.Open(t, config).Pool().Ping(t.Context()))
-	require.Contains(t, server.Heard(), d.Role)
-	require.NotContains(t, server.Heard(), database.Server.Password(d.Role))
+	require.Contains(t, server.Received(), d.Role)
+	require.NotContains(t, server.Received(), database.Server.Password(d.Role))
 
 	d.WriteURI(t, uri+"?require_auth=password")
 	requireCode(t, outbox.Unreachable, database.Open(t, config).Pool().Ping(t.Context()))
-	require.Contains(t, server.Heard(), database.Server.Password(d.Role), "require_auth=password allows it")
+	require.Contains(t, server.Received(), database.Server.Password(d.Role), "require_auth=password allows it")
 }

@@ -21,13 +21,14 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/effort"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 // openWithFaultyServer connects a store through a proxy that can rewrite the server's messages.
-func openWithFaultyServer(t *testing.T) (table, *database.Liar, *rows.Store) {
+func openWithFaultyServer(t *testing.T) (table, *testnet.PostgresProxy, *rows.Store) {
 	t.Helper()
 	d := open(t, "Relayfleet", outbox.Table{Schema: "public", Name: "outbox"})
-	proxy := database.NewLiar(t, database.Server.Address())
+	proxy := testnet.NewPostgresProxy(t, database.Server.Address())
 	d.WriteURI(t, proxy.URI(d.URI(d.Role)))
 	db := database.Open(t, outbox.Config{
 		Database:         settings.Database{URIFile: d.URIFile, TLS: settings.TLS{Mode: settings.TLSDisable}},
@@ -40,12 +41,12 @@ func openWithFaultyServer(t *testing.T) (table, *database.Liar, *rows.Store) {
 }
 
 // endless sends messages of one kind until the client disconnects.
-func endless(kind byte, body func(n int) []byte) database.Lie {
-	return func(client io.Writer, _ database.Message) error {
+func endless(kind byte, body func(n int) []byte) testnet.PostgresHandler {
+	return func(client io.Writer, _ testnet.PostgresMessage) error {
 		var many bytes.Buffer
 		for n := 0; ; {
 			for many.Reset(); many.Len() < 1<<16; n++ {
-				_ = database.Message{Kind: kind, Body: body(n)}.Send(&many)
+				_ = testnet.PostgresMessage{Kind: kind, Body: body(n)}.Send(&many)
 			}
 			if _, err := client.Write(many.Bytes()); err != nil {
 				return err
@@ -55,8 +56,8 @@ func endless(kind byte, body func(n int) []byte) database.Lie {
 }
 
 // on applies the fault only to messages of one kind.
-func on(kind byte, fault database.Lie) database.Lie {
-	return func(client io.Writer, m database.Message) error {
+func on(kind byte, fault testnet.PostgresHandler) testnet.PostgresHandler {
+	return func(client io.Writer, m testnet.PostgresMessage) error {
 		if m.Kind != kind {
 			return m.Send(client)
 		}
@@ -68,8 +69,8 @@ func on(kind byte, fault database.Lie) database.Lie {
 // afterwards.
 func TestFaultyServerCostsBoundedMemory(t *testing.T) {
 	text := bytes.Repeat([]byte("x"), 1000)
-	huge := func(kind byte) database.Lie {
-		return func(client io.Writer, _ database.Message) error {
+	huge := func(kind byte) testnet.PostgresHandler {
+		return func(client io.Writer, _ testnet.PostgresMessage) error {
 			_, _ = client.Write(binary.BigEndian.AppendUint32([]byte{kind}, 1<<30))
 			for {
 				if _, err := client.Write(text); err != nil {
@@ -78,18 +79,18 @@ func TestFaultyServerCostsBoundedMemory(t *testing.T) {
 			}
 		}
 	}
-	for name, fault := range map[string]database.Lie{
+	for name, fault := range map[string]testnet.PostgresHandler{
 		"notices":       endless('N', func(int) []byte { return append(append([]byte{'M'}, text...), 0, 0) }),
 		"notifications": endless('A', func(int) []byte { return append(append([]byte{0, 0, 0, 1, 'c', 0}, text...), 0) }),
 		"parameters":    endless('S', func(n int) []byte { return append(fmt.Appendf(nil, "%d\x00", n), append(text, 0)...) }),
 		"a huge row":    on('D', huge('D')),
 		"a huge error":  huge('E'),
 		"huge key data": huge('K'),
-		"endless rows": on('D', func(client io.Writer, m database.Message) error {
+		"endless rows": on('D', func(client io.Writer, m testnet.PostgresMessage) error {
 			return endless('D', func(int) []byte { return m.Body })(client, m)
 		}),
 		"unknown message type": endless('?', func(int) []byte { return text }),
-		"slow bytes": func(client io.Writer, m database.Message) error {
+		"slow bytes": func(client io.Writer, m testnet.PostgresMessage) error {
 			var whole bytes.Buffer
 			_ = m.Send(&whole)
 			for _, b := range whole.Bytes() {
@@ -107,7 +108,7 @@ func TestFaultyServerCostsBoundedMemory(t *testing.T) {
 			d.Insert(t, 3)
 			awaitClaim(t, store, event.ClaimRequest{Rows: 1})
 
-			proxy.Tell(fault)
+			proxy.OnResponse(fault)
 			begin := time.Now()
 			_, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 1})
 			require.Error(t, err)
@@ -117,8 +118,8 @@ func TestFaultyServerCostsBoundedMemory(t *testing.T) {
 			runtime.ReadMemStats(&m)
 			require.Less(t, m.HeapInuse, uint64(300<<20), "all of these tests together")
 
-			proxy.Tell(nil)
-			proxy.Cut()
+			proxy.OnResponse(nil)
+			proxy.CloseConnections()
 			awaitClaim(t, store, event.ClaimRequest{Rows: 10})
 		})
 	}
@@ -142,7 +143,7 @@ func TestStoreSurvivesCorruptServerMessages(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(seed, uint64(n)))
 			d.Insert(t, 500)
-			proxy.Tell(garble(random))
+			proxy.OnResponse(garble(random))
 			failed := 0
 			for range *garbled {
 				batch, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 3})
@@ -154,8 +155,8 @@ func TestStoreSurvivesCorruptServerMessages(t *testing.T) {
 				_, _ = store.Backlog(t.Context())
 			}
 			require.Positive(t, failed)
-			proxy.Tell(nil)
-			proxy.Cut()
+			proxy.OnResponse(nil)
+			proxy.CloseConnections()
 			require.Eventually(t, func() bool {
 				_, err := store.Backlog(t.Context())
 				return err == nil
@@ -172,8 +173,8 @@ func sent(b event.Batch) []event.Settlement {
 var garbled = flag.Int("garbled", 30, "number of claims against each server that corrupts messages")
 
 // garble changes one message in twenty.
-func garble(random *rand.Rand) database.Lie {
-	return func(client io.Writer, m database.Message) error {
+func garble(random *rand.Rand) testnet.PostgresHandler {
+	return func(client io.Writer, m testnet.PostgresMessage) error {
 		if random.IntN(20) > 0 {
 			return m.Send(client)
 		}

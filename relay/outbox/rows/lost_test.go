@@ -2,7 +2,6 @@ package rows_test
 
 import (
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 const (
@@ -24,8 +24,8 @@ func TestClaimWithLostResponseIsRecovered(t *testing.T) {
 	direct := database.New(t)
 	d := direct
 	d.URIFile = filepath.Join(t.TempDir(), "uri")
-	p := database.NewProxy(t, "127.0.0.1")
-	d.WriteURI(t, strings.Replace(d.URI(d.Role), database.Server.Address(), p.Address(), 1))
+	p := testnet.NewProxy(t, database.Server.Address())
+	d.WriteURI(t, p.URI(d.URI(d.Role)))
 	store := newStore(t, d)
 	require.Empty(t, claim(t, store, 10).Events, "the statements are prepared now")
 	others := newStore(t, direct)
@@ -33,7 +33,7 @@ func TestClaimWithLostResponseIsRecovered(t *testing.T) {
 	theirs := claim(t, others, 1)
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) SELECT gen_random_uuid() FROM generate_series(1, 3)")
 
-	p.SetMute(true)
+	p.DropResponses(true)
 	failed := make(chan error, 1)
 	go func() {
 		_, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 10})
@@ -42,12 +42,12 @@ func TestClaimWithLostResponseIsRecovered(t *testing.T) {
 	require.Eventually(t, func() bool {
 		return database.Query[int64](t, d.Owner, "SELECT count(*) FROM outbox WHERE status = 'INPROGRESS'") == 4
 	}, patience, often)
-	p.Cut()
+	p.CloseConnections()
 	err := <-failed
 	require.Error(t, err)
 	require.Equal(t, outbox.Unreachable, outbox.Classify(err).Code)
 
-	p.SetMute(false)
+	p.DropResponses(false)
 	batch := claim(t, store, 10)
 	require.Len(t, batch.Events, 3)
 	require.Equal(t, 1, batch.Events[0].Attempts)

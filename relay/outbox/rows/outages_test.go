@@ -3,7 +3,6 @@ package rows_test
 import (
 	"context"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 // leasesEnd ends all leases at this moment of the database's clock.
@@ -22,16 +22,16 @@ const leasesEnd = "UPDATE outbox SET lease_until = clock_timestamp() WHERE statu
 type distant struct {
 	*rows.Store
 	database.Database
-	*database.Proxy
+	*testnet.Proxy
 }
 
 func newDistant(t *testing.T) distant {
 	t.Helper()
 	d := database.New(t)
 	direct := d
-	p := database.NewProxy(t, "127.0.0.1")
+	p := testnet.NewProxy(t, database.Server.Address())
 	d.URIFile = filepath.Join(t.TempDir(), "uri")
-	d.WriteURI(t, strings.Replace(d.URI(d.Role), database.Server.Address(), p.Address(), 1))
+	d.WriteURI(t, p.URI(d.URI(d.Role)))
 	store := newStore(t, d)
 	require.Empty(t, claim(t, store, 10).Events, "it has reached its database once")
 	return distant{store, direct, p}
@@ -40,11 +40,11 @@ func newDistant(t *testing.T) distant {
 // outage has the leases end while the database is cut off.
 func (d distant) outage(t *testing.T) {
 	t.Helper()
-	d.SetAway(true)
+	d.SetDown(true)
 	database.Exec(t, d.Owner, leasesEnd)
 	_, err := d.Claim(t.Context(), event.ClaimRequest{Rows: 10})
 	require.Equal(t, outbox.Unreachable, outbox.Classify(err).Code)
-	d.SetAway(false)
+	d.SetDown(false)
 }
 
 // Whose claim it was does not matter: nobody could reach the database.
