@@ -13,13 +13,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 // Metrics name every fleet of the cluster, so they are not public.
 func TestMetricsRequireAuthorization(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	address := freeAddress(t)
+	address := testnet.UnusedAddress(t)
 	f.create(f.outbox())
 	f.startOperator(func(o *Options) { o.MetricsAddress, o.Metrics = address, nil })
 	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, reasonRelaysNotReady)

@@ -20,6 +20,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/namespaces"
 	"github.com/relayfleet/relayfleet/controllers/resources"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 // The second operator names the owner, is not ready, and takes over when the Lease expires.
@@ -31,7 +32,7 @@ func TestTwoOperatorsDoNotWorkInOneNamespace(t *testing.T) {
 	f.markDeployed(1)
 	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, reasonRelaysRunning)
 
-	probes := freeAddress(t)
+	probes := testnet.UnusedAddress(t)
 	f.startOperator(func(o *Options) { o.Pod.Namespace, o.RelayImage, o.ProbeAddress = "team-b", "b", probes })
 	ready := func() (int, string) {
 		response, err := http.Get("http://" + probes + "/readyz?verbose")

@@ -19,6 +19,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/decoding"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 // storeWith sets a field as the CRD of another version would have allowed.
@@ -61,7 +62,7 @@ func TestUndecodableObjectDoesNotStopOthers(t *testing.T) {
 	f.create(broken)
 	f.storeWith(broken, "many", "spec", "batchSize")
 	f.create(f.outbox())
-	address, registry := freeAddress(t), prometheus.NewRegistry()
+	address, registry := testnet.UnusedAddress(t), prometheus.NewRegistry()
 	f.startOperator(func(o *Options) { o.ProbeAddress, o.Metrics = address, registry })
 	series := func() string {
 		families, err := registry.Gather()
