@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/hack/database/postgres"
-	"github.com/relayfleet/relayfleet/test/network"
+	"github.com/relayfleet/relayfleet/test/chaos/network"
 )
 
 func clockFaults() []Fault {

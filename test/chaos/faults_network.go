@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/report"
-	"github.com/relayfleet/relayfleet/test/network"
+	"github.com/relayfleet/relayfleet/test/chaos/network"
 )
 
 // TCP hides packet loss and reordering. A program sees only jitter and connections that end in mid-message.

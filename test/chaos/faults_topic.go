@@ -14,8 +14,8 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/chaos/network"
 	"github.com/relayfleet/relayfleet/test/load"
-	"github.com/relayfleet/relayfleet/test/network"
 )
 
 func topicFaults() []Fault {

@@ -22,8 +22,8 @@ import (
 	"github.com/relayfleet/relayfleet/hack/database/postgres"
 	"github.com/relayfleet/relayfleet/hack/service"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/chaos/network"
 	"github.com/relayfleet/relayfleet/test/load"
-	"github.com/relayfleet/relayfleet/test/network"
 	"github.com/relayfleet/relayfleet/test/relays"
 )
 
