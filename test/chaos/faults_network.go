@@ -15,7 +15,7 @@ import (
 func networkFaults() []Fault {
 	delay := func(l *network.Link) error { return l.Delay(150*time.Millisecond, 50*time.Millisecond) }
 	reset := func(l *network.Link) error { return l.Reset(20 * time.Millisecond) }
-	truncate := func(l *network.Link) error { return l.Break(3000) }
+	truncate := func(l *network.Link) error { return l.CloseAfterBytes(3000) }
 	return []Fault{
 		{Name: "network between a relay and the database cut", Inject: disruptDatabase((*network.Link).Cut)},
 		{Name: "network between a relay and the database frozen", Inject: disruptDatabase((*network.Link).Freeze)},
@@ -126,7 +126,7 @@ func withDisruption(ctx context.Context, links []*network.Link, disrupt func(*ne
 		if err := disrupt(link); err != nil {
 			return 0, err
 		}
-		defer func() { err = errors.Join(err, link.Mend(ctx)) }()
+		defer func() { err = errors.Join(err, link.Restore(ctx)) }()
 	}
 	return observe()
 }

@@ -33,7 +33,7 @@ func restartPooler(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 		}
 		return hits, nil
 	}, func() error {
-		if err := site.Database.LeadTo(s.Database.Address()); err != nil {
+		if err := site.Database.SetUpstream(s.Database.Address()); err != nil {
 			return err
 		}
 		return s.setPooling(ctx, site, settings.PoolingSession)
@@ -63,7 +63,7 @@ func (s *System) startPooler(ctx context.Context, site *Site) (*pgbouncer.Pooler
 	if err != nil {
 		return nil, err
 	}
-	return pooler, site.Database.LeadTo(pooler.Address())
+	return pooler, site.Database.SetUpstream(pooler.Address())
 }
 
 // setPooling restarts the site's relays with this pooling mode.

@@ -95,7 +95,7 @@ func (s *System) freezeWithClaims(ctx context.Context, pod *Pod, delivered bool)
 		if err := link.Delay(brokerDelay, brokerDelay/2); err != nil {
 			return 0, err
 		}
-		defer func() { err = errors.Join(err, link.Mend(ctx)) }()
+		defer func() { err = errors.Join(err, link.Restore(ctx)) }()
 	}
 	for began := time.Now(); time.Since(began) < waitTimeout; {
 		if err := pod.Relay().Freeze(ctx); err != nil {

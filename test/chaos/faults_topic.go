@@ -90,7 +90,7 @@ func throttleRelays(ctx context.Context, s *System, r *rand.Rand) (hits int, err
 func slowLeader(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 	slow := func(l *network.Link) error { return l.Delay(slowClaimAge, 0) }
 	if r.IntN(2) == 0 {
-		slow = func(l *network.Link) error { return l.Narrow(lowBandwidth) }
+		slow = func(l *network.Link) error { return l.LimitBandwidth(lowBandwidth) }
 	}
 	return withDisruption(ctx, []*network.Link{pick(r, pick(r, s.Sites).Brokers)}, slow, func() (int, error) { return s.awaitSlowClaims(ctx) })
 }

@@ -201,7 +201,7 @@ func (s *System) connectBrokerLinks() error {
 	}
 	for listener, brokerLinks := range links {
 		for broker, address := range s.Brokers.ListenerAddresses(listener) {
-			if err := brokerLinks[broker].LeadTo(address); err != nil {
+			if err := brokerLinks[broker].SetUpstream(address); err != nil {
 				return err
 			}
 		}
@@ -256,7 +256,7 @@ func (s *System) SetPrimary(server *postgres.Server) error {
 		links = append(links, site.Database)
 	}
 	for _, link := range links {
-		if err := link.LeadTo(server.Address()); err != nil {
+		if err := link.SetUpstream(server.Address()); err != nil {
 			return err
 		}
 	}

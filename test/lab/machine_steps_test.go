@@ -313,7 +313,7 @@ func (m *machine) awaitOwnerSessions(r *rapid.T) {
 			owners++
 		}
 	}
-	require.Eventually(r, func() bool { return m.Keepers(m.t) == owners }, waitTimeout, time.Millisecond)
+	require.Eventually(r, func() bool { return m.LockHolders(m.t) == owners }, waitTimeout, time.Millisecond)
 }
 
 // wrongClock shifts a claim's local start time, which must not affect any decision of the database.
@@ -376,7 +376,7 @@ func (m *machine) purgeRows(r *rapid.T) {
 
 // endSessions ends all ownership sessions, so relays must acquire the table again.
 func (m *machine) endSessions(r *rapid.T) {
-	m.EndKeepers(m.t)
+	m.TerminateLockHolders(m.t)
 	for _, h := range m.relays {
 		h.owns = false
 	}

@@ -175,7 +175,7 @@ func TestClaimFailsAfterOwnershipSessionEnds(t *testing.T) {
 	d := database.New(t)
 	first := newRelay(t, d, 1, 7)
 	first.requireOwns()
-	d.EndKeepers(t)
+	d.TerminateLockHolders(t)
 	first.requireClaimsNothing()
 	other := newRelay(t, d, 2, 7)
 	other.requireOwns()
@@ -197,7 +197,7 @@ func TestOwnershipSessionReconnectsAtConnectionLimit(t *testing.T) {
 	database.Exec(t, super, "ALTER ROLE "+d.Role+" CONNECTION LIMIT 3")
 	r := newRelay(t, d, 1, 7)
 	r.requireOwns()
-	d.EndKeepers(t)
+	d.TerminateLockHolders(t)
 	var conns []*pgxpool.Conn
 	for range 3 {
 		conn, err := r.db.Pool().Acquire(t.Context())
@@ -221,7 +221,7 @@ func TestTakeoverWaitsForRunningClaim(t *testing.T) {
 	require.Eventually(t, func() bool {
 		return database.Query[int](t, d.Owner, "SELECT count(*)::int FROM pg_locks WHERE objid = 42 AND NOT granted") == 1
 	}, waitTimeout, pollInterval)
-	d.EndKeepers(t)
+	d.TerminateLockHolders(t)
 	other := newRelay(t, d, 2, 7)
 	other.requireRefused(outbox.RelaysOfBefore)
 	database.Exec(t, d.Owner, "SELECT pg_advisory_unlock(42)")
@@ -325,7 +325,7 @@ func TestIncompatibleClaimsNeverOverlap(t *testing.T) {
 	}
 	for ctx.Err() == nil {
 		time.Sleep(50 * time.Millisecond)
-		d.EndKeepers(t)
+		d.TerminateLockHolders(t)
 	}
 	working.Wait()
 	require.Equal(t, len(kinds), database.Query[int](t, d.Owner, "SELECT count(DISTINCT who)::int FROM claims"), "every fleet and contract has claimed")

@@ -1,4 +1,5 @@
-// Package network is the way between relays and their servers, for tests that disturb it.
+// Package network injects network faults between relays and servers, with toxiproxy. Unlike the proxies of
+// test/testnet, its links also work outside a test, for the soak command.
 package network
 
 import (
@@ -15,11 +16,10 @@ import (
 	"github.com/relayfleet/relayfleet/hack/service"
 )
 
-// Link is the way from relays to one server. It passes everything on
-// until it is told otherwise; Mend ends whatever it was told.
+// Link is a TCP proxy for one server. Faults stay in effect until Restore.
 type Link struct{ proxy *toxiproxy.Proxy }
 
-// NewLink makes a link on loopback that leads nowhere before LeadTo.
+// NewLink listens on loopback. Connections fail until SetUpstream is called.
 func NewLink(name string) (*Link, error) {
 	server := toxiproxy.NewServer(toxiproxy.NewMetricsContainer(prometheus.NewRegistry()), zerolog.Nop())
 	proxy := toxiproxy.NewProxy(server, name, net.JoinHostPort(service.Loopback, "0"), "")
@@ -32,8 +32,8 @@ func NewLink(name string) (*Link, error) {
 // Address is where the relays connect to.
 func (l *Link) Address() string { return l.proxy.Listen }
 
-// LeadTo makes the link lead to another server; its connections end.
-func (l *Link) LeadTo(address string) error {
+// SetUpstream changes the server and closes all connections.
+func (l *Link) SetUpstream(address string) error {
 	return l.update(&toxiproxy.Proxy{Listen: l.proxy.Listen, Upstream: address, Enabled: true})
 }
 
@@ -49,15 +49,10 @@ func (l *Link) update(to *toxiproxy.Proxy) error {
 	return nil
 }
 
-// Freeze lets nothing pass any more; connections stay, as when a machine vanishes.
+// Freeze drops all traffic but keeps the connections open, as when a machine disappears.
 func (l *Link) Freeze() error { return l.both(`"type": "timeout", "attributes": {"timeout": 0}`) }
 
-// Hold keeps whatever the relays send, and Mend delivers it.
-func (l *Link) Hold() error {
-	return l.add("upstream", fmt.Sprintf(`"type": "latency", "attributes": {"latency": %d}`, (24*time.Hour).Milliseconds()))
-}
-
-// Delay makes everything take longer, each way, by up to jitter more or less.
+// Delay adds latency in both directions.
 func (l *Link) Delay(by, jitter time.Duration) error {
 	return l.both(fmt.Sprintf(`"type": "latency", "attributes": {"latency": %d, "jitter": %d}`, by.Milliseconds(), jitter.Milliseconds()))
 }
@@ -67,14 +62,13 @@ func (l *Link) Reset(after time.Duration) error {
 	return l.both(fmt.Sprintf(`"type": "reset_peer", "attributes": {"timeout": %d}`, after.Milliseconds()))
 }
 
-// Narrow lets only so many bytes pass in a second, each way.
-func (l *Link) Narrow(bytesPerSecond int) error {
+// LimitBandwidth limits the rate in both directions.
+func (l *Link) LimitBandwidth(bytesPerSecond int) error {
 	return l.both(fmt.Sprintf(`"type": "bandwidth", "attributes": {"rate": %d}`, max(1, bytesPerSecond>>10)))
 }
 
-// Break ends each connection after it has carried so many bytes to the relay: in the
-// middle of an answer.
-func (l *Link) Break(afterBytes int) error {
+// CloseAfterBytes closes each connection after afterBytes of responses, usually in the middle of one.
+func (l *Link) CloseAfterBytes(afterBytes int) error {
 	return l.add("downstream", fmt.Sprintf(`"type": "limit_data", "attributes": {"bytes": %d}`, afterBytes))
 }
 
@@ -87,19 +81,18 @@ func (l *Link) both(toxic string) error {
 
 func (l *Link) add(direction, toxic string) error {
 	if _, err := l.proxy.Toxics.AddToxicJson(strings.NewReader(fmt.Sprintf(`{"stream": %q, %s}`, direction, toxic))); err != nil {
-		return fmt.Errorf("disturb link %s: %w", l.proxy.Name, err)
+		return fmt.Errorf("add a fault to link %s: %w", l.proxy.Name, err)
 	}
 	return nil
 }
 
-// Mend makes the link as it was. Connections that were frozen end: what they have not
-// carried is lost, as after any long interruption.
-func (l *Link) Mend(ctx context.Context) error {
+// Restore removes all faults. Frozen connections are closed and their data is lost.
+func (l *Link) Restore(ctx context.Context) error {
 	l.proxy.Toxics.ResetToxics(ctx)
 	if l.proxy.Enabled {
 		return nil
 	}
-	return l.LeadTo(l.proxy.Upstream)
+	return l.SetUpstream(l.proxy.Upstream)
 }
 
 // Close ends the link and all its connections.

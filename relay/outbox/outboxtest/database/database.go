@@ -170,14 +170,14 @@ func (d Database) HasVirtualColumns(t testing.TB) bool {
 const lockHolders = `WITH holders AS MATERIALIZED (SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND objsubid = 2 AND mode = 'ExclusiveLock'
 	AND database = (SELECT oid FROM pg_database WHERE datname = current_database())) `
 
-// Keepers counts the relays that hold an ownership lock in this database.
-func (d Database) Keepers(t testing.TB) int {
+// LockHolders counts the relays that hold an ownership lock in this database.
+func (d Database) LockHolders(t testing.TB) int {
 	t.Helper()
 	return Query[int](t, d.Owner, lockHolders+"SELECT count(DISTINCT pid)::int FROM holders")
 }
 
-// EndKeepers terminates the sessions that hold an ownership lock, as a failover does.
-func (d Database) EndKeepers(t testing.TB) {
+// TerminateLockHolders terminates the sessions that hold an ownership lock, as a failover does.
+func (d Database) TerminateLockHolders(t testing.TB) {
 	t.Helper()
 	super, err := Server.Connect(t.Context(), d.Name)
 	require.NoError(t, err)
