@@ -40,8 +40,8 @@ type Config struct {
 const (
 	// defaultMessageBytes is Kafka's default, assumed for a topic whose limit cannot be read.
 	defaultMessageBytes = 1 << 20
-	// answerMargin is added to read timeouts, so that the broker's own timeout error arrives first.
-	answerMargin = 2 * time.Second
+	// responseMargin is added to read timeouts, so that the broker's own timeout error arrives first.
+	responseMargin = 2 * time.Second
 )
 
 func (c Config) withDefaults() (Config, error) {
@@ -78,22 +78,22 @@ var codecs = map[settings.Compression]sarama.CompressionCodec{
 var kafkaVersion = sarama.V3_9_0_0
 
 // sarama disables the library's retries and background work: only this package knows the deadline.
-func (c Config) sarama(g *gate, l *login) *sarama.Config {
+func (c Config) sarama(d *dialer, l *login) *sarama.Config {
 	s := sarama.NewConfig()
 	s.ClientID = c.ClientID
 	s.Version = kafkaVersion
 	s.Net.Proxy.Enable = true
-	s.Net.Proxy.Dialer = g
+	s.Net.Proxy.Dialer = d
 	s.Net.MaxOpenRequests = 1
 	s.Net.DialTimeout = c.RequestTimeout
-	s.Net.ReadTimeout = c.RequestTimeout + answerMargin
-	s.Net.WriteTimeout = c.RequestTimeout + answerMargin
+	s.Net.ReadTimeout = c.RequestTimeout + responseMargin
+	s.Net.WriteTimeout = c.RequestTimeout + responseMargin
 	l.configure(s)
 	s.Metadata.Full = false
 	s.Metadata.AllowAutoTopicCreation = false
 	s.Metadata.SingleFlight = false
 	s.Metadata.RefreshFrequency = 0
 	s.Metadata.Retry.Max = 0
-	s.Metadata.Timeout = c.RequestTimeout + answerMargin
+	s.Metadata.Timeout = c.RequestTimeout + responseMargin
 	return s
 }

@@ -154,7 +154,7 @@ func (c *Credentials) recordTest(tried *candidate, err error) {
 
 // test requests metadata on a separate connection. Any response proves that the login works.
 func (c *Credentials) test(ctx context.Context, l *login) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*(c.config.RequestTimeout+answerMargin))
+	ctx, cancel := context.WithTimeout(ctx, 2*(c.config.RequestTimeout+responseMargin))
 	defer cancel()
 	if err := l.prepare(ctx); err != nil {
 		return err

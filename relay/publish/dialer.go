@@ -154,5 +154,3 @@ func (c *deadlineConn) Close() error {
 	c.dialer.mu.Unlock()
 	return c.Conn.Close()
 }
-
-type gate = dialer

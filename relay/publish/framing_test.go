@@ -43,7 +43,7 @@ type readerConn struct {
 func (s readerConn) Read(p []byte) (int, error) { return s.Reader.Read(p) }
 
 // Responses pass unchanged or are refused, regardless of read boundaries.
-func FuzzAnswers(f *testing.F) {
+func FuzzResponses(f *testing.F) {
 	f.Add([]byte("\x00\x00\x00\x05abcde\x00\x00\x00\x04abcd"))
 	f.Add([]byte("\x15\x03\x03\x00\x02\x02\x28"))
 	f.Add([]byte("\x00\x00\x00\x04abcd\x7f\xff\xff\xff"))

@@ -107,7 +107,7 @@ func (p *Producer) deliver(ctx context.Context, d *delivery, deadline *event.Dea
 func (p *Producer) Probe(ctx context.Context) error {
 	at, ok := ctx.Deadline()
 	if !ok {
-		at = time.Now().Add(p.config.RequestTimeout + answerMargin)
+		at = time.Now().Add(p.config.RequestTimeout + responseMargin)
 	}
 	deadline := event.NewDeadline(at)
 	bounded, release, err := p.acquire(ctx, deadline)

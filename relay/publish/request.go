@@ -94,7 +94,7 @@ func (r *request) add(s *session, q *queue) {
 
 // sendAll sends the requests concurrently and returns one result per chunk.
 func (s *session) sendAll(ctx context.Context, requests []*request) []chunkResult {
-	s.dialer.setReadTimeout(s.config.ReplicationTimeout + answerMargin)
+	s.dialer.setReadTimeout(s.config.ReplicationTimeout + responseMargin)
 	defer s.dialer.setReadTimeout(0)
 	replies := make([]chan reply, len(requests))
 	for i, r := range requests {
