@@ -14,10 +14,12 @@ const (
 	pipeline = "relay/pipeline"
 	store    = "relay/outbox/rows"
 
-	guard    = store + "/fragments/guard.sql"
-	claim    = store + "/claim.sql"
-	ordered  = store + "/claim_ordered.sql"
-	suspects = store + "/suspects.sql"
+	andIsDue = "\n      AND {{template \"dueAt\" .}} <= statement_timestamp()"
+
+	guard    = store + "/sql/shared_guard.sql"
+	claim    = store + "/sql/claim.sql"
+	ordered  = store + "/sql/claim_ordered.sql"
+	suspects = store + "/sql/claim_poison.sql"
 )
 
 // every is a case of the suite that every store must pass.
@@ -28,64 +30,64 @@ var mutations = []mutation{
 	// The guard of every settle, release and renewal.
 	{
 		"a guard without the generation",
-		overlay.Change{File: guard, Old: `)) IS TRUE/*end*//*if whole*/`, New: `)) IS NOT NULL/*end*//*if whole*/`},
+		overlay.Change{File: guard, Old: `)) IS TRUE{{end}}{{template`, New: `)) IS NOT NULL{{end}}{{template`},
 		every("the guard rejects a stale claim"),
 	},
 	{
 		"a guard without the status",
-		overlay.Change{File: guard, Old: `AND (o.status::pg_catalog.text OPERATOR(pg_catalog.||) '') OPERATOR(pg_catalog.=) /*claimedstatus*/'INPROGRESS'`},
+		overlay.Change{File: guard, Old: `AND (o.{{.Status}}::text || '') = {{.Claimed}}`},
 		every("the guard rejects a stale claim"),
 	},
 	{
 		"a guard without the token",
-		overlay.Change{File: guard, Old: `o.claim_token OPERATOR(pg_catalog.=) (SELECT $1::pg_catalog.text::/*tokentype*/pg_catalog.uuid)`, New: `true`},
+		overlay.Change{File: guard, Old: `o.{{.ClaimToken}} = (SELECT @fence::text::{{.TokenType}})`, New: `true`},
 		every("the guard rejects a stale claim"),
 	},
 	{
 		"a guard without the lease",
-		overlay.Change{File: guard, Old: `AND o.lease_until OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp()`},
+		overlay.Change{File: guard, Old: `AND o.{{.LeaseUntil}} > clock_timestamp()`},
 		every("the guard rejects a stale claim"),
 	},
 	{
 		"a guard that lets the lease's last instant count",
-		overlay.Change{File: guard, Old: `o.lease_until OPERATOR(pg_catalog.>)`, New: `o.lease_until OPERATOR(pg_catalog.>=)`},
+		overlay.Change{File: guard, Old: `o.{{.LeaseUntil}} >`, New: `o.{{.LeaseUntil}} >=`},
 		test{store, "TestLeaseExpiryBoundary"},
 	},
 	{
 		"a guard that looks at the clock before it waits for the row",
-		overlay.Change{File: guard, Old: `pg_catalog.clock_timestamp()`, New: `pg_catalog.statement_timestamp()`},
+		overlay.Change{File: guard, Old: `clock_timestamp()`, New: `statement_timestamp()`},
 		test{store, "TestLeaseExpiresWhileSettleWaitsForLock"},
 	},
 	{
 		"a guard that does not tell one server from the next",
-		overlay.Change{File: guard, Old: `pg_catalog.pg_postmaster_start_time() OPERATOR(pg_catalog.=)`, New: `pg_catalog.pg_postmaster_start_time() OPERATOR(pg_catalog.>=)`},
+		overlay.Change{File: guard, Old: `pg_postmaster_start_time() =`, New: `pg_postmaster_start_time() >=`},
 		test{"test/lab", "TestLostCommitIsFencedByServerStartTime"},
 	},
 
 	// The claim.
 	{
 		"a claim that takes living leases",
-		overlay.Change{File: store + "/fragments/due.sql", Old: `THEN o.lease_until ELSE`, New: `THEN o.next_attempt_at ELSE`},
+		overlay.Change{File: store + "/sql/shared_row_states.sql", Old: `THEN o.{{.LeaseUntil}} ELSE`, New: `THEN o.{{.NextAttemptAt}} ELSE`},
 		every("an unexpired lease is not claimed"),
 	},
 	{
 		"a claim that leaves ended leases alone",
-		overlay.Change{File: store + "/fragments/queued.sql", Old: `/*unresolved*/'{READY,INPROGRESS}'`, New: `'{READY}'`},
+		overlay.Change{File: store + "/sql/shared_row_states.sql", Old: `{{.Unresolved}}){{if`, New: `'{READY}'){{if`},
 		every("an expired lease is reclaimed as the same event"),
 	},
 	{
 		"a claim without a new generation",
-		overlay.Change{File: claim, Old: `COALESCE(o.generation, 0) OPERATOR(pg_catalog.+) 1`, New: `COALESCE(o.generation, 0)`},
+		overlay.Change{File: store + "/sql/shared_claim.sql", Old: `COALESCE(o.{{.Generation}}, 0) + 1`, New: `COALESCE(o.{{.Generation}}, 0)`},
 		every("a claim takes the oldest rows and charges an attempt"),
 	},
 	{
 		"a claim that charges no attempt",
-		overlay.Change{File: claim, Old: `THEN 0 ELSE 1 END`, New: `THEN 0 ELSE 0 END`},
+		overlay.Change{File: store + "/sql/shared_claim.sql", Old: `THEN 0 ELSE 1 END`, New: `THEN 0 ELSE 0 END`},
 		every("a claim takes the oldest rows and charges an attempt"),
 	},
 	{
 		"a claim that charges for an outage of the database",
-		overlay.Change{File: claim, Old: `THEN 0 ELSE 1 END`, New: `THEN 1 ELSE 1 END`},
+		overlay.Change{File: store + "/sql/shared_claim.sql", Old: `THEN 0 ELSE 1 END`, New: `THEN 1 ELSE 1 END`},
 		test{store, "TestALeaseThatEndsInAnOutageCostsNoAttempt"},
 	},
 	{
@@ -95,12 +97,12 @@ var mutations = []mutation{
 	},
 	{
 		"a claim that takes any rows first",
-		overlay.Change{File: claim, Old: "/*:due*/,\n             /*order*/o.id\n    LIMIT", New: "/*:due*/ DESC\n    LIMIT"},
+		overlay.Change{File: claim, Old: `{{template "tieBreaker" .}}`, New: ` DESC`},
 		every("a claim takes the oldest rows and charges an attempt"),
 	},
 	{
 		"a claim that the server may forget",
-		overlay.Change{File: store + "/durable.sql", Old: `pg_catalog.set_config('synchronous_commit', 'on', true)`, New: `''`},
+		overlay.Change{File: store + "/sql/claim_begin.sql", Old: `set_config('synchronous_commit', 'on', true)`, New: `''`},
 		test{store, "TestClaimIsDurable"},
 	},
 	{
@@ -115,24 +117,24 @@ var mutations = []mutation{
 	},
 	{
 		"a lost claim that takes others' rows along",
-		overlay.Change{File: store + "/recover.sql", Old: `AND o.claim_token OPERATOR(pg_catalog.=) $1::pg_catalog.text::/*tokentype*/pg_catalog.uuid`},
+		overlay.Change{File: store + "/sql/recover.sql", Old: `AND o.{{.ClaimToken}} = @token::text::{{.TokenType}}`},
 		test{store, "TestClaimWithLostResponseIsRecovered"},
 	},
 
 	// Suspects.
 	{
 		"an ordinary claim that takes suspects",
-		overlay.Change{File: store + "/fragments/queued.sql", Old: `/*counter*/o.attempts OPERATOR(pg_catalog.<) 2`, New: `true`},
+		overlay.Change{File: store + "/sql/shared_row_states.sql", Old: `o.{{.Counter}} < 2`, New: `true`},
 		every("suspected poison events are claimed in shrinking batches"),
 	},
 	{
 		"suspects that come all at once",
-		overlay.Change{File: suspects, Old: `OPERATOR(pg_catalog.>>) LEAST(tries OPERATOR(pg_catalog.-) 1, 30)::pg_catalog.int4`},
+		overlay.Change{File: suspects, Old: `>> LEAST(attempts - 1, 30)::int4`},
 		every("suspected poison events are claimed in shrinking batches"),
 	},
 	{
 		"suspects that are given up with their neighbours",
-		overlay.Change{File: store + "/abandon.sql", Old: `AND pg_catalog.substr(o.claim_token::pg_catalog.text, 15, 1) OPERATOR(pg_catalog.=) '8'`},
+		overlay.Change{File: store + "/sql/fail_poison.sql", Old: `AND substr(o.{{.ClaimToken}}::text, 15, 1) = '8'`},
 		every("a suspected poison event is abandoned only after a claim of its own"),
 	},
 
@@ -144,12 +146,12 @@ var mutations = []mutation{
 	},
 	{
 		"a retry that does not wait",
-		overlay.Change{File: store + "/settle_retry.sql", Old: `'1 microsecond'`, New: `'0 microseconds'`},
+		overlay.Change{File: store + "/sql/settle_retry.sql", Old: `'1 microsecond'`, New: `'0 microseconds'`},
 		every("a retry is not claimed early"),
 	},
 	{
 		"a release that keeps the attempt",
-		overlay.Change{File: store + "/release.sql", Old: `GREATEST(o.attempts OPERATOR(pg_catalog.-) 1, 0)`, New: `o.attempts`},
+		overlay.Change{File: store + "/sql/release.sql", Old: `GREATEST(o.{{.Attempts}} - 1, 0)`, New: `o.{{.Attempts}}`},
 		every("a release refunds the attempt"),
 	},
 	{
@@ -159,7 +161,7 @@ var mutations = []mutation{
 	},
 	{
 		"an unanswered event that gets two attempts back",
-		overlay.Change{File: store + "/uncharge.sql", Old: `AND o.attempts::pg_catalog.text OPERATOR(pg_catalog.=) ($5::pg_catalog.jsonb OPERATOR(pg_catalog.->>) o.id::pg_catalog.text)`},
+		overlay.Change{File: store + "/sql/refund_attempt.sql", Old: `AND o.{{.Attempts}}::text = (@attempts::jsonb ->> o.{{.ID}}::text)`},
 		every("an unknown outcome keeps the claim and refunds the attempt once"),
 	},
 	{
@@ -189,12 +191,12 @@ var mutations = []mutation{
 	// The ordered claim.
 	{
 		"an ordered claim that takes what cannot be taken",
-		overlay.Change{File: store + "/fragments/takable.sql", Old: `OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()`, New: `IS NOT NULL`},
+		overlay.Change{File: store + "/sql/shared_row_states.sql", Old: `"isQueued" .}}` + andIsDue, New: `"isQueued" .}}`},
 		test{store, "TestBlockedKeysDoNotBlockOtherKeys/whole"},
 	},
 	{
 		"an ordered claim that takes what its owner has settled meanwhile",
-		overlay.Change{File: store + "/fragments/still.sql", Old: `OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()`, New: `IS NOT NULL`},
+		overlay.Change{File: store + "/sql/shared_row_states.sql", Old: "({{.Unresolved}})" + andIsDue, New: "({{.Unresolved}})"},
 		test{store, "TestConcurrentlySettledRowIsNotClaimed/whole"},
 	},
 	{
@@ -204,7 +206,7 @@ var mutations = []mutation{
 	},
 	{
 		"statements that reach into child tables",
-		overlay.Change{File: store + "/statement.go", Old: `return "ONLY " + table.SQL()`, New: `return table.SQL()`},
+		overlay.Change{File: store + "/sql_expressions.go", Old: `return "ONLY " + table.SQL()`, New: `return table.SQL()`},
 		test{store, "TestRowsOfChildTablesAreLeftAlone"},
 	},
 	{
@@ -219,17 +221,17 @@ var mutations = []mutation{
 	},
 	{
 		"an ordered claim that leaves earlier rows of its keys",
-		overlay.Change{File: ordered, Old: `OPERATOR(pg_catalog.<=) (t.key, t.upto)`, New: `OPERATOR(pg_catalog.=) (t.key, t.upto)`},
+		overlay.Change{File: ordered, Old: `<= (t.key, t.upto)`, New: `= (t.key, t.upto)`},
 		test{store, "TestClaimTakesPrefixesOfKeys/whole"},
 	},
 	{
 		"an ordered claim that steps over a locked row",
-		overlay.Change{File: ordered, Old: `WHERE COALESCE(((SELECT firsts FROM missed)`, New: `WHERE true OR COALESCE(((SELECT firsts FROM missed)`},
+		overlay.Change{File: ordered, Old: `WHERE COALESCE(((SELECT firsts FROM skipped)`, New: `WHERE true OR COALESCE(((SELECT firsts FROM skipped)`},
 		test{store, "TestLockedRowBlocksLaterRowsOfItsKey/whole"},
 	},
 	{
 		"an ordered claim that a FAILED event does not halt",
-		overlay.Change{File: ordered, Old: `OPERATOR(pg_catalog.=) k.key THEN`, New: `IS NULL THEN`},
+		overlay.Change{File: ordered, Old: `= k.key THEN`, New: `IS NULL THEN`},
 		test{store, "TestFailedEventHaltsItsKeyOrIsSkipped"},
 	},
 	{
@@ -239,7 +241,7 @@ var mutations = []mutation{
 	},
 	{
 		"events without a key that wait behind a halted one",
-		overlay.Change{File: ordered, Old: `(SELECT there FROM jam) AND $3`, New: `false AND $3`},
+		overlay.Change{File: ordered, Old: `(SELECT congested FROM congestion) AND @due_since`, New: `false AND @due_since`},
 		test{store, "TestEventsWithoutKeyAreNeverBlocked"},
 	},
 	{
@@ -266,7 +268,7 @@ var mutations = []mutation{
 	},
 	{
 		"a replay below the watermarks of others",
-		overlay.Change{File: store + "/replay.sql", Old: `/*next_attempt_at*/next_attempt_at = pg_catalog.statement_timestamp()`, New: `/*next_attempt_at*/next_attempt_at = o.next_attempt_at`},
+		overlay.Change{File: store + "/sql/replay.sql", Old: `{{.NextAttemptAt}} = statement_timestamp()`, New: `{{.NextAttemptAt}} = o.{{.NextAttemptAt}}`},
 		test{store, "TestReplayedEventIsAboveAllWatermarks"},
 	},
 
@@ -308,7 +310,7 @@ var mutations = []mutation{
 	},
 	{
 		"a renewal by who has lost the table",
-		overlay.Change{File: store + "/settle.go", Old: `args: []any{s.config.Lease}, extends: true,`, New: `args: []any{s.config.Lease},`},
+		overlay.Change{File: store + "/settle.go", Old: `args: pgx.NamedArgs{"lease": s.config.Lease}, extends: true,`, New: `args: pgx.NamedArgs{"lease": s.config.Lease},`},
 		test{store, "TestLostOwnershipAllowsOnlySettles"},
 	},
 	{

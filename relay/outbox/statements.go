@@ -24,7 +24,7 @@ func ParseTemplates(files fs.FS) Templates {
 
 // Render returns the text to send. It starts at the tag, because pg_stat_activity keeps only 1,024 bytes.
 func (t Templates) Render(name string, data any) string {
-	sql := t.statement(name, data).SQL
+	sql := t.Statement(name, data).SQL
 	for strings.HasPrefix(sql, "--") {
 		_, sql, _ = strings.Cut(sql, "\n")
 	}
@@ -36,14 +36,15 @@ func (t Templates) All(data any) []Statement {
 	var all []Statement
 	for _, file := range t.files.Templates() {
 		if name, isFile := strings.CutSuffix(file.Name(), ".sql"); isFile {
-			all = append(all, t.statement(name, data))
+			all = append(all, t.Statement(name, data))
 		}
 	}
 	slices.SortFunc(all, func(a, b Statement) int { return strings.Compare(a.Name, b.Name) })
 	return all
 }
 
-func (t Templates) statement(name string, data any) Statement {
+// Statement renders one file with its comment.
+func (t Templates) Statement(name string, data any) Statement {
 	var sql strings.Builder
 	if err := t.files.ExecuteTemplate(&sql, name+".sql", data); err != nil {
 		panic(err)

@@ -17,11 +17,11 @@ import (
 
 // Without a part of either half of the order the load of the other tests finds it broken.
 func TestMutantsOfTheOrderAreSeen(t *testing.T) {
-	const claim, due = "relay/outbox/rows/claim_ordered.sql", "relay/outbox/rows/fragments/due.sql"
+	const claim, due = "relay/outbox/rows/sql/claim_ordered.sql", "relay/outbox/rows/sql/shared_row_states.sql"
 	const publisher = "relay/publish/order.go"
 	for name, mutant := range map[string]overlay.Change{
-		"a claim that takes what is in flight":     {File: due, Old: "THEN o.lease_until ELSE", New: "THEN o.next_attempt_at ELSE"},
-		"a claim that leaves earlier rows of keys": {File: claim, Old: "OPERATOR(pg_catalog.<=) (t.key, t.upto)", New: "OPERATOR(pg_catalog.=) (t.key, t.upto)"},
+		"a claim that takes what is in flight":     {File: due, Old: "THEN o.{{.LeaseUntil}} ELSE", New: "THEN o.{{.NextAttemptAt}} ELSE"},
+		"a claim that leaves earlier rows of keys": {File: claim, Old: "<= (t.key, t.upto)", New: "= (t.key, t.upto)"},
 		"a publisher that holds nothing back":      {File: publisher, Old: "if !d.config.Ordered {", New: "if true {"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -19,10 +19,10 @@ const backlogCap = 10_000
 func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
 	var look event.Backlog
 	err := s.with(ctx, func(ctx context.Context, conn *pgxpool.Conn, all *statements) (err error) {
-		if look, err = queryOne(ctx, s, conn, scanBacklog, all.backlog); err != nil {
+		if look, err = queryOne(ctx, s, conn, scanBacklog, all.get("backlog"), nil); err != nil {
 			return err
 		}
-		room, err := queryOne(ctx, s, conn, pgx.RowToStructByPos[room], all.backlogRoom)
+		room, err := queryOne(ctx, s, conn, pgx.RowToStructByName[room], all.get("backlog_capacity"), nil)
 		if err != nil {
 			return err
 		}
@@ -30,7 +30,7 @@ func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
 		if !all.order.ByKey {
 			return nil
 		}
-		keys, err := queryOne(ctx, s, conn, pgx.RowToStructByPos[keyedBacklog], all.backlogOrdered)
+		keys, err := queryOne(ctx, s, conn, pgx.RowToStructByName[keyedBacklog], all.get("backlog_ordered"), nil)
 		switch problem := outbox.Classify(err); {
 		case problem == nil:
 			keys.correct(&look)
@@ -45,13 +45,16 @@ func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
 	return look, nil
 }
 
-// room is what backlog_room.sql returns.
+// room is what backlog_capacity.sql returns.
 type room struct{ TableBytes, SpareConnections int64 }
 
 func scanBacklog(row pgx.CollectableRow) (event.Backlog, error) {
 	b := event.Backlog{Cap: backlogCap}
 	var eligible, unsent pgtype.Timestamptz
-	err := row.Scan(&b.SampledAt, &eligible, &unsent, &b.Eligible, &b.InFlight, &b.ExpiredLeases, &b.Failed, &b.Inserted)
+	err := columns{
+		"sampled_at": &b.SampledAt, "oldest_eligible": &eligible, "oldest_unsent": &unsent, "eligible": &b.Eligible,
+		"in_flight": &b.InFlight, "expired_leases": &b.ExpiredLeases, "failed": &b.Failed, "inserted": &b.Inserted,
+	}.scan(row)
 	b.OldestEligible = age(b.SampledAt, eligible)
 	b.OldestUnsent = age(b.SampledAt, unsent)
 	return b, err

@@ -99,7 +99,7 @@ func TestKeysAreCountedWithoutReadingTheirRows(t *testing.T) {
 	require.NoError(t, err)
 	defer relays.Release()
 	for _, mode := range []string{"force_custom_plan", "force_generic_plan"} {
-		plan := explain(t, relays.Conn(), statement, "", mode)
+		plan := explain(t, relays.Conn(), statement, nil, mode)
 		require.Contains(t, plan, "outbox_ordered")
 		require.NotContains(t, strings.Join(mentioning(plan, "outbox"), "\n"), "Seq Scan", plan)
 	}

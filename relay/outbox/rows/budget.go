@@ -3,6 +3,7 @@ package rows
 import (
 	"context"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
@@ -65,8 +66,7 @@ func (s *Store) giveBack(ctx context.Context, conn *pgxpool.Conn, all *statement
 	if len(c.ids) == 0 {
 		return nil
 	}
-	dueNow := false
-	_, err := s.run(ctx, conn, all.release, append(c.args(allOf(c), all), dueNow)...)
+	_, err := s.run(ctx, conn, all.get("release"), c.args(allOf(c), all, pgx.NamedArgs{"due_now": false}))
 	s.lookSince(c.oldest)
 	return err
 }

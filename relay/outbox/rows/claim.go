@@ -220,22 +220,23 @@ func (s *Store) take(ctx context.Context, conn *pgxpool.Conn, all *statements, t
 	s.guard(flush)
 	if s.config.Order.ByKey {
 		// Before the claim: whoever waits here sees what the claim before has done.
-		flush.Queue(all.lockOrdered.sql)
+		flush.Queue(all.get("lock_ordered").sql)
 	}
-	flush.Queue(all.durable.sql).QueryRow(func(row pgx.Row) error {
-		return row.Scan(&t.now, &t.server, &t.suspectsWait, nil)
-	})
+	flush.Queue(all.get("claim_begin").sql).Query(columns{
+		"now": &t.now, "server_start": &t.server, "poison_waiting": &t.suspectsWait, "synchronous_commit": nil,
+	}.scanOne)
 	if t.ask.SuspectedPoison {
 		s.queueSuspects(flush, all, t, look.outages)
 	} else {
-		do := all.limited(s.config.Order.claimStatement(look.reach), t.ask.Rows)
-		args := do.args(t.token.String(), s.config.Lease, since(look.low), look.reached, look.outages, look.walks)
-		flush.Queue(do.sql, args...).Query(t.collect)
+		t.queue(flush, all, s.config.Order.claimStatement(look.reach), pgx.NamedArgs{
+			"token": t.token.String(), "lease": s.config.Lease, "outages": look.outages,
+			"due_since": since(look.low), "start_key": look.reached, "scan_keys": look.walks,
+		})
 	}
-	if do := all.sequencePosition; do.sql != "" {
-		flush.Queue(do.sql).QueryRow(func(row pgx.Row) error { return row.Scan(&t.position) })
+	if all.watchesSequence {
+		flush.Queue(all.get("sequence_position").sql).QueryRow(func(row pgx.Row) error { return row.Scan(&t.position) })
 	}
-	if err := s.flush(ctx, conn, flush, all.rendering.version); err != nil {
+	if err := s.flush(ctx, conn, flush, all.version); err != nil {
 		s.lookedInVain(t, look.reach, err)
 		return err
 	}
@@ -328,50 +329,62 @@ func (s *Store) queueSuspects(flush *pgx.Batch, all *statements, t *taking, outa
 	if s.config.Mapping.Attempts != "" {
 		budget = int64(max(t.ask.MaxAttempts, 1))
 	}
+	args := pgx.NamedArgs{
+		"token": t.token.String(), "isolated_token": t.lone().String(), "lease": s.config.Lease, "max_attempts": budget, "outages": outages,
+	}
 	if canAbandon(s.config.Mapping) {
-		do := all.abandon
-		flush.Queue(do.sql, do.args(budget, nil, nil, nil, outages)...).Exec(func(tag pgconn.CommandTag) error {
+		do := all.get("fail_poison")
+		flush.Queue(do.sql, do.args(args)...).Exec(func(tag pgconn.CommandTag) error {
 			t.abandoned = int(tag.RowsAffected())
 			return nil
 		})
 	}
-	do := all.limited("suspects", t.ask.Rows)
-	flush.Queue(do.sql, do.args(t.token.String(), s.config.Lease, t.lone().String(), budget, outages)...).Query(t.collect)
+	t.queue(flush, all, "claim_poison", args)
 }
 
-// collect reads what a claim returns; the mark comes with every row. One
-// that keeps an order says how far it has come even when it took nothing.
-func (t *taking) collect(rows pgx.Rows) error {
-	defer rows.Close()
+// canAbandon: the table counts attempts, marks lone claims, and has a FAILED.
+func canAbandon(m outbox.Mapping) bool {
+	return m.ClaimToken != "" && m.Attempts != "" && m.Failed != ""
+}
+
+func (t *taking) queue(flush *pgx.Batch, all *statements, name string, args pgx.NamedArgs) {
+	do := all.limited(name, t.ask.Rows)
+	flush.Queue(do.sql, do.args(args)...).Query(func(rows pgx.Rows) error { return t.collect(name, rows) })
+}
+
+// collect reads the result of the claim statement with that name.
+func (t *taking) collect(name string, rows pgx.Rows) error {
 	var (
-		row       claimed
-		id        key
-		due, mark pgtype.Timestamptz
-		partition pgtype.Text
+		id                          key
+		generation, attempts, place pgtype.Int8
+		due, mark                   pgtype.Timestamptz
+		bytes                       pgtype.Int4
+		partition                   pgtype.Text
+		reclaimed                   pgtype.Bool
 	)
-	if err := rows.Err(); err != nil {
-		return err // Nothing came, so that there is nothing to describe.
+	result := columns{
+		"id": &id, "generation": &generation, "attempts": &attempts, "due": &due, "bytes": &bytes,
+		"partition": &partition, "watermark": &mark, "reclaimed": &reclaimed,
 	}
-	into := []any{&id, &row.generation, &row.attempts, &due, &row.bytes, &partition, &mark, &row.reclaimed, &row.place, &t.reached, &t.crowded}
-	into = into[:min(len(into), len(rows.FieldDescriptions()))]
-	for rows.Next() {
-		if len(into) == 0 || len(rows.RawValues()) != len(into) {
-			return errNoAnswer
+	switch name {
+	case "claim_priority":
+		result["ordinal"] = &place
+	case "claim_ordered":
+		result["ordinal"], result["next_key"], result["congested"] = &place, &t.reached, &t.crowded
+	}
+	return result.forEach(rows, func() error {
+		if !generation.Valid { // An ordered claim that took nothing still returns its position.
+			return nil
 		}
-		if rows.RawValues()[0] == nil {
-			clear(into[:max(0, len(into)-2)])
-			return rows.Scan(into...)
-		}
-		if err := rows.Scan(into...); err != nil {
-			return err
-		}
-		row.id, row.due, row.partition = id.String(), finite(due), partition.String
-		t.taken, t.mark = append(t.taken, row), finite(mark)
+		t.mark, t.taken = finite(mark), append(t.taken, claimed{
+			id: id.String(), generation: generation.Int64, attempts: attempts.Int64, due: finite(due),
+			bytes: bytes.Int32, partition: partition.String, reclaimed: reclaimed.Bool, place: place,
+		})
 		if len(t.taken) > t.ask.Rows {
 			return fmt.Errorf("%w: more than %d rows", errOverClaimed, t.ask.Rows)
 		}
-	}
-	return rows.Err()
+		return nil
+	})
 }
 
 // errOverClaimed cannot happen with a claim in its CTE form; a plan that took

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
@@ -103,32 +104,21 @@ func TestLeaseExpiryBoundary(t *testing.T) {
 	batch := claim(t, newStore(t, d), 1)
 	end := database.Query[time.Time](t, d.Owner, "SELECT lease_until FROM outbox")
 	statements := rows.Statements(d.Table, d.Mapping, shape(t, d), 10)
-	for _, test := range []struct {
-		statement string
-		args      []any
-	}{
-		{"settle_sent", nil},
-		{"settle_retry", []any{map[string]int64{"1": 0}, map[string]string{"1": ""}}},
-		{"settle_failed", []any{map[string]string{"1": ""}}},
-		{"release", []any{true}},
-		{"uncharge", []any{map[string]string{"1": "1"}}},
-		{"renew", []any{time.Minute}},
-	} {
-		args := append([]any{uuid.UUID(batch.Token).String(), []int64{1}, []int64{1}}, test.args...)
+	for _, name := range []string{"settle_sent", "settle_retry", "settle_failed", "release", "refund_attempt", "renew"} {
 		for at, changed := range map[time.Time]int64{end: 0, end.Add(time.Hour): 0, end.Add(-time.Microsecond): 1} {
 			tx, err := d.Owner.Begin(t.Context())
 			require.NoError(t, err)
-			tag, err := tx.Exec(t.Context(), rows.AtTime(statements[test.statement].SQL, at), args...)
+			tag, err := tx.Exec(t.Context(), rows.AtTime(statements[name].SQL, at), guardArgs(t, batch))
 			require.NoError(t, err)
-			require.Equal(t, changed, tag.RowsAffected(), "%s at %s", test.statement, at)
+			require.Equal(t, changed, tag.RowsAffected(), "%s at %s", name, at)
 			require.NoError(t, tx.Rollback(t.Context()))
 		}
 	}
-	args := []any{uuid.NewString(), time.Minute, "-infinity", "{}"}
-	tag, err := d.Owner.Exec(t.Context(), rows.AtTime(statements["claim"].SQL, end.Add(-time.Microsecond)), args...)
+	args := pgx.NamedArgs{"token": uuid.NewString(), "lease": time.Minute, "due_since": "-infinity", "outages": "{}"}
+	tag, err := d.Owner.Exec(t.Context(), rows.AtTime(statements["claim"].SQL, end.Add(-time.Microsecond)), args)
 	require.NoError(t, err)
 	require.Zero(t, tag.RowsAffected())
-	tag, err = d.Owner.Exec(t.Context(), rows.AtTime(statements["claim"].SQL, end), args...)
+	tag, err = d.Owner.Exec(t.Context(), rows.AtTime(statements["claim"].SQL, end), args)
 	require.NoError(t, err)
 	require.Equal(t, int64(1), tag.RowsAffected())
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
@@ -24,11 +25,11 @@ var conjuncts = []struct {
 	// is what has happened to the row; empty: another row of the same claim is meant.
 	is outboxtest.Disturbance
 }{
-	{"id", `o."id" OPERATOR(pg_catalog.=) ANY`, "\n  AND ((o", ""},
+	{"id", `o."id" = ANY`, "\n  AND ((o", ""},
 	{"generation", "AND ((o.", "IS TRUE", outboxtest.AnotherGeneration},
-	{"status", `AND (o."status"::pg_catalog.text`, "'INPROGRESS'", outboxtest.AlreadySent},
-	{"token", `AND o."claim_token" OPERATOR(pg_catalog.=)`, "::pg_catalog.uuid)", outboxtest.AnotherToken},
-	{"lease", `AND o."lease_until" OPERATOR(pg_catalog.>)`, "clock_timestamp()", outboxtest.LeaseEnded},
+	{"status", `AND (o."status"::text`, "'INPROGRESS'", outboxtest.AlreadySent},
+	{"token", `AND o."claim_token" =`, "::uuid)", outboxtest.AnotherToken},
+	{"lease", `AND o."lease_until" >`, "clock_timestamp()", outboxtest.LeaseEnded},
 }
 
 // without cuts a conjunct out of a statement.
@@ -54,15 +55,7 @@ func without(t *testing.T, statement, from, to string) string {
 func TestEveryConjunctOfTheGuardIsNeeded(t *testing.T) {
 	d := open(t, "Relayfleet", outbox.Table{Schema: "public", Name: "outbox"})
 	statements := rows.Statements(d.Table, d.Mapping, shape(t, d.Database), 10)
-	// The statements, and what they take beyond the guard's parameters.
-	guarded := map[string]func(delays map[string]int64) []any{
-		"settle_sent":   func(map[string]int64) []any { return nil },
-		"settle_retry":  func(delays map[string]int64) []any { return []any{delays, map[string]string{}} },
-		"settle_failed": func(map[string]int64) []any { return []any{map[string]string{}} },
-		"release":       func(map[string]int64) []any { return []any{true} },
-		"renew":         func(map[string]int64) []any { return []any{outboxtest.Lease} },
-	}
-	for name, more := range guarded {
+	for _, name := range []string{"settle_sent", "settle_retry", "settle_failed", "release", "renew"} {
 		for _, c := range conjuncts {
 			t.Run(name+" without the "+c.name, func(t *testing.T) {
 				changes := func(statement string) int64 {
@@ -73,9 +66,7 @@ func TestEveryConjunctOfTheGuardIsNeeded(t *testing.T) {
 						d.Disturb(t, batch.Events[0].ID, c.is)
 					}
 					defer database.Exec(t, d.Owner, "DELETE FROM outbox")
-					args := append([]any{fmt.Sprintf("%x", batch.Token), []int64{number(t, batch.Events[0].Row)}, []int64{1}},
-						more(map[string]int64{batch.Events[0].Row: 0, batch.Events[1].Row: 0})...)
-					tag, err := d.Owner.Exec(t.Context(), statement, args...)
+					tag, err := d.Owner.Exec(t.Context(), statement, guardArgs(t, batch))
 					require.NoError(t, err)
 					return tag.RowsAffected()
 				}
@@ -85,11 +76,11 @@ func TestEveryConjunctOfTheGuardIsNeeded(t *testing.T) {
 					// The generations name the rows as well; without both, all of the claim is changed.
 					mutant = without(t, mutant, "AND ((o.", "IS TRUE")
 					require.Equal(t, int64(1), changes(whole), "only the row that is named")
-					require.Equal(t, int64(2), changes(pad(mutant)), "a row that is not named")
+					require.Equal(t, int64(2), changes(mutant), "a row that is not named")
 					return
 				}
 				require.Zero(t, changes(whole))
-				require.Equal(t, int64(1), changes(pad(mutant)), "a stale write")
+				require.Equal(t, int64(1), changes(mutant), "a stale write")
 			})
 		}
 	}
@@ -102,8 +93,16 @@ func number(t *testing.T, id string) int64 {
 	return n
 }
 
-// pad mentions every parameter, since a cut may have taken the only mention away.
-func pad(statement string) string {
-	mention := " AND ($1::pg_catalog.text IS NOT NULL OR $2::pg_catalog.int8[] IS NOT NULL OR $3::pg_catalog.int8[] IS NOT NULL)"
-	return strings.TrimSuffix(statement, ";") + mention
+// guardArgs are the arguments of any guarded statement, for the first event of a first claim.
+func guardArgs(t *testing.T, b event.Batch) pgx.NamedArgs {
+	t.Helper()
+	delays := map[string]int64{}
+	for _, e := range b.Events {
+		delays[e.Row] = 0
+	}
+	row := b.Events[0].Row
+	return pgx.NamedArgs{
+		"fence": fmt.Sprintf("%x", b.Token), "ids": []int64{number(t, row)}, "generations": []int64{1},
+		"delays": delays, "reasons": map[string]string{}, "attempts": map[string]string{row: "1"}, "due_now": true, "lease": outboxtest.Lease,
+	}
 }

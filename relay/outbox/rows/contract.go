@@ -53,13 +53,13 @@ func (c Config) ClaimedUntil(ctx context.Context, q outbox.Querier, known bool) 
 	if err != nil {
 		return now, until, err
 	}
-	look := newRendering(c.Table, c.Mapping, shape).render("claimed_until")
-	found, err := q.Query(ctx, look.sql, look.args(fmt.Sprintf("%08x", c.Contract()), known)...)
+	look := c.sqlValues(Layout{Shape: shape}).render("claimed_until")
+	found, err := q.Query(ctx, look.sql, look.args(pgx.NamedArgs{"contract": fmt.Sprintf("%08x", c.Contract()), "count_all": known})...)
 	if err != nil {
 		return now, until, fmt.Errorf("look for claims of others: %w", err)
 	}
 	var latest pgtype.Timestamptz
-	_, err = pgx.ForEachRow(found, []any{&now, &latest}, func() error { return nil })
+	err = columns{"now": &now, "until": &latest}.scanOne(found)
 	if err != nil {
 		return now, until, fmt.Errorf("look for claims of others: %w", err)
 	}

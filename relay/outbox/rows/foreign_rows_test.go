@@ -76,7 +76,7 @@ func TestRowWithUnmappedStatusIsNeverChanged(t *testing.T) {
 func TestWhatTheConstraintMakesRedundant(t *testing.T) {
 	d := table{database.New(t)} // With its constraints.
 	statement := rows.Statements(d.Table, d.Mapping, shape(t, d.Database), 10)["settle_sent"].SQL
-	mutant := pad(without(t, statement, `AND (o."status"::pg_catalog.text`, "'INPROGRESS'"))
+	mutant := without(t, statement, `AND (o."status"::text`, "'INPROGRESS'")
 	d.Insert(t, 1)
 	b := claim(t, newStore(t, d.Database), 1)
 	_, err := d.Store(t).Settle(t.Context(), b, []event.Settlement{{Action: event.Retry, Delay: time.Hour}})
@@ -86,7 +86,7 @@ func TestWhatTheConstraintMakesRedundant(t *testing.T) {
 	database.Exec(t, d.Owner, "UPDATE outbox SET claim_token = $1::text::uuid", token)
 	_, err = d.Owner.Exec(t.Context(), "UPDATE outbox SET lease_until = now() + interval '1 hour'")
 	require.ErrorContains(t, err, "outbox_check")
-	tag, err := d.Owner.Exec(t.Context(), mutant, token, []int64{number(t, b.Events[0].Row)}, []int64{1})
+	tag, err := d.Owner.Exec(t.Context(), mutant, guardArgs(t, b))
 	require.NoError(t, err)
 	require.Zero(t, tag.RowsAffected(), "the lease condition alone rejects the settle")
 }

@@ -21,19 +21,19 @@ func (c Config) Indexes(l Layout) []Index {
 	if l.Shape == nil && c.Mapping.InProgress == "" { // Token is the only preset with a text id.
 		l.Shape = outbox.Shape{c.Mapping.ID: {Type: "text"}}
 	}
-	indexes := []Index{c.index(l, "index", "queue", "claims and the backlog")}
+	indexes := []Index{c.index(l, "queue", "claims and the backlog")}
 	if c.Mapping.Counter() != "" {
-		indexes = append(indexes, c.index(l, "index_suspects", "suspects", "claims of suspects"))
+		indexes = append(indexes, c.index(l, "suspects", "claims of suspects"))
 	}
 	if c.Mapping.Failed != "" {
-		indexes = append(indexes, c.index(l, "index_failed", "failed", "FAILED rows"))
+		indexes = append(indexes, c.index(l, "failed", "FAILED rows"))
 	}
 	indexes = append(indexes, c.KeyIndexes(l)...)
 	if c.Order.ByPriority {
-		indexes = append(indexes, c.index(l, "index_priority", "priority", "claims by priority"))
+		indexes = append(indexes, c.index(l, "priority", "claims by priority"))
 	}
 	if c.Retention != nil {
-		indexes = append(indexes, c.index(l, "index_retention", "retention", "the deletion of published rows"))
+		indexes = append(indexes, c.index(l, "retention", "the deletion of published rows"))
 	}
 	return indexes
 }
@@ -41,20 +41,21 @@ func (c Config) Indexes(l Layout) []Index {
 // KeyIndexes are those of Indexes that ordering by key adds.
 func (c Config) KeyIndexes(l Layout) (indexes []Index) {
 	if c.Order.ByKey {
-		indexes = append(indexes, c.index(l, "index_ordered", "ordered", "claims in the order of keys"))
+		indexes = append(indexes, c.index(l, "ordered", "claims in the order of keys"))
 	}
 	if c.Order.ByKey && c.Order.Halt && c.Mapping.Failed != "" {
-		indexes = append(indexes, c.index(l, "index_halted", "halted", "keys that a FAILED event halts"))
+		indexes = append(indexes, c.index(l, "halted", "keys that a FAILED event halts"))
 	}
 	return indexes
 }
 
-func (c Config) index(l Layout, file, suffix, serves string) Index {
-	m := c.Mapping
-	r := c.rendering(l)
-	r.values["table"], r.values["status"] = c.Table.SQL(), l.Shape.Comparable(m.Status)
-	r.values["key"], r.values["priority"] = l.orderKey(indexable(l.Shape, m.Key)), indexable(l.Shape, m.Priority)
-	return Index{indexName(c.Table, suffix), r.render(file).sql, serves}
+func (c Config) index(l Layout, suffix, serves string) Index {
+	m, name := c.Mapping, indexName(c.Table, suffix)
+	values := c.sqlValues(l).with(sqlValues{
+		"Index": quoted(name), "Table": c.Table.SQL(),
+		"OrderKey": l.orderKey(indexable(l.Shape, m.Key)), "Priority": indexable(l.Shape, m.Priority),
+	})
+	return Index{name, templates.Render("index_"+suffix, values), serves}
 }
 
 // orderKey is what ordering groups rows by. An index entry holds about 2,700 bytes, so an index on
@@ -63,7 +64,7 @@ func (l Layout) orderKey(key string) string {
 	if l.PlainKeys {
 		return key
 	}
-	return "pg_catalog.hashtextextended(" + key + "::pg_catalog.text, 0)"
+	return "hashtextextended(" + key + "::text, 0)"
 }
 
 // MayOverflowIndex says whether a value of the column can be too long for an index entry. Such an id
@@ -84,7 +85,7 @@ func indexable(shape outbox.Shape, name string) string {
 	expression := fmt.Sprintf("((%s)::%s)", column.Virtual, column.Base)
 	if column.Length > 0 {
 		// The implicit cast to varchar(n); the planner does not take an explicit one for the same.
-		return fmt.Sprintf("pg_catalog.varchar(%s, %d, false)", expression, column.Length+4)
+		return fmt.Sprintf(`"varchar"(%s, %d, false)`, expression, column.Length+4)
 	}
 	return expression
 }

@@ -30,8 +30,8 @@ func (c Config) ReadLayout(ctx context.Context, q outbox.Querier) (l Layout, err
 	if !c.Order.ByKey {
 		return l, nil
 	}
-	r := newRendering(c.Table, c.Mapping, l.Shape)
-	sequences, err := collect[Sequence](ctx, q, r.render("sequence_source"), c.Mapping.Order())
+	r := c.sqlValues(l)
+	sequences, err := queryCatalog[Sequence](ctx, q, r.render("sequence_source"), c.Mapping.Order())
 	if err != nil {
 		return l, fmt.Errorf("read the sequence of the table: %w", err)
 	}
@@ -41,20 +41,20 @@ func (c Config) ReadLayout(ctx context.Context, q outbox.Querier) (l Layout, err
 }
 
 // hasPlainKeys stays true until all hash indexes are built, so that claims have an index throughout a migration.
-func (c Config) hasPlainKeys(ctx context.Context, q outbox.Querier, r rendering) (bool, error) {
+func (c Config) hasPlainKeys(ctx context.Context, q outbox.Querier, r sqlValues) (bool, error) {
 	type keyIndexes struct {
 		Plain  bool
 		Hashed int
 	}
-	found, err := collect[keyIndexes](ctx, q, r.render("key_indexes"), c.Mapping.Key)
+	found, err := queryCatalog[keyIndexes](ctx, q, r.render("key_indexes"), c.Mapping.Key)
 	if err != nil {
 		return false, fmt.Errorf("read the indexes of the table: %w", err)
 	}
 	return len(found) == 1 && found[0].Plain && found[0].Hashed < len(c.KeyIndexes(Layout{})), nil
 }
 
-func collect[T any](ctx context.Context, q outbox.Querier, do statement, args ...any) ([]T, error) {
-	found, err := q.Query(ctx, do.sql, args...)
+func queryCatalog[T any](ctx context.Context, q outbox.Querier, do statement, column string) ([]T, error) {
+	found, err := q.Query(ctx, do.sql, do.args(pgx.NamedArgs{"column": column})...)
 	if err != nil {
 		return nil, err
 	}

@@ -32,7 +32,7 @@ func (d orderedTable) requireKeyLookups(t *testing.T, store *rows.Store, indexes
 	conn, err := d.Open(t).Pool().Acquire(t.Context())
 	require.NoError(t, err)
 	defer conn.Release()
-	plan := explain(t, conn.Conn(), store.OrderedClaim(), "gen_random_uuid(), '30 s', '-infinity', NULL, '{}', true", "force_generic_plan")
+	plan := explain(t, conn.Conn(), store.OrderedClaim(), claimLiterals, "force_generic_plan")
 	for _, index := range indexes {
 		require.Regexp(t, `using `+index+` on .*\n\s*Index Cond: .*>=`, plan)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
@@ -67,12 +68,14 @@ func (s *Store) lostNow() []lostClaim {
 
 func (s *Store) recoverClaim(ctx context.Context, conn *pgxpool.Conn, all *statements, lost lostClaim) (found bool, err error) {
 	earliest := s.config.Lease - time.Since(lost.started) - clockSlack
-	for _, do := range []statement{all.recover, all.recoverSuspects} {
-		if do.sql == "" {
-			continue
-		}
+	args := pgx.NamedArgs{"token": lost.token, "earliest": max(0, earliest), "latest": s.config.Lease + clockSlack}
+	names := []string{"recover"}
+	if s.config.Mapping.Counter() != "" {
+		names = append(names, "recover_poison")
+	}
+	for _, name := range names {
 		err = repeated(func() error {
-			tag, err := s.run(ctx, conn, do, lost.token, max(0, earliest), s.config.Lease+clockSlack)
+			tag, err := s.run(ctx, conn, all.get(name), args)
 			found = found || tag.RowsAffected() > 0
 			return err
 		})

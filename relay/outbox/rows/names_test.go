@@ -16,7 +16,7 @@ import (
 
 // hostileNames are names that would like to be more than names.
 var hostileNames = []string{
-	`/*if token*/`, `*/ OR true --`, `{ready}`, `a$1`, `o.id`, `/*end*/`, `"`, "line\nbreak", `\`, `\'`, `'; DROP TABLE x; --`, `E'`, `<guard>`, `/*table*/x`,
+	`{{.Table}}`, `@token`, `/*if token*/`, `*/ OR true --`, `{ready}`, `a$1`, `o.id`, `/*end*/`, `"`, "line\nbreak", `\`, `\'`, `'; DROP TABLE x; --`, `E'`, `<guard>`, `/*table*/x`,
 	`x" WHERE pg_read_file('/etc/passwd') IS NOT NULL --`, `) WHERE (`, ` DESC`, ` ON "public"."outbox" (`, `a, b`, `$$`, `$1`, `o.status`, `}`, `{a,b}`, `%s`, "\x01", "é", `U&"\0022"`,
 }
 

@@ -7,6 +7,17 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 )
 
+// Order says which rows a claim takes first.
+type Order struct {
+	// ByKey: an event is never taken before an earlier unresolved one of its key;
+	// Halt: nor behind one that has FAILED.
+	ByKey, Halt bool
+	// ByPriority: the larger priority first, but for OldestPercent of each claim,
+	// which goes to the rows that have been due longest. Not with ByKey.
+	ByPriority    bool
+	OldestPercent int
+}
+
 // Problem says what the table cannot do: order needs a number that rises with
 // every insert.
 func (o Order) Problem(m outbox.Mapping, l Layout) *outbox.Problem {

@@ -24,19 +24,19 @@ import (
 // the safeguard is needed and that the test can fail.
 var mutants = map[string]func(claim, lock string) (string, string){
 	"without the closure": func(claim, lock string) (string, string) {
-		return strings.Replace(claim, `OPERATOR(pg_catalog.<=) (t.key, t.upto)`, `OPERATOR(pg_catalog.=) (t.key, t.upto)`, 1), lock
+		return strings.Replace(claim, `<= (t.key, t.upto)`, `= (t.key, t.upto)`, 1), lock
 	},
 	// One of the two is enough for the order; the lock also keeps claims from contending.
 	"without the lock and the second look": func(claim, _ string) (string, string) {
 		return secondLook.ReplaceAllString(claim, "IS NOT NULL FOR UPDATE"), "SELECT 1"
 	},
 	"without an eye for what cannot be taken": func(claim, lock string) (string, string) {
-		return strings.ReplaceAll(claim, "OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()", "IS NOT NULL"), lock
+		return strings.ReplaceAll(claim, "<= statement_timestamp()", "IS NOT NULL"), lock
 	},
 }
 
 // secondLook is where a claim looks whether rows are still due that it has just locked.
-var secondLook = regexp.MustCompile(`OPERATOR\(pg_catalog\.<=\) pg_catalog\.statement_timestamp\(\)\S*\s+FOR UPDATE`)
+var secondLook = regexp.MustCompile(`<= statement_timestamp\(\)\S*\s+FOR UPDATE`)
 
 // Four relays run with unordered due times, rejections, releases, crashes and stalls beyond the lease. No event may
 // first be sent before an earlier unresolved event of its key.

@@ -200,7 +200,7 @@ func TestOrderedClaimsWaitForEachOther(t *testing.T) {
 	d := openOrdered(t, rows.Order{ByKey: true})
 	first := d.put(t, "a", -2)
 	d.put(t, "a", -1)
-	database.Exec(t, d.Owner, "BEGIN; "+rows.Raw("lock_ordered"))
+	database.Exec(t, d.Owner, "BEGIN; "+rows.OrderedStatements(d.Table, d.Mapping, shape(t, d.Database), 1, d.order)["lock_ordered"].SQL)
 	store := d.storeWithLongTimeouts(t)
 	claimed := make(chan error, 1)
 	var batch event.Batch
@@ -392,13 +392,13 @@ func TestOrderedClaimFindsEarlierRowsByIndex(t *testing.T) {
 		relays, err := d.Open(t).Pool().Acquire(t.Context())
 		require.NoError(t, err)
 		defer relays.Release()
-		claim := rows.OrderedStatements(d.Table, d.Mapping, shape(t, d.Database), 500, d.order)["claim"]
+		claim := rows.OrderedStatements(d.Table, d.Mapping, shape(t, d.Database), 500, d.order)["claim_ordered"]
 		for _, mode := range []string{"force_custom_plan", "force_generic_plan"} {
 			t.Run(fmt.Sprintf("%d rows, %s", size, mode), func(t *testing.T) {
-				plan := explain(t, relays.Conn(), claim.SQL, "gen_random_uuid()::text, '30 s', '-infinity', NULL, '{}', true", mode)
-				_, closure, _ := strings.Cut(plan, "CTE closure")
+				plan := explain(t, relays.Conn(), claim.SQL, claimLiterals, mode)
+				_, closure, _ := strings.Cut(plan, "CTE prefixes")
 				closure, locked, _ := strings.Cut(closure, "CTE locked")
-				locked, _, _ = strings.Cut(locked, "CTE missed")
+				locked, _, _ = strings.Cut(locked, "CTE skipped")
 				require.Contains(t, locked, "Index Scan using outbox_pkey")
 				closure = strings.ReplaceAll(closure, "hashtextextended(key, '0'::bigint)", "key")
 				require.Regexp(t, `Scan using outbox_ordered on outbox .*\n +Index Cond: \(\(key >= t_\d+.key\) AND \(ROW\(key, id\) <= ROW\(t_\d+.key, t_\d+.upto\)\)\)`, closure)
@@ -408,7 +408,7 @@ func TestOrderedClaimFindsEarlierRowsByIndex(t *testing.T) {
 }
 
 func TestBlockedKeysDoNotBlockOtherKeys(t *testing.T) {
-	const limit, window = 10, 500 // See rows.window.
+	const limit, window = 10, 500 // See KeyScanLimit.
 	for kind, open := range orderedLayouts {
 		t.Run(kind, func(t *testing.T) {
 			d := open(t, orders["halting"])

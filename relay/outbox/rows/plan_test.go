@@ -2,6 +2,7 @@ package rows_test
 
 import (
 	"fmt"
+	"maps"
 	"strconv"
 	"strings"
 	"testing"
@@ -68,34 +69,33 @@ func testPlans(t *testing.T, d table, size int) {
 	defer relays.Release()
 	statements := rows.Statements(d.Table, d.Mapping, shape(t, d.Database), 500)
 
-	fence, ids, numbers := d.someKeys(t)
-	guarded := func(more ...string) []string { return append([]string{fence, ids, numbers, "NULL"}, more...) }
+	literals := d.literals(t)
 	queue, suspects, failed := d.Table.Name+"_queue", d.Table.Name+"_suspects", d.Table.Name+"_failed"
 	primary := d.Table.Name + "_pkey"
 	for _, test := range []struct {
 		statement string
-		args      []string
+		args      pgx.NamedArgs
 		index     string
 	}{
-		{"durable", nil, suspects},
-		{"claim", []string{fence, "'30 s'", "'-infinity'", "NULL", "'{}'"}, queue},
-		{"claim", []string{fence, "'30 s'", "'2026-01-01'", "NULL", "'{(2026-01-01,2026-01-02]}'"}, queue},
-		{"suspects", []string{fence, "'30 s'", fence, "10", "'{}'"}, suspects},
-		{"abandon", []string{"10", "NULL", "NULL", "NULL", "'{}'"}, suspects},
-		{"read", guarded(), primary},
-		{"settle_sent", guarded(), primary},
-		{"settle_retry", guarded("'{}'", "'{}'"), primary},
-		{"settle_failed", guarded("'{}'"), primary},
-		{"release", guarded("true"), primary},
-		{"uncharge", guarded("'{}'"), primary},
-		{"renew", guarded("'30 s'"), primary},
-		{"refused", guarded(), primary},
-		{"replay", []string{"'\\x01'", ids, "NULL", "NULL", "now()", "'why'", "'who'"}, primary},
-		{"replay_find", []string{"'\\x01'", ids, "NULL", "NULL", "now()", "NULL", "NULL", "100000"}, failed},
-		{"recover", []string{fence, "'28 s'", "'32 s'"}, queue},
-		{"recover_suspects", []string{fence, "'28 s'", "'32 s'"}, suspects},
-		{"retention", []string{"'1 hour'"}, d.Table.Name + "_retention"},
-		{"claimed_until", []string{"'0a1b2c3d'", "true"}, queue},
+		{"claim_begin", nil, suspects},
+		{"claim", nil, queue},
+		{"claim", pgx.NamedArgs{"due_since": "'2026-01-01'", "outages": "'{(2026-01-01,2026-01-02]}'"}, queue},
+		{"claim_poison", nil, suspects},
+		{"fail_poison", nil, suspects},
+		{"read", nil, primary},
+		{"settle_sent", nil, primary},
+		{"settle_retry", nil, primary},
+		{"settle_failed", nil, primary},
+		{"release", nil, primary},
+		{"refund_attempt", nil, primary},
+		{"renew", nil, primary},
+		{"row_states", nil, primary},
+		{"replay", nil, primary},
+		{"replay_find", nil, failed},
+		{"recover", nil, queue},
+		{"recover_poison", nil, suspects},
+		{"retention", nil, d.Table.Name + "_retention"},
+		{"claimed_until", nil, queue},
 		{"backlog", nil, queue},
 		{"backlog", nil, failed},
 	} {
@@ -103,13 +103,12 @@ func testPlans(t *testing.T, d table, size int) {
 		if !ok || test.index == failed && d.Mapping.Failed == "" {
 			continue // What the table cannot do.
 		}
-		var args []string
-		for _, n := range statement.Params {
-			args = append(args, test.args[n-1])
-		}
+		require.Contains(t, statement.Indexes, strings.Replace(test.index, primary, "primary key", 1), test.statement)
+		args := maps.Clone(literals)
+		maps.Copy(args, test.args)
 		for _, mode := range []string{"force_custom_plan", "force_generic_plan"} {
 			t.Run(test.statement+" "+mode, func(t *testing.T) {
-				plan := explain(t, relays.Conn(), statement.SQL, strings.Join(args, ", "), mode)
+				plan := explain(t, relays.Conn(), statement.SQL, args, mode)
 				require.Contains(t, plan, test.index)
 				// What the server's own catalogue is read with does not grow with the table.
 				ours := strings.Join(mentioning(plan, d.Table.Name), "\n")
@@ -142,25 +141,43 @@ func TestPlansOfAnOrderOverPartitions(t *testing.T) {
 	require.NoError(t, err)
 	defer relays.Release()
 	statements := rows.OrderedStatements(d.Table, d.Mapping, shape(t, d.Database), 500, d.order)
-	fence, ids, numbers := d.someKeys(t)
-	guarded := []string{fence, ids, numbers, "array_fill(" + fence + "::text, '{500}')"}
-	for name, args := range map[string][]string{
-		"claim": {fence, "'30 s'", "'-infinity'", "NULL", "'{}'", "true"}, "suspects": {fence, "'30 s'", fence, "10", "'{}'"},
-		"read": guarded, "settle_sent": guarded, "refused": guarded,
-	} {
-		var chosen []string
-		for _, n := range statements[name].Params {
-			chosen = append(chosen, args[n-1])
-		}
+	literals := d.literals(t)
+	for _, name := range []string{"claim_ordered", "claim_poison", "read", "settle_sent", "row_states"} {
 		for _, mode := range []string{"force_custom_plan", "force_generic_plan"} {
 			t.Run(name+" "+mode, func(t *testing.T) {
-				plan := explain(t, relays.Conn(), statements[name].SQL, strings.Join(chosen, ", "), mode)
+				plan := explain(t, relays.Conn(), statements[name].SQL, literals, mode)
 				require.Contains(t, plan, "Index Scan")
 				require.NotContains(t, plan, "Seq Scan", plan)
 				require.NotContains(t, plan, "Bitmap", plan)
 			})
 		}
 	}
+}
+
+var claimLiterals = pgx.NamedArgs{
+	"token": "gen_random_uuid()::text", "isolated_token": "gen_random_uuid()::text", "lease": "'30 s'", "max_attempts": "10",
+	"due_since": "'-infinity'", "start_key": "NULL", "outages": "'{}'", "scan_keys": "true",
+}
+
+// literals are arguments for every statement, as SQL.
+func (d table) literals(t *testing.T) pgx.NamedArgs {
+	t.Helper()
+	fence, ids, numbers := d.someKeys(t)
+	all := pgx.NamedArgs{
+		"fence": fence, "ids": ids, "generations": numbers, "partitions": "array_fill(" + fence + "::text, '{500}')",
+		"delays": "'{}'", "reasons": "'{}'", "attempts": "'{}'", "due_now": "true", "earliest": "'28 s'", "latest": "'32 s'",
+		"replay": `'\x01'`, "before": "now()", "reason": "'why'", "requested_by": "'who'", "keys": "NULL", "error_pattern": "NULL",
+		"limit": "100000", "window": "'1 hour'", "contract": "'0a1b2c3d'", "count_all": "true",
+	}
+	maps.Copy(all, claimLiterals)
+	return all
+}
+
+func numbered(t *testing.T, named string, args pgx.NamedArgs) (string, []any) {
+	t.Helper()
+	sql, values, err := args.RewriteQuery(t.Context(), nil, named, nil)
+	require.NoError(t, err)
+	return sql, values
 }
 
 // someKeys are a fence and the keys of 500 rows, as literals.
@@ -196,14 +213,19 @@ func mentioning(plan, name string) []string {
 	return lines
 }
 
-func explain(t *testing.T, conn *pgx.Conn, statement, args, mode string) string {
+func explain(t *testing.T, conn *pgx.Conn, named string, literals pgx.NamedArgs, mode string) string {
 	t.Helper()
+	statement, values := numbered(t, named, literals)
+	var args []string
+	for _, value := range values {
+		args = append(args, value.(string))
+	}
 	database.Exec(t, conn, "SET plan_cache_mode = "+mode)
 	database.Exec(t, conn, "DEALLOCATE ALL")
 	database.Exec(t, conn, "PREPARE planned AS "+statement, pgx.QueryExecModeSimpleProtocol)
 	execute := "EXPLAIN EXECUTE planned"
-	if args != "" {
-		execute += "(" + args + ")"
+	if len(args) > 0 {
+		execute += "(" + strings.Join(args, ", ") + ")"
 	}
 	found, err := conn.Query(t.Context(), execute, pgx.QueryExecModeSimpleProtocol)
 	require.NoError(t, err)

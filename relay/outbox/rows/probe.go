@@ -1,6 +1,10 @@
 package rows
 
-import "time"
+import (
+	"time"
+
+	"github.com/jackc/pgx/v5"
+)
 
 // Probe is a statement as a relay sends it, with arguments that match no row:
 // something to have a plan explained of, never to be run.
@@ -22,30 +26,32 @@ func (c Config) Probes(l Layout) []Probe {
 	m, order, s := c.Mapping, c.Order, newStatements(c, l, version{})
 	const batch = 500
 	token := newToken().String()
-	lease := 30 * time.Second
-	guarded := []any{token, s.keys.array(nil), []int64{}, []string{}}
-	if m.ClaimToken == "" {
-		guarded[0] = time.Unix(0, 0).UTC().Format(time.RFC3339)
+	args := pgx.NamedArgs{
+		"token": token, "isolated_token": token, "lease": 30 * time.Second, "max_attempts": int64(1), "outages": "{}",
+		"due_since": since(time.Time{}), "start_key": nil, "scan_keys": true,
+		"fence": token, "ids": s.keys.array(nil), "generations": []int64{}, "partitions": []string{},
 	}
-	noOutages := (&outages{}).text()
+	if m.ClaimToken == "" {
+		args["fence"] = time.Unix(0, 0).UTC().Format(time.RFC3339)
+	}
 	claim := order.claimStatement(everywhere)
-	probe := func(name string, do statement, indexes []string, ordered bool, args ...any) Probe {
+	probe := func(name string, do statement, indexes []string, ordered bool) Probe {
 		for i, suffix := range indexes {
 			indexes[i] = indexName(c.Table, suffix)
 		}
-		return Probe{Name: name, SQL: do.sql, Args: do.args(args...), Indexes: indexes, Ordered: ordered}
+		return Probe{Name: name, SQL: do.sql, Args: do.args(args), Indexes: indexes, Ordered: ordered}
 	}
 	probes := []Probe{
-		probe(claim, s.limited(claim, batch), order.relyOn(), !order.ByKey, token, lease, since(time.Time{}), nil, noOutages, true),
-		probe("backlog", s.backlog, []string{"queue", "suspects", "failed"}, false),
-		probe("settle_sent", s.settleSent, nil, true, guarded...),
+		probe(claim, s.limited(claim, batch), order.relyOn(), !order.ByKey),
+		probe("backlog", s.get("backlog"), []string{"queue", "suspects", "failed"}, false),
+		probe("settle_sent", s.get("settle_sent"), nil, true),
 	}
 	if m.Counter() != "" {
-		probes = append(probes, probe("suspects", s.limited("suspects", batch), append(order.relyOn(), "suspects"), true,
-			token, lease, token, int64(1), noOutages))
+		probes = append(probes, probe("claim_poison", s.limited("claim_poison", batch), append(order.relyOn(), "suspects"), true))
 	}
 	if c.Retention != nil {
-		probes = append(probes, probe("retention", s.retention, []string{"retention"}, true, c.Retention.Window))
+		args["window"] = c.Retention.Window
+		probes = append(probes, probe("retention", s.get("retention"), []string{"retention"}, true))
 	}
 	return probes
 }
@@ -61,7 +67,7 @@ func (o Order) relyOn() []string {
 	return []string{"queue"}
 }
 
-// Stranded is the text of stranded.sql for a table.
+// Stranded is the text of unclaimable.sql for a table.
 func (c Config) Stranded(l Layout) string {
-	return c.rendering(l).render("stranded").sql
+	return c.sqlValues(l).render("unclaimable").sql
 }

@@ -40,7 +40,7 @@ func (s *Store) read(
 	}
 	c := newClaim(s.fence(t), found)
 	if s.config.Mapping.ClaimToken == "" {
-		c.tableOID = all.read.version.tableOID()
+		c.tableOID = all.version.tableOID()
 	}
 	b.Events, b.Claim = events, c
 	return nil
@@ -69,11 +69,13 @@ func (s *Store) readChunk(
 	events := make([]event.Event, len(c.ids))
 	extras := len(extraColumns(s.config.Mapping))
 	flush := &pgx.Batch{}
-	flush.Queue(all.read.sql, all.read.args(c.args(allOf(c), all)...)...).Query(func(found pgx.Rows) error {
+	do := all.get("read")
+	flush.Queue(do.sql, do.args(c.args(allOf(c), all, nil))...).Query(func(found pgx.Rows) error {
 		var row content
-		_, err := pgx.ForEachRow(found, []any{
-			&row.id, &row.partition, &row.identity, &row.topic, &row.eventKey, &row.payload, &row.headers, &row.created, &row.contentType, &row.extra,
-		}, func() error {
+		return columns{
+			"id": &row.id, "partition": &row.partition, "event_id": &row.identity, "topic": &row.topic, "key": &row.eventKey,
+			"payload": &row.payload, "headers": &row.headers, "created_at": &row.created, "content_type": &row.contentType, "extra": &row.extra,
+		}.forEach(found, func() error {
 			place, asked := places[Key{row.id.String(), row.partition.String}]
 			if !asked || len(row.extra) != extras {
 				return errNoAnswer
@@ -82,9 +84,8 @@ func (s *Store) readChunk(
 			events[place].Generation, events[place].Attempts = c.generations[place], int(c.attempts[place])
 			return nil
 		})
-		return err
 	})
-	return events, s.flush(ctx, conn, flush, all.read.version)
+	return events, s.flush(ctx, conn, flush, all.version)
 }
 
 func (r content) event(m outbox.Mapping, now time.Time) event.Event {

@@ -12,9 +12,9 @@ import (
 
 // change is a guarded statement over some rows of a claim.
 type change struct {
-	statement func(*statements) statement
+	statement string
 	// args follow the fence, the ids, the generations and the partition keys.
-	args []any
+	args pgx.NamedArgs
 	// count says as what n changed rows are counted.
 	count func(n int) event.Settled
 	// already tells whether a row looks as this statement leaves it.
@@ -29,7 +29,7 @@ func (s *Store) change(ctx context.Context, c *claim, rows []int, do change) (ev
 	if len(rows) == 0 {
 		return event.Settled{}, nil
 	}
-	changed, err := s.exec(ctx, do, func(all *statements) []any { return append(c.args(rows, all), do.args...) })
+	changed, err := s.exec(ctx, do, func(all *statements) pgx.NamedArgs { return c.args(rows, all, do.args) })
 	if err != nil {
 		return event.Settled{}, err
 	}
@@ -127,7 +127,7 @@ func (s *Store) isOvertaken(r refusedRow) bool {
 func (s *Store) states(ctx context.Context, c *claim, rows []int) (map[Key]state, error) {
 	states := map[Key]state{}
 	err := s.with(ctx, func(ctx context.Context, conn *pgxpool.Conn, all *statements) error {
-		list, err := query(ctx, s, conn, pgx.RowToStructByPos[state], all.refused, c.args(rows, all)...)
+		list, err := query(ctx, s, conn, pgx.RowToStructByName[state], all.get("row_states"), c.args(rows, all, nil))
 		for _, st := range list {
 			states[Key{st.ID.String(), st.Partition.String}] = st
 		}

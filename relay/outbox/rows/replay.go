@@ -61,7 +61,7 @@ func (s *Store) Begin(ctx context.Context, r Replay) (done int64, err error) {
 		if err := s.mayBegin(ctx, conn, all, r); err != nil {
 			return err
 		}
-		done, err = queryOne(ctx, s, conn, pgx.RowTo[int64], all.render("replay_recorded"), r.Request)
+		done, err = queryOne(ctx, s, conn, pgx.RowTo[int64], all.render("replay_recorded"), pgx.NamedArgs{"replay": r.Request})
 		return err
 	})
 	return done, s.failed(ctx, "begin the replay", err)
@@ -69,7 +69,7 @@ func (s *Store) Begin(ctx context.Context, r Replay) (done int64, err error) {
 
 func (s *Store) mayBegin(ctx context.Context, conn *pgxpool.Conn, all selecting, r Replay) error {
 	type answer struct{ TooEarly, Exists, Usable bool }
-	found, err := query(ctx, s, conn, pgx.RowToStructByPos[answer], all.render("replay_begin"), nil, s.config.Table.Schema, nil, nil, r.Before)
+	found, err := query(ctx, s, conn, pgx.RowToStructByName[answer], all.render("replay_begin"), pgx.NamedArgs{"schema": s.config.Table.Schema, "before": r.Before})
 	if err != nil {
 		return err
 	}
@@ -103,8 +103,10 @@ func (s *Store) Replay(ctx context.Context, r Replay, rows []Key) (replayed []Ke
 	err = s.replaying(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, all selecting) error {
 		do := all.render("replay")
 		return repeated(func() (err error) {
-			replayed, err = query(ctx, s, conn, scanKey, do,
-				r.Request, all.keys.array(ids), nil, partitions, r.Before, r.Reason, r.RequestedBy)
+			replayed, err = query(ctx, s, conn, scanKey, do, pgx.NamedArgs{
+				"replay": r.Request, "ids": all.keys.array(ids), "partitions": partitions,
+				"before": r.Before, "reason": r.Reason, "requested_by": r.RequestedBy,
+			})
 			return err
 		})
 	})
@@ -113,9 +115,11 @@ func (s *Store) Replay(ctx context.Context, r Replay, rows []Key) (replayed []Ke
 
 // selecting is how the statements of a selection look.
 type selecting struct {
-	rendering
-	keys keyType
+	*statements
+	replayValues sqlValues
 }
+
+func (s selecting) render(name string) statement { return s.renderWith(name, s.replayValues) }
 
 // replaying gives do the statements of a selection.
 func (s *Store) replaying(ctx context.Context, selection Selection, do func(context.Context, *pgxpool.Conn, selecting) error) error {
@@ -124,10 +128,6 @@ func (s *Store) replaying(ctx context.Context, selection Selection, do func(cont
 		return ErrNoFailed
 	}
 	return s.with(ctx, func(ctx context.Context, conn *pgxpool.Conn, all *statements) error {
-		r := all.rendering.able("ids", selection.IDs != nil)
-		if selection.Republish {
-			r = r.with("replayed", r.values["sent"]).with("replayedvalue", r.values["sentvalue"])
-		}
-		return do(ctx, conn, selecting{r, all.keys})
+		return do(ctx, conn, selecting{all, all.values.forReplay(selection)})
 	})
 }

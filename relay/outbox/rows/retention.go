@@ -45,9 +45,9 @@ func (s *Store) Purge(ctx context.Context) (deleted int, more bool, err error) {
 		if err := s.requireUnreferenced(ctx, conn, all); err != nil {
 			return err
 		}
-		do := all.retention
+		do := all.get("retention")
 		return repeated(func() error {
-			tag, err := s.run(ctx, conn, do, s.config.Retention.Window)
+			tag, err := s.run(ctx, conn, do, pgx.NamedArgs{"window": s.config.Retention.Window})
 			deleted = int(tag.RowsAffected())
 			return err
 		})
@@ -60,7 +60,7 @@ func (s *Store) Purge(ctx context.Context) (deleted int, more bool, err error) {
 var ErrReferenced = errors.New("foreign keys reference the table")
 
 func (s *Store) requireUnreferenced(ctx context.Context, conn *pgxpool.Conn, all *statements) error {
-	found, err := query(ctx, s, conn, pgx.RowTo[string], all.referenced)
+	found, err := query(ctx, s, conn, pgx.RowTo[string], all.get("foreign_keys"), nil)
 	if err != nil || len(found) == 0 {
 		return err
 	}

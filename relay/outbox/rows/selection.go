@@ -50,7 +50,7 @@ type FailedRow struct {
 // List returns rows of a selection, the oldest first, at most limit.
 func (s *Store) List(ctx context.Context, selection Selection, limit int64, payloads bool) (found []FailedRow, err error) {
 	err = s.replaying(ctx, selection, func(ctx context.Context, conn *pgxpool.Conn, all selecting) (err error) {
-		all = selecting{all.able("payloads", payloads), all.keys}
+		all.replayValues["WithPayloads"] = payloads
 		found, err = scan(ctx, s, conn, all, scanFailedRow, "replay_list", Replay{Selection: selection}, limit)
 		return err
 	})
@@ -66,7 +66,10 @@ func scan[T any](
 		flush.Queue(all.render("replay_scan").sql)
 	}
 	pattern := pgtype.Text{String: r.ErrorPattern, Valid: r.ErrorPattern != ""}
-	args := do.args(r.Request, all.keys.array(all.possible(r.IDs)), nil, nil, r.Before, r.Keys, pattern, limit)
+	args := do.args(pgx.NamedArgs{
+		"replay": r.Request, "ids": all.keys.array(all.possible(r.IDs)), "keys": r.Keys,
+		"before": r.Before, "error_pattern": pattern, "limit": limit,
+	})
 	flush.Queue(do.sql, args...).Query(func(rows pgx.Rows) (err error) {
 		found, err = pgx.CollectRows(rows, row)
 		return err
@@ -80,7 +83,7 @@ func (s selecting) possible(ids []string) []string {
 	switch s.keys {
 	case numberKeys:
 		most := int64(math.MaxInt64)
-		if s.values["idtype"] == "pg_catalog.int4" {
+		if s.values["IDType"] == "int4" {
 			most = math.MaxInt32
 		}
 		fits = func(id string) bool {
@@ -105,7 +108,7 @@ func scanKey(row pgx.CollectableRow) (Key, error) {
 		id        key
 		partition pgtype.Text
 	)
-	err := row.Scan(&id, &partition)
+	err := columns{"id": &id, "partition": &partition}.scan(row)
 	return Key{id.String(), partition.String}, err
 }
 
@@ -115,7 +118,10 @@ func scanFailedRow(row pgx.CollectableRow) (FailedRow, error) {
 		partition pgtype.Text
 		g         FailedRow
 	)
-	err := row.Scan(&id, &partition, &g.Event, &g.Topic, &g.EventKey, &g.Attempts, &g.CreatedAt, &g.FailedAt, &g.Error, &g.Headers, &g.Size, &g.Payload)
+	err := columns{
+		"id": &id, "partition": &partition, "event_id": &g.Event, "topic": &g.Topic, "key": &g.EventKey, "attempts": &g.Attempts,
+		"created_at": &g.CreatedAt, "failed_at": &g.FailedAt, "error": &g.Error, "headers": &g.Headers, "size": &g.Size, "payload": &g.Payload,
+	}.scan(row)
 	g.Key = Key{id.String(), partition.String}
 	return g, err
 }

@@ -46,7 +46,7 @@ func onlySequence(found []Sequence) Sequence {
 
 // SequenceQueries are sequence_position.sql and sequence_behind.sql for a table.
 func (c Config) SequenceQueries(l Layout) (position, behind string) {
-	r := c.rendering(l)
+	r := c.sqlValues(l)
 	return r.render("sequence_position").sql, r.render("sequence_behind").sql
 }
 
@@ -74,7 +74,7 @@ func (w sequenceWatch) needsComparison(t *taking) bool {
 
 // checkSequence runs between a claim and the reading of its rows.
 func (s *Store) checkSequence(ctx context.Context, conn *pgxpool.Conn, all *statements, t *taking) error {
-	if all.sequencePosition.sql == "" {
+	if !all.watchesSequence {
 		return nil
 	}
 	s.mu.Lock()
@@ -82,7 +82,7 @@ func (s *Store) checkSequence(ctx context.Context, conn *pgxpool.Conn, all *stat
 	s.mu.sequence = sequenceWatch{} // Unless this check passes, the next claim compares.
 	s.mu.Unlock()
 	if watch.needsComparison(t) {
-		behind, err := queryOne(ctx, s, conn, pgx.RowTo[bool], all.sequenceBehind)
+		behind, err := queryOne(ctx, s, conn, pgx.RowTo[bool], all.get("sequence_behind"), nil)
 		// A search that times out has found nothing, and must not stop a large backlog.
 		if err != nil && !outbox.Classify(err).Overload {
 			return err

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"strconv"
 	"strings"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/relayfleet/relayfleet/relay/event"
@@ -30,15 +32,17 @@ func own(b event.Batch) (*claim, error) {
 
 // args are the first four parameters of every guarded statement, for some rows:
 // fence, ids, generations, partition keys.
-func (c *claim) args(rows []int, all *statements) []any {
-	if c.tableOID != "" && c.tableOID != all.rendering.version.tableOID() {
+func (c *claim) args(rows []int, all *statements, more pgx.NamedArgs) pgx.NamedArgs {
+	if c.tableOID != "" && c.tableOID != all.version.tableOID() {
 		rows = nil
 	}
 	ids, generations, partitions := make([]string, len(rows)), make([]int64, len(rows)), make([]string, len(rows))
 	for i, row := range rows {
 		ids[i], generations[i], partitions[i] = c.ids[row], c.generations[row], c.partitions[row]
 	}
-	return []any{c.fence, all.keys.array(ids), generations, partitions}
+	args := pgx.NamedArgs{"fence": c.fence, "ids": all.keys.array(ids), "generations": generations, "partitions": partitions}
+	maps.Copy(args, more)
+	return args
 }
 
 func allOf(c *claim) []int { return c.chosen(func(int) bool { return true }) }
@@ -94,20 +98,20 @@ func (s *Store) settlement(action event.Action, c *claim, rows []int, settlement
 	switch action {
 	case event.Retry:
 		return change{
-			statement: func(all *statements) statement { return all.settleRetry },
-			args:      []any{c.delays(rows, settlements), c.reasons(rows, settlements)},
+			statement: "settle_retry",
+			args:      pgx.NamedArgs{"delays": c.delays(rows, settlements), "reasons": c.reasons(rows, settlements)},
 			count:     func(n int) event.Settled { return event.Settled{Retried: n} }, already: s.isReleased,
 		}
 	case event.Fail:
 		return change{
-			statement: func(all *statements) statement { return all.settleFailed },
-			args:      []any{c.reasons(rows, settlements)},
+			statement: "settle_failed",
+			args:      pgx.NamedArgs{"reasons": c.reasons(rows, settlements)},
 			count:     func(n int) event.Settled { return event.Settled{Failed: n} }, already: ended(m.Failed),
 		}
 	case event.Sent, event.Leave:
 	}
 	return change{
-		statement: func(all *statements) statement { return all.settleSent },
+		statement: "settle_sent",
 		count:     func(n int) event.Settled { return event.Settled{Sent: n} }, already: ended(m.Sent),
 	}
 }
@@ -180,13 +184,13 @@ func (s *Store) giving(cause event.ReleaseCause, c *claim, rows []int) change {
 			attempts[c.ids[row]] = strconv.FormatInt(c.attempts[row], 10)
 		}
 		return change{
-			statement: func(all *statements) statement { return all.uncharge }, args: []any{attempts}, count: count,
+			statement: "refund_attempt", args: pgx.NamedArgs{"attempts": attempts}, count: count,
 			already: func(r refusedRow) bool { return r.isOurs() && r.now.Attempts < r.attempts },
 		}
 	}
 	dueNow := cause == event.Stopping
 	return change{
-		statement: func(all *statements) statement { return all.release }, args: []any{dueNow}, count: count,
+		statement: "release", args: pgx.NamedArgs{"due_now": dueNow}, count: count,
 		already: s.isReleased,
 	}
 }
@@ -199,7 +203,7 @@ func (s *Store) Renew(ctx context.Context, b event.Batch) (event.Settled, error)
 		return event.Settled{}, fmt.Errorf("renew: %w", err)
 	}
 	renewed, err := s.change(ctx, c, allOf(c), change{
-		statement: func(all *statements) statement { return all.renew }, args: []any{s.config.Lease}, extends: true,
+		statement: "renew", args: pgx.NamedArgs{"lease": s.config.Lease}, extends: true,
 		count:   func(n int) event.Settled { return event.Settled{Renewed: n} },
 		already: func(r refusedRow) bool { return ended(s.config.Mapping.Sent)(r) || s.isReleased(r) },
 	})

@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -57,12 +56,9 @@ func compareStatements(t *testing.T, file string, d database.Database, o rows.Or
 	}
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(statements)) {
-		text.WriteString("-- " + name + ", parameters")
-		for _, n := range statements[name].Params {
-			text.WriteString(" " + strconv.Itoa(n))
-		}
-		text.WriteString("\n" + statements[name].SQL + "\n\n")
-		_, err := d.Owner.Prepare(t.Context(), file+name, statements[name].SQL)
+		text.WriteString(statements[name].SQL + "\n\n")
+		sql, _ := numbered(t, statements[name].SQL, nil)
+		_, err := d.Owner.Prepare(t.Context(), file+name, sql)
 		require.NoError(t, err, name)
 	}
 	text.WriteString("-- indexes\n")
@@ -79,32 +75,35 @@ func compareStatements(t *testing.T, file string, d database.Database, o rows.Or
 	want, err := os.ReadFile(golden)
 	require.NoError(t, err)
 	require.Equal(t, string(want), text.String())
-	require.NotContains(t, text.String(), "/*", "a hole was not filled")
+	require.NotContains(t, text.String(), "pg_catalog")
 }
 
-// Each file is a statement that can be run as it stands.
-func TestFilesCanBeRunAsTheyStand(t *testing.T) {
+func TestEveryFileIsListedAndValid(t *testing.T) {
 	d := database.New(t)
-	database.Exec(t, d.Owner, "DROP INDEX outbox_queue, outbox_suspects, outbox_failed")
-	for _, name := range rows.Files() {
-		if strings.HasPrefix(name, "index") {
-			database.Exec(t, d.Owner, rows.Raw(name))
-			continue
-		}
-		_, err := d.Owner.Prepare(t.Context(), name, rows.Raw(name))
-		if err != nil {
-			// Not every statement uses the first four parameters: some only have to be the same everywhere, and
-			// some a partitioned table alone does.
-			require.Regexp(t, `could not determine data type of parameter \$[1234] `, err.Error(), name)
+	listed := map[string]bool{}
+	for _, order := range orders {
+		config := rows.Config{Table: d.Table, Mapping: d.Mapping, Order: order, Retention: &rows.Retention{}}
+		layout, err := config.ReadLayout(t.Context(), d.Owner)
+		require.NoError(t, err)
+		for _, s := range config.Statements(layout, 10) {
+			listed["sql/"+s.Name+".sql"] = true
+			require.Contains(t, s.SQL, "\n/* relayfleet:"+s.Name+" */\n")
+			sql, _ := numbered(t, s.SQL, nil)
+			_, err := d.Owner.Prepare(t.Context(), "", sql)
+			require.NoError(t, err, s.Name)
 		}
 	}
+	files, err := filepath.Glob("sql/*.sql")
+	require.NoError(t, err)
+	files = slices.DeleteFunc(files, func(f string) bool { return strings.Contains(f, "/index_") || strings.Contains(f, "/shared_") })
+	require.ElementsMatch(t, files, slices.Collect(maps.Keys(listed)))
 }
 
 // Names that look like the marks of a template, like parameters or like SQL are names, and
 // lead to nothing else that is in the database.
 func TestNamesCannotChangeAStatement(t *testing.T) {
 	for _, name := range []string{
-		`/*if token*/`, `*/ OR true --`, `{ready}`, `a$1`, `o.id`, `/*end*/`, `"`, "line\nbreak", `\`, `'; DROP TABLE canary; --`, `" || canary() || "`, `') || canary() --`,
+		`{{.Table}}`, `@token`, `/*if token*/`, `*/ OR true --`, `{ready}`, `a$1`, `o.id`, `/*end*/`, `"`, "line\nbreak", `\`, `'; DROP TABLE canary; --`, `" || canary() || "`, `') || canary() --`,
 		`x" WHERE canary() --`, ` DESC`,
 	} {
 		d := database.NewEmpty(t, outbox.Table{Schema: name, Name: name + "0"})

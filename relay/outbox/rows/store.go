@@ -115,14 +115,14 @@ const maxTries = 5
 
 // exec runs a guarded statement and returns how many rows it has changed. Only
 // others' bulk changes can make it lose: it is repeated at once.
-func (s *Store) exec(ctx context.Context, do change, args func(*statements) []any) (changed int, err error) {
+func (s *Store) exec(ctx context.Context, do change, args func(*statements) pgx.NamedArgs) (changed int, err error) {
 	err = repeated(func() error {
 		return s.with(ctx, func(ctx context.Context, conn *pgxpool.Conn, all *statements) error {
 			flush := &pgx.Batch{}
 			if do.extends {
 				s.guard(flush)
 			}
-			tag, err := s.runIn(ctx, conn, flush, do.statement(all), args(all)...)
+			tag, err := s.runIn(ctx, conn, flush, all.get(do.statement), args(all))
 			changed = int(tag.RowsAffected())
 			return err
 		})
@@ -149,7 +149,7 @@ func (s *Store) withOnce(ctx context.Context, do func(context.Context, *pgxpool.
 		return err
 	}
 	err = do(ctx, conn, all)
-	if isOutdated(ctx, conn, all.rendering.version, err) {
+	if isOutdated(ctx, conn, all.version, err) {
 		s.forget(all)
 		return errTableChanged
 	}
@@ -166,13 +166,13 @@ func (s *Store) guard(flush *pgx.Batch) {
 }
 
 // run runs one statement in a transaction of its own.
-func (s *Store) run(ctx context.Context, conn *pgxpool.Conn, do statement, args ...any) (pgconn.CommandTag, error) {
-	return s.runIn(ctx, conn, &pgx.Batch{}, do, args...)
+func (s *Store) run(ctx context.Context, conn *pgxpool.Conn, do statement, args pgx.NamedArgs) (pgconn.CommandTag, error) {
+	return s.runIn(ctx, conn, &pgx.Batch{}, do, args)
 }
 
 // runIn runs it behind what flush has already.
-func (s *Store) runIn(ctx context.Context, conn *pgxpool.Conn, flush *pgx.Batch, do statement, args ...any) (tag pgconn.CommandTag, err error) {
-	flush.Queue(do.sql, do.args(args...)...).Exec(func(t pgconn.CommandTag) error {
+func (s *Store) runIn(ctx context.Context, conn *pgxpool.Conn, flush *pgx.Batch, do statement, args pgx.NamedArgs) (tag pgconn.CommandTag, err error) {
+	flush.Queue(do.sql, do.args(args)...).Exec(func(t pgconn.CommandTag) error {
 		tag = t
 		return nil
 	})
@@ -180,9 +180,9 @@ func (s *Store) runIn(ctx context.Context, conn *pgxpool.Conn, flush *pgx.Batch,
 }
 
 // query runs one statement in a transaction of its own and collects its rows.
-func query[T any](ctx context.Context, s *Store, conn *pgxpool.Conn, scan pgx.RowToFunc[T], do statement, args ...any) (found []T, err error) {
+func query[T any](ctx context.Context, s *Store, conn *pgxpool.Conn, scan pgx.RowToFunc[T], do statement, args pgx.NamedArgs) (found []T, err error) {
 	flush := &pgx.Batch{}
-	flush.Queue(do.sql, do.args(args...)...).Query(func(rows pgx.Rows) (err error) {
+	flush.Queue(do.sql, do.args(args)...).Query(func(rows pgx.Rows) (err error) {
 		found, err = pgx.CollectRows(rows, scan)
 		return err
 	})
@@ -190,8 +190,8 @@ func query[T any](ctx context.Context, s *Store, conn *pgxpool.Conn, scan pgx.Ro
 }
 
 // queryOne is query for a statement that always returns one row.
-func queryOne[T any](ctx context.Context, s *Store, conn *pgxpool.Conn, scan pgx.RowToFunc[T], do statement, args ...any) (found T, err error) {
-	all, err := query(ctx, s, conn, scan, do, args...)
+func queryOne[T any](ctx context.Context, s *Store, conn *pgxpool.Conn, scan pgx.RowToFunc[T], do statement, args pgx.NamedArgs) (found T, err error) {
+	all, err := query(ctx, s, conn, scan, do, args)
 	if err == nil && len(all) != 1 {
 		err = errNoAnswer
 	}
@@ -202,7 +202,7 @@ func queryOne[T any](ctx context.Context, s *Store, conn *pgxpool.Conn, scan pgx
 }
 
 // errNoAnswer cannot come from a PostgreSQL.
-var errNoAnswer = errors.New("the server does not answer what it is asked")
+var errNoAnswer = errors.New("unexpected result shape from PostgreSQL")
 
 func repeated(do func() error) error {
 	var err error

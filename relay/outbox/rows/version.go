@@ -21,7 +21,10 @@ var errTableChanged = errors.New("the definition of the table has changed")
 type version struct{ sql, value string }
 
 func (v version) current(ctx context.Context, conn *pgxpool.Conn) (value string, err error) {
-	err = conn.QueryRow(ctx, v.sql, "").Scan(&value, nil)
+	result, err := conn.Query(ctx, v.sql, "")
+	if err == nil {
+		err = columns{"version": &value, "assertion": nil}.scanOne(result)
+	}
 	return value, err
 }
 
@@ -68,7 +71,7 @@ func (s *Store) prepare(ctx context.Context, conn *pgxpool.Conn) (*statements, e
 	if err != nil {
 		return nil, err
 	}
-	v := version{sql: s.config.rendering(layout).render("version").sql}
+	v := version{sql: s.config.sqlValues(layout).render("version").sql}
 	if v.value, err = v.current(ctx, conn); err != nil {
 		return nil, err
 	}

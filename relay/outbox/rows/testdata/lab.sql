@@ -1,272 +1,295 @@
--- backlog, parameters
+/* relayfleet:backlog */
 WITH due AS MATERIALIZED (
-    SELECT o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' AS claimed, NULL::pg_catalog.timestamptz AS created,
-           (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since
+    SELECT o."status" = 'INPROGRESS' AS claimed, NULL::timestamptz AS created,
+           (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since
     FROM ONLY "public"."outbox_lab" AS o
-    WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-      AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."generation" OPERATOR(pg_catalog.<) 2)
-      AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-          OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
-    ORDER BY (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id"
+    WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."generation" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp()
+    ORDER BY (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id"
     LIMIT 10000
 ), later AS MATERIALIZED (
-    SELECT o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' AS claimed, NULL::pg_catalog.timestamptz AS created
+    SELECT o."status" = 'INPROGRESS' AS claimed, NULL::timestamptz AS created
     FROM ONLY "public"."outbox_lab" AS o
-    WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-      AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."generation" OPERATOR(pg_catalog.<) 2)
-      AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-          OPERATOR(pg_catalog.>) pg_catalog.statement_timestamp()
-    ORDER BY (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id"
+    WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."generation" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) > statement_timestamp()
+    ORDER BY (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id"
     LIMIT 10000
-), suspect AS MATERIALIZED (
-    SELECT o."lease_until" AS since, NULL::pg_catalog.timestamptz AS created,
-           o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp() AS expired
+), poison AS MATERIALIZED (
+    SELECT o."lease_until" AS since, NULL::timestamptz AS created,
+           o."lease_until" <= statement_timestamp() AS expired
     FROM ONLY "public"."outbox_lab" AS o
-    WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
-      AND o."generation" OPERATOR(pg_catalog.>=) 2
+    WHERE o."status" = 'INPROGRESS'
+      AND o."generation" >= 2
     LIMIT 10000
 )
-SELECT pg_catalog.statement_timestamp() AS sampled_at,
-       LEAST((SELECT pg_catalog.min(since) FROM due), (SELECT pg_catalog.min(since) FROM suspect WHERE expired)) AS oldest_eligible,
-       LEAST((SELECT pg_catalog.min(created) FROM due), (SELECT pg_catalog.min(created) FROM later),
-             (SELECT pg_catalog.min(created) FROM suspect)) AS oldest_unsent,
-       LEAST((SELECT pg_catalog.count(*) FROM due) OPERATOR(pg_catalog.+) (SELECT pg_catalog.count(*) FROM suspect WHERE expired), 10000) AS eligible,
-       LEAST((SELECT pg_catalog.count(*) FROM later WHERE claimed) OPERATOR(pg_catalog.+) (SELECT pg_catalog.count(*) FROM suspect WHERE NOT expired), 10000) AS in_flight,
-       LEAST((SELECT pg_catalog.count(*) FROM due WHERE claimed) OPERATOR(pg_catalog.+) (SELECT pg_catalog.count(*) FROM suspect WHERE expired), 10000) AS expired_leases,
-        0::pg_catalog.int8 AS failed,
-       (SELECT COALESCE(pg_catalog.sum(s.n_tup_ins), 0)::pg_catalog.int8 FROM pg_catalog.pg_stat_user_tables AS s
-        WHERE s.relid OPERATOR(pg_catalog.=) '"public"."outbox_lab"'::pg_catalog.regclass
-           OR s.relid OPERATOR(pg_catalog.=) ANY (
-                  SELECT t.relid FROM pg_catalog.pg_partition_tree('"public"."outbox_lab"'::pg_catalog.regclass) AS t)) AS inserted;
+SELECT statement_timestamp() AS sampled_at,
+       LEAST((SELECT min(since) FROM due), (SELECT min(since) FROM poison WHERE expired)) AS oldest_eligible,
+       LEAST((SELECT min(created) FROM due), (SELECT min(created) FROM later),
+             (SELECT min(created) FROM poison)) AS oldest_unsent,
+       LEAST((SELECT count(*) FROM due) + (SELECT count(*) FROM poison WHERE expired), 10000) AS eligible,
+       LEAST((SELECT count(*) FROM later WHERE claimed) + (SELECT count(*) FROM poison WHERE NOT expired), 10000) AS in_flight,
+       LEAST((SELECT count(*) FROM due WHERE claimed) + (SELECT count(*) FROM poison WHERE expired), 10000) AS expired_leases,
+       0::int8 AS failed,
+       (SELECT COALESCE(sum(s.n_tup_ins), 0)::int8 FROM pg_stat_user_tables AS s
+        WHERE s.relid = '"public"."outbox_lab"'::regclass
+           OR s.relid = ANY (
+                  SELECT t.relid FROM pg_partition_tree('"public"."outbox_lab"'::regclass) AS t)) AS inserted;
 
--- backlog_room, parameters
-SELECT pg_catalog.pg_total_relation_size('"public"."outbox_lab"'::pg_catalog.regclass)
-           OPERATOR(pg_catalog.+) (SELECT COALESCE(pg_catalog.sum(pg_catalog.pg_total_relation_size(t.relid)), 0)::pg_catalog.int8
-                                   FROM pg_catalog.pg_partition_tree('"public"."outbox_lab"'::pg_catalog.regclass) AS t
-                                   WHERE t.relid OPERATOR(pg_catalog.<>) '"public"."outbox_lab"'::pg_catalog.regclass) AS table_bytes,
-       LEAST(pg_catalog.current_setting('max_connections')::pg_catalog.int8
-                 OPERATOR(pg_catalog.-) pg_catalog.current_setting('superuser_reserved_connections')::pg_catalog.int8
-                 OPERATOR(pg_catalog.-) COALESCE(pg_catalog.current_setting('reserved_connections', true), '0')::pg_catalog.int8
-                 OPERATOR(pg_catalog.-) s.server,
-             NULLIF(d.datconnlimit, -1) OPERATOR(pg_catalog.-) s.database,
-             NULLIF(r.rolconnlimit, -1) OPERATOR(pg_catalog.-) s.role) AS spare_connections
-FROM pg_catalog.pg_database AS d
-JOIN pg_catalog.pg_roles AS r ON r.rolname OPERATOR(pg_catalog.=) SESSION_USER
+/* relayfleet:backlog_capacity */
+SELECT pg_total_relation_size('"public"."outbox_lab"'::regclass)
+           + (SELECT COALESCE(sum(pg_total_relation_size(t.relid)), 0)::int8
+                                   FROM pg_partition_tree('"public"."outbox_lab"'::regclass) AS t
+                                   WHERE t.relid <> '"public"."outbox_lab"'::regclass) AS table_bytes,
+       LEAST(current_setting('max_connections')::int8
+                 - current_setting('superuser_reserved_connections')::int8
+                 - COALESCE(current_setting('reserved_connections', true), '0')::int8
+                 - s.server,
+             NULLIF(d.datconnlimit, -1) - s.database,
+             NULLIF(r.rolconnlimit, -1) - s.role) AS spare_connections
+FROM pg_database AS d
+JOIN pg_roles AS r ON r.rolname = SESSION_USER
 CROSS JOIN LATERAL (
-    SELECT pg_catalog.count(*) AS server,
-           pg_catalog.count(*) FILTER (WHERE a.datid OPERATOR(pg_catalog.=) d.oid) AS database,
-           pg_catalog.count(*) FILTER (WHERE a.usesysid OPERATOR(pg_catalog.=) r.oid) AS role
-    FROM pg_catalog.pg_stat_activity AS a
+    SELECT count(*) AS server,
+           count(*) FILTER (WHERE a.datid = d.oid) AS database,
+           count(*) FILTER (WHERE a.usesysid = r.oid) AS role
+    FROM pg_stat_activity AS a
     WHERE a.usesysid IS NOT NULL
 ) AS s
-WHERE d.datname OPERATOR(pg_catalog.=) pg_catalog.current_database();
+WHERE d.datname = current_database();
 
--- claim, parameters 2 3
+/* relayfleet:claim */
 WITH candidate AS MATERIALIZED (
     SELECT o."id" AS id,
-           (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS due,
-           o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' AS reclaimed
+           (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS due,
+           o."status" = 'INPROGRESS' AS reclaimed
     FROM ONLY "public"."outbox_lab" AS o
-    WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-      AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."generation" OPERATOR(pg_catalog.<) 2)
-      AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-          OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
-      AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-          OPERATOR(pg_catalog.>=) $2::pg_catalog.timestamptz
-    ORDER BY (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END),
-             o."id"
+    WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."generation" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp()
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) >= @due_since::timestamptz
+    ORDER BY (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id"
     LIMIT 25
     FOR UPDATE SKIP LOCKED
 )
 UPDATE ONLY "public"."outbox_lab" AS o
-SET "status" = 'INPROGRESS',
-    "generation" = COALESCE(o."generation", 0) OPERATOR(pg_catalog.+) 1,
-    "lease_until" = pg_catalog.statement_timestamp() OPERATOR(pg_catalog.+) $1::pg_catalog.interval
-WHERE o."id" OPERATOR(pg_catalog.=) ANY (ARRAY(SELECT c.id FROM candidate AS c))
-RETURNING o."id", o."generation", o."generation"::pg_catalog.int8, o."next_attempt_at",
-          COALESCE(pg_catalog.octet_length(o."payload"), 0), NULL::pg_catalog.text,
-          (SELECT pg_catalog.min(w.due) FROM candidate AS w),
-          COALESCE((SELECT pg_catalog.jsonb_object_agg(w.id::pg_catalog.text, true) FROM candidate AS w WHERE w.reclaimed)
-                   OPERATOR(pg_catalog.?) o."id"::pg_catalog.text, false);
+SET "lease_until" = statement_timestamp() + @lease::interval,
+    "status" = 'INPROGRESS',
+    "generation" = COALESCE(o."generation", 0) + 1
+WHERE o."id" = ANY (ARRAY(SELECT c.id FROM candidate AS c))
+RETURNING o."id" AS id, o."generation"::int8 AS generation, o."generation"::int8 AS attempts, o."next_attempt_at" AS due,
+          COALESCE(octet_length(o."payload"), 0) AS bytes, NULL::text AS partition,
+          (SELECT min(w.due) FROM candidate AS w) AS watermark,
+          COALESCE((SELECT jsonb_object_agg(w.id::text, true) FROM candidate AS w WHERE w.reclaimed)
+                   ? o."id"::text, false) AS reclaimed;
 
--- claimed_until, parameters 2
-SELECT pg_catalog.statement_timestamp(), GREATEST((
-    SELECT pg_catalog.max(o."lease_until")
-    FROM ONLY "public"."outbox_lab" AS o
-    WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-      AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."generation" OPERATOR(pg_catalog.<) 2)
-      AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-          OPERATOR(pg_catalog.>) pg_catalog.statement_timestamp()
-      AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-          OPERATOR(pg_catalog.<=) (pg_catalog.statement_timestamp() OPERATOR(pg_catalog.+) '1 hour'::pg_catalog.interval)
-      AND o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
-      AND  $1::pg_catalog.bool
-), (
-    SELECT pg_catalog.max(o."lease_until")
-    FROM ONLY "public"."outbox_lab" AS o
-    WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
-      AND o."generation" OPERATOR(pg_catalog.>=) 2
-      AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.statement_timestamp()
-      AND o."lease_until" OPERATOR(pg_catalog.<=) (pg_catalog.statement_timestamp() OPERATOR(pg_catalog.+) '1 hour'::pg_catalog.interval)
-      AND  $1::pg_catalog.bool
-));
-
--- durable, parameters
-SELECT pg_catalog.statement_timestamp(),
-       pg_catalog.pg_postmaster_start_time()::pg_catalog.text,
+/* relayfleet:claim_begin */
+SELECT statement_timestamp() AS now,
+       pg_postmaster_start_time()::text AS server_start,
        EXISTS (
            SELECT FROM ONLY "public"."outbox_lab" AS o
-           WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
-      AND o."generation" OPERATOR(pg_catalog.>=) 2
-             AND o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()),
-       CASE WHEN pg_catalog.current_setting('synchronous_commit') OPERATOR(pg_catalog.=) ANY ('{on,remote_apply}') THEN ''
-            ELSE pg_catalog.set_config('synchronous_commit', 'on', true)
-       END;
+           WHERE o."status" = 'INPROGRESS'
+      AND o."generation" >= 2
+             AND o."lease_until" <= statement_timestamp()) AS poison_waiting,
+       CASE WHEN current_setting('synchronous_commit') = ANY ('{on,remote_apply}') THEN ''
+            ELSE set_config('synchronous_commit', 'on', true)
+       END AS synchronous_commit;
 
--- read, parameters 1 2 3
-SELECT o."id", NULL::pg_catalog.text, o."event_id"::pg_catalog.text, NULL::pg_catalog.text, o."aggregate_key"::pg_catalog.text,
-       o."payload", NULL::pg_catalog.text, NULL::pg_catalog.timestamptz,
-       NULL::pg_catalog.text, NULL::pg_catalog.text[]
-FROM ONLY "public"."outbox_lab" AS o
-WHERE  o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
-  AND ((o."id", o."generation") OPERATOR(pg_catalog.=) ANY (
-          SELECT c.id, c.generation
-          FROM unnest($2::pg_catalog.int8[], $3::pg_catalog.int8[])
-              AS c (id, generation)
-      )) IS TRUE
-  AND (o."status"::pg_catalog.text OPERATOR(pg_catalog.||) '') OPERATOR(pg_catalog.=) 'INPROGRESS'
-  AND  pg_catalog.pg_postmaster_start_time() OPERATOR(pg_catalog.=) (SELECT $1::pg_catalog.text::pg_catalog.timestamptz)
-  AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp();
+/* relayfleet:claim_poison */
+WITH head AS MATERIALIZED (
+    SELECT o."generation" AS attempts
+    FROM ONLY "public"."outbox_lab" AS o
+    WHERE o."status" = 'INPROGRESS'
+      AND o."generation" >= 2
+      AND o."lease_until" <= statement_timestamp()
+    ORDER BY o."generation" DESC, o."lease_until", o."id"
+    LIMIT 1
+), candidate AS MATERIALIZED (
+    SELECT o."id" AS id, o."lease_until" AS due
+    FROM ONLY "public"."outbox_lab" AS o
+    WHERE o."status" = 'INPROGRESS'
+      AND o."generation" >= 2
+      AND o."generation" = (SELECT attempts FROM head)
+      AND o."lease_until" <= statement_timestamp()
+    ORDER BY o."lease_until", o."id"
+    LIMIT (SELECT CASE WHEN attempts >= @max_attempts::int8 THEN 1
+                       ELSE GREATEST(25 >> LEAST(attempts - 1, 30)::int4, 1) END
+           FROM head)
+    FOR UPDATE SKIP LOCKED
+)
+UPDATE ONLY "public"."outbox_lab" AS o
+SET "generation" = COALESCE(o."generation", 0) + 1,
+    
+    
+    "lease_until" = statement_timestamp() + @lease::interval
+FROM candidate AS c
+WHERE o."id" = c.id
+RETURNING o."id" AS id, o."generation"::int8 AS generation, o."generation"::int8 AS attempts, o."next_attempt_at" AS due,
+          COALESCE(octet_length(o."payload"), 0) AS bytes, NULL::text AS partition,
+          (SELECT min(w.due) FROM candidate AS w) AS watermark,
+          true AS reclaimed;
 
--- referenced, parameters
-SELECT c.conname::pg_catalog.text
-FROM pg_catalog.pg_constraint AS c
-WHERE c.contype OPERATOR(pg_catalog.=) 'f'
-  AND c.confrelid OPERATOR(pg_catalog.=) '"public"."outbox_lab"'::pg_catalog.regclass
+/* relayfleet:claimed_until */
+SELECT statement_timestamp() AS now, GREATEST((
+    SELECT max(o."lease_until")
+    FROM ONLY "public"."outbox_lab" AS o
+    WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."generation" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) > statement_timestamp()
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= (statement_timestamp() + '1 hour'::interval)
+      AND o."status" = 'INPROGRESS'
+      AND @count_all::bool
+), (
+    SELECT max(o."lease_until")
+    FROM ONLY "public"."outbox_lab" AS o
+    WHERE o."status" = 'INPROGRESS'
+      AND o."generation" >= 2
+      AND o."lease_until" > statement_timestamp()
+      AND o."lease_until" <= (statement_timestamp() + '1 hour'::interval)
+      AND @count_all::bool
+)) AS until;
+
+/* relayfleet:foreign_keys */
+SELECT c.conname::text
+FROM pg_constraint AS c
+WHERE c.contype = 'f'
+  AND c.confrelid = '"public"."outbox_lab"'::regclass
 ORDER BY c.conname
 LIMIT 10;
 
--- refused, parameters 2
-SELECT o."id", NULL::pg_catalog.text, o."status"::pg_catalog.text, o."generation", NULL::pg_catalog.text,
-       0::pg_catalog.int8
+/* relayfleet:read */
+SELECT o."id" AS id, NULL::text AS partition,
+       o."event_id"::text AS event_id, NULL::text AS topic, o."aggregate_key"::text AS key,
+       o."payload" AS payload, NULL::text AS headers, NULL::timestamptz AS created_at,
+       NULL::text AS content_type, NULL::text[] AS extra
 FROM ONLY "public"."outbox_lab" AS o
-WHERE o."id" OPERATOR(pg_catalog.=) ANY ($1::pg_catalog.int8[]);
+WHERE o."id" = ANY (@ids::int8[])
+  AND ((o."id", o."generation") = ANY (
+          SELECT c.id, c.generation
+          FROM unnest(@ids::int8[], @generations::int8[])
+              AS c (id, generation)
+      )) IS TRUE
+  AND (o."status"::text || '') = 'INPROGRESS'
+  AND pg_postmaster_start_time() = (SELECT @fence::text::timestamptz)
+  AND o."lease_until" > clock_timestamp();
 
--- release, parameters 1 2 3 5
+/* relayfleet:release */
 UPDATE ONLY "public"."outbox_lab" AS o
 SET "status" = 'READY', "lease_until" = NULL,
-    "next_attempt_at" = CASE WHEN $4::pg_catalog.bool THEN pg_catalog.statement_timestamp() ELSE o."next_attempt_at" END
-WHERE o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
-  AND ((o."id", o."generation") OPERATOR(pg_catalog.=) ANY (
+    "next_attempt_at" = CASE WHEN @due_now::bool THEN statement_timestamp() ELSE o."next_attempt_at" END
+WHERE o."id" = ANY (@ids::int8[])
+  AND ((o."id", o."generation") = ANY (
           SELECT c.id, c.generation
-          FROM unnest($2::pg_catalog.int8[], $3::pg_catalog.int8[])
+          FROM unnest(@ids::int8[], @generations::int8[])
               AS c (id, generation)
       )) IS TRUE
-  AND (o."status"::pg_catalog.text OPERATOR(pg_catalog.||) '') OPERATOR(pg_catalog.=) 'INPROGRESS'
-  AND  pg_catalog.pg_postmaster_start_time() OPERATOR(pg_catalog.=) (SELECT $1::pg_catalog.text::pg_catalog.timestamptz)
-  AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp();
+  AND (o."status"::text || '') = 'INPROGRESS'
+  AND pg_postmaster_start_time() = (SELECT @fence::text::timestamptz)
+  AND o."lease_until" > clock_timestamp();
 
--- renew, parameters 1 2 3 5
+/* relayfleet:renew */
 UPDATE ONLY "public"."outbox_lab" AS o
-SET "lease_until" = pg_catalog.clock_timestamp() OPERATOR(pg_catalog.+) $4::pg_catalog.interval
-WHERE o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
-  AND ((o."id", o."generation") OPERATOR(pg_catalog.=) ANY (
+SET "lease_until" = clock_timestamp() + @lease::interval
+WHERE o."id" = ANY (@ids::int8[])
+  AND ((o."id", o."generation") = ANY (
           SELECT c.id, c.generation
-          FROM unnest($2::pg_catalog.int8[], $3::pg_catalog.int8[])
+          FROM unnest(@ids::int8[], @generations::int8[])
               AS c (id, generation)
       )) IS TRUE
-  AND (o."status"::pg_catalog.text OPERATOR(pg_catalog.||) '') OPERATOR(pg_catalog.=) 'INPROGRESS'
-  AND  pg_catalog.pg_postmaster_start_time() OPERATOR(pg_catalog.=) (SELECT $1::pg_catalog.text::pg_catalog.timestamptz)
-  AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp();
+  AND (o."status"::text || '') = 'INPROGRESS'
+  AND pg_postmaster_start_time() = (SELECT @fence::text::timestamptz)
+  AND o."lease_until" > clock_timestamp();
 
--- retention, parameters 1
+/* relayfleet:retention */
 WITH old AS MATERIALIZED (
     SELECT o."id" AS id
     FROM ONLY "public"."outbox_lab" AS o
-    WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"SENT"}')
-      AND o."status" OPERATOR(pg_catalog.<>) ALL ('{"READY","INPROGRESS"}')
-      AND o."next_attempt_at" OPERATOR(pg_catalog.<) (pg_catalog.statement_timestamp() OPERATOR(pg_catalog.-) $1::pg_catalog.interval)
-      AND (SELECT pg_catalog.pg_try_advisory_xact_lock(
-              (1919249785::pg_catalog.int8 OPERATOR(pg_catalog.<<) 32)
-              OPERATOR(pg_catalog.|) '"public"."outbox_lab"'::pg_catalog.regclass::pg_catalog.oid::pg_catalog.int8))
+    WHERE o."status" = ANY ('{"SENT"}')
+      AND o."status" <> ALL ('{"READY","INPROGRESS"}')
+      AND o."next_attempt_at" < (statement_timestamp() - @window::interval)
+      AND (SELECT pg_try_advisory_xact_lock(
+              (1919249785::int8 << 32)
+              | '"public"."outbox_lab"'::regclass::oid::int8))
     ORDER BY o."next_attempt_at", o."id"
     LIMIT 1000
     FOR UPDATE SKIP LOCKED
 )
 DELETE FROM ONLY "public"."outbox_lab" AS o
 USING old AS d
-WHERE o."id" OPERATOR(pg_catalog.=) d.id;
+WHERE o."id" = d.id;
 
--- settle_retry, parameters 1 2 3 5
+/* relayfleet:row_states */
+SELECT o."id" AS id, NULL::text AS partition, o."status"::text AS status,
+       o."generation"::int8 AS generation, NULL::text AS token, 0::int8 AS attempts
+FROM ONLY "public"."outbox_lab" AS o
+WHERE o."id" = ANY (@ids::int8[]);
+
+/* relayfleet:settle_retry */
 UPDATE ONLY "public"."outbox_lab" AS o
 SET "status" = 'READY', "lease_until" = NULL,
-    "next_attempt_at" = pg_catalog.clock_timestamp() OPERATOR(pg_catalog.+) (
-        ($4::pg_catalog.jsonb OPERATOR(pg_catalog.->>) o."id"::pg_catalog.text)::pg_catalog.float8
-        OPERATOR(pg_catalog.*) '1 microsecond'::pg_catalog.interval)
-WHERE o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
-  AND ((o."id", o."generation") OPERATOR(pg_catalog.=) ANY (
+    "next_attempt_at" = clock_timestamp() + (
+        (@delays::jsonb ->> o."id"::text)::float8 * '1 microsecond'::interval)
+WHERE o."id" = ANY (@ids::int8[])
+  AND ((o."id", o."generation") = ANY (
           SELECT c.id, c.generation
-          FROM unnest($2::pg_catalog.int8[], $3::pg_catalog.int8[])
+          FROM unnest(@ids::int8[], @generations::int8[])
               AS c (id, generation)
       )) IS TRUE
-  AND (o."status"::pg_catalog.text OPERATOR(pg_catalog.||) '') OPERATOR(pg_catalog.=) 'INPROGRESS'
-  AND  pg_catalog.pg_postmaster_start_time() OPERATOR(pg_catalog.=) (SELECT $1::pg_catalog.text::pg_catalog.timestamptz)
-  AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp();
+  AND (o."status"::text || '') = 'INPROGRESS'
+  AND pg_postmaster_start_time() = (SELECT @fence::text::timestamptz)
+  AND o."lease_until" > clock_timestamp();
 
--- settle_sent, parameters 1 2 3
+/* relayfleet:settle_sent */
 UPDATE ONLY "public"."outbox_lab" AS o
-SET "status" = 'SENT', "lease_until" = NULL, "next_attempt_at" = pg_catalog.statement_timestamp()
-WHERE o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
-  AND ((o."id", o."generation") OPERATOR(pg_catalog.=) ANY (
+SET "status" = 'SENT', "lease_until" = NULL, "next_attempt_at" = statement_timestamp()
+WHERE o."id" = ANY (@ids::int8[])
+  AND ((o."id", o."generation") = ANY (
           SELECT c.id, c.generation
-          FROM unnest($2::pg_catalog.int8[], $3::pg_catalog.int8[])
+          FROM unnest(@ids::int8[], @generations::int8[])
               AS c (id, generation)
       )) IS TRUE
-  AND (o."status"::pg_catalog.text OPERATOR(pg_catalog.||) '') OPERATOR(pg_catalog.=) 'INPROGRESS'
-  AND  pg_catalog.pg_postmaster_start_time() OPERATOR(pg_catalog.=) (SELECT $1::pg_catalog.text::pg_catalog.timestamptz)
-  AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp();
+  AND (o."status"::text || '') = 'INPROGRESS'
+  AND pg_postmaster_start_time() = (SELECT @fence::text::timestamptz)
+  AND o."lease_until" > clock_timestamp();
 
--- suspects, parameters 2 4
-WITH head AS MATERIALIZED (
-    SELECT o."generation" AS tries
+/* relayfleet:unclaimable */
+WITH unset AS MATERIALIZED (
+    SELECT o."status" = 'INPROGRESS' AS claimed
     FROM ONLY "public"."outbox_lab" AS o
-    WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
-      AND o."generation" OPERATOR(pg_catalog.>=) 2
-      AND o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
-    ORDER BY o."generation" DESC, o."lease_until", o."id"
-    LIMIT 1
-), candidate AS MATERIALIZED (
-    SELECT o."id" AS id, o."lease_until" AS due
+    WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."generation" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) IS NULL
+    LIMIT 1000
+), poison AS MATERIALIZED (
+    SELECT FROM ONLY "public"."outbox_lab" AS o
+    WHERE o."status" = 'INPROGRESS'
+      AND o."generation" >= 2
+      AND o."lease_until" IS NULL
+    LIMIT 1000
+), first AS MATERIALIZED (
+    SELECT NOT (o."status" = 'INPROGRESS') AND o."lease_until" IS NOT NULL AS stray
     FROM ONLY "public"."outbox_lab" AS o
-    WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
-      AND o."generation" OPERATOR(pg_catalog.>=) 2
-      AND o."generation" OPERATOR(pg_catalog.=) (SELECT tries FROM head)
-      AND o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
-    ORDER BY o."lease_until", o."id"
-    LIMIT (SELECT CASE WHEN tries OPERATOR(pg_catalog.>=) $2::pg_catalog.int8 THEN 1
-                       ELSE GREATEST(25 OPERATOR(pg_catalog.>>) LEAST(tries OPERATOR(pg_catalog.-) 1, 30)::pg_catalog.int4, 1) END
-           FROM head)
-    FOR UPDATE SKIP LOCKED
+    WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."generation" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) IS NOT NULL
+    ORDER BY (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id"
+    LIMIT 10000
 )
-UPDATE ONLY "public"."outbox_lab" AS o
-SET "generation" = COALESCE(o."generation", 0) OPERATOR(pg_catalog.+) 1,
-    "lease_until" = pg_catalog.statement_timestamp() OPERATOR(pg_catalog.+) $1::pg_catalog.interval
-FROM candidate AS c
-WHERE o."id" OPERATOR(pg_catalog.=) c.id
-RETURNING o."id", o."generation", o."generation"::pg_catalog.int8, o."next_attempt_at",
-          COALESCE(pg_catalog.octet_length(o."payload"), 0), NULL::pg_catalog.text,
-          (SELECT pg_catalog.min(w.due) FROM candidate AS w),
-          true;
+SELECT LEAST((SELECT count(*) FROM unset WHERE claimed) + (SELECT count(*) FROM poison), 1000) AS without_lease,
+       (SELECT count(*) FROM unset WHERE NOT claimed) AS without_due_time,
+       LEAST((SELECT count(*) FROM first WHERE stray), 1000) AS stray_leases,
+       (SELECT count(*) FROM first) = 0 AS queue_empty;
 
--- version, parameters 1
+/* relayfleet:version */
 SELECT v.version,
-       (CASE WHEN $1::pg_catalog.text OPERATOR(pg_catalog.=) ANY (ARRAY['', v.version]) THEN '0'
-             ELSE 'the table has changed, and the relay reads its definition again' END)::pg_catalog.int4
+       (CASE WHEN @expected::text = ANY (ARRAY['', v.version]) THEN '0'
+             ELSE 'the table has changed, and the relay reads its definition again' END)::int4 AS assertion
 FROM (
-    SELECT pg_catalog.concat_ws(' ', t::pg_catalog.oid,
-        ARRAY(SELECT a.xmin FROM pg_catalog.pg_attribute AS a
-              WHERE a.attrelid OPERATOR(pg_catalog.=) t AND a.attnum OPERATOR(pg_catalog.>) 0 ORDER BY a.attnum)) AS version
-    FROM pg_catalog.to_regclass('"public"."outbox_lab"') AS t
+    SELECT concat_ws(' ', t::oid,
+        ARRAY(SELECT a.xmin FROM pg_attribute AS a
+              WHERE a.attrelid = t AND a.attnum > 0 ORDER BY a.attnum)) AS version
+    FROM to_regclass('"public"."outbox_lab"') AS t
     OFFSET 0
 ) AS v;
 

@@ -1,479 +1,522 @@
--- abandon, parameters 1 5
-WITH candidate AS MATERIALIZED (
-    SELECT o."id" AS id , o."event_id" AS partition_key
-    FROM "public"."outbox" AS o
-    WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
-      AND o."attempts" OPERATOR(pg_catalog.>=) 2
-      AND o."attempts" OPERATOR(pg_catalog.>=) $1::pg_catalog.int8
-      AND o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
-      AND ((CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" END)
-          OPERATOR(pg_catalog.<@) (SELECT $2::pg_catalog.text::pg_catalog.tstzmultirange)) IS NOT TRUE
-      AND pg_catalog.substr(o."claim_token"::pg_catalog.text, 15, 1) OPERATOR(pg_catalog.=) '8'
-    LIMIT 500
-    FOR UPDATE SKIP LOCKED
-)
-UPDATE "public"."outbox" AS o
-SET "status" = 'FAILED', "lease_until" = NULL,
-    "last_error" = pg_catalog.left('abandoned: its relays ended, or could record no outcome, while they held this event, the last one while it held nothing else; it may have been published', 500),
-    "failed_at" = pg_catalog.statement_timestamp()
-FROM candidate AS c
-WHERE o."id" OPERATOR(pg_catalog.=) c.id AND o."event_id" OPERATOR(pg_catalog.=) c.partition_key;
-
--- backlog, parameters
+/* relayfleet:backlog */
 WITH due AS MATERIALIZED (
-    SELECT o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' AS claimed, o."created_at" AS created,
-           (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since
+    SELECT o."status" = 'INPROGRESS' AS claimed, o."created_at" AS created,
+           (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since
     FROM "public"."outbox" AS o
-    WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-      AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."attempts" OPERATOR(pg_catalog.<) 2)
-      AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-          OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
-    ORDER BY (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id"
+    WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp()
+    ORDER BY (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id"
     LIMIT 10000
 ), later AS MATERIALIZED (
-    SELECT o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' AS claimed, o."created_at" AS created
+    SELECT o."status" = 'INPROGRESS' AS claimed, o."created_at" AS created
     FROM "public"."outbox" AS o
-    WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-      AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."attempts" OPERATOR(pg_catalog.<) 2)
-      AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-          OPERATOR(pg_catalog.>) pg_catalog.statement_timestamp()
-    ORDER BY (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id"
+    WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) > statement_timestamp()
+    ORDER BY (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id"
     LIMIT 10000
-), suspect AS MATERIALIZED (
+), poison AS MATERIALIZED (
     SELECT o."lease_until" AS since, o."created_at" AS created,
-           o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp() AS expired
+           o."lease_until" <= statement_timestamp() AS expired
     FROM "public"."outbox" AS o
-    WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
-      AND o."attempts" OPERATOR(pg_catalog.>=) 2
+    WHERE o."status" = 'INPROGRESS'
+      AND o."attempts" >= 2
     LIMIT 10000
 ), failed AS MATERIALIZED (
-    SELECT FROM "public"."outbox" AS o WHERE o."status" OPERATOR(pg_catalog.=) 'FAILED' LIMIT 10000
+    SELECT FROM "public"."outbox" AS o WHERE o."status" = 'FAILED' LIMIT 10000
 )
-SELECT pg_catalog.statement_timestamp() AS sampled_at,
-       LEAST((SELECT pg_catalog.min(since) FROM due), (SELECT pg_catalog.min(since) FROM suspect WHERE expired)) AS oldest_eligible,
-       LEAST((SELECT pg_catalog.min(created) FROM due), (SELECT pg_catalog.min(created) FROM later),
-             (SELECT pg_catalog.min(created) FROM suspect)) AS oldest_unsent,
-       LEAST((SELECT pg_catalog.count(*) FROM due) OPERATOR(pg_catalog.+) (SELECT pg_catalog.count(*) FROM suspect WHERE expired), 10000) AS eligible,
-       LEAST((SELECT pg_catalog.count(*) FROM later WHERE claimed) OPERATOR(pg_catalog.+) (SELECT pg_catalog.count(*) FROM suspect WHERE NOT expired), 10000) AS in_flight,
-       LEAST((SELECT pg_catalog.count(*) FROM due WHERE claimed) OPERATOR(pg_catalog.+) (SELECT pg_catalog.count(*) FROM suspect WHERE expired), 10000) AS expired_leases,
-       (SELECT pg_catalog.count(*) FROM failed) AS failed,
-       (SELECT COALESCE(pg_catalog.sum(s.n_tup_ins), 0)::pg_catalog.int8 FROM pg_catalog.pg_stat_user_tables AS s
-        WHERE s.relid OPERATOR(pg_catalog.=) '"public"."outbox"'::pg_catalog.regclass
-           OR s.relid OPERATOR(pg_catalog.=) ANY (
-                  SELECT t.relid FROM pg_catalog.pg_partition_tree('"public"."outbox"'::pg_catalog.regclass) AS t)) AS inserted;
+SELECT statement_timestamp() AS sampled_at,
+       LEAST((SELECT min(since) FROM due), (SELECT min(since) FROM poison WHERE expired)) AS oldest_eligible,
+       LEAST((SELECT min(created) FROM due), (SELECT min(created) FROM later),
+             (SELECT min(created) FROM poison)) AS oldest_unsent,
+       LEAST((SELECT count(*) FROM due) + (SELECT count(*) FROM poison WHERE expired), 10000) AS eligible,
+       LEAST((SELECT count(*) FROM later WHERE claimed) + (SELECT count(*) FROM poison WHERE NOT expired), 10000) AS in_flight,
+       LEAST((SELECT count(*) FROM due WHERE claimed) + (SELECT count(*) FROM poison WHERE expired), 10000) AS expired_leases,
+       (SELECT count(*) FROM failed) AS failed,
+       (SELECT COALESCE(sum(s.n_tup_ins), 0)::int8 FROM pg_stat_user_tables AS s
+        WHERE s.relid = '"public"."outbox"'::regclass
+           OR s.relid = ANY (
+                  SELECT t.relid FROM pg_partition_tree('"public"."outbox"'::regclass) AS t)) AS inserted;
 
--- backlog_room, parameters
-SELECT pg_catalog.pg_total_relation_size('"public"."outbox"'::pg_catalog.regclass)
-           OPERATOR(pg_catalog.+) (SELECT COALESCE(pg_catalog.sum(pg_catalog.pg_total_relation_size(t.relid)), 0)::pg_catalog.int8
-                                   FROM pg_catalog.pg_partition_tree('"public"."outbox"'::pg_catalog.regclass) AS t
-                                   WHERE t.relid OPERATOR(pg_catalog.<>) '"public"."outbox"'::pg_catalog.regclass) AS table_bytes,
-       LEAST(pg_catalog.current_setting('max_connections')::pg_catalog.int8
-                 OPERATOR(pg_catalog.-) pg_catalog.current_setting('superuser_reserved_connections')::pg_catalog.int8
-                 OPERATOR(pg_catalog.-) COALESCE(pg_catalog.current_setting('reserved_connections', true), '0')::pg_catalog.int8
-                 OPERATOR(pg_catalog.-) s.server,
-             NULLIF(d.datconnlimit, -1) OPERATOR(pg_catalog.-) s.database,
-             NULLIF(r.rolconnlimit, -1) OPERATOR(pg_catalog.-) s.role) AS spare_connections
-FROM pg_catalog.pg_database AS d
-JOIN pg_catalog.pg_roles AS r ON r.rolname OPERATOR(pg_catalog.=) SESSION_USER
+/* relayfleet:backlog_capacity */
+SELECT pg_total_relation_size('"public"."outbox"'::regclass)
+           + (SELECT COALESCE(sum(pg_total_relation_size(t.relid)), 0)::int8
+                                   FROM pg_partition_tree('"public"."outbox"'::regclass) AS t
+                                   WHERE t.relid <> '"public"."outbox"'::regclass) AS table_bytes,
+       LEAST(current_setting('max_connections')::int8
+                 - current_setting('superuser_reserved_connections')::int8
+                 - COALESCE(current_setting('reserved_connections', true), '0')::int8
+                 - s.server,
+             NULLIF(d.datconnlimit, -1) - s.database,
+             NULLIF(r.rolconnlimit, -1) - s.role) AS spare_connections
+FROM pg_database AS d
+JOIN pg_roles AS r ON r.rolname = SESSION_USER
 CROSS JOIN LATERAL (
-    SELECT pg_catalog.count(*) AS server,
-           pg_catalog.count(*) FILTER (WHERE a.datid OPERATOR(pg_catalog.=) d.oid) AS database,
-           pg_catalog.count(*) FILTER (WHERE a.usesysid OPERATOR(pg_catalog.=) r.oid) AS role
-    FROM pg_catalog.pg_stat_activity AS a
+    SELECT count(*) AS server,
+           count(*) FILTER (WHERE a.datid = d.oid) AS database,
+           count(*) FILTER (WHERE a.usesysid = r.oid) AS role
+    FROM pg_stat_activity AS a
     WHERE a.usesysid IS NOT NULL
 ) AS s
-WHERE d.datname OPERATOR(pg_catalog.=) pg_catalog.current_database();
+WHERE d.datname = current_database();
 
--- claim, parameters 1 2 3 5
+/* relayfleet:claim */
 WITH candidate AS MATERIALIZED (
     SELECT o."id" AS id, o."event_id" AS partition_key,
-           (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS due,
-           o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' AS reclaimed
+           (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS due,
+           o."status" = 'INPROGRESS' AS reclaimed
     FROM "public"."outbox" AS o
-    WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-      AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."attempts" OPERATOR(pg_catalog.<) 2)
-      AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-          OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
-      AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-          OPERATOR(pg_catalog.>=) $3::pg_catalog.timestamptz
-    ORDER BY (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END),
-             o."id"
+    WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp()
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) >= @due_since::timestamptz
+    ORDER BY (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id"
     LIMIT 25
     FOR UPDATE SKIP LOCKED
 )
 UPDATE "public"."outbox" AS o
-SET "status" = 'INPROGRESS',
-    "generation" = COALESCE(o."generation", 0) OPERATOR(pg_catalog.+) 1,
-    "attempts" = LEAST(COALESCE(o."attempts", 0), 32766) OPERATOR(pg_catalog.+) (CASE WHEN (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" END)
-          OPERATOR(pg_catalog.<@) (SELECT $4::pg_catalog.text::pg_catalog.tstzmultirange)
-          THEN 0 ELSE 1 END),
-    "claim_token" = (SELECT $1::pg_catalog.text::pg_catalog.uuid),
-    "lease_until" = pg_catalog.statement_timestamp() OPERATOR(pg_catalog.+) $2::pg_catalog.interval
- FROM candidate AS c
-WHERE o."id" OPERATOR(pg_catalog.=) c.id AND o."event_id" OPERATOR(pg_catalog.=) c.partition_key
-RETURNING o."id", o."generation", o."attempts"::pg_catalog.int8, o."next_attempt_at",
-          COALESCE(pg_catalog.octet_length(o."payload"), 0), o."event_id"::pg_catalog.text,
-          (SELECT pg_catalog.min(w.due) FROM candidate AS w),
-          COALESCE((SELECT pg_catalog.jsonb_object_agg(w.id::pg_catalog.text, true) FROM candidate AS w WHERE w.reclaimed)
-                   OPERATOR(pg_catalog.?) o."id"::pg_catalog.text, false);
+SET "lease_until" = statement_timestamp() + @lease::interval,
+    "status" = 'INPROGRESS',
+    "generation" = COALESCE(o."generation", 0) + 1,
+    "attempts" = LEAST(COALESCE(o."attempts", 0), 32766)
+        + (CASE WHEN (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" END) <@ (SELECT @outages::text::tstzmultirange) THEN 0 ELSE 1 END),
+    "claim_token" = (SELECT @token::text::uuid)
+FROM candidate AS c
+WHERE o."id" = c.id AND o."event_id" = c.partition_key
+RETURNING o."id" AS id, o."generation"::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
+          COALESCE(octet_length(o."payload"), 0) AS bytes, o."event_id"::text AS partition,
+          (SELECT min(w.due) FROM candidate AS w) AS watermark,
+          COALESCE((SELECT jsonb_object_agg(w.id::text, true) FROM candidate AS w WHERE w.reclaimed)
+                   ? o."id"::text, false) AS reclaimed;
 
--- claimed_until, parameters 1
-SELECT pg_catalog.statement_timestamp(), GREATEST((
-    SELECT pg_catalog.max(o."lease_until")
-    FROM "public"."outbox" AS o
-    WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-      AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."attempts" OPERATOR(pg_catalog.<) 2)
-      AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-          OPERATOR(pg_catalog.>) pg_catalog.statement_timestamp()
-      AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-          OPERATOR(pg_catalog.<=) (pg_catalog.statement_timestamp() OPERATOR(pg_catalog.+) '1 hour'::pg_catalog.interval)
-      AND o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
-      AND pg_catalog.left(o."claim_token"::pg_catalog.text, 8) IS DISTINCT FROM $1::pg_catalog.text
-), (
-    SELECT pg_catalog.max(o."lease_until")
-    FROM "public"."outbox" AS o
-    WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
-      AND o."attempts" OPERATOR(pg_catalog.>=) 2
-      AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.statement_timestamp()
-      AND o."lease_until" OPERATOR(pg_catalog.<=) (pg_catalog.statement_timestamp() OPERATOR(pg_catalog.+) '1 hour'::pg_catalog.interval)
-      AND pg_catalog.left(o."claim_token"::pg_catalog.text, 8) IS DISTINCT FROM $1::pg_catalog.text
-));
-
--- durable, parameters
-SELECT pg_catalog.statement_timestamp(),
-       pg_catalog.pg_postmaster_start_time()::pg_catalog.text,
+/* relayfleet:claim_begin */
+SELECT statement_timestamp() AS now,
+       pg_postmaster_start_time()::text AS server_start,
        EXISTS (
            SELECT FROM "public"."outbox" AS o
-           WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
-      AND o."attempts" OPERATOR(pg_catalog.>=) 2
-             AND o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()),
-       CASE WHEN pg_catalog.current_setting('synchronous_commit') OPERATOR(pg_catalog.=) ANY ('{on,remote_apply}') THEN ''
-            ELSE pg_catalog.set_config('synchronous_commit', 'on', true)
-       END;
+           WHERE o."status" = 'INPROGRESS'
+      AND o."attempts" >= 2
+             AND o."lease_until" <= statement_timestamp()) AS poison_waiting,
+       CASE WHEN current_setting('synchronous_commit') = ANY ('{on,remote_apply}') THEN ''
+            ELSE set_config('synchronous_commit', 'on', true)
+       END AS synchronous_commit;
 
--- read, parameters 1 2 4
-SELECT o."id", o."event_id"::pg_catalog.text, o."event_id"::pg_catalog.text, o."topic"::pg_catalog.text, o."key"::pg_catalog.text,
-       o."payload", o."headers"::pg_catalog.text, o."created_at",
-       NULL::pg_catalog.text, NULL::pg_catalog.text[]
-FROM "public"."outbox" AS o
-WHERE o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
-  AND o."event_id" OPERATOR(pg_catalog.>=) (SELECT p FROM unnest($3::pg_catalog.text[]::pg_catalog.uuid[]) AS p ORDER BY p LIMIT 1)
-  AND o."event_id" OPERATOR(pg_catalog.<=) (SELECT p FROM unnest($3::pg_catalog.text[]::pg_catalog.uuid[]) AS p ORDER BY p DESC LIMIT 1)
-  AND ((o."id", o."event_id") OPERATOR(pg_catalog.=) ANY (
-          SELECT c.id, c.partition_key
-          FROM unnest($2::pg_catalog.int8[], $3::pg_catalog.text[]::pg_catalog.uuid[]) AS c (id, partition_key)
-      )) IS TRUE
-  AND o."claim_token" OPERATOR(pg_catalog.=) (SELECT $1::pg_catalog.text::pg_catalog.uuid);
-
--- recover, parameters 1 2 3
-UPDATE "public"."outbox" AS o
-SET "status" = 'READY', "lease_until" = NULL,
-    "attempts" = GREATEST(o."attempts" OPERATOR(pg_catalog.-) 1, 0),
-    "claim_token" = NULL
-WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-      AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."attempts" OPERATOR(pg_catalog.<) 2)
-  AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-      OPERATOR(pg_catalog.>) (pg_catalog.statement_timestamp() OPERATOR(pg_catalog.+) $2::pg_catalog.interval)
-  AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-      OPERATOR(pg_catalog.<=) (pg_catalog.statement_timestamp() OPERATOR(pg_catalog.+) $3::pg_catalog.interval)
-  AND (o."status"::pg_catalog.text OPERATOR(pg_catalog.||) '') OPERATOR(pg_catalog.=) 'INPROGRESS'
-  AND o."claim_token" OPERATOR(pg_catalog.=) $1::pg_catalog.text::pg_catalog.uuid
-  AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp();
-
--- recover_suspects, parameters 1 2 3
-UPDATE "public"."outbox" AS o
-SET "status" = 'READY', "lease_until" = NULL,
-    "attempts" = GREATEST(o."attempts" OPERATOR(pg_catalog.-) 1, 0),
-    "claim_token" = NULL
-WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
-      AND o."attempts" OPERATOR(pg_catalog.>=) 2
-  AND o."lease_until" OPERATOR(pg_catalog.>) (pg_catalog.statement_timestamp() OPERATOR(pg_catalog.+) $2::pg_catalog.interval)
-  AND o."lease_until" OPERATOR(pg_catalog.<=) (pg_catalog.statement_timestamp() OPERATOR(pg_catalog.+) $3::pg_catalog.interval)
-  AND o."claim_token" OPERATOR(pg_catalog.=) $1::pg_catalog.text::pg_catalog.uuid
-  AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp();
-
--- refused, parameters 2 4
-SELECT o."id", o."event_id"::pg_catalog.text, o."status"::pg_catalog.text, o."generation", o."claim_token"::pg_catalog.text,
-       o."attempts"::pg_catalog.int8
-FROM "public"."outbox" AS o
-WHERE o."id" OPERATOR(pg_catalog.=) ANY ($1::pg_catalog.int8[])
-  AND o."event_id" OPERATOR(pg_catalog.>=) (SELECT p FROM unnest($2::pg_catalog.text[]::pg_catalog.uuid[]) AS p ORDER BY p LIMIT 1)
-  AND o."event_id" OPERATOR(pg_catalog.<=) (SELECT p FROM unnest($2::pg_catalog.text[]::pg_catalog.uuid[]) AS p ORDER BY p DESC LIMIT 1)
-  AND ((o."id", o."event_id") OPERATOR(pg_catalog.=) ANY (
-          SELECT c.id, c.partition_key
-          FROM unnest($1::pg_catalog.int8[], $2::pg_catalog.text[]::pg_catalog.uuid[]) AS c (id, partition_key)
-      )) IS TRUE;
-
--- release, parameters 1 2 3 4 5
-UPDATE "public"."outbox" AS o
-SET "status" = 'READY', "lease_until" = NULL,
-    "claim_token" = NULL,
-    "attempts" = GREATEST(o."attempts" OPERATOR(pg_catalog.-) 1, 0),
-    "next_attempt_at" = CASE WHEN $5::pg_catalog.bool THEN pg_catalog.statement_timestamp() ELSE o."next_attempt_at" END
-WHERE o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
-  AND ((o."id", o."generation" , o."event_id") OPERATOR(pg_catalog.=) ANY (
-          SELECT c.id, c.generation , c.partition_key
-          FROM unnest($2::pg_catalog.int8[], $3::pg_catalog.int8[] , $4::pg_catalog.text[]::pg_catalog.uuid[])
-              AS c (id, generation , partition_key)
-      )) IS TRUE
-  AND o."event_id" OPERATOR(pg_catalog.>=) (SELECT p FROM unnest($4::pg_catalog.text[]::pg_catalog.uuid[]) AS p ORDER BY p LIMIT 1)
-  AND o."event_id" OPERATOR(pg_catalog.<=) (SELECT p FROM unnest($4::pg_catalog.text[]::pg_catalog.uuid[]) AS p ORDER BY p DESC LIMIT 1)
-  AND ((o."id", o."event_id") OPERATOR(pg_catalog.=) ANY (
-          SELECT c.id, c.partition_key
-          FROM unnest($2::pg_catalog.int8[], $4::pg_catalog.text[]::pg_catalog.uuid[]) AS c (id, partition_key)
-      )) IS TRUE
-  AND (o."status"::pg_catalog.text OPERATOR(pg_catalog.||) '') OPERATOR(pg_catalog.=) 'INPROGRESS'
-  AND o."claim_token" OPERATOR(pg_catalog.=) (SELECT $1::pg_catalog.text::pg_catalog.uuid)
-  AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp();
-
--- renew, parameters 1 2 3 4 5
-UPDATE "public"."outbox" AS o
-SET "lease_until" = pg_catalog.clock_timestamp() OPERATOR(pg_catalog.+) $5::pg_catalog.interval
-WHERE o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
-  AND ((o."id", o."generation" , o."event_id") OPERATOR(pg_catalog.=) ANY (
-          SELECT c.id, c.generation , c.partition_key
-          FROM unnest($2::pg_catalog.int8[], $3::pg_catalog.int8[] , $4::pg_catalog.text[]::pg_catalog.uuid[])
-              AS c (id, generation , partition_key)
-      )) IS TRUE
-  AND o."event_id" OPERATOR(pg_catalog.>=) (SELECT p FROM unnest($4::pg_catalog.text[]::pg_catalog.uuid[]) AS p ORDER BY p LIMIT 1)
-  AND o."event_id" OPERATOR(pg_catalog.<=) (SELECT p FROM unnest($4::pg_catalog.text[]::pg_catalog.uuid[]) AS p ORDER BY p DESC LIMIT 1)
-  AND ((o."id", o."event_id") OPERATOR(pg_catalog.=) ANY (
-          SELECT c.id, c.partition_key
-          FROM unnest($2::pg_catalog.int8[], $4::pg_catalog.text[]::pg_catalog.uuid[]) AS c (id, partition_key)
-      )) IS TRUE
-  AND (o."status"::pg_catalog.text OPERATOR(pg_catalog.||) '') OPERATOR(pg_catalog.=) 'INPROGRESS'
-  AND o."claim_token" OPERATOR(pg_catalog.=) (SELECT $1::pg_catalog.text::pg_catalog.uuid)
-  AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp();
-
--- replay, parameters 1 2 4 5 6 7
-WITH replayed AS (
-    UPDATE "public"."outbox" AS o
-    SET "status" = 'READY', "lease_until" = NULL,
-        "generation" = COALESCE(o."generation", 0) OPERATOR(pg_catalog.+) 1,
-        "claim_token" = NULL,
-        "attempts" = 0,
-        "failed_at" = NULL,
-        "sent_at" = NULL,
-        "next_attempt_at" = pg_catalog.statement_timestamp()
-    WHERE o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
-      AND o."event_id" OPERATOR(pg_catalog.>=) (SELECT p FROM unnest($3::pg_catalog.text[]::pg_catalog.uuid[]) AS p ORDER BY p LIMIT 1)
-      AND o."event_id" OPERATOR(pg_catalog.<=) (SELECT p FROM unnest($3::pg_catalog.text[]::pg_catalog.uuid[]) AS p ORDER BY p DESC LIMIT 1)
-      AND ((o."id", o."event_id") OPERATOR(pg_catalog.=) ANY (
-              SELECT c.id, c.partition_key
-              FROM unnest($2::pg_catalog.int8[], $3::pg_catalog.text[]::pg_catalog.uuid[]) AS c (id, partition_key)
-          )) IS TRUE
-      AND (o."status"::pg_catalog.text OPERATOR(pg_catalog.||) '') OPERATOR(pg_catalog.=) 'FAILED'
-      AND (o."failed_at" OPERATOR(pg_catalog.<) $4::pg_catalog.timestamptz) IS NOT FALSE
-      AND (
-      SELECT true FROM "public"."relayfleet_replay" AS r
-      WHERE r.replay OPERATOR(pg_catalog.=) $1::pg_catalog.bytea AND r.outbox OPERATOR(pg_catalog.=) '"public"."outbox"'::pg_catalog.regclass
-        AND r.event OPERATOR(pg_catalog.=) COALESCE(o."event_id"::pg_catalog.text, o."id"::pg_catalog.text)
-        AND r.id OPERATOR(pg_catalog.=) o."id"::pg_catalog.text) IS NULL
-    RETURNING o."id" AS id, o."event_id"::pg_catalog.text AS part, COALESCE(o."event_id"::pg_catalog.text, o."id"::pg_catalog.text) AS event, o."last_error"::pg_catalog.text AS error
-), recorded AS (
-    INSERT INTO "public"."relayfleet_replay" (replay, event, id, outbox, reason, requested_by, previous_error)
-    SELECT $1::pg_catalog.bytea, d.event, d.id::pg_catalog.text, '"public"."outbox"'::pg_catalog.regclass, $5::pg_catalog.text, $6::pg_catalog.text, pg_catalog.min(d.error)
-    FROM replayed AS d
-    GROUP BY d.event, d.id
-)
-SELECT d.id, d.part FROM replayed AS d;
-
--- replay_begin, parameters 2 5
-SELECT $2::pg_catalog.timestamptz OPERATOR(pg_catalog.>) pg_catalog.statement_timestamp(), c.oid IS NOT NULL,
-       COALESCE(pg_catalog.has_schema_privilege(n.oid, 'USAGE') AND pg_catalog.has_table_privilege(c.oid, 'SELECT')
-           AND pg_catalog.has_table_privilege(c.oid, 'INSERT'), false)
-FROM pg_catalog.pg_namespace AS n
-LEFT JOIN pg_catalog.pg_class AS c
-    ON c.relnamespace OPERATOR(pg_catalog.=) n.oid AND c.relname OPERATOR(pg_catalog.=) 'relayfleet_replay'
-       AND c.relkind OPERATOR(pg_catalog.=) ANY ('{r,p}'::pg_catalog."char"[])
-WHERE n.nspname OPERATOR(pg_catalog.=) $1::pg_catalog.text;
-
--- replay_count, parameters 1 2 5 6 7 8
-SELECT pg_catalog.count(*)
-FROM (
-    SELECT FROM "public"."outbox" AS o
-    WHERE o."status" OPERATOR(pg_catalog.=) 'FAILED'
-  AND (o."failed_at" OPERATOR(pg_catalog.<) $3::pg_catalog.timestamptz) IS NOT FALSE
-  AND o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
-  AND ($4::pg_catalog.text[] IS NULL OR o."key"::pg_catalog.text OPERATOR(pg_catalog.=) ANY ($4::pg_catalog.text[]))
-  AND ($5::pg_catalog.text IS NULL OR o."last_error"::pg_catalog.text OPERATOR(pg_catalog.~~) pg_catalog.like_escape($5::pg_catalog.text, ''))
-      AND (
-      SELECT true FROM "public"."relayfleet_replay" AS r
-      WHERE r.replay OPERATOR(pg_catalog.=) $1::pg_catalog.bytea AND r.outbox OPERATOR(pg_catalog.=) '"public"."outbox"'::pg_catalog.regclass
-        AND r.event OPERATOR(pg_catalog.=) COALESCE(o."event_id"::pg_catalog.text, o."id"::pg_catalog.text)
-        AND r.id OPERATOR(pg_catalog.=) o."id"::pg_catalog.text) IS NULL
-    LIMIT $6::pg_catalog.int8
-) AS remaining;
-
--- replay_find, parameters 1 2 5 6 7 8
-SELECT o."id", o."event_id"::pg_catalog.text
-FROM "public"."outbox" AS o
-WHERE o."status" OPERATOR(pg_catalog.=) 'FAILED'
-  AND (o."failed_at" OPERATOR(pg_catalog.<) $3::pg_catalog.timestamptz) IS NOT FALSE
-  AND o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
-  AND ($4::pg_catalog.text[] IS NULL OR o."key"::pg_catalog.text OPERATOR(pg_catalog.=) ANY ($4::pg_catalog.text[]))
-  AND ($5::pg_catalog.text IS NULL OR o."last_error"::pg_catalog.text OPERATOR(pg_catalog.~~) pg_catalog.like_escape($5::pg_catalog.text, ''))
-  AND (
-      SELECT true FROM "public"."relayfleet_replay" AS r
-      WHERE r.replay OPERATOR(pg_catalog.=) $1::pg_catalog.bytea AND r.outbox OPERATOR(pg_catalog.=) '"public"."outbox"'::pg_catalog.regclass
-        AND r.event OPERATOR(pg_catalog.=) COALESCE(o."event_id"::pg_catalog.text, o."id"::pg_catalog.text)
-        AND r.id OPERATOR(pg_catalog.=) o."id"::pg_catalog.text) IS NULL
-ORDER BY o."failed_at", o."id"
-LIMIT $6::pg_catalog.int8;
-
--- replay_list, parameters 2 5 6 7 8
-SELECT o."id", o."event_id"::pg_catalog.text, o."event_id"::pg_catalog.text, o."topic"::pg_catalog.text, o."key"::pg_catalog.text,
-       o."attempts"::pg_catalog.int8, o."created_at", o."failed_at", o."last_error"::pg_catalog.text,
-       o."headers"::pg_catalog.text, pg_catalog.octet_length(o."payload"), o."payload"
-FROM "public"."outbox" AS o
-WHERE o."status" OPERATOR(pg_catalog.=) 'FAILED'
-  AND (o."failed_at" OPERATOR(pg_catalog.<) $2::pg_catalog.timestamptz) IS NOT FALSE
-  AND o."id" OPERATOR(pg_catalog.=) ANY ($1::pg_catalog.int8[])
-  AND ($3::pg_catalog.text[] IS NULL OR o."key"::pg_catalog.text OPERATOR(pg_catalog.=) ANY ($3::pg_catalog.text[]))
-  AND ($4::pg_catalog.text IS NULL OR o."last_error"::pg_catalog.text OPERATOR(pg_catalog.~~) pg_catalog.like_escape($4::pg_catalog.text, ''))
-ORDER BY o."failed_at", o."id"
-LIMIT $5::pg_catalog.int8;
-
--- replay_recorded, parameters 1
-SELECT pg_catalog.count(*)
-FROM "public"."relayfleet_replay" AS r
-WHERE r.replay OPERATOR(pg_catalog.=) $1::pg_catalog.bytea AND r.outbox OPERATOR(pg_catalog.=) '"public"."outbox"'::pg_catalog.regclass;
-
--- replay_scan, parameters
-SELECT pg_catalog.set_config('enable_seqscan', 'on', true), pg_catalog.set_config('enable_bitmapscan', 'on', true),
-       pg_catalog.set_config('enable_sort', 'on', true), pg_catalog.set_config('enable_hashjoin', 'on', true);
-
--- settle_failed, parameters 1 2 3 4 5
-UPDATE "public"."outbox" AS o
-SET "status" = 'FAILED', "lease_until" = NULL,
-    "last_error" = pg_catalog.left($5::pg_catalog.jsonb OPERATOR(pg_catalog.->>) o."id"::pg_catalog.text, 500),
-    "failed_at" = pg_catalog.statement_timestamp()
-WHERE o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
-  AND ((o."id", o."generation" , o."event_id") OPERATOR(pg_catalog.=) ANY (
-          SELECT c.id, c.generation , c.partition_key
-          FROM unnest($2::pg_catalog.int8[], $3::pg_catalog.int8[] , $4::pg_catalog.text[]::pg_catalog.uuid[])
-              AS c (id, generation , partition_key)
-      )) IS TRUE
-  AND o."event_id" OPERATOR(pg_catalog.>=) (SELECT p FROM unnest($4::pg_catalog.text[]::pg_catalog.uuid[]) AS p ORDER BY p LIMIT 1)
-  AND o."event_id" OPERATOR(pg_catalog.<=) (SELECT p FROM unnest($4::pg_catalog.text[]::pg_catalog.uuid[]) AS p ORDER BY p DESC LIMIT 1)
-  AND ((o."id", o."event_id") OPERATOR(pg_catalog.=) ANY (
-          SELECT c.id, c.partition_key
-          FROM unnest($2::pg_catalog.int8[], $4::pg_catalog.text[]::pg_catalog.uuid[]) AS c (id, partition_key)
-      )) IS TRUE
-  AND (o."status"::pg_catalog.text OPERATOR(pg_catalog.||) '') OPERATOR(pg_catalog.=) 'INPROGRESS'
-  AND o."claim_token" OPERATOR(pg_catalog.=) (SELECT $1::pg_catalog.text::pg_catalog.uuid)
-  AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp();
-
--- settle_retry, parameters 1 2 3 4 5 6
-UPDATE "public"."outbox" AS o
-SET "status" = 'READY', "lease_until" = NULL,
-    "claim_token" = NULL,
-    "last_error" = pg_catalog.left($6::pg_catalog.jsonb OPERATOR(pg_catalog.->>) o."id"::pg_catalog.text, 500),
-    "next_attempt_at" = pg_catalog.clock_timestamp() OPERATOR(pg_catalog.+) (
-        ($5::pg_catalog.jsonb OPERATOR(pg_catalog.->>) o."id"::pg_catalog.text)::pg_catalog.float8
-        OPERATOR(pg_catalog.*) '1 microsecond'::pg_catalog.interval)
-WHERE o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
-  AND ((o."id", o."generation" , o."event_id") OPERATOR(pg_catalog.=) ANY (
-          SELECT c.id, c.generation , c.partition_key
-          FROM unnest($2::pg_catalog.int8[], $3::pg_catalog.int8[] , $4::pg_catalog.text[]::pg_catalog.uuid[])
-              AS c (id, generation , partition_key)
-      )) IS TRUE
-  AND o."event_id" OPERATOR(pg_catalog.>=) (SELECT p FROM unnest($4::pg_catalog.text[]::pg_catalog.uuid[]) AS p ORDER BY p LIMIT 1)
-  AND o."event_id" OPERATOR(pg_catalog.<=) (SELECT p FROM unnest($4::pg_catalog.text[]::pg_catalog.uuid[]) AS p ORDER BY p DESC LIMIT 1)
-  AND ((o."id", o."event_id") OPERATOR(pg_catalog.=) ANY (
-          SELECT c.id, c.partition_key
-          FROM unnest($2::pg_catalog.int8[], $4::pg_catalog.text[]::pg_catalog.uuid[]) AS c (id, partition_key)
-      )) IS TRUE
-  AND (o."status"::pg_catalog.text OPERATOR(pg_catalog.||) '') OPERATOR(pg_catalog.=) 'INPROGRESS'
-  AND o."claim_token" OPERATOR(pg_catalog.=) (SELECT $1::pg_catalog.text::pg_catalog.uuid)
-  AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp();
-
--- settle_sent, parameters 1 2 3 4
-UPDATE "public"."outbox" AS o
-SET "status" = 'SENT', "lease_until" = NULL, "sent_at" = pg_catalog.statement_timestamp()
-WHERE o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
-  AND ((o."id", o."generation" , o."event_id") OPERATOR(pg_catalog.=) ANY (
-          SELECT c.id, c.generation , c.partition_key
-          FROM unnest($2::pg_catalog.int8[], $3::pg_catalog.int8[] , $4::pg_catalog.text[]::pg_catalog.uuid[])
-              AS c (id, generation , partition_key)
-      )) IS TRUE
-  AND o."event_id" OPERATOR(pg_catalog.>=) (SELECT p FROM unnest($4::pg_catalog.text[]::pg_catalog.uuid[]) AS p ORDER BY p LIMIT 1)
-  AND o."event_id" OPERATOR(pg_catalog.<=) (SELECT p FROM unnest($4::pg_catalog.text[]::pg_catalog.uuid[]) AS p ORDER BY p DESC LIMIT 1)
-  AND ((o."id", o."event_id") OPERATOR(pg_catalog.=) ANY (
-          SELECT c.id, c.partition_key
-          FROM unnest($2::pg_catalog.int8[], $4::pg_catalog.text[]::pg_catalog.uuid[]) AS c (id, partition_key)
-      )) IS TRUE
-  AND (o."status"::pg_catalog.text OPERATOR(pg_catalog.||) '') OPERATOR(pg_catalog.=) 'INPROGRESS'
-  AND o."claim_token" OPERATOR(pg_catalog.=) (SELECT $1::pg_catalog.text::pg_catalog.uuid)
-  AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp();
-
--- suspects, parameters 1 2 3 4 5
+/* relayfleet:claim_poison */
 WITH head AS MATERIALIZED (
-    SELECT o."attempts" AS tries
+    SELECT o."attempts" AS attempts
     FROM "public"."outbox" AS o
-    WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
-      AND o."attempts" OPERATOR(pg_catalog.>=) 2
-      AND o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
+    WHERE o."status" = 'INPROGRESS'
+      AND o."attempts" >= 2
+      AND o."lease_until" <= statement_timestamp()
     ORDER BY o."attempts" DESC, o."lease_until", o."id"
     LIMIT 1
 ), candidate AS MATERIALIZED (
     SELECT o."id" AS id, o."event_id" AS partition_key, o."lease_until" AS due
     FROM "public"."outbox" AS o
-    WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
-      AND o."attempts" OPERATOR(pg_catalog.>=) 2
-      AND o."attempts" OPERATOR(pg_catalog.=) (SELECT tries FROM head)
-      AND o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
+    WHERE o."status" = 'INPROGRESS'
+      AND o."attempts" >= 2
+      AND o."attempts" = (SELECT attempts FROM head)
+      AND o."lease_until" <= statement_timestamp()
     ORDER BY o."lease_until", o."id"
-    LIMIT (SELECT CASE WHEN tries OPERATOR(pg_catalog.>=) $4::pg_catalog.int8 THEN 1
-                       ELSE GREATEST(25 OPERATOR(pg_catalog.>>) LEAST(tries OPERATOR(pg_catalog.-) 1, 30)::pg_catalog.int4, 1) END
+    LIMIT (SELECT CASE WHEN attempts >= @max_attempts::int8 THEN 1
+                       ELSE GREATEST(25 >> LEAST(attempts - 1, 30)::int4, 1) END
            FROM head)
     FOR UPDATE SKIP LOCKED
 )
 UPDATE "public"."outbox" AS o
-SET "generation" = COALESCE(o."generation", 0) OPERATOR(pg_catalog.+) 1,
-    "attempts" = LEAST(COALESCE(o."attempts", 0), 32766) OPERATOR(pg_catalog.+) (CASE WHEN (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" END)
-          OPERATOR(pg_catalog.<@) (SELECT $5::pg_catalog.text::pg_catalog.tstzmultirange)
+SET "generation" = COALESCE(o."generation", 0) + 1,
+    "attempts" = LEAST(COALESCE(o."attempts", 0), 32766) + (CASE WHEN (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" END) <@ (SELECT @outages::text::tstzmultirange)
           THEN 0 ELSE 1 END),
-    "claim_token" = (CASE WHEN (SELECT pg_catalog.count(*) FROM candidate) OPERATOR(pg_catalog.=) 1
-        THEN $3::pg_catalog.text ELSE $1::pg_catalog.text END)::pg_catalog.uuid,
-    "lease_until" = pg_catalog.statement_timestamp() OPERATOR(pg_catalog.+) $2::pg_catalog.interval
+    "claim_token" = (CASE WHEN (SELECT count(*) FROM candidate) = 1
+        THEN @isolated_token::text ELSE @token::text END)::uuid,
+    "lease_until" = statement_timestamp() + @lease::interval
 FROM candidate AS c
-WHERE o."id" OPERATOR(pg_catalog.=) c.id AND o."event_id" OPERATOR(pg_catalog.=) c.partition_key
-RETURNING o."id", o."generation", o."attempts"::pg_catalog.int8, o."next_attempt_at",
-          COALESCE(pg_catalog.octet_length(o."payload"), 0), o."event_id"::pg_catalog.text,
-          (SELECT pg_catalog.min(w.due) FROM candidate AS w),
-          true;
+WHERE o."id" = c.id AND o."event_id" = c.partition_key
+RETURNING o."id" AS id, o."generation"::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
+          COALESCE(octet_length(o."payload"), 0) AS bytes, o."event_id"::text AS partition,
+          (SELECT min(w.due) FROM candidate AS w) AS watermark,
+          true AS reclaimed;
 
--- uncharge, parameters 1 2 3 4 5
+/* relayfleet:claimed_until */
+SELECT statement_timestamp() AS now, GREATEST((
+    SELECT max(o."lease_until")
+    FROM "public"."outbox" AS o
+    WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) > statement_timestamp()
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= (statement_timestamp() + '1 hour'::interval)
+      AND o."status" = 'INPROGRESS'
+      AND left(o."claim_token"::text, 8) IS DISTINCT FROM @contract::text
+), (
+    SELECT max(o."lease_until")
+    FROM "public"."outbox" AS o
+    WHERE o."status" = 'INPROGRESS'
+      AND o."attempts" >= 2
+      AND o."lease_until" > statement_timestamp()
+      AND o."lease_until" <= (statement_timestamp() + '1 hour'::interval)
+      AND left(o."claim_token"::text, 8) IS DISTINCT FROM @contract::text
+)) AS until;
+
+/* relayfleet:fail_poison */
+WITH candidate AS MATERIALIZED (
+    SELECT o."id" AS id, o."event_id" AS partition_key
+    FROM "public"."outbox" AS o
+    WHERE o."status" = 'INPROGRESS'
+      AND o."attempts" >= 2
+      AND o."attempts" >= @max_attempts::int8
+      AND o."lease_until" <= statement_timestamp()
+      AND ((CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" END) <@ (SELECT @outages::text::tstzmultirange)) IS NOT TRUE
+      AND substr(o."claim_token"::text, 15, 1) = '8'
+    LIMIT 500
+    FOR UPDATE SKIP LOCKED
+)
 UPDATE "public"."outbox" AS o
-SET "attempts" = o."attempts" OPERATOR(pg_catalog.-) 1
-WHERE o."id" OPERATOR(pg_catalog.=) ANY ($2::pg_catalog.int8[])
-  AND ((o."id", o."generation" , o."event_id") OPERATOR(pg_catalog.=) ANY (
-          SELECT c.id, c.generation , c.partition_key
-          FROM unnest($2::pg_catalog.int8[], $3::pg_catalog.int8[] , $4::pg_catalog.text[]::pg_catalog.uuid[])
-              AS c (id, generation , partition_key)
-      )) IS TRUE
-  AND o."event_id" OPERATOR(pg_catalog.>=) (SELECT p FROM unnest($4::pg_catalog.text[]::pg_catalog.uuid[]) AS p ORDER BY p LIMIT 1)
-  AND o."event_id" OPERATOR(pg_catalog.<=) (SELECT p FROM unnest($4::pg_catalog.text[]::pg_catalog.uuid[]) AS p ORDER BY p DESC LIMIT 1)
-  AND ((o."id", o."event_id") OPERATOR(pg_catalog.=) ANY (
-          SELECT c.id, c.partition_key
-          FROM unnest($2::pg_catalog.int8[], $4::pg_catalog.text[]::pg_catalog.uuid[]) AS c (id, partition_key)
-      )) IS TRUE
-  AND (o."status"::pg_catalog.text OPERATOR(pg_catalog.||) '') OPERATOR(pg_catalog.=) 'INPROGRESS'
-  AND o."claim_token" OPERATOR(pg_catalog.=) (SELECT $1::pg_catalog.text::pg_catalog.uuid)
-  AND o."lease_until" OPERATOR(pg_catalog.>) pg_catalog.clock_timestamp()
-  AND o."attempts"::pg_catalog.text OPERATOR(pg_catalog.=) ($5::pg_catalog.jsonb OPERATOR(pg_catalog.->>) o."id"::pg_catalog.text)
-  AND o."attempts" OPERATOR(pg_catalog.>) 0;
+SET "status" = 'FAILED', "lease_until" = NULL,
+    "last_error" = left('abandoned: relays repeatedly crashed or recorded no outcome, the last one while publishing this event alone; it may have been published', 500),
+    "failed_at" = statement_timestamp()
+FROM candidate AS c
+WHERE o."id" = c.id AND o."event_id" = c.partition_key;
 
--- version, parameters 1
-SELECT v.version,
-       (CASE WHEN $1::pg_catalog.text OPERATOR(pg_catalog.=) ANY (ARRAY['', v.version]) THEN '0'
-             ELSE 'the table has changed, and the relay reads its definition again' END)::pg_catalog.int4
+/* relayfleet:foreign_keys */
+SELECT c.conname::text
+FROM pg_constraint AS c
+WHERE c.contype = 'f'
+  AND c.confrelid = '"public"."outbox"'::regclass
+ORDER BY c.conname
+LIMIT 10;
+
+/* relayfleet:read */
+SELECT o."id" AS id, o."event_id"::text AS partition,
+       o."event_id"::text AS event_id, o."topic"::text AS topic, o."key"::text AS key,
+       o."payload" AS payload, o."headers"::text AS headers, o."created_at" AS created_at,
+       NULL::text AS content_type, NULL::text[] AS extra
+FROM "public"."outbox" AS o
+WHERE o."id" = ANY (@ids::int8[])
+  AND o."event_id" >= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p LIMIT 1)
+  AND o."event_id" <= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p DESC LIMIT 1)
+  AND ((o."id", o."event_id") = ANY (
+          SELECT c.id, c.partition_key
+          FROM unnest(@ids::int8[], @partitions::text[]::uuid[]) AS c (id, partition_key)
+      )) IS TRUE
+  AND o."claim_token" = (SELECT @fence::text::uuid);
+
+/* relayfleet:recover */
+UPDATE "public"."outbox" AS o
+SET "status" = 'READY', "lease_until" = NULL,
+    "attempts" = GREATEST(o."attempts" - 1, 0),
+    "claim_token" = NULL
+WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
+  AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) > (statement_timestamp() + @earliest::interval)
+  AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= (statement_timestamp() + @latest::interval)
+  AND (o."status"::text || '') = 'INPROGRESS'
+  AND o."claim_token" = @token::text::uuid
+  AND o."lease_until" > clock_timestamp();
+
+/* relayfleet:recover_poison */
+UPDATE "public"."outbox" AS o
+SET "status" = 'READY', "lease_until" = NULL,
+    "attempts" = GREATEST(o."attempts" - 1, 0),
+    "claim_token" = NULL
+WHERE o."status" = 'INPROGRESS'
+      AND o."attempts" >= 2
+  AND o."lease_until" > (statement_timestamp() + @earliest::interval)
+  AND o."lease_until" <= (statement_timestamp() + @latest::interval)
+  AND o."claim_token" = @token::text::uuid
+  AND o."lease_until" > clock_timestamp();
+
+/* relayfleet:refund_attempt */
+UPDATE "public"."outbox" AS o
+SET "attempts" = o."attempts" - 1
+WHERE o."id" = ANY (@ids::int8[])
+  AND ((o."id", o."generation", o."event_id") = ANY (
+          SELECT c.id, c.generation, c.partition_key
+          FROM unnest(@ids::int8[], @generations::int8[], @partitions::text[]::uuid[])
+              AS c (id, generation, partition_key)
+      )) IS TRUE
+  AND o."event_id" >= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p LIMIT 1)
+  AND o."event_id" <= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p DESC LIMIT 1)
+  AND ((o."id", o."event_id") = ANY (
+          SELECT c.id, c.partition_key
+          FROM unnest(@ids::int8[], @partitions::text[]::uuid[]) AS c (id, partition_key)
+      )) IS TRUE
+  AND (o."status"::text || '') = 'INPROGRESS'
+  AND o."claim_token" = (SELECT @fence::text::uuid)
+  AND o."lease_until" > clock_timestamp()
+  AND o."attempts"::text = (@attempts::jsonb ->> o."id"::text)
+  AND o."attempts" > 0;
+
+/* relayfleet:release */
+UPDATE "public"."outbox" AS o
+SET "status" = 'READY', "lease_until" = NULL,
+    "claim_token" = NULL,
+    "attempts" = GREATEST(o."attempts" - 1, 0),
+    "next_attempt_at" = CASE WHEN @due_now::bool THEN statement_timestamp() ELSE o."next_attempt_at" END
+WHERE o."id" = ANY (@ids::int8[])
+  AND ((o."id", o."generation", o."event_id") = ANY (
+          SELECT c.id, c.generation, c.partition_key
+          FROM unnest(@ids::int8[], @generations::int8[], @partitions::text[]::uuid[])
+              AS c (id, generation, partition_key)
+      )) IS TRUE
+  AND o."event_id" >= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p LIMIT 1)
+  AND o."event_id" <= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p DESC LIMIT 1)
+  AND ((o."id", o."event_id") = ANY (
+          SELECT c.id, c.partition_key
+          FROM unnest(@ids::int8[], @partitions::text[]::uuid[]) AS c (id, partition_key)
+      )) IS TRUE
+  AND (o."status"::text || '') = 'INPROGRESS'
+  AND o."claim_token" = (SELECT @fence::text::uuid)
+  AND o."lease_until" > clock_timestamp();
+
+/* relayfleet:renew */
+UPDATE "public"."outbox" AS o
+SET "lease_until" = clock_timestamp() + @lease::interval
+WHERE o."id" = ANY (@ids::int8[])
+  AND ((o."id", o."generation", o."event_id") = ANY (
+          SELECT c.id, c.generation, c.partition_key
+          FROM unnest(@ids::int8[], @generations::int8[], @partitions::text[]::uuid[])
+              AS c (id, generation, partition_key)
+      )) IS TRUE
+  AND o."event_id" >= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p LIMIT 1)
+  AND o."event_id" <= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p DESC LIMIT 1)
+  AND ((o."id", o."event_id") = ANY (
+          SELECT c.id, c.partition_key
+          FROM unnest(@ids::int8[], @partitions::text[]::uuid[]) AS c (id, partition_key)
+      )) IS TRUE
+  AND (o."status"::text || '') = 'INPROGRESS'
+  AND o."claim_token" = (SELECT @fence::text::uuid)
+  AND o."lease_until" > clock_timestamp();
+
+/* relayfleet:replay */
+WITH replayed AS (
+    UPDATE "public"."outbox" AS o
+    SET "status" = 'READY', "lease_until" = NULL,
+        "generation" = COALESCE(o."generation", 0) + 1,
+        "claim_token" = NULL,
+        "attempts" = 0,
+        "failed_at" = NULL,
+        "sent_at" = NULL,
+        "next_attempt_at" = statement_timestamp()
+    WHERE o."id" = ANY (@ids::int8[])
+  AND o."event_id" >= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p LIMIT 1)
+  AND o."event_id" <= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p DESC LIMIT 1)
+  AND ((o."id", o."event_id") = ANY (
+          SELECT c.id, c.partition_key
+          FROM unnest(@ids::int8[], @partitions::text[]::uuid[]) AS c (id, partition_key)
+      )) IS TRUE
+      AND (o."status"::text || '') = 'FAILED'
+      AND (o."failed_at" < @before::timestamptz) IS NOT FALSE
+      AND (
+      SELECT true FROM "public"."relayfleet_replay" AS r
+      WHERE r.replay = @replay::bytea AND r.outbox = '"public"."outbox"'::regclass
+        AND r.event = COALESCE(o."event_id"::text, o."id"::text)
+        AND r.id = o."id"::text) IS NULL
+    RETURNING o."id" AS id, o."event_id"::text AS partition, COALESCE(o."event_id"::text, o."id"::text) AS event, o."last_error"::text AS error
+), recorded AS (
+    INSERT INTO "public"."relayfleet_replay" (replay, event, id, outbox, reason, requested_by, previous_error)
+    SELECT @replay::bytea, d.event, d.id::text, '"public"."outbox"'::regclass, @reason::text, @requested_by::text, min(d.error)
+    FROM replayed AS d
+    GROUP BY d.event, d.id
+)
+SELECT d.id, d.partition FROM replayed AS d;
+
+/* relayfleet:replay_begin */
+SELECT @before::timestamptz > statement_timestamp() AS too_early, c.oid IS NOT NULL AS exists,
+       COALESCE(has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT')
+           AND has_table_privilege(c.oid, 'INSERT'), false) AS usable
+FROM pg_namespace AS n
+LEFT JOIN pg_class AS c
+    ON c.relnamespace = n.oid AND c.relname = 'relayfleet_replay'
+       AND c.relkind = ANY ('{r,p}'::"char"[])
+WHERE n.nspname = @schema::text;
+
+/* relayfleet:replay_count */
+SELECT count(*)
 FROM (
-    SELECT pg_catalog.concat_ws(' ', t::pg_catalog.oid,
-        ARRAY(SELECT a.xmin FROM pg_catalog.pg_attribute AS a
-              WHERE a.attrelid OPERATOR(pg_catalog.=) t AND a.attnum OPERATOR(pg_catalog.>) 0 ORDER BY a.attnum)) AS version
-    FROM pg_catalog.to_regclass('"public"."outbox"') AS t
+    SELECT FROM "public"."outbox" AS o
+    WHERE o."status" = 'FAILED'
+  AND (o."failed_at" < @before::timestamptz) IS NOT FALSE
+  AND o."id" = ANY (@ids::int8[])
+  AND (@keys::text[] IS NULL OR o."key"::text = ANY (@keys::text[]))
+  AND (@error_pattern::text IS NULL OR o."last_error"::text LIKE @error_pattern::text ESCAPE '')
+      AND (
+      SELECT true FROM "public"."relayfleet_replay" AS r
+      WHERE r.replay = @replay::bytea AND r.outbox = '"public"."outbox"'::regclass
+        AND r.event = COALESCE(o."event_id"::text, o."id"::text)
+        AND r.id = o."id"::text) IS NULL
+    LIMIT @limit::int8
+) AS remaining;
+
+/* relayfleet:replay_find */
+SELECT o."id" AS id, o."event_id"::text AS partition
+FROM "public"."outbox" AS o
+WHERE o."status" = 'FAILED'
+  AND (o."failed_at" < @before::timestamptz) IS NOT FALSE
+  AND o."id" = ANY (@ids::int8[])
+  AND (@keys::text[] IS NULL OR o."key"::text = ANY (@keys::text[]))
+  AND (@error_pattern::text IS NULL OR o."last_error"::text LIKE @error_pattern::text ESCAPE '')
+  AND (
+      SELECT true FROM "public"."relayfleet_replay" AS r
+      WHERE r.replay = @replay::bytea AND r.outbox = '"public"."outbox"'::regclass
+        AND r.event = COALESCE(o."event_id"::text, o."id"::text)
+        AND r.id = o."id"::text) IS NULL
+ORDER BY o."failed_at", o."id"
+LIMIT @limit::int8;
+
+/* relayfleet:replay_list */
+SELECT o."id" AS id, o."event_id"::text AS partition,
+       o."event_id"::text AS event_id, o."topic"::text AS topic, o."key"::text AS key, o."attempts"::int8 AS attempts,
+       o."created_at" AS created_at, o."failed_at" AS failed_at, o."last_error"::text AS error, o."headers"::text AS headers,
+       octet_length(o."payload") AS size, o."payload" AS payload
+FROM "public"."outbox" AS o
+WHERE o."status" = 'FAILED'
+  AND (o."failed_at" < @before::timestamptz) IS NOT FALSE
+  AND o."id" = ANY (@ids::int8[])
+  AND (@keys::text[] IS NULL OR o."key"::text = ANY (@keys::text[]))
+  AND (@error_pattern::text IS NULL OR o."last_error"::text LIKE @error_pattern::text ESCAPE '')
+ORDER BY o."failed_at", o."id"
+LIMIT @limit::int8;
+
+/* relayfleet:replay_recorded */
+SELECT count(*)
+FROM "public"."relayfleet_replay" AS r
+WHERE r.replay = @replay::bytea AND r.outbox = '"public"."outbox"'::regclass;
+
+/* relayfleet:replay_scan */
+SELECT set_config('enable_seqscan', 'on', true), set_config('enable_bitmapscan', 'on', true),
+       set_config('enable_sort', 'on', true), set_config('enable_hashjoin', 'on', true);
+
+/* relayfleet:retention */
+WITH old AS MATERIALIZED (
+    SELECT o."id" AS id, o."event_id" AS partition_key
+    FROM "public"."outbox" AS o
+    WHERE o."status" = ANY ('{"SENT"}')
+      AND o."status" <> ALL ('{"READY","INPROGRESS","FAILED"}')
+      AND o."sent_at" < (statement_timestamp() - @window::interval)
+      AND (SELECT pg_try_advisory_xact_lock(
+              (1919249785::int8 << 32)
+              | '"public"."outbox"'::regclass::oid::int8))
+    ORDER BY o."sent_at", o."id"
+    LIMIT 1000
+    FOR UPDATE SKIP LOCKED
+)
+DELETE FROM "public"."outbox" AS o
+USING old AS d
+WHERE o."id" = d.id AND o."event_id" = d.partition_key;
+
+/* relayfleet:row_states */
+SELECT o."id" AS id, o."event_id"::text AS partition, o."status"::text AS status,
+       o."generation"::int8 AS generation, o."claim_token"::text AS token, o."attempts"::int8 AS attempts
+FROM "public"."outbox" AS o
+WHERE o."id" = ANY (@ids::int8[])
+  AND o."event_id" >= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p LIMIT 1)
+  AND o."event_id" <= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p DESC LIMIT 1)
+  AND ((o."id", o."event_id") = ANY (
+          SELECT c.id, c.partition_key
+          FROM unnest(@ids::int8[], @partitions::text[]::uuid[]) AS c (id, partition_key)
+      )) IS TRUE;
+
+/* relayfleet:settle_failed */
+UPDATE "public"."outbox" AS o
+SET "status" = 'FAILED', "lease_until" = NULL,
+    "last_error" = left(@reasons::jsonb ->> o."id"::text, 500),
+    "failed_at" = statement_timestamp()
+WHERE o."id" = ANY (@ids::int8[])
+  AND ((o."id", o."generation", o."event_id") = ANY (
+          SELECT c.id, c.generation, c.partition_key
+          FROM unnest(@ids::int8[], @generations::int8[], @partitions::text[]::uuid[])
+              AS c (id, generation, partition_key)
+      )) IS TRUE
+  AND o."event_id" >= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p LIMIT 1)
+  AND o."event_id" <= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p DESC LIMIT 1)
+  AND ((o."id", o."event_id") = ANY (
+          SELECT c.id, c.partition_key
+          FROM unnest(@ids::int8[], @partitions::text[]::uuid[]) AS c (id, partition_key)
+      )) IS TRUE
+  AND (o."status"::text || '') = 'INPROGRESS'
+  AND o."claim_token" = (SELECT @fence::text::uuid)
+  AND o."lease_until" > clock_timestamp();
+
+/* relayfleet:settle_retry */
+UPDATE "public"."outbox" AS o
+SET "status" = 'READY', "lease_until" = NULL,
+    "claim_token" = NULL,
+    "last_error" = left(@reasons::jsonb ->> o."id"::text, 500),
+    "next_attempt_at" = clock_timestamp() + (
+        (@delays::jsonb ->> o."id"::text)::float8 * '1 microsecond'::interval)
+WHERE o."id" = ANY (@ids::int8[])
+  AND ((o."id", o."generation", o."event_id") = ANY (
+          SELECT c.id, c.generation, c.partition_key
+          FROM unnest(@ids::int8[], @generations::int8[], @partitions::text[]::uuid[])
+              AS c (id, generation, partition_key)
+      )) IS TRUE
+  AND o."event_id" >= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p LIMIT 1)
+  AND o."event_id" <= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p DESC LIMIT 1)
+  AND ((o."id", o."event_id") = ANY (
+          SELECT c.id, c.partition_key
+          FROM unnest(@ids::int8[], @partitions::text[]::uuid[]) AS c (id, partition_key)
+      )) IS TRUE
+  AND (o."status"::text || '') = 'INPROGRESS'
+  AND o."claim_token" = (SELECT @fence::text::uuid)
+  AND o."lease_until" > clock_timestamp();
+
+/* relayfleet:settle_sent */
+UPDATE "public"."outbox" AS o
+SET "status" = 'SENT', "lease_until" = NULL, "sent_at" = statement_timestamp()
+WHERE o."id" = ANY (@ids::int8[])
+  AND ((o."id", o."generation", o."event_id") = ANY (
+          SELECT c.id, c.generation, c.partition_key
+          FROM unnest(@ids::int8[], @generations::int8[], @partitions::text[]::uuid[])
+              AS c (id, generation, partition_key)
+      )) IS TRUE
+  AND o."event_id" >= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p LIMIT 1)
+  AND o."event_id" <= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p DESC LIMIT 1)
+  AND ((o."id", o."event_id") = ANY (
+          SELECT c.id, c.partition_key
+          FROM unnest(@ids::int8[], @partitions::text[]::uuid[]) AS c (id, partition_key)
+      )) IS TRUE
+  AND (o."status"::text || '') = 'INPROGRESS'
+  AND o."claim_token" = (SELECT @fence::text::uuid)
+  AND o."lease_until" > clock_timestamp();
+
+/* relayfleet:unclaimable */
+WITH unset AS MATERIALIZED (
+    SELECT o."status" = 'INPROGRESS' AS claimed
+    FROM "public"."outbox" AS o
+    WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) IS NULL
+    LIMIT 1000
+), poison AS MATERIALIZED (
+    SELECT FROM "public"."outbox" AS o
+    WHERE o."status" = 'INPROGRESS'
+      AND o."attempts" >= 2
+      AND o."lease_until" IS NULL
+    LIMIT 1000
+), first AS MATERIALIZED (
+    SELECT NOT (o."status" = 'INPROGRESS') AND o."lease_until" IS NOT NULL AS stray
+    FROM "public"."outbox" AS o
+    WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) IS NOT NULL
+    ORDER BY (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id"
+    LIMIT 10000
+)
+SELECT LEAST((SELECT count(*) FROM unset WHERE claimed) + (SELECT count(*) FROM poison), 1000) AS without_lease,
+       (SELECT count(*) FROM unset WHERE NOT claimed) AS without_due_time,
+       LEAST((SELECT count(*) FROM first WHERE stray), 1000) AS stray_leases,
+       (SELECT count(*) FROM first) = 0 AS queue_empty;
+
+/* relayfleet:version */
+SELECT v.version,
+       (CASE WHEN @expected::text = ANY (ARRAY['', v.version]) THEN '0'
+             ELSE 'the table has changed, and the relay reads its definition again' END)::int4 AS assertion
+FROM (
+    SELECT concat_ws(' ', t::oid,
+        ARRAY(SELECT a.xmin FROM pg_attribute AS a
+              WHERE a.attrelid = t AND a.attnum > 0 ORDER BY a.attnum)) AS version
+    FROM to_regclass('"public"."outbox"') AS t
     OFFSET 0
 ) AS v;
 

@@ -1,348 +1,379 @@
--- backlog_ordered, parameters
+/* relayfleet:backlog_ordered */
 WITH RECURSIVE due AS MATERIALIZED (
-    SELECT k.since, k.waiting, k.key IS NULL AS free,
-           k.key IS NOT NULL AND (COALESCE(head.waits, false) OR halt.key IS NOT NULL) AS held
+    SELECT k.since, k.waiting, k.key IS NULL AS keyless,
+           k.key IS NOT NULL AND (COALESCE(head.delayed, false) OR halt.key IS NOT NULL) AS blocked
     FROM (
-        SELECT p.key, pg_catalog.min(p.since) AS since, pg_catalog.count(*) AS waiting
+        SELECT p.key, min(p.since) AS since, count(*) AS waiting
         FROM (
-            (SELECT (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since,
-                    pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AS key
+            (SELECT (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since,
+                    hashtextextended(o."key"::text, 0) AS key
              FROM "public"."outbox" AS o
-             WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-      AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."attempts" OPERATOR(pg_catalog.<) 2)
-               AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-                   OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
-             ORDER BY (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id"
+             WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
+               AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp()
+             ORDER BY (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id"
              LIMIT 10000)
             UNION ALL
-            (SELECT o."lease_until", pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0)
+            (SELECT o."lease_until", hashtextextended(o."key"::text, 0)
              FROM "public"."outbox" AS o
-             WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
-      AND o."attempts" OPERATOR(pg_catalog.>=) 2
-               AND o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
+             WHERE o."status" = 'INPROGRESS'
+      AND o."attempts" >= 2
+               AND o."lease_until" <= statement_timestamp()
              LIMIT 10000)
         ) AS p
         GROUP BY p.key
     ) AS k
     LEFT JOIN LATERAL (
-        SELECT COALESCE((CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-           OPERATOR(pg_catalog.>) pg_catalog.statement_timestamp() AND (o."status" OPERATOR(pg_catalog.=) 'INPROGRESS') IS NOT TRUE, true) AS waits,
-               o."id" AS place
+        SELECT COALESCE((CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) > statement_timestamp() AND (o."status" = 'INPROGRESS') IS NOT TRUE, true) AS delayed,
+               o."id" AS ordinal
         FROM "public"."outbox" AS o
-        WHERE pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.>=) k.key AND o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-        ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
+        WHERE hashtextextended(o."key"::text, 0) >= k.key AND o."status" = ANY ('{"READY","INPROGRESS"}')
+        ORDER BY hashtextextended(o."key"::text, 0), o."id"
         LIMIT 1
     ) AS head ON true
     LEFT JOIN LATERAL (
-        SELECT pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AS key, o."id" AS place
+        SELECT hashtextextended(o."key"::text, 0) AS key, o."id" AS ordinal
         FROM "public"."outbox" AS o
-        WHERE pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.>=) k.key AND o."status" OPERATOR(pg_catalog.=) 'FAILED'
-        ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
+        WHERE hashtextextended(o."key"::text, 0) >= k.key AND o."status" = 'FAILED'
+        ORDER BY hashtextextended(o."key"::text, 0), o."id"
         LIMIT 1
-    ) AS halt ON halt.key OPERATOR(pg_catalog.=) k.key AND halt.place OPERATOR(pg_catalog.<) head.place
+    ) AS halt ON halt.key = k.key AND halt.ordinal < head.ordinal
 ), heads AS (
-    (SELECT pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AS key, o."id" AS place, (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since,
-            COALESCE((CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-           OPERATOR(pg_catalog.>) pg_catalog.statement_timestamp() AND (o."status" OPERATOR(pg_catalog.=) 'INPROGRESS') IS NOT TRUE, true) AS waits, 1 AS nth
+    (SELECT hashtextextended(o."key"::text, 0) AS key, o."id" AS ordinal, (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since,
+            COALESCE((CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) > statement_timestamp() AND (o."status" = 'INPROGRESS') IS NOT TRUE, true) AS delayed, 1 AS nth
      FROM "public"."outbox" AS o
-     WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}') AND pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) IS NOT NULL
-     ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
+     WHERE o."status" = ANY ('{"READY","INPROGRESS"}') AND hashtextextended(o."key"::text, 0) IS NOT NULL
+     ORDER BY hashtextextended(o."key"::text, 0), o."id"
      LIMIT 1)
     UNION ALL
-    SELECT n.key, n.place, n.since, n.waits, h.nth OPERATOR(pg_catalog.+) 1
+    SELECT n.key, n.ordinal, n.since, n.delayed, h.nth + 1
     FROM heads AS h
     CROSS JOIN LATERAL (
-        SELECT pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AS key, o."id" AS place, (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since,
-               COALESCE((CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-           OPERATOR(pg_catalog.>) pg_catalog.statement_timestamp() AND (o."status" OPERATOR(pg_catalog.=) 'INPROGRESS') IS NOT TRUE, true) AS waits
+        SELECT hashtextextended(o."key"::text, 0) AS key, o."id" AS ordinal, (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS since,
+               COALESCE((CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) > statement_timestamp() AND (o."status" = 'INPROGRESS') IS NOT TRUE, true) AS delayed
         FROM "public"."outbox" AS o
-        WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}') AND pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.>) h.key
-        ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
+        WHERE o."status" = ANY ('{"READY","INPROGRESS"}') AND hashtextextended(o."key"::text, 0) > h.key
+        ORDER BY hashtextextended(o."key"::text, 0), o."id"
         LIMIT 1
     ) AS n
-    WHERE h.nth OPERATOR(pg_catalog.<) 1000
+    WHERE h.nth < 1000
 ), active AS MATERIALIZED (
-    SELECT h.since, h.since OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp() AS due
+    SELECT h.since, h.since <= statement_timestamp() AS due
     FROM heads AS h
     LEFT JOIN LATERAL (
-        SELECT pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AS key, o."id" AS place
+        SELECT hashtextextended(o."key"::text, 0) AS key, o."id" AS ordinal
         FROM "public"."outbox" AS o
-        WHERE pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.>=) h.key AND o."status" OPERATOR(pg_catalog.=) 'FAILED'
-        ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
+        WHERE hashtextextended(o."key"::text, 0) >= h.key AND o."status" = 'FAILED'
+        ORDER BY hashtextextended(o."key"::text, 0), o."id"
         LIMIT 1
-    ) AS halt ON halt.key OPERATOR(pg_catalog.=) h.key AND halt.place OPERATOR(pg_catalog.<) h.place
-    WHERE NOT h.waits AND halt.key IS NULL
+    ) AS halt ON halt.key = h.key AND halt.ordinal < h.ordinal
+    WHERE NOT h.delayed AND halt.key IS NULL
     LIMIT 101
 )
-SELECT LEAST((SELECT pg_catalog.min(d.since) FROM due AS d WHERE NOT d.held),
-             (SELECT pg_catalog.min(a.since) FROM active AS a WHERE a.due)) AS oldest_eligible,
-       (SELECT LEAST(COALESCE(pg_catalog.sum(d.waiting), 0), 10000)::pg_catalog.int8 FROM due AS d WHERE d.held) AS held_back,
-       (SELECT COALESCE(pg_catalog.sum(d.waiting), 0)::pg_catalog.int8 FROM due AS d WHERE d.free) OPERATOR(pg_catalog.+)
-           (SELECT CASE WHEN pg_catalog.count(*) OPERATOR(pg_catalog.=) 101 THEN 101
-                        WHEN EXISTS (SELECT FROM heads AS h WHERE h.nth OPERATOR(pg_catalog.=) 1000) THEN 101
-                        ELSE pg_catalog.count(*) END
+SELECT LEAST((SELECT min(d.since) FROM due AS d WHERE NOT d.blocked),
+             (SELECT min(a.since) FROM active AS a WHERE a.due)) AS oldest_eligible,
+       (SELECT LEAST(COALESCE(sum(d.waiting), 0), 10000)::int8 FROM due AS d WHERE d.blocked) AS blocked,
+       (SELECT COALESCE(sum(d.waiting), 0)::int8 FROM due AS d WHERE d.keyless) +
+           (SELECT CASE WHEN count(*) = 101 THEN 101
+                        WHEN EXISTS (SELECT FROM heads AS h WHERE h.nth = 1000) THEN 101
+                        ELSE count(*) END
             FROM active) AS active_keys,
-       (SELECT pg_catalog.count(*) FROM active AS a WHERE a.due) AS due_keys;
+       (SELECT count(*) FROM active AS a WHERE a.due) AS due_keys;
 
--- claim, parameters 1 2 3 4 5 6
+/* relayfleet:claim_ordered */
 WITH RECURSIVE page AS MATERIALIZED (
-    SELECT o."id" AS id, o."event_id" AS partition_key, pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AS key, o."id" AS place,
-           (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS due
+    -- The oldest due rows.
+    SELECT o."id" AS id, o."event_id" AS partition_key, hashtextextended(o."key"::text, 0) AS key, o."id" AS ordinal,
+           (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS due
     FROM "public"."outbox" AS o
-    WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-      AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."attempts" OPERATOR(pg_catalog.<) 2)
-      AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-          OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
-      AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-          OPERATOR(pg_catalog.>=) $3::pg_catalog.timestamptz
-    ORDER BY (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id"
+    WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp()
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) >= @due_since::timestamptz
+    ORDER BY (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id"
     LIMIT 25
-), due AS MATERIALIZED (
+), page_keys AS MATERIALIZED (
+    -- The keys of the page that are not blocked. Each is looked up once, since under a held snapshot a lookup steps
+    -- over dead rows. With >= instead of =, only the index by key has the right order.
     SELECT k.key, LEAST(k.upto, h.upto) AS upto, k.found
-    FROM (SELECT p.key, pg_catalog.max(p.place) AS upto, pg_catalog.count(*) AS found
+    FROM (SELECT p.key, max(p.ordinal) AS upto, count(*) AS found
           FROM page AS p WHERE p.key IS NOT NULL GROUP BY p.key) AS k
     CROSS JOIN LATERAL (
-        SELECT o."id" AS place, o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-      AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."attempts" OPERATOR(pg_catalog.<) 2)
-      AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-          OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp() AS takable
+        SELECT o."id" AS ordinal, o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp() AS claimable
         FROM "public"."outbox" AS o
-        WHERE pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.>=) k.key AND o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-        ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
+        WHERE hashtextextended(o."key"::text, 0) >= k.key AND o."status" = ANY ('{"READY","INPROGRESS"}')
+        ORDER BY hashtextextended(o."key"::text, 0), o."id"
         LIMIT 1
     ) AS head
     CROSS JOIN LATERAL (SELECT COALESCE((
-        SELECT CASE WHEN pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.=) k.key THEN o."id" END
+        SELECT CASE WHEN hashtextextended(o."key"::text, 0) = k.key THEN o."id" END
         FROM "public"."outbox" AS o
-        WHERE pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.>=) k.key AND o."status" OPERATOR(pg_catalog.=) 'FAILED'
-        ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
+        WHERE hashtextextended(o."key"::text, 0) >= k.key AND o."status" = 'FAILED'
+        ORDER BY hashtextextended(o."key"::text, 0), o."id"
         LIMIT 1), 9223372036854775807) AS upto OFFSET 0) AS h
-    WHERE head.takable AND h.upto OPERATOR(pg_catalog.>) head.place
-), jam AS MATERIALIZED (
-    SELECT 2 OPERATOR(pg_catalog.*) ((SELECT COALESCE(pg_catalog.sum(d.found), 0) FROM due AS d) OPERATOR(pg_catalog.+)
-                                     (SELECT pg_catalog.count(*) FROM page AS p WHERE p.key IS NULL)) OPERATOR(pg_catalog.<) 25
-       AND $6::pg_catalog.bool
-       AND ($3::pg_catalog.timestamptz OPERATOR(pg_catalog.>) '-infinity'
-            OR (SELECT pg_catalog.count(*) FROM page) OPERATOR(pg_catalog.=) 25) AS there
+    WHERE head.claimable AND h.upto > head.ordinal
+), congestion AS MATERIALIZED (
+    -- Most of the page is blocked, and more rows are due. The rest of the claim then comes from a scan of the keys.
+    SELECT 2 * ((SELECT COALESCE(sum(d.found), 0) FROM page_keys AS d) +
+                                     (SELECT count(*) FROM page AS p WHERE p.key IS NULL)) < 25
+       AND @scan_keys::bool
+       AND (@due_since::timestamptz > '-infinity'
+            OR (SELECT count(*) FROM page) = 25) AS congested
 ), heads AS (
-    (SELECT pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AS key, o."id" AS place, o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-      AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."attempts" OPERATOR(pg_catalog.<) 2)
-      AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-          OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp() AS takable, 1 AS nth
+    -- The key scan: the first unresolved row of each next key, however many rows the key has.
+    (SELECT hashtextextended(o."key"::text, 0) AS key, o."id" AS ordinal, o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp() AS claimable, 1 AS nth
      FROM "public"."outbox" AS o
-     WHERE (SELECT there FROM jam) AND o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-       AND pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.>=) COALESCE($4::pg_catalog.text::pg_catalog.int8,
-               (SELECT pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) FROM "public"."outbox" AS o WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-                ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id" LIMIT 1))
-     ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
+     WHERE (SELECT congested FROM congestion) AND o."status" = ANY ('{"READY","INPROGRESS"}')
+       AND hashtextextended(o."key"::text, 0) >= COALESCE(@start_key::text::int8,
+               (SELECT hashtextextended(o."key"::text, 0) FROM "public"."outbox" AS o WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+                ORDER BY hashtextextended(o."key"::text, 0), o."id" LIMIT 1))
+     ORDER BY hashtextextended(o."key"::text, 0), o."id"
      LIMIT 1)
     UNION ALL
-    SELECT n.key, n.place, n.takable, h.nth OPERATOR(pg_catalog.+) 1
+    SELECT n.key, n.ordinal, n.claimable, h.nth + 1
     FROM heads AS h
     CROSS JOIN LATERAL (
-        SELECT pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AS key, o."id" AS place, o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-      AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."attempts" OPERATOR(pg_catalog.<) 2)
-      AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-          OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp() AS takable
+        SELECT hashtextextended(o."key"::text, 0) AS key, o."id" AS ordinal, o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp() AS claimable
         FROM "public"."outbox" AS o
-        WHERE o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}') AND pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.>) h.key
-        ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
+        WHERE o."status" = ANY ('{"READY","INPROGRESS"}') AND hashtextextended(o."key"::text, 0) > h.key
+        ORDER BY hashtextextended(o."key"::text, 0), o."id"
         LIMIT 1
     ) AS n
-    WHERE h.nth OPERATOR(pg_catalog.<=) 500
-), open AS MATERIALIZED (
+    WHERE h.nth <= 500
+), scanned_keys AS MATERIALIZED (
+    -- The scanned keys that are not blocked.
     SELECT w.* FROM (
-        SELECT h.key, h.place, h.nth, COALESCE((
-            SELECT CASE WHEN pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.=) h.key THEN o."id" END
+        SELECT h.key, h.ordinal, h.nth, COALESCE((
+            SELECT CASE WHEN hashtextextended(o."key"::text, 0) = h.key THEN o."id" END
             FROM "public"."outbox" AS o
-            WHERE pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.>=) h.key AND o."status" OPERATOR(pg_catalog.=) 'FAILED'
-            ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
+            WHERE hashtextextended(o."key"::text, 0) >= h.key AND o."status" = 'FAILED'
+            ORDER BY hashtextextended(o."key"::text, 0), o."id"
             LIMIT 1), 9223372036854775807) AS upto
         FROM heads AS h
-        WHERE h.takable AND h.nth OPERATOR(pg_catalog.<=) 500
+        WHERE h.claimable AND h.nth <= 500
         OFFSET 0
     ) AS w
-    WHERE w.upto OPERATOR(pg_catalog.>) w.place
+    WHERE w.upto > w.ordinal
     LIMIT 25
-), reached AS MATERIALIZED (
-    SELECT CASE WHEN (SELECT there FROM jam) THEN
-        (SELECT h.key::pg_catalog.text FROM heads AS h
-         WHERE h.nth OPERATOR(pg_catalog.>) (SELECT CASE WHEN pg_catalog.count(*) OPERATOR(pg_catalog.=) 25
-                                                         THEN pg_catalog.max(w.nth) ELSE 500 END FROM open AS w)
+), next_scan AS MATERIALIZED (
+    -- Where the next key scan starts. NULL is the first key.
+    SELECT CASE WHEN (SELECT congested FROM congestion) THEN
+        (SELECT h.key::text FROM heads AS h
+         WHERE h.nth > (SELECT CASE WHEN count(*) = 25
+                                                         THEN max(w.nth) ELSE 500 END FROM scanned_keys AS w)
          LIMIT 1)
-        ELSE $4::pg_catalog.text END AS key
-), top AS MATERIALIZED (
-    SELECT k.key, pg_catalog.max(k.upto) AS upto, pg_catalog.max(k.most) AS most
-    FROM (SELECT d.key, d.upto, 25 AS most FROM due AS d
+        ELSE @start_key::text END AS key
+), key_limits AS MATERIALIZED (
+    -- Per key, the last row and the number of rows to take.
+    SELECT k.key, max(k.upto) AS upto, max(k.max_rows) AS max_rows
+    FROM (SELECT d.key, d.upto, 25 AS max_rows FROM page_keys AS d
           UNION ALL
-          SELECT w.key, w.upto, GREATEST(25 OPERATOR(pg_catalog./) (SELECT pg_catalog.count(*) FROM open), 1) FROM open AS w) AS k
+          SELECT w.key, w.upto, GREATEST(25 / (SELECT count(*) FROM scanned_keys), 1) FROM scanned_keys AS w) AS k
     GROUP BY k.key
-), loose AS MATERIALIZED (
-    SELECT w.id , w.partition_key
+), keyless_scanned AS MATERIALIZED (
+    -- The key scan never meets rows without a key, so they get half of a congested claim.
+    SELECT w.id, w.partition_key
     FROM (SELECT o."id" AS id, o."event_id" AS partition_key,
-                 o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-      AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."attempts" OPERATOR(pg_catalog.<) 2)
-      AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-          OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp() AS takable
+                 o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp() AS claimable
           FROM "public"."outbox" AS o
-          WHERE (SELECT there FROM jam) AND $3::pg_catalog.timestamptz OPERATOR(pg_catalog.=) '-infinity'
-            AND pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) IS NULL AND o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-          ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
+          WHERE (SELECT congested FROM congestion) AND @due_since::timestamptz = '-infinity'
+            AND hashtextextended(o."key"::text, 0) IS NULL AND o."status" = ANY ('{"READY","INPROGRESS"}')
+          ORDER BY hashtextextended(o."key"::text, 0), o."id"
           LIMIT 500) AS w
-    WHERE w.takable
+    WHERE w.claimable
     LIMIT 13
-), unkeyed AS MATERIALIZED (
-    SELECT p.id , p.partition_key FROM page AS p WHERE p.key IS NULL
+), keyless AS MATERIALIZED (
+    SELECT p.id, p.partition_key FROM page AS p WHERE p.key IS NULL
     UNION
-    SELECT w.id , w.partition_key FROM loose AS w
-), free AS MATERIALIZED (
+    SELECT w.id, w.partition_key FROM keyless_scanned AS w
+), keyless_locked AS MATERIALIZED (
     SELECT o."id" AS id, o."event_id" AS partition_key,
-           o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' AS reclaimed
+           o."status" = 'INPROGRESS' AS reclaimed
     FROM "public"."outbox" AS o
-     JOIN unkeyed AS u
-      ON o."id" OPERATOR(pg_catalog.=) u.id AND o."event_id" OPERATOR(pg_catalog.=) u.partition_key
-      AND (o."status"::pg_catalog.text OPERATOR(pg_catalog.||) '') OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-      AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-          OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
+    JOIN keyless AS u
+      ON o."id" = u.id AND o."event_id" = u.partition_key
+      AND (o."status"::text || '') = ANY ('{"READY","INPROGRESS"}')
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp()
     FOR UPDATE OF o SKIP LOCKED
-), closure AS MATERIALIZED (
-    SELECT r.id AS id, r.partition_key AS partition_key, r.key::pg_catalog.text AS key, r.place AS place
-    FROM top AS t
+), prefixes AS MATERIALIZED (
+    -- Per key, the unresolved rows from its first up to one that cannot be claimed, whatever their due times.
+    -- The inner limit keeps this a lookup per key. The outer limit cuts by order, which leaves prefixes.
+    SELECT r.id AS id, r.partition_key AS partition_key, r.key::text AS key, r.ordinal AS ordinal
+    FROM key_limits AS t
     CROSS JOIN LATERAL (
-        SELECT n.*, pg_catalog.bool_and(n.takable) OVER (ORDER BY n.key, n.place) AS follows
-        FROM (SELECT o."id" AS id, o."event_id" AS partition_key, pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AS key, o."id" AS place,
-                     (o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-      AND (o."status" OPERATOR(pg_catalog.<>) 'INPROGRESS' OR o."attempts" OPERATOR(pg_catalog.<) 2)
-      AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-          OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()) IS TRUE AS takable
+        SELECT n.*, bool_and(n.claimable) OVER (ORDER BY n.key, n.ordinal) AS follows
+        FROM (SELECT o."id" AS id, o."event_id" AS partition_key, hashtextextended(o."key"::text, 0) AS key, o."id" AS ordinal,
+                     (o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp()) IS TRUE AS claimable
               FROM "public"."outbox" AS o
-              WHERE pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.>=) t.key AND (pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id") OPERATOR(pg_catalog.<=) (t.key, t.upto)
-                AND o."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-              ORDER BY pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0), o."id"
-              LIMIT t.most) AS n
+              WHERE hashtextextended(o."key"::text, 0) >= t.key AND (hashtextextended(o."key"::text, 0), o."id") <= (t.key, t.upto)
+                AND o."status" = ANY ('{"READY","INPROGRESS"}')
+              ORDER BY hashtextextended(o."key"::text, 0), o."id"
+              LIMIT t.max_rows) AS n
     ) AS r
     WHERE r.follows
-    ORDER BY r.place
-    LIMIT (SELECT 25 OPERATOR(pg_catalog.-) pg_catalog.count(*) FROM free)
+    ORDER BY r.ordinal
+    LIMIT (SELECT 25 - count(*) FROM keyless_locked)
 ), locked AS MATERIALIZED (
-    SELECT o."id" AS id, o."event_id" AS partition_key, (pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0))::pg_catalog.text AS key, o."id" AS place,
-           o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' AS reclaimed
+    -- Checks each row again: its last owner may have settled or renewed it during this statement.
+    SELECT o."id" AS id, o."event_id" AS partition_key, (hashtextextended(o."key"::text, 0))::text AS key, o."id" AS ordinal,
+           o."status" = 'INPROGRESS' AS reclaimed
     FROM "public"."outbox" AS o
-     JOIN closure AS c
-      ON o."id" OPERATOR(pg_catalog.=) c.id AND o."event_id" OPERATOR(pg_catalog.=) c.partition_key
-      AND (o."status"::pg_catalog.text OPERATOR(pg_catalog.||) '') OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-      AND (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-          OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
+    JOIN prefixes AS c
+      ON o."id" = c.id AND o."event_id" = c.partition_key
+      AND (o."status"::text || '') = ANY ('{"READY","INPROGRESS"}')
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp()
     FOR UPDATE OF o SKIP LOCKED
-), missed AS MATERIALIZED (
-    SELECT COALESCE(pg_catalog.jsonb_object_agg(g.key, g.first), '{}') AS firsts
-    FROM (SELECT c.key, pg_catalog.min(c.place) AS first
-          FROM closure AS c
-          WHERE NOT COALESCE((SELECT pg_catalog.jsonb_object_agg(l.id::pg_catalog.text OPERATOR(pg_catalog.||) ' '
-                                  OPERATOR(pg_catalog.||) l.partition_key::pg_catalog.text, true) FROM locked AS l)
-                             OPERATOR(pg_catalog.?) (c.id::pg_catalog.text OPERATOR(pg_catalog.||) ' '
-                                  OPERATOR(pg_catalog.||) c.partition_key::pg_catalog.text), false)
+), skipped AS MATERIALIZED (
+    -- A row that could not be locked ends the prefix of its key.
+    SELECT COALESCE(jsonb_object_agg(g.key, g.first), '{}') AS firsts
+    FROM (SELECT c.key, min(c.ordinal) AS first
+          FROM prefixes AS c
+          WHERE NOT COALESCE((SELECT jsonb_object_agg(l.id::text || ' '
+                                  || l.partition_key::text, true) FROM locked AS l)
+                             ? (c.id::text || ' '
+                                  || c.partition_key::text), false)
           GROUP BY c.key) AS g
 ), keyed AS MATERIALIZED (
     SELECT l.id, l.partition_key, l.reclaimed FROM locked AS l
-    WHERE COALESCE(((SELECT firsts FROM missed) OPERATOR(pg_catalog.->) l.key)::pg_catalog.int8 OPERATOR(pg_catalog.>) l.place, true)
+    WHERE COALESCE(((SELECT firsts FROM skipped) -> l.key)::int8 > l.ordinal, true)
 ), taken AS (
 UPDATE "public"."outbox" AS o
-SET "status" = 'INPROGRESS',
-    "generation" = COALESCE(o."generation", 0) OPERATOR(pg_catalog.+) 1,
-    "attempts" = LEAST(COALESCE(o."attempts", 0), 32766) OPERATOR(pg_catalog.+) (CASE WHEN (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" END)
-          OPERATOR(pg_catalog.<@) (SELECT $5::pg_catalog.text::pg_catalog.tstzmultirange)
-          THEN 0 ELSE 1 END),
-    "claim_token" = (SELECT $1::pg_catalog.text::pg_catalog.uuid),
-    "lease_until" = pg_catalog.statement_timestamp() OPERATOR(pg_catalog.+) $2::pg_catalog.interval
-FROM (SELECT f.id, f.partition_key FROM free AS f UNION ALL SELECT k.id, k.partition_key FROM keyed AS k) AS c
-WHERE o."id" OPERATOR(pg_catalog.=) c.id AND o."event_id" OPERATOR(pg_catalog.=) c.partition_key
-RETURNING o."id" AS id, o."generation" AS generation, o."attempts"::pg_catalog.int8 AS attempts, o."next_attempt_at" AS due,
-          COALESCE(pg_catalog.octet_length(o."payload"), 0) AS bytes, o."event_id"::pg_catalog.text AS partition,
-          (SELECT CASE WHEN pg_catalog.count(*) OPERATOR(pg_catalog.=) 25 AND NOT (SELECT there FROM jam)
-                       THEN pg_catalog.max(p.due) ELSE pg_catalog.statement_timestamp() END FROM page AS p) AS mark,
-          COALESCE((SELECT pg_catalog.jsonb_object_agg(w.id::pg_catalog.text, true)
-                    FROM (SELECT f.id, f.reclaimed FROM free AS f UNION ALL SELECT k.id, k.reclaimed FROM keyed AS k) AS w WHERE w.reclaimed)
-                   OPERATOR(pg_catalog.?) o."id"::pg_catalog.text, false) AS reclaimed,
-          o."id"::pg_catalog.int8 AS place
+SET "lease_until" = statement_timestamp() + @lease::interval,
+    "status" = 'INPROGRESS',
+    "generation" = COALESCE(o."generation", 0) + 1,
+    "attempts" = LEAST(COALESCE(o."attempts", 0), 32766)
+        + (CASE WHEN (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" END) <@ (SELECT @outages::text::tstzmultirange) THEN 0 ELSE 1 END),
+    "claim_token" = (SELECT @token::text::uuid)
+FROM (SELECT f.id, f.partition_key FROM keyless_locked AS f UNION ALL SELECT k.id, k.partition_key FROM keyed AS k) AS c
+WHERE o."id" = c.id AND o."event_id" = c.partition_key
+RETURNING o."id" AS id, o."generation"::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
+          COALESCE(octet_length(o."payload"), 0) AS bytes, o."event_id"::text AS partition,
+          (SELECT CASE WHEN count(*) = 25 AND NOT (SELECT congested FROM congestion)
+                       THEN max(p.due) ELSE statement_timestamp() END FROM page AS p) AS watermark,
+          COALESCE((SELECT jsonb_object_agg(w.id::text, true)
+                    FROM (SELECT f.id, f.reclaimed FROM keyless_locked AS f UNION ALL SELECT k.id, k.reclaimed FROM keyed AS k) AS w WHERE w.reclaimed)
+                   ? o."id"::text, false) AS reclaimed,
+          o."id"::int8 AS ordinal
 )
-SELECT t.*, w.key,
-       (SELECT there FROM jam) OR (SELECT pg_catalog.count(*) FROM page) OPERATOR(pg_catalog.=) 25
-           AND NOT EXISTS (SELECT FROM free) AND NOT EXISTS (SELECT FROM keyed) AS crowded
-FROM reached AS w LEFT JOIN taken AS t ON true;
+-- The join returns the position of the key scan even if nothing was claimed.
+SELECT t.*, w.key AS next_key,
+       (SELECT congested FROM congestion) OR (SELECT count(*) FROM page) = 25
+           AND NOT EXISTS (SELECT FROM keyless_locked) AND NOT EXISTS (SELECT FROM keyed) AS congested
+FROM next_scan AS w LEFT JOIN taken AS t ON true;
 
--- lock_ordered, parameters
-SELECT pg_catalog.pg_advisory_xact_lock(
-    (1919249775::pg_catalog.int8 OPERATOR(pg_catalog.<<) 32)
-    OPERATOR(pg_catalog.|) '"public"."outbox"'::pg_catalog.regclass::pg_catalog.oid::pg_catalog.int8);
-
--- suspects, parameters 1 2 3 4 5
+/* relayfleet:claim_poison */
 WITH head AS MATERIALIZED (
-    SELECT o."attempts" AS tries
+    SELECT o."attempts" AS attempts
     FROM "public"."outbox" AS o
-    WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
-      AND o."attempts" OPERATOR(pg_catalog.>=) 2
-      AND o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
+    WHERE o."status" = 'INPROGRESS'
+      AND o."attempts" >= 2
+      AND o."lease_until" <= statement_timestamp()
       AND (SELECT true FROM "public"."outbox" AS e
-           WHERE pg_catalog.hashtextextended(e."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.=) pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AND e."id" OPERATOR(pg_catalog.<) o."id"
-             AND e."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-           ORDER BY pg_catalog.hashtextextended(e."key"::pg_catalog.text, 0) DESC, e."id" DESC LIMIT 1) IS NULL
-      AND NOT EXISTS (SELECT FROM "public"."outbox" AS f
-                      WHERE pg_catalog.hashtextextended(f."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.=) pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AND f."id" OPERATOR(pg_catalog.<) o."id"
-                        AND f."status" OPERATOR(pg_catalog.=) 'FAILED')
+           WHERE hashtextextended(e."key"::text, 0) = hashtextextended(o."key"::text, 0) AND e."id" < o."id" AND e."status" = ANY ('{"READY","INPROGRESS"}')
+           ORDER BY hashtextextended(e."key"::text, 0) DESC, e."id" DESC LIMIT 1) IS NULL
+      AND NOT EXISTS (SELECT FROM "public"."outbox" AS e
+                      WHERE hashtextextended(e."key"::text, 0) = hashtextextended(o."key"::text, 0) AND e."id" < o."id" AND e."status" = 'FAILED')
     ORDER BY o."attempts" DESC, o."lease_until", o."id"
     LIMIT 1
 ), candidate AS MATERIALIZED (
     SELECT o."id" AS id, o."event_id" AS partition_key, o."lease_until" AS due
     FROM "public"."outbox" AS o
-    WHERE o."status" OPERATOR(pg_catalog.=) 'INPROGRESS'
-      AND o."attempts" OPERATOR(pg_catalog.>=) 2
-      AND o."attempts" OPERATOR(pg_catalog.=) (SELECT tries FROM head)
-      AND o."lease_until" OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()
+    WHERE o."status" = 'INPROGRESS'
+      AND o."attempts" >= 2
+      AND o."attempts" = (SELECT attempts FROM head)
+      AND o."lease_until" <= statement_timestamp()
       AND (SELECT true FROM "public"."outbox" AS e
-           WHERE pg_catalog.hashtextextended(e."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.=) pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AND e."id" OPERATOR(pg_catalog.<) o."id"
-             AND e."status" OPERATOR(pg_catalog.=) ANY ('{"READY","INPROGRESS"}')
-           ORDER BY pg_catalog.hashtextextended(e."key"::pg_catalog.text, 0) DESC, e."id" DESC LIMIT 1) IS NULL
-      AND NOT EXISTS (SELECT FROM "public"."outbox" AS f
-                      WHERE pg_catalog.hashtextextended(f."key"::pg_catalog.text, 0) OPERATOR(pg_catalog.=) pg_catalog.hashtextextended(o."key"::pg_catalog.text, 0) AND f."id" OPERATOR(pg_catalog.<) o."id"
-                        AND f."status" OPERATOR(pg_catalog.=) 'FAILED')
+           WHERE hashtextextended(e."key"::text, 0) = hashtextextended(o."key"::text, 0) AND e."id" < o."id" AND e."status" = ANY ('{"READY","INPROGRESS"}')
+           ORDER BY hashtextextended(e."key"::text, 0) DESC, e."id" DESC LIMIT 1) IS NULL
+      AND NOT EXISTS (SELECT FROM "public"."outbox" AS e
+                      WHERE hashtextextended(e."key"::text, 0) = hashtextextended(o."key"::text, 0) AND e."id" < o."id" AND e."status" = 'FAILED')
     ORDER BY o."lease_until", o."id"
-    LIMIT (SELECT CASE WHEN tries OPERATOR(pg_catalog.>=) $4::pg_catalog.int8 THEN 1
-                       ELSE GREATEST(25 OPERATOR(pg_catalog.>>) LEAST(tries OPERATOR(pg_catalog.-) 1, 30)::pg_catalog.int4, 1) END
+    LIMIT (SELECT CASE WHEN attempts >= @max_attempts::int8 THEN 1
+                       ELSE GREATEST(25 >> LEAST(attempts - 1, 30)::int4, 1) END
            FROM head)
     FOR UPDATE SKIP LOCKED
 )
 UPDATE "public"."outbox" AS o
-SET "generation" = COALESCE(o."generation", 0) OPERATOR(pg_catalog.+) 1,
-    "attempts" = LEAST(COALESCE(o."attempts", 0), 32766) OPERATOR(pg_catalog.+) (CASE WHEN (CASE WHEN o."status" OPERATOR(pg_catalog.=) 'INPROGRESS' THEN o."lease_until" END)
-          OPERATOR(pg_catalog.<@) (SELECT $5::pg_catalog.text::pg_catalog.tstzmultirange)
+SET "generation" = COALESCE(o."generation", 0) + 1,
+    "attempts" = LEAST(COALESCE(o."attempts", 0), 32766) + (CASE WHEN (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" END) <@ (SELECT @outages::text::tstzmultirange)
           THEN 0 ELSE 1 END),
-    "claim_token" = (CASE WHEN (SELECT pg_catalog.count(*) FROM candidate) OPERATOR(pg_catalog.=) 1
-        THEN $3::pg_catalog.text ELSE $1::pg_catalog.text END)::pg_catalog.uuid,
-    "lease_until" = pg_catalog.statement_timestamp() OPERATOR(pg_catalog.+) $2::pg_catalog.interval
+    "claim_token" = (CASE WHEN (SELECT count(*) FROM candidate) = 1
+        THEN @isolated_token::text ELSE @token::text END)::uuid,
+    "lease_until" = statement_timestamp() + @lease::interval
 FROM candidate AS c
-WHERE o."id" OPERATOR(pg_catalog.=) c.id AND o."event_id" OPERATOR(pg_catalog.=) c.partition_key
-RETURNING o."id", o."generation", o."attempts"::pg_catalog.int8, o."next_attempt_at",
-          COALESCE(pg_catalog.octet_length(o."payload"), 0), o."event_id"::pg_catalog.text,
-          (SELECT pg_catalog.min(w.due) FROM candidate AS w),
-          true;
+WHERE o."id" = c.id AND o."event_id" = c.partition_key
+RETURNING o."id" AS id, o."generation"::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
+          COALESCE(octet_length(o."payload"), 0) AS bytes, o."event_id"::text AS partition,
+          (SELECT min(w.due) FROM candidate AS w) AS watermark,
+          true AS reclaimed;
 
--- version, parameters 1
+/* relayfleet:key_indexes */
+SELECT COALESCE(bool_or(a.attname = @column::text), false) AS plain,
+       count(*) FILTER (WHERE pg_get_indexdef(i.indexrelid, 1, true) LIKE '%hashtextextended(%') AS hashed
+FROM pg_index AS i
+LEFT JOIN pg_attribute AS a ON a.attrelid = i.indrelid AND a.attnum = i.indkey[0]
+WHERE i.indrelid = '"public"."outbox"'::regclass AND i.indisvalid;
+
+/* relayfleet:lock_ordered */
+SELECT pg_advisory_xact_lock(
+    (1919249775::int8 << 32)
+    | '"public"."outbox"'::regclass::oid::int8);
+
+/* relayfleet:sequence_source */
+SELECT q.seqrelid AS oid,
+       format('%s.%I', c.relnamespace::regnamespace, c.relname) AS name,
+       has_schema_privilege(c.relnamespace, 'USAGE') AND has_sequence_privilege(q.seqrelid, 'SELECT') AS readable,
+       c.relnamespace::regnamespace::text AS schema,
+       r.is_root AS of_root, s.automatic, s.computed, q.seqcache AS cache, q.seqincrement AS increment, q.seqcycle AS cycles
+FROM (SELECT '"public"."outbox"'::regclass AS relation, true AS is_root
+      UNION ALL
+      SELECT l.relid, false FROM pg_partition_tree('"public"."outbox"'::regclass) AS l
+      WHERE l.level > 0) AS r
+JOIN pg_attribute AS a ON a.attrelid = r.relation AND a.attname = @column::text
+CROSS JOIN LATERAL (
+    SELECT d.objid AS sequence, d.deptype = 'i' AS automatic, false AS computed
+    FROM pg_depend AS d
+    WHERE d.refclassid = 'pg_class'::regclass
+      AND d.refobjid = a.attrelid AND d.refobjsubid = a.attnum
+      AND d.classid = 'pg_class'::regclass
+    UNION ALL
+    SELECT d.refobjid, true,
+           pg_get_expr(f.adbin, f.adrelid) !~ '^[(]?nextval[(].*::regclass[)]([)]::[a-z]+)?$'
+    FROM pg_attrdef AS f
+    JOIN pg_depend AS d
+      ON d.classid = 'pg_attrdef'::regclass AND d.objid = f.oid
+         AND d.refclassid = 'pg_class'::regclass
+    WHERE f.adrelid = a.attrelid AND f.adnum = a.attnum
+) AS s
+JOIN pg_sequence AS q ON q.seqrelid = s.sequence
+JOIN pg_class AS c ON c.oid = q.seqrelid;
+
+/* relayfleet:version */
 SELECT v.version,
-       (CASE WHEN $1::pg_catalog.text OPERATOR(pg_catalog.=) ANY (ARRAY['', v.version]) THEN '0'
-             ELSE 'the table has changed, and the relay reads its definition again' END)::pg_catalog.int4
+       (CASE WHEN @expected::text = ANY (ARRAY['', v.version]) THEN '0'
+             ELSE 'the table has changed, and the relay reads its definition again' END)::int4 AS assertion
 FROM (
-    SELECT pg_catalog.concat_ws(' ', t::pg_catalog.oid,
-        ARRAY(SELECT a.xmin FROM pg_catalog.pg_attribute AS a
-              WHERE a.attrelid OPERATOR(pg_catalog.=) t AND a.attnum OPERATOR(pg_catalog.>) 0 ORDER BY a.attnum) ,
-        (SELECT pg_catalog.sum(i.indexrelid::pg_catalog.int8) FROM pg_catalog.pg_index AS i
-         WHERE i.indrelid OPERATOR(pg_catalog.=) t AND i.indisvalid),
-        (SELECT s.xmin FROM pg_catalog.pg_sequence AS s WHERE s.seqrelid OPERATOR(pg_catalog.=) '0'),
-        (SELECT c.xmin FROM pg_catalog.pg_class AS c WHERE c.oid OPERATOR(pg_catalog.=) '0')) AS version
-    FROM pg_catalog.to_regclass('"public"."outbox"') AS t
+    SELECT concat_ws(' ', t::oid,
+        ARRAY(SELECT a.xmin FROM pg_attribute AS a
+              WHERE a.attrelid = t AND a.attnum > 0 ORDER BY a.attnum),
+        (SELECT sum(i.indexrelid::int8) FROM pg_index AS i
+         WHERE i.indrelid = t AND i.indisvalid),
+        (SELECT s.xmin FROM pg_sequence AS s WHERE s.seqrelid = '0'),
+        (SELECT c.xmin FROM pg_class AS c WHERE c.oid = '0')) AS version
+    FROM to_regclass('"public"."outbox"') AS t
     OFFSET 0
 ) AS v;
 
 -- indexes
-CREATE INDEX "outbox_ordered" ON "public"."outbox" (pg_catalog.hashtextextended("key"::pg_catalog.text, 0), "id") WHERE "status" = ANY ('{"READY","INPROGRESS"}');
-CREATE INDEX "outbox_halted" ON "public"."outbox" (pg_catalog.hashtextextended("key"::pg_catalog.text, 0), "id") WHERE "status" = 'FAILED';
+CREATE INDEX "outbox_ordered" ON "public"."outbox" (hashtextextended("key"::text, 0), "id") WHERE "status" = ANY ('{"READY","INPROGRESS"}');
+CREATE INDEX "outbox_halted" ON "public"."outbox" (hashtextextended("key"::text, 0), "id") WHERE "status" = 'FAILED';

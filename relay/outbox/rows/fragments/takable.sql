@@ -1,3 +1,0 @@
-<queued>
-      AND <due>
-          OPERATOR(pg_catalog.<=) pg_catalog.statement_timestamp()

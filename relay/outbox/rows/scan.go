@@ -1,0 +1,57 @@
+package rows
+
+import "github.com/jackc/pgx/v5"
+
+// columns are scan targets by column name; nil skips a column. Unlike pgx.RowToStructByName, they can be
+// resolved once for a whole result.
+type columns map[string]any
+
+// targets returns the targets in the order of the result, which must have exactly these columns.
+func (c columns) targets(result pgx.CollectableRow) ([]any, error) {
+	var targets []any
+	for _, field := range result.FieldDescriptions() {
+		target, known := c[field.Name]
+		if !known {
+			return nil, errNoAnswer
+		}
+		targets = append(targets, target)
+	}
+	if len(targets) != len(c) {
+		return nil, errNoAnswer
+	}
+	return targets, nil
+}
+
+func (c columns) scan(row pgx.CollectableRow) error {
+	targets, err := c.targets(row)
+	if err != nil {
+		return err
+	}
+	return row.Scan(targets...)
+}
+
+// forEach scans each row and then calls visit.
+func (c columns) forEach(result pgx.Rows, visit func() error) (err error) {
+	defer result.Close()
+	var targets []any
+	for result.Next() {
+		if targets == nil {
+			if targets, err = c.targets(result); err != nil {
+				return err
+			}
+		}
+		if err := result.Scan(targets...); err != nil {
+			return err
+		}
+		if err := visit(); err != nil {
+			return err
+		}
+	}
+	return result.Err()
+}
+
+// scanOne scans the first row, which must exist.
+func (c columns) scanOne(result pgx.Rows) error {
+	_, err := pgx.CollectOneRow(result, func(row pgx.CollectableRow) (struct{}, error) { return struct{}{}, c.scan(row) })
+	return err
+}

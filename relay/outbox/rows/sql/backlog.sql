@@ -1,0 +1,39 @@
+-- Measures the backlog with bounded work: a count at its limit means "or more", and ages are those of the rows read.
+-- inserted comes from the server's statistics and includes rolled-back inserts.
+/* relayfleet:backlog */
+WITH due AS MATERIALIZED (
+    SELECT {{template "isClaimed" .}} AS claimed, {{.CreatedOrNull}} AS created,
+           {{template "dueAt" .}} AS since
+    FROM {{.Table}} AS o
+    WHERE {{template "isQueued" .}}
+      AND {{template "dueAt" .}} <= statement_timestamp()
+    ORDER BY {{template "dueAt" .}}{{template "tieBreaker" .}}
+    LIMIT {{.BacklogCap}}
+), later AS MATERIALIZED (
+    SELECT {{template "isClaimed" .}} AS claimed, {{.CreatedOrNull}} AS created
+    FROM {{.Table}} AS o
+    WHERE {{template "isQueued" .}}
+      AND {{template "dueAt" .}} > statement_timestamp()
+    ORDER BY {{template "dueAt" .}}{{template "tieBreaker" .}}
+    LIMIT {{.BacklogCap}}
+), poison AS MATERIALIZED (
+    SELECT o.{{.LeaseUntil}} AS since, {{.CreatedOrNull}} AS created,
+           o.{{.LeaseUntil}} <= statement_timestamp() AS expired
+    FROM {{.Table}} AS o
+    WHERE {{template "isSuspectedPoison" .}}
+    LIMIT {{.BacklogCap}}
+){{if .Failed}}, failed AS MATERIALIZED (
+    SELECT FROM {{.Table}} AS o WHERE o.{{.Status}} = {{.Failed}} LIMIT {{.BacklogCap}}
+){{end}}
+SELECT statement_timestamp() AS sampled_at,
+       LEAST((SELECT min(since) FROM due), (SELECT min(since) FROM poison WHERE expired)) AS oldest_eligible,
+       LEAST((SELECT min(created) FROM due), (SELECT min(created) FROM later),
+             (SELECT min(created) FROM poison)) AS oldest_unsent,
+       LEAST((SELECT count(*) FROM due) + (SELECT count(*) FROM poison WHERE expired), {{.BacklogCap}}) AS eligible,
+       LEAST((SELECT count(*) FROM later WHERE claimed) + (SELECT count(*) FROM poison WHERE NOT expired), {{.BacklogCap}}) AS in_flight,
+       LEAST((SELECT count(*) FROM due WHERE claimed) + (SELECT count(*) FROM poison WHERE expired), {{.BacklogCap}}) AS expired_leases,
+       {{if .Failed}}(SELECT count(*) FROM failed){{else}}0::int8{{end}} AS failed,
+       (SELECT COALESCE(sum(s.n_tup_ins), 0)::int8 FROM pg_stat_user_tables AS s
+        WHERE s.relid = {{.TableName}}::regclass
+           OR s.relid = ANY (
+                  SELECT t.relid FROM pg_partition_tree({{.TableName}}::regclass) AS t)) AS inserted;

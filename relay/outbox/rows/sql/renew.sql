@@ -1,0 +1,5 @@
+-- Extends a lease. An expired lease is never renewed.
+/* relayfleet:renew */
+UPDATE {{.Table}} AS o
+SET {{.LeaseUntil}} = clock_timestamp() + @lease::interval
+WHERE {{template "guard" .}};

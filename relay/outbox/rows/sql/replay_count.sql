@@ -1,0 +1,9 @@
+-- Counts the rows that a replay has left, up to a limit.
+/* relayfleet:replay_count */
+SELECT count(*)
+FROM (
+    SELECT FROM {{.Table}} AS o
+    WHERE {{template "matchesReplay" .}}
+      AND {{template "isNotReplayed" .}}
+    LIMIT @limit::int8
+) AS remaining;

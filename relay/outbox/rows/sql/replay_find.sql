@@ -1,0 +1,8 @@
+-- The oldest rows that a replay has left. It locks nothing: replay.sql checks each row again.
+/* relayfleet:replay_find */
+SELECT o.{{.ID}} AS id, {{.PartitionText}} AS partition
+FROM {{.Table}} AS o
+WHERE {{template "matchesReplay" .}}
+  AND {{template "isNotReplayed" .}}
+ORDER BY o.{{.ReplayTime}}, o.{{.Order}}
+LIMIT @limit::int8;

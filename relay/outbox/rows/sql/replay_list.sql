@@ -1,0 +1,10 @@
+-- Lists FAILED rows for the command line, oldest first.
+/* relayfleet:replay_list */
+SELECT o.{{.ID}} AS id, {{.PartitionText}} AS partition,
+       o.{{.EventID}}::text AS event_id, {{.TopicText}} AS topic, {{.KeyText}} AS key, {{.AttemptsOrZero}} AS attempts,
+       {{.CreatedOrNull}} AS created_at, o.{{.ReplayTime}} AS failed_at, {{.ErrorText}} AS error, {{.HeadersText}} AS headers,
+       octet_length({{.Payload}}) AS size, {{if .WithPayloads}}{{.Payload}}{{else}}NULL::bytea{{end}} AS payload
+FROM {{.Table}} AS o
+WHERE {{template "matchesReplay" .}}
+ORDER BY o.{{.ReplayTime}}, o.{{.Order}}
+LIMIT @limit::int8;

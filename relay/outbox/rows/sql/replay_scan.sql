@@ -1,0 +1,4 @@
+-- Allows table scans and sorts in this transaction: no index leads to SENT rows.
+/* relayfleet:replay_scan */
+SELECT set_config('enable_seqscan', 'on', true), set_config('enable_bitmapscan', 'on', true),
+       set_config('enable_sort', 'on', true), set_config('enable_hashjoin', 'on', true);

@@ -1,0 +1,19 @@
+-- Deletes a small batch of old published rows. The advisory lock ("rfly" in ASCII) admits one relay at a time.
+-- The second status test protects unpublished rows where a numeric status is written in two ways.
+/* relayfleet:retention */
+WITH old AS MATERIALIZED (
+    SELECT o.{{.ID}} AS id{{if .PartitionKey}}, o.{{.PartitionKey}} AS partition_key{{end}}
+    FROM {{.Table}} AS o
+    WHERE o.{{.Status}} = ANY ({{.Deletable}})
+      AND o.{{.Status}} <> ALL ({{.Unpublished}})
+      AND o.{{.SentTime}} < (statement_timestamp() - @window::interval)
+      AND (SELECT pg_try_advisory_xact_lock(
+              (1919249785::int8 << 32)
+              | {{.TableName}}::regclass::oid::int8))
+    ORDER BY o.{{.SentTime}}{{template "tieBreaker" .}}
+    LIMIT {{.Limit}}
+    FOR UPDATE SKIP LOCKED
+)
+DELETE FROM {{.Table}} AS o
+USING old AS d
+WHERE o.{{.ID}} = d.id{{if .PartitionKey}} AND o.{{.PartitionKey}} = d.partition_key{{end}};

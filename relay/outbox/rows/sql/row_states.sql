@@ -1,0 +1,6 @@
+-- Reads the state of rows to tell why a guard refused them.
+/* relayfleet:row_states */
+SELECT o.{{.ID}} AS id, {{.PartitionText}} AS partition, o.{{.Status}}::text AS status,
+       {{.GenerationOrZero}} AS generation, {{.TokenText}} AS token, {{.AttemptsOrZero}} AS attempts
+FROM {{.Table}} AS o
+WHERE o.{{.ID}} = ANY (@ids::{{.IDType}}[]){{template "andInPartitions" .}};

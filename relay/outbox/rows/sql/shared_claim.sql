@@ -1,0 +1,39 @@
+-- The columns that a claim writes. The cap keeps attempts within smallint.
+{{define "claimColumns" -}}
+{{.LeaseUntil}} = statement_timestamp() + @lease::interval
+    {{- if .InProgress}},
+    {{.StatusColumn}} = {{.InProgress}}{{end}}
+    {{- if .Generation}},
+    {{.Generation}} = COALESCE(o.{{.Generation}}, 0) + 1{{end}}
+    {{- if .Attempts}},
+    {{.Attempts}} = LEAST(COALESCE(o.{{.Attempts}}, 0), 32766)
+        + (CASE WHEN {{template "expiredInOutage" .}} THEN 0 ELSE 1 END){{end}}
+    {{- if .ClaimToken}},
+    {{.ClaimToken}} = (SELECT @token::text::{{.TokenType}}){{end}}
+{{- end}}
+
+{{define "claimResult" -}}
+o.{{.ID}} AS id, {{.GenerationOrZero}} AS generation, {{.CounterOrZero}} AS attempts, o.{{.NextAttemptAt}} AS due,
+          COALESCE(octet_length({{.Payload}}), 0) AS bytes, {{.PartitionText}} AS partition
+{{- end}}
+
+-- An id of unlimited text is in no index, and so in no ORDER BY.
+{{define "tieBreaker" -}}
+{{if .OrderIsIndexed}}, o.{{.Order}}{{end}}
+{{- end}}
+
+-- It searches backwards from the row, since dead index entries gather at the start of a key.
+{{define "andFirstOfItsKey" -}}
+{{if .ByKey}}
+      AND (SELECT true FROM {{.Table}} AS e
+           WHERE {{.EarlierKey}} = {{.OrderKey}} AND e.{{.Order}} < o.{{.Order}} AND e.{{.Status}} = ANY ({{.Unresolved}})
+           ORDER BY {{.EarlierKey}} DESC, e.{{.Order}} DESC LIMIT 1) IS NULL
+      {{- if .Halt}}
+      AND NOT EXISTS (SELECT FROM {{.Table}} AS e
+                      WHERE {{.EarlierKey}} = {{.OrderKey}} AND e.{{.Order}} < o.{{.Order}} AND e.{{.Status}} = {{.Failed}}){{end}}{{end}}
+{{- end}}
+
+-- Every number that the sequence gives from here on is higher.
+{{define "sequencePosition" -}}
+(SELECT s.last_value - (NOT s.is_called)::int4 FROM {{.Sequence}} AS s)
+{{- end}}

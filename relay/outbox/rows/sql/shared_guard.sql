@@ -1,0 +1,25 @@
+-- The guard of every settle, release and renewal: the row still belongs to this claim, and the lease has not expired.
+-- Its form leaves the planner only the primary key, so the work is bounded and statements cannot deadlock:
+-- IS TRUE keeps the comparison of generations a filter, and the concatenation hides the status from the partial indexes.
+{{define "guard" -}}
+o.{{.ID}} = ANY (@ids::{{.IDType}}[]){{if .Generation}}
+  AND ((o.{{.ID}}, o.{{.Generation}}{{if .PartitionKey}}, o.{{.PartitionKey}}{{end}}) = ANY (
+          SELECT c.id, c.generation{{if .PartitionKey}}, c.partition_key{{end}}
+          FROM unnest(@ids::{{.IDType}}[], @generations::int8[]{{if .PartitionKey}}, @partitions::text[]::{{.PartitionType}}[]{{end}})
+              AS c (id, generation{{if .PartitionKey}}, partition_key{{end}})
+      )) IS TRUE{{end}}{{template "andInPartitions" .}}
+  AND (o.{{.Status}}::text || '') = {{.Claimed}}
+  AND {{if .ClaimToken}}o.{{.ClaimToken}} = (SELECT @fence::text::{{.TokenType}}){{else}}pg_postmaster_start_time() = (SELECT @fence::text::timestamptz){{end}}
+  AND o.{{.LeaseUntil}} > clock_timestamp()
+{{- end}}
+
+-- Ids may be unique only within a partition. The bounds let the executor skip partitions.
+{{define "andInPartitions" -}}
+{{if .PartitionKey}}
+  AND o.{{.PartitionKey}} >= (SELECT p FROM unnest(@partitions::text[]::{{.PartitionType}}[]) AS p ORDER BY p LIMIT 1)
+  AND o.{{.PartitionKey}} <= (SELECT p FROM unnest(@partitions::text[]::{{.PartitionType}}[]) AS p ORDER BY p DESC LIMIT 1)
+  AND ((o.{{.ID}}, o.{{.PartitionKey}}) = ANY (
+          SELECT c.id, c.partition_key
+          FROM unnest(@ids::{{.IDType}}[], @partitions::text[]::{{.PartitionType}}[]) AS c (id, partition_key)
+      )) IS TRUE{{end}}
+{{- end}}

@@ -1,0 +1,16 @@
+{{define "matchesReplay" -}}
+o.{{.Status}} = {{.ReplayStatus}}
+  AND (o.{{.ReplayTime}} < @before::timestamptz) IS NOT FALSE{{if .ByIDs}}
+  AND o.{{.ID}} = ANY (@ids::{{.IDType}}[]){{end}}
+  AND (@keys::text[] IS NULL OR {{.KeyText}} = ANY (@keys::text[]))
+  AND (@error_pattern::text IS NULL OR {{.ErrorText}} LIKE @error_pattern::text ESCAPE '')
+{{- end}}
+
+-- A subquery by the whole key: a join could read all records of the replay for each row.
+{{define "isNotReplayed" -}}
+(
+      SELECT true FROM {{.AuditTable}} AS r
+      WHERE r.replay = @replay::bytea AND r.outbox = {{.TableName}}::regclass
+        AND r.event = COALESCE(o.{{.EventID}}::text, o.{{.ID}}::text)
+        AND r.id = o.{{.ID}}::text) IS NULL
+{{- end}}

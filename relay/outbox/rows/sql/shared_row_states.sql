@@ -1,0 +1,42 @@
+-- A table without an in-progress status marks a claim by its token alone.
+{{define "isClaimed" -}}
+{{if .InProgress}}o.{{.Status}} = {{.InProgress}}{{else}}o.{{.ClaimToken}} IS NOT NULL{{end}}
+{{- end}}
+
+-- When a row can be claimed. An expired claim can be taken again, from the end of its lease.
+{{define "dueAt" -}}
+(CASE WHEN {{template "isClaimed" .}} THEN o.{{.LeaseUntil}} ELSE o.{{.NextAttemptAt}} END)
+{{- end}}
+
+-- The predicate of the queue index.
+{{define "isQueued" -}}
+o.{{.Status}} = ANY ({{.Unresolved}}){{if .Counter}}
+      AND ({{if .InProgress}}o.{{.Status}} <> {{.InProgress}}{{else}}o.{{.ClaimToken}} IS NULL{{end}} OR o.{{.Counter}} < 2){{end}}
+{{- end}}
+
+-- The predicate of the suspects index.
+{{define "isSuspectedPoison" -}}
+{{if .Counter}}o.{{.Status}} = {{if .InProgress}}{{.InProgress}}{{else}}{{.Ready}} AND o.{{.ClaimToken}} IS NOT NULL{{end}}
+      AND o.{{.Counter}} >= 2{{else}}false{{end}}
+{{- end}}
+
+{{define "isClaimable" -}}
+{{template "isQueued" .}}
+      AND {{template "dueAt" .}} <= statement_timestamp()
+{{- end}}
+
+-- isClaimable for rows found by id. The concatenation keeps the planner off the partial indexes.
+{{define "isStillClaimable" -}}
+(o.{{.Status}}::text || '') = ANY ({{.Unresolved}})
+      AND {{template "dueAt" .}} <= statement_timestamp()
+{{- end}}
+
+-- The row is due later, or has no due time.
+{{define "isDelayed" -}}
+COALESCE({{template "dueAt" .}} > statement_timestamp() AND ({{template "isClaimed" .}}) IS NOT TRUE, true)
+{{- end}}
+
+-- The lease expired while the database was unreachable, which is no fault of the event.
+{{define "expiredInOutage" -}}
+(CASE WHEN {{template "isClaimed" .}} THEN o.{{.LeaseUntil}} END) <@ (SELECT @outages::text::tstzmultirange)
+{{- end}}

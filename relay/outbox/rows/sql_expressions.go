@@ -1,0 +1,112 @@
+package rows
+
+import (
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+)
+
+// Target is the table as statements name it. Tables that inherit from it are left out, since
+// they may hold copies of its rows, unless the mapping calls them partitions.
+func Target(table outbox.Table, m outbox.Mapping, shape outbox.Shape) string {
+	if shape[m.ID].Unpartitioned && m.PartitionKey == "" {
+		return "ONLY " + table.SQL()
+	}
+	return table.SQL()
+}
+
+func quoted(name string) string { return pgx.Identifier{name}.Sanitize() }
+
+// arrayOf is the text of an array of the values that are not empty.
+func arrayOf(values ...string) string {
+	var elements []string
+	for _, v := range values {
+		if v != "" {
+			elements = append(elements, `"`+strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(v)+`"`)
+		}
+	}
+	return "{" + strings.Join(elements, ",") + "}"
+}
+
+// errorLength is how many characters of a reason are kept.
+func errorLength(column outbox.Column) int {
+	if column.Length > 0 {
+		return min(int(column.Length), maxReason)
+	}
+	return maxReason
+}
+
+func valueOr(column, cast, missing string) string {
+	if column == "" {
+		return missing
+	}
+	return "o." + quoted(column) + cast
+}
+
+// castName is the type to which parameters for a column are cast.
+func castName(formatted string) string {
+	names := map[string]string{
+		"bigint": "int8", "integer": "int4", "smallint": "int2", "numeric": "numeric", "boolean": "bool", "uuid": "uuid", "date": "date",
+		"timestamp with time zone": "timestamptz", "timestamp without time zone": "timestamp",
+	}
+	if name, ok := names[formatted]; ok {
+		return name
+	}
+	return "text"
+}
+
+// payload is bytes or text: what is sent is what PostgreSQL prints.
+func payload(m outbox.Mapping, shape outbox.Shape) string {
+	if shape[m.Payload].Type == "bytea" {
+		return "o." + quoted(m.Payload)
+	}
+	return "o." + quoted(m.Payload) + "::text"
+}
+
+// contentType is the column that names it, or follows from the payload's type.
+func contentType(m outbox.Mapping, shape outbox.Shape) string {
+	if m.ContentType != "" {
+		return "o." + quoted(m.ContentType) + "::text"
+	}
+	switch shape[m.Payload].Type {
+	case "json", "jsonb":
+		return "'application/json'::text"
+	case "text", "character varying":
+		return "'text/plain; charset=utf-8'::text"
+	}
+	return "NULL::text"
+}
+
+func topicValue(m outbox.Mapping) string {
+	if m.TopicTemplate != "" {
+		return "NULL::text"
+	}
+	return valueOr(m.Topic, "::text", "NULL::text")
+}
+
+// extraColumns are those of headers, then those of the topic.
+func extraColumns(m outbox.Mapping) (columns []string) {
+	for _, h := range m.HeaderColumns {
+		columns = append(columns, h.Column)
+	}
+	for _, part := range m.TopicParts() {
+		if part.Column != "" {
+			columns = append(columns, part.Column)
+		}
+	}
+	return columns
+}
+
+// extraValues are the extraColumns as text.
+func extraValues(m outbox.Mapping) string {
+	var values []string
+	for _, column := range extraColumns(m) {
+		values = append(values, "o."+quoted(column)+"::text")
+	}
+	if len(values) == 0 {
+		return "NULL::text[]"
+	}
+	return "ARRAY[" + strings.Join(values, ", ") + "]"
+}
