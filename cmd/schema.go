@@ -18,8 +18,8 @@ import (
 )
 
 func newSchema() *cobra.Command {
-	c := &cobra.Command{Use: "schema", Short: "Looks after the table: prints it, checks it, and creates what is missing"}
-	c.AddCommand(newSchemaPrint(), newSchemaCheck(), newSchemaApply())
+	c := &cobra.Command{Use: "schema", Short: "Prints, checks and creates the outbox table"}
+	c.AddCommand(newSchemaPrint(), newSchemaCheck(), newSchemaApply(), newSchemaStatements())
 	return c
 }
 
@@ -35,7 +35,7 @@ func newSchemaPrint() *cobra.Command {
 			if retention {
 				use.Retention = &rows.Retention{}
 			}
-			text, err := printed(preset, table, role, use)
+			text, err := presetDDL(preset, table, role, use)
 			if err != nil {
 				return err
 			}
@@ -53,7 +53,7 @@ func newSchemaPrint() *cobra.Command {
 	return c
 }
 
-func printed(preset, name, role string, use schema.Use) (string, error) {
+func presetDDL(preset, name, role string, use schema.Use) (string, error) {
 	table := outbox.Table{Schema: "public", Name: name}
 	if before, after, found := strings.Cut(name, "."); found {
 		table = outbox.Table{Schema: before, Name: after}
@@ -69,20 +69,20 @@ func newSchemaCheck() *cobra.Command {
 	var watch time.Duration
 	c := &cobra.Command{
 		Use:   "check --config FILE",
-		Short: "Prints all that is wrong with a relay's table, and what mends it",
-		Long: "Prints all that is wrong with a relay's table, and what mends it. It connects as the relay does, reads a bounded\n" +
+		Short: "Checks a relay's table and prints each problem with its fix",
+		Long: "Checks a relay's table and prints each problem with its fix. It connects as the relay does, reads a bounded\n" +
 			"number of rows and writes none. It exits with 1 when something would keep a relay from working.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if output != "text" && output != "json" {
 				return fmt.Errorf("--output %q is neither text nor json", output)
 			}
-			doctor, end, err := openDoctor(config, "")
+			checker, end, err := openChecker(config, "")
 			if err != nil {
 				return err
 			}
 			defer end()
-			found, err := doctor.Watch(c.Context(), watch)
+			found, err := checker.Watch(c.Context(), watch)
 			if err != nil {
 				return err
 			}
@@ -91,7 +91,7 @@ func newSchemaCheck() *cobra.Command {
 	}
 	c.Flags().StringVar(&config, "config", "", "the relay's settings file (required)")
 	c.Flags().StringVarP(&output, "output", "o", "text", "text or json")
-	c.Flags().DurationVar(&watch, "watch", 0, "look twice, so far apart: some things are seen only in what has changed")
+	c.Flags().DurationVar(&watch, "watch", 0, "check twice with this interval, to find rows that are deleted unpublished")
 	_ = c.MarkFlagRequired("config") // The flag exists: it stands four lines up.
 	return c
 }
@@ -107,7 +107,7 @@ func newSchemaApply() *cobra.Command {
 			"no row, and drops nothing but indexes that are not valid.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			doctor, end, err := openDoctor(config, uri)
+			checker, end, err := openChecker(config, uri)
 			if err != nil {
 				return err
 			}
@@ -117,7 +117,7 @@ func newSchemaApply() *cobra.Command {
 				missing = true
 				fmt.Fprintln(c.OutOrStdout(), strings.TrimSpace(statement))
 			}
-			left, err := doctor.Apply(c.Context(), changes)
+			left, err := checker.Apply(c.Context(), changes)
 			if err == nil && changes.DryRun && !missing {
 				fmt.Fprintln(c.ErrOrStderr(), "nothing is missing")
 			}
@@ -129,7 +129,7 @@ func newSchemaApply() *cobra.Command {
 	}
 	c.Flags().StringVar(&config, "config", "", "the relay's settings file (required)")
 	c.Flags().StringVar(&uri, "uri-file", "", "a file with the connection URI of the table's owner (required)")
-	c.Flags().StringVar(&changes.Role, "role", "", "the relays' role, which gets the grants (default: nobody)")
+	c.Flags().StringVar(&changes.Role, "role", "", "the relays' role, which gets the grants (default: no grants)")
 	c.Flags().BoolVar(&changes.DryRun, "dry-run", false, "print the statements and run none")
 	c.Flags().BoolVar(&changes.WithoutConstraints, "without-constraints", false, "leave constraints out, while something writes the table that does not keep them")
 	for _, name := range []string{"config", "uri-file"} {
@@ -138,7 +138,7 @@ func newSchemaApply() *cobra.Command {
 	return c
 }
 
-func openDoctor(config, adminURIFile string) (*schema.Checker, func(), error) {
+func openChecker(config, adminURIFile string) (*schema.Checker, func(), error) {
 	s, err := settings.Load(config)
 	if err != nil {
 		return nil, nil, err
@@ -156,7 +156,7 @@ func verdict(r schema.Report) error {
 func writeReport(w io.Writer, format string, r schema.Report) error {
 	if format == "json" {
 		if r.Findings == nil {
-			r.Findings = []schema.Finding{} // Nothing was found, which is not nothing known.
+			r.Findings = []schema.Finding{} // An empty list, not null.
 		}
 		encoder := json.NewEncoder(w)
 		encoder.SetIndent("", "  ")

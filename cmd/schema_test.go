@@ -74,6 +74,8 @@ retention: {policy: Delete}
 	text, err := run(t, "schema", "check", "--config", config)
 	require.ErrorContains(t, err, `the table cannot serve: there is no table "public"."outbox"`)
 	require.Contains(t, text, "blocking TableMissing")
+	_, err = run(t, "schema", "statements", "--config", config)
+	require.ErrorContains(t, err, `"public"."outbox"`)
 	require.Contains(t, text, "CREATE TABLE")
 
 	text, err = run(t, "schema", "apply", "--config", config, "--uri-file", uri("shop"), "--dry-run", "--role", "relay")
@@ -94,6 +96,13 @@ retention: {policy: Delete}
 	require.NoError(t, err)
 	require.Contains(t, text, "role relay, synchronous_commit on, isolation read committed")
 	require.Contains(t, text, "nothing is wrong")
+
+	text, err = run(t, "schema", "statements", "--config", config)
+	require.NoError(t, err)
+	require.Contains(t, text, "-- == retention ==\n-- Indexes: [\"outbox_retention\" \"primary key\"]\n")
+	require.Regexp(t, `(?s)/\* relayfleet:claim \*/[^;]*FROM ONLY "public"."outbox"[^;]*LIMIT 500`, text)
+	require.Contains(t, text, "/* relayfleet:commit */")
+	require.NotContains(t, text, "relayfleet:claim_ordered")
 
 	conn, err := server.Connect(t.Context(), "shop")
 	require.NoError(t, err)

@@ -71,3 +71,6 @@ func Statements(config Config, channel string) []Statement {
 	data["Channel"] = pgx.Identifier{channel}.Sanitize()
 	return templates.All(data)
 }
+
+// Statements returns the statements of this package with the settings of db.
+func (db *DB) Statements(channel string) []Statement { return Statements(db.config, channel) }

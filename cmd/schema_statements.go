@@ -1,0 +1,58 @@
+package cmd
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/relayfleet/relayfleet/relay"
+	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+func newSchemaStatements() *cobra.Command {
+	var config string
+	c := &cobra.Command{
+		Use:   "statements --config FILE",
+		Short: "Prints every SQL statement that relays send for a table, with the indexes that it uses",
+		Long: "Prints every SQL statement that relays send for a table, with the indexes that it uses. It connects as the relay\n" +
+			"does and reads only the table's definition. Indexes have the names that schema print gives them.",
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			s, err := settings.Load(config)
+			if err != nil {
+				return err
+			}
+			checker, closeAll, err := relay.OpenChecker(s, "")
+			if err != nil {
+				return err
+			}
+			defer closeAll()
+			all, err := checker.AllStatements(c.Context(), int(s.BatchSize), cmp.Or(s.WakeUp.Channel, "<channel>"))
+			if err != nil {
+				return err
+			}
+			return writeStatements(c.OutOrStdout(), all)
+		},
+	}
+	c.Flags().StringVar(&config, "config", "", "the relay's settings file (required)")
+	_ = c.MarkFlagRequired("config") // The flag exists.
+	return c
+}
+
+func writeStatements(w io.Writer, all []rows.Statement) error {
+	var text strings.Builder
+	for _, s := range all {
+		fmt.Fprintf(&text, "-- == %s ==\n", s.Name)
+		if len(s.Indexes) > 0 {
+			// Quoted, so that a line break in a name cannot end the comment.
+			fmt.Fprintf(&text, "-- Indexes: %q\n", s.Indexes)
+		}
+		fmt.Fprintf(&text, "%s;\n\n", strings.TrimSuffix(s.SQL, ";"))
+	}
+	_, err := io.WriteString(w, text.String())
+	return err
+}

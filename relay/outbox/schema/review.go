@@ -1,0 +1,25 @@
+package schema
+
+import (
+	"context"
+	"slices"
+
+	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
+	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+)
+
+// AllStatements returns every statement that relays and replays send for the table. It reads only the catalog.
+func (c *Checker) AllStatements(ctx context.Context, batchSize int, channel string) (all []rows.Statement, err error) {
+	_, err = c.run(ctx, func(r *checkRun, ctx context.Context) error {
+		layout, err := c.store().ReadLayout(ctx, r.conn)
+		if err != nil {
+			return err
+		}
+		all = c.store().Statements(layout, batchSize)
+		for _, s := range slices.Concat(c.db.Statements(channel), ownership.Statements(), Statements(c.store(), layout)) {
+			all = append(all, rows.Statement{Statement: s})
+		}
+		return nil
+	})
+	return all, err
+}
