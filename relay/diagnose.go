@@ -14,7 +14,7 @@ import (
 func Diagnose(d pipeline.Dependency, err error) pipeline.Cause {
 	if d != pipeline.Broker {
 		problem := outbox.Classify(err)
-		return pipeline.Cause{Code: report.Code(problem.Code), Slots: problem.Slots, Overload: problem.Overload, Splittable: rows.FewerMayDo(err)}
+		return pipeline.Cause{Code: report.Code(problem.Code), Slots: problem.Slots, Overload: problem.Overload, Splittable: rows.SmallerBatchMayWork(err)}
 	}
 	if problem, ok := errors.AsType[*publish.Problem](err); ok {
 		return pipeline.Cause{Code: report.Code(problem.Code), Slots: problem.Slots}

@@ -107,7 +107,7 @@ var mutations = []mutation{
 	},
 	{
 		"a claim whose lease is counted from its answer",
-		overlay.Change{File: store + "/claim.go", Old: `Isolated: t.isLone(), Started: t.started,`, New: `Isolated: t.isLone(), Started: time.Now(),`},
+		overlay.Change{File: store + "/claim.go", Old: `Isolated: t.isIsolated(), Started: t.started,`, New: `Isolated: t.isIsolated(), Started: time.Now(),`},
 		test{store, "TestLeaseExpiresInRelayNoLaterThanInDatabase"},
 	},
 	{
@@ -211,12 +211,12 @@ var mutations = []mutation{
 	},
 	{
 		"a sequence that falls unnoticed",
-		overlay.Change{File: store + "/sequence.go", Old: `t.position < w.position || `, New: ``},
+		overlay.Change{File: store + "/sequence.go", Old: `t.sequencePosition < w.sequencePosition || `, New: ``},
 		test{store, "TestSequenceBehindStopsClaimsUntilItIsRepaired"},
 	},
 	{
 		"a claim above the sequence that is not noticed",
-		overlay.Change{File: store + "/sequence.go", Old: `row.place.Int64 > t.position`, New: `row.place.Int64 < 0`},
+		overlay.Change{File: store + "/sequence.go", Old: `row.ordinal.Int64 > t.sequencePosition`, New: `row.ordinal.Int64 < 0`},
 		test{store, "TestSequenceBehindStopsClaimsUntilItIsRepaired"},
 	},
 	{
@@ -253,17 +253,17 @@ var mutations = []mutation{
 	// The watermark.
 	{
 		"a watermark that no claim ever looks below",
-		overlay.Change{File: store + "/watermark.go", Old: `w.mark.IsZero() || started.Sub(w.sweptAt) >= max(sweepEvery, min(farShare*w.sweepCost, rarely))`, New: `w.mark.IsZero()`},
+		overlay.Change{File: store + "/watermark.go", Old: `w.position.IsZero() || started.Sub(w.fullScanAt) >= max(minFullInterval, min(pauseFactor*w.fullScanCost, maxFullInterval))`, New: `w.position.IsZero()`},
 		test{store, "TestWatermark"},
 	},
 	{
 		"a watermark above what is due",
-		overlay.Change{File: store + "/watermark.go", Old: `w.mark = t.mark`, New: `w.mark = t.now`},
+		overlay.Change{File: store + "/watermark.go", Old: `w.position = t.position`, New: `w.position = t.now`},
 		test{store, "TestWatermarkStaysBelowUnclaimedRows"},
 	},
 	{
 		"a watermark that hides what was released in an outage",
-		overlay.Change{File: store + "/settle.go", Old: `s.lookSince(c.oldest)`},
+		overlay.Change{File: store + "/settle.go", Old: `s.rescanFrom(c.oldest)`},
 		test{store, "TestWatermark"},
 	},
 	{

@@ -14,27 +14,26 @@ import (
 // backlogCap is where counting stops: 10,000 rows are counted in milliseconds.
 const backlogCap = 10_000
 
-// Backlog looks at the table; see backlog.sql for what it does not look at. With an
-// order of keys it looks a second time, for what that order holds back.
+// Backlog measures the table; backlog.sql has the limits. With ordering by key it also counts blocked rows.
 func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
-	var look event.Backlog
-	err := s.with(ctx, func(ctx context.Context, conn *pgxpool.Conn, all *statements) (err error) {
-		if look, err = queryOne(ctx, s, conn, scanBacklog, all.get("backlog"), nil); err != nil {
+	var backlog event.Backlog
+	err := s.withConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, all *statements) (err error) {
+		if backlog, err = queryOne(ctx, s, conn, scanBacklog, all.get("backlog"), nil); err != nil {
 			return err
 		}
-		room, err := queryOne(ctx, s, conn, pgx.RowToStructByName[room], all.get("backlog_capacity"), nil)
+		capacity, err := queryOne(ctx, s, conn, pgx.RowToStructByName[capacity], all.get("backlog_capacity"), nil)
 		if err != nil {
 			return err
 		}
-		look.TableBytes, look.SpareConnections = room.TableBytes, room.SpareConnections
+		backlog.TableBytes, backlog.SpareConnections = capacity.TableBytes, capacity.SpareConnections
 		if !all.order.ByKey {
 			return nil
 		}
-		keys, err := queryOne(ctx, s, conn, pgx.RowToStructByName[keyedBacklog], all.get("backlog_ordered"), nil)
+		keys, err := queryOne(ctx, s, conn, pgx.RowToStructByName[orderedBacklog], all.get("backlog_ordered"), nil)
 		switch problem := outbox.Classify(err); {
 		case problem == nil:
-			keys.correct(&look)
-		case !problem.Overload: // Else a backlog without its keys is better than none.
+			keys.subtractBlocked(&backlog)
+		case !problem.Overload: // After a timeout the uncorrected backlog is better than none.
 			return err
 		}
 		return nil
@@ -42,11 +41,11 @@ func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
 	if err != nil {
 		return event.Backlog{}, s.failed(ctx, "look at the backlog", err)
 	}
-	return look, nil
+	return backlog, nil
 }
 
-// room is what backlog_capacity.sql returns.
-type room struct{ TableBytes, SpareConnections int64 }
+// capacity is what backlog_capacity.sql returns.
+type capacity struct{ TableBytes, SpareConnections int64 }
 
 func scanBacklog(row pgx.CollectableRow) (event.Backlog, error) {
 	b := event.Backlog{Cap: backlogCap}
@@ -60,14 +59,13 @@ func scanBacklog(row pgx.CollectableRow) (event.Backlog, error) {
 	return b, err
 }
 
-// keyedBacklog is what backlog_ordered.sql returns.
-type keyedBacklog struct {
+// orderedBacklog is what backlog_ordered.sql returns.
+type orderedBacklog struct {
 	OldestEligible               pgtype.Timestamptz
 	Blocked, ActiveKeys, DueKeys int
 }
 
-// correct takes what the order of keys holds back out of what is eligible.
-func (k keyedBacklog) correct(b *event.Backlog) {
+func (k orderedBacklog) subtractBlocked(b *event.Backlog) {
 	b.Blocked, b.ActiveKeys = k.Blocked, &k.ActiveKeys
 	b.Eligible = max(b.Eligible-k.Blocked, k.DueKeys)
 	b.OldestEligible = age(b.SampledAt, k.OldestEligible)

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/google/uuid"
@@ -20,8 +19,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 )
 
-// claim is a batch's memory of its rows: one entry per event, in the events'
-// order. Keys are kept as PostgreSQL prints them, whatever their type.
+// claim identifies the rows of a batch, one entry per event. Ids are text, whatever their type in the table.
 type claim struct {
 	// fence is what every later statement compares: the token, or where the table
 	// has none, when the server was started.
@@ -29,7 +27,7 @@ type claim struct {
 	ids         []string
 	generations []int64
 	attempts    []int64
-	// partitions are the rows' partition keys; empty for a table that is whole.
+	// partitions are the rows' partition keys; each is empty without partitioning.
 	partitions []string
 	// oldest is the earliest due time.
 	oldest time.Time
@@ -40,8 +38,8 @@ type claim struct {
 
 func (c *claim) key(row int) Key { return Key{c.ids[row], c.partitions[row]} }
 
-// claimed is what the claim's statement says of a row.
-type claimed struct {
+// claimedRow is a row of a claim statement's result.
+type claimedRow struct {
 	id         string
 	generation int64
 	attempts   int64
@@ -49,20 +47,16 @@ type claimed struct {
 	reclaimed  bool
 	bytes      int32
 	partition  string
-	// place is what rows are sorted by first: where order matters their order. NULL sorts as 0.
-	place pgtype.Int8
+	// ordinal sorts the batch: the sequence number, the negated priority, or NULL.
+	ordinal pgtype.Int8
 }
 
-// Claim takes rows as ask allows. Once it is sent it is not cancelled, only
-// bounded: whoever cancels a claim does not learn whether it has happened.
-//
-// Rows come in the order of their due time, then of their insertion. Payloads
-// are read after the commit, and at most ask.Bytes of them: rows beyond are given
-// back at once. A claim whose answer is lost is looked for by the next Claim,
-// which gives its rows and their attempts back.
-func (s *Store) Claim(ctx context.Context, ask event.ClaimRequest) (event.Batch, error) {
-	if ask.Rows < 1 {
-		return event.Batch{}, fmt.Errorf("claim: %d rows are not a positive number", ask.Rows)
+// Claim takes due rows and reads their events, oldest first. It has a timeout and ignores cancellation, which would
+// leave its outcome unknown. Rows beyond request.Bytes are released at once. If the response is lost, the next
+// Claim finds the rows by their token and releases them.
+func (s *Store) Claim(ctx context.Context, request event.ClaimRequest) (event.Batch, error) {
+	if request.Rows < 1 {
+		return event.Batch{}, fmt.Errorf("claim: %d rows are not a positive number", request.Rows)
 	}
 	var batch event.Batch
 	sent := context.WithoutCancel(ctx)
@@ -70,11 +64,11 @@ func (s *Store) Claim(ctx context.Context, ask event.ClaimRequest) (event.Batch,
 		if err := s.recheck(sent); err != nil {
 			return err
 		}
-		return s.with(sent, func(ctx context.Context, conn *pgxpool.Conn, all *statements) (err error) {
+		return s.withConnection(sent, func(ctx context.Context, conn *pgxpool.Conn, all *statements) (err error) {
 			if err := s.beforeClaim(ctx, conn, all); err != nil {
 				return err
 			}
-			batch, err = s.claim(ctx, conn, all, ask)
+			batch, err = s.claim(ctx, conn, all, request)
 			return err
 		})
 	})
@@ -94,243 +88,167 @@ func (s *Store) beforeClaim(ctx context.Context, conn *pgxpool.Conn, all *statem
 	return nil
 }
 
-func (s *Store) claim(ctx context.Context, conn *pgxpool.Conn, all *statements, ask event.ClaimRequest) (event.Batch, error) {
-	begun := s.begin(ask)
-	err := s.take(ctx, conn, all, begun)
-	if err == nil && begun.isPartial && len(begun.taken) == 0 {
-		begun = s.begin(ask) // The rest may have some, and whoever gets none takes his time.
-		err = s.take(ctx, conn, all, begun)
+func (s *Store) claim(ctx context.Context, conn *pgxpool.Conn, all *statements, request event.ClaimRequest) (event.Batch, error) {
+	attempt := s.begin(request)
+	err := s.take(ctx, conn, all, attempt)
+	if err == nil && attempt.isPartial && len(attempt.taken) == 0 {
+		attempt = s.begin(request) // Scan the rest at once: an empty claim makes the claimer sleep.
+		err = s.take(ctx, conn, all, attempt)
 	}
 	if err != nil {
 		if maybeCommitted(err) {
-			s.remember(begun)
+			s.rememberLost(attempt)
 		}
 		return event.Batch{}, err
 	}
-	if err := s.checkSequence(ctx, conn, all, begun); err != nil {
-		if s.giveBack(ctx, conn, all, newClaim(s.fence(begun), begun.taken)) != nil {
-			s.remember(begun)
+	if err := s.checkSequence(ctx, conn, all, attempt); err != nil {
+		if s.releaseUnread(ctx, conn, all, newClaim(s.fence(attempt), attempt.taken)) != nil {
+			s.rememberLost(attempt)
 		}
 		return event.Batch{}, err
 	}
-	batch := begun.batch(s.config.Lease)
-	if len(begun.taken) == 0 {
+	batch := attempt.batch(s.config.Lease)
+	if len(attempt.taken) == 0 {
 		return batch, nil
 	}
-	kept, surplus := s.split(begun.taken, ask.Bytes)
-	if err := s.giveBack(ctx, conn, all, newClaim(s.fence(begun), surplus)); err != nil {
-		s.remember(begun)
-		return event.Batch{}, fmt.Errorf("give back rows beyond %d bytes: %w", ask.Bytes, err)
+	kept, surplus := s.splitByBytes(attempt.taken, request.Bytes)
+	if err := s.releaseUnread(ctx, conn, all, newClaim(s.fence(attempt), surplus)); err != nil {
+		s.rememberLost(attempt)
+		return event.Batch{}, fmt.Errorf("give back rows beyond %d bytes: %w", request.Bytes, err)
 	}
-	if err := s.read(ctx, conn, all, &batch, begun, kept); err != nil {
+	if err := s.read(ctx, conn, all, &batch, attempt, kept); err != nil {
 		if !cannotBeRead(kept, err) {
-			s.remember(begun)
-			s.takeFewer(len(kept))
+			s.rememberLost(attempt)
+			s.shrinkNextClaim(len(kept))
 		}
 		return event.Batch{}, fmt.Errorf("read claimed rows: %w", err)
 	}
 	return batch, nil
 }
 
-// cannotBeRead: given back, such a row would come again at once, and for ever. Left to its
-// lease it counts as what kills relays: it ends alone, and FAILED. Fewer and fewer rows are
-// taken until it is known.
-func cannotBeRead(rows []claimed, err error) bool {
+// cannotBeRead recognises a row that would fail each read. It is not released: its lease expires, so it is treated
+// as a poison event and ends FAILED alone.
+func cannotBeRead(rows []claimedRow, err error) bool {
 	switch problem := outbox.Classify(err); {
 	case errors.Is(err, outbox.ErrResponseTooLarge):
 		return true
 	case len(rows) > 1:
 		return false
 	case rows[0].bytes > chunkBytes && (problem.Overload || problem.Code == outbox.Unreachable):
-		return true // It takes longer to come than there is time.
+		return true // It is too large to arrive within the timeout.
 	}
-	return isOfOneRow(err)
+	return isCausedByRow(err)
 }
 
-func (s *Store) begin(ask event.ClaimRequest) *taking {
-	ask.Rows = s.fitting(ask.Rows)
-	return &taking{token: signed(newToken(), s.contract), started: time.Now(), ask: ask}
+func (s *Store) begin(request event.ClaimRequest) *claimAttempt {
+	request.Rows = s.claimLimit(request.Rows)
+	return &claimAttempt{token: withContract(newToken(), s.contract), started: time.Now(), request: request}
 }
 
-// taking is a claim from before it is sent until its rows are read.
-type taking struct {
-	ask     event.ClaimRequest
+// claimAttempt is a claim from before it is sent until its rows are read.
+type claimAttempt struct {
+	request event.ClaimRequest
 	token   uuid.UUID
 	started time.Time
 
-	// now is the database's time of the claim, server when it was started.
+	// now is the database's time of the claim; server is the server's start time.
 	now    time.Time
 	server string
-	// mark is where the next claim may begin to look; zero: at the oldest row.
-	mark         time.Time
-	suspectsWait bool
-	abandoned    int
-	taken        []claimed
-	// reached is the key at which the next walk by keys goes on; nil: the first.
-	reached *string
-	// crowded: the oldest rows that are due wait for others, or are locked, and hide
-	// the younger ones.
-	crowded bool
-	// isPartial: a claim by key that has not looked at all that is due, or at all keys.
+	// position is the next low watermark; zero means the oldest row.
+	position      time.Time
+	poisonWaiting bool
+	abandoned     int
+	taken         []claimedRow
+	// nextKey is where the next key scan starts; nil means the first key.
+	nextKey *string
+	// congested: the oldest due rows are blocked or locked, and hide the newer ones.
+	congested bool
+	// isPartial: an ordered claim that did not cover all due rows or all keys.
 	isPartial bool
-	// walks: one by key that does not look everywhere, and may walk by keys.
-	walks bool
-	// position is that of the table's sequence after the claim; see sequence_position.sql.
-	position int64
+	// mayScanKeys: an ordered claim with a lower bound that may fall back to a key scan.
+	mayScanKeys bool
+	// sequencePosition is that of the table's sequence after the claim; see sequence_position.sql.
+	sequencePosition int64
 }
 
-// lone is the token of a claim that takes a single suspect: version 8 instead of 4.
-func (t *taking) lone() uuid.UUID {
+// isolatedToken marks the claim of a single suspected poison event: UUID version 8 instead of 4.
+func (t *claimAttempt) isolatedToken() uuid.UUID {
 	token := t.token
 	token[6] = token[6]&0x0f | 0x80
 	return token
 }
 
-func (t *taking) isLone() bool { return t.ask.SuspectedPoison && len(t.taken) == 1 }
+func (t *claimAttempt) isIsolated() bool { return t.request.SuspectedPoison && len(t.taken) == 1 }
 
-// used is the token that the rows have got.
-func (t *taking) used() uuid.UUID {
-	if t.isLone() {
-		return t.lone()
+func (t *claimAttempt) storedToken() uuid.UUID {
+	if t.isIsolated() {
+		return t.isolatedToken()
 	}
 	return t.token
 }
 
-func (t *taking) batch(lease time.Duration) event.Batch {
+func (t *claimAttempt) batch(lease time.Duration) event.Batch {
 	return event.Batch{
-		Token: t.used(), Isolated: t.isLone(), Started: t.started, Lease: lease,
-		PoisonWaiting: t.suspectsWait, Abandoned: t.abandoned,
+		Token: t.storedToken(), Isolated: t.isIsolated(), Started: t.started, Lease: lease,
+		PoisonWaiting: t.poisonWaiting, Abandoned: t.abandoned,
 	}
 }
 
-// fence is what every later statement about these rows compares.
-func (s *Store) fence(t *taking) string {
+// fence is the fencing token that guards compare: the claim's token, or else the server's start time.
+func (s *Store) fence(t *claimAttempt) string {
 	if s.config.Mapping.ClaimToken == "" {
 		return t.server
 	}
-	return t.used().String()
+	return t.storedToken().String()
 }
 
 // take runs the claim and returns when its commit is known (I4).
-func (s *Store) take(ctx context.Context, conn *pgxpool.Conn, all *statements, t *taking) error {
-	look := s.look(t.started)
-	t.walks = look.walks && look.reach == far
-	t.isPartial = s.config.Order.ByKey && !t.ask.SuspectedPoison && (look.reach != everywhere || look.reached != nil)
+func (s *Store) take(ctx context.Context, conn *pgxpool.Conn, all *statements, t *claimAttempt) error {
+	plan := s.planScan(t.started)
+	t.mayScanKeys = plan.mayScanKeys && plan.scanRange == deepScan
+	t.isPartial = s.config.Order.ByKey && !t.request.SuspectedPoison && (plan.scanRange != fullScan || plan.nextKey != nil)
 	flush := &pgx.Batch{}
 	s.guard(flush)
 	if s.config.Order.ByKey {
-		// Before the claim: whoever waits here sees what the claim before has done.
+		// Before the claim, so that its snapshot includes the previous claim.
 		flush.Queue(all.get("lock_ordered").sql)
 	}
 	flush.Queue(all.get("claim_begin").sql).Query(columns{
-		"now": &t.now, "server_start": &t.server, "poison_waiting": &t.suspectsWait, "synchronous_commit": nil,
+		"now": &t.now, "server_start": &t.server, "poison_waiting": &t.poisonWaiting, "synchronous_commit": nil,
 	}.scanOne)
-	if t.ask.SuspectedPoison {
-		s.queueSuspects(flush, all, t, look.outages)
+	if t.request.SuspectedPoison {
+		s.queuePoisonClaim(flush, all, t, plan.outages)
 	} else {
-		t.queue(flush, all, s.config.Order.claimStatement(look.reach), pgx.NamedArgs{
-			"token": t.token.String(), "lease": s.config.Lease, "outages": look.outages,
-			"due_since": since(look.low), "start_key": look.reached, "scan_keys": look.walks,
+		t.queue(flush, all, s.config.Order.claimStatement(plan.scanRange), pgx.NamedArgs{
+			"token": t.token.String(), "lease": s.config.Lease, "outages": plan.outages,
+			"due_since": since(plan.lowerBound), "start_key": plan.nextKey, "scan_keys": plan.mayScanKeys,
 		})
 	}
 	if all.watchesSequence {
-		flush.Queue(all.get("sequence_position").sql).QueryRow(func(row pgx.Row) error { return row.Scan(&t.position) })
+		flush.Queue(all.get("sequence_position").sql).QueryRow(func(row pgx.Row) error { return row.Scan(&t.sequencePosition) })
 	}
 	if err := s.flush(ctx, conn, flush, all.version); err != nil {
-		s.lookedInVain(t, look.reach, err)
+		s.recordFailedScan(t, plan.scanRange, err)
 		return err
 	}
-	s.looked(t, look.reach)
-	slices.SortFunc(t.taken, func(a, b claimed) int {
-		return cmp.Or(cmp.Compare(a.place.Int64, b.place.Int64), a.due.Compare(b.due), cmp.Compare(len(a.id), len(b.id)), cmp.Compare(a.id, b.id))
+	s.recordScan(t, plan.scanRange)
+	slices.SortFunc(t.taken, func(a, b claimedRow) int {
+		return cmp.Or(cmp.Compare(a.ordinal.Int64, b.ordinal.Int64), a.due.Compare(b.due), cmp.Compare(len(a.id), len(b.id)), cmp.Compare(a.id, b.id))
 	})
 	return nil
 }
 
-// look is where a claim looks, and what it has to know.
-type look struct {
-	reach   reach
-	low     time.Time
-	outages string
-	// walks: a claim by key may go on by keys.
-	walks bool
-	// reached is taking.reached of the claim before.
-	reached *string
-}
-
-func (s *Store) look(started time.Time) look {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	look := look{outages: s.mu.outages.text(), reached: s.mu.reached}
-	w := &s.mu.watermark
-	w.begin()
-	switch {
-	case s.config.Order.ByKey:
-		look.reach, look.walks = w.byKey(started)
-	case s.config.Order.ByPriority:
-		look.reach = w.byPriority(started)
-	default:
-		look.reach = w.next(started)
-	}
-	look.low = w.low(look.reach)
-	return look
-}
-
-// looked notes what a claim that has committed tells.
-func (s *Store) looked(t *taking, r reach) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.mu.outages.claimed(t.now)
-	if !t.ask.SuspectedPoison {
-		s.mu.watermark.advance(t, r)
-		s.mu.reached = t.reached
-	}
-	// Claims by key find overdue rows by their keys, and look far to pass over old ones.
-	if !t.ask.SuspectedPoison && !s.config.Order.ByKey {
-		s.mu.watermark.lookback.finished(r, t.started, time.Since(t.started))
-	}
-}
-
-// lookedInVain notes that a claim has failed.
-func (s *Store) lookedInVain(t *taking, r reach, err error) {
-	overload := outbox.Classify(err).Overload
-	if t.now.IsZero() || t.ask.SuspectedPoison || !overload && !isOfOneRow(err) {
-		return
-	}
-	if overload {
-		s.takeFewer(t.ask.Rows) // To measure documents takes the server time.
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.mu.watermark.gaveUp(t, r, s.config.Order.ByKey)
-}
-
-// isOfOneRow: the server refuses to change or to read a row because of what is in it, or a
-// trigger does. It will again, and would hold up all others.
-func isOfOneRow(err error) bool {
-	server, ok := errors.AsType[*pgconn.PgError](err)
-	return ok && slices.ContainsFunc(ofOneRow, func(code string) bool { return strings.HasPrefix(server.Code, code) })
-}
-
-// ofOneRow are the classes of such errors (PostgreSQL's manual, appendix A), and a code.
-var ofOneRow = []string{
-	"21", "22", "23", // More than one row, data, constraints.
-	"38", "39", "45", "P0", // Functions of triggers, and what these raise; 45 is the standard's class for that.
-	"54",    // A value that is too large for an index.
-	"XX001", // Damaged data.
-}
-
-// queueSuspects first ends those that are to be given up.
-func (s *Store) queueSuspects(flush *pgx.Batch, all *statements, t *taking, outages string) {
+// queuePoisonClaim first fails the events that have used up their attempts.
+func (s *Store) queuePoisonClaim(flush *pgx.Batch, all *statements, t *claimAttempt, outages string) {
 	if s.config.Mapping.Counter() == "" {
 		return
 	}
-	budget := int64(1) // Without a count of attempts every suspect comes alone.
+	budget := int64(1) // Without a count of attempts each suspected poison event is claimed alone.
 	if s.config.Mapping.Attempts != "" {
-		budget = int64(max(t.ask.MaxAttempts, 1))
+		budget = int64(max(t.request.MaxAttempts, 1))
 	}
 	args := pgx.NamedArgs{
-		"token": t.token.String(), "isolated_token": t.lone().String(), "lease": s.config.Lease, "max_attempts": budget, "outages": outages,
+		"token": t.token.String(), "isolated_token": t.isolatedToken().String(), "lease": s.config.Lease, "max_attempts": budget, "outages": outages,
 	}
 	if canAbandon(s.config.Mapping) {
 		do := all.get("fail_poison")
@@ -342,46 +260,46 @@ func (s *Store) queueSuspects(flush *pgx.Batch, all *statements, t *taking, outa
 	t.queue(flush, all, "claim_poison", args)
 }
 
-// canAbandon: the table counts attempts, marks lone claims, and has a FAILED.
+// canAbandon says whether the table has what fail_poison.sql needs.
 func canAbandon(m outbox.Mapping) bool {
 	return m.ClaimToken != "" && m.Attempts != "" && m.Failed != ""
 }
 
-func (t *taking) queue(flush *pgx.Batch, all *statements, name string, args pgx.NamedArgs) {
-	do := all.limited(name, t.ask.Rows)
+func (t *claimAttempt) queue(flush *pgx.Batch, all *statements, name string, args pgx.NamedArgs) {
+	do := all.limited(name, t.request.Rows)
 	flush.Queue(do.sql, do.args(args)...).Query(func(rows pgx.Rows) error { return t.collect(name, rows) })
 }
 
 // collect reads the result of the claim statement with that name.
-func (t *taking) collect(name string, rows pgx.Rows) error {
+func (t *claimAttempt) collect(name string, rows pgx.Rows) error {
 	var (
-		id                          key
-		generation, attempts, place pgtype.Int8
-		due, mark                   pgtype.Timestamptz
-		bytes                       pgtype.Int4
-		partition                   pgtype.Text
-		reclaimed                   pgtype.Bool
+		id                            key
+		generation, attempts, ordinal pgtype.Int8
+		due, position                 pgtype.Timestamptz
+		bytes                         pgtype.Int4
+		partition                     pgtype.Text
+		reclaimed                     pgtype.Bool
 	)
 	result := columns{
 		"id": &id, "generation": &generation, "attempts": &attempts, "due": &due, "bytes": &bytes,
-		"partition": &partition, "watermark": &mark, "reclaimed": &reclaimed,
+		"partition": &partition, "watermark": &position, "reclaimed": &reclaimed,
 	}
 	switch name {
 	case "claim_priority":
-		result["ordinal"] = &place
+		result["ordinal"] = &ordinal
 	case "claim_ordered":
-		result["ordinal"], result["next_key"], result["congested"] = &place, &t.reached, &t.crowded
+		result["ordinal"], result["next_key"], result["congested"] = &ordinal, &t.nextKey, &t.congested
 	}
 	return result.forEach(rows, func() error {
 		if !generation.Valid { // An ordered claim that took nothing still returns its position.
 			return nil
 		}
-		t.mark, t.taken = finite(mark), append(t.taken, claimed{
+		t.position, t.taken = finite(position), append(t.taken, claimedRow{
 			id: id.String(), generation: generation.Int64, attempts: attempts.Int64, due: finite(due),
-			bytes: bytes.Int32, partition: partition.String, reclaimed: reclaimed.Bool, place: place,
+			bytes: bytes.Int32, partition: partition.String, reclaimed: reclaimed.Bool, ordinal: ordinal,
 		})
-		if len(t.taken) > t.ask.Rows {
-			return fmt.Errorf("%w: more than %d rows", errOverClaimed, t.ask.Rows)
+		if len(t.taken) > t.request.Rows {
+			return fmt.Errorf("%w: more than %d rows", errOverClaimed, t.request.Rows)
 		}
 		return nil
 	})
@@ -419,7 +337,7 @@ func newToken() (token uuid.UUID) {
 	return token
 }
 
-func newClaim(fence string, rows []claimed) *claim {
+func newClaim(fence string, rows []claimedRow) *claim {
 	c := &claim{fence: fence}
 	for i, row := range rows {
 		if i == 0 || row.due.Before(c.oldest) {

@@ -257,7 +257,7 @@ func TestWatermark(t *testing.T) {
 	store.LookingBackIsExpensive()
 	database.Exec(t, d.Owner, insertOld)
 	require.Empty(t, claim(t, store, 10).Events)
-	store.SweepIsDue()
+	store.ForceFullScan()
 	batch := claim(t, store, 10)
 	require.Len(t, batch.Events, 1)
 
@@ -314,7 +314,7 @@ func TestRowsFromOutageAreClaimedDespiteFullScanTimeout(t *testing.T) {
 			b := claim(t, store, 10)
 			require.Len(t, b.Events, 1)
 			slowDownFullScans(t, d)
-			store.SweepIsDue()
+			store.ForceFullScan()
 			_, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 10})
 			require.True(t, outbox.Classify(err).Overload, err)
 			inserted := d.put(t, "b", -30_000)

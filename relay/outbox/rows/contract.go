@@ -20,9 +20,7 @@ import (
 // those of the release before.
 const contractVersion = 1
 
-// Contract is a number for what relays must have in common to claim side by side:
-// the table, what tells a claimed row from others, and the order. What is published,
-// where, and how fast, is no part of it.
+// Contract is a hash of the settings that relays must share to claim side by side: table, claim columns and ordering.
 func (c Config) Contract() uint32 {
 	m := c.Mapping
 	terms := []string{
@@ -37,24 +35,21 @@ func (c Config) Contract() uint32 {
 	return binary.BigEndian.Uint32(sum[:])
 }
 
-// signed is a token that begins with its contract, so that the table says which
-// claims others have made.
-func signed(token uuid.UUID, contract uint32) uuid.UUID {
+// withContract puts the contract at the start of a token, so that claims of another configuration can be recognised.
+func withContract(token uuid.UUID, contract uint32) uuid.UUID {
 	binary.BigEndian.PutUint32(token[:], contract)
 	return token
 }
 
-// ClaimedUntil says until when claims are alive, at the latest, that relays with
-// another contract have made, and what time it is, both on the database's clock;
-// zero: there are none. A table without a token does not say who has made a claim:
-// there all of them count, if others are known to have claimed.
+// ClaimedUntil returns the database's time and the latest lease of claims with another contract, or zero.
+// In a table without tokens all claims count if other relays are known to have claimed.
 func (c Config) ClaimedUntil(ctx context.Context, q outbox.Querier, known bool) (now, until time.Time, err error) {
 	shape, err := outbox.ReadShape(ctx, q, c.Table)
 	if err != nil {
 		return now, until, err
 	}
-	look := c.sqlValues(Layout{Shape: shape}).render("claimed_until")
-	found, err := q.Query(ctx, look.sql, look.args(pgx.NamedArgs{"contract": fmt.Sprintf("%08x", c.Contract()), "count_all": known})...)
+	do := c.sqlValues(Layout{Shape: shape}).render("claimed_until")
+	found, err := q.Query(ctx, do.sql, do.args(pgx.NamedArgs{"contract": fmt.Sprintf("%08x", c.Contract()), "count_all": known})...)
 	if err != nil {
 		return now, until, fmt.Errorf("look for claims of others: %w", err)
 	}

@@ -40,43 +40,40 @@ func AtTime(statement string, t time.Time) string {
 // Part is a batch with some of the events of b.
 func Part(b event.Batch, events ...int) event.Batch {
 	whole := b.Claim.(*claim)
-	rows := make([]claimed, len(events))
+	rows := make([]claimedRow, len(events))
 	part := b
 	part.Events = nil
 	for i, e := range events {
-		rows[i] = claimed{id: whole.ids[e], generation: whole.generations[e], attempts: whole.attempts[e], partition: whole.partitions[e]}
+		rows[i] = claimedRow{id: whole.ids[e], generation: whole.generations[e], attempts: whole.attempts[e], partition: whole.partitions[e]}
 		part.Events = append(part.Events, b.Events[e])
 	}
 	part.Claim = newClaim(whole.fence, rows)
 	return part
 }
 
-// SweepIsDue makes the next claim look below the watermark.
-func (s *Store) SweepIsDue() { s.lookSince(time.Time{}) }
+// ForceFullScan makes the next claim look below the watermark.
+func (s *Store) ForceFullScan() { s.rescanFrom(time.Time{}) }
 
-// SweepsAreDear makes the store believe that its last look everywhere has just taken too
-// long to be repeated soon.
-func (s *Store) SweepsAreDear() {
+func (s *Store) MakeFullScansExpensive() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.mu.watermark.sweptAt, s.mu.watermark.sweepCost = time.Now(), time.Hour
+	s.mu.watermark.fullScanAt, s.mu.watermark.fullScanCost = time.Now(), time.Hour
 }
 
-// AWalkWasGivenUp makes the store believe that of its last walk by keys.
-func (s *Store) AWalkWasGivenUp() {
+func (s *Store) FailKeyScan() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.mu.watermark.walkedAt = time.Now()
+	s.mu.watermark.keyScanFailedAt = time.Now()
 }
 
-// LooksBackWithoutLimit: a far look has no lower end.
+// LooksBackWithoutLimit: a deep scan has no lower end.
 func (s *Store) LooksBackWithoutLimit() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.mu.watermark.low(far).IsZero()
+	return s.mu.watermark.lowerBound(deepScan).IsZero()
 }
 
-// LookingBackIsExpensive keeps far looks at their least depth, as beside a long-held snapshot.
+// LookingBackIsExpensive keeps deep scans at their least depth, as beside a long-held snapshot.
 func (s *Store) LookingBackIsExpensive() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -95,7 +92,7 @@ func (s *Store) Close() { s.db.Close() }
 
 // Mutate puts other statements in the place of the ordered claim and its lock.
 func (s *Store) Mutate(change func(claim, lock string) (string, string)) {
-	err := s.with(context.Background(), func(_ context.Context, _ *pgxpool.Conn, all *statements) error {
+	err := s.withConnection(context.Background(), func(_ context.Context, _ *pgxpool.Conn, all *statements) error {
 		for limit := 1; limit <= 32; limit++ {
 			claim, lock := all.limited("claim_ordered", limit), all.get("lock_ordered")
 			claim.sql, lock.sql = change(claim.sql, lock.sql)

@@ -12,9 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// What is said of headers that cannot be sent. The row is claimed all the same,
-// so that it can end as FAILED, where it is seen, instead of standing in the
-// way of each claim.
+// Reasons for invalid headers. Such a row is still claimed, so that it ends FAILED and blocks no other.
 const (
 	headersNotAnObject = "headers is not a JSON object"
 	headersNotStrings  = "headers has a value that is not a string"

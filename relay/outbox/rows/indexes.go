@@ -23,7 +23,7 @@ func (c Config) Indexes(l Layout) []Index {
 	}
 	indexes := []Index{c.index(l, "queue", "claims and the backlog")}
 	if c.Mapping.Counter() != "" {
-		indexes = append(indexes, c.index(l, "suspects", "claims of suspects"))
+		indexes = append(indexes, c.index(l, "suspects", "claims of suspected poison events"))
 	}
 	if c.Mapping.Failed != "" {
 		indexes = append(indexes, c.index(l, "failed", "FAILED rows"))

@@ -13,16 +13,16 @@ func TestLookbackFollowsItsBudget(t *testing.T) {
 	var l lookback
 	now := time.Now()
 	look := func(held time.Duration) (extra time.Duration) {
-		now = now.Add(farEvery)
+		now = now.Add(maxDeepInterval)
 		extra = min(now.Sub(l.below(now)), held) / slowdown
-		l.finished(near, now, claim)
-		l.finished(far, now, claim+extra)
+		l.finished(shallowScan, now, claim)
+		l.finished(deepScan, now, claim+extra)
 		return extra
 	}
-	l.finished(everywhere, now, time.Millisecond)
+	l.finished(fullScan, now, time.Millisecond)
 	look(0)
 	require.Zero(t, l.below(now), "a claim that is slow by itself does not limit the depth")
-	for held := time.Duration(0); held < time.Hour; held += farEvery {
+	for held := time.Duration(0); held < time.Hour; held += maxDeepInterval {
 		require.Less(t, look(held), 2*lookbackBudget)
 		require.GreaterOrEqual(t, l.depth, slowdown*lookbackBudget/2)
 	}
@@ -33,5 +33,5 @@ func TestLookbackFollowsItsBudget(t *testing.T) {
 
 	l.failed(now, time.Millisecond)
 	look(0)
-	require.Equal(t, farSlack, now.Sub(l.below(now)))
+	require.Equal(t, minDeepDepth, now.Sub(l.below(now)))
 }

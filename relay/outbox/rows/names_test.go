@@ -42,7 +42,7 @@ func all(t testing.TB, table outbox.Table, m outbox.Mapping, o rows.Order) map[s
 	t.Helper()
 	shape := outbox.Shape{m.ID: {Type: "bigint"}, m.ClaimToken: {Type: "uuid"}, m.Payload: {Type: "jsonb"}}
 	texts := map[string]string{
-		"indexes": rows.CreateIndexes(table, m), "stranded": rows.Config{Table: table, Mapping: m}.Stranded(rows.Layout{Shape: shape}), "grants": schema.Grants(table, m, table.Name),
+		"indexes": rows.CreateIndexes(table, m), "stranded": rows.Config{Table: table, Mapping: m}.UnclaimableSQL(rows.Layout{Shape: shape}), "grants": schema.Grants(table, m, table.Name),
 		"retention index": rows.RetentionIndex(table, m, rows.Retention{Statuses: []string{m.Sent, table.Name}}).Create,
 	}
 	for name, s := range rows.OrderedStatements(table, m, shape, 25, o) {

@@ -108,8 +108,8 @@ func TestClaimUnderHeldSnapshotScansOnlyNewRows(t *testing.T) {
 	database.Exec(t, d.Owner, "UPDATE outbox SET status = 'SENT'")
 	store := d.storeWithLongTimeouts(t)
 	require.Empty(t, taken(t, store, event.ClaimRequest{Rows: 100}))
-	store.SweepsAreDear()
-	store.AWalkWasGivenUp()
+	store.MakeFullScansExpensive()
+	store.FailKeyScan()
 	for n := range claims {
 		require.Equal(t, texts(d.put(t, fmt.Sprint("key ", n), 0)), taken(t, store, event.ClaimRequest{Rows: 100}))
 	}
@@ -146,7 +146,7 @@ func TestOrderedBacklogDrainsWithoutFullScans(t *testing.T) {
 			ask := event.ClaimRequest{Rows: limit, Bytes: c.bytes}
 			before, err := store.Claim(t.Context(), ask)
 			require.NoError(t, err)
-			store.SweepsAreDear()
+			store.MakeFullScansExpensive()
 			published := 0
 			for claims := 0; published < c.rows; claims++ {
 				require.Less(t, claims, 5*c.rows/limit+5, "%d of %d", published, c.rows)

@@ -350,7 +350,7 @@ func TestPriorityStillAppliesAfterSlowClaim(t *testing.T) {
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id, next_attempt_at) SELECT gen_random_uuid(), now() - interval '1 hour' FROM generate_series(1, 100)")
 	store := d.storeWithLongTimeouts(t)
 	require.Len(t, claim(t, store, 10).Events, 10)
-	store.SweepsAreDear()
+	store.MakeFullScansExpensive()
 	urgent := database.Query[int64](t, d.Owner, "INSERT INTO outbox (event_id, priority) VALUES (gen_random_uuid(), 9) RETURNING id")
 	require.Contains(t, taken(t, store, event.ClaimRequest{Rows: 10}), texts(urgent)[0])
 }

@@ -11,17 +11,14 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 )
 
-// outages are when the database could not be reached, on its own clock. A lease
-// that ended then says nothing of its rows: nobody could settle or renew. So the
-// next claim does not charge them again, and does not take them for the killers
-// of their relays. Each relay notes what it has met itself: one that was not
-// there, or that has never claimed, charges what it finds.
+// outages are the periods, on the database's clock, in which this relay could not reach it. A lease that expired
+// then costs its events no attempt. A relay that did not see an outage charges the attempt.
 type outages struct {
-	// contact is the database's time of the last claim; zero: none yet.
-	contact time.Time
-	// met: since then the database could not be reached.
-	met  bool
-	past []period
+	// lastClaimAt is the database's time of the last claim; zero: none yet.
+	lastClaimAt time.Time
+	// ongoing: the database has been unreachable since then.
+	ongoing bool
+	past    []period
 }
 
 // period is later than from, and not later than to.
@@ -31,8 +28,7 @@ type period struct{ from, to time.Time }
 // soon after it.
 const maxPeriods = 16
 
-// isOutage: the database did not answer, or not as one that can be used. Errors
-// of a statement are none, because a row may be what causes them.
+// isOutage excludes errors of a statement, because a row may be their cause.
 func isOutage(code string) bool {
 	switch code {
 	case outbox.Unreachable, outbox.ReadOnly, outbox.TLSFailed, outbox.AuthenticationFailed, outbox.DatabaseMissing:
@@ -41,31 +37,29 @@ func isOutage(code string) bool {
 	return false
 }
 
-// claiming is what Claim says that it was doing.
 const claiming = "claim"
 
-// isLockedOut: a claim passes over rows that are locked, so one that waits for a
-// lock in vain waits for the table, and nobody can settle or renew.
-func isLockedOut(err error) bool {
+// isTableLocked: claims skip locked rows, so their lock timeout means that the whole table is locked.
+func isTableLocked(err error) bool {
 	const lockNotAvailable = "55P03"
 	server, ok := errors.AsType[*pgconn.PgError](err)
 	return ok && server.Code == lockNotAvailable
 }
 
-// claimed notes that the database has answered a claim at that time of its own.
-func (o *outages) claimed(now time.Time) {
-	if o.met && !o.contact.IsZero() && now.After(o.contact) {
-		o.past = append(o.past, period{o.contact, now})
+// recordClaim notes that the database has answered a claim at that time of its own.
+func (o *outages) recordClaim(now time.Time) {
+	if o.ongoing && !o.lastClaimAt.IsZero() && now.After(o.lastClaimAt) {
+		o.past = append(o.past, period{o.lastClaimAt, now})
 		o.past = slices.Delete(o.past, 0, max(0, len(o.past)-maxPeriods))
 	}
-	o.contact, o.met = now, false
+	o.lastClaimAt, o.ongoing = now, false
 }
 
-// text is what a claim that is sent now has to know, as a multirange of times.
+// text formats the outages as a tstzmultirange.
 func (o *outages) text() string {
 	known := slices.Clone(o.past)
-	if o.met && !o.contact.IsZero() {
-		known = append(known, period{from: o.contact})
+	if o.ongoing && !o.lastClaimAt.IsZero() {
+		known = append(known, period{from: o.lastClaimAt})
 	}
 	var texts []string
 	for _, p := range known {

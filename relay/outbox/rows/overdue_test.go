@@ -14,7 +14,7 @@ func TestOverdueRowsAreClaimedWithinASecond(t *testing.T) {
 	store := newStore(t, d)
 	// On a busy machine the first claims are too slow to show that a full scan is cheap.
 	require.Eventually(t, func() bool {
-		store.SweepIsDue()
+		store.ForceFullScan()
 		return len(claim(t, store, 10).Events) == 0 && store.LooksBackWithoutLimit()
 	}, patience, often)
 	database.Exec(t, d.Connect(t, database.Owner), "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT FROM outbox")

@@ -17,12 +17,12 @@ import (
 // the chunks, and none of them holds a lock. A row that is not ours any more,
 // or not there any more, is left out.
 func (s *Store) read(
-	ctx context.Context, conn *pgxpool.Conn, all *statements, b *event.Batch, t *taking, rows []claimed,
+	ctx context.Context, conn *pgxpool.Conn, all *statements, b *event.Batch, t *claimAttempt, rows []claimedRow,
 ) error {
 	events := make([]event.Event, 0, len(rows))
-	found := make([]claimed, 0, len(rows))
+	found := make([]claimedRow, 0, len(rows))
 	for rest := rows; len(rest) > 0; {
-		n := prefix(rest, chunkBytes)
+		n := rowsWithin(rest, chunkBytes)
 		chunk, err := s.readChunk(ctx, conn, all, newClaim(s.fence(t), rest[:n]), t.now)
 		if err != nil {
 			return err
@@ -46,7 +46,7 @@ func (s *Store) read(
 	return nil
 }
 
-// content is what read.sql says of a row.
+// content is a row of read.sql.
 type content struct {
 	id                        key
 	partition                 pgtype.Text
@@ -78,7 +78,7 @@ func (s *Store) readChunk(
 		}.forEach(found, func() error {
 			place, asked := places[Key{row.id.String(), row.partition.String}]
 			if !asked || len(row.extra) != extras {
-				return errNoAnswer
+				return errUnexpectedResult
 			}
 			events[place] = row.event(s.config.Mapping, now)
 			events[place].Generation, events[place].Attempts = c.generations[place], int(c.attempts[place])

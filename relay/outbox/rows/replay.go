@@ -26,7 +26,7 @@ type Selection struct {
 	Republish bool
 }
 
-// Replay is something that is done once: whoever asks for it, and however often.
+// Replay is an idempotent request: each row is replayed once, however often the request runs.
 type Replay struct {
 	Selection
 	// Request tells it from others in the audit table.
@@ -37,8 +37,7 @@ type Replay struct {
 
 // Key names a row.
 type Key struct {
-	// ID is the row's key as PostgreSQL prints it, Partition its partition key; empty
-	// in a table that is whole.
+	// ID is the primary key as text. Partition is the partition key, or empty.
 	ID, Partition string
 }
 
@@ -57,7 +56,7 @@ func AuditTable(table outbox.Table) outbox.Table {
 // The error is ErrNoFailed, or an *outbox.Problem with AuditTableMissing or
 // TooEarly, if nothing else is wrong.
 func (s *Store) Begin(ctx context.Context, r Replay) (done int64, err error) {
-	err = s.replaying(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, all selecting) (err error) {
+	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, all replayStatements) (err error) {
 		if err := s.mayBegin(ctx, conn, all, r); err != nil {
 			return err
 		}
@@ -67,7 +66,7 @@ func (s *Store) Begin(ctx context.Context, r Replay) (done int64, err error) {
 	return done, s.failed(ctx, "begin the replay", err)
 }
 
-func (s *Store) mayBegin(ctx context.Context, conn *pgxpool.Conn, all selecting, r Replay) error {
+func (s *Store) mayBegin(ctx context.Context, conn *pgxpool.Conn, all replayStatements, r Replay) error {
 	type answer struct{ TooEarly, Exists, Usable bool }
 	found, err := query(ctx, s, conn, pgx.RowToStructByName[answer], all.render("replay_begin"), pgx.NamedArgs{"schema": s.config.Table.Schema, "before": r.Before})
 	if err != nil {
@@ -100,9 +99,9 @@ func (s *Store) Replay(ctx context.Context, r Replay, rows []Key) (replayed []Ke
 	for i, row := range rows {
 		ids[i], partitions[i] = row.ID, row.Partition
 	}
-	err = s.replaying(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, all selecting) error {
+	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, all replayStatements) error {
 		do := all.render("replay")
-		return repeated(func() (err error) {
+		return retryOnConflict(func() (err error) {
 			replayed, err = query(ctx, s, conn, scanKey, do, pgx.NamedArgs{
 				"replay": r.Request, "ids": all.keys.array(ids), "partitions": partitions,
 				"before": r.Before, "reason": r.Reason, "requested_by": r.RequestedBy,
@@ -113,21 +112,19 @@ func (s *Store) Replay(ctx context.Context, r Replay, rows []Key) (replayed []Ke
 	return replayed, s.failed(ctx, "replay", err)
 }
 
-// selecting is how the statements of a selection look.
-type selecting struct {
+type replayStatements struct {
 	*statements
 	replayValues sqlValues
 }
 
-func (s selecting) render(name string) statement { return s.renderWith(name, s.replayValues) }
+func (s replayStatements) render(name string) statement { return s.renderWith(name, s.replayValues) }
 
-// replaying gives do the statements of a selection.
-func (s *Store) replaying(ctx context.Context, selection Selection, do func(context.Context, *pgxpool.Conn, selecting) error) error {
+func (s *Store) withReplay(ctx context.Context, selection Selection, do func(context.Context, *pgxpool.Conn, replayStatements) error) error {
 	m := s.config.Mapping
 	if m.Failed == "" {
 		return ErrNoFailed
 	}
-	return s.with(ctx, func(ctx context.Context, conn *pgxpool.Conn, all *statements) error {
-		return do(ctx, conn, selecting{all, all.values.forReplay(selection)})
+	return s.withConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, all *statements) error {
+		return do(ctx, conn, replayStatements{all, all.values.forReplay(selection)})
 	})
 }

@@ -17,9 +17,7 @@ import (
 type Retention struct {
 	// Window is how long ago a row must have been published.
 	Window time.Duration
-	// Statuses may be deleted, as the table has them; empty: the SENT status. It
-	// must not name one of the other states of the relay: those rows are
-	// unresolved, or FAILED and wait for somebody (I7).
+	// Statuses may be deleted; empty means SENT. Statuses of unpublished rows are refused (guarantee I7).
 	Statuses []string
 }
 
@@ -41,12 +39,12 @@ func (s *Store) Purge(ctx context.Context) (deleted int, more bool, err error) {
 	if s.config.Retention == nil {
 		return 0, false, nil
 	}
-	err = s.with(ctx, func(ctx context.Context, conn *pgxpool.Conn, all *statements) error {
+	err = s.withConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, all *statements) error {
 		if err := s.requireUnreferenced(ctx, conn, all); err != nil {
 			return err
 		}
 		do := all.get("retention")
-		return repeated(func() error {
+		return retryOnConflict(func() error {
 			tag, err := s.run(ctx, conn, do, pgx.NamedArgs{"window": s.config.Retention.Window})
 			deleted = int(tag.RowsAffected())
 			return err

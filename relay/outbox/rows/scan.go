@@ -12,12 +12,12 @@ func (c columns) targets(result pgx.CollectableRow) ([]any, error) {
 	for _, field := range result.FieldDescriptions() {
 		target, known := c[field.Name]
 		if !known {
-			return nil, errNoAnswer
+			return nil, errUnexpectedResult
 		}
 		targets = append(targets, target)
 	}
 	if len(targets) != len(c) {
-		return nil, errNoAnswer
+		return nil, errUnexpectedResult
 	}
 	return targets, nil
 }

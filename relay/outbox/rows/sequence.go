@@ -45,7 +45,7 @@ func onlySequence(found []Sequence) Sequence {
 }
 
 // SequenceQueries are sequence_position.sql and sequence_behind.sql for a table.
-func (c Config) SequenceQueries(l Layout) (position, behind string) {
+func (c Config) SequenceQueries(l Layout) (sequencePosition, behind string) {
 	r := c.sqlValues(l)
 	return r.render("sequence_position").sql, r.render("sequence_behind").sql
 }
@@ -63,17 +63,17 @@ const compareEvery = 15 * time.Second
 
 // sequenceWatch is the sequence's position at the last claim, and the time of the last comparison.
 type sequenceWatch struct {
-	position   int64
-	comparedAt time.Time
+	sequencePosition int64
+	comparedAt       time.Time
 }
 
-func (w sequenceWatch) needsComparison(t *taking) bool {
-	isAbove := func(row claimed) bool { return row.place.Valid && row.place.Int64 > t.position }
-	return t.position < w.position || slices.ContainsFunc(t.taken, isAbove) || t.started.Sub(w.comparedAt) >= compareEvery
+func (w sequenceWatch) needsComparison(t *claimAttempt) bool {
+	isAbove := func(row claimedRow) bool { return row.ordinal.Valid && row.ordinal.Int64 > t.sequencePosition }
+	return t.sequencePosition < w.sequencePosition || slices.ContainsFunc(t.taken, isAbove) || t.started.Sub(w.comparedAt) >= compareEvery
 }
 
 // checkSequence runs between a claim and the reading of its rows.
-func (s *Store) checkSequence(ctx context.Context, conn *pgxpool.Conn, all *statements, t *taking) error {
+func (s *Store) checkSequence(ctx context.Context, conn *pgxpool.Conn, all *statements, t *claimAttempt) error {
 	if !all.watchesSequence {
 		return nil
 	}
@@ -92,7 +92,7 @@ func (s *Store) checkSequence(ctx context.Context, conn *pgxpool.Conn, all *stat
 		}
 		watch.comparedAt = time.Now()
 	}
-	watch.position = t.position
+	watch.sequencePosition = t.sequencePosition
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.mu.sequence = watch

@@ -15,23 +15,21 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 )
 
-// errForeign: the batch was claimed elsewhere, or the lengths do not fit. It is
-// a mistake of the caller.
-var errForeign = errors.New("the batch is not of this store, or lengths differ")
+// errForeignBatch is a bug of the caller.
+var errForeignBatch = errors.New("the batch is not of this store, or lengths differ")
 
-func own(b event.Batch) (*claim, error) {
+func claimOf(b event.Batch) (*claim, error) {
 	if b.Claim == nil && len(b.Events) == 0 {
 		return &claim{}, nil
 	}
 	c, ok := b.Claim.(*claim)
 	if !ok || len(c.ids) != len(b.Events) {
-		return nil, errForeign
+		return nil, errForeignBatch
 	}
 	return c, nil
 }
 
-// args are the first four parameters of every guarded statement, for some rows:
-// fence, ids, generations, partition keys.
+// args returns the guard's arguments for some rows, with more.
 func (c *claim) args(rows []int, all *statements, more pgx.NamedArgs) pgx.NamedArgs {
 	if c.tableOID != "" && c.tableOID != all.version.tableOID() {
 		rows = nil
@@ -45,10 +43,9 @@ func (c *claim) args(rows []int, all *statements, more pgx.NamedArgs) pgx.NamedA
 	return args
 }
 
-func allOf(c *claim) []int { return c.chosen(func(int) bool { return true }) }
+func allOf(c *claim) []int { return c.rowsWhere(func(int) bool { return true }) }
 
-// chosen are the rows of which keep is true.
-func (c *claim) chosen(keep func(row int) bool) []int {
+func (c *claim) rowsWhere(keep func(row int) bool) []int {
 	rows := make([]int, 0, len(c.ids))
 	for row := range c.ids {
 		if keep(row) {
@@ -58,22 +55,19 @@ func (c *claim) chosen(keep func(row int) bool) []int {
 	return rows
 }
 
-// Settle records one settlement per event, in a transaction per kind of
-// outcome, what was published first: rows that cannot be recorded for one
-// reason must not undo what the broker has acknowledged, and nearly all batches
-// have one kind only. After an error the counts are those of the kinds before
-// it; the same call again is safe.
+// Settle records one outcome per event, in one transaction per kind. Published events come first, so that a failure
+// of another kind cannot undo them. After an error the counts cover the finished kinds, and the call is safe to repeat.
 func (s *Store) Settle(ctx context.Context, b event.Batch, settlements []event.Settlement) (event.Settled, error) {
-	c, err := own(b)
+	c, err := claimOf(b)
 	if err == nil && len(settlements) != len(b.Events) {
-		err = errForeign
+		err = errForeignBatch
 	}
 	if err != nil {
 		return event.Settled{}, fmt.Errorf("settle: %w", err)
 	}
 	var settled event.Settled
 	for _, action := range []event.Action{event.Sent, event.Retry, event.Fail} {
-		rows := c.chosen(func(row int) bool { return settlements[row].Action == action })
+		rows := c.rowsWhere(func(row int) bool { return settlements[row].Action == action })
 		done, err := s.change(ctx, c, rows, s.settlement(action, c, rows, settlements))
 		if err != nil {
 			return settled, s.failed(ctx, "settle", err)
@@ -83,10 +77,8 @@ func (s *Store) Settle(ctx context.Context, b event.Batch, settlements []event.S
 	return settled, nil
 }
 
-// FewerMayDo tells whether a settlement or release of fewer rows may succeed where this one
-// has failed: the database serves us, and one of the rows, or the time that all took, was too
-// much for it.
-func FewerMayDo(err error) bool {
+// SmallerBatchMayWork says whether one row, or the size of the batch, may have caused a settle or release to fail.
+func SmallerBatchMayWork(err error) bool {
 	const tooManyConnections = "53300"
 	server, ok := errors.AsType[*pgconn.PgError](err)
 	return ok && server.Code != tooManyConnections && outbox.Classify(err).Code == outbox.DatabaseFailed
@@ -100,19 +92,19 @@ func (s *Store) settlement(action event.Action, c *claim, rows []int, settlement
 		return change{
 			statement: "settle_retry",
 			args:      pgx.NamedArgs{"delays": c.delays(rows, settlements), "reasons": c.reasons(rows, settlements)},
-			count:     func(n int) event.Settled { return event.Settled{Retried: n} }, already: s.isReleased,
+			count:     func(n int) event.Settled { return event.Settled{Retried: n} }, isAlreadyApplied: s.isReleased,
 		}
 	case event.Fail:
 		return change{
 			statement: "settle_failed",
 			args:      pgx.NamedArgs{"reasons": c.reasons(rows, settlements)},
-			count:     func(n int) event.Settled { return event.Settled{Failed: n} }, already: ended(m.Failed),
+			count:     func(n int) event.Settled { return event.Settled{Failed: n} }, isAlreadyApplied: endedAs(m.Failed),
 		}
 	case event.Sent, event.Leave:
 	}
 	return change{
 		statement: "settle_sent",
-		count:     func(n int) event.Settled { return event.Settled{Sent: n} }, already: ended(m.Sent),
+		count:     func(n int) event.Settled { return event.Settled{Sent: n} }, isAlreadyApplied: endedAs(m.Sent),
 	}
 }
 
@@ -128,7 +120,7 @@ func (c *claim) delays(rows []int, settlements []event.Settlement) map[string]in
 func (c *claim) reasons(rows []int, settlements []event.Settlement) map[string]string {
 	values := make(map[string]string, len(rows))
 	for _, row := range rows {
-		values[c.ids[row]] = storable(settlements[row].Reason)
+		values[c.ids[row]] = printableASCII(settlements[row].Reason)
 	}
 	return values
 }
@@ -136,9 +128,8 @@ func (c *claim) reasons(rows []int, settlements []event.Settlement) map[string]s
 // maxReason bounds what is kept of a reason, in bytes.
 const maxReason = 500
 
-// storable leaves nothing in a reason that a database of any encoding could
-// refuse: a settle that cannot succeed would publish the event for ever.
-func storable(reason string) string {
+// printableASCII fits every database encoding. A settle that always failed would publish its event forever.
+func printableASCII(reason string) string {
 	plain := strings.Map(func(r rune) rune {
 		if r < ' ' || r > '~' {
 			return '?'
@@ -148,12 +139,11 @@ func storable(reason string) string {
 	return plain[:min(len(plain), maxReason)]
 }
 
-// Release gives back events, by index, and the attempt that their claim has
-// charged; an index that comes twice counts once.
+// Release returns events, by index, to the queue and refunds their attempt. Repeated indexes count once.
 func (s *Store) Release(
 	ctx context.Context, b event.Batch, events []int, cause event.ReleaseCause,
 ) (event.Settled, error) {
-	c, err := own(b)
+	c, err := claimOf(b)
 	if err != nil {
 		return event.Settled{}, fmt.Errorf("release: %w", err)
 	}
@@ -164,19 +154,19 @@ func (s *Store) Release(
 		}
 		listed[i] = true
 	}
-	rows := c.chosen(func(row int) bool { return listed[row] })
+	rows := c.rowsWhere(func(row int) bool { return listed[row] })
 	if cause == event.UnknownOutcome && s.config.Mapping.Attempts == "" {
 		return event.Settled{Released: len(rows)}, nil // There is no attempt to give back.
 	}
-	settled, err := s.change(ctx, c, rows, s.giving(cause, c, rows))
+	settled, err := s.change(ctx, c, rows, s.releaseChange(cause, c, rows))
 	if cause == event.Outage {
-		s.lookSince(c.oldest)
+		s.rescanFrom(c.oldest)
 	}
 	return settled, s.failed(ctx, "release", err)
 }
 
-// giving is the statement that gives rows, or only their attempts, back.
-func (s *Store) giving(cause event.ReleaseCause, c *claim, rows []int) change {
+// releaseChange releases rows, or only refunds their attempt if their outcome is unknown.
+func (s *Store) releaseChange(cause event.ReleaseCause, c *claim, rows []int) change {
 	count := func(n int) event.Settled { return event.Settled{Released: n} }
 	if cause == event.UnknownOutcome {
 		attempts := make(map[string]string, len(rows))
@@ -185,27 +175,26 @@ func (s *Store) giving(cause event.ReleaseCause, c *claim, rows []int) change {
 		}
 		return change{
 			statement: "refund_attempt", args: pgx.NamedArgs{"attempts": attempts}, count: count,
-			already: func(r refusedRow) bool { return r.isOurs() && r.now.Attempts < r.attempts },
+			isAlreadyApplied: func(r refusedRow) bool { return r.isOurs() && r.now.Attempts < r.attempts },
 		}
 	}
 	dueNow := cause == event.Stopping
 	return change{
 		statement: "release", args: pgx.NamedArgs{"due_now": dueNow}, count: count,
-		already: s.isReleased,
+		isAlreadyApplied: s.isReleased,
 	}
 }
 
-// Renew makes the leases of b begin anew, and counts those that are not ours any
-// more.
+// Renew extends the leases of b, and counts the rows that the claim has lost.
 func (s *Store) Renew(ctx context.Context, b event.Batch) (event.Settled, error) {
-	c, err := own(b)
+	c, err := claimOf(b)
 	if err != nil {
 		return event.Settled{}, fmt.Errorf("renew: %w", err)
 	}
 	renewed, err := s.change(ctx, c, allOf(c), change{
 		statement: "renew", args: pgx.NamedArgs{"lease": s.config.Lease}, extends: true,
-		count:   func(n int) event.Settled { return event.Settled{Renewed: n} },
-		already: func(r refusedRow) bool { return ended(s.config.Mapping.Sent)(r) || s.isReleased(r) },
+		count:            func(n int) event.Settled { return event.Settled{Renewed: n} },
+		isAlreadyApplied: func(r refusedRow) bool { return endedAs(s.config.Mapping.Sent)(r) || s.isReleased(r) },
 	})
 	return renewed, s.failed(ctx, "renew", err)
 }

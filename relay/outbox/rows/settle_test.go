@@ -77,9 +77,9 @@ func TestErrorsThatSmallerBatchesMayAvoid(t *testing.T) {
 		"25006": false, // read-only transaction
 	} {
 		err := fmt.Errorf("settle: %w", &pgconn.PgError{Code: code})
-		require.Equal(t, may, rows.FewerMayDo(err), code)
+		require.Equal(t, may, rows.SmallerBatchMayWork(err), code)
 	}
-	require.False(t, rows.FewerMayDo(context.DeadlineExceeded))
+	require.False(t, rows.SmallerBatchMayWork(context.DeadlineExceeded))
 }
 
 func TestLostOwnershipAllowsOnlySettles(t *testing.T) {

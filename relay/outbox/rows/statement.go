@@ -61,7 +61,7 @@ func (v sqlValues) render(name string) statement { return newStatement(templates
 type statements struct {
 	values  sqlValues
 	version version
-	keys    keyType
+	keys    idType
 	order   Order
 	// orderProblem stops claims. Rows that are claimed already are still settled.
 	orderProblem    *outbox.Problem
@@ -81,7 +81,7 @@ const maxCached = 96
 
 func newStatements(c Config, l Layout, v version) *statements {
 	return &statements{
-		values: c.sqlValues(l), version: v, keys: keyTypeOf(l.Shape[c.Mapping.ID].Type), cache: map[cacheKey]statement{},
+		values: c.sqlValues(l), version: v, keys: idTypeOf(l.Shape[c.Mapping.ID].Type), cache: map[cacheKey]statement{},
 		order: c.Order, orderProblem: c.Order.Problem(c.Mapping, l), watchesSequence: l.Sequence.IsWatched(),
 	}
 }

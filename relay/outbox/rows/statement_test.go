@@ -23,7 +23,7 @@ var rewrite = flag.Bool("rewrite", false, "write the golden files instead of com
 
 var oddTable = outbox.Table{Schema: `Shop "1"`, Name: `out; DROP TABLE "box"`}
 
-func TestStatementsAsTheyAreSent(t *testing.T) {
+func TestStatementsMatchGoldenFiles(t *testing.T) {
 	for preset, name := range presets {
 		t.Run(preset, func(t *testing.T) {
 			compareStatements(t, strings.ToLower(preset)+".sql", database.NewPreset(t, preset, outbox.Table{Schema: "public", Name: name}), rows.Order{})

@@ -26,8 +26,7 @@ type Config struct {
 	Order Order
 	// Retention says which rows Purge deletes; nil: none.
 	Retention *Retention
-	// Guard queues what makes a transaction fail that must not claim any more, in
-	// front of each that makes or extends claims; nil: nobody else wants the table.
+	// Guard queues the check that this fleet still owns the table, ahead of each claim and renewal. It may be nil.
 	Guard func(flush *pgx.Batch)
 	// Check says why the table cannot serve. It runs between a change of the table and the next claim; it may be nil.
 	Check func(context.Context) error
@@ -52,7 +51,7 @@ type Store struct {
 		outages    outages
 		sequence   sequenceWatch
 		lost       []lostClaim
-		reached    *string // see taking
+		nextKey    *string // see claimAttempt
 		rowsFit    int     // how many rows fit last time; 0: it did not matter
 	}
 }
@@ -76,26 +75,23 @@ func New(db *outbox.DB, config Config) (*Store, error) {
 // Capabilities are what the table can record.
 func (s *Store) Capabilities() event.Capabilities { return outbox.Capabilities(s.config.Mapping) }
 
-// answerMargin is how much longer than the server's own limit the relay waits
-// for an answer: whoever gives up first decides whether the outcome is known.
-const answerMargin = 5 * time.Second
+// responseMargin lets the server's own timeout fire first, which leaves the outcome known.
+const responseMargin = 5 * time.Second
 
-// patience bounds a statement, so that a server that says nothing does not hold
-// the relay for ever.
-func (s *Store) patience() time.Duration { return s.db.StatementTimeout() + answerMargin }
+func (s *Store) responseTimeout() time.Duration { return s.db.StatementTimeout() + responseMargin }
 
-// connectionPatience bounds getting a connection, which may mean connecting to
+// acquireTimeout bounds getting a connection, which may mean connecting to
 // several addresses, twice.
-const connectionPatience = 30 * time.Second
+const acquireTimeout = 30 * time.Second
 
 func (s *Store) acquire(ctx context.Context) (*pgxpool.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, connectionPatience)
+	ctx, cancel := context.WithTimeout(ctx, acquireTimeout)
 	defer cancel()
 	return s.db.Pool().Acquire(ctx)
 }
 
-// failed says what was being done, once, for every exported method.
-func (s *Store) failed(ctx context.Context, doing string, err error) error {
+// failed names the operation in an error, and records an outage.
+func (s *Store) failed(ctx context.Context, operation string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -103,21 +99,19 @@ func (s *Store) failed(ctx context.Context, doing string, err error) error {
 	code := outbox.Classify(problem).Code
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	// A caller's time that is up says nothing of the database: a row may be what took it.
-	if (isOutage(code) || doing == claiming && isLockedOut(err)) && ctx.Err() == nil {
-		s.mu.outages.met = true
+	// The caller's own timeout is no outage: a slow row may be its cause.
+	if (isOutage(code) || operation == claiming && isTableLocked(err)) && ctx.Err() == nil {
+		s.mu.outages.ongoing = true
 	}
-	return fmt.Errorf("%s: %w", doing, problem)
+	return fmt.Errorf("%s: %w", operation, problem)
 }
 
-// maxTries bounds how often a statement that lost against another is repeated.
 const maxTries = 5
 
-// exec runs a guarded statement and returns how many rows it has changed. Only
-// others' bulk changes can make it lose: it is repeated at once.
+// exec runs a guarded statement and returns the number of changed rows. It retries after a deadlock with another session.
 func (s *Store) exec(ctx context.Context, do change, args func(*statements) pgx.NamedArgs) (changed int, err error) {
-	err = repeated(func() error {
-		return s.with(ctx, func(ctx context.Context, conn *pgxpool.Conn, all *statements) error {
+	err = retryOnConflict(func() error {
+		return s.withConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, all *statements) error {
 			flush := &pgx.Batch{}
 			if do.extends {
 				s.guard(flush)
@@ -130,19 +124,19 @@ func (s *Store) exec(ctx context.Context, do change, args func(*statements) pgx.
 	return changed, err
 }
 
-// with gives do a connection and the statements, for a bounded time. If the table has
+// withConnection gives do a connection and the statements, for a bounded time. If the table has
 // changed, do runs again with new statements.
-func (s *Store) with(ctx context.Context, do func(context.Context, *pgxpool.Conn, *statements) error) error {
-	return retryOn(errTableChanged, func() error { return s.withOnce(ctx, do) })
+func (s *Store) withConnection(ctx context.Context, do func(context.Context, *pgxpool.Conn, *statements) error) error {
+	return retryOn(errTableChanged, func() error { return s.tryWithConnection(ctx, do) })
 }
 
-func (s *Store) withOnce(ctx context.Context, do func(context.Context, *pgxpool.Conn, *statements) error) error {
+func (s *Store) tryWithConnection(ctx context.Context, do func(context.Context, *pgxpool.Conn, *statements) error) error {
 	conn, err := s.acquire(ctx)
 	if err != nil {
 		return err
 	}
 	defer conn.Release()
-	ctx, cancel := context.WithTimeout(ctx, s.patience())
+	ctx, cancel := context.WithTimeout(ctx, s.responseTimeout())
 	defer cancel()
 	all, err := s.prepared(ctx, conn)
 	if err != nil {
@@ -193,7 +187,7 @@ func query[T any](ctx context.Context, s *Store, conn *pgxpool.Conn, scan pgx.Ro
 func queryOne[T any](ctx context.Context, s *Store, conn *pgxpool.Conn, scan pgx.RowToFunc[T], do statement, args pgx.NamedArgs) (found T, err error) {
 	all, err := query(ctx, s, conn, scan, do, args)
 	if err == nil && len(all) != 1 {
-		err = errNoAnswer
+		err = errUnexpectedResult
 	}
 	if err != nil {
 		return found, err
@@ -201,20 +195,19 @@ func queryOne[T any](ctx context.Context, s *Store, conn *pgxpool.Conn, scan pgx
 	return all[0], nil
 }
 
-// errNoAnswer cannot come from a PostgreSQL.
-var errNoAnswer = errors.New("unexpected result shape from PostgreSQL")
+var errUnexpectedResult = errors.New("unexpected result shape from PostgreSQL")
 
-func repeated(do func() error) error {
+func retryOnConflict(do func() error) error {
 	var err error
 	for range maxTries {
-		if err = do(); !lostAgainstAnother(err) {
+		if err = do(); !isConflict(err) {
 			return err
 		}
 	}
 	return err
 }
 
-func lostAgainstAnother(err error) bool {
+func isConflict(err error) bool {
 	var server *pgconn.PgError
 	const serializationFailure, deadlockDetected, uniqueViolation = "40001", "40P01", "23505"
 	if !errors.As(err, &server) {

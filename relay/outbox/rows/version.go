@@ -110,7 +110,7 @@ func (s *Store) forget(outdated *statements) {
 	if s.mu.statements != outdated {
 		return
 	}
-	s.mu.statements, s.mu.reached = nil, nil
+	s.mu.statements, s.mu.nextKey = nil, nil
 	s.mu.watermark, s.mu.sequence = watermark{}, sequenceWatch{}
 	s.unchecked.Store(true)
 	s.db.Reconnect()
@@ -124,7 +124,7 @@ func (s *Store) recheck(ctx context.Context) error {
 	if !s.unchecked.Swap(false) || s.config.Check == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.patience())
+	ctx, cancel := context.WithTimeout(ctx, s.responseTimeout())
 	defer cancel()
 	err := s.config.Check(ctx)
 	if err != nil {

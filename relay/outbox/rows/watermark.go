@@ -6,118 +6,102 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 )
 
-// reach is how far below the oldest row of the last claim a claim looks.
-type reach int
+// scanRange is how far below the low watermark a claim scans the queue index.
+type scanRange int
 
 const (
-	// near passes over what an ordinary writer's row is never behind.
-	near reach = iota
-	// far also sees the rows of writers that took their time, or whose clock is
-	// behind, and what others had locked; lookback says how far.
-	far
-	// everywhere has no lower end.
-	everywhere
+	// shallowScan finds the rows of short transactions.
+	shallowScan scanRange = iota
+	// deepScan also finds rows of long transactions, of late clocks, and rows that were locked; see lookback.
+	deepScan
+	// fullScan has no lower bound.
+	fullScan
 )
 
 const (
-	nearSlack = 100 * time.Millisecond
-	farSlack  = 5 * time.Second
-	// farShare bounds the time that far looks take, and that sweeps take, to a part of
-	// all: while a snapshot is held they step over what was left behind since.
-	farShare = 20
-	// farEvery is the longest wait for a far look, sweepEvery for a sweep that is
-	// cheap, rarely for any other.
-	farEvery   = 500 * time.Millisecond
-	sweepEvery = 15 * time.Second
-	rarely     = 5 * time.Minute
-	// walkEvery is the wait after a walk by keys that was given up.
-	walkEvery = 2 * time.Minute
-	// dear is what a claim in an order must not take again and again.
-	dear = time.Second
-	// backlogAge is how old what is due may be to be seen where no look everywhere has ever
-	// been finished. Each narrower look that is not finished either has the next one go
-	// back by narrower times less.
-	backlogAge = time.Hour
-	narrower   = 8
+	shallowDepth = 100 * time.Millisecond
+	minDeepDepth = 5 * time.Second
+	// pauseFactor limits deep and full scans to a twentieth of the time each.
+	pauseFactor     = 20
+	maxDeepInterval = 500 * time.Millisecond
+	minFullInterval = 15 * time.Second
+	maxFullInterval = 5 * time.Minute
+	// keyScanBackoff is the wait after a failed key scan.
+	keyScanBackoff = 2 * time.Minute
+	// expensiveScan is the cost from which claims by key or priority space out their full scans.
+	expensiveScan = time.Second
+	// fallbackDepth is how far back claims scan if no full scan has succeeded. Each further failure divides it by shrinkFactor.
+	fallbackDepth = time.Hour
+	shrinkFactor  = 8
 )
 
-// watermark is below what a claim need not look. While somebody holds a snapshot,
-// dead entries pile up at the old end of the queue index, at each due time and at
-// each end of a lease that there has been; a claim reads all of them from where
-// it begins.
+// watermark is the low watermark of claims. While a snapshot is held, dead entries pile up at the old end of
+// the queue index. Most claims start above them.
 type watermark struct {
-	// mark is where the next look begins, less some slack; zero: look everywhere. returned
-	// is the oldest due time that rows have been given back with since the last look.
-	mark, returned time.Time
-	// farAt is when a claim last looked far, and farCost what that took; sweptAt is when
-	// one looked everywhere, and sweepCost the same; walkedAt is when one that could walk by
-	// keys was given up, if it did not look everywhere. All by the local clock.
-	farAt, sweptAt, walkedAt time.Time
-	farCost, sweepCost       time.Duration
-	// crowded: the last claim looked everywhere, by key, and what waits for its key has
-	// hidden the rest.
-	crowded bool
-	// failing: the last claim was given up. vain: the last look everywhere was. narrowed: so
-	// was a narrower one, and none has been finished since.
-	failing, vain, narrowed bool
-	lookback                lookback
+	// position is the due time that claims have reached; zero forces a full scan.
+	// releasedSince is the oldest due time of the rows released since the last claim.
+	position, releasedSince time.Time
+	// The last scan of each kind, by the local clock.
+	deepScanAt, fullScanAt, keyScanFailedAt time.Time
+	deepScanCost, fullScanCost              time.Duration
+	// congested: in the last full scan of an ordered claim, blocked rows hid the others.
+	congested bool
+	// skippedAhead: failures have moved position past rows that were never scanned.
+	lastFailed, fullScanFailed, skippedAhead bool
+	lookback                                 lookback
 }
 
-// next is how far a claim that starts now looks.
-func (w *watermark) next(started time.Time) reach {
+// next is the range of an unordered claim.
+func (w *watermark) next(started time.Time) scanRange {
 	switch {
-	case w.mark.IsZero() || started.Sub(w.sweptAt) >= max(sweepEvery, min(farShare*w.sweepCost, rarely)):
-		return everywhere
-	case !w.failing && started.Sub(w.farAt) >= min(farShare*w.farCost, farEvery):
-		return far
+	case w.position.IsZero() || started.Sub(w.fullScanAt) >= max(minFullInterval, min(pauseFactor*w.fullScanCost, maxFullInterval)):
+		return fullScan
+	case !w.lastFailed && started.Sub(w.deepScanAt) >= min(pauseFactor*w.deepScanCost, maxDeepInterval):
+		return deepScan
 	}
-	return near
+	return shallowScan
 }
 
-// isDear: the next look everywhere must wait.
-func (w *watermark) isDear(started time.Time) bool {
-	return w.sweepCost >= dear && started.Sub(w.sweptAt) < min(farShare*w.sweepCost, rarely)
+func (w *watermark) fullScanMustWait(started time.Time) bool {
+	return w.fullScanCost >= expensiveScan && started.Sub(w.fullScanAt) < min(pauseFactor*w.fullScanCost, maxFullInterval)
 }
 
-// byPriority is next for a claim by priority. What is urgent has no old end, so that the
-// claim looks everywhere. Where that cannot be finished, age decides for a while.
-func (w *watermark) byPriority(started time.Time) reach {
-	if w.vain && w.isDear(started) {
+// byPriority scans fully, since an urgent row can have any age. After a failed full scan it falls back to next for a while.
+func (w *watermark) byPriority(started time.Time) scanRange {
+	if w.fullScanFailed && w.fullScanMustWait(started) {
 		return w.next(started)
 	}
-	return everywhere
+	return fullScan
 }
 
-// byKey is next for a claim by key, and says whether it may walk by keys. A row can be due
-// long before it is its key's turn, so that there is no old end either. But where such rows
-// hide the others every second claim looks only at what has become due lately, and all but
-// a few do while a look everywhere is dear.
-func (w *watermark) byKey(started time.Time) (r reach, walks bool) {
-	if w.mark.IsZero() || !w.crowded && !w.isDear(started) {
-		return everywhere, true
+// byKey scans fully, since a row can be due long before its key is free. Under congestion every second claim
+// scans only recent rows, and most claims do while full scans are expensive.
+func (w *watermark) byKey(started time.Time) (r scanRange, mayScanKeys bool) {
+	if w.position.IsZero() || !w.congested && !w.fullScanMustWait(started) {
+		return fullScan, true
 	}
-	return far, started.Sub(w.walkedAt) >= walkEvery
+	return deepScan, started.Sub(w.keyScanFailedAt) >= keyScanBackoff
 }
 
-// begin takes in what has been given back, but not in place of a look at what is new.
+// begin lowers the watermark to the released rows, unless this claim is reserved for recent rows.
 func (w *watermark) begin() {
-	if w.crowded {
+	if w.congested {
 		return
 	}
-	if !w.returned.IsZero() && w.returned.Before(w.mark) {
-		w.mark = w.returned
+	if !w.releasedSince.IsZero() && w.releasedSince.Before(w.position) {
+		w.position = w.releasedSince
 	}
-	w.returned = time.Time{}
+	w.releasedSince = time.Time{}
 }
 
-// low is where a look begins; zero: at the oldest row.
-func (w *watermark) low(r reach) time.Time {
+// lowerBound is zero for a scan from the oldest row.
+func (w *watermark) lowerBound(r scanRange) time.Time {
 	switch r {
-	case near:
-		return w.mark.Add(-nearSlack)
-	case far:
-		return w.lookback.below(w.mark)
-	case everywhere:
+	case shallowScan:
+		return w.position.Add(-shallowDepth)
+	case deepScan:
+		return w.lookback.below(w.position)
+	case fullScan:
 	}
 	return time.Time{}
 }
@@ -132,63 +116,61 @@ func since(t time.Time) pgtype.Timestamptz {
 
 // advance moves the watermark to where a claim has ended, or to the database's time
 // when nothing was due.
-func (w *watermark) advance(t *taking, r reach) {
-	w.mark = t.now
+func (w *watermark) advance(t *claimAttempt, r scanRange) {
+	w.position = t.now
 	if len(t.taken) > 0 {
-		w.mark = t.mark
+		w.position = t.position
 	}
-	w.crowded = t.crowded && r == everywhere
-	w.failing, w.vain = false, w.vain && r != everywhere
-	w.spent(t, r)
-	if w.narrowed { // It may have been the server's bad moment, and hide a backlog.
-		w.narrowed, w.sweptAt = false, time.Time{}
+	w.congested = t.congested && r == fullScan
+	w.lastFailed, w.fullScanFailed = false, w.fullScanFailed && r != fullScan
+	w.recordCost(t, r)
+	if w.skippedAhead { // The skipped range may hold a backlog.
+		w.skippedAhead, w.fullScanAt = false, time.Time{}
 	}
 }
 
-func (w *watermark) spent(t *taking, r reach) {
+func (w *watermark) recordCost(t *claimAttempt, r scanRange) {
 	switch r {
-	case near:
-	case far:
-		w.farAt, w.farCost = t.started, time.Since(t.started)
-	case everywhere:
-		w.farAt = t.started
-		w.sweptAt, w.sweepCost = t.started, time.Since(t.started)
+	case shallowScan:
+	case deepScan:
+		w.deepScanAt, w.deepScanCost = t.started, time.Since(t.started)
+	case fullScan:
+		w.deepScanAt = t.started
+		w.fullScanAt, w.fullScanCost = t.started, time.Since(t.started)
 	}
 }
 
-// gaveUp notes that the server has ended a look because it took too long, or met a row
-// that it cannot change. Once a snapshot has been held for hours all looks everywhere end
-// so. What is younger must not wait for them.
-func (w *watermark) gaveUp(t *taking, r reach, byKey bool) {
-	w.spent(t, r)
-	w.failing, w.crowded = true, false
-	if r != everywhere || w.lookback.depth >= unlimited {
+// scanFailed narrows the next scan after a timeout or a bad row, so that newer rows still go out.
+// Under a snapshot held for hours every full scan times out.
+func (w *watermark) scanFailed(t *claimAttempt, r scanRange, byKey bool) {
+	w.recordCost(t, r)
+	w.lastFailed, w.congested = true, false
+	if r != fullScan || w.lookback.depth >= unlimited {
 		w.lookback.failed(t.started, time.Since(t.started))
 	}
 	switch {
-	case r == everywhere:
-		w.vain, w.sweepCost = true, max(w.sweepCost, dear)
-		if w.mark.IsZero() {
-			w.mark = t.now.Add(-backlogAge)
+	case r == fullScan:
+		w.fullScanFailed, w.fullScanCost = true, max(w.fullScanCost, expensiveScan)
+		if w.position.IsZero() {
+			w.position = t.now.Add(-fallbackDepth)
 		}
-	case t.walks:
-		w.walkedAt = t.started
-	case r == far && !byKey: // The next one looks near.
+	case t.mayScanKeys:
+		w.keyScanFailedAt = t.started
+	case r == deepScan && !byKey: // The next scan is shallow.
 	default:
-		w.narrowed = true
-		w.mark = t.now.Add(-max(0, t.now.Sub(w.mark)) / narrower)
+		w.skippedAhead = true
+		w.position = t.now.Add(-max(0, t.now.Sub(w.position)) / shrinkFactor)
 	}
 }
 
-// lookSince makes the next claim see rows that have been given back with the due times
-// that they had; oldest is the first of them, zero if nobody knows it.
-func (s *Store) lookSince(oldest time.Time) {
+// rescanFrom makes the next claim see released rows from that due time on; zero means all.
+func (s *Store) rescanFrom(oldest time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch w := &s.mu.watermark; {
 	case oldest.IsZero():
-		w.sweptAt = time.Time{}
-	case w.returned.IsZero() || oldest.Before(w.returned):
-		w.returned = oldest
+		w.fullScanAt = time.Time{}
+	case w.releasedSince.IsZero() || oldest.Before(w.releasedSince):
+		w.releasedSince = oldest
 	}
 }

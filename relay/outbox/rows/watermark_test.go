@@ -8,88 +8,79 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Far looks take no more than their share of the time, and are never rarer than
-// farEvery, however dear they are.
-func TestHowOftenAClaimLooksFar(t *testing.T) {
+func TestDeepScanInterval(t *testing.T) {
 	begin := time.Now()
 	for cost, wait := range map[time.Duration]time.Duration{
-		time.Millisecond: farShare * time.Millisecond, 10 * time.Millisecond: farShare * 10 * time.Millisecond, time.Minute: farEvery,
+		time.Millisecond: pauseFactor * time.Millisecond, 10 * time.Millisecond: pauseFactor * 10 * time.Millisecond, time.Minute: maxDeepInterval,
 	} {
-		w := watermark{mark: begin, farAt: begin, sweptAt: begin, farCost: cost}
-		require.Equal(t, near, w.next(begin.Add(wait-time.Microsecond)), cost)
-		require.Equal(t, far, w.next(begin.Add(wait)), cost)
-		require.Equal(t, everywhere, w.next(begin.Add(sweepEvery)), cost)
+		w := watermark{position: begin, deepScanAt: begin, fullScanAt: begin, deepScanCost: cost}
+		require.Equal(t, shallowScan, w.next(begin.Add(wait-time.Microsecond)), cost)
+		require.Equal(t, deepScan, w.next(begin.Add(wait)), cost)
+		require.Equal(t, fullScan, w.next(begin.Add(minFullInterval)), cost)
 	}
-	require.Equal(t, everywhere, (&watermark{}).next(begin), "nothing is known yet")
+	require.Equal(t, fullScan, (&watermark{}).next(begin), "nothing is known yet")
 }
 
-// A sweep that steps over hours of work is rare, and still comes.
-func TestHowOftenAClaimLooksEverywhere(t *testing.T) {
+func TestFullScanInterval(t *testing.T) {
 	begin := time.Now()
 	for cost, wait := range map[time.Duration]time.Duration{
-		time.Millisecond: sweepEvery, 2 * time.Second: farShare * 2 * time.Second, time.Hour: rarely,
+		time.Millisecond: minFullInterval, 2 * time.Second: pauseFactor * 2 * time.Second, time.Hour: maxFullInterval,
 	} {
-		w := watermark{mark: begin, farAt: begin, sweptAt: begin, sweepCost: cost}
-		require.NotEqual(t, everywhere, w.next(begin.Add(wait-time.Microsecond)), cost)
-		require.Equal(t, everywhere, w.next(begin.Add(wait)), cost)
+		w := watermark{position: begin, deepScanAt: begin, fullScanAt: begin, fullScanCost: cost}
+		require.NotEqual(t, fullScan, w.next(begin.Add(wait-time.Microsecond)), cost)
+		require.Equal(t, fullScan, w.next(begin.Add(wait)), cost)
 	}
 }
 
-// What hides the rest, and what takes too long, is not looked at by every claim.
-func TestHowFarAClaimByKeyLooks(t *testing.T) {
+func TestScanRangeOfOrderedClaims(t *testing.T) {
 	begin := time.Now()
-	next := func(w watermark, after time.Duration) reach {
-		w.mark, w.sweptAt = begin, begin
-		r, walks := w.byKey(begin.Add(after))
-		require.True(t, walks)
+	next := func(w watermark, after time.Duration) scanRange {
+		w.position, w.fullScanAt = begin, begin
+		r, mayScanKeys := w.byKey(begin.Add(after))
+		require.True(t, mayScanKeys)
 		return r
 	}
-	require.Equal(t, everywhere, next(watermark{}, 0))
-	require.Equal(t, far, next(watermark{crowded: true}, time.Hour))
-	require.Equal(t, everywhere, next(watermark{sweepCost: dear - 1}, 0))
-	require.Equal(t, far, next(watermark{sweepCost: dear}, farShare*dear-1))
-	require.Equal(t, everywhere, next(watermark{sweepCost: dear}, farShare*dear))
-	require.Equal(t, everywhere, next(watermark{sweepCost: time.Hour}, rarely))
+	require.Equal(t, fullScan, next(watermark{}, 0))
+	require.Equal(t, deepScan, next(watermark{congested: true}, time.Hour))
+	require.Equal(t, fullScan, next(watermark{fullScanCost: expensiveScan - 1}, 0))
+	require.Equal(t, deepScan, next(watermark{fullScanCost: expensiveScan}, pauseFactor*expensiveScan-1))
+	require.Equal(t, fullScan, next(watermark{fullScanCost: expensiveScan}, pauseFactor*expensiveScan))
+	require.Equal(t, fullScan, next(watermark{fullScanCost: time.Hour}, maxFullInterval))
 
-	w := watermark{mark: begin, crowded: true, walkedAt: begin}
-	_, walks := w.byKey(begin.Add(walkEvery - 1))
-	require.False(t, walks, "one was given up")
-	_, walks = w.byKey(begin.Add(walkEvery))
-	require.True(t, walks)
+	w := watermark{position: begin, congested: true, keyScanFailedAt: begin}
+	_, mayScanKeys := w.byKey(begin.Add(keyScanBackoff - 1))
+	require.False(t, mayScanKeys, "one was given up")
+	_, mayScanKeys = w.byKey(begin.Add(keyScanBackoff))
+	require.True(t, mayScanKeys)
 }
 
-// What is given back is seen by the next look, but for one that is there for what is new.
-func TestWhatIsGivenBackIsSeen(t *testing.T) {
+func TestReleasedRowsLowerTheWatermark(t *testing.T) {
 	begin := time.Now()
-	w := watermark{mark: begin, returned: begin.Add(-time.Hour), crowded: true}
+	w := watermark{position: begin, releasedSince: begin.Add(-time.Hour), congested: true}
 	w.begin()
-	require.Equal(t, begin, w.mark)
-	w.crowded = false
+	require.Equal(t, begin, w.position)
+	w.congested = false
 	w.begin()
-	require.Equal(t, begin.Add(-time.Hour), w.mark)
-	w.returned = begin
+	require.Equal(t, begin.Add(-time.Hour), w.position)
+	w.releasedSince = begin
 	w.begin()
-	require.Equal(t, begin.Add(-time.Hour), w.mark)
-	require.Zero(t, w.returned)
+	require.Equal(t, begin.Add(-time.Hour), w.position)
+	require.Zero(t, w.releasedSince)
 }
 
-// A near look sees what an ordinary writer's row is never behind, a far one more,
-// and a sweep all.
-func TestHowFarALookReaches(t *testing.T) {
-	w := watermark{mark: time.Now()}
-	require.Equal(t, nearSlack, w.mark.Sub(w.low(near)))
-	require.Equal(t, farSlack, w.mark.Sub(w.low(far)))
-	require.Equal(t, pgtype.NegativeInfinity, since(w.low(everywhere)).InfinityModifier)
-	require.Less(t, nearSlack, farSlack)
-	require.Positive(t, nearSlack)
+func TestLowerBoundOfEachScanRange(t *testing.T) {
+	w := watermark{position: time.Now()}
+	require.Equal(t, shallowDepth, w.position.Sub(w.lowerBound(shallowScan)))
+	require.Equal(t, minDeepDepth, w.position.Sub(w.lowerBound(deepScan)))
+	require.Equal(t, pgtype.NegativeInfinity, since(w.lowerBound(fullScan)).InfinityModifier)
+	require.Less(t, shallowDepth, minDeepDepth)
+	require.Positive(t, shallowDepth)
 }
 
-// Whatever takes too long, there is a look in the end that does not; what was known to be due
-// is given up last.
-func TestALookThatIsGivenUpIsFollowedByANarrowerOne(t *testing.T) {
+func TestFailedScanShrinksTheNext(t *testing.T) {
 	for _, order := range []Order{{}, {ByKey: true}, {ByPriority: true}} {
 		w, now := watermark{}, time.Now()
-		look := func() (r reach) {
+		look := func() (r scanRange) {
 			switch {
 			case order.ByKey:
 				r, _ = w.byKey(now)
@@ -102,22 +93,22 @@ func TestALookThatIsGivenUpIsFollowedByANarrowerOne(t *testing.T) {
 		}
 		giveUp := func() {
 			r := look()
-			_, walks := w.byKey(now)
-			w.gaveUp(&taking{now: now, started: now, walks: order.ByKey && r == far && walks}, r, order.ByKey)
+			_, mayScanKeys := w.byKey(now)
+			w.scanFailed(&claimAttempt{now: now, started: now, mayScanKeys: order.ByKey && r == deepScan && mayScanKeys}, r, order.ByKey)
 		}
-		require.Equal(t, everywhere, look())
+		require.Equal(t, fullScan, look())
 		giveUp()
-		require.Equal(t, backlogAge, now.Sub(w.mark))
+		require.Equal(t, fallbackDepth, now.Sub(w.position))
 		for range 6 {
-			now = now.Add(2 * farEvery) // What is given up has taken its time.
-			require.NotEqual(t, everywhere, look())
+			now = now.Add(2 * maxDeepInterval)
+			require.NotEqual(t, fullScan, look())
 			giveUp()
 		}
-		require.Less(t, now.Sub(w.mark), time.Second)
-		now = now.Add(rarely)
-		require.Equal(t, everywhere, look())
-		mark := w.mark
+		require.Less(t, now.Sub(w.position), time.Second)
+		now = now.Add(maxFullInterval)
+		require.Equal(t, fullScan, look())
+		position := w.position
 		giveUp()
-		require.Equal(t, mark, w.mark)
+		require.Equal(t, position, w.position)
 	}
 }

@@ -22,7 +22,7 @@ func (r *checkRun) checkUnclaimableRows(ctx context.Context) error {
 			return nil
 		}
 	}
-	s, err := queryRow[unclaimableCounts](ctx, r, r.store().Stranded(r.layout))
+	s, err := queryRow[unclaimableCounts](ctx, r, r.store().UnclaimableSQL(r.layout))
 	if err != nil {
 		return err
 	}

@@ -34,7 +34,7 @@ func (c Config) Probes(l Layout) []Probe {
 	if m.ClaimToken == "" {
 		args["fence"] = time.Unix(0, 0).UTC().Format(time.RFC3339)
 	}
-	claim := order.claimStatement(everywhere)
+	claim := order.claimStatement(fullScan)
 	probe := func(name string, do statement, indexes []string, ordered bool) Probe {
 		for i, suffix := range indexes {
 			indexes[i] = indexName(c.Table, suffix)
@@ -42,12 +42,12 @@ func (c Config) Probes(l Layout) []Probe {
 		return Probe{Name: name, SQL: do.sql, Args: do.args(args), Indexes: indexes, Ordered: ordered}
 	}
 	probes := []Probe{
-		probe(claim, s.limited(claim, batch), order.relyOn(), !order.ByKey),
+		probe(claim, s.limited(claim, batch), order.claimIndexes(), !order.ByKey),
 		probe("backlog", s.get("backlog"), []string{"queue", "suspects", "failed"}, false),
 		probe("settle_sent", s.get("settle_sent"), nil, true),
 	}
 	if m.Counter() != "" {
-		probes = append(probes, probe("claim_poison", s.limited("claim_poison", batch), append(order.relyOn(), "suspects"), true))
+		probes = append(probes, probe("claim_poison", s.limited("claim_poison", batch), append(order.claimIndexes(), "suspects"), true))
 	}
 	if c.Retention != nil {
 		args["window"] = c.Retention.Window
@@ -56,8 +56,7 @@ func (c Config) Probes(l Layout) []Probe {
 	return probes
 }
 
-// relyOn are the indexes of a claim.
-func (o Order) relyOn() []string {
+func (o Order) claimIndexes() []string {
 	switch {
 	case o.ByKey:
 		return []string{"queue", "suspects", "ordered", "halted"}
@@ -67,7 +66,7 @@ func (o Order) relyOn() []string {
 	return []string{"queue"}
 }
 
-// Stranded is the text of unclaimable.sql for a table.
-func (c Config) Stranded(l Layout) string {
+// UnclaimableSQL is the text of unclaimable.sql for a table.
+func (c Config) UnclaimableSQL(l Layout) string {
 	return c.sqlValues(l).render("unclaimable").sql
 }

@@ -13,10 +13,10 @@ import (
 
 // Remaining counts the rows that a replay has still to do, at most limit.
 func (s *Store) Remaining(ctx context.Context, r Replay, limit int64) (count int64, err error) {
-	err = s.replaying(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, all selecting) error {
+	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, all replayStatements) error {
 		counted, err := scan(ctx, s, conn, all, pgx.RowTo[int64], "replay_count", r, limit)
 		if err == nil && len(counted) != 1 {
-			err = errNoAnswer
+			err = errUnexpectedResult
 		}
 		if err == nil {
 			count = counted[0]
@@ -28,7 +28,7 @@ func (s *Store) Remaining(ctx context.Context, r Replay, limit int64) (count int
 
 // Find returns the rows that a replay has still to do, the oldest first, at most limit.
 func (s *Store) Find(ctx context.Context, r Replay, limit int64) (found []Key, err error) {
-	err = s.replaying(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, all selecting) (err error) {
+	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, all replayStatements) (err error) {
 		found, err = scan(ctx, s, conn, all, scanKey, "replay_find", r, limit)
 		return err
 	})
@@ -49,7 +49,7 @@ type FailedRow struct {
 
 // List returns rows of a selection, the oldest first, at most limit.
 func (s *Store) List(ctx context.Context, selection Selection, limit int64, payloads bool) (found []FailedRow, err error) {
-	err = s.replaying(ctx, selection, func(ctx context.Context, conn *pgxpool.Conn, all selecting) (err error) {
+	err = s.withReplay(ctx, selection, func(ctx context.Context, conn *pgxpool.Conn, all replayStatements) (err error) {
 		all.replayValues["WithPayloads"] = payloads
 		found, err = scan(ctx, s, conn, all, scanFailedRow, "replay_list", Replay{Selection: selection}, limit)
 		return err
@@ -59,7 +59,7 @@ func (s *Store) List(ctx context.Context, selection Selection, limit int64, payl
 
 // scan runs one of the searches. SENT rows have no index that leads to them.
 func scan[T any](
-	ctx context.Context, s *Store, conn *pgxpool.Conn, all selecting, row pgx.RowToFunc[T], file string, r Replay, limit int64,
+	ctx context.Context, s *Store, conn *pgxpool.Conn, all replayStatements, row pgx.RowToFunc[T], file string, r Replay, limit int64,
 ) (found []T, err error) {
 	flush, do := &pgx.Batch{}, all.render(file)
 	if r.Republish {
@@ -67,7 +67,7 @@ func scan[T any](
 	}
 	pattern := pgtype.Text{String: r.ErrorPattern, Valid: r.ErrorPattern != ""}
 	args := do.args(pgx.NamedArgs{
-		"replay": r.Request, "ids": all.keys.array(all.possible(r.IDs)), "keys": r.Keys,
+		"replay": r.Request, "ids": all.keys.array(all.validIDs(r.IDs)), "keys": r.Keys,
 		"before": r.Before, "error_pattern": pattern, "limit": limit,
 	})
 	flush.Queue(do.sql, args...).Query(func(rows pgx.Rows) (err error) {
@@ -77,11 +77,11 @@ func scan[T any](
 	return found, s.flush(ctx, conn, flush, do.version)
 }
 
-// possible are those that can be ids of the table at all.
-func (s selecting) possible(ids []string) []string {
+// validIDs drops the ids that the column's type cannot hold.
+func (s replayStatements) validIDs(ids []string) []string {
 	fits := func(string) bool { return true }
 	switch s.keys {
-	case numberKeys:
+	case numericIDs:
 		most := int64(math.MaxInt64)
 		if s.values["IDType"] == "int4" {
 			most = math.MaxInt32
@@ -90,9 +90,9 @@ func (s selecting) possible(ids []string) []string {
 			n, err := strconv.ParseInt(id, 10, 64)
 			return err == nil && n <= most && n >= -most
 		}
-	case uuidKeys:
+	case uuidIDs:
 		fits = func(id string) bool { return new(pgtype.UUID).Scan(id) == nil }
-	case textKeys:
+	case textIDs:
 	}
 	kept := make([]string, 0, len(ids))
 	for _, id := range ids {

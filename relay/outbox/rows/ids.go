@@ -7,43 +7,42 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 )
 
-// keyType is the type of the primary key, as far as it matters on the way: ids
-// are text here, whatever they are there, and travel as what they are there.
-type keyType int
+// idType is the type of the primary key. Ids are strings in Go and are sent in their own type.
+type idType int
 
 const (
-	textKeys keyType = iota
-	numberKeys
-	uuidKeys
+	textIDs idType = iota
+	numericIDs
+	uuidIDs
 )
 
-func keyTypeOf(formatted string) keyType {
+func idTypeOf(formatted string) idType {
 	switch formatted {
 	case "bigint", "integer":
-		return numberKeys
+		return numericIDs
 	case "uuid":
-		return uuidKeys
+		return uuidIDs
 	}
-	return textKeys
+	return textIDs
 }
 
 // array is the parameter for some ids. They came from the database by key.Scan,
 // so they can be parsed.
-func (k keyType) array(ids []string) any {
+func (k idType) array(ids []string) any {
 	switch k {
-	case numberKeys:
+	case numericIDs:
 		numbers := make([]int64, len(ids))
 		for i, id := range ids {
 			numbers[i], _ = strconv.ParseInt(id, 10, 64)
 		}
 		return numbers
-	case uuidKeys:
+	case uuidIDs:
 		uuids := make([]pgtype.UUID, len(ids))
 		for i, id := range ids {
 			_ = uuids[i].Scan(id)
 		}
 		return uuids
-	case textKeys:
+	case textIDs:
 	}
 	return ids
 }

@@ -13,18 +13,17 @@ import (
 // change is a guarded statement over some rows of a claim.
 type change struct {
 	statement string
-	// args follow the fence, the ids, the generations and the partition keys.
+	// args are those beyond the guard's.
 	args pgx.NamedArgs
-	// count says as what n changed rows are counted.
+	// count turns the number of changed rows into a result.
 	count func(n int) event.Settled
-	// already tells whether a row looks as this statement leaves it.
-	already func(refusedRow) bool
+	// isAlreadyApplied tells whether a row looks as this statement leaves it.
+	isAlreadyApplied func(refusedRow) bool
 	// extends: it makes claims last longer, which only the owner of the table may.
 	extends bool
 }
 
-// change runs a statement and finds out why rows were refused. Nothing is ever
-// done about a refused row beyond counting it (I2).
+// change runs a guarded statement. Rows that the guard refuses are only counted (guarantee I2).
 func (s *Store) change(ctx context.Context, c *claim, rows []int, do change) (event.Settled, error) {
 	if len(rows) == 0 {
 		return event.Settled{}, nil
@@ -37,11 +36,11 @@ func (s *Store) change(ctx context.Context, c *claim, rows []int, do change) (ev
 	if changed == len(rows) {
 		return settled, nil
 	}
-	why, err := s.explain(ctx, c, rows, changed, do)
+	why, err := s.countRefusals(ctx, c, rows, changed, do)
 	return settled.Add(why), err
 }
 
-// state is how a row looks now.
+// state is a row of row_states.sql.
 type state struct {
 	ID         key
 	Partition  pgtype.Text
@@ -70,20 +69,17 @@ func (s *Store) isReleased(r refusedRow) bool {
 	if r.now.Status.String != s.config.Mapping.Ready || r.now.Token.Valid {
 		return false
 	}
-	// Without a generation a row that nobody holds may have been through another
-	// claim; it is not ours any more, and says no more than that.
+	// Without a generation, another claim may have taken and released the row.
 	return s.config.Mapping.Generation != "" && r.now.Generation == r.generation
 }
 
-// ended makes the question whether this very claim has left a row with a status.
-func ended(status string) func(refusedRow) bool {
+// endedAs returns a test for whether this claim has given a row that status.
+func endedAs(status string) func(refusedRow) bool {
 	return func(r refusedRow) bool { return r.now.Status.String == status && r.isOurs() }
 }
 
-// explain looks once at the rows of a statement that has changed only some of
-// them, and counts the others by kind. A row that is gone is stale. The rows that
-// the statement has changed look as it leaves them, so they are taken off there.
-func (s *Store) explain(ctx context.Context, c *claim, rows []int, changed int, do change) (event.Settled, error) {
+// countRefusals reads the rows of a partly refused statement and counts the refusals by cause. A deleted row is stale.
+func (s *Store) countRefusals(ctx context.Context, c *claim, rows []int, changed int, do change) (event.Settled, error) {
 	states, err := s.states(ctx, c, rows)
 	if err != nil {
 		return event.Settled{}, err
@@ -96,7 +92,7 @@ func (s *Store) explain(ctx context.Context, c *claim, rows []int, changed int, 
 			found.token = c.fence
 		}
 		switch {
-		case there && do.already(found):
+		case there && do.isAlreadyApplied(found):
 			seen.AlreadyRecorded++
 		case there && s.isOvertaken(found):
 			seen.Overtaken++
@@ -126,7 +122,7 @@ func (s *Store) isOvertaken(r refusedRow) bool {
 
 func (s *Store) states(ctx context.Context, c *claim, rows []int) (map[Key]state, error) {
 	states := map[Key]state{}
-	err := s.with(ctx, func(ctx context.Context, conn *pgxpool.Conn, all *statements) error {
+	err := s.withConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, all *statements) error {
 		list, err := query(ctx, s, conn, pgx.RowToStructByName[state], all.get("row_states"), c.args(rows, all, nil))
 		for _, st := range list {
 			states[Key{st.ID.String(), st.Partition.String}] = st

@@ -48,11 +48,11 @@ func without(t *testing.T, statement, from, to string) string {
 	return statement[:begin] + map[bool]string{true: "true", false: ""}[begin == where+len("WHERE ")] + statement[end:]
 }
 
-// TestEveryConjunctOfTheGuardIsNeeded takes each conjunct away from each guarded
+// TestEveryGuardConditionIsNeeded takes each conjunct away from each guarded
 // statement and shows a stale write that the whole guard refuses. The table has
 // no CHECK constraints, which would make some of them redundant: see
 // docs/guides/tables.md for which.
-func TestEveryConjunctOfTheGuardIsNeeded(t *testing.T) {
+func TestEveryGuardConditionIsNeeded(t *testing.T) {
 	d := open(t, "Relayfleet", outbox.Table{Schema: "public", Name: "outbox"})
 	statements := rows.Statements(d.Table, d.Mapping, shape(t, d.Database), 10)
 	for _, name := range []string{"settle_sent", "settle_retry", "settle_failed", "release", "renew"} {

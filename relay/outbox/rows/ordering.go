@@ -18,8 +18,7 @@ type Order struct {
 	OldestPercent int
 }
 
-// Problem says what the table cannot do: order needs a number that rises with
-// every insert.
+// Problem says why the table cannot be ordered by key, which needs a number that rises with every insert.
 func (o Order) Problem(m outbox.Mapping, l Layout) *outbox.Problem {
 	column, sequence := l.Shape[m.Order()], l.Sequence
 	var why string
@@ -49,13 +48,12 @@ func (o Order) Problem(m outbox.Mapping, l Layout) *outbox.Problem {
 		"order by key needs a number that rises with every insert, and %q %s", m.Order(), why)}
 }
 
-// claimStatement is the file of the ordinary claim. Where one by priority cannot look
-// everywhere, age decides.
-func (o Order) claimStatement(r reach) string {
+// claimStatement names the claim's file. Priorities need a full scan; without one the oldest rows go first.
+func (o Order) claimStatement(r scanRange) string {
 	switch {
 	case o.ByKey:
 		return "claim_ordered"
-	case o.ByPriority && r == everywhere:
+	case o.ByPriority && r == fullScan:
 		return "claim_priority"
 	}
 	return "claim"

@@ -10,9 +10,8 @@ import (
 )
 
 const (
-	// lookAgainAfter is the wait before a claim that was not found is looked
-	// for again: the server may still be at it.
-	lookAgainAfter = time.Second
+	// searchInterval spaces the searches for a lost claim, which the server may still be running.
+	searchInterval = time.Second
 	// clockSlack widens the window in which a lost claim's leases end, against
 	// the time between the relay's clock reading and the server's.
 	clockSlack = 2 * time.Second
@@ -20,50 +19,49 @@ const (
 
 // lostClaim is a claim that may hold rows of which the relay knows nothing.
 type lostClaim struct {
-	token   string
-	started time.Time
-	lookAt  time.Time
+	token    string
+	started  time.Time
+	searchAt time.Time
 }
 
-// remember notes the tokens that the rows of a claim may have. Without a token
+// rememberLost notes the tokens that the rows of a claim may have. Without a token
 // they cannot be found, and their lease must end.
-func (s *Store) remember(t *taking) {
+func (s *Store) rememberLost(t *claimAttempt) {
 	if s.config.Mapping.ClaimToken == "" {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.mu.lost = append(s.mu.lost, lostClaim{token: t.token.String(), started: t.started})
-	if t.ask.SuspectedPoison {
-		s.mu.lost = append(s.mu.lost, lostClaim{token: t.lone().String(), started: t.started})
+	if t.request.SuspectedPoison {
+		s.mu.lost = append(s.mu.lost, lostClaim{token: t.isolatedToken().String(), started: t.started})
 	}
 }
 
-// recoverLost gives back what lost claims hold. One that was found is done
-// with, and so is one whose lease must have ended.
+// recoverLost releases the rows of claims whose response was lost.
 func (s *Store) recoverLost(ctx context.Context, conn *pgxpool.Conn, all *statements) error {
-	for _, lost := range s.lostNow() {
+	for _, lost := range s.lostClaimsDue() {
 		found, err := s.recoverClaim(ctx, conn, all, lost)
 		if err != nil {
 			return err
 		}
-		s.lookedFor(lost, found)
+		s.recordSearch(lost, found)
 		if found {
-			s.lookSince(time.Time{})
+			s.rescanFrom(time.Time{})
 		}
 	}
 	return nil
 }
 
-// lostNow forgets the claims that are over and returns those to be looked for.
-func (s *Store) lostNow() []lostClaim {
+// lostClaimsDue forgets the claims that are over and returns those to be looked for.
+func (s *Store) lostClaimsDue() []lostClaim {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
 	s.mu.lost = slices.DeleteFunc(s.mu.lost, func(l lostClaim) bool {
-		return now.Sub(l.started) > s.config.Lease+s.patience()
+		return now.Sub(l.started) > s.config.Lease+s.responseTimeout()
 	})
-	return slices.DeleteFunc(slices.Clone(s.mu.lost), func(l lostClaim) bool { return now.Before(l.lookAt) })
+	return slices.DeleteFunc(slices.Clone(s.mu.lost), func(l lostClaim) bool { return now.Before(l.searchAt) })
 }
 
 func (s *Store) recoverClaim(ctx context.Context, conn *pgxpool.Conn, all *statements, lost lostClaim) (found bool, err error) {
@@ -74,7 +72,7 @@ func (s *Store) recoverClaim(ctx context.Context, conn *pgxpool.Conn, all *state
 		names = append(names, "recover_poison")
 	}
 	for _, name := range names {
-		err = repeated(func() error {
+		err = retryOnConflict(func() error {
 			tag, err := s.run(ctx, conn, all.get(name), args)
 			found = found || tag.RowsAffected() > 0
 			return err
@@ -86,7 +84,7 @@ func (s *Store) recoverClaim(ctx context.Context, conn *pgxpool.Conn, all *state
 	return found, nil
 }
 
-func (s *Store) lookedFor(lost lostClaim, found bool) {
+func (s *Store) recordSearch(lost lostClaim, found bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	i := slices.IndexFunc(s.mu.lost, func(l lostClaim) bool { return l.token == lost.token })
@@ -95,6 +93,6 @@ func (s *Store) lookedFor(lost lostClaim, found bool) {
 	case found:
 		s.mu.lost = slices.Delete(s.mu.lost, i, i+1)
 	default:
-		s.mu.lost[i].lookAt = time.Now().Add(lookAgainAfter)
+		s.mu.lost[i].searchAt = time.Now().Add(searchInterval)
 	}
 }
