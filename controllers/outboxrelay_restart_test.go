@@ -136,7 +136,7 @@ func TestScalingHistorySurvivesRestart(t *testing.T) {
 	stop = f.startOperator()
 	got = f.waitForDecision(scaling.ScaleUpIneffective, 2)
 	require.Equal(t, until.UTC(), got.Status.Scaling.ScaleUpBlockedUntil.UTC())
-	require.Contains(t, got.Status.Scaling.Message, "the relays that were added last did not help")
+	require.Contains(t, got.Status.Scaling.Message, "the last scale-up was ineffective")
 	require.Len(t, got.Status.Scaling.Recent, 1)
 	require.True(t, got.Status.Scaling.HistoryCompleteAt.After(got.Status.Scaling.LastScaleTime.Time))
 	stop()
