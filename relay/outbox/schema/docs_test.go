@@ -25,7 +25,7 @@ func TestDocsShowCurrentDDL(t *testing.T) {
 	require.NoError(t, err)
 	text := string(data)
 	for preset, name := range tableNames {
-		text = withBlock(t, text, "<!-- "+preset+" -->", "```sql\n"+printed(t, preset, name)+"```\n")
+		text = withBlock(t, text, "<!-- test: "+preset+" -->", "```sql\n"+printed(t, preset, name)+"```\n")
 	}
 	if *rewrite {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))

@@ -1,0 +1,122 @@
+package docs
+
+import (
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+const root = "../.."
+
+func TestLinksResolve(t *testing.T) {
+	for _, page := range pages(t) {
+		withoutCode := regexp.MustCompile("`[^`]*`").ReplaceAllString(page.Prose, "")
+		for _, link := range captures(`\]\(([^):]+)\)`, withoutCode) {
+			if link[0] == '#' {
+				link = path.Base(page.Path) + link
+			}
+			checkLink(t, page.Path, path.Join(path.Dir(page.Path), link))
+		}
+	}
+}
+
+func TestPagesCitedInCodeExist(t *testing.T) {
+	for _, suffix := range []string{".go", ".sql", ".yaml", ".json"} {
+		for file, code := range files(t, suffix) {
+			for _, link := range captures(`(docs/[\w/-]+\.md(?:#[\w-]+)?)`, code) {
+				checkLink(t, file, link)
+			}
+		}
+	}
+}
+
+func TestCitedNamesExist(t *testing.T) {
+	tests := testFolders(t)
+	targets := captures(`(?m)^([a-z-]+):`, text(t, "Makefile"))
+	areas := captures(`(?m)^(\w+)\(\)`, text(t, "hack/verify"))
+	for _, page := range pages(t) {
+		for _, name := range captures(`\b((?:Test|Fuzz|Benchmark)[A-Z]\w+)`, page.Prose) {
+			if tests[name] == nil {
+				t.Errorf("%s: %s does not exist", page.Path, name)
+			}
+		}
+		for _, file := range captures("`((?:api|cmd|config|controllers|docs|hack|relay|test)/[\\w./-]+)[` ]", page.Prose) {
+			checkLink(t, page.Path, file)
+		}
+		assert.Subset(t, targets, captures("`(?:\\w+=\\S+ )*make ([a-z-]+)", page.Prose), page.Path)
+		assert.Subset(t, areas, captures("`hack/verify ([a-z_]+)", page.Prose), page.Path)
+	}
+}
+
+func TestReadmeExampleIsTheQuickstartSample(t *testing.T) {
+	blocks := parse("README.md", text(t, "README.md")).Blocks
+	i := slices.IndexFunc(blocks, func(b Block) bool { return b.Language == "yaml" })
+	require.YAMLEq(t, text(t, "config/samples/orders.yaml"), blocks[i].Code)
+}
+
+func checkLink(t *testing.T, source, link string) {
+	t.Helper()
+	file, anchor, _ := strings.Cut(link, "#")
+	if _, err := os.Stat(path.Join(root, file)); err != nil {
+		t.Errorf("%s: %s does not exist", source, file)
+	} else if anchor != "" && !slices.Contains(anchors(text(t, file)), anchor) {
+		t.Errorf("%s: %s has no heading #%s", source, file, anchor)
+	}
+}
+
+// anchors follows GitHub's rule for headings.
+func anchors(markdown string) []string {
+	punctuation := regexp.MustCompile(`[^\w -]`)
+	headings := captures(`(?m)^#+ (.*)$`, markdown)
+	for i, heading := range headings {
+		headings[i] = strings.ReplaceAll(strings.ToLower(punctuation.ReplaceAllString(heading, "")), " ", "-")
+	}
+	return headings
+}
+
+// testFolders maps each test's name to the folders that declare it.
+func testFolders(t *testing.T) map[string][]string {
+	t.Helper()
+	folders := map[string][]string{}
+	for file, code := range files(t, "_test.go") {
+		for _, name := range captures(`\nfunc ([A-Z]\w+)\(`, code) {
+			folders[name] = append(folders[name], path.Dir(file))
+		}
+	}
+	return folders
+}
+
+// captures returns the first group of every match.
+func captures(pattern, text string) (found []string) {
+	for _, match := range regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1) {
+		found = append(found, match[1])
+	}
+	return found
+}
+
+func pages(t *testing.T) []Page {
+	t.Helper()
+	all, err := Read(root)
+	require.NoError(t, err)
+	return all
+}
+
+func files(t *testing.T, suffix string) map[string]string {
+	t.Helper()
+	texts, err := readFiles(root, suffix)
+	require.NoError(t, err)
+	return texts
+}
+
+func text(t *testing.T, file string) string {
+	t.Helper()
+	data, err := os.ReadFile(path.Join(root, file))
+	require.NoError(t, err)
+	return string(data)
+}
