@@ -49,7 +49,7 @@ func TestSchemaPrintNeedsNoDatabase(t *testing.T) {
 }
 
 func TestSchemaFromAnEmptyDatabaseToOneThatServes(t *testing.T) {
-	server := postgres.StartForTest(t, postgres.Options{NotDurable: true})
+	server := postgres.StartForTest(t, postgres.Options{NotDurable: true, Settings: map[string]string{"shared_preload_libraries": "pg_stat_statements"}})
 	for _, role := range []string{"shop", "relay"} {
 		require.NoError(t, server.CreateRole(t.Context(), role))
 	}
@@ -106,8 +106,12 @@ retention: {policy: Delete}
 
 	conn, err := server.Connect(t.Context(), "shop")
 	require.NoError(t, err)
-	_, err = conn.Exec(t.Context(), "DROP INDEX outbox_queue")
+	_, err = conn.Exec(t.Context(), "DROP INDEX outbox_queue; CREATE EXTENSION pg_stat_statements")
 	require.NoError(t, err)
+	var tagged int
+	const countTagged = "SELECT count(*) FROM pg_stat_statements WHERE query LIKE $1"
+	require.NoError(t, conn.QueryRow(t.Context(), countTagged, "%/* relayfleet:unclaimable */%").Scan(&tagged))
+	require.Positive(t, tagged, "pg_stat_statements names the relay's statements")
 	require.NoError(t, conn.Close(t.Context()))
 	text, err = run(t, "schema", "check", "--config", config, "-o", "json")
 	require.NoError(t, err, "a warning is no failure")

@@ -3,6 +3,7 @@ package outbox
 import (
 	"embed"
 	"io/fs"
+	"regexp"
 	"slices"
 	"strings"
 	"text/template"
@@ -28,8 +29,11 @@ func (t Templates) Render(name string, data any) string {
 	for strings.HasPrefix(sql, "--") {
 		_, sql, _ = strings.Cut(sql, "\n")
 	}
-	return sql
+	return taggedQuery.ReplaceAllString(sql, "$0 $1")
 }
+
+// The tag is repeated after a query's first word: in PostgreSQL 18, pg_stat_statements drops leading comments.
+var taggedQuery = regexp.MustCompile(`^(/\* relayfleet:\w+ \*/)\n(SELECT|WITH|INSERT|UPDATE|DELETE)\b`)
 
 // All renders every file, sorted by name.
 func (t Templates) All(data any) []Statement {
