@@ -16,10 +16,10 @@ const (
 
 	andIsDue = "\n      AND {{template \"dueAt\" .}} <= statement_timestamp()"
 
-	guard    = store + "/sql/shared_guard.sql"
-	claim    = store + "/sql/claim.sql"
-	ordered  = store + "/sql/claim_ordered.sql"
-	suspects = store + "/sql/claim_poison.sql"
+	guard   = store + "/sql/shared_guard.sql"
+	claim   = store + "/sql/claim.sql"
+	ordered = store + "/sql/claim_ordered.sql"
+	poison  = store + "/sql/claim_poison.sql"
 )
 
 // every is a case of the suite that every store must pass.
@@ -111,7 +111,7 @@ var mutations = []mutation{
 		test{store, "TestLeaseExpiresInRelayNoLaterThanInDatabase"},
 	},
 	{
-		"a lost claim that nobody looks for",
+		"a lost claim that is never recovered",
 		overlay.Change{File: store + "/claim.go", Old: `return !pgconn.SafeToRetry(err)`, New: `return false`},
 		test{store, "TestClaimWithLostResponseIsRecovered"},
 	},
@@ -121,19 +121,19 @@ var mutations = []mutation{
 		test{store, "TestClaimWithLostResponseIsRecovered"},
 	},
 
-	// Suspects.
+	// Poison events.
 	{
-		"an ordinary claim that takes suspects",
+		"an ordinary claim that takes suspected poison events",
 		overlay.Change{File: store + "/sql/shared_row_states.sql", Old: `o.{{.Counter}} < 2`, New: `true`},
 		every("suspected poison events are claimed in shrinking batches"),
 	},
 	{
-		"suspects that come all at once",
-		overlay.Change{File: suspects, Old: `>> LEAST(attempts - 1, 30)::int4`},
+		"suspected poison events that come all at once",
+		overlay.Change{File: poison, Old: `>> LEAST(attempts - 1, 30)::int4`},
 		every("suspected poison events are claimed in shrinking batches"),
 	},
 	{
-		"suspects that are given up with their neighbours",
+		"suspected poison events that are given up with their neighbours",
 		overlay.Change{File: store + "/sql/fail_poison.sql", Old: `AND substr(o.{{.ClaimToken}}::text, 15, 1) = '8'`},
 		every("a suspected poison event is abandoned only after a claim of its own"),
 	},

@@ -8,7 +8,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/mutations/overlay"
 )
 
-// Whoever changes a line that has a mutation hears of it soon, not from `make verify`.
+// A change to a mutated line fails here, long before `make verify`.
 func TestEveryMutationFindsItsPlace(t *testing.T) {
 	for _, m := range mutations {
 		_, err := overlay.Write(t.TempDir(), "../..", m.change)

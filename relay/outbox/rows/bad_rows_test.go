@@ -14,8 +14,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// docs/guides/tables.md: varchar is as good as text. One suspect that is given up must not hold up the others because its
-// reason has no room.
+// docs/guides/tables.md: varchar is as good as text. The reason for a failed poison event must fit the column, or
+// the statement would block the other rows.
 func TestAShortColumnForErrorsHoldsUpNoSuspect(t *testing.T) {
 	d := openOrdered(t, rows.Order{})
 	database.Exec(t, d.Owner, "ALTER TABLE outbox ALTER last_error TYPE varchar(100)")

@@ -16,11 +16,11 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
-// conjuncts are the parts of the guard, and the case that each of them alone
+// conditions are the parts of the guard, and the case that each of them alone
 // refuses. Statements are cut where the golden files show them.
-var conjuncts = []struct {
+var conditions = []struct {
 	name string
-	// from and to enclose the conjunct, in a statement as it is sent.
+	// from and to enclose the condition, in a statement as it is sent.
 	from, to string
 	// is what has happened to the row; empty: another row of the same claim is meant.
 	is outboxtest.Disturbance
@@ -32,7 +32,7 @@ var conjuncts = []struct {
 	{"lease", `AND o."lease_until" >`, "clock_timestamp()", outboxtest.LeaseEnded},
 }
 
-// without cuts a conjunct out of a statement.
+// without cuts a condition out of a statement.
 func without(t *testing.T, statement, from, to string) string {
 	t.Helper()
 	where := strings.Index(statement, "WHERE")
@@ -48,7 +48,7 @@ func without(t *testing.T, statement, from, to string) string {
 	return statement[:begin] + map[bool]string{true: "true", false: ""}[begin == where+len("WHERE ")] + statement[end:]
 }
 
-// TestEveryGuardConditionIsNeeded takes each conjunct away from each guarded
+// TestEveryGuardConditionIsNeeded takes each condition away from each guarded
 // statement and shows a stale write that the whole guard refuses. The table has
 // no CHECK constraints, which would make some of them redundant: see
 // docs/guides/tables.md for which.
@@ -56,7 +56,7 @@ func TestEveryGuardConditionIsNeeded(t *testing.T) {
 	d := open(t, "Relayfleet", outbox.Table{Schema: "public", Name: "outbox"})
 	statements := rows.Statements(d.Table, d.Mapping, shape(t, d.Database), 10)
 	for _, name := range []string{"settle_sent", "settle_retry", "settle_failed", "release", "renew"} {
-		for _, c := range conjuncts {
+		for _, c := range conditions {
 			t.Run(name+" without the "+c.name, func(t *testing.T) {
 				changes := func(statement string) int64 {
 					d.Insert(t, 2)

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A snapshot is held for an hour, and a look costs 2 ms for each second of dead entries.
+// A snapshot is held for an hour, and a scan costs 2 ms for each second of dead entries.
 func TestLookbackFollowsItsBudget(t *testing.T) {
 	const claim, slowdown = 300 * time.Millisecond, 500
 	var l lookback

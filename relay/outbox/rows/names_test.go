@@ -14,8 +14,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// hostileNames are names that would like to be more than names.
-var hostileNames = []string{
+// trickyNames look like SQL, parameters or template actions.
+var trickyNames = []string{
 	`{{.Table}}`, `@token`, `/*if token*/`, `*/ OR true --`, `{ready}`, `a$1`, `o.id`, `/*end*/`, `"`, "line\nbreak", `\`, `\'`, `'; DROP TABLE x; --`, `E'`, `<guard>`, `/*table*/x`,
 	`x" WHERE pg_read_file('/etc/passwd') IS NOT NULL --`, `) WHERE (`, ` DESC`, ` ON "public"."outbox" (`, `a, b`, `$$`, `$1`, `o.status`, `}`, `{a,b}`, `%s`, "\x01", "é", `U&"\0022"`,
 }
@@ -60,7 +60,7 @@ func all(t testing.TB, table outbox.Table, m outbox.Mapping, o rows.Order) map[s
 // Whatever names and values a resource has, each statement is the same but for what stands
 // in quotes.
 func FuzzNamesAreOnlyNames(f *testing.F) {
-	for _, name := range hostileNames {
+	for _, name := range trickyNames {
 		f.Add(name, "outbox")
 		f.Add("key", name)
 	}

@@ -18,14 +18,14 @@ import (
 // leasesEnd ends all leases at this moment of the database's clock.
 const leasesEnd = "UPDATE outbox SET lease_until = clock_timestamp() WHERE status = 'INPROGRESS'"
 
-// distant is a store whose database can be cut off.
-type distant struct {
+// proxiedStore is a store whose database can be cut off.
+type proxiedStore struct {
 	*rows.Store
 	database.Database
 	*testnet.Proxy
 }
 
-func newDistant(t *testing.T) distant {
+func newProxiedStore(t *testing.T) proxiedStore {
 	t.Helper()
 	d := database.New(t)
 	direct := d
@@ -34,11 +34,11 @@ func newDistant(t *testing.T) distant {
 	d.WriteURI(t, p.URI(d.URI(d.Role)))
 	store := newStore(t, d)
 	require.Empty(t, claim(t, store, 10).Events, "it has reached its database once")
-	return distant{store, direct, p}
+	return proxiedStore{store, direct, p}
 }
 
 // outage has the leases end while the database is cut off.
-func (d distant) outage(t *testing.T) {
+func (d proxiedStore) outage(t *testing.T) {
 	t.Helper()
 	d.SetDown(true)
 	database.Exec(t, d.Owner, leasesEnd)
@@ -47,9 +47,9 @@ func (d distant) outage(t *testing.T) {
 	d.SetDown(false)
 }
 
-// Whose claim it was does not matter: nobody could reach the database.
+// The claim may be that of another relay.
 func TestALeaseThatEndsInAnOutageCostsNoAttempt(t *testing.T) {
-	d := newDistant(t)
+	d := newProxiedStore(t)
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) VALUES (gen_random_uuid())")
 	require.Len(t, claim(t, newStore(t, d.Database), 10).Events, 1)
 	for range 3 {
@@ -65,18 +65,17 @@ func TestALeaseThatEndsInAnOutageCostsNoAttempt(t *testing.T) {
 	require.Equal(t, 2, batch.Events[0].Attempts, "outside of an outage a lease that ends is a death")
 }
 
-// What was claimed three times, twice because of an outage, has had one attempt
-// only; and what an outage has ended when it was alone is not abandoned.
+// Claims that expire in an outage count no attempt, and an isolated one does not fail its event.
 func TestAnOutageAbandonsNothing(t *testing.T) {
-	d := newDistant(t)
-	suspects := event.ClaimRequest{Rows: 10, SuspectedPoison: true, MaxAttempts: 3}
+	d := newProxiedStore(t)
+	poison := event.ClaimRequest{Rows: 10, SuspectedPoison: true, MaxAttempts: 3}
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) VALUES (gen_random_uuid())")
 	for range 2 {
 		require.Len(t, claim(t, d.Store, 10).Events, 1)
 		database.Exec(t, d.Owner, leasesEnd)
 	}
 	take := func() event.Batch {
-		batch, err := d.Claim(t.Context(), suspects)
+		batch, err := d.Claim(t.Context(), poison)
 		require.NoError(t, err)
 		return batch
 	}
@@ -94,7 +93,6 @@ func TestAnOutageAbandonsNothing(t *testing.T) {
 	require.Equal(t, 1, take().Abandoned, "then it is what ended its relay")
 }
 
-// Who has locked the table keeps everybody from it.
 func TestALockOfTheTableIsAnOutage(t *testing.T) {
 	d := database.New(t)
 	config := d.Config()
@@ -111,7 +109,7 @@ func TestALockOfTheTableIsAnOutage(t *testing.T) {
 
 // An error that a row can cause is no outage.
 func TestAStatementThatFailsIsNoOutage(t *testing.T) {
-	d := newDistant(t)
+	d := newProxiedStore(t)
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) VALUES (gen_random_uuid())")
 	batch := claim(t, d.Store, 10)
 	database.Exec(t, d.Owner, `CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE EXCEPTION 'no'; END $$;
@@ -124,7 +122,7 @@ func TestAStatementThatFailsIsNoOutage(t *testing.T) {
 
 // Nor is a settle that takes until its lease is over.
 func TestAStatementThatTakesTooLongIsNoOutage(t *testing.T) {
-	d := newDistant(t)
+	d := newProxiedStore(t)
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) VALUES (gen_random_uuid())")
 	batch := claim(t, d.Store, 10)
 	database.Exec(t, d.Owner, `CREATE FUNCTION wait() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM pg_sleep(60); RETURN NEW; END $$;
