@@ -134,7 +134,7 @@ func clampFindings(codes []report.Code) []report.Code {
 func clampRates(r report.Rates) report.Rates {
 	for _, n := range []*int64{
 		&r.Published, &r.Retried, &r.Failed, &r.Released, &r.Reclaimed, &r.Stale, &r.Batches, &r.FullBatches, &r.Hinted,
-		&r.Overtaken, &r.AlreadyMine, &r.Abandoned, &r.Suspected, &r.Overloads,
+		&r.MovedByConsumer, &r.AlreadyMine, &r.PoisonFailed, &r.Suspected, &r.Overloads,
 	} {
 		*n = clampCount(*n)
 	}

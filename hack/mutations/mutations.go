@@ -67,12 +67,12 @@ var mutations = []mutation{
 	// The claim.
 	{
 		"a claim that takes living leases",
-		overlay.Change{File: store + "/sql/shared_row_states.sql", Old: `THEN o.{{.LeaseUntil}} ELSE`, New: `THEN o.{{.NextAttemptAt}} ELSE`},
+		overlay.Change{File: store + "/sql/shared_claimable.sql", Old: `THEN o.{{.LeaseUntil}} ELSE`, New: `THEN o.{{.NextAttemptAt}} ELSE`},
 		every("an unexpired lease is not claimed"),
 	},
 	{
 		"a claim that leaves ended leases alone",
-		overlay.Change{File: store + "/sql/shared_row_states.sql", Old: `{{.Unresolved}}){{if`, New: `'{READY}'){{if`},
+		overlay.Change{File: store + "/sql/shared_claimable.sql", Old: `{{.Unresolved}}){{if`, New: `'{READY}'){{if`},
 		every("an expired lease is reclaimed as the same event"),
 	},
 	{
@@ -124,7 +124,7 @@ var mutations = []mutation{
 	// Poison events.
 	{
 		"an ordinary claim that takes suspected poison events",
-		overlay.Change{File: store + "/sql/shared_row_states.sql", Old: `o.{{.Counter}} < 2`, New: `true`},
+		overlay.Change{File: store + "/sql/shared_claimable.sql", Old: `o.{{.Counter}} < 2`, New: `true`},
 		every("suspected poison events are claimed in shrinking batches"),
 	},
 	{
@@ -191,17 +191,17 @@ var mutations = []mutation{
 	// The ordered claim.
 	{
 		"an ordered claim that takes what cannot be taken",
-		overlay.Change{File: store + "/sql/shared_row_states.sql", Old: `"isQueued" .}}` + andIsDue, New: `"isQueued" .}}`},
+		overlay.Change{File: store + "/sql/shared_claimable.sql", Old: `"isQueued" .}}` + andIsDue, New: `"isQueued" .}}`},
 		test{store, "TestBlockedKeysDoNotBlockOtherKeys/whole"},
 	},
 	{
 		"an ordered claim that takes what its owner has settled meanwhile",
-		overlay.Change{File: store + "/sql/shared_row_states.sql", Old: "({{.Unresolved}})" + andIsDue, New: "({{.Unresolved}})"},
+		overlay.Change{File: store + "/sql/shared_claimable.sql", Old: "({{.Unresolved}})" + andIsDue, New: "({{.Unresolved}})"},
 		test{store, "TestConcurrentlySettledRowIsNotClaimed/whole"},
 	},
 	{
 		"a changed table that is not noticed",
-		overlay.Change{File: store + "/version.go", Old: `transaction.Queue(v.sql, v.value)`, New: `transaction.Queue(v.sql, "")`},
+		overlay.Change{File: store + "/table_change.go", Old: `transaction.Queue(v.sql, v.value)`, New: `transaction.Queue(v.sql, "")`},
 		test{store, "TestTableChangesUnderLoad/text_becomes_bytea"},
 	},
 	{

@@ -74,9 +74,9 @@ type Batch struct {
 	Isolated bool
 	// PoisonWaiting is set if suspected poison events are waiting to be claimed.
 	PoisonWaiting bool
-	// Abandoned counts the poison events that this claim marked FAILED: their last attempt was isolated and its lease
+	// PoisonFailed counts the poison events that this claim marked FAILED: their last attempt was isolated and its lease
 	// expired.
-	Abandoned int
+	PoisonFailed int
 	// Started was read from the local clock before the claim was sent, so that
 	// Started plus Lease is never later than the lease's end in the database.
 	Started time.Time
@@ -99,10 +99,10 @@ const (
 	Unknown OutcomeKind = iota
 	// Published: the broker has acknowledged the record.
 	Published
-	// Refused: a retriable error of this record.
-	Refused
-	// Rejected: a permanent error of this record, found by the broker or the relay.
-	Rejected
+	// RetriableError: a retriable error of this record.
+	RetriableError
+	// PermanentError: a permanent error of this record, found by the broker or the relay.
+	PermanentError
 	// Unsent: never sent to the broker.
 	Unsent
 )
@@ -150,25 +150,25 @@ const (
 	UnknownOutcome
 )
 
-// Settled counts the rows of a settle, release or renewal. The last three fields count unchanged rows.
-type Settled struct {
+// RowCounts counts the rows of a settle, release or renewal. The last three fields count unchanged rows.
+type RowCounts struct {
 	Sent, Retried, Failed, Released, Renewed int
 	// AlreadyRecorded: an earlier try of the statement succeeded, but its response was lost.
 	AlreadyRecorded int
-	// Overtaken: a consumer has moved the row on from INPROGRESS or SENT.
-	Overtaken int
+	// MovedByConsumer: a consumer has moved the row on from INPROGRESS or SENT.
+	MovedByConsumer int
 	// Stale: the lease has expired, or another relay has claimed the row.
 	Stale int
 }
 
-// Refused counts the rows of which nothing was recorded.
-func (s Settled) Refused() int { return s.AlreadyRecorded + s.Overtaken + s.Stale }
+// Unchanged counts the rows of which nothing was recorded.
+func (s RowCounts) Unchanged() int { return s.AlreadyRecorded + s.MovedByConsumer + s.Stale }
 
 // Add adds the counts of o.
-func (s Settled) Add(o Settled) Settled {
-	return Settled{
+func (s RowCounts) Add(o RowCounts) RowCounts {
+	return RowCounts{
 		Sent: s.Sent + o.Sent, Retried: s.Retried + o.Retried, Failed: s.Failed + o.Failed, Released: s.Released + o.Released,
-		Renewed: s.Renewed + o.Renewed, AlreadyRecorded: s.AlreadyRecorded + o.AlreadyRecorded, Overtaken: s.Overtaken + o.Overtaken, Stale: s.Stale + o.Stale,
+		Renewed: s.Renewed + o.Renewed, AlreadyRecorded: s.AlreadyRecorded + o.AlreadyRecorded, MovedByConsumer: s.MovedByConsumer + o.MovedByConsumer, Stale: s.Stale + o.Stale,
 	}
 }
 

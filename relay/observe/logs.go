@@ -23,8 +23,8 @@ func logBatches(log *slog.Logger) pipeline.Observer {
 	return func(notice any) {
 		switch n := notice.(type) {
 		case pipeline.Claimed:
-			if n.Batch.Abandoned > 0 {
-				log.Error("poison events marked FAILED after repeated relay crashes", "events", n.Batch.Abandoned)
+			if n.Batch.PoisonFailed > 0 {
+				log.Error("poison events marked FAILED after repeated relay crashes", "events", n.Batch.PoisonFailed)
 			}
 		case pipeline.Renewed:
 			if n.Rows.Stale > 0 {
@@ -33,15 +33,15 @@ func logBatches(log *slog.Logger) pipeline.Observer {
 		case pipeline.Published:
 			if kinds := countKinds(n.Outcomes); kinds[event.Published] != len(n.Batch.Events) {
 				log.Warn("batch not fully published", "events", len(n.Batch.Events),
-					"published", kinds[event.Published], "refused", kinds[event.Refused], "rejected", kinds[event.Rejected],
+					"published", kinds[event.Published], "refused", kinds[event.RetriableError], "rejected", kinds[event.PermanentError],
 					"unsent", kinds[event.Unsent], "unknown", kinds[event.Unknown], "took", n.Took.String())
 			}
 		case pipeline.PoisonSuspected:
 			log.Warn("healthy broker did not acknowledge a batch, poison event suspected", "events", len(n.Batch.Events), "error", n.Err)
 		case pipeline.Settled:
-			if n.Rows.Failed+n.Rows.Refused() > 0 {
+			if n.Rows.Failed+n.Rows.Unchanged() > 0 {
 				log.Warn("batch not fully recorded as sent", "failed", n.Rows.Failed,
-					"stale", n.Rows.Stale, "alreadyMine", n.Rows.AlreadyRecorded, "overtaken", n.Rows.Overtaken)
+					"stale", n.Rows.Stale, "alreadyMine", n.Rows.AlreadyRecorded, "overtaken", n.Rows.MovedByConsumer)
 			}
 		case pipeline.SettleFailed:
 			log.Error("outcomes not recorded, rows will be claimed again", "rows", n.Rows, "error", n.Err)

@@ -39,7 +39,7 @@ type tableGauges struct {
 
 // outcomeNames are the values of the label outcome.
 var outcomeNames = map[event.OutcomeKind]string{
-	event.Refused: "refused", event.Rejected: "rejected", event.Unknown: "unknown", event.Unsent: "unsent",
+	event.RetriableError: "refused", event.PermanentError: "rejected", event.Unknown: "unknown", event.Unsent: "unsent",
 }
 
 // NewMetrics returns metrics in a registry of their own, with those of the Go
@@ -141,7 +141,7 @@ func (m *Metrics) Observe(notice any) {
 }
 
 func (m *Metrics) onClaimed(b event.Batch, took time.Duration) {
-	m.abandoned.Add(float64(b.Abandoned))
+	m.abandoned.Add(float64(b.PoisonFailed))
 	if len(b.Events) == 0 {
 		m.emptyClaims.Inc()
 		return
@@ -161,13 +161,13 @@ func (m *Metrics) onPublished(outcomes []event.Outcome, took time.Duration) {
 	}
 }
 
-func (m *Metrics) onRecorded(done event.Settled) {
+func (m *Metrics) onRecorded(done event.RowCounts) {
 	for as, n := range map[string]int{
 		"sent": done.Sent, "retried": done.Retried, "failed": done.Failed, "released": done.Released, "renewed": done.Renewed,
 	} {
 		m.recorded.WithLabelValues(as).Add(float64(n))
 	}
-	for kind, n := range map[string]int{"stale": done.Stale, "already_mine": done.AlreadyRecorded, "overtaken": done.Overtaken} {
+	for kind, n := range map[string]int{"stale": done.Stale, "already_mine": done.AlreadyRecorded, "overtaken": done.MovedByConsumer} {
 		m.refused.WithLabelValues(kind).Add(float64(n))
 	}
 }

@@ -230,7 +230,7 @@ func arrivals(before *event.Backlog, now event.Backlog) *float64 {
 }
 
 func (t *Tracker) claimed(b event.Batch, took time.Duration) counts {
-	c := counts{rates: report.Rates{Abandoned: int64(b.Abandoned)}}
+	c := counts{rates: report.Rates{PoisonFailed: int64(b.PoisonFailed)}}
 	if len(b.Events) == 0 {
 		return c
 	}
@@ -242,10 +242,10 @@ func (t *Tracker) claimed(b event.Batch, took time.Duration) counts {
 	return c
 }
 
-func settled(done event.Settled) counts {
+func settled(done event.RowCounts) counts {
 	return counts{rates: report.Rates{
 		Published: int64(done.Sent), Retried: int64(done.Retried), Failed: int64(done.Failed),
-		Released: int64(done.Released), Stale: int64(done.Stale), Overtaken: int64(done.Overtaken), AlreadyMine: int64(done.AlreadyRecorded),
+		Released: int64(done.Released), Stale: int64(done.Stale), MovedByConsumer: int64(done.MovedByConsumer), AlreadyMine: int64(done.AlreadyRecorded),
 	}}
 }
 

@@ -46,15 +46,15 @@ func TestReportCountsLastMinute(t *testing.T) {
 			observe(ProcessStalled{Duration: 2999500 * time.Microsecond})
 			observe(ProcessStalled{Duration: time.Millisecond})
 			observe(pipeline.PoisonSuspected{Took: 80 * time.Millisecond})
-			observe(pipeline.Renewed{Rows: event.Settled{Renewed: 9, Stale: 1}})
-			observe(pipeline.Settled{Rows: event.Settled{
-				Sent: 1, Retried: 2, Failed: 3, Released: 4, AlreadyRecorded: 5, Overtaken: 6, Stale: 7,
+			observe(pipeline.Renewed{Rows: event.RowCounts{Renewed: 9, Stale: 1}})
+			observe(pipeline.Settled{Rows: event.RowCounts{
+				Sent: 1, Retried: 2, Failed: 3, Released: 4, AlreadyRecorded: 5, MovedByConsumer: 6, Stale: 7,
 			}, Took: 900 * time.Microsecond})
 		}
 		tell()
 		r := tracker.Report()
 		require.Equal(t, report.Rates{
-			Published: 1, Retried: 2, Failed: 3, Released: 4, Reclaimed: 1, Stale: 8, Overtaken: 6, AlreadyMine: 5,
+			Published: 1, Retried: 2, Failed: 3, Released: 4, Reclaimed: 1, Stale: 8, MovedByConsumer: 6, AlreadyMine: 5,
 			Suspected: 1, Batches: 1, FullBatches: 1,
 		}, r.Rates)
 		require.Equal(t, report.Latencies{
@@ -101,8 +101,8 @@ func TestPercentilesAreNeverTooSmallAndNotMuchTooLarge(t *testing.T) {
 
 func TestAbandonedEventsAreReported(t *testing.T) {
 	tracker := NewTracker(report.Report{}, 10)
-	tracker.Observe(pipeline.Claimed{Batch: event.Batch{Abandoned: 2}, Took: time.Millisecond})
-	require.EqualValues(t, 2, tracker.Report().Rates.Abandoned)
+	tracker.Observe(pipeline.Claimed{Batch: event.Batch{PoisonFailed: 2}, Took: time.Millisecond})
+	require.EqualValues(t, 2, tracker.Report().Rates.PoisonFailed)
 }
 
 func warnings(codes ...string) (findings []schema.Finding) {

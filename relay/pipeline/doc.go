@@ -17,7 +17,7 @@
 //
 // The database's clock decides when a lease ends. The relay counts from just before it sent the claim, so it never
 // assumes a later end. Sending stops at a deadline that leaves a margin for settling. Renewals move the lease and the
-// deadline, up to MaxClaim (renewal.go).
+// deadline, up to MaxClaimDuration (renewal.go).
 //
 // # Attempts and poison events
 //

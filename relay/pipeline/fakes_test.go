@@ -35,7 +35,7 @@ type fakeStore struct {
 	// claimErr, settleErr, renewErr and releaseErr answer the next calls.
 	claimErr, settleErr, renewErr, releaseErr []error
 	// renew answers a renewal in place of the store, if it is set.
-	renew func(ctx context.Context) (event.Settled, error)
+	renew func(ctx context.Context) (event.RowCounts, error)
 	// busy is set during a renewal, and contended if a settle or release overlapped one.
 	renewed         int
 	busy, contended bool
@@ -106,23 +106,23 @@ func (s *fakeStore) Claim(ctx context.Context, request event.ClaimRequest) (even
 	return b, nil
 }
 
-func (s *fakeStore) Settle(ctx context.Context, b event.Batch, settlements []event.Settlement) (event.Settled, error) {
+func (s *fakeStore) Settle(ctx context.Context, b event.Batch, settlements []event.Settlement) (event.RowCounts, error) {
 	for i, settlement := range settlements {
 		if settlement.Action != event.Leave && b.Events[i].ID == s.locked {
 			time.Sleep(2 * time.Second)
-			return event.Settled{}, &fakeError{Cause{Code: report.DatabaseFailed, Splittable: true}}
+			return event.RowCounts{}, &fakeError{Cause{Code: report.DatabaseFailed, Splittable: true}}
 		}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.contended = s.contended || s.busy
 	if s.down {
-		return event.Settled{}, errDown
+		return event.RowCounts{}, errDown
 	}
 	if err := errors.Join(ctx.Err(), next(&s.settleErr)); err != nil {
-		return event.Settled{}, err
+		return event.RowCounts{}, err
 	}
-	var done event.Settled
+	var done event.RowCounts
 	for i, settlement := range settlements {
 		id := b.Events[i].ID
 		if settlement.Action == event.Leave {
@@ -149,7 +149,7 @@ func (s *fakeStore) Settle(ctx context.Context, b event.Batch, settlements []eve
 	return done, nil
 }
 
-func (s *fakeStore) Renew(ctx context.Context, b event.Batch) (event.Settled, error) {
+func (s *fakeStore) Renew(ctx context.Context, b event.Batch) (event.RowCounts, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.renewed++
@@ -162,9 +162,9 @@ func (s *fakeStore) Renew(ctx context.Context, b event.Batch) (event.Settled, er
 		return done, err
 	}
 	if err := errors.Join(ctx.Err(), next(&s.renewErr)); err != nil {
-		return event.Settled{}, err
+		return event.RowCounts{}, err
 	}
-	var done event.Settled
+	var done event.RowCounts
 	for i := range b.Events {
 		id := b.Events[i].ID
 		if !time.Now().Before(s.held[id]) {
@@ -177,15 +177,15 @@ func (s *fakeStore) Renew(ctx context.Context, b event.Batch) (event.Settled, er
 	return done, nil
 }
 
-func (s *fakeStore) Release(ctx context.Context, b event.Batch, events []int, cause event.ReleaseCause) (event.Settled, error) {
+func (s *fakeStore) Release(ctx context.Context, b event.Batch, events []int, cause event.ReleaseCause) (event.RowCounts, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.contended = s.contended || s.busy
 	if s.down {
-		return event.Settled{}, errDown
+		return event.RowCounts{}, errDown
 	}
 	if err := errors.Join(ctx.Err(), next(&s.releaseErr)); err != nil {
-		return event.Settled{}, err
+		return event.RowCounts{}, err
 	}
 	s.causes = append(s.causes, cause)
 	for _, i := range events {
@@ -198,7 +198,7 @@ func (s *fakeStore) Release(ctx context.Context, b event.Batch, events []int, ca
 		s.released = append(s.released, id)
 		s.ready = append(s.ready, id)
 	}
-	return event.Settled{Released: len(events)}, nil
+	return event.RowCounts{Released: len(events)}, nil
 }
 
 func (s *fakeStore) Backlog(context.Context) (event.Backlog, error) {

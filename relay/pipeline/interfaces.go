@@ -13,12 +13,13 @@ type Store interface {
 	// timeout of a few tens of seconds.
 	Claim(ctx context.Context, request event.ClaimRequest) (event.Batch, error)
 	// Settle records one settlement per event of b. It is safe to retry: recorded rows count as AlreadyRecorded.
-	Settle(ctx context.Context, b event.Batch, s []event.Settlement) (event.Settled, error)
+	Settle(ctx context.Context, b event.Batch, s []event.Settlement) (event.RowCounts, error)
 	// Renew restarts the lease of b and counts lost rows. It must not read payloads or headers, which a worker may
 	// drop concurrently.
-	Renew(ctx context.Context, b event.Batch) (event.Settled, error)
+	Renew(ctx context.Context, b event.Batch) (event.RowCounts, error)
 	// Release returns the events with these indexes to the table and refunds their attempt.
-	Release(ctx context.Context, b event.Batch, events []int, cause event.ReleaseCause) (event.Settled, error)
+	// With UnknownOutcome it only refunds: the rows stay claimed until their lease expires.
+	Release(ctx context.Context, b event.Batch, events []int, cause event.ReleaseCause) (event.RowCounts, error)
 	// Backlog samples the table.
 	Backlog(ctx context.Context) (event.Backlog, error)
 }

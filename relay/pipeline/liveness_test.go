@@ -32,7 +32,7 @@ func TestLiveDuringLongSend(t *testing.T) {
 		f := newFixture(10)
 		f.publisher.took = time.Hour
 		c := f.config()
-		c.MaxClaim = 2 * time.Minute
+		c.MaxClaimDuration = 2 * time.Minute
 		f.pipeline = New(c)
 		stop := f.start(t)
 		for range 300 {

@@ -41,11 +41,11 @@ type (
 		Err   error
 	}
 	// Renewed follows a lease renewal, including one that found the claim lost.
-	Renewed struct{ Rows event.Settled }
+	Renewed struct{ Rows event.RowCounts }
 	// Settled follows each settle or release.
 	Settled struct {
 		Batch event.Batch
-		Rows  event.Settled
+		Rows  event.RowCounts
 		Took  time.Duration
 	}
 	// SettleFailed counts rows that could not be settled or released in time and will be claimed again.

@@ -39,11 +39,11 @@ func (d *outageDetector) sawUnknown(b event.Batch) (unrelated bool) {
 
 // brokerIsHealthy is called after unknown outcomes. Two unrelated batches in a row mean an outage, unless this one
 // consists of suspected poison events. Otherwise the health check decides.
-func (p *Pipeline) brokerIsHealthy(work context.Context, leased *leasedBatch) bool {
+func (p *Pipeline) brokerIsHealthy(workCtx context.Context, leased *leasedBatch) bool {
 	if p.outageDetector.sawUnknown(leased.batch) && !leased.poison {
 		return false
 	}
-	ctx, cancel := context.WithDeadline(work, leased.leaseEnd().Add(-settings.MinMargin))
+	ctx, cancel := context.WithDeadline(workCtx, leased.leaseEnd().Add(-settings.MinMargin))
 	defer cancel()
 	return runCheck(ctx, p.config.CheckBroker) == nil
 }

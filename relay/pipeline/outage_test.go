@@ -188,7 +188,7 @@ func TestOtherWorkersSuccessDoesNotRuleOutOutage(t *testing.T) {
 }
 
 func TestOnlyPublishedEventResetsOutageDetector(t *testing.T) {
-	for kind, leaseEnd := range map[event.OutcomeKind]bool{event.Published: true, event.Refused: false, event.Unsent: false} {
+	for kind, leaseEnd := range map[event.OutcomeKind]bool{event.Published: true, event.RetriableError: false, event.Unsent: false} {
 		synctest.Test(t, func(t *testing.T) {
 			f := newFixture(1)
 			f.pipeline.outageDetector.sawUnknown(event.Batch{})

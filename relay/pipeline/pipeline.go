@@ -25,8 +25,8 @@ type Config struct {
 	BatchSize int
 	// MaxBytes bounds the payloads that the relay holds; unset: 32 MiB.
 	MaxBytes int64
-	// MaxClaim is how long a claim is renewed at most; unset: it is not renewed.
-	MaxClaim time.Duration
+	// MaxClaimDuration is how long a claim is renewed at most; unset: it is not renewed.
+	MaxClaimDuration time.Duration
 	// Ordered preserves the order of each key's events when settling and releasing.
 	Ordered bool
 	Retry   RetryPolicy
@@ -110,7 +110,7 @@ func (p *Pipeline) BrokerAvailable() bool { return p.broker.isHealthy() }
 
 // Run works until ctx ends, then finishes the batches in flight.
 func (p *Pipeline) Run(ctx context.Context) {
-	work, endWork := p.workContext(ctx)
+	workCtx, endWork := p.workContext(ctx)
 	defer endWork()
 
 	var background, stages sync.WaitGroup
@@ -122,12 +122,12 @@ func (p *Pipeline) Run(ctx context.Context) {
 	defer endOwnership()
 	background.Go(func() { p.keepOwnership(owning) })
 
-	claimer := &claimer{Pipeline: p, releaseBatch: func(leased *leasedBatch) { p.releaseBatch(work, leased) }}
+	claimer := &claimer{Pipeline: p, releaseBatch: func(leased *leasedBatch) { p.releaseBatch(workCtx, leased) }}
 	stages.Go(func() { claimer.run(ctx) })
 	for i, publisher := range p.config.Publishers {
 		done := make(chan sentBatch)
-		stages.Go(func() { p.runWorker(work, publisher, p.workers[i].sending, done) })
-		stages.Go(func() { p.runSettler(work, p.workers[i].settling, done) })
+		stages.Go(func() { p.runWorker(workCtx, publisher, p.workers[i].sending, done) })
+		stages.Go(func() { p.runSettler(workCtx, p.workers[i].settling, done) })
 	}
 	stages.Wait()
 	endOwnership()
@@ -136,13 +136,13 @@ func (p *Pipeline) Run(ctx context.Context) {
 
 // workContext outlives ctx by the grace period.
 func (p *Pipeline) workContext(ctx context.Context) (context.Context, context.CancelFunc) {
-	work, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	workCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() {
 		p.stopping.Store(true)
 		timer := time.AfterFunc(p.config.Grace, cancel)
-		context.AfterFunc(work, func() { timer.Stop() })
+		context.AfterFunc(workCtx, func() { timer.Stop() })
 	})
-	return work, func() { stop(); cancel() }
+	return workCtx, func() { stop(); cancel() }
 }
 
 func (p *Pipeline) checkBroker(ctx context.Context) error {

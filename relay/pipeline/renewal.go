@@ -41,7 +41,7 @@ func (p *Pipeline) startRenewal(ctx context.Context, b event.Batch, poison bool)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	leased.cancelRenewal = cancel
 	p.inFlight.begin(b)
-	if p.config.MaxClaim > b.Lease {
+	if p.config.MaxClaimDuration > b.Lease {
 		leased.renewing.Go(func() { p.renew(ctx, leased) })
 	}
 	return leased
@@ -59,10 +59,10 @@ func (leased *leasedBatch) leaseEnd() time.Time {
 	return leased.end
 }
 
-// renew restarts the lease at each third of it, up to MaxClaim. The first third counts from the start of the
+// renew restarts the lease at each third of it, up to MaxClaimDuration. The first third counts from the start of the
 // claim, so a slow claim is renewed at once. One lost row ends the sending of the whole batch.
 func (p *Pipeline) renew(ctx context.Context, leased *leasedBatch) {
-	last := leased.batch.Started.Add(p.config.MaxClaim - leased.batch.Lease)
+	last := leased.batch.Started.Add(p.config.MaxClaimDuration - leased.batch.Lease)
 	wait := time.Until(leased.batch.Started.Add(leased.batch.Lease / renewalsPerLease))
 	for Sleep(ctx, wait) == nil && !leased.deadline.Passed() && !time.Now().After(last) {
 		renewed, err := p.renewOnce(ctx, leased)
@@ -77,7 +77,7 @@ func (p *Pipeline) renew(ctx context.Context, leased *leasedBatch) {
 	}
 }
 
-func (p *Pipeline) renewOnce(ctx context.Context, leased *leasedBatch) (event.Settled, error) {
+func (p *Pipeline) renewOnce(ctx context.Context, leased *leasedBatch) (event.RowCounts, error) {
 	bounded, cancel := context.WithDeadline(ctx, leased.leaseEnd())
 	defer cancel()
 	begun := time.Now()

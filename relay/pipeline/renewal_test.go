@@ -17,7 +17,7 @@ func runSlowSend(t *testing.T, f *fixture, took time.Duration, change func(*Conf
 	t.Helper()
 	f.publisher.took = took
 	c := f.config()
-	c.MaxClaim = 4 * f.store.lease
+	c.MaxClaimDuration = 4 * f.store.lease
 	on(&c, func(n Published) { sent = n.Took })
 	if change != nil {
 		change(&c)
@@ -56,7 +56,7 @@ func TestNoClaimOutlivesMaxClaim(t *testing.T) {
 func TestLostClaimEndsSendWithoutTrippingBreaker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(3)
-		f.store.renew = func(context.Context) (event.Settled, error) { return event.Settled{Renewed: 2, Stale: 1}, nil }
+		f.store.renew = func(context.Context) (event.RowCounts, error) { return event.RowCounts{Renewed: 2, Stale: 1}, nil }
 		failures := 0
 		sent := runSlowSend(t, f, time.Hour, func(c *Config) {
 			on(c, func(BreakerTripped) { failures++ })
@@ -72,8 +72,8 @@ func TestLostClaimEndsSendWithoutTrippingBreaker(t *testing.T) {
 func TestFinishedRowsDoNotEndSend(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(3)
-		f.store.renew = func(context.Context) (event.Settled, error) {
-			return event.Settled{Renewed: 1, AlreadyRecorded: 1, Overtaken: 1}, nil
+		f.store.renew = func(context.Context) (event.RowCounts, error) {
+			return event.RowCounts{Renewed: 1, AlreadyRecorded: 1, MovedByConsumer: 1}, nil
 		}
 		sent := runSlowSend(t, f, 60*time.Second, nil)
 		require.Equal(t, 60*time.Second, sent)
@@ -94,7 +94,7 @@ func TestFailedRenewalIsRetried(t *testing.T) {
 func TestSendsEndWhenNoRenewalSucceedsUntilTheMargin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(3)
-		f.store.renew = func(context.Context) (event.Settled, error) { return event.Settled{}, errors.New("reset") }
+		f.store.renew = func(context.Context) (event.RowCounts, error) { return event.RowCounts{}, errors.New("reset") }
 		sent := runSlowSend(t, f, time.Hour, nil)
 		require.Equal(t, 25*time.Second, sent)
 	})
@@ -106,12 +106,12 @@ func TestRenewedLeaseCountsFromRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(3)
 		calls := 0
-		f.store.renew = func(context.Context) (event.Settled, error) {
+		f.store.renew = func(context.Context) (event.RowCounts, error) {
 			if calls++; calls > 1 {
-				return event.Settled{}, errors.New("reset")
+				return event.RowCounts{}, errors.New("reset")
 			}
 			time.Sleep(4 * time.Second)
-			return event.Settled{Renewed: 3}, nil
+			return event.RowCounts{Renewed: 3}, nil
 		}
 		sent := runSlowSend(t, f, time.Hour, nil)
 		require.InDelta(t, 10+25, sent.Seconds(), 1, "begun after 10 s, and cut at the margin of that lease")
@@ -133,10 +133,10 @@ func TestSlowClaimIsRenewedAtOnce(t *testing.T) {
 func TestHangingRenewalDoesNotDelaySettle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(3)
-		f.store.renew = func(ctx context.Context) (event.Settled, error) {
+		f.store.renew = func(ctx context.Context) (event.RowCounts, error) {
 			<-ctx.Done()
 			time.Sleep(time.Millisecond) // It ends a little later than it is told to.
-			return event.Settled{}, ctx.Err()
+			return event.RowCounts{}, ctx.Err()
 		}
 		paused := 0
 		runSlowSend(t, f, 15*time.Second, func(c *Config) { on(c, func(BreakerTripped) { paused++ }) })
@@ -162,7 +162,7 @@ func TestRenewalContinuesDuringShutdown(t *testing.T) {
 		f.store.lease = 5 * time.Second
 		f.publisher.took = 9 * time.Second
 		c := f.config()
-		c.MaxClaim = 20 * time.Second
+		c.MaxClaimDuration = 20 * time.Second
 		f.pipeline = New(c)
 		stop := f.start(t)
 		time.Sleep(time.Second)

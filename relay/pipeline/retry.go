@@ -35,9 +35,9 @@ func (p RetryPolicy) plan(a event.Capabilities, b event.Batch, outcomes []event.
 		switch outcomes[i].Kind {
 		case event.Published:
 			result.settlements[i] = event.Settlement{Action: event.Sent}
-		case event.Refused:
+		case event.RetriableError:
 			result.settlements[i] = p.afterRefusal(a, e, outcomes[i].Reason, jitter())
-		case event.Rejected:
+		case event.PermanentError:
 			result.settlements[i] = p.afterRejection(a, outcomes[i].Reason)
 		case event.Unsent:
 			result.unsent = append(result.unsent, i)

@@ -36,7 +36,7 @@ func TestJitterTakesAtMostATenthOffAndNeverExceedsTheCap(t *testing.T) {
 
 func TestRetryPolicyWithMissingCapabilities(t *testing.T) {
 	old := event.Event{Attempts: 50, Age: 100 * time.Hour}
-	refused, rejected := event.Outcome{Kind: event.Refused, Reason: "why"}, event.Outcome{Kind: event.Rejected, Reason: "why"}
+	refused, rejected := event.Outcome{Kind: event.RetriableError, Reason: "why"}, event.Outcome{Kind: event.PermanentError, Reason: "why"}
 	for name, tc := range map[string]struct {
 		capable event.Capabilities
 		event   event.Event
@@ -122,8 +122,8 @@ func TestFailedNeedsAttemptsAndAge(t *testing.T) {
 func TestEachOutcomeHasItsSettlement(t *testing.T) {
 	outcomes := []event.Outcome{
 		{Kind: event.Published},
-		{Kind: event.Refused, Reason: "later"},
-		{Kind: event.Rejected, Reason: "never"},
+		{Kind: event.RetriableError, Reason: "later"},
+		{Kind: event.PermanentError, Reason: "never"},
 		{Kind: event.Unsent},
 		{Kind: event.Unknown},
 	}

@@ -19,32 +19,32 @@ const (
 )
 
 // runSettler records the outcomes of one worker.
-func (p *Pipeline) runSettler(work context.Context, settling *watchdog, done <-chan sentBatch) {
+func (p *Pipeline) runSettler(workCtx context.Context, settling *watchdog, done <-chan sentBatch) {
 	for sent := range done {
 		settling.begin(sent.leaseEnd().Add(minSettleTime + SettleGrace))
-		p.settleOne(work, sent)
+		p.settleOne(workCtx, sent)
 		settling.end()
 	}
 }
 
-func (p *Pipeline) settleOne(work context.Context, sent sentBatch) {
+func (p *Pipeline) settleOne(workCtx context.Context, sent sentBatch) {
 	defer p.inFlight.end(sent.batch)
 	sent.stopRenewal()
 	todo := p.config.Retry.plan(p.config.Capabilities, sent.batch, sent.outcomes, sent.suspectedPoison, rand.Float64)
-	p.settlePlanned(work, sent.leasedBatch, todo.settlements)
-	p.release(work, sent.leasedBatch, todo.unsent, p.unsentCause())
-	p.release(work, sent.leasedBatch, todo.unknown, event.UnknownOutcome)
+	p.settlePlanned(workCtx, sent.leasedBatch, todo.settlements)
+	p.release(workCtx, sent.leasedBatch, todo.unsent, p.unsentCause())
+	p.release(workCtx, sent.leasedBatch, todo.unknown, event.UnknownOutcome)
 }
 
 // releaseBatch releases a batch that no worker has started.
-func (p *Pipeline) releaseBatch(work context.Context, leased *leasedBatch) {
+func (p *Pipeline) releaseBatch(workCtx context.Context, leased *leasedBatch) {
 	defer p.inFlight.end(leased.batch)
 	leased.stopRenewal()
 	all := make([]int, len(leased.batch.Events))
 	for i := range all {
 		all[i] = i
 	}
-	p.release(work, leased, all, event.Stopping)
+	p.release(workCtx, leased, all, event.Stopping)
 }
 
 func (p *Pipeline) unsentCause() event.ReleaseCause {
@@ -55,14 +55,14 @@ func (p *Pipeline) unsentCause() event.ReleaseCause {
 }
 
 // settlePlanned records each action separately, so that an error leaves no recorded outcome uncounted.
-func (p *Pipeline) settlePlanned(work context.Context, leased *leasedBatch, s []event.Settlement) {
+func (p *Pipeline) settlePlanned(workCtx context.Context, leased *leasedBatch, s []event.Settlement) {
 	var parts [][]int
 	for _, action := range []event.Action{event.Sent, event.Retry, event.Fail} {
 		if some := indexes(s, action); len(some) > 0 {
 			parts = append(parts, some)
 		}
 	}
-	p.record(work, leased, parts, func(ctx context.Context, events []int) (event.Settled, error) {
+	p.record(workCtx, leased, parts, func(ctx context.Context, events []int) (event.RowCounts, error) {
 		if len(events) == len(s) {
 			return p.config.Store.Settle(ctx, leased.batch, s)
 		}
@@ -84,22 +84,22 @@ func indexes(s []event.Settlement, action event.Action) []int {
 	return found
 }
 
-func (p *Pipeline) release(work context.Context, leased *leasedBatch, events []int, cause event.ReleaseCause) {
+func (p *Pipeline) release(workCtx context.Context, leased *leasedBatch, events []int, cause event.ReleaseCause) {
 	if len(events) == 0 {
 		return
 	}
 	if cause == event.Stopping && p.config.Ordered {
 		cause = event.Outage // Outage keeps the due time, and with it the order of the key.
 	}
-	p.record(work, leased, [][]int{events}, func(ctx context.Context, events []int) (event.Settled, error) {
+	p.record(workCtx, leased, [][]int{events}, func(ctx context.Context, events []int) (event.RowCounts, error) {
 		return p.config.Store.Release(ctx, leased.batch, events, cause)
 	})
 }
 
 // record retries do for each part until it succeeds or the lease ends. Giving up is safe: the rows are claimed
 // again.
-func (p *Pipeline) record(work context.Context, leased *leasedBatch, parts [][]int, do func(ctx context.Context, events []int) (event.Settled, error)) {
-	ctx, cancel := settleContext(work, leased.leaseEnd())
+func (p *Pipeline) record(workCtx context.Context, leased *leasedBatch, parts [][]int, do func(ctx context.Context, events []int) (event.RowCounts, error)) {
+	ctx, cancel := settleContext(workCtx, leased.leaseEnd())
 	defer cancel()
 	wait := firstSettleWait
 	for len(parts) > 0 {
@@ -168,12 +168,12 @@ func postpone(events []event.Event, failed int, others [][]int) [][]int {
 }
 
 // settleContext ends with the lease or SettleGrace after work, whichever is first.
-func settleContext(work context.Context, end time.Time) (context.Context, context.CancelFunc) {
+func settleContext(workCtx context.Context, end time.Time) (context.Context, context.CancelFunc) {
 	if soonest := time.Now().Add(minSettleTime); end.Before(soonest) {
 		end = soonest
 	}
-	ctx, cancel := context.WithDeadline(context.WithoutCancel(work), end)
-	stop := context.AfterFunc(work, func() {
+	ctx, cancel := context.WithDeadline(context.WithoutCancel(workCtx), end)
+	stop := context.AfterFunc(workCtx, func() {
 		timer := time.AfterFunc(SettleGrace, cancel)
 		context.AfterFunc(ctx, func() { timer.Stop() })
 	})

@@ -18,14 +18,14 @@ type sentBatch struct {
 }
 
 // runWorker publishes claimed batches and passes them to its settler.
-func (p *Pipeline) runWorker(work context.Context, publisher Publisher, sending *watchdog, done chan<- sentBatch) {
+func (p *Pipeline) runWorker(workCtx context.Context, publisher Publisher, sending *watchdog, done chan<- sentBatch) {
 	defer close(done)
 	for leased := range p.claimed {
 		sent := sentBatch{leasedBatch: leased, outcomes: allUnsent(leased.batch)}
 		// Sending during a known outage would only use up the lease.
 		if p.broker.isHealthy() {
-			sending.begin(leased.batch.Started.Add(max(p.config.MaxClaim, leased.batch.Lease)))
-			sent = p.publishOnce(work, publisher, leased)
+			sending.begin(leased.batch.Started.Add(max(p.config.MaxClaimDuration, leased.batch.Lease)))
+			sent = p.publishOnce(workCtx, publisher, leased)
 			sending.end()
 		}
 		p.inFlight.dropPayloads(leased.batch)
@@ -33,9 +33,9 @@ func (p *Pipeline) runWorker(work context.Context, publisher Publisher, sending 
 	}
 }
 
-func (p *Pipeline) publishOnce(work context.Context, publisher Publisher, leased *leasedBatch) sentBatch {
+func (p *Pipeline) publishOnce(workCtx context.Context, publisher Publisher, leased *leasedBatch) sentBatch {
 	b, begin := leased.batch, time.Now()
-	outcomes, err := publisher.Publish(work, b, leased.deadline)
+	outcomes, err := publisher.Publish(workCtx, b, leased.deadline)
 	if len(outcomes) != len(b.Events) {
 		err = fmt.Errorf("publish: %d outcomes for %d events: %w", len(outcomes), len(b.Events), err)
 		outcomes = make([]event.Outcome, len(b.Events))
@@ -49,9 +49,9 @@ func (p *Pipeline) publishOnce(work context.Context, publisher Publisher, leased
 		if hasKind(outcomes, event.Published) {
 			p.outageDetector.sawPublished()
 		}
-	case work.Err() != nil || leased.lost.Load():
+	case workCtx.Err() != nil || leased.lost.Load():
 		// A shutdown or a lost claim ended the send; the broker did not fail.
-	case hasKind(outcomes, event.Unknown) && p.brokerIsHealthy(work, leased):
+	case hasKind(outcomes, event.Unknown) && p.brokerIsHealthy(workCtx, leased):
 		sent.suspectedPoison = true
 		p.observe(PoisonSuspected{Batch: b, Took: took, Err: err})
 	default:

@@ -15,9 +15,9 @@ import (
 type Class int
 
 const (
-	// ClassUnknown: the records may have been appended. The batch is retried with the same sequence number. If the
+	// ClassMaybeAppended: the records may have been appended. The batch is retried with the same sequence number. If the
 	// outcome stays unknown, the rows keep their lease. Unlisted errors have this class.
-	ClassUnknown Class = iota
+	ClassMaybeAppended Class = iota
 	// ClassEvent: a bad record prevented the append. Only that record's event uses up an attempt.
 	ClassEvent
 	// ClassBroker: the cluster could not append. The batch is retried for RetryFor. Then the rows are released without
@@ -49,27 +49,27 @@ type classification struct {
 var errorCodes = map[sarama.KError]classification{
 	// Caused by a record.
 	sarama.ErrMessageSizeTooLarge: {
-		class: ClassEvent, kind: event.Rejected, reason: "the record is larger than the topic allows",
+		class: ClassEvent, kind: event.PermanentError, reason: "the record is larger than the topic allows",
 	},
 	sarama.ErrMessageSetSizeTooLarge: {
-		class: ClassEvent, kind: event.Rejected, reason: "the record is larger than a segment of the topic",
+		class: ClassEvent, kind: event.PermanentError, reason: "the record is larger than a segment of the topic",
 	},
 	sarama.ErrInvalidRecord: {
-		class: ClassEvent, kind: event.Rejected, reason: "the broker finds the record invalid",
+		class: ClassEvent, kind: event.PermanentError, reason: "the broker finds the record invalid",
 	},
 	// Retried later, because upgrading the topic's format fixes it.
 	sarama.ErrUnsupportedForMessageFormat: {
-		class: ClassEvent, kind: event.Refused, reason: "the topic's message format does not allow the record",
+		class: ClassEvent, kind: event.RetriableError, reason: "the topic's message format does not allow the record",
 	},
 
 	// Unknown outcome. A leader also returns the first three if it appended and then lost its leadership, its log or
 	// its followers.
-	sarama.ErrNotLeaderForPartition:        {class: ClassUnknown, code: BrokerFailed},
-	sarama.ErrKafkaStorageError:            {class: ClassUnknown, code: BrokerFailed},
-	sarama.ErrNotEnoughReplicasAfterAppend: {class: ClassUnknown, code: BrokerFailed},
-	sarama.ErrRequestTimedOut:              {class: ClassUnknown, code: BrokerFailed},
-	sarama.ErrUnknown:                      {class: ClassUnknown, code: BrokerFailed},
-	sarama.ErrNetworkException:             {class: ClassUnknown, code: Unreachable},
+	sarama.ErrNotLeaderForPartition:        {class: ClassMaybeAppended, code: BrokerFailed},
+	sarama.ErrKafkaStorageError:            {class: ClassMaybeAppended, code: BrokerFailed},
+	sarama.ErrNotEnoughReplicasAfterAppend: {class: ClassMaybeAppended, code: BrokerFailed},
+	sarama.ErrRequestTimedOut:              {class: ClassMaybeAppended, code: BrokerFailed},
+	sarama.ErrUnknown:                      {class: ClassMaybeAppended, code: BrokerFailed},
+	sarama.ErrNetworkException:             {class: ClassMaybeAppended, code: Unreachable},
 
 	// Not appended: the cluster is unavailable.
 	sarama.ErrNotEnoughReplicas:               {class: ClassBroker, code: BrokerFailed},
@@ -130,19 +130,19 @@ func classify(err error) classification {
 		if v, ok := errorCodes[code]; ok {
 			return v
 		}
-		return classification{class: ClassUnknown, code: BrokerFailed}
+		return classification{class: ClassMaybeAppended, code: BrokerFailed}
 	case isTLS(err):
 		return classification{class: ClassConfig, code: TLSFailed}
 	case errors.As(err, new(handshakeError)):
 		return classification{class: ClassBroker, code: TLSFailed}
 	case errors.As(err, &encoding):
-		return classification{class: ClassEvent, kind: event.Rejected, reason: "the record does not fit into a request"}
+		return classification{class: ClassEvent, kind: event.PermanentError, reason: "the record does not fit into a request"}
 	case errors.As(err, &unsent), isConnectError(err):
 		return classification{class: ClassBroker, code: Unreachable}
 	case errors.Is(err, sarama.ErrIncompleteResponse):
-		return classification{class: ClassUnknown, code: BrokerFailed}
+		return classification{class: ClassMaybeAppended, code: BrokerFailed}
 	default:
-		return classification{class: ClassUnknown, code: Unreachable}
+		return classification{class: ClassMaybeAppended, code: Unreachable}
 	}
 }
 

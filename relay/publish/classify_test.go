@@ -35,20 +35,20 @@ func TestClassify(t *testing.T) {
 		{sarama.PacketEncodingError{Info: "too large"}, ClassEvent, ""},
 		{unsentError{sarama.PacketEncodingError{Info: "too large"}}, ClassEvent, ""},
 
-		{sarama.ErrNotLeaderForPartition, ClassUnknown, BrokerFailed},
-		{sarama.ErrKafkaStorageError, ClassUnknown, BrokerFailed},
-		{sarama.ErrNotEnoughReplicasAfterAppend, ClassUnknown, BrokerFailed},
-		{sarama.ErrRequestTimedOut, ClassUnknown, BrokerFailed},
-		{sarama.ErrUnknown, ClassUnknown, BrokerFailed},
-		{sarama.ErrNetworkException, ClassUnknown, Unreachable},
-		{sarama.KError(32000), ClassUnknown, BrokerFailed},
-		{sarama.ErrIncompleteResponse, ClassUnknown, BrokerFailed},
-		{sarama.PacketDecodingError{Info: "nonsense"}, ClassUnknown, Unreachable},
-		{io.EOF, ClassUnknown, Unreachable},
-		{reset, ClassUnknown, Unreachable},
-		{context.DeadlineExceeded, ClassUnknown, Unreachable},
-		{errTimeout, ClassUnknown, Unreachable},
-		{errors.New("never heard of"), ClassUnknown, Unreachable},
+		{sarama.ErrNotLeaderForPartition, ClassMaybeAppended, BrokerFailed},
+		{sarama.ErrKafkaStorageError, ClassMaybeAppended, BrokerFailed},
+		{sarama.ErrNotEnoughReplicasAfterAppend, ClassMaybeAppended, BrokerFailed},
+		{sarama.ErrRequestTimedOut, ClassMaybeAppended, BrokerFailed},
+		{sarama.ErrUnknown, ClassMaybeAppended, BrokerFailed},
+		{sarama.ErrNetworkException, ClassMaybeAppended, Unreachable},
+		{sarama.KError(32000), ClassMaybeAppended, BrokerFailed},
+		{sarama.ErrIncompleteResponse, ClassMaybeAppended, BrokerFailed},
+		{sarama.PacketDecodingError{Info: "nonsense"}, ClassMaybeAppended, Unreachable},
+		{io.EOF, ClassMaybeAppended, Unreachable},
+		{reset, ClassMaybeAppended, Unreachable},
+		{context.DeadlineExceeded, ClassMaybeAppended, Unreachable},
+		{errTimeout, ClassMaybeAppended, Unreachable},
+		{errors.New("never heard of"), ClassMaybeAppended, Unreachable},
 
 		{sarama.ErrNotEnoughReplicas, ClassBroker, BrokerFailed},
 		{sarama.ErrLeaderNotAvailable, ClassBroker, BrokerFailed},
@@ -113,7 +113,7 @@ func TestThePageOfFailedEventsKnowsTheWords(t *testing.T) {
 func TestClassificationsAreComplete(t *testing.T) {
 	for code, v := range errorCodes {
 		if v.class == ClassEvent {
-			require.Contains(t, []event.OutcomeKind{event.Refused, event.Rejected}, v.kind, "%v", code)
+			require.Contains(t, []event.OutcomeKind{event.RetriableError, event.PermanentError}, v.kind, "%v", code)
 			require.NotEmpty(t, v.reason, "%v", code)
 		} else {
 			require.NotEmpty(t, v.code, "%v", code)

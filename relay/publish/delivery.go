@@ -34,8 +34,8 @@ type delivery struct {
 // queue holds the remaining chunks of one partition, in order.
 type queue struct {
 	target topicPartition
-	// isEventTopic is false for the fleet's topic.
-	isEventTopic bool
+	// isTopicOverride is false for the fleet's topic.
+	isTopicOverride bool
 	// limit is the topic's maximum batch size in bytes.
 	limit  int
 	chunks []*chunk
@@ -51,7 +51,7 @@ func newDelivery(c Config, events []event.Event, refusals refusedTopics) *delive
 	for i := range events {
 		d.outcomes[i].Kind = event.Unsent
 		if why := events[i].Invalid; why != "" {
-			d.outcomes[i] = event.Outcome{Kind: event.Rejected, Reason: why}
+			d.outcomes[i] = event.Outcome{Kind: event.PermanentError, Reason: why}
 		}
 	}
 	return d
@@ -155,7 +155,7 @@ func (d *delivery) refreshTopics(ctx context.Context, s *session, queues []*queu
 	}
 	failed := s.refresh(ctx, slices.Sorted(maps.Keys(names)))
 	for _, q := range queues {
-		if err := failed[q.target.topic]; q.isEventTopic && err != nil && isTopicError(err) {
+		if err := failed[q.target.topic]; q.isTopicOverride && err != nil && isTopicError(err) {
 			d.giveUp(failure{q, err})
 		}
 	}
@@ -177,7 +177,7 @@ func (d *delivery) shouldRetry(f failure) bool {
 // giveUp empties a queue. Its unsent events stay Unsent, unless the broker refused their event topic.
 func (d *delivery) giveUp(f failure) {
 	unsent := d.drain(f.queue)
-	if f.queue.isEventTopic && isBrokerError(f.err) && classify(f.err).class != ClassEvent {
+	if f.queue.isTopicOverride && isBrokerError(f.err) && classify(f.err).class != ClassEvent {
 		d.refuse(f.queue.target, unsent, f.err)
 	} else {
 		d.recordProblem("send", f.err)

@@ -10,7 +10,7 @@
 //
 //   - Appended: the events are Published.
 //   - Refused because of a record: the broker names the record, or the chunk is bisected to find it. That event is
-//     Rejected or Refused, and the others are sent again.
+//     a PermanentError or RetriableError, and the others are sent again.
 //   - Any other error: the chunk is retried with fresh metadata until RetryFor or the deadline ends.
 //
 // Retries keep their partitions, even if the topic has grown.
@@ -29,8 +29,8 @@
 // # Event failures and broker failures
 //
 // Outcomes describe events. The error, a Problem, describes the broker or the fleet's topic. A broker failure never
-// makes an event Refused or Rejected. An event topic is a topic that a row names instead of the fleet's. If it is
-// missing or forbidden, only its events are Refused (event_topics.go). Topics are never created.
+// makes an event fail. An event topic is a topic that a row names instead of the fleet's. If it is
+// missing or forbidden, only its events get a RetriableError (event_topics.go). Topics are never created.
 //
 // # Memory
 //

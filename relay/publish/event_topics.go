@@ -15,11 +15,11 @@ import (
 func (d *delivery) unusable(name string) (event.Outcome, bool) {
 	switch {
 	case name == "":
-		return event.Outcome{Kind: event.Rejected, Reason: "the event names no topic, and the fleet has none"}, true
+		return event.Outcome{Kind: event.PermanentError, Reason: "the event names no topic, and the fleet has none"}, true
 	case name == d.config.Topic:
 		return event.Outcome{}, false
 	case !isLegalName(name):
-		return event.Outcome{Kind: event.Rejected, Reason: "the event's own topic has an invalid name"}, true
+		return event.Outcome{Kind: event.PermanentError, Reason: "the event's own topic has an invalid name"}, true
 	default:
 		return d.refusals.of(topicPartition{name, wholeTopic})
 	}
@@ -81,15 +81,15 @@ func isTopicError(err error) bool {
 	return isBrokerError(err) && (code == TopicMissing || code == TopicForbidden) && !errors.Is(err, sarama.ErrClusterAuthorizationFailed)
 }
 
-// eventTopicOutcome is always Refused, which is retried later: the topic may yet be created or fixed.
+// eventTopicOutcome is always a RetriableError: the topic may yet be created or fixed.
 func eventTopicOutcome(err error) event.Outcome {
 	switch classify(err).code {
 	case TopicMissing:
-		return event.Outcome{Kind: event.Refused, Reason: "the event's own topic does not exist"}
+		return event.Outcome{Kind: event.RetriableError, Reason: "the event's own topic does not exist"}
 	case TopicForbidden:
-		return event.Outcome{Kind: event.Refused, Reason: "the broker does not let the relay write to the event's own topic"}
+		return event.Outcome{Kind: event.RetriableError, Reason: "the broker does not let the relay write to the event's own topic"}
 	default:
-		return event.Outcome{Kind: event.Refused, Reason: "the event's own topic cannot be written to now: " + brokerReason(err)}
+		return event.Outcome{Kind: event.RetriableError, Reason: "the event's own topic cannot be written to now: " + brokerReason(err)}
 	}
 }
 

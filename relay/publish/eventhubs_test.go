@@ -72,7 +72,7 @@ func TestEventHubsLimitsAreKept(t *testing.T) {
 			require.NoError(t, p.Redirect(t.Context(), cluster.ListenAddrs(), event.NewDeadline(time.Now().Add(timeout))))
 			outcomes, err := publishBatch(t, p, batch)
 			require.NoError(t, err)
-			require.Equal(t, event.Rejected, outcomes[0].Kind)
+			require.Equal(t, event.PermanentError, outcomes[0].Kind)
 			require.Contains(t, outcomes[0].Reason, "request limit")
 			requireAll(t, event.Published, outcomes[1:])
 			require.ElementsMatch(t, eventIDs(batch)[1:], ids(consume(t, cluster.ListenAddrs(), fleetTopic)))

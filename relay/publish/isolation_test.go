@@ -17,8 +17,8 @@ import (
 
 func TestPoisonIsIsolated(t *testing.T) {
 	for code, kind := range map[*kerr.Error]event.OutcomeKind{
-		kerr.InvalidRecord:               event.Rejected,
-		kerr.UnsupportedForMessageFormat: event.Refused,
+		kerr.InvalidRecord:               event.PermanentError,
+		kerr.UnsupportedForMessageFormat: event.RetriableError,
 	} {
 		t.Run(code.Message, func(t *testing.T) {
 			cluster := newCluster(t)
@@ -71,7 +71,7 @@ func TestNamedRecordNeedsNoBisecting(t *testing.T) {
 	}
 	outcomes, err := publishBatch(t, p, batch)
 	require.NoError(t, err)
-	require.Equal(t, event.Rejected, outcomes[3].Kind)
+	require.Equal(t, event.PermanentError, outcomes[3].Kind)
 	require.Equal(t, 7, count(outcomes, event.Published))
 	require.Equal(t, 2, requests)
 }
@@ -109,7 +109,7 @@ func TestOneOversizeAmongAHundred(t *testing.T) {
 			batch.Events[40].Payload = filler(2 << 20)
 			outcomes, err := publishBatch(t, p, batch)
 			require.NoError(t, err)
-			require.Equal(t, event.Rejected, outcomes[40].Kind)
+			require.Equal(t, event.PermanentError, outcomes[40].Kind)
 			require.Equal(t, 99, count(outcomes, event.Published))
 		})
 	}
@@ -129,7 +129,7 @@ func TestOversizeCostsFewRequests(t *testing.T) {
 				batch.Events[437].Payload = noise(size)
 				outcomes, err := publishBatch(t, p, batch)
 				require.NoError(t, err)
-				require.Equal(t, event.Rejected, outcomes[437].Kind)
+				require.Equal(t, event.PermanentError, outcomes[437].Kind)
 				require.Equal(t, 999, count(outcomes, event.Published))
 				t.Logf("%d requests", produced.Hits())
 				if compression != settings.CompressionNone { // Without compression the others do not fit either.

@@ -103,7 +103,7 @@ func realOversize(t *testing.T, c *kafka.Cluster) {
 	for range 2 {
 		outcomes, err := publishBatch(t, p, batch)
 		require.NoError(t, err)
-		require.Equal(t, event.Rejected, outcomes[40].Kind)
+		require.Equal(t, event.PermanentError, outcomes[40].Kind)
 		require.Equal(t, 99, count(outcomes, event.Published))
 		// Makes the producer's cached limit stale for the second batch.
 		require.NoError(t, c.Admin().ConfigureTopic("narrow", map[string]string{"max.message.bytes": "1000"}))
@@ -146,8 +146,8 @@ func realNamedRecord(t *testing.T, c *kafka.Cluster) {
 	batch.Events[17].Key, batch.Events[71].Key = nil, nil
 	outcomes, err := publishBatch(t, p, batch)
 	require.NoError(t, err)
-	require.Equal(t, event.Rejected, outcomes[17].Kind)
-	require.Equal(t, event.Rejected, outcomes[71].Kind)
+	require.Equal(t, event.PermanentError, outcomes[17].Kind)
+	require.Equal(t, event.PermanentError, outcomes[71].Kind)
 	require.Contains(t, outcomes[71].Reason, "Compacted topic cannot accept message without key")
 	require.Equal(t, 98, count(outcomes, event.Published))
 	require.Len(t, consume(t, c.Addresses(), "compacted"), 98)

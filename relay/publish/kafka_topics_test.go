@@ -40,7 +40,7 @@ func TestRealTopics(t *testing.T) {
 		batch.Events[i].Topic = topics[i%len(topics)]
 	}
 	want := map[string]event.OutcomeKind{
-		"": event.Published, "not.there": event.Refused, "secret": event.Refused, "readonly": event.Refused, "not/a/name": event.Rejected,
+		"": event.Published, "not.there": event.RetriableError, "secret": event.RetriableError, "readonly": event.RetriableError, "not/a/name": event.PermanentError,
 	}
 	for range 20 {
 		outcomes, err := publishBatch(t, p, batch)

@@ -14,7 +14,7 @@ import (
 
 func (c Config) blocksKey(o event.Outcome) bool {
 	switch o.Kind {
-	case event.Refused, event.Unknown, event.Rejected:
+	case event.RetriableError, event.Unknown, event.PermanentError:
 		return c.Ordered
 	case event.Published, event.Unsent:
 	}

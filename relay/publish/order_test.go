@@ -24,7 +24,7 @@ func TestUnpublishedEventBlocksLaterEventsOfItsKey(t *testing.T) {
 	tooLarge := func(e *event.Event) { e.Payload = filler(2 << 20) }
 	invalid := func(e *event.Event) { e.Invalid = "headers is not a JSON object" }
 	elsewhere := func(e *event.Event) { e.Topic = "not.there" }
-	published, rejected, refused, unsent := event.Published, event.Rejected, event.Refused, event.Unsent
+	published, rejected, refused, unsent := event.Published, event.PermanentError, event.RetriableError, event.Unsent
 	for name, tc := range map[string]struct {
 		spoil func(*event.Event)
 		is    event.OutcomeKind
@@ -65,7 +65,7 @@ func TestBisectingKeepsTheOrder(t *testing.T) {
 	outcomes, err := publishBatch(t, p, batch)
 	require.NoError(t, err)
 	requireAll(t, event.Published, outcomes[:120])
-	require.Equal(t, event.Rejected, outcomes[120].Kind)
+	require.Equal(t, event.PermanentError, outcomes[120].Kind)
 	requireAll(t, event.Unsent, outcomes[121:])
 	got := ids(consume(t, cluster.ListenAddrs(), fleetTopic))
 	require.Equal(t, eventIDs(event.Batch{Events: batch.Events[:120]}), got)
@@ -88,7 +88,7 @@ func TestPossiblyAppendedEventIsNotBlocked(t *testing.T) {
 		{ID: "refused", Key: []byte("k"), Topic: other, Payload: []byte("POISON")}, {ID: "in", Key: []byte("k")},
 	}})
 	require.NoError(t, err)
-	require.Equal(t, event.Rejected, outcomes[0].Kind)
+	require.Equal(t, event.PermanentError, outcomes[0].Kind)
 	require.Equal(t, event.Published, outcomes[1].Kind)
 	require.Equal(t, []string{"in"}, ids(consume(t, cluster.ListenAddrs(), fleetTopic)))
 }
@@ -109,7 +109,7 @@ func TestRefusalDoesNotAffectResultOfOtherTopic(t *testing.T) {
 	}}
 	outcomes, err := publishBatch(t, p, batch)
 	require.NoError(t, err)
-	require.Equal(t, event.Rejected, outcomes[0].Kind)
+	require.Equal(t, event.PermanentError, outcomes[0].Kind)
 	requireAll(t, event.Published, outcomes[1:])
 	require.Equal(t, []string{"sent with it", "sent later"}, ids(consume(t, cluster.ListenAddrs(), single)))
 }

@@ -44,7 +44,7 @@ func (d *delivery) plan(ctx context.Context, s *session, p *partitioner) {
 	}
 	for _, to := range order {
 		limit := topics[to.topic].limit
-		d.queues = append(d.queues, &queue{target: to, isEventTopic: to.topic != d.config.Topic, limit: limit, chunks: d.makeChunks(indexes[to], limit)})
+		d.queues = append(d.queues, &queue{target: to, isTopicOverride: to.topic != d.config.Topic, limit: limit, chunks: d.makeChunks(indexes[to], limit)})
 	}
 	d.removeBlocked()
 }
@@ -54,7 +54,7 @@ func (d *delivery) rejectOversize() {
 	for i, record := range d.records {
 		if record != nil && recordSize(record) > d.config.maxRequestBytes {
 			reason := fmt.Sprintf("the record exceeds the broker's request limit of %d bytes", d.config.maxRequestBytes)
-			d.outcomes[i] = event.Outcome{Kind: event.Rejected, Reason: reason + largeHeaderHint(record)}
+			d.outcomes[i] = event.Outcome{Kind: event.PermanentError, Reason: reason + largeHeaderHint(record)}
 		}
 	}
 }

@@ -87,7 +87,7 @@ func TestInvalidEventsAreNotSent(t *testing.T) {
 	batch.Events[3].Invalid = "the headers are not an object of strings"
 	outcomes, err := publishBatch(t, p, batch)
 	require.NoError(t, err)
-	require.Equal(t, event.Outcome{Kind: event.Rejected, Reason: batch.Events[3].Invalid}, outcomes[3])
+	require.Equal(t, event.Outcome{Kind: event.PermanentError, Reason: batch.Events[3].Invalid}, outcomes[3])
 	require.Equal(t, 9, count(outcomes, event.Published))
 	require.Len(t, consume(t, cluster.ListenAddrs(), fleetTopic), 9)
 
@@ -95,7 +95,7 @@ func TestInvalidEventsAreNotSent(t *testing.T) {
 	alone := newProducer(t, []string{testnet.UnusedAddress(t)})
 	outcomes, err = publishBatch(t, alone, event.Batch{Events: batch.Events[3:4]})
 	require.NoError(t, err)
-	require.Equal(t, event.Rejected, outcomes[0].Kind)
+	require.Equal(t, event.PermanentError, outcomes[0].Kind)
 }
 
 func TestLargePayloads(t *testing.T) {
@@ -156,7 +156,7 @@ func TestCompressibleOversize(t *testing.T) {
 	batch.Events[0].Payload = noise(3 << 20)
 	outcomes, err := publishBatch(t, p, batch)
 	require.NoError(t, err)
-	require.Equal(t, event.Rejected, outcomes[0].Kind)
+	require.Equal(t, event.PermanentError, outcomes[0].Kind)
 	require.Equal(t, event.Published, outcomes[1].Kind)
 }
 
@@ -169,7 +169,7 @@ func TestRecordAboveRequestLimitIsRejected(t *testing.T) {
 	outcomes, err := publishBatch(t, p, batch)
 	require.NoError(t, err)
 	require.Equal(t, event.Published, outcomes[0].Kind)
-	require.Equal(t, event.Rejected, outcomes[1].Kind)
+	require.Equal(t, event.PermanentError, outcomes[1].Kind)
 }
 
 // Events without a key use all partitions, in few batches.

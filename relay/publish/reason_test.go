@@ -14,7 +14,7 @@ import (
 )
 
 func TestBrokerErrorsRejectNoEvent(t *testing.T) {
-	for code, ownTopic := range map[*kerr.Error]event.OutcomeKind{kerr.PolicyViolation: event.Unsent, kerr.InvalidTopicException: event.Refused} {
+	for code, ownTopic := range map[*kerr.Error]event.OutcomeKind{kerr.PolicyViolation: event.Unsent, kerr.InvalidTopicException: event.RetriableError} {
 		cluster := newCluster(t, kfake.SeedTopics(1, "own"))
 		p := newProducer(t, cluster.ListenAddrs(), shortRetries)
 		fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Err: code, Count: -1})
@@ -38,12 +38,12 @@ func TestBrokerReasonReachesTheOutcome(t *testing.T) {
 		kind    event.OutcomeKind
 		want    string
 	}{
-		{refusal{ErrorCode: kerr.InvalidRecord.Code, ErrorRecords: named, ErrorMessage: new("batch")}, event.Rejected, ": unknown schema"},
-		{refusal{ErrorCode: kerr.InvalidRecord.Code, ErrorMessage: &unprintable}, event.Rejected, ": a ? [redacted]xx"},
-		{refusal{ErrorCode: kerr.InvalidRecord.Code}, event.Rejected, "it has no key"},
-		{refusal{ErrorCode: kerr.MessageTooLarge.Code}, event.Rejected, `header "baggage" has 1007 bytes`},
-		{refusal{ErrorCode: kerr.PolicyViolation.Code, ErrorRecords: named}, event.Refused, ": unknown schema"},
-		{refusal{ErrorCode: kerr.InvalidTopicException.Code, ErrorMessage: new("migrating")}, event.Refused, ": migrating"},
+		{refusal{ErrorCode: kerr.InvalidRecord.Code, ErrorRecords: named, ErrorMessage: new("batch")}, event.PermanentError, ": unknown schema"},
+		{refusal{ErrorCode: kerr.InvalidRecord.Code, ErrorMessage: &unprintable}, event.PermanentError, ": a ? [redacted]xx"},
+		{refusal{ErrorCode: kerr.InvalidRecord.Code}, event.PermanentError, "it has no key"},
+		{refusal{ErrorCode: kerr.MessageTooLarge.Code}, event.PermanentError, `header "baggage" has 1007 bytes`},
+		{refusal{ErrorCode: kerr.PolicyViolation.Code, ErrorRecords: named}, event.RetriableError, ": unknown schema"},
+		{refusal{ErrorCode: kerr.InvalidTopicException.Code, ErrorMessage: new("migrating")}, event.RetriableError, ": migrating"},
 	} {
 		cluster := newCluster(t, kfake.SeedTopics(1, "own"), kfake.EnableSASL(), kfake.Superuser("PLAIN", "relay", secretWord))
 		cluster.ControlKey(kmsg.Produce.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {

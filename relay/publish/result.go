@@ -57,7 +57,7 @@ func (d *delivery) applyResult(s *session, result chunkResult) error {
 		return nil
 	}
 	switch v := classify(result.err); {
-	case v.class == ClassUnknown:
+	case v.class == ClassMaybeAppended:
 		if !c.mayBeAppended {
 			c.mayBeAppended = true
 			d.setOutcome(c.events, event.Outcome{Kind: event.Unknown})
@@ -68,7 +68,7 @@ func (d *delivery) applyResult(s *session, result chunkResult) error {
 		q.chunks[0] = d.rechunk(c.events)
 		return nil
 	case errors.Is(result.err, sarama.ErrPolicyViolation) && len(namedRecords(result.block, len(c.events))) > 0:
-		d.isolate(q, result, event.Outcome{Kind: event.Refused, Reason: "the record violates a policy of the broker"})
+		d.isolate(q, result, event.Outcome{Kind: event.RetriableError, Reason: "the record violates a policy of the broker"})
 		return nil
 	case v.class == ClassEvent:
 		d.isolate(q, result, event.Outcome{Kind: v.kind, Reason: v.reason})

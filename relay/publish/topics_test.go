@@ -67,7 +67,7 @@ func TestUnusableEventTopicRefusesOnlyItsEvents(t *testing.T) {
 	for i, o := range outcomes {
 		switch topics[i%len(topics)] {
 		case "no.such.topic", "forbidden", "degraded":
-			require.Equal(t, event.Refused, o.Kind, "event %d", i)
+			require.Equal(t, event.RetriableError, o.Kind, "event %d", i)
 			require.NotEmpty(t, o.Reason)
 		default:
 			require.Equal(t, event.Published, o.Kind, "event %d", i)
@@ -84,7 +84,7 @@ func TestEventTopicCreatedLaterIsFound(t *testing.T) {
 	batch := event.Batch{Events: []event.Event{{ID: "1", Topic: "late"}}}
 	outcomes, err := publishBatch(t, p, batch)
 	require.NoError(t, err)
-	require.Equal(t, event.Refused, outcomes[0].Kind)
+	require.Equal(t, event.RetriableError, outcomes[0].Kind)
 	require.Eventually(t, func() bool {
 		outcomes, err = publishBatch(t, p, batch)
 		return err == nil && outcomes[0].Kind == event.Published
@@ -121,7 +121,7 @@ func TestTopicRefusalsAreCached(t *testing.T) {
 		for i, o := range outcomes {
 			want := event.Published
 			if i%5 < 3 {
-				want = event.Refused
+				want = event.RetriableError
 			}
 			require.Equal(t, want, o.Kind, "event %d: %s", i, o.Reason)
 		}
@@ -149,7 +149,7 @@ func TestNoFleetTopic(t *testing.T) {
 	outcomes, err := publishBatch(t, p, batch)
 	require.NoError(t, err)
 	require.Equal(t, 19, count(outcomes, event.Published))
-	require.Equal(t, event.Rejected, outcomes[7].Kind)
+	require.Equal(t, event.PermanentError, outcomes[7].Kind)
 
 	// The probe fails without a producer id.
 	cluster.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.InitProducerID}, Err: kerr.ClusterAuthorizationFailed, Count: -1})
@@ -210,8 +210,8 @@ func TestInvalidTopicName(t *testing.T) {
 	}
 	outcomes, err := publishBatch(t, p, batch)
 	require.NoError(t, err)
-	require.Equal(t, event.Refused, outcomes[0].Kind, "a legal name is retried")
-	requireAll(t, event.Rejected, outcomes[1:4])
+	require.Equal(t, event.RetriableError, outcomes[0].Kind, "a legal name is retried")
+	requireAll(t, event.PermanentError, outcomes[1:4])
 }
 
 // Only the events of the leaderless partition stay Unsent.

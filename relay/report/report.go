@@ -139,18 +139,18 @@ type Backlog struct {
 
 // Rates count what this relay did in the last minute, row by row.
 type Rates struct {
-	Published   int64 `json:"published"`
-	Retried     int64 `json:"retried"`
-	Failed      int64 `json:"failed"`
-	Released    int64 `json:"released"`
-	Reclaimed   int64 `json:"reclaimed"`
-	Stale       int64 `json:"stale"`
-	Overtaken   int64 `json:"overtaken"`
-	AlreadyMine int64 `json:"alreadyMine"`
-	Abandoned   int64 `json:"abandoned"`
-	Suspected   int64 `json:"suspected"`
-	Batches     int64 `json:"batches"`
-	FullBatches int64 `json:"fullBatches"`
+	Published       int64 `json:"published"`
+	Retried         int64 `json:"retried"`
+	Failed          int64 `json:"failed"`
+	Released        int64 `json:"released"`
+	Reclaimed       int64 `json:"reclaimed"`
+	Stale           int64 `json:"stale"`
+	MovedByConsumer int64 `json:"overtaken"`
+	AlreadyMine     int64 `json:"alreadyMine"`
+	PoisonFailed    int64 `json:"abandoned"`
+	Suspected       int64 `json:"suspected"`
+	Batches         int64 `json:"batches"`
+	FullBatches     int64 `json:"fullBatches"`
 	// Hinted counts wake-ups by a notification.
 	Hinted int64 `json:"hinted"`
 	// Overloads counts statement timeouts and errors for insufficient database resources.
@@ -162,7 +162,7 @@ func (r Rates) Add(o Rates) Rates {
 	return Rates{
 		Published: r.Published + o.Published, Retried: r.Retried + o.Retried, Failed: r.Failed + o.Failed,
 		Released: r.Released + o.Released, Reclaimed: r.Reclaimed + o.Reclaimed, Stale: r.Stale + o.Stale,
-		Overtaken: r.Overtaken + o.Overtaken, AlreadyMine: r.AlreadyMine + o.AlreadyMine, Abandoned: r.Abandoned + o.Abandoned,
+		MovedByConsumer: r.MovedByConsumer + o.MovedByConsumer, AlreadyMine: r.AlreadyMine + o.AlreadyMine, PoisonFailed: r.PoisonFailed + o.PoisonFailed,
 		Suspected: r.Suspected + o.Suspected,
 		Batches:   r.Batches + o.Batches, FullBatches: r.FullBatches + o.FullBatches, Hinted: r.Hinted + o.Hinted,
 		Overloads: r.Overloads + o.Overloads,
@@ -172,8 +172,8 @@ func (r Rates) Add(o Rates) Rates {
 // Scaled extrapolates the total of number relays to n relays.
 func (r Rates) Scaled(n, number int64) Rates {
 	for _, count := range []*int64{
-		&r.Published, &r.Retried, &r.Failed, &r.Released, &r.Reclaimed, &r.Stale, &r.Overtaken, &r.AlreadyMine,
-		&r.Abandoned, &r.Suspected, &r.Batches, &r.FullBatches, &r.Hinted, &r.Overloads,
+		&r.Published, &r.Retried, &r.Failed, &r.Released, &r.Reclaimed, &r.Stale, &r.MovedByConsumer, &r.AlreadyMine,
+		&r.PoisonFailed, &r.Suspected, &r.Batches, &r.FullBatches, &r.Hinted, &r.Overloads,
 	} {
 		*count = *count * n / number
 	}

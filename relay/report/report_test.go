@@ -31,8 +31,8 @@ func TestTheLargestReportFits(t *testing.T) {
 			HeldBack: big, Inserted: &most, ActiveKeys: &big, TableBytes: &most, SpareConnections: &most,
 		},
 		Rates: Rates{
-			Published: big, Retried: big, Failed: big, Released: big, Reclaimed: big, Stale: big, Overtaken: big,
-			AlreadyMine: big, Abandoned: big, Suspected: big, Batches: big, FullBatches: big, Hinted: big, Overloads: big,
+			Published: big, Retried: big, Failed: big, Released: big, Reclaimed: big, Stale: big, MovedByConsumer: big,
+			AlreadyMine: big, PoisonFailed: big, Suspected: big, Batches: big, FullBatches: big, Hinted: big, Overloads: big,
 		},
 		Latencies: Latencies{ClaimMillis: slow, SendMillis: slow, SettleMillis: slow}, StandstillMillis: big,
 	})

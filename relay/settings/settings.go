@@ -90,8 +90,8 @@ func (r Retry) Backoff() time.Duration { return seconds(r.BackoffSeconds) }
 // MaxBackoff is MaxBackoffSeconds.
 func (r Retry) MaxBackoff() time.Duration { return seconds(r.MaxBackoffSeconds) }
 
-// MaxClaim is MaxClaimSeconds.
-func (s Settings) MaxClaim() time.Duration { return seconds(s.MaxClaimSeconds) }
+// MaxClaimDuration is MaxClaimSeconds.
+func (s Settings) MaxClaimDuration() time.Duration { return seconds(s.MaxClaimSeconds) }
 
 // MaxAge is MaxAgeSeconds.
 func (r Retry) MaxAge() time.Duration {

@@ -208,7 +208,7 @@ func (f *Fleet) newestSent(ctx context.Context, s *System) (id int64, err error)
 
 func (f *Fleet) checker(s *System) load.Checker {
 	return load.Checker{
-		Tables: f.Tables, Faults: f.Faults, Lease: s.Lease, MaxClaim: maxClaimLeases * s.Lease, Ordered: f.Ordered,
+		Tables: f.Tables, Faults: f.Faults, Lease: s.Lease, MaxClaimDuration: maxClaimLeases * s.Lease, Ordered: f.Ordered,
 		Repartitioned: f.repartitioned, MayFail: f.mayFail,
 	}
 }

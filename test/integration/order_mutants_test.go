@@ -17,7 +17,7 @@ import (
 
 // Without a part of either half of the order the load of the other tests finds it broken.
 func TestMutantsOfTheOrderAreSeen(t *testing.T) {
-	const claim, due = "relay/outbox/rows/sql/claim_ordered.sql", "relay/outbox/rows/sql/shared_row_states.sql"
+	const claim, due = "relay/outbox/rows/sql/claim_ordered.sql", "relay/outbox/rows/sql/shared_claimable.sql"
 	const publisher = "relay/publish/order.go"
 	for name, mutant := range map[string]overlay.Change{
 		"a claim that takes what is in flight":     {File: due, Old: "THEN o.{{.LeaseUntil}} ELSE", New: "THEN o.{{.NextAttemptAt}} ELSE"},

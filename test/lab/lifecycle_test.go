@@ -86,7 +86,7 @@ func TestPermanentFailureIsVisibleAndNotReclaimed(t *testing.T) {
 			require.True(t, ok)
 			settled, err := w.store.Settle(t.Context(), w.batch, []event.Settlement{{Action: event.Fail, Reason: "larger than the topic allows"}})
 			require.NoError(t, err)
-			require.Equal(t, event.Settled{Failed: 1}, settled)
+			require.Equal(t, event.RowCounts{Failed: 1}, settled)
 			require.Equal(t, "FAILED", b.readState(t, id).status)
 			require.Contains(t, b.readState(t, id).all, "larger than the topic allows")
 			backlog, err := w.store.Backlog(t.Context())
@@ -140,7 +140,7 @@ func TestConsumerStatusIsNeverOverwritten(t *testing.T) {
 	for range 2 {
 		settled, err := w.store.Settle(t.Context(), w.batch, []event.Settlement{{Action: event.Sent}})
 		require.NoError(t, err)
-		require.Equal(t, event.Settled{Overtaken: 1}, settled)
+		require.Equal(t, event.RowCounts{MovedByConsumer: 1}, settled)
 	}
 	require.Equal(t, consuming, b.readState(t, early).status)
 	require.Equal(t, int64(1), move(early, consuming, consumed))

@@ -151,7 +151,7 @@ func (m *machine) claimPoisonRows(r *rapid.T) {
 	want := m.claimSuspectedPoison(h.order, limit)
 	batch, err := h.store.Claim(m.t.Context(), event.ClaimRequest{Rows: limit, SuspectedPoison: true, MaxAttempts: maxAttempts})
 	require.NoError(r, err)
-	require.Equal(r, abandoned, batch.Abandoned)
+	require.Equal(r, abandoned, batch.PoisonFailed)
 	require.ElementsMatch(r, ids(want), eventIDs(batch))
 	require.Equal(r, len(want) == 1, batch.Isolated)
 	m.recordClaim(r, h, batch)
@@ -224,12 +224,12 @@ func (m *machine) settleRows(r *rapid.T) {
 	}
 	settled, err := h.store.Settle(m.t.Context(), c.batch, settlements)
 	require.NoError(r, err)
-	requireSettled(r, event.Settled{Sent: counts[event.Sent], Retried: counts[event.Retry], Failed: counts[event.Fail]}, refused, settled)
+	requireSettled(r, event.RowCounts{Sent: counts[event.Sent], Retried: counts[event.Retry], Failed: counts[event.Fail]}, refused, settled)
 }
 
-func requireSettled(r *rapid.T, want event.Settled, refused int, got event.Settled) {
-	require.Equal(r, refused, got.Refused(), "%+v", got)
-	got.Stale, got.AlreadyRecorded, got.Overtaken = 0, 0, 0
+func requireSettled(r *rapid.T, want event.RowCounts, refused int, got event.RowCounts) {
+	require.Equal(r, refused, got.Unchanged(), "%+v", got)
+	got.Stale, got.AlreadyRecorded, got.MovedByConsumer = 0, 0, 0
 	require.Equal(r, want, got)
 }
 
@@ -249,7 +249,7 @@ func (m *machine) releaseRows(r *rapid.T) {
 	}
 	settled, err := h.store.Release(m.t.Context(), c.batch, named, cause)
 	require.NoError(r, err)
-	requireSettled(r, event.Settled{Released: released}, len(named)-released, settled)
+	requireSettled(r, event.RowCounts{Released: released}, len(named)-released, settled)
 }
 
 func (m *machine) renew(r *rapid.T) {
@@ -266,7 +266,7 @@ func (m *machine) renew(r *rapid.T) {
 	}
 	settled, err := h.store.Renew(m.t.Context(), c.batch)
 	require.NoError(r, err)
-	requireSettled(r, event.Settled{Renewed: renewed}, len(c.rows)-renewed, settled)
+	requireSettled(r, event.RowCounts{Renewed: renewed}, len(c.rows)-renewed, settled)
 }
 
 // expire ends some leases, as stalls and crashes do.

@@ -79,7 +79,7 @@ func childRelay(ctx context.Context) error {
 		producers = append(producers, p)
 	}
 	config := pipeline.Config{
-		Store: store, Capabilities: store.Capabilities(), BatchSize: s.Setup.Batch, Ordered: s.Setup.Ordered, MaxClaim: 4 * shortLease,
+		Store: store, Capabilities: store.Capabilities(), BatchSize: s.Setup.Batch, Ordered: s.Setup.Ordered, MaxClaimDuration: 4 * shortLease,
 		CheckDatabase: func(ctx context.Context) error { return db.Pool().Ping(ctx) }, CheckBroker: producers[s.Setup.Workers].Probe,
 		Diagnose: relay.Diagnose,
 		Retry:    pipeline.RetryPolicy{MaxAttempts: 1000, Backoff: 10 * time.Millisecond, MaxBackoff: 100 * time.Millisecond},

@@ -29,9 +29,9 @@ type Checker struct {
 	Faults *Faults
 	// Lease is the relays' lease. A fault explains only events sent within a lease of it.
 	Lease time.Duration
-	// MaxClaim is how long a relay may hold a row, including renewals. A fault that long after a delivery can still
+	// MaxClaimDuration is how long a relay may hold a row, including renewals. A fault that long after a delivery can still
 	// prevent the settle. The default is Lease.
-	MaxClaim time.Duration
+	MaxClaimDuration time.Duration
 	// Ordered makes the order within each key part of the verdict.
 	Ordered bool
 	// Repartitioned counts changes of the topic's partition count. Each may move a key to another partition.
@@ -67,8 +67,8 @@ type Verdict struct {
 	OutOfOrder, PassedBy, Skipped int64
 	// Scattered keys are in several partitions, between which there is no order.
 	Scattered int64
-	// Overtaken is the longest time by which an event trailed a later one of any key. No guarantee limits it.
-	Overtaken time.Duration
+	// MovedByConsumer is the longest time by which an event trailed a later one of any key. No guarantee limits it.
+	MovedByConsumer time.Duration
 	// MaySkip is copied from the Checker.
 	MaySkip bool
 }
@@ -77,7 +77,7 @@ type Verdict struct {
 func (c Checker) Check(ctx context.Context) (Verdict, error) {
 	v := Verdict{MayFail: c.MayFail, MaySkip: c.MaySkip}
 	err := c.Tables.pool.QueryRow(ctx, c.Tables.sql(checkSQL)).Scan(&v.Committed, &v.Received, &v.Lost, &v.LostEvents,
-		&v.Phantoms, &v.PhantomEvents, &v.Unsent, &v.Failed, &v.Corrupt, &v.StaleWrites, &v.Overtaken)
+		&v.Phantoms, &v.PhantomEvents, &v.Unsent, &v.Failed, &v.Corrupt, &v.StaleWrites, &v.MovedByConsumer)
 	if err != nil {
 		return Verdict{}, fmt.Errorf("check: %w", err)
 	}
@@ -102,7 +102,7 @@ func (c Checker) duplicates(ctx context.Context) ([]Duplicate, error) {
 	if faults == nil {
 		faults = &Faults{}
 	}
-	claim := max(c.Lease, c.MaxClaim)
+	claim := max(c.Lease, c.MaxClaimDuration)
 	duplicates, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (Duplicate, error) {
 		var d Duplicate
 		err := row.Scan(&d.EventID, &d.Earlier, &d.Again)
@@ -210,8 +210,8 @@ func (v Verdict) String() string {
 			fmt.Fprintf(&text, ", %s %d", more.what, more.count)
 		}
 	}
-	if v.Overtaken >= noticeable {
-		fmt.Fprintf(&text, ", order across keys off by up to %s (none is promised)", v.Overtaken.Round(100*time.Millisecond))
+	if v.MovedByConsumer >= noticeable {
+		fmt.Fprintf(&text, ", order across keys off by up to %s (none is promised)", v.MovedByConsumer.Round(100*time.Millisecond))
 	}
 	return text.String()
 }

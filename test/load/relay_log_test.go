@@ -63,14 +63,14 @@ func TestRelayLogExplainsOnlyAsManyDuplicatesAsItReports(t *testing.T) {
 	require.Equal(t, 4, unexplained())
 	outcomes := []event.Outcome{{Kind: event.Unknown}, {Kind: event.Unknown}, {Kind: event.Published}}
 	logger(pipeline.Published{Batch: event.Batch{Events: make([]event.Event, 3)}, Outcomes: outcomes})
-	logger(pipeline.Settled{Rows: event.Settled{Stale: 2}})
+	logger(pipeline.Settled{Rows: event.RowCounts{Stale: 2}})
 	v := f.verdict()
 	require.ErrorContains(t, v.Err(), "2 duplicates are not explained by a fault", "a relay that lets its claim end for no reason is at fault")
 	require.Contains(t, v.String(), "duplicates 6 (acknowledgement missing: 2, outcomes not recorded in time: 2, unexplained: 2)")
 
 	logger(observe.ProcessStalled{Duration: time.Minute})
-	logger(pipeline.Settled{Rows: event.Settled{Stale: 1}})
+	logger(pipeline.Settled{Rows: event.RowCounts{Stale: 1}})
 	logger(pipeline.BreakerTripped{Dependency: pipeline.Database, Err: errors.New("no answer")})
-	logger(pipeline.Settled{Rows: event.Settled{Stale: 1}})
+	logger(pipeline.Settled{Rows: event.RowCounts{Stale: 1}})
 	require.NoError(t, f.verdict().Err())
 }

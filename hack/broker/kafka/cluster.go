@@ -296,7 +296,7 @@ func (c *Cluster) Remove(ctx context.Context) error {
 
 // removeAbandoned removes the clusters whose owning process has exited.
 func removeAbandoned(ctx context.Context) error {
-	instances, err := service.Abandoned(kind)
+	instances, err := service.PoisonFailed(kind)
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 type outcome struct {
 	name string
 	// do changes the events with these indexes.
-	do func(t *testing.T, store Store, b event.Batch, events []int) event.Settled
+	do func(t *testing.T, store Store, b event.Batch, events []int) event.RowCounts
 }
 
 func outcomes(table Table) []outcome {
@@ -33,8 +33,8 @@ func outcomes(table Table) []outcome {
 	return all
 }
 
-func settling(s event.Settlement) func(*testing.T, Store, event.Batch, []int) event.Settled {
-	return func(t *testing.T, store Store, b event.Batch, events []int) event.Settled {
+func settling(s event.Settlement) func(*testing.T, Store, event.Batch, []int) event.RowCounts {
+	return func(t *testing.T, store Store, b event.Batch, events []int) event.RowCounts {
 		t.Helper()
 		settlements := make([]event.Settlement, len(b.Events))
 		for _, i := range events {
@@ -46,8 +46,8 @@ func settling(s event.Settlement) func(*testing.T, Store, event.Batch, []int) ev
 	}
 }
 
-func releasing(cause event.ReleaseCause) func(*testing.T, Store, event.Batch, []int) event.Settled {
-	return func(t *testing.T, store Store, b event.Batch, events []int) event.Settled {
+func releasing(cause event.ReleaseCause) func(*testing.T, Store, event.Batch, []int) event.RowCounts {
+	return func(t *testing.T, store Store, b event.Batch, events []int) event.RowCounts {
 		t.Helper()
 		settled, err := store.Release(t.Context(), b, events, cause)
 		require.NoError(t, err)
@@ -56,7 +56,7 @@ func releasing(cause event.ReleaseCause) func(*testing.T, Store, event.Batch, []
 }
 
 // renewing ignores the indexes: a renewal covers the whole batch.
-func renewing(t *testing.T, store Store, b event.Batch, _ []int) event.Settled {
+func renewing(t *testing.T, store Store, b event.Batch, _ []int) event.RowCounts {
 	t.Helper()
 	settled, err := store.Renew(t.Context(), b)
 	require.NoError(t, err)
@@ -77,10 +77,10 @@ func guardRejectsStaleClaim(t *testing.T, table Table) {
 				before := table.Look(t, id)
 				settled := outcome.do(t, store, batch, []int{0})
 				require.Equal(t, before, ignoreDueIn(table.Look(t, id), before))
-				require.Equal(t, 1, settled.Refused(), "%+v", settled)
+				require.Equal(t, 1, settled.Unchanged(), "%+v", settled)
 				require.Zero(t, settled.Sent+settled.Retried+settled.Failed+settled.Released+settled.Renewed)
 				if disturbance == Consumed {
-					require.Equal(t, 1, settled.Overtaken, "%+v", settled)
+					require.Equal(t, 1, settled.MovedByConsumer, "%+v", settled)
 				}
 				remove(t, table, id)
 			})
@@ -108,7 +108,7 @@ func outcomeIsSelective(t *testing.T, table Table) {
 			batch := claim(t, store, 3)
 			before := rowTexts(t, table, ids)
 			settled := outcome.do(t, store, batch, []int{1})
-			require.Zero(t, settled.Refused())
+			require.Zero(t, settled.Unchanged())
 			after := rowTexts(t, table, ids)
 			require.Equal(t, before[0], after[0])
 			require.NotEqual(t, before[1], after[1])

@@ -66,7 +66,7 @@ func isolatedPoisonIsAbandoned(t *testing.T, table Table) {
 	batch, err := table.Store(t).Claim(t.Context(), suspectedPoison)
 	require.NoError(t, err)
 	if a.Failed && a.Token {
-		require.Equal(t, 1, batch.Abandoned)
+		require.Equal(t, 1, batch.PoisonFailed)
 		row := table.Look(t, poison[0])
 		require.Equal(t, Failed, row.Status)
 		if a.Reasons {
@@ -94,13 +94,13 @@ func poisonUsesAllAttempts(t *testing.T, table Table) {
 	claimAndCrash(t, table, ordinary)
 	for attempt := 3; attempt <= budget; attempt++ {
 		batch := claimAndCrash(t, table, suspectedPoison)
-		require.Zero(t, batch.Abandoned)
+		require.Zero(t, batch.PoisonFailed)
 		require.Equal(t, ids, eventIDs(batch))
 		require.Equal(t, attempt, batch.Events[0].Attempts)
 		requireGeneration(t, table, int64(attempt), ids...)
 	}
 	if a.Failed && a.Token {
-		require.Equal(t, 1, claimAndCrash(t, table, suspectedPoison).Abandoned)
+		require.Equal(t, 1, claimAndCrash(t, table, suspectedPoison).PoisonFailed)
 		require.Equal(t, Failed, table.Look(t, ids[0]).Status)
 	}
 }
@@ -117,10 +117,10 @@ func suspectedPoisonIsSettled(t *testing.T, table Table) {
 	require.True(t, batch.Isolated)
 	settled, err := store.Renew(t.Context(), batch)
 	require.NoError(t, err)
-	require.Equal(t, event.Settled{Renewed: 1}, settled)
+	require.Equal(t, event.RowCounts{Renewed: 1}, settled)
 	settled, err = store.Settle(t.Context(), batch, []event.Settlement{{Action: event.Sent}})
 	require.NoError(t, err)
-	require.Equal(t, event.Settled{Sent: 1}, settled)
+	require.Equal(t, event.RowCounts{Sent: 1}, settled)
 	require.Equal(t, Sent, table.Look(t, ids[0]).Status)
 }
 

@@ -170,7 +170,7 @@ func settleRecords(t *testing.T, table Table) {
 	if table.Capabilities().Failed {
 		failed = 1
 	}
-	require.Equal(t, event.Settled{Sent: 1, Retried: 1, Failed: failed}, settled)
+	require.Equal(t, event.RowCounts{Sent: 1, Retried: 1, Failed: failed}, settled)
 
 	require.Equal(t, Sent, table.Look(t, ids[0]).Status)
 	retried := table.Look(t, ids[1])
@@ -218,7 +218,7 @@ func settleIsIdempotent(t *testing.T, table Table) {
 	before := rowTexts(t, table, ids)
 	settled, err := store.Settle(t.Context(), batch, settlements)
 	require.NoError(t, err)
-	want := event.Settled{AlreadyRecorded: 2}
+	want := event.RowCounts{AlreadyRecorded: 2}
 	if table.Capabilities().Failed {
 		want.AlreadyRecorded++
 	}
@@ -266,7 +266,7 @@ func releaseRefundsAttempt(t *testing.T, table Table) {
 		require.Len(t, batch.Events, 2)
 		settled, err := store.Release(t.Context(), batch, []int{1, 0, 1}, cause)
 		require.NoError(t, err)
-		require.Equal(t, event.Settled{Released: 2}, settled)
+		require.Equal(t, event.RowCounts{Released: 2}, settled)
 		for _, id := range ids {
 			row := table.Look(t, id)
 			require.Equal(t, Ready, row.Status)
@@ -276,7 +276,7 @@ func releaseRefundsAttempt(t *testing.T, table Table) {
 		}
 		settled, err = store.Release(t.Context(), batch, []int{0, 1}, cause)
 		require.NoError(t, err)
-		require.Equal(t, 2, settled.Refused())
+		require.Equal(t, 2, settled.Unchanged())
 		if table.Capabilities().Generation {
 			require.Equal(t, 2, settled.AlreadyRecorded)
 		}
@@ -307,14 +307,14 @@ func unknownOutcomeKeepsClaim(t *testing.T, table Table) {
 	batch := claim(t, store, 1)
 	settled, err := store.Release(t.Context(), batch, []int{0}, event.UnknownOutcome)
 	require.NoError(t, err)
-	require.Equal(t, event.Settled{Released: 1}, settled)
+	require.Equal(t, event.RowCounts{Released: 1}, settled)
 	row := table.Look(t, ids[0])
 	require.Equal(t, InProgress, row.Status)
 	settled, err = store.Release(t.Context(), batch, []int{0}, event.UnknownOutcome)
 	require.NoError(t, err)
 	if table.Capabilities().Attempts {
 		require.Equal(t, 1, row.Attempts)
-		require.Equal(t, event.Settled{AlreadyRecorded: 1}, settled)
+		require.Equal(t, event.RowCounts{AlreadyRecorded: 1}, settled)
 	}
 	require.Equal(t, row.All, table.Look(t, ids[0]).All)
 	require.Empty(t, claim(t, store, 1).Events)
@@ -326,10 +326,10 @@ func releaseIsSelective(t *testing.T, table Table) {
 	batch := claim(t, store, 3)
 	settled, err := store.Release(t.Context(), batch, []int{1}, event.Stopping)
 	require.NoError(t, err)
-	require.Equal(t, event.Settled{Released: 1}, settled)
+	require.Equal(t, event.RowCounts{Released: 1}, settled)
 	settled, err = store.Settle(t.Context(), batch, all(batch, event.Settlement{Action: event.Sent}))
 	require.NoError(t, err)
-	require.Equal(t, event.Settled{Sent: 2, Stale: 1}, settled)
+	require.Equal(t, event.RowCounts{Sent: 2, Stale: 1}, settled)
 	require.Equal(t, Ready, table.Look(t, ids[1]).Status)
 }
 
@@ -341,7 +341,7 @@ func renewalExtends(t *testing.T, table Table) {
 	table.Disturb(t, ids[1], LeaseEnded)
 	settled, err := store.Renew(t.Context(), batch)
 	require.NoError(t, err)
-	require.Equal(t, event.Settled{Renewed: 1, Stale: 1}, settled)
+	require.Equal(t, event.RowCounts{Renewed: 1, Stale: 1}, settled)
 	after := table.Look(t, ids[0])
 	require.NotEqual(t, before.All, after.All)
 	require.InDelta(t, Lease.Seconds(), after.DueIn.Seconds(), 60)
@@ -367,7 +367,7 @@ func overlapsDoNotDeadlock(t *testing.T, table Table) {
 	done.Wait()
 	settled, err := store.Settle(t.Context(), batch, all(batch, event.Settlement{Action: event.Sent}))
 	require.NoError(t, err)
-	require.Equal(t, event.Settled{Sent: events}, settled)
+	require.Equal(t, event.RowCounts{Sent: events}, settled)
 }
 
 func backlogCounts(t *testing.T, table Table) {

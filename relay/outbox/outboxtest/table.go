@@ -13,9 +13,9 @@ import (
 // Store mirrors the interface that the pipeline requires of an outbox.
 type Store interface {
 	Claim(ctx context.Context, ask event.ClaimRequest) (event.Batch, error)
-	Settle(ctx context.Context, b event.Batch, settlements []event.Settlement) (event.Settled, error)
-	Renew(ctx context.Context, b event.Batch) (event.Settled, error)
-	Release(ctx context.Context, b event.Batch, events []int, cause event.ReleaseCause) (event.Settled, error)
+	Settle(ctx context.Context, b event.Batch, settlements []event.Settlement) (event.RowCounts, error)
+	Renew(ctx context.Context, b event.Batch) (event.RowCounts, error)
+	Release(ctx context.Context, b event.Batch, events []int, cause event.ReleaseCause) (event.RowCounts, error)
 	Backlog(ctx context.Context) (event.Backlog, error)
 }
 

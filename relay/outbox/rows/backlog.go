@@ -17,19 +17,19 @@ const backlogCap = 10_000
 // Backlog measures the table; backlog.sql has the limits. With ordering by key it also counts blocked rows.
 func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
 	var backlog event.Backlog
-	err := s.withConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, all *statements) (err error) {
-		if backlog, err = queryOne(ctx, s, conn, scanBacklog, all.get("backlog"), nil); err != nil {
+	err := s.withConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *statements) (err error) {
+		if backlog, err = queryOne(ctx, s, conn, scanBacklog, stmts.get("backlog"), nil); err != nil {
 			return err
 		}
-		capacity, err := queryOne(ctx, s, conn, pgx.RowToStructByName[capacity], all.get("backlog_capacity"), nil)
+		capacity, err := queryOne(ctx, s, conn, pgx.RowToStructByName[capacity], stmts.get("backlog_capacity"), nil)
 		if err != nil {
 			return err
 		}
 		backlog.TableBytes, backlog.SpareConnections = capacity.TableBytes, capacity.SpareConnections
-		if !all.order.ByKey {
+		if !stmts.order.ByKey {
 			return nil
 		}
-		keys, err := queryOne(ctx, s, conn, pgx.RowToStructByName[orderedBacklog], all.get("backlog_ordered"), nil)
+		keys, err := queryOne(ctx, s, conn, pgx.RowToStructByName[orderedBacklog], stmts.get("backlog_ordered"), nil)
 		switch problem := outbox.Classify(err); {
 		case problem == nil:
 			keys.subtractBlocked(&backlog)
@@ -39,7 +39,7 @@ func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
 		return nil
 	})
 	if err != nil {
-		return event.Backlog{}, s.failed(ctx, "look at the backlog", err)
+		return event.Backlog{}, s.recordError(ctx, "look at the backlog", err)
 	}
 	return backlog, nil
 }

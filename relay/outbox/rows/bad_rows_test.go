@@ -26,7 +26,7 @@ func TestAShortColumnForErrorsHoldsUpNoSuspect(t *testing.T) {
 		claim_token = '00000000-0000-4000-8000-000000000000' WHERE id = $1`, other)
 	b, err := d.store(t).Claim(t.Context(), event.ClaimRequest{Rows: 10, SuspectedPoison: true, MaxAttempts: 10})
 	require.NoError(t, err)
-	require.Equal(t, 1, b.Abandoned)
+	require.Equal(t, 1, b.PoisonFailed)
 	require.Len(t, b.Events, 1)
 }
 

@@ -59,41 +59,41 @@ func (s *Store) Claim(ctx context.Context, request event.ClaimRequest) (event.Ba
 		return event.Batch{}, fmt.Errorf("claim: %d rows are not a positive number", request.Rows)
 	}
 	var batch event.Batch
-	sent := context.WithoutCancel(ctx)
+	detachedCtx := context.WithoutCancel(ctx)
 	err := retryOn(errUnchecked, func() error {
-		if err := s.recheck(sent); err != nil {
+		if err := s.recheck(detachedCtx); err != nil {
 			return err
 		}
-		return s.withConnection(sent, func(ctx context.Context, conn *pgxpool.Conn, all *statements) (err error) {
-			if err := s.beforeClaim(ctx, conn, all); err != nil {
+		return s.withConnection(detachedCtx, func(ctx context.Context, conn *pgxpool.Conn, stmts *statements) (err error) {
+			if err := s.beforeClaim(ctx, conn, stmts); err != nil {
 				return err
 			}
-			batch, err = s.claim(ctx, conn, all, request)
+			batch, err = s.claim(ctx, conn, stmts, request)
 			return err
 		})
 	})
-	return batch, s.failed(ctx, claiming, err)
+	return batch, s.recordError(ctx, claiming, err)
 }
 
-func (s *Store) beforeClaim(ctx context.Context, conn *pgxpool.Conn, all *statements) error {
-	if err := s.recoverLost(ctx, conn, all); err != nil {
+func (s *Store) beforeClaim(ctx context.Context, conn *pgxpool.Conn, stmts *statements) error {
+	if err := s.recoverLost(ctx, conn, stmts); err != nil {
 		return fmt.Errorf("give back a claim whose answer was lost: %w", err)
 	}
 	switch {
 	case s.unchecked.Load():
 		return errUnchecked
-	case all.orderProblem != nil:
-		return all.orderProblem
+	case stmts.orderProblem != nil:
+		return stmts.orderProblem
 	}
 	return nil
 }
 
-func (s *Store) claim(ctx context.Context, conn *pgxpool.Conn, all *statements, request event.ClaimRequest) (event.Batch, error) {
-	attempt := s.begin(request)
-	err := s.take(ctx, conn, all, attempt)
+func (s *Store) claim(ctx context.Context, conn *pgxpool.Conn, stmts *statements, request event.ClaimRequest) (event.Batch, error) {
+	attempt := s.newAttempt(request)
+	err := s.take(ctx, conn, stmts, attempt)
 	if err == nil && attempt.isPartial && len(attempt.taken) == 0 {
-		attempt = s.begin(request) // Scan the rest at once: an empty claim makes the claimer sleep.
-		err = s.take(ctx, conn, all, attempt)
+		attempt = s.newAttempt(request) // Scan the rest at once: an empty claim makes the claimer sleep.
+		err = s.take(ctx, conn, stmts, attempt)
 	}
 	if err != nil {
 		if maybeCommitted(err) {
@@ -101,8 +101,8 @@ func (s *Store) claim(ctx context.Context, conn *pgxpool.Conn, all *statements, 
 		}
 		return event.Batch{}, err
 	}
-	if err := s.checkSequence(ctx, conn, all, attempt); err != nil {
-		if s.releaseUnread(ctx, conn, all, newClaim(s.fence(attempt), attempt.taken)) != nil {
+	if err := s.checkSequence(ctx, conn, stmts, attempt); err != nil {
+		if s.releaseUnread(ctx, conn, stmts, newClaim(s.fence(attempt), attempt.taken)) != nil {
 			s.rememberLost(attempt)
 		}
 		return event.Batch{}, err
@@ -112,11 +112,11 @@ func (s *Store) claim(ctx context.Context, conn *pgxpool.Conn, all *statements, 
 		return batch, nil
 	}
 	kept, surplus := s.splitByBytes(attempt.taken, request.Bytes)
-	if err := s.releaseUnread(ctx, conn, all, newClaim(s.fence(attempt), surplus)); err != nil {
+	if err := s.releaseUnread(ctx, conn, stmts, newClaim(s.fence(attempt), surplus)); err != nil {
 		s.rememberLost(attempt)
 		return event.Batch{}, fmt.Errorf("give back rows beyond %d bytes: %w", request.Bytes, err)
 	}
-	if err := s.read(ctx, conn, all, &batch, attempt, kept); err != nil {
+	if err := s.read(ctx, conn, stmts, &batch, attempt, kept); err != nil {
 		if !cannotBeRead(kept, err) {
 			s.rememberLost(attempt)
 			s.shrinkNextClaim(len(kept))
@@ -140,7 +140,7 @@ func cannotBeRead(rows []claimedRow, err error) bool {
 	return isCausedByRow(err)
 }
 
-func (s *Store) begin(request event.ClaimRequest) *claimAttempt {
+func (s *Store) newAttempt(request event.ClaimRequest) *claimAttempt {
 	request.Rows = s.claimLimit(request.Rows)
 	return &claimAttempt{token: withContract(newToken(), s.contract), started: time.Now(), request: request}
 }
@@ -157,7 +157,7 @@ type claimAttempt struct {
 	// position is the next low watermark; zero means the oldest row.
 	position      time.Time
 	poisonWaiting bool
-	abandoned     int
+	poisonFailed  int
 	taken         []claimedRow
 	// nextKey is where the next key scan starts; nil means the first key.
 	nextKey *string
@@ -190,7 +190,7 @@ func (t *claimAttempt) storedToken() uuid.UUID {
 func (t *claimAttempt) batch(lease time.Duration) event.Batch {
 	return event.Batch{
 		Token: t.storedToken(), Isolated: t.isIsolated(), Started: t.started, Lease: lease,
-		PoisonWaiting: t.poisonWaiting, Abandoned: t.abandoned,
+		PoisonWaiting: t.poisonWaiting, PoisonFailed: t.poisonFailed,
 	}
 }
 
@@ -203,31 +203,31 @@ func (s *Store) fence(t *claimAttempt) string {
 }
 
 // take runs the claim and returns when its commit is known (I4).
-func (s *Store) take(ctx context.Context, conn *pgxpool.Conn, all *statements, t *claimAttempt) error {
+func (s *Store) take(ctx context.Context, conn *pgxpool.Conn, stmts *statements, t *claimAttempt) error {
 	plan := s.planScan(t.started)
 	t.mayScanKeys = plan.mayScanKeys && plan.scanRange == deepScan
 	t.isPartial = s.config.Order.ByKey && !t.request.SuspectedPoison && (plan.scanRange != fullScan || plan.nextKey != nil)
-	flush := &pgx.Batch{}
-	s.guard(flush)
+	tx := &pgx.Batch{}
+	s.queueOwnershipCheck(tx)
 	if s.config.Order.ByKey {
 		// Before the claim, so that its snapshot includes the previous claim.
-		flush.Queue(all.get("lock_ordered").sql)
+		tx.Queue(stmts.get("lock_ordered").sql)
 	}
-	flush.Queue(all.get("claim_begin").sql).Query(columns{
+	tx.Queue(stmts.get("claim_begin").sql).Query(columns{
 		"now": &t.now, "server_start": &t.server, "poison_waiting": &t.poisonWaiting, "synchronous_commit": nil,
 	}.scanOne)
 	if t.request.SuspectedPoison {
-		s.queuePoisonClaim(flush, all, t, plan.outages)
+		s.queuePoisonClaim(tx, stmts, t, plan.outages)
 	} else {
-		t.queue(flush, all, s.config.Order.claimStatement(plan.scanRange), pgx.NamedArgs{
+		t.queue(tx, stmts, s.config.Order.claimStatement(plan.scanRange), pgx.NamedArgs{
 			"token": t.token.String(), "lease": s.config.Lease, "outages": plan.outages,
 			"due_since": since(plan.lowerBound), "start_key": plan.nextKey, "scan_keys": plan.mayScanKeys,
 		})
 	}
-	if all.watchesSequence {
-		flush.Queue(all.get("sequence_position").sql).QueryRow(func(row pgx.Row) error { return row.Scan(&t.sequencePosition) })
+	if stmts.watchesSequence {
+		tx.Queue(stmts.get("sequence_position").sql).QueryRow(func(row pgx.Row) error { return row.Scan(&t.sequencePosition) })
 	}
-	if err := s.flush(ctx, conn, flush, all.version); err != nil {
+	if err := s.commitIfUnchanged(ctx, conn, tx, stmts.version); err != nil {
 		s.recordFailedScan(t, plan.scanRange, err)
 		return err
 	}
@@ -239,7 +239,7 @@ func (s *Store) take(ctx context.Context, conn *pgxpool.Conn, all *statements, t
 }
 
 // queuePoisonClaim first fails the events that have used up their attempts.
-func (s *Store) queuePoisonClaim(flush *pgx.Batch, all *statements, t *claimAttempt, outages string) {
+func (s *Store) queuePoisonClaim(tx *pgx.Batch, stmts *statements, t *claimAttempt, outages string) {
 	if s.config.Mapping.Counter() == "" {
 		return
 	}
@@ -250,30 +250,30 @@ func (s *Store) queuePoisonClaim(flush *pgx.Batch, all *statements, t *claimAtte
 	args := pgx.NamedArgs{
 		"token": t.token.String(), "isolated_token": t.isolatedToken().String(), "lease": s.config.Lease, "max_attempts": budget, "outages": outages,
 	}
-	if canAbandon(s.config.Mapping) {
-		do := all.get("fail_poison")
-		flush.Queue(do.sql, do.args(args)...).Exec(func(tag pgconn.CommandTag) error {
-			t.abandoned = int(tag.RowsAffected())
+	if canFailPoison(s.config.Mapping) {
+		stmt := stmts.get("fail_poison")
+		tx.Queue(stmt.sql, stmt.args(args)...).Exec(func(tag pgconn.CommandTag) error {
+			t.poisonFailed = int(tag.RowsAffected())
 			return nil
 		})
 	}
-	t.queue(flush, all, "claim_poison", args)
+	t.queue(tx, stmts, "claim_poison", args)
 }
 
-// canAbandon says whether the table has what fail_poison.sql needs.
-func canAbandon(m outbox.Mapping) bool {
+// canFailPoison says whether the table has what fail_poison.sql needs.
+func canFailPoison(m outbox.Mapping) bool {
 	return m.ClaimToken != "" && m.Attempts != "" && m.Failed != ""
 }
 
-func (t *claimAttempt) queue(flush *pgx.Batch, all *statements, name string, args pgx.NamedArgs) {
-	do := all.limited(name, t.request.Rows)
-	flush.Queue(do.sql, do.args(args)...).Query(func(rows pgx.Rows) error { return t.collect(name, rows) })
+func (t *claimAttempt) queue(tx *pgx.Batch, stmts *statements, name string, args pgx.NamedArgs) {
+	stmt := stmts.limited(name, t.request.Rows)
+	tx.Queue(stmt.sql, stmt.args(args)...).Query(func(rows pgx.Rows) error { return t.collect(name, rows) })
 }
 
 // collect reads the result of the claim statement with that name.
 func (t *claimAttempt) collect(name string, rows pgx.Rows) error {
 	var (
-		id                            key
+		id                            textID
 		generation, attempts, ordinal pgtype.Int8
 		due, position                 pgtype.Timestamptz
 		bytes                         pgtype.Int4

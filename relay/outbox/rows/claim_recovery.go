@@ -39,9 +39,9 @@ func (s *Store) rememberLost(t *claimAttempt) {
 }
 
 // recoverLost releases the rows of claims whose response was lost.
-func (s *Store) recoverLost(ctx context.Context, conn *pgxpool.Conn, all *statements) error {
+func (s *Store) recoverLost(ctx context.Context, conn *pgxpool.Conn, stmts *statements) error {
 	for _, lost := range s.lostClaimsDue() {
-		found, err := s.recoverClaim(ctx, conn, all, lost)
+		found, err := s.recoverClaim(ctx, conn, stmts, lost)
 		if err != nil {
 			return err
 		}
@@ -64,7 +64,7 @@ func (s *Store) lostClaimsDue() []lostClaim {
 	return slices.DeleteFunc(slices.Clone(s.mu.lost), func(l lostClaim) bool { return now.Before(l.searchAt) })
 }
 
-func (s *Store) recoverClaim(ctx context.Context, conn *pgxpool.Conn, all *statements, lost lostClaim) (found bool, err error) {
+func (s *Store) recoverClaim(ctx context.Context, conn *pgxpool.Conn, stmts *statements, lost lostClaim) (found bool, err error) {
 	earliest := s.config.Lease - time.Since(lost.started) - clockSlack
 	args := pgx.NamedArgs{"token": lost.token, "earliest": max(0, earliest), "latest": s.config.Lease + clockSlack}
 	names := []string{"recover"}
@@ -73,7 +73,7 @@ func (s *Store) recoverClaim(ctx context.Context, conn *pgxpool.Conn, all *state
 	}
 	for _, name := range names {
 		err = retryOnConflict(func() error {
-			tag, err := s.run(ctx, conn, all.get(name), args)
+			tag, err := s.run(ctx, conn, stmts.get(name), args)
 			found = found || tag.RowsAffected() > 0
 			return err
 		})

@@ -56,7 +56,7 @@ func TestClaimWithLostResponseIsRecovered(t *testing.T) {
 
 	settled, err := others.Settle(t.Context(), theirs, []event.Settlement{{Action: event.Sent}})
 	require.NoError(t, err)
-	require.Equal(t, event.Settled{Sent: 1}, settled, "the claims of others are left alone")
+	require.Equal(t, event.RowCounts{Sent: 1}, settled, "the claims of others are left alone")
 }
 
 // withPublicClaimColumns makes a table on which the role, without pg_read_all_data, can claim rows
@@ -106,7 +106,7 @@ func TestLostPoisonClaimReleasesOnlyItsOwnRows(t *testing.T) {
 	require.Equal(t, 3, ours.Events[0].Attempts)
 	settled, err := others.Settle(t.Context(), theirs, []event.Settlement{{Action: event.Sent}})
 	require.NoError(t, err)
-	require.Equal(t, event.Settled{Sent: 1}, settled)
+	require.Equal(t, event.RowCounts{Sent: 1}, settled)
 }
 
 // The server rolls the claim back, so there is nothing to recover.

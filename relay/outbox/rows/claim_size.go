@@ -59,11 +59,11 @@ func rowsWithin(rows []claimedRow, limit int64) int {
 }
 
 // releaseUnread releases rows that were never returned to the pipeline.
-func (s *Store) releaseUnread(ctx context.Context, conn *pgxpool.Conn, all *statements, c *claim) error {
+func (s *Store) releaseUnread(ctx context.Context, conn *pgxpool.Conn, stmts *statements, c *claim) error {
 	if len(c.ids) == 0 {
 		return nil
 	}
-	_, err := s.run(ctx, conn, all.get("release"), c.args(allOf(c), all, pgx.NamedArgs{"due_now": false}))
+	_, err := s.run(ctx, conn, stmts.get("release"), c.args(allOf(c), stmts, pgx.NamedArgs{"due_now": false}))
 	s.rescanFrom(c.oldest)
 	return err
 }

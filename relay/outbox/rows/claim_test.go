@@ -141,7 +141,7 @@ func TestRenewalAffectsOnlyListedRows(t *testing.T) {
 	before := database.Query[[]time.Time](t, d.Owner, leases)
 	settled, err := store.Renew(t.Context(), rows.Part(batch, 1))
 	require.NoError(t, err)
-	require.Equal(t, event.Settled{Renewed: 1}, settled)
+	require.Equal(t, event.RowCounts{Renewed: 1}, settled)
 	after := database.Query[[]time.Time](t, d.Owner, leases)
 	require.Equal(t, before[0], after[0])
 	require.True(t, after[1].After(before[1]))

@@ -96,7 +96,7 @@ func TestDatabaseClockOffsetAndSteps(t *testing.T) {
 	require.Equal(t, held.Events[0].ID, again.Events[0].ID)
 	settled, err := first.Settle(t.Context(), held, sent)
 	require.NoError(t, err)
-	require.Equal(t, event.Settled{Stale: 1}, settled)
+	require.Equal(t, event.RowCounts{Stale: 1}, settled)
 
 	// A step back extends the lease and delays rows that were inserted before the step.
 	insert()
@@ -104,7 +104,7 @@ func TestDatabaseClockOffsetAndSteps(t *testing.T) {
 	require.Empty(t, claim(t, first, 10).Events)
 	settled, err = second.Settle(t.Context(), again, sent)
 	require.NoError(t, err)
-	require.Equal(t, event.Settled{Sent: 1}, settled)
+	require.Equal(t, event.RowCounts{Sent: 1}, settled)
 	c.set(t, 0)
 	require.Len(t, claim(t, first, 10).Events, 1)
 }

@@ -48,8 +48,8 @@ func (c Config) ClaimedUntil(ctx context.Context, q outbox.Querier, known bool) 
 	if err != nil {
 		return now, until, err
 	}
-	do := c.sqlValues(Layout{Shape: shape}).render("claimed_until")
-	found, err := q.Query(ctx, do.sql, do.args(pgx.NamedArgs{"contract": fmt.Sprintf("%08x", c.Contract()), "count_all": known})...)
+	stmt := c.sqlValues(Layout{Shape: shape}).render("claimed_until")
+	found, err := q.Query(ctx, stmt.sql, stmt.args(pgx.NamedArgs{"contract": fmt.Sprintf("%08x", c.Contract()), "count_all": known})...)
 	if err != nil {
 		return now, until, fmt.Errorf("look for claims of others: %w", err)
 	}

@@ -10,39 +10,39 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// change is a guarded statement over some rows of a claim.
-type change struct {
+// guardedUpdate is a guarded statement over some rows of a claim.
+type guardedUpdate struct {
 	statement string
 	// args are those beyond the guard's.
 	args pgx.NamedArgs
 	// count turns the number of changed rows into a result.
-	count func(n int) event.Settled
+	count func(n int) event.RowCounts
 	// isAlreadyApplied tells whether a row looks as this statement leaves it.
 	isAlreadyApplied func(refusedRow) bool
 	// extends: it makes claims last longer, which only the owner of the table may.
 	extends bool
 }
 
-// change runs a guarded statement. Rows that the guard refuses are only counted (guarantee I2).
-func (s *Store) change(ctx context.Context, c *claim, rows []int, do change) (event.Settled, error) {
+// runGuarded runs a guarded statement. Rows that the guard refuses are only counted (guarantee I2).
+func (s *Store) runGuarded(ctx context.Context, c *claim, rows []int, update guardedUpdate) (event.RowCounts, error) {
 	if len(rows) == 0 {
-		return event.Settled{}, nil
+		return event.RowCounts{}, nil
 	}
-	changed, err := s.exec(ctx, do, func(all *statements) pgx.NamedArgs { return c.args(rows, all, do.args) })
+	changed, err := s.exec(ctx, update, func(stmts *statements) pgx.NamedArgs { return c.args(rows, stmts, update.args) })
 	if err != nil {
-		return event.Settled{}, err
+		return event.RowCounts{}, err
 	}
-	settled := do.count(changed)
+	settled := update.count(changed)
 	if changed == len(rows) {
 		return settled, nil
 	}
-	why, err := s.countRefusals(ctx, c, rows, changed, do)
+	why, err := s.countRefusals(ctx, c, rows, changed, update)
 	return settled.Add(why), err
 }
 
 // state is a row of row_states.sql.
 type state struct {
-	ID         key
+	ID         textID
 	Partition  pgtype.Text
 	Status     pgtype.Text
 	Generation int64
@@ -79,12 +79,12 @@ func endedAs(status string) func(refusedRow) bool {
 }
 
 // countRefusals reads the rows of a partly refused statement and counts the refusals by cause. A deleted row is stale.
-func (s *Store) countRefusals(ctx context.Context, c *claim, rows []int, changed int, do change) (event.Settled, error) {
+func (s *Store) countRefusals(ctx context.Context, c *claim, rows []int, changed int, update guardedUpdate) (event.RowCounts, error) {
 	states, err := s.states(ctx, c, rows)
 	if err != nil {
-		return event.Settled{}, err
+		return event.RowCounts{}, err
 	}
-	var seen event.Settled
+	var seen event.RowCounts
 	for _, row := range rows {
 		now, there := states[c.key(row)]
 		found := refusedRow{now: now, generation: c.generations[row], attempts: c.attempts[row]}
@@ -92,10 +92,10 @@ func (s *Store) countRefusals(ctx context.Context, c *claim, rows []int, changed
 			found.token = c.fence
 		}
 		switch {
-		case there && do.isAlreadyApplied(found):
+		case there && update.isAlreadyApplied(found):
 			seen.AlreadyRecorded++
-		case there && s.isOvertaken(found):
-			seen.Overtaken++
+		case there && s.isMovedByConsumer(found):
+			seen.MovedByConsumer++
 		default:
 			seen.Stale++
 		}
@@ -103,15 +103,15 @@ func (s *Store) countRefusals(ctx context.Context, c *claim, rows []int, changed
 	refused := len(rows) - changed
 	// A renewal leaves a row as it was: living, ours, and so counted as stale above.
 	stale := min(seen.Stale, refused)
-	if do.count(1).Renewed > 0 {
-		stale = max(0, refused-seen.AlreadyRecorded-seen.Overtaken)
+	if update.count(1).Renewed > 0 {
+		stale = max(0, refused-seen.AlreadyRecorded-seen.MovedByConsumer)
 	}
-	overtaken := min(seen.Overtaken, refused-stale)
-	return event.Settled{Stale: stale, Overtaken: overtaken, AlreadyRecorded: refused - stale - overtaken}, nil
+	moved := min(seen.MovedByConsumer, refused-stale)
+	return event.RowCounts{Stale: stale, MovedByConsumer: moved, AlreadyRecorded: refused - stale - moved}, nil
 }
 
-// isOvertaken: a consumer moved a row that was still ours to a status of its own.
-func (s *Store) isOvertaken(r refusedRow) bool {
+// isMovedByConsumer: a consumer moved a row that was still ours to a status of its own.
+func (s *Store) isMovedByConsumer(r refusedRow) bool {
 	m := s.config.Mapping
 	switch r.now.Status.String {
 	case m.Ready, m.InProgress, m.Sent, m.Failed:
@@ -122,8 +122,8 @@ func (s *Store) isOvertaken(r refusedRow) bool {
 
 func (s *Store) states(ctx context.Context, c *claim, rows []int) (map[Key]state, error) {
 	states := map[Key]state{}
-	err := s.withConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, all *statements) error {
-		list, err := query(ctx, s, conn, pgx.RowToStructByName[state], all.get("row_states"), c.args(rows, all, nil))
+	err := s.withConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *statements) error {
+		list, err := query(ctx, s, conn, pgx.RowToStructByName[state], stmts.get("row_states"), c.args(rows, stmts, nil))
 		for _, st := range list {
 			states[Key{st.ID.String(), st.Partition.String}] = st
 		}

@@ -26,7 +26,7 @@ func idTypeOf(formatted string) idType {
 	return textIDs
 }
 
-// array is the parameter for some ids. They came from the database by key.Scan,
+// array is the parameter for some ids. They came from the database by textID.Scan,
 // so they can be parsed.
 func (k idType) array(ids []string) any {
 	switch k {
@@ -47,32 +47,32 @@ func (k idType) array(ids []string) any {
 	return ids
 }
 
-// key reads one id as text, whatever its type is.
-type key string
+// textID reads one id as text, whatever its type is.
+type textID string
 
 // ScanInt64 implements pgtype.Int64Scanner.
-func (k *key) ScanInt64(v pgtype.Int8) error {
-	*k = key(strconv.FormatInt(v.Int64, 10))
+func (k *textID) ScanInt64(v pgtype.Int8) error {
+	*k = textID(strconv.FormatInt(v.Int64, 10))
 	return nil
 }
 
 // ScanUUID implements pgtype.UUIDScanner.
-func (k *key) ScanUUID(v pgtype.UUID) error {
-	*k = key(v.String())
+func (k *textID) ScanUUID(v pgtype.UUID) error {
+	*k = textID(v.String())
 	return nil
 }
 
 // ScanText implements pgtype.TextScanner.
-func (k *key) ScanText(v pgtype.Text) error {
-	*k = key(v.String)
+func (k *textID) ScanText(v pgtype.Text) error {
+	*k = textID(v.String)
 	return nil
 }
 
 var (
-	_ pgtype.Int64Scanner = (*key)(nil)
-	_ pgtype.UUIDScanner  = (*key)(nil)
-	_ pgtype.TextScanner  = (*key)(nil)
-	_ fmt.Stringer        = key("")
+	_ pgtype.Int64Scanner = (*textID)(nil)
+	_ pgtype.UUIDScanner  = (*textID)(nil)
+	_ pgtype.TextScanner  = (*textID)(nil)
+	_ fmt.Stringer        = textID("")
 )
 
-func (k key) String() string { return string(k) }
+func (k textID) String() string { return string(k) }

@@ -23,7 +23,7 @@ func TestIndexesAcceptTheLongestTextID(t *testing.T) {
 	store := newStore(t, d.Database)
 	settled, err := store.Settle(t.Context(), claim(t, store, 2), []event.Settlement{{Action: event.Sent}, {Action: event.Fail}})
 	require.NoError(t, err)
-	require.Equal(t, event.Settled{Sent: 1, Failed: 1}, settled)
+	require.Equal(t, event.RowCounts{Sent: 1, Failed: 1}, settled)
 }
 
 // The indexes are those that commit 64e1924 made.

@@ -53,8 +53,8 @@ func (c Config) hasPlainKeys(ctx context.Context, q outbox.Querier, r sqlValues)
 	return len(found) == 1 && found[0].Plain && found[0].Hashed < len(c.KeyIndexes(Layout{})), nil
 }
 
-func queryCatalog[T any](ctx context.Context, q outbox.Querier, do statement, column string) ([]T, error) {
-	found, err := q.Query(ctx, do.sql, do.args(pgx.NamedArgs{"column": column})...)
+func queryCatalog[T any](ctx context.Context, q outbox.Querier, stmt statement, column string) ([]T, error) {
+	found, err := q.Query(ctx, stmt.sql, stmt.args(pgx.NamedArgs{"column": column})...)
 	if err != nil {
 		return nil, err
 	}

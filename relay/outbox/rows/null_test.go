@@ -38,7 +38,7 @@ func TestRowsWithNULLs(t *testing.T) {
 			}
 			settled, err := store.Settle(t.Context(), b, settlements)
 			require.NoError(t, err)
-			require.Equal(t, event.Settled{Retried: want}, settled)
+			require.Equal(t, event.RowCounts{Retried: want}, settled)
 			if claimed {
 				require.EqualValues(t, 2, database.Query[int64](t, d.Owner, "SELECT count(*) FROM outbox WHERE generation = 1 AND attempts = 1"))
 			}

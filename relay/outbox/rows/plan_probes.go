@@ -35,11 +35,11 @@ func (c Config) Probes(l Layout) []Probe {
 		args["fence"] = time.Unix(0, 0).UTC().Format(time.RFC3339)
 	}
 	claim := order.claimStatement(fullScan)
-	probe := func(name string, do statement, indexes []string, ordered bool) Probe {
+	probe := func(name string, stmt statement, indexes []string, ordered bool) Probe {
 		for i, suffix := range indexes {
 			indexes[i] = indexName(c.Table, suffix)
 		}
-		return Probe{Name: name, SQL: do.sql, Args: do.args(args), Indexes: indexes, Ordered: ordered}
+		return Probe{Name: name, SQL: stmt.sql, Args: stmt.args(args), Indexes: indexes, Ordered: ordered}
 	}
 	probes := []Probe{
 		probe(claim, s.limited(claim, batch), order.claimIndexes(), !order.ByKey),

@@ -17,13 +17,13 @@ import (
 // the chunks, and none of them holds a lock. A row that is not ours any more,
 // or not there any more, is left out.
 func (s *Store) read(
-	ctx context.Context, conn *pgxpool.Conn, all *statements, b *event.Batch, t *claimAttempt, rows []claimedRow,
+	ctx context.Context, conn *pgxpool.Conn, stmts *statements, b *event.Batch, t *claimAttempt, rows []claimedRow,
 ) error {
 	events := make([]event.Event, 0, len(rows))
 	found := make([]claimedRow, 0, len(rows))
 	for rest := rows; len(rest) > 0; {
 		n := rowsWithin(rest, chunkBytes)
-		chunk, err := s.readChunk(ctx, conn, all, newClaim(s.fence(t), rest[:n]), t.now)
+		chunk, err := s.readChunk(ctx, conn, stmts, newClaim(s.fence(t), rest[:n]), t.now)
 		if err != nil {
 			return err
 		}
@@ -40,7 +40,7 @@ func (s *Store) read(
 	}
 	c := newClaim(s.fence(t), found)
 	if s.config.Mapping.ClaimToken == "" {
-		c.tableOID = all.version.tableOID()
+		c.tableOID = stmts.version.tableOID()
 	}
 	b.Events, b.Claim = events, c
 	return nil
@@ -48,7 +48,7 @@ func (s *Store) read(
 
 // content is a row of read.sql.
 type content struct {
-	id                        key
+	id                        textID
 	partition                 pgtype.Text
 	identity, topic, eventKey pgtype.Text
 	payload                   []byte
@@ -60,7 +60,7 @@ type content struct {
 
 // readChunk returns one event per row; one without a Row was not found.
 func (s *Store) readChunk(
-	ctx context.Context, conn *pgxpool.Conn, all *statements, c *claim, now time.Time,
+	ctx context.Context, conn *pgxpool.Conn, stmts *statements, c *claim, now time.Time,
 ) ([]event.Event, error) {
 	places := make(map[Key]int, len(c.ids))
 	for i := range c.ids {
@@ -68,9 +68,9 @@ func (s *Store) readChunk(
 	}
 	events := make([]event.Event, len(c.ids))
 	extras := len(extraColumns(s.config.Mapping))
-	flush := &pgx.Batch{}
-	do := all.get("read")
-	flush.Queue(do.sql, do.args(c.args(allOf(c), all, nil))...).Query(func(found pgx.Rows) error {
+	tx := &pgx.Batch{}
+	stmt := stmts.get("read")
+	tx.Queue(stmt.sql, stmt.args(c.args(allOf(c), stmts, nil))...).Query(func(found pgx.Rows) error {
 		var row content
 		return columns{
 			"id": &row.id, "partition": &row.partition, "event_id": &row.identity, "topic": &row.topic, "key": &row.eventKey,
@@ -85,7 +85,7 @@ func (s *Store) readChunk(
 			return nil
 		})
 	})
-	return events, s.flush(ctx, conn, flush, all.version)
+	return events, s.commitIfUnchanged(ctx, conn, tx, stmts.version)
 }
 
 func (r content) event(m outbox.Mapping, now time.Time) event.Event {

@@ -56,19 +56,19 @@ func AuditTable(table outbox.Table) outbox.Table {
 // The error is ErrNoFailed, or an *outbox.Problem with AuditTableMissing or
 // TooEarly, if nothing else is wrong.
 func (s *Store) Begin(ctx context.Context, r Replay) (done int64, err error) {
-	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, all replayStatements) (err error) {
-		if err := s.mayBegin(ctx, conn, all, r); err != nil {
+	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements) (err error) {
+		if err := s.mayBegin(ctx, conn, stmts, r); err != nil {
 			return err
 		}
-		done, err = queryOne(ctx, s, conn, pgx.RowTo[int64], all.render("replay_recorded"), pgx.NamedArgs{"replay": r.Request})
+		done, err = queryOne(ctx, s, conn, pgx.RowTo[int64], stmts.render("replay_recorded"), pgx.NamedArgs{"replay": r.Request})
 		return err
 	})
-	return done, s.failed(ctx, "begin the replay", err)
+	return done, s.recordError(ctx, "begin the replay", err)
 }
 
-func (s *Store) mayBegin(ctx context.Context, conn *pgxpool.Conn, all replayStatements, r Replay) error {
+func (s *Store) mayBegin(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements, r Replay) error {
 	type answer struct{ TooEarly, Exists, Usable bool }
-	found, err := query(ctx, s, conn, pgx.RowToStructByName[answer], all.render("replay_begin"), pgx.NamedArgs{"schema": s.config.Table.Schema, "before": r.Before})
+	found, err := query(ctx, s, conn, pgx.RowToStructByName[answer], stmts.render("replay_begin"), pgx.NamedArgs{"schema": s.config.Table.Schema, "before": r.Before})
 	if err != nil {
 		return err
 	}
@@ -99,17 +99,17 @@ func (s *Store) Replay(ctx context.Context, r Replay, rows []Key) (replayed []Ke
 	for i, row := range rows {
 		ids[i], partitions[i] = row.ID, row.Partition
 	}
-	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, all replayStatements) error {
-		do := all.render("replay")
+	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements) error {
+		stmt := stmts.render("replay")
 		return retryOnConflict(func() (err error) {
-			replayed, err = query(ctx, s, conn, scanKey, do, pgx.NamedArgs{
-				"replay": r.Request, "ids": all.keys.array(ids), "partitions": partitions,
+			replayed, err = query(ctx, s, conn, scanKey, stmt, pgx.NamedArgs{
+				"replay": r.Request, "ids": stmts.keys.array(ids), "partitions": partitions,
 				"before": r.Before, "reason": r.Reason, "requested_by": r.RequestedBy,
 			})
 			return err
 		})
 	})
-	return replayed, s.failed(ctx, "replay", err)
+	return replayed, s.recordError(ctx, "replay", err)
 }
 
 type replayStatements struct {
@@ -119,12 +119,12 @@ type replayStatements struct {
 
 func (s replayStatements) render(name string) statement { return s.renderWith(name, s.replayValues) }
 
-func (s *Store) withReplay(ctx context.Context, selection Selection, do func(context.Context, *pgxpool.Conn, replayStatements) error) error {
+func (s *Store) withReplay(ctx context.Context, selection Selection, fn func(context.Context, *pgxpool.Conn, replayStatements) error) error {
 	m := s.config.Mapping
 	if m.Failed == "" {
 		return ErrNoFailed
 	}
-	return s.withConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, all *statements) error {
-		return do(ctx, conn, replayStatements{all, all.values.forReplay(selection)})
+	return s.withConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *statements) error {
+		return fn(ctx, conn, replayStatements{stmts, stmts.values.forReplay(selection)})
 	})
 }

@@ -13,8 +13,8 @@ import (
 
 // Remaining counts the rows that a replay has still to do, at most limit.
 func (s *Store) Remaining(ctx context.Context, r Replay, limit int64) (count int64, err error) {
-	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, all replayStatements) error {
-		counted, err := scan(ctx, s, conn, all, pgx.RowTo[int64], "replay_count", r, limit)
+	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements) error {
+		counted, err := scan(ctx, s, conn, stmts, pgx.RowTo[int64], "replay_count", r, limit)
 		if err == nil && len(counted) != 1 {
 			err = errUnexpectedResult
 		}
@@ -23,16 +23,16 @@ func (s *Store) Remaining(ctx context.Context, r Replay, limit int64) (count int
 		}
 		return err
 	})
-	return count, s.failed(ctx, "count the rows to replay", err)
+	return count, s.recordError(ctx, "count the rows to replay", err)
 }
 
 // Find returns the rows that a replay has still to do, the oldest first, at most limit.
 func (s *Store) Find(ctx context.Context, r Replay, limit int64) (found []Key, err error) {
-	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, all replayStatements) (err error) {
-		found, err = scan(ctx, s, conn, all, scanKey, "replay_find", r, limit)
+	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements) (err error) {
+		found, err = scan(ctx, s, conn, stmts, scanKey, "replay_find", r, limit)
 		return err
 	})
-	return found, s.failed(ctx, "find the rows to replay", err)
+	return found, s.recordError(ctx, "find the rows to replay", err)
 }
 
 // FailedRow is a FAILED row as a person sees it; what is not recorded is empty or nil.
@@ -49,32 +49,32 @@ type FailedRow struct {
 
 // List returns rows of a selection, the oldest first, at most limit.
 func (s *Store) List(ctx context.Context, selection Selection, limit int64, payloads bool) (found []FailedRow, err error) {
-	err = s.withReplay(ctx, selection, func(ctx context.Context, conn *pgxpool.Conn, all replayStatements) (err error) {
-		all.replayValues["WithPayloads"] = payloads
-		found, err = scan(ctx, s, conn, all, scanFailedRow, "replay_list", Replay{Selection: selection}, limit)
+	err = s.withReplay(ctx, selection, func(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements) (err error) {
+		stmts.replayValues["WithPayloads"] = payloads
+		found, err = scan(ctx, s, conn, stmts, scanFailedRow, "replay_list", Replay{Selection: selection}, limit)
 		return err
 	})
-	return found, s.failed(ctx, "read FAILED rows", err)
+	return found, s.recordError(ctx, "read FAILED rows", err)
 }
 
 // scan runs one of the searches. SENT rows have no index that leads to them.
 func scan[T any](
-	ctx context.Context, s *Store, conn *pgxpool.Conn, all replayStatements, row pgx.RowToFunc[T], file string, r Replay, limit int64,
+	ctx context.Context, s *Store, conn *pgxpool.Conn, stmts replayStatements, row pgx.RowToFunc[T], file string, r Replay, limit int64,
 ) (found []T, err error) {
-	flush, do := &pgx.Batch{}, all.render(file)
+	tx, stmt := &pgx.Batch{}, stmts.render(file)
 	if r.Republish {
-		flush.Queue(all.render("replay_scan").sql)
+		tx.Queue(stmts.render("replay_scan").sql)
 	}
 	pattern := pgtype.Text{String: r.ErrorPattern, Valid: r.ErrorPattern != ""}
-	args := do.args(pgx.NamedArgs{
-		"replay": r.Request, "ids": all.keys.array(all.validIDs(r.IDs)), "keys": r.Keys,
+	args := stmt.args(pgx.NamedArgs{
+		"replay": r.Request, "ids": stmts.keys.array(stmts.validIDs(r.IDs)), "keys": r.Keys,
 		"before": r.Before, "error_pattern": pattern, "limit": limit,
 	})
-	flush.Queue(do.sql, args...).Query(func(rows pgx.Rows) (err error) {
+	tx.Queue(stmt.sql, args...).Query(func(rows pgx.Rows) (err error) {
 		found, err = pgx.CollectRows(rows, row)
 		return err
 	})
-	return found, s.flush(ctx, conn, flush, do.version)
+	return found, s.commitIfUnchanged(ctx, conn, tx, stmt.version)
 }
 
 // validIDs drops the ids that the column's type cannot hold.
@@ -105,7 +105,7 @@ func (s replayStatements) validIDs(ids []string) []string {
 
 func scanKey(row pgx.CollectableRow) (Key, error) {
 	var (
-		id        key
+		id        textID
 		partition pgtype.Text
 	)
 	err := columns{"id": &id, "partition": &partition}.scan(row)
@@ -114,7 +114,7 @@ func scanKey(row pgx.CollectableRow) (Key, error) {
 
 func scanFailedRow(row pgx.CollectableRow) (FailedRow, error) {
 	var (
-		id        key
+		id        textID
 		partition pgtype.Text
 		g         FailedRow
 	)

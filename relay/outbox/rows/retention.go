@@ -39,26 +39,26 @@ func (s *Store) Purge(ctx context.Context) (deleted int, more bool, err error) {
 	if s.config.Retention == nil {
 		return 0, false, nil
 	}
-	err = s.withConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, all *statements) error {
-		if err := s.requireUnreferenced(ctx, conn, all); err != nil {
+	err = s.withConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *statements) error {
+		if err := s.requireUnreferenced(ctx, conn, stmts); err != nil {
 			return err
 		}
-		do := all.get("retention")
+		stmt := stmts.get("retention")
 		return retryOnConflict(func() error {
-			tag, err := s.run(ctx, conn, do, pgx.NamedArgs{"window": s.config.Retention.Window})
+			tag, err := s.run(ctx, conn, stmt, pgx.NamedArgs{"window": s.config.Retention.Window})
 			deleted = int(tag.RowsAffected())
 			return err
 		})
 	})
-	return deleted, deleted == purgeRows, s.failed(ctx, "delete published rows", err)
+	return deleted, deleted == purgeRows, s.recordError(ctx, "delete published rows", err)
 }
 
 // ErrReferenced says that a delete would reach through a foreign key into another table,
 // or fail there.
 var ErrReferenced = errors.New("foreign keys reference the table")
 
-func (s *Store) requireUnreferenced(ctx context.Context, conn *pgxpool.Conn, all *statements) error {
-	found, err := query(ctx, s, conn, pgx.RowTo[string], all.get("foreign_keys"), nil)
+func (s *Store) requireUnreferenced(ctx context.Context, conn *pgxpool.Conn, stmts *statements) error {
+	found, err := query(ctx, s, conn, pgx.RowTo[string], stmts.get("foreign_keys"), nil)
 	if err != nil || len(found) == 0 {
 		return err
 	}

@@ -73,8 +73,8 @@ func (w sequenceWatch) needsComparison(t *claimAttempt) bool {
 }
 
 // checkSequence runs between a claim and the reading of its rows.
-func (s *Store) checkSequence(ctx context.Context, conn *pgxpool.Conn, all *statements, t *claimAttempt) error {
-	if !all.watchesSequence {
+func (s *Store) checkSequence(ctx context.Context, conn *pgxpool.Conn, stmts *statements, t *claimAttempt) error {
+	if !stmts.watchesSequence {
 		return nil
 	}
 	s.mu.Lock()
@@ -82,7 +82,7 @@ func (s *Store) checkSequence(ctx context.Context, conn *pgxpool.Conn, all *stat
 	s.mu.sequence = sequenceWatch{} // Unless this check passes, the next claim compares.
 	s.mu.Unlock()
 	if watch.needsComparison(t) {
-		behind, err := queryOne(ctx, s, conn, pgx.RowTo[bool], all.get("sequence_behind"), nil)
+		behind, err := queryOne(ctx, s, conn, pgx.RowTo[bool], stmts.get("sequence_behind"), nil)
 		// A search that times out has found nothing, and must not stop a large backlog.
 		if err != nil && !outbox.Classify(err).Overload {
 			return err

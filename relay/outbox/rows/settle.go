@@ -30,15 +30,15 @@ func claimOf(b event.Batch) (*claim, error) {
 }
 
 // args returns the guard's arguments for some rows, with more.
-func (c *claim) args(rows []int, all *statements, more pgx.NamedArgs) pgx.NamedArgs {
-	if c.tableOID != "" && c.tableOID != all.version.tableOID() {
+func (c *claim) args(rows []int, stmts *statements, more pgx.NamedArgs) pgx.NamedArgs {
+	if c.tableOID != "" && c.tableOID != stmts.version.tableOID() {
 		rows = nil
 	}
 	ids, generations, partitions := make([]string, len(rows)), make([]int64, len(rows)), make([]string, len(rows))
 	for i, row := range rows {
 		ids[i], generations[i], partitions[i] = c.ids[row], c.generations[row], c.partitions[row]
 	}
-	args := pgx.NamedArgs{"fence": c.fence, "ids": all.keys.array(ids), "generations": generations, "partitions": partitions}
+	args := pgx.NamedArgs{"fence": c.fence, "ids": stmts.keys.array(ids), "generations": generations, "partitions": partitions}
 	maps.Copy(args, more)
 	return args
 }
@@ -57,20 +57,20 @@ func (c *claim) rowsWhere(keep func(row int) bool) []int {
 
 // Settle records one outcome per event, in one transaction per kind. Published events come first, so that a failure
 // of another kind cannot undo them. After an error the counts cover the finished kinds, and the call is safe to repeat.
-func (s *Store) Settle(ctx context.Context, b event.Batch, settlements []event.Settlement) (event.Settled, error) {
+func (s *Store) Settle(ctx context.Context, b event.Batch, settlements []event.Settlement) (event.RowCounts, error) {
 	c, err := claimOf(b)
 	if err == nil && len(settlements) != len(b.Events) {
 		err = errForeignBatch
 	}
 	if err != nil {
-		return event.Settled{}, fmt.Errorf("settle: %w", err)
+		return event.RowCounts{}, fmt.Errorf("settle: %w", err)
 	}
-	var settled event.Settled
+	var settled event.RowCounts
 	for _, action := range []event.Action{event.Sent, event.Retry, event.Fail} {
 		rows := c.rowsWhere(func(row int) bool { return settlements[row].Action == action })
-		done, err := s.change(ctx, c, rows, s.settlement(action, c, rows, settlements))
+		done, err := s.runGuarded(ctx, c, rows, s.settlement(action, c, rows, settlements))
 		if err != nil {
-			return settled, s.failed(ctx, "settle", err)
+			return settled, s.recordError(ctx, "settle", err)
 		}
 		settled = settled.Add(done)
 	}
@@ -85,26 +85,26 @@ func SmallerBatchMayWork(err error) bool {
 }
 
 // settlement is the statement that records an action.
-func (s *Store) settlement(action event.Action, c *claim, rows []int, settlements []event.Settlement) change {
+func (s *Store) settlement(action event.Action, c *claim, rows []int, settlements []event.Settlement) guardedUpdate {
 	m := s.config.Mapping
 	switch action {
 	case event.Retry:
-		return change{
+		return guardedUpdate{
 			statement: "settle_retry",
 			args:      pgx.NamedArgs{"delays": c.delays(rows, settlements), "reasons": c.reasons(rows, settlements)},
-			count:     func(n int) event.Settled { return event.Settled{Retried: n} }, isAlreadyApplied: s.isReleased,
+			count:     func(n int) event.RowCounts { return event.RowCounts{Retried: n} }, isAlreadyApplied: s.isReleased,
 		}
 	case event.Fail:
-		return change{
+		return guardedUpdate{
 			statement: "settle_failed",
 			args:      pgx.NamedArgs{"reasons": c.reasons(rows, settlements)},
-			count:     func(n int) event.Settled { return event.Settled{Failed: n} }, isAlreadyApplied: endedAs(m.Failed),
+			count:     func(n int) event.RowCounts { return event.RowCounts{Failed: n} }, isAlreadyApplied: endedAs(m.Failed),
 		}
 	case event.Sent, event.Leave:
 	}
-	return change{
+	return guardedUpdate{
 		statement: "settle_sent",
-		count:     func(n int) event.Settled { return event.Settled{Sent: n} }, isAlreadyApplied: endedAs(m.Sent),
+		count:     func(n int) event.RowCounts { return event.RowCounts{Sent: n} }, isAlreadyApplied: endedAs(m.Sent),
 	}
 }
 
@@ -142,59 +142,59 @@ func printableASCII(reason string) string {
 // Release returns events, by index, to the queue and refunds their attempt. Repeated indexes count once.
 func (s *Store) Release(
 	ctx context.Context, b event.Batch, events []int, cause event.ReleaseCause,
-) (event.Settled, error) {
+) (event.RowCounts, error) {
 	c, err := claimOf(b)
 	if err != nil {
-		return event.Settled{}, fmt.Errorf("release: %w", err)
+		return event.RowCounts{}, fmt.Errorf("release: %w", err)
 	}
 	listed := make([]bool, len(b.Events))
 	for _, i := range events {
 		if i < 0 || i >= len(listed) {
-			return event.Settled{}, fmt.Errorf("release: no event %d in a batch of %d", i, len(listed))
+			return event.RowCounts{}, fmt.Errorf("release: no event %d in a batch of %d", i, len(listed))
 		}
 		listed[i] = true
 	}
 	rows := c.rowsWhere(func(row int) bool { return listed[row] })
 	if cause == event.UnknownOutcome && s.config.Mapping.Attempts == "" {
-		return event.Settled{Released: len(rows)}, nil // There is no attempt to give back.
+		return event.RowCounts{Released: len(rows)}, nil // There is no attempt to give back.
 	}
-	settled, err := s.change(ctx, c, rows, s.releaseChange(cause, c, rows))
+	settled, err := s.runGuarded(ctx, c, rows, s.releaseChange(cause, c, rows))
 	if cause == event.Outage {
 		s.rescanFrom(c.oldest)
 	}
-	return settled, s.failed(ctx, "release", err)
+	return settled, s.recordError(ctx, "release", err)
 }
 
 // releaseChange releases rows, or only refunds their attempt if their outcome is unknown.
-func (s *Store) releaseChange(cause event.ReleaseCause, c *claim, rows []int) change {
-	count := func(n int) event.Settled { return event.Settled{Released: n} }
+func (s *Store) releaseChange(cause event.ReleaseCause, c *claim, rows []int) guardedUpdate {
+	count := func(n int) event.RowCounts { return event.RowCounts{Released: n} }
 	if cause == event.UnknownOutcome {
 		attempts := make(map[string]string, len(rows))
 		for _, row := range rows {
 			attempts[c.ids[row]] = strconv.FormatInt(c.attempts[row], 10)
 		}
-		return change{
+		return guardedUpdate{
 			statement: "refund_attempt", args: pgx.NamedArgs{"attempts": attempts}, count: count,
 			isAlreadyApplied: func(r refusedRow) bool { return r.isOurs() && r.now.Attempts < r.attempts },
 		}
 	}
 	dueNow := cause == event.Stopping
-	return change{
+	return guardedUpdate{
 		statement: "release", args: pgx.NamedArgs{"due_now": dueNow}, count: count,
 		isAlreadyApplied: s.isReleased,
 	}
 }
 
 // Renew extends the leases of b, and counts the rows that the claim has lost.
-func (s *Store) Renew(ctx context.Context, b event.Batch) (event.Settled, error) {
+func (s *Store) Renew(ctx context.Context, b event.Batch) (event.RowCounts, error) {
 	c, err := claimOf(b)
 	if err != nil {
-		return event.Settled{}, fmt.Errorf("renew: %w", err)
+		return event.RowCounts{}, fmt.Errorf("renew: %w", err)
 	}
-	renewed, err := s.change(ctx, c, allOf(c), change{
+	renewed, err := s.runGuarded(ctx, c, allOf(c), guardedUpdate{
 		statement: "renew", args: pgx.NamedArgs{"lease": s.config.Lease}, extends: true,
-		count:            func(n int) event.Settled { return event.Settled{Renewed: n} },
+		count:            func(n int) event.RowCounts { return event.RowCounts{Renewed: n} },
 		isAlreadyApplied: func(r refusedRow) bool { return endedAs(s.config.Mapping.Sent)(r) || s.isReleased(r) },
 	})
-	return renewed, s.failed(ctx, "renew", err)
+	return renewed, s.recordError(ctx, "renew", err)
 }

@@ -38,7 +38,7 @@ func TestLeaseExpiresWhileSettleWaitsForLock(t *testing.T) {
 	batch := claim(t, store, 1)
 	database.Exec(t, d.Owner, "BEGIN; UPDATE outbox SET headers = headers")
 	type answer struct {
-		settled event.Settled
+		settled event.RowCounts
 		err     error
 	}
 	answered := make(chan answer, 1)
@@ -49,7 +49,7 @@ func TestLeaseExpiresWhileSettleWaitsForLock(t *testing.T) {
 	observer := d.Connect(t, database.Owner)
 	require.Eventually(t, func() bool { return hasLockWaiter(t, observer) }, patience, often)
 	database.Exec(t, d.Owner, "UPDATE outbox SET lease_until = clock_timestamp(); COMMIT")
-	require.Equal(t, answer{settled: event.Settled{Stale: 1}}, <-answered)
+	require.Equal(t, answer{settled: event.RowCounts{Stale: 1}}, <-answered)
 }
 
 // Published events are recorded even if the rest of the batch cannot be.
@@ -61,7 +61,7 @@ func TestSettleRecordsSentEventsFirst(t *testing.T) {
 	store := newStore(t, d)
 	settled, err := store.Settle(t.Context(), claim(t, store, 3), []event.Settlement{{Action: event.Fail}, {Action: event.Retry}, {Action: event.Sent}})
 	require.Error(t, err)
-	require.Equal(t, event.Settled{Sent: 1}, settled)
+	require.Equal(t, event.RowCounts{Sent: 1}, settled)
 	require.Equal(t, int64(1), database.Query[int64](t, d.Owner, "SELECT count(*) FROM outbox WHERE status = 'SENT'"))
 }
 
@@ -102,5 +102,5 @@ func TestLostOwnershipAllowsOnlySettles(t *testing.T) {
 	require.ErrorContains(t, err, "not ours")
 	settled, err := store.Settle(t.Context(), batch, []event.Settlement{{Action: event.Sent}})
 	require.NoError(t, err)
-	require.Equal(t, event.Settled{Sent: 1}, settled)
+	require.Equal(t, event.RowCounts{Sent: 1}, settled)
 }

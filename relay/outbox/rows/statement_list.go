@@ -34,7 +34,7 @@ func (c Config) usages(l Layout) []usage {
 		use("claim_ordered", byKey, "queue", "ordered", "halted", primaryKey),
 		use("claim_priority", c.Order.ByPriority, "queue", "priority", primaryKey),
 		use("claim_poison", counts, "suspects", "ordered", "halted", primaryKey),
-		use("fail_poison", canAbandon(m), "suspects", primaryKey),
+		use("fail_poison", canFailPoison(m), "suspects", primaryKey),
 		use("read", true, primaryKey),
 		use("renew", true, primaryKey),
 		use("settle_sent", true, primaryKey),

@@ -27,7 +27,7 @@ type Config struct {
 	// Retention says which rows Purge deletes; nil: none.
 	Retention *Retention
 	// Guard queues the check that this fleet still owns the table, ahead of each claim and renewal. It may be nil.
-	Guard func(flush *pgx.Batch)
+	Guard func(tx *pgx.Batch)
 	// Check says why the table cannot serve. It runs between a change of the table and the next claim; it may be nil.
 	Check func(context.Context) error
 }
@@ -90,8 +90,8 @@ func (s *Store) acquire(ctx context.Context) (*pgxpool.Conn, error) {
 	return s.db.Pool().Acquire(ctx)
 }
 
-// failed names the operation in an error, and records an outage.
-func (s *Store) failed(ctx context.Context, operation string, err error) error {
+// recordError names the operation in an error, and records an outage.
+func (s *Store) recordError(ctx context.Context, operation string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -109,14 +109,14 @@ func (s *Store) failed(ctx context.Context, operation string, err error) error {
 const maxTries = 5
 
 // exec runs a guarded statement and returns the number of changed rows. It retries after a deadlock with another session.
-func (s *Store) exec(ctx context.Context, do change, args func(*statements) pgx.NamedArgs) (changed int, err error) {
+func (s *Store) exec(ctx context.Context, update guardedUpdate, args func(*statements) pgx.NamedArgs) (changed int, err error) {
 	err = retryOnConflict(func() error {
-		return s.withConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, all *statements) error {
-			flush := &pgx.Batch{}
-			if do.extends {
-				s.guard(flush)
+		return s.withConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *statements) error {
+			tx := &pgx.Batch{}
+			if update.extends {
+				s.queueOwnershipCheck(tx)
 			}
-			tag, err := s.runIn(ctx, conn, flush, all.get(do.statement), args(all))
+			tag, err := s.runIn(ctx, conn, tx, stmts.get(update.statement), args(stmts))
 			changed = int(tag.RowsAffected())
 			return err
 		})
@@ -124,13 +124,13 @@ func (s *Store) exec(ctx context.Context, do change, args func(*statements) pgx.
 	return changed, err
 }
 
-// withConnection gives do a connection and the statements, for a bounded time. If the table has
-// changed, do runs again with new statements.
-func (s *Store) withConnection(ctx context.Context, do func(context.Context, *pgxpool.Conn, *statements) error) error {
-	return retryOn(errTableChanged, func() error { return s.tryWithConnection(ctx, do) })
+// withConnection gives fn a connection and the statements, for a bounded time. If the table has
+// changed, fn runs again with new statements.
+func (s *Store) withConnection(ctx context.Context, fn func(context.Context, *pgxpool.Conn, *statements) error) error {
+	return retryOn(errTableChanged, func() error { return s.tryWithConnection(ctx, fn) })
 }
 
-func (s *Store) tryWithConnection(ctx context.Context, do func(context.Context, *pgxpool.Conn, *statements) error) error {
+func (s *Store) tryWithConnection(ctx context.Context, fn func(context.Context, *pgxpool.Conn, *statements) error) error {
 	conn, err := s.acquire(ctx)
 	if err != nil {
 		return err
@@ -138,69 +138,69 @@ func (s *Store) tryWithConnection(ctx context.Context, do func(context.Context, 
 	defer conn.Release()
 	ctx, cancel := context.WithTimeout(ctx, s.responseTimeout())
 	defer cancel()
-	all, err := s.prepared(ctx, conn)
+	stmts, err := s.prepared(ctx, conn)
 	if err != nil {
 		return err
 	}
-	err = do(ctx, conn, all)
-	if isOutdated(ctx, conn, all.version, err) {
-		s.forget(all)
+	err = fn(ctx, conn, stmts)
+	if isOutdated(ctx, conn, stmts.version, err) {
+		s.forget(stmts)
 		return errTableChanged
 	}
 	if isAboutLayout(err) {
-		s.forget(all)
+		s.forget(stmts)
 	}
 	return err
 }
 
-func (s *Store) guard(flush *pgx.Batch) {
+func (s *Store) queueOwnershipCheck(tx *pgx.Batch) {
 	if s.config.Guard != nil {
-		s.config.Guard(flush)
+		s.config.Guard(tx)
 	}
 }
 
 // run runs one statement in a transaction of its own.
-func (s *Store) run(ctx context.Context, conn *pgxpool.Conn, do statement, args pgx.NamedArgs) (pgconn.CommandTag, error) {
-	return s.runIn(ctx, conn, &pgx.Batch{}, do, args)
+func (s *Store) run(ctx context.Context, conn *pgxpool.Conn, stmt statement, args pgx.NamedArgs) (pgconn.CommandTag, error) {
+	return s.runIn(ctx, conn, &pgx.Batch{}, stmt, args)
 }
 
 // runIn runs it behind what flush has already.
-func (s *Store) runIn(ctx context.Context, conn *pgxpool.Conn, flush *pgx.Batch, do statement, args pgx.NamedArgs) (tag pgconn.CommandTag, err error) {
-	flush.Queue(do.sql, do.args(args)...).Exec(func(t pgconn.CommandTag) error {
+func (s *Store) runIn(ctx context.Context, conn *pgxpool.Conn, tx *pgx.Batch, stmt statement, args pgx.NamedArgs) (tag pgconn.CommandTag, err error) {
+	tx.Queue(stmt.sql, stmt.args(args)...).Exec(func(t pgconn.CommandTag) error {
 		tag = t
 		return nil
 	})
-	return tag, s.flush(ctx, conn, flush, do.version)
+	return tag, s.commitIfUnchanged(ctx, conn, tx, stmt.version)
 }
 
 // query runs one statement in a transaction of its own and collects its rows.
-func query[T any](ctx context.Context, s *Store, conn *pgxpool.Conn, scan pgx.RowToFunc[T], do statement, args pgx.NamedArgs) (found []T, err error) {
-	flush := &pgx.Batch{}
-	flush.Queue(do.sql, do.args(args)...).Query(func(rows pgx.Rows) (err error) {
+func query[T any](ctx context.Context, s *Store, conn *pgxpool.Conn, scan pgx.RowToFunc[T], stmt statement, args pgx.NamedArgs) (found []T, err error) {
+	tx := &pgx.Batch{}
+	tx.Queue(stmt.sql, stmt.args(args)...).Query(func(rows pgx.Rows) (err error) {
 		found, err = pgx.CollectRows(rows, scan)
 		return err
 	})
-	return found, s.flush(ctx, conn, flush, do.version)
+	return found, s.commitIfUnchanged(ctx, conn, tx, stmt.version)
 }
 
 // queryOne is query for a statement that always returns one row.
-func queryOne[T any](ctx context.Context, s *Store, conn *pgxpool.Conn, scan pgx.RowToFunc[T], do statement, args pgx.NamedArgs) (found T, err error) {
-	all, err := query(ctx, s, conn, scan, do, args)
-	if err == nil && len(all) != 1 {
+func queryOne[T any](ctx context.Context, s *Store, conn *pgxpool.Conn, scan pgx.RowToFunc[T], stmt statement, args pgx.NamedArgs) (found T, err error) {
+	results, err := query(ctx, s, conn, scan, stmt, args)
+	if err == nil && len(results) != 1 {
 		err = errUnexpectedResult
 	}
 	if err != nil {
 		return found, err
 	}
-	return all[0], nil
+	return results[0], nil
 }
 
 var errUnexpectedResult = errors.New("unexpected result shape from PostgreSQL")
 
-func retryOnConflict(do func() error) error {
+func retryOnConflict(fn func() error) error {
 	var err error
 	for range maxTries {
-		if err = do(); !isConflict(err) {
+		if err = fn(); !isConflict(err) {
 			return err
 		}
 	}

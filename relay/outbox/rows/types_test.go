@@ -81,7 +81,7 @@ func TestOneIDInTwoPartitions(t *testing.T) {
 	require.Equal(t, []int32{1, 0}, states())
 	settled, err := store.Settle(t.Context(), b, []event.Settlement{{Action: event.Sent}})
 	require.NoError(t, err)
-	require.Equal(t, event.Settled{Sent: 1}, settled)
+	require.Equal(t, event.RowCounts{Sent: 1}, settled)
 	require.Equal(t, []int32{2, 0}, states())
 
 	database.Exec(t, d.Owner, "UPDATE own SET state = 3")
@@ -106,12 +106,12 @@ func TestRowsWithSameIDAreSettledSeparately(t *testing.T) {
 	}
 	settled, err := store.Settle(t.Context(), b, []event.Settlement{{Action: event.Sent}, {Action: event.Leave}, {Action: event.Sent}})
 	require.NoError(t, err)
-	require.Equal(t, event.Settled{Sent: 2}, settled)
+	require.Equal(t, event.RowCounts{Sent: 2}, settled)
 	states := database.Query[[]int32](t, d.Owner, "SELECT array_agg(state ORDER BY born) FROM own")
 	require.Equal(t, []int32{2, 1, 2}, states)
 	settled, err = store.Release(t.Context(), b, []int{0, 1}, event.Stopping)
 	require.NoError(t, err)
-	require.Equal(t, event.Settled{Released: 1, Stale: 1}, settled)
+	require.Equal(t, event.RowCounts{Released: 1, Stale: 1}, settled)
 }
 
 // Without a token, only the generation fences a stale claim. It must be compared per row, not per id.
@@ -128,7 +128,7 @@ func TestRowsWithSameIDAreFencedSeparately(t *testing.T) {
 	settled, err := late.Settle(t.Context(), b, []event.Settlement{{Action: event.Sent}, {Action: event.Sent}})
 	require.NoError(t, err)
 	require.Equal(t, []int32{1, 2}, database.Query[[]int32](t, d.Owner, "SELECT array_agg(state ORDER BY born) FROM own"), "another relay has claimed the first row")
-	require.Equal(t, event.Settled{Sent: 1, Stale: 1}, settled)
+	require.Equal(t, event.RowCounts{Sent: 1, Stale: 1}, settled)
 }
 
 func TestPartitionKeysOfEveryType(t *testing.T) {
@@ -156,7 +156,7 @@ func TestPartitionKeysOfEveryType(t *testing.T) {
 			require.Len(t, b.Events, 3)
 			settled, err := store.Settle(t.Context(), b, []event.Settlement{{Action: event.Sent}, {Action: event.Retry}, {Action: event.Fail}})
 			require.NoError(t, err)
-			require.Equal(t, event.Settled{Sent: 1, Retried: 1, Failed: 1}, settled)
+			require.Equal(t, event.RowCounts{Sent: 1, Retried: 1, Failed: 1}, settled)
 		})
 	}
 }

@@ -17,7 +17,8 @@ import (
 // errTableChanged says that statements were made for another definition of the table.
 var errTableChanged = errors.New("the definition of the table has changed")
 
-// version identifies the definition of the table that statements were made for; see version.sql.
+// version identifies the definition of the table that statements were made for. Each transaction compares it,
+// which is how a relay notices an ALTER TABLE; see version.sql.
 type version struct{ sql, value string }
 
 func (v version) current(ctx context.Context, conn *pgxpool.Conn) (value string, err error) {
@@ -34,8 +35,8 @@ func (v version) tableOID() string {
 	return oid
 }
 
-// flush runs a transaction that commits only if the table still has version v.
-func (s *Store) flush(ctx context.Context, conn *pgxpool.Conn, transaction *pgx.Batch, v version) error {
+// commitIfUnchanged runs a transaction that commits only if the table still has version v.
+func (s *Store) commitIfUnchanged(ctx context.Context, conn *pgxpool.Conn, transaction *pgx.Batch, v version) error {
 	transaction.Queue(v.sql, v.value).QueryRow(func(row pgx.Row) error {
 		const invalidText = "22P02"
 		err := row.Scan(nil, nil)
@@ -133,10 +134,10 @@ func (s *Store) recheck(ctx context.Context) error {
 	return err
 }
 
-// retryOn repeats do while it fails with target.
-func retryOn(target error, do func() error) (err error) {
+// retryOn repeats fn while it fails with target.
+func retryOn(target error, fn func() error) (err error) {
 	for range maxTries {
-		if err = do(); !errors.Is(err, target) {
+		if err = fn(); !errors.Is(err, target) {
 			break
 		}
 	}
