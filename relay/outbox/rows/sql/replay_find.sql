@@ -4,5 +4,5 @@ SELECT o.{{.ID}} AS id, {{.PartitionText}} AS partition
 FROM {{.Table}} AS o
 WHERE {{template "matchesReplay" .}}
   AND {{template "isNotReplayed" .}}
-ORDER BY o.{{.ReplayTime}}, o.{{.Order}}
+ORDER BY o.{{.ReplayTime}}{{template "tieBreaker" .}}
 LIMIT @limit::int8;

@@ -6,5 +6,5 @@ SELECT o.{{.ID}} AS id, {{.PartitionText}} AS partition,
        octet_length({{.Payload}}) AS size, {{if .WithPayloads}}{{.Payload}}{{else}}NULL::bytea{{end}} AS payload
 FROM {{.Table}} AS o
 WHERE {{template "matchesReplay" .}}
-ORDER BY o.{{.ReplayTime}}, o.{{.Order}}
+ORDER BY o.{{.ReplayTime}}{{template "tieBreaker" .}}
 LIMIT @limit::int8;

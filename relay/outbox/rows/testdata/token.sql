@@ -311,7 +311,7 @@ WHERE o."status" = 'FAILED'
       WHERE r.replay = @replay::bytea AND r.outbox = '"public"."delivery_outbox"'::regclass
         AND r.event = COALESCE(o."event_id"::text, o."event_id"::text)
         AND r.id = o."event_id"::text) IS NULL
-ORDER BY o."next_attempt_at", o."event_id"
+ORDER BY o."next_attempt_at"
 LIMIT @limit::int8;
 
 /* relayfleet:replay_list */
@@ -325,7 +325,7 @@ WHERE o."status" = 'FAILED'
   AND o."event_id" = ANY (@ids::text[])
   AND (@keys::text[] IS NULL OR o."aggregate_key"::text = ANY (@keys::text[]))
   AND (@error_pattern::text IS NULL OR o."last_error"::text LIKE @error_pattern::text ESCAPE '')
-ORDER BY o."next_attempt_at", o."event_id"
+ORDER BY o."next_attempt_at"
 LIMIT @limit::int8;
 
 /* relayfleet:replay_recorded */
