@@ -6,6 +6,8 @@ import "context"
 type createGrant struct {
 	Schema, Role string
 	Grantable    bool
+	// Owns: the role owns the schema, so a REVOKE would not restrict it.
+	Owns bool
 }
 
 // checkSearchPath only warns: a database created before PostgreSQL 15 grants CREATE on schema public to all roles.
@@ -18,14 +20,16 @@ func (r *checkRun) checkSearchPath(ctx context.Context) error {
 	var descriptions, statements []string
 	for _, grant := range grants {
 		descriptions = append(descriptions, grant.grantee()+" in "+quoted(grant.Schema))
-		statements = append(statements, grant.revoke())
+		if !grant.Owns {
+			statements = append(statements, grant.revoke())
+		}
 	}
 	r.addFinding(Finding{
 		Code: SearchPathWritable, Severity: Warning, Statements: statements,
 		Message: "roles other than the owner may create objects in a schema on the search path: " + list(descriptions) +
 			". Their functions and operators could replace built-in ones and run as " + quoted(r.server.Role),
 		Advice: "revoke CREATE as the role that granted it, usually the schema's owner; " +
-			"if migrations need the grant, remove the schema from this role's search_path instead",
+			"if migrations need the grant, or the other role owns the schema, remove the schema from this role's search_path instead",
 	})
 	return nil
 }

@@ -44,6 +44,17 @@ func TestWritableSearchPathWarnsWithRevoke(t *testing.T) {
 	}
 }
 
+func TestSchemaOfAnotherRoleOnSearchPathWarns(t *testing.T) {
+	d := database.New(t)
+	// The default search path begins with the schema of the role's own name.
+	database.Exec(t, d.Connect(t, "postgres"), strings.ReplaceAll(
+		"CREATE ROLE other_%role; CREATE SCHEMA %role AUTHORIZATION other_%role; GRANT USAGE ON SCHEMA %role TO PUBLIC", "%role", d.Role))
+	found := find(checkAll(t, newChecker(d, d.Open(t))), schema.SearchPathWritable)
+	require.NotNil(t, found)
+	require.Contains(t, found.Message, "other_"+d.Role)
+	require.Empty(t, found.Statements)
+}
+
 func TestCheckKeepsSearchPathOfRole(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Owner, `ALTER TABLE outbox ADD CHECK (status IS NULL OR current_setting('search_path') = '"$user", public')`)
