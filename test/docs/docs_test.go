@@ -1,6 +1,7 @@
 package docs
 
 import (
+	"maps"
 	"os"
 	"path"
 	"regexp"
@@ -13,6 +14,30 @@ import (
 )
 
 const root = "../.."
+
+func TestEveryCodeBlockHasATest(t *testing.T) {
+	sources := strings.Join(slices.Collect(maps.Values(files(t, "docs_test.go"))), "\n")
+	var names []string
+	for _, page := range pages(t) {
+		assert.Empty(t, captures(`\n\n( {4,}\S.*|~~~.*)`, page.Prose), "%s: fence code with backticks", page.Path)
+		for _, block := range page.Blocks {
+			if name, ok := block.Name(); ok {
+				assert.NotContains(t, names, name, "%s: duplicate name", page.Path)
+				names = append(names, name)
+				if !strings.Contains(sources, `"`+name+`"`) {
+					t.Errorf("%s: no *docs_test.go reads block %s", page.Path, name)
+				}
+			} else if script, ok := strings.CutPrefix(block.Marker, "run by: "); ok {
+				for command := range strings.Lines(block.Code) {
+					assert.Regexp(t, `(?m)^\s*(\w+=\S+ )*`+regexp.QuoteMeta(strings.TrimSpace(command))+`\s`, text(t, script), page.Path)
+				}
+			} else if block.Language != "text" {
+				t.Errorf("%s: this block has no marker:\n%s", page.Path, block.Code)
+			}
+		}
+	}
+	require.NotEmpty(t, names)
+}
 
 func TestLinksResolve(t *testing.T) {
 	for _, page := range pages(t) {

@@ -77,3 +77,9 @@ func java(libraries, temporary, heap, class string, args ...string) []string {
 	}
 	return append(line, args...)
 }
+
+// TopicsCommand returns the command that kafka-topics.sh runs. Maven has the class but not the script.
+func (c *Cluster) TopicsCommand() []string {
+	command := java(c.state.Libraries, c.temporaryDir(), "256m", "org.apache.kafka.tools.TopicCommand")
+	return append([]string{"env", "JAVA_TOOL_OPTIONS=" + quickStart}, command...)
+}

@@ -47,9 +47,14 @@ func (k Kubectl) stream(ctx context.Context, handle func(line string), args ...s
 	}
 }
 
+// Environ returns the environment in which kubectl reaches this cluster.
+func (k Kubectl) Environ() []string {
+	return append(os.Environ(), "KUBECONFIG="+k.Kubeconfig, "NO_PROXY="+k.noProxy)
+}
+
 func (k Kubectl) run(ctx context.Context, stdin string, stdout io.Writer, args []string) error {
 	cmd := exec.CommandContext(ctx, k.Program, args...)
-	cmd.Env = append(os.Environ(), "KUBECONFIG="+k.Kubeconfig, "NO_PROXY="+k.noProxy)
+	cmd.Env = k.Environ()
 	var stderr strings.Builder
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(stdin), stdout, &stderr
 	if err := cmd.Run(); err != nil {

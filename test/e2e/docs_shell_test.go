@@ -1,0 +1,122 @@
+//go:build verify
+
+package e2e
+
+import (
+	"context"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/hack/demo/stack"
+	"github.com/relayfleet/relayfleet/test/docs"
+)
+
+// docsShell runs code blocks of the docs in a folder with a copy of config.
+type docsShell struct {
+	t      *testing.T
+	dir    string
+	env    []string
+	blocks map[string]docs.Block
+	// replacements are pairs of a name or placeholder in the docs and its value in the test.
+	replacements []string
+}
+
+func newDocsShell(t *testing.T) *docsShell {
+	t.Helper()
+	if _, err := exec.LookPath("psql"); err != nil || testStack.Broker() == nil {
+		t.Skip("needs psql (Debian: postgresql-client), Java, and a cluster that the tests have started")
+	}
+	s := &docsShell{t: t, dir: filepath.Join(t.TempDir(), "relayfleet"), blocks: map[string]docs.Block{}}
+	require.NoError(t, os.CopyFS(filepath.Join(s.dir, "config"), os.DirFS("../../config")))
+	path := []string{filepath.Dir(testStack.Binary), filepath.Dir(testStack.Kubectl.Program), os.Getenv("PATH")}
+	s.env = append(testStack.Kubectl.Environ(), "PATH="+strings.Join(path, ":"))
+	pages, err := docs.Read("../..")
+	require.NoError(t, err)
+	for _, page := range pages {
+		for _, block := range page.Blocks {
+			if name, ok := block.Name(); ok {
+				s.blocks[name] = block
+			}
+		}
+	}
+	return s
+}
+
+// useDatabase creates an empty database and the variables and files through which the docs reach it.
+func (s *docsShell) useDatabase(name string) (podURL *url.URL) {
+	s.t.Helper()
+	const password = "it's a s3cret"
+	database, err := testStack.FreshDatabase(s.t.Context(), name)
+	require.NoError(s.t, err)
+	owner, address := testStack.Database().URL(name, "postgres"), testStack.Database().Address()
+	relay := url.URL{Scheme: "postgresql", User: url.UserPassword("relay", password), Host: address, Path: name}
+	s.env = append(s.env, "OWNER_URI="+owner, "RELAY_PASSWORD="+password)
+	s.write("owner-uri", owner)
+	s.write("uri", relay.String())
+	s.write("ca.crt", database.CA)
+	podURL, err = url.Parse(database.PodURL)
+	require.NoError(s.t, err)
+	return podURL
+}
+
+func (s *docsShell) replace(pairs ...string) { s.replacements = append(s.replacements, pairs...) }
+
+func (s *docsShell) code(name string) string {
+	s.t.Helper()
+	require.NotEmpty(s.t, s.blocks[name].Code, "no page has block %s", name)
+	return strings.NewReplacer(s.replacements...).Replace(s.blocks[name].Code)
+}
+
+// run runs sh and sql blocks and returns the output of the last.
+func (s *docsShell) run(names ...string) (output string) {
+	s.t.Helper()
+	for _, name := range names {
+		if s.blocks[name].Language == "sql" {
+			output = s.sql(s.code(name))
+		} else {
+			output = s.bash(s.code(name), "")
+		}
+	}
+	return output
+}
+
+func (s *docsShell) command(script string) *exec.Cmd {
+	cmd := exec.Command("bash", "-euo", "pipefail", "-c", script)
+	cmd.Dir, cmd.Env = s.dir, s.env
+	return cmd
+}
+
+func (s *docsShell) bash(script, stdin string) string {
+	s.t.Helper()
+	cmd := s.command(script)
+	cmd.Stdin = strings.NewReader(stdin)
+	output, err := cmd.CombinedOutput()
+	require.NoError(s.t, err, "%s\n%s\n%s", script, stdin, output)
+	return strings.TrimSpace(string(output))
+}
+
+func (s *docsShell) sql(statements string) string {
+	s.t.Helper()
+	return s.bash(`psql -XAt -v ON_ERROR_STOP=1 "$OWNER_URI"`, statements)
+}
+
+// awaitStatuses waits until the table's distinct statuses are these, in alphabetical order.
+func (s *docsShell) awaitStatuses(table, want string) {
+	s.t.Helper()
+	require.NoError(s.t, stack.Await(s.t.Context(), 3*time.Minute, "statuses "+want, func(context.Context) (bool, string, error) {
+		got := s.sql("SELECT string_agg(DISTINCT status, ' ' ORDER BY status) FROM " + table)
+		return got == want, got, nil
+	}))
+}
+
+func (s *docsShell) write(file, text string) {
+	s.t.Helper()
+	require.NoError(s.t, os.WriteFile(filepath.Join(s.dir, file), []byte(text), 0o600))
+}

@@ -1,0 +1,141 @@
+//go:build verify
+
+package e2e
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"sigs.k8s.io/yaml"
+)
+
+// TestDocs follows the quickstart with the README's example, and then the other pages on that fleet.
+func TestDocs(t *testing.T) {
+	s := newDocsShell(t)
+	s.prepareQuickstart("docs") // The demo uses shop.
+	s.finishQuickstart()
+	require.Contains(t, s.run("monitoring/status"), "RelaysRunning")
+	require.NotEmpty(t, s.run("scaling/message"))
+	require.Contains(t, s.run("alerts/pods"), "orders-relay-")
+	require.Contains(t, s.run("alerts/restarts"), "orders-relay-")
+	s.run("alerts/snapshots", "alerts/operator", "security/grants", "brokers/msk-account")
+	s.run("tables/print", "tables/check", "tables/check-in-pod", "tables/autovacuum", "tables/notify")
+	s.checkManifests()
+	s.checkFailedEventExercise()
+	s.checkReplay()
+	s.run("remove/fleets")
+	s.checkMigrationFromPoller()
+	s.checkMigrationFromDebezium()
+}
+
+const migrationDatabase = "migration"
+
+// prepareQuickstart runs the steps up to the topic. The name replaces that of the namespace and the database.
+func (s *docsShell) prepareQuickstart(name string) {
+	database, topic := s.useDatabase(name), name+".quickstart"
+	s.replace("shop", name, "orders.events", topic, "/etc/relay/", s.dir+"/",
+		"orders-db-rw\n    name", fmt.Sprintf("%s\n    port: %s\n    name", database.Hostname(), database.Port()),
+		"kafka-topics.sh", "'"+strings.Join(testStack.Broker().TopicsCommand(), "' '")+"'")
+	s.write("config/samples/orders.yaml", strings.ReplaceAll(s.code("readme/example"), "kafka-bootstrap:9092", testStack.PodBrokers[0]))
+	s.replace("kafka-bootstrap:9092", testStack.Broker().Addresses()[0])
+	s.write("relay.yaml", s.code("standalone/settings"))
+
+	// An earlier run on this cluster leaves these behind. The role has grants in its databases, so it cannot be dropped.
+	s.bash("kubectl delete --ignore-not-found namespace "+name, "")
+	s.sql(`SELECT 'ALTER ROLE relay RENAME TO relay_' || oid FROM pg_roles WHERE rolname = 'relay' \gexec`)
+	_ = testStack.Admin().DeleteTopic(s.t.Context(), topic)
+
+	s.run("quickstart/role", "quickstart/secrets", "quickstart/table", "quickstart/topic")
+}
+
+func (s *docsShell) finishQuickstart() {
+	s.run("quickstart/fleet", "quickstart/insert")
+	s.awaitStatuses("outbox", "SENT")
+	require.Regexp(s.t, `^SENT\|\d`, s.run("quickstart/status"))
+}
+
+// checkManifests uses a dry run, because these manifests name hosted services or need other controllers.
+func (s *docsShell) checkManifests() {
+	manifests := []string{s.code("scaling/hpa"), s.code("brokers/msk-signer")}
+	for _, name := range []string{
+		"connections/uri", "connections/parts", "brokers/event-hubs", "brokers/confluent", "brokers/msk",
+		"ordering/spec", "scaling/spec", "monitoring/spec",
+	} {
+		var fleet, fields map[string]any
+		require.NoError(s.t, yaml.UnmarshalStrict([]byte(s.code("readme/example")), &fleet))
+		require.NoError(s.t, yaml.UnmarshalStrict([]byte(s.code(name)), &fields))
+		maps.Copy(fleet["spec"].(map[string]any), fields)
+		fleet["metadata"].(map[string]any)["name"] = strings.ReplaceAll(name, "/", "-")
+		manifest, err := yaml.Marshal(fleet)
+		require.NoError(s.t, err)
+		manifests = append(manifests, string(manifest))
+	}
+	s.bash("kubectl create --dry-run=server --validate=strict -f -", strings.Join(manifests, "---\n"))
+}
+
+func (s *docsShell) checkFailedEventExercise() {
+	s.run("failed/try-insert")
+	s.awaitStatuses("outbox", "FAILED SENT")
+	require.Contains(s.t, s.run("failed/list-in-pod"), "order-7")
+	time.Sleep(time.Second) // The command rounds --failed-before down to a second.
+	s.run("failed/try-correct", "failed/try-replay")
+	s.awaitStatuses("outbox", "SENT")
+}
+
+func (s *docsShell) checkReplay() {
+	const eventID = "00000000-0000-4000-8000-000000004711"
+	s.sql(`INSERT INTO outbox (id, event_id, key, status, failed_at, last_error) OVERRIDING SYSTEM VALUE
+		VALUES (4711, '` + eventID + `', 'order-7', 'FAILED', now() - interval '1 hour', 'larger than the limit')`)
+	s.replace("2026-12-01T10:00:00Z", time.Now().UTC().Format(time.RFC3339), "EVENT_ID", eventID)
+	require.Contains(s.t, s.run("failed/list"), eventID)
+	require.Contains(s.t, s.run("failed/query"), "larger than the limit|1|")
+	require.Contains(s.t, s.run("failed/replay-command"), "4711")
+
+	s.write("replay.yaml", s.code("failed/replay"))
+	s.bash("kubectl apply -f replay.yaml", "")
+	s.replace("REQUEST", s.bash("kubectl wait -f replay.yaml --for=condition=Ready --timeout=3m -o jsonpath={.status.request}", ""))
+	s.awaitStatuses("outbox", "FAILED SENT")
+	s.run("failed/execute")
+	s.awaitStatuses("outbox", "SENT")
+	require.Regexp(s.t, `the orders team.*\nSENT\|1$`, s.run("failed/audit"))
+}
+
+func (s *docsShell) checkMigrationFromPoller() {
+	s.useDatabase(migrationDatabase)
+	s.sql(`CREATE TABLE outbox (id bigserial PRIMARY KEY, event_id uuid NOT NULL DEFAULT gen_random_uuid(), payload bytea, status text NOT NULL)`)
+	s.run("migration/prepare")
+	s.sql(`INSERT INTO outbox (status) VALUES ('READY'), ('INPROGRESS')`)
+	defer s.startStandaloneRelay()()
+	s.awaitStatuses("outbox", "INPROGRESS SENT")
+	s.replace("15 minutes", "1 second")
+	s.run("migration/leases", "tables/apply")
+	s.awaitStatuses("outbox", "SENT")
+}
+
+func (s *docsShell) checkMigrationFromDebezium() {
+	const insert = `INSERT INTO outboxevent VALUES (gen_random_uuid(), 'order', '7', 'OrderPlaced', '{}')`
+	s.sql(`CREATE TABLE outboxevent (id uuid PRIMARY KEY, aggregatetype varchar(255) NOT NULL, aggregateid varchar(255) NOT NULL,
+		type varchar(255) NOT NULL, payload jsonb);` + insert)
+	settings := strings.Replace(s.code("standalone/settings"), "name: outbox", "name: outboxevent", 1)
+	s.write("relay.yaml", settings+"mapping: {preset: Debezium}\n"+s.code("ordering/spec"))
+	require.NotContains(s.t, s.run("migration/debezium", "tables/apply", "tables/check"), "warning Index")
+	s.sql(insert)
+	require.Equal(s.t, "SENT\nREADY", s.sql("SELECT status FROM outboxevent ORDER BY seq"))
+}
+
+func (s *docsShell) startStandaloneRelay() (stop func()) {
+	// exec lets the signal reach the relay. The default ports may be in use.
+	s.replace("relayfleet relay ", "exec relayfleet relay --listen 127.0.0.1:0 --metrics-listen 127.0.0.1:0 ")
+	relay := s.command(s.code("standalone/run"))
+	relay.Stderr = s.t.Output()
+	require.NoError(s.t, relay.Start())
+	return func() {
+		require.NoError(s.t, relay.Process.Signal(syscall.SIGTERM))
+		require.NoError(s.t, relay.Wait())
+	}
+}

@@ -1,0 +1,63 @@
+//go:build verify
+
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// TestInstallDocs removes the operator with all fleets of the test cluster, and installs it in each documented way.
+func TestInstallDocs(t *testing.T) {
+	s := newDocsShell(t)
+	t.Cleanup(func() { require.NoError(t, start(context.WithoutCancel(t.Context()))) })
+	s.run("remove/cluster", "remove/shared")
+
+	s.write("../kustomization.yaml", s.code("install/image"))
+	require.Contains(t, s.bash("kubectl kustomize ..", ""), "image: registry.example.com/relayfleet:v1")
+	s.write("../kustomization.yaml", s.code("install/private-registry"))
+	require.Contains(t, s.bash("kubectl kustomize ..", ""), "--relay-image-pull-secrets=relayfleet-registry")
+
+	image, tag, _ := strings.Cut(testStack.Image, ":")
+	s.env = append(s.env, "IMAGE="+image, "TAG="+tag)
+	s.run("readme/install", "install/cluster")
+	s.prepareQuickstart("shop")
+	s.finishQuickstart()
+	s.write("pull-secret.json", `{"auths": {}}`)
+	s.run("install/pull-secret")
+	s.checkAddons()
+	s.run("remove/fleets", "remove/cluster", "remove/lease")
+
+	setImage, _, _ := strings.Cut(s.code("readme/install"), "\n")
+	s.bash(strings.Replace(setImage, "config/install", "config/namespaced", 1), "")
+	s.run("install/namespaced")
+	s.finishQuickstart()
+	s.run("remove/fleets", "remove/namespaced", "remove/shared")
+	require.NotContains(t, s.bash("kubectl get crds,clusterroles,clusterrolebindings,namespaces,leases -A -o name", ""), "/relayfleet-")
+}
+
+// checkAddons provides only the namespaces and kinds of Prometheus, Grafana and Argo CD.
+func (s *docsShell) checkAddons() {
+	const namespace = "---\napiVersion: v1\nkind: Namespace\nmetadata: {name: %s}\n"
+	const crd = `---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: %[1]s.monitoring.coreos.com}
+spec:
+  group: monitoring.coreos.com
+  scope: Namespaced
+  names: {plural: %[1]s, kind: %[2]s}
+  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]
+`
+	prerequisites := fmt.Sprintf(namespace+namespace, "monitoring", "argocd") +
+		fmt.Sprintf(crd, "prometheusrules", "PrometheusRule") + fmt.Sprintf(crd, "servicemonitors", "ServiceMonitor")
+	s.bash("kubectl apply -f -; kubectl wait --for=condition=Established crds --all", prerequisites)
+	defer s.bash("kubectl delete -f -; kubectl delete --ignore-not-found clusterrolebinding prometheus-reads-relayfleet", prerequisites)
+	s.run("monitoring/addons", "monitoring/scraper", "monitoring/argocd", "security/network-policy")
+	s.bash("kubectl auth can-i get /metrics --as system:serviceaccount:monitoring:prometheus-k8s", "")
+	s.run("remove/addons")
+}
