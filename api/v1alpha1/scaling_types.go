@@ -42,7 +42,7 @@ type Scaling struct {
 	MaxReplicas int32 `json:"maxReplicas,omitempty"`
 
 	// maxDatabaseConnections limits the fleet's size by its database connections. A relay
-	// needs at most eight. Default: no limit.
+	// counts as eight; with wakeUp.mode Notify it opens one more. Default: no limit.
 	// +kubebuilder:validation:Minimum=10
 	// +kubebuilder:validation:Maximum=10000
 	// +optional

@@ -1832,7 +1832,7 @@ spec:
                   maxDatabaseConnections:
                     description: |-
                       maxDatabaseConnections limits the fleet's size by its database connections. A relay
-                      needs at most eight. Default: no limit.
+                      counts as eight; with wakeUp.mode Notify it opens one more. Default: no limit.
                     format: int32
                     maximum: 10000
                     minimum: 10

@@ -16,7 +16,7 @@ type ScalingApplyConfiguration struct {
 	// minReplicas. Default: 10.
 	MaxReplicas *int32 `json:"maxReplicas,omitempty"`
 	// maxDatabaseConnections limits the fleet's size by its database connections. A relay
-	// needs at most eight. Default: no limit.
+	// counts as eight; with wakeUp.mode Notify it opens one more. Default: no limit.
 	MaxDatabaseConnections *int32 `json:"maxDatabaseConnections,omitempty"`
 	// targetBacklogAgeSeconds is how long the oldest claimable row may be due before the
 	// fleet scales up. Default: 30.
