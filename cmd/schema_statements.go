@@ -31,7 +31,7 @@ func newSchemaStatements() *cobra.Command {
 				return err
 			}
 			defer closeAll()
-			all, err := checker.AllStatements(c.Context(), int(s.BatchSize), cmp.Or(s.WakeUp.Channel, "<channel>"))
+			all, err := checker.AllStatements(c.Context(), s.BatchSize, cmp.Or(s.WakeUp.Channel, "<channel>"))
 			if err != nil {
 				return err
 			}

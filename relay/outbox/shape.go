@@ -101,24 +101,24 @@ var (
 
 // Check compares a table with the mapping. It returns the first kind of problem with all affected columns: missing
 // columns, then unsupported types, then missing grants.
-func (shape Shape) Check(m Mapping) *Problem {
+func (s Shape) Check(m Mapping) *Problem {
 	for _, check := range []struct {
 		code, message string
 		failed        func(settings.Slot) bool
 	}{
-		{ColumnsMissing, "columns are missing", func(s settings.Slot) bool { _, exists := shape[s.Column]; return !exists }},
-		{ColumnsMistyped, "columns have an unsupported type", func(s settings.Slot) bool {
-			return !slices.Contains(supportedTypes[s.Name], shape[s.Column].Type)
+		{ColumnsMissing, "columns are missing", func(slot settings.Slot) bool { _, exists := s[slot.Column]; return !exists }},
+		{ColumnsMistyped, "columns have an unsupported type", func(slot settings.Slot) bool {
+			return !slices.Contains(supportedTypes[slot.Name], s[slot.Column].Type)
 		}},
-		{PermissionDenied, "the role lacks SELECT or UPDATE on columns", func(s settings.Slot) bool {
-			c := shape[s.Column]
-			return !c.Readable || slices.Contains(writtenSlots, s.Name) && !c.Writable
+		{PermissionDenied, "the role lacks SELECT or UPDATE on columns", func(slot settings.Slot) bool {
+			c := s[slot.Column]
+			return !c.Readable || slices.Contains(writtenSlots, slot.Name) && !c.Writable
 		}},
 	} {
 		var slots, columns []string
-		for _, s := range m.Slots() {
-			if check.failed(s) {
-				slots, columns = append(slots, s.Name), append(columns, s.Column)
+		for _, slot := range m.Slots() {
+			if check.failed(slot) {
+				slots, columns = append(slots, slot.Name), append(columns, slot.Column)
 			}
 		}
 		if len(slots) > 0 {

@@ -36,9 +36,9 @@ func (p RetryPolicy) plan(a event.Capabilities, b event.Batch, outcomes []event.
 		case event.Published:
 			result.settlements[i] = event.Settlement{Action: event.Sent}
 		case event.RetriableError:
-			result.settlements[i] = p.afterRefusal(a, e, outcomes[i].Reason, jitter())
+			result.settlements[i] = p.afterRetriableError(a, e, outcomes[i].Reason, jitter())
 		case event.PermanentError:
-			result.settlements[i] = p.afterRejection(a, outcomes[i].Reason)
+			result.settlements[i] = p.afterPermanentError(a, outcomes[i].Reason)
 		case event.Unsent:
 			result.unsent = append(result.unsent, i)
 		case event.Unknown:
@@ -53,9 +53,9 @@ func (p RetryPolicy) plan(a event.Capabilities, b event.Batch, outcomes []event.
 	return result
 }
 
-// afterRefusal never fails an event of a table without an attempts column. Without createdAt, attempts alone
+// afterRetriableError never fails an event of a table without an attempts column. Without createdAt, attempts alone
 // decide.
-func (p RetryPolicy) afterRefusal(a event.Capabilities, e event.Event, reason string, jitter float64) event.Settlement {
+func (p RetryPolicy) afterRetriableError(a event.Capabilities, e event.Event, reason string, jitter float64) event.Settlement {
 	usedUp := a.Attempts && e.Attempts >= p.MaxAttempts && (!a.Age || e.Age >= p.MaxAge)
 	if usedUp && a.Failed {
 		return event.Settlement{Action: event.Fail, Reason: reason}
@@ -63,7 +63,7 @@ func (p RetryPolicy) afterRefusal(a event.Capabilities, e event.Event, reason st
 	return event.Settlement{Action: event.Retry, Delay: p.delay(e.Attempts, jitter), Reason: reason}
 }
 
-func (p RetryPolicy) afterRejection(a event.Capabilities, reason string) event.Settlement {
+func (p RetryPolicy) afterPermanentError(a event.Capabilities, reason string) event.Settlement {
 	if a.Failed {
 		return event.Settlement{Action: event.Fail, Reason: reason}
 	}

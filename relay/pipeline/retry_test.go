@@ -112,7 +112,7 @@ func TestFailedNeedsAttemptsAndAge(t *testing.T) {
 		"both":          {3, time.Hour, event.Fail},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := testPolicy.afterRefusal(capable, event.Event{Attempts: tc.attempts, Age: tc.age}, "too large", 0)
+			got := testPolicy.afterRetriableError(capable, event.Event{Attempts: tc.attempts, Age: tc.age}, "too large", 0)
 			require.Equal(t, tc.want, got.Action)
 			require.Equal(t, "too large", got.Reason)
 		})

@@ -140,7 +140,7 @@ func newTLSConfig(t *settings.TLS, m fileContents) (*tls.Config, error) {
 		// The library checks host name and chain together or neither; the chain is checked here.
 		s.InsecureSkipVerify = true
 		s.VerifyConnection = func(state tls.ConnectionState) error { return verifyChain(state, roots) }
-	case settings.TLSVerifyFull:
+	case settings.TLSVerifyFull, settings.TLSDisable:
 	}
 	if m.certificate != "" {
 		pair, err := tls.X509KeyPair([]byte(m.certificate), []byte(m.key))

@@ -51,7 +51,7 @@ type claimedRow struct {
 	ordinal pgtype.Int8
 }
 
-// Claim takes due rows and reads their events, oldest first. It has a timeout and ignores cancellation, which would
+// Claim takes due rows and reads their events, in the configured order. It has a timeout and ignores cancellation, which would
 // leave its outcome unknown. Rows beyond request.Bytes are released at once. If the response is lost, the next
 // Claim finds the rows by their token and releases them.
 func (s *Store) Claim(ctx context.Context, request event.ClaimRequest) (event.Batch, error) {
@@ -89,10 +89,10 @@ func (s *Store) beforeClaim(ctx context.Context, conn *pgxpool.Conn, stmts *stat
 }
 
 func (s *Store) claim(ctx context.Context, conn *pgxpool.Conn, stmts *statements, request event.ClaimRequest) (event.Batch, error) {
-	attempt := s.newAttempt(request)
+	attempt := s.newPendingClaim(request)
 	err := s.take(ctx, conn, stmts, attempt)
 	if err == nil && attempt.isPartial && len(attempt.taken) == 0 {
-		attempt = s.newAttempt(request) // Scan the rest at once: an empty claim makes the claimer sleep.
+		attempt = s.newPendingClaim(request) // Scan the rest at once: an empty claim makes the claimer sleep.
 		err = s.take(ctx, conn, stmts, attempt)
 	}
 	if err != nil {
@@ -140,20 +140,20 @@ func cannotBeRead(rows []claimedRow, err error) bool {
 	return isCausedByRow(err)
 }
 
-func (s *Store) newAttempt(request event.ClaimRequest) *claimAttempt {
+func (s *Store) newPendingClaim(request event.ClaimRequest) *pendingClaim {
 	request.Rows = s.claimLimit(request.Rows)
-	return &claimAttempt{token: withContract(newToken(), s.contract), started: time.Now(), request: request}
+	return &pendingClaim{token: withContract(newToken(), s.contract), started: time.Now(), request: request}
 }
 
-// claimAttempt is a claim from before it is sent until its rows are read.
-type claimAttempt struct {
+// pendingClaim is a claim from before it is sent until its rows are read.
+type pendingClaim struct {
 	request event.ClaimRequest
 	token   uuid.UUID
 	started time.Time
 
-	// now is the database's time of the claim; server is the server's start time.
-	now    time.Time
-	server string
+	// now is the database's time of the claim.
+	now             time.Time
+	serverStartedAt string
 	// position is the next low watermark; zero means the oldest row.
 	position      time.Time
 	poisonWaiting bool
@@ -172,22 +172,22 @@ type claimAttempt struct {
 }
 
 // isolatedToken marks the claim of a single suspected poison event: UUID version 8 instead of 4.
-func (t *claimAttempt) isolatedToken() uuid.UUID {
+func (t *pendingClaim) isolatedToken() uuid.UUID {
 	token := t.token
 	token[6] = token[6]&0x0f | 0x80
 	return token
 }
 
-func (t *claimAttempt) isIsolated() bool { return t.request.SuspectedPoison && len(t.taken) == 1 }
+func (t *pendingClaim) isIsolated() bool { return t.request.SuspectedPoison && len(t.taken) == 1 }
 
-func (t *claimAttempt) storedToken() uuid.UUID {
+func (t *pendingClaim) storedToken() uuid.UUID {
 	if t.isIsolated() {
 		return t.isolatedToken()
 	}
 	return t.token
 }
 
-func (t *claimAttempt) batch(lease time.Duration) event.Batch {
+func (t *pendingClaim) batch(lease time.Duration) event.Batch {
 	return event.Batch{
 		Token: t.storedToken(), Isolated: t.isIsolated(), Started: t.started, Lease: lease,
 		PoisonWaiting: t.poisonWaiting, PoisonFailed: t.poisonFailed,
@@ -195,15 +195,15 @@ func (t *claimAttempt) batch(lease time.Duration) event.Batch {
 }
 
 // fence is the fencing token that guards compare: the claim's token, or else the server's start time.
-func (s *Store) fence(t *claimAttempt) string {
+func (s *Store) fence(t *pendingClaim) string {
 	if s.config.Mapping.ClaimToken == "" {
-		return t.server
+		return t.serverStartedAt
 	}
 	return t.storedToken().String()
 }
 
 // take runs the claim and returns when its commit is known (I4).
-func (s *Store) take(ctx context.Context, conn *pgxpool.Conn, stmts *statements, t *claimAttempt) error {
+func (s *Store) take(ctx context.Context, conn *pgxpool.Conn, stmts *statements, t *pendingClaim) error {
 	plan := s.planScan(t.started)
 	t.mayScanKeys = plan.mayScanKeys && plan.scanRange == deepScan
 	t.isPartial = s.config.Order.ByKey && !t.request.SuspectedPoison && (plan.scanRange != fullScan || plan.nextKey != nil)
@@ -214,14 +214,14 @@ func (s *Store) take(ctx context.Context, conn *pgxpool.Conn, stmts *statements,
 		tx.Queue(stmts.get("lock_ordered").sql)
 	}
 	tx.Queue(stmts.get("claim_begin").sql).Query(columns{
-		"now": &t.now, "server_start": &t.server, "poison_waiting": &t.poisonWaiting, "synchronous_commit": nil,
+		"now": &t.now, "server_start": &t.serverStartedAt, "poison_waiting": &t.poisonWaiting, "synchronous_commit": nil,
 	}.scanOne)
 	if t.request.SuspectedPoison {
 		s.queuePoisonClaim(tx, stmts, t, plan.outages)
 	} else {
 		t.queue(tx, stmts, s.config.Order.claimStatement(plan.scanRange), pgx.NamedArgs{
 			"token": t.token.String(), "lease": s.config.Lease, "outages": plan.outages,
-			"due_since": since(plan.lowerBound), "start_key": plan.nextKey, "scan_keys": plan.mayScanKeys,
+			"due_since": orNegativeInfinity(plan.lowerBound), "start_key": plan.nextKey, "scan_keys": plan.mayScanKeys,
 		})
 	}
 	if stmts.watchesSequence {
@@ -239,7 +239,7 @@ func (s *Store) take(ctx context.Context, conn *pgxpool.Conn, stmts *statements,
 }
 
 // queuePoisonClaim first fails the events that have used up their attempts.
-func (s *Store) queuePoisonClaim(tx *pgx.Batch, stmts *statements, t *claimAttempt, outages string) {
+func (s *Store) queuePoisonClaim(tx *pgx.Batch, stmts *statements, t *pendingClaim, outages string) {
 	if s.config.Mapping.Counter() == "" {
 		return
 	}
@@ -265,13 +265,13 @@ func canFailPoison(m outbox.Mapping) bool {
 	return m.ClaimToken != "" && m.Attempts != "" && m.Failed != ""
 }
 
-func (t *claimAttempt) queue(tx *pgx.Batch, stmts *statements, name string, args pgx.NamedArgs) {
+func (t *pendingClaim) queue(tx *pgx.Batch, stmts *statements, name string, args pgx.NamedArgs) {
 	stmt := stmts.limited(name, t.request.Rows)
 	tx.Queue(stmt.sql, stmt.args(args)...).Query(func(rows pgx.Rows) error { return t.collect(name, rows) })
 }
 
 // collect reads the result of the claim statement with that name.
-func (t *claimAttempt) collect(name string, rows pgx.Rows) error {
+func (t *pendingClaim) collect(name string, rows pgx.Rows) error {
 	var (
 		id                            textID
 		generation, attempts, ordinal pgtype.Int8
@@ -291,7 +291,7 @@ func (t *claimAttempt) collect(name string, rows pgx.Rows) error {
 		result["ordinal"], result["next_key"], result["congested"] = &ordinal, &t.nextKey, &t.congested
 	}
 	return result.forEach(rows, func() error {
-		if !generation.Valid { // An ordered claim that took nothing still returns its position.
+		if !generation.Valid { // An ordered claim that took nothing still returns nextKey.
 			return nil
 		}
 		t.position, t.taken = finite(position), append(t.taken, claimedRow{

@@ -26,7 +26,7 @@ type lostClaim struct {
 
 // rememberLost notes the tokens that the rows of a claim may have. Without a token
 // they cannot be found, and their lease must end.
-func (s *Store) rememberLost(t *claimAttempt) {
+func (s *Store) rememberLost(t *pendingClaim) {
 	if s.config.Mapping.ClaimToken == "" {
 		return
 	}

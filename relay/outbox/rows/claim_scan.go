@@ -38,7 +38,7 @@ func (s *Store) planScan(started time.Time) scanPlan {
 	return plan
 }
 
-func (s *Store) recordScan(t *claimAttempt, r scanRange) {
+func (s *Store) recordScan(t *pendingClaim, r scanRange) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.mu.outages.recordClaim(t.now)
@@ -52,7 +52,7 @@ func (s *Store) recordScan(t *claimAttempt, r scanRange) {
 	}
 }
 
-func (s *Store) recordFailedScan(t *claimAttempt, r scanRange, err error) {
+func (s *Store) recordFailedScan(t *pendingClaim, r scanRange, err error) {
 	overload := outbox.Classify(err).Overload
 	if t.now.IsZero() || t.request.SuspectedPoison || !overload && !isCausedByRow(err) {
 		return
@@ -71,7 +71,7 @@ func isCausedByRow(err error) bool {
 	return ok && slices.ContainsFunc(rowErrorCodes, func(code string) bool { return strings.HasPrefix(server.Code, code) })
 }
 
-// rowErrorCodes are the classes of such errors (PostgreSQL's manual, appendix A), and a code.
+// rowErrorCodes are prefixes of SQLSTATE codes (PostgreSQL's manual, appendix A).
 var rowErrorCodes = []string{
 	"21", "22", "23", // More than one row, data, constraints.
 	"38", "39", "45", "P0", // Functions of triggers, and what these raise; 45 is the standard's class for that.

@@ -50,9 +50,9 @@ type state struct {
 	Attempts   int64
 }
 
-// refusedRow is a row beside the claim that wanted it.
+// refusedRow pairs a row's current state with the values that the claim expected.
 type refusedRow struct {
-	now        state
+	current    state
 	generation int64
 	attempts   int64
 	// token is that of the claim; empty where the table has none.
@@ -61,21 +61,21 @@ type refusedRow struct {
 
 // isOurs: no other claim has come after ours.
 func (r refusedRow) isOurs() bool {
-	return r.now.Generation == r.generation && (r.token == "" || r.now.Token.Valid && r.now.Token.String == r.token)
+	return r.current.Generation == r.generation && (r.token == "" || r.current.Token.Valid && r.current.Token.String == r.token)
 }
 
 // isReleased: only the claim's owner makes a row READY without a new generation.
 func (s *Store) isReleased(r refusedRow) bool {
-	if r.now.Status.String != s.config.Mapping.Ready || r.now.Token.Valid {
+	if r.current.Status.String != s.config.Mapping.Ready || r.current.Token.Valid {
 		return false
 	}
 	// Without a generation, another claim may have taken and released the row.
-	return s.config.Mapping.Generation != "" && r.now.Generation == r.generation
+	return s.config.Mapping.Generation != "" && r.current.Generation == r.generation
 }
 
 // endedAs returns a test for whether this claim has given a row that status.
 func endedAs(status string) func(refusedRow) bool {
-	return func(r refusedRow) bool { return r.now.Status.String == status && r.isOurs() }
+	return func(r refusedRow) bool { return r.current.Status.String == status && r.isOurs() }
 }
 
 // countRefusals reads the rows of a partly refused statement and counts the refusals by cause. A deleted row is stale.
@@ -87,7 +87,7 @@ func (s *Store) countRefusals(ctx context.Context, c *claim, rows []int, changed
 	var seen event.RowCounts
 	for _, row := range rows {
 		now, there := states[c.key(row)]
-		found := refusedRow{now: now, generation: c.generations[row], attempts: c.attempts[row]}
+		found := refusedRow{current: now, generation: c.generations[row], attempts: c.attempts[row]}
 		if s.config.Mapping.ClaimToken != "" {
 			found.token = c.fence
 		}
@@ -101,7 +101,7 @@ func (s *Store) countRefusals(ctx context.Context, c *claim, rows []int, changed
 		}
 	}
 	refused := len(rows) - changed
-	// A renewal leaves a row as it was: living, ours, and so counted as stale above.
+	// A renewed row looks unchanged, so the loop above has counted it as stale.
 	stale := min(seen.Stale, refused)
 	if update.count(1).Renewed > 0 {
 		stale = max(0, refused-seen.AlreadyRecorded-seen.MovedByConsumer)
@@ -113,7 +113,7 @@ func (s *Store) countRefusals(ctx context.Context, c *claim, rows []int, changed
 // isMovedByConsumer: a consumer moved a row that was still ours to a status of its own.
 func (s *Store) isMovedByConsumer(r refusedRow) bool {
 	m := s.config.Mapping
-	switch r.now.Status.String {
+	switch r.current.Status.String {
 	case m.Ready, m.InProgress, m.Sent, m.Failed:
 		return false
 	}

@@ -28,7 +28,7 @@ func (c Config) Probes(l Layout) []Probe {
 	token := newToken().String()
 	args := pgx.NamedArgs{
 		"token": token, "isolated_token": token, "lease": 30 * time.Second, "max_attempts": int64(1), "outages": "{}",
-		"due_since": since(time.Time{}), "start_key": nil, "scan_keys": true,
+		"due_since": orNegativeInfinity(time.Time{}), "start_key": nil, "scan_keys": true,
 		"fence": token, "ids": s.keys.array(nil), "generations": []int64{}, "partitions": []string{},
 	}
 	if m.ClaimToken == "" {

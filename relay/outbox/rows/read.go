@@ -17,7 +17,7 @@ import (
 // the chunks, and none of them holds a lock. A row that is not ours any more,
 // or not there any more, is left out.
 func (s *Store) read(
-	ctx context.Context, conn *pgxpool.Conn, stmts *statements, b *event.Batch, t *claimAttempt, rows []claimedRow,
+	ctx context.Context, conn *pgxpool.Conn, stmts *statements, b *event.Batch, t *pendingClaim, rows []claimedRow,
 ) error {
 	events := make([]event.Event, 0, len(rows))
 	found := make([]claimedRow, 0, len(rows))

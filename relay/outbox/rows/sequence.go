@@ -67,13 +67,13 @@ type sequenceWatch struct {
 	comparedAt       time.Time
 }
 
-func (w sequenceWatch) needsComparison(t *claimAttempt) bool {
+func (w sequenceWatch) needsComparison(t *pendingClaim) bool {
 	isAbove := func(row claimedRow) bool { return row.ordinal.Valid && row.ordinal.Int64 > t.sequencePosition }
 	return t.sequencePosition < w.sequencePosition || slices.ContainsFunc(t.taken, isAbove) || t.started.Sub(w.comparedAt) >= compareEvery
 }
 
 // checkSequence runs between a claim and the reading of its rows.
-func (s *Store) checkSequence(ctx context.Context, conn *pgxpool.Conn, stmts *statements, t *claimAttempt) error {
+func (s *Store) checkSequence(ctx context.Context, conn *pgxpool.Conn, stmts *statements, t *pendingClaim) error {
 	if !stmts.watchesSequence {
 		return nil
 	}

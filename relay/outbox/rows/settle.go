@@ -29,7 +29,7 @@ func claimOf(b event.Batch) (*claim, error) {
 	return c, nil
 }
 
-// args returns the guard's arguments for some rows, with more.
+// args returns the guard's arguments for some rows, merged with the statement's own.
 func (c *claim) args(rows []int, stmts *statements, more pgx.NamedArgs) pgx.NamedArgs {
 	if c.tableOID != "" && c.tableOID != stmts.version.tableOID() {
 		rows = nil
@@ -140,6 +140,7 @@ func printableASCII(reason string) string {
 }
 
 // Release returns events, by index, to the queue and refunds their attempt. Repeated indexes count once.
+// With UnknownOutcome it only refunds, and the rows stay claimed.
 func (s *Store) Release(
 	ctx context.Context, b event.Batch, events []int, cause event.ReleaseCause,
 ) (event.RowCounts, error) {
@@ -175,7 +176,7 @@ func (s *Store) releaseChange(cause event.ReleaseCause, c *claim, rows []int) gu
 		}
 		return guardedUpdate{
 			statement: "refund_attempt", args: pgx.NamedArgs{"attempts": attempts}, count: count,
-			isAlreadyApplied: func(r refusedRow) bool { return r.isOurs() && r.now.Attempts < r.attempts },
+			isAlreadyApplied: func(r refusedRow) bool { return r.isOurs() && r.current.Attempts < r.attempts },
 		}
 	}
 	dueNow := cause == event.Stopping

@@ -17,6 +17,8 @@ var sqlFiles embed.FS
 var (
 	templates     = outbox.ParseTemplates(sqlFiles)
 	parameterName = regexp.MustCompile(`@(\w+)`)
+	// unusedContext fills a parameter that NamedArgs.RewriteQuery ignores.
+	unusedContext = context.Background()
 )
 
 // statement is SQL ready to send.
@@ -34,7 +36,7 @@ func newStatement(text string) statement {
 	for _, match := range parameterName.FindAllStringSubmatch(text, -1) {
 		names[match[1]] = match[1]
 	}
-	sql, ordered, _ := names.RewriteQuery(context.Background(), nil, text, nil) // Only strict arguments can fail.
+	sql, ordered, _ := names.RewriteQuery(unusedContext, nil, text, nil) // Only strict arguments can fail.
 	s := statement{sql: sql}
 	for _, name := range ordered {
 		s.parameters = append(s.parameters, name.(string))

@@ -51,7 +51,7 @@ type Store struct {
 		outages    outages
 		sequence   sequenceWatch
 		lost       []lostClaim
-		nextKey    *string // see claimAttempt
+		nextKey    *string // see pendingClaim
 		rowsFit    int     // how many rows fit last time; 0: it did not matter
 	}
 }
@@ -164,7 +164,7 @@ func (s *Store) run(ctx context.Context, conn *pgxpool.Conn, stmt statement, arg
 	return s.runIn(ctx, conn, &pgx.Batch{}, stmt, args)
 }
 
-// runIn runs it behind what flush has already.
+// runIn appends the statement to tx and commits it.
 func (s *Store) runIn(ctx context.Context, conn *pgxpool.Conn, tx *pgx.Batch, stmt statement, args pgx.NamedArgs) (tag pgconn.CommandTag, err error) {
 	tx.Queue(stmt.sql, stmt.args(args)...).Exec(func(t pgconn.CommandTag) error {
 		tag = t

@@ -21,7 +21,7 @@ const (
 const (
 	shallowDepth = 100 * time.Millisecond
 	minDeepDepth = 5 * time.Second
-	// pauseFactor limits deep and full scans to a twentieth of the time each.
+	// pauseFactor limits deep and full scans to a twentieth of the time each, within the maximum intervals.
 	pauseFactor     = 20
 	maxDeepInterval = 500 * time.Millisecond
 	minFullInterval = 15 * time.Second
@@ -106,17 +106,17 @@ func (w *watermark) lowerBound(r scanRange) time.Time {
 	return time.Time{}
 }
 
-// since is t; the zero time is before all others.
-func since(t time.Time) pgtype.Timestamptz {
+// orNegativeInfinity turns the zero time into a bound before all others.
+func orNegativeInfinity(t time.Time) pgtype.Timestamptz {
 	if t.IsZero() {
 		return pgtype.Timestamptz{InfinityModifier: pgtype.NegativeInfinity, Valid: true}
 	}
 	return pgtype.Timestamptz{Time: t, Valid: true}
 }
 
-// advance moves the watermark to where a claim has ended, or to the database's time
+// advance moves the watermark to the due time that the claim returned, or to the database's time
 // when nothing was due.
-func (w *watermark) advance(t *claimAttempt, r scanRange) {
+func (w *watermark) advance(t *pendingClaim, r scanRange) {
 	w.position = t.now
 	if len(t.taken) > 0 {
 		w.position = t.position
@@ -129,7 +129,7 @@ func (w *watermark) advance(t *claimAttempt, r scanRange) {
 	}
 }
 
-func (w *watermark) recordCost(t *claimAttempt, r scanRange) {
+func (w *watermark) recordCost(t *pendingClaim, r scanRange) {
 	switch r {
 	case shallowScan:
 	case deepScan:
@@ -142,7 +142,7 @@ func (w *watermark) recordCost(t *claimAttempt, r scanRange) {
 
 // scanFailed narrows the next scan after a timeout or a bad row, so that newer rows still go out.
 // Under a snapshot held for hours every full scan times out.
-func (w *watermark) scanFailed(t *claimAttempt, r scanRange, byKey bool) {
+func (w *watermark) scanFailed(t *pendingClaim, r scanRange, byKey bool) {
 	w.recordCost(t, r)
 	w.lastFailed, w.congested = true, false
 	if r != fullScan || w.lookback.depth >= unlimited {

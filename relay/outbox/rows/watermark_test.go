@@ -72,7 +72,7 @@ func TestLowerBoundOfEachScanRange(t *testing.T) {
 	w := watermark{position: time.Now()}
 	require.Equal(t, shallowDepth, w.position.Sub(w.lowerBound(shallowScan)))
 	require.Equal(t, minDeepDepth, w.position.Sub(w.lowerBound(deepScan)))
-	require.Equal(t, pgtype.NegativeInfinity, since(w.lowerBound(fullScan)).InfinityModifier)
+	require.Equal(t, pgtype.NegativeInfinity, orNegativeInfinity(w.lowerBound(fullScan)).InfinityModifier)
 	require.Less(t, shallowDepth, minDeepDepth)
 	require.Positive(t, shallowDepth)
 }
@@ -94,7 +94,7 @@ func TestFailedScanShrinksTheNext(t *testing.T) {
 		giveUp := func() {
 			r := look()
 			_, mayScanKeys := w.byKey(now)
-			w.scanFailed(&claimAttempt{now: now, started: now, mayScanKeys: order.ByKey && r == deepScan && mayScanKeys}, r, order.ByKey)
+			w.scanFailed(&pendingClaim{now: now, started: now, mayScanKeys: order.ByKey && r == deepScan && mayScanKeys}, r, order.ByKey)
 		}
 		require.Equal(t, fullScan, look())
 		giveUp()

@@ -1,5 +1,5 @@
 -- The guard of every settle, release and renewal: the row still belongs to this claim, and the lease has not expired.
--- Its form leaves the planner only the primary key, so the work is bounded and statements cannot deadlock:
+-- Its form leaves the planner only the primary key, so the work is bounded and relays lock rows in one order:
 -- IS TRUE keeps the comparison of generations a filter, and the concatenation hides the status from the partial indexes.
 {{define "guard" -}}
 o.{{.ID}} = ANY (@ids::{{.IDType}}[]){{if .Generation}}
