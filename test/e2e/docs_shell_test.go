@@ -108,10 +108,10 @@ func (s *docsShell) sql(statements string) string {
 }
 
 // awaitStatuses waits until the table's distinct statuses are these, in alphabetical order.
-func (s *docsShell) awaitStatuses(table, want string) {
+func (s *docsShell) awaitStatuses(want string) {
 	s.t.Helper()
 	require.NoError(s.t, stack.Await(s.t.Context(), 3*time.Minute, "statuses "+want, func(context.Context) (bool, string, error) {
-		got := s.sql("SELECT string_agg(DISTINCT status, ' ' ORDER BY status) FROM " + table)
+		got := s.sql("SELECT string_agg(DISTINCT status, ' ' ORDER BY status) FROM outbox")
 		return got == want, got, nil
 	}))
 }

@@ -55,7 +55,7 @@ func (s *docsShell) prepareQuickstart(name string) {
 
 func (s *docsShell) finishQuickstart() {
 	s.run("quickstart/fleet", "quickstart/insert")
-	s.awaitStatuses("outbox", "SENT")
+	s.awaitStatuses("SENT")
 	require.Regexp(s.t, `^SENT\|\d`, s.run("quickstart/status"))
 }
 
@@ -80,11 +80,11 @@ func (s *docsShell) checkManifests() {
 
 func (s *docsShell) checkFailedEventExercise() {
 	s.run("failed/try-insert")
-	s.awaitStatuses("outbox", "FAILED SENT")
+	s.awaitStatuses("FAILED SENT")
 	require.Contains(s.t, s.run("failed/list-in-pod"), "order-7")
 	time.Sleep(time.Second) // The command rounds --failed-before down to a second.
 	s.run("failed/try-correct", "failed/try-replay")
-	s.awaitStatuses("outbox", "SENT")
+	s.awaitStatuses("SENT")
 }
 
 func (s *docsShell) checkReplay() {
@@ -99,9 +99,9 @@ func (s *docsShell) checkReplay() {
 	s.write("replay.yaml", s.code("failed/replay"))
 	s.bash("kubectl apply -f replay.yaml", "")
 	s.replace("REQUEST", s.bash("kubectl wait -f replay.yaml --for=condition=Ready --timeout=3m -o jsonpath={.status.request}", ""))
-	s.awaitStatuses("outbox", "FAILED SENT")
+	s.awaitStatuses("FAILED SENT")
 	s.run("failed/execute")
-	s.awaitStatuses("outbox", "SENT")
+	s.awaitStatuses("SENT")
 	require.Regexp(s.t, `the orders team.*\nSENT\|1$`, s.run("failed/audit"))
 }
 
@@ -111,10 +111,10 @@ func (s *docsShell) checkMigrationFromPoller() {
 	s.run("migration/prepare")
 	s.sql(`INSERT INTO outbox (status) VALUES ('READY'), ('INPROGRESS')`)
 	defer s.startStandaloneRelay()()
-	s.awaitStatuses("outbox", "INPROGRESS SENT")
+	s.awaitStatuses("INPROGRESS SENT")
 	s.replace("15 minutes", "1 second")
 	s.run("migration/leases", "tables/apply")
-	s.awaitStatuses("outbox", "SENT")
+	s.awaitStatuses("SENT")
 }
 
 func (s *docsShell) checkMigrationFromDebezium() {

@@ -17,8 +17,6 @@ var sqlFiles embed.FS
 var (
 	templates     = outbox.ParseTemplates(sqlFiles)
 	parameterName = regexp.MustCompile(`@(\w+)`)
-	// unusedContext fills a parameter that NamedArgs.RewriteQuery ignores.
-	unusedContext = context.Background()
 )
 
 // statement is SQL ready to send.
@@ -31,12 +29,14 @@ type statement struct {
 }
 
 // newStatement numbers the parameters once; pgx would scan the text at each execution.
+//
+//nolint:contextcheck,nolintlint // RewriteQuery ignores its context. contextcheck reads this line itself, so it seems unused.
 func newStatement(text string) statement {
 	names := pgx.NamedArgs{}
 	for _, match := range parameterName.FindAllStringSubmatch(text, -1) {
 		names[match[1]] = match[1]
 	}
-	sql, ordered, _ := names.RewriteQuery(unusedContext, nil, text, nil) // Only strict arguments can fail.
+	sql, ordered, _ := names.RewriteQuery(context.Background(), nil, text, nil) // Only strict arguments can fail.
 	s := statement{sql: sql}
 	for _, name := range ordered {
 		s.parameters = append(s.parameters, name.(string))
