@@ -2,6 +2,7 @@ package schema
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
@@ -21,5 +22,8 @@ func (c *Checker) AllStatements(ctx context.Context, batchSize int, channel stri
 		}
 		return nil
 	})
-	return all, err
+	if err != nil {
+		return nil, fmt.Errorf("read table %s: %w", c.table.SQL(), err)
+	}
+	return all, nil
 }
