@@ -26,7 +26,7 @@ func TestSchemaWarningsAreTruncated(t *testing.T) {
 	t.Parallel()
 	require.Empty(t, warningsNote(nil))
 	require.Equal(t, "; warnings: an index is missing (IndexMissing); relayfleet schema check prints the fix", warningsNote([]report.Code{report.IndexMissing}))
-	require.Contains(t, warningsNote(report.FindingCodes()), "and 20 more")
+	require.Contains(t, warningsNote(report.FindingCodes()), "and 21 more")
 }
 
 func TestSchemaValidListsWarnings(t *testing.T) {

@@ -31,7 +31,7 @@ type docsShell struct {
 func newDocsShell(t *testing.T) *docsShell {
 	t.Helper()
 	if _, err := exec.LookPath("psql"); err != nil || testStack.Broker() == nil {
-		t.Skip("needs psql (Debian: postgresql-client), Java, and a cluster that the tests have started")
+		t.Fatal("needs psql (Debian: postgresql-client), Java, and a cluster that the tests have started")
 	}
 	s := &docsShell{t: t, dir: filepath.Join(t.TempDir(), "relayfleet"), blocks: map[string]docs.Block{}}
 	require.NoError(t, os.CopyFS(filepath.Join(s.dir, "config"), os.DirFS("../../config")))

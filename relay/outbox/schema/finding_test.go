@@ -131,7 +131,7 @@ var findingCases = []findingCase{
 	}, {
 		name: "no index for claims", code: schema.IndexMissing, severity: schema.Warning, setup: "DROP INDEX outbox_queue", message: "claims and the backlog",
 	}, {
-		name: "no index for suspected poison events", code: schema.IndexMissing, severity: schema.Warning, setup: "DROP INDEX outbox_suspects", message: "suspects",
+		name: "no index for suspected poison events", code: schema.IndexMissing, severity: schema.Warning, setup: "DROP INDEX outbox_suspects", message: "suspected poison events",
 	}, {
 		name: "an index in another order", code: schema.IndexDifferent, severity: schema.Warning, message: `"outbox_failed"`,
 		setup: "DROP INDEX outbox_failed; CREATE INDEX outbox_failed ON outbox (failed_at DESC, id) WHERE status = 'FAILED'",
