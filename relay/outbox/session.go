@@ -54,7 +54,13 @@ func requireWritable(ctx context.Context, conn *pgconn.PgConn) error {
 }
 
 // queryValue runs statements and returns the single value of the last one.
-func queryValue(ctx context.Context, conn *pgconn.PgConn, sql string) (string, error) {
+func queryValue(ctx context.Context, conn *pgconn.PgConn, sql string) (value string, err error) {
+	// The driver panics on ReadyForQuery messages inside a result. The error discards the new connection.
+	defer func() {
+		if recover() != nil {
+			err = errors.New("unexpected message order from PostgreSQL")
+		}
+	}()
 	results, err := conn.Exec(ctx, sql).ReadAll()
 	if err != nil {
 		return "", err

@@ -165,6 +165,20 @@ func TestStoreSurvivesCorruptServerMessages(t *testing.T) {
 	}
 }
 
+func TestStoreSurvivesReadyMessageInsideResult(t *testing.T) {
+	d, proxy, store := openWithFaultyServer(t)
+	d.Insert(t, 1)
+	proxy.OnResponse(on('D', func(client io.Writer, _ testnet.PostgresMessage) error {
+		ready := testnet.PostgresMessage{Kind: 'Z', Body: []byte("I")}
+		_ = ready.Send(client)
+		return ready.Send(client)
+	}))
+	_, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 1})
+	require.Error(t, err)
+	proxy.OnResponse(nil)
+	awaitClaim(t, store, event.ClaimRequest{Rows: 1})
+}
+
 // sent returns settlements that mark a whole batch as published.
 func sent(b event.Batch) []event.Settlement {
 	return slices.Repeat([]event.Settlement{{Action: event.Sent}}, len(b.Events))
