@@ -165,6 +165,10 @@ func (t *Tracker) Report() report.Report {
 	r := t.identity
 	r.Database, r.Schema, r.Broker = t.mu.database.report(), t.mu.schema.report(), t.mu.broker.report()
 	r.Table = t.mu.table.report()
+	// Without ownership the relay sends no claim, so only the ownership session may see a refused login.
+	if r.Table.Code == report.AuthenticationFailed && r.Database.Code == report.OK {
+		r.Database = r.Table
+	}
 	r.State = t.state()
 	r.Backlog = t.backlog()
 	r.Findings = t.mu.findings
