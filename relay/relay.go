@@ -79,7 +79,7 @@ func (r *Relay) openStore() (err error) {
 	mapping := r.settings.TableMapping()
 	config := storeConfig(r.settings, mapping)
 	r.ownership = ownership.New(r.db, ownership.Config{
-		Table: config.Table, Fleet: r.settings.FleetTag(), Contract: config.Contract(), Absence: takeoverDelay, Claims: config.ClaimedUntil,
+		Table: config.Table, Fleet: r.settings.FleetTag(), ConfigHash: config.ConfigHash(), Absence: takeoverDelay, Claims: config.ClaimedUntil,
 	})
 	r.checker = newChecker(r.settings, r.db, mapping)
 	config.Guard, config.Check = r.ownership.Guard, checkAndSignal(r.checker, r.tableChanged)

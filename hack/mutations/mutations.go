@@ -316,6 +316,6 @@ var mutations = []mutation{
 	{
 		"a roll-out that does not wait for the claims of before",
 		overlay.Change{File: relay + "/outbox/ownership/ownership.go", Old: `if now.Before(until) {`, New: `if now.IsZero() {`},
-		test{relay + "/outbox/ownership", "TestNewContractWaitsForPreviousRelaysAndLeases"},
+		test{relay + "/outbox/ownership", "TestNewConfigHashWaitsForPreviousRelaysAndLeases"},
 	},
 }

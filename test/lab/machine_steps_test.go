@@ -40,7 +40,7 @@ func (m *machine) pickRelay(r *rapid.T) *simRelay {
 	return m.relays[rapid.IntRange(0, len(m.relays)-1).Draw(r, "worker")]
 }
 
-// mayClaim has a relay acquire the table. Relays with another contract and their claims must be gone first (I11).
+// mayClaim has a relay acquire the table. Relays with another config hash and their claims must be gone first (I11).
 func (m *machine) mayClaim(r *rapid.T, h *simRelay) bool {
 	may := m.admits(h)
 	err := h.table.Keep(m.t.Context())
@@ -52,7 +52,7 @@ func (m *machine) mayClaim(r *rapid.T, h *simRelay) bool {
 	}
 	if may {
 		require.NoError(r, err)
-		h.owns, h.sawOtherContract = true, false
+		h.owns, h.sawOtherConfigHash = true, false
 		return true
 	}
 	require.Error(r, err, "relays with different contracts own the table together")
@@ -67,15 +67,15 @@ func (m *machine) admits(h *simRelay) bool {
 	}
 	for _, other := range m.relays {
 		if other.owns {
-			h.sawOtherContract = h.sawOtherContract || other.contract != h.contract
-			return other.contract == h.contract
+			h.sawOtherConfigHash = h.sawOtherConfigHash || other.configHash != h.configHash
+			return other.configHash == h.configHash
 		}
 	}
 	return len(m.filter(func(w *row) bool {
-		if m.Mapping.ClaimToken == "" { // Only a token shows a claim's contract.
-			return w.isLeased() && h.sawOtherContract
+		if m.Mapping.ClaimToken == "" { // Only a token shows a claim's config hash.
+			return w.isLeased() && h.sawOtherConfigHash
 		}
-		return w.isLeased() && w.contract != h.contract
+		return w.isLeased() && w.configHash != h.configHash
 	})) == 0
 }
 
@@ -167,7 +167,7 @@ func (m *machine) recordClaim(r *rapid.T, h *simRelay, batch event.Batch) *held 
 	for _, e := range batch.Events {
 		taken = append(taken, m.find(e.ID))
 	}
-	m.take(c, h.contract, taken, batch.Isolated)
+	m.take(c, h.configHash, taken, batch.Isolated)
 	for i, e := range batch.Events {
 		require.Equal(r, c.counters[i], e.Attempts)
 	}

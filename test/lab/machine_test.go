@@ -20,7 +20,7 @@ import (
 
 // Three relays take random steps (see machine.run) on one table and on an in-memory model. The numbers refer to
 // docs/guarantees.md. After each step the table must equal the model (I2, I3, I7), as seen by another connection,
-// which shows that claims are committed (I4). Relays with different contracts must not claim together (I11). At the
+// which shows that claims are committed (I4). Relays with different config hashes must not claim together (I11). At the
 // end every event must have been sent (I1) with its own ID (I5).
 //
 // A failure prints a minimal history and how to repeat it. Add that history as a named test.
@@ -59,11 +59,11 @@ type simRelay struct {
 	store *rows.Store
 	table *ownership.Ownership
 	order rows.Order
-	// contract must be equal among relays that claim together.
-	contract uint32
+	// config hash must be equal among relays that claim together.
+	configHash uint32
 	// owns is true while the relay owns the table.
-	owns, sawOtherContract bool
-	held                   []*held
+	owns, sawOtherConfigHash bool
+	held                     []*held
 }
 
 const (
@@ -92,7 +92,7 @@ func newMachine(t *testing.T, r *rapid.T, g *replicatedTable) *machine {
 	return m
 }
 
-// orders returns the table's ordering modes. Ordering by key has a different contract.
+// orders returns the table's ordering modes. Ordering by key has a different config hash.
 func (m *machine) orders() []rows.Order {
 	orders := []rows.Order{{}}
 	if m.Mapping.Priority != "" {
@@ -109,8 +109,8 @@ func (m *machine) hasSequence() bool { return m.Mapping.Order() != m.Mapping.Eve
 
 func (m *machine) newRelay(o rows.Order) *simRelay {
 	config := rows.Config{Table: m.Table, Mapping: m.Mapping, Lease: lease, Order: o, Retention: &rows.Retention{Window: retention}}
-	h := &simRelay{order: o, contract: config.Contract()}
-	h.table = ownership.New(m.db, ownership.Config{Table: m.Table, Fleet: 1, Contract: h.contract, Claims: config.ClaimedUntil})
+	h := &simRelay{order: o, configHash: config.ConfigHash()}
+	h.table = ownership.New(m.db, ownership.Config{Table: m.Table, Fleet: 1, ConfigHash: h.configHash, Claims: config.ClaimedUntil})
 	config.Guard = h.table.Guard
 	var err error
 	h.store, err = rows.New(m.db, config)

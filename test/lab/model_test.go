@@ -34,9 +34,9 @@ type record struct {
 	// counter is the attempts, or the generation where there are none.
 	counter    int
 	generation int
-	// owner is the current or last claim, or nil. contract is the contract of that claim's relay.
-	owner    *held
-	contract uint32
+	// owner is the current or last claim, or nil. config hash is the config hash of that claim's relay.
+	owner      *held
+	configHash uint32
 	// leased is true until the lease expires, and delayed until a retry is due.
 	leased, delayed bool
 	// due is when the event became due, and ended is when its lease expired.
@@ -150,10 +150,10 @@ func (m *model) abandon() int {
 }
 
 // take assigns rows to a claim.
-func (m *model) take(c *held, contract uint32, taken []*row, lone bool) {
+func (m *model) take(c *held, configHash uint32, taken []*row, lone bool) {
 	for _, w := range taken {
 		w.record = record{
-			status: inProgress, counter: w.counter + 1, generation: w.generation + 1, owner: c, contract: contract,
+			status: inProgress, counter: w.counter + 1, generation: w.generation + 1, owner: c, configHash: configHash,
 			leased: true, lone: lone, due: w.due, replayed: w.replayed,
 		}
 		c.rows, c.counters = append(c.rows, w), append(c.counters, w.counter)

@@ -1,12 +1,12 @@
 // Package ownership reserves an outbox table for one fleet (I11 in docs/guarantees.md), and keeps relays with
 // incompatible settings from claiming at the same time.
 //
-// The contract is the part of the settings that relays must share to claim side by side. Fleets and contracts
+// The config hash covers the settings that relays must share to claim side by side. Fleets and config hashes
 // are identified by 32-bit tags.
 //
-//   - Relays of the same fleet and contract never wait for each other.
+//   - Relays of the same fleet and config hash never wait for each other.
 //   - A relay of another fleet is refused while any relay of the owning fleet is connected.
-//   - A relay of the same fleet with a new contract waits until the previous relays have disconnected and
+//   - A relay of the same fleet with a new config hash waits until the previous relays have disconnected and
 //     their leases have expired, because a disconnected relay may still be publishing.
 //
 // # Locks
@@ -16,7 +16,7 @@
 // key, hashed from its kind and the table's name, and a value:
 //
 //	fleet     shared     the fleet's tag
-//	contract  shared     the contract's tag
+//	contract  shared     the config hash
 //	session   exclusive  a random session id; shows that the ownership session is alive
 //	claim     shared     the same id; held by each claim transaction
 //	mutex     exclusive  held while one relay reads the locks and takes its own

@@ -18,11 +18,11 @@ import (
 type lockKind string
 
 const (
-	fleetLock    lockKind = "fleet"
-	contractLock lockKind = "contract"
-	sessionLock  lockKind = "session"
-	claimLock    lockKind = "claim"
-	mutexLock    lockKind = "door"
+	fleetLock      lockKind = "fleet"
+	configHashLock lockKind = "contract" // Part of the lock key, which all releases must share.
+	sessionLock    lockKind = "session"
+	claimLock      lockKind = "claim"
+	mutexLock      lockKind = "door"
 )
 
 // key is the first half of an advisory lock's identifier.
@@ -45,15 +45,15 @@ type lock struct {
 type lockHolders struct {
 	// fleet is the tag of another fleet that owns the table, or nil.
 	fleet *uint32
-	// otherContract: relays of this fleet own the table with another contract.
-	otherContract bool
-	// peers: relays of this fleet own the table with the same contract.
+	// otherConfigHash: relays of this fleet own the table with another config hash.
+	otherConfigHash bool
+	// peers: relays of this fleet own the table with the same config hash.
 	peers bool
 	// orphanedClaim: a relay that lost or is losing ownership is still claiming.
 	orphanedClaim bool
 }
 
-func summarizeLocks(locks []lock, fleet, contract uint32) lockHolders {
+func summarizeLocks(locks []lock, fleet, configHash uint32) lockHolders {
 	var o lockHolders
 	inFleet := map[int32]bool{}
 	for _, l := range locks {
@@ -66,12 +66,12 @@ func summarizeLocks(locks []lock, fleet, contract uint32) lockHolders {
 		}
 	}
 	for _, l := range locks {
-		if l.kind == contractLock && inFleet[l.pid] {
-			o.peers = o.peers || l.value == contract
-			o.otherContract = o.otherContract || l.value != contract
+		if l.kind == configHashLock && inFleet[l.pid] {
+			o.peers = o.peers || l.value == configHash
+			o.otherConfigHash = o.otherConfigHash || l.value != configHash
 		}
 	}
-	o.orphanedClaim = len(locks) > 0 && o.fleet == nil && !o.peers && !o.otherContract
+	o.orphanedClaim = len(locks) > 0 && o.fleet == nil && !o.peers && !o.otherConfigHash
 	return o
 }
 
@@ -98,7 +98,7 @@ func relatedTables(ctx context.Context, q outbox.Querier, t outbox.Table) (all [
 func readLocks(ctx context.Context, q outbox.Querier, tables []outbox.Table) (locks []lock, err error) {
 	kinds := map[uint32]lockKind{}
 	for _, t := range tables {
-		for _, kind := range []lockKind{fleetLock, contractLock, sessionLock, claimLock} {
+		for _, kind := range []lockKind{fleetLock, configHashLock, sessionLock, claimLock} {
 			kinds[key(kind, t)] = kind
 		}
 	}

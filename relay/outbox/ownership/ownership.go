@@ -24,12 +24,12 @@ const (
 // Config identifies the table and the relay that wants to own it.
 type Config struct {
 	Table outbox.Table
-	// Fleet and Contract are equal for relays that may claim side by side.
-	Fleet, Contract uint32
+	// Fleet and ConfigHash are equal for relays that may claim side by side.
+	Fleet, ConfigHash uint32
 	// Absence is how long the table must have no owner before a refused relay takes over.
 	Absence time.Duration
-	// Claims returns the database's time and the last expiry of leases made under another contract, or zero. sawOthers
-	// tells whether such relays were seen, for tables that do not record a claim's contract.
+	// Claims returns the database's time and the last expiry of leases made under another config hash, or zero. sawOthers
+	// tells whether such relays were seen, for tables that do not record a claim's config hash.
 	Claims func(ctx context.Context, q outbox.Querier, sawOthers bool) (now, until time.Time, err error)
 }
 
@@ -53,7 +53,7 @@ type waiting struct {
 	owner *uint32
 	// unownedSince is zero while other relays own the table.
 	unownedSince time.Time
-	// sawOthers: relays of another fleet or contract were seen.
+	// sawOthers: relays of another fleet or config hash were seen.
 	sawOthers bool
 	// until is when the previous owner's leases expire by the database's clock; zero if not read yet.
 	until time.Time
@@ -170,7 +170,7 @@ func (o *Ownership) acquire(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := o.checkAvailable(ctx, summarizeLocks(locks, o.config.Fleet, o.config.Contract)); err != nil {
+	if err := o.checkAvailable(ctx, summarizeLocks(locks, o.config.Fleet, o.config.ConfigHash)); err != nil {
 		return err
 	}
 	return o.lock(ctx)
@@ -188,7 +188,7 @@ func (o *Ownership) rollbackUnlessHeld(ctx context.Context) {
 // checkAvailable returns nil if this relay may own the table.
 func (o *Ownership) checkAvailable(ctx context.Context, seen lockHolders) error {
 	w := &o.waiting
-	if seen.fleet != nil || seen.otherContract || seen.orphanedClaim {
+	if seen.fleet != nil || seen.otherConfigHash || seen.orphanedClaim {
 		w.unownedSince, w.until = time.Time{}, time.Time{}
 		w.sawOthers = w.sawOthers || !seen.orphanedClaim
 	} else if w.unownedSince.IsZero() {
@@ -198,7 +198,7 @@ func (o *Ownership) checkAvailable(ctx context.Context, seen lockHolders) error 
 	case seen.fleet != nil:
 		w.owner = seen.fleet
 		return ownedBy(*seen.fleet)
-	case seen.otherContract:
+	case seen.otherConfigHash:
 		return previousRelaysActive("relays of this fleet still use the table with incompatible settings")
 	case seen.orphanedClaim:
 		return previousRelaysActive("a relay that lost table ownership is still claiming")
@@ -242,12 +242,12 @@ func (o *Ownership) lock(ctx context.Context) error {
 	t := o.config.Table
 	sessionID := rand.Uint32() | 1 //nolint:gosec // It must be unique, not secret; 0 means no session.
 	type row struct {
-		Fleet, Contract string // void results
-		Acquired        bool
+		Fleet, ConfigHash string // void results
+		Acquired          bool
 	}
 	result, err := queryRow[row](ctx, o.conn, "ownership_acquire", pgx.StrictNamedArgs{
 		"fleet_key": signed(key(fleetLock, t)), "fleet": signed(o.config.Fleet),
-		"contract_key": signed(key(contractLock, t)), "contract": signed(o.config.Contract),
+		"config_hash_key": signed(key(configHashLock, t)), "config_hash": signed(o.config.ConfigHash),
 		"session_key": signed(key(sessionLock, t)), "session_id": signed(sessionID),
 	})
 	if err != nil {

@@ -37,15 +37,15 @@ func noClaims(context.Context, outbox.Querier, bool) (now, until time.Time, err 
 	return time.Now(), time.Time{}, nil
 }
 
-func newRelay(t *testing.T, d database.Database, fleet, contract uint32, change ...func(*ownership.Config)) relay {
+func newRelay(t *testing.T, d database.Database, fleet, configHash uint32, change ...func(*ownership.Config)) relay {
 	t.Helper()
-	return relayOn(t, d.Open(t), d, fleet, contract, change...)
+	return relayOn(t, d.Open(t), d, fleet, configHash, change...)
 }
 
-func relayOn(t *testing.T, db *outbox.DB, d database.Database, fleet, contract uint32, change ...func(*ownership.Config)) relay {
+func relayOn(t *testing.T, db *outbox.DB, d database.Database, fleet, configHash uint32, change ...func(*ownership.Config)) relay {
 	t.Helper()
 	require.NoError(t, db.Refresh(t.Context()))
-	config := ownership.Config{Table: d.Table, Fleet: fleet, Contract: contract, Absence: absence, Claims: noClaims}
+	config := ownership.Config{Table: d.Table, Fleet: fleet, ConfigHash: configHash, Absence: absence, Claims: noClaims}
 	for _, c := range change {
 		c(&config)
 	}
@@ -229,7 +229,7 @@ func TestTakeoverWaitsForRunningClaim(t *testing.T) {
 	other.awaitOwns(outbox.RelaysOfBefore)
 }
 
-func TestNewContractWaitsForPreviousRelaysAndLeases(t *testing.T) {
+func TestNewConfigHashWaitsForPreviousRelaysAndLeases(t *testing.T) {
 	t.Parallel()
 	d := database.New(t)
 	var mu sync.Mutex
@@ -302,13 +302,13 @@ func TestIncompatibleClaimsNeverOverlap(t *testing.T) {
 	t.Parallel()
 	d := database.New(t)
 	database.Exec(t, d.Owner, "CREATE TABLE claims (who int, begun timestamptz, ended timestamptz); GRANT ALL ON claims TO "+d.Role)
-	kinds := []struct{ fleet, contract uint32 }{{1, 7}, {1, 8}, {2, 7}}
+	kinds := []struct{ fleet, configHash uint32 }{{1, 7}, {1, 8}, {2, 7}}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
 	var working sync.WaitGroup
 	for i := range 3 * len(kinds) {
 		kind := i % len(kinds)
-		r := newRelay(t, d, kinds[kind].fleet, kinds[kind].contract, func(c *ownership.Config) { c.Absence = 0 })
+		r := newRelay(t, d, kinds[kind].fleet, kinds[kind].configHash, func(c *ownership.Config) { c.Absence = 0 })
 		record := "WITH begun AS MATERIALIZED (SELECT clock_timestamp() AS at), slept AS MATERIALIZED (SELECT at, pg_sleep(random() * 0.02) FROM begun) " +
 			"INSERT INTO claims SELECT " + string(rune('0'+kind)) + ", at, clock_timestamp() FROM slept"
 		working.Go(func() {

@@ -142,7 +142,7 @@ func cannotBeRead(rows []claimedRow, err error) bool {
 
 func (s *Store) newPendingClaim(request event.ClaimRequest) *pendingClaim {
 	request.Rows = s.claimLimit(request.Rows)
-	return &pendingClaim{token: withContract(newToken(), s.contract), started: time.Now(), request: request}
+	return &pendingClaim{token: withConfigHash(newToken(), s.configHash), started: time.Now(), request: request}
 }
 
 // pendingClaim is a claim from before it is sent until its rows are read.

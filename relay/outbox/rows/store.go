@@ -35,10 +35,9 @@ type Config struct {
 // Store keeps claims in the rows of one table. It may be used by several
 // goroutines, but a batch by one at a time.
 type Store struct {
-	db     *outbox.DB
-	config Config
-	// contract is that of config.
-	contract uint32
+	db         *outbox.DB
+	config     Config
+	configHash uint32
 	// unchecked: the table has changed since Config.Check last passed.
 	unchecked atomic.Bool
 
@@ -69,7 +68,7 @@ func New(db *outbox.DB, config Config) (*Store, error) {
 	if err := config.Mapping.Supports(config.Order.ByKey, config.Order.ByPriority, deleted); err != nil {
 		return nil, err
 	}
-	return &Store{db: db, config: config, contract: config.Contract()}, nil
+	return &Store{db: db, config: config, configHash: config.ConfigHash()}, nil
 }
 
 // Capabilities are what the table can record.

@@ -1,4 +1,4 @@
--- The latest lease of claims made with another configuration. A token begins with the contract of its relay.
+-- The latest lease of claims made with another configuration. A token begins with the config hash of its relay.
 -- Without a token column all claims count, or none. No lease is longer than an hour.
 /* relayfleet:claimed_until */
 SELECT statement_timestamp() AS now, GREATEST((
@@ -8,12 +8,12 @@ SELECT statement_timestamp() AS now, GREATEST((
       AND {{template "dueAt" .}} > statement_timestamp()
       AND {{template "dueAt" .}} <= (statement_timestamp() + '1 hour'::interval)
       AND {{template "isClaimed" .}}
-      AND {{if .ClaimToken}}left({{.TokenText}}, 8) IS DISTINCT FROM @contract::text{{else}}@count_all::bool{{end}}
+      AND {{if .ClaimToken}}left({{.TokenText}}, 8) IS DISTINCT FROM @config_hash::text{{else}}@count_all::bool{{end}}
 ), (
     SELECT max(o.{{.LeaseUntil}})
     FROM {{.Table}} AS o
     WHERE {{template "isSuspectedPoison" .}}
       AND o.{{.LeaseUntil}} > statement_timestamp()
       AND o.{{.LeaseUntil}} <= (statement_timestamp() + '1 hour'::interval)
-      AND {{if .ClaimToken}}left({{.TokenText}}, 8) IS DISTINCT FROM @contract::text{{else}}@count_all::bool{{end}}
+      AND {{if .ClaimToken}}left({{.TokenText}}, 8) IS DISTINCT FROM @config_hash::text{{else}}@count_all::bool{{end}}
 )) AS until;

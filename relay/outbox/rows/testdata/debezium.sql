@@ -146,7 +146,7 @@ SELECT statement_timestamp() AS now, GREATEST((
       AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) > statement_timestamp()
       AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= (statement_timestamp() + '1 hour'::interval)
       AND o."status" = 'INPROGRESS'
-      AND left(o."claim_token"::text, 8) IS DISTINCT FROM @contract::text
+      AND left(o."claim_token"::text, 8) IS DISTINCT FROM @config_hash::text
 ), (
     SELECT max(o."lease_until")
     FROM ONLY "public"."outboxevent" AS o
@@ -154,7 +154,7 @@ SELECT statement_timestamp() AS now, GREATEST((
       AND o."attempts" >= 2
       AND o."lease_until" > statement_timestamp()
       AND o."lease_until" <= (statement_timestamp() + '1 hour'::interval)
-      AND left(o."claim_token"::text, 8) IS DISTINCT FROM @contract::text
+      AND left(o."claim_token"::text, 8) IS DISTINCT FROM @config_hash::text
 )) AS until;
 
 /* relayfleet:fail_poison */

@@ -16,7 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-func TestContractCoversOnlySettingsThatAffectClaims(t *testing.T) {
+func TestConfigHashCoversOnlySettingsThatAffectClaims(t *testing.T) {
 	t.Parallel()
 	base := func() rows.Config {
 		return rows.Config{Table: outbox.Table{Schema: "public", Name: "outbox"}, Mapping: settings.PresetRelayfleet.Mapping(), Lease: time.Minute}
@@ -30,9 +30,9 @@ func TestContractCoversOnlySettingsThatAffectClaims(t *testing.T) {
 	} {
 		c := base()
 		do(&c)
-		require.Equal(t, base().Contract(), c.Contract(), change)
+		require.Equal(t, base().ConfigHash(), c.ConfigHash(), change)
 	}
-	contracts := map[uint32]string{base().Contract(): "none"}
+	configHashes := map[uint32]string{base().ConfigHash(): "none"}
 	for change, do := range map[string]func(*rows.Config){
 		"another table":    func(c *rows.Config) { c.Table.Name = "other" },
 		"another status":   func(c *rows.Config) { c.Mapping.Status = "state" },
@@ -45,12 +45,12 @@ func TestContractCoversOnlySettingsThatAffectClaims(t *testing.T) {
 	} {
 		c := base()
 		do(&c)
-		require.NotContains(t, contracts, c.Contract(), change)
-		contracts[c.Contract()] = change
+		require.NotContains(t, configHashes, c.ConfigHash(), change)
+		configHashes[c.ConfigHash()] = change
 	}
 }
 
-func TestClaimsOfAnotherContractAreDetected(t *testing.T) {
+func TestClaimsOfAnotherConfigHashAreDetected(t *testing.T) {
 	for preset, name := range presets {
 		t.Run(preset, func(t *testing.T) {
 			d := open(t, preset, outbox.Table{Schema: "public", Name: name})
@@ -84,7 +84,7 @@ func TestClaimsOfAnotherContractAreDetected(t *testing.T) {
 	}
 }
 
-// claimedUntil returns the longest remaining lease under another contract, or 0.
+// claimedUntil returns the longest remaining lease under another config hash, or 0.
 func claimedUntil(t *testing.T, d table, c rows.Config, known bool) time.Duration {
 	t.Helper()
 	conn, err := pgx.Connect(t.Context(), database.Server.URL(d.Name, d.Role))

@@ -16,15 +16,15 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 )
 
-// contractVersion has to rise with a release whose statements cannot claim beside
+// claimProtocolVersion has to rise with a release whose statements cannot claim beside
 // those of the release before.
-const contractVersion = 1
+const claimProtocolVersion = 1
 
-// Contract is a hash of the settings that relays must share to claim side by side: table, claim columns and ordering.
-func (c Config) Contract() uint32 {
+// ConfigHash is a hash of the settings that relays must share to claim side by side: table, claim columns and ordering.
+func (c Config) ConfigHash() uint32 {
 	m := c.Mapping
 	terms := []string{
-		strconv.Itoa(contractVersion), c.Table.Schema, c.Table.Name, m.ID, m.PartitionKey,
+		strconv.Itoa(claimProtocolVersion), c.Table.Schema, c.Table.Name, m.ID, m.PartitionKey,
 		m.Status, m.Ready, m.InProgress, m.Sent, m.Failed,
 		m.Generation, m.ClaimToken, m.Attempts, m.LeaseUntil, m.NextAttemptAt,
 	}
@@ -35,13 +35,13 @@ func (c Config) Contract() uint32 {
 	return binary.BigEndian.Uint32(sum[:])
 }
 
-// withContract puts the contract at the start of a token, so that claims of another configuration can be recognised.
-func withContract(token uuid.UUID, contract uint32) uuid.UUID {
-	binary.BigEndian.PutUint32(token[:], contract)
+// withConfigHash puts the config hash at the start of a token, so that claims of another configuration can be recognised.
+func withConfigHash(token uuid.UUID, configHash uint32) uuid.UUID {
+	binary.BigEndian.PutUint32(token[:], configHash)
 	return token
 }
 
-// ClaimedUntil returns the database's time and the latest lease of claims with another contract, or zero.
+// ClaimedUntil returns the database's time and the latest lease of claims with another config hash, or zero.
 // In a table without tokens all claims count if other relays are known to have claimed.
 func (c Config) ClaimedUntil(ctx context.Context, q outbox.Querier, known bool) (now, until time.Time, err error) {
 	shape, err := outbox.ReadShape(ctx, q, c.Table)
@@ -49,7 +49,7 @@ func (c Config) ClaimedUntil(ctx context.Context, q outbox.Querier, known bool) 
 		return now, until, err
 	}
 	stmt := c.sqlValues(Layout{Shape: shape}).render("claimed_until")
-	found, err := q.Query(ctx, stmt.sql, stmt.args(pgx.NamedArgs{"contract": fmt.Sprintf("%08x", c.Contract()), "count_all": known})...)
+	found, err := q.Query(ctx, stmt.sql, stmt.args(pgx.NamedArgs{"config_hash": fmt.Sprintf("%08x", c.ConfigHash()), "count_all": known})...)
 	if err != nil {
 		return now, until, fmt.Errorf("look for claims of others: %w", err)
 	}
