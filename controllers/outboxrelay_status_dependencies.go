@@ -44,7 +44,7 @@ func combineHealth(o backlog.Observation, pick func(report.Report) report.Health
 		}
 		found.affected++
 		if byCode[health.Code] == nil {
-			byCode[health.Code] = &fleetHealth{details: health.Slots}
+			byCode[health.Code] = &fleetHealth{details: health.Details}
 		}
 		byCode[health.Code].affected++
 	}

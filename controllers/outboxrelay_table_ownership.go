@@ -59,7 +59,7 @@ func (r *OutboxRelayReconciler) findTableOwner(ctx context.Context, s *relayScop
 	var tags []string
 	for _, a := range s.observation.Responses {
 		if a.Report.Table.Code == report.TableOwnedBy {
-			tags = append(tags, a.Report.Table.Slots...)
+			tags = append(tags, a.Report.Table.Details...)
 		}
 	}
 	if len(tags) == 0 {

@@ -20,7 +20,7 @@ import (
 func tableOwnedBy(uid types.UID) func(*report.Report) {
 	return func(r *report.Report) {
 		r.State = report.Waiting
-		r.Table = report.Health{Code: report.TableOwnedBy, Slots: []string{fmt.Sprintf("%08x", settings.Fleet{UID: string(uid)}.Tag())}}
+		r.Table = report.Health{Code: report.TableOwnedBy, Details: []string{fmt.Sprintf("%08x", settings.Fleet{UID: string(uid)}.Tag())}}
 	}
 }
 

@@ -107,7 +107,7 @@ func (s *replayScope) finalSummary() summary {
 func (s *replayScope) waitingSummary(health report.Health) summary {
 	for _, remedies := range []map[report.Code]remedy{replayRemedies, databaseRemedies, schemaRemedies} {
 		if a, known := remedies[health.Code]; known && s.relay != nil {
-			v := summary{phaseProgressing, a.reason, a.message(&s.relay.Spec, health.Slots)}
+			v := summary{phaseProgressing, a.reason, a.message(&s.relay.Spec, health.Details)}
 			if a.severity == needsUser {
 				v.phase = phaseStalled
 			}

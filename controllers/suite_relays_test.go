@@ -131,6 +131,6 @@ func scopeWith(o *v1alpha1.OutboxRelay, reports ...report.Report) *relayScope {
 func schemaProblem(code report.Code, details ...string) func(*report.Report) {
 	return func(r *report.Report) {
 		r.State, r.Backlog = report.Waiting, nil
-		r.Schema = report.Health{Code: code, Slots: details}
+		r.Schema = report.Health{Code: code, Details: details}
 	}
 }

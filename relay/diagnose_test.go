@@ -35,8 +35,8 @@ func TestDiagnose(t *testing.T) {
 	require.Equal(t, pipeline.Cause{Code: report.TopicMissing},
 		Diagnose(pipeline.Broker, &publish.Problem{Code: publish.TopicMissing, Err: errors.New("no topic")}))
 	require.Equal(t, pipeline.Cause{Code: report.BrokerFailed}, Diagnose(pipeline.Broker, errors.New("anything else")))
-	require.Equal(t, pipeline.Cause{Code: report.ColumnsMissing, Slots: []string{"claim_token"}},
-		Diagnose(pipeline.Database, &outbox.Problem{Code: outbox.ColumnsMissing, Slots: []string{"claim_token"}, Err: errors.New("columns")}))
+	require.Equal(t, pipeline.Cause{Code: report.ColumnsMissing, Details: []string{"claim_token"}},
+		Diagnose(pipeline.Database, &outbox.Problem{Code: outbox.ColumnsMissing, Details: []string{"claim_token"}, Err: errors.New("columns")}))
 	require.Equal(t, pipeline.Cause{Code: report.DatabaseFailed}, Diagnose(pipeline.Database, errors.New("anything else")))
 	require.Equal(t, pipeline.Cause{Code: report.DatabaseFailed, Overload: true},
 		Diagnose(pipeline.Database, fmt.Errorf("claim: %w", &outbox.Problem{Code: outbox.DatabaseFailed, Overload: true, Err: errors.New("canceled")})))

@@ -36,25 +36,25 @@ func TestParseAndOpenRejectTheSameMappings(t *testing.T) {
 }
 
 // Names and values come from all presets, so that overrides collide with defaults too.
-var name, value = rapid.SampledFrom(ofPresets(outbox.Mapping.Slots)), rapid.SampledFrom(ofPresets(states))
+var name, value = rapid.SampledFrom(ofPresets(outbox.Mapping.MappedColumns)), rapid.SampledFrom(ofPresets(states))
 
-func ofPresets(slots func(outbox.Mapping) []settings.Slot) (words []string) {
+func ofPresets(columns func(outbox.Mapping) []settings.MappedColumn) (words []string) {
 	for _, preset := range settings.Presets() {
 		m, _ := settings.LookupPreset(preset)
-		for _, slot := range slots(m) {
-			words = append(words, slot.Column)
+		for _, mapped := range columns(m) {
+			words = append(words, mapped.Column)
 		}
 	}
 	return append(words, "another")
 }
 
-func states(m outbox.Mapping) (slots []settings.Slot) {
+func states(m outbox.Mapping) (columns []settings.MappedColumn) {
 	for _, state := range []string{m.Ready, m.InProgress, m.Sent, m.Failed} {
 		if state != "" {
-			slots = append(slots, settings.Slot{Column: state})
+			columns = append(columns, settings.MappedColumn{Column: state})
 		}
 	}
-	return slots
+	return columns
 }
 
 // drawMapping replaces a few names of a preset, with others or with none.

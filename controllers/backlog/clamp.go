@@ -15,14 +15,14 @@ const (
 	maxCount      = 1_000_000_000
 	// maxTotal bounds cumulative values, such as inserts and table bytes.
 	maxTotal      = 1 << 60
-	maxSlots      = 16
+	maxDetails    = 16
 	maxPartitions = 1_000_000
 	// maxMillis is the longest allowed lease.
 	maxMillis = 3_600_000
 )
 
-// slotName matches a mapping field name or a fleet tag. These untrusted strings are copied into the status.
-var slotName = regexp.MustCompile(`^[a-z0-9][a-zA-Z0-9_]{0,62}$`)
+// detailName matches a mapping field name or a fleet tag. These untrusted strings are copied into the status.
+var detailName = regexp.MustCompile(`^[a-z0-9][a-zA-Z0-9_]{0,62}$`)
 
 // clamp restricts an untrusted report to known codes and bounded numbers.
 func clamp(r report.Report) report.Report {
@@ -50,15 +50,15 @@ func clampHealth(h report.Health) report.Health {
 	if !slices.Contains(report.Codes(), h.Code) {
 		h.Code = report.Unchecked
 	}
-	var slots []string
-	for _, slot := range h.Slots {
-		if slotName.MatchString(slot) && len(slots) < maxSlots && !slices.Contains(slots, slot) {
-			slots = append(slots, slot)
+	var details []string
+	for _, detail := range h.Details {
+		if detailName.MatchString(detail) && len(details) < maxDetails && !slices.Contains(details, detail) {
+			details = append(details, detail)
 		}
 	}
 	// Sorted so that equivalent reports compare equal.
-	slices.Sort(slots)
-	return report.Health{Code: h.Code, Slots: slots, ForSeconds: min(max(0, h.ForSeconds), maxAgeSeconds)}
+	slices.Sort(details)
+	return report.Health{Code: h.Code, Details: details, ForSeconds: min(max(0, h.ForSeconds), maxAgeSeconds)}
 }
 
 var settingsKey = regexp.MustCompile(`^[a-z][a-zA-Z0-9]{0,40}(\.[a-z][a-zA-Z0-9]{0,40}){0,3}$`)

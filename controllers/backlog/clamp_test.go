@@ -29,9 +29,9 @@ func FuzzClamp(f *testing.F) {
 		r := clamp(reported)
 		for _, h := range []report.Health{r.Database, r.Schema, r.Broker, r.Table} {
 			require.Contains(t, report.Codes(), h.Code)
-			require.LessOrEqual(t, len(h.Slots), maxSlots)
-			for _, slot := range h.Slots {
-				require.Regexp(t, `^[a-zA-Z0-9_]+$`, slot)
+			require.LessOrEqual(t, len(h.Details), maxDetails)
+			for _, detail := range h.Details {
+				require.Regexp(t, `^[a-zA-Z0-9_]+$`, detail)
 			}
 		}
 		for _, key := range r.Refused {
@@ -61,7 +61,7 @@ func FuzzClamp(f *testing.F) {
 func TestClampBoundsUntrustedValues(t *testing.T) {
 	t.Parallel()
 	got := clamp(report.Report{
-		Database: report.Health{Code: "Pwned", Slots: []string{"b", "a", "a", "rm -rf", strings.Repeat("x", 64), "<b>"}, ForSeconds: -1},
+		Database: report.Health{Code: "Pwned", Details: []string{"b", "a", "a", "rm -rf", strings.Repeat("x", 64), "<b>"}, ForSeconds: -1},
 		Rates:    report.Rates{Published: -5, Stale: math.MaxInt64, Overloads: -1},
 		Limits:   []string{"token", "<b>", "age", "token"},
 		Findings: []report.Code{"<b>", report.IndexMissing, report.OK, report.RowsVanish, report.IndexMissing},
@@ -73,7 +73,7 @@ func TestClampBoundsUntrustedValues(t *testing.T) {
 	})
 	require.Equal(t, report.Latencies{ClaimMillis: &report.Latency{P99: maxMillis, Max: 7}}, got.Latencies)
 	require.EqualValues(t, maxMillis, got.StandstillMillis)
-	require.Equal(t, report.Health{Code: report.Unchecked, Slots: []string{"a", "b"}}, got.Database)
+	require.Equal(t, report.Health{Code: report.Unchecked, Details: []string{"a", "b"}}, got.Database)
 	require.Equal(t, report.Rates{Stale: maxCount}, got.Rates)
 	require.Equal(t, []string{"age", "token"}, got.Limits)
 	require.Equal(t, []report.Code{report.RowsVanish, report.IndexMissing}, got.Findings)

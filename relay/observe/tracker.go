@@ -48,7 +48,7 @@ func (h *health) set(c pipeline.Cause) {
 }
 
 func (h health) report() report.Health {
-	return report.Health{Code: h.cause.Code, Slots: h.cause.Slots, ForSeconds: int64(time.Since(h.since).Seconds())}
+	return report.Health{Code: h.cause.Code, Details: h.cause.Details, ForSeconds: int64(time.Since(h.since).Seconds())}
 }
 
 // NewTracker returns a tracker whose reports start from r, the relay's identity.

@@ -134,7 +134,7 @@ func clientCertificateIsRotated(t *testing.T, m mutualTLS) {
 	write(t, m.config.TLS.CertificateFile, next.Certificate)
 	err := db.Refresh(t.Context())
 	requireCode(t, outbox.CredentialsInvalid, err)
-	require.Equal(t, []string{outbox.SlotCertificate, outbox.SlotKey}, outbox.Classify(err).Slots)
+	require.Equal(t, []string{outbox.DetailCertificate, outbox.DetailKey}, outbox.Classify(err).Details)
 	require.Equal(t, before, session())
 	db.Reconnect()
 	before = session() // A new connection still has the old pair.
@@ -146,7 +146,7 @@ func clientCertificateIsRotated(t *testing.T, m mutualTLS) {
 	require.NoError(t, os.Remove(m.config.TLS.PrivateKeyFile))
 	err = db.Refresh(t.Context())
 	requireCode(t, outbox.CredentialsMissing, err)
-	require.Equal(t, []string{outbox.SlotKey}, outbox.Classify(err).Slots)
+	require.Equal(t, []string{outbox.DetailKey}, outbox.Classify(err).Details)
 	db.Reconnect()
 	session()
 }

@@ -25,45 +25,45 @@ func (c Config) readCredentials() (credentials, error) {
 	}
 	found := credentials{uri: uri}
 	for _, f := range []struct {
-		content                 *string
-		slot, description, path string
+		content                   *string
+		detail, description, path string
 	}{
-		{&found.ca, SlotCA, "CA certificates", c.TLS.CAFile},
-		{&found.certificate, SlotCertificate, "certificate", c.TLS.CertificateFile},
-		{&found.key, SlotKey, "private key", c.TLS.PrivateKeyFile},
+		{&found.ca, DetailCA, "CA certificates", c.TLS.CAFile},
+		{&found.certificate, DetailCertificate, "certificate", c.TLS.CertificateFile},
+		{&found.key, DetailKey, "private key", c.TLS.PrivateKeyFile},
 	} {
 		if f.path == "" {
 			continue
 		}
-		if *f.content, err = readFile(f.slot, f.description, f.path); err != nil {
+		if *f.content, err = readFile(f.detail, f.description, f.path); err != nil {
 			return credentials{}, err
 		}
 	}
 	return found, nil
 }
 
-// Values of Problem.Slots that name a credential file.
+// Values of Problem.Details that name a credential file.
 const (
-	SlotURI         = "uri"
-	SlotUsername    = "username"
-	SlotPassword    = "password"
-	SlotCA          = "ca"
-	SlotCertificate = "certificate"
-	SlotKey         = "key"
+	DetailURI         = "uri"
+	DetailUsername    = "username"
+	DetailPassword    = "password"
+	DetailCA          = "ca"
+	DetailCertificate = "certificate"
+	DetailKey         = "key"
 )
 
-func readFile(slot, description, path string) (string, error) {
-	return readTrimmed(slot, description, path, bytes.TrimSpace)
+func readFile(detail, description, path string) (string, error) {
+	return readTrimmed(detail, description, path, bytes.TrimSpace)
 }
 
-func readTrimmed(slot, description, path string, trim func([]byte) []byte) (string, error) {
+func readTrimmed(detail, description, path string, trim func([]byte) []byte) (string, error) {
 	data, err := os.ReadFile(path) //nolint:gosec // The path is the operator's or the user's own choice.
 	if err != nil {
-		return "", &Problem{Code: CredentialsMissing, Slots: []string{slot}, Err: fmt.Errorf("read %s: %w", description, err)}
+		return "", &Problem{Code: CredentialsMissing, Details: []string{detail}, Err: fmt.Errorf("read %s: %w", description, err)}
 	}
 	content := string(trim(data))
 	if content == "" {
-		return "", &Problem{Code: CredentialsMissing, Slots: []string{slot}, Err: fmt.Errorf("read %s: %s is empty", description, path)}
+		return "", &Problem{Code: CredentialsMissing, Details: []string{detail}, Err: fmt.Errorf("read %s: %s is empty", description, path)}
 	}
 	return content, nil
 }
@@ -146,7 +146,7 @@ func (c credentials) clientCertificates() ([]tls.Certificate, error) {
 	pair, err := tls.X509KeyPair([]byte(c.certificate), []byte(c.key))
 	if err != nil {
 		return nil, &Problem{
-			Code: CredentialsInvalid, Slots: []string{SlotCertificate, SlotKey},
+			Code: CredentialsInvalid, Details: []string{DetailCertificate, DetailKey},
 			Err: errors.New("certificate and private key cannot be read, or do not match"),
 		}
 	}

@@ -102,8 +102,8 @@ func TestProblemNamesMissingCredentialFile(t *testing.T) {
 	db, err := outbox.Open(outbox.Config{Database: settings.Database{URIFile: uri, TLS: settings.TLS{CAFile: filepath.Join(dir, "ca.crt")}}})
 	require.NoError(t, err)
 	t.Cleanup(db.Close)
-	missing := func() []string { return outbox.Classify(db.Refresh(t.Context())).Slots }
-	require.Equal(t, []string{outbox.SlotURI}, missing())
+	missing := func() []string { return outbox.Classify(db.Refresh(t.Context())).Details }
+	require.Equal(t, []string{outbox.DetailURI}, missing())
 	require.NoError(t, os.WriteFile(uri, []byte("postgres://u:p@127.0.0.1:1/d"), 0o600))
-	require.Equal(t, []string{outbox.SlotCA}, missing())
+	require.Equal(t, []string{outbox.DetailCA}, missing())
 }

@@ -50,7 +50,7 @@ const (
 	// PoolingMismatch: a pooler in transaction mode where Config.Pooling says
 	// SessionPooling.
 	PoolingMismatch = "PoolingMismatch"
-	// TableOwnedBy: another fleet owns the table. Slots has that fleet's tag, if known.
+	// TableOwnedBy: another fleet owns the table. Details has that fleet's tag, if known.
 	TableOwnedBy = "TableOwnedBy"
 	// RelaysOfBefore: relays with a previous, incompatible configuration are still connected or hold leases.
 	RelaysOfBefore = "RelaysOfBefore"
@@ -62,8 +62,8 @@ const (
 type Problem struct {
 	// Code is one of the constants above.
 	Code string
-	// Slots name the affected credential files or columns. Columns have their names in the Relayfleet preset.
-	Slots []string
+	// Details name the affected credential files or columns. Columns have their names in the Relayfleet preset.
+	Details []string
 	// Overload means that a statement timed out or the server ran out of resources.
 	Overload bool
 	// Err is the underlying error, never nil.
@@ -79,7 +79,7 @@ func Classify(err error) *Problem {
 		return nil
 	}
 	if problem, ok := errors.AsType[*Problem](err); ok {
-		return &Problem{Code: problem.Code, Slots: problem.Slots, Overload: problem.Overload, Err: withoutConfig(err)}
+		return &Problem{Code: problem.Code, Details: problem.Details, Overload: problem.Overload, Err: withoutConfig(err)}
 	}
 	if code(err) == TLSFailed {
 		return tlsProblem(withoutConfig(err))
@@ -89,13 +89,13 @@ func Classify(err error) *Problem {
 
 func tlsProblem(err error) *Problem {
 	if lacksSubjectAltName(err) {
-		return &Problem{Code: TLSFailed, Slots: []string{SlotNoSubjectAltName}, Err: noSubjectAltNameError{err}}
+		return &Problem{Code: TLSFailed, Details: []string{DetailNoSubjectAltName}, Err: noSubjectAltNameError{err}}
 	}
 	return &Problem{Code: TLSFailed, Err: fmt.Errorf("%w (the stricter of database.tls.mode and a URI's sslmode applies)", err)}
 }
 
-// SlotNoSubjectAltName marks a TLSFailed whose certificate names no host at all.
-const SlotNoSubjectAltName = "noSubjectAltName"
+// DetailNoSubjectAltName marks a TLSFailed whose certificate names no host at all.
+const DetailNoSubjectAltName = "noSubjectAltName"
 
 // noSubjectAltNameError replaces Go's message, which reads as if the host were wrong.
 type noSubjectAltNameError struct{ cause error }

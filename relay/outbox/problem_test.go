@@ -79,8 +79,8 @@ func TestClassifyPrefersServerError(t *testing.T) {
 	require.Equal(t, outbox.AuthenticationFailed, outbox.Classify(both).Code)
 }
 
-func TestClassifyKeepsSlots(t *testing.T) {
+func TestClassifyKeepsDetails(t *testing.T) {
 	problem := outbox.Classify(fmt.Errorf("check: %w",
-		&outbox.Problem{Code: outbox.ColumnsMissing, Slots: []string{"id"}, Err: errors.New("no")}))
-	require.Equal(t, []string{"id"}, problem.Slots)
+		&outbox.Problem{Code: outbox.ColumnsMissing, Details: []string{"id"}, Err: errors.New("no")}))
+	require.Equal(t, []string{"id"}, problem.Details)
 }

@@ -93,8 +93,8 @@ var (
 		}),
 		"header": printable, "topic_part": printable,
 	}
-	// writtenSlots need UPDATE as well as SELECT.
-	writtenSlots = []string{
+	// writtenRoles need UPDATE as well as SELECT.
+	writtenRoles = []string{
 		"status", "generation", "claim_token", "attempts", "lease_until", "next_attempt_at", "sent_at", "failed_at", "last_error",
 	}
 )
@@ -104,25 +104,25 @@ var (
 func (s Shape) Check(m Mapping) *Problem {
 	for _, check := range []struct {
 		code, message string
-		failed        func(settings.Slot) bool
+		failed        func(settings.MappedColumn) bool
 	}{
-		{ColumnsMissing, "columns are missing", func(slot settings.Slot) bool { _, exists := s[slot.Column]; return !exists }},
-		{ColumnsMistyped, "columns have an unsupported type", func(slot settings.Slot) bool {
-			return !slices.Contains(supportedTypes[slot.Name], s[slot.Column].Type)
+		{ColumnsMissing, "columns are missing", func(mapped settings.MappedColumn) bool { _, exists := s[mapped.Column]; return !exists }},
+		{ColumnsMistyped, "columns have an unsupported type", func(mapped settings.MappedColumn) bool {
+			return !slices.Contains(supportedTypes[mapped.Role], s[mapped.Column].Type)
 		}},
-		{PermissionDenied, "the role lacks SELECT or UPDATE on columns", func(slot settings.Slot) bool {
-			c := s[slot.Column]
-			return !c.Readable || slices.Contains(writtenSlots, slot.Name) && !c.Writable
+		{PermissionDenied, "the role lacks SELECT or UPDATE on columns", func(mapped settings.MappedColumn) bool {
+			c := s[mapped.Column]
+			return !c.Readable || slices.Contains(writtenRoles, mapped.Role) && !c.Writable
 		}},
 	} {
-		var slots, columns []string
-		for _, slot := range m.Slots() {
-			if check.failed(slot) {
-				slots, columns = append(slots, slot.Name), append(columns, slot.Column)
+		var roles, columns []string
+		for _, mapped := range m.MappedColumns() {
+			if check.failed(mapped) {
+				roles, columns = append(roles, mapped.Role), append(columns, mapped.Column)
 			}
 		}
-		if len(slots) > 0 {
-			return &Problem{Code: check.code, Slots: slots, Err: fmt.Errorf("%s: %s", check.message, strings.Join(columns, ", "))}
+		if len(roles) > 0 {
+			return &Problem{Code: check.code, Details: roles, Err: fmt.Errorf("%s: %s", check.message, strings.Join(columns, ", "))}
 		}
 	}
 	return nil
@@ -131,8 +131,8 @@ func (s Shape) Check(m Mapping) *Problem {
 // WrittenColumns are the columns that a relay's role needs UPDATE on.
 func WrittenColumns(m Mapping) []string {
 	var columns []string
-	for _, s := range m.Slots() {
-		if slices.Contains(writtenSlots, s.Name) {
+	for _, s := range m.MappedColumns() {
+		if slices.Contains(writtenRoles, s.Role) {
 			columns = append(columns, s.Column)
 		}
 	}

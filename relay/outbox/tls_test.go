@@ -44,6 +44,6 @@ func TestCertificateWithoutSubjectAltNameIsExplained(t *testing.T) {
 	}
 	problem := connect()
 	require.ErrorContains(t, problem, "no subject alternative name")
-	require.Equal(t, []string{outbox.SlotNoSubjectAltName}, problem.Slots)
-	require.Empty(t, connect("other.example").Slots)
+	require.Equal(t, []string{outbox.DetailNoSubjectAltName}, problem.Details)
+	require.Empty(t, connect("other.example").Details)
 }

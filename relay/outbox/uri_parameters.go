@@ -116,12 +116,12 @@ func (p parameter) printableName(index int, password string) string {
 	return p.name
 }
 
-// SlotParameterPrefix and a name or position make up the slot of a refused URI parameter.
-const SlotParameterPrefix = "parameter_"
+// DetailParameterPrefix and a name or position make up the detail of a refused URI parameter.
+const DetailParameterPrefix = "parameter_"
 
 func refuseParameter(name, remedy string) error {
 	return &Problem{
-		Code: CredentialsInvalid, Slots: []string{SlotParameterPrefix + name},
+		Code: CredentialsInvalid, Details: []string{DetailParameterPrefix + name},
 		Err: fmt.Errorf("parameter %s of the connection URI cannot be used: %s", name, remedy),
 	}
 }

@@ -82,7 +82,7 @@ func TestRefusedParameterIsNamedWithAdvice(t *testing.T) {
 		require.ErrorContains(t, err, "parameter "+test.name+" ")
 		require.ErrorContains(t, err, test.remedy)
 		require.NotContains(t, err.Error(), "secret")
-		require.Equal(t, []string{"parameter_" + test.name}, Classify(err).Slots)
+		require.Equal(t, []string{"parameter_" + test.name}, Classify(err).Details)
 	}
 }
 

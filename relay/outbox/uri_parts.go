@@ -15,13 +15,13 @@ const defaultPort = 5432
 // loadURI reads the URI or builds it from the parts, so that both rotate the same way.
 func (c Config) loadURI() (string, error) {
 	if c.URIFile != "" {
-		return readFile(SlotURI, "connection URI", c.URIFile)
+		return readFile(DetailURI, "connection URI", c.URIFile)
 	}
-	username, err := readPart(SlotUsername, c.UsernameFile)
+	username, err := readPart(DetailUsername, c.UsernameFile)
 	if err != nil {
 		return "", err
 	}
-	password, err := readPart(SlotPassword, c.PasswordFile)
+	password, err := readPart(DetailPassword, c.PasswordFile)
 	if err != nil {
 		return "", err
 	}
@@ -33,10 +33,10 @@ func (c Config) loadURI() (string, error) {
 }
 
 // readPart drops only the final line break: a password may begin or end with a space.
-func readPart(slot, path string) (string, error) {
-	value, err := readTrimmed(slot, slot, path, func(data []byte) []byte { return bytes.TrimRight(data, "\r\n") })
+func readPart(detail, path string) (string, error) {
+	value, err := readTrimmed(detail, detail, path, func(data []byte) []byte { return bytes.TrimRight(data, "\r\n") })
 	if strings.ContainsRune(value, 0) {
-		return "", &Problem{Code: CredentialsInvalid, Slots: []string{slot}, Err: fmt.Errorf("the %s contains a NUL byte: write it as UTF-8 text", slot)}
+		return "", &Problem{Code: CredentialsInvalid, Details: []string{detail}, Err: fmt.Errorf("the %s contains a NUL byte: write it as UTF-8 text", detail)}
 	}
 	return value, err
 }

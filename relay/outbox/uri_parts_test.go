@@ -25,9 +25,9 @@ func TestPartsArriveLateAndRotate(t *testing.T) {
 		require.NoError(t, db.Pool().QueryRow(t.Context(), "SELECT current_user").Scan(&user))
 		require.Equal(t, want, user)
 	}
-	require.Equal(t, []string{outbox.SlotUsername}, outbox.Classify(db.Refresh(t.Context())).Slots)
+	require.Equal(t, []string{outbox.DetailUsername}, outbox.Classify(db.Refresh(t.Context())).Details)
 	write(t, parts.UsernameFile, []byte(d.Role+"\n"))
-	require.Equal(t, []string{outbox.SlotPassword}, outbox.Classify(db.Refresh(t.Context())).Slots)
+	require.Equal(t, []string{outbox.DetailPassword}, outbox.Classify(db.Refresh(t.Context())).Details)
 	write(t, parts.PasswordFile, []byte("a\x00"))
 	requireCode(t, outbox.CredentialsInvalid, db.Refresh(t.Context()))
 	write(t, parts.PasswordFile, []byte(database.Server.Password(d.Role)))

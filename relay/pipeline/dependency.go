@@ -18,9 +18,9 @@ const (
 
 // Cause describes the error of a dependency without the types of its driver.
 type Cause struct {
-	// Code and Slots are those of report.Health.
-	Code  report.Code
-	Slots []string
+	// Code and Details are those of report.Health.
+	Code    report.Code
+	Details []string
 	// Overload is set if the database ran out of time or resources.
 	Overload bool
 	// Splittable is set if the statement may succeed with fewer rows.
@@ -29,5 +29,5 @@ type Cause struct {
 
 // Same reports whether both causes look the same in a report.
 func (c Cause) Same(other Cause) bool {
-	return c.Code == other.Code && slices.Equal(c.Slots, other.Slots)
+	return c.Code == other.Code && slices.Equal(c.Details, other.Details)
 }

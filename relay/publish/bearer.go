@@ -29,7 +29,7 @@ func (l *login) setBearer(a *settings.Authentication, m fileContents) (err error
 	}
 	if !bearer.MatchString(m.token) {
 		return &Problem{
-			Code: CredentialsInvalid, Slots: []string{SlotToken},
+			Code: CredentialsInvalid, Details: []string{DetailToken},
 			Err: errors.New(`the token file holds no bearer token: write the token alone, without "Bearer", quotes or JSON`),
 		}
 	}

@@ -43,9 +43,9 @@ func tokenFileIsRotated(t *testing.T, s *secureCluster) {
 	first := sessionID(t, s, p, topic)
 
 	remove(t, path)
-	requireSlots(t, publish.CredentialsMissing, []string{publish.SlotToken}, p.Credentials().Refresh(t.Context()))
+	requireDetails(t, publish.CredentialsMissing, []string{publish.DetailToken}, p.Credentials().Refresh(t.Context()))
 	rewrite(t, path, "Bearer "+secretWord)
-	requireSlots(t, publish.CredentialsInvalid, []string{publish.SlotToken}, p.Credentials().Refresh(t.Context()))
+	requireDetails(t, publish.CredentialsInvalid, []string{publish.DetailToken}, p.Credentials().Refresh(t.Context()))
 	rewrite(t, path, s.issuer.sign(audience, -time.Hour))
 	requireRefused(t, publish.AuthenticationFailed, p.Credentials().Refresh(t.Context()))
 	require.Equal(t, first, sessionID(t, s, p, topic), "the working token stays in use")

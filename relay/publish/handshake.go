@@ -36,7 +36,7 @@ func handshake(ctx context.Context, conn net.Conn, tlsConfig *tls.Config, addres
 	_ = conn.Close()
 	if lacksSubjectAltName(err) {
 		return nil, &Problem{
-			Code: TLSFailed, Slots: []string{SlotNoSubjectAltName}, Err: fmt.Errorf("%w, or set kafka.tls.mode to VerifyCA", errNoSubjectAltName),
+			Code: TLSFailed, Details: []string{DetailNoSubjectAltName}, Err: fmt.Errorf("%w, or set kafka.tls.mode to VerifyCA", errNoSubjectAltName),
 		}
 	}
 	if isClosedByPeer(err) {
@@ -51,8 +51,8 @@ func isClosedByPeer(err error) bool {
 		errors.As(err, &op) && (op.Op == "read" || op.Op == "write") && !op.Timeout() && !errors.Is(err, net.ErrClosed)
 }
 
-// SlotNoSubjectAltName marks a TLSFailed whose certificate names no host at all.
-const SlotNoSubjectAltName = "noSubjectAltName"
+// DetailNoSubjectAltName marks a TLSFailed whose certificate names no host at all.
+const DetailNoSubjectAltName = "noSubjectAltName"
 
 func lacksSubjectAltName(err error) bool {
 	mismatch, ok := errors.AsType[x509.HostnameError](err)

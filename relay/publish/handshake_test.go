@@ -19,7 +19,7 @@ func TestCertificateWithoutSubjectAltNameIsExplained(t *testing.T) {
 	cluster := newCluster(t, kfake.TLS(serverTLS))
 	p := newProducer(t, cluster.ListenAddrs(), func(c *publish.Config) { c.TLS = &settings.TLS{CAFile: file(t, ca.PEM())} })
 	err := p.Probe(t.Context())
-	requireSlots(t, publish.TLSFailed, []string{publish.SlotNoSubjectAltName}, err)
+	requireDetails(t, publish.TLSFailed, []string{publish.DetailNoSubjectAltName}, err)
 	require.ErrorContains(t, err, "no subject alternative name")
 }
 

@@ -17,17 +17,17 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// Values of Problem.Slots. Each names one credential.
+// Values of Problem.Details. Each names one credential.
 const (
-	SlotCA            = "ca"
-	SlotCertificate   = "certificate"
-	SlotKey           = "key"
-	SlotUsername      = "username"
-	SlotPassword      = "password"
-	SlotClientSecret  = "clientSecret"
-	SlotToken         = "token"
-	SlotTokenCA       = "tokenCA"
-	SlotTokenEndpoint = "tokenEndpoint"
+	DetailCA            = "ca"
+	DetailCertificate   = "certificate"
+	DetailKey           = "key"
+	DetailUsername      = "username"
+	DetailPassword      = "password"
+	DetailClientSecret  = "clientSecret"
+	DetailToken         = "token"
+	DetailTokenCA       = "tokenCA"
+	DetailTokenEndpoint = "tokenEndpoint"
 )
 
 // fileContents is a comparable snapshot of the credential files.
@@ -43,34 +43,34 @@ func (c Config) readFiles() (fileContents, error) {
 	var m fileContents
 	var missing fileReader
 	if t := c.TLS; t != nil {
-		missing.read(&m.ca, SlotCA, t.CAFile)
-		missing.read(&m.certificate, SlotCertificate, t.CertificateFile)
-		missing.read(&m.key, SlotKey, t.PrivateKeyFile)
+		missing.read(&m.ca, DetailCA, t.CAFile)
+		missing.read(&m.certificate, DetailCertificate, t.CertificateFile)
+		missing.read(&m.key, DetailKey, t.PrivateKeyFile)
 	}
 	if a := c.Authentication; a != nil {
 		m.username = a.Username
-		missing.read(&m.username, SlotUsername, a.UsernameFile)
-		missing.read(&m.password, SlotPassword, a.PasswordFile)
-		missing.read(&m.token, SlotToken, a.TokenFile)
+		missing.read(&m.username, DetailUsername, a.UsernameFile)
+		missing.read(&m.password, DetailPassword, a.PasswordFile)
+		missing.read(&m.token, DetailToken, a.TokenFile)
 		if a.OAuth != nil {
-			missing.read(&m.clientSecret, SlotClientSecret, a.OAuth.ClientSecretFile)
-			missing.read(&m.tokenCertificate, SlotTokenCA, a.OAuth.CAFile)
+			missing.read(&m.clientSecret, DetailClientSecret, a.OAuth.ClientSecretFile)
+			missing.read(&m.tokenCertificate, DetailTokenCA, a.OAuth.CAFile)
 		}
 	}
-	if len(missing.slots) > 0 {
-		return fileContents{}, &Problem{Code: CredentialsMissing, Slots: missing.slots, Err: errors.Join(missing.errs...)}
+	if len(missing.details) > 0 {
+		return fileContents{}, &Problem{Code: CredentialsMissing, Details: missing.details, Err: errors.Join(missing.errs...)}
 	}
 	return m, nil
 }
 
 // fileReader collects the errors of several reads.
 type fileReader struct {
-	slots []string
-	errs  []error
+	details []string
+	errs    []error
 }
 
 // read does nothing for an empty path. It trims the trailing newline that editors add.
-func (r *fileReader) read(content *string, slot, path string) {
+func (r *fileReader) read(content *string, detail, path string) {
 	if path == "" {
 		return
 	}
@@ -79,8 +79,8 @@ func (r *fileReader) read(content *string, slot, path string) {
 		err = fmt.Errorf("%s is empty", path)
 	}
 	if err != nil {
-		r.slots = append(r.slots, slot)
-		r.errs = append(r.errs, fmt.Errorf("read %s: %w", slot, err))
+		r.details = append(r.details, detail)
+		r.errs = append(r.errs, fmt.Errorf("read %s: %w", detail, err))
 		return
 	}
 	*content = string(data)
@@ -119,7 +119,7 @@ func newLogin(c Config, m fileContents) (*login, error) {
 	case settings.Plain:
 		if strings.ContainsRune(m.username+m.password, 0) { // PLAIN separates its fields with NUL.
 			err = &Problem{
-				Code: CredentialsInvalid, Slots: []string{SlotUsername, SlotPassword}, Err: errors.New("user name or password holds a NUL"),
+				Code: CredentialsInvalid, Details: []string{DetailUsername, DetailPassword}, Err: errors.New("user name or password holds a NUL"),
 			}
 		}
 	}
@@ -128,7 +128,7 @@ func newLogin(c Config, m fileContents) (*login, error) {
 
 // newTLSConfig leaves ServerName unset, because it differs per connection.
 func newTLSConfig(t *settings.TLS, m fileContents) (*tls.Config, error) {
-	roots, err := certificates(SlotCA, m.ca)
+	roots, err := certificates(DetailCA, m.ca)
 	if err != nil {
 		return nil, err
 	}
@@ -146,7 +146,7 @@ func newTLSConfig(t *settings.TLS, m fileContents) (*tls.Config, error) {
 		pair, err := tls.X509KeyPair([]byte(m.certificate), []byte(m.key))
 		if err != nil {
 			return nil, &Problem{
-				Code: CredentialsInvalid, Slots: []string{SlotCertificate, SlotKey},
+				Code: CredentialsInvalid, Details: []string{DetailCertificate, DetailKey},
 				Err: errors.New("certificate and key cannot be read, or do not match"),
 			}
 		}
@@ -156,14 +156,14 @@ func newTLSConfig(t *settings.TLS, m fileContents) (*tls.Config, error) {
 }
 
 // certificates parses PEM. For empty input it returns nil, which selects the system roots.
-func certificates(slot, ca string) (*x509.CertPool, error) {
+func certificates(detail, ca string) (*x509.CertPool, error) {
 	if ca == "" {
 		return nil, nil
 	}
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM([]byte(ca)) {
 		return nil, &Problem{
-			Code: CredentialsInvalid, Slots: []string{slot}, Err: errors.New("the CA file holds no PEM certificate"),
+			Code: CredentialsInvalid, Details: []string{detail}, Err: errors.New("the CA file holds no PEM certificate"),
 		}
 	}
 	return roots, nil

@@ -53,7 +53,7 @@ type tokenSource struct {
 }
 
 func newTokenSource(c settings.OAuth, m fileContents) (*tokenSource, error) {
-	roots, err := certificates(SlotTokenCA, m.tokenCertificate)
+	roots, err := certificates(DetailTokenCA, m.tokenCertificate)
 	if err != nil {
 		return nil, err
 	}
@@ -127,7 +127,7 @@ func (t *tokenSource) cached(now time.Time) (string, error) {
 }
 
 var errShortLife = &Problem{
-	Code: AuthenticationFailed, Slots: []string{SlotTokenEndpoint}, Err: errors.New("get a token: the endpoint's tokens expire within a second"),
+	Code: AuthenticationFailed, Details: []string{DetailTokenEndpoint}, Err: errors.New("get a token: the endpoint's tokens expire within a second"),
 }
 
 func (t *tokenSource) store(now time.Time, token string, life time.Duration, err error, interrupted bool) (string, error) {
@@ -226,7 +226,7 @@ func readToken(body []byte) (string, time.Duration, error) {
 	if len(body) > maxTokenResponse || json.Unmarshal(body, &response) != nil || !bearer.MatchString(response.AccessToken) ||
 		(response.TokenType != "" && !strings.EqualFold(response.TokenType, "Bearer")) {
 		return "", 0, &Problem{
-			Code: AuthenticationFailed, Slots: []string{SlotTokenEndpoint},
+			Code: AuthenticationFailed, Details: []string{DetailTokenEndpoint},
 			Err: errors.New("get a token: the endpoint's response contains no bearer token"),
 		}
 	}
@@ -250,13 +250,13 @@ func statusProblem(status int, body []byte) error {
 		text += " " + response.Error
 	}
 	if status == http.StatusTooManyRequests || status >= http.StatusInternalServerError {
-		return &Problem{Code: Unreachable, Slots: []string{SlotTokenEndpoint}, Err: errors.New(text)}
+		return &Problem{Code: Unreachable, Details: []string{DetailTokenEndpoint}, Err: errors.New(text)}
 	}
-	slot := SlotTokenEndpoint
+	detail := DetailTokenEndpoint
 	if status == http.StatusUnauthorized || response.Error == "invalid_client" {
-		slot = SlotClientSecret
+		detail = DetailClientSecret
 	}
-	return &Problem{Code: AuthenticationFailed, Slots: []string{slot}, Err: errors.New(text)}
+	return &Problem{Code: AuthenticationFailed, Details: []string{detail}, Err: errors.New(text)}
 }
 
 // tokenProblem classifies a transport error.
@@ -271,5 +271,5 @@ func tokenProblem(err error) error {
 	if lacksSubjectAltName(err) {
 		err = errNoSubjectAltName
 	}
-	return &Problem{Code: code, Slots: []string{SlotTokenEndpoint}, Err: fmt.Errorf("get a token: %w", err)}
+	return &Problem{Code: code, Details: []string{DetailTokenEndpoint}, Err: fmt.Errorf("get a token: %w", err)}
 }

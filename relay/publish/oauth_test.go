@@ -76,11 +76,11 @@ func TestTokenIsRenewedInTime(t *testing.T) {
 		get("token-1")
 	}
 	require.EqualValues(t, 2, e.Requests(), "the endpoint is not asked in a loop")
-	requireTokenProblem(t, Unreachable, SlotTokenEndpoint, tokens.renew(t.Context()))
+	requireTokenProblem(t, Unreachable, DetailTokenEndpoint, tokens.renew(t.Context()))
 
 	age(tokens, 20*time.Minute)
 	_, err := tokens.get(t.Context())
-	requireTokenProblem(t, Unreachable, SlotTokenEndpoint, err)
+	requireTokenProblem(t, Unreachable, DetailTokenEndpoint, err)
 	e.Handle(numberedTokens())
 	age(tokens, time.Minute)
 	get("token-1")
@@ -100,7 +100,7 @@ func TestTokenEndpointDown(t *testing.T) {
 	e.Close()
 	for range 1000 {
 		_, err := tokens.get(t.Context())
-		requireTokenProblem(t, Unreachable, SlotTokenEndpoint, err)
+		requireTokenProblem(t, Unreachable, DetailTokenEndpoint, err)
 	}
 	require.Less(t, tokens.failures, 10)
 }
@@ -119,12 +119,12 @@ func TestTokenEndpointHangs(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		_, err := tokens.get(ctx)
 		cancel()
-		requireTokenProblem(t, Unreachable, SlotTokenEndpoint, err)
+		requireTokenProblem(t, Unreachable, DetailTokenEndpoint, err)
 		require.Zero(t, tokens.failures)
 	}
 	tokens.client.Timeout = 50 * time.Millisecond
 	_, err := tokens.Token()
-	requireTokenProblem(t, Unreachable, SlotTokenEndpoint, err)
+	requireTokenProblem(t, Unreachable, DetailTokenEndpoint, err)
 	require.Equal(t, 1, tokens.failures)
 }
 
@@ -159,7 +159,7 @@ func TestTokenEndpointResponses(t *testing.T) {
 	for name, test := range map[string]struct {
 		response http.HandlerFunc
 		code     string // empty: a token
-		slot     string
+		detail   string
 		life     time.Duration
 	}{
 		"minimal":           {respond(200, token("a.b-c_d~e+f/g==")), "", "", defaultTokenLife},
@@ -168,21 +168,21 @@ func TestTokenEndpointResponses(t *testing.T) {
 		"for ever":          {respond(200, `{"access_token": "a", "expires_in": 1e300}`), "", "", maxTokenLife},
 		"negative lifetime": {respond(200, `{"access_token": "a", "expires_in": -1}`), "", "", 0},
 
-		"wrong secret":      {respond(400, `{"error": "invalid_client", "error_description": "`+secretWord+`"}`), AuthenticationFailed, SlotClientSecret, 0},
-		"401":               {respond(401, secretWord), AuthenticationFailed, SlotClientSecret, 0},
-		"scope":             {respond(400, `{"error": "invalid_scope"}`), AuthenticationFailed, SlotTokenEndpoint, 0},
-		"nonstandard error": {respond(403, `{"error": "`+secretWord+`"}`), AuthenticationFailed, SlotTokenEndpoint, 0},
-		"not found":         {respond(404, secretWord), AuthenticationFailed, SlotTokenEndpoint, 0},
-		"busy":              {respond(429, secretWord), Unreachable, SlotTokenEndpoint, 0},
-		"broken":            {respond(503, secretWord), Unreachable, SlotTokenEndpoint, 0},
-		"no JSON":           {respond(200, "<html>"+secretWord), AuthenticationFailed, SlotTokenEndpoint, 0},
-		"nothing":           {respond(200, ""), AuthenticationFailed, SlotTokenEndpoint, 0},
-		"no token":          {respond(200, `{"error": "`+secretWord+`"}`), AuthenticationFailed, SlotTokenEndpoint, 0},
-		"another type":      {respond(200, `{"access_token": "a", "token_type": "mac"}`), AuthenticationFailed, SlotTokenEndpoint, 0},
-		"field injection":   {respond(200, token(`a\u0001auth=`+secretWord)), AuthenticationFailed, SlotTokenEndpoint, 0},
-		"too large":         {respond(200, token(strings.Repeat("a", maxTokenResponse))), AuthenticationFailed, SlotTokenEndpoint, 0},
-		"hangs up":          {func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, Unreachable, SlotTokenEndpoint, 0},
-		"redirect":          {http.RedirectHandler("/elsewhere?"+secretWord, http.StatusTemporaryRedirect).ServeHTTP, AuthenticationFailed, SlotTokenEndpoint, 0},
+		"wrong secret":      {respond(400, `{"error": "invalid_client", "error_description": "`+secretWord+`"}`), AuthenticationFailed, DetailClientSecret, 0},
+		"401":               {respond(401, secretWord), AuthenticationFailed, DetailClientSecret, 0},
+		"scope":             {respond(400, `{"error": "invalid_scope"}`), AuthenticationFailed, DetailTokenEndpoint, 0},
+		"nonstandard error": {respond(403, `{"error": "`+secretWord+`"}`), AuthenticationFailed, DetailTokenEndpoint, 0},
+		"not found":         {respond(404, secretWord), AuthenticationFailed, DetailTokenEndpoint, 0},
+		"busy":              {respond(429, secretWord), Unreachable, DetailTokenEndpoint, 0},
+		"broken":            {respond(503, secretWord), Unreachable, DetailTokenEndpoint, 0},
+		"no JSON":           {respond(200, "<html>"+secretWord), AuthenticationFailed, DetailTokenEndpoint, 0},
+		"nothing":           {respond(200, ""), AuthenticationFailed, DetailTokenEndpoint, 0},
+		"no token":          {respond(200, `{"error": "`+secretWord+`"}`), AuthenticationFailed, DetailTokenEndpoint, 0},
+		"another type":      {respond(200, `{"access_token": "a", "token_type": "mac"}`), AuthenticationFailed, DetailTokenEndpoint, 0},
+		"field injection":   {respond(200, token(`a\u0001auth=`+secretWord)), AuthenticationFailed, DetailTokenEndpoint, 0},
+		"too large":         {respond(200, token(strings.Repeat("a", maxTokenResponse))), AuthenticationFailed, DetailTokenEndpoint, 0},
+		"hangs up":          {func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, Unreachable, DetailTokenEndpoint, 0},
+		"redirect":          {http.RedirectHandler("/elsewhere?"+secretWord, http.StatusTemporaryRedirect).ServeHTTP, AuthenticationFailed, DetailTokenEndpoint, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := testnet.NewTokenEndpoint(t, test.response)
@@ -193,17 +193,17 @@ func TestTokenEndpointResponses(t *testing.T) {
 				require.Equal(t, test.life, life)
 				return
 			}
-			requireTokenProblem(t, test.code, test.slot, err)
+			requireTokenProblem(t, test.code, test.detail, err)
 		})
 	}
 }
 
-func requireTokenProblem(t *testing.T, code, slot string, err error) {
+func requireTokenProblem(t *testing.T, code, detail string, err error) {
 	t.Helper()
 	var problem *Problem
 	require.ErrorAs(t, err, &problem)
 	require.Equal(t, code, problem.Code, err)
-	require.Equal(t, []string{slot}, problem.Slots)
+	require.Equal(t, []string{detail}, problem.Details)
 	require.NotContains(t, fmt.Sprintf("%+v", err), secretWord)
 }
 
@@ -212,9 +212,9 @@ func TestUntrustedTokenEndpoint(t *testing.T) {
 	tokens, err := newTokenSource(settings.OAuth{TokenEndpoint: e.URL, ClientID: "relay"}, fileContents{clientSecret: secretWord})
 	require.NoError(t, err)
 	_, err = tokens.get(t.Context())
-	requireTokenProblem(t, TLSFailed, SlotTokenEndpoint, err)
+	requireTokenProblem(t, TLSFailed, DetailTokenEndpoint, err)
 	_, err = newTokenSource(settings.OAuth{TokenEndpoint: e.URL}, fileContents{tokenCertificate: "no certificate"})
-	requireTokenProblem(t, CredentialsInvalid, SlotTokenCA, err)
+	requireTokenProblem(t, CredentialsInvalid, DetailTokenCA, err)
 	require.Zero(t, e.Requests())
 }
 

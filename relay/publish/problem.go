@@ -33,8 +33,8 @@ const (
 type Problem struct {
 	// Code is one of the codes of this package.
 	Code string
-	// Slots name the affected credentials, if known.
-	Slots []string
+	// Details name the affected credentials, if known.
+	Details []string
 	// Err is the cause.
 	Err error
 }
@@ -45,7 +45,7 @@ func (p *Problem) Unwrap() error { return p.Err }
 
 func problemOf(operation string, err error) *Problem {
 	if inner, ok := errors.AsType[*Problem](err); ok {
-		return &Problem{Code: inner.Code, Slots: inner.Slots, Err: fmt.Errorf("%s: %w", operation, inner.Err)}
+		return &Problem{Code: inner.Code, Details: inner.Details, Err: fmt.Errorf("%s: %w", operation, inner.Err)}
 	}
 	if isRefusedLogin(err) {
 		err = sarama.ErrSASLAuthenticationFailed // The broker's message could echo the credentials.

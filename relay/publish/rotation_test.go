@@ -59,12 +59,12 @@ func sharingProducer(t *testing.T, s *secureCluster, listener, topic string, c *
 	})
 }
 
-func requireSlots(t *testing.T, code string, slots []string, err error) {
+func requireDetails(t *testing.T, code string, details []string, err error) {
 	t.Helper()
 	requireRefused(t, code, err)
 	var problem *publish.Problem
 	require.ErrorAs(t, err, &problem)
-	require.Equal(t, slots, problem.Slots)
+	require.Equal(t, details, problem.Details)
 }
 
 func passwordIsRotated(t *testing.T, s *secureCluster) {
@@ -90,9 +90,9 @@ func passwordIsRotated(t *testing.T, s *secureCluster) {
 	require.NotEqual(t, before, after)
 
 	rewrite(t, login.PasswordFile, "\n")
-	requireSlots(t, publish.CredentialsMissing, []string{publish.SlotPassword}, p.Credentials().Refresh(t.Context()))
+	requireDetails(t, publish.CredentialsMissing, []string{publish.DetailPassword}, p.Credentials().Refresh(t.Context()))
 	remove(t, login.PasswordFile)
-	requireSlots(t, publish.CredentialsMissing, []string{publish.SlotPassword}, p.Credentials().Refresh(t.Context()))
+	requireDetails(t, publish.CredentialsMissing, []string{publish.DetailPassword}, p.Credentials().Refresh(t.Context()))
 	require.Equal(t, after, sessionID(t, s, p, topic))
 	requirePublished(t, sharingProducer(t, s, passwords, topic, p.Credentials()), numbered(1))
 }
@@ -148,10 +148,10 @@ func certificateIsRotated(t *testing.T, s *secureCluster) {
 		return issue(t, a, authority.Request{CommonName: "relay"})
 	}
 	next, untrusted := pair(s.clients), pair(newAuthority(t))
-	both := []string{publish.SlotCertificate, publish.SlotKey}
+	both := []string{publish.DetailCertificate, publish.DetailKey}
 
 	rewrite(t, tlsConfig.CertificateFile, string(next.Certificate))
-	requireSlots(t, publish.CredentialsInvalid, both, p.Credentials().Refresh(t.Context()))
+	requireDetails(t, publish.CredentialsInvalid, both, p.Credentials().Refresh(t.Context()))
 	requirePublished(t, sharingProducer(t, s, mutual, topic, p.Credentials()), numbered(1))
 	rewrite(t, tlsConfig.CertificateFile, string(untrusted.Certificate))
 	rewrite(t, tlsConfig.PrivateKeyFile, string(untrusted.Key))
@@ -193,7 +193,7 @@ func clientSecretIsRotated(t *testing.T, s *secureCluster) {
 	}
 	require.Equal(t, issued+1, s.issuer.issued.Load())
 	rewrite(t, login.OAuth.ClientSecretFile, secretWord)
-	requireSlots(t, publish.AuthenticationFailed, []string{publish.SlotClientSecret}, p.Credentials().Refresh(t.Context()))
+	requireDetails(t, publish.AuthenticationFailed, []string{publish.DetailClientSecret}, p.Credentials().Refresh(t.Context()))
 	require.Equal(t, issued+1, s.issuer.issued.Load())
 	requirePublished(t, sharingProducer(t, s, bearer, topic, p.Credentials()), numbered(1))
 	rewrite(t, login.OAuth.ClientSecretFile, clientSecret+"\n\n")
@@ -219,10 +219,10 @@ func credentialsComeLate(t *testing.T, s *secureCluster) {
 	remove(t, login.UsernameFile)
 	remove(t, login.PasswordFile)
 	p, _ := s.producer(t, passwords, s.trusting(t), login)
-	missing := []string{publish.SlotUsername, publish.SlotPassword}
-	requireSlots(t, publish.CredentialsMissing, missing, p.Probe(t.Context()))
+	missing := []string{publish.DetailUsername, publish.DetailPassword}
+	requireDetails(t, publish.CredentialsMissing, missing, p.Probe(t.Context()))
 	outcomes, err := publishBatch(t, p, numbered(10))
-	requireSlots(t, publish.CredentialsMissing, missing, err)
+	requireDetails(t, publish.CredentialsMissing, missing, err)
 	requireAll(t, event.Unsent, outcomes)
 	rewrite(t, login.UsernameFile, "relay")
 	rewrite(t, login.PasswordFile, password)

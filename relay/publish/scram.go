@@ -19,7 +19,7 @@ func newScramClient(mechanism settings.Mechanism, m fileContents) (*scram.Client
 	client, err := hash.NewClientUnprepped(m.username, m.password, "")
 	if err != nil { // The error could quote the password.
 		return nil, &Problem{
-			Code: CredentialsInvalid, Slots: []string{SlotUsername, SlotPassword}, Err: errors.New("user name or password cannot be used for SCRAM"),
+			Code: CredentialsInvalid, Details: []string{DetailUsername, DetailPassword}, Err: errors.New("user name or password cannot be used for SCRAM"),
 		}
 	}
 	return client, nil

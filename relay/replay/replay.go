@@ -69,7 +69,7 @@ func (r *Run) Progress() report.Replay {
 	defer r.mu.Unlock()
 	p := r.mu.progress
 	if p.Waiting != nil {
-		p.Waiting = &report.Health{Code: p.Waiting.Code, Slots: p.Waiting.Slots, ForSeconds: int64(time.Since(r.mu.waiting).Seconds())}
+		p.Waiting = &report.Health{Code: p.Waiting.Code, Details: p.Waiting.Details, ForSeconds: int64(time.Since(r.mu.waiting).Seconds())}
 	}
 	return p
 }
@@ -199,7 +199,7 @@ func (r *Run) recordRetry(err error) {
 	if p.Waiting == nil || p.Waiting.Code != report.Code(problem.Code) {
 		r.mu.waiting = time.Now()
 	}
-	p.Waiting = &report.Health{Code: report.Code(problem.Code), Slots: problem.Slots}
+	p.Waiting = &report.Health{Code: report.Code(problem.Code), Details: problem.Details}
 	r.mu.Unlock()
 	if r.OnRetry != nil {
 		r.OnRetry(err)

@@ -33,14 +33,14 @@ const (
 
 	// TableMissing: there is no table of that name, or the role cannot see it.
 	TableMissing Code = "TableMissing"
-	// ColumnsMissing: the table lacks the columns named in Slots.
+	// ColumnsMissing: the table lacks the columns named in Details.
 	ColumnsMissing Code = "ColumnsMissing"
-	// ColumnsMistyped: the columns named in Slots have an unsupported type.
+	// ColumnsMistyped: the columns named in Details have an unsupported type.
 	ColumnsMistyped Code = "ColumnsMistyped"
 	// PermissionDenied: the role lacks a grant on the table.
 	PermissionDenied Code = "PermissionDenied"
 
-	// ColumnsUnwritable: the columns named in Slots are generated, or refuse NULL.
+	// ColumnsUnwritable: the columns named in Details are generated, or refuse NULL.
 	ColumnsUnwritable Code = "ColumnsUnwritable"
 	// IDNotUnique: the ID column has no unique constraint.
 	IDNotUnique Code = "IDNotUnique"

@@ -40,7 +40,7 @@ type Report struct {
 	Database Health `json:"database"`
 	Schema   Health `json:"schema"`
 	Broker   Health `json:"broker"`
-	// Table is the state of the fleet's ownership. With TableOwnedBy, Slots has the owner's tag in hexadecimal.
+	// Table is the state of the fleet's ownership. With TableOwnedBy, Details has the owner's tag in hexadecimal.
 	Table Health `json:"table"`
 
 	// Partitions is how many partitions the fleet's topic has; 0: unknown, or the
@@ -109,8 +109,8 @@ const (
 // Health is the state of one dependency.
 type Health struct {
 	Code Code `json:"code"`
-	// Slots names the affected mapped columns or credential files, such as "uri" and "ca".
-	Slots []string `json:"slots,omitempty"`
+	// Details names the affected mapped columns or credential files, such as "uri" and "ca".
+	Details []string `json:"slots,omitempty"`
 	// ForSeconds is how long the code has been the same.
 	ForSeconds int64 `json:"forSeconds"`
 }

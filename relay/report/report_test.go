@@ -14,11 +14,11 @@ import (
 
 func TestTheLargestReportFits(t *testing.T) {
 	long := strings.Repeat("x", 253)
-	slots := []string{}
+	details := []string{}
 	for range 20 {
-		slots = append(slots, "nextAttemptAt")
+		details = append(details, "nextAttemptAt")
 	}
-	worst := Health{Code: ColumnsMissing, Slots: slots, ForSeconds: 1 << 40}
+	worst := Health{Code: ColumnsMissing, Details: details, ForSeconds: 1 << 40}
 	big, most := int64(1)<<40, int64(math.MaxInt64)
 	slow := &Latency{P50: big, P99: big, Max: big}
 	data, err := Encode(Report{
@@ -47,7 +47,7 @@ func TestTheLargestReportOfAReplayFits(t *testing.T) {
 		ids := slices.Repeat([]string{id}, 100)
 		progress := Replay{
 			Selected: &big, Replayed: &big, Skipped: &big, Sample: Sampled(ids), Done: true,
-			Waiting: &Health{Code: AuditTableMissing, Slots: slices.Repeat([]string{"nextAttemptAt"}, 20), ForSeconds: big},
+			Waiting: &Health{Code: AuditTableMissing, Details: slices.Repeat([]string{"nextAttemptAt"}, 20), ForSeconds: big},
 		}
 		require.NotEmpty(t, progress.Sample)
 		require.LessOrEqual(t, len(progress.Sample), MaxSample)

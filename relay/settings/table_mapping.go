@@ -70,7 +70,7 @@ func (s Settings) TableMapping() TableMapping {
 
 // mappedField links a key of the settings file to its field of a TableMapping.
 type mappedField struct {
-	key, slot       string
+	key, role       string
 	value, override *string
 	rules           int
 }
@@ -143,28 +143,28 @@ func (m TableMapping) ClaimedStatus() string {
 	return m.Ready
 }
 
-// Slot pairs a role, named after the column of the Relayfleet preset, with the mapped column.
-type Slot struct{ Name, Column string }
+// MappedColumn pairs a role, named after the column of the Relayfleet preset, with the mapped column.
+type MappedColumn struct{ Role, Column string }
 
-// Slots are all columns that the table is expected to have.
-func (m TableMapping) Slots() (slots []Slot) {
+// MappedColumns are all columns that the table is expected to have.
+func (m TableMapping) MappedColumns() (mapped []MappedColumn) {
 	if m.TopicTemplate != "" {
 		m.Topic = ""
 	}
 	for _, f := range m.columns(Columns{}) {
 		if *f.value != "" {
-			slots = append(slots, Slot{f.slot, *f.value})
+			mapped = append(mapped, MappedColumn{f.role, *f.value})
 		}
 	}
 	for _, h := range m.HeaderColumns {
-		slots = append(slots, Slot{"header", h.Column})
+		mapped = append(mapped, MappedColumn{"header", h.Column})
 	}
 	for _, part := range m.TopicParts() {
 		if part.Column != "" {
-			slots = append(slots, Slot{"topic_part", part.Column})
+			mapped = append(mapped, MappedColumn{"topic_part", part.Column})
 		}
 	}
-	return slots
+	return mapped
 }
 
 // TopicPart is a piece of a topic: text, or the value of a column.

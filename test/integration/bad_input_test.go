@@ -191,7 +191,7 @@ func requireReported(t *testing.T, r *relay, w badInput) {
 	got := r.report()
 	require.Equal(t, report.Waiting, got.State)
 	if w.columns != nil {
-		require.Equal(t, w.columns, got.Schema.Slots)
+		require.Equal(t, w.columns, got.Schema.Details)
 	}
 	if w.schema == report.OK {
 		r.await("the backlog", func(c report.Report) bool { return c.Backlog != nil && c.Backlog.Eligible == 200 })

@@ -229,7 +229,7 @@ func (o *Ownership) checkLeasesExpired(ctx context.Context, q outbox.Querier) er
 
 func ownedBy(fleet uint32) error {
 	return &outbox.Problem{
-		Code: outbox.TableOwnedBy, Slots: []string{fmt.Sprintf("%08x", fleet)}, Err: errors.New("another fleet owns the table"),
+		Code: outbox.TableOwnedBy, Details: []string{fmt.Sprintf("%08x", fleet)}, Err: errors.New("another fleet owns the table"),
 	}
 }
 

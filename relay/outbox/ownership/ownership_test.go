@@ -59,13 +59,13 @@ func (r relay) requireOwns() {
 	require.NoError(r, r.Keep(r.Context()))
 }
 
-func (r relay) requireRefused(code string, slots ...string) {
+func (r relay) requireRefused(code string, details ...string) {
 	r.Helper()
 	problem := outbox.Classify(r.Keep(r.Context()))
 	require.NotNil(r, problem)
 	require.Equal(r, code, problem.Code, "%v", problem)
-	if len(slots) > 0 {
-		require.Equal(r, slots, problem.Slots)
+	if len(details) > 0 {
+		require.Equal(r, details, problem.Details)
 	}
 }
 

@@ -44,7 +44,7 @@ func (o Order) Problem(m outbox.Mapping, l Layout) *outbox.Problem {
 	default:
 		return nil
 	}
-	return &outbox.Problem{Code: outbox.ColumnsMistyped, Slots: []string{"sequence"}, Err: fmt.Errorf(
+	return &outbox.Problem{Code: outbox.ColumnsMistyped, Details: []string{"sequence"}, Err: fmt.Errorf(
 		"order by key needs a number that rises with every insert, and %q %s", m.Order(), why)}
 }
 

@@ -105,7 +105,7 @@ func TestOrderingRejectsUnsuitableConfig(t *testing.T) {
 	_, err = store.Claim(t.Context(), event.ClaimRequest{Rows: 1})
 	problem := outbox.Classify(err)
 	require.Equal(t, outbox.ColumnsMistyped, problem.Code)
-	require.Equal(t, []string{"sequence"}, problem.Slots)
+	require.Equal(t, []string{"sequence"}, problem.Details)
 	require.ErrorContains(t, err, "map columns.sequence")
 }
 
@@ -136,7 +136,7 @@ func TestOrderingRequiresIncreasingSequence(t *testing.T) {
 				return
 			}
 			require.ErrorContains(t, err, test.refused)
-			require.Equal(t, []string{"sequence"}, outbox.Classify(err).Slots)
+			require.Equal(t, []string{"sequence"}, outbox.Classify(err).Details)
 			_, err = newStore(t, d.Database).Claim(t.Context(), event.ClaimRequest{Rows: 1})
 			require.NoError(t, err, "without an order it does not matter")
 		})

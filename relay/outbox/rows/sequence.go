@@ -52,7 +52,7 @@ func (c Config) SequenceQueries(l Layout) (sequencePosition, behind string) {
 
 // SequenceBehind is the problem that sequence_behind.sql finds.
 func (c Config) SequenceBehind() *outbox.Problem {
-	return &outbox.Problem{Code: outbox.SequenceBehind, Slots: []string{"sequence"}, Err: fmt.Errorf(
+	return &outbox.Problem{Code: outbox.SequenceBehind, Details: []string{"sequence"}, Err: fmt.Errorf(
 		"the sequence of column %q is below the numbers of unpublished rows, so new events would overtake older ones of their key: "+
 			"it was restarted or not restored, or rows were inserted with numbers of their own", c.Mapping.Order())}
 }

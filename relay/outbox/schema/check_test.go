@@ -30,12 +30,12 @@ func TestNamesAreTakenVerbatim(t *testing.T) {
 	requireProblem(t, newChecker(d, db).Check(t.Context()), outbox.TableMissing)
 }
 
-func requireProblem(t *testing.T, err error, code string, slots ...string) {
+func requireProblem(t *testing.T, err error, code string, details ...string) {
 	t.Helper()
 	require.Error(t, err)
 	problem := outbox.Classify(err)
 	require.Equal(t, code, problem.Code, err)
-	require.Equal(t, slots, problem.Slots)
+	require.Equal(t, details, problem.Details)
 }
 
 // Each finding names all affected columns, and clears after the fix without a reconnect.
@@ -43,7 +43,7 @@ func TestFindings(t *testing.T) {
 	for name, test := range map[string]struct {
 		setup, fix string
 		code       string
-		slots      []string
+		details    []string
 	}{
 		"no table": {
 			"ALTER TABLE outbox RENAME TO another", "ALTER TABLE another RENAME TO outbox", outbox.TableMissing, nil,
@@ -86,7 +86,7 @@ func TestFindings(t *testing.T) {
 			defer super.Close(t.Context())
 			db := d.Open(t)
 			database.Exec(t, super, strings.ReplaceAll(test.setup, "%role", d.Role))
-			requireProblem(t, newChecker(d, db).Check(t.Context()), test.code, test.slots...)
+			requireProblem(t, newChecker(d, db).Check(t.Context()), test.code, test.details...)
 			database.Exec(t, super, strings.ReplaceAll(test.fix, "%role", d.Role))
 			require.NoError(t, newChecker(d, db).Check(t.Context()))
 		})

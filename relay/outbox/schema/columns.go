@@ -21,7 +21,7 @@ func (r *checkRun) checkColumns(ctx context.Context) (err error) {
 	}
 	if problem := r.use.Order.Problem(r.mapping, r.layout); problem != nil {
 		r.addFinding(Finding{
-			Code: problem.Code, Severity: Blocking, Slots: problem.Slots, Message: problem.Error(),
+			Code: problem.Code, Severity: Blocking, Details: problem.Details, Message: problem.Error(),
 			Advice: "change the column, or turn off ordering",
 		})
 		return nil
@@ -35,11 +35,11 @@ func (r *checkRun) checkColumns(ctx context.Context) (err error) {
 
 // reportColumnProblem adds the remedy to a mismatch between table and mapping.
 func (r *checkRun) reportColumnProblem(ctx context.Context, problem *outbox.Problem) error {
-	f := Finding{Code: problem.Code, Severity: Blocking, Slots: problem.Slots, Message: problem.Error()}
+	f := Finding{Code: problem.Code, Severity: Blocking, Details: problem.Details, Message: problem.Error()}
 	switch problem.Code {
 	case outbox.ColumnsMissing:
 		f.Advice = "add them, or map them to others"
-		f.Statements, f.additive = r.addColumnStatements(problem.Slots)
+		f.Statements, f.additive = r.addColumnStatements(problem.Details)
 		if !f.additive {
 			f.Advice += "; the application must fill the event columns and the status before a relay runs"
 		}
@@ -70,21 +70,21 @@ var addableColumns = map[string]string{
 }
 
 // addColumnStatements also reports whether the statements cover all missing columns.
-func (r *checkRun) addColumnStatements(slots []string) (statements []string, all bool) {
+func (r *checkRun) addColumnStatements(roles []string) (statements []string, all bool) {
 	all = true
-	for _, slot := range r.mapping.Slots() {
-		if !slices.Contains(slots, slot.Name) {
+	for _, mapped := range r.mapping.MappedColumns() {
+		if !slices.Contains(roles, mapped.Role) {
 			continue
 		}
-		if _, exists := r.layout.Shape[slot.Column]; exists {
+		if _, exists := r.layout.Shape[mapped.Column]; exists {
 			continue
 		}
-		definition, ok := addableColumns[slot.Name]
+		definition, ok := addableColumns[mapped.Role]
 		if !ok {
 			all = false
 			continue
 		}
-		statements = append(statements, fmt.Sprintf("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s %s;", r.relation.Root, quoted(slot.Column), definition))
+		statements = append(statements, fmt.Sprintf("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s %s;", r.relation.Root, quoted(mapped.Column), definition))
 	}
 	return statements, all
 }
@@ -100,14 +100,14 @@ func (r *checkRun) column(name string) column {
 
 // checkWritable also requires a nullable lease and token: a settle clears the lease, and a retry clears both.
 func (r *checkRun) checkWritable() {
-	var slots, columns, statements []string
-	for _, slot := range r.mapping.Slots() {
-		if !slices.Contains(outbox.WrittenColumns(r.mapping), slot.Column) {
+	var roles, columns, statements []string
+	for _, mapped := range r.mapping.MappedColumns() {
+		if !slices.Contains(outbox.WrittenColumns(r.mapping), mapped.Column) {
 			continue
 		}
-		c, shape := r.column(slot.Column), r.layout.Shape[slot.Column]
+		c, shape := r.column(mapped.Column), r.layout.Shape[mapped.Column]
 		alter := fmt.Sprintf("ALTER TABLE %s ALTER %s ", r.relation.Root, quoted(c.Name))
-		needsNull := slot.Name == "lease_until" || slot.Name == "claim_token"
+		needsNull := mapped.Role == "lease_until" || mapped.Role == "claim_token"
 		switch {
 		case shape.Virtual != "" || needsNull && shape.DomainNotNull: // Views and other columns may depend on these.
 		case c.Generated:
@@ -119,11 +119,11 @@ func (r *checkRun) checkWritable() {
 		default:
 			continue
 		}
-		slots, columns = append(slots, slot.Name), append(columns, c.Name)
+		roles, columns = append(roles, mapped.Role), append(columns, c.Name)
 	}
-	if len(slots) > 0 {
+	if len(roles) > 0 {
 		r.addFinding(Finding{
-			Code: ColumnsUnwritable, Severity: Blocking, Slots: slots, Statements: statements,
+			Code: ColumnsUnwritable, Severity: Blocking, Details: roles, Statements: statements,
 			Message: "columns that a claim and a settle write are generated, or refuse NULL: " + list(columns),
 			Advice:  "make them writable: replace a virtual column by an ordinary one, and a domain that refuses NULL by its base type",
 		})
@@ -138,21 +138,21 @@ var nullReplacements = map[string]string{
 
 // checkNullable covers the columns in which NULL hides a row from claims or breaks its attempt count.
 func (r *checkRun) checkNullable(ctx context.Context) error {
-	var slots, columns, statements []string
-	for _, slot := range r.mapping.Slots() {
-		c := r.layout.Shape[slot.Column]
-		if !slices.Contains([]string{"status", "next_attempt_at", "generation", "attempts", "event_id"}, slot.Name) || c.NotNull || c.DomainNotNull {
+	var roles, columns, statements []string
+	for _, mapped := range r.mapping.MappedColumns() {
+		c := r.layout.Shape[mapped.Column]
+		if !slices.Contains([]string{"status", "next_attempt_at", "generation", "attempts", "event_id"}, mapped.Role) || c.NotNull || c.DomainNotNull {
 			continue
 		}
-		more, err := r.forbidNull(ctx, slot)
+		more, err := r.forbidNull(ctx, mapped)
 		if err != nil {
 			return err
 		}
-		slots, columns, statements = append(slots, slot.Name), append(columns, slot.Column), append(statements, more...)
+		roles, columns, statements = append(roles, mapped.Role), append(columns, mapped.Column), append(statements, more...)
 	}
-	if len(slots) > 0 {
+	if len(roles) > 0 {
 		r.addFinding(Finding{
-			Code: ColumnsNullable, Severity: Warning, Slots: slots, Statements: statements,
+			Code: ColumnsNullable, Severity: Warning, Details: roles, Statements: statements,
 			Message: "columns may be NULL: " + list(columns) + ". A row without status or due time is never claimed, and one without an identity is refused",
 			Advice:  "find such rows, correct them, and forbid NULL; each statement reads the table once under a lock",
 		})
@@ -161,10 +161,10 @@ func (r *checkRun) checkNullable(ctx context.Context) error {
 }
 
 // forbidNull has no statement while rows lack a value that only the application knows.
-func (r *checkRun) forbidNull(ctx context.Context, slot settings.Slot) ([]string, error) {
-	name := quoted(slot.Column)
+func (r *checkRun) forbidNull(ctx context.Context, mapped settings.MappedColumn) ([]string, error) {
+	name := quoted(mapped.Column)
 	forbid := fmt.Sprintf("ALTER TABLE %s ALTER %s SET NOT NULL;", r.target(), name)
-	if value, ok := nullReplacements[slot.Name]; ok {
+	if value, ok := nullReplacements[mapped.Role]; ok {
 		return []string{fmt.Sprintf("UPDATE %s SET %s = %s WHERE %[2]s IS NULL;", r.target(), name, value), forbid}, nil
 	}
 	hasNull, err := queryBool(ctx, r, r.render("check_nulls", fragments{"Column": name}))

@@ -96,7 +96,7 @@ func (r *checkRun) rejectedStatuses(allowed map[rowState]bool) []string {
 
 func (r *checkRun) statusRefused(values []string, by, drop string) Finding {
 	f := Finding{
-		Code: StatusNotAllowed, Severity: Blocking, Slots: []string{"status"},
+		Code: StatusNotAllowed, Severity: Blocking, Details: []string{"status"},
 		Message: fmt.Sprintf("%s of column %s refuses %s, which the mapping names", by, quoted(r.mapping.Status), list(values)),
 		Advice:  "allow the value, or correct the statuses of the mapping",
 	}
@@ -137,18 +137,18 @@ func (r *checkRun) checkMissingConstraints(ctx context.Context) error {
 
 // missingConstraint proposes an implication, not an equivalence: a fast consumer may advance a claimed row and
 // leave its lease set.
-func (r *checkRun) missingConstraint(code string, slots []string, status, column, message string) Finding {
-	name := truncateName(r.table.Name, "_"+slots[1]+"_check")
+func (r *checkRun) missingConstraint(code string, details []string, status, column, message string) Finding {
+	name := truncateName(r.table.Name, "_"+details[1]+"_check")
 	inheritance := ""
 	if len(r.relation.Children) > 0 && r.mapping.PartitionKey == "" {
 		inheritance = " NO INHERIT"
 	}
 	add := fmt.Sprintf("ALTER TABLE %s ADD CONSTRAINT %s CHECK (%s <> %s OR %s IS NOT NULL)%s NOT VALID;",
 		r.table.SQL(), quoted(name), r.status(), literal(status), quoted(column), inheritance)
-	update := fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s = %s AND %[2]s IS NULL;", r.target(), quoted(column), nullReplacements[slots[1]], r.status(), literal(status))
+	update := fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s = %s AND %[2]s IS NULL;", r.target(), quoted(column), nullReplacements[details[1]], r.status(), literal(status))
 	validate := fmt.Sprintf("ALTER TABLE %s VALIDATE CONSTRAINT %s;", r.table.SQL(), quoted(name))
 	f := Finding{
-		Code: code, Severity: Warning, Slots: slots, Message: message, additive: true,
+		Code: code, Severity: Warning, Details: details, Message: message, additive: true,
 		Advice:     "correct such rows (schema apply changes none) and add the constraint; its validation reads the table once and blocks no writer",
 		Statements: []string{update, add, validate},
 	}

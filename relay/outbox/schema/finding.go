@@ -87,8 +87,8 @@ type Finding struct {
 	// Code is one of the constants above, or one of package outbox.
 	Code     string   `json:"code"`
 	Severity Severity `json:"severity"`
-	// Slots name the columns, under their names in the Relayfleet table.
-	Slots []string `json:"slots,omitempty"`
+	// Details name the columns, under their names in the Relayfleet table.
+	Details []string `json:"slots,omitempty"`
 	// Message says what was found, Advice what to do about it.
 	Message string `json:"message"`
 	Advice  string `json:"advice"`
@@ -116,7 +116,7 @@ func Codes(findings []Finding, severity Severity) []string {
 func Blocks(findings []Finding) error {
 	for _, f := range findings {
 		if f.Severity == Blocking {
-			return &outbox.Problem{Code: f.Code, Slots: f.Slots, Err: errors.New(f.Message)}
+			return &outbox.Problem{Code: f.Code, Details: f.Details, Err: errors.New(f.Message)}
 		}
 	}
 	return nil

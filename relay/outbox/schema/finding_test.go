@@ -61,50 +61,50 @@ type findingCase struct {
 	use        schema.Use
 	code       string
 	severity   schema.Severity
-	slots      []string
+	details    []string
 	message    string
 }
 
 var findingCases = []findingCase{
 	{
-		name: "ordering with a cached sequence", code: outbox.ColumnsMistyped, severity: schema.Blocking, slots: []string{"sequence"}, message: "CACHE 1",
+		name: "ordering with a cached sequence", code: outbox.ColumnsMistyped, severity: schema.Blocking, details: []string{"sequence"}, message: "CACHE 1",
 		use: schema.Use{Order: rows.Order{ByKey: true}}, setup: "CREATE INDEX ON outbox (key, id) WHERE status IN ('READY', 'INPROGRESS'); ALTER TABLE outbox ALTER id SET CACHE 50",
 		fix: "ALTER TABLE outbox ALTER id SET CACHE 1",
 	}, {
 		name: "an unlogged table", code: schema.Unlogged, severity: schema.Warning, setup: "ALTER TABLE outbox SET UNLOGGED", message: "crash",
 	}, {
-		name: "no grant on the sequence", code: schema.SequenceUnverified, severity: schema.Warning, slots: []string{"sequence"},
+		name: "no grant on the sequence", code: schema.SequenceUnverified, severity: schema.Warning, details: []string{"sequence"},
 		use: schema.Use{Order: rows.Order{ByKey: true}}, message: "public.outbox_id_seq",
 	}, {
-		name: "a sequence below published rows", code: schema.SequenceReused, severity: schema.Warning, slots: []string{"sequence"},
+		name: "a sequence below published rows", code: schema.SequenceReused, severity: schema.Warning, details: []string{"sequence"},
 		use:   schema.Use{Order: rows.Order{ByKey: true}},
 		setup: "GRANT SELECT ON outbox_id_seq TO %role; INSERT INTO outbox (event_id, status) VALUES (gen_random_uuid(), 'SENT'); ALTER TABLE outbox ALTER id RESTART",
 	}, {
-		name: "no grant", code: outbox.PermissionDenied, severity: schema.Blocking, slots: []string{"status", "lease_until"},
+		name: "no grant", code: outbox.PermissionDenied, severity: schema.Blocking, details: []string{"status", "lease_until"},
 		setup: "REVOKE UPDATE (status, lease_until) ON outbox FROM %role",
 	}, {
-		name: "a column is missing", code: outbox.ColumnsMissing, severity: schema.Blocking, slots: []string{"last_error"},
+		name: "a column is missing", code: outbox.ColumnsMissing, severity: schema.Blocking, details: []string{"last_error"},
 		setup: "ALTER TABLE outbox DROP COLUMN last_error", fix: "ALTER TABLE outbox ADD COLUMN last_error text; GRANT UPDATE (last_error) ON outbox TO %role",
 	}, {
-		name: "a column of the claim is generated", code: schema.ColumnsUnwritable, severity: schema.Blocking, slots: []string{"last_error"},
+		name: "a column of the claim is generated", code: schema.ColumnsUnwritable, severity: schema.Blocking, details: []string{"last_error"},
 		setup: "ALTER TABLE outbox DROP COLUMN last_error, ADD COLUMN last_error text GENERATED ALWAYS AS ('nothing ' || status) STORED; GRANT UPDATE (last_error) ON outbox TO %role",
 	}, {
 		name: "the key is not unique", setup: "ALTER TABLE outbox DROP CONSTRAINT outbox_pkey",
-		code: schema.IDNotUnique, severity: schema.Blocking, slots: []string{"id"}, message: `the values of "id"`,
+		code: schema.IDNotUnique, severity: schema.Blocking, details: []string{"id"}, message: `the values of "id"`,
 	}, {
-		name: "the key is unique in part of the table", code: schema.IDNotUnique, severity: schema.Blocking, slots: []string{"id"},
+		name: "the key is unique in part of the table", code: schema.IDNotUnique, severity: schema.Blocking, details: []string{"id"},
 		setup: "ALTER TABLE outbox DROP CONSTRAINT outbox_pkey; CREATE UNIQUE INDEX part ON outbox (id) WHERE status = 'READY'",
 	}, {
-		name: "the lease refuses NULL", code: schema.ColumnsUnwritable, severity: schema.Blocking, slots: []string{"claim_token"},
+		name: "the lease refuses NULL", code: schema.ColumnsUnwritable, severity: schema.Blocking, details: []string{"claim_token"},
 		setup: "ALTER TABLE outbox ALTER claim_token SET NOT NULL",
 	}, {
-		name: "a CHECK refuses FAILED", code: schema.StatusNotAllowed, severity: schema.Blocking, slots: []string{"status"},
+		name: "a CHECK refuses FAILED", code: schema.StatusNotAllowed, severity: schema.Blocking, details: []string{"status"},
 		setup: "ALTER TABLE outbox ADD CONSTRAINT own CHECK (status IN ('READY', 'INPROGRESS', 'SENT'))", message: `"own"`,
 	}, {
-		name: "a CHECK refuses INPROGRESS, whatever it is written like", code: schema.StatusNotAllowed, severity: schema.Blocking, slots: []string{"status"},
+		name: "a CHECK refuses INPROGRESS, whatever it is written like", code: schema.StatusNotAllowed, severity: schema.Blocking, details: []string{"status"},
 		setup: "ALTER TABLE outbox ADD CONSTRAINT own CHECK (length(status) < 8) NOT VALID", message: "INPROGRESS",
 	}, {
-		name: "an enum lacks FAILED", code: schema.StatusNotAllowed, severity: schema.Blocking, slots: []string{"status"},
+		name: "an enum lacks FAILED", code: schema.StatusNotAllowed, severity: schema.Blocking, details: []string{"status"},
 		setup: `ALTER TABLE outbox DROP CONSTRAINT outbox_status_check, DROP CONSTRAINT outbox_check, DROP CONSTRAINT outbox_check1;
 			DROP INDEX outbox_queue, outbox_suspects, outbox_failed;
 			CREATE TYPE state AS ENUM ('READY', 'INPROGRESS', 'SENT');
@@ -114,19 +114,19 @@ var findingCases = []findingCase{
 		name: "row security", code: schema.RowSecurity, severity: schema.Blocking, setup: "ALTER TABLE outbox ENABLE ROW LEVEL SECURITY",
 	}, {
 		name: "columns may be NULL", code: schema.ColumnsNullable, severity: schema.Warning,
-		setup: "ALTER TABLE outbox ALTER status DROP NOT NULL, ALTER next_attempt_at DROP NOT NULL, ALTER attempts DROP NOT NULL",
-		slots: []string{"status", "attempts", "next_attempt_at"},
+		setup:   "ALTER TABLE outbox ALTER status DROP NOT NULL, ALTER next_attempt_at DROP NOT NULL, ALTER attempts DROP NOT NULL",
+		details: []string{"status", "attempts", "next_attempt_at"},
 	}, {
-		name: "no CHECK of the lease", code: schema.LeaseUnchecked, severity: schema.Warning, slots: []string{"status", "lease_until"},
+		name: "no CHECK of the lease", code: schema.LeaseUnchecked, severity: schema.Warning, details: []string{"status", "lease_until"},
 		setup: "ALTER TABLE outbox DROP CONSTRAINT outbox_check",
 	}, {
-		name: "the wrong half of a CHECK of the lease", code: schema.LeaseUnchecked, severity: schema.Warning, slots: []string{"status", "lease_until"},
+		name: "the wrong half of a CHECK of the lease", code: schema.LeaseUnchecked, severity: schema.Warning, details: []string{"status", "lease_until"},
 		setup: "ALTER TABLE outbox DROP CONSTRAINT outbox_check, ADD CHECK (status = 'INPROGRESS' OR lease_until IS NULL)",
 	}, {
-		name: "a CHECK of the lease that was never validated", code: schema.LeaseUnchecked, severity: schema.Warning, slots: []string{"status", "lease_until"},
+		name: "a CHECK of the lease that was never validated", code: schema.LeaseUnchecked, severity: schema.Warning, details: []string{"status", "lease_until"},
 		setup: "ALTER TABLE outbox DROP CONSTRAINT outbox_check, ADD CHECK ((status = 'INPROGRESS') = (lease_until IS NOT NULL)) NOT VALID",
 	}, {
-		name: "no CHECK of the failures", code: schema.FailedUnchecked, severity: schema.Warning, slots: []string{"status", "failed_at"},
+		name: "no CHECK of the failures", code: schema.FailedUnchecked, severity: schema.Warning, details: []string{"status", "failed_at"},
 		setup: "ALTER TABLE outbox DROP CONSTRAINT outbox_check1",
 	}, {
 		name: "no index for claims", code: schema.IndexMissing, severity: schema.Warning, setup: "DROP INDEX outbox_queue", message: "claims and the backlog",
@@ -197,17 +197,17 @@ var findingCases = []findingCase{
 		name: "asynchronous commits", code: schema.AsynchronousCommit, severity: schema.Warning,
 		setup: "ALTER ROLE %role SET synchronous_commit = off", fix: "ALTER ROLE %role RESET synchronous_commit",
 	}, {
-		name: "claimed rows without a lease", code: schema.RowsWithoutLease, severity: schema.Warning, slots: []string{"status", "lease_until"},
+		name: "claimed rows without a lease", code: schema.RowsWithoutLease, severity: schema.Warning, details: []string{"status", "lease_until"},
 		setup: `ALTER TABLE outbox DROP CONSTRAINT outbox_check;
 			INSERT INTO outbox (event_id, status, attempts) SELECT gen_random_uuid(), 'INPROGRESS', n FROM generate_series(0, 4) AS n`,
 		message: "5 claimed rows",
 	}, {
-		name: "waiting rows without a due time", code: schema.RowsWithoutDueTime, severity: schema.Warning, slots: []string{"next_attempt_at"},
+		name: "waiting rows without a due time", code: schema.RowsWithoutDueTime, severity: schema.Warning, details: []string{"next_attempt_at"},
 		setup: `ALTER TABLE outbox ALTER next_attempt_at DROP NOT NULL;
 			INSERT INTO outbox (event_id, next_attempt_at) SELECT gen_random_uuid(), NULL FROM generate_series(1, 1200) AS n`,
 		message: "at least 1000 waiting rows",
 	}, {
-		name: "waiting rows with a lease", code: schema.StrayLeases, severity: schema.Warning, slots: []string{"lease_until"},
+		name: "waiting rows with a lease", code: schema.StrayLeases, severity: schema.Warning, details: []string{"lease_until"},
 		setup: `ALTER TABLE outbox DROP CONSTRAINT outbox_check;
 			INSERT INTO outbox (event_id, lease_until) VALUES (gen_random_uuid(), now()), (gen_random_uuid(), now())`,
 		message: "2 waiting rows",
@@ -235,11 +235,11 @@ func (tc findingCase) test(t *testing.T) {
 	found := find(checkAll(t, checker), tc.code)
 	require.NotNil(t, found, "no finding")
 	require.Equal(t, tc.severity, found.Severity)
-	require.Equal(t, tc.slots, found.Slots)
+	require.Equal(t, tc.details, found.Details)
 	require.Contains(t, found.Message, tc.message)
 	require.NotEmpty(t, found.Advice)
 	if tc.severity == schema.Blocking {
-		requireProblem(t, checker.Check(t.Context()), tc.code, tc.slots...)
+		requireProblem(t, checker.Check(t.Context()), tc.code, tc.details...)
 	} else {
 		require.NoError(t, checker.Check(t.Context()))
 	}

@@ -80,10 +80,10 @@ func requireMissingGrant(t *testing.T, m outbox.Mapping, grant string, report sc
 	}
 	if column, ok := strings.CutPrefix(grant, "UPDATE ("); ok {
 		column, _, _ = strings.Cut(column, ")")
-		require.Len(t, found.Slots, 1)
-		for _, slot := range m.Slots() {
-			if slot.Name == found.Slots[0] {
-				require.Equal(t, column, slot.Column)
+		require.Len(t, found.Details, 1)
+		for _, mapped := range m.MappedColumns() {
+			if mapped.Role == found.Details[0] {
+				require.Equal(t, column, mapped.Column)
 			}
 		}
 	}

@@ -16,7 +16,7 @@ func (r *checkRun) checkKeyLength(ctx context.Context, inUse bool) error {
 		return err
 	}
 	f := Finding{
-		Code: IndexLimitsKeys, Severity: Warning, Slots: []string{"key"},
+		Code: IndexLimitsKeys, Severity: Warning, Details: []string{"key"},
 		Message: "indexes on the key itself reject the application's INSERT of a key beyond about 2,700 bytes: " + list(limiting),
 	}
 	if inUse {
@@ -78,7 +78,7 @@ func (r *checkRun) createHashIndexes(ctx context.Context) (statements []string, 
 func (r *checkRun) checkVirtualKey(context.Context) error {
 	if r.use.Order.ByKey && r.layout.Shape[r.mapping.Key].Virtual != "" {
 		r.addFinding(Finding{
-			Code: VirtualKey, Severity: Warning, Slots: []string{"key"},
+			Code: VirtualKey, Severity: Warning, Details: []string{"key"},
 			Message: fmt.Sprintf("the key %s is a virtual column: each claim computes it several times per row, and the indexes are on its expression", quoted(r.mapping.Key)),
 			Advice:  "prefer a STORED column; after a change of the expression, drop the indexes by key and run schema apply",
 		})

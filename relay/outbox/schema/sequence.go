@@ -17,7 +17,7 @@ func (r *checkRun) checkSequenceGrant(context.Context) error {
 		r.watchedSequence.Store(true)
 	case !sequence.Computed && r.watchedSequence.Load():
 		r.addFinding(Finding{
-			Code: outbox.PermissionDenied, Severity: Blocking, Slots: []string{"sequence"},
+			Code: outbox.PermissionDenied, Severity: Blocking, Details: []string{"sequence"},
 			Message: "the role lacks SELECT on sequence " + sequence.Name + ", by which the relay verifies the order of keys",
 			Advice:  "grant it", Statements: []string{r.grantSequence(sequence, r.server.Role)},
 		})
@@ -38,7 +38,7 @@ func (r *checkRun) checkSequence(ctx context.Context) error {
 		return err
 	}
 	problem := r.store().SequenceBehind()
-	f := Finding{Code: problem.Code, Severity: Blocking, Slots: problem.Slots, Message: problem.Error(), Advice: renumberByHand}
+	f := Finding{Code: problem.Code, Severity: Blocking, Details: problem.Details, Message: problem.Error(), Advice: renumberByHand}
 	references, err := queryNames(ctx, r, r.render("check_foreign_keys", nil), r.tableOID())
 	// Only the time tells new rows from old ones, and a foreign key would refuse a new id.
 	if r.mapping.CreatedAt != "" && len(references) == 0 {
@@ -59,7 +59,7 @@ func (r *checkRun) checkRepeatedNumbers(ctx context.Context) error {
 	repeated, err := r.search(ctx, r.render("check_duplicate_numbers", nil))
 	if repeated {
 		r.addFinding(Finding{
-			Code: outbox.SequenceBehind, Severity: Blocking, Slots: []string{"sequence"}, Advice: renumberByHand,
+			Code: outbox.SequenceBehind, Severity: Blocking, Details: []string{"sequence"}, Advice: renumberByHand,
 			Message: fmt.Sprintf("unpublished rows have the same number in column %s: its sequence was restarted or not restored", quoted(m.Order())),
 		})
 	}
@@ -104,7 +104,7 @@ func subquery(statement string) string { return "(" + strings.TrimRight(statemen
 // checkSequenceVerified says where relays cannot tell whether the numbers rise.
 func (r *checkRun) checkSequenceVerified(context.Context) error {
 	f := Finding{
-		Code: SequenceUnverified, Severity: Warning, Slots: []string{"sequence"},
+		Code: SequenceUnverified, Severity: Warning, Details: []string{"sequence"},
 		Advice: "unless the numbers rise with every insert, add an identity column and map it as columns.sequence",
 	}
 	switch sequence := r.layout.Sequence; {
@@ -133,7 +133,7 @@ func (r *checkRun) checkSequenceReuse(ctx context.Context) error {
 	reused, err := r.search(ctx, r.render("check_sequence_reused", fragments{"Position": subquery(position)}))
 	if reused {
 		r.addFinding(Finding{
-			Code: SequenceReused, Severity: Warning, Slots: []string{"sequence"},
+			Code: SequenceReused, Severity: Warning, Details: []string{"sequence"},
 			Message:    "sequence " + sequence.Name + " is below the ids of published rows: inserts fail when it reaches them",
 			Advice:     "move it above the highest id",
 			Statements: []string{fmt.Sprintf("SELECT setval(%s, GREATEST(nextval(%[1]s), %s));", literal(sequence.Name), highest)},

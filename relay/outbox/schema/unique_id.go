@@ -15,7 +15,7 @@ func (r *checkRun) checkUniqueID(ctx context.Context) (err error) {
 		return nil
 	}
 	f := Finding{
-		Code: IDNotUnique, Severity: Blocking, Slots: []string{"id"},
+		Code: IDNotUnique, Severity: Blocking, Details: []string{"id"},
 		Message: fmt.Sprintf("no primary key or unique index covers the values of %s, so a settle could change the wrong rows and would read the whole table", quoted(r.mapping.ID)),
 	}
 	f.Advice, f.Statements, err = r.uniqueIDRemedy(ctx)
