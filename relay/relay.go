@@ -82,7 +82,7 @@ func (r *Relay) openStore() (err error) {
 		Table: config.Table, Fleet: r.settings.FleetTag(), ConfigHash: config.ConfigHash(), Absence: takeoverDelay, Claims: config.ClaimedUntil,
 	})
 	r.checker = newChecker(r.settings, r.db, mapping)
-	config.Guard, config.Check = r.ownership.Guard, checkAndSignal(r.checker, r.tableChanged)
+	config.QueueOwnershipCheck, config.Check = r.ownership.QueueCheck, checkAndSignal(r.checker, r.tableChanged)
 	r.store, err = rows.New(r.db, config)
 	return err
 }

@@ -117,7 +117,7 @@ var mutations = []mutation{
 	},
 	{
 		"a lost claim that takes others' rows along",
-		overlay.Change{File: store + "/sql/recover.sql", Old: `AND o.{{.ClaimToken}} = @token::text::{{.TokenType}}`},
+		overlay.Change{File: store + "/sql/release_lost_claim.sql", Old: `AND o.{{.ClaimToken}} = @token::text::{{.TokenType}}`},
 		test{store, "TestClaimWithLostResponseIsRecovered"},
 	},
 
@@ -253,12 +253,12 @@ var mutations = []mutation{
 	// The watermark.
 	{
 		"a watermark that no claim ever looks below",
-		overlay.Change{File: store + "/watermark.go", Old: `w.position.IsZero() || started.Sub(w.fullScanAt) >= max(minFullInterval, min(pauseFactor*w.fullScanCost, maxFullInterval))`, New: `w.position.IsZero()`},
+		overlay.Change{File: store + "/watermark.go", Old: `w.dueTime.IsZero() || started.Sub(w.fullScanAt) >= max(minFullInterval, min(pauseFactor*w.fullScanCost, maxFullInterval))`, New: `w.dueTime.IsZero()`},
 		test{store, "TestWatermark"},
 	},
 	{
 		"a watermark above what is due",
-		overlay.Change{File: store + "/watermark.go", Old: `w.position = t.position`, New: `w.position = t.now`},
+		overlay.Change{File: store + "/watermark.go", Old: `w.dueTime = t.nextWatermark`, New: `w.dueTime = t.now`},
 		test{store, "TestWatermarkStaysBelowUnclaimedRows"},
 	},
 	{

@@ -111,7 +111,7 @@ func (m *machine) newRelay(o rows.Order) *simRelay {
 	config := rows.Config{Table: m.Table, Mapping: m.Mapping, Lease: lease, Order: o, Retention: &rows.Retention{Window: retention}}
 	h := &simRelay{order: o, configHash: config.ConfigHash()}
 	h.table = ownership.New(m.db, ownership.Config{Table: m.Table, Fleet: 1, ConfigHash: h.configHash, Claims: config.ClaimedUntil})
-	config.Guard = h.table.Guard
+	config.QueueOwnershipCheck = h.table.QueueCheck
 	var err error
 	h.store, err = rows.New(m.db, config)
 	require.NoError(m.t, err)

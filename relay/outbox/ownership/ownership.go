@@ -33,7 +33,7 @@ type Config struct {
 	Claims func(ctx context.Context, q outbox.Querier, sawOthers bool) (now, until time.Time, err error)
 }
 
-// Ownership is one relay's hold on a table. Only Guard is safe for concurrent use.
+// Ownership is one relay's hold on a table. Only QueueCheck is safe for concurrent use.
 type Ownership struct {
 	db     *outbox.DB
 	config Config
@@ -43,7 +43,7 @@ type Ownership struct {
 	waiting waiting
 	// heldID is the session id while the locks are held, otherwise 0.
 	heldID uint32
-	// sessionID is Guard's copy of heldID. Guard clears it when it finds that the session has ended.
+	// sessionID is QueueCheck's copy of heldID. QueueCheck clears it when it finds that the session has ended.
 	sessionID atomic.Uint32
 }
 
@@ -264,9 +264,9 @@ func (o *Ownership) lock(ctx context.Context) error {
 	return nil
 }
 
-// Guard queues a statement that fails the transaction if ownership is lost. It must precede every claim and
+// QueueCheck queues a statement that fails the transaction if ownership is lost. It must precede every claim and
 // renewal.
-func (o *Ownership) Guard(batch *pgx.Batch) {
+func (o *Ownership) QueueCheck(batch *pgx.Batch) {
 	if o.db.Pooling() == settings.PoolingTransaction {
 		return
 	}

@@ -90,7 +90,7 @@ func (r relay) claim(ctx context.Context, statements ...string) error {
 	}
 	defer conn.Release()
 	batch := &pgx.Batch{}
-	r.Guard(batch)
+	r.QueueCheck(batch)
 	for _, s := range statements {
 		batch.Queue(s)
 	}
@@ -328,7 +328,7 @@ func TestIncompatibleClaimsNeverOverlap(t *testing.T) {
 		d.TerminateLockHolders(t)
 	}
 	working.Wait()
-	require.Equal(t, len(kinds), database.Query[int](t, d.Owner, "SELECT count(DISTINCT who)::int FROM claims"), "every fleet and contract has claimed")
+	require.Equal(t, len(kinds), database.Query[int](t, d.Owner, "SELECT count(DISTINCT who)::int FROM claims"), "every fleet and config hash has claimed")
 	require.Zero(t, database.Query[int](t, d.Owner,
 		"SELECT count(*)::int FROM claims AS a JOIN claims AS b ON a.who < b.who AND a.begun < b.ended AND b.begun < a.ended"))
 	t.Log("claims:", database.Query[int](t, d.Owner, "SELECT count(*)::int FROM claims"))

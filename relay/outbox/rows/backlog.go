@@ -39,7 +39,7 @@ func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
 		return nil
 	})
 	if err != nil {
-		return event.Backlog{}, s.recordError(ctx, "look at the backlog", err)
+		return event.Backlog{}, s.recordError(ctx, "measure the backlog", err)
 	}
 	return backlog, nil
 }

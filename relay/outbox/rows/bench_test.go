@@ -49,7 +49,7 @@ func BenchmarkEmptyClaim(b *testing.B) {
 			b.Cleanup(func() { owned.End(context.Background()) })
 			require.NoError(b, owned.Keep(b.Context()))
 			if guarded {
-				config.Guard = owned.Guard
+				config.QueueOwnershipCheck = owned.QueueCheck
 			}
 			store, err := rows.New(db, config)
 			require.NoError(b, err)

@@ -154,8 +154,8 @@ type pendingClaim struct {
 	// now is the database's time of the claim.
 	now             time.Time
 	serverStartedAt string
-	// position is the next low watermark; zero means the oldest row.
-	position      time.Time
+	// nextWatermark is the due time at which the next scan starts; zero means the oldest row.
+	nextWatermark time.Time
 	poisonWaiting bool
 	poisonFailed  int
 	taken         []claimedRow
@@ -275,14 +275,14 @@ func (t *pendingClaim) collect(name string, rows pgx.Rows) error {
 	var (
 		id                            textID
 		generation, attempts, ordinal pgtype.Int8
-		due, position                 pgtype.Timestamptz
+		due, nextWatermark            pgtype.Timestamptz
 		bytes                         pgtype.Int4
 		partition                     pgtype.Text
 		reclaimed                     pgtype.Bool
 	)
 	result := columns{
 		"id": &id, "generation": &generation, "attempts": &attempts, "due": &due, "bytes": &bytes,
-		"partition": &partition, "watermark": &position, "reclaimed": &reclaimed,
+		"partition": &partition, "watermark": &nextWatermark, "reclaimed": &reclaimed,
 	}
 	switch name {
 	case "claim_priority":
@@ -294,7 +294,7 @@ func (t *pendingClaim) collect(name string, rows pgx.Rows) error {
 		if !generation.Valid { // An ordered claim that took nothing still returns nextKey.
 			return nil
 		}
-		t.position, t.taken = finite(position), append(t.taken, claimedRow{
+		t.nextWatermark, t.taken = finite(nextWatermark), append(t.taken, claimedRow{
 			id: id.String(), generation: generation.Int64, attempts: attempts.Int64, due: finite(due),
 			bytes: bytes.Int32, partition: partition.String, reclaimed: reclaimed.Bool, ordinal: ordinal,
 		})

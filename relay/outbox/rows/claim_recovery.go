@@ -67,9 +67,9 @@ func (s *Store) lostClaimsDue() []lostClaim {
 func (s *Store) recoverClaim(ctx context.Context, conn *pgxpool.Conn, stmts *statements, lost lostClaim) (found bool, err error) {
 	earliest := s.config.Lease - time.Since(lost.started) - clockSlack
 	args := pgx.NamedArgs{"token": lost.token, "earliest": max(0, earliest), "latest": s.config.Lease + clockSlack}
-	names := []string{"recover"}
+	names := []string{"release_lost_claim"}
 	if s.config.Mapping.Counter() != "" {
-		names = append(names, "recover_poison")
+		names = append(names, "release_lost_poison_claim")
 	}
 	for _, name := range names {
 		err = retryOnConflict(func() error {

@@ -65,7 +65,7 @@ func TestClaimsOfAnotherConfigHashAreDetected(t *testing.T) {
 				t.Helper()
 				require.InDelta(t, outboxtest.Lease.Seconds(), claimedUntil(t, d, other, true).Seconds(), 60)
 				if d.Mapping.ClaimToken == "" {
-					require.Zero(t, claimedUntil(t, d, same, false), "no other contract is known to have claimed")
+					require.Zero(t, claimedUntil(t, d, same, false), "no other config hash is known to have claimed")
 					return
 				}
 				require.Equal(t, claimedUntil(t, d, other, true) > 0, claimedUntil(t, d, other, false) > 0)

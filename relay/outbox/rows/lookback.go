@@ -21,11 +21,11 @@ type lookback struct {
 }
 
 // below is where a deep scan begins; zero: at the oldest row.
-func (l *lookback) below(position time.Time) time.Time {
+func (l *lookback) below(watermark time.Time) time.Time {
 	if l.depth >= unlimited {
 		return time.Time{}
 	}
-	return position.Add(-max(l.depth, minDeepDepth))
+	return watermark.Add(-max(l.depth, minDeepDepth))
 }
 
 // finished adapts the depth to what a claim has cost.

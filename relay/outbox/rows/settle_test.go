@@ -87,7 +87,7 @@ func TestLostOwnershipAllowsOnlySettles(t *testing.T) {
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) VALUES (gen_random_uuid())")
 	isLost := false
 	store, err := rows.New(d.Open(t), rows.Config{
-		Table: d.Table, Mapping: d.Mapping, Lease: outboxtest.Lease, Guard: func(flush *pgx.Batch) {
+		Table: d.Table, Mapping: d.Mapping, Lease: outboxtest.Lease, QueueOwnershipCheck: func(flush *pgx.Batch) {
 			if isLost {
 				flush.Queue("SELECT 'the table is not ours'::int")
 			}

@@ -26,8 +26,8 @@ type Config struct {
 	Order Order
 	// Retention says which rows Purge deletes; nil: none.
 	Retention *Retention
-	// Guard queues the check that this fleet still owns the table, ahead of each claim and renewal. It may be nil.
-	Guard func(tx *pgx.Batch)
+	// QueueOwnershipCheck queues the check that this fleet still owns the table, ahead of each claim and renewal. It may be nil.
+	QueueOwnershipCheck func(tx *pgx.Batch)
 	// Check says why the table cannot serve. It runs between a change of the table and the next claim; it may be nil.
 	Check func(context.Context) error
 }
@@ -153,8 +153,8 @@ func (s *Store) tryWithConnection(ctx context.Context, fn func(context.Context, 
 }
 
 func (s *Store) queueOwnershipCheck(tx *pgx.Batch) {
-	if s.config.Guard != nil {
-		s.config.Guard(tx)
+	if s.config.QueueOwnershipCheck != nil {
+		s.config.QueueOwnershipCheck(tx)
 	}
 }
 

@@ -38,15 +38,15 @@ const (
 // watermark is the low watermark of claims. While a snapshot is held, dead entries pile up at the old end of
 // the queue index. Most claims start above them.
 type watermark struct {
-	// position is the due time that claims have reached; zero forces a full scan.
+	// dueTime is how far claims have scanned; zero forces a full scan.
 	// releasedSince is the oldest due time of the rows released since the last claim.
-	position, releasedSince time.Time
+	dueTime, releasedSince time.Time
 	// The last scan of each kind, by the local clock.
 	deepScanAt, fullScanAt, keyScanFailedAt time.Time
 	deepScanCost, fullScanCost              time.Duration
 	// congested: in the last full scan of an ordered claim, blocked rows hid the others.
 	congested bool
-	// skippedAhead: failures have moved position past rows that were never scanned.
+	// skippedAhead: failures have moved dueTime past rows that were never scanned.
 	lastFailed, fullScanFailed, skippedAhead bool
 	lookback                                 lookback
 }
@@ -54,7 +54,7 @@ type watermark struct {
 // next is the range of an unordered claim.
 func (w *watermark) next(started time.Time) scanRange {
 	switch {
-	case w.position.IsZero() || started.Sub(w.fullScanAt) >= max(minFullInterval, min(pauseFactor*w.fullScanCost, maxFullInterval)):
+	case w.dueTime.IsZero() || started.Sub(w.fullScanAt) >= max(minFullInterval, min(pauseFactor*w.fullScanCost, maxFullInterval)):
 		return fullScan
 	case !w.lastFailed && started.Sub(w.deepScanAt) >= min(pauseFactor*w.deepScanCost, maxDeepInterval):
 		return deepScan
@@ -77,7 +77,7 @@ func (w *watermark) byPriority(started time.Time) scanRange {
 // byKey scans fully, since a row can be due long before its key is free. Under congestion every second claim
 // scans only recent rows, and most claims do while full scans are expensive.
 func (w *watermark) byKey(started time.Time) (r scanRange, mayScanKeys bool) {
-	if w.position.IsZero() || !w.congested && !w.fullScanMustWait(started) {
+	if w.dueTime.IsZero() || !w.congested && !w.fullScanMustWait(started) {
 		return fullScan, true
 	}
 	return deepScan, started.Sub(w.keyScanFailedAt) >= keyScanBackoff
@@ -88,8 +88,8 @@ func (w *watermark) begin() {
 	if w.congested {
 		return
 	}
-	if !w.releasedSince.IsZero() && w.releasedSince.Before(w.position) {
-		w.position = w.releasedSince
+	if !w.releasedSince.IsZero() && w.releasedSince.Before(w.dueTime) {
+		w.dueTime = w.releasedSince
 	}
 	w.releasedSince = time.Time{}
 }
@@ -98,9 +98,9 @@ func (w *watermark) begin() {
 func (w *watermark) lowerBound(r scanRange) time.Time {
 	switch r {
 	case shallowScan:
-		return w.position.Add(-shallowDepth)
+		return w.dueTime.Add(-shallowDepth)
 	case deepScan:
-		return w.lookback.below(w.position)
+		return w.lookback.below(w.dueTime)
 	case fullScan:
 	}
 	return time.Time{}
@@ -117,9 +117,9 @@ func orNegativeInfinity(t time.Time) pgtype.Timestamptz {
 // advance moves the watermark to the due time that the claim returned, or to the database's time
 // when nothing was due.
 func (w *watermark) advance(t *pendingClaim, r scanRange) {
-	w.position = t.now
+	w.dueTime = t.now
 	if len(t.taken) > 0 {
-		w.position = t.position
+		w.dueTime = t.nextWatermark
 	}
 	w.congested = t.congested && r == fullScan
 	w.lastFailed, w.fullScanFailed = false, w.fullScanFailed && r != fullScan
@@ -151,15 +151,15 @@ func (w *watermark) scanFailed(t *pendingClaim, r scanRange, byKey bool) {
 	switch {
 	case r == fullScan:
 		w.fullScanFailed, w.fullScanCost = true, max(w.fullScanCost, expensiveScan)
-		if w.position.IsZero() {
-			w.position = t.now.Add(-fallbackDepth)
+		if w.dueTime.IsZero() {
+			w.dueTime = t.now.Add(-fallbackDepth)
 		}
 	case t.mayScanKeys:
 		w.keyScanFailedAt = t.started
 	case r == deepScan && !byKey: // The next scan is shallow.
 	default:
 		w.skippedAhead = true
-		w.position = t.now.Add(-max(0, t.now.Sub(w.position)) / shrinkFactor)
+		w.dueTime = t.now.Add(-max(0, t.now.Sub(w.dueTime)) / shrinkFactor)
 	}
 }
 

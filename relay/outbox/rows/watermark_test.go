@@ -13,7 +13,7 @@ func TestDeepScanInterval(t *testing.T) {
 	for cost, wait := range map[time.Duration]time.Duration{
 		time.Millisecond: pauseFactor * time.Millisecond, 10 * time.Millisecond: pauseFactor * 10 * time.Millisecond, time.Minute: maxDeepInterval,
 	} {
-		w := watermark{position: begin, deepScanAt: begin, fullScanAt: begin, deepScanCost: cost}
+		w := watermark{dueTime: begin, deepScanAt: begin, fullScanAt: begin, deepScanCost: cost}
 		require.Equal(t, shallowScan, w.next(begin.Add(wait-time.Microsecond)), cost)
 		require.Equal(t, deepScan, w.next(begin.Add(wait)), cost)
 		require.Equal(t, fullScan, w.next(begin.Add(minFullInterval)), cost)
@@ -26,7 +26,7 @@ func TestFullScanInterval(t *testing.T) {
 	for cost, wait := range map[time.Duration]time.Duration{
 		time.Millisecond: minFullInterval, 2 * time.Second: pauseFactor * 2 * time.Second, time.Hour: maxFullInterval,
 	} {
-		w := watermark{position: begin, deepScanAt: begin, fullScanAt: begin, fullScanCost: cost}
+		w := watermark{dueTime: begin, deepScanAt: begin, fullScanAt: begin, fullScanCost: cost}
 		require.NotEqual(t, fullScan, w.next(begin.Add(wait-time.Microsecond)), cost)
 		require.Equal(t, fullScan, w.next(begin.Add(wait)), cost)
 	}
@@ -35,7 +35,7 @@ func TestFullScanInterval(t *testing.T) {
 func TestScanRangeOfOrderedClaims(t *testing.T) {
 	begin := time.Now()
 	next := func(w watermark, after time.Duration) scanRange {
-		w.position, w.fullScanAt = begin, begin
+		w.dueTime, w.fullScanAt = begin, begin
 		r, mayScanKeys := w.byKey(begin.Add(after))
 		require.True(t, mayScanKeys)
 		return r
@@ -47,7 +47,7 @@ func TestScanRangeOfOrderedClaims(t *testing.T) {
 	require.Equal(t, fullScan, next(watermark{fullScanCost: expensiveScan}, pauseFactor*expensiveScan))
 	require.Equal(t, fullScan, next(watermark{fullScanCost: time.Hour}, maxFullInterval))
 
-	w := watermark{position: begin, congested: true, keyScanFailedAt: begin}
+	w := watermark{dueTime: begin, congested: true, keyScanFailedAt: begin}
 	_, mayScanKeys := w.byKey(begin.Add(keyScanBackoff - 1))
 	require.False(t, mayScanKeys, "one was given up")
 	_, mayScanKeys = w.byKey(begin.Add(keyScanBackoff))
@@ -56,22 +56,22 @@ func TestScanRangeOfOrderedClaims(t *testing.T) {
 
 func TestReleasedRowsLowerTheWatermark(t *testing.T) {
 	begin := time.Now()
-	w := watermark{position: begin, releasedSince: begin.Add(-time.Hour), congested: true}
+	w := watermark{dueTime: begin, releasedSince: begin.Add(-time.Hour), congested: true}
 	w.begin()
-	require.Equal(t, begin, w.position)
+	require.Equal(t, begin, w.dueTime)
 	w.congested = false
 	w.begin()
-	require.Equal(t, begin.Add(-time.Hour), w.position)
+	require.Equal(t, begin.Add(-time.Hour), w.dueTime)
 	w.releasedSince = begin
 	w.begin()
-	require.Equal(t, begin.Add(-time.Hour), w.position)
+	require.Equal(t, begin.Add(-time.Hour), w.dueTime)
 	require.Zero(t, w.releasedSince)
 }
 
 func TestLowerBoundOfEachScanRange(t *testing.T) {
-	w := watermark{position: time.Now()}
-	require.Equal(t, shallowDepth, w.position.Sub(w.lowerBound(shallowScan)))
-	require.Equal(t, minDeepDepth, w.position.Sub(w.lowerBound(deepScan)))
+	w := watermark{dueTime: time.Now()}
+	require.Equal(t, shallowDepth, w.dueTime.Sub(w.lowerBound(shallowScan)))
+	require.Equal(t, minDeepDepth, w.dueTime.Sub(w.lowerBound(deepScan)))
 	require.Equal(t, pgtype.NegativeInfinity, orNegativeInfinity(w.lowerBound(fullScan)).InfinityModifier)
 	require.Less(t, shallowDepth, minDeepDepth)
 	require.Positive(t, shallowDepth)
@@ -98,17 +98,17 @@ func TestFailedScanShrinksTheNext(t *testing.T) {
 		}
 		require.Equal(t, fullScan, look())
 		giveUp()
-		require.Equal(t, fallbackDepth, now.Sub(w.position))
+		require.Equal(t, fallbackDepth, now.Sub(w.dueTime))
 		for range 6 {
 			now = now.Add(2 * maxDeepInterval)
 			require.NotEqual(t, fullScan, look())
 			giveUp()
 		}
-		require.Less(t, now.Sub(w.position), time.Second)
+		require.Less(t, now.Sub(w.dueTime), time.Second)
 		now = now.Add(maxFullInterval)
 		require.Equal(t, fullScan, look())
-		position := w.position
+		dueTime := w.dueTime
 		giveUp()
-		require.Equal(t, position, w.position)
+		require.Equal(t, dueTime, w.dueTime)
 	}
 }

@@ -194,31 +194,6 @@ FROM ONLY "public"."outboxevent" AS o
 WHERE o."id" = ANY (@ids::uuid[])
   AND o."claim_token" = (SELECT @fence::text::uuid);
 
-/* relayfleet:recover */
-UPDATE ONLY "public"."outboxevent" AS o
-SET "status" = 'READY', "lease_until" = NULL,
-    "attempts" = GREATEST(o."attempts" - 1, 0),
-    "claim_token" = NULL
-WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
-      AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
-  AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) > (statement_timestamp() + @earliest::interval)
-  AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= (statement_timestamp() + @latest::interval)
-  AND (o."status"::text || '') = 'INPROGRESS'
-  AND o."claim_token" = @token::text::uuid
-  AND o."lease_until" > clock_timestamp();
-
-/* relayfleet:recover_poison */
-UPDATE ONLY "public"."outboxevent" AS o
-SET "status" = 'READY', "lease_until" = NULL,
-    "attempts" = GREATEST(o."attempts" - 1, 0),
-    "claim_token" = NULL
-WHERE o."status" = 'INPROGRESS'
-      AND o."attempts" >= 2
-  AND o."lease_until" > (statement_timestamp() + @earliest::interval)
-  AND o."lease_until" <= (statement_timestamp() + @latest::interval)
-  AND o."claim_token" = @token::text::uuid
-  AND o."lease_until" > clock_timestamp();
-
 /* relayfleet:refund_attempt */
 UPDATE ONLY "public"."outboxevent" AS o
 SET "attempts" = o."attempts" - 1
@@ -248,6 +223,31 @@ WHERE o."id" = ANY (@ids::uuid[])
       )) IS TRUE
   AND (o."status"::text || '') = 'INPROGRESS'
   AND o."claim_token" = (SELECT @fence::text::uuid)
+  AND o."lease_until" > clock_timestamp();
+
+/* relayfleet:release_lost_claim */
+UPDATE ONLY "public"."outboxevent" AS o
+SET "status" = 'READY', "lease_until" = NULL,
+    "attempts" = GREATEST(o."attempts" - 1, 0),
+    "claim_token" = NULL
+WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
+  AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) > (statement_timestamp() + @earliest::interval)
+  AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= (statement_timestamp() + @latest::interval)
+  AND (o."status"::text || '') = 'INPROGRESS'
+  AND o."claim_token" = @token::text::uuid
+  AND o."lease_until" > clock_timestamp();
+
+/* relayfleet:release_lost_poison_claim */
+UPDATE ONLY "public"."outboxevent" AS o
+SET "status" = 'READY', "lease_until" = NULL,
+    "attempts" = GREATEST(o."attempts" - 1, 0),
+    "claim_token" = NULL
+WHERE o."status" = 'INPROGRESS'
+      AND o."attempts" >= 2
+  AND o."lease_until" > (statement_timestamp() + @earliest::interval)
+  AND o."lease_until" <= (statement_timestamp() + @latest::interval)
+  AND o."claim_token" = @token::text::uuid
   AND o."lease_until" > clock_timestamp();
 
 /* relayfleet:renew */

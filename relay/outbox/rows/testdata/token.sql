@@ -193,31 +193,6 @@ FROM ONLY "public"."delivery_outbox" AS o
 WHERE o."event_id" = ANY (@ids::text[])
   AND o."claim_token" = (SELECT @fence::text::text);
 
-/* relayfleet:recover */
-UPDATE ONLY "public"."delivery_outbox" AS o
-SET  "lease_until" = NULL,
-    "attempts" = GREATEST(o."attempts" - 1, 0),
-    "claim_token" = NULL
-WHERE o."status" = ANY ('{"PENDING"}')
-      AND (o."claim_token" IS NULL OR o."attempts" < 2)
-  AND (CASE WHEN o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END) > (statement_timestamp() + @earliest::interval)
-  AND (CASE WHEN o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END) <= (statement_timestamp() + @latest::interval)
-  AND (o."status"::text || '') = 'PENDING'
-  AND o."claim_token" = @token::text::text
-  AND o."lease_until" > clock_timestamp();
-
-/* relayfleet:recover_poison */
-UPDATE ONLY "public"."delivery_outbox" AS o
-SET  "lease_until" = NULL,
-    "attempts" = GREATEST(o."attempts" - 1, 0),
-    "claim_token" = NULL
-WHERE o."status" = 'PENDING' AND o."claim_token" IS NOT NULL
-      AND o."attempts" >= 2
-  AND o."lease_until" > (statement_timestamp() + @earliest::interval)
-  AND o."lease_until" <= (statement_timestamp() + @latest::interval)
-  AND o."claim_token" = @token::text::text
-  AND o."lease_until" > clock_timestamp();
-
 /* relayfleet:refund_attempt */
 UPDATE ONLY "public"."delivery_outbox" AS o
 SET "attempts" = o."attempts" - 1
@@ -237,6 +212,31 @@ SET  "lease_until" = NULL,
 WHERE o."event_id" = ANY (@ids::text[])
   AND (o."status"::text || '') = 'PENDING'
   AND o."claim_token" = (SELECT @fence::text::text)
+  AND o."lease_until" > clock_timestamp();
+
+/* relayfleet:release_lost_claim */
+UPDATE ONLY "public"."delivery_outbox" AS o
+SET  "lease_until" = NULL,
+    "attempts" = GREATEST(o."attempts" - 1, 0),
+    "claim_token" = NULL
+WHERE o."status" = ANY ('{"PENDING"}')
+      AND (o."claim_token" IS NULL OR o."attempts" < 2)
+  AND (CASE WHEN o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END) > (statement_timestamp() + @earliest::interval)
+  AND (CASE WHEN o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END) <= (statement_timestamp() + @latest::interval)
+  AND (o."status"::text || '') = 'PENDING'
+  AND o."claim_token" = @token::text::text
+  AND o."lease_until" > clock_timestamp();
+
+/* relayfleet:release_lost_poison_claim */
+UPDATE ONLY "public"."delivery_outbox" AS o
+SET  "lease_until" = NULL,
+    "attempts" = GREATEST(o."attempts" - 1, 0),
+    "claim_token" = NULL
+WHERE o."status" = 'PENDING' AND o."claim_token" IS NOT NULL
+      AND o."attempts" >= 2
+  AND o."lease_until" > (statement_timestamp() + @earliest::interval)
+  AND o."lease_until" <= (statement_timestamp() + @latest::interval)
+  AND o."claim_token" = @token::text::text
   AND o."lease_until" > clock_timestamp();
 
 /* relayfleet:renew */
