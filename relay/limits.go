@@ -10,15 +10,15 @@ import (
 func Limits(s settings.Settings) []string {
 	m := s.TableMapping()
 	var limits []string
-	has := outbox.Capabilities(m)
+	table := outbox.Capabilities(m)
 	for _, capability := range []struct {
 		name    string
 		present bool
 	}{
-		{report.LimitAttempts, has.Attempts},
-		{report.LimitFailed, has.Failed},
-		{report.LimitAge, has.Age},
-		{report.LimitToken, has.Token},
+		{report.LimitAttempts, table.HasAttempts},
+		{report.LimitFailed, table.HasFailedStatus},
+		{report.LimitAge, table.HasCreatedAt},
+		{report.LimitToken, table.HasClaimToken},
 	} {
 		if !capability.present {
 			limits = append(limits, capability.name)

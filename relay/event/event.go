@@ -56,14 +56,12 @@ type ClaimRequest struct {
 
 // Capabilities lists the optional features that a table has columns or statuses for.
 type Capabilities struct {
-	// Attempts are counted.
-	Attempts bool
-	// Failed is a status of the table.
-	Failed bool
-	// Age is known from the time of the insert.
-	Age bool
-	// Token is a random fencing token, which can also mark an isolated claim.
-	Token bool
+	HasAttempts     bool
+	HasFailedStatus bool
+	// HasCreatedAt makes the age of an event known.
+	HasCreatedAt bool
+	// HasClaimToken means a random fencing token, which can also mark an isolated claim.
+	HasClaimToken bool
 }
 
 // Batch is the result of one claim. Claimer, worker and settler own it in turn.

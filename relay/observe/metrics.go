@@ -77,7 +77,7 @@ func NewMetrics() *Metrics {
 	m.registry.MustRegister(m.findings)
 	m.setFindings(func(report.Code) float64 { return math.NaN() })
 	m.breakers = map[pipeline.Dependency]*breakerMetrics{}
-	for _, d := range []pipeline.Dependency{pipeline.Database, pipeline.Broker, pipeline.Table} {
+	for _, d := range []pipeline.Dependency{pipeline.Database, pipeline.Broker, pipeline.TableOwnership} {
 		m.breakers[d] = m.newBreakerMetrics(d)
 	}
 	return m

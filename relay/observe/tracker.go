@@ -121,7 +121,7 @@ func (t *Tracker) setHealth(d pipeline.Dependency, c pipeline.Cause) {
 	switch {
 	case d == pipeline.Broker:
 		t.mu.broker.set(c)
-	case d == pipeline.Table:
+	case d == pipeline.TableOwnership:
 		t.mu.table.set(c)
 	case c.Code == report.OK || isSchemaProblem(c.Code):
 		t.mu.database.set(pipeline.Cause{Code: report.OK})

@@ -144,8 +144,8 @@ func TestEveryWarningCanBeReported(t *testing.T) {
 func TestRefusedLoginOfOwnershipSessionIsReportedForDatabase(t *testing.T) {
 	tracker := NewTracker(report.Report{}, 2)
 	tracker.setHealth(pipeline.Database, pipeline.Cause{Code: report.OK})
-	tracker.setHealth(pipeline.Table, pipeline.Cause{Code: report.AuthenticationFailed})
+	tracker.setHealth(pipeline.TableOwnership, pipeline.Cause{Code: report.AuthenticationFailed})
 	require.Equal(t, report.AuthenticationFailed, tracker.Report().Database.Code)
-	tracker.setHealth(pipeline.Table, pipeline.Cause{Code: report.OK})
+	tracker.setHealth(pipeline.TableOwnership, pipeline.Cause{Code: report.OK})
 	require.Equal(t, report.OK, tracker.Report().Database.Code)
 }

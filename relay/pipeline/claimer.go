@@ -51,7 +51,7 @@ func (c *claimer) batchBytes() int64 {
 
 func (c *claimer) waitAllHealthy(ctx context.Context) error {
 	for {
-		for _, b := range []*breaker{c.database, c.table, c.broker} {
+		for _, b := range []*breaker{c.database, c.ownership, c.broker} {
 			if err := b.waitHealthy(ctx); err != nil {
 				return err
 			}
@@ -63,7 +63,7 @@ func (c *claimer) waitAllHealthy(ctx context.Context) error {
 }
 
 func (c *claimer) allHealthy() bool {
-	return c.database.isHealthy() && c.table.isHealthy() && c.broker.isHealthy()
+	return c.database.isHealthy() && c.ownership.isHealthy() && c.broker.isHealthy()
 }
 
 // claim is not cancelled by a shutdown, because it may already have committed.
@@ -79,18 +79,18 @@ func (c *claimer) claim(ctx context.Context, request event.ClaimRequest) (event.
 		return event.Batch{}, false
 	}
 	c.database.recordSuccess()
-	c.table.recordSuccess()
+	c.ownership.recordSuccess()
 	c.claimedOnce.Store(true)
 	c.observe(Claimed{Batch: b, Took: time.Since(begin)})
 	return b, true
 }
 
 // dispatch passes b to the next free worker, or releases it if ctx ends first.
-func (c *claimer) dispatch(ctx context.Context, b event.Batch, poison bool) {
+func (c *claimer) dispatch(ctx context.Context, b event.Batch, claimedAsPoison bool) {
 	if len(b.Events) == 0 {
 		return
 	}
-	leased := c.startRenewal(ctx, b, poison)
+	leased := c.startRenewal(ctx, b, claimedAsPoison)
 	if ctx.Err() == nil {
 		select {
 		case c.claimed <- leased:

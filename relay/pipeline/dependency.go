@@ -12,8 +12,8 @@ type Dependency string
 const (
 	Database Dependency = "database"
 	Broker   Dependency = "broker"
-	// Table is the fleet's ownership of the table.
-	Table Dependency = "table"
+	// TableOwnership is the fleet's ownership of the table.
+	TableOwnership Dependency = "table"
 )
 
 // Cause describes the error of a dependency without the types of its driver.

@@ -40,7 +40,7 @@ func (d *outageDetector) sawUnknown(b event.Batch) (unrelated bool) {
 // brokerIsHealthy is called after unknown outcomes. Two unrelated batches in a row mean an outage, unless this one
 // consists of suspected poison events. Otherwise the health check decides.
 func (p *Pipeline) brokerIsHealthy(workCtx context.Context, leased *leasedBatch) bool {
-	if p.outageDetector.sawUnknown(leased.batch) && !leased.poison {
+	if p.outageDetector.sawUnknown(leased.batch) && !leased.claimedAsPoison {
 		return false
 	}
 	ctx, cancel := context.WithDeadline(workCtx, leased.leaseEnd().Add(-settings.MinMargin))

@@ -21,11 +21,11 @@ const (
 // keepOwnership holds the table for this fleet from the first claim to the last settle (guarantee I11).
 func (p *Pipeline) keepOwnership(ctx context.Context) {
 	if p.config.CheckOwnership == nil {
-		p.table.reset()
+		p.ownership.reset()
 		return
 	}
 	for ctx.Err() == nil {
-		if !p.table.isHealthy() && (Sleep(ctx, p.table.probeWait()) != nil || p.database.waitHealthy(ctx) != nil) {
+		if !p.ownership.isHealthy() && (Sleep(ctx, p.ownership.probeWait()) != nil || p.database.waitHealthy(ctx) != nil) {
 			return
 		}
 		err := runCheck(ctx, p.config.CheckOwnership)
@@ -33,9 +33,9 @@ func (p *Pipeline) keepOwnership(ctx context.Context) {
 		case ctx.Err() != nil:
 			return
 		case err == nil:
-			p.table.reset()
+			p.ownership.reset()
 			confirmed, cancel := context.WithTimeout(ctx, confirmEvery)
-			_ = p.table.waitTripped(confirmed) // A timeout also calls for the next check.
+			_ = p.ownership.waitTripped(confirmed) // A timeout also calls for the next check.
 			cancel()
 		default:
 			_ = Sleep(ctx, p.ownershipFailed(err)) // The loop sees that ctx has ended.
@@ -45,8 +45,8 @@ func (p *Pipeline) keepOwnership(ctx context.Context) {
 
 // ownershipFailed trips the table's breaker and returns the wait until the next try.
 func (p *Pipeline) ownershipFailed(err error) time.Duration {
-	p.table.trip(err)
-	switch p.config.Diagnose(Table, err).Code {
+	p.ownership.trip(err)
+	switch p.config.Diagnose(TableOwnership, err).Code {
 	case report.TableOwnedBy:
 		return standbyEvery
 	case report.RelaysOfBefore:
@@ -62,11 +62,11 @@ func (p *Pipeline) ownershipFailed(err error) time.Duration {
 
 // storeFailed trips the breaker that a claim or renewal error belongs to.
 func (p *Pipeline) storeFailed(err error) {
-	if p.config.Diagnose(Table, err).Code != report.TableNotOwned {
+	if p.config.Diagnose(TableOwnership, err).Code != report.TableNotOwned {
 		p.database.trip(err)
 		return
 	}
-	if p.table.isHealthy() { // A tripped breaker may have a more precise cause.
-		p.table.trip(err)
+	if p.ownership.isHealthy() { // A tripped breaker may have a more precise cause.
+		p.ownership.trip(err)
 	}
 }

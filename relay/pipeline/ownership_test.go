@@ -34,7 +34,7 @@ func TestOwnershipCheckDetectsDatabaseOutage(t *testing.T) {
 		f.database.set(nil)
 		time.Sleep(time.Minute)
 		require.True(t, f.pipeline.database.isHealthy())
-		require.True(t, f.pipeline.table.isHealthy())
+		require.True(t, f.pipeline.ownership.isHealthy())
 		stop()
 	})
 }

@@ -57,8 +57,8 @@ type Pipeline struct {
 	observe  Observer
 	database *breaker
 	broker   *breaker
-	// table is healthy while this fleet owns the table.
-	table *breaker
+	// ownership is healthy while this fleet owns the table.
+	ownership *breaker
 	// claimed carries batches to the workers. It is unbuffered, because a waiting batch uses up its lease.
 	claimed  chan *leasedBatch
 	inFlight *inFlight
@@ -85,7 +85,7 @@ func New(c Config) *Pipeline {
 	c.Observer = Observers(c.Observer)
 	p := &Pipeline{
 		config: c, observe: c.Observer,
-		database: newBreaker(Database, c), broker: newBreaker(Broker, c), table: newBreaker(Table, c),
+		database: newBreaker(Database, c), broker: newBreaker(Broker, c), ownership: newBreaker(TableOwnership, c),
 		claimed: make(chan *leasedBatch), inFlight: &inFlight{observe: c.Observer},
 	}
 	p.claiming = p.newWatchdog()

@@ -22,8 +22,8 @@ type leasedBatch struct {
 	batch event.Batch
 	// deadline is when sending must have ended.
 	deadline *event.Deadline
-	// poison marks a batch of suspected poison events.
-	poison bool
+	// claimedAsPoison marks a batch of suspected poison events.
+	claimedAsPoison bool
 	// lost is set when a renewal finds rows that this relay no longer holds.
 	lost atomic.Bool
 
@@ -36,8 +36,8 @@ type leasedBatch struct {
 }
 
 // startRenewal renews the lease of b until stopRenewal, also during a shutdown's grace period.
-func (p *Pipeline) startRenewal(ctx context.Context, b event.Batch, poison bool) *leasedBatch {
-	leased := &leasedBatch{batch: b, poison: poison, deadline: event.NewDeadline(deadline(b)), end: leaseEnd(b)}
+func (p *Pipeline) startRenewal(ctx context.Context, b event.Batch, claimedAsPoison bool) *leasedBatch {
+	leased := &leasedBatch{batch: b, claimedAsPoison: claimedAsPoison, deadline: event.NewDeadline(deadline(b)), end: leaseEnd(b)}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	leased.cancelRenewal = cancel
 	p.inFlight.begin(b)

@@ -19,7 +19,7 @@ func (p *Pipeline) runRetention(ctx context.Context) {
 	if p.config.Purge == nil {
 		return
 	}
-	for Sleep(ctx, purgeEvery) == nil && p.database.waitHealthy(ctx) == nil && p.table.waitHealthy(ctx) == nil {
+	for Sleep(ctx, purgeEvery) == nil && p.database.waitHealthy(ctx) == nil && p.ownership.waitHealthy(ctx) == nil {
 		for more := true; more && ctx.Err() == nil; {
 			more = p.purgeOnce(ctx)
 		}

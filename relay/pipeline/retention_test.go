@@ -23,7 +23,7 @@ func TestRetentionDrainsAndRepeats(t *testing.T) {
 			return 1, left.Add(-1) > 0, nil
 		}})
 		p.database.reset()
-		p.table.reset()
+		p.ownership.reset()
 		ctx, cancel := context.WithCancel(t.Context())
 		go p.runRetention(ctx)
 		time.Sleep(2 * purgeEvery)
@@ -45,7 +45,7 @@ func TestRetentionFailureIsReportedAndRetried(t *testing.T) {
 		on(&c, func(TaskFailed) { reported.Add(1) })
 		p := New(c)
 		p.database.reset()
-		p.table.reset()
+		p.ownership.reset()
 		ctx, cancel := context.WithCancel(t.Context())
 		go p.runRetention(ctx)
 		time.Sleep(10 * purgeEvery)

@@ -26,9 +26,9 @@ type plan struct {
 // mayBePublished is the last error of a poison event that the broker never acknowledges.
 const mayBePublished = "a healthy broker did not acknowledge this event, which was sent alone; it may have been published"
 
-// plan maps outcomes to settlements. With suspectedPoison, an unknown outcome counts as an attempt, which
+// plan maps outcomes to settlements. With unackedByHealthyBroker, an unknown outcome counts as an attempt, which
 // eventually isolates the poison event. jitter returns a number in [0, 1).
-func (p RetryPolicy) plan(a event.Capabilities, b event.Batch, outcomes []event.Outcome, suspectedPoison bool, jitter func() float64) plan {
+func (p RetryPolicy) plan(table event.Capabilities, b event.Batch, outcomes []event.Outcome, unackedByHealthyBroker bool, jitter func() float64) plan {
 	result := plan{settlements: make([]event.Settlement, len(b.Events))}
 	for i := range b.Events {
 		e := b.Events[i]
@@ -36,16 +36,16 @@ func (p RetryPolicy) plan(a event.Capabilities, b event.Batch, outcomes []event.
 		case event.Published:
 			result.settlements[i] = event.Settlement{Action: event.Sent}
 		case event.RetriableError:
-			result.settlements[i] = p.afterRetriableError(a, e, outcomes[i].Reason, jitter())
+			result.settlements[i] = p.afterRetriableError(table, e, outcomes[i].Reason, jitter())
 		case event.PermanentError:
-			result.settlements[i] = p.afterPermanentError(a, outcomes[i].Reason)
+			result.settlements[i] = p.afterPermanentError(table, outcomes[i].Reason)
 		case event.Unsent:
 			result.unsent = append(result.unsent, i)
 		case event.Unknown:
 			switch {
-			case !suspectedPoison:
+			case !unackedByHealthyBroker:
 				result.unknown = append(result.unknown, i)
-			case b.Isolated && a.Failed && a.Attempts && e.Attempts >= p.MaxAttempts:
+			case b.Isolated && table.HasFailedStatus && table.HasAttempts && e.Attempts >= p.MaxAttempts:
 				result.settlements[i] = event.Settlement{Action: event.Fail, Reason: mayBePublished}
 			}
 		}
@@ -55,16 +55,16 @@ func (p RetryPolicy) plan(a event.Capabilities, b event.Batch, outcomes []event.
 
 // afterRetriableError never fails an event of a table without an attempts column. Without createdAt, attempts alone
 // decide.
-func (p RetryPolicy) afterRetriableError(a event.Capabilities, e event.Event, reason string, jitter float64) event.Settlement {
-	usedUp := a.Attempts && e.Attempts >= p.MaxAttempts && (!a.Age || e.Age >= p.MaxAge)
-	if usedUp && a.Failed {
+func (p RetryPolicy) afterRetriableError(table event.Capabilities, e event.Event, reason string, jitter float64) event.Settlement {
+	usedUp := table.HasAttempts && e.Attempts >= p.MaxAttempts && (!table.HasCreatedAt || e.Age >= p.MaxAge)
+	if usedUp && table.HasFailedStatus {
 		return event.Settlement{Action: event.Fail, Reason: reason}
 	}
 	return event.Settlement{Action: event.Retry, Delay: p.delay(e.Attempts, jitter), Reason: reason}
 }
 
-func (p RetryPolicy) afterPermanentError(a event.Capabilities, reason string) event.Settlement {
-	if a.Failed {
+func (p RetryPolicy) afterPermanentError(table event.Capabilities, reason string) event.Settlement {
+	if table.HasFailedStatus {
 		return event.Settlement{Action: event.Fail, Reason: reason}
 	}
 	return event.Settlement{Action: event.Retry, Delay: p.MaxBackoff, Reason: reason}

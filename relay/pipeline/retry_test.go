@@ -12,7 +12,7 @@ import (
 
 var testPolicy = RetryPolicy{MaxAttempts: 3, MaxAge: time.Hour, Backoff: 5 * time.Second, MaxBackoff: 60 * time.Second}
 
-var capable = event.Capabilities{Attempts: true, Failed: true, Age: true, Token: true}
+var capable = event.Capabilities{HasAttempts: true, HasFailedStatus: true, HasCreatedAt: true, HasClaimToken: true}
 
 func noJitter() float64 { return 0 }
 
@@ -44,25 +44,25 @@ func TestRetryPolicyWithMissingCapabilities(t *testing.T) {
 		want    event.Settlement
 	}{
 		"no attempts: a refusal is retried for ever": {
-			event.Capabilities{Failed: true, Age: true}, old, refused, event.Settlement{Action: event.Retry, Delay: time.Minute, Reason: "why"},
+			event.Capabilities{HasFailedStatus: true, HasCreatedAt: true}, old, refused, event.Settlement{Action: event.Retry, Delay: time.Minute, Reason: "why"},
 		},
 		"no attempts: a rejection still fails": {
-			event.Capabilities{Failed: true, Age: true}, old, rejected, event.Settlement{Action: event.Fail, Reason: "why"},
+			event.Capabilities{HasFailedStatus: true, HasCreatedAt: true}, old, rejected, event.Settlement{Action: event.Fail, Reason: "why"},
 		},
 		"no FAILED: a refusal is retried": {
-			event.Capabilities{Attempts: true, Age: true}, old, refused, event.Settlement{Action: event.Retry, Delay: time.Minute, Reason: "why"},
+			event.Capabilities{HasAttempts: true, HasCreatedAt: true}, old, refused, event.Settlement{Action: event.Retry, Delay: time.Minute, Reason: "why"},
 		},
 		"no FAILED: a rejection waits the longest": {
-			event.Capabilities{Attempts: true, Age: true},
+			event.Capabilities{HasAttempts: true, HasCreatedAt: true},
 			event.Event{Attempts: 1},
 			rejected,
 			event.Settlement{Action: event.Retry, Delay: time.Minute, Reason: "why"},
 		},
 		"no age: attempts alone decide": {
-			event.Capabilities{Attempts: true, Failed: true}, event.Event{Attempts: 3}, refused, event.Settlement{Action: event.Fail, Reason: "why"},
+			event.Capabilities{HasAttempts: true, HasFailedStatus: true}, event.Event{Attempts: 3}, refused, event.Settlement{Action: event.Fail, Reason: "why"},
 		},
 		"no age: and they are not used up": {
-			event.Capabilities{Attempts: true, Failed: true},
+			event.Capabilities{HasAttempts: true, HasFailedStatus: true},
 			event.Event{Attempts: 2},
 			refused,
 			event.Settlement{Action: event.Retry, Delay: 10 * time.Second, Reason: "why"},
@@ -87,8 +87,8 @@ func TestPoisonEventFailsOnlyInIsolation(t *testing.T) {
 		"alone and used up":      {capable, true, 3, event.Fail},
 		"alone, with tries left": {capable, true, 2, event.Leave},
 		"used up among others":   {capable, false, 3, event.Leave},
-		"nothing counts tries":   {event.Capabilities{Failed: true, Age: true}, true, 3, event.Leave},
-		"nothing can be FAILED":  {event.Capabilities{Attempts: true, Age: true}, true, 3, event.Leave},
+		"nothing counts tries":   {event.Capabilities{HasFailedStatus: true, HasCreatedAt: true}, true, 3, event.Leave},
+		"nothing can be FAILED":  {event.Capabilities{HasAttempts: true, HasCreatedAt: true}, true, 3, event.Leave},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := event.Batch{Isolated: tc.lone, Events: []event.Event{{Attempts: tc.attempts}}}

@@ -30,7 +30,7 @@ func (p *Pipeline) runSettler(workCtx context.Context, settling *watchdog, done 
 func (p *Pipeline) settleOne(workCtx context.Context, sent sentBatch) {
 	defer p.inFlight.end(sent.batch)
 	sent.stopRenewal()
-	todo := p.config.Retry.plan(p.config.Capabilities, sent.batch, sent.outcomes, sent.suspectedPoison, rand.Float64)
+	todo := p.config.Retry.plan(p.config.Capabilities, sent.batch, sent.outcomes, sent.unackedByHealthyBroker, rand.Float64)
 	p.settlePlanned(workCtx, sent.leasedBatch, todo.settlements)
 	p.release(workCtx, sent.leasedBatch, todo.unsent, p.unsentCause())
 	p.release(workCtx, sent.leasedBatch, todo.unknown, event.UnknownOutcome)
@@ -62,7 +62,7 @@ func (p *Pipeline) settlePlanned(workCtx context.Context, leased *leasedBatch, s
 			parts = append(parts, some)
 		}
 	}
-	p.record(workCtx, leased, parts, func(ctx context.Context, events []int) (event.RowCounts, error) {
+	p.writeWithRetry(workCtx, leased, parts, func(ctx context.Context, events []int) (event.RowCounts, error) {
 		if len(events) == len(s) {
 			return p.config.Store.Settle(ctx, leased.batch, s)
 		}
@@ -91,14 +91,14 @@ func (p *Pipeline) release(workCtx context.Context, leased *leasedBatch, events 
 	if cause == event.Stopping && p.config.Ordered {
 		cause = event.Outage // Outage keeps the due time, and with it the order of the key.
 	}
-	p.record(workCtx, leased, [][]int{events}, func(ctx context.Context, events []int) (event.RowCounts, error) {
+	p.writeWithRetry(workCtx, leased, [][]int{events}, func(ctx context.Context, events []int) (event.RowCounts, error) {
 		return p.config.Store.Release(ctx, leased.batch, events, cause)
 	})
 }
 
-// record retries do for each part until it succeeds or the lease ends. Giving up is safe: the rows are claimed
+// writeWithRetry retries do for each part until it succeeds or the lease ends. Giving up is safe: the rows are claimed
 // again.
-func (p *Pipeline) record(workCtx context.Context, leased *leasedBatch, parts [][]int, do func(ctx context.Context, events []int) (event.RowCounts, error)) {
+func (p *Pipeline) writeWithRetry(workCtx context.Context, leased *leasedBatch, parts [][]int, do func(ctx context.Context, events []int) (event.RowCounts, error)) {
 	ctx, cancel := settleContext(workCtx, leased.leaseEnd())
 	defer cancel()
 	wait := firstSettleWait

@@ -13,8 +13,8 @@ import (
 type sentBatch struct {
 	*leasedBatch
 	outcomes []event.Outcome
-	// suspectedPoison is set if outcomes are unknown although the broker is healthy.
-	suspectedPoison bool
+	// unackedByHealthyBroker is set if outcomes are unknown although the broker is healthy.
+	unackedByHealthyBroker bool
 }
 
 // runWorker publishes claimed batches and passes them to its settler.
@@ -52,7 +52,7 @@ func (p *Pipeline) publishOnce(workCtx context.Context, publisher Publisher, lea
 	case workCtx.Err() != nil || leased.lost.Load():
 		// A shutdown or a lost claim ended the send; the broker did not fail.
 	case hasKind(outcomes, event.Unknown) && p.brokerIsHealthy(workCtx, leased):
-		sent.suspectedPoison = true
+		sent.unackedByHealthyBroker = true
 		p.observe(PoisonSuspected{Batch: b, Took: took, Err: err})
 	default:
 		p.broker.trip(err)

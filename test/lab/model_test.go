@@ -139,7 +139,7 @@ func (m *model) claimSuspectedPoison(o rows.Order, limit int) []*row {
 // abandon fails the poison events that were claimed alone and have no attempts left, and returns their number.
 func (m *model) abandon() int {
 	a := outbox.Capabilities(m.mapping)
-	if !a.Attempts || !a.Failed || !a.Token {
+	if !a.HasAttempts || !a.HasFailedStatus || !a.HasClaimToken {
 		return 0
 	}
 	abandoned := m.filter(func(w *row) bool { return w.isSuspectedPoison() && w.lone && w.counter >= maxAttempts })

@@ -24,10 +24,10 @@ func outcomes(table Table) []outcome {
 		{"released at shutdown", releasing(event.Stopping)},
 		{"released in an outage", releasing(event.Outage)},
 	}
-	if table.Capabilities().Failed {
+	if table.Capabilities().HasFailedStatus {
 		all = append(all, outcome{"failed", settling(event.Settlement{Action: event.Fail})})
 	}
-	if table.Capabilities().Attempts {
+	if table.Capabilities().HasAttempts {
 		all = append(all, outcome{"unknown outcome", releasing(event.UnknownOutcome)})
 	}
 	return all

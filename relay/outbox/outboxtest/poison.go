@@ -22,7 +22,7 @@ func claimAndCrash(t *testing.T, table Table, ask event.ClaimRequest) event.Batc
 
 // After two expired leases, an event is returned only by claims for suspected poison events.
 func poisonBatchesAreHalved(t *testing.T, table Table) {
-	if !table.Capabilities().Attempts {
+	if !table.Capabilities().HasAttempts {
 		return
 	}
 	ids := table.Insert(t, 8)
@@ -52,7 +52,7 @@ func poisonBatchesAreHalved(t *testing.T, table Table) {
 func isolatedPoisonIsAbandoned(t *testing.T, table Table) {
 	const budget = 2
 	a := table.Capabilities()
-	if !a.Attempts {
+	if !a.HasAttempts {
 		return
 	}
 	ids := table.Insert(t, 3)
@@ -65,11 +65,11 @@ func isolatedPoisonIsAbandoned(t *testing.T, table Table) {
 
 	batch, err := table.Store(t).Claim(t.Context(), suspectedPoison)
 	require.NoError(t, err)
-	if a.Failed && a.Token {
+	if a.HasFailedStatus && a.HasClaimToken {
 		require.Equal(t, 1, batch.PoisonFailed)
 		row := table.Look(t, poison[0])
 		require.Equal(t, Failed, row.Status)
-		if a.Reasons {
+		if a.HasLastError {
 			require.Contains(t, row.Error, "may have been published")
 		}
 		require.Len(t, batch.Events, 1)
@@ -85,7 +85,7 @@ func isolatedPoisonIsAbandoned(t *testing.T, table Table) {
 func poisonUsesAllAttempts(t *testing.T, table Table) {
 	const budget = 5
 	a := table.Capabilities()
-	if !a.Attempts {
+	if !a.HasAttempts {
 		return
 	}
 	ids := table.Insert(t, 1)
@@ -99,7 +99,7 @@ func poisonUsesAllAttempts(t *testing.T, table Table) {
 		require.Equal(t, attempt, batch.Events[0].Attempts)
 		requireGeneration(t, table, int64(attempt), ids...)
 	}
-	if a.Failed && a.Token {
+	if a.HasFailedStatus && a.HasClaimToken {
 		require.Equal(t, 1, claimAndCrash(t, table, suspectedPoison).PoisonFailed)
 		require.Equal(t, Failed, table.Look(t, ids[0]).Status)
 	}
@@ -146,5 +146,5 @@ func suspectedPoisonIsInBacklog(t *testing.T, table Table) {
 	require.Equal(t, 2, backlog.ExpiredLeases)
 	require.Zero(t, backlog.InFlight)
 	require.Positive(t, backlog.OldestEligible)
-	require.Equal(t, table.Capabilities().Age, backlog.OldestUnsent > 0)
+	require.Equal(t, table.Capabilities().HasCreatedAt, backlog.OldestUnsent > 0)
 }

@@ -167,7 +167,7 @@ func settleRecords(t *testing.T, table Table) {
 	})
 	require.NoError(t, err)
 	failed := 0
-	if table.Capabilities().Failed {
+	if table.Capabilities().HasFailedStatus {
 		failed = 1
 	}
 	require.Equal(t, event.RowCounts{Sent: 1, Retried: 1, Failed: failed}, settled)
@@ -177,10 +177,10 @@ func settleRecords(t *testing.T, table Table) {
 	require.Equal(t, Ready, retried.Status)
 	require.Equal(t, 1, retried.Attempts)
 	require.InDelta(t, time.Hour.Seconds(), retried.DueIn.Seconds(), 60)
-	if table.Capabilities().Reasons {
+	if table.Capabilities().HasLastError {
 		require.Equal(t, "refused? for now", retried.Error)
 	}
-	if table.Capabilities().Failed {
+	if table.Capabilities().HasFailedStatus {
 		failed := table.Look(t, ids[2])
 		require.Equal(t, Failed, failed.Status)
 		require.Equal(t, "refused for good", failed.Error)
@@ -191,7 +191,7 @@ func settleRecords(t *testing.T, table Table) {
 
 // failIfSupported returns Leave for a table without a FAILED status.
 func failIfSupported(table Table) event.Action {
-	if table.Capabilities().Failed {
+	if table.Capabilities().HasFailedStatus {
 		return event.Fail
 	}
 	return event.Leave
@@ -200,7 +200,7 @@ func failIfSupported(table Table) event.Action {
 func requireGeneration(t *testing.T, table Table, want int64, ids ...string) {
 	t.Helper()
 	for _, id := range ids {
-		if table.Capabilities().Generation {
+		if table.Capabilities().HasGeneration {
 			require.Equal(t, want, table.Look(t, id).Generation)
 		}
 	}
@@ -219,10 +219,10 @@ func settleIsIdempotent(t *testing.T, table Table) {
 	settled, err := store.Settle(t.Context(), batch, settlements)
 	require.NoError(t, err)
 	want := event.RowCounts{AlreadyRecorded: 2}
-	if table.Capabilities().Failed {
+	if table.Capabilities().HasFailedStatus {
 		want.AlreadyRecorded++
 	}
-	if !table.Capabilities().Generation { // Only the generation shows which claim scheduled a retry.
+	if !table.Capabilities().HasGeneration { // Only the generation shows which claim scheduled a retry.
 		want.AlreadyRecorded, want.Stale = want.AlreadyRecorded-1, 1
 	}
 	require.Equal(t, want, settled)
@@ -243,7 +243,7 @@ func retryWaits(t *testing.T, table Table) {
 }
 
 func failedIsVisible(t *testing.T, table Table) {
-	if !table.Capabilities().Failed {
+	if !table.Capabilities().HasFailedStatus {
 		return
 	}
 	table.Insert(t, 1)
@@ -270,14 +270,14 @@ func releaseRefundsAttempt(t *testing.T, table Table) {
 		for _, id := range ids {
 			row := table.Look(t, id)
 			require.Equal(t, Ready, row.Status)
-			if table.Capabilities().Attempts {
+			if table.Capabilities().HasAttempts {
 				require.Zero(t, row.Attempts)
 			}
 		}
 		settled, err = store.Release(t.Context(), batch, []int{0, 1}, cause)
 		require.NoError(t, err)
 		require.Equal(t, 2, settled.Unchanged())
-		if table.Capabilities().Generation {
+		if table.Capabilities().HasGeneration {
 			require.Equal(t, 2, settled.AlreadyRecorded)
 		}
 	}
@@ -312,7 +312,7 @@ func unknownOutcomeKeepsClaim(t *testing.T, table Table) {
 	require.Equal(t, InProgress, row.Status)
 	settled, err = store.Release(t.Context(), batch, []int{0}, event.UnknownOutcome)
 	require.NoError(t, err)
-	if table.Capabilities().Attempts {
+	if table.Capabilities().HasAttempts {
 		require.Equal(t, 1, row.Attempts)
 		require.Equal(t, event.RowCounts{AlreadyRecorded: 1}, settled)
 	}
@@ -383,12 +383,12 @@ func backlogCounts(t *testing.T, table Table) {
 	require.NoError(t, err)
 	require.Equal(t, 3, backlog.Eligible, "two never claimed, one whose lease has ended")
 	require.Equal(t, 1, backlog.ExpiredLeases)
-	if table.Capabilities().Failed {
+	if table.Capabilities().HasFailedStatus {
 		require.Equal(t, 1, backlog.InFlight)
 		require.Equal(t, 1, backlog.Failed)
 	}
 	require.Positive(t, backlog.OldestEligible)
-	if table.Capabilities().Age {
+	if table.Capabilities().HasCreatedAt {
 		require.GreaterOrEqual(t, backlog.OldestUnsent, backlog.OldestEligible)
 	}
 	require.False(t, backlog.SampledAt.IsZero())

@@ -25,10 +25,10 @@ const Lease = 10 * time.Minute
 // Capabilities lists the optional features of a table.
 type Capabilities struct {
 	event.Capabilities
-	// Generation is true if the table counts claims.
-	Generation bool
-	// Reasons is true if the table stores the last error.
-	Reasons bool
+	// HasGeneration is true if the table counts claims.
+	HasGeneration bool
+	// HasLastError is true if the table stores the last error.
+	HasLastError bool
 }
 
 // Table is an outbox for one run of the suite.

@@ -69,7 +69,7 @@ func quote(name string) string { return pgx.Identifier{name}.Sanitize() }
 
 func (d table) Capabilities() outboxtest.Capabilities {
 	m := d.Mapping
-	return outboxtest.Capabilities{Capabilities: outbox.Capabilities(m), Generation: m.Generation != "", Reasons: m.LastError != ""}
+	return outboxtest.Capabilities{Capabilities: outbox.Capabilities(m), HasGeneration: m.Generation != "", HasLastError: m.LastError != ""}
 }
 
 func (d table) Store(t *testing.T) outboxtest.Store {
