@@ -281,6 +281,18 @@ func TestOutageRestartsScaleUpWindow(t *testing.T) {
 	require.Equal(t, Stabilizing, Decide(after, policy, s, h).Reason)
 }
 
+// A sample is always older than the reconcile that reads it.
+func TestFirstSampleAfterRestartCounts(t *testing.T) {
+	t.Parallel()
+	immediate := policy
+	immediate.ScaleUpWindow = 0
+	sample := overloaded.sample(noon.Add(-time.Second))
+	history := Observe(noon, immediate, sample, Restore(Saved{}))
+	require.Equal(t, BacklogOverTarget, Decide(noon, immediate, sample, history).Reason)
+	require.Equal(t, Stabilizing, Decide(noon, policy, sample, history).Reason)
+	require.Equal(t, noon.Add(policy.ScaleDownWindow), history.CompleteAt(policy))
+}
+
 func TestInsertCounterResetMakesRatesUnknown(t *testing.T) {
 	t.Parallel()
 	s, h := overloaded.atNoon(func(s *Sample, _ *History) { s.Backlog.Inserted = new(int64(5)) })

@@ -64,7 +64,8 @@ func Observe(now time.Time, policy Policy, sample Sample, history History) Histo
 	}
 	b := sample.Backlog
 	next.Counted = Count{b.At, b.Inserted, b.waiting(policy, next.Counted)}
-	if sample.outage() || b.At.Before(next.Since) {
+	// Compare with the previous start: the sample that opens a history is always older than that history.
+	if sample.outage() || b.At.Before(history.Since) {
 		return next
 	}
 	seen := loadOf(b, next)
