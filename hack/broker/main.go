@@ -39,8 +39,15 @@ func command() *cobra.Command {
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	root.AddCommand(startCommand(), stopCommand(), statusCommand(), topicCommand(), serveCommand())
+	root.AddCommand(startCommand(), stopCommand(), statusCommand(), topicCommand(), serveCommand(), archiveCommand())
 	return root
+}
+
+func archiveCommand() *cobra.Command {
+	return &cobra.Command{
+		Use: "archive", Short: "Archive Kafka's classes, so that brokers start faster", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return kafka.ArchiveClasses(cmd.Context()) },
+	}
 }
 
 // broker is a real cluster or an embedded broker.

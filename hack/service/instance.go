@@ -122,8 +122,8 @@ func (i Instance) write(name string, value any) error {
 	return os.Rename(next, i.Path(name))
 }
 
-// PoisonFailed lists the services of a kind whose owning process has ended without removing them.
-func PoisonFailed(kind string) ([]Instance, error) {
+// Abandoned lists the services of a kind whose owning process has ended without removing them.
+func Abandoned(kind string) ([]Instance, error) {
 	cache, err := CacheDir()
 	if err != nil {
 		return nil, err

@@ -153,7 +153,7 @@ func (c *Cluster) format(ctx context.Context, broker int, id string) error {
 	if c.state.Options.NoEligibleLeaders && !strings.HasPrefix(c.state.Options.Version, "3.") {
 		args = append(args, "--feature", "eligible.leader.replicas.version=0")
 	}
-	return service.Run(ctx, nil, c.instance.Dir, c.environment(), java(c.state.Libraries, c.temporaryDir(), "256m", "kafka.tools.StorageTool", args...)...)
+	return service.Run(ctx, nil, c.instance.Dir, c.environment(), c.java("256m", "kafka.tools.StorageTool", args...)...)
 }
 
 // environment keeps Kafka's logging quiet without a file of its own.
@@ -183,7 +183,7 @@ func (c *Cluster) run(broker int) (err error) {
 		return err
 	}
 	command := service.Command{
-		Args: java(c.state.Libraries, c.temporaryDir(), "1g", "kafka.Kafka", c.configFile(broker)),
+		Args: c.java("1g", "kafka.Kafka", c.configFile(broker)),
 		Dir:  c.instance.Dir, Env: c.environment(), LogFile: c.LogFile(broker),
 	}
 	if c.state.Options.DieWithCaller {
@@ -296,7 +296,7 @@ func (c *Cluster) Remove(ctx context.Context) error {
 
 // removeAbandoned removes the clusters whose owning process has exited.
 func removeAbandoned(ctx context.Context) error {
-	instances, err := service.PoisonFailed(kind)
+	instances, err := service.Abandoned(kind)
 	if err != nil {
 		return err
 	}

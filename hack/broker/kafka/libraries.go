@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"time"
 
 	"github.com/relayfleet/relayfleet/hack/service"
@@ -70,16 +71,16 @@ func fetch(ctx context.Context, dir, version string) error {
 
 // java returns the command line for a Kafka class. It keeps the JVM out of the system's temporary folder, where a
 // killed JVM would leave files.
-func java(libraries, temporary, heap, class string, args ...string) []string {
+func (c *Cluster) java(heap, class string, args ...string) []string {
 	line := []string{
-		"java", "-Xms128m", "-Xmx" + heap, "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Djava.io.tmpdir=" + temporary,
-		"-cp", filepath.Join(libraries, "*"), class,
+		"java", "-Xms128m", "-Xmx" + heap, "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Djava.io.tmpdir=" + c.temporaryDir(),
+		"-cp", filepath.Join(c.state.Libraries, "*"),
 	}
-	return append(line, args...)
+	return slices.Concat(line, c.archiveFlags(), []string{class}, args)
 }
 
 // TopicsCommand returns the command that kafka-topics.sh runs. Maven has the class but not the script.
 func (c *Cluster) TopicsCommand() []string {
-	command := java(c.state.Libraries, c.temporaryDir(), "256m", "org.apache.kafka.tools.TopicCommand")
+	command := c.java("256m", "org.apache.kafka.tools.TopicCommand")
 	return append([]string{"env", "JAVA_TOOL_OPTIONS=" + quickStart}, command...)
 }

@@ -41,6 +41,9 @@ type Options struct {
 	DieWithCaller bool
 	// Progress gets a line for each step; nil is silent.
 	Progress io.Writer `json:"-"`
+
+	// classList names a file in which Java lists the classes that it loads.
+	classList string
 }
 
 func (o Options) defaulted() Options {

@@ -80,7 +80,7 @@ func find() (string, error) {
 }
 
 func removeAbandoned() error {
-	left, err := service.PoisonFailed(kind)
+	left, err := service.Abandoned(kind)
 	for _, instance := range left {
 		err = errors.Join(err, instance.Remove())
 	}

@@ -294,7 +294,7 @@ func (s *Server) end(ctx context.Context, signal syscall.Signal) error {
 
 // removeAbandoned ends and removes the servers of callers that ended without doing it.
 func removeAbandoned(ctx context.Context) error {
-	instances, err := service.PoisonFailed(kind)
+	instances, err := service.Abandoned(kind)
 	if err != nil {
 		return err
 	}
