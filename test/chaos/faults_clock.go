@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/hack/database/postgres"
-	"github.com/relayfleet/relayfleet/test/chaos/network"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 func clockFaults() []Fault {
@@ -38,11 +38,11 @@ func stepDatabaseClock(ctx context.Context, s *System, r *rand.Rand) (hits int, 
 
 // stepBack restarts the server on the real clock and counts the rows that are no longer due.
 func (s *System) stepBack(ctx context.Context) (waiting int, err error) {
-	var links []*network.Link
+	var links []*testnet.Proxy
 	for _, site := range s.Sites {
 		links = append(links, site.Database)
 	}
-	return withDisruption(ctx, links, (*network.Link).Cut, func() (int, error) {
+	return withDisruption(links, (*testnet.Proxy).Cut, func() (int, error) {
 		waitErr := s.awaitBacklog(ctx)
 		if err := errors.Join(waitErr, s.restartWith(ctx, nil)); err != nil {
 			return 0, err

@@ -8,64 +8,64 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/report"
-	"github.com/relayfleet/relayfleet/test/chaos/network"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 // TCP hides packet loss and reordering. A program sees only jitter and connections that end in mid-message.
 func networkFaults() []Fault {
-	delay := func(l *network.Link) error { return l.Delay(150*time.Millisecond, 50*time.Millisecond) }
-	reset := func(l *network.Link) error { return l.Reset(20 * time.Millisecond) }
-	truncate := func(l *network.Link) error { return l.CloseAfterBytes(3000) }
+	delay := func(l *testnet.Proxy) { l.Delay(150*time.Millisecond, 50*time.Millisecond) }
+	reset := func(l *testnet.Proxy) { l.Reset(20 * time.Millisecond) }
+	truncate := func(l *testnet.Proxy) { l.CloseAfterBytes(3000) }
 	return []Fault{
-		{Name: "network between a relay and the database cut", Inject: disruptDatabase((*network.Link).Cut)},
-		{Name: "network between a relay and the database frozen", Inject: disruptDatabase((*network.Link).Freeze)},
+		{Name: "network between a relay and the database cut", Inject: disruptDatabase((*testnet.Proxy).Cut)},
+		{Name: "network between a relay and the database frozen", Inject: disruptDatabase((*testnet.Proxy).Freeze)},
 		{Name: "network between a relay and the database resets connections", Inject: disruptDatabase(reset)},
 		{Name: "network between a relay and the database tears answers", Inject: disruptDatabase(truncate)},
 		{Name: "network between a relay and the database slow", Inject: slowDatabase(delay)},
-		{Name: "network between a relay and the brokers cut", Inject: disruptBrokers((*network.Link).Cut)},
-		{Name: "network between a relay and the brokers frozen", Expensive: waitsForTimeouts, Inject: disruptBrokers((*network.Link).Freeze)},
+		{Name: "network between a relay and the brokers cut", Inject: disruptBrokers((*testnet.Proxy).Cut)},
+		{Name: "network between a relay and the brokers frozen", Expensive: waitsForTimeouts, Inject: disruptBrokers((*testnet.Proxy).Freeze)},
 		{Name: "network between a relay and the brokers resets connections", Expensive: waitsForTimeouts, Inject: disruptBrokers(reset)},
 		{Name: "network between a relay and the brokers slow", Inject: slowBrokers(delay)},
 		{Name: "network of a site cut", Inject: cutSite},
-		{Name: "network between the brokers cut", Expensive: waitsForKafka, Inject: isolateBroker((*network.Link).Cut)},
-		{Name: "network between the brokers frozen", Expensive: waitsForKafka, Inject: isolateBroker((*network.Link).Freeze)},
+		{Name: "network between the brokers cut", Expensive: waitsForKafka, Inject: isolateBroker((*testnet.Proxy).Cut)},
+		{Name: "network between the brokers frozen", Expensive: waitsForKafka, Inject: isolateBroker((*testnet.Proxy).Freeze)},
 		{Name: "network between the brokers slow", Expensive: waitsForKafka, Inject: slowBetweenBrokers(delay)},
 	}
 }
 
 // disruptDatabase disrupts one site's database link until its relays report it.
-func disruptDatabase(disrupt func(*network.Link) error) func(context.Context, *System, *rand.Rand) (int, error) {
+func disruptDatabase(disrupt func(*testnet.Proxy)) func(context.Context, *System, *rand.Rand) (int, error) {
 	return func(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 		site := pick(r, s.Sites)
-		return withDisruption(ctx, []*network.Link{site.Database}, disrupt, func() (int, error) {
+		return withDisruption([]*testnet.Proxy{site.Database}, disrupt, func() (int, error) {
 			return s.awaitSiteAffected(ctx, site, "an unreachable database", func(c report.Report) bool { return c.Database.Code != report.OK })
 		})
 	}
 }
 
-func disruptBrokers(disrupt func(*network.Link) error) func(context.Context, *System, *rand.Rand) (int, error) {
+func disruptBrokers(disrupt func(*testnet.Proxy)) func(context.Context, *System, *rand.Rand) (int, error) {
 	return func(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 		site := pick(r, s.Sites)
-		return withDisruption(ctx, site.Brokers, disrupt, func() (int, error) {
+		return withDisruption(site.Brokers, disrupt, func() (int, error) {
 			return s.awaitSiteAffected(ctx, site, "unreachable brokers", func(c report.Report) bool { return c.Broker.Code != report.OK })
 		})
 	}
 }
 
 // slowDatabase delays one site's database link until its relays report slow claims.
-func slowDatabase(delay func(*network.Link) error) func(context.Context, *System, *rand.Rand) (int, error) {
+func slowDatabase(delay func(*testnet.Proxy)) func(context.Context, *System, *rand.Rand) (int, error) {
 	return func(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 		site := pick(r, s.Sites)
-		return withDisruption(ctx, []*network.Link{site.Database}, delay, func() (int, error) {
+		return withDisruption([]*testnet.Proxy{site.Database}, delay, func() (int, error) {
 			return s.awaitSiteAffected(ctx, site, "slow claims", func(c report.Report) bool { return isSlow(c.Latencies.ClaimMillis) })
 		})
 	}
 }
 
-func slowBrokers(delay func(*network.Link) error) func(context.Context, *System, *rand.Rand) (int, error) {
+func slowBrokers(delay func(*testnet.Proxy)) func(context.Context, *System, *rand.Rand) (int, error) {
 	return func(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 		site := pick(r, s.Sites)
-		return withDisruption(ctx, site.Brokers, delay, func() (int, error) {
+		return withDisruption(site.Brokers, delay, func() (int, error) {
 			return s.awaitSiteAffected(ctx, site, "slow sends", func(c report.Report) bool { return isSlow(c.Latencies.SendMillis) })
 		})
 	}
@@ -74,7 +74,7 @@ func slowBrokers(delay func(*network.Link) error) func(context.Context, *System,
 // cutSite cuts all links of one site. The other site must take over.
 func cutSite(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 	site := pick(r, s.Sites)
-	return withDisruption(ctx, site.Links(), (*network.Link).Cut, func() (int, error) {
+	return withDisruption(site.Links(), (*testnet.Proxy).Cut, func() (int, error) {
 		if err := s.awaitProgress(ctx); err != nil {
 			return 0, err
 		}
@@ -83,10 +83,10 @@ func cutSite(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 }
 
 // isolateBroker cuts the followers off from a broker, until it is the only in-sync replica of a partition.
-func isolateBroker(disrupt func(*network.Link) error) func(context.Context, *System, *rand.Rand) (int, error) {
+func isolateBroker(disrupt func(*testnet.Proxy)) func(context.Context, *System, *rand.Rand) (int, error) {
 	return func(ctx context.Context, s *System, r *rand.Rand) (alone int, err error) {
 		broker := r.IntN(Brokers)
-		return withDisruption(ctx, s.InterBroker[broker:broker+1], disrupt, func() (int, error) {
+		return withDisruption(s.InterBroker[broker:broker+1], disrupt, func() (int, error) {
 			err := waitFor(ctx, "a leader without replicas", func() bool { alone = s.unreplicatedPartitions(broker); return alone > 0 })
 			return alone, err
 		})
@@ -110,9 +110,9 @@ func (s *System) unreplicatedPartitions(broker int) (count int) {
 }
 
 // slowBetweenBrokers delays replication until every relay reports slow sends.
-func slowBetweenBrokers(delay func(*network.Link) error) func(context.Context, *System, *rand.Rand) (int, error) {
+func slowBetweenBrokers(delay func(*testnet.Proxy)) func(context.Context, *System, *rand.Rand) (int, error) {
 	return func(ctx context.Context, s *System, _ *rand.Rand) (int, error) {
-		return withDisruption(ctx, s.InterBroker, delay, func() (int, error) {
+		return withDisruption(s.InterBroker, delay, func() (int, error) {
 			return awaitAffected(ctx, s.Pods(), "slow sends", func(c report.Report) bool { return isSlow(c.Latencies.SendMillis) })
 		})
 	}
@@ -121,12 +121,10 @@ func slowBetweenBrokers(delay func(*network.Link) error) func(context.Context, *
 func isSlow(latency *report.Latency) bool { return latency != nil && latency.Max >= 200 }
 
 // withDisruption disrupts the links until observe returns.
-func withDisruption(ctx context.Context, links []*network.Link, disrupt func(*network.Link) error, observe func() (int, error)) (hits int, err error) {
+func withDisruption(links []*testnet.Proxy, disrupt func(*testnet.Proxy), observe func() (int, error)) (hits int, err error) {
 	for _, link := range links {
-		if err := disrupt(link); err != nil {
-			return 0, err
-		}
-		defer func() { err = errors.Join(err, link.Restore(ctx)) }()
+		disrupt(link)
+		defer func() { err = errors.Join(err, link.Restore()) }()
 	}
 	return observe()
 }

@@ -92,10 +92,8 @@ const (
 // publication and the settle.
 func (s *System) freezeWithClaims(ctx context.Context, pod *Pod, delivered bool) (held int, err error) {
 	for _, link := range pod.Site.Brokers {
-		if err := link.Delay(brokerDelay, brokerDelay/2); err != nil {
-			return 0, err
-		}
-		defer func() { err = errors.Join(err, link.Restore(ctx)) }()
+		link.Delay(brokerDelay, brokerDelay/2)
+		defer func() { err = errors.Join(err, link.Restore()) }()
 	}
 	for began := time.Now(); time.Since(began) < waitTimeout; {
 		if err := pod.Relay().Freeze(ctx); err != nil {

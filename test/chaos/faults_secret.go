@@ -79,7 +79,8 @@ func changeBrokerPassword(ctx context.Context, s *System, _ *mathrand.Rand) (int
 		}
 		for _, site := range s.Sites {
 			for _, link := range site.Brokers { // Open connections stay authenticated.
-				if err := errors.Join(link.Cut(), link.Restore(ctx)); err != nil {
+				link.Cut()
+				if err := link.Restore(); err != nil {
 					return err
 				}
 			}

@@ -14,8 +14,8 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/chaos/network"
 	"github.com/relayfleet/relayfleet/test/load"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 func topicFaults() []Fault {
@@ -88,11 +88,11 @@ func throttleRelays(ctx context.Context, s *System, r *rand.Rand) (hits int, err
 
 // slowLeader slows the link from one site to one broker.
 func slowLeader(ctx context.Context, s *System, r *rand.Rand) (int, error) {
-	slow := func(l *network.Link) error { return l.Delay(slowClaimAge, 0) }
+	slow := func(l *testnet.Proxy) { l.Delay(slowClaimAge, 0) }
 	if r.IntN(2) == 0 {
-		slow = func(l *network.Link) error { return l.LimitBandwidth(lowBandwidth) }
+		slow = func(l *testnet.Proxy) { l.LimitBandwidth(lowBandwidth) }
 	}
-	return withDisruption(ctx, []*network.Link{pick(r, pick(r, s.Sites).Brokers)}, slow, func() (int, error) { return s.awaitSlowClaims(ctx) })
+	return withDisruption([]*testnet.Proxy{pick(r, pick(r, s.Sites).Brokers)}, slow, func() (int, error) { return s.awaitSlowClaims(ctx) })
 }
 
 // awaitSlowClaims waits until relays of each fleet have waited long for the brokers, and
@@ -185,11 +185,11 @@ func (f *Fleet) replay(ctx context.Context, s *System, key string) error {
 func recreateTopic(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 	at := r.IntN(len(s.Fleets))
 	fleet, other := s.Fleets[at], s.Fleets[1-at]
-	var links []*network.Link
+	var links []*testnet.Proxy
 	for _, site := range s.Sites {
 		links = append(links, site.Brokers...)
 	}
-	_, err := withDisruption(ctx, links, (*network.Link).Cut, func() (int, error) { return 0, fleet.deleteTopic(ctx, s) })
+	_, err := withDisruption(links, (*testnet.Proxy).Cut, func() (int, error) { return 0, fleet.deleteTopic(ctx, s) })
 	if err != nil {
 		return 0, err
 	}

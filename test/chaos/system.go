@@ -22,9 +22,9 @@ import (
 	"github.com/relayfleet/relayfleet/hack/database/postgres"
 	"github.com/relayfleet/relayfleet/hack/service"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/chaos/network"
 	"github.com/relayfleet/relayfleet/test/load"
 	"github.com/relayfleet/relayfleet/test/relays"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 const (
@@ -60,14 +60,14 @@ type System struct {
 	Database *postgres.Server
 	Brokers  *kafka.Cluster
 	// InterBroker has the replication link to each broker.
-	InterBroker []*network.Link
+	InterBroker []*testnet.Proxy
 	Sites       []*Site
 	Fleets      []*Fleet
 	// Owner connects to the current primary as the tables' owner. Network faults do not affect it.
 	Owner *pgxpool.Pool
 	Lease time.Duration
 
-	ownerLink *network.Link
+	ownerLink *testnet.Proxy
 	// dir holds the relays' settings and logs. It is kept after a failed run.
 	dir    string
 	failed bool
@@ -81,12 +81,12 @@ type System struct {
 type Site struct {
 	Name string
 	// Database and Brokers are the links of this site's relays.
-	Database *network.Link
-	Brokers  []*network.Link
+	Database *testnet.Proxy
+	Brokers  []*testnet.Proxy
 }
 
 // Links returns the site's database and broker links.
-func (s *Site) Links() []*network.Link { return append([]*network.Link{s.Database}, s.Brokers...) }
+func (s *Site) Links() []*testnet.Proxy { return append([]*testnet.Proxy{s.Database}, s.Brokers...) }
 
 // Start starts a system and returns when all relays publish.
 func Start(ctx context.Context, o Options) (*System, error) {
@@ -102,10 +102,10 @@ func (s *System) start(ctx context.Context, o Options) (err error) {
 	if s.dir, err = os.MkdirTemp("", "relayfleet-chaos"); err != nil {
 		return err
 	}
-	if s.ownerLink, err = network.NewLink("front"); err != nil {
+	if s.ownerLink, err = testnet.StartProxy(); err != nil {
 		return err
 	}
-	if s.InterBroker, err = newLinks("others"); err != nil {
+	if s.InterBroker, err = newLinks(); err != nil {
 		return err
 	}
 	for _, name := range []string{"a", "b"} {
@@ -137,18 +137,18 @@ func (s *System) start(ctx context.Context, o Options) (err error) {
 func newSite(name string) (*Site, error) {
 	site := &Site{Name: name}
 	var err error
-	if site.Database, err = network.NewLink("database " + name); err != nil {
+	if site.Database, err = testnet.StartProxy(); err != nil {
 		return nil, err
 	}
-	site.Brokers, err = newLinks(name)
+	site.Brokers, err = newLinks()
 	return site, err
 }
 
 // newLinks makes a link to each broker.
-func newLinks(from string) ([]*network.Link, error) {
-	var links []*network.Link
-	for broker := range Brokers {
-		link, err := network.NewLink(fmt.Sprintf("broker %d %s", broker, from))
+func newLinks() ([]*testnet.Proxy, error) {
+	var links []*testnet.Proxy
+	for range Brokers {
+		link, err := testnet.StartProxy()
 		if err != nil {
 			return nil, err
 		}
@@ -157,7 +157,7 @@ func newLinks(from string) ([]*network.Link, error) {
 	return links, nil
 }
 
-func addresses(links []*network.Link) []string {
+func addresses(links []*testnet.Proxy) []string {
 	var list []string
 	for _, link := range links {
 		list = append(list, link.Address())
@@ -195,7 +195,7 @@ func (s *System) startServices(ctx context.Context, o Options) (binary string, e
 
 // connectBrokerLinks points each advertised link at its broker.
 func (s *System) connectBrokerLinks() error {
-	links := map[string][]*network.Link{betweenBrokers: s.InterBroker}
+	links := map[string][]*testnet.Proxy{betweenBrokers: s.InterBroker}
 	for _, site := range s.Sites {
 		links[site.listener()] = site.Brokers
 	}
@@ -251,7 +251,7 @@ func (s *System) ChangeBrokerPassword() error {
 // SetPrimary points all database links at server.
 func (s *System) SetPrimary(server *postgres.Server) error {
 	s.Database = server
-	links := []*network.Link{s.ownerLink}
+	links := []*testnet.Proxy{s.ownerLink}
 	for _, site := range s.Sites {
 		links = append(links, site.Database)
 	}

@@ -1,7 +1,7 @@
 // Package testnet provides the proxies and fake servers that tests put in a client's way. All listen on loopback
-// and stop when the test ends.
+// and stop when the test ends. StartProxy also works outside a test, for the soak command.
 //
-//   - Proxy forwards TCP and can hold requests, drop responses or go down.
+//   - Proxy forwards TCP and can hold requests, drop responses, go down or inject the network faults of faults.go.
 //   - KafkaProxy and PostgresProxy extend it to replace single protocol messages.
 //   - FakeServer runs a handler for each connection and records the received bytes.
 //   - TokenEndpoint is an HTTPS server for OAuth clients.

@@ -17,49 +17,74 @@ const anyPort = service.Loopback + ":0"
 // UnusedAddress returns a loopback address that is reserved for this process and refuses connections.
 func UnusedAddress(t testing.TB) string {
 	t.Helper()
-	port, err := service.FreePorts(1)
+	address, err := reserveAddress()
 	require.NoError(t, err)
-	return net.JoinHostPort(service.Loopback, strconv.Itoa(port))
+	return address
+}
+
+func reserveAddress() (string, error) {
+	port, err := service.FreePorts(1)
+	return net.JoinHostPort(service.Loopback, strconv.Itoa(port)), err
 }
 
 // listener is the accept loop of the proxies and of FakeServer.
 type listener struct {
 	address  *net.TCPAddr
 	accepted atomic.Int64
+	serve    func(net.Conn)
+	running  sync.WaitGroup
 
-	mu    sync.Mutex
-	conns map[net.Conn]struct{}
-	down  bool
+	mu sync.Mutex
+	// socket is nil while the port is closed.
+	socket net.Listener
+	conns  map[net.Conn]struct{}
+	down   bool
 }
 
-func (l *listener) start(t testing.TB, address string, serve func(net.Conn)) {
-	t.Helper()
+// listen opens the port, unless it is open.
+func (l *listener) listen(address string) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.socket != nil {
+		return nil
+	}
 	socket, err := net.Listen("tcp", address)
-	require.NoError(t, err)
-	l.address, l.conns = socket.Addr().(*net.TCPAddr), map[net.Conn]struct{}{}
-	var running sync.WaitGroup
-	running.Go(func() {
+	if err != nil {
+		return err
+	}
+	l.socket = socket
+	if l.address == nil {
+		l.address, l.conns = socket.Addr().(*net.TCPAddr), map[net.Conn]struct{}{}
+	}
+	l.running.Go(func() {
 		for {
 			conn, err := socket.Accept()
 			if err != nil {
 				return
 			}
 			l.accepted.Add(1)
-			running.Go(func() { l.use(conn, serve) })
+			l.running.Go(func() { l.use(conn, l.serve) })
 		}
 	})
-	t.Cleanup(func() {
-		_ = socket.Close()
-		l.SetDown(true)
-		running.Wait()
-	})
+	return nil
+}
+
+// stopListening closes the port and all connections.
+func (l *listener) stopListening() {
+	l.mu.Lock()
+	if l.socket != nil {
+		_ = l.socket.Close()
+		l.socket = nil
+	}
+	l.mu.Unlock()
+	l.CloseConnections()
 }
 
 // use registers conn for CloseConnections while serve runs, and closes it afterwards.
 func (l *listener) use(conn net.Conn, serve func(net.Conn)) {
 	defer conn.Close()
 	l.mu.Lock()
-	down := l.down
+	down := l.down || l.socket == nil
 	l.conns[conn] = struct{}{}
 	l.mu.Unlock()
 	if !down {

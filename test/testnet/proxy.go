@@ -7,16 +7,21 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // Proxy forwards TCP connections to one server.
 type Proxy struct {
 	listener
-	upstream string
+	upstream atomic.Pointer[string]
 	dropping atomic.Bool
 	// released is closed when the latest HoldRequests ends.
 	released  atomic.Pointer[chan struct{}]
 	testEnded <-chan struct{}
+
+	faultsMu sync.Mutex
+	faults   faults
 }
 
 // NewProxy starts a proxy for upstream on a free port.
@@ -29,22 +34,57 @@ func NewProxy(t testing.TB, upstream string) *Proxy {
 func NewProxyAt(t testing.TB, address, upstream string) *Proxy {
 	t.Helper()
 	p := &Proxy{}
-	p.startProxy(t, address, upstream, pipe)
+	p.startProxy(t, address, upstream, p.pipeWithFaults)
 	return p
 }
 
 func (p *Proxy) startProxy(t testing.TB, address, upstream string, forward func(client, server net.Conn)) {
 	t.Helper()
-	p.upstream, p.testEnded = upstream, t.Context().Done()
-	p.start(t, address, func(client net.Conn) {
-		if server, err := net.Dial("tcp", upstream); err == nil {
+	p.testEnded = t.Context().Done()
+	require.NoError(t, p.start(address, upstream, forward))
+	t.Cleanup(p.Close)
+}
+
+// StartProxy starts a proxy that needs no test; the caller closes it. Connections fail until SetUpstream is called.
+func StartProxy() (*Proxy, error) {
+	address, err := reserveAddress() // Another socket could take an ephemeral port during Cut.
+	if err != nil {
+		return nil, err
+	}
+	p := &Proxy{}
+	return p, p.start(address, "", p.pipeWithFaults)
+}
+
+func (p *Proxy) start(address, upstream string, forward func(client, server net.Conn)) error {
+	p.upstream.Store(&upstream)
+	p.faults.ended = make(chan struct{})
+	p.serve = func(client net.Conn) {
+		if server, err := net.Dial("tcp", *p.upstream.Load()); err == nil {
 			p.use(server, func(server net.Conn) { forward(clientConn{client, p}, server) })
 		}
-	})
+	}
+	return p.listen(address)
+}
+
+// SetUpstream closes the connections to the previous server and ends a Cut.
+func (p *Proxy) SetUpstream(address string) error {
+	if previous := p.upstream.Swap(&address); *previous != address {
+		p.CloseConnections()
+	}
+	return p.listen(p.Address())
+}
+
+// Close stops the proxy and waits for its connections to end.
+func (p *Proxy) Close() {
+	p.stopListening()
+	p.endFaults()
+	p.running.Wait()
 }
 
 // URI replaces the upstream address in uri with the proxy's.
-func (p *Proxy) URI(uri string) string { return strings.Replace(uri, p.upstream, p.Address(), 1) }
+func (p *Proxy) URI(uri string) string {
+	return strings.Replace(uri, *p.upstream.Load(), p.Address(), 1)
+}
 
 // DropResponses sets whether the server's bytes are discarded. Requests still arrive.
 func (p *Proxy) DropResponses(drop bool) { p.dropping.Store(drop) }

@@ -7,6 +7,8 @@ import (
 	"net"
 	"sync"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // FakeServer stands in for a server that is silent, untrusted or uses the wrong protocol.
@@ -22,11 +24,16 @@ type FakeServer struct {
 func NewFakeServer(t testing.TB) *FakeServer {
 	t.Helper()
 	s := &FakeServer{handler: Discard}
-	s.start(t, anyPort, func(conn net.Conn) {
+	s.serve = func(conn net.Conn) {
 		s.mu.Lock()
 		handler := s.handler
 		s.mu.Unlock()
 		handler(recordingConn{conn, s})
+	}
+	require.NoError(t, s.listen(anyPort))
+	t.Cleanup(func() {
+		s.stopListening()
+		s.running.Wait()
 	})
 	return s
 }
