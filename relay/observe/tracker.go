@@ -165,10 +165,7 @@ func (t *Tracker) Report() report.Report {
 	r := t.identity
 	r.Database, r.Schema, r.Broker = t.mu.database.report(), t.mu.schema.report(), t.mu.broker.report()
 	r.Table = t.mu.table.report()
-	// Without ownership the relay sends no claim, so only the ownership session may see a refused login.
-	if r.Table.Code == report.AuthenticationFailed && r.Database.Code == report.OK {
-		r.Database = r.Table
-	}
+	copyOwnershipError(&r)
 	r.State = t.state()
 	r.Backlog = t.backlog()
 	r.Findings = t.mu.findings
@@ -181,6 +178,20 @@ func (t *Tracker) Report() report.Report {
 	}
 	r.StandstillMillis = milliseconds(minute.longestStall)
 	return r
+}
+
+// copyOwnershipError reports an error of the ownership session for the database or the schema. Without ownership
+// the relay sends no claim, so no other session may see the error.
+func copyOwnershipError(r *report.Report) {
+	ownershipStates := []report.Code{report.OK, report.Unchecked, report.TableOwnedBy, report.RelaysOfBefore, report.TableNotOwned}
+	if slices.Contains(ownershipStates, r.Table.Code) || r.Database.Code != report.OK || r.Schema.Code != report.OK {
+		return
+	}
+	if isSchemaProblem(r.Table.Code) {
+		r.Schema = r.Table
+	} else {
+		r.Database = r.Table
+	}
 }
 
 func (t *Tracker) state() report.State {

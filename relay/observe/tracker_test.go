@@ -141,11 +141,26 @@ func TestEveryWarningCanBeReported(t *testing.T) {
 	require.Empty(t, tracker.Report().Findings)
 }
 
-func TestRefusedLoginOfOwnershipSessionIsReportedForDatabase(t *testing.T) {
+func TestErrorOfOwnershipSessionIsReportedForDatabaseOrSchema(t *testing.T) {
 	tracker := NewTracker(report.Report{}, 2)
-	tracker.setHealth(pipeline.Database, pipeline.Cause{Code: report.OK})
-	tracker.setHealth(pipeline.TableOwnership, pipeline.Cause{Code: report.AuthenticationFailed})
-	require.Equal(t, report.AuthenticationFailed, tracker.Report().Database.Code)
-	tracker.setHealth(pipeline.TableOwnership, pipeline.Cause{Code: report.OK})
-	require.Equal(t, report.OK, tracker.Report().Database.Code)
+	tracker.Observe(pipeline.BreakerReset{Dependency: pipeline.Database})
+	databaseAndSchema := func(ownership report.Code) []report.Code {
+		tracker.setHealth(pipeline.TableOwnership, pipeline.Cause{Code: ownership})
+		r := tracker.Report()
+		return []report.Code{r.Database.Code, r.Schema.Code}
+	}
+	for _, code := range []report.Code{
+		report.CredentialsMissing, report.CredentialsInvalid, report.TLSTooWeak, report.TLSFailed, report.AuthenticationFailed,
+		report.Unreachable, report.DatabaseMissing, report.PoolingMismatch, report.ReadOnly, report.DatabaseFailed,
+	} {
+		require.Equal(t, []report.Code{code, report.OK}, databaseAndSchema(code))
+	}
+	for _, code := range []report.Code{report.TableMissing, report.PermissionDenied} {
+		require.Equal(t, []report.Code{report.OK, code}, databaseAndSchema(code))
+	}
+	for _, code := range []report.Code{report.OK, report.Unchecked, report.TableOwnedBy, report.RelaysOfBefore, report.TableNotOwned} {
+		require.Equal(t, []report.Code{report.OK, report.OK}, databaseAndSchema(code), code)
+	}
+	tracker.setHealth(pipeline.Database, pipeline.Cause{Code: report.ReadOnly})
+	require.Equal(t, []report.Code{report.ReadOnly, report.OK}, databaseAndSchema(report.Unreachable), "the database's own error comes first")
 }
