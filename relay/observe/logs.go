@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
@@ -52,11 +53,17 @@ func logBatches(log *slog.Logger) pipeline.Observer {
 }
 
 func logHealth(log *slog.Logger) pipeline.Observer {
+	var hasFailed sync.Map // by dependency; a circuit breaker also resets after its first check
 	return func(notice any) {
 		switch n := notice.(type) {
 		case pipeline.BreakerTripped:
+			hasFailed.Store(n.Dependency, true)
 			log.Warn("dependency failed, claiming stopped", "dependency", n.Dependency, "error", n.Err)
 		case pipeline.BreakerReset:
+			if _, failed := hasFailed.Load(n.Dependency); !failed {
+				log.Info("dependency ready", "dependency", n.Dependency)
+				return
+			}
 			log.Info("dependency recovered", "dependency", n.Dependency, "downtime", n.Downtime.Round(time.Millisecond).String())
 		case pipeline.TaskFailed:
 			log.Warn("background task failed, will retry", "task", n.Task, "error", n.Err)

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
 )
 
 func TestFindingIsLoggedOnce(t *testing.T) {
@@ -22,4 +23,15 @@ func TestFindingIsLoggedOnce(t *testing.T) {
 	observe(SchemaChecked{})
 	observe(SchemaChecked{Findings: warnings(schema.IndexMissing)})
 	require.Equal(t, 2, strings.Count(text.String(), "message of IndexMissing"))
+}
+
+func TestRecoveryIsLoggedOnlyAfterFailure(t *testing.T) {
+	var text bytes.Buffer
+	observe := Logs(slog.New(slog.NewTextHandler(&text, nil)))
+	observe(pipeline.BreakerTripped{Dependency: pipeline.Broker})
+	observe(pipeline.BreakerReset{Dependency: pipeline.Database})
+	require.Contains(t, text.String(), `"dependency ready" dependency=database`)
+	require.NotContains(t, text.String(), "recovered")
+	observe(pipeline.BreakerReset{Dependency: pipeline.Broker})
+	require.Contains(t, text.String(), `"dependency recovered" dependency=broker`)
 }
