@@ -8,6 +8,8 @@ type createGrant struct {
 	Grantable    bool
 	// Owns: the role owns the schema, so a REVOKE would not restrict it.
 	Owns bool
+	// Database is set if the schema does not exist and the grant, on this database, allows creating it.
+	Database string
 }
 
 // checkSearchPath only warns: a database created before PostgreSQL 15 grants CREATE on schema public to all roles.
@@ -19,7 +21,7 @@ func (r *checkRun) checkSearchPath(ctx context.Context) error {
 	}
 	var descriptions, statements []string
 	for _, grant := range grants {
-		descriptions = append(descriptions, grant.grantee()+" in "+quoted(grant.Schema))
+		descriptions = append(descriptions, grant.describe())
 		if !grant.Owns {
 			statements = append(statements, grant.revoke())
 		}
@@ -28,10 +30,17 @@ func (r *checkRun) checkSearchPath(ctx context.Context) error {
 		Code: SearchPathWritable, Severity: Warning, Statements: statements,
 		Message: "roles other than the owner may create objects in a schema on the search path: " + list(descriptions) +
 			". Their functions and operators could replace built-in ones and run as " + quoted(r.server.Role),
-		Advice: "revoke CREATE as the role that granted it, usually the schema's owner; " +
+		Advice: "revoke CREATE as the role that granted it, usually the owner of the schema or database; " +
 			"if migrations need the grant, or the other role owns the schema, remove the schema from this role's search_path instead",
 	})
 	return nil
+}
+
+func (g createGrant) describe() string {
+	if g.Database != "" {
+		return g.grantee() + " by creating the schema " + quoted(g.Schema)
+	}
+	return g.grantee() + " in " + quoted(g.Schema)
 }
 
 func (g createGrant) grantee() string {
@@ -42,7 +51,11 @@ func (g createGrant) grantee() string {
 }
 
 func (g createGrant) revoke() string {
-	statement := "REVOKE CREATE ON SCHEMA " + quoted(g.Schema) + " FROM " + g.grantee()
+	object := "SCHEMA " + quoted(g.Schema)
+	if g.Database != "" {
+		object = "DATABASE " + quoted(g.Database)
+	}
+	statement := "REVOKE CREATE ON " + object + " FROM " + g.grantee()
 	if g.Grantable {
 		statement += " CASCADE" // The role may have passed the grant on.
 	}
