@@ -3,6 +3,7 @@ package cmd
 import (
 	"log/slog"
 	"os"
+	"path"
 	"strings"
 )
 
@@ -12,6 +13,14 @@ func newLog(verbose bool) *slog.Logger {
 		level = slog.LevelDebug
 	}
 	return slog.New(slog.NewJSONHandler(os.Stderr, &slog.HandlerOptions{Level: level, ReplaceAttr: truncateError}))
+}
+
+// resourceAttr names a resource in the log. A standalone relay may have no name; handlers omit the empty attribute.
+func resourceAttr(key, namespace, name string) slog.Attr {
+	if name == "" {
+		return slog.Attr{}
+	}
+	return slog.String(key, path.Join(namespace, name))
 }
 
 // maxLogged limits logged errors, which may quote a server's response of any length.

@@ -46,7 +46,7 @@ func runRelay(ctx context.Context, f relayFlags) error {
 	if err != nil {
 		return serveRefusal(ctx, f, err)
 	}
-	log := newLog(f.verbose).With("fleet", s.Fleet.Namespace+"/"+s.Fleet.Name)
+	log := newLog(f.verbose).With(resourceAttr("fleet", s.Fleet.Namespace, s.Fleet.Name))
 	tracker, metrics := observe.NewTracker(identity(s), s.BatchSize), observe.NewMetrics()
 	opened, err := relay.Open(s, relay.Options{ //nolint:contextcheck // Opening connects nowhere; Run has the context.
 		Name:     os.Getenv("POD_NAME"),
@@ -86,7 +86,7 @@ func serveRefusal(ctx context.Context, f relayFlags, err error) error {
 		Version: report.Version, State: report.Refusing, Refused: refused.Keys[:min(len(refused.Keys), report.MaxFindings)],
 		Namespace: refused.Fleet.Namespace, Resource: refused.Fleet.UID, Pod: os.Getenv("POD_UID"), Settings: refused.Hash, Build: version,
 	}
-	log := newLog(f.verbose).With("fleet", refused.Fleet.Namespace+"/"+refused.Fleet.Name)
+	log := newLog(f.verbose).With(resourceAttr("fleet", refused.Fleet.Namespace, refused.Fleet.Name))
 	log.Error("relay is too old for its settings, staying idle", "version", version, "error", err)
 	never, always := func() bool { return false }, func() bool { return true }
 	stopServing, err := serveAll(ctx, log, []endpoint{

@@ -45,7 +45,7 @@ func runReplay(ctx context.Context, f replayFlags) error {
 	if err != nil {
 		return err
 	}
-	log := newLog(f.verbose).With("replay", s.Fleet.Namespace+"/"+r.Name)
+	log := newLog(f.verbose).With(resourceAttr("replay", s.Fleet.Namespace, r.Name))
 	run, closeAll, err := relay.OpenReplay(s, r, func(err error) { log.Warn("replay failed, will retry", "error", err) }) //nolint:contextcheck // Opening connects nowhere.
 	if err != nil {
 		return err
