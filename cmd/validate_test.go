@@ -17,10 +17,8 @@ func validate(t *testing.T, content []byte) error {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "settings.yaml")
 	require.NoError(t, os.WriteFile(file, content, 0o600))
-	command := newValidate()
-	command.SetArgs([]string{file})
-	command.SilenceErrors, command.SilenceUsage = true, true
-	return command.Execute()
+	_, err := run(t, "validate", file)
+	return err
 }
 
 // The relay takes what the operator writes for a sample.

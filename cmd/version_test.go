@@ -13,3 +13,9 @@ func TestTheVersionIsTheModulesAfterGoInstall(t *testing.T) {
 	}
 	require.Equal(t, "v0.0.0-dev", moduleVersion(nil, false))
 }
+
+func TestVersionIsPrinted(t *testing.T) {
+	text, err := run(t, "version")
+	require.NoError(t, err)
+	require.Equal(t, version+"\n", text)
+}

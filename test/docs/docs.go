@@ -20,6 +20,16 @@ type Page struct {
 	Blocks []Block
 }
 
+var inlineCode = regexp.MustCompile("`([^`]+)`")
+
+// InlineCode returns the code spans of the prose, each on one line.
+func (p Page) InlineCode() (spans []string) {
+	for _, match := range inlineCode.FindAllStringSubmatch(p.Prose, -1) {
+		spans = append(spans, strings.Join(strings.Fields(match[1]), " "))
+	}
+	return spans
+}
+
 // Block is a fenced code block.
 type Block struct {
 	// Marker is the text of the HTML comment on the line above the block.

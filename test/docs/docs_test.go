@@ -63,8 +63,6 @@ func TestPagesCitedInCodeExist(t *testing.T) {
 
 func TestCitedNamesExist(t *testing.T) {
 	tests := testFolders(t)
-	targets := captures(`(?m)^([a-z-]+):`, text(t, "Makefile"))
-	areas := captures(`(?m)^(\w+)\(\)`, text(t, "hack/verify"))
 	for _, page := range pages(t) {
 		for _, name := range captures(`\b((?:Test|Fuzz|Benchmark)[A-Z]\w+)`, page.Prose) {
 			if tests[name] == nil {
@@ -74,8 +72,6 @@ func TestCitedNamesExist(t *testing.T) {
 		for _, file := range captures("`((?:api|cmd|config|controllers|docs|hack|relay|test)/[\\w./-]+)[` ]", page.Prose) {
 			checkLink(t, page.Path, file)
 		}
-		assert.Subset(t, targets, captures("`(?:\\w+=\\S+ )*make ([a-z-]+)", page.Prose), page.Path)
-		assert.Subset(t, areas, captures("`hack/verify ([a-z_]+)", page.Prose), page.Path)
 	}
 }
 

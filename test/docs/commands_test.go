@@ -1,0 +1,60 @@
+package docs
+
+import (
+	"maps"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestInlineMakeCommandsExistAndAreRun(t *testing.T) {
+	help, err := exec.CommandContext(t.Context(), "make", "-C", root, "help").Output()
+	require.NoError(t, err)
+	targets := captures(`(?m)^  make (\S+)`, string(help))
+	run := []string{"help", "verify"} // by this file
+	for _, script := range []string{".ci/run", "hack/verify", "test/kind/run", "test/addons/run"} {
+		commands := regexp.MustCompile(`#.*|"[^"\n]*"`).ReplaceAllString(text(t, script), "")
+		run = append(run, captures(`\bmake ([a-z-]+)`, commands)...)
+	}
+	variables := captures(`\b([A-Z][A-Z0-9_]+)=`, text(t, "Makefile")+text(t, "test/bench/doc.go")+text(t, "hack/test"))
+	for _, page := range pages(t) {
+		for _, code := range page.InlineCode() {
+			for _, target := range captures(`^(?:\w+=\S+ )*make ([a-z-]+)`, code) {
+				assert.Contains(t, targets, target, page.Path)
+				assert.Contains(t, run, target, "%s: neither CI nor a verify area runs `%s`", page.Path, code)
+				assert.Subset(t, variables, captures(`(\w+)=`, code), page.Path)
+				assert.Subset(t, captures(`BENCH=(\w+)`, text(t, "hack/verify")), captures(`BENCH=(\w+)`, code), page.Path)
+			}
+		}
+	}
+}
+
+func TestInlineVerifyAreasExist(t *testing.T) {
+	refusal, err := exec.CommandContext(t.Context(), "make", "-C", root, "verify", "AREAS=unknown").CombinedOutput()
+	require.Error(t, err)
+	areas := captures(`there are: ([a-z_ ]+)`, string(refusal))
+	require.Len(t, areas, 1, string(refusal))
+	for _, page := range pages(t) {
+		for _, named := range captures(`(?:hack/verify |AREAS="?)([a-z_ ]+)`, strings.Join(page.InlineCode(), "\n")) {
+			assert.Subset(t, strings.Fields(areas[0]), strings.Fields(named), page.Path)
+		}
+	}
+}
+
+// cmd/inline_docs_test.go checks the same commands, and their flags, against the command tree.
+func TestInlineRelayfleetCommandsAreRun(t *testing.T) {
+	tests := strings.Join(slices.Collect(maps.Values(files(t, "_test.go"))), "\n")
+	calls := strings.Join(captures(`(run\(t, .*)`, tests), "\n")
+	for _, page := range pages(t) {
+		for _, command := range captures(`(?m)^relayfleet((?: [a-z]+\b){1,2})(?: |$)`, strings.Join(page.InlineCode(), "\n")) {
+			if !strings.Contains(calls, `"`+strings.Join(strings.Fields(command), `", "`)+`"`) {
+				t.Errorf("%s: no test runs `relayfleet%s`", page.Path, command)
+			}
+		}
+	}
+}
