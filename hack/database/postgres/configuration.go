@@ -43,6 +43,10 @@ func (o Options) listenAddresses() string {
 	return service.Loopback + "," + o.Pods.Listen
 }
 
+// hasCheapLogins turns key stretching off for test servers, whose passwords are random. The setting exists since
+// PostgreSQL 16.
+func (o Options) hasCheapLogins() bool { return o.NotDurable && o.DieWithCaller && o.Version >= 16 }
+
 func (s *Server) settings() string {
 	o := s.state.Options
 	settings := map[string]string{
@@ -68,6 +72,10 @@ func (s *Server) settings() string {
 	if o.NotDurable {
 		settings["fsync"] = "off"
 		settings["full_page_writes"] = "off"
+		settings["wal_init_zero"] = "off"
+	}
+	if o.hasCheapLogins() {
+		settings["scram_iterations"] = "1"
 	}
 	maps.Copy(settings, o.Settings)
 	var text strings.Builder

@@ -168,6 +168,9 @@ func (s *Server) initdb(ctx context.Context, options Options, bin string) error 
 	if options.NotDurable {
 		args = append(args, "--no-sync")
 	}
+	if options.hasCheapLogins() {
+		args = append(args, "--set", "scram_iterations=1")
+	}
 	return service.Run(ctx, user, s.dataDir(), environment(), args...)
 }
 
