@@ -35,7 +35,7 @@ func TestRealKafka(t *testing.T) {
 		{"retries keep their partitions", realRetriesKeepPartitions},
 		{"frozen broker", realFrozenBroker},
 		{"killed broker", realKilledBroker},
-		{"memory", realMemory}, // Last: a killed broker would have to recover its 600 MB.
+		{"memory", realMemory}, // Last: a killed broker would have to recover hundreds of MB.
 	} {
 		t.Run(part.name, func(t *testing.T) { part.run(t, cluster) })
 	}

@@ -149,6 +149,7 @@ func TestSecurity(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a real broker")
 	}
+	t.Parallel()
 	s := startSecureCluster(t)
 	for name, run := range map[string]func(*testing.T, *secureCluster){
 		"logins": realLogins, "refusals": realRefusals, "reauthentication": realReauthentication, "rotation": realRotation,

@@ -12,6 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/test/effort"
 )
 
 func look(t *testing.T, store *rows.Store) event.Backlog {
@@ -78,7 +79,7 @@ func TestBacklogExcludesBlockedRows(t *testing.T) {
 
 func TestKeysAreCountedWithoutReadingTheirRows(t *testing.T) {
 	d := openOrdered(t, orders["halting"])
-	const many = 200_000
+	many := effort.Pick(50_000, 200_000) // Both exceed the read limit below.
 	database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, key, next_attempt_at)
 		SELECT gen_random_uuid(), 'hot', now() - interval '1 hour' FROM generate_series(1, $1::int)`, many)
 	d.put(t, "a", -1000)
@@ -88,6 +89,7 @@ func TestKeysAreCountedWithoutReadingTheirRows(t *testing.T) {
 	b := look(t, store)
 	require.Equal(t, 3, *b.ActiveKeys)
 	require.Equal(t, b.Cap, b.Eligible)
+	require.Greater(t, many, 3*b.Cap)
 	store.Close() // Sessions flush their statistics when they end.
 	read := "SELECT idx_tup_read FROM pg_stat_user_indexes WHERE indexrelname = "
 	require.Eventually(t, func() bool { return database.Query[int64](t, d.Owner, read+"'outbox_ordered'") > 0 }, patience, 10*time.Millisecond)
