@@ -19,7 +19,6 @@ func TestRealTopics(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a real broker")
 	}
-	t.Parallel()
 	cluster := kafka.StartForTest(t, kafka.Options{Settings: map[string]string{
 		"auto.create.topics.enable":      "true",
 		"authorizer.class.name":          "org.apache.kafka.metadata.authorizer.StandardAuthorizer",

@@ -149,7 +149,6 @@ func TestSecurity(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a real broker")
 	}
-	t.Parallel()
 	s := startSecureCluster(t)
 	for name, run := range map[string]func(*testing.T, *secureCluster){
 		"logins": realLogins, "refusals": realRefusals, "reauthentication": realReauthentication, "rotation": realRotation,
@@ -305,6 +304,7 @@ func realReauthentication(t *testing.T, s *secureCluster) {
 		}
 		sent += 10
 	}
+	round() // The first token may be issued seconds into this round on a busy machine.
 	for end := time.Now().Add(2*loginLife + time.Second); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		round()
 	}
