@@ -14,8 +14,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -141,7 +141,7 @@ func sqlObjects(t *testing.T) (names []string) {
 	t.Helper()
 	for _, preset := range settings.Presets() {
 		mapping, _ := settings.LookupPreset(preset)
-		use := schema.Use{Order: rows.Order{ByKey: true, Halt: true, ByPriority: mapping.Priority != ""}, Retention: &rows.Retention{}}
+		use := schema.Use{Order: sqlstore.Order{ByKey: true, Halt: true, ByPriority: mapping.Priority != ""}, Retention: &sqlstore.Retention{}}
 		ddl, err := schema.Print(preset, outbox.Table{Schema: "public", Name: "outbox"}, "relay", use)
 		require.NoError(t, err)
 		names = append(names, captures("index "+preset+" ", `CREATE INDEX "(\w+)"`, ddl)...)

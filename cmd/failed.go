@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/relayfleet/relayfleet/relay"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/replay"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -111,7 +111,7 @@ func newFailedShow() *cobra.Command {
 	return c
 }
 
-func (f *selectionFlags) find(ctx context.Context, payloads bool) ([]rows.FailedRow, error) {
+func (f *selectionFlags) find(ctx context.Context, payloads bool) ([]sqlstore.FailedRow, error) {
 	s, selection, err := f.load()
 	if err != nil {
 		return nil, err

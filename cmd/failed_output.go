@@ -12,10 +12,10 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
-func writeJSON(w io.Writer, found []rows.FailedRow) error {
+func writeJSON(w io.Writer, found []sqlstore.FailedRow) error {
 	type event struct {
 		ID       string     `json:"id"`
 		Event    *string    `json:"event,omitempty"`
@@ -37,7 +37,7 @@ func writeJSON(w io.Writer, found []rows.FailedRow) error {
 	return encoder.Encode(all)
 }
 
-func writeList(w io.Writer, found []rows.FailedRow) error {
+func writeList(w io.Writer, found []sqlstore.FailedRow) error {
 	if len(found) == 0 {
 		_, err := fmt.Fprintln(w, "no FAILED event found")
 		return err
@@ -50,7 +50,7 @@ func writeList(w io.Writer, found []rows.FailedRow) error {
 	return table.Flush()
 }
 
-func writeOne(w io.Writer, row rows.FailedRow, payload bool) error {
+func writeOne(w io.Writer, row sqlstore.FailedRow, payload bool) error {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, line := range [][2]string{
 		{"id", printable(row.ID)},

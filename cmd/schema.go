@@ -12,8 +12,8 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay"
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -31,9 +31,9 @@ func newSchemaPrint() *cobra.Command {
 		Short: "Prints the table of a preset, its indexes and its grants; needs no database",
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			use := schema.Use{Order: rows.Order{ByKey: byKey, Halt: byKey, ByPriority: byPriority}}
+			use := schema.Use{Order: sqlstore.Order{ByKey: byKey, Halt: byKey, ByPriority: byPriority}}
 			if retention {
-				use.Retention = &rows.Retention{}
+				use.Retention = &sqlstore.Retention{}
 			}
 			text, err := presetDDL(preset, table, role, use)
 			if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/relayfleet/relayfleet/relay"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -43,7 +43,7 @@ func newSchemaStatements() *cobra.Command {
 	return c
 }
 
-func writeStatements(w io.Writer, all []rows.Statement) error {
+func writeStatements(w io.Writer, all []sqlstore.Statement) error {
 	var text strings.Builder
 	for _, s := range all {
 		fmt.Fprintf(&text, "-- == %s ==\n", s.Name)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -33,18 +34,18 @@ func clientName(name string) string {
 	return "relayfleet " + name
 }
 
-func orderOf(s settings.Settings) rows.Order {
-	return rows.Order{
+func orderOf(s settings.Settings) sqlstore.Order {
+	return sqlstore.Order{
 		ByKey: s.Ordering.Mode == settings.OrderKey, Halt: s.Ordering.OnFailed == settings.Halt,
 		ByPriority: s.Priority.Enabled, OldestPercent: s.Priority.OldestPercent,
 	}
 }
 
-func retentionOf(r settings.Retention) *rows.Retention {
+func retentionOf(r settings.Retention) *sqlstore.Retention {
 	if r.Policy != settings.RetentionDelete {
 		return nil
 	}
-	return &rows.Retention{Window: time.Duration(r.SentSeconds) * time.Second, Statuses: r.Statuses}
+	return &sqlstore.Retention{Window: time.Duration(r.SentSeconds) * time.Second, Statuses: r.Statuses}
 }
 
 func storeConfig(s settings.Settings, m outbox.Mapping) rows.Config {

@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/report"
@@ -14,7 +14,7 @@ import (
 func Diagnose(d pipeline.Dependency, err error) pipeline.Cause {
 	if d != pipeline.Broker {
 		problem := outbox.Classify(err)
-		return pipeline.Cause{Code: report.Code(problem.Code), Details: problem.Details, Overload: problem.Overload, Splittable: rows.SmallerBatchMayWork(err)}
+		return pipeline.Cause{Code: report.Code(problem.Code), Details: problem.Details, Overload: problem.Overload, Splittable: sqlstore.SmallerBatchMayWork(err)}
 	}
 	if problem, ok := errors.AsType[*publish.Problem](err); ok {
 		return pipeline.Cause{Code: report.Code(problem.Code), Details: problem.Details}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/replay"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -35,7 +36,7 @@ func OpenReplay(s settings.Settings, r settings.Replay, onRetry func(error)) (ru
 	}
 	return replay.New(replay.Config{
 		Store: store,
-		Replay: rows.Replay{
+		Replay: sqlstore.Replay{
 			Selection: SelectionOf(r), Request: r.Request(s.Fleet), Reason: r.Reason, RequestedBy: r.RequestedBy,
 		},
 		Limit: r.Selection.EffectiveLimit(), RowsPerSecond: r.EffectiveRate(), Execute: r.Execute, OnRetry: onRetry,
@@ -60,9 +61,9 @@ func openRows(s settings.Settings, timeout time.Duration) (*rows.Store, func(), 
 }
 
 // SelectionOf returns the row filter of a replay.
-func SelectionOf(r settings.Replay) rows.Selection {
+func SelectionOf(r settings.Replay) sqlstore.Selection {
 	s := r.Selection
-	selection := rows.Selection{Before: s.FailedBefore, ErrorPattern: s.ErrorPattern, Republish: r.Republish}
+	selection := sqlstore.Selection{Before: s.FailedBefore, ErrorPattern: s.ErrorPattern, Republish: r.Republish}
 	if len(s.IDs) > 0 {
 		selection.IDs = s.IDs
 	}

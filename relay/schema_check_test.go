@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -25,7 +25,7 @@ func TestOpenChecker(t *testing.T) {
 	checker, end, err := OpenChecker(parse(t, "retention: {policy: Delete}\nordering: {mode: Key}\n"), "")
 	require.NoError(t, err)
 	defer end()
-	require.Contains(t, checker.Grants("relay", rows.Sequence{}), "GRANT DELETE")
+	require.Contains(t, checker.Grants("relay", sqlstore.Sequence{}), "GRANT DELETE")
 	_, _, err = OpenChecker(settings.Settings{Mapping: settings.Mapping{Preset: "Other"}}, "")
 	require.Error(t, err)
 }

@@ -12,6 +12,7 @@ type mutation struct {
 const (
 	relay    = "relay"
 	pipeline = "relay/pipeline"
+	sqlstore = "relay/outbox/sqlstore"
 	store    = "relay/outbox/rows"
 
 	andIsDue = "\n      AND {{template \"dueAt\" .}} <= statement_timestamp()"
@@ -201,12 +202,12 @@ var mutations = []mutation{
 	},
 	{
 		"a changed table that is not noticed",
-		overlay.Change{File: store + "/table_change.go", Old: `transaction.Queue(v.sql, v.value)`, New: `transaction.Queue(v.sql, "")`},
+		overlay.Change{File: sqlstore + "/table_change.go", Old: `transaction.Queue(v.sql, v.value)`, New: `transaction.Queue(v.sql, "")`},
 		test{store, "TestTableChangesUnderLoad/text_becomes_bytea"},
 	},
 	{
 		"statements that reach into child tables",
-		overlay.Change{File: store + "/sql_expressions.go", Old: `return "ONLY " + table.SQL()`, New: `return table.SQL()`},
+		overlay.Change{File: sqlstore + "/sql_expressions.go", Old: `return "ONLY " + table.SQL()`, New: `return table.SQL()`},
 		test{store, "TestRowsOfChildTablesAreLeftAlone"},
 	},
 	{

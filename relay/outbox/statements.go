@@ -19,8 +19,12 @@ type Statement struct{ Name, SQL string }
 type Templates struct{ files *template.Template }
 
 // ParseTemplates parses embedded files. Like rendering, it panics on an error, which only a bug can cause.
-func ParseTemplates(files fs.FS) Templates {
-	return Templates{template.Must(template.New("").Option("missingkey=error").ParseFS(files, "sql/*.sql"))}
+func ParseTemplates(folders ...fs.FS) Templates {
+	all := template.New("").Option("missingkey=error")
+	for _, files := range folders {
+		template.Must(all.ParseFS(files, "sql/*.sql"))
+	}
+	return Templates{all}
 }
 
 // Render returns the text to send. It starts at the tag, because pg_stat_activity keeps only 1,024 bytes.

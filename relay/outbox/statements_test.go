@@ -18,6 +18,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -26,7 +27,7 @@ func statementsByFolder() map[string][]outbox.Statement {
 	return map[string][]outbox.Statement{
 		".":         outbox.Statements(outbox.Config{}, "outbox"),
 		"ownership": ownership.Statements(),
-		"schema":    schema.Statements(store, rows.Layout{}),
+		"schema":    schema.Statements(store, sqlstore.Layout{}),
 	}
 }
 

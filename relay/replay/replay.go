@@ -11,7 +11,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -27,16 +27,16 @@ const (
 
 // Store is the part of rows.Store that a replay uses.
 type Store interface {
-	Begin(ctx context.Context, r rows.Replay) (done int64, err error)
-	Remaining(ctx context.Context, r rows.Replay, limit int64) (int64, error)
-	Find(ctx context.Context, r rows.Replay, limit int64) ([]rows.Key, error)
-	Replay(ctx context.Context, r rows.Replay, keys []rows.Key) ([]rows.Key, error)
+	Begin(ctx context.Context, r sqlstore.Replay) (done int64, err error)
+	Remaining(ctx context.Context, r sqlstore.Replay, limit int64) (int64, error)
+	Find(ctx context.Context, r sqlstore.Replay, limit int64) ([]sqlstore.Key, error)
+	Replay(ctx context.Context, r sqlstore.Replay, keys []sqlstore.Key) ([]sqlstore.Key, error)
 }
 
 // Config describes one replay.
 type Config struct {
 	Store  Store
-	Replay rows.Replay
+	Replay sqlstore.Replay
 	// Limit is how many rows at most, those of earlier runs included.
 	Limit         int64
 	RowsPerSecond int
@@ -74,13 +74,13 @@ func (r *Run) Progress() report.Replay {
 	return p
 }
 
-// UntilDone retries Once with backoff. Its error is that of ctx, or rows.ErrNoFailed.
+// UntilDone retries Once with backoff. Its error is that of ctx, or sqlstore.ErrNoFailed.
 func (r *Run) UntilDone(ctx context.Context) error {
 	for wait := firstWait; ; wait = min(2*wait, maxWait) {
 		before := r.replayed()
 		err := r.Once(ctx)
 		switch {
-		case err == nil || errors.Is(err, rows.ErrNoFailed):
+		case err == nil || errors.Is(err, sqlstore.ErrNoFailed):
 			return err
 		case ctx.Err() != nil:
 			return ctx.Err()
@@ -133,7 +133,7 @@ func (r *Run) Once(ctx context.Context) error {
 	return nil
 }
 
-func (r *Run) replayPage(ctx context.Context, page []rows.Key) (moved int64, err error) {
+func (r *Run) replayPage(ctx context.Context, page []sqlstore.Key) (moved int64, err error) {
 	for batch := range slices.Chunk(page, r.limiter.Burst()) {
 		if err := r.limiter.WaitN(ctx, len(batch)); err != nil {
 			return moved, fmt.Errorf("wait for the next batch: %w", err)
@@ -150,7 +150,7 @@ func (r *Run) replayPage(ctx context.Context, page []rows.Key) (moved int64, err
 }
 
 // recordStart includes earlier runs. Selected never falls: rows that stop matching count as skipped.
-func (r *Run) recordStart(done, remaining int64, page []rows.Key) {
+func (r *Run) recordStart(done, remaining int64, page []sqlstore.Key) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	p := &r.mu.progress

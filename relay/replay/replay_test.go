@@ -17,6 +17,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/replay"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -55,8 +56,8 @@ func store(t *testing.T, d database.Database) *rows.Store {
 
 func config(s replay.Store) replay.Config {
 	return replay.Config{
-		Store: s, Limit: 1000, RowsPerSecond: 100_000, Execute: true, Replay: rows.Replay{
-			Selection: rows.Selection{Before: time.Now().Add(-time.Second)}, Request: []byte("a request"), Reason: "mended", RequestedBy: "somebody",
+		Store: s, Limit: 1000, RowsPerSecond: 100_000, Execute: true, Replay: sqlstore.Replay{
+			Selection: sqlstore.Selection{Before: time.Now().Add(-time.Second)}, Request: []byte("a request"), Reason: "mended", RequestedBy: "somebody",
 		},
 	}
 }
@@ -72,11 +73,11 @@ type crashingStore struct {
 	size int
 }
 
-func (m *crashingStore) Find(ctx context.Context, r rows.Replay, limit int64) ([]rows.Key, error) {
+func (m *crashingStore) Find(ctx context.Context, r sqlstore.Replay, limit int64) ([]sqlstore.Key, error) {
 	return m.Store.Find(ctx, r, min(limit, int64(m.size)))
 }
 
-func (m *crashingStore) Replay(ctx context.Context, r rows.Replay, keys []rows.Key) ([]rows.Key, error) {
+func (m *crashingStore) Replay(ctx context.Context, r sqlstore.Replay, keys []sqlstore.Key) ([]sqlstore.Key, error) {
 	m.left--
 	if m.left < 0 && !m.after {
 		return nil, errDied
@@ -183,17 +184,17 @@ type memoryStore struct {
 	now  []time.Time
 }
 
-func (f *memoryStore) Begin(context.Context, rows.Replay) (int64, error) { return 0, nil }
+func (f *memoryStore) Begin(context.Context, sqlstore.Replay) (int64, error) { return 0, nil }
 
-func (f *memoryStore) Remaining(_ context.Context, _ rows.Replay, limit int64) (int64, error) {
+func (f *memoryStore) Remaining(_ context.Context, _ sqlstore.Replay, limit int64) (int64, error) {
 	return min(int64(f.rows), limit), nil
 }
 
-func (f *memoryStore) Find(_ context.Context, _ rows.Replay, limit int64) ([]rows.Key, error) {
-	return make([]rows.Key, min(int64(f.rows), limit)), nil
+func (f *memoryStore) Find(_ context.Context, _ sqlstore.Replay, limit int64) ([]sqlstore.Key, error) {
+	return make([]sqlstore.Key, min(int64(f.rows), limit)), nil
 }
 
-func (f *memoryStore) Replay(_ context.Context, _ rows.Replay, keys []rows.Key) ([]rows.Key, error) {
+func (f *memoryStore) Replay(_ context.Context, _ sqlstore.Replay, keys []sqlstore.Key) ([]sqlstore.Key, error) {
 	f.rows -= len(keys)
 	f.now = append(f.now, time.Now())
 	return keys[len(keys)/10:], nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/hack/broker/kafka"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -56,14 +57,14 @@ var keyDistributions = []keyDistribution{
 
 type mode struct {
 	name     string
-	order    rows.Order
+	order    sqlstore.Order
 	ordering settings.Ordering
 }
 
 var modes = []mode{
 	{name: "any order"},
 	{
-		name: "by key", order: rows.Order{ByKey: true, Halt: true},
+		name: "by key", order: sqlstore.Order{ByKey: true, Halt: true},
 		ordering: settings.Ordering{Mode: settings.OrderKey, OnFailed: settings.Halt},
 	},
 }

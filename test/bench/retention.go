@@ -11,6 +11,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/hack/service"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -58,7 +59,7 @@ func (s *services) createAged(ctx context.Context) error {
 	if err := s.createOutbox(ctx); err != nil {
 		return err
 	}
-	index := rows.RetentionIndex(outboxTable, settings.PresetRelayfleet.Mapping(), rows.Retention{}).Create
+	index := rows.RetentionIndex(outboxTable, settings.PresetRelayfleet.Mapping(), sqlstore.Retention{}).Create
 	if err := s.exec(ctx, index, "GRANT DELETE ON outbox TO "+relayRole); err != nil {
 		return err
 	}
@@ -95,7 +96,7 @@ func (b *bench) aroundDelete(ctx context.Context, s *services) error {
 			batches.Add(1)
 		}
 	})
-	if stop, err = s.startWithoutBroker(ctx, events, rows.Config{Retention: &rows.Retention{Window: keepFor}}); err != nil {
+	if stop, err = s.startWithoutBroker(ctx, events, rows.Config{Retention: &sqlstore.Retention{Window: keepFor}}); err != nil {
 		return err
 	}
 	defer stop()

@@ -12,6 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/service"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/load"
 	"github.com/relayfleet/relayfleet/test/relays"
@@ -78,7 +79,7 @@ func (s *System) provision(ctx context.Context, f *Fleet) error {
 		return err
 	}
 	// Without these indexes, ordered claims take seconds as soon as there is a backlog.
-	for _, index := range rows.OrderIndexes(f.Tables.Outbox(), settings.PresetRelayfleet.Mapping(), rows.Order{ByKey: f.Ordered, Halt: true}) {
+	for _, index := range rows.OrderIndexes(f.Tables.Outbox(), settings.PresetRelayfleet.Mapping(), sqlstore.Order{ByKey: f.Ordered, Halt: true}) {
 		if _, err := s.Owner.Exec(ctx, index.Create); err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/load"
@@ -69,7 +70,7 @@ func TestLockedRowDoesNotBlockItsBatch(t *testing.T) {
 			f.lease = soon
 			f.settings.LeaseDurationSeconds = int(f.lease.Seconds())
 			f.settings.Ordering.Mode = mode
-			for _, index := range rows.OrderIndexes(f.tables.Outbox(), settings.PresetRelayfleet.Mapping(), rows.Order{ByKey: mode == settings.OrderKey, Halt: true}) {
+			for _, index := range rows.OrderIndexes(f.tables.Outbox(), settings.PresetRelayfleet.Mapping(), sqlstore.Order{ByKey: mode == settings.OrderKey, Halt: true}) {
 				f.exec(index.Create)
 			}
 			f.consume()

@@ -13,6 +13,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/load"
 )
@@ -76,7 +77,7 @@ func newOrdered(t *testing.T, onFailed settings.OnFailed) *ordered {
 	o.settings.Ordering = settings.Ordering{Mode: settings.OrderKey, OnFailed: onFailed}
 	o.settings.BatchSize = 40
 	o.settings.Retry = settings.Retry{MaxAttempts: 1000, BackoffSeconds: 1, MaxBackoffSeconds: 2}
-	for _, index := range rows.OrderIndexes(o.tables.Outbox(), settings.PresetRelayfleet.Mapping(), rows.Order{ByKey: true, Halt: o.halt}) {
+	for _, index := range rows.OrderIndexes(o.tables.Outbox(), settings.PresetRelayfleet.Mapping(), sqlstore.Order{ByKey: true, Halt: o.halt}) {
 		o.exec(index.Create)
 	}
 	for range 4 {
@@ -217,8 +218,8 @@ func (o *ordered) replayFailed(store *rows.Store) {
 	if err != nil {
 		return // The final check finds any rows that stay FAILED.
 	}
-	var failed []rows.Key
-	var key rows.Key
+	var failed []sqlstore.Key
+	var key sqlstore.Key
 	var by time.Time
 	_, err = pgx.ForEachRow(found, []any{&key.ID, &key.Partition, &by}, func() error {
 		failed = append(failed, key)
@@ -228,7 +229,7 @@ func (o *ordered) replayFailed(store *rows.Store) {
 		return
 	}
 	// A new request each time, so that an event that fails again is replayed again.
-	r := rows.Replay{Selection: rows.Selection{Before: by}, Request: []byte(by.String()), Reason: "repaired", RequestedBy: "the test"}
+	r := sqlstore.Replay{Selection: sqlstore.Selection{Before: by}, Request: []byte(by.String()), Reason: "repaired", RequestedBy: "the test"}
 	if replayed, err := store.Replay(context.Background(), r, failed); err == nil {
 		o.replayed += len(replayed)
 	}

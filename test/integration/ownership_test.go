@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -88,7 +89,7 @@ func TestPreviousAndNewConfigurationNeverClaimTogether(t *testing.T) {
 	f := newFleet(t)
 	f.recordClaims()
 	f.consume()
-	for _, index := range rows.OrderIndexes(f.tables.Outbox(), settings.PresetRelayfleet.Mapping(), rows.Order{ByKey: true, Halt: true}) {
+	for _, index := range rows.OrderIndexes(f.tables.Outbox(), settings.PresetRelayfleet.Mapping(), sqlstore.Order{ByKey: true, Halt: true}) {
 		f.exec(index.Create)
 	}
 	stop := f.produceSteadily(500)

@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/load"
@@ -27,7 +28,7 @@ func TestPartitionsThatAreAddedUnderLoad(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.settings.Ordering = settings.Ordering{Mode: settings.OrderKey}
-	for _, index := range rows.OrderIndexes(f.tables.Outbox(), settings.PresetRelayfleet.Mapping(), rows.Order{ByKey: true, Halt: true}) {
+	for _, index := range rows.OrderIndexes(f.tables.Outbox(), settings.PresetRelayfleet.Mapping(), sqlstore.Order{ByKey: true, Halt: true}) {
 		f.exec(index.Create)
 	}
 	f.consume()

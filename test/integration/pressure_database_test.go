@@ -14,6 +14,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/hack/database/postgres"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/load"
@@ -35,7 +36,7 @@ func TestPressureOfAMillionFailedRows(t *testing.T) {
 	}
 
 	f.exec("GRANT DELETE ON outbox TO " + f.role)
-	f.exec(rows.RetentionIndex(f.tables.Outbox(), settings.PresetRelayfleet.Mapping(), rows.Retention{}).Create)
+	f.exec(rows.RetentionIndex(f.tables.Outbox(), settings.PresetRelayfleet.Mapping(), sqlstore.Retention{}).Create)
 	f.exec("UPDATE outbox SET sent_at = sent_at - interval '1 hour' WHERE status = 'SENT'")
 	f.settings.Retention = settings.Retention{Policy: settings.RetentionDelete, SentSeconds: 60}
 	f.start()

@@ -15,6 +15,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/broker/admin"
 	"github.com/relayfleet/relayfleet/hack/database/postgres"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/load"
@@ -33,7 +34,7 @@ func newPressureFleetOn(t *testing.T, server *postgres.Server) *fleet {
 	f := newFleetOn(t, server)
 	f.settings.BatchSize, f.settings.MaxBytesInFlight = 500, 32*mebibyte
 	f.memory = memoryFor(f.settings.MaxBytesInFlight)
-	for _, o := range []rows.Order{{ByKey: true, Halt: true}, {ByPriority: true}} {
+	for _, o := range []sqlstore.Order{{ByKey: true, Halt: true}, {ByPriority: true}} {
 		for _, index := range rows.OrderIndexes(f.tables.Outbox(), settings.PresetRelayfleet.Mapping(), o) {
 			f.exec(index.Create)
 		}

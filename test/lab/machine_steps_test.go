@@ -14,7 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // Each step applies the same action to the table and to the model.
@@ -343,12 +343,12 @@ func (m *machine) replaySelected(r *rapid.T, h *simRelay, replay uint, asked []*
 			want = append(want, key)
 		}
 	}
-	named := make([]rows.Key, len(keys))
+	named := make([]sqlstore.Key, len(keys))
 	for i, key := range keys {
 		named[i].ID = key
 	}
-	replayed, err := h.store.Replay(m.t.Context(), rows.Replay{
-		Selection: rows.Selection{Before: time.Now().Add(time.Hour)}, Request: []byte{byte(replay)}, Reason: "fixed", RequestedBy: "the history",
+	replayed, err := h.store.Replay(m.t.Context(), sqlstore.Replay{
+		Selection: sqlstore.Selection{Before: time.Now().Add(time.Hour)}, Request: []byte{byte(replay)}, Reason: "fixed", RequestedBy: "the history",
 	}, named)
 	require.NoError(r, err)
 	var got []string

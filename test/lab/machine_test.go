@@ -16,6 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // Three relays take random steps (see machine.run) on one table and on an in-memory model. The numbers refer to
@@ -58,7 +59,7 @@ func (c *held) owns(w *row) bool { return w.isLeased() && w.owner == c }
 type simRelay struct {
 	store *rows.Store
 	table *ownership.Ownership
-	order rows.Order
+	order sqlstore.Order
 	// config hash must be equal among relays that claim together.
 	configHash uint32
 	// owns is true while the relay owns the table.
@@ -77,7 +78,7 @@ type machine struct {
 	model
 	*replicatedTable
 	t      *testing.T
-	order  rows.Order
+	order  sqlstore.Order
 	relays []*simRelay
 }
 
@@ -93,13 +94,13 @@ func newMachine(t *testing.T, r *rapid.T, g *replicatedTable) *machine {
 }
 
 // orders returns the table's ordering modes. Ordering by key has a different config hash.
-func (m *machine) orders() []rows.Order {
-	orders := []rows.Order{{}}
+func (m *machine) orders() []sqlstore.Order {
+	orders := []sqlstore.Order{{}}
 	if m.Mapping.Priority != "" {
-		orders = append(orders, rows.Order{ByPriority: true, OldestPercent: 25})
+		orders = append(orders, sqlstore.Order{ByPriority: true, OldestPercent: 25})
 	}
 	if m.hasSequence() {
-		orders = append(orders, rows.Order{ByKey: true, Halt: true})
+		orders = append(orders, sqlstore.Order{ByKey: true, Halt: true})
 	}
 	return orders
 }
@@ -107,8 +108,8 @@ func (m *machine) orders() []rows.Order {
 // hasSequence reports whether a column records the order of insertion.
 func (m *machine) hasSequence() bool { return m.Mapping.Order() != m.Mapping.EventID }
 
-func (m *machine) newRelay(o rows.Order) *simRelay {
-	config := rows.Config{Table: m.Table, Mapping: m.Mapping, Lease: lease, Order: o, Retention: &rows.Retention{Window: retention}}
+func (m *machine) newRelay(o sqlstore.Order) *simRelay {
+	config := rows.Config{Table: m.Table, Mapping: m.Mapping, Lease: lease, Order: o, Retention: &sqlstore.Retention{Window: retention}}
 	h := &simRelay{order: o, configHash: config.ConfigHash()}
 	h.table = ownership.New(m.db, ownership.Config{Table: m.Table, Fleet: 1, ConfigHash: h.configHash, Claims: config.ClaimedUntil})
 	config.QueueOwnershipCheck = h.table.QueueCheck
@@ -199,7 +200,7 @@ func (m *machine) drain(r *rapid.T) {
 		quote(m.Mapping.NextAttemptAt), quote(m.Mapping.Status), m.Mapping.Ready))
 	m.endRelays()
 	m.awaitOwnerSessions(r)
-	last := m.newRelay(rows.Order{})
+	last := m.newRelay(sqlstore.Order{})
 	m.relays = []*simRelay{last}
 	require.True(r, m.mayClaim(r, last), "no other relay owns the table")
 	m.finish(r, last)
@@ -272,7 +273,7 @@ func (g *replicatedTable) tables() []outbox.Table {
 	if g.Mapping.Failed == "" { // There is nothing to replay.
 		return []outbox.Table{g.Table}
 	}
-	return []outbox.Table{g.Table, rows.AuditTable(g.Table)}
+	return []outbox.Table{g.Table, sqlstore.AuditTable(g.Table)}
 }
 
 func standbyOf(table outbox.Table) string {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // model is the expected state of the outbox. Its times are step numbers.
@@ -87,12 +87,12 @@ func (m *model) now() int {
 }
 
 // blocksKey reports whether w blocks the later events of its key.
-func blocksKey(o rows.Order, w *row) bool {
+func blocksKey(o sqlstore.Order, w *row) bool {
 	return o.ByKey && (w.isUnresolved() || o.Halt && w.status == failed)
 }
 
 // queue returns the rows that an ordinary claim may take, oldest first.
-func (m *model) queue(o rows.Order) (queue []*row) {
+func (m *model) queue(o sqlstore.Order) (queue []*row) {
 	blocked := map[string]bool{}
 	for _, w := range m.rows {
 		switch {
@@ -107,7 +107,7 @@ func (m *model) queue(o rows.Order) (queue []*row) {
 }
 
 // claim returns the rows that an ordinary claim takes if no watermark hides any.
-func (m *model) claim(o rows.Order, limit int) []*row {
+func (m *model) claim(o sqlstore.Order, limit int) []*row {
 	queue := m.queue(o)
 	if o.ByPriority {
 		aged := min(len(queue), max(1, limit*o.OldestPercent/100))
@@ -117,7 +117,7 @@ func (m *model) claim(o rows.Order, limit int) []*row {
 }
 
 // claimSuspectedPoison returns only rows with the most attempts, and halves the batch with each attempt.
-func (m *model) claimSuspectedPoison(o rows.Order, limit int) []*row {
+func (m *model) claimSuspectedPoison(o sqlstore.Order, limit int) []*row {
 	var poison []*row
 	blocked := map[string]bool{}
 	most := 0

@@ -17,6 +17,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -58,7 +59,7 @@ func childRelay(ctx context.Context) error {
 	}
 	defer db.Close()
 	m, _ := settings.LookupPreset(s.Setup.Preset)
-	store, err := rows.New(db, rows.Config{Table: s.Table, Mapping: m, Lease: shortLease, Order: rows.Order{ByKey: s.Setup.Ordered}})
+	store, err := rows.New(db, rows.Config{Table: s.Table, Mapping: m, Lease: shortLease, Order: sqlstore.Order{ByKey: s.Setup.Ordered}})
 	if err != nil {
 		return err
 	}

@@ -9,27 +9,20 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
-
-// backlogCap is where counting stops: 10,000 rows are counted in milliseconds.
-const backlogCap = 10_000
 
 // Backlog measures the table; backlog.sql has the limits. With ordering by key it also counts blocked rows.
 func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
 	var backlog event.Backlog
-	err := s.withConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *statements) (err error) {
-		if backlog, err = queryOne(ctx, s, conn, scanBacklog, stmts.get("backlog"), nil); err != nil {
+	err := s.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) (err error) {
+		if backlog, err = sqlstore.QueryOne(ctx, s.Table, conn, scanBacklog, stmts.Get("backlog"), nil); err != nil {
 			return err
 		}
-		capacity, err := queryOne(ctx, s, conn, pgx.RowToStructByName[capacity], stmts.get("backlog_capacity"), nil)
-		if err != nil {
+		if err := s.AddCapacity(ctx, conn, stmts, &backlog); err != nil || !s.config.Order.ByKey {
 			return err
 		}
-		backlog.TableBytes, backlog.SpareConnections = capacity.TableBytes, capacity.SpareConnections
-		if !stmts.order.ByKey {
-			return nil
-		}
-		keys, err := queryOne(ctx, s, conn, pgx.RowToStructByName[orderedBacklog], stmts.get("backlog_ordered"), nil)
+		keys, err := sqlstore.QueryOne(ctx, s.Table, conn, pgx.RowToStructByName[orderedBacklog], stmts.Get("backlog_ordered"), nil)
 		switch problem := outbox.Classify(err); {
 		case problem == nil:
 			keys.subtractBlocked(&backlog)
@@ -44,18 +37,15 @@ func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
 	return backlog, nil
 }
 
-// capacity is what backlog_capacity.sql returns.
-type capacity struct{ TableBytes, SpareConnections int64 }
-
 func scanBacklog(row pgx.CollectableRow) (event.Backlog, error) {
-	b := event.Backlog{Cap: backlogCap}
+	b := event.Backlog{Cap: sqlstore.BacklogCap}
 	var eligible, unsent pgtype.Timestamptz
-	err := columns{
+	err := sqlstore.Columns{
 		"sampled_at": &b.SampledAt, "oldest_eligible": &eligible, "oldest_unsent": &unsent, "eligible": &b.Eligible,
 		"in_flight": &b.InFlight, "expired_leases": &b.ExpiredLeases, "failed": &b.Failed, "inserted": &b.Inserted,
-	}.scan(row)
-	b.OldestEligible = age(b.SampledAt, eligible)
-	b.OldestUnsent = age(b.SampledAt, unsent)
+	}.Scan(row)
+	b.OldestEligible = sqlstore.Age(b.SampledAt, eligible)
+	b.OldestUnsent = sqlstore.Age(b.SampledAt, unsent)
 	return b, err
 }
 
@@ -68,5 +58,5 @@ type orderedBacklog struct {
 func (k orderedBacklog) subtractBlocked(b *event.Backlog) {
 	b.Blocked, b.ActiveKeys = k.Blocked, &k.ActiveKeys
 	b.Eligible = max(b.Eligible-k.Blocked, k.DueKeys)
-	b.OldestEligible = age(b.SampledAt, k.OldestEligible)
+	b.OldestEligible = sqlstore.Age(b.SampledAt, k.OldestEligible)
 }

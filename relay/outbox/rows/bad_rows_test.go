@@ -12,12 +12,13 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // docs/guides/tables.md: varchar is as good as text. The reason for a failed poison event must fit the column, or
 // the statement would block the other rows.
 func TestAShortColumnForErrorsHoldsUpNoSuspect(t *testing.T) {
-	d := openOrdered(t, rows.Order{})
+	d := openOrdered(t, sqlstore.Order{})
 	database.Exec(t, d.Owner, "ALTER TABLE outbox ALTER last_error TYPE varchar(100)")
 	poison, other := d.put(t, nil, -2000), d.put(t, nil, -1000)
 	database.Exec(t, d.Owner, `UPDATE outbox SET status = 'INPROGRESS', generation = 10, attempts = 10, lease_until = now(),
@@ -32,7 +33,7 @@ func TestAShortColumnForErrorsHoldsUpNoSuspect(t *testing.T) {
 
 // An event that is rejected for months can reach the maximum of a smallint.
 func TestAttemptsOverflowDoesNotBlockClaims(t *testing.T) {
-	d := openOrdered(t, rows.Order{})
+	d := openOrdered(t, sqlstore.Order{})
 	database.Exec(t, d.Owner, "ALTER TABLE outbox ALTER attempts TYPE smallint")
 	refused, other := d.put(t, nil, -2000), d.put(t, nil, -1000)
 	database.Exec(t, d.Owner, "UPDATE outbox SET attempts = 32767 WHERE id = $1", refused)
@@ -48,7 +49,7 @@ func TestRowThatRejectsUpdatesDoesNotBlockOthers(t *testing.T) {
 		"by a custom error code":      fmt.Sprintf(trigger, "IF octet_length(NEW.payload) > 10 THEN RAISE 'too large' USING ERRCODE = '45000'; END IF"),
 	} {
 		t.Run(name, func(t *testing.T) {
-			d := openOrdered(t, rows.Order{})
+			d := openOrdered(t, sqlstore.Order{})
 			database.Exec(t, d.Owner, "INSERT INTO outbox (event_id, payload, next_attempt_at) VALUES (gen_random_uuid(), 'a large one', now() - interval '1 minute')")
 			database.Exec(t, d.Owner, refusal)
 			other := d.put(t, nil, -1000)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // claim identifies the rows of a batch, one entry per event. Ids are text, whatever their type in the table.
@@ -36,7 +37,9 @@ type claim struct {
 	tableOID string
 }
 
-func (c *claim) key(row int) Key { return Key{c.ids[row], c.partitions[row]} }
+func (c *claim) key(row int) sqlstore.Key {
+	return sqlstore.Key{ID: c.ids[row], Partition: c.partitions[row]}
+}
 
 // claimedRow is a row of a claim statement's result.
 type claimedRow struct {
@@ -59,36 +62,24 @@ func (s *Store) Claim(ctx context.Context, request event.ClaimRequest) (event.Ba
 		return event.Batch{}, fmt.Errorf("claim: %d rows are not a positive number", request.Rows)
 	}
 	var batch event.Batch
-	detachedCtx := context.WithoutCancel(ctx)
-	err := retryOn(errUnchecked, func() error {
-		if err := s.recheck(detachedCtx); err != nil {
+	err := s.WithCheckedTable(context.WithoutCancel(ctx), func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) (err error) {
+		if err := s.beforeClaim(ctx, conn, stmts); err != nil {
 			return err
 		}
-		return s.withConnection(detachedCtx, func(ctx context.Context, conn *pgxpool.Conn, stmts *statements) (err error) {
-			if err := s.beforeClaim(ctx, conn, stmts); err != nil {
-				return err
-			}
-			batch, err = s.claim(ctx, conn, stmts, request)
-			return err
-		})
+		batch, err = s.claim(ctx, conn, stmts, request)
+		return err
 	})
 	return batch, s.recordError(ctx, claiming, err)
 }
 
-func (s *Store) beforeClaim(ctx context.Context, conn *pgxpool.Conn, stmts *statements) error {
+func (s *Store) beforeClaim(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) error {
 	if err := s.recoverLost(ctx, conn, stmts); err != nil {
 		return fmt.Errorf("give back a claim whose answer was lost: %w", err)
 	}
-	switch {
-	case s.unchecked.Load():
-		return errUnchecked
-	case stmts.orderProblem != nil:
-		return stmts.orderProblem
-	}
-	return nil
+	return s.MayClaim(stmts)
 }
 
-func (s *Store) claim(ctx context.Context, conn *pgxpool.Conn, stmts *statements, request event.ClaimRequest) (event.Batch, error) {
+func (s *Store) claim(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, request event.ClaimRequest) (event.Batch, error) {
 	attempt := s.newPendingClaim(request)
 	err := s.take(ctx, conn, stmts, attempt)
 	if err == nil && attempt.isPartial && len(attempt.taken) == 0 {
@@ -137,7 +128,7 @@ func cannotBeRead(rows []claimedRow, err error) bool {
 	case rows[0].bytes > chunkBytes && (problem.Overload || problem.Code == outbox.Unreachable):
 		return true // It is too large to arrive within the timeout.
 	}
-	return isCausedByRow(err)
+	return sqlstore.IsCausedByRow(err)
 }
 
 func (s *Store) newPendingClaim(request event.ClaimRequest) *pendingClaim {
@@ -203,31 +194,31 @@ func (s *Store) fence(t *pendingClaim) string {
 }
 
 // take runs the claim and returns when its commit is known (I4).
-func (s *Store) take(ctx context.Context, conn *pgxpool.Conn, stmts *statements, t *pendingClaim) error {
+func (s *Store) take(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, t *pendingClaim) error {
 	plan := s.planScan(t.started)
 	t.mayScanKeys = plan.mayScanKeys && plan.scanRange == deepScan
 	t.isPartial = s.config.Order.ByKey && !t.request.SuspectedPoison && (plan.scanRange != fullScan || plan.nextKey != nil)
 	tx := &pgx.Batch{}
-	s.queueOwnershipCheck(tx)
+	s.QueueOwnershipCheck(tx)
 	if s.config.Order.ByKey {
 		// Before the claim, so that its snapshot includes the previous claim.
-		tx.Queue(stmts.get("lock_ordered").sql)
+		tx.Queue(stmts.Get("lock_ordered").SQL)
 	}
-	tx.Queue(stmts.get("claim_begin").sql).Query(columns{
+	tx.Queue(stmts.Get("claim_begin").SQL).Query(sqlstore.Columns{
 		"now": &t.now, "server_start": &t.serverStartedAt, "poison_waiting": &t.poisonWaiting, "synchronous_commit": nil,
-	}.scanOne)
+	}.ScanOne)
 	if t.request.SuspectedPoison {
 		s.queuePoisonClaim(tx, stmts, t, plan.outages)
 	} else {
-		t.queue(tx, stmts, s.config.Order.claimStatement(plan.scanRange), pgx.NamedArgs{
+		t.queue(tx, stmts, claimStatement(s.config.Order, plan.scanRange), pgx.NamedArgs{
 			"token": t.token.String(), "lease": s.config.Lease, "outages": plan.outages,
 			"due_since": orNegativeInfinity(plan.lowerBound), "start_key": plan.nextKey, "scan_keys": plan.mayScanKeys,
 		})
 	}
-	if stmts.watchesSequence {
-		tx.Queue(stmts.get("sequence_position").sql).QueryRow(func(row pgx.Row) error { return row.Scan(&t.sequencePosition) })
+	if stmts.Layout.Sequence.IsWatched() {
+		tx.Queue(stmts.Get("sequence_position").SQL).QueryRow(func(row pgx.Row) error { return row.Scan(&t.sequencePosition) })
 	}
-	if err := s.commitIfUnchanged(ctx, conn, tx, stmts.version); err != nil {
+	if err := s.CommitIfUnchanged(ctx, conn, tx, stmts); err != nil {
 		s.recordFailedScan(t, plan.scanRange, err)
 		return err
 	}
@@ -239,7 +230,7 @@ func (s *Store) take(ctx context.Context, conn *pgxpool.Conn, stmts *statements,
 }
 
 // queuePoisonClaim first fails the events that have used up their attempts.
-func (s *Store) queuePoisonClaim(tx *pgx.Batch, stmts *statements, t *pendingClaim, outages string) {
+func (s *Store) queuePoisonClaim(tx *pgx.Batch, stmts *sqlstore.Statements, t *pendingClaim, outages string) {
 	if s.config.Mapping.Counter() == "" {
 		return
 	}
@@ -251,8 +242,8 @@ func (s *Store) queuePoisonClaim(tx *pgx.Batch, stmts *statements, t *pendingCla
 		"token": t.token.String(), "isolated_token": t.isolatedToken().String(), "lease": s.config.Lease, "max_attempts": budget, "outages": outages,
 	}
 	if canFailPoison(s.config.Mapping) {
-		stmt := stmts.get("fail_poison")
-		tx.Queue(stmt.sql, stmt.args(args)...).Exec(func(tag pgconn.CommandTag) error {
+		stmt := stmts.Get("fail_poison")
+		tx.Queue(stmt.SQL, stmt.Args(args)...).Exec(func(tag pgconn.CommandTag) error {
 			t.poisonFailed = int(tag.RowsAffected())
 			return nil
 		})
@@ -265,22 +256,22 @@ func canFailPoison(m outbox.Mapping) bool {
 	return m.ClaimToken != "" && m.Attempts != "" && m.Failed != ""
 }
 
-func (t *pendingClaim) queue(tx *pgx.Batch, stmts *statements, name string, args pgx.NamedArgs) {
-	stmt := stmts.limited(name, t.request.Rows)
-	tx.Queue(stmt.sql, stmt.args(args)...).Query(func(rows pgx.Rows) error { return t.collect(name, rows) })
+func (t *pendingClaim) queue(tx *pgx.Batch, stmts *sqlstore.Statements, name string, args pgx.NamedArgs) {
+	stmt := stmts.Limited(name, t.request.Rows)
+	tx.Queue(stmt.SQL, stmt.Args(args)...).Query(func(rows pgx.Rows) error { return t.collect(name, rows) })
 }
 
 // collect reads the result of the claim statement with that name.
 func (t *pendingClaim) collect(name string, rows pgx.Rows) error {
 	var (
-		id                            textID
+		id                            sqlstore.TextID
 		generation, attempts, ordinal pgtype.Int8
 		due, nextWatermark            pgtype.Timestamptz
 		bytes                         pgtype.Int4
 		partition                     pgtype.Text
 		reclaimed                     pgtype.Bool
 	)
-	result := columns{
+	result := sqlstore.Columns{
 		"id": &id, "generation": &generation, "attempts": &attempts, "due": &due, "bytes": &bytes,
 		"partition": &partition, "watermark": &nextWatermark, "reclaimed": &reclaimed,
 	}
@@ -290,12 +281,12 @@ func (t *pendingClaim) collect(name string, rows pgx.Rows) error {
 	case "claim_ordered":
 		result["ordinal"], result["next_key"], result["congested"] = &ordinal, &t.nextKey, &t.congested
 	}
-	return result.forEach(rows, func() error {
+	return result.ForEach(rows, func() error {
 		if !generation.Valid { // An ordered claim that took nothing still returns nextKey.
 			return nil
 		}
-		t.nextWatermark, t.taken = finite(nextWatermark), append(t.taken, claimedRow{
-			id: id.String(), generation: generation.Int64, attempts: attempts.Int64, due: finite(due),
+		t.nextWatermark, t.taken = sqlstore.Finite(nextWatermark), append(t.taken, claimedRow{
+			id: id.String(), generation: generation.Int64, attempts: attempts.Int64, due: sqlstore.Finite(due),
 			bytes: bytes.Int32, partition: partition.String, reclaimed: reclaimed.Bool, ordinal: ordinal,
 		})
 		if len(t.taken) > t.request.Rows {
@@ -308,15 +299,6 @@ func (t *pendingClaim) collect(name string, rows pgx.Rows) error {
 // errOverClaimed cannot happen with a claim in its CTE form; a plan that took
 // more rows than asked for must not go unseen. The rows are given back.
 var errOverClaimed = errors.New("the claim took too many rows")
-
-// finite is the zero time for NULL and for PostgreSQL's infinities: a row that
-// says -infinity is due like any other, and must not stop a batch.
-func finite(t pgtype.Timestamptz) time.Time {
-	if !t.Valid || t.InfinityModifier != pgtype.Finite {
-		return time.Time{}
-	}
-	return t.Time
-}
 
 // maybeCommitted tells whether a failed claim may hold rows all the same. An
 // error that the server gave means that it has undone the claim, unless it

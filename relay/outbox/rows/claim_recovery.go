@@ -7,6 +7,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 const (
@@ -39,7 +41,7 @@ func (s *Store) rememberLost(t *pendingClaim) {
 }
 
 // recoverLost releases the rows of claims whose response was lost.
-func (s *Store) recoverLost(ctx context.Context, conn *pgxpool.Conn, stmts *statements) error {
+func (s *Store) recoverLost(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) error {
 	for _, lost := range s.lostClaimsDue() {
 		found, err := s.recoverClaim(ctx, conn, stmts, lost)
 		if err != nil {
@@ -59,12 +61,12 @@ func (s *Store) lostClaimsDue() []lostClaim {
 	defer s.mu.Unlock()
 	now := time.Now()
 	s.mu.lost = slices.DeleteFunc(s.mu.lost, func(l lostClaim) bool {
-		return now.Sub(l.started) > s.config.Lease+s.responseTimeout()
+		return now.Sub(l.started) > s.config.Lease+s.ResponseTimeout()
 	})
 	return slices.DeleteFunc(slices.Clone(s.mu.lost), func(l lostClaim) bool { return now.Before(l.searchAt) })
 }
 
-func (s *Store) recoverClaim(ctx context.Context, conn *pgxpool.Conn, stmts *statements, lost lostClaim) (found bool, err error) {
+func (s *Store) recoverClaim(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, lost lostClaim) (found bool, err error) {
 	earliest := s.config.Lease - time.Since(lost.started) - clockSlack
 	args := pgx.NamedArgs{"token": lost.token, "earliest": max(0, earliest), "latest": s.config.Lease + clockSlack}
 	names := []string{"release_lost_claim"}
@@ -72,8 +74,8 @@ func (s *Store) recoverClaim(ctx context.Context, conn *pgxpool.Conn, stmts *sta
 		names = append(names, "release_lost_poison_claim")
 	}
 	for _, name := range names {
-		err = retryOnConflict(func() error {
-			tag, err := s.run(ctx, conn, stmts.get(name), args)
+		err = sqlstore.RetryOnConflict(func() error {
+			tag, err := s.Run(ctx, conn, stmts.Get(name), args)
 			found = found || tag.RowsAffected() > 0
 			return err
 		})

@@ -1,14 +1,10 @@
 package rows
 
 import (
-	"errors"
-	"slices"
-	"strings"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgconn"
-
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // scanPlan is the part of the queue index that a claim scans, with the outages that it must not charge for.
@@ -54,7 +50,7 @@ func (s *Store) recordScan(t *pendingClaim, r scanRange) {
 
 func (s *Store) recordFailedScan(t *pendingClaim, r scanRange, err error) {
 	overload := outbox.Classify(err).Overload
-	if t.now.IsZero() || t.request.SuspectedPoison || !overload && !isCausedByRow(err) {
+	if t.now.IsZero() || t.request.SuspectedPoison || !overload && !sqlstore.IsCausedByRow(err) {
 		return
 	}
 	if overload {
@@ -65,16 +61,13 @@ func (s *Store) recordFailedScan(t *pendingClaim, r scanRange, err error) {
 	s.mu.watermark.scanFailed(t, r, s.config.Order.ByKey)
 }
 
-// isCausedByRow: the content of a row, or a trigger, causes the error. It would recur and block the other rows.
-func isCausedByRow(err error) bool {
-	server, ok := errors.AsType[*pgconn.PgError](err)
-	return ok && slices.ContainsFunc(rowErrorCodes, func(code string) bool { return strings.HasPrefix(server.Code, code) })
-}
-
-// rowErrorCodes are prefixes of SQLSTATE codes (PostgreSQL's manual, appendix A).
-var rowErrorCodes = []string{
-	"21", "22", "23", // More than one row, data, constraints.
-	"38", "39", "45", "P0", // Functions of triggers, and what these raise; 45 is the standard's class for that.
-	"54",    // A value that is too large for an index.
-	"XX001", // Damaged data.
+// claimStatement names the claim's file. Priorities need a full scan; without one the oldest rows go first.
+func claimStatement(o sqlstore.Order, r scanRange) string {
+	switch {
+	case o.ByKey:
+		return "claim_ordered"
+	case o.ByPriority && r == fullScan:
+		return "claim_priority"
+	}
+	return "claim"
 }

@@ -5,6 +5,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // chunkBytes bounds the payloads of one read.
@@ -59,11 +61,11 @@ func rowsWithin(rows []claimedRow, limit int64) int {
 }
 
 // releaseUnread releases rows that were never returned to the pipeline.
-func (s *Store) releaseUnread(ctx context.Context, conn *pgxpool.Conn, stmts *statements, c *claim) error {
+func (s *Store) releaseUnread(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, c *claim) error {
 	if len(c.ids) == 0 {
 		return nil
 	}
-	_, err := s.run(ctx, conn, stmts.get("release"), c.args(allOf(c), stmts, pgx.NamedArgs{"due_now": false}))
+	_, err := s.Run(ctx, conn, stmts.Get("release"), c.args(allOf(c), stmts, pgx.NamedArgs{"due_now": false}))
 	s.rescanFrom(c.oldest)
 	return err
 }

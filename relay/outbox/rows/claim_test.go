@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 func newStore(t testing.TB, d database.Database) *rows.Store {
@@ -71,30 +72,6 @@ func TestClaimReadsAllColumns(t *testing.T) {
 	require.NotNil(t, events[2].Key, "an empty key is a key")
 	require.NotNil(t, events[2].Payload, "an empty payload is no tombstone")
 	require.NotEmpty(t, events[2].Invalid)
-}
-
-func TestHeaders(t *testing.T) {
-	for _, test := range []struct {
-		json    string
-		headers int
-		valid   bool
-	}{
-		{``, 0, true},
-		{`{}`, 0, true},
-		{`{"traceparent": "00-ab", "": ""}`, 2, true},
-		{`{"a": "\u0000"}`, 1, true},
-		{`{"a": 1}`, 0, false},
-		{`{"a": null}`, 0, false},
-		{`{"a": "1", "b": {}}`, 0, false},
-		{`[]`, 0, false},
-		{`"text"`, 0, false},
-		{`null`, 0, false},
-		{`{"a"`, 0, false},
-	} {
-		headers, invalid := rows.ParseHeaders([]byte(test.json))
-		require.Len(t, headers, test.headers, test.json)
-		require.Equal(t, test.valid, invalid == "", test.json)
-	}
 }
 
 // At the instant of expiry a claim succeeds and a settle does not, so a row never has two owners.
@@ -276,7 +253,7 @@ func TestWatermark(t *testing.T) {
 
 // A snapshot that is held for hours can make a full scan exceed the statement timeout.
 func TestFullScanTimeoutDoesNotBlockNewEvents(t *testing.T) {
-	for name, order := range map[string]rows.Order{"any order": {}, "by key": orders["halting"], "by priority": orders["priority"]} {
+	for name, order := range map[string]sqlstore.Order{"any order": {}, "by key": orders["halting"], "by priority": orders["priority"]} {
 		t.Run(name, func(t *testing.T) {
 			d := openOrdered(t, order)
 			waits := d.put(t, "a", -30_000) // Due before the relay starts.
@@ -305,7 +282,7 @@ func slowDownFullScans(t *testing.T, d orderedTable) {
 
 // Rows released or inserted during a broker outage must be found without a full scan.
 func TestRowsFromOutageAreClaimedDespiteFullScanTimeout(t *testing.T) {
-	for name, order := range map[string]rows.Order{"any order": {}, "by key": orders["halting"], "by priority": orders["priority"]} {
+	for name, order := range map[string]sqlstore.Order{"any order": {}, "by key": orders["halting"], "by priority": orders["priority"]} {
 		t.Run(name, func(t *testing.T) {
 			d := openOrdered(t, order)
 			held := d.put(t, "a", -60_000)

@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // claimProtocolVersion has to rise with a release whose statements cannot claim beside
@@ -48,13 +49,13 @@ func (c Config) ClaimedUntil(ctx context.Context, q outbox.Querier, known bool) 
 	if err != nil {
 		return now, until, err
 	}
-	stmt := c.sqlValues(Layout{Shape: shape}).render("claimed_until")
-	found, err := q.Query(ctx, stmt.sql, stmt.args(pgx.NamedArgs{"config_hash": fmt.Sprintf("%08x", c.ConfigHash()), "count_all": known})...)
+	stmt := c.dialect().Render("claimed_until", sqlstore.Layout{Shape: shape})
+	found, err := q.Query(ctx, stmt.SQL, stmt.Args(pgx.NamedArgs{"config_hash": fmt.Sprintf("%08x", c.ConfigHash()), "count_all": known})...)
 	if err != nil {
 		return now, until, fmt.Errorf("look for claims of others: %w", err)
 	}
 	var latest pgtype.Timestamptz
-	err = columns{"now": &now, "until": &latest}.scanOne(found)
+	err = sqlstore.Columns{"now": &now, "until": &latest}.ScanOne(found)
 	if err != nil {
 		return now, until, fmt.Errorf("look for claims of others: %w", err)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -24,8 +25,8 @@ func TestConfigHashCoversOnlySettingsThatAffectClaims(t *testing.T) {
 	for change, do := range map[string]func(*rows.Config){
 		"the lease":         func(c *rows.Config) { c.Lease = time.Hour },
 		"payload and topic": func(c *rows.Config) { c.Mapping.Payload, c.Mapping.TopicTemplate = "body", "{kind}" },
-		"a priority":        func(c *rows.Config) { c.Order = rows.Order{ByPriority: true, OldestPercent: 10} },
-		"a retention":       func(c *rows.Config) { c.Retention = &rows.Retention{Window: time.Hour} },
+		"a priority":        func(c *rows.Config) { c.Order = sqlstore.Order{ByPriority: true, OldestPercent: 10} },
+		"a retention":       func(c *rows.Config) { c.Retention = &sqlstore.Retention{Window: time.Hour} },
 		"an unused key":     func(c *rows.Config) { c.Mapping.Key = "customer" },
 	} {
 		c := base()

@@ -3,26 +3,25 @@ package rows
 import (
 	"context"
 	"strings"
+	"testing/fstest"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
-// ParseHeaders is parseHeaders.
-var ParseHeaders = parseHeaders
-
 // Statements are all statements of a table by the names of their files.
-func Statements(table outbox.Table, m outbox.Mapping, shape outbox.Shape, limit int) map[string]Statement {
-	return OrderedStatements(table, m, shape, limit, Order{})
+func Statements(table outbox.Table, m outbox.Mapping, shape outbox.Shape, limit int) map[string]sqlstore.Statement {
+	return OrderedStatements(table, m, shape, limit, sqlstore.Order{})
 }
 
 // OrderedStatements are those of a store with an order.
-func OrderedStatements(table outbox.Table, m outbox.Mapping, shape outbox.Shape, limit int, o Order) map[string]Statement {
-	all := map[string]Statement{}
-	for _, s := range (Config{Table: table, Mapping: m, Order: o, Retention: &Retention{}}).Statements(Layout{Shape: shape}, limit) {
+func OrderedStatements(table outbox.Table, m outbox.Mapping, shape outbox.Shape, limit int, o sqlstore.Order) map[string]sqlstore.Statement {
+	all := map[string]sqlstore.Statement{}
+	for _, s := range (Config{Table: table, Mapping: m, Order: o, Retention: &sqlstore.Retention{}}).Statements(sqlstore.Layout{Shape: shape}, limit) {
 		s.SQL = s.SQL[strings.Index(s.SQL, "/* relayfleet:"+s.Name+" */"):]
 		all[s.Name] = s
 	}
@@ -34,7 +33,7 @@ func AtTime(statement string, t time.Time) string {
 	instant := "'" + t.Format(time.RFC3339Nano) + "'::timestamptz"
 	return strings.NewReplacer(
 		"clock_timestamp()", instant, "statement_timestamp()", instant,
-	).Replace(statement)
+	).Replace(sqlstore.Query)
 }
 
 // Part is a batch with some of the events of b.
@@ -81,26 +80,28 @@ func (s *Store) LookingBackIsExpensive() {
 }
 
 // OrderedClaim is the statement that the store claims by key with at present.
-func (s *Store) OrderedClaim() string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return templates.Render("claim_ordered", s.mu.statements.values.with(s.config.Order.limits(500)))
-}
+func (s *Store) OrderedClaim() string { return s.renderOrdered("claim_ordered", 500, 250, 2000) }
 
-// Close ends the store's connections.
-func (s *Store) Close() { s.db.Close() }
-
-// Mutate puts other statements in the place of the ordered claim and its lock.
-func (s *Store) Mutate(change func(claim, lock string) (string, string)) {
-	err := s.withConnection(context.Background(), func(_ context.Context, _ *pgxpool.Conn, all *statements) error {
-		for limit := 1; limit <= 32; limit++ {
-			claim, lock := all.limited("claim_ordered", limit), all.get("lock_ordered")
-			claim.sql, lock.sql = change(claim.sql, lock.sql)
-			all.cache[cacheKey{"claim_ordered", limit}], all.cache[cacheKey{name: "lock_ordered"}] = claim, lock
-		}
+func (s *Store) renderOrdered(name string, limit, half, keys any) (sql string) {
+	err := s.WithConnection(context.Background(), func(_ context.Context, _ *pgxpool.Conn, all *sqlstore.Statements) error {
+		sql = templates.Render(name, s.config.sqlValues(all.Layout).With(sqlstore.Values{"Limit": limit, "HalfLimit": half, "KeyScanLimit": keys}))
 		return nil
 	})
 	if err != nil {
 		panic(err)
 	}
+	return sql
+}
+
+// Close ends the store's connections.
+func (s *Store) Close() { s.DB().Close() }
+
+// Mutate puts other statements in the place of the ordered claim and its lock.
+func (s *Store) Mutate(change func(claim, lock string) (string, string)) {
+	claim, lock := change(s.renderOrdered("claim_ordered", "{{.Limit}}", "{{.HalfLimit}}", "{{.KeyScanLimit}}"), s.renderOrdered("lock_ordered", 0, 0, 0))
+	dialect := s.config.dialect()
+	dialect.Templates = sqlstore.ParseTemplates(sqlFiles, fstest.MapFS{
+		"sql/claim_ordered.sql": {Data: []byte(claim)}, "sql/lock_ordered.sql": {Data: []byte(lock)},
+	})
+	s.Table, _ = sqlstore.NewTable(s.DB(), sqlstore.Config(s.config), dialect, s.forgetPositions) // New has validated it.
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // A publisher that does not use leases may be sending the row.
@@ -56,7 +57,7 @@ func TestRowWithUnmappedStatusIsNeverChanged(t *testing.T) {
 	ids := d.Insert(t, 2)
 	database.Exec(t, d.Owner, "UPDATE outbox SET status = 'Ready', lease_until = now() - interval '1 day', attempts = 5 WHERE event_id::text = $1", ids[0])
 	before := d.Look(t, ids[0])
-	config := rows.Config{Table: d.Table, Mapping: d.Mapping, Lease: outboxtest.Lease, Retention: &rows.Retention{Window: time.Second}}
+	config := rows.Config{Table: d.Table, Mapping: d.Mapping, Lease: outboxtest.Lease, Retention: &sqlstore.Retention{Window: time.Second}}
 	store, err := rows.New(d.Open(t), config)
 	require.NoError(t, err)
 	backlog, err := store.Backlog(t.Context())

@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // guardedUpdate is a guarded statement over some rows of a claim.
@@ -28,7 +29,7 @@ func (s *Store) runGuarded(ctx context.Context, c *claim, rows []int, update gua
 	if len(rows) == 0 {
 		return event.RowCounts{}, nil
 	}
-	changed, err := s.exec(ctx, update, func(stmts *statements) pgx.NamedArgs { return c.args(rows, stmts, update.args) })
+	changed, err := s.exec(ctx, update, func(stmts *sqlstore.Statements) pgx.NamedArgs { return c.args(rows, stmts, update.args) })
 	if err != nil {
 		return event.RowCounts{}, err
 	}
@@ -42,7 +43,7 @@ func (s *Store) runGuarded(ctx context.Context, c *claim, rows []int, update gua
 
 // state is a row of row_states.sql.
 type state struct {
-	ID         textID
+	ID         sqlstore.TextID
 	Partition  pgtype.Text
 	Status     pgtype.Text
 	Generation int64
@@ -120,12 +121,12 @@ func (s *Store) isMovedByConsumer(r refusedRow) bool {
 	return r.isOurs()
 }
 
-func (s *Store) states(ctx context.Context, c *claim, rows []int) (map[Key]state, error) {
-	states := map[Key]state{}
-	err := s.withConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *statements) error {
-		list, err := query(ctx, s, conn, pgx.RowToStructByName[state], stmts.get("row_states"), c.args(rows, stmts, nil))
+func (s *Store) states(ctx context.Context, c *claim, rows []int) (map[sqlstore.Key]state, error) {
+	states := map[sqlstore.Key]state{}
+	err := s.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) error {
+		list, err := sqlstore.QueryAll(ctx, s.Table, conn, pgx.RowToStructByName[state], stmts.Get("row_states"), c.args(rows, stmts, nil))
 		for _, st := range list {
-			states[Key{st.ID.String(), st.Partition.String}] = st
+			states[sqlstore.Key{ID: st.ID.String(), Partition: st.Partition.String}] = st
 		}
 		return err
 	})

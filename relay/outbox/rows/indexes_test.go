@@ -9,12 +9,13 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 func TestIndexesAcceptTheLongestTextID(t *testing.T) {
 	const longest, insert = 2692, "INSERT INTO outbox (event_id, next_attempt_at, payload, attempts) VALUES ($1, now(), '', 2)"
 	d := open(t, "Token", plainTable)
-	database.Exec(t, d.Owner, rows.RetentionIndex(d.Table, d.Mapping, rows.Retention{}).Create)
+	database.Exec(t, d.Owner, rows.RetentionIndex(d.Table, d.Mapping, sqlstore.Retention{}).Create)
 	_, err := d.Owner.Exec(t.Context(), insert, longKey()[:longest+1])
 	require.ErrorContains(t, err, "outbox_pkey")
 	for range 2 {

@@ -11,6 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // apply is `relayfleet schema apply`; it returns the findings that remain.
@@ -39,7 +40,7 @@ func (d orderedTable) requireKeyLookups(t *testing.T, store *rows.Store, indexes
 }
 
 func TestRowsOfChildTablesAreLeftAlone(t *testing.T) {
-	for name, order := range map[string]rows.Order{"any order": {}, "by key": orders["halting"], "by priority": orders["priority"]} {
+	for name, order := range map[string]sqlstore.Order{"any order": {}, "by key": orders["halting"], "by priority": orders["priority"]} {
 		t.Run(name, func(t *testing.T) {
 			d := openOrdered(t, order)
 			id := d.put(t, "a", 0)
@@ -98,7 +99,7 @@ func TestLongKeysAreOrderedAndHalted(t *testing.T) {
 }
 
 // openPlainKeys has the indexes that commit 64e1924 made.
-func openPlainKeys(t *testing.T, o rows.Order) orderedTable {
+func openPlainKeys(t *testing.T, o sqlstore.Order) orderedTable {
 	t.Helper()
 	d := orderedTable{open(t, "Relayfleet", plainTable), o}
 	database.Exec(t, d.Owner, `CREATE INDEX "outbox_ordered" ON "public"."outbox" ("key", "id") WHERE "status" = ANY ('{"READY","INPROGRESS"}');

@@ -11,6 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -38,12 +39,12 @@ func named(name string) outbox.Mapping {
 }
 
 // all are the texts of all statements about a table of a mapping.
-func all(t testing.TB, table outbox.Table, m outbox.Mapping, o rows.Order) map[string]string {
+func all(t testing.TB, table outbox.Table, m outbox.Mapping, o sqlstore.Order) map[string]string {
 	t.Helper()
 	shape := outbox.Shape{m.ID: {Type: "bigint"}, m.ClaimToken: {Type: "uuid"}, m.Payload: {Type: "jsonb"}}
 	texts := map[string]string{
-		"indexes": rows.CreateIndexes(table, m), "stranded": rows.Config{Table: table, Mapping: m}.UnclaimableSQL(rows.Layout{Shape: shape}), "grants": schema.Grants(table, m, table.Name),
-		"retention index": rows.RetentionIndex(table, m, rows.Retention{Statuses: []string{m.Sent, table.Name}}).Create,
+		"indexes": rows.CreateIndexes(table, m), "stranded": rows.Config{Table: table, Mapping: m}.UnclaimableSQL(sqlstore.Layout{Shape: shape}), "grants": schema.Grants(table, m, table.Name),
+		"retention index": rows.RetentionIndex(table, m, sqlstore.Retention{Statuses: []string{m.Sent, table.Name}}).Create,
 	}
 	for name, s := range rows.OrderedStatements(table, m, shape, 25, o) {
 		texts[name] = s.SQL
@@ -64,7 +65,7 @@ func FuzzNamesAreOnlyNames(f *testing.F) {
 		f.Add(name, "outbox")
 		f.Add("key", name)
 	}
-	orders := []rows.Order{{ByKey: true, Halt: true}, {ByPriority: true, OldestPercent: 10}}
+	orders := []sqlstore.Order{{ByKey: true, Halt: true}, {ByPriority: true, OldestPercent: 10}}
 	want := map[string][]map[string]string{}
 	for _, plain := range []string{"plain", "{}"} { // The second leads to no template.
 		for _, o := range orders {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // A user's table may allow NULL where the presets do not. A NULL counter counts as 0. Relays ignore a row without a
@@ -47,7 +47,7 @@ func TestRowsWithNULLs(t *testing.T) {
 }
 
 func TestRowWithoutPriorityIsClaimed(t *testing.T) {
-	d := openOrdered(t, rows.Order{ByPriority: true, OldestPercent: 10})
+	d := openOrdered(t, sqlstore.Order{ByPriority: true, OldestPercent: 10})
 	database.Exec(t, d.Owner, "ALTER TABLE outbox ALTER priority DROP NOT NULL")
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id, priority) VALUES (gen_random_uuid(), 1), (gen_random_uuid(), NULL)")
 	require.Len(t, claim(t, d.store(t), 10).Events, 2)

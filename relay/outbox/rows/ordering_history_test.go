@@ -17,6 +17,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/test/effort"
 )
 
@@ -109,10 +110,10 @@ func (h *history) violations() []string {
 
 // orderedHistory runs for span or until the first violation, and returns the violations.
 func orderedHistory(
-	t *testing.T, open func(*testing.T, rows.Order) orderedTable, span time.Duration, mutate func(claim, lock string) (string, string),
+	t *testing.T, open func(*testing.T, sqlstore.Order) orderedTable, span time.Duration, mutate func(claim, lock string) (string, string),
 ) []string {
 	t.Helper()
-	d := open(t, rows.Order{ByKey: true})
+	d := open(t, sqlstore.Order{ByKey: true})
 	h := &history{committed: map[string][]string{}, appeared: map[string]map[string]bool{}}
 	ctx, cancel := context.WithTimeout(t.Context(), span)
 	defer cancel()

@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/effort"
 )
@@ -20,10 +21,10 @@ import (
 // orderedTable is a Relayfleet table whose stores use an ordering mode.
 type orderedTable struct {
 	table
-	order rows.Order
+	order sqlstore.Order
 }
 
-func openOrdered(t *testing.T, o rows.Order) orderedTable {
+func openOrdered(t *testing.T, o sqlstore.Order) orderedTable {
 	t.Helper()
 	d := orderedTable{open(t, "Relayfleet", outbox.Table{Schema: "public", Name: "outbox"}), o}
 	d.createIndexes(t)
@@ -32,7 +33,7 @@ func openOrdered(t *testing.T, o rows.Order) orderedTable {
 
 // openPartitionedOrdered is openOrdered over a table whose keys are spread over
 // partitions.
-func openPartitionedOrdered(t *testing.T, o rows.Order) orderedTable {
+func openPartitionedOrdered(t *testing.T, o sqlstore.Order) orderedTable {
 	t.Helper()
 	d := orderedTable{open(t, "Relayfleet", outbox.Table{Schema: "public", Name: "outbox"}), o}
 	d.Mapping.PartitionKey = "event_id"
@@ -48,7 +49,7 @@ func openPartitionedOrdered(t *testing.T, o rows.Order) orderedTable {
 }
 
 // orderedLayouts are the table layouts on which ordering is tested.
-var orderedLayouts = map[string]func(*testing.T, rows.Order) orderedTable{
+var orderedLayouts = map[string]func(*testing.T, sqlstore.Order) orderedTable{
 	"whole": openOrdered, "partitioned": openPartitionedOrdered, "with indexes on the key itself": openPlainKeys,
 }
 
@@ -93,14 +94,14 @@ func TestStoreWithOrdering(t *testing.T) {
 
 func TestOrderingRejectsUnsuitableConfig(t *testing.T) {
 	m := settings.PresetRelayfleet.Mapping()
-	_, err := rows.New(nil, rows.Config{Mapping: m, Order: rows.Order{ByKey: true, ByPriority: true}})
+	_, err := rows.New(nil, rows.Config{Mapping: m, Order: sqlstore.Order{ByKey: true, ByPriority: true}})
 	require.ErrorContains(t, err, "contradicts")
 	m.Key = ""
-	_, err = rows.New(nil, rows.Config{Mapping: m, Order: rows.Order{ByKey: true}})
+	_, err = rows.New(nil, rows.Config{Mapping: m, Order: sqlstore.Order{ByKey: true}})
 	require.ErrorContains(t, err, "columns.key")
 
 	d := database.NewPreset(t, "Token", outbox.Table{Schema: "public", Name: "delivery_outbox"})
-	store, err := rows.New(d.Open(t), rows.Config{Table: d.Table, Mapping: d.Mapping, Lease: outboxtest.Lease, Order: rows.Order{ByKey: true}})
+	store, err := rows.New(d.Open(t), rows.Config{Table: d.Table, Mapping: d.Mapping, Lease: outboxtest.Lease, Order: sqlstore.Order{ByKey: true}})
 	require.NoError(t, err)
 	_, err = store.Claim(t.Context(), event.ClaimRequest{Rows: 1})
 	problem := outbox.Classify(err)
@@ -125,7 +126,7 @@ func TestOrderingRequiresIncreasingSequence(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			m := customMapping("0", "1", "2", "3")
 			m.PartitionKey = "born"
-			d := orderedTable{customTable(t, partitionedTable, m), rows.Order{ByKey: true}}
+			d := orderedTable{customTable(t, partitionedTable, m), sqlstore.Order{ByKey: true}}
 			database.Exec(t, d.Owner, test.ddl)
 			if strings.Contains(test.ddl, "ADD seq") {
 				d.Mapping.Sequence = "seq"
@@ -178,9 +179,9 @@ func TestClaimTakesPrefixesOfKeys(t *testing.T) {
 	}
 }
 
-func testClaimTakesPrefixesOfKeys(t *testing.T, open func(*testing.T, rows.Order) orderedTable) {
+func testClaimTakesPrefixesOfKeys(t *testing.T, open func(*testing.T, sqlstore.Order) orderedTable) {
 	const hour = 3_600_000
-	d := open(t, rows.Order{ByKey: true, Halt: true})
+	d := open(t, sqlstore.Order{ByKey: true, Halt: true})
 	a1, a2 := d.put(t, "a", -100), d.put(t, "a", -5000)
 	waits, held := d.put(t, "b", hour), d.put(t, "b", -9000)
 	free := d.put(t, nil, -10)
@@ -197,7 +198,7 @@ func testClaimTakesPrefixesOfKeys(t *testing.T, open func(*testing.T, rows.Order
 
 // A claim takes its snapshot after the previous claim has committed.
 func TestOrderedClaimsWaitForEachOther(t *testing.T) {
-	d := openOrdered(t, rows.Order{ByKey: true})
+	d := openOrdered(t, sqlstore.Order{ByKey: true})
 	first := d.put(t, "a", -2)
 	d.put(t, "a", -1)
 	database.Exec(t, d.Owner, "BEGIN; "+rows.OrderedStatements(d.Table, d.Mapping, shape(t, d.Database), 1, d.order)["lock_ordered"].SQL)
@@ -225,8 +226,8 @@ func TestClaimLimitKeepsPrefixes(t *testing.T) {
 	}
 }
 
-func testClaimLimitKeepsPrefixes(t *testing.T, open func(*testing.T, rows.Order) orderedTable) {
-	d := open(t, rows.Order{ByKey: true})
+func testClaimLimitKeepsPrefixes(t *testing.T, open func(*testing.T, sqlstore.Order) orderedTable) {
+	d := open(t, sqlstore.Order{ByKey: true})
 	first, second, third := d.put(t, "a", -1), d.put(t, "a", -2), d.put(t, "a", -9000)
 	require.Equal(t, texts(first), taken(t, d.store(t), event.ClaimRequest{Rows: 1}))
 	database.Exec(t, d.Owner, "UPDATE outbox SET status = 'SENT', lease_until = NULL WHERE id = $1", first)
@@ -235,7 +236,7 @@ func testClaimLimitKeepsPrefixes(t *testing.T, open func(*testing.T, rows.Order)
 
 func TestFailedEventHaltsItsKeyOrIsSkipped(t *testing.T) {
 	for halt, want := range map[bool]struct{ before, after int }{true: {0, 2}, false: {1, 1}} {
-		d := openOrdered(t, rows.Order{ByKey: true, Halt: halt})
+		d := openOrdered(t, sqlstore.Order{ByKey: true, Halt: halt})
 		failed := d.put(t, "a", -2)
 		d.put(t, "a", -1)
 		database.Exec(t, d.Owner, "UPDATE outbox SET status = 'FAILED', failed_at = now() WHERE id = $1", failed)
@@ -251,8 +252,8 @@ func TestLockedRowBlocksLaterRowsOfItsKey(t *testing.T) {
 	}
 }
 
-func testLockedRowBlocksLaterRowsOfItsKey(t *testing.T, open func(*testing.T, rows.Order) orderedTable) {
-	d := open(t, rows.Order{ByKey: true})
+func testLockedRowBlocksLaterRowsOfItsKey(t *testing.T, open func(*testing.T, sqlstore.Order) orderedTable) {
+	d := open(t, sqlstore.Order{ByKey: true})
 	first, locked, behind := d.put(t, "a", -3), d.put(t, "a", -2), d.put(t, "a", -1)
 	holder := d.Connect(t, database.Owner)
 	tx, err := holder.Begin(t.Context())
@@ -266,7 +267,7 @@ func testLockedRowBlocksLaterRowsOfItsKey(t *testing.T, open func(*testing.T, ro
 }
 
 func TestLockedRowDoesNotBlockSameIDInOtherPartition(t *testing.T) {
-	d := openPartitionedOrdered(t, rows.Order{ByKey: true})
+	d := openPartitionedOrdered(t, sqlstore.Order{ByKey: true})
 	database.Exec(t, d.Owner, `INSERT INTO outbox (id, event_id, key, next_attempt_at) SELECT id, gen_random_uuid(), key, now() - interval '1 s'
 		FROM (VALUES (1, 'a'), (1, 'b'), (2, 'b')) AS v (id, key); SELECT setval('ids', 2)`)
 	tx, err := d.Connect(t, database.Owner).Begin(t.Context())
@@ -279,7 +280,7 @@ func TestLockedRowDoesNotBlockSameIDInOtherPartition(t *testing.T) {
 
 func TestFailedEventBlocksSuspectedPoisonOfItsKey(t *testing.T) {
 	for halt, want := range map[bool]int{true: 0, false: 1} {
-		d := openOrdered(t, rows.Order{ByKey: true, Halt: halt})
+		d := openOrdered(t, sqlstore.Order{ByKey: true, Halt: halt})
 		first := d.put(t, "a", -2)
 		d.put(t, "a", -1)
 		for range 2 {
@@ -298,8 +299,8 @@ func TestSuspectedPoisonKeepsOrdering(t *testing.T) {
 	}
 }
 
-func testSuspectedPoisonKeepsOrdering(t *testing.T, open func(*testing.T, rows.Order) orderedTable) {
-	d := open(t, rows.Order{ByKey: true})
+func testSuspectedPoisonKeepsOrdering(t *testing.T, open func(*testing.T, sqlstore.Order) orderedTable) {
+	d := open(t, sqlstore.Order{ByKey: true})
 	store := d.store(t)
 	first, second := d.put(t, "a", -2), d.put(t, "a", -1)
 	for range 2 {
@@ -318,7 +319,7 @@ func TestRowWithoutLeaseOrDueTimeBlocksItsKey(t *testing.T) {
 			"lease": "status = 'INPROGRESS', lease_until = NULL", "due time": "next_attempt_at = NULL",
 		} {
 			t.Run(kind+" "+what, func(t *testing.T) {
-				d := open(t, rows.Order{ByKey: true})
+				d := open(t, sqlstore.Order{ByKey: true})
 				database.Exec(t, d.Owner, "ALTER TABLE outbox ALTER next_attempt_at DROP NOT NULL")
 				before, stranded := d.put(t, "a", -3), d.put(t, "a", -2)
 				d.put(t, "a", -1)
@@ -330,7 +331,7 @@ func TestRowWithoutLeaseOrDueTimeBlocksItsKey(t *testing.T) {
 }
 
 func TestPriorityReservesShareForOldestEvents(t *testing.T) {
-	d := openOrdered(t, rows.Order{ByPriority: true, OldestPercent: 20})
+	d := openOrdered(t, sqlstore.Order{ByPriority: true, OldestPercent: 20})
 	old := d.put(t, "old", -60_000)
 	urgent := make([]int64, 20)
 	for i := range urgent {
@@ -359,7 +360,7 @@ func TestPriorityStillAppliesAfterSlowClaim(t *testing.T) {
 // for the oldest) claims.
 func TestPriorityDoesNotStarveOldEvents(t *testing.T) {
 	const before, batch, percent = 100, 20, 10
-	d := openOrdered(t, rows.Order{ByPriority: true, OldestPercent: percent})
+	d := openOrdered(t, sqlstore.Order{ByPriority: true, OldestPercent: percent})
 	store := d.store(t)
 	insertUrgent := func(n int, age time.Duration) {
 		database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, priority, next_attempt_at)
@@ -384,7 +385,7 @@ func TestPriorityDoesNotStarveOldEvents(t *testing.T) {
 func TestOrderedClaimFindsEarlierRowsByIndex(t *testing.T) {
 	const oneKey = 20_000 // That many rows wait, all of one key.
 	for _, size := range []int{0, 100, 3000, effort.Pick(40_000, 200_000), oneKey} {
-		d := openOrdered(t, rows.Order{ByKey: true})
+		d := openOrdered(t, sqlstore.Order{ByKey: true})
 		if d.fill(t, size); size == oneKey {
 			database.Exec(t, d.Owner, "UPDATE outbox SET status = 'READY', key = 'hot', failed_at = NULL")
 			database.Exec(t, d.Owner, "VACUUM ANALYZE outbox")

@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/test/effort"
 )
 
@@ -62,7 +63,7 @@ func (d table) fill(t *testing.T, size int) {
 
 func testPlans(t *testing.T, d table, size int) {
 	d.fill(t, size)
-	database.Exec(t, d.Owner, rows.RetentionIndex(d.Table, d.Mapping, rows.Retention{}).Create)
+	database.Exec(t, d.Owner, rows.RetentionIndex(d.Table, d.Mapping, sqlstore.Retention{}).Create)
 	database.Exec(t, d.Owner, "GRANT DELETE ON "+d.Table.SQL()+" TO "+d.Role)
 	relays, err := d.Open(t).Pool().Acquire(t.Context())
 	require.NoError(t, err)

@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // A replay repairs FAILED rows, once, and leaves every other row alone.
@@ -36,9 +37,9 @@ func forEachTable(t *testing.T, test func(*testing.T, table)) {
 }
 
 // replayBefore selects all events that failed before now + fromNow.
-func replayBefore(fromNow time.Duration) rows.Replay {
-	return rows.Replay{
-		Selection: rows.Selection{Before: time.Now().Add(fromNow)}, Request: []byte("a request"), Reason: "fixed", RequestedBy: "alice",
+func replayBefore(fromNow time.Duration) sqlstore.Replay {
+	return sqlstore.Replay{
+		Selection: sqlstore.Selection{Before: time.Now().Add(fromNow)}, Request: []byte("a request"), Reason: "fixed", RequestedBy: "alice",
 	}
 }
 
@@ -49,9 +50,9 @@ func testReplay(t *testing.T, d table) {
 	keys := d.keys(t, ids)
 	if d.Mapping.Failed == "" {
 		_, err := store.Replay(t.Context(), replayBefore(0), keys)
-		require.ErrorIs(t, err, rows.ErrNoFailed)
+		require.ErrorIs(t, err, sqlstore.ErrNoFailed)
 		_, err = store.Begin(t.Context(), replayBefore(0))
-		require.ErrorIs(t, err, rows.ErrNoFailed)
+		require.ErrorIs(t, err, sqlstore.ErrNoFailed)
 		return
 	}
 	settlements := []event.Settlement{
@@ -123,7 +124,7 @@ func TestReplayedEventIsAboveAllWatermarks(t *testing.T) {
 }
 
 // insertFailed adds one FAILED row per reason, oldest first.
-func insertFailed(t *testing.T, d table, reasons ...string) (store *rows.Store, keys []rows.Key) {
+func insertFailed(t *testing.T, d table, reasons ...string) (store *rows.Store, keys []sqlstore.Key) {
 	t.Helper()
 	store = newStore(t, d.Database)
 	ids := d.Insert(t, len(reasons))
@@ -148,20 +149,20 @@ func TestReplaySelection(t *testing.T) {
 		published := d.keys(t, sent)
 		ofSecond := database.Query[string](t, d.Owner, d.on("SELECT "+quote(d.Mapping.Key)+"::text FROM %s WHERE "+quote(d.Mapping.ID)+"::text = $1"), keys[1].ID)
 		for name, test := range map[string]struct {
-			change func(*rows.Selection)
-			want   []rows.Key
+			change func(*sqlstore.Selection)
+			want   []sqlstore.Key
 		}{
-			"everything":         {func(*rows.Selection) {}, keys},
-			"ids":                {func(s *rows.Selection) { s.IDs = []string{keys[2].ID, keys[0].ID, "7777777"} }, []rows.Key{keys[0], keys[2]}},
-			"invalid ids":        {func(s *rows.Selection) { s.IDs = []string{"", "' OR true", "99999999999999999999", "-"} }, nil},
-			"keys":               {func(s *rows.Selection) { s.Keys = []string{ofSecond, "another"} }, keys[1:2]},
-			"an error":           {func(s *rows.Selection) { s.ErrorPattern = "%too large" }, []rows.Key{keys[0], keys[2]}},
-			"one character":      {func(s *rows.Selection) { s.ErrorPattern = "unknow_" }, keys[3:]},
-			"a backslash":        {func(s *rows.Selection) { s.ErrorPattern = `a\b` }, keys[1:2]},
-			"trailing backslash": {func(s *rows.Selection) { s.ErrorPattern = `a\` }, nil},
-			"combined filters":   {func(s *rows.Selection) { s.ErrorPattern, s.IDs = "%large", []string{keys[2].ID} }, keys[2:3]},
-			"republish":          {func(s *rows.Selection) { s.Republish = true }, published},
-			"earlier":            {func(s *rows.Selection) { s.Before = time.Now().Add(-time.Hour) }, nil},
+			"everything":         {func(*sqlstore.Selection) {}, keys},
+			"ids":                {func(s *sqlstore.Selection) { s.IDs = []string{keys[2].ID, keys[0].ID, "7777777"} }, []sqlstore.Key{keys[0], keys[2]}},
+			"invalid ids":        {func(s *sqlstore.Selection) { s.IDs = []string{"", "' OR true", "99999999999999999999", "-"} }, nil},
+			"keys":               {func(s *sqlstore.Selection) { s.Keys = []string{ofSecond, "another"} }, keys[1:2]},
+			"an error":           {func(s *sqlstore.Selection) { s.ErrorPattern = "%too large" }, []sqlstore.Key{keys[0], keys[2]}},
+			"one character":      {func(s *sqlstore.Selection) { s.ErrorPattern = "unknow_" }, keys[3:]},
+			"a backslash":        {func(s *sqlstore.Selection) { s.ErrorPattern = `a\b` }, keys[1:2]},
+			"trailing backslash": {func(s *sqlstore.Selection) { s.ErrorPattern = `a\` }, nil},
+			"combined filters":   {func(s *sqlstore.Selection) { s.ErrorPattern, s.IDs = "%large", []string{keys[2].ID} }, keys[2:3]},
+			"republish":          {func(s *sqlstore.Selection) { s.Republish = true }, published},
+			"earlier":            {func(s *sqlstore.Selection) { s.Before = time.Now().Add(-time.Hour) }, nil},
 		} {
 			r := replayBefore(time.Minute)
 			test.change(&r.Selection)
@@ -298,21 +299,21 @@ func TestFailedRowWithoutTimestampIsReplayed(t *testing.T) {
 	listed, err := store.List(t.Context(), replayBefore(0).Selection, 10, false)
 	require.NoError(t, err)
 	require.Len(t, listed, 1)
-	replayed, err := store.Replay(t.Context(), replayBefore(0), []rows.Key{listed[0].Key})
+	replayed, err := store.Replay(t.Context(), replayBefore(0), []sqlstore.Key{listed[0].Key})
 	require.NoError(t, err)
 	require.Len(t, replayed, 1)
 }
 
 // keys returns the primary keys of the events' rows.
-func (d table) keys(t *testing.T, events []string) []rows.Key {
+func (d table) keys(t *testing.T, events []string) []sqlstore.Key {
 	t.Helper()
 	partition := "''"
 	if d.Mapping.PartitionKey != "" {
 		partition = quote(d.Mapping.PartitionKey) + "::text"
 	}
-	var keys []rows.Key
+	var keys []sqlstore.Key
 	for _, id := range events {
-		var k rows.Key
+		var k sqlstore.Key
 		row := d.Owner.QueryRow(t.Context(), d.on("SELECT "+quote(d.Mapping.ID)+"::text, "+partition+" FROM %s WHERE "+quote(d.Mapping.EventID)+"::text = $1"), id)
 		require.NoError(t, row.Scan(&k.ID, &k.Partition))
 		keys = append(keys, k)

@@ -13,9 +13,10 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
-func storeWithRetention(t *testing.T, d database.Database, r rows.Retention) *rows.Store {
+func storeWithRetention(t *testing.T, d database.Database, r sqlstore.Retention) *rows.Store {
 	t.Helper()
 	store, err := rows.New(d.Open(t), rows.Config{Table: d.Table, Mapping: d.Mapping, Lease: outboxtest.Lease, Retention: &r})
 	require.NoError(t, err)
@@ -42,7 +43,7 @@ func TestPurgeDeletesOnlyOldSentRows(t *testing.T) {
 		       CASE WHEN s = 'INPROGRESS' THEN now() - a END, now() - a
 		FROM unnest('{READY,INPROGRESS,SENT,FAILED}'::text[]) AS s, unnest('{1 minute,2 hours}'::interval[]) AS a,
 		     generate_series(1, 1500)`)
-	store := storeWithRetention(t, d, rows.Retention{Window: time.Hour})
+	store := storeWithRetention(t, d, sqlstore.Retention{Window: time.Hour})
 	require.Equal(t, 1500, purgeAll(t, store))
 	require.Equal(t, int64(7*1500), database.Query[int64](t, d.Owner, "SELECT count(*) FROM outbox"))
 	require.Zero(t, database.Query[int64](t, d.Owner, "SELECT count(*) FROM outbox WHERE status = 'SENT' AND sent_at < now() - interval '1 hour'"))
@@ -54,10 +55,10 @@ func TestPurgeOfConsumerStatuses(t *testing.T) {
 	database.Exec(t, d.Owner, "GRANT DELETE ON notification_outbox TO "+d.Role)
 	database.Exec(t, d.Owner, `INSERT INTO notification_outbox (event_id, send_status, payload, next_attempt_at, lease_until)
 		SELECT gen_random_uuid(), s, '{}', now() - interval '2 hours', CASE WHEN s = 1 THEN now() END FROM generate_series(0, 5) AS s`)
-	store := storeWithRetention(t, d, rows.Retention{Window: time.Hour, Statuses: []string{"4", "03", "+0"}})
+	store := storeWithRetention(t, d, sqlstore.Retention{Window: time.Hour, Statuses: []string{"4", "03", "+0"}})
 	require.Equal(t, 1, purgeAll(t, store), "3 has failed and 0 waits, however they are written")
 	require.Zero(t, database.Query[int64](t, d.Owner, "SELECT count(*) FROM notification_outbox WHERE send_status = 4"))
-	_, err := rows.New(d.Open(t), rows.Config{Table: d.Table, Mapping: d.Mapping, Retention: &rows.Retention{Statuses: []string{"3"}}})
+	_, err := rows.New(d.Open(t), rows.Config{Table: d.Table, Mapping: d.Mapping, Retention: &sqlstore.Retention{Statuses: []string{"3"}}})
 	require.ErrorContains(t, err, "must not be deleted")
 }
 
@@ -69,7 +70,7 @@ func TestPurgeSkipsLockedRows(t *testing.T) {
 	require.NoError(t, err)
 	_, err = tx.Exec(t.Context(), "SELECT FROM outbox ORDER BY id LIMIT 1 FOR UPDATE")
 	require.NoError(t, err)
-	store := storeWithRetention(t, d, rows.Retention{Window: time.Hour})
+	store := storeWithRetention(t, d, sqlstore.Retention{Window: time.Hour})
 	require.Equal(t, 2, purgeAll(t, store))
 	require.NoError(t, tx.Rollback(t.Context()))
 	require.Equal(t, 1, purgeAll(t, store))
@@ -80,9 +81,9 @@ func TestPurgeRefusesTableReferencedByForeignKey(t *testing.T) {
 	database.Exec(t, d.Owner, "GRANT DELETE ON outbox TO "+d.Role)
 	database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, status, sent_at) VALUES (gen_random_uuid(), 'SENT', now() - interval '1 day');
 		CREATE TABLE receipts (event bigint REFERENCES outbox ON DELETE CASCADE)`)
-	store := storeWithRetention(t, d, rows.Retention{Window: time.Hour})
+	store := storeWithRetention(t, d, sqlstore.Retention{Window: time.Hour})
 	_, _, err := store.Purge(t.Context())
-	require.ErrorIs(t, err, rows.ErrReferenced)
+	require.ErrorIs(t, err, sqlstore.ErrReferenced)
 	require.Equal(t, int64(1), database.Query[int64](t, d.Owner, "SELECT count(*) FROM outbox"))
 	database.Exec(t, d.Owner, "DROP TABLE receipts")
 	require.Equal(t, 1, purgeAll(t, store))
@@ -99,7 +100,7 @@ func TestOneRelayDeletesAtATime(t *testing.T) {
 	require.NoError(t, err)
 	_, err = tx.Exec(t.Context(), "SELECT pg_advisory_xact_lock((1919249785::bigint << 32) | 'outbox'::regclass::oid::bigint)")
 	require.NoError(t, err)
-	store := storeWithRetention(t, d, rows.Retention{Window: time.Hour})
+	store := storeWithRetention(t, d, sqlstore.Retention{Window: time.Hour})
 	require.Zero(t, purgeAll(t, store))
 	require.NoError(t, tx.Rollback(t.Context()))
 	require.Equal(t, 10, purgeAll(t, store))
@@ -108,14 +109,14 @@ func TestOneRelayDeletesAtATime(t *testing.T) {
 func TestClaimsContinueDuringPurge(t *testing.T) {
 	const done, waiting = 20_000, 2000
 	d := database.New(t)
-	database.Exec(t, d.Owner, rows.RetentionIndex(d.Table, d.Mapping, rows.Retention{}).Create)
+	database.Exec(t, d.Owner, rows.RetentionIndex(d.Table, d.Mapping, sqlstore.Retention{}).Create)
 	database.Exec(t, d.Owner, "GRANT DELETE ON outbox TO "+d.Role)
 	database.Exec(t, d.Owner, `INSERT INTO outbox (event_id, status, sent_at)
 		SELECT gen_random_uuid(), 'SENT', now() - interval '1 day' FROM generate_series(1, $1::int)`, done)
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) SELECT gen_random_uuid() FROM generate_series(1, $1::int)", waiting)
 	var working sync.WaitGroup
 	for range 3 {
-		purger := storeWithRetention(t, d, rows.Retention{Window: time.Hour})
+		purger := storeWithRetention(t, d, sqlstore.Retention{Window: time.Hour})
 		working.Go(func() {
 			for more := true; more; {
 				_, again, err := purger.Purge(context.WithoutCancel(t.Context()))
@@ -140,7 +141,7 @@ func TestClaimsContinueDuringPurge(t *testing.T) {
 		sent += settled.Sent
 	}
 	working.Wait()
-	purgeAll(t, storeWithRetention(t, d, rows.Retention{Window: time.Hour}))
+	purgeAll(t, storeWithRetention(t, d, sqlstore.Retention{Window: time.Hour}))
 	require.Equal(t, int64(waiting), database.Query[int64](t, d.Owner, "SELECT count(*) FROM outbox"))
 	require.Zero(t, database.Query[int64](t, d.Owner, "SELECT deadlocks FROM pg_stat_database WHERE datname = current_database()"))
 }

@@ -6,13 +6,11 @@ import (
 	"fmt"
 	"maps"
 	"strconv"
-	"strings"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // errForeignBatch is a bug of the caller.
@@ -30,15 +28,15 @@ func claimOf(b event.Batch) (*claim, error) {
 }
 
 // args returns the guard's arguments for some rows, merged with the statement's own.
-func (c *claim) args(rows []int, stmts *statements, more pgx.NamedArgs) pgx.NamedArgs {
-	if c.tableOID != "" && c.tableOID != stmts.version.tableOID() {
+func (c *claim) args(rows []int, stmts *sqlstore.Statements, more pgx.NamedArgs) pgx.NamedArgs {
+	if c.tableOID != "" && c.tableOID != stmts.TableOID() {
 		rows = nil
 	}
 	ids, generations, partitions := make([]string, len(rows)), make([]int64, len(rows)), make([]string, len(rows))
 	for i, row := range rows {
 		ids[i], generations[i], partitions[i] = c.ids[row], c.generations[row], c.partitions[row]
 	}
-	args := pgx.NamedArgs{"fence": c.fence, "ids": stmts.keys.array(ids), "generations": generations, "partitions": partitions}
+	args := pgx.NamedArgs{"fence": c.fence, "ids": stmts.IDs(ids), "generations": generations, "partitions": partitions}
 	maps.Copy(args, more)
 	return args
 }
@@ -77,13 +75,6 @@ func (s *Store) Settle(ctx context.Context, b event.Batch, settlements []event.S
 	return settled, nil
 }
 
-// SmallerBatchMayWork says whether one row, or the size of the batch, may have caused a settle or release to fail.
-func SmallerBatchMayWork(err error) bool {
-	const tooManyConnections = "53300"
-	server, ok := errors.AsType[*pgconn.PgError](err)
-	return ok && server.Code != tooManyConnections && outbox.Classify(err).Code == outbox.DatabaseFailed
-}
-
 // settlement is the statement that records an action.
 func (s *Store) settlement(action event.Action, c *claim, rows []int, settlements []event.Settlement) guardedUpdate {
 	m := s.config.Mapping
@@ -120,23 +111,9 @@ func (c *claim) delays(rows []int, settlements []event.Settlement) map[string]in
 func (c *claim) reasons(rows []int, settlements []event.Settlement) map[string]string {
 	values := make(map[string]string, len(rows))
 	for _, row := range rows {
-		values[c.ids[row]] = printableASCII(settlements[row].Reason)
+		values[c.ids[row]] = sqlstore.PrintableASCII(settlements[row].Reason)
 	}
 	return values
-}
-
-// maxReason bounds what is kept of a reason, in bytes.
-const maxReason = 500
-
-// printableASCII fits every database encoding. A settle that always failed would publish its event forever.
-func printableASCII(reason string) string {
-	plain := strings.Map(func(r rune) rune {
-		if r < ' ' || r > '~' {
-			return '?'
-		}
-		return r
-	}, reason)
-	return plain[:min(len(plain), maxReason)]
 }
 
 // Release returns events, by index, to the queue and refunds their attempt. Repeated indexes count once.

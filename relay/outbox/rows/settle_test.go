@@ -14,6 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // hasLockWaiter reports whether a session of this database waits for a lock.
@@ -77,9 +78,9 @@ func TestErrorsThatSmallerBatchesMayAvoid(t *testing.T) {
 		"25006": false, // read-only transaction
 	} {
 		err := fmt.Errorf("settle: %w", &pgconn.PgError{Code: code})
-		require.Equal(t, may, rows.SmallerBatchMayWork(err), code)
+		require.Equal(t, may, sqlstore.SmallerBatchMayWork(err), code)
 	}
-	require.False(t, rows.SmallerBatchMayWork(context.DeadlineExceeded))
+	require.False(t, sqlstore.SmallerBatchMayWork(context.DeadlineExceeded))
 }
 
 func TestLostOwnershipAllowsOnlySettles(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -26,15 +27,17 @@ var oddTable = outbox.Table{Schema: `Shop "1"`, Name: `out; DROP TABLE "box"`}
 func TestStatementsMatchGoldenFiles(t *testing.T) {
 	for preset, name := range presets {
 		t.Run(preset, func(t *testing.T) {
-			compareStatements(t, strings.ToLower(preset)+".sql", database.NewPreset(t, preset, outbox.Table{Schema: "public", Name: name}), rows.Order{})
+			compareStatements(t, strings.ToLower(preset)+".sql", database.NewPreset(t, preset, outbox.Table{Schema: "public", Name: name}), sqlstore.Order{})
 		})
 	}
 	t.Run("a partitioned table", func(t *testing.T) {
 		d := openPartitionedOrdered(t, orders["halting"])
-		compareStatements(t, "partitioned.sql", d.Database, rows.Order{})
+		compareStatements(t, "partitioned.sql", d.Database, sqlstore.Order{})
 		compareStatements(t, "partitioned_halting.sql", d.Database, d.order)
 	})
-	t.Run("a table with an odd name", func(t *testing.T) { compareStatements(t, "odd_name.sql", database.NewNamed(t, oddTable), rows.Order{}) })
+	t.Run("a table with an odd name", func(t *testing.T) {
+		compareStatements(t, "odd_name.sql", database.NewNamed(t, oddTable), sqlstore.Order{})
+	})
 	plain := outbox.Table{Schema: "public", Name: "outbox"}
 	// What an order leaves as it is stands in relayfleet.sql.
 	for name, order := range orders {
@@ -43,16 +46,16 @@ func TestStatementsMatchGoldenFiles(t *testing.T) {
 }
 
 // orders are those that a store can keep.
-var orders = map[string]rows.Order{
+var orders = map[string]sqlstore.Order{
 	"halting": {ByKey: true, Halt: true}, "skipping": {ByKey: true}, "priority": {ByPriority: true, OldestPercent: 10},
 }
 
-func compareStatements(t *testing.T, file string, d database.Database, o rows.Order) {
+func compareStatements(t *testing.T, file string, d database.Database, o sqlstore.Order) {
 	t.Helper()
 	statements := rows.OrderedStatements(d.Table, d.Mapping, shape(t, d), 25, o)
-	if o != (rows.Order{}) {
+	if o != (sqlstore.Order{}) {
 		plain := rows.Statements(d.Table, d.Mapping, shape(t, d), 25)
-		maps.DeleteFunc(statements, func(name string, s rows.Statement) bool { return s.SQL == plain[name].SQL })
+		maps.DeleteFunc(statements, func(name string, s sqlstore.Statement) bool { return s.SQL == plain[name].SQL })
 	}
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(statements)) {
@@ -62,7 +65,7 @@ func compareStatements(t *testing.T, file string, d database.Database, o rows.Or
 		require.NoError(t, err, name)
 	}
 	text.WriteString("-- indexes\n")
-	if o == (rows.Order{}) {
+	if o == (sqlstore.Order{}) {
 		text.WriteString(rows.CreateIndexes(d.Table, d.Mapping))
 	}
 	for _, index := range rows.OrderIndexes(d.Table, d.Mapping, o) {
@@ -82,11 +85,11 @@ func TestEveryFileIsListedAndValid(t *testing.T) {
 	d := database.New(t)
 	listed := map[string]bool{}
 	for _, order := range orders {
-		config := rows.Config{Table: d.Table, Mapping: d.Mapping, Order: order, Retention: &rows.Retention{}}
-		layout, err := config.ReadLayout(t.Context(), d.Owner)
+		config := rows.Config{Table: d.Table, Mapping: d.Mapping, Order: order, Retention: &sqlstore.Retention{}}
+		layout, err := sqlstore.Config(config).ReadLayout(t.Context(), d.Owner)
 		require.NoError(t, err)
 		for _, s := range config.Statements(layout, 10) {
-			listed["sql/"+s.Name+".sql"] = true
+			listed[s.Name+".sql"] = true
 			require.Contains(t, s.SQL, "\n/* relayfleet:"+s.Name+" */\n")
 			sql, _ := numbered(t, s.SQL, nil)
 			_, err := d.Owner.Prepare(t.Context(), "", sql)
@@ -95,7 +98,13 @@ func TestEveryFileIsListedAndValid(t *testing.T) {
 	}
 	files, err := filepath.Glob("sql/*.sql")
 	require.NoError(t, err)
+	shared, err := filepath.Glob("../sqlstore/sql/*.sql")
+	require.NoError(t, err)
+	files = append(files, shared...)
 	files = slices.DeleteFunc(files, func(f string) bool { return strings.Contains(f, "/index_") || strings.Contains(f, "/shared_") })
+	for i, file := range files {
+		files[i] = filepath.Base(file)
+	}
 	require.ElementsMatch(t, files, slices.Collect(maps.Keys(listed)))
 }
 

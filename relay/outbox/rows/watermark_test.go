@@ -6,6 +6,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgtype"
 	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 func TestDeepScanInterval(t *testing.T) {
@@ -78,7 +80,7 @@ func TestLowerBoundOfEachScanRange(t *testing.T) {
 }
 
 func TestFailedScanShrinksTheNext(t *testing.T) {
-	for _, order := range []Order{{}, {ByKey: true}, {ByPriority: true}} {
+	for _, order := range []sqlstore.Order{{}, {ByKey: true}, {ByPriority: true}} {
 		w, now := watermark{}, time.Now()
 		look := func() (r scanRange) {
 			switch {

@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -58,7 +58,7 @@ func (c *Checker) Apply(ctx context.Context, changes Changes) (Report, error) {
 }
 
 // Grants returns the GRANT statements for a relay's role, including those for retention and ordering.
-func (c *Checker) Grants(role string, sequence rows.Sequence) string {
+func (c *Checker) Grants(role string, sequence sqlstore.Sequence) string {
 	text := Grants(c.table, c.mapping, role)
 	if c.use.Retention != nil {
 		text += fmt.Sprintf("GRANT DELETE ON TABLE %s TO %s;\n", c.table.SQL(), quoted(role))

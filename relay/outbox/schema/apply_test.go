@@ -11,8 +11,8 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -38,7 +38,7 @@ func TestApplyCreatesTableAndIsIdempotent(t *testing.T) {
 		t.Run(preset, func(t *testing.T) {
 			d := database.NewEmpty(t, outbox.Table{Schema: "Shop 1", Name: `out"box`})
 			d.Mapping, _ = settings.LookupPreset(preset)
-			use := schema.Use{Preset: preset, Retention: &rows.Retention{}}
+			use := schema.Use{Preset: preset, Retention: &sqlstore.Retention{}}
 			checker := ownerChecker(t, d, use)
 			shown, _ := apply(t, checker, true, d.Role)
 			require.NotEmpty(t, shown)
@@ -99,7 +99,7 @@ func TestApplyResumesAfterFailure(t *testing.T) {
 // The index is built partition by partition, so that writers are not blocked.
 func TestApplyToAPartitionedTable(t *testing.T) {
 	for name, use := range map[string]schema.Use{
-		"unordered": {}, "by key": {Order: rows.Order{ByKey: true, Halt: true}}, "by priority": {Order: rows.Order{ByPriority: true, OldestPercent: 10}},
+		"unordered": {}, "by key": {Order: sqlstore.Order{ByKey: true, Halt: true}}, "by priority": {Order: sqlstore.Order{ByPriority: true, OldestPercent: 10}},
 	} {
 		t.Run(name, func(t *testing.T) { testApplyToPartitions(t, use) })
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -40,9 +41,9 @@ type Checker struct {
 // Use lists the features that the table must support.
 type Use struct {
 	// Order is how claims are ordered.
-	Order rows.Order
+	Order sqlstore.Order
 	// Retention is nil if published rows are kept.
-	Retention *rows.Retention
+	Retention *sqlstore.Retention
 	// Pooling is how the database is reached; unset: settings.PoolingSession.
 	Pooling settings.Pooling
 	// Preset is set if the mapping is an unchanged preset. A missing table can then be created.
@@ -74,7 +75,7 @@ type Report struct {
 	Findings []Finding `json:"findings"`
 
 	// sequence orders the events of a key, if there is such an order.
-	sequence rows.Sequence
+	sequence sqlstore.Sequence
 }
 
 // Check runs only the blocking checks. It returns an *outbox.Problem for a blocking finding or a database error.
@@ -138,7 +139,7 @@ type checkRun struct {
 	*Checker
 	conn        *pgxpool.Conn
 	server      Server
-	layout      rows.Layout
+	layout      sqlstore.Layout
 	relation    relation
 	leaves      []leaf
 	columns     []column
@@ -157,7 +158,7 @@ type checkRun struct {
 func (r *checkRun) addFinding(f Finding) { r.findings = append(r.findings, f) }
 
 // target is the table, and status its status column, as the relay's statements name them.
-func (r *checkRun) target() string { return rows.Target(r.table, r.mapping, r.layout.Shape) }
+func (r *checkRun) target() string { return sqlstore.Target(r.table, r.mapping, r.layout.Shape) }
 func (r *checkRun) status() string { return r.layout.Shape.Comparable(r.mapping.Status) }
 
 func (r *checkRun) blocked() bool { return Blocks(r.findings) != nil }

@@ -7,12 +7,12 @@ import (
 	"slices"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 func (r *checkRun) checkColumns(ctx context.Context) (err error) {
-	r.layout, err = r.store().ReadLayout(ctx, r.conn)
+	r.layout, err = sqlstore.Config(r.store()).ReadLayout(ctx, r.conn)
 	if problem, ok := errors.AsType[*outbox.Problem](err); ok && r.layout.Shape != nil {
 		return r.reportColumnProblem(ctx, problem)
 	}
@@ -47,7 +47,7 @@ func (r *checkRun) reportColumnProblem(ctx context.Context, problem *outbox.Prob
 		f.Advice = "change their types, or map them to others; docs/guides/tables.md lists the supported types"
 	case outbox.PermissionDenied:
 		f.Advice = "grant the missing privileges"
-		hasAudit, err := r.isNameTaken(ctx, rows.AuditTable(r.table))
+		hasAudit, err := r.isNameTaken(ctx, sqlstore.AuditTable(r.table))
 		if err != nil {
 			return err
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -38,7 +39,7 @@ func AuditTable(table outbox.Table, m outbox.Mapping) string {
 	if m.Failed == "" {
 		return ""
 	}
-	return renderDDL("replay.sql", fragments{"Audit": rows.AuditTable(table).SQL()})
+	return renderDDL("replay.sql", fragments{"Audit": sqlstore.AuditTable(table).SQL()})
 }
 
 // Grants returns the minimal GRANT statements for a relay's role.
@@ -57,7 +58,7 @@ func Grants(table outbox.Table, m outbox.Mapping, role string) string {
 }
 
 func grantAudit(table outbox.Table, role string) string {
-	return fmt.Sprintf("GRANT SELECT, INSERT ON TABLE %s TO %s;\n", rows.AuditTable(table).SQL(), quoted(role))
+	return fmt.Sprintf("GRANT SELECT, INSERT ON TABLE %s TO %s;\n", sqlstore.AuditTable(table).SQL(), quoted(role))
 }
 
 // Print returns a preset's DDL with the indexes and grants for the given use.
@@ -68,10 +69,10 @@ func Print(preset string, table outbox.Table, role string, use Use) (string, err
 	}
 	mapping, _ := settings.LookupPreset(preset) // DDL has found it.
 	c := New(nil, table, mapping, use)
-	for _, index := range c.store().Indexes(rows.Layout{})[len(rows.Indexes(table, mapping)):] {
+	for _, index := range c.store().Indexes(sqlstore.Layout{})[len(rows.Indexes(table, mapping)):] {
 		ddl += index.Create + "\n"
 	}
-	var sequence rows.Sequence
+	var sequence sqlstore.Sequence
 	if use.Order.ByKey && strings.Contains(ddl, " AS IDENTITY") {
 		// The name that PostgreSQL gives the sequence of an identity.
 		sequence.Name = outbox.Table{Schema: table.Schema, Name: truncateName(table.Name, "_"+mapping.Order()+"_seq")}.SQL()

@@ -11,6 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -27,7 +28,7 @@ func TestThePresetsHaveNoFindings(t *testing.T) {
 	for _, preset := range presets {
 		t.Run(preset, func(t *testing.T) {
 			d := database.NewPreset(t, preset, outbox.Table{Schema: "shop", Name: "outbox"})
-			use := schema.Use{Retention: &rows.Retention{}}
+			use := schema.Use{Retention: &sqlstore.Retention{}}
 			database.Exec(t, d.Owner, rows.RetentionIndex(d.Table, d.Mapping, *use.Retention).Create)
 			database.Exec(t, d.Owner, "GRANT DELETE ON TABLE shop.outbox TO "+d.Role)
 			report := checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, use))
@@ -40,7 +41,7 @@ func TestThePresetsHaveNoFindings(t *testing.T) {
 }
 
 func TestOrderedTablesHaveNoFindings(t *testing.T) {
-	for name, order := range map[string]rows.Order{
+	for name, order := range map[string]sqlstore.Order{
 		"by key": {ByKey: true, Halt: true}, "by priority": {ByPriority: true, OldestPercent: 10},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -68,16 +69,16 @@ type findingCase struct {
 var findingCases = []findingCase{
 	{
 		name: "ordering with a cached sequence", code: outbox.ColumnsMistyped, severity: schema.Blocking, details: []string{"sequence"}, message: "CACHE 1",
-		use: schema.Use{Order: rows.Order{ByKey: true}}, setup: "CREATE INDEX ON outbox (key, id) WHERE status IN ('READY', 'INPROGRESS'); ALTER TABLE outbox ALTER id SET CACHE 50",
+		use: schema.Use{Order: sqlstore.Order{ByKey: true}}, setup: "CREATE INDEX ON outbox (key, id) WHERE status IN ('READY', 'INPROGRESS'); ALTER TABLE outbox ALTER id SET CACHE 50",
 		fix: "ALTER TABLE outbox ALTER id SET CACHE 1",
 	}, {
 		name: "an unlogged table", code: schema.Unlogged, severity: schema.Warning, setup: "ALTER TABLE outbox SET UNLOGGED", message: "crash",
 	}, {
 		name: "no grant on the sequence", code: schema.SequenceUnverified, severity: schema.Warning, details: []string{"sequence"},
-		use: schema.Use{Order: rows.Order{ByKey: true}}, message: "public.outbox_id_seq",
+		use: schema.Use{Order: sqlstore.Order{ByKey: true}}, message: "public.outbox_id_seq",
 	}, {
 		name: "a sequence below published rows", code: schema.SequenceReused, severity: schema.Warning, details: []string{"sequence"},
-		use:   schema.Use{Order: rows.Order{ByKey: true}},
+		use:   schema.Use{Order: sqlstore.Order{ByKey: true}},
 		setup: "GRANT SELECT ON outbox_id_seq TO %role; INSERT INTO outbox (event_id, status) VALUES (gen_random_uuid(), 'SENT'); ALTER TABLE outbox ALTER id RESTART",
 	}, {
 		name: "no grant", code: outbox.PermissionDenied, severity: schema.Blocking, details: []string{"status", "lease_until"},
@@ -148,25 +149,25 @@ var findingCases = []findingCase{
 		setup: "UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'outbox_failed'::regclass",
 	}, {
 		name: "no index for claims in the order of keys", code: schema.IndexMissing, severity: schema.Warning, message: "order of keys",
-		use: schema.Use{Order: rows.Order{ByKey: true}}, setup: "CREATE INDEX ON outbox (payload, id) WHERE status IN ('READY', 'INPROGRESS')",
+		use: schema.Use{Order: sqlstore.Order{ByKey: true}}, setup: "CREATE INDEX ON outbox (payload, id) WHERE status IN ('READY', 'INPROGRESS')",
 	}, {
 		name: "no index for halted keys", code: schema.IndexMissing, severity: schema.Warning, message: "halts",
-		use:   schema.Use{Order: rows.Order{ByKey: true, Halt: true}},
+		use:   schema.Use{Order: sqlstore.Order{ByKey: true, Halt: true}},
 		setup: "CREATE INDEX ON outbox (hashtextextended(key, 0), id) WHERE status IN ('READY', 'INPROGRESS')",
 	}, {
 		name: "no index for claims by priority", code: schema.IndexMissing, severity: schema.Warning, message: "priority",
-		use: schema.Use{Order: rows.Order{ByPriority: true, OldestPercent: 10}},
+		use: schema.Use{Order: sqlstore.Order{ByPriority: true, OldestPercent: 10}},
 	}, {
 		name: "the planner uses no index", code: schema.PlanUnsuitable, severity: schema.Warning, message: "claim",
 		setup: "ALTER ROLE %role SET enable_indexscan = off; ALTER ROLE %role SET enable_indexonlyscan = off", fix: "ALTER ROLE %role RESET ALL",
 	}, {
-		name: "retention without a grant", code: schema.DeleteDenied, severity: schema.Warning, use: schema.Use{Retention: &rows.Retention{}},
+		name: "retention without a grant", code: schema.DeleteDenied, severity: schema.Warning, use: schema.Use{Retention: &sqlstore.Retention{}},
 		setup: "CREATE INDEX ON outbox (sent_at, id) WHERE status = 'SENT'",
 	}, {
-		name: "retention without an index", code: schema.IndexMissing, severity: schema.Warning, use: schema.Use{Retention: &rows.Retention{}},
+		name: "retention without an index", code: schema.IndexMissing, severity: schema.Warning, use: schema.Use{Retention: &sqlstore.Retention{}},
 		setup: "GRANT DELETE ON outbox TO %role", message: "deletion",
 	}, {
-		name: "retention and foreign keys", code: schema.ForeignKeys, severity: schema.Warning, use: schema.Use{Retention: &rows.Retention{}},
+		name: "retention and foreign keys", code: schema.ForeignKeys, severity: schema.Warning, use: schema.Use{Retention: &sqlstore.Retention{}},
 		setup: `CREATE INDEX ON outbox (sent_at, id) WHERE status = 'SENT'; GRANT DELETE ON outbox TO %role;
 			CREATE TABLE receipt (outbox bigint REFERENCES outbox)`,
 		fix: "DROP TABLE receipt", message: "public.receipt.receipt_outbox_fkey",

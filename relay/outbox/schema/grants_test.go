@@ -10,8 +10,8 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -39,7 +39,7 @@ func TestEachMissingGrantIsReported(t *testing.T) {
 		t.Run(preset, func(t *testing.T) {
 			d := database.NewEmpty(t, outbox.Table{Schema: "public", Name: "outbox"})
 			mapping, _ := settings.LookupPreset(preset)
-			use := schema.Use{Retention: &rows.Retention{Window: time.Hour}}
+			use := schema.Use{Retention: &sqlstore.Retention{Window: time.Hour}}
 			printed, err := schema.Print(preset, d.Table, d.Role, use)
 			require.NoError(t, err)
 			database.Exec(t, d.Owner, printed)

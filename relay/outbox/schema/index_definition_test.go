@@ -10,6 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -25,7 +26,7 @@ func FuzzDefinition(f *testing.F) {
 		m := settings.PresetRelayfleet.Mapping()
 		m.Key, m.Priority, m.Status, m.Sequence, m.Ready, m.Failed = column, column+"1", column+"2", column+"3", column+"4", column+"5"
 		var found []indexDefinition
-		for _, o := range []rows.Order{{}, {ByKey: true, Halt: true}, {ByPriority: true, OldestPercent: 10}} {
+		for _, o := range []sqlstore.Order{{}, {ByKey: true, Halt: true}, {ByPriority: true, OldestPercent: 10}} {
 			for _, index := range append(rows.Indexes(table, m), rows.OrderIndexes(table, m, o)...) {
 				found = append(found, parseIndex(index.Create, table.SQL()))
 			}

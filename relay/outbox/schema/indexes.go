@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // checkIndexes compares indexes by keys and predicate, not by name or text.
@@ -37,7 +37,7 @@ func (r *checkRun) checkIndexes(ctx context.Context) error {
 	return r.checkKeyLength(ctx, wanted.PlainKeys)
 }
 
-func (r *checkRun) findMissingIndexes(ctx context.Context, wanted []rows.Index) (missing []rows.Index, err error) {
+func (r *checkRun) findMissingIndexes(ctx context.Context, wanted []sqlstore.Index) (missing []sqlstore.Index, err error) {
 	for _, w := range wanted {
 		name, err := r.findEquivalentIndex(ctx, w)
 		if err != nil {
@@ -51,7 +51,7 @@ func (r *checkRun) findMissingIndexes(ctx context.Context, wanted []rows.Index) 
 }
 
 // findEquivalentIndex returns the name of a valid index equivalent to w, or "".
-func (r *checkRun) findEquivalentIndex(ctx context.Context, w rows.Index) (string, error) {
+func (r *checkRun) findEquivalentIndex(ctx context.Context, w sqlstore.Index) (string, error) {
 	d := parseIndex(w.Create, r.table.SQL())
 	for _, i := range r.indexes {
 		// Further keys do no harm; indexes of older versions end in a text id.
@@ -80,7 +80,7 @@ func (r *checkRun) isEquivalent(ctx context.Context, i index, d indexDefinition)
 	return same, err
 }
 
-func (r *checkRun) indexFinding(w rows.Index) Finding {
+func (r *checkRun) indexFinding(w sqlstore.Index) Finding {
 	at := slices.IndexFunc(r.indexes, func(i index) bool { return i.Name == w.Name })
 	name := quoted(w.Name)
 	f := Finding{Severity: Warning, additive: true}
@@ -103,7 +103,7 @@ func (r *checkRun) indexFinding(w rows.Index) Finding {
 }
 
 // createIndexStatements avoids blocking writers, and replaces an invalid index of the same name.
-func (r *checkRun) createIndexStatements(ctx context.Context, w rows.Index) (statements []string, err error) {
+func (r *checkRun) createIndexStatements(ctx context.Context, w sqlstore.Index) (statements []string, err error) {
 	name, err := r.freeName(ctx, r.table.Schema, w.Name)
 	if err != nil {
 		return nil, err
@@ -133,7 +133,7 @@ func (r *checkRun) createIndexStatements(ctx context.Context, w rows.Index) (sta
 	return statements, nil
 }
 
-func (r *checkRun) createAs(w rows.Index, name, table string) string {
+func (r *checkRun) createAs(w sqlstore.Index, name, table string) string {
 	return strings.Replace(w.Create, quoted(w.Name)+" ON "+r.table.SQL(), name+" ON "+table, 1)
 }
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // checkKeyLength advises to replace indexes on the key itself, in two findings: Apply builds
@@ -40,15 +40,15 @@ func (r *checkRun) checkKeyLength(ctx context.Context, inUse bool) error {
 // limitingIndexes are looked for whatever the ordering is: an unused index rejects rows too.
 func (r *checkRun) limitingIndexes(ctx context.Context) (names []string, err error) {
 	key := r.layout.Shape[r.mapping.Key]
-	if !rows.MayOverflowIndex(key) || key.Virtual != "" {
+	if !sqlstore.MayOverflowIndex(key) || key.Virtual != "" {
 		return nil, nil
 	}
 	if !slices.ContainsFunc(r.indexes, func(i index) bool { return slices.Contains(i.Columns, r.mapping.Key) }) {
 		return nil, nil
 	}
 	store := r.store()
-	store.Order = rows.Order{ByKey: true, Halt: true}
-	for _, w := range store.KeyIndexes(rows.Layout{Shape: r.layout.Shape, PlainKeys: true}) {
+	store.Order = sqlstore.Order{ByKey: true, Halt: true}
+	for _, w := range store.KeyIndexes(sqlstore.Layout{Shape: r.layout.Shape, PlainKeys: true}) {
 		name, err := r.findEquivalentIndex(ctx, w)
 		if err != nil {
 			return nil, err
@@ -61,7 +61,7 @@ func (r *checkRun) limitingIndexes(ctx context.Context) (names []string, err err
 }
 
 func (r *checkRun) createHashIndexes(ctx context.Context) (statements []string, err error) {
-	missing, err := r.findMissingIndexes(ctx, r.store().KeyIndexes(rows.Layout{Shape: r.layout.Shape}))
+	missing, err := r.findMissingIndexes(ctx, r.store().KeyIndexes(sqlstore.Layout{Shape: r.layout.Shape}))
 	if err != nil {
 		return nil, err
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // checkPlans explains the relay's statements with its role and settings. It skips statements whose index is
@@ -49,7 +49,7 @@ type planNode struct {
 	Plans    []planNode `json:"Plans"`
 }
 
-func (r *checkRun) explain(ctx context.Context, p rows.Probe) (planNode, error) {
+func (r *checkRun) explain(ctx context.Context, p sqlstore.Probe) (planNode, error) {
 	var text string
 	batch := &pgx.Batch{}
 	sql := r.render("check_plan", fragments{"Statement": p.SQL})

@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // checkAuditTable warns early, before a replay is needed.
@@ -15,7 +15,7 @@ func (r *checkRun) checkAuditTable(ctx context.Context) error {
 	if r.mapping.Failed == "" {
 		return nil
 	}
-	audit := rows.AuditTable(r.table)
+	audit := sqlstore.AuditTable(r.table)
 	usable, err := query(ctx, r, pgx.RowTo[bool], r.render("check_audit_table", nil), pgx.StrictNamedArgs{"schema": audit.Schema, "table": audit.Name})
 	switch {
 	case err != nil:

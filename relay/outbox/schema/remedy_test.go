@@ -8,8 +8,8 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -73,7 +73,7 @@ func TestEveryPrintedStatementRuns(t *testing.T) {
 			}
 			d.Mapping.PartitionKey = test.partitionKey
 			database.Exec(t, d.Owner, test.ddl)
-			left := runPrintedFixes(t, d, schema.Use{Preset: "Relayfleet", Order: rows.Order{ByKey: true, Halt: true}})
+			left := runPrintedFixes(t, d, schema.Use{Preset: "Relayfleet", Order: sqlstore.Order{ByKey: true, Halt: true}})
 			if test.remains == "" {
 				require.Empty(t, left)
 				return
@@ -108,7 +108,7 @@ func TestPrintedOrderedTablesHaveNoFindings(t *testing.T) {
 	for preset, name := range map[string]string{"Relayfleet": strings.Repeat("ä", 31), "Debezium": `Out "box"`} {
 		d := database.NewEmpty(t, outbox.Table{Schema: "Shop", Name: name})
 		d.Mapping, _ = settings.LookupPreset(preset)
-		use := schema.Use{Order: rows.Order{ByKey: true, Halt: true}}
+		use := schema.Use{Order: sqlstore.Order{ByKey: true, Halt: true}}
 		ddl, err := schema.Print(preset, d.Table, d.Role, use)
 		require.NoError(t, err)
 		database.Exec(t, d.Owner, ddl)

@@ -6,19 +6,19 @@ import (
 	"slices"
 
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // AllStatements returns every statement that relays and replays send for the table. It reads only the catalog.
-func (c *Checker) AllStatements(ctx context.Context, batchSize int, channel string) (all []rows.Statement, err error) {
+func (c *Checker) AllStatements(ctx context.Context, batchSize int, channel string) (all []sqlstore.Statement, err error) {
 	_, err = c.run(ctx, func(r *checkRun, ctx context.Context) error {
-		layout, err := c.store().ReadLayout(ctx, r.conn)
+		layout, err := sqlstore.Config(c.store()).ReadLayout(ctx, r.conn)
 		if err != nil {
 			return err
 		}
 		all = c.store().Statements(layout, batchSize)
 		for _, s := range slices.Concat(c.db.Statements(channel), ownership.Statements(), Statements(c.store(), layout)) {
-			all = append(all, rows.Statement{Statement: s})
+			all = append(all, sqlstore.Statement{Statement: s})
 		}
 		return nil
 	})

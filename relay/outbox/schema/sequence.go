@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // checkSequenceGrant blocks when a running relay can no longer read the sequence. A replaced table has a new
@@ -37,7 +37,7 @@ func (r *checkRun) checkSequence(ctx context.Context) error {
 	if behind, err := r.search(ctx, behindSQL); !behind {
 		return err
 	}
-	problem := r.store().SequenceBehind()
+	problem := sqlstore.Config(r.store()).SequenceBehind()
 	f := Finding{Code: problem.Code, Severity: Blocking, Details: problem.Details, Message: problem.Error(), Advice: renumberByHand}
 	references, err := queryNames(ctx, r, r.render("check_foreign_keys", nil), r.tableOID())
 	// Only the time tells new rows from old ones, and a foreign key would refuse a new id.
@@ -142,7 +142,7 @@ func (r *checkRun) checkSequenceReuse(ctx context.Context) error {
 	return err
 }
 
-func (c *Checker) grantSequence(s rows.Sequence, role string) string {
+func (c *Checker) grantSequence(s sqlstore.Sequence, role string) string {
 	grant := fmt.Sprintf("GRANT SELECT ON SEQUENCE %s TO %s;\n", s.Name, quoted(role))
 	if s.Schema != "" && s.Schema != c.table.Schema && s.Schema != quoted(c.table.Schema) {
 		grant += fmt.Sprintf("GRANT USAGE ON SCHEMA %s TO %s;\n", s.Schema, quoted(role))

@@ -7,11 +7,11 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
-var byKey = schema.Use{Order: rows.Order{ByKey: true}}
+var byKey = schema.Use{Order: sqlstore.Order{ByKey: true}}
 
 func TestRenumberingMergesExplicitAndDrawnIDs(t *testing.T) {
 	d := database.NewNamed(t, outbox.Table{Schema: "public", Name: `$renumber$ %s "'`})

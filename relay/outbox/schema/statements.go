@@ -10,6 +10,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 //go:embed sql/*.sql
@@ -25,7 +26,7 @@ type expressionPair struct{ Existing, Wanted string }
 
 // Statements returns every statement of this package, with <placeholders> for the parts known only during a check.
 // The check also runs or explains statements that packages outbox and rows list.
-func Statements(store rows.Config, layout rows.Layout) []outbox.Statement {
+func Statements(store rows.Config, layout sqlstore.Layout) []outbox.Statement {
 	r := &checkRun{Checker: New(nil, store.Table, store.Mapping, Use{}), layout: layout}
 	return templates.All(r.withTable(fragments{
 		"Column": "<column>", "Value": "<status value>", "Type": "<status type>", "Constraint": "<CHECK expression>",

@@ -14,6 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/broker/admin"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/load"
 )
@@ -64,7 +65,7 @@ func (s *System) createTables(ctx context.Context, f *Fleet) error {
 	}
 	statements := []string{f.Tables.Grants(relayRole)}
 	if f.Name == ordered {
-		for _, index := range rows.OrderIndexes(f.Tables.Outbox(), settings.PresetRelayfleet.Mapping(), rows.Order{ByKey: true, Halt: true}) {
+		for _, index := range rows.OrderIndexes(f.Tables.Outbox(), settings.PresetRelayfleet.Mapping(), sqlstore.Order{ByKey: true, Halt: true}) {
 			statements = append(statements, index.Create)
 		}
 	}

@@ -16,7 +16,7 @@ WITH replayed AS (
         {{.SentAt}} = NULL,{{end}}
         {{.NextAttemptAt}} = statement_timestamp()
     WHERE o.{{.ID}} = ANY (@ids::{{.IDType}}[]){{template "andInPartitions" .}}
-      AND (o.{{.Status}}::text || '') = {{.ReplayStatus}}
+      AND (o.{{.Status}}::text || '') = {{if .Republish}}{{.Sent}}{{else}}{{.Failed}}{{end}}
       AND (o.{{.ReplayTime}} < @before::timestamptz) IS NOT FALSE
       AND {{template "isNotReplayed" .}}
     RETURNING o.{{.ID}} AS id, {{.PartitionText}} AS partition, COALESCE(o.{{.EventID}}::text, o.{{.ID}}::text) AS event, {{.ErrorText}} AS error

@@ -17,11 +17,6 @@ o.{{.ID}} AS id, {{.GenerationOrZero}} AS generation, {{.CounterOrZero}} AS atte
           COALESCE(octet_length({{.Payload}}), 0) AS bytes, {{.PartitionText}} AS partition
 {{- end}}
 
--- An id of unlimited text is in no index, and so in no ORDER BY.
-{{define "tieBreaker" -}}
-{{if .OrderIsIndexed}}, o.{{.Order}}{{end}}
-{{- end}}
-
 -- It searches backwards from the row, since dead index entries gather at the start of a key.
 {{define "andFirstOfItsKey" -}}
 {{if .ByKey}}
@@ -31,9 +26,4 @@ o.{{.ID}} AS id, {{.GenerationOrZero}} AS generation, {{.CounterOrZero}} AS atte
       {{- if .Halt}}
       AND NOT EXISTS (SELECT FROM {{.Table}} AS e
                       WHERE {{.EarlierKey}} = {{.OrderKey}} AND e.{{.Order}} < o.{{.Order}} AND e.{{.Status}} = {{.Failed}}){{end}}{{end}}
-{{- end}}
-
--- Every number that the sequence gives from here on is higher.
-{{define "sequencePosition" -}}
-(SELECT s.last_value - (NOT s.is_called)::int4 FROM {{.Sequence}} AS s)
 {{- end}}

@@ -40,3 +40,7 @@ COALESCE({{template "dueAt" .}} > statement_timestamp() AND ({{template "isClaim
 {{define "expiredInOutage" -}}
 (CASE WHEN {{template "isClaimed" .}} THEN o.{{.LeaseUntil}} END) <@ (SELECT @outages::text::tstzmultirange)
 {{- end}}
+
+{{define "isReplayable" -}}
+o.{{.Status}} = {{if .Republish}}{{.Sent}}{{else}}{{.Failed}}{{end}}
+{{- end}}

@@ -12,14 +12,3 @@ o.{{.ID}} = ANY (@ids::{{.IDType}}[]){{if .Generation}}
   AND {{if .ClaimToken}}o.{{.ClaimToken}} = (SELECT @fence::text::{{.TokenType}}){{else}}pg_postmaster_start_time() = (SELECT @fence::text::timestamptz){{end}}
   AND o.{{.LeaseUntil}} > clock_timestamp()
 {{- end}}
-
--- Ids may be unique only within a partition. The bounds let the executor skip partitions.
-{{define "andInPartitions" -}}
-{{if .PartitionKey}}
-  AND o.{{.PartitionKey}} >= (SELECT p FROM unnest(@partitions::text[]::{{.PartitionType}}[]) AS p ORDER BY p LIMIT 1)
-  AND o.{{.PartitionKey}} <= (SELECT p FROM unnest(@partitions::text[]::{{.PartitionType}}[]) AS p ORDER BY p DESC LIMIT 1)
-  AND ((o.{{.ID}}, o.{{.PartitionKey}}) = ANY (
-          SELECT c.id, c.partition_key
-          FROM unnest(@ids::{{.IDType}}[], @partitions::text[]::{{.PartitionType}}[]) AS c (id, partition_key)
-      )) IS TRUE{{end}}
-{{- end}}

@@ -1,5 +1,5 @@
 {{define "matchesReplay" -}}
-o.{{.Status}} = {{.ReplayStatus}}
+{{template "isReplayable" .}}
   AND (o.{{.ReplayTime}} < @before::timestamptz) IS NOT FALSE{{if .ByIDs}}
   AND o.{{.ID}} = ANY (@ids::{{.IDType}}[]){{end}}
   AND (@keys::text[] IS NULL OR {{.KeyText}} = ANY (@keys::text[]))

@@ -1,4 +1,4 @@
-package rows
+package sqlstore
 
 import (
 	"strings"
@@ -17,18 +17,8 @@ func Target(table outbox.Table, m outbox.Mapping, shape outbox.Shape) string {
 	return table.SQL()
 }
 
-func quoted(name string) string { return pgx.Identifier{name}.Sanitize() }
-
-// arrayOf is the text of an array of the values that are not empty.
-func arrayOf(values ...string) string {
-	var elements []string
-	for _, v := range values {
-		if v != "" {
-			elements = append(elements, `"`+strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(v)+`"`)
-		}
-	}
-	return "{" + strings.Join(elements, ",") + "}"
-}
+// Quoted returns a quoted identifier.
+func Quoted(name string) string { return pgx.Identifier{name}.Sanitize() }
 
 // errorLength is how many characters of a reason are kept.
 func errorLength(column outbox.Column) int {
@@ -42,11 +32,11 @@ func valueOr(column, cast, missing string) string {
 	if column == "" {
 		return missing
 	}
-	return "o." + quoted(column) + cast
+	return "o." + Quoted(column) + cast
 }
 
-// castName is the type to which parameters for a column are cast.
-func castName(formatted string) string {
+// CastName is the type to which parameters for a column are cast.
+func CastName(formatted string) string {
 	names := map[string]string{
 		"bigint": "int8", "integer": "int4", "smallint": "int2", "numeric": "numeric", "boolean": "bool", "uuid": "uuid", "date": "date",
 		"timestamp with time zone": "timestamptz", "timestamp without time zone": "timestamp",
@@ -60,15 +50,15 @@ func castName(formatted string) string {
 // payload is bytes or text: what is sent is what PostgreSQL prints.
 func payload(m outbox.Mapping, shape outbox.Shape) string {
 	if shape[m.Payload].Type == "bytea" {
-		return "o." + quoted(m.Payload)
+		return "o." + Quoted(m.Payload)
 	}
-	return "o." + quoted(m.Payload) + "::text"
+	return "o." + Quoted(m.Payload) + "::text"
 }
 
 // contentType is the column that names it, or follows from the payload's type.
 func contentType(m outbox.Mapping, shape outbox.Shape) string {
 	if m.ContentType != "" {
-		return "o." + quoted(m.ContentType) + "::text"
+		return "o." + Quoted(m.ContentType) + "::text"
 	}
 	switch shape[m.Payload].Type {
 	case "json", "jsonb":
@@ -103,7 +93,7 @@ func extraColumns(m outbox.Mapping) (columns []string) {
 func extraValues(m outbox.Mapping) string {
 	var values []string
 	for _, column := range extraColumns(m) {
-		values = append(values, "o."+quoted(column)+"::text")
+		values = append(values, "o."+Quoted(column)+"::text")
 	}
 	if len(values) == 0 {
 		return "NULL::text[]"

@@ -1,4 +1,4 @@
-package rows
+package sqlstore
 
 import (
 	"context"
@@ -24,19 +24,20 @@ type version struct{ sql, value string }
 func (v version) current(ctx context.Context, conn *pgxpool.Conn) (value string, err error) {
 	result, err := conn.Query(ctx, v.sql, "")
 	if err == nil {
-		err = columns{"version": &value, "assertion": nil}.scanOne(result)
+		err = Columns{"version": &value, "assertion": nil}.ScanOne(result)
 	}
 	return value, err
 }
 
-// tableOID differs after another table has taken the name.
-func (v version) tableOID() string {
-	oid, _, _ := strings.Cut(v.value, " ")
+// TableOID differs after another table has taken the name.
+func (s *Statements) TableOID() string {
+	oid, _, _ := strings.Cut(s.version.value, " ")
 	return oid
 }
 
-// commitIfUnchanged runs a transaction that commits only if the table still has version v.
-func (s *Store) commitIfUnchanged(ctx context.Context, conn *pgxpool.Conn, transaction *pgx.Batch, v version) error {
+// CommitIfUnchanged runs a transaction that commits only if the table is still the one that stmts were made for.
+func (s *Table) CommitIfUnchanged(ctx context.Context, conn *pgxpool.Conn, transaction *pgx.Batch, stmts *Statements) error {
+	v := stmts.version
 	transaction.Queue(v.sql, v.value).QueryRow(func(row pgx.Row) error {
 		const invalidText = "22P02"
 		err := row.Scan(nil, nil)
@@ -49,7 +50,7 @@ func (s *Store) commitIfUnchanged(ctx context.Context, conn *pgxpool.Conn, trans
 }
 
 // prepared returns the statements for the table as it was last seen.
-func (s *Store) prepared(ctx context.Context, conn *pgxpool.Conn) (*statements, error) {
+func (s *Table) prepared(ctx context.Context, conn *pgxpool.Conn) (*Statements, error) {
 	s.mu.Lock()
 	known := s.mu.statements
 	s.mu.Unlock()
@@ -67,12 +68,12 @@ func (s *Store) prepared(ctx context.Context, conn *pgxpool.Conn) (*statements, 
 }
 
 // prepare reads the layout before and after its version, so that both belong together.
-func (s *Store) prepare(ctx context.Context, conn *pgxpool.Conn) (*statements, error) {
+func (s *Table) prepare(ctx context.Context, conn *pgxpool.Conn) (*Statements, error) {
 	layout, err := s.config.ReadLayout(ctx, conn)
 	if err != nil {
 		return nil, err
 	}
-	v := version{sql: s.config.sqlValues(layout).render("version").sql}
+	v := version{sql: s.dialect.Render("version", layout).SQL}
 	if v.value, err = v.current(ctx, conn); err != nil {
 		return nil, err
 	}
@@ -83,7 +84,7 @@ func (s *Store) prepare(ctx context.Context, conn *pgxpool.Conn) (*statements, e
 	if !reflect.DeepEqual(layout, again) {
 		return nil, errTableChanged
 	}
-	return newStatements(s.config, layout, v), nil
+	return newStatements(s.config, s.dialect, layout, v), nil
 }
 
 // isOutdated tells whether a change of the table explains err. An outdated statement may
@@ -105,14 +106,14 @@ func isAboutLayout(err error) bool {
 }
 
 // forget drops outdated statements, and the connections on which they are prepared.
-func (s *Store) forget(outdated *statements) {
+func (s *Table) forget(outdated *Statements) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.mu.statements != outdated {
 		return
 	}
-	s.mu.statements, s.mu.nextKey = nil, nil
-	s.mu.watermark, s.mu.sequence = watermark{}, sequenceWatch{}
+	s.mu.statements = nil
+	s.onChange()
 	s.unchecked.Store(true)
 	s.db.Reconnect()
 }
@@ -120,12 +121,34 @@ func (s *Store) forget(outdated *statements) {
 // errUnchecked stops a claim on a table that has changed since Config.Check last passed.
 var errUnchecked = errors.New("the table has changed since its last check")
 
+// WithCheckedTable is WithConnection for claims: a table that has changed must first pass Config.Check.
+// fn calls MayClaim before it claims.
+func (s *Table) WithCheckedTable(ctx context.Context, fn func(context.Context, *pgxpool.Conn, *Statements) error) error {
+	return retryOn(errUnchecked, func() error {
+		if err := s.recheck(ctx); err != nil {
+			return err
+		}
+		return s.WithConnection(ctx, fn)
+	})
+}
+
+// MayClaim fails if the table is unchecked or cannot keep the configured order.
+func (s *Table) MayClaim(stmts *Statements) error {
+	switch {
+	case s.unchecked.Load():
+		return errUnchecked
+	case stmts.orderProblem != nil:
+		return stmts.orderProblem
+	}
+	return nil
+}
+
 // recheck runs Config.Check if the table has changed.
-func (s *Store) recheck(ctx context.Context) error {
+func (s *Table) recheck(ctx context.Context) error {
 	if !s.unchecked.Swap(false) || s.config.Check == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.responseTimeout())
+	ctx, cancel := context.WithTimeout(ctx, s.ResponseTimeout())
 	defer cancel()
 	err := s.config.Check(ctx)
 	if err != nil {

@@ -1,4 +1,4 @@
-package rows
+package sqlstore
 
 import (
 	"fmt"
@@ -47,32 +47,32 @@ func (k idType) array(ids []string) any {
 	return ids
 }
 
-// textID reads one id as text, whatever its type is.
-type textID string
+// TextID reads one id as text, whatever its type is.
+type TextID string
 
 // ScanInt64 implements pgtype.Int64Scanner.
-func (k *textID) ScanInt64(v pgtype.Int8) error {
-	*k = textID(strconv.FormatInt(v.Int64, 10))
+func (k *TextID) ScanInt64(v pgtype.Int8) error {
+	*k = TextID(strconv.FormatInt(v.Int64, 10))
 	return nil
 }
 
 // ScanUUID implements pgtype.UUIDScanner.
-func (k *textID) ScanUUID(v pgtype.UUID) error {
-	*k = textID(v.String())
+func (k *TextID) ScanUUID(v pgtype.UUID) error {
+	*k = TextID(v.String())
 	return nil
 }
 
 // ScanText implements pgtype.TextScanner.
-func (k *textID) ScanText(v pgtype.Text) error {
-	*k = textID(v.String)
+func (k *TextID) ScanText(v pgtype.Text) error {
+	*k = TextID(v.String)
 	return nil
 }
 
 var (
-	_ pgtype.Int64Scanner = (*textID)(nil)
-	_ pgtype.UUIDScanner  = (*textID)(nil)
-	_ pgtype.TextScanner  = (*textID)(nil)
-	_ fmt.Stringer        = textID("")
+	_ pgtype.Int64Scanner = (*TextID)(nil)
+	_ pgtype.UUIDScanner  = (*TextID)(nil)
+	_ pgtype.TextScanner  = (*TextID)(nil)
+	_ fmt.Stringer        = TextID("")
 )
 
-func (k textID) String() string { return string(k) }
+func (k TextID) String() string { return string(k) }

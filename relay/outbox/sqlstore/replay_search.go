@@ -1,4 +1,4 @@
-package rows
+package sqlstore
 
 import (
 	"context"
@@ -12,27 +12,27 @@ import (
 )
 
 // Remaining counts the rows that a replay has still to do, at most limit.
-func (s *Store) Remaining(ctx context.Context, r Replay, limit int64) (count int64, err error) {
+func (s *Table) Remaining(ctx context.Context, r Replay, limit int64) (count int64, err error) {
 	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements) error {
 		counted, err := scan(ctx, s, conn, stmts, pgx.RowTo[int64], "replay_count", r, limit)
 		if err == nil && len(counted) != 1 {
-			err = errUnexpectedResult
+			err = ErrUnexpectedResult
 		}
 		if err == nil {
 			count = counted[0]
 		}
 		return err
 	})
-	return count, s.recordError(ctx, "count the rows to replay", err)
+	return count, s.Failed("count the rows to replay", err)
 }
 
 // Find returns the rows that a replay has still to do, the oldest first, at most limit.
-func (s *Store) Find(ctx context.Context, r Replay, limit int64) (found []Key, err error) {
+func (s *Table) Find(ctx context.Context, r Replay, limit int64) (found []Key, err error) {
 	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements) (err error) {
 		found, err = scan(ctx, s, conn, stmts, scanKey, "replay_find", r, limit)
 		return err
 	})
-	return found, s.recordError(ctx, "find the rows to replay", err)
+	return found, s.Failed("find the rows to replay", err)
 }
 
 // FailedRow is a FAILED row as a person sees it; what is not recorded is empty or nil.
@@ -48,33 +48,33 @@ type FailedRow struct {
 }
 
 // List returns rows of a selection, the oldest first, at most limit.
-func (s *Store) List(ctx context.Context, selection Selection, limit int64, payloads bool) (found []FailedRow, err error) {
+func (s *Table) List(ctx context.Context, selection Selection, limit int64, payloads bool) (found []FailedRow, err error) {
 	err = s.withReplay(ctx, selection, func(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements) (err error) {
 		stmts.replayValues["WithPayloads"] = payloads
 		found, err = scan(ctx, s, conn, stmts, scanFailedRow, "replay_list", Replay{Selection: selection}, limit)
 		return err
 	})
-	return found, s.recordError(ctx, "read FAILED rows", err)
+	return found, s.Failed("read FAILED rows", err)
 }
 
 // scan runs one of the searches. SENT rows have no index that leads to them.
 func scan[T any](
-	ctx context.Context, s *Store, conn *pgxpool.Conn, stmts replayStatements, row pgx.RowToFunc[T], file string, r Replay, limit int64,
+	ctx context.Context, s *Table, conn *pgxpool.Conn, stmts replayStatements, row pgx.RowToFunc[T], file string, r Replay, limit int64,
 ) (found []T, err error) {
 	tx, stmt := &pgx.Batch{}, stmts.render(file)
 	if r.Republish {
-		tx.Queue(stmts.render("replay_scan").sql)
+		tx.Queue(stmts.render("replay_scan").SQL)
 	}
 	pattern := pgtype.Text{String: r.ErrorPattern, Valid: r.ErrorPattern != ""}
-	args := stmt.args(pgx.NamedArgs{
+	args := stmt.Args(pgx.NamedArgs{
 		"replay": r.Request, "ids": stmts.keys.array(stmts.validIDs(r.IDs)), "keys": r.Keys,
 		"before": r.Before, "error_pattern": pattern, "limit": limit,
 	})
-	tx.Queue(stmt.sql, args...).Query(func(rows pgx.Rows) (err error) {
+	tx.Queue(stmt.SQL, args...).Query(func(rows pgx.Rows) (err error) {
 		found, err = pgx.CollectRows(rows, row)
 		return err
 	})
-	return found, s.commitIfUnchanged(ctx, conn, tx, stmt.version)
+	return found, s.CommitIfUnchanged(ctx, conn, tx, stmt.source)
 }
 
 // validIDs drops the ids that the column's type cannot hold.
@@ -105,23 +105,23 @@ func (s replayStatements) validIDs(ids []string) []string {
 
 func scanKey(row pgx.CollectableRow) (Key, error) {
 	var (
-		id        textID
+		id        TextID
 		partition pgtype.Text
 	)
-	err := columns{"id": &id, "partition": &partition}.scan(row)
+	err := Columns{"id": &id, "partition": &partition}.Scan(row)
 	return Key{id.String(), partition.String}, err
 }
 
 func scanFailedRow(row pgx.CollectableRow) (FailedRow, error) {
 	var (
-		id        textID
+		id        TextID
 		partition pgtype.Text
 		g         FailedRow
 	)
-	err := columns{
+	err := Columns{
 		"id": &id, "partition": &partition, "event_id": &g.Event, "topic": &g.Topic, "key": &g.EventKey, "attempts": &g.Attempts,
 		"created_at": &g.CreatedAt, "failed_at": &g.FailedAt, "error": &g.Error, "headers": &g.Headers, "size": &g.Size, "payload": &g.Payload,
-	}.scan(row)
+	}.Scan(row)
 	g.Key = Key{id.String(), partition.String}
 	return g, err
 }

@@ -1,4 +1,4 @@
-package rows
+package sqlstore
 
 import (
 	"context"
@@ -55,20 +55,20 @@ func AuditTable(table outbox.Table) outbox.Table {
 // Begin says whether a replay can be made, and how many rows it has done already.
 // The error is ErrNoFailed, or an *outbox.Problem with AuditTableMissing or
 // TooEarly, if nothing else is wrong.
-func (s *Store) Begin(ctx context.Context, r Replay) (done int64, err error) {
+func (s *Table) Begin(ctx context.Context, r Replay) (done int64, err error) {
 	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements) (err error) {
 		if err := s.mayBegin(ctx, conn, stmts, r); err != nil {
 			return err
 		}
-		done, err = queryOne(ctx, s, conn, pgx.RowTo[int64], stmts.render("replay_recorded"), pgx.NamedArgs{"replay": r.Request})
+		done, err = QueryOne(ctx, s, conn, pgx.RowTo[int64], stmts.render("replay_recorded"), pgx.NamedArgs{"replay": r.Request})
 		return err
 	})
-	return done, s.recordError(ctx, "begin the replay", err)
+	return done, s.Failed("begin the replay", err)
 }
 
-func (s *Store) mayBegin(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements, r Replay) error {
+func (s *Table) mayBegin(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements, r Replay) error {
 	type answer struct{ TooEarly, Exists, Usable bool }
-	found, err := query(ctx, s, conn, pgx.RowToStructByName[answer], stmts.render("replay_begin"), pgx.NamedArgs{"schema": s.config.Table.Schema, "before": r.Before})
+	found, err := QueryAll(ctx, s, conn, pgx.RowToStructByName[answer], stmts.render("replay_begin"), pgx.NamedArgs{"schema": s.config.Table.Schema, "before": r.Before})
 	if err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (s *Store) mayBegin(ctx context.Context, conn *pgxpool.Conn, stmts replaySt
 // have changed since they were found are left as they are, and so are those that
 // this replay has done before. It is for one batch; the caller says how many at a
 // time.
-func (s *Store) Replay(ctx context.Context, r Replay, rows []Key) (replayed []Key, err error) {
+func (s *Table) Replay(ctx context.Context, r Replay, rows []Key) (replayed []Key, err error) {
 	if len(rows) == 0 {
 		return nil, nil
 	}
@@ -101,30 +101,30 @@ func (s *Store) Replay(ctx context.Context, r Replay, rows []Key) (replayed []Ke
 	}
 	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements) error {
 		stmt := stmts.render("replay")
-		return retryOnConflict(func() (err error) {
-			replayed, err = query(ctx, s, conn, scanKey, stmt, pgx.NamedArgs{
+		return RetryOnConflict(func() (err error) {
+			replayed, err = QueryAll(ctx, s, conn, scanKey, stmt, pgx.NamedArgs{
 				"replay": r.Request, "ids": stmts.keys.array(ids), "partitions": partitions,
 				"before": r.Before, "reason": r.Reason, "requested_by": r.RequestedBy,
 			})
 			return err
 		})
 	})
-	return replayed, s.recordError(ctx, "replay", err)
+	return replayed, s.Failed("replay", err)
 }
 
 type replayStatements struct {
-	*statements
-	replayValues sqlValues
+	*Statements
+	replayValues Values
 }
 
-func (s replayStatements) render(name string) statement { return s.renderWith(name, s.replayValues) }
+func (s replayStatements) render(name string) Query { return s.renderWith(name, s.replayValues) }
 
-func (s *Store) withReplay(ctx context.Context, selection Selection, fn func(context.Context, *pgxpool.Conn, replayStatements) error) error {
+func (s *Table) withReplay(ctx context.Context, selection Selection, fn func(context.Context, *pgxpool.Conn, replayStatements) error) error {
 	m := s.config.Mapping
 	if m.Failed == "" {
 		return ErrNoFailed
 	}
-	return s.withConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *statements) error {
+	return s.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *Statements) error {
 		return fn(ctx, conn, replayStatements{stmts, stmts.values.forReplay(selection)})
 	})
 }

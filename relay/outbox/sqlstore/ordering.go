@@ -1,4 +1,4 @@
-package rows
+package sqlstore
 
 import (
 	"fmt"
@@ -46,15 +46,4 @@ func (o Order) Problem(m outbox.Mapping, l Layout) *outbox.Problem {
 	}
 	return &outbox.Problem{Code: outbox.ColumnsMistyped, Details: []string{"sequence"}, Err: fmt.Errorf(
 		"order by key needs a number that rises with every insert, and %q %s", m.Order(), why)}
-}
-
-// claimStatement names the claim's file. Priorities need a full scan; without one the oldest rows go first.
-func (o Order) claimStatement(r scanRange) string {
-	switch {
-	case o.ByKey:
-		return "claim_ordered"
-	case o.ByPriority && r == fullScan:
-		return "claim_priority"
-	}
-	return "claim"
 }

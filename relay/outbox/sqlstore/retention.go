@@ -1,4 +1,4 @@
-package rows
+package sqlstore
 
 import (
 	"context"
@@ -9,8 +9,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
-
-	"github.com/relayfleet/relayfleet/relay/outbox"
 )
 
 // Retention says which published rows may be deleted.
@@ -25,40 +23,33 @@ type Retention struct {
 // milliseconds.
 const purgeRows = 1000
 
-func (r Retention) statuses(m outbox.Mapping) []string {
-	if len(r.Statuses) == 0 {
-		return []string{m.Sent}
-	}
-	return r.Statuses
-}
-
 // Purge deletes a batch of rows and says whether there may be more; none are
 // deleted while another relay does it. The error is ErrReferenced
 // when a foreign key references the table: nothing is deleted then.
-func (s *Store) Purge(ctx context.Context) (deleted int, more bool, err error) {
+func (s *Table) Purge(ctx context.Context) (deleted int, more bool, err error) {
 	if s.config.Retention == nil {
 		return 0, false, nil
 	}
-	err = s.withConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *statements) error {
+	err = s.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *Statements) error {
 		if err := s.requireUnreferenced(ctx, conn, stmts); err != nil {
 			return err
 		}
-		stmt := stmts.get("retention")
-		return retryOnConflict(func() error {
-			tag, err := s.run(ctx, conn, stmt, pgx.NamedArgs{"window": s.config.Retention.Window})
+		stmt := stmts.Get("retention")
+		return RetryOnConflict(func() error {
+			tag, err := s.Run(ctx, conn, stmt, pgx.NamedArgs{"window": s.config.Retention.Window})
 			deleted = int(tag.RowsAffected())
 			return err
 		})
 	})
-	return deleted, deleted == purgeRows, s.recordError(ctx, "delete published rows", err)
+	return deleted, deleted == purgeRows, s.Failed("delete published rows", err)
 }
 
 // ErrReferenced says that a delete would reach through a foreign key into another table,
 // or fail there.
 var ErrReferenced = errors.New("foreign keys reference the table")
 
-func (s *Store) requireUnreferenced(ctx context.Context, conn *pgxpool.Conn, stmts *statements) error {
-	found, err := query(ctx, s, conn, pgx.RowTo[string], stmts.get("foreign_keys"), nil)
+func (s *Table) requireUnreferenced(ctx context.Context, conn *pgxpool.Conn, stmts *Statements) error {
+	found, err := QueryAll(ctx, s, conn, pgx.RowTo[string], stmts.Get("foreign_keys"), nil)
 	if err != nil || len(found) == 0 {
 		return err
 	}

@@ -1,4 +1,4 @@
-package rows
+package sqlstore
 
 import (
 	"context"
@@ -30,7 +30,7 @@ func (c Config) ReadLayout(ctx context.Context, q outbox.Querier) (l Layout, err
 	if !c.Order.ByKey {
 		return l, nil
 	}
-	r := c.sqlValues(l)
+	r := c.Values(l)
 	sequences, err := queryCatalog[Sequence](ctx, q, r.render("sequence_source"), c.Mapping.Order())
 	if err != nil {
 		return l, fmt.Errorf("read the sequence of the table: %w", err)
@@ -41,7 +41,7 @@ func (c Config) ReadLayout(ctx context.Context, q outbox.Querier) (l Layout, err
 }
 
 // hasPlainKeys stays true until all hash indexes are built, so that claims have an index throughout a migration.
-func (c Config) hasPlainKeys(ctx context.Context, q outbox.Querier, r sqlValues) (bool, error) {
+func (c Config) hasPlainKeys(ctx context.Context, q outbox.Querier, r Values) (bool, error) {
 	type keyIndexes struct {
 		Plain  bool
 		Hashed int
@@ -50,11 +50,15 @@ func (c Config) hasPlainKeys(ctx context.Context, q outbox.Querier, r sqlValues)
 	if err != nil {
 		return false, fmt.Errorf("read the indexes of the table: %w", err)
 	}
-	return len(found) == 1 && found[0].Plain && found[0].Hashed < len(c.KeyIndexes(Layout{})), nil
+	needed := 1
+	if c.Order.Halt && c.Mapping.Failed != "" {
+		needed++
+	}
+	return len(found) == 1 && found[0].Plain && found[0].Hashed < needed, nil
 }
 
-func queryCatalog[T any](ctx context.Context, q outbox.Querier, stmt statement, column string) ([]T, error) {
-	found, err := q.Query(ctx, stmt.sql, stmt.args(pgx.NamedArgs{"column": column})...)
+func queryCatalog[T any](ctx context.Context, q outbox.Querier, stmt Query, column string) ([]T, error) {
+	found, err := q.Query(ctx, stmt.SQL, stmt.Args(pgx.NamedArgs{"column": column})...)
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,4 @@
-package rows_test
+package sqlstore
 
 import (
 	"slices"
@@ -8,7 +8,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
 // Parsing is deterministic, and an error quotes at most a header name.
@@ -17,16 +16,16 @@ func FuzzHeaders(f *testing.F) {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		headers, invalid := rows.ParseHeaders(data)
+		headers, invalid := parseHeaders(data)
 		require.Regexp(t, `^(|headers is not a JSON object|headers has a [a-zU, ]+: "[ -~]{0,640}")$`, invalid)
 		require.True(t, slices.IsSortedFunc(headers, func(a, b event.Header) int { return strings.Compare(a.Key, b.Key) }))
-		again, _ := rows.ParseHeaders(data)
+		again, _ := parseHeaders(data)
 		require.Equal(t, headers, again)
 	})
 }
 
 func TestHeadersArriveUnchanged(t *testing.T) {
-	headers, invalid := rows.ParseHeaders([]byte(`{"tag": "two", "a": "\ud83c\uDF89 \\ud83d \ufffd \u0000", "tag": "one"}`))
+	headers, invalid := parseHeaders([]byte(`{"tag": "two", "a": "\ud83c\uDF89 \\ud83d \ufffd \u0000", "tag": "one"}`))
 	require.Empty(t, invalid)
 	require.Equal(t, []event.Header{
 		{Key: "a", Value: []byte("🎉 \\ud83d \ufffd \x00")}, {Key: "tag", Value: []byte("two")}, {Key: "tag", Value: []byte("one")},
@@ -43,9 +42,33 @@ func TestRefusedHeaderIsNamedWithoutItsValue(t *testing.T) {
 		`"b\ud83d": "secret"`:   `invalid Unicode: "b\ufffd"`,
 		`"b": "` + "\xff" + `"`: `invalid Unicode: "b"`,
 	} {
-		headers, invalid := rows.ParseHeaders([]byte(`{"a": "fine", ` + member + `}`))
+		headers, invalid := parseHeaders([]byte(`{"a": "fine", ` + member + `}`))
 		require.Empty(t, headers, member)
 		require.Contains(t, invalid, reason, member)
 		require.NotContains(t, invalid, "secret")
+	}
+}
+
+func TestHeaders(t *testing.T) {
+	for _, test := range []struct {
+		json    string
+		headers int
+		valid   bool
+	}{
+		{``, 0, true},
+		{`{}`, 0, true},
+		{`{"traceparent": "00-ab", "": ""}`, 2, true},
+		{`{"a": "\u0000"}`, 1, true},
+		{`{"a": 1}`, 0, false},
+		{`{"a": null}`, 0, false},
+		{`{"a": "1", "b": {}}`, 0, false},
+		{`[]`, 0, false},
+		{`"text"`, 0, false},
+		{`null`, 0, false},
+		{`{"a"`, 0, false},
+	} {
+		headers, invalid := parseHeaders([]byte(test.json))
+		require.Len(t, headers, test.headers, test.json)
+		require.Equal(t, test.valid, invalid == "", test.json)
 	}
 }

@@ -1,28 +1,29 @@
-package rows
+package sqlstore
 
 import "github.com/jackc/pgx/v5"
 
-// columns are scan targets by column name; nil skips a column. Unlike pgx.RowToStructByName, they can be
+// Columns are scan targets by column name; nil skips a column. Unlike pgx.RowToStructByName, they can be
 // resolved once for a whole result.
-type columns map[string]any
+type Columns map[string]any
 
 // targets returns the targets in the order of the result, which must have exactly these columns.
-func (c columns) targets(result pgx.CollectableRow) ([]any, error) {
+func (c Columns) targets(result pgx.CollectableRow) ([]any, error) {
 	var targets []any
 	for _, field := range result.FieldDescriptions() {
 		target, known := c[field.Name]
 		if !known {
-			return nil, errUnexpectedResult
+			return nil, ErrUnexpectedResult
 		}
 		targets = append(targets, target)
 	}
 	if len(targets) != len(c) {
-		return nil, errUnexpectedResult
+		return nil, ErrUnexpectedResult
 	}
 	return targets, nil
 }
 
-func (c columns) scan(row pgx.CollectableRow) error {
+// Scan scans the current row.
+func (c Columns) Scan(row pgx.CollectableRow) error {
 	targets, err := c.targets(row)
 	if err != nil {
 		return err
@@ -30,8 +31,8 @@ func (c columns) scan(row pgx.CollectableRow) error {
 	return row.Scan(targets...)
 }
 
-// forEach scans each row and then calls visit.
-func (c columns) forEach(result pgx.Rows, visit func() error) (err error) {
+// ForEach scans each row and then calls visit.
+func (c Columns) ForEach(result pgx.Rows, visit func() error) (err error) {
 	defer result.Close()
 	var targets []any
 	for result.Next() {
@@ -50,8 +51,8 @@ func (c columns) forEach(result pgx.Rows, visit func() error) (err error) {
 	return result.Err()
 }
 
-// scanOne scans the first row, which must exist.
-func (c columns) scanOne(result pgx.Rows) error {
-	_, err := pgx.CollectOneRow(result, func(row pgx.CollectableRow) (struct{}, error) { return struct{}{}, c.scan(row) })
+// ScanOne scans the first row, which must exist.
+func (c Columns) ScanOne(result pgx.Rows) error {
+	_, err := pgx.CollectOneRow(result, func(row pgx.CollectableRow) (struct{}, error) { return struct{}{}, c.Scan(row) })
 	return err
 }

@@ -1,0 +1,82 @@
+package sqlstore
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+)
+
+// ErrUnexpectedResult means that a result has other rows or columns than its statement gives.
+var ErrUnexpectedResult = errors.New("unexpected result shape from PostgreSQL")
+
+// Failed classifies an error and names the operation in it. It returns nil for nil.
+func (s *Table) Failed(operation string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s: %w", operation, s.db.Failed(err))
+}
+
+const maxTries = 5
+
+// RetryOnConflict repeats fn after a deadlock or a conflict with another session.
+func RetryOnConflict(fn func() error) error {
+	var err error
+	for range maxTries {
+		if err = fn(); !isConflict(err) {
+			return err
+		}
+	}
+	return err
+}
+
+func isConflict(err error) bool {
+	var server *pgconn.PgError
+	const serializationFailure, deadlockDetected, uniqueViolation = "40001", "40P01", "23505"
+	if !errors.As(err, &server) {
+		return false
+	}
+	// Another run of the same replay has just done one of the rows.
+	isRecorded := server.Code == uniqueViolation && server.TableName == auditName
+	return server.Code == serializationFailure || server.Code == deadlockDetected || isRecorded
+}
+
+// IsCausedByRow says whether the content of a row, or a trigger, causes the error. It would recur and block the other rows.
+func IsCausedByRow(err error) bool {
+	server, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && slices.ContainsFunc(rowErrorCodes, func(code string) bool { return strings.HasPrefix(server.Code, code) })
+}
+
+// rowErrorCodes are prefixes of SQLSTATE codes (PostgreSQL's manual, appendix A).
+var rowErrorCodes = []string{
+	"21", "22", "23", // More than one row, data, constraints.
+	"38", "39", "45", "P0", // Functions of triggers, and what these raise; 45 is the standard's class for that.
+	"54",    // A value that is too large for an index.
+	"XX001", // Damaged data.
+}
+
+// SmallerBatchMayWork says whether one row, or the size of the batch, may have caused a settle or release to fail.
+func SmallerBatchMayWork(err error) bool {
+	const tooManyConnections = "53300"
+	server, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && server.Code != tooManyConnections && outbox.Classify(err).Code == outbox.DatabaseFailed
+}
+
+// maxReason bounds what is kept of a reason, in bytes.
+const maxReason = 500
+
+// PrintableASCII fits every database encoding. A settle that always failed would publish its event forever.
+func PrintableASCII(reason string) string {
+	plain := strings.Map(func(r rune) rune {
+		if r < ' ' || r > '~' {
+			return '?'
+		}
+		return r
+	}, reason)
+	return plain[:min(len(plain), maxReason)]
+}

@@ -1,0 +1,20 @@
+-- Ids may be unique only within a partition. The bounds let the executor skip partitions.
+{{define "andInPartitions" -}}
+{{if .PartitionKey}}
+  AND o.{{.PartitionKey}} >= (SELECT p FROM unnest(@partitions::text[]::{{.PartitionType}}[]) AS p ORDER BY p LIMIT 1)
+  AND o.{{.PartitionKey}} <= (SELECT p FROM unnest(@partitions::text[]::{{.PartitionType}}[]) AS p ORDER BY p DESC LIMIT 1)
+  AND ((o.{{.ID}}, o.{{.PartitionKey}}) = ANY (
+          SELECT c.id, c.partition_key
+          FROM unnest(@ids::{{.IDType}}[], @partitions::text[]::{{.PartitionType}}[]) AS c (id, partition_key)
+      )) IS TRUE{{end}}
+{{- end}}
+
+-- An id of unlimited text is in no index, and so in no ORDER BY.
+{{define "tieBreaker" -}}
+{{if .OrderIsIndexed}}, o.{{.Order}}{{end}}
+{{- end}}
+
+-- Every number that the sequence gives from here on is higher.
+{{define "sequencePosition" -}}
+(SELECT s.last_value - (NOT s.is_called)::int4 FROM {{.Sequence}} AS s)
+{{- end}}

@@ -1,0 +1,88 @@
+package sqlstore
+
+import (
+	"cmp"
+	"maps"
+	"strconv"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+)
+
+// Values fill the templates in sql/. Names and literals are quoted; a column or status that the table lacks is empty.
+type Values map[string]any
+
+// With returns a copy of v with more values.
+func (v Values) With(more Values) Values {
+	all := maps.Clone(v)
+	maps.Copy(all, more)
+	return all
+}
+
+// Values are those that both stores use.
+func (c Config) Values(l Layout) Values {
+	m := c.Mapping
+	return Values{
+		"Table": Target(c.Table, m, l.Shape), "TableName": outbox.Literal(c.Table.SQL()), "AuditTable": AuditTable(c.Table).SQL(),
+		"IDType": CastName(l.Shape[m.ID].Type), "TokenType": CastName(l.Shape[m.ClaimToken].Type),
+		"PartitionType": CastName(l.Shape[m.PartitionKey].Type), "ErrorLength": errorLength(l.Shape[m.LastError]),
+		"BacklogCap": BacklogCap,
+	}.With(columnNames(m)).With(columnValues(m, l.Shape)).With(c.ordering(l))
+}
+
+// QuoteAll quotes the texts that are not empty.
+func QuoteAll(quote func(string) string, texts map[string]string) Values {
+	values := Values{}
+	for name, text := range texts {
+		if text != "" {
+			text = quote(text)
+		}
+		values[name] = text
+	}
+	return values
+}
+
+func columnNames(m outbox.Mapping) Values {
+	return QuoteAll(Quoted, map[string]string{
+		"ID": m.ID, "EventID": m.EventID, "PartitionKey": m.PartitionKey, "Order": m.Order(), "Priority": m.Priority,
+		"StatusColumn": m.Status, "Generation": m.Generation, "ClaimToken": m.ClaimToken, "Attempts": m.Attempts, "Counter": m.Counter(),
+		"LeaseUntil": m.LeaseUntil, "NextAttemptAt": m.NextAttemptAt, "SentAt": m.SentAt, "FailedAt": m.FailedAt, "LastError": m.LastError,
+		// A finished row needs no due time, so that column can hold the time of the outcome.
+		"SentTime": cmp.Or(m.SentAt, m.NextAttemptAt), "FailedTime": cmp.Or(m.FailedAt, m.NextAttemptAt),
+	})
+}
+
+// columnValues are expressions over the row o, with a constant for a missing column.
+func columnValues(m outbox.Mapping, shape outbox.Shape) Values {
+	text := func(column string) string { return valueOr(column, "::text", "NULL::text") }
+	number := func(column string) string { return valueOr(column, "::int8", "0::int8") }
+	return Values{
+		"GenerationOrZero": number(m.Generation), "CounterOrZero": number(m.Counter()), "AttemptsOrZero": number(m.Attempts),
+		"TokenText": text(m.ClaimToken), "PartitionText": text(m.PartitionKey), "ErrorText": text(m.LastError),
+		"KeyText": text(m.Key), "HeadersText": text(m.Headers), "TopicText": topicValue(m),
+		"CreatedOrNull": valueOr(m.CreatedAt, "", "NULL::timestamptz"),
+		"Payload":       payload(m, shape), "ContentType": contentType(m, shape), "ExtraColumns": extraValues(m),
+	}
+}
+
+func (c Config) ordering(l Layout) Values {
+	m := c.Mapping
+	return Values{
+		"ByKey": c.Order.ByKey, "Halt": c.Order.Halt && m.Failed != "", "OrderIsIndexed": !MayOverflowIndex(l.Shape[m.Order()]),
+		"Sequence": l.Sequence.Name, "SequenceOID": outbox.Literal(strconv.FormatUint(uint64(l.Sequence.OID), 10)),
+	}
+}
+
+// limits are those of a claim of that many rows. A key scan visits at least 500 keys, so that it passes blocked ones quickly.
+func (o Order) limits(rows int) Values {
+	return Values{
+		"Limit": rows, "HalfLimit": (rows + 1) / 2, "KeyScanLimit": max(4*rows, 500), "OldestLimit": max(1, rows*o.OldestPercent/100),
+	}
+}
+
+func (v Values) forReplay(s Selection) Values {
+	status := "Failed"
+	if s.Republish {
+		status = "Sent"
+	}
+	return v.With(Values{"ByIDs": s.IDs != nil, "Republish": s.Republish, "ReplayTime": v[status+"Time"], "WithPayloads": true})
+}

@@ -1,0 +1,133 @@
+package sqlstore
+
+import (
+	"context"
+	"embed"
+	"io/fs"
+	"regexp"
+	"sync"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+)
+
+//go:embed sql/*.sql
+var sqlFiles embed.FS
+
+var parameterName = regexp.MustCompile(`@(\w+)`)
+
+// ParseTemplates parses the files of a store together with the shared ones.
+func ParseTemplates(folders ...fs.FS) outbox.Templates {
+	return outbox.ParseTemplates(append(folders, sqlFiles)...)
+}
+
+var sharedTemplates = outbox.ParseTemplates(sqlFiles)
+
+// Query is SQL ready to send.
+type Query struct {
+	SQL string
+	// parameters are the names of $1, $2, ...
+	parameters []string
+	// source knows the definition of the table that SQL was made for.
+	source *Statements
+}
+
+// newStatement numbers the parameters once; pgx would scan the text at each execution.
+//
+//nolint:contextcheck,nolintlint // RewriteQuery ignores its context. contextcheck reads this line itself, so it seems unused.
+func newStatement(text string) Query {
+	names := pgx.NamedArgs{}
+	for _, match := range parameterName.FindAllStringSubmatch(text, -1) {
+		names[match[1]] = match[1]
+	}
+	sql, ordered, _ := names.RewriteQuery(context.Background(), nil, text, nil) // Only strict arguments can fail.
+	s := Query{SQL: sql}
+	for _, name := range ordered {
+		s.parameters = append(s.parameters, name.(string))
+	}
+	return s
+}
+
+// Args picks the statement's arguments. It ignores the others, which are for columns that the table lacks.
+func (s Query) Args(named pgx.NamedArgs) []any {
+	args := make([]any, len(s.parameters))
+	for i, name := range s.parameters {
+		value, found := named[name]
+		if !found {
+			panic("sqlstore: no argument " + name) // Names are constants of the stores.
+		}
+		args[i] = value
+	}
+	return args
+}
+
+// Render returns the statement of sql/NAME.sql, without caching it.
+func (d Dialect) Render(name string, l Layout) Query {
+	return newStatement(d.Templates.Render(name, d.Values(l)))
+}
+
+func (v Values) render(name string) Query { return newStatement(sharedTemplates.Render(name, v)) }
+
+// Statements renders and caches the statements of one table definition.
+type Statements struct {
+	Layout    Layout
+	templates outbox.Templates
+	values    Values
+	version   version
+	keys      idType
+	order     Order
+	// orderProblem stops claims. Rows that are claimed already are still settled.
+	orderProblem *outbox.Problem
+
+	mu    sync.Mutex
+	cache map[cacheKey]Query
+}
+
+type cacheKey struct {
+	name  string
+	limit int
+}
+
+// maxCached is reached only if payload sizes, and with them the limits, vary widely.
+const maxCached = 96
+
+func newStatements(c Config, d Dialect, l Layout, v version) *Statements {
+	return &Statements{
+		values: d.Values(l), version: v, keys: idTypeOf(l.Shape[c.Mapping.ID].Type), cache: map[cacheKey]Query{},
+		order: c.Order, orderProblem: c.Order.Problem(c.Mapping, l), Layout: l, templates: d.Templates,
+	}
+}
+
+// Get returns the statement of sql/NAME.sql.
+func (s *Statements) Get(name string) Query { return s.Limited(name, fixedLimits[name]) }
+
+// fixedLimits are the rows per execution of statements that do not follow the batch size.
+var fixedLimits = map[string]int{"retention": purgeRows, "fail_poison": 500}
+
+// Limited returns a statement that takes at most limit rows.
+func (s *Statements) Limited(name string, limit int) Query {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	key := cacheKey{name, limit}
+	if cached, ok := s.cache[key]; ok {
+		return cached
+	}
+	if len(s.cache) >= maxCached {
+		clear(s.cache)
+	}
+	s.cache[key] = s.renderWith(name, s.values.With(s.order.limits(limit)))
+	return s.cache[key]
+}
+
+func (s *Statements) renderWith(name string, values Values) Query {
+	rendered := newStatement(s.templates.Render(name, values))
+	rendered.source = s
+	return rendered
+}
+
+// IDs returns ids as a parameter of the primary key's type.
+func (s *Statements) IDs(ids []string) any { return s.keys.array(ids) }
+
+// Statements returns the statements of a layout for planning or review. They cannot be committed.
+func (d Dialect) Statements(c Config, l Layout) *Statements { return newStatements(c, d, l, version{}) }

@@ -1,0 +1,164 @@
+package sqlstore
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/outbox"
+)
+
+// Config says which table a store serves, and how.
+type Config struct {
+	Table   outbox.Table
+	Mapping outbox.Mapping
+	// Lease is how long a claim holds.
+	Lease time.Duration
+	// Order says which rows a claim takes first.
+	Order Order
+	// Retention says which rows Purge deletes; nil: none.
+	Retention *Retention
+	// QueueOwnershipCheck queues the check that this fleet still owns the table, ahead of each claim and renewal. It may be nil.
+	QueueOwnershipCheck func(tx *pgx.Batch)
+	// Check says why the table cannot serve. It runs between a change of the table and the next claim; it may be nil.
+	Check func(context.Context) error
+}
+
+// Dialect is the SQL of one store.
+type Dialect struct {
+	// Templates come from ParseTemplates. They must include replay.sql, retention.sql and "isReplayable".
+	Templates outbox.Templates
+	Values    func(Layout) Values
+}
+
+// Table runs the statements of a store. It is safe for concurrent use.
+type Table struct {
+	db       *outbox.DB
+	config   Config
+	dialect  Dialect
+	onChange func()
+	// unchecked: the table has changed since Config.Check last passed.
+	unchecked atomic.Bool
+
+	mu struct {
+		sync.Mutex
+		// statements is nil until the layout has been read, and again after the table has changed.
+		statements *Statements
+	}
+}
+
+// NewTable validates the mapping without connecting. onChange is called when the table's definition has changed.
+func NewTable(db *outbox.DB, config Config, dialect Dialect, onChange func()) (*Table, error) {
+	if err := config.Mapping.Validate(); err != nil {
+		return nil, fmt.Errorf("mapping of the table: %w", err)
+	}
+	var deleted []string
+	if config.Retention != nil {
+		deleted = config.Retention.Statuses
+	}
+	if err := config.Mapping.Supports(config.Order.ByKey, config.Order.ByPriority, deleted); err != nil {
+		return nil, err
+	}
+	return &Table{db: db, config: config, dialect: dialect, onChange: onChange}, nil
+}
+
+// DB is the table's database.
+func (s *Table) DB() *outbox.DB { return s.db }
+
+// Capabilities are what the table can record.
+func (s *Table) Capabilities() event.Capabilities { return outbox.Capabilities(s.config.Mapping) }
+
+// responseMargin lets the server's own timeout fire first, which leaves the outcome known.
+const responseMargin = 5 * time.Second
+
+// ResponseTimeout bounds the wait for one transaction.
+func (s *Table) ResponseTimeout() time.Duration { return s.db.StatementTimeout() + responseMargin }
+
+// acquireTimeout bounds getting a connection, which may mean connecting to
+// several addresses, twice.
+const acquireTimeout = 30 * time.Second
+
+func (s *Table) acquire(ctx context.Context) (*pgxpool.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, acquireTimeout)
+	defer cancel()
+	return s.db.Pool().Acquire(ctx)
+}
+
+// WithConnection gives fn a connection and the statements, for a bounded time. If the table has
+// changed, fn runs again with new statements.
+func (s *Table) WithConnection(ctx context.Context, fn func(context.Context, *pgxpool.Conn, *Statements) error) error {
+	return retryOn(errTableChanged, func() error { return s.tryWithConnection(ctx, fn) })
+}
+
+func (s *Table) tryWithConnection(ctx context.Context, fn func(context.Context, *pgxpool.Conn, *Statements) error) error {
+	conn, err := s.acquire(ctx)
+	if err != nil {
+		return err
+	}
+	defer conn.Release()
+	ctx, cancel := context.WithTimeout(ctx, s.ResponseTimeout())
+	defer cancel()
+	stmts, err := s.prepared(ctx, conn)
+	if err != nil {
+		return err
+	}
+	err = fn(ctx, conn, stmts)
+	if isOutdated(ctx, conn, stmts.version, err) {
+		s.forget(stmts)
+		return errTableChanged
+	}
+	if isAboutLayout(err) {
+		s.forget(stmts)
+	}
+	return err
+}
+
+// QueueOwnershipCheck makes tx fail unless this fleet owns the table.
+func (s *Table) QueueOwnershipCheck(tx *pgx.Batch) {
+	if s.config.QueueOwnershipCheck != nil {
+		s.config.QueueOwnershipCheck(tx)
+	}
+}
+
+// Run runs one statement in a transaction of its own.
+func (s *Table) Run(ctx context.Context, conn *pgxpool.Conn, stmt Query, args pgx.NamedArgs) (pgconn.CommandTag, error) {
+	return s.RunIn(ctx, conn, &pgx.Batch{}, stmt, args)
+}
+
+// RunIn appends the statement to tx and commits it.
+func (s *Table) RunIn(ctx context.Context, conn *pgxpool.Conn, tx *pgx.Batch, stmt Query, args pgx.NamedArgs) (tag pgconn.CommandTag, err error) {
+	tx.Queue(stmt.SQL, stmt.Args(args)...).Exec(func(t pgconn.CommandTag) error {
+		tag = t
+		return nil
+	})
+	return tag, s.CommitIfUnchanged(ctx, conn, tx, stmt.source)
+}
+
+// QueryAll runs one statement in a transaction of its own and collects its rows.
+func QueryAll[T any](ctx context.Context, s *Table, conn *pgxpool.Conn, scan pgx.RowToFunc[T], stmt Query, args pgx.NamedArgs) (found []T, err error) {
+	tx := &pgx.Batch{}
+	tx.Queue(stmt.SQL, stmt.Args(args)...).Query(func(rows pgx.Rows) (err error) {
+		found, err = pgx.CollectRows(rows, scan)
+		return err
+	})
+	return found, s.CommitIfUnchanged(ctx, conn, tx, stmt.source)
+}
+
+// QueryOne is query for a statement that always returns one row.
+func QueryOne[T any](ctx context.Context, s *Table, conn *pgxpool.Conn, scan pgx.RowToFunc[T], stmt Query, args pgx.NamedArgs) (found T, err error) {
+	results, err := QueryAll(ctx, s, conn, scan, stmt, args)
+	if err == nil && len(results) != 1 {
+		err = ErrUnexpectedResult
+	}
+	if err != nil {
+		return found, err
+	}
+	return results[0], nil
+}
