@@ -4,14 +4,17 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 func databaseConfig(s settings.Settings, name string) outbox.Config {
-	return outbox.Config{Database: s.Database, ApplicationName: clientName(name), MaxConnections: poolSize}
+	c := outbox.Config{Database: s.Database, ApplicationName: clientName(name), MaxConnections: poolSize}
+	if s.Mapping.ByShard() {
+		c.MaxConnections-- // The session that holds the shards takes its place.
+	}
+	return c
 }
 
 func brokerConfig(s settings.Settings, name string) publish.Config {
@@ -48,6 +51,6 @@ func retentionOf(r settings.Retention) *sqlstore.Retention {
 	return &sqlstore.Retention{Window: time.Duration(r.SentSeconds) * time.Second, Statuses: r.Statuses}
 }
 
-func storeConfig(s settings.Settings, m outbox.Mapping) rows.Config {
-	return rows.Config{Table: outbox.Table(s.Table), Mapping: m, Lease: s.Lease(), Order: orderOf(s), Retention: retentionOf(s.Retention)}
+func storeConfig(s settings.Settings, m outbox.Mapping) sqlstore.Config {
+	return sqlstore.Config{Table: outbox.Table(s.Table), Mapping: m, Lease: s.Lease(), Order: orderOf(s), Retention: retentionOf(s.Retention)}
 }

@@ -18,7 +18,7 @@ func Limits(s settings.Settings) []string {
 		{report.LimitAttempts, table.HasAttempts},
 		{report.LimitFailed, table.HasFailedStatus},
 		{report.LimitAge, table.HasCreatedAt},
-		{report.LimitToken, table.HasClaimToken},
+		{report.LimitToken, table.HasClaimToken || m.ByShard()},
 	} {
 		if !capability.present {
 			limits = append(limits, capability.name)

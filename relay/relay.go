@@ -9,8 +9,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/observe"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -43,7 +43,8 @@ type Relay struct {
 	settings  settings.Settings
 	observe   pipeline.Observer
 	db        *outbox.DB
-	store     *rows.Store
+	store     pipeline.Store
+	table     *sqlstore.Table
 	ownership *ownership.Ownership
 	checker   *schema.Checker
 	listener  *outbox.Listener
@@ -75,18 +76,6 @@ func Open(s settings.Settings, options Options) (*Relay, error) {
 	return r, nil
 }
 
-func (r *Relay) openStore() (err error) {
-	mapping := r.settings.TableMapping()
-	config := storeConfig(r.settings, mapping)
-	r.ownership = ownership.New(r.db, ownership.Config{
-		Table: config.Table, Fleet: r.settings.FleetTag(), ConfigHash: config.ConfigHash(), Absence: takeoverDelay, Claims: config.ClaimedUntil,
-	})
-	r.checker = newChecker(r.settings, r.db, mapping)
-	config.QueueOwnershipCheck, config.Check = r.ownership.QueueCheck, checkAndSignal(r.checker, r.tableChanged)
-	r.store, err = rows.New(r.db, config)
-	return err
-}
-
 func (r *Relay) openProducers(c publish.Config) (err error) {
 	c.Partitions = publish.NewPartitions(func(count, previous int) {
 		r.observe(observe.PartitionsChanged{Count: count, Previous: previous})
@@ -108,7 +97,7 @@ func (r *Relay) pipelineConfig(grace time.Duration) pipeline.Config {
 	s := r.settings
 	c := pipeline.Config{
 		Store:            r.store,
-		Capabilities:     r.store.Capabilities(),
+		Capabilities:     r.table.Capabilities(),
 		CheckDatabase:    func(ctx context.Context) error { return checkDatabase(ctx, r.db, r.checker) },
 		CheckBroker:      r.producers[workers].Probe,
 		CheckOwnership:   r.ownership.Keep,
@@ -126,8 +115,8 @@ func (r *Relay) pipelineConfig(grace time.Duration) pipeline.Config {
 	for _, p := range r.producers[:workers] {
 		c.Publishers = append(c.Publishers, p)
 	}
-	if s.Retention.Policy == settings.RetentionDelete {
-		c.Purge = r.store.Purge
+	if s.Retention.SentSeconds > 0 {
+		c.Purge = r.table.Purge
 	}
 	if r.listener != nil {
 		c.Notifications, c.Listening = r.listener.Hints(), r.listener.Working
@@ -141,7 +130,9 @@ func (r *Relay) Run(ctx context.Context) {
 	for _, task := range []func(context.Context){r.reloadCredentials, r.checkSchema, r.watchStalls, r.watchPartitions, r.listen} {
 		background.Go(func() { task(ctx) })
 	}
+	freeShards := r.keepShards(ctx)
 	r.Pipeline.Run(ctx)
+	freeShards()
 	r.ownership.End(ctx)
 	background.Wait()
 }

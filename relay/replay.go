@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/replay"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -20,7 +19,7 @@ const (
 )
 
 // OpenFailed returns a store for listing FAILED rows. It does not connect yet.
-func OpenFailed(s settings.Settings) (store *rows.Store, closeAll func(), err error) {
+func OpenFailed(s settings.Settings) (store *sqlstore.Table, closeAll func(), err error) {
 	return openRows(s, searchTimeout)
 }
 
@@ -43,7 +42,7 @@ func OpenReplay(s settings.Settings, r settings.Replay, onRetry func(error)) (ru
 	}), closeAll, nil
 }
 
-func openRows(s settings.Settings, timeout time.Duration) (*rows.Store, func(), error) {
+func openRows(s settings.Settings, timeout time.Duration) (*sqlstore.Table, func(), error) {
 	mapping := s.TableMapping()
 	config := databaseConfig(s, "replay")
 	config.StatementTimeout, config.MaxConnections = timeout, 2
@@ -52,7 +51,7 @@ func openRows(s settings.Settings, timeout time.Duration) (*rows.Store, func(), 
 		return nil, nil, fmt.Errorf("open database: %w", err)
 	}
 	table := outbox.Table(s.Table)
-	store, err := rows.New(db, rows.Config{Table: table, Mapping: mapping, Lease: s.Lease()})
+	_, store, err := newStore(db, sqlstore.Config{Table: table, Mapping: mapping, Lease: s.Lease()})
 	if err != nil {
 		db.Close()
 		return nil, nil, fmt.Errorf("open store: %w", err)

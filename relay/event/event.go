@@ -70,6 +70,8 @@ type Batch struct {
 	Token [16]byte
 	// Isolated marks a claim of one suspected poison event. Only such a claim can prove that the event crashes relays.
 	Isolated bool
+	// More is set if another claim should follow at once, although this batch may not be full.
+	More bool
 	// PoisonWaiting is set if suspected poison events are waiting to be claimed.
 	PoisonWaiting bool
 	// PoisonFailed counts the poison events that this claim marked FAILED: their last attempt was isolated and its lease

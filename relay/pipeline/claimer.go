@@ -26,7 +26,7 @@ type claimer struct {
 // run passes batches to the workers until ctx ends.
 func (c *claimer) run(ctx context.Context) {
 	defer close(c.claimed)
-	for c.waitAllHealthy(ctx) == nil {
+	for c.waitForWorker(ctx) == nil && c.waitAllHealthy(ctx) == nil {
 		b, ok := c.claim(ctx, event.ClaimRequest{Rows: c.config.BatchSize, Bytes: c.batchBytes()})
 		if !ok {
 			continue
@@ -37,7 +37,7 @@ func (c *claimer) run(ctx context.Context) {
 		if b.PoisonWaiting {
 			taken += c.claimPoison(ctx)
 		}
-		full := len(b.Events) >= c.config.BatchSize
+		full := b.More || len(b.Events) >= c.config.BatchSize
 		if !full && c.waitForRows(ctx, taken > 0) != nil {
 			return
 		}
@@ -60,10 +60,6 @@ func (c *claimer) waitAllHealthy(ctx context.Context) error {
 			return nil
 		}
 	}
-}
-
-func (c *claimer) allHealthy() bool {
-	return c.database.isHealthy() && c.ownership.isHealthy() && c.broker.isHealthy()
 }
 
 // claim is not cancelled by a shutdown, because it may already have committed.

@@ -13,6 +13,8 @@
 // there are several workers, because a send waits for the broker. Payloads in memory stay within MaxBytes, unless a
 // single row exceeds the share of its batch.
 //
+// With a ShardStore each worker settles its own batch, and under a backlog also claims its next (shard_worker.go).
+//
 // # Leases
 //
 // The database's clock decides when a lease ends. The relay counts from just before it sent the claim, so it never

@@ -14,8 +14,8 @@ type inFlight struct {
 	mu              sync.Mutex
 	batches, events int
 	bytes           int64
-	// empty is closed when the last batch ends.
-	empty chan struct{}
+	// ended is closed when a batch ends.
+	ended chan struct{}
 }
 
 func (f *inFlight) begin(b event.Batch) { f.add(1, len(b.Events), payloadBytes(b)) }
@@ -38,35 +38,40 @@ func (f *inFlight) add(batches, events int, bytes int64) {
 	f.events += events
 	f.bytes += bytes
 	f.observe(InFlightChanged{Events: f.events, Bytes: f.bytes})
-	if f.batches == 0 && f.empty != nil {
-		close(f.empty)
-		f.empty = nil
+	if batches < 0 && f.ended != nil {
+		close(f.ended)
+		f.ended = nil
 	}
 }
 
 // waitEmpty blocks until no batch is in flight or ctx ends.
-func (f *inFlight) waitEmpty(ctx context.Context) error {
+func (f *inFlight) waitEmpty(ctx context.Context) error { return f.waitBelow(ctx, 1) }
+
+func (f *inFlight) waitBelow(ctx context.Context, batches int) error {
 	for ctx.Err() == nil {
-		empty := f.emptySignal()
-		if empty == nil {
+		ended := f.endedSignal(batches)
+		if ended == nil {
 			return nil
 		}
 		select {
-		case <-empty:
+		case <-ended:
 		case <-ctx.Done():
 		}
 	}
 	return context.Cause(ctx)
 }
 
-// emptySignal returns nil if no batch is in flight.
-func (f *inFlight) emptySignal() <-chan struct{} {
+// endedSignal returns nil if fewer than that many batches are in flight.
+func (f *inFlight) endedSignal(batches int) <-chan struct{} {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.batches > 0 && f.empty == nil {
-		f.empty = make(chan struct{})
+	if f.batches < batches {
+		return nil
 	}
-	return f.empty
+	if f.ended == nil {
+		f.ended = make(chan struct{})
+	}
+	return f.ended
 }
 
 func payloadBytes(b event.Batch) (sum int64) {

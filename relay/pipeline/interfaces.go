@@ -24,6 +24,17 @@ type Store interface {
 	Backlog(ctx context.Context) (event.Backlog, error)
 }
 
+// ShardStore is a Store that reserves shards for a batch instead of writing the claim into its rows.
+type ShardStore interface {
+	Store
+	// Finish frees the shards of b, after its last Settle or Release.
+	Finish(ctx context.Context, b event.Batch, unackedByHealthyBroker bool)
+	// SettleAndClaim replaces Settle, Finish and the next Claim for a batch whose events are all published, if it can.
+	SettleAndClaim(ctx context.Context, b event.Batch) (next event.Batch, settled bool)
+	// Changed signals that a claim may find events that the last one could not take.
+	Changed() <-chan struct{}
+}
+
 // Publisher sends one batch at a time to the broker. Each worker has its own.
 type Publisher interface {
 	// Publish returns one outcome per event of b by the deadline, which may move. An error concerns the broker or the

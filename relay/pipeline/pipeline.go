@@ -53,7 +53,9 @@ const (
 
 // Pipeline claims, publishes and settles the events of one table.
 type Pipeline struct {
-	config   Config
+	config Config
+	// shards is the store if it claims by shard, or nil.
+	shards   ShardStore
 	observe  Observer
 	database *breaker
 	broker   *breaker
@@ -88,6 +90,7 @@ func New(c Config) *Pipeline {
 		database: newBreaker(Database, c), broker: newBreaker(Broker, c), ownership: newBreaker(TableOwnership, c),
 		claimed: make(chan *leasedBatch), inFlight: &inFlight{observe: c.Observer},
 	}
+	p.shards, _ = c.Store.(ShardStore)
 	p.claiming = p.newWatchdog()
 	for range c.Publishers {
 		p.workers = append(p.workers, workerWatchdogs{p.newWatchdog(), p.newWatchdog()})
@@ -125,6 +128,10 @@ func (p *Pipeline) Run(ctx context.Context) {
 	claimer := &claimer{Pipeline: p, releaseBatch: func(leased *leasedBatch) { p.releaseBatch(workCtx, leased) }}
 	stages.Go(func() { claimer.run(ctx) })
 	for i, publisher := range p.config.Publishers {
+		if p.shards != nil {
+			stages.Go(func() { p.runShardWorker(workCtx, publisher, p.workers[i]) })
+			continue
+		}
 		done := make(chan sentBatch)
 		stages.Go(func() { p.runWorker(workCtx, publisher, p.workers[i].sending, done) })
 		stages.Go(func() { p.runSettler(workCtx, p.workers[i].settling, done) })
@@ -166,4 +173,8 @@ func (p *Pipeline) sampleBacklog(ctx context.Context) {
 			return
 		}
 	}
+}
+
+func (p *Pipeline) allHealthy() bool {
+	return p.database.isHealthy() && p.ownership.isHealthy() && p.broker.isHealthy()
 }

@@ -12,21 +12,27 @@ const (
 	// An empty claim costs the database about 0.2 ms, so polling starts fast and backs off while the table is idle.
 	minIdleWait = 3 * time.Millisecond
 	maxIdleWait = 150 * time.Millisecond
+	// minShardWait replaces minIdleWait for claims by shard, where a small batch costs no durable commit.
+	minShardWait = time.Millisecond
 	// notifiedIdleWait replaces maxIdleWait while notifications arrive. Polling continues because they can get lost.
 	notifiedIdleWait = time.Second
 )
 
-// waitForRows sleeps until the next poll or notification, but at least minIdleWait, so that commits are batched.
+// waitForRows sleeps until the next poll or notification, but at least the shortest wait, so that commits are batched.
 func (c *claimer) waitForRows(ctx context.Context, active bool) error {
-	c.waitTimedOut = false
-	c.idle = min(max(2*c.idle, minIdleWait), c.maxIdle())
-	if active {
-		c.idle = minIdleWait
+	shortest := minIdleWait
+	if c.shards != nil {
+		shortest = minShardWait
 	}
-	if err := Sleep(ctx, minIdleWait); err != nil || c.idle == minIdleWait {
+	c.waitTimedOut = false
+	c.idle = min(max(2*c.idle, shortest), c.maxIdle())
+	if active {
+		c.idle = shortest
+	}
+	if err := Sleep(ctx, shortest); err != nil || c.idle == shortest {
 		return err
 	}
-	timer := time.NewTimer(Jittered(c.idle - minIdleWait))
+	timer := time.NewTimer(Jittered(c.idle - shortest))
 	defer timer.Stop()
 	select {
 	case <-timer.C:
@@ -34,6 +40,7 @@ func (c *claimer) waitForRows(ctx context.Context, active bool) error {
 	case <-c.config.Notifications: // nil without LISTEN
 		c.idle = 0
 		c.notified()
+	case <-c.shardsChanged():
 	case <-ctx.Done():
 	}
 	return ctx.Err()

@@ -28,7 +28,7 @@ func (p *Pipeline) runSettler(workCtx context.Context, settling *watchdog, done 
 }
 
 func (p *Pipeline) settleOne(workCtx context.Context, sent sentBatch) {
-	defer p.inFlight.end(sent.batch)
+	defer p.finish(workCtx, sent.leasedBatch, sent.unackedByHealthyBroker)
 	sent.stopRenewal()
 	todo := p.config.Retry.plan(p.config.Capabilities, sent.batch, sent.outcomes, sent.unackedByHealthyBroker, rand.Float64)
 	p.settlePlanned(workCtx, sent.leasedBatch, todo.settlements)
@@ -38,7 +38,7 @@ func (p *Pipeline) settleOne(workCtx context.Context, sent sentBatch) {
 
 // releaseBatch releases a batch that no worker has started.
 func (p *Pipeline) releaseBatch(workCtx context.Context, leased *leasedBatch) {
-	defer p.inFlight.end(leased.batch)
+	defer p.finish(workCtx, leased, false)
 	leased.stopRenewal()
 	all := make([]int, len(leased.batch.Events))
 	for i := range all {

@@ -21,16 +21,19 @@ type sentBatch struct {
 func (p *Pipeline) runWorker(workCtx context.Context, publisher Publisher, sending *watchdog, done chan<- sentBatch) {
 	defer close(done)
 	for leased := range p.claimed {
-		sent := sentBatch{leasedBatch: leased, outcomes: allUnsent(leased.batch)}
-		// Sending during a known outage would only use up the lease.
-		if p.broker.isHealthy() {
-			sending.begin(leased.batch.Started.Add(max(p.config.MaxClaimDuration, leased.batch.Lease)))
-			sent = p.publishOnce(workCtx, publisher, leased)
-			sending.end()
-		}
-		p.inFlight.dropPayloads(leased.batch)
-		done <- sent
+		done <- p.send(workCtx, publisher, sending, leased)
 	}
+}
+
+func (p *Pipeline) send(workCtx context.Context, publisher Publisher, sending *watchdog, leased *leasedBatch) sentBatch {
+	defer p.inFlight.dropPayloads(leased.batch)
+	// Sending during a known outage would only use up the lease.
+	if !p.broker.isHealthy() {
+		return sentBatch{leasedBatch: leased, outcomes: allUnsent(leased.batch)}
+	}
+	sending.begin(leased.batch.Started.Add(max(p.config.MaxClaimDuration, leased.batch.Lease)))
+	defer sending.end()
+	return p.publishOnce(workCtx, publisher, leased)
 }
 
 func (p *Pipeline) publishOnce(workCtx context.Context, publisher Publisher, leased *leasedBatch) sentBatch {

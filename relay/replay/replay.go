@@ -25,12 +25,12 @@ const (
 	maxWait   = 15 * time.Second
 )
 
-// Store is the part of rows.Store that a replay uses.
+// Store is the part of sqlstore.Table that a replay uses.
 type Store interface {
 	Begin(ctx context.Context, r sqlstore.Replay) (done int64, err error)
 	Remaining(ctx context.Context, r sqlstore.Replay, limit int64) (int64, error)
-	Find(ctx context.Context, r sqlstore.Replay, limit int64) ([]sqlstore.Key, error)
-	Replay(ctx context.Context, r sqlstore.Replay, keys []sqlstore.Key) ([]sqlstore.Key, error)
+	Find(ctx context.Context, r sqlstore.Replay, limit int64) ([]sqlstore.RowKey, error)
+	Replay(ctx context.Context, r sqlstore.Replay, keys []sqlstore.RowKey) ([]sqlstore.RowKey, error)
 }
 
 // Config describes one replay.
@@ -133,7 +133,7 @@ func (r *Run) Once(ctx context.Context) error {
 	return nil
 }
 
-func (r *Run) replayPage(ctx context.Context, page []sqlstore.Key) (moved int64, err error) {
+func (r *Run) replayPage(ctx context.Context, page []sqlstore.RowKey) (moved int64, err error) {
 	for batch := range slices.Chunk(page, r.limiter.Burst()) {
 		if err := r.limiter.WaitN(ctx, len(batch)); err != nil {
 			return moved, fmt.Errorf("wait for the next batch: %w", err)
@@ -150,7 +150,7 @@ func (r *Run) replayPage(ctx context.Context, page []sqlstore.Key) (moved int64,
 }
 
 // recordStart includes earlier runs. Selected never falls: rows that stop matching count as skipped.
-func (r *Run) recordStart(done, remaining int64, page []sqlstore.Key) {
+func (r *Run) recordStart(done, remaining int64, page []sqlstore.RowKey) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	p := &r.mu.progress

@@ -73,11 +73,11 @@ type crashingStore struct {
 	size int
 }
 
-func (m *crashingStore) Find(ctx context.Context, r sqlstore.Replay, limit int64) ([]sqlstore.Key, error) {
+func (m *crashingStore) Find(ctx context.Context, r sqlstore.Replay, limit int64) ([]sqlstore.RowKey, error) {
 	return m.Store.Find(ctx, r, min(limit, int64(m.size)))
 }
 
-func (m *crashingStore) Replay(ctx context.Context, r sqlstore.Replay, keys []sqlstore.Key) ([]sqlstore.Key, error) {
+func (m *crashingStore) Replay(ctx context.Context, r sqlstore.Replay, keys []sqlstore.RowKey) ([]sqlstore.RowKey, error) {
 	m.left--
 	if m.left < 0 && !m.after {
 		return nil, errDied
@@ -190,11 +190,11 @@ func (f *memoryStore) Remaining(_ context.Context, _ sqlstore.Replay, limit int6
 	return min(int64(f.rows), limit), nil
 }
 
-func (f *memoryStore) Find(_ context.Context, _ sqlstore.Replay, limit int64) ([]sqlstore.Key, error) {
-	return make([]sqlstore.Key, min(int64(f.rows), limit)), nil
+func (f *memoryStore) Find(_ context.Context, _ sqlstore.Replay, limit int64) ([]sqlstore.RowKey, error) {
+	return make([]sqlstore.RowKey, min(int64(f.rows), limit)), nil
 }
 
-func (f *memoryStore) Replay(_ context.Context, _ sqlstore.Replay, keys []sqlstore.Key) ([]sqlstore.Key, error) {
+func (f *memoryStore) Replay(_ context.Context, _ sqlstore.Replay, keys []sqlstore.RowKey) ([]sqlstore.RowKey, error) {
 	f.rows -= len(keys)
 	f.now = append(f.now, time.Now())
 	return keys[len(keys)/10:], nil

@@ -2,7 +2,7 @@ package settings
 
 // Ordering says in which order events are published.
 type Ordering struct {
-	// Mode is OrderNone unless it is set.
+	// Mode is OrderNone unless it is set; with claims by shard and a key column, OrderKey.
 	Mode OrderingMode `json:"mode,omitempty"`
 	// OnFailed is Halt unless it is set; only with OrderKey.
 	OnFailed OnFailed `json:"onFailed,omitempty"`
@@ -39,10 +39,10 @@ type Priority struct {
 
 // Retention says what becomes of published rows.
 type Retention struct {
-	// Policy is RetentionKeep unless it is set.
+	// Policy is RetentionKeep unless it is set; with claims by shard, RetentionDelete.
 	Policy RetentionPolicy `json:"policy,omitempty"`
 	// SentSeconds is the window since the row was published. 60 to 31536000;
-	// unset: 604800, a week.
+	// unset: 604800, a week, or with claims by shard no window at all.
 	SentSeconds int `json:"sentSeconds,omitempty"`
 	// Statuses may be deleted, as the table has them; unset: the SENT status.
 	Statuses []string `json:"statuses,omitempty"`

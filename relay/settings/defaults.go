@@ -21,6 +21,12 @@ func (s Settings) withDefaults() Settings {
 	setDefault(&s.MaxBytesInFlight, defaultMaxBytesInFlight)
 	s.Database, s.Kafka = s.Database.WithDefaults(), s.Kafka.WithDefaults()
 	setDefault(&s.Mapping.Preset, PresetRelayfleet)
+	if s.Mapping.ByShard() {
+		setDefault(&s.Retention.Policy, RetentionDelete)
+		if s.TableMapping().Key != "" {
+			setDefault(&s.Ordering.Mode, OrderKey)
+		}
+	}
 	setDefault(&s.Ordering.Mode, OrderNone)
 	if s.Ordering.Mode == OrderKey {
 		setDefault(&s.Ordering.OnFailed, Halt)
@@ -29,7 +35,7 @@ func (s Settings) withDefaults() Settings {
 		setDefault(&s.Priority.OldestPercent, defaultOldestPercent)
 	}
 	setDefault(&s.Retention.Policy, RetentionKeep)
-	if s.Retention.Policy == RetentionDelete {
+	if s.Retention.Policy == RetentionDelete && !s.Mapping.ByShard() {
 		setDefault(&s.Retention.SentSeconds, defaultSentSeconds)
 	}
 	setDefault(&s.WakeUp.Mode, WakeUpPoll)

@@ -17,6 +17,7 @@ type Preset string
 
 // The presets.
 const (
+	PresetQueue       Preset = "Queue"
 	PresetRelayfleet  Preset = "Relayfleet"
 	PresetLab         Preset = "Lab"
 	PresetStatusCodes Preset = "StatusCodes"

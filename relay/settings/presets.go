@@ -3,6 +3,11 @@ package settings
 import "slices"
 
 var presets = map[Preset]TableMapping{
+	// Queue has no status, so it is claimed by shard.
+	PresetQueue: {
+		ID: "id", EventID: "event_id", Topic: "topic", Key: "key", Payload: "payload", Headers: "headers", CreatedAt: "created_at",
+		Attempts: "attempts", NextAttemptAt: "next_attempt_at", FailedAt: "failed_at", LastError: "last_error", SentAt: "sent_at",
+	},
 	PresetRelayfleet: {
 		ID: "id", EventID: "event_id", Topic: "topic", Key: "key", Payload: "payload", Headers: "headers", Priority: "priority",
 		Status: "status", Generation: "generation", ClaimToken: "claim_token", Attempts: "attempts",

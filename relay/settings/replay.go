@@ -86,7 +86,7 @@ func sorted(values []string) []string {
 
 // RecordsFailed says whether the table can record FAILED, so that there is something
 // to replay.
-func (s Settings) RecordsFailed() bool { return s.withDefaults().TableMapping().Failed != "" }
+func (s Settings) RecordsFailed() bool { return s.withDefaults().TableMapping().RecordsFailed() }
 
 // withReplay is a relay's settings file with the key replay.
 type withReplay struct {

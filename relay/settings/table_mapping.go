@@ -23,7 +23,7 @@ type TableMapping struct {
 	// Priority is empty unless priorities are enabled. Larger values go first.
 	Priority string
 
-	// Status holds one of the four values below.
+	// Status holds one of the four values below. A table without it is claimed by shard.
 	Status string
 	// Generation rises with every claim; ClaimToken is random for every claim. A
 	// table has at least one of them.
@@ -50,6 +50,9 @@ type TableMapping struct {
 // TableMapping applies the overrides of s to its preset.
 func (s Settings) TableMapping() TableMapping {
 	m := s.Mapping.Preset.Mapping()
+	if s.Mapping.ByShard() {
+		m = m.withoutClaims()
+	}
 	for _, f := range slices.Concat(m.columns(s.Mapping.Columns), m.statuses(s.Mapping.Statuses)) {
 		if f.override != nil {
 			*f.value = *f.override
@@ -85,6 +88,10 @@ const (
 )
 
 func (m *TableMapping) columns(c Columns) []mappedField {
+	inRows, byShard := required, 0
+	if m.ByShard() {
+		inRows, byShard = 0, required
+	}
 	return []mappedField{
 		{"id", "id", &m.ID, c.ID, identifying | required},
 		{"eventID", "event_id", &m.EventID, c.EventID, identifying | required},
@@ -96,16 +103,16 @@ func (m *TableMapping) columns(c Columns) []mappedField {
 		{"headers", "headers", &m.Headers, c.Headers, 0},
 		{"contentType", "content_type", &m.ContentType, c.ContentType, 0},
 		{"priority", "priority", &m.Priority, c.Priority, 0},
-		{"status", "status", &m.Status, c.Status, exclusive | required},
+		{"status", "status", &m.Status, c.Status, exclusive},
 		{"generation", "generation", &m.Generation, c.Generation, exclusive},
 		{"claimToken", "claim_token", &m.ClaimToken, c.ClaimToken, exclusive},
-		{"attempts", "attempts", &m.Attempts, c.Attempts, exclusive},
-		{"leaseUntil", "lease_until", &m.LeaseUntil, c.LeaseUntil, exclusive | required},
+		{"attempts", "attempts", &m.Attempts, c.Attempts, exclusive | byShard},
+		{"leaseUntil", "lease_until", &m.LeaseUntil, c.LeaseUntil, exclusive | inRows},
 		{"nextAttemptAt", "next_attempt_at", &m.NextAttemptAt, c.NextAttemptAt, exclusive | required},
-		{"createdAt", "created_at", &m.CreatedAt, c.CreatedAt, identifying},
-		{"sentAt", "sent_at", &m.SentAt, c.SentAt, exclusive},
-		{"failedAt", "failed_at", &m.FailedAt, c.FailedAt, exclusive},
-		{"lastError", "last_error", &m.LastError, c.LastError, exclusive},
+		{"createdAt", "created_at", &m.CreatedAt, c.CreatedAt, identifying | byShard},
+		{"sentAt", "sent_at", &m.SentAt, c.SentAt, exclusive | byShard},
+		{"failedAt", "failed_at", &m.FailedAt, c.FailedAt, exclusive | byShard},
+		{"lastError", "last_error", &m.LastError, c.LastError, exclusive | byShard},
 	}
 }
 

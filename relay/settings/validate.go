@@ -30,6 +30,9 @@ func (s Settings) validate() error {
 	p.transportSecurity(s)
 	table := s.withKnownPreset().TableMapping()
 	p.mapping(s.Mapping, table)
+	if s.Mapping.ByShard() {
+		p.shards(s, table)
+	}
 	p.behaviour(s, table)
 	p.retry(s.Retry)
 	return errors.Join(p...)

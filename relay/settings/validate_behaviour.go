@@ -51,8 +51,10 @@ func (p *problems) retention(s Settings) {
 		p.check(r.SentSeconds == 0 && len(r.Statuses) == 0, "retention", "sentSeconds and statuses are only for policy Delete")
 		return
 	}
-	between(p, "retention.sentSeconds", r.SentSeconds, 60, 31536000)
-	p.check(len(r.Statuses) > 0 || s.Mapping.Preset != PresetStatusCodes, "retention.statuses",
+	if r.SentSeconds != 0 {
+		between(p, "retention.sentSeconds", r.SentSeconds, 60, 31536000)
+	}
+	p.check(len(r.Statuses) > 0 || s.Mapping.ByShard() || s.Mapping.Preset != PresetStatusCodes, "retention.statuses",
 		"is required with preset StatusCodes: what is SENT (2) there is not consumed yet; write [\"4\"] to delete what is")
 	p.deletable(r.Statuses)
 }

@@ -11,7 +11,7 @@ import (
 const maxHeaders = 20
 
 func (p *problems) mapping(m Mapping, table TableMapping) {
-	oneOf(p, "mapping.preset", m.Preset, PresetRelayfleet, PresetLab, PresetStatusCodes, PresetToken, PresetDebezium)
+	oneOf(p, "mapping.preset", m.Preset, PresetRelayfleet, PresetLab, PresetStatusCodes, PresetToken, PresetDebezium, PresetQueue)
 	p.overrides("mapping.columns", table.columns(m.Columns))
 	p.overrides("mapping.statuses", table.statuses(m.Statuses))
 	p.check(len(m.Headers) <= maxHeaders, "mapping.headers", "must have at most %d entries", maxHeaders)
@@ -42,12 +42,18 @@ func (m TableMapping) Validate() error {
 }
 
 func (p *problems) tableMapping(m TableMapping) {
+	if !m.ByShard() {
+		p.claimColumns(m)
+	}
+	p.fieldRules("mapping.columns", m.columns(Columns{}), "a column that relays write cannot have a second role")
+}
+
+func (p *problems) claimColumns(m TableMapping) {
 	p.check(m.Generation != "" || m.ClaimToken != "", "mapping.columns",
 		"map generation or claimToken: a claim needs one of them as its fence")
 	p.check(m.InProgress != "" || m.ClaimToken != "", "mapping.columns.claimToken",
 		"must be mapped where statuses.inProgress is empty: nothing else marks a claimed row")
 	p.fieldRules("mapping.statuses", m.statuses(Statuses{}), "each state needs its own value")
-	p.fieldRules("mapping.columns", m.columns(Columns{}), "a column that relays write cannot have a second role")
 }
 
 func (p *problems) fieldRules(path string, fields []mappedField, why string) {

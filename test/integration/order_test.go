@@ -218,8 +218,8 @@ func (o *ordered) replayFailed(store *rows.Store) {
 	if err != nil {
 		return // The final check finds any rows that stay FAILED.
 	}
-	var failed []sqlstore.Key
-	var key sqlstore.Key
+	var failed []sqlstore.RowKey
+	var key sqlstore.RowKey
 	var by time.Time
 	_, err = pgx.ForEachRow(found, []any{&key.ID, &key.Partition, &by}, func() error {
 		failed = append(failed, key)

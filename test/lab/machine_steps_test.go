@@ -343,7 +343,7 @@ func (m *machine) replaySelected(r *rapid.T, h *simRelay, replay uint, asked []*
 			want = append(want, key)
 		}
 	}
-	named := make([]sqlstore.Key, len(keys))
+	named := make([]sqlstore.RowKey, len(keys))
 	for i, key := range keys {
 		named[i].ID = key
 	}

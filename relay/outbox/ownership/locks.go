@@ -31,6 +31,9 @@ func key(kind lockKind, t outbox.Table) uint32 {
 	return binary.BigEndian.Uint32(sum[:])
 }
 
+// LockKey is the first half of the identifiers of a table's advisory locks of one kind.
+func LockKey(kind string, t outbox.Table) int32 { return signed(key(lockKind(kind), t)) }
+
 // signed converts to the int4 that the advisory lock functions take.
 func signed(half uint32) int32 { return int32(half) } //nolint:gosec // The same bits are wanted.
 

@@ -37,8 +37,8 @@ type claim struct {
 	tableOID string
 }
 
-func (c *claim) key(row int) sqlstore.Key {
-	return sqlstore.Key{ID: c.ids[row], Partition: c.partitions[row]}
+func (c *claim) key(row int) sqlstore.RowKey {
+	return sqlstore.RowKey{ID: c.ids[row], Partition: c.partitions[row]}
 }
 
 // claimedRow is a row of a claim statement's result.

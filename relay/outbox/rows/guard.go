@@ -121,12 +121,12 @@ func (s *Store) isMovedByConsumer(r refusedRow) bool {
 	return r.isOurs()
 }
 
-func (s *Store) states(ctx context.Context, c *claim, rows []int) (map[sqlstore.Key]state, error) {
-	states := map[sqlstore.Key]state{}
+func (s *Store) states(ctx context.Context, c *claim, rows []int) (map[sqlstore.RowKey]state, error) {
+	states := map[sqlstore.RowKey]state{}
 	err := s.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) error {
 		list, err := sqlstore.QueryAll(ctx, s.Table, conn, pgx.RowToStructByName[state], stmts.Get("row_states"), c.args(rows, stmts, nil))
 		for _, st := range list {
-			states[sqlstore.Key{ID: st.ID.String(), Partition: st.Partition.String}] = st
+			states[sqlstore.RowKey{ID: st.ID.String(), Partition: st.Partition.String}] = st
 		}
 		return err
 	})

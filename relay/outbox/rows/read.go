@@ -48,7 +48,7 @@ func (s *Store) read(
 func (s *Store) readChunk(
 	ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, c *claim, now time.Time,
 ) ([]event.Event, error) {
-	places := make(map[sqlstore.Key]int, len(c.ids))
+	places := make(map[sqlstore.RowKey]int, len(c.ids))
 	for i := range c.ids {
 		places[c.key(i)] = i
 	}
@@ -59,7 +59,7 @@ func (s *Store) readChunk(
 		var row sqlstore.Content
 		return row.Columns().ForEach(found, func() error {
 			place, asked := places[row.Key()]
-			e, fits := row.Event(s.config.Mapping, now)
+			e, fits := row.Event(&s.config.Mapping, now)
 			if !asked || !fits {
 				return sqlstore.ErrUnexpectedResult
 			}

@@ -124,7 +124,7 @@ func TestReplayedEventIsAboveAllWatermarks(t *testing.T) {
 }
 
 // insertFailed adds one FAILED row per reason, oldest first.
-func insertFailed(t *testing.T, d table, reasons ...string) (store *rows.Store, keys []sqlstore.Key) {
+func insertFailed(t *testing.T, d table, reasons ...string) (store *rows.Store, keys []sqlstore.RowKey) {
 	t.Helper()
 	store = newStore(t, d.Database)
 	ids := d.Insert(t, len(reasons))
@@ -150,13 +150,13 @@ func TestReplaySelection(t *testing.T) {
 		ofSecond := database.Query[string](t, d.Owner, d.on("SELECT "+quote(d.Mapping.Key)+"::text FROM %s WHERE "+quote(d.Mapping.ID)+"::text = $1"), keys[1].ID)
 		for name, test := range map[string]struct {
 			change func(*sqlstore.Selection)
-			want   []sqlstore.Key
+			want   []sqlstore.RowKey
 		}{
 			"everything":         {func(*sqlstore.Selection) {}, keys},
-			"ids":                {func(s *sqlstore.Selection) { s.IDs = []string{keys[2].ID, keys[0].ID, "7777777"} }, []sqlstore.Key{keys[0], keys[2]}},
+			"ids":                {func(s *sqlstore.Selection) { s.IDs = []string{keys[2].ID, keys[0].ID, "7777777"} }, []sqlstore.RowKey{keys[0], keys[2]}},
 			"invalid ids":        {func(s *sqlstore.Selection) { s.IDs = []string{"", "' OR true", "99999999999999999999", "-"} }, nil},
 			"keys":               {func(s *sqlstore.Selection) { s.Keys = []string{ofSecond, "another"} }, keys[1:2]},
-			"an error":           {func(s *sqlstore.Selection) { s.ErrorPattern = "%too large" }, []sqlstore.Key{keys[0], keys[2]}},
+			"an error":           {func(s *sqlstore.Selection) { s.ErrorPattern = "%too large" }, []sqlstore.RowKey{keys[0], keys[2]}},
 			"one character":      {func(s *sqlstore.Selection) { s.ErrorPattern = "unknow_" }, keys[3:]},
 			"a backslash":        {func(s *sqlstore.Selection) { s.ErrorPattern = `a\b` }, keys[1:2]},
 			"trailing backslash": {func(s *sqlstore.Selection) { s.ErrorPattern = `a\` }, nil},
@@ -299,21 +299,21 @@ func TestFailedRowWithoutTimestampIsReplayed(t *testing.T) {
 	listed, err := store.List(t.Context(), replayBefore(0).Selection, 10, false)
 	require.NoError(t, err)
 	require.Len(t, listed, 1)
-	replayed, err := store.Replay(t.Context(), replayBefore(0), []sqlstore.Key{listed[0].Key})
+	replayed, err := store.Replay(t.Context(), replayBefore(0), []sqlstore.RowKey{listed[0].Key})
 	require.NoError(t, err)
 	require.Len(t, replayed, 1)
 }
 
 // keys returns the primary keys of the events' rows.
-func (d table) keys(t *testing.T, events []string) []sqlstore.Key {
+func (d table) keys(t *testing.T, events []string) []sqlstore.RowKey {
 	t.Helper()
 	partition := "''"
 	if d.Mapping.PartitionKey != "" {
 		partition = quote(d.Mapping.PartitionKey) + "::text"
 	}
-	var keys []sqlstore.Key
+	var keys []sqlstore.RowKey
 	for _, id := range events {
-		var k sqlstore.Key
+		var k sqlstore.RowKey
 		row := d.Owner.QueryRow(t.Context(), d.on("SELECT "+quote(d.Mapping.ID)+"::text, "+partition+" FROM %s WHERE "+quote(d.Mapping.EventID)+"::text = $1"), id)
 		require.NoError(t, row.Scan(&k.ID, &k.Partition))
 		keys = append(keys, k)

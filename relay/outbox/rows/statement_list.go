@@ -8,7 +8,7 @@ func (c Config) usages(l sqlstore.Layout) []sqlstore.Usage {
 	m, byKey := c.Mapping, c.Order.ByKey
 	counts, hasToken, hasFailed := m.Counter() != "", m.ClaimToken != "", m.Failed != ""
 	use := sqlstore.Use
-	return []sqlstore.Usage{
+	return append([]sqlstore.Usage{
 		use("lock_ordered", byKey),
 		use("claim_begin", true, "suspects"),
 		use("claim", !byKey, "queue", sqlstore.PrimaryKey),
@@ -38,14 +38,7 @@ func (c Config) usages(l sqlstore.Layout) []sqlstore.Usage {
 		use("sequence_behind", l.Sequence.IsWatched(), "ordered", "halted", sqlstore.PrimaryKey),
 		use("retention", c.Retention != nil, "retention", sqlstore.PrimaryKey),
 		use("foreign_keys", c.Retention != nil),
-		use("replay_begin", hasFailed),
-		use("replay_recorded", hasFailed),
-		use("replay_scan", hasFailed),
-		use("replay_count", hasFailed, "failed"),
-		use("replay_find", hasFailed, "failed"),
-		use("replay_list", hasFailed, "failed"),
-		use("replay", hasFailed, sqlstore.PrimaryKey),
-	}
+	}, sqlstore.ReplayUsages(hasFailed)...)
 }
 
 // Statements returns every statement that a store sends for this table.

@@ -87,7 +87,7 @@ func TestOneIDInTwoPartitions(t *testing.T) {
 
 	database.Exec(t, d.Owner, "UPDATE own SET state = 3")
 	born := database.Query[string](t, d.Owner, "SELECT min(born)::text FROM own")
-	replayed, err := store.Replay(t.Context(), replayBefore(time.Hour), []sqlstore.Key{{ID: "1", Partition: born}})
+	replayed, err := store.Replay(t.Context(), replayBefore(time.Hour), []sqlstore.RowKey{{ID: "1", Partition: born}})
 	require.NoError(t, err)
 	require.Len(t, replayed, 1)
 	require.Equal(t, []int32{0, 3}, states())

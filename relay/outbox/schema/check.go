@@ -166,8 +166,8 @@ func (r *checkRun) blocked() bool { return Blocks(r.findings) != nil }
 // runBlockingChecks stops at the first blocking finding, because later checks need the results of earlier ones.
 func (r *checkRun) runBlockingChecks(ctx context.Context) error {
 	for _, step := range []func(context.Context) error{
-		r.checkServer, r.checkPooling, r.checkTable, r.checkColumns, r.checkUniqueID, r.checkStatuses,
-		r.checkSequenceGrant, r.checkSequence, r.checkRepeatedNumbers,
+		r.checkServer, r.checkPooling, r.checkTable, r.checkColumns, r.checkUniqueID, r.rowsOnly(r.checkStatuses),
+		r.checkSequenceGrant, r.checkSequence, r.rowsOnly(r.checkRepeatedNumbers),
 	} {
 		if err := step(ctx); err != nil || r.blocked() {
 			return err
@@ -183,8 +183,8 @@ func (r *checkRun) runWarningChecks(ctx context.Context) error {
 	}
 	if !r.blocked() {
 		steps = append([]func(context.Context) error{
-			r.checkNullable, r.checkSequenceVerified, r.checkSequenceReuse,
-			r.checkMissingConstraints, r.checkIndexes, r.checkVirtualKey, r.checkPlans, r.checkUnclaimableRows, r.checkAuditTable,
+			r.rowsOnly(r.checkNullable), r.checkSequenceVerified, r.rowsOnly(r.checkSequenceReuse),
+			r.rowsOnly(r.checkMissingConstraints), r.rowsOnly(r.checkIndexes), r.rowsOnly(r.checkVirtualKey), r.checkPlans, r.rowsOnly(r.checkUnclaimableRows), r.checkAuditTable,
 		}, steps...)
 	}
 	for _, step := range steps {

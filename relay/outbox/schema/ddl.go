@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"embed"
 	"fmt"
 	"strings"
@@ -9,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -26,7 +27,23 @@ func DDL(preset string, table outbox.Table) (string, error) {
 	if !ok {
 		return "", fmt.Errorf("there is no preset %q", preset)
 	}
-	return createTable(preset, table) + rows.CreateIndexes(table, m) + AuditTable(table, m), nil
+	ddl := []string{createTable(preset, table)}
+	for _, index := range baseIndexes(table, m) {
+		ddl = append(ddl, index.Create+"\n")
+	}
+	return strings.Join(ddl, "") + AuditTable(table, m) + CrashTable(table, m), nil
+}
+
+func baseIndexes(table outbox.Table, m outbox.Mapping) []sqlstore.Index {
+	return New(nil, table, m, Use{}).storeSQL().Indexes(sqlstore.Layout{})
+}
+
+// CrashTable returns the DDL of the table in which relays count crashes, or "" unless they claim by shard.
+func CrashTable(table outbox.Table, m outbox.Mapping) string {
+	if !m.ByShard() {
+		return ""
+	}
+	return renderDDL("crashes.sql", fragments{"Crashes": shards.CrashTable(table).SQL()})
 }
 
 func createTable(preset string, table outbox.Table) string {
@@ -36,7 +53,7 @@ func createTable(preset string, table outbox.Table) string {
 
 // AuditTable returns the DDL of the audit table of replays, or "" if the mapping has no FAILED status.
 func AuditTable(table outbox.Table, m outbox.Mapping) string {
-	if m.Failed == "" {
+	if !m.RecordsFailed() {
 		return ""
 	}
 	return renderDDL("replay.sql", fragments{"Audit": sqlstore.AuditTable(table).SQL()})
@@ -51,7 +68,10 @@ func Grants(table outbox.Table, m outbox.Mapping, role string) string {
 	text := renderDDL("grants.sql", fragments{
 		"Table": table.SQL(), "Schema": quoted(table.Schema), "Role": quoted(role), "Columns": strings.Join(columns, ", "),
 	})
-	if m.Failed != "" {
+	if m.ByShard() {
+		text += fmt.Sprintf("GRANT SELECT, INSERT, UPDATE ON TABLE %s TO %s;\n", shards.CrashTable(table).SQL(), quoted(role))
+	}
+	if m.RecordsFailed() {
 		text += grantAudit(table, role)
 	}
 	return text
@@ -68,8 +88,11 @@ func Print(preset string, table outbox.Table, role string, use Use) (string, err
 		return "", err
 	}
 	mapping, _ := settings.LookupPreset(preset) // DDL has found it.
+	if mapping.ByShard() {                      // These are its defaults.
+		use.Order.ByKey, use.Retention = true, cmp.Or(use.Retention, &sqlstore.Retention{})
+	}
 	c := New(nil, table, mapping, use)
-	for _, index := range c.store().Indexes(sqlstore.Layout{})[len(rows.Indexes(table, mapping)):] {
+	for _, index := range c.storeSQL().Indexes(sqlstore.Layout{})[len(baseIndexes(table, mapping)):] {
 		ddl += index.Create + "\n"
 	}
 	var sequence sqlstore.Sequence

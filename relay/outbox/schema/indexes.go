@@ -22,7 +22,7 @@ func (r *checkRun) checkIndexes(ctx context.Context) error {
 		}
 		wanted.PlainKeys = len(missing) == 0
 	}
-	missing, err := r.findMissingIndexes(ctx, r.store().Indexes(wanted))
+	missing, err := r.findMissingIndexes(ctx, r.storeSQL().Indexes(wanted))
 	if err != nil {
 		return err
 	}

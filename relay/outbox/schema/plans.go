@@ -16,7 +16,7 @@ import (
 // already reported missing.
 func (r *checkRun) checkPlans(ctx context.Context) error {
 	var unsuitable []string
-	for _, p := range r.store().Probes(r.layout) {
+	for _, p := range r.storeSQL().Probes(r.layout) {
 		lacks := slices.ContainsFunc(p.Indexes, func(name string) bool { return slices.Contains(r.missingIndexes, name) })
 		if lacks || p.Name == "retention" && !r.relation.MayDelete {
 			continue

@@ -16,7 +16,7 @@ func (c *Checker) AllStatements(ctx context.Context, batchSize int, channel stri
 		if err != nil {
 			return err
 		}
-		all = c.store().Statements(layout, batchSize)
+		all = c.storeSQL().Statements(layout, batchSize)
 		for _, s := range slices.Concat(c.db.Statements(channel), ownership.Statements(), Statements(c.store(), layout)) {
 			all = append(all, sqlstore.Statement{Statement: s})
 		}

@@ -33,7 +33,7 @@ func (r *checkRun) checkSequence(ctx context.Context) error {
 	if !r.layout.Sequence.IsWatched() {
 		return nil
 	}
-	position, behindSQL := r.store().SequenceQueries(r.layout)
+	position, behindSQL := r.storeSQL().SequenceQueries(r.layout)
 	if behind, err := r.search(ctx, behindSQL); !behind {
 		return err
 	}
@@ -128,7 +128,7 @@ func (r *checkRun) checkSequenceReuse(ctx context.Context) error {
 	if !sequence.IsWatched() || r.mapping.Order() != r.mapping.ID { // Only the id has an index for its maximum.
 		return nil
 	}
-	position, _ := r.store().SequenceQueries(r.layout)
+	position, _ := r.storeSQL().SequenceQueries(r.layout)
 	highest := fmt.Sprintf("(SELECT max(%s) FROM %s)", quoted(r.mapping.ID), r.target())
 	reused, err := r.search(ctx, r.render("check_sequence_reused", fragments{"Position": subquery(position)}))
 	if reused {

@@ -31,10 +31,13 @@ func (r *Content) Columns() Columns {
 }
 
 // Key names the row.
-func (r *Content) Key() Key { return Key{r.id.String(), r.partition.String} }
+func (r *Content) Key() RowKey { return RowKey{r.id.String(), r.partition.String} }
+
+// EventID is empty for NULL.
+func (r *Content) EventID() string { return r.identity.String }
 
 // Event converts the row. It reports false if the row does not fit the mapping.
-func (r *Content) Event(m outbox.Mapping, now time.Time) (event.Event, bool) {
+func (r *Content) Event(m *outbox.Mapping, now time.Time) (event.Event, bool) {
 	if len(r.extra) != len(m.HeaderColumns)+strings.Count(m.TopicTemplate, "{") {
 		return event.Event{}, false
 	}
@@ -54,7 +57,7 @@ func (r *Content) Event(m outbox.Mapping, now time.Time) (event.Event, bool) {
 }
 
 // withColumns adds the headers that the mapping takes from columns.
-func (r *Content) withColumns(m outbox.Mapping, headers []event.Header) []event.Header {
+func (r *Content) withColumns(m *outbox.Mapping, headers []event.Header) []event.Header {
 	for i, h := range m.HeaderColumns {
 		if value := r.extra[i]; value.Valid {
 			headers = append(headers, event.Header{Key: h.Name, Value: []byte(value.String)})
@@ -64,7 +67,7 @@ func (r *Content) withColumns(m outbox.Mapping, headers []event.Header) []event.
 }
 
 // topicOf is the row's own topic; empty means the fleet's.
-func (r *Content) topicOf(m outbox.Mapping) (topic string, unnamed bool) {
+func (r *Content) topicOf(m *outbox.Mapping) (topic string, unnamed bool) {
 	if m.TopicTemplate == "" {
 		return r.topic.String, false
 	}

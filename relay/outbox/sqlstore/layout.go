@@ -36,7 +36,9 @@ func (c Config) ReadLayout(ctx context.Context, q outbox.Querier) (l Layout, err
 		return l, fmt.Errorf("read the sequence of the table: %w", err)
 	}
 	l.Sequence = onlySequence(sequences)
-	l.PlainKeys, err = c.hasPlainKeys(ctx, q, r)
+	if !c.Mapping.ByShard() {
+		l.PlainKeys, err = c.hasPlainKeys(ctx, q, r)
+	}
 	return l, err
 }
 

@@ -23,12 +23,14 @@ func (o Order) Problem(m outbox.Mapping, l Layout) *outbox.Problem {
 	column, sequence := l.Shape[m.Order()], l.Sequence
 	var why string
 	switch {
-	case !o.ByKey:
+	case !o.ByKey && !m.ByShard():
 		return nil
 	case !slices.Contains([]string{"bigint", "integer", "smallint"}, column.Type):
 		why = fmt.Sprintf("is of type %s: map columns.sequence", column.Type)
 	case !column.NotNull:
 		why = "may be NULL: forbid it"
+	case !o.ByKey:
+		return nil
 	case sequence.OID == 0 && column.Unpartitioned:
 		why = "is not drawn from a sequence: add an identity column and map it as columns.sequence, " +
 			"or name the sequence that a trigger or the application draws from by ALTER SEQUENCE ... OWNED BY"

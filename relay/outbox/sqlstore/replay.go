@@ -35,8 +35,8 @@ type Replay struct {
 	Reason, RequestedBy string
 }
 
-// Key names a row.
-type Key struct {
+// RowKey names a row.
+type RowKey struct {
 	// ID is the primary key as text. Partition is the partition key, or empty.
 	ID, Partition string
 }
@@ -91,7 +91,7 @@ func (s *Table) mayBegin(ctx context.Context, conn *pgxpool.Conn, stmts replaySt
 // have changed since they were found are left as they are, and so are those that
 // this replay has done before. It is for one batch; the caller says how many at a
 // time.
-func (s *Table) Replay(ctx context.Context, r Replay, rows []Key) (replayed []Key, err error) {
+func (s *Table) Replay(ctx context.Context, r Replay, rows []RowKey) (replayed []RowKey, err error) {
 	if len(rows) == 0 {
 		return nil, nil
 	}
@@ -121,7 +121,7 @@ func (s replayStatements) render(name string) Query { return s.renderWith(name, 
 
 func (s *Table) withReplay(ctx context.Context, selection Selection, fn func(context.Context, *pgxpool.Conn, replayStatements) error) error {
 	m := s.config.Mapping
-	if m.Failed == "" {
+	if !m.RecordsFailed() {
 		return ErrNoFailed
 	}
 	return s.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *Statements) error {

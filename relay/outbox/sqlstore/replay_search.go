@@ -27,7 +27,7 @@ func (s *Table) Remaining(ctx context.Context, r Replay, limit int64) (count int
 }
 
 // Find returns the rows that a replay has still to do, the oldest first, at most limit.
-func (s *Table) Find(ctx context.Context, r Replay, limit int64) (found []Key, err error) {
+func (s *Table) Find(ctx context.Context, r Replay, limit int64) (found []RowKey, err error) {
 	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements) (err error) {
 		found, err = scan(ctx, s, conn, stmts, scanKey, "replay_find", r, limit)
 		return err
@@ -37,7 +37,7 @@ func (s *Table) Find(ctx context.Context, r Replay, limit int64) (found []Key, e
 
 // FailedRow is a FAILED row as a person sees it; what is not recorded is empty or nil.
 type FailedRow struct {
-	Key
+	RowKey
 	Event, Topic, EventKey *string
 	Attempts               int64
 	CreatedAt, FailedAt    *time.Time
@@ -103,13 +103,13 @@ func (s replayStatements) validIDs(ids []string) []string {
 	return kept
 }
 
-func scanKey(row pgx.CollectableRow) (Key, error) {
+func scanKey(row pgx.CollectableRow) (RowKey, error) {
 	var (
 		id        TextID
 		partition pgtype.Text
 	)
 	err := Columns{"id": &id, "partition": &partition}.Scan(row)
-	return Key{id.String(), partition.String}, err
+	return RowKey{id.String(), partition.String}, err
 }
 
 func scanFailedRow(row pgx.CollectableRow) (FailedRow, error) {
@@ -122,6 +122,6 @@ func scanFailedRow(row pgx.CollectableRow) (FailedRow, error) {
 		"id": &id, "partition": &partition, "event_id": &g.Event, "topic": &g.Topic, "key": &g.EventKey, "attempts": &g.Attempts,
 		"created_at": &g.CreatedAt, "failed_at": &g.FailedAt, "error": &g.Error, "headers": &g.Headers, "size": &g.Size, "payload": &g.Payload,
 	}.Scan(row)
-	g.Key = Key{id.String(), partition.String}
+	g.RowKey = RowKey{id.String(), partition.String}
 	return g, err
 }

@@ -67,7 +67,7 @@ func columnValues(m outbox.Mapping, shape outbox.Shape) Values {
 func (c Config) ordering(l Layout) Values {
 	m := c.Mapping
 	return Values{
-		"ByKey": c.Order.ByKey, "Halt": c.Order.Halt && m.Failed != "", "OrderIsIndexed": !MayOverflowIndex(l.Shape[m.Order()]),
+		"ByShard": m.ByShard(), "ByKey": c.Order.ByKey, "Halt": c.Order.Halt && m.Failed != "", "OrderIsIndexed": !MayOverflowIndex(l.Shape[m.Order()]),
 		"Sequence": l.Sequence.Name, "SequenceOID": outbox.Literal(strconv.FormatUint(uint64(l.Sequence.OID), 10)),
 	}
 }

@@ -49,3 +49,16 @@ func (c Config) indexNames(suffixes []string, indexes []Index) (names []string) 
 	}
 	return names
 }
+
+// ReplayUsages are the statements of replays.
+func ReplayUsages(hasFailed bool) []Usage {
+	return []Usage{
+		Use("replay_begin", hasFailed),
+		Use("replay_recorded", hasFailed),
+		Use("replay_scan", hasFailed),
+		Use("replay_count", hasFailed, "failed"),
+		Use("replay_find", hasFailed, "failed"),
+		Use("replay_list", hasFailed, "failed"),
+		Use("replay", hasFailed, PrimaryKey),
+	}
+}

@@ -74,9 +74,9 @@ func NewPreset(t testing.TB, preset string, table outbox.Table) Database {
 	mapping, ok := settings.LookupPreset(preset)
 	require.True(t, ok, preset)
 	d.Mapping = mapping
-	ddl, err := schema.DDL(preset, table)
+	ddl, err := schema.Print(preset, table, d.Role, schema.Use{})
 	require.NoError(t, err)
-	Exec(t, d.Owner, ddl+schema.Grants(table, d.Mapping, d.Role))
+	Exec(t, d.Owner, ddl)
 	return d
 }
 

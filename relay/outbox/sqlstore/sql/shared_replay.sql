@@ -14,3 +14,15 @@
         AND r.event = COALESCE(o.{{.EventID}}::text, o.{{.ID}}::text)
         AND r.id = o.{{.ID}}::text) IS NULL
 {{- end}}
+
+-- The end of replay.sql, after its UPDATE.
+{{define "recordReplayed" -}}
+RETURNING o.{{.ID}} AS id, {{.PartitionText}} AS partition, COALESCE(o.{{.EventID}}::text, o.{{.ID}}::text) AS event, {{.ErrorText}} AS error
+), recorded AS (
+    INSERT INTO {{.AuditTable}} (replay, event, id, outbox, reason, requested_by, previous_error)
+    SELECT @replay::bytea, d.event, d.id::text, {{.TableName}}::regclass, @reason::text, @requested_by::text, min(d.error)
+    FROM replayed AS d
+    GROUP BY d.event, d.id
+)
+SELECT d.id, d.partition FROM replayed AS d
+{{- end}}

@@ -1,0 +1,16 @@
+-- The Queue table. The application inserts event_id, topic, key, payload and headers in the transaction of its business
+-- change. Relays delete published rows, and write the last five columns only for refused events or to keep rows.
+CREATE TABLE {{.Table}} (
+    id              bigint      GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+    event_id        uuid        NOT NULL,                     -- the event's identity, the same in every attempt
+    topic           text,                                     -- NULL: the resource's topic
+    key             text,                                     -- NULL: no order, any partition
+    payload         bytea,                                    -- NULL: tombstone
+    headers         jsonb       CHECK (jsonb_typeof(headers) = 'object'),
+    created_at      timestamptz NOT NULL DEFAULT statement_timestamp(),
+    attempts        integer,
+    next_attempt_at timestamptz,                              -- infinity: blocked by an earlier event of its key
+    failed_at       timestamptz,
+    last_error      text,
+    sent_at         timestamptz
+);

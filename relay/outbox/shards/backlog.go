@@ -1,0 +1,71 @@
+package shards
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+)
+
+// Backlog measures all shards; backlog.sql has the limits. Events in flight count as eligible, because the table does not
+// show them. Backlog also finds rows below the scan positions, whose numbers were not drawn by the inserting transaction.
+func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
+	session := cmp.Or(s.liveSession(), &session{})
+	session.mu.Lock()
+	before, args := session.shards, pgx.NamedArgs{"unrecorded": numbersOf(session.unrecorded)}
+	session.mu.Unlock()
+	var (
+		found     sample
+		isWatched bool
+	)
+	err := s.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) (err error) {
+		isWatched = stmts.Layout.Sequence.IsWatched()
+		if found, err = sqlstore.QueryOne(ctx, s.Table, conn, scanSample, stmts.Get("backlog"), args); err != nil {
+			return err
+		}
+		return s.AddCapacity(ctx, conn, stmts, &found.Backlog)
+	})
+	if err != nil {
+		return event.Backlog{}, s.Failed("measure the backlog", err)
+	}
+	for number, first := range found.firstNumbers {
+		// The rows of a batch in flight can be below the position too; the rescan then costs one batch of dead rows.
+		if shard := &before[shardOf(number)]; first < shard.position {
+			session.rescan(shard.number, first, !isWatched)
+			s.signal()
+		}
+	}
+	return found.Backlog, nil
+}
+
+// rescan lowers a shard's position. A watermark that comes from the rows themselves may have followed one number that was
+// far too high, so it is lowered too.
+func (s *session) rescan(number, first int64, lowerWatermark bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.shards[number].rewind(first)
+	if w := &s.watermark; lowerWatermark {
+		w.value, w.highest, w.awaited, w.resets = min(w.value, first), min(w.highest, first), nil, w.resets+1
+	}
+}
+
+type sample struct {
+	event.Backlog
+	firstNumbers map[int64]int64
+}
+
+func scanSample(result pgx.CollectableRow) (sample, error) {
+	b := sample{Backlog: event.Backlog{Cap: sqlstore.BacklogCap}}
+	var eligible, unsent pgtype.Timestamptz
+	err := sqlstore.Columns{
+		"sampled_at": &b.SampledAt, "oldest_eligible": &eligible, "oldest_unsent": &unsent, "eligible": &b.Eligible, "blocked": &b.Blocked,
+		"failed": &b.Failed, "active_shards": &b.ActiveKeys, "first_numbers": &b.firstNumbers, "inserted": &b.Inserted,
+	}.Scan(result)
+	b.OldestEligible, b.OldestUnsent = sqlstore.Age(b.SampledAt, eligible), sqlstore.Age(b.SampledAt, unsent)
+	return b, err
+}

@@ -1,0 +1,143 @@
+package shards
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+)
+
+// Finish frees the shards of a batch. It follows every batch, whatever could be recorded. unacked says that a healthy
+// broker has left outcomes unknown, so that the batch may hold a poison event (guarantee I10).
+func (s *Store) Finish(ctx context.Context, b event.Batch, unacked bool) {
+	claim, err := claimOf(b)
+	if err != nil || len(claim.scans) == 0 {
+		return
+	}
+	if unacked && b.Isolated {
+		if _, err := s.Settle(ctx, b, []event.Settlement{{Action: event.Retry, Delay: s.config.Lease, Reason: unacknowledged}}); err == nil {
+			claim.clearCrashes()
+			unacked = false
+		}
+	}
+	claim.endScans(claim.scans, unacked)
+	if len(claim.storedScans(claim.scans)) > 0 {
+		// After an error the next claim of these shards writes the records, and findRetries unblocks the keys.
+		_ = s.withConnection(ctx, claim.session, func(ctx context.Context, c *connection) error {
+			return errors.Join(c.writeCrashes(ctx, claim, claim.scans, false), c.unblock(ctx, claim))
+		})
+	}
+	if claim.free(claim.scans) {
+		s.signal()
+	}
+}
+
+func (c *connection) unblock(ctx context.Context, claim *claim) error {
+	if !claim.retries {
+		return nil
+	}
+	tx := c.begin()
+	tx.queue("unblock", pgx.NamedArgs{"keys": claim.keys()})
+	return tx.commit(ctx)
+}
+
+// endScans notes what has become of the rows of some scans.
+func (c *claim) endScans(scans []*scan, crashed bool) {
+	c.session.mu.Lock()
+	defer c.session.mu.Unlock()
+	for i := range c.rows {
+		switch r := &c.rows[i]; {
+		case r.recorded || !slices.Contains(scans, c.scanOf(r.keyHash)):
+		case r.published:
+			c.session.unrecorded = append(c.session.unrecorded, *r)
+		default:
+			c.leave(r)
+		}
+	}
+	c.advance(scans)
+	c.updateCrashes(scans, crashed, true)
+}
+
+// splitScans tells the scans that have rows in the batch from the others.
+func (c *claim) splitScans() (used, empty []*scan) {
+	var hasRows [Count]bool
+	for i := range c.rows {
+		hasRows[shardOf(c.rows[i].keyHash)] = true
+	}
+	for _, scan := range c.scans {
+		if hasRows[scan.shard.number] {
+			used = append(used, scan)
+		} else {
+			empty = append(empty, scan)
+		}
+	}
+	return used, empty
+}
+
+func (c *connection) finishEmptyScans(ctx context.Context, claim *claim) {
+	if _, empty := claim.splitScans(); len(empty) > 0 {
+		claim.endScans(empty, false)
+		_ = c.writeCrashes(ctx, claim, empty, false) // The next claim of these shards writes them again.
+		claim.free(empty)
+	}
+}
+
+// SettleAndClaim records all events of b as published, finishes b and claims the next batch, in one round trip.
+// If it reports false, b still needs Settle and Finish, which also show any error.
+func (s *Store) SettleAndClaim(ctx context.Context, b event.Batch) (next event.Batch, settled bool) {
+	previous, err := claimOf(b)
+	if err != nil || previous.watched || len(previous.scans) == 0 || !s.hasFreshLease(previous.session) {
+		return next, false
+	}
+	_ = s.withConnection(ctx, previous.session, func(ctx context.Context, c *connection) error {
+		if s.MayClaim(c.stmts) == nil && c.canSettleByAddress() {
+			next, settled = c.settleAndClaim(ctx, previous)
+		}
+		return nil
+	})
+	if settled && (len(next.Events) == 0 || next.More) {
+		s.signal()
+	}
+	return next, settled
+}
+
+func (c *connection) settleAndClaim(ctx context.Context, previous *claim) (next event.Batch, settled bool) {
+	claim := c.session.planAfter(previous)
+	if claim == nil {
+		return next, false
+	}
+	if done, _ := c.settleByAddress(ctx, previous, rowsWhere(previous.rows, func(int) bool { return true }), claim); !done {
+		claim.free(claim.scans)
+		previous.rewind()
+		return next, false
+	}
+	previous.free(previous.scans)
+	next, _ = c.complete(ctx, claim) // The next Claim meets the same error.
+	return next, true
+}
+
+// planAfter plans as if previous were settled. It returns nil if there is work that only Claim does.
+func (s *session) planAfter(previous *claim) *claim {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	needsClaim := func(shard *shard) bool {
+		return shard.owned && (!shard.crashesKnown || shard.retriesDue || shard.hasSuspects())
+	}
+	if len(s.shardsWhere(needsClaim)) > 0 {
+		return nil
+	}
+	previous.advance(previous.scans)
+	return s.plan(previous.request, previous)
+}
+
+// rewind undoes planAfter.
+func (c *claim) rewind() {
+	c.session.mu.Lock()
+	defer c.session.mu.Unlock()
+	for _, scan := range c.scans {
+		scan.shard.position = min(scan.shard.position, scan.first)
+	}
+}

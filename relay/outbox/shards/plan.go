@@ -1,0 +1,144 @@
+package shards
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+)
+
+// claim is one batch, from the reservation of its shards until Finish.
+type claim struct {
+	session *session
+	request event.ClaimRequest
+	scans   []*scan
+	limit   int
+	// retries: the rows are delayed ones of one shard.
+	retries bool
+	// isPartial: the claim leaves out shards that are free.
+	isPartial bool
+	// watched: the claim is entered in the crash table before its content is read.
+	watched bool
+	// watermark and unrecorded are copies from before the claim's snapshot.
+	watermark  watermark
+	unrecorded []int64
+
+	state claimState
+	// rows and events belong together by index.
+	rows   []row
+	events []event.Event
+	// blocked counts the rows that the claim has taken out of the queue.
+	blocked int
+	// uncounted rows have been removed by a statement that missed others.
+	uncounted int
+}
+
+// scan is the part of a claim that reads one shard.
+type scan struct {
+	shard   *shard
+	crashes *crashRecord
+	rewinds int
+	// last is first the end of the range, then the lowest number that the claim has left in the shard.
+	first, last int64
+}
+
+// plan reserves the shards of the next claim. It may also take those of previous, which is about to be settled.
+// The caller holds mu.
+func (s *session) plan(request event.ClaimRequest, previous *claim) *claim {
+	s.claimedAt = time.Now()
+	c := &claim{session: s, request: request, watermark: s.watermark, unrecorded: numbersOf(s.unrecorded)}
+	c.watermark.longWriters = maps.Clone(s.watermark.longWriters)
+	c.limit = min(request.Rows, cmp.Or(s.rowsFit, request.Rows))
+	free := s.shardsWhere(func(shard *shard) bool {
+		isFree := shard.users == 0 || previous != nil && previous.scanOf(shard.number) != nil
+		shard.skipped = !isFree
+		return isFree && shard.isUsable()
+	})
+	queued, retries := chooseQueued(free, request.SuspectedPoison), chooseRetries(free, request.SuspectedPoison)
+	c.retries = retries != nil && previous == nil && (!s.tookRetries || len(queued) == 0)
+	c.isPartial = c.retries || len(queued) > 0 && queued[len(queued)-1].hasMore
+	if s.tookRetries = c.retries; c.retries {
+		retries.retriedAt = time.Now()
+		c.reserve(retries, &retries.retries)
+		return c
+	}
+	for _, shard := range queued {
+		c.reserve(shard, &shard.queued)
+	}
+	return c
+}
+
+// chooseQueued stops at the first shard that fills a batch, and leaves the others to other workers.
+func chooseQueued(free []*shard, suspected bool) []*shard {
+	chosen := slices.DeleteFunc(slices.Clone(free), func(s *shard) bool { return s.queued.isSuspected() != suspected })
+	slices.SortStableFunc(chosen, func(a, b *shard) int { return cmp.Compare(a.reached, b.reached) })
+	if last := slices.IndexFunc(chosen, func(s *shard) bool { return s.hasMore || suspected }); last >= 0 {
+		return chosen[:last+1]
+	}
+	return chosen
+}
+
+func chooseRetries(free []*shard, suspected bool) (chosen *shard) {
+	for _, s := range free {
+		if s.retriesDue && s.retries.isSuspected() == suspected && (chosen == nil || s.retriedAt.Before(chosen.retriedAt)) {
+			chosen = s
+		}
+	}
+	return chosen
+}
+
+func (c *claim) reserve(s *shard, crashes *crashRecord) {
+	s.users++
+	c.scans = append(c.scans, &scan{shard: s, crashes: crashes, rewinds: s.rewinds, first: s.position, last: s.scanEnd(c.watermark.value)})
+	c.watched = c.watched || c.retries || crashes.isWatched()
+	c.limit = min(c.limit, crashes.limit(c.request))
+}
+
+func (c *claim) scanOf(keyHash int64) *scan {
+	for _, s := range c.scans {
+		if s.shard.number == shardOf(keyHash) {
+			return s
+		}
+	}
+	return nil
+}
+
+// leave notes that a row stays in its shard.
+func (c *claim) leave(r *row) {
+	scan := c.scanOf(r.keyHash)
+	scan.last = min(scan.last, r.number)
+}
+
+func (s *scan) isComplete() bool { return s.last == math.MaxInt64 }
+
+// advance moves shards past the rows that scans have dealt with. The caller holds mu.
+func (c *claim) advance(scans []*scan) {
+	for _, scan := range scans {
+		shard := scan.shard
+		switch {
+		case c.retries:
+			shard.retriesDue = len(c.rows)+c.blocked > 0
+		case shard.rewinds == scan.rewinds:
+			shard.position = max(shard.position, min(scan.last, c.watermark.value))
+			shard.stopAt(scan.last, c.session.watermark.highest)
+			if scan.isComplete() || len(c.rows) > 0 {
+				shard.timeouts = 0
+			}
+		}
+	}
+}
+
+// free ends the reservation of some scans, and reports whether their shards are worth another claim.
+func (c *claim) free(scans []*scan) (again bool) {
+	c.session.mu.Lock()
+	defer c.session.mu.Unlock()
+	for _, scan := range scans {
+		scan.shard.users--
+		again = again || scan.shard.users == 0 && (scan.shard.hasMore || scan.shard.retriesDue || scan.shard.skipped)
+	}
+	c.scans = slices.DeleteFunc(slices.Clone(c.scans), func(s *scan) bool { return slices.Contains(scans, s) })
+	return again
+}

@@ -1,0 +1,187 @@
+package shards
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/outbox"
+)
+
+// An event that crashes a relay is in the first batch of the shard's next owner. That batch is entered in the crash
+// table before it is read, and taken out afterwards. An entry that stays shows the next owner a crash. After two crashes
+// the shard's batches are sent with nothing else in flight, and shrink until the event is alone (guarantee I3).
+
+// CrashTable is shared by all outboxes of a schema. It has at most two rows per shard.
+func CrashTable(table outbox.Table) outbox.Table {
+	return outbox.Table{Schema: table.Schema, Name: "relayfleet_crashes"}
+}
+
+// crashRecord is about the queued rows or the retries of one shard. Failed reads and sends that a healthy broker never
+// acknowledges count as crashes too.
+type crashRecord struct {
+	count int
+	// isolatedRow is the row that was alone in the last crash, or empty.
+	isolatedRow string
+	// unproven is how many more events must pass before the shard is trusted.
+	unproven int
+	// stored: the crash table may have a count or an unfinished batch.
+	stored bool
+}
+
+func (r *crashRecord) isWatched() bool { return r.unproven > 0 || r.count > 0 || r.stored }
+
+func (r *crashRecord) isSuspected() bool { return r.count >= 2 }
+
+func (s *shard) hasSuspects() bool {
+	return s.queued.isSuspected() || s.retriesDue && s.retries.isSuspected()
+}
+
+// limit divides a batch by eight with each crash after the first.
+func (r *crashRecord) limit(request event.ClaimRequest) int {
+	switch {
+	case !r.isSuspected():
+		return request.Rows
+	case r.count+1 >= request.MaxAttempts:
+		return 1
+	}
+	return max(1, request.Rows>>(3*(r.count-1)))
+}
+
+func (c *claim) isIsolated() bool { return c.request.SuspectedPoison && len(c.rows) == 1 }
+
+// isolatedRow includes the row's version, so that a repaired or replayed event starts anew.
+func (c *claim) isolatedRow() string {
+	if !c.isIsolated() {
+		return ""
+	}
+	return fmt.Sprintf("%d %d", c.rows[0].number, c.rows[0].version)
+}
+
+// readCrashes prepares newly taken shards for claims.
+func (c *connection) readCrashes(ctx context.Context, batchSize int) error {
+	s := c.session
+	s.mu.Lock()
+	taken := s.shardsWhere(func(shard *shard) bool { return shard.owned && !shard.crashesKnown })
+	s.mu.Unlock()
+	if len(taken) == 0 {
+		return nil
+	}
+	type entry struct {
+		Shard       int64
+		Retries     bool
+		Crashes     int
+		IsolatedRow string
+	}
+	args := pgx.NamedArgs{"first_session": s.firstStarted, "this_session": s.started}
+	entries, err := commitWith(ctx, c.begin(), pgx.RowToStructByName[entry], "crashes_read", args)
+	if err != nil {
+		return err
+	}
+	find := func(shard *shard, retries bool) crashRecord {
+		if i := slices.IndexFunc(entries, func(e entry) bool { return e.Shard == shard.number && e.Retries == retries }); i >= 0 {
+			return crashRecord{count: entries[i].Crashes, isolatedRow: entries[i].IsolatedRow, unproven: batchSize, stored: true}
+		}
+		return crashRecord{unproven: batchSize}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, shard := range taken {
+		shard.queued, shard.retries, shard.crashesKnown = find(shard, false), find(shard, true), true
+	}
+	return nil
+}
+
+func (c *connection) recordSending(ctx context.Context, claim *claim) error {
+	if !claim.watched {
+		return nil
+	}
+	used, _ := claim.splitScans()
+	c.session.mu.Lock()
+	for _, scan := range used {
+		scan.crashes.stored = claim.retries || scan.crashes.isWatched()
+		scan.crashes.isolatedRow = claim.isolatedRow()
+	}
+	c.session.mu.Unlock()
+	return c.writeCrashes(ctx, claim, used, true)
+}
+
+// updateCrashes follows the end of scans. ran is false if the claim failed. The caller holds mu.
+func (c *claim) updateCrashes(scans []*scan, crashed, ran bool) {
+	for _, scan := range scans {
+		r := scan.crashes
+		switch {
+		case crashed:
+			r.count, r.unproven, r.stored = r.count+1, c.request.Rows, true
+		case r.isWatched():
+			r.isolatedRow = ""
+			r.unproven -= len(rowsWhere(c.rows, func(i int) bool { return c.rows[i].recorded && shardOf(c.rows[i].keyHash) == scan.shard.number }))
+			if isEmpty := scan.isComplete() && (!c.retries || len(c.rows)+c.blocked == 0); ran && (isEmpty || r.unproven <= 0) {
+				r.count, r.unproven = 0, 0
+			}
+		}
+	}
+}
+
+// storedScans returns those of scans whose crash record must be written.
+func (c *claim) storedScans(scans []*scan) []*scan {
+	c.session.mu.Lock()
+	defer c.session.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(scans), func(s *scan) bool { return !s.crashes.stored })
+}
+
+func (c *connection) writeCrashes(ctx context.Context, claim *claim, scans []*scan, sending bool) error {
+	if scans = claim.storedScans(scans); len(scans) == 0 {
+		return nil
+	}
+	numbers, counts, isolated := make([]int64, len(scans)), make([]int, len(scans)), make([]string, len(scans))
+	for i, scan := range scans { // Only the claim that has reserved a shard changes its records.
+		numbers[i], counts[i], isolated[i] = scan.shard.number, scan.crashes.count, scan.crashes.isolatedRow
+	}
+	tx := c.begin()
+	tx.queue("crashes_write", pgx.NamedArgs{"shards": numbers, "crashes": counts, "isolated_rows": isolated, "retries": claim.retries, "sending": sending})
+	if err := tx.commit(ctx); err != nil {
+		return err
+	}
+	c.session.mu.Lock()
+	defer c.session.mu.Unlock()
+	for _, scan := range scans {
+		scan.crashes.stored = sending || scan.crashes.count > 0
+	}
+	return nil
+}
+
+const (
+	abandoned = "abandoned: relays repeatedly crashed or could not read it, the last one while publishing this event alone; it may have been published"
+	// unacknowledged is the reason of a retry, which lets the other keys of the shard go on.
+	unacknowledged = "a healthy broker did not acknowledge this event, which was sent alone"
+)
+
+// failPoison marks an event as FAILED that has used up its attempts and was alone in the last crash.
+func (c *connection) failPoison(ctx context.Context, claim *claim, failed *int) (err error) {
+	if !claim.isIsolated() {
+		return nil
+	}
+	crashes := claim.scans[0].crashes
+	attempts := int(claim.rows[0].attempts) + crashes.count
+	if crashes.isolatedRow != claim.isolatedRow() || attempts < claim.request.MaxAttempts {
+		return nil
+	}
+	claim.events[0].Attempts = attempts
+	if *failed, err = c.recordRefused(ctx, claim, event.Fail, []event.Settlement{{Action: event.Fail, Reason: abandoned}}); err != nil {
+		return err
+	}
+	claim.remove(func(*row) bool { return true })
+	claim.clearCrashes()
+	return nil
+}
+
+// clearCrashes follows the removal of an isolated event that was their cause.
+func (c *claim) clearCrashes() {
+	c.session.mu.Lock()
+	defer c.session.mu.Unlock()
+	*c.scans[0].crashes = crashRecord{unproven: c.request.Rows, stored: true}
+}

@@ -1,0 +1,87 @@
+package shards
+
+import (
+	"math"
+	"time"
+)
+
+// shard is what a relay knows about one shard. session.mu guards it.
+type shard struct {
+	number int64
+	// A leaving shard is given up when its batch has ended.
+	owned, leaving bool
+	freeSince      time.Time
+	// users counts the claims that have reserved the shard: two while a settle and the next claim share a transaction.
+	users int
+	// skipped: a claim has run while the shard was reserved.
+	skipped bool
+
+	// position is where the next scan starts: no queued row is below it.
+	position int64
+	// rewinds counts how often position was lowered. A claim from before must not raise it again.
+	rewinds int
+	// reached is the last number that was scanned. Claims serve the lowest first.
+	reached int64
+	// stoppedAt is the lowest number that the last scan has left, and hasMore says that another scan should follow.
+	stoppedAt int64
+	hasMore   bool
+	// timeouts counts recent scans that took too long; see scanEnd.
+	timeouts int
+
+	retriesDue bool
+	retriedAt  time.Time
+
+	// crashesKnown: the two records have been read since the shard was taken.
+	crashesKnown    bool
+	queued, retries crashRecord
+}
+
+func shardOf(keyHash int64) int64 { return keyHash & (Count - 1) }
+
+func (s *session) shardsWhere(matches func(*shard) bool) (found []*shard) {
+	for i := range s.shards {
+		if matches(&s.shards[i]) {
+			found = append(found, &s.shards[i])
+		}
+	}
+	return found
+}
+
+func (s *shard) isUsable() bool { return s.owned && !s.leaving && s.crashesKnown }
+
+// stopAt puts a shard that has made no progress behind all others, or it would starve them.
+func (s *shard) stopAt(number, highest int64) {
+	s.reached, s.hasMore = min(number, highest), number != math.MaxInt64
+	if s.hasMore && number == s.stoppedAt {
+		s.reached, s.hasMore = highest+1, false
+	}
+	s.stoppedAt = number
+}
+
+func (s *shard) rewind(to int64) {
+	s.position, s.reached = min(s.position, to), min(s.reached, to)
+	s.rewinds++
+}
+
+// forgetPositions follows any sign that numbers may be used again.
+func (s *session) forgetPositions() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.watermark = newWatermark(s.watermark.resets + 1)
+	for i := range s.shards {
+		s.shards[i].rewind(math.MinInt64)
+	}
+}
+
+// minScanRange is a range of numbers that is scanned in milliseconds even if all its rows are dead.
+const minScanRange = 100_000
+
+// scanEnd is the last number of the next scan. A snapshot held for hours keeps more dead rows than one statement can
+// step over, so each timeout divides the range by eight.
+func (s *shard) scanEnd(watermark int64) int64 {
+	first := max(s.position, 0)
+	if s.timeouts == 0 || watermark <= first || watermark-first <= minScanRange {
+		return math.MaxInt64
+	}
+	return first + max((watermark-first)>>(3*s.timeouts), minScanRange)
+}

@@ -1,0 +1,39 @@
+-- Measures the backlog with bounded work: a count at its limit means "or more". It also returns the first number of each
+-- shard, which shows rows that were inserted below a relay's scan position.
+/* relayfleet:backlog */
+WITH heads AS MATERIALIZED (
+    SELECT s.shard, h.number AS first, s.last, h.created
+    FROM (SELECT generate_series(0::int8, {{.LastShard}}) AS shard, -9223372036854775808 AS first, 9223372036854775807 AS last) AS s
+    CROSS JOIN LATERAL (
+        SELECT o.{{.Order}}::int8 AS number, {{.CreatedOrNull}} AS created
+        {{template "fromQueuedRows" .}} LIMIT 1) AS h
+), queued AS MATERIALIZED (
+    SELECT FROM heads AS s CROSS JOIN LATERAL (
+        SELECT
+        {{template "fromQueuedRows" .}} LIMIT {{.BacklogCap}}) AS q
+    LIMIT {{.BacklogCap}}
+), due AS MATERIALIZED (
+    SELECT s.shard, d.since FROM generate_series(0::int8, {{.LastShard}}) AS s (shard) CROSS JOIN LATERAL (
+        SELECT o.{{.NextAttemptAt}} AS since
+        {{template "fromDueRows" .}} LIMIT {{.BacklogCap}}) AS d
+    LIMIT {{.BacklogCap}}
+), delayed AS MATERIALIZED (
+    SELECT {{.CreatedOrNull}} AS created FROM {{.Table}} AS o WHERE {{template "isDelayed" .}} LIMIT {{.BacklogCap}}
+), blocked AS MATERIALIZED (
+    SELECT FROM {{.Table}} AS o
+    WHERE {{template "isDelayed" .}}
+      AND {{.Shard}} = ANY (ARRAY(SELECT generate_series(0::int8, {{.LastShard}}))) AND o.{{.NextAttemptAt}} = 'infinity'
+    LIMIT {{.BacklogCap}}
+), failed AS MATERIALIZED (
+    SELECT FROM {{.Table}} AS o WHERE {{template "isFailed" .}} LIMIT {{.BacklogCap}}
+)
+SELECT statement_timestamp() AS sampled_at,
+       LEAST((SELECT min(created) FROM heads), (SELECT min(since) FROM due)) AS oldest_eligible,
+       LEAST((SELECT min(created) FROM heads), (SELECT min(created) FROM delayed)) AS oldest_unsent,
+       LEAST((SELECT count(*) FROM queued) + (SELECT count(*) FROM due), {{.BacklogCap}}) AS eligible,
+       (SELECT count(*) FROM blocked) AS blocked,
+       (SELECT count(*) FROM failed) AS failed,
+       (SELECT count(*) FROM (SELECT shard FROM heads UNION SELECT shard FROM due) AS a) AS active_shards,
+       (SELECT COALESCE(jsonb_object_agg(shard, first), '{}') FROM heads) AS first_numbers,
+       (SELECT COALESCE(sum(s.n_tup_ins), 0)::int8 FROM pg_stat_user_tables AS s
+        WHERE s.relid = ANY ({{template "tableAndPartitions" .}})) AS inserted;

@@ -1,0 +1,11 @@
+-- Takes rows that wait for an earlier event of their key out of the queue, so that no later claim steps over them.
+/* relayfleet:block */
+WITH locked AS MATERIALIZED (
+    SELECT c.*
+    {{template "fromClaimedRows" .}}
+    FOR NO KEY UPDATE OF o SKIP LOCKED
+)
+UPDATE {{.Table}} AS o SET {{.NextAttemptAt}} = 'infinity'
+FROM locked AS c
+WHERE {{template "isRowC" .}}
+RETURNING c.place;

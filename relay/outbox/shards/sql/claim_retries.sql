@@ -1,0 +1,32 @@
+-- Lists the due retries of one shard, each with the blocked rows of its key. A key's rows end before one that is not due,
+-- before a FAILED one that halts it, and before the shard's first queued row, which may be an earlier event of the key.
+/* relayfleet:claim_retries */
+WITH s AS MATERIALIZED (
+    SELECT * FROM unnest(@shards::int8[], @firsts::int8[], @lasts::int8[]) AS s (shard, first, last)
+), due AS MATERIALIZED (
+    SELECT DISTINCT d.key_hash FROM s CROSS JOIN LATERAL (
+        SELECT {{.KeyHash}} AS key_hash
+        {{template "fromDueRows" .}}
+        LIMIT @limit::int8) AS d
+), queued AS MATERIALIZED (
+    SELECT COALESCE((
+        SELECT o.{{.Order}}
+        {{template "fromQueuedRows" .}}
+        LIMIT 1), s.last) AS number
+    FROM s
+), keys AS MATERIALIZED (
+    SELECT k.key_hash, LEAST((SELECT number FROM queued), {{template "haltedAt" .}}) AS below
+    FROM due AS k
+)
+SELECT e.id, e.partition, e.event_id, e.number, e.key_hash, e.tid, e.version, e.attempts, e.bytes
+FROM keys AS k
+CROSS JOIN LATERAL (
+    SELECT r.*, bool_and(r.ready) OVER (ORDER BY r.key_hash, r.number) AS follows FROM (
+        SELECT {{template "identity" .}},
+               {{template "size" .}},
+               (o.{{.NextAttemptAt}} <= statement_timestamp() OR o.{{.NextAttemptAt}} = 'infinity')
+                   AND o.{{.Order}} <> ALL (@unrecorded::int8[]) AS ready
+        {{template "fromDelayedRows" .}}
+        LIMIT (SELECT @limit::int8 / count(*) FROM keys)) AS r
+) AS e
+WHERE e.follows AND e.number < k.below;

@@ -1,0 +1,9 @@
+-- Runs after each claim, so that it sees every change that the claim saw: whether any row can block others, the position
+-- of the sequence, and which of the known long transactions are still open.
+/* relayfleet:claim_state */
+SELECT statement_timestamp() AS now,
+       EXISTS (SELECT FROM {{.Table}} AS o WHERE {{template "isDelayed" .}}) AS has_delayed,
+       {{if .Halt}}EXISTS (SELECT FROM {{.Table}} AS o WHERE {{template "isFailed" .}}){{else}}false{{end}} AS has_halted,
+       {{if .SequenceIsWatched}}{{template "sequencePosition" .}}{{else}}NULL::int8{{end}} AS sequence_position,
+       ARRAY(SELECT x::xid FROM pg_snapshot_xip(pg_current_snapshot()) AS x
+             WHERE x::xid = ANY (@long_writers::xid[])) AS open_writers;

@@ -1,0 +1,15 @@
+-- Schedules a retry (delays in microseconds) or marks rows as FAILED. The comparison of attempts makes it safe to repeat.
+-- A FAILED row gets a due time too, so that clearing its failure time makes it a retry, ahead of the later events of its key.
+/* relayfleet:settle_refused */
+WITH refused AS MATERIALIZED (
+    SELECT c.*
+    {{template "fromClaimedRows" .}}
+)
+UPDATE {{.Table}} AS o
+SET {{.Attempts}} = LEAST((@attempts::int8[])[c.place], 32766),
+    {{.NextAttemptAt}} = clock_timestamp() + (@delays::int8[])[c.place] * '1 microsecond'::interval,
+    {{.FailedAt}} = CASE WHEN @failed::bool THEN statement_timestamp() END,
+    {{.LastError}} = left((@reasons::text[])[c.place], {{.ErrorLength}})
+FROM refused AS c
+WHERE {{template "isRowC" .}}
+  AND COALESCE(o.{{.Attempts}}, 0) < (@attempts::int8[])[c.place];

@@ -1,0 +1,8 @@
+-- The heartbeat of that session: the relays that want shards, and the shards that are taken.
+/* relayfleet:shards_owners */
+SELECT statement_timestamp() AS now,
+       COALESCE(array_agg(l.objid::int8) FILTER (WHERE l.classid = @member_key::int4::oid), '{}') AS members,
+       COALESCE(array_agg(l.objid::int8) FILTER (WHERE l.classid = @shard_key::int4::oid), '{}') AS taken
+FROM pg_locks AS l
+WHERE l.locktype = 'advisory' AND l.objsubid = 2 AND l.granted
+  AND l.database = (SELECT d.oid FROM pg_database AS d WHERE d.datname = current_database());

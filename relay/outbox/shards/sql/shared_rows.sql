@@ -1,0 +1,46 @@
+-- What identifies a claimed row.
+{{define "identity" -}}
+o.{{.ID}} AS id, {{.PartitionText}} AS partition, o.{{.EventID}}::text AS event_id, o.{{.Order}}::int8 AS number,
+               {{.KeyHash}} AS key_hash, o.ctid AS tid, o.xmin AS version, o.{{.Attempts}}::int8 AS attempts
+{{- end}}
+
+{{define "content" -}}
+{{.TopicText}} AS topic, {{.KeyText}} AS key, {{.Payload}} AS payload, {{.HeadersText}} AS headers,
+               {{.CreatedOrNull}} AS created_at, {{.ContentType}} AS content_type, {{.ExtraColumns}} AS extra
+{{- end}}
+
+-- A single row is not measured: its payload may be what fails to be read.
+{{define "size" -}}
+CASE WHEN @limit::int8 > 1 THEN octet_length({{.Payload}}) END AS bytes
+{{- end}}
+
+-- The rows of a claim that are still unpublished, each found by its primary key. After a TRUNCATE or a restore, another
+-- event can have the same id. CASE keeps the planner off the partial indexes.
+{{define "fromClaimedRows" -}}
+FROM unnest(@ids::{{.IDType}}[], @partitions::text[], @events::text[], @versions::xid[])
+        WITH ORDINALITY AS c (id, partition, event, version, place)
+    JOIN {{.Table}} AS o ON {{template "isRowC" .}}
+    WHERE CASE WHEN o.{{.SentAt}} IS NULL AND o.{{.FailedAt}} IS NULL
+               THEN {{if .EventIDIsReusable}}o.xmin = c.version{{else}}COALESCE(o.{{.EventID}}::text, '') = c.event{{end}} END
+{{- end}}
+
+{{define "isRowC" -}}
+o.{{.ID}} = c.id{{if .PartitionKey}} AND o.{{.PartitionKey}} = c.partition::{{.PartitionType}}{{end}}
+{{- end}}
+
+-- The exact row versions that were read, without an index lookup. A table rewrite can move another row to an address.
+{{define "unchangedRows" -}}
+unnest(@tids::tid[], @versions::xid[], @numbers::int8[]) AS c (tid, version, number)
+WHERE o.ctid = c.tid AND (o.xmin = c.version AND o.{{.Order}} = c.number) IS TRUE
+{{- end}}
+
+-- A foreign key references the table or a partition. A delete would cascade through it, or fail.
+{{define "isReferenced" -}}
+EXISTS (
+        SELECT FROM pg_trigger AS t JOIN pg_constraint AS f ON f.oid = t.tgconstraint AND f.confrelid = t.tgrelid
+        WHERE t.tgrelid = ANY ({{template "tableAndPartitions" .}}))
+{{- end}}
+
+{{define "tableAndPartitions" -}}
+{{.TableName}}::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree({{.TableName}}::regclass) AS p)
+{{- end}}

@@ -1,0 +1,53 @@
+-- The states of a row. Each is the predicate of an index.
+{{define "isQueued" -}}
+o.{{.NextAttemptAt}} IS NULL AND o.{{.FailedAt}} IS NULL AND o.{{.SentAt}} IS NULL
+{{- end}}
+
+-- The row waits for a retry, or with the time 'infinity' for an earlier event of its key.
+{{define "isDelayed" -}}
+o.{{.NextAttemptAt}} IS NOT NULL AND o.{{.FailedAt}} IS NULL AND o.{{.SentAt}} IS NULL
+{{- end}}
+
+{{define "isFailed" -}}
+o.{{.FailedAt}} IS NOT NULL AND o.{{.SentAt}} IS NULL
+{{- end}}
+
+{{define "isReplayable" -}}
+{{if .Republish}}o.{{.SentAt}} IS NOT NULL{{else}}{{template "isFailed" .}}{{end}}
+{{- end}}
+
+-- The due rows of shard s.shard. With a range instead of =, only the intended index has the right order.
+{{define "fromDueRows" -}}
+FROM {{.Table}} AS o
+        WHERE {{template "isDelayed" .}}
+          AND {{.Shard}} >= s.shard
+          AND ({{.Shard}}, o.{{.NextAttemptAt}}) <= (s.shard, statement_timestamp())
+        ORDER BY {{.Shard}}, o.{{.NextAttemptAt}}
+{{- end}}
+
+-- The queued rows of shard s.shard with numbers from s.first to s.last, except published ones that could not be removed.
+{{define "fromQueuedRows" -}}
+FROM {{.Table}} AS o
+        WHERE {{template "isQueued" .}}
+          AND ({{.Shard}}, o.{{.Order}}) >= (s.shard, s.first)
+          AND ({{.Shard}}, o.{{.Order}}) <= (s.shard, s.last)
+          AND o.{{.Order}} <> ALL (@unrecorded::int8[])
+        ORDER BY {{.Shard}}, o.{{.Order}}
+{{- end}}
+
+-- The delayed rows of key k.key_hash.
+{{define "fromDelayedRows" -}}
+FROM {{.Table}} AS o
+        WHERE {{template "isDelayed" .}}
+          AND {{.KeyHash}} BETWEEN k.key_hash AND k.key_hash
+        ORDER BY {{.KeyHash}}, o.{{.Order}}
+{{- end}}
+
+-- The number of the first FAILED row that halts key k.key_hash, or NULL.
+{{define "haltedAt" -}}
+{{if .Halt}}(
+        SELECT o.{{.Order}} FROM {{.Table}} AS o
+        WHERE {{template "isFailed" .}}
+          AND {{.KeyHash}} BETWEEN k.key_hash AND k.key_hash
+        ORDER BY {{.KeyHash}}, o.{{.Order}} LIMIT 1){{else}}NULL::int8{{end}}
+{{- end}}

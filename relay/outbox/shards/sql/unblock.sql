@@ -1,0 +1,17 @@
+-- Makes the first blocked row of each key due if nothing blocks it any more. claim_retries.sql takes the others with it.
+/* relayfleet:unblock */
+WITH heads AS MATERIALIZED (
+    SELECT h.id, h.partition
+    FROM unnest(@keys::int8[]) AS k (key_hash)
+    CROSS JOIN LATERAL (
+        SELECT o.{{.ID}} AS id, {{.PartitionText}} AS partition, o.{{.Order}} AS number, o.{{.NextAttemptAt}} AS due
+        {{template "fromDelayedRows" .}} LIMIT 1
+    ) AS h
+    WHERE h.due = 'infinity' AND (h.number > {{template "haltedAt" .}}) IS NOT TRUE
+), locked AS MATERIALIZED (
+    SELECT c.* FROM heads AS c JOIN {{.Table}} AS o ON {{template "isRowC" .}}
+    FOR NO KEY UPDATE OF o SKIP LOCKED
+)
+UPDATE {{.Table}} AS o SET {{.NextAttemptAt}} = statement_timestamp()
+FROM locked AS c
+WHERE {{template "isRowC" .}};

@@ -1,0 +1,99 @@
+package shards
+
+import (
+	"embed"
+	"fmt"
+	"slices"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+)
+
+//go:embed sql/*.sql
+var sqlFiles embed.FS
+
+var templates = sqlstore.ParseTemplates(sqlFiles)
+
+func (c Config) dialect() sqlstore.Dialect {
+	return sqlstore.Dialect{Templates: templates, Values: c.sqlValues}
+}
+
+func (c Config) keepsRows() bool { return c.Retention == nil || c.Retention.Window > 0 }
+
+func (c Config) sqlValues(l sqlstore.Layout) sqlstore.Values {
+	m := c.Mapping
+	return sqlstore.Config(c).Values(l).With(c.shardValues(func(column string) string { return "o." + sqlstore.Quoted(column) })).With(sqlstore.Values{
+		"CrashTable": CrashTable(c.Table).SQL(), "LastShard": Count - 1, "Halt": c.Order.Halt, "KeepsRows": c.keepsRows(),
+		"SequenceIsWatched": l.Sequence.IsWatched(), "EventIDIsReusable": slices.Contains([]string{"bigint", "integer"}, l.Shape[m.EventID].Type),
+	})
+}
+
+// shardValues treats a row without a key as a key of its own. Two keys with one 64-bit hash are ordered as one.
+func (c Config) shardValues(column func(name string) string) sqlstore.Values {
+	hash := "(" + column(c.Mapping.Order()) + "::int8)"
+	if c.Mapping.Key != "" {
+		hash = fmt.Sprintf("COALESCE(hashtextextended(%s::text, 0), %s)", column(c.Mapping.Key), column(c.Mapping.Order()))
+	}
+	return sqlstore.Values{"KeyHash": hash, "Shard": fmt.Sprintf("(%s & %d)", hash, Count-1)}
+}
+
+// Indexes are all that the statements rely on. The zero Layout stands for a preset's table.
+func (c Config) Indexes(l sqlstore.Layout) []sqlstore.Index {
+	values := c.sqlValues(l).With(c.shardValues(func(column string) string { return sqlstore.Indexable(l.Shape, column) }))
+	index := func(suffix, serves string) sqlstore.Index {
+		name := sqlstore.IndexName(c.Table, suffix)
+		create := templates.Render("index_"+suffix, values.With(sqlstore.Values{"Index": sqlstore.Quoted(name), "Table": c.Table.SQL()}))
+		return sqlstore.Index{Name: name, Create: create, Serves: serves}
+	}
+	indexes := []sqlstore.Index{
+		index("shards", "claims and the backlog"), index("due", "retries"), index("delayed", "keys that a retry blocks"),
+		index("halted", "keys that a FAILED event halts"), index("failed", "FAILED rows"),
+	}
+	if c.Retention != nil && c.keepsRows() {
+		indexes = append(indexes, index("sent", "the deletion of published rows"))
+	}
+	return indexes
+}
+
+// SequenceQueries are sequence_position.sql and sequence_behind.sql for a table.
+func (c Config) SequenceQueries(l sqlstore.Layout) (sequencePosition, behind string) {
+	return c.dialect().Render("sequence_position", l).SQL, c.dialect().Render("sequence_behind", l).SQL
+}
+
+// Probes are the statements whose work must not grow with the table.
+func (c Config) Probes(l sqlstore.Layout) []sqlstore.Probe {
+	one := []int64{0}
+	args := pgx.NamedArgs{
+		"shards": one, "firsts": one, "lasts": one, "keys": one, "unrecorded": []int64{}, "limit": 500, "max_bytes": chunkBytes, "has_delayed": true,
+	}
+	probe := func(name string, indexes ...string) sqlstore.Probe {
+		for i, suffix := range indexes {
+			indexes[i] = sqlstore.IndexName(c.Table, suffix)
+		}
+		stmt := c.dialect().Render(name, l)
+		return sqlstore.Probe{Name: name, SQL: stmt.SQL, Args: stmt.Args(args), Indexes: indexes, Ordered: true}
+	}
+	return []sqlstore.Probe{probe("claim", "shards"), probe("due_shards", "due"), probe("blocked_keys", "delayed", "halted")}
+}
+
+// Statements returns every statement that a store sends for this table.
+func (c Config) Statements(l sqlstore.Layout, batchSize int) []sqlstore.Statement {
+	const key = sqlstore.PrimaryKey
+	use, purges, isWatched := sqlstore.Use, c.Retention != nil && c.keepsRows(), l.Sequence.IsWatched()
+	return c.dialect().List(sqlstore.Config(c), l, batchSize, append([]sqlstore.Usage{
+		use("shards_session", true), use("shards_owners", true), use("shards_lock", true), use("shards_unlock", true),
+		use("guard", true), use("version", true),
+		use("claim", true, "shards"), use("claim_ids", true, "shards"), use("claim_retries", true, "due", "shards", "delayed", "halted"),
+		use("claim_state", true, "delayed", "failed"), use("read", true, key), use("writers", true),
+		use("settle_sent", true), use("settle_delete", !c.keepsRows(), key), use("settle_mark", true, key),
+		use("settle_remaining", true, key), use("settle_refused", true, key),
+		use("blocked_keys", c.Order.ByKey, "delayed", "halted"), use("block", c.Order.ByKey, key),
+		use("block_retries", true, "due", "delayed", "halted", key), use("unblock", true, "delayed", "halted", key),
+		use("delayed_keys", true, "delayed"), use("due_shards", true, "due"),
+		use("crashes_read", true), use("crashes_write", true),
+		use("backlog", true, "shards", "due", "failed"), use("backlog_capacity", true),
+		use("sequence_source", c.Order.ByKey), use("sequence_position", isWatched), use("sequence_behind", isWatched, "shards", "delayed", "halted"),
+		use("retention", purges, "sent", key), use("foreign_keys", purges),
+	}, sqlstore.ReplayUsages(true)...), c.Indexes(l))
+}

@@ -1,0 +1,60 @@
+package relay
+
+import (
+	"context"
+	"sync"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
+	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
+)
+
+// openStore chooses the way of claiming: by shard if the table has no status column.
+func (r *Relay) openStore() error {
+	mapping := r.settings.TableMapping()
+	config := storeConfig(r.settings, mapping)
+	owner := ownership.Config{Table: config.Table, Fleet: r.settings.FleetTag(), Absence: takeoverDelay}
+	if mapping.ByShard() {
+		owner.ConfigHash, owner.Claims = shards.Config(config).ConfigHash(), shards.Config(config).ClaimedUntil
+	} else {
+		owner.ConfigHash, owner.Claims = rows.Config(config).ConfigHash(), rows.Config(config).ClaimedUntil
+	}
+	r.ownership, r.checker = ownership.New(r.db, owner), newChecker(r.settings, r.db, mapping)
+	config.QueueOwnershipCheck, config.Check = r.ownership.QueueCheck, checkAndSignal(r.checker, r.tableChanged)
+	var err error
+	r.store, r.table, err = newStore(r.db, config)
+	return err
+}
+
+func newStore(db *outbox.DB, config sqlstore.Config) (pipeline.Store, *sqlstore.Table, error) {
+	if config.Mapping.ByShard() {
+		store, err := shards.New(db, shards.Config(config))
+		if err != nil {
+			return nil, nil, err
+		}
+		return store, store.Table, nil
+	}
+	store, err := rows.New(db, rows.Config(config))
+	if err != nil {
+		return nil, nil, err
+	}
+	return store, store.Table, nil
+}
+
+// keepShards holds the relay's shards, if it claims by shard, until the returned function is called.
+func (r *Relay) keepShards(ctx context.Context) (free func()) {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	var keeping sync.WaitGroup
+	if store, ok := r.store.(*shards.Store); ok {
+		keeping.Go(func() {
+			store.Run(ctx, func(task string, err error) { r.observe(pipeline.TaskFailed{Task: task, Err: err}) })
+		})
+	}
+	return func() {
+		cancel()
+		keeping.Wait()
+	}
+}
