@@ -24,19 +24,6 @@ func (b *bench) producers(ctx context.Context) error {
 	return b.repeat(ctx, library, func() (result, error) { return b.produce(ctx, library, produceAll) })
 }
 
-// warmBroker sends a thousand requests to warm up the broker's JIT compiler. A cold broker uses four times the CPU per
-// event, which would penalize the first measurement.
-func (b *bench) warmBroker(ctx context.Context) error {
-	return b.steps.Do("warm the broker", 10*time.Second, func() (err error) {
-		s, err := b.brokerOnly(ctx)
-		if err != nil {
-			return err
-		}
-		defer b.cleanUp(ctx, s, &err)
-		return publishAll(ctx, s, eventsInMemory(1000*batchSize))
-	})
-}
-
 func (b *bench) produce(ctx context.Context, name string, send func(context.Context, *services, []event.Event) error) (r result, err error) {
 	s, err := b.brokerOnly(ctx)
 	if err != nil {
@@ -68,12 +55,16 @@ func eventsInMemory(count int) []event.Event {
 
 // publishAll sends one batch after another, like a worker of the relay.
 func publishAll(ctx context.Context, s *services, events []event.Event) error {
+	return publishInBatches(ctx, s, events, batchSize)
+}
+
+func publishInBatches(ctx context.Context, s *services, events []event.Event, size int) error {
 	producer, err := publish.New(publish.Config{Kafka: settings.Kafka{BootstrapServers: s.cluster.Addresses()}, Topic: s.topic})
 	if err != nil {
 		return err
 	}
 	defer producer.Close()
-	for batch := range slices.Chunk(events, batchSize) {
+	for batch := range slices.Chunk(events, size) {
 		outcomes, err := producer.Publish(ctx, event.Batch{Events: batch}, event.NewDeadline(time.Now().Add(lease)))
 		if err != nil {
 			return err

@@ -83,7 +83,7 @@ func (d *debezium) start(ctx context.Context, _ *services) error {
 	return d.worker.Call(ctx, http.MethodPut, "/connectors/"+connector+"/resume", nil)
 }
 
-func (*debezium) settled(context.Context, *services) (float64, error) { return 0, nil }
+func (*debezium) settled(context.Context, *services) error { return nil }
 
 func (d *debezium) process() service.Process { return d.worker.Process }
 

@@ -1,7 +1,7 @@
 // Command bench measures one relay, the upper bounds that database and broker set, and optionally Debezium and watermill,
 // in one run on one machine. It fails on a lost event, never on speed.
 //
-//	make bench                 throughput, processor time, memory and latency
+//	make bench                 throughput, processor time, memory and latency, with claims in rows and by shard
 //	BENCH=history make bench   the claim over 10 thousand, 1 and 5 million SENT rows
 //	BENCH=xmin make bench      the claim while a transaction is held open for 120 s
 //	BENCH=retention make bench claims while a relay deletes a million published rows
@@ -14,7 +14,8 @@
 //	BENCH_EVENTS=500000   events that are drained; unset: 200000, and with peers 1000000 for relay and Debezium
 //	BENCH_RATE=2000       events per second while latency is measured; unset: 1000, 3000 for xmin
 //	BENCH_SECONDS=30      how long latency is measured; unset: 60, 120 for xmin
-//	BENCH_ONLY=relay      run only measurements whose name contains this
+//	BENCH_ONLY=relay      run only measurements whose name contains this; 'rows|shards' selects either
+//	BENCH_PROFILE=DIR     write a CPU profile of each relay's drain there, for go tool pprof; it costs memory
 //	BENCH_JSON=FILE       write the table as JSON too
 //
 // It can drain a table of yours, and then starts no database and no broker,

@@ -43,22 +43,20 @@ func (c *commits) of(id uuid.UUID) (time.Time, bool) {
 }
 
 // latency commits events at the chosen rate and returns how long each took from
-// just before its COMMIT to a consumer in this program, and how many there were.
-func (b *bench) latency(ctx context.Context, s *services, insert string, reader *topic) (latencies []time.Duration, sent int, err error) {
-	if err := service.Sleep(ctx, cooldown); err != nil {
-		return nil, 0, err
-	}
+// just before its COMMIT to a consumer in this program, in order of arrival, and how many there were.
+func (b *bench) latency(ctx context.Context, s *services, insert string, reader *topic, d time.Duration) (latencies []time.Duration, sent int, err error) {
 	following, stop := context.WithCancel(ctx)
 	defer stop()
 	arrivals, err := reader.follow(following, sarama.OffsetNewest)
 	if err != nil {
 		return nil, 0, err
 	}
-	committed := &commits{at: make(map[uuid.UUID]time.Time, b.rate*b.seconds)}
+	expected := int(float64(b.rate) * d.Seconds())
+	committed := &commits{at: make(map[uuid.UUID]time.Time, expected)}
 	written := make(chan error, 1)
-	go func() { written <- s.write(ctx, insert, b.rate, b.latencyFor(), committed) }()
+	go func() { written <- s.write(ctx, insert, b.rate, d, committed) }()
 
-	expected, timeout := b.rate*b.seconds, time.After(b.latencyFor()+progressTimeout)
+	timeout := time.After(d + progressTimeout)
 	for writing := true; writing || len(latencies) < expected; {
 		select {
 		case a := <-arrivals:

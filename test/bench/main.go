@@ -46,7 +46,7 @@ func run(ctx context.Context, out, progress io.Writer) (err error) {
 	case o.benchmark == retention:
 		return b.retention(ctx)
 	default:
-		return b.throughput(ctx)
+		return b.withBroker(ctx, b.throughput)
 	}
 }
 
@@ -62,8 +62,12 @@ type bench struct {
 	table   table
 }
 
-// throughput measures the relay, its upper bounds and its peers.
-func (b *bench) throughput(ctx context.Context) (err error) {
+// withBroker runs a benchmark with a warm broker and a relay that claims rows.
+func (b *bench) withBroker(ctx context.Context, benchmark func(context.Context, *relayProcess) error) (err error) {
+	relay, err := b.buildRelay(ctx)
+	if err != nil {
+		return err
+	}
 	b.cluster, err = kafka.Start(ctx, kafka.Options{DieWithCaller: true, FullSpeed: true})
 	if err != nil {
 		return fmt.Errorf("start the broker: %w", err)
@@ -72,12 +76,14 @@ func (b *bench) throughput(ctx context.Context) (err error) {
 	if err := b.warmBroker(ctx); err != nil {
 		return err
 	}
-	relay, err := newRelayProcess(ctx, b.dir)
-	if err != nil {
-		return err
-	}
+	return benchmark(ctx, relay)
+}
+
+// throughput measures the relay, its upper bounds and its peers.
+func (b *bench) throughput(ctx context.Context, relay *relayProcess) error {
 	steps := []func() error{
 		func() error { return b.measureContender(ctx, relay, b.comparedEvents) },
+		func() error { return b.measureContender(ctx, relay.byShard(shardsName), b.comparedEvents) },
 		func() error {
 			return b.repeat(ctx, noBrokerName, func() (result, error) { return b.withoutBroker(ctx) })
 		},
@@ -116,8 +122,14 @@ func (b *bench) repeat(ctx context.Context, name string, measure func() (result,
 			return err
 		}
 	}
-	b.table.Results = append(b.table.Results, medianOf(runs))
+	b.record(medianOf(runs))
 	return nil
+}
+
+// record prints a result at once and keeps it for the table.
+func (b *bench) record(r result) {
+	b.table.Results = append(b.table.Results, r)
+	fmt.Fprintln(b.out, r)
 }
 
 // cleanUp closes the services and adds a failure to err.

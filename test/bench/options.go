@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -24,6 +25,7 @@ type options struct {
 	seconds   int
 	peers     bool
 	json      string
+	profiles  string
 	// comparedEvents is the event count for the relay and Debezium. A short run would mostly measure Java's JIT compiler.
 	comparedEvents int
 	// userSettings is nil unless a table of the user's is to be drained.
@@ -42,7 +44,7 @@ const (
 func readOptions() (options, error) {
 	o := options{
 		benchmark: os.Getenv("BENCH"), only: os.Getenv("BENCH_ONLY"),
-		peers: os.Getenv("BENCH_PEERS") == "1", json: os.Getenv("BENCH_JSON"),
+		peers: os.Getenv("BENCH_PEERS") == "1", json: os.Getenv("BENCH_JSON"), profiles: os.Getenv("BENCH_PROFILE"),
 	}
 	rate, seconds := 1000, 60
 	switch o.benchmark {
@@ -80,7 +82,9 @@ func number(name string, value *int, unset int) error {
 
 func (o options) latencyFor() time.Duration { return time.Duration(o.seconds) * time.Second }
 
-func (o options) wants(name string) bool { return strings.Contains(name, o.only) }
+func (o options) wants(name string) bool {
+	return slices.ContainsFunc(strings.Split(o.only, "|"), func(part string) bool { return strings.Contains(name, part) })
+}
 
 // readUserSettings is the settings for a table of the user's; nil when none is named.
 func readUserSettings() (*settings.Settings, error) {

@@ -184,7 +184,7 @@ func (b *bench) orderingWithBroker(ctx context.Context, relay *relayProcess, key
 	if _, _, err := reader.awaitRecords(ctx, events); err != nil {
 		return err
 	}
-	if err := s.awaitNone(ctx, isNotBlocked); err != nil {
+	if err := s.awaitNone(ctx, outboxTable, isNotBlocked); err != nil {
 		return err
 	}
 	if o.WithBroker, err = s.settleRate(ctx); err != nil {

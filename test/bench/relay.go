@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"strings"
 	"syscall"
 	"time"
 
@@ -28,25 +29,56 @@ func (s *services) createOutbox(ctx context.Context) error {
 	return s.exec(ctx, ddl, schema.Grants(outboxTable, settings.PresetRelayfleet.Mapping(), relayRole), "GRANT SELECT ON SEQUENCE outbox_id_seq TO "+relayRole)
 }
 
+// The names of the two ways of claiming.
+const (
+	rowsName   = "relay, rows"
+	shardsName = "relay, shards"
+)
+
 // relayProcess is one relay process.
 type relayProcess struct {
 	binary string
-	relay  *relays.Relay
-	// ordering is that of the settings; the zero value is none.
+	title  string
+	// number distinguishes the relays of one measurement.
+	number  int
+	table   outbox.Table
+	mapping settings.Mapping
+	// ordering is that of the settings; the zero value is the preset's default.
 	ordering settings.Ordering
+	// profiles is the directory for CPU profiles, or "".
+	profiles string
+	relay    *relays.Relay
 }
 
-func newRelayProcess(ctx context.Context, dir string) (*relayProcess, error) {
-	binary, err := relays.Build(ctx, dir)
-	return &relayProcess{binary: binary}, err
+// newRelayProcess builds the binary and returns a relay that claims rows.
+func newRelayProcess(ctx context.Context, dir string, buildFlags ...string) (*relayProcess, error) {
+	binary, err := relays.Build(ctx, dir, buildFlags...)
+	return &relayProcess{binary: binary, title: rowsName, table: outboxTable}, err
 }
 
-func (*relayProcess) name() string                      { return "relay" }
+// byShard returns another relay of the same binary, with preset Queue.
+func (o *relayProcess) byShard(title string) *relayProcess {
+	return &relayProcess{
+		binary: o.binary, title: title, table: o.table, mapping: settings.Mapping{Preset: settings.PresetQueue}, profiles: o.profiles,
+	}
+}
+
+func (o *relayProcess) name() string                    { return o.title }
 func (*relayProcess) serverSettings() map[string]string { return nil }
-func (*relayProcess) insert() string                    { return insertEvents }
 
-func (*relayProcess) prepare(ctx context.Context, s *services) (int, error) {
-	return 0, s.createOutbox(ctx)
+func (o *relayProcess) insert() string {
+	return strings.Replace(insertEvents, outboxTable.Name, o.table.SQL(), 1)
+}
+
+func (o *relayProcess) prepare(ctx context.Context, s *services) (int, error) {
+	if !o.mapping.ByShard() {
+		return 0, s.createOutbox(ctx)
+	}
+	ddl, err := schema.Print(string(o.mapping.Preset), o.table, relayRole, schema.Use{})
+	if err != nil {
+		return 0, err
+	}
+	return 0, s.exec(ctx, ddl)
 }
 
 func (o *relayProcess) start(_ context.Context, s *services) (err error) {
@@ -55,8 +87,9 @@ func (o *relayProcess) start(_ context.Context, s *services) (err error) {
 		return err
 	}
 	return o.launch(s.dir, settings.Settings{
-		Fleet:                settings.Fleet{Namespace: "bench", Name: "bench"},
-		Table:                settings.Table(outboxTable),
+		Fleet:                settings.Fleet{Namespace: "bench", Name: o.table.Name},
+		Table:                settings.Table(o.table),
+		Mapping:              o.mapping,
 		Topic:                s.topic,
 		BatchSize:            batchSize,
 		LeaseDurationSeconds: int(lease.Seconds()),
@@ -67,17 +100,17 @@ func (o *relayProcess) start(_ context.Context, s *services) (err error) {
 }
 
 func (o *relayProcess) launch(dir string, with settings.Settings) (err error) {
-	o.relay, err = relays.Start(relays.Options{Binary: o.binary, Dir: dir, Name: "relay", Settings: with})
+	o.relay, err = relays.Start(relays.Options{
+		Binary: o.binary, Dir: dir, Name: fmt.Sprintf("relay-%d", o.number), Settings: with, Environment: o.profileEnvironment(),
+	})
 	return err
 }
 
-// settled waits until nothing is unsent. The rate is that between the first
-// settle and the last, on the database's clock.
-func (*relayProcess) settled(ctx context.Context, s *services) (perSecond float64, err error) {
-	if err := s.awaitNone(ctx, "status IN ('READY', 'INPROGRESS')"); err != nil {
-		return 0, err
+func (o *relayProcess) settled(ctx context.Context, s *services) error {
+	if o.mapping.ByShard() {
+		return s.awaitNone(ctx, o.table, "failed_at IS NULL AND next_attempt_at IS NULL")
 	}
-	return s.settleRate(ctx)
+	return s.awaitNone(ctx, o.table, "status IN ('READY', 'INPROGRESS')")
 }
 
 func (o *relayProcess) process() service.Process {
@@ -104,11 +137,11 @@ func (o *relayProcess) stop(ctx context.Context) error {
 }
 
 // awaitNone waits until no row matches. It polls slowly, to keep its own cost out of the measurement.
-func (s *services) awaitNone(ctx context.Context, where string) error {
+func (s *services) awaitNone(ctx context.Context, table outbox.Table, where string) error {
 	deadline := time.Now().Add(10 * progressTimeout)
 	for {
 		var unsent bool
-		err := s.pool.QueryRow(ctx, "SELECT EXISTS (SELECT 1 FROM outbox WHERE "+where+")").Scan(&unsent)
+		err := s.pool.QueryRow(ctx, "SELECT EXISTS (SELECT 1 FROM "+table.SQL()+" WHERE "+where+")").Scan(&unsent)
 		if err != nil {
 			return fmt.Errorf("wait for unsent rows: %w", err)
 		}

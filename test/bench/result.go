@@ -1,6 +1,10 @@
 package main
 
-import "time"
+import (
+	"fmt"
+	"strings"
+	"time"
+)
 
 // result holds the figures of one measurement; 0 means not measured.
 type result struct {
@@ -14,6 +18,24 @@ type result struct {
 	ResidentMB float64 `json:"residentMB"`
 	// Latency is from the commit to the consumer; nil: not measured.
 	Latency *percentiles `json:"latencyMilliseconds,omitempty"`
+}
+
+// String lists the figures that were measured.
+func (r result) String() string {
+	var parts []string
+	add := func(format string, figure float64) {
+		if figure != 0 {
+			parts = append(parts, fmt.Sprintf(format, figure))
+		}
+	}
+	add("%.0f events/s", r.PerSecond)
+	add("%.0f per relay CPU-second", r.Relay)
+	add("%.0f per database CPU-second", r.Database)
+	add("%.0f per broker CPU-second", r.Broker)
+	add("%.0f MB", r.ResidentMB)
+	add("p50 %.1f ms", orNone(r.Latency).P50)
+	add("p99 %.1f ms", orNone(r.Latency).P99)
+	return r.Name + ": " + strings.Join(parts, ", ")
 }
 
 func newResult(name string, events int, perSecond float64, used usage) result {

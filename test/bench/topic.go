@@ -57,8 +57,17 @@ func (t *topic) count() (int, error) {
 	return total, nil
 }
 
-// countEvery is long because offset requests add to the broker's measured CPU time.
-const countEvery = 200 * time.Millisecond
+// Offset requests add to the broker's measured CPU time, so they are frequent only near the awaited record.
+const (
+	minCountInterval = 20 * time.Millisecond
+	maxCountInterval = 200 * time.Millisecond
+	// maxRate is more events per second than any contender publishes.
+	maxRate = 500_000
+)
+
+func countInterval(missing int) time.Duration {
+	return min(max(time.Duration(missing)*time.Second/maxRate, minCountInterval), maxCountInterval)
+}
 
 // awaitRecords waits for at least that many records and returns their count and the time.
 func (t *topic) awaitRecords(ctx context.Context, records int) (int, time.Time, error) {
@@ -77,7 +86,7 @@ func (t *topic) awaitRecords(ctx context.Context, records int) (int, time.Time, 
 		if time.Since(moved) > progressTimeout {
 			return n, moved, fmt.Errorf("%d of %d events came, and then no more", n, records)
 		}
-		if err := service.Sleep(ctx, countEvery); err != nil {
+		if err := service.Sleep(ctx, countInterval(records-n)); err != nil {
 			return n, moved, err
 		}
 	}

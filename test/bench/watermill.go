@@ -49,7 +49,7 @@ func (w *watermill) start(_ context.Context, s *services) (err error) {
 	return err
 }
 
-func (*watermill) settled(context.Context, *services) (float64, error) { return 0, nil }
+func (*watermill) settled(context.Context, *services) error { return nil }
 
 func (w *watermill) process() service.Process { return w.mover }
 

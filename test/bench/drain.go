@@ -1,0 +1,72 @@
+package main
+
+import (
+	"context"
+	"time"
+)
+
+// drain starts the contenders and measures until that many events follow the warm ones on the topic. It watches only the
+// topic's offsets, so the database works for the contenders alone.
+func drain[C contender](ctx context.Context, s *services, reader *topic, warm, events int, group ...C) (r result, err error) {
+	before, err := usedWith(s, group...)
+	if err != nil {
+		return r, err
+	}
+	for _, c := range group {
+		if err := c.start(ctx, s); err != nil {
+			return r, err
+		}
+	}
+	published, perSecond, err := reader.measureRate(ctx, warm, events)
+	if err != nil {
+		return r, err
+	}
+	after, err := usedWith(s, group...)
+	if err != nil {
+		return r, err
+	}
+	for _, c := range group {
+		if err := finishProfile(ctx, c); err != nil {
+			return r, err
+		}
+	}
+	return newResult(group[0].name(), published, perSecond, after.since(before)), nil
+}
+
+// measureRate waits for at least that many events. The rate starts at the first event, to exclude process startup.
+func (t *topic) measureRate(ctx context.Context, warm, events int) (published int, perSecond float64, err error) {
+	first, began, err := t.awaitRecords(ctx, warm+1)
+	if err != nil {
+		return 0, 0, err
+	}
+	last, ended, err := t.awaitRecords(ctx, warm+events)
+	return last - warm, float64(last-first) / ended.Sub(began).Seconds(), err
+}
+
+// usedWith returns the CPU time so far, with the sum of the running contenders as the relay's.
+func usedWith[C contender](s *services, group ...C) (usage, error) {
+	return s.used(func() (total time.Duration, _ error) {
+		for _, c := range group {
+			if p := c.process(); p.Alive() {
+				used, err := processTime(p.PID)
+				if err != nil {
+					return 0, err
+				}
+				total += used
+			}
+		}
+		return total, nil
+	})
+}
+
+// peakMB is the most memory that any one of the contenders has had.
+func peakMB[C contender](group ...C) (peak float64, _ error) {
+	for _, c := range group {
+		resident, err := maxResident(c.process().PID)
+		if err != nil {
+			return 0, err
+		}
+		peak = max(peak, float64(resident)/(1<<20))
+	}
+	return peak, nil
+}
