@@ -183,8 +183,8 @@ func (r *checkRun) runWarningChecks(ctx context.Context) error {
 	}
 	if !r.blocked() {
 		steps = append([]func(context.Context) error{
-			r.rowsOnly(r.checkNullable), r.checkSequenceVerified, r.rowsOnly(r.checkSequenceReuse),
-			r.rowsOnly(r.checkMissingConstraints), r.rowsOnly(r.checkIndexes), r.rowsOnly(r.checkVirtualKey), r.checkPlans, r.rowsOnly(r.checkUnclaimableRows), r.checkAuditTable,
+			r.rowsOnly(r.checkNullable), r.checkSequenceVerified, r.checkSequenceReuse,
+			r.rowsOnly(r.checkMissingConstraints), r.checkIndexes, r.checkVirtualKey, r.checkPlans, r.rowsOnly(r.checkUnclaimableRows), r.checkAuditTable,
 		}, steps...)
 	}
 	for _, step := range steps {

@@ -15,7 +15,7 @@ const (
 	descending int32 = 3 // DESC implies NULLS FIRST.
 )
 
-// parseIndex parses only the CREATE INDEX statements of package rows.
+// parseIndex parses only the CREATE INDEX statements of the stores.
 func parseIndex(create, table string) indexDefinition {
 	_, rest, _ := strings.Cut(create, " ON "+table)
 	keys, rest := cutParentheses(rest)

@@ -34,6 +34,9 @@ func (r *checkRun) checkIndexes(ctx context.Context) error {
 		r.missingIndexes = append(r.missingIndexes, w.Name)
 		r.addFinding(f)
 	}
+	if r.mapping.ByShard() { // Its indexes have never been on the key itself.
+		return nil
+	}
 	return r.checkKeyLength(ctx, wanted.PlainKeys)
 }
 

@@ -12,7 +12,7 @@ import (
 
 // checkAuditTable warns early, before a replay is needed.
 func (r *checkRun) checkAuditTable(ctx context.Context) error {
-	if r.mapping.Failed == "" {
+	if !r.mapping.RecordsFailed() {
 		return nil
 	}
 	audit := sqlstore.AuditTable(r.table)

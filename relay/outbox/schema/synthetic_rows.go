@@ -38,6 +38,9 @@ func (r *checkRun) syntheticRows() string {
 // sampleValues returns untyped SQL literals.
 func (r *checkRun) sampleValues(name string) []string {
 	m := r.mapping
+	if m.ByShard() {
+		return r.shardSampleValues(name)
+	}
 	switch name {
 	case "":
 	case m.Status:
@@ -60,6 +63,24 @@ func (r *checkRun) sampleValues(name string) []string {
 		return []string{r.sampleKey(name, "'2'", otherUUID)}
 	case m.Priority:
 		return []string{"'3'"}
+	}
+	return []string{"NULL"}
+}
+
+func (r *checkRun) shardSampleValues(name string) []string {
+	switch m := r.mapping; name {
+	case m.NextAttemptAt:
+		return []string{"NULL", otherTime, "'infinity'"}
+	case m.FailedAt, m.SentAt:
+		return []string{"NULL", someTime}
+	case m.LastError:
+		return []string{"NULL", "'refused'"}
+	case m.Attempts:
+		return []string{"NULL", "'0'", "'1'"}
+	case m.Order():
+		return []string{"'32767'"} // All bits are set, so an index for another number of shards differs.
+	case m.Key:
+		return []string{"NULL", r.sampleKey(name, "'2'", otherUUID)}
 	}
 	return []string{"NULL"}
 }

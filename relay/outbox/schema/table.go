@@ -8,7 +8,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 )
 
 func (r *checkRun) checkTable(ctx context.Context) error {
@@ -81,14 +80,14 @@ func (r *checkRun) tableMissing(ctx context.Context) error {
 // presetDDL is DDL with index names that are free.
 func (r *checkRun) presetDDL(ctx context.Context) (string, error) {
 	var indexes strings.Builder
-	for _, w := range rows.Indexes(r.table, r.mapping) {
+	for _, w := range baseIndexes(r.table, r.mapping) {
 		name, err := r.freeName(ctx, r.table.Schema, w.Name)
 		if err != nil {
 			return "", err
 		}
 		indexes.WriteString(r.createAs(w, quoted(name.Name), r.table.SQL()) + "\n")
 	}
-	return createTable(r.use.Preset, r.table) + indexes.String() + AuditTable(r.table, r.mapping), nil
+	return createTable(r.use.Preset, r.table) + indexes.String() + AuditTable(r.table, r.mapping) + CrashTable(r.table, r.mapping), nil
 }
 
 func (r *checkRun) checkUnlogged(context.Context) error {
