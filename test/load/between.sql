@@ -8,7 +8,7 @@ WITH span AS (
     SELECT o.placed_at
     FROM /*schema*/public.orders AS o
     WHERE NOT EXISTS (SELECT 1 FROM /*schema*/public.receipts AS r WHERE r.event_id = o.event_id)
-      AND NOT EXISTS (SELECT 1 FROM /*outbox*/public.outbox AS x
+      AND NOT EXISTS (SELECT 1 FROM /*with status*/public.outbox AS x
                       WHERE x.event_id = o.event_id AND x.status IN ('READY', 'INPROGRESS', 'FAILED'))
 )
 SELECT (SELECT count(*) FROM lost AS l WHERE l.placed_at >= s.began AND l.placed_at < s.ended),

@@ -58,7 +58,7 @@ type Verdict struct {
 	Failed, MayFail int64
 	// Corrupt records have a damaged payload, or different event IDs in header and payload.
 	Corrupt int64
-	// StaleWrites counts updates by relays that no longer held the row. It needs Tables.Watch.
+	// StaleWrites counts writes by relays that no longer held the row or its shard. It needs Tables.Watch.
 	StaleWrites int64
 	// Duplicates are deliveries of events that had been delivered before.
 	Duplicates []Duplicate
@@ -69,6 +69,8 @@ type Verdict struct {
 	Scattered int64
 	// MovedByConsumer is the longest time by which an event trailed a later one of any key. No guarantee limits it.
 	MovedByConsumer time.Duration
+	// LongestWait is that of any event; see Checker.LongestWaits.
+	LongestWait time.Duration
 	// MaySkip is copied from the Checker.
 	MaySkip bool
 }
@@ -84,6 +86,11 @@ func (c Checker) Check(ctx context.Context) (Verdict, error) {
 	if v.Duplicates, err = c.duplicates(ctx); err != nil {
 		return Verdict{}, fmt.Errorf("check duplicates: %w", err)
 	}
+	waits, err := c.LongestWaits(ctx, []time.Time{time.Now()})
+	if err != nil {
+		return Verdict{}, err
+	}
+	v.LongestWait = waits[0]
 	if c.Ordered {
 		if err := c.Tables.pool.QueryRow(ctx, c.Tables.sql(orderSQL), c.Repartitioned).Scan(
 			&v.OutOfOrder, &v.PassedBy, &v.Skipped, &v.Scattered); err != nil {
@@ -147,7 +154,7 @@ func (c Checker) Await(ctx context.Context, timeout time.Duration) (Verdict, err
 // progress counts unsent rows and received records.
 func (c Checker) progress(ctx context.Context) (unsentAndReceived [2]int64, err error) {
 	err = c.Tables.pool.QueryRow(ctx, c.Tables.sql(`
-		SELECT (SELECT count(*) FROM /*outbox*/public.outbox WHERE status IN ('READY', 'INPROGRESS')),
+		SELECT (SELECT count(*) FROM /*with status*/public.outbox AS x WHERE status IN ('READY', 'INPROGRESS')),
 		       (SELECT COALESCE(sum(deliveries), 0)::bigint FROM /*schema*/public.consumed)`),
 	).Scan(&unsentAndReceived[0], &unsentAndReceived[1])
 	return unsentAndReceived, err

@@ -1,6 +1,6 @@
 -- Compares orders, outbox and receipts. Returns a count per finding and a few example events.
 WITH unresolved AS MATERIALIZED (
-    SELECT event_id, status FROM /*outbox*/public.outbox WHERE status IN ('READY', 'INPROGRESS', 'FAILED')
+    SELECT event_id, status FROM /*with status*/public.outbox AS x WHERE status IN ('READY', 'INPROGRESS', 'FAILED')
 ), lost AS MATERIALIZED (
     SELECT o.event_id
     FROM /*schema*/public.orders AS o

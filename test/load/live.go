@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"context"
 	_ "embed"
 	"fmt"
@@ -16,6 +17,8 @@ type Live struct {
 	// All knownCount orders up to the id known are received, so samples skip them.
 	known, knownCount int64
 	last              Sample
+	// missingSince has the orders with neither a row nor a receipt, and the first sample that found them so.
+	missingSince map[int64]time.Time
 }
 
 // Sample is the state of one moment.
@@ -42,18 +45,35 @@ func (l *Live) Sample(ctx context.Context) (Sample, error) {
 		s                 = Sample{At: time.Now()}
 		since, deliveries int64
 		known             *int64
+		missing           []int64
 	)
 	err := l.tables.pool.QueryRow(ctx, l.tables.sql(liveSQL), l.known).Scan(
-		&since, &s.Lost, &s.Unsent, &s.Lag, &s.Failed, &deliveries, &s.Duplicates, &known)
+		&since, &s.Lost, &missing, &s.Unsent, &s.Lag, &s.Failed, &deliveries, &s.Duplicates, &known)
 	if err != nil {
 		return Sample{}, fmt.Errorf("sample the load: %w", err)
 	}
+	s.Lost += l.countOverdue(missing, s.At)
 	s.Committed, s.Received = l.knownCount+since, deliveries-s.Duplicates
 	if !l.last.At.IsZero() {
 		s.PerSecond = max(0, float64(s.Received-l.last.Received)/s.At.Sub(l.last.At).Seconds())
 	}
 	l.last = s
 	return s, l.advance(ctx, known)
+}
+
+// maxTransit is the 5 s of live.sql.
+const maxTransit = 5 * time.Second
+
+// countOverdue remembers the missing orders and counts those that can no longer be in transit.
+func (l *Live) countOverdue(missing []int64, now time.Time) (overdue int64) {
+	since := make(map[int64]time.Time, len(missing))
+	for _, id := range missing {
+		if since[id] = cmp.Or(l.missingSince[id], now); now.Sub(since[id]) > maxTransit {
+			overdue++
+		}
+	}
+	l.missingSince = since
+	return overdue
 }
 
 // advance raises the id up to which samples skip orders.

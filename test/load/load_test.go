@@ -55,6 +55,11 @@ type fixture struct {
 
 func newFixture(t *testing.T) *fixture {
 	t.Helper()
+	return newFixtureWith(t, load.NewTables)
+}
+
+func newFixtureWith(t *testing.T, newTables func(*pgxpool.Pool, outbox.Table) load.Tables) *fixture {
+	t.Helper()
 	t.Parallel()
 	broker, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(4, topic))
 	require.NoError(t, err)
@@ -66,7 +71,7 @@ func newFixture(t *testing.T) *fixture {
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = f.send.Close() })
 	f.pool = newPool(t)
-	f.tables = load.NewTables(f.pool, outbox.Table{Schema: "shop", Name: "outbox"})
+	f.tables = newTables(f.pool, outbox.Table{Schema: "shop", Name: "outbox"})
 	require.NoError(t, f.tables.Create(t.Context()))
 	return f
 }
@@ -107,7 +112,7 @@ type row struct {
 
 // unsent returns the READY rows, oldest first.
 func (f *fixture) unsent() []row {
-	rows, err := f.pool.Query(f.t.Context(), "SELECT id, event_id::text, key::bytea, payload FROM shop.outbox WHERE status = 'READY' ORDER BY id")
+	rows, err := f.pool.Query(f.t.Context(), "SELECT id, event_id::text, key::bytea, payload FROM "+f.tables.WithStatus()+" AS o WHERE status = 'READY' ORDER BY id")
 	require.NoError(f.t, err)
 	defer rows.Close()
 	var found []row

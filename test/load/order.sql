@@ -8,7 +8,7 @@ WITH first_seen AS (
     FROM /*schema*/public.orders AS o
     LEFT JOIN /*schema*/public.receipts AS r USING (event_id)
 ), passed AS (
-    SELECT EXISTS (SELECT 1 FROM /*outbox*/public.outbox AS x WHERE x.event_id = f.event_id AND x.status = 'FAILED') AS failed
+    SELECT EXISTS (SELECT 1 FROM /*with status*/public.outbox AS x WHERE x.event_id = f.event_id AND x.status = 'FAILED') AS failed
     FROM first_seen AS f
     WHERE NOT f.seen AND f.latest > f.id
 )

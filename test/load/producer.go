@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	mathrand "math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,7 +20,11 @@ var (
 	placeOrdersSQL string
 	//go:embed place_events.sql
 	placeEventsSQL string
+	//go:embed place_queue_events.sql
+	placeQueueEventsSQL string
 )
+
+var errScheduled = errors.New("place orders: a Queue table has no scheduled events")
 
 // Plan configures a Producer. The zero value is usable.
 type Plan struct {
@@ -220,7 +225,14 @@ func (p *Producer) try(ctx context.Context, events []Event, commit bool) error {
 	}
 	flush := &pgx.Batch{}
 	flush.Queue(p.tables.sql(placeOrdersSQL), ids, keys)
-	flush.Queue(p.tables.sql(placeEventsSQL), ids, keys, payloads, due)
+	switch {
+	case !p.tables.ByShard():
+		flush.Queue(p.tables.sql(placeEventsSQL), ids, keys, payloads, due)
+	case slices.ContainsFunc(events, func(e Event) bool { return e.Due != 0 }):
+		return errScheduled
+	default:
+		flush.Queue(p.tables.sql(placeQueueEventsSQL), ids, keys, payloads)
+	}
 	if err := tx.SendBatch(ctx, flush).Close(); err != nil {
 		return fmt.Errorf("place orders: %w", err)
 	}

@@ -21,17 +21,42 @@ var tablesSQL string
 type Tables struct {
 	pool   *pgxpool.Pool
 	outbox outbox.Table
+	preset settings.Preset
 }
 
-// NewTables does not access the database. The pool's role must be able to read and write the tables.
-func NewTables(pool *pgxpool.Pool, table outbox.Table) Tables { return Tables{pool, table} }
+// NewTables has an outbox of preset Relayfleet. It does not access the database.
+// The pool's role must be able to read and write the tables.
+func NewTables(pool *pgxpool.Pool, table outbox.Table) Tables {
+	return Tables{pool, table, settings.PresetRelayfleet}
+}
+
+// NewQueueTables is NewTables for preset Queue. Its published rows may be deleted or marked.
+func NewQueueTables(pool *pgxpool.Pool, table outbox.Table) Tables {
+	return Tables{pool, table, settings.PresetQueue}
+}
+
+// Preset is that of the outbox.
+func (t Tables) Preset() settings.Preset { return t.preset }
+
+// ByShard says whether the relays claim shards instead of rows.
+func (t Tables) ByShard() bool { return t.preset == settings.PresetQueue }
+
+// WithStatus returns the outbox as a FROM item that needs an alias. It gives a Queue table the column status, in which
+// events in flight are READY.
+func (t Tables) WithStatus() string {
+	if !t.ByShard() {
+		return t.outbox.SQL()
+	}
+	return `(SELECT *, CASE WHEN sent_at IS NOT NULL THEN 'SENT' WHEN failed_at IS NOT NULL THEN 'FAILED' ELSE 'READY' END AS status
+		FROM ` + t.outbox.SQL() + ")"
+}
 
 // Outbox is the table that the relays drain.
 func (t Tables) Outbox() outbox.Table { return t.outbox }
 
 // Create creates the outbox, this package's tables and, if it is missing, their schema.
 func (t Tables) Create(ctx context.Context) error {
-	table, err := schema.DDL("Relayfleet", t.outbox)
+	table, err := schema.DDL(string(t.preset), t.outbox)
 	if err != nil {
 		return fmt.Errorf("create the load's tables: %w", err)
 	}
@@ -44,7 +69,11 @@ func (t Tables) Create(ctx context.Context) error {
 
 // Grants returns the GRANT statements for the relays' role, with or without ordering by key.
 func (t Tables) Grants(role string) string {
-	return schema.Grants(t.outbox, settings.PresetRelayfleet.Mapping(), role) +
+	grants := schema.Grants(t.outbox, t.preset.Mapping(), role)
+	if t.ByShard() {
+		grants += "GRANT DELETE ON " + t.outbox.SQL() + " TO " + pgx.Identifier{role}.Sanitize() + ";\n"
+	}
+	return grants +
 		"GRANT SELECT ON SEQUENCE " + pgx.Identifier{t.outbox.Schema, t.outbox.Name + "_id_seq"}.Sanitize() + " TO " + pgx.Identifier{role}.Sanitize()
 }
 
@@ -52,5 +81,7 @@ func (t Tables) schema() string { return pgx.Identifier{t.outbox.Schema}.Sanitiz
 
 // sql replaces the placeholder names in a statement.
 func (t Tables) sql(text string) string {
-	return strings.NewReplacer("/*outbox*/public.outbox", t.outbox.SQL(), "/*schema*/public", t.schema()).Replace(text)
+	return strings.NewReplacer(
+		"/*outbox*/public.outbox", t.outbox.SQL(), "/*with status*/public.outbox", t.WithStatus(), "/*schema*/public", t.schema(),
+	).Replace(text)
 }

@@ -42,7 +42,7 @@ CREATE TABLE /*schema*/public.consumed (
     PRIMARY KEY (topic, partition)
 );
 
--- The client of each claim, and the forbidden writes of relays; see watch.sql.
+-- The client of each claim, and the forbidden writes of relays; see watch.sql and watch_shards.sql.
 CREATE TABLE /*schema*/public.claims (
     claim_token uuid PRIMARY KEY,
     client      text NOT NULL
