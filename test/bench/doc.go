@@ -6,6 +6,7 @@
 //	BENCH=xmin make bench      the claim while a transaction is held open for 120 s
 //	BENCH=retention make bench claims while a relay deletes a million published rows
 //	BENCH=order make bench     the cost of ordering by key: uniform, hot and blocked keys
+//	BENCH=shards make bench    claims by shard: against rows and Debezium, with difficult backlogs, idle, with a held snapshot
 //
 // The environment changes it:
 //
@@ -17,6 +18,21 @@
 //	BENCH_ONLY=relay      run only measurements whose name contains this; 'rows|shards' selects either
 //	BENCH_PROFILE=DIR     write a CPU profile of each relay's drain there, for go tool pprof; it costs memory
 //	BENCH_JSON=FILE       write the table as JSON too
+//
+// With BENCH=shards, BENCH_EVENTS is 1000000 and BENCH_SECONDS is 10 if unset, and all sizes follow them:
+//
+//	relay, rows; relay, shards  a million events, then 10 s of latency; Debezium likewise with BENCH_PEERS=1
+//	deep backlog                the first million of 5 million events
+//	uniform keys                300,000 events: the baseline for the next five
+//	hot key                     half of them have one key
+//	FAILED events               behind a million FAILED rows
+//	blocked key                 behind a FAILED row and 100,000 rows of its key, which the relay marks during the drain
+//	four relays, four tables    a quarter of them in each table; memory is that of the largest relay
+//	four relays, one table      including the time in which the relays share the shards
+//	idle table                  20 s of CPU time without events
+//	held snapshot               latency for 10 s before and 120 s during a REPEATABLE READ transaction
+//
+// The last two run once, whatever BENCH_RUNS says.
 //
 // It can drain a table of yours, and then starts no database and no broker,
 // inserts nothing, and publishes what is there for real:

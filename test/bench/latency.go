@@ -43,7 +43,7 @@ func (c *commits) of(id uuid.UUID) (time.Time, bool) {
 }
 
 // latency commits events at the chosen rate and returns how long each took from
-// just before its COMMIT to a consumer in this program, in order of arrival, and how many there were.
+// just before its COMMIT to a consumer in this program, and how many there were.
 func (b *bench) latency(ctx context.Context, s *services, insert string, reader *topic, d time.Duration) (latencies []time.Duration, sent int, err error) {
 	following, stop := context.WithCancel(ctx)
 	defer stop()

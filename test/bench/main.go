@@ -45,6 +45,8 @@ func run(ctx context.Context, out, progress io.Writer) (err error) {
 		return b.order(ctx)
 	case o.benchmark == retention:
 		return b.retention(ctx)
+	case o.benchmark == byShard:
+		return b.withBroker(ctx, b.shards)
 	default:
 		return b.withBroker(ctx, b.throughput)
 	}

@@ -39,6 +39,7 @@ const (
 	heldXmin   = "xmin"
 	retention  = "retention"
 	byKey      = "order"
+	byShard    = "shards"
 )
 
 func readOptions() (options, error) {
@@ -46,22 +47,24 @@ func readOptions() (options, error) {
 		benchmark: os.Getenv("BENCH"), only: os.Getenv("BENCH_ONLY"),
 		peers: os.Getenv("BENCH_PEERS") == "1", json: os.Getenv("BENCH_JSON"), profiles: os.Getenv("BENCH_PROFILE"),
 	}
-	rate, seconds := 1000, 60
+	events, rate, seconds := 200_000, 1000, 60
 	switch o.benchmark {
 	case throughput, history, retention, byKey:
 	case heldXmin:
 		rate, seconds = 3000, 120
+	case byShard:
+		events, seconds = 1_000_000, 10
 	default:
-		return o, fmt.Errorf("BENCH=%s: there is only %s, %s, %s and %s", o.benchmark, history, heldXmin, retention, byKey)
+		return o, fmt.Errorf("BENCH=%s: there is only %s, %s, %s, %s and %s", o.benchmark, history, heldXmin, retention, byKey, byShard)
 	}
-	compared := 200_000
+	compared := events
 	if o.peers {
 		compared = 1_000_000
 	}
 	var err error
 	o.userSettings, err = readUserSettings()
 	return o, errors.Join(err,
-		cmp.Or(number("BENCH_EVENTS", &o.events, 200_000), number("BENCH_EVENTS", &o.comparedEvents, compared)),
+		cmp.Or(number("BENCH_EVENTS", &o.events, events), number("BENCH_EVENTS", &o.comparedEvents, compared)),
 		number("BENCH_RUNS", &o.runs, 1),
 		number("BENCH_RATE", &o.rate, rate), number("BENCH_SECONDS", &o.seconds, seconds))
 }

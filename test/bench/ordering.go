@@ -40,12 +40,15 @@ const (
 	isNotBlocked = "status IN ('READY', 'INPROGRESS') AND key NOT LIKE 'blocked-%'"
 )
 
+// insertHotKey is insertEvents with one key for half of the events.
+const insertHotKey = `INSERT INTO outbox (event_id, key, payload)
+		SELECT e.id, CASE e.place % 2 WHEN 0 THEN 'hot' ELSE e.key END, e.payload
+		FROM unnest($1::uuid[], $2::text[], $3::bytea[]) WITH ORDINALITY AS e (id, key, payload, place) ORDER BY e.place`
+
 // keyDistributions all leave the same number of rows to publish with ordering.
 var keyDistributions = []keyDistribution{
 	{name: "10,000 keys", insert: insertEvents},
-	{name: "half of one key", insert: `INSERT INTO outbox (event_id, key, payload)
-		SELECT e.id, CASE e.place % 2 WHEN 0 THEN 'hot' ELSE e.key END, e.payload
-		FROM unnest($1::uuid[], $2::text[], $3::bytea[]) WITH ORDINALITY AS e (id, key, payload, place) ORDER BY e.place`},
+	{name: "half of one key", insert: insertHotKey},
 	{
 		name: "1,000 keys blocked", insert: insertEvents, blockedRows: blockedKeys * rowsEach,
 		before: fmt.Sprintf(`INSERT INTO outbox (event_id, key, payload, next_attempt_at)

@@ -20,6 +20,9 @@ var outboxTable = outbox.Table{Schema: "public", Name: "outbox"}
 const insertEvents = `INSERT INTO outbox (event_id, key, payload)
 	SELECT * FROM unnest($1::uuid[], $2::text[], $3::bytea[])`
 
+// isQueued matches the rows of a Queue table that are neither FAILED nor blocked.
+const isQueued = "failed_at IS NULL AND next_attempt_at IS NULL"
+
 // createOutbox makes the preset's table with its own indexes.
 func (s *services) createOutbox(ctx context.Context) error {
 	ddl, err := schema.DDL("Relayfleet", outboxTable)
@@ -108,7 +111,7 @@ func (o *relayProcess) launch(dir string, with settings.Settings) (err error) {
 
 func (o *relayProcess) settled(ctx context.Context, s *services) error {
 	if o.mapping.ByShard() {
-		return s.awaitNone(ctx, o.table, "failed_at IS NULL AND next_attempt_at IS NULL")
+		return s.awaitNone(ctx, o.table, isQueued)
 	}
 	return s.awaitNone(ctx, o.table, "status IN ('READY', 'INPROGRESS')")
 }

@@ -90,7 +90,10 @@ func (b *bench) brokerOnly(ctx context.Context) (s *services, err error) {
 
 func (s *services) newTopic(ctx context.Context) error {
 	s.topic = routedTopics + filepath.Base(s.dir)
-	return s.cluster.Admin().CreateTopic(ctx, admin.Topic{Name: s.topic, Partitions: partitions, Replicas: 1})
+	if err := s.cluster.Admin().CreateTopic(ctx, admin.Topic{Name: s.topic, Partitions: partitions, Replicas: 1}); err != nil {
+		return err
+	}
+	return awaitLeaders(ctx, s.cluster, s.topic)
 }
 
 // close removes everything. It works after ctx has ended, too.

@@ -31,6 +31,24 @@ func openTopic(cluster *kafka.Cluster, name string) (*topic, error) {
 	return &topic{name, client}, nil
 }
 
+// awaitLeaders waits until a new topic's partitions answer, which is later than the metadata lists them.
+func awaitLeaders(ctx context.Context, cluster *kafka.Cluster, name string) error {
+	t, err := openTopic(cluster, name)
+	if err != nil {
+		return err
+	}
+	defer t.close()
+	deadline := time.Now().Add(progressTimeout)
+	for {
+		if _, err := t.count(); err == nil || time.Now().After(deadline) {
+			return err
+		}
+		if err := service.Sleep(ctx, minCountInterval); err != nil {
+			return err
+		}
+	}
+}
+
 func (t *topic) close() { _ = t.client.Close() }
 
 func (t *topic) count() (int, error) {
