@@ -14,7 +14,7 @@ import (
 // ErrSharedSession says that a pooler in transaction mode was found where Config.Pooling is SessionPooling.
 var ErrSharedSession = &Problem{Code: PoolingMismatch, Err: errors.New(
 	"a connection does not keep its session from one transaction to the next, as behind a pooler in transaction mode: " +
-		"set database.pooling to Transaction, or bypass the pooler")}
+		"bypass the pooler, use its session mode, or, for a table with a status column, set database.pooling to Transaction")}
 
 var sessionPIDSQL = templates.Render("session_pid", nil)
 
