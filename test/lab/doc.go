@@ -6,4 +6,6 @@
 //
 // lifecycle_test.go and duplicate_test.go follow single events. machine_test.go compares random histories with an
 // in-memory model. history_test.go checks that one fault history publishes the same events in every relay setup.
+//
+// Claims by shard write no claim to a row, so they have a model of their own in shard_machine_test.go.
 package lab

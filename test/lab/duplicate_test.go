@@ -79,21 +79,38 @@ func TestKillBeforeSettleDuplicatesWithSameEventID(t *testing.T) {
 			require.Equal(t, "INPROGRESS", b.readState(t, id).status, "acknowledged, and not recorded")
 
 			b.expire(t, id)
-			w, err := newGuarded(b.Open(t), b.Table, b.Mapping)
-			require.NoError(t, err)
-			next, err := newPublishing(w, preset, cluster.Addresses()[0])
-			require.NoError(t, err)
-			defer next.producer.Close()
-			got, err := next.claim(t.Context())
-			require.NoError(t, err)
-			require.Equal(t, id, got)
-			accepted, err := next.sent(t.Context())
-			require.NoError(t, err)
-			require.True(t, accepted)
+			b.publishAgain(t, cluster, id)
 			require.Equal(t, "SENT", b.readState(t, id).status)
 			require.Len(t, offsetsOf(t, cluster, preset, id), 2)
 		})
 	}
+	t.Run(queuePreset, func(t *testing.T) {
+		b := newFixture(t, queuePreset, kindPublisher, 30)
+		id := b.insert(t, 1)[0]
+		require.Equal(t, id, b.claimAndKill(t))
+		require.Equal(t, 1, b.unsettled(t), "acknowledged, and not recorded")
+
+		require.Eventually(t, func() bool { return len(b.shardOwners(t)) == 0 }, waitTimeout, pollInterval, "no lease has to end")
+		b.publishAgain(t, cluster, id)
+		require.Zero(t, b.unsettled(t))
+		require.Len(t, offsetsOf(t, cluster, queuePreset, id), 2)
+	})
+}
+
+// publishAgain has a new worker claim, publish and settle the event.
+func (b fixture) publishAgain(t *testing.T, cluster *kafka.Cluster, id string) {
+	t.Helper()
+	w, err := newGuarded(b.Open(t), b.Table, b.Mapping)
+	require.NoError(t, err)
+	next, err := newPublishing(w, b.preset, cluster.Addresses()[0])
+	require.NoError(t, err)
+	defer next.producer.Close()
+	got, err := next.claim(t.Context())
+	require.NoError(t, err)
+	require.Equal(t, id, got)
+	accepted, err := next.sent(t.Context())
+	require.NoError(t, err)
+	require.True(t, accepted)
 }
 
 // offsetsOf returns the offsets of an event's records.

@@ -2,6 +2,7 @@ package lab
 
 import (
 	"bufio"
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -14,7 +15,11 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 )
+
+// queuePreset claims by shard.
+const queuePreset = "Queue"
 
 // fixture is one table for one scenario, in its own schema.
 type fixture struct {
@@ -25,7 +30,7 @@ type fixture struct {
 
 func newFixture(t *testing.T, preset, kind string, number int) fixture {
 	t.Helper()
-	table := outbox.Table{Schema: fmt.Sprintf("lab_%s_%d", kind, number), Name: presets[preset]}
+	table := outbox.Table{Schema: fmt.Sprintf("lab_%s_%d", kind, number), Name: cmp.Or(presets[preset], "outbox")}
 	return fixture{Database: database.NewPreset(t, preset, table), preset: preset, kind: kind}
 }
 
@@ -89,6 +94,8 @@ func (b fixture) insertAs(t *testing.T, id, key, due string) string {
 	m := b.Mapping
 	columns, values := quote(m.EventID)+", "+quote(m.Key)+", "+quote(m.NextAttemptAt), "$2, $1, "+due
 	switch b.preset {
+	case queuePreset: // It has no scheduled events.
+		columns, values = "event_id, key", "$2, $1"
 	case "StatusCodes":
 		columns, values = columns+", payload", values+", '{}'"
 	case "Token":
@@ -163,4 +170,23 @@ func (b fixture) supersede(t *testing.T, id string) {
 func (b fixture) exec(t *testing.T, statement string, args ...any) {
 	t.Helper()
 	database.Exec(t, b.Owner, fmt.Sprintf(statement, b.Table.SQL()), args...)
+}
+
+// unsettled counts the events that are not recorded as published.
+func (b fixture) unsettled(t *testing.T) int {
+	t.Helper()
+	query := "SELECT count(*) FROM " + b.Table.SQL()
+	if m := b.Mapping; !m.ByShard() {
+		query += fmt.Sprintf(" WHERE %s <> '%s'", quote(m.Status), m.Sent)
+	}
+	return database.Query[int](t, b.Owner, query)
+}
+
+// shardOwners maps each locked shard to the application name of its session.
+func (b fixture) shardOwners(t *testing.T) map[int64]string {
+	t.Helper()
+	key, _ := shards.LockKeys(b.Table)
+	return database.Query[map[int64]string](t, b.Owner, `SELECT jsonb_object_agg(objid, application_name)
+		FROM pg_locks LEFT JOIN pg_stat_activity USING (pid) WHERE locktype = 'advisory' AND classid = $1::int4::oid
+		AND database = (SELECT oid FROM pg_database WHERE datname = current_database())`, key)
 }

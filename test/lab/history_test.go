@@ -27,15 +27,18 @@ import (
 	"github.com/relayfleet/relayfleet/test/effort"
 )
 
-var historySeed = flag.Uint64("history", 0, "seed of the history for all setups; 0 uses effort.Seed")
+var historySeed = flag.Uint64("history", 0, "seed of the history for all setups, and of those by shard; 0 uses effort.Seed")
 
-// setups combine presets, worker counts, batch sizes, pooling and ordering. The first five cover every value.
+// setups combine presets, worker counts, batch sizes, pooling and ordering. The first six cover every value.
 var setups = []setup{
 	{Preset: "Relayfleet", Workers: 1, Batch: 7, Ordered: true, Pooled: true},
 	{Preset: "Lab", Workers: 1, Batch: 1},
 	{Preset: "StatusCodes", Workers: 6, Batch: 7, Pooled: true},
 	{Preset: "Token", Workers: 3, Batch: 100, Pooled: true},
 	{Preset: "Debezium", Workers: 3, Batch: 7, Ordered: true},
+	{Preset: queuePreset, Workers: 3, Batch: 7, Ordered: true},
+	{Preset: queuePreset, Workers: 1, Batch: 1, Ordered: true},
+	{Preset: queuePreset, Workers: 6, Batch: 100},
 	{Preset: "Relayfleet", Workers: 3, Batch: 100},
 	{Preset: "Lab", Workers: 6, Batch: 100, Ordered: true},
 	{Preset: "StatusCodes", Workers: 3, Batch: 1, Ordered: true},
@@ -49,7 +52,7 @@ func TestOneHistoryPublishesTheSameInEverySetup(t *testing.T) {
 	seed := cmp.Or(*historySeed, effort.Seed())
 	t.Logf("again: go test ./test/lab -run %s -history %d", t.Name(), seed)
 	h := newHistory(seed)
-	for _, s := range effort.Pick(setups[:5], setups) {
+	for _, s := range effort.Pick(setups[:6], setups) {
 		t.Run(s.String(), func(t *testing.T) {
 			b := newFixture(t, s.Preset, kindRelay, 30) // Before t.Parallel: databases share one template.
 			t.Parallel()
@@ -177,10 +180,7 @@ func (h history) run(t *testing.T, s setup, b fixture) published {
 	}
 	p.thawing.Wait()
 	p.await(committed)
-	m := p.Mapping
-	require.Eventually(t, func() bool { // Every publication must also be settled.
-		return database.Query[bool](t, p.Owner, fmt.Sprintf("SELECT NOT EXISTS (SELECT FROM %s WHERE %s <> '%s')", p.Table.SQL(), quote(m.Status), m.Sent))
-	}, waitTimeout, pollInterval)
+	require.Eventually(t, func() bool { return p.unsettled(t) == 0 }, waitTimeout, pollInterval, "every publication must also be settled")
 	for _, r := range p.relays {
 		r.end(t, syscall.SIGTERM)
 	}

@@ -25,7 +25,7 @@ var scenarios = []scenario{
 	retryAfterSent,
 }
 
-// presets maps each preset to its table name.
+// presets maps each preset with claims in rows to its table name.
 var presets = map[string]string{
 	"Relayfleet": "outbox", "Lab": "outbox_lab", "StatusCodes": "notification_outbox", "Token": "delivery_outbox", "Debezium": "outboxevent",
 }

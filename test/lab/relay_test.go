@@ -16,7 +16,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay"
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/publish"
@@ -59,9 +59,12 @@ func childRelay(ctx context.Context) error {
 	}
 	defer db.Close()
 	m, _ := settings.LookupPreset(s.Setup.Preset)
-	store, err := rows.New(db, rows.Config{Table: s.Table, Mapping: m, Lease: shortLease, Order: sqlstore.Order{ByKey: s.Setup.Ordered}})
+	store, err := newStore(db, sqlstore.Config{Table: s.Table, Mapping: m, Lease: shortLease, Order: sqlstore.Order{ByKey: s.Setup.Ordered}})
 	if err != nil {
 		return err
+	}
+	if byShard, ok := store.(*shards.Store); ok {
+		go byShard.Run(context.WithoutCancel(ctx), func(string, error) {}) // The exit of the process frees the shards.
 	}
 	headers, _ := headersOf(s.Setup.Preset)
 	var producers []*publish.Producer
@@ -80,7 +83,7 @@ func childRelay(ctx context.Context) error {
 		producers = append(producers, p)
 	}
 	config := pipeline.Config{
-		Store: store, Capabilities: store.Capabilities(), BatchSize: s.Setup.Batch, Ordered: s.Setup.Ordered, MaxClaimDuration: 4 * shortLease,
+		Store: store, Capabilities: outbox.Capabilities(m), BatchSize: s.Setup.Batch, Ordered: s.Setup.Ordered, MaxClaimDuration: 4 * shortLease,
 		CheckDatabase: func(ctx context.Context) error { return db.Pool().Ping(ctx) }, CheckBroker: producers[s.Setup.Workers].Probe,
 		Diagnose: relay.Diagnose,
 		Retry:    pipeline.RetryPolicy{MaxAttempts: 1000, Backoff: 10 * time.Millisecond, MaxBackoff: 100 * time.Millisecond},

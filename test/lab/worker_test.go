@@ -11,6 +11,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
 )
 
 // lease is so long that only a scenario expires it.
@@ -28,12 +31,21 @@ type worker interface {
 
 // guarded is the project's own store.
 type guarded struct {
-	store *rows.Store
+	store pipeline.Store
 	batch event.Batch
 }
 
+// newStore returns the store for the mapping's way of claiming, with its default retention.
+func newStore(db *outbox.DB, config sqlstore.Config) (pipeline.Store, error) {
+	if config.Mapping.ByShard() {
+		config.Retention = &sqlstore.Retention{}
+		return shards.New(db, shards.Config(config))
+	}
+	return rows.New(db, rows.Config(config))
+}
+
 func newGuarded(db *outbox.DB, table outbox.Table, m outbox.Mapping) (*guarded, error) {
-	store, err := rows.New(db, rows.Config{Table: table, Mapping: m, Lease: lease})
+	store, err := newStore(db, sqlstore.Config{Table: table, Mapping: m, Lease: lease})
 	return &guarded{store: store}, err
 }
 
