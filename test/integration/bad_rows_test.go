@@ -99,8 +99,11 @@ func TestLockedRowDoesNotBlockItsBatch(t *testing.T) {
 }
 
 func TestRejectedRecordFailsAlone(t *testing.T) {
-	t.Parallel()
-	f := newFleet(t)
+	runParallelWith(t, bothWaysIfFull, testRejectedRecordFailsAlone)
+}
+
+func testRejectedRecordFailsAlone(t *testing.T, preset settings.Preset) {
+	f := newFleetOf(t, database, preset).keepingRows()
 	require.NoError(t, broker.Admin().ConfigureTopic(f.name, map[string]string{"max.message.bytes": "20000"}))
 	f.produce(300)
 	large := load.NewEvent("order-large", 100_000)

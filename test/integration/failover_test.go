@@ -13,16 +13,18 @@ import (
 	"github.com/relayfleet/relayfleet/hack/database/postgres"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/load"
 )
 
 // fewAttempts would be used up soon, if an outage used any.
 var fewAttempts = settings.Retry{MaxAttempts: 3, MaxAgeSeconds: new(0), BackoffSeconds: 1, MaxBackoffSeconds: 1}
 
 func TestDatabaseRestartsFailNoEvent(t *testing.T) {
-	t.Parallel()
+	runParallelWith(t, bothWaysIfFull, testDatabaseRestartsFailNoEvent)
+}
+
+func testDatabaseRestartsFailNoEvent(t *testing.T, preset settings.Preset) {
 	const restarts = 20
-	f := newFleetOn(t, postgres.StartForTest(t, postgres.Options{NotDurable: true}))
+	f := newFleetOf(t, postgres.StartForTest(t, postgres.Options{NotDurable: true}), preset).keepingRows()
 	f.settings.Retry = fewAttempts
 	f.consume()
 	first, second := f.start(), f.start()
@@ -45,19 +47,22 @@ func TestDatabaseRestartsFailNoEvent(t *testing.T) {
 	stop()
 	f.requireDelivered()
 	require.Zero(t, f.count("status = 'FAILED'"))
-	require.Zero(t, f.count("attempts > 3"))
+	f.requireAttemptsAtMost(3)
 	t.Logf("of %d events %d needed a second claim", f.count("true"), f.count("attempts > 1"))
 }
 
 // A trigger delays settles, so that the relays hold claims when the database stops.
 func TestDatabaseOutageLongerThanLeaseCostsNoAttempt(t *testing.T) {
-	t.Parallel()
-	f := newFleetOn(t, postgres.StartForTest(t, postgres.Options{NotDurable: true}))
+	runParallelWith(t, bothWaysIfFull, testDatabaseOutageLongerThanLeaseCostsNoAttempt)
+}
+
+func testDatabaseOutageLongerThanLeaseCostsNoAttempt(t *testing.T, preset settings.Preset) {
+	f := newFleetOf(t, postgres.StartForTest(t, postgres.Options{NotDurable: true}), preset).keepingRows()
 	f.settings.Retry = fewAttempts
 	f.exec(`CREATE TABLE slow ();
 		CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS
 		$$ BEGIN IF EXISTS (SELECT FROM public.slow) THEN PERFORM pg_sleep(60); END IF; RETURN NEW; END $$;
-		CREATE TRIGGER slow BEFORE UPDATE ON outbox FOR EACH ROW WHEN (NEW.status = 'SENT') EXECUTE FUNCTION slow()`)
+		CREATE TRIGGER slow BEFORE UPDATE ON outbox FOR EACH ROW WHEN (NEW.sent_at IS NOT NULL) EXECUTE FUNCTION slow()`)
 	f.consume()
 	first, second := f.start(), f.start()
 	first.awaitRunning()
@@ -66,7 +71,7 @@ func TestDatabaseOutageLongerThanLeaseCostsNoAttempt(t *testing.T) {
 	for range 2 {
 		f.awaitProgress()
 		f.exec("INSERT INTO slow DEFAULT VALUES")
-		require.Eventually(t, func() bool { return f.count("status = 'INPROGRESS'") > 20 }, soon, often)
+		f.awaitDelayedSettles()
 		f.exec("DELETE FROM slow")
 		endFault := f.faults.Begin("database away", "database")
 		require.NoError(t, f.server.StopImmediate(t.Context()))
@@ -77,9 +82,21 @@ func TestDatabaseOutageLongerThanLeaseCostsNoAttempt(t *testing.T) {
 		endFault()
 	}
 	stop()
-	f.requireDelivered()
-	require.Greater(t, f.count("generation > 1"), int64(20), "leases have ended")
-	require.Zero(t, f.count("attempts > 1"), "an outage costs no attempt")
+	if v := f.requireDelivered(); f.tables.ByShard() {
+		require.NotEmpty(t, v.Duplicates, "settles were lost")
+	} else {
+		require.Greater(t, f.count("generation > 1"), int64(20), "leases have ended")
+	}
+	f.requireAttemptsAtMost(1)
+}
+
+func (f *fleet) awaitDelayedSettles() {
+	f.t.Helper()
+	query := "SELECT count(*) > 20 FROM outbox WHERE status = 'INPROGRESS'"
+	if f.tables.ByShard() {
+		query = "SELECT count(*) > 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'"
+	}
+	require.True(f.t, f.becomesTrue(query, soon))
 }
 
 // awaitProgress waits for a new publication, so that the next fault hits working relays.
@@ -87,7 +104,7 @@ func (f *fleet) awaitProgress() {
 	f.t.Helper()
 	sent := func() (n int64) {
 		// The pool may still hold connections that a restart has closed.
-		if f.owner.QueryRow(f.t.Context(), "SELECT count(*) FROM outbox WHERE status = 'SENT'").Scan(&n) != nil {
+		if f.owner.QueryRow(f.t.Context(), "SELECT count(*) FROM "+f.tables.WithStatus()+" AS o WHERE status = 'SENT'").Scan(&n) != nil {
 			return -1
 		}
 		return n
@@ -105,8 +122,12 @@ func (f *fleet) awaitProgress() {
 // The primary becomes read-only, the standby is promoted, and then the primary stops. A relay must find the new
 // primary while the old one still responds.
 func TestFailoverFailsNoEvent(t *testing.T) {
+	runWith(t, bothWaysIfFull, testFailoverFailsNoEvent)
+}
+
+func testFailoverFailsNoEvent(t *testing.T, preset settings.Preset) {
 	primary := postgres.StartForTest(t, postgres.Options{NotDurable: true})
-	f := newFleetOn(t, primary)
+	f := newFleetOf(t, primary, preset).keepingRows()
 	standby, err := primary.StartStandby(t.Context())
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, standby.Remove(context.Background())) })
@@ -119,7 +140,7 @@ func TestFailoverFailsNoEvent(t *testing.T) {
 	pool, err := pgxpool.New(t.Context(), both+"&target_session_attrs=read-write")
 	require.NoError(t, err)
 	t.Cleanup(pool.Close)
-	f.owner, f.tables = pool, load.NewTables(pool, f.tables.Outbox())
+	f.owner, f.tables = pool, newTables(pool, preset)
 	f.settings.Retry = fewAttempts
 	f.consume()
 	first, second := f.start(), f.start()
@@ -143,5 +164,5 @@ func TestFailoverFailsNoEvent(t *testing.T) {
 	stop()
 	f.requireDelivered()
 	require.Zero(t, f.count("status = 'FAILED'"))
-	require.Zero(t, f.count("attempts > 3"))
+	f.requireAttemptsAtMost(3)
 }

@@ -16,7 +16,6 @@ import (
 
 	"github.com/relayfleet/relayfleet/hack/broker/admin"
 	"github.com/relayfleet/relayfleet/hack/database/postgres"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/load"
 	"github.com/relayfleet/relayfleet/test/secrecy"
@@ -55,6 +54,8 @@ type fleet struct {
 	burst int
 	// memory is the relays' limit, in bytes; 0: none.
 	memory int64
+	// metricsAddress is empty unless a test reads metrics.
+	metricsAddress string
 }
 
 var fleets atomic.Int64
@@ -68,9 +69,15 @@ func newFleet(t *testing.T) *fleet {
 // newFleetOn is newFleet on the given server.
 func newFleetOn(t *testing.T, server *postgres.Server) *fleet {
 	t.Helper()
+	return newFleetOf(t, server, settings.PresetRelayfleet)
+}
+
+// newFleetOf is newFleetOn with a table of the given preset.
+func newFleetOf(t *testing.T, server *postgres.Server, preset settings.Preset) *fleet {
+	t.Helper()
 	f := &fleet{t: t, server: server, dir: t.TempDir(), name: "fleet" + strconv.FormatInt(fleets.Add(1), 10), lease: 5 * time.Second, binary: binary}
 	f.role = "relay_" + f.name
-	f.createDatabase()
+	f.createDatabase(preset)
 	f.createTopic()
 	f.settings = settings.Settings{
 		Fleet:                settings.Fleet{Namespace: "shop", Name: f.name, UID: "uid-of-" + f.name},
@@ -83,12 +90,15 @@ func newFleetOn(t *testing.T, server *postgres.Server) *fleet {
 		},
 		Kafka: settings.Kafka{BootstrapServers: broker.Addresses()},
 	}
+	if f.tables.ByShard() { // The other tests cover the default preset.
+		f.settings.Mapping.Preset = preset
+	}
 	f.write("uri", f.uri())
 	f.write("ca.crt", read(t, server.CAFile()))
 	return f
 }
 
-func (f *fleet) createDatabase() {
+func (f *fleet) createDatabase(preset settings.Preset) {
 	databaseMu.Lock()
 	defer databaseMu.Unlock()
 	ctx := f.t.Context()
@@ -99,7 +109,7 @@ func (f *fleet) createDatabase() {
 	require.NoError(f.t, err)
 	f.t.Cleanup(pool.Close)
 	f.owner = pool
-	f.tables = load.NewTables(pool, outbox.Table{Schema: "public", Name: "outbox"})
+	f.tables = newTables(pool, preset)
 	require.NoError(f.t, f.tables.Create(ctx))
 	// The role gets only the documented grants, without the defaults of PUBLIC.
 	f.exec("REVOKE ALL ON DATABASE " + f.name + " FROM PUBLIC; REVOKE ALL ON SCHEMA public FROM PUBLIC; " +
@@ -155,7 +165,7 @@ func (f *fleet) exec(sql string) {
 // count counts rows of the outbox.
 func (f *fleet) count(where string, args ...any) (n int64) {
 	f.t.Helper()
-	require.NoError(f.t, f.owner.QueryRow(f.t.Context(), "SELECT count(*) FROM outbox WHERE "+where, args...).Scan(&n))
+	require.NoError(f.t, f.owner.QueryRow(f.t.Context(), "SELECT count(*) FROM "+f.tables.WithStatus()+" AS outbox WHERE "+where, args...).Scan(&n))
 	return n
 }
 
@@ -209,7 +219,7 @@ func (f *fleet) requireDelivered() load.Verdict {
 // awaitVerdict waits until all events are delivered or FAILED. The verdict allows mayFail FAILED rows.
 func (f *fleet) awaitVerdict(mayFail int64) load.Verdict {
 	f.t.Helper()
-	checker := load.Checker{Tables: f.tables, Faults: &f.faults, Lease: f.lease, MayFail: mayFail}
+	checker := load.Checker{Tables: f.tables, Faults: &f.faults, Lease: f.lease, MayFail: mayFail, Ordered: f.tables.ByShard()}
 	v, err := checker.Await(f.t.Context(), progressTimeout)
 	require.NoError(f.t, err)
 	return v

@@ -26,9 +26,9 @@ func documentedTrigger(t *testing.T) string {
 	return statements
 }
 
-func newNotifiedFleet(t *testing.T) *fleet {
+func newNotifiedFleet(t *testing.T, preset settings.Preset) *fleet {
 	t.Helper()
-	f := newFleet(t)
+	f := newFleetOf(t, database, preset)
 	f.settings.WakeUp = settings.WakeUp{Mode: settings.WakeUpNotify, Channel: "outbox"}
 	f.exec(documentedTrigger(t))
 	return f
@@ -44,7 +44,7 @@ func (f *fleet) commit() {
 
 func (f *fleet) awaitSent() {
 	f.t.Helper()
-	require.True(f.t, f.becomesTrue("SELECT NOT EXISTS (SELECT 1 FROM outbox WHERE status <> 'SENT')", soon))
+	require.True(f.t, f.becomesTrue("SELECT NOT EXISTS (SELECT 1 FROM "+f.tables.WithStatus()+" AS o WHERE status <> 'SENT')", soon))
 }
 
 func (r *relay) awaitNotifications(want report.Code) {
@@ -54,8 +54,11 @@ func (r *relay) awaitNotifications(want report.Code) {
 
 // Rates.Hinted counts the waits that a notification ended early.
 func TestNotificationsWakeARelay(t *testing.T) {
-	t.Parallel()
-	f := newNotifiedFleet(t)
+	runParallelWith(t, bothWays, testNotificationsWakeARelay)
+}
+
+func testNotificationsWakeARelay(t *testing.T, preset settings.Preset) {
+	f := newNotifiedFleet(t, preset)
 	f.consume()
 	r := f.start()
 	r.awaitNotifications(report.OK)
@@ -70,7 +73,7 @@ func TestNotificationsWakeARelay(t *testing.T) {
 	f.requireDelivered()
 
 	// A relay in polling mode ignores notifications and reports no state for them.
-	g := newFleet(t)
+	g := newFleetOf(t, database, preset)
 	g.exec(documentedTrigger(t))
 	g.consume()
 	poller := g.start()
@@ -85,8 +88,11 @@ func TestNotificationsWakeARelay(t *testing.T) {
 
 // The relay detects the missing trigger when polling finds rows without a notification.
 func TestDroppedNotifyTriggerIsReportedAndFallsBackToPolling(t *testing.T) {
-	t.Parallel()
-	f := newNotifiedFleet(t)
+	runParallelWith(t, bothWaysIfFull, testDroppedNotifyTriggerIsReportedAndFallsBackToPolling)
+}
+
+func testDroppedNotifyTriggerIsReportedAndFallsBackToPolling(t *testing.T, preset settings.Preset) {
+	f := newNotifiedFleet(t, preset)
 	f.consume()
 	r := f.start()
 	r.awaitNotifications(report.OK)
@@ -112,7 +118,7 @@ func (f *fleet) commitUntil(r *relay, want report.Code) {
 
 func TestLostListenConnectionIsReportedAndFallsBackToPolling(t *testing.T) {
 	t.Parallel()
-	f := newNotifiedFleet(t)
+	f := newNotifiedFleet(t, settings.PresetRelayfleet)
 	f.consume()
 	r := f.start()
 	r.awaitNotifications(report.OK)
@@ -130,7 +136,7 @@ func TestLostListenConnectionIsReportedAndFallsBackToPolling(t *testing.T) {
 // A pooler in transaction mode does not forward notifications.
 func TestNotificationsThroughAPoolerAreRefused(t *testing.T) {
 	t.Parallel()
-	f := newNotifiedFleet(t)
+	f := newNotifiedFleet(t, settings.PresetRelayfleet)
 	f.settings.Fleet.UID = "" // Without an operator to report to, the relay exits.
 	f.settings.Database.Pooling = settings.PoolingTransaction
 	r := f.start()

@@ -13,6 +13,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/load"
@@ -21,8 +22,11 @@ import (
 // Four relays publish by key while produce requests fail, relays are killed, frozen and stopped, and FAILED events
 // are replayed. No event may be overtaken by a later one of its key.
 func TestOrderByKeyThatHalts(t *testing.T) {
-	t.Parallel()
-	o := newOrdered(t, settings.Halt)
+	runParallelWith(t, bothWays, testOrderByKeyThatHalts)
+}
+
+func testOrderByKeyThatHalts(t *testing.T, preset settings.Preset) {
+	o := newOrdered(t, preset, settings.Halt)
 	o.begin()
 	o.replay()
 	for range 2 {
@@ -40,8 +44,11 @@ func TestOrderByKeyThatHalts(t *testing.T) {
 
 // The same faults with onFailed: Skip, where later events do overtake FAILED ones.
 func TestOrderByKeyThatSkips(t *testing.T) {
-	t.Parallel()
-	o := newOrdered(t, settings.Skip)
+	runParallelWith(t, bothWaysIfFull, testOrderByKeyThatSkips)
+}
+
+func testOrderByKeyThatSkips(t *testing.T, preset settings.Preset) {
+	o := newOrdered(t, preset, settings.Skip)
 	o.begin()
 	for range 2 {
 		o.terminate(0)
@@ -71,14 +78,18 @@ type ordered struct {
 	relayFaults map[string]int
 }
 
-func newOrdered(t *testing.T, onFailed settings.OnFailed) *ordered {
+func newOrdered(t *testing.T, preset settings.Preset, onFailed settings.OnFailed) *ordered {
 	t.Helper()
-	o := &ordered{fleet: newFleet(t), halt: onFailed == settings.Halt, relayFaults: map[string]int{}, stopReplay: func() {}}
+	o := &ordered{fleet: newFleetOf(t, database, preset), halt: onFailed == settings.Halt, relayFaults: map[string]int{}, stopReplay: func() {}}
 	o.settings.Ordering = settings.Ordering{Mode: settings.OrderKey, OnFailed: onFailed}
 	o.settings.BatchSize = 40
 	o.settings.Retry = settings.Retry{MaxAttempts: 1000, BackoffSeconds: 1, MaxBackoffSeconds: 2}
-	for _, index := range rows.OrderIndexes(o.tables.Outbox(), settings.PresetRelayfleet.Mapping(), sqlstore.Order{ByKey: true, Halt: o.halt}) {
-		o.exec(index.Create)
+	if o.tables.ByShard() {
+		require.NoError(t, o.tables.Watch(t.Context()))
+	} else {
+		for _, index := range rows.OrderIndexes(o.tables.Outbox(), settings.PresetRelayfleet.Mapping(), sqlstore.Order{ByKey: true, Halt: o.halt}) {
+			o.exec(index.Create)
+		}
 	}
 	for range 4 {
 		o.proxies = append(o.proxies, newFaultProxy(t, broker.Addresses()[0], &o.sends))
@@ -97,9 +108,11 @@ func (o *ordered) begin() {
 		r.awaitRunning()
 	}
 	o.consume()
-	o.stop = o.produceWith(load.Plan{
-		Keys: 100, Hot: 0.3, Delayed: 0.05, MaxDelay: time.Second, EventsPerTransaction: 3, Writers: 3, RollBack: 0.1,
-	}, 300)
+	plan := load.Plan{Keys: 100, Hot: 0.3, EventsPerTransaction: 3, Writers: 3, RollBack: 0.1}
+	if !o.tables.ByShard() {
+		plan.Delayed, plan.MaxDelay = 0.05, time.Second
+	}
+	o.stop = o.produceWith(plan, 300)
 	o.endFault = o.faults.Begin("produce requests fail", "all")
 	o.sends.set(faultRates{requestLost: 2, responseLost: 2, refused: 3, rejected: 2})
 }
@@ -122,7 +135,7 @@ func (o *ordered) end() {
 func (o *ordered) requireDelivered() load.Verdict {
 	o.t.Helper()
 	if o.halt {
-		o.becomesTrue("SELECT NOT EXISTS (SELECT 1 FROM outbox WHERE status <> 'SENT')", soon)
+		o.becomesTrue("SELECT NOT EXISTS (SELECT 1 FROM "+o.tables.WithStatus()+" AS o WHERE status <> 'SENT')", soon)
 		o.stopReplay()
 	}
 	checker := o.checker()
@@ -141,10 +154,13 @@ func (o *ordered) checker() load.Checker {
 // requireFaults asserts that every kind of produce failure occurred.
 func (o *ordered) requireFaults() {
 	o.t.Helper()
-	o.t.Logf("produce requests: %v; relays: %v; repaired: %d; tried again: %d; claimed again: %d", o.sends.counts, o.relayFaults,
-		o.replayed, o.count("attempts > 1"), o.count("generation > 1"))
+	o.t.Logf("produce requests: %v; relays: %v; repaired: %d", o.sends.counts, o.relayFaults, o.replayed)
 	for _, f := range []produceFault{requestLost, responseLost, refused, rejected} {
 		require.Positive(o.t, o.sends.count(f), "%s", f)
+	}
+	if o.tables.ByShard() { // The rows are deleted, but each batch of retries leaves a record.
+		require.True(o.t, o.becomesTrue("SELECT EXISTS (SELECT FROM relayfleet_crashes WHERE retries)", 0))
+		return
 	}
 	require.Positive(o.t, o.count("attempts > 1"))
 }
@@ -177,6 +193,20 @@ func (o *ordered) freeze(i int) {
 	require.NoError(o.t, o.relays[i].Freeze(o.t.Context()))
 	endFault := o.faults.Begin("freeze", o.relays[i].Name)
 	release()
+	o.awaitTakeover(o.relays[i])
+	require.NoError(o.t, o.relays[i].Thaw())
+	endFault()
+	o.relayFaults["frozen"]++
+}
+
+func (o *ordered) awaitTakeover(frozen *relay) {
+	o.t.Helper()
+	if o.tables.ByShard() {
+		require.Positive(o.t, frozen.ownedShards())
+		frozen.awaitShards(0)
+		time.Sleep(time.Second) // The other relays take its shards and publish later events.
+		return
+	}
 	var held []string
 	require.NoError(o.t, o.owner.QueryRow(o.t.Context(),
 		"SELECT array_agg(claim_token::text) FROM outbox WHERE status = 'INPROGRESS'").Scan(&held))
@@ -184,9 +214,20 @@ func (o *ordered) freeze(i int) {
 	require.Eventually(o.t, func() bool {
 		return o.count("status = 'INPROGRESS' AND claim_token = ANY ($1::text[]::uuid[])", held) == 0
 	}, soon, often)
-	require.NoError(o.t, o.relays[i].Thaw())
-	endFault()
-	o.relayFaults["frozen"]++
+}
+
+// openTable returns the part of the preset's store that replays.
+func (o *ordered) openTable(db *outbox.DB) *sqlstore.Table {
+	o.t.Helper()
+	config := sqlstore.Config{Table: o.tables.Outbox(), Mapping: o.tables.Preset().Mapping(), Lease: o.lease}
+	if o.tables.ByShard() {
+		store, err := shards.New(db, shards.Config(config))
+		require.NoError(o.t, err)
+		return store.Table
+	}
+	store, err := rows.New(db, rows.Config(config))
+	require.NoError(o.t, err)
+	return store.Table
 }
 
 // replay replays FAILED events in the background until stopReplay is called.
@@ -194,8 +235,7 @@ func (o *ordered) replay() {
 	o.t.Helper()
 	db, err := outbox.Open(outbox.Config{Database: settings.Database{URIFile: filepath.Join(o.dir, "uri"), TLS: settings.TLS{CAFile: filepath.Join(o.dir, "ca.crt")}}})
 	require.NoError(o.t, err)
-	store, err := rows.New(db, rows.Config{Table: o.tables.Outbox(), Mapping: settings.PresetRelayfleet.Mapping(), Lease: o.lease})
-	require.NoError(o.t, err)
+	store := o.openTable(db)
 	ended := make(chan struct{})
 	var ending sync.WaitGroup
 	ending.Go(func() {
@@ -213,8 +253,8 @@ func (o *ordered) replay() {
 	o.t.Cleanup(o.stopReplay)
 }
 
-func (o *ordered) replayFailed(store *rows.Store) {
-	found, err := o.owner.Query(context.Background(), "SELECT id::text, '', now() FROM outbox WHERE status = 'FAILED'")
+func (o *ordered) replayFailed(store *sqlstore.Table) {
+	found, err := o.owner.Query(context.Background(), "SELECT id::text, '', now() FROM "+o.tables.WithStatus()+" AS o WHERE status = 'FAILED'")
 	if err != nil {
 		return // The final check finds any rows that stay FAILED.
 	}

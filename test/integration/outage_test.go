@@ -8,12 +8,17 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // Tests that stop a shared server must not call t.Parallel.
 
 func TestBrokerOutageCostsNoAttempt(t *testing.T) {
-	f := newFleet(t)
+	runWith(t, bothWaysIfFull, testBrokerOutageCostsNoAttempt)
+}
+
+func testBrokerOutageCostsNoAttempt(t *testing.T, preset settings.Preset) {
+	f := newFleetOf(t, database, preset).keepingRows()
 	f.consume()
 	r := f.start()
 	r.awaitRunning()
@@ -25,18 +30,28 @@ func TestBrokerOutageCostsNoAttempt(t *testing.T) {
 	r.await("the broker's absence", func(c report.Report) bool {
 		return c.State == report.Waiting && c.Broker.Code == report.Unreachable && c.Database.Code == report.OK
 	})
-	f.awaitClaimsStopped()
+	if f.tables.ByShard() {
+		r.awaitShards(0)
+	} else {
+		f.awaitClaimsStopped()
+	}
 	require.NoError(t, broker.StartBroker(t.Context(), 0))
 	r.awaitRunning()
 	endFault()
 	stop()
 	f.requireDelivered()
-	require.Positive(t, f.count("generation > 1"), "some events were claimed during the outage")
-	require.Zero(t, f.count("attempts > 1"), "an outage costs no attempt")
+	if !f.tables.ByShard() {
+		require.Positive(t, f.count("generation > 1"), "some events were claimed during the outage")
+	}
+	f.requireAttemptsAtMost(1)
 }
 
 func TestDatabaseCrashCostsNoAttempt(t *testing.T) {
-	f := newFleet(t)
+	runWith(t, bothWays, testDatabaseCrashCostsNoAttempt)
+}
+
+func testDatabaseCrashCostsNoAttempt(t *testing.T, preset settings.Preset) {
+	f := newFleetOf(t, database, preset).keepingRows()
 	f.consume()
 	r := f.start()
 	r.awaitRunning()
@@ -53,7 +68,7 @@ func TestDatabaseCrashCostsNoAttempt(t *testing.T) {
 	endFault()
 	stop()
 	f.requireDelivered()
-	require.Zero(t, f.count("attempts > 1"), "an outage costs no attempt")
+	f.requireAttemptsAtMost(1)
 }
 
 // While sends hang, the relay holds claims and no transaction.

@@ -56,8 +56,11 @@ func (f *fleet) requireHandoverAfter(end time.Time) {
 }
 
 func TestSecondFleetWaitsUntilFirstIsGone(t *testing.T) {
-	t.Parallel()
-	f := newFleet(t)
+	runParallelWith(t, bothWays, testSecondFleetWaitsUntilFirstIsGone)
+}
+
+func testSecondFleetWaitsUntilFirstIsGone(t *testing.T, preset settings.Preset) {
+	f := newFleetOf(t, database, preset)
 	f.consume()
 	first := f.start()
 	first.awaitRunning()

@@ -50,8 +50,11 @@ func TestPoisonEventThatCrashesRelaysFailsAlone(t *testing.T) {
 
 // The broker drops every connection that carries the record.
 func TestNeverAcknowledgedRecordFailsAlone(t *testing.T) {
-	t.Parallel()
-	f := newFleet(t)
+	runParallelWith(t, bothWays, testNeverAcknowledgedRecordFailsAlone)
+}
+
+func testNeverAcknowledgedRecordFailsAlone(t *testing.T, preset settings.Preset) {
+	f := newFleetOf(t, database, preset).keepingRows()
 	f.produce(1000)
 	poison := f.addPoison()
 	f.produce(1000)

@@ -25,7 +25,9 @@ func (f *fleet) start() *relay {
 	f.t.Helper()
 	f.relays++
 	name := f.name + "-" + strconv.Itoa(f.relays)
-	started, err := relays.Start(relays.Options{Binary: f.binary, Dir: f.dir, Name: name, Settings: f.settings, MemoryLimit: f.memory})
+	started, err := relays.Start(relays.Options{
+		Binary: f.binary, Dir: f.dir, Name: name, Settings: f.settings, MemoryLimit: f.memory, MetricsAddress: f.metricsAddress,
+	})
 	require.NoError(f.t, err)
 	r := &relay{started, f}
 	f.faults.Listen(name, r.Output)

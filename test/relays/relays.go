@@ -50,6 +50,8 @@ type Options struct {
 	Grace time.Duration
 	// MemoryLimit is a container limit in bytes, or 0. It only sets GOMEMLIMIT, as the operator does.
 	MemoryLimit int64
+	// MetricsAddress is where the relay serves metrics; unset: nowhere.
+	MetricsAddress string
 }
 
 // memoryTargetPercent matches the value in controllers/resources.
@@ -88,7 +90,7 @@ func Start(o Options) (*Relay, error) {
 		Name: o.Name, address: net.JoinHostPort(service.Loopback, strconv.Itoa(port)),
 		output: filepath.Join(o.Dir, o.Name+".log"), ended: make(chan struct{}),
 	}
-	args := []string{"relay", "--config", config, "--listen", r.address, "--metrics-listen="}
+	args := []string{"relay", "--config", config, "--listen", r.address, "--metrics-listen=" + o.MetricsAddress}
 	if o.Grace > 0 {
 		args = append(args, "--grace", o.Grace.String())
 	}

@@ -1,0 +1,66 @@
+package integration
+
+import (
+	"testing"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/effort"
+	"github.com/relayfleet/relayfleet/test/load"
+)
+
+var (
+	// bothWays has a preset with claims in rows and one with claims by shard.
+	bothWays = []settings.Preset{settings.PresetRelayfleet, settings.PresetQueue}
+	// bothWaysIfFull is for expensive tests.
+	bothWaysIfFull = effort.Pick(bothWays[:1], bothWays)
+)
+
+func runWith(t *testing.T, presets []settings.Preset, test func(*testing.T, settings.Preset)) {
+	t.Helper()
+	for _, preset := range presets {
+		t.Run(string(preset), func(t *testing.T) { test(t, preset) })
+	}
+}
+
+func runParallelWith(t *testing.T, presets []settings.Preset, test func(*testing.T, settings.Preset)) {
+	t.Helper()
+	t.Parallel()
+	runWith(t, presets, func(t *testing.T, preset settings.Preset) {
+		t.Helper()
+		t.Parallel()
+		test(t, preset)
+	})
+}
+
+func newTables(pool *pgxpool.Pool, preset settings.Preset) load.Tables {
+	table := outbox.Table{Schema: "public", Name: "outbox"}
+	if preset == settings.PresetQueue {
+		return load.NewQueueTables(pool, table)
+	}
+	return load.NewTables(pool, table)
+}
+
+func newQueueFleet(t *testing.T) *fleet {
+	t.Helper()
+	return newFleetOf(t, database, settings.PresetQueue)
+}
+
+// keepingRows lets a test count SENT rows and their attempts in a Queue table too.
+func (f *fleet) keepingRows() *fleet {
+	f.settings.Retention.Policy = settings.RetentionKeep
+	return f
+}
+
+// requireAttemptsAtMost allows none by shard, where only a refusal counts as an attempt. It needs keepingRows.
+func (f *fleet) requireAttemptsAtMost(claims int) {
+	f.t.Helper()
+	if f.tables.ByShard() {
+		claims = 0
+	}
+	require.Positive(f.t, f.count("status = 'SENT'"))
+	require.Zero(f.t, f.count("attempts > $1", claims), "an outage costs no attempt")
+}

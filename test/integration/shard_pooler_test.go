@@ -1,0 +1,56 @@
+package integration
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/hack/database/pgbouncer"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/relay/report"
+)
+
+func (f *fleet) connectThroughPooler(mode string) {
+	f.t.Helper()
+	databaseMu.Lock()
+	defer databaseMu.Unlock()
+	pooler := pgbouncer.StartForTest(f.t, database, pgbouncer.Options{Roles: []string{f.role}, Mode: mode})
+	f.write("uri", pooler.URI(f.name, f.role))
+}
+
+// The pooler keeps the server session of a killed relay, so only its reset frees the shards.
+func TestShardsBehindSessionPooler(t *testing.T) {
+	t.Parallel()
+	f := newQueueFleet(t)
+	f.setLease(longLease)
+	f.connectThroughPooler("session")
+	f.consume()
+	first, second := f.start(), f.start()
+	awaitEvenShares(first, second)
+	f.produce(300)
+	f.requireDelivered()
+	first.kill()
+	second.awaitShards(shards.Count)
+	f.produce(300)
+	require.Empty(t, f.requireDelivered().Duplicates)
+}
+
+func TestShardsBehindTransactionPoolerNameTheCause(t *testing.T) {
+	t.Parallel()
+	f := newQueueFleet(t)
+	f.connectThroughPooler("transaction")
+	f.produce(100)
+	r := f.start()
+	r.await("the pooler", func(c report.Report) bool {
+		return c.State == report.Waiting && c.Database.Code == report.PoolingMismatch
+	})
+	r.awaitLog("a pooler in transaction mode")
+	require.Contains(t, r.log(), "session mode", "the advice must fit claims by shard")
+	require.Zero(t, r.ownedShards())
+	require.EqualValues(t, 100, f.count("status = 'READY'"))
+
+	f.write("uri", f.uri())
+	f.consume()
+	r.awaitRunning()
+	require.Empty(t, f.requireDelivered().Duplicates)
+}
