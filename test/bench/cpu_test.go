@@ -43,7 +43,7 @@ func TestExitedProcessHasNoWarmUpTime(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, earlier.End(t.Context(), syscall.SIGKILL, time.Minute))
 	require.Eventually(t, func() bool { _, err := processTime(earlier.PID); return err != nil }, time.Minute, time.Millisecond)
-	used, err := timeBeforeStart(earlier)
+	used, err := timeIfRunning(earlier)
 	require.NoError(t, err)
 	require.Zero(t, used)
 }

@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"time"
+
+	"github.com/relayfleet/relayfleet/hack/service"
 )
 
 // drain starts the contenders and measures until that many events follow the warm ones on the topic. It watches only the
@@ -47,16 +49,22 @@ func (t *topic) measureRate(ctx context.Context, warm, events int) (published in
 func usedWith[C contender](s *services, group ...C) (usage, error) {
 	return s.used(func() (total time.Duration, _ error) {
 		for _, c := range group {
-			if p := c.process(); p.Alive() {
-				used, err := processTime(p.PID)
-				if err != nil {
-					return 0, err
-				}
-				total += used
+			used, err := timeIfRunning(c.process())
+			if err != nil {
+				return 0, err
 			}
+			total += used
 		}
 		return total, nil
 	})
+}
+
+// timeIfRunning is the processor time of a contender; 0 for one that has no process yet.
+func timeIfRunning(p service.Process) (time.Duration, error) {
+	if !p.Alive() {
+		return 0, nil
+	}
+	return processTime(p.PID)
 }
 
 // peakMB is the most memory that any one of the contenders has had.
