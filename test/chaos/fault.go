@@ -3,7 +3,6 @@ package chaos
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"slices"
 
@@ -15,14 +14,16 @@ type Fault struct {
 	Name string
 	// Expensive gives the reason to leave this fault to `make verify` and the soak. If it is empty, `make test` runs it too.
 	Expensive string
-	// Inject breaks something, waits for an effect on the relays, and repairs it. hits counts observed effects, not attempts.
-	// Random choices must come from r, so that a seed repeats them.
-	Inject func(ctx context.Context, s *System, r *rand.Rand) (hits int, err error)
+	Inject    Injector
 	// NoRandomKills disables Plan.KillProbability, for faults that track individual relay processes.
 	NoRandomKills bool
 	// IsControl marks the control, which explains no duplicate.
 	IsControl bool
 }
+
+// Injector breaks something, waits for an effect on the relays of both ways of claiming, and repairs it. Hits are observed
+// effects, not attempts. Random choices must come from r, so that a seed repeats them.
+type Injector func(ctx context.Context, s *System, r *rand.Rand) (Hits, error)
 
 // Why a fault is expensive.
 const (
@@ -37,18 +38,14 @@ const (
 var control = Fault{Name: "nothing at all (the control)", Inject: doNothing, NoRandomKills: true, IsControl: true}
 
 // doNothing lasts four leases, to outlast the after-effects of the previous fault.
-func doNothing(ctx context.Context, s *System, _ *rand.Rand) (published int, err error) {
+func doNothing(ctx context.Context, s *System, _ *rand.Rand) (Hits, error) {
 	if err := service.Sleep(ctx, 4*s.Lease); err != nil {
-		return 0, err
+		return Hits{}, err
 	}
-	for _, fleet := range s.Fleets {
-		recent, err := fleet.Count(ctx, s, fmt.Sprintf("status = 'SENT' AND sent_at > now() - interval '%d s'", int(s.Lease.Seconds())))
-		if err != nil {
-			return 0, err
-		}
-		published += int(recent)
-	}
-	return published, nil
+	return s.countPerFleet(func(fleet *Fleet) (published int, err error) {
+		err = s.Owner.QueryRow(ctx, "SELECT count(*) FROM "+fleet.Name+".receipts WHERE received_at > now() - $1::interval", s.Lease).Scan(&published)
+		return published, err
+	})
 }
 
 // Faults returns every fault.
@@ -57,10 +54,10 @@ func Faults() []Fault {
 }
 
 // withRepair always calls repair after inject. If either fails, no hit counts.
-func withRepair(inject func() (int, error), repair func() error) (hits int, err error) {
-	hits, err = inject()
+func withRepair[T int | Hits](inject func() (T, error), repair func() error) (none T, err error) {
+	hits, err := inject()
 	if err := errors.Join(err, repair()); err != nil {
-		return 0, err
+		return none, err
 	}
 	return hits, nil
 }

@@ -17,7 +17,7 @@ func brokerFaults() []Fault {
 		{Name: "broker killed", Expensive: restartsBrokers, Inject: killBroker},
 		{Name: "broker restarted", Expensive: restartsBrokers, Inject: restartBroker},
 		{Name: "broker frozen", Expensive: waitsForKafka, Inject: freezeBroker},
-		{Name: "leaders moved", Inject: moveLeaders},
+		{Name: "leaders moved", Inject: onFleets(moveLeaders)},
 		{Name: "all brokers killed", Inject: loseBrokers(0)},
 		{Name: "all brokers away for one to two minutes", Expensive: restartsBrokers, Inject: loseBrokers(time.Minute)},
 	}
@@ -25,47 +25,47 @@ func brokerFaults() []Fault {
 
 // killBroker kills the leader of a partition and starts it again when all relays
 // publish without it.
-func killBroker(ctx context.Context, s *System, r *rand.Rand) (int, error) {
+func killBroker(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
 	return s.withoutLeader(ctx, r, s.Brokers.KillBroker, s.Brokers.StartBroker)
 }
 
 // restartBroker shuts down gracefully: the broker hands its partitions over first.
-func restartBroker(ctx context.Context, s *System, r *rand.Rand) (int, error) {
+func restartBroker(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
 	return s.withoutLeader(ctx, r, s.Brokers.StopBroker, s.Brokers.StartBroker)
 }
 
 // freezeBroker sends SIGSTOP to a leader: its connections stay open without responses.
-func freezeBroker(ctx context.Context, s *System, r *rand.Rand) (int, error) {
+func freezeBroker(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
 	return s.withoutLeader(ctx, r,
 		s.Brokers.PauseBroker,
 		func(_ context.Context, broker int) error { return s.Brokers.ResumeBroker(broker) })
 }
 
-// withoutLeader removes a leader until its partitions have new leaders and both fleets publish. It counts those
+// withoutLeader removes a leader until its partitions have new leaders and all fleets publish. It counts those
 // partitions.
-func (s *System) withoutLeader(ctx context.Context, r *rand.Rand, takeAway, bringBack func(context.Context, int) error) (int, error) {
+func (s *System) withoutLeader(ctx context.Context, r *rand.Rand, takeAway, bringBack func(context.Context, int) error) (Hits, error) {
 	if err := s.awaitInSync(ctx); err != nil {
-		return 0, err
+		return Hits{}, err
 	}
 	partitions, err := s.Brokers.Admin().DescribeTopic(pick(r, s.Fleets).Name)
 	if err != nil {
-		return 0, err
+		return Hits{}, err
 	}
 	leader := pick(r, partitions).Leader
 	broker := int(leader) - 1
-	led, err := s.partitionsLedBy(s.Brokers.Admin(), leader)
+	led, err := s.awaitLeading(ctx, broker)
 	if err != nil {
-		return 0, err
+		return Hits{}, err
 	}
 	if err := takeAway(ctx, broker); err != nil {
-		return 0, err
+		return Hits{}, err
 	}
 	others := s.Brokers.Admin()
 	others.Addresses = slices.Delete(others.Addresses, broker, broker+1)
-	return withRepair(func() (int, error) {
-		err := waitFor(ctx, "other leaders", func() bool { still, err := s.partitionsLedBy(others, leader); return err == nil && still == 0 })
+	return withRepair(func() (Hits, error) {
+		err := waitFor(ctx, "other leaders", func() bool { still, err := s.partitionsLedBy(others, leader); return err == nil && still == Hits{} })
 		if err != nil {
-			return 0, err
+			return Hits{}, err
 		}
 		return led, s.awaitProgress(ctx)
 	}, func() error { return bringBack(ctx, broker) })
@@ -84,15 +84,24 @@ func (s *System) awaitInSync(ctx context.Context) error {
 	})
 }
 
-func (s *System) partitionsLedBy(cluster admin.Cluster, leader int32) (count int, err error) {
+// awaitLeading waits until a broker leads partitions of both ways of claiming, which takes seconds after its restart.
+func (s *System) awaitLeading(ctx context.Context, broker int) (led Hits, err error) {
+	err = waitFor(ctx, "a broker to lead partitions again", func() bool {
+		led, err = s.partitionsLedBy(s.Brokers.Admin(), int32(broker+1))
+		return err == nil && led.inBothWays()
+	})
+	return led, err
+}
+
+func (s *System) partitionsLedBy(cluster admin.Cluster, leader int32) (count Hits, err error) {
 	for _, fleet := range s.Fleets {
 		partitions, err := cluster.DescribeTopic(fleet.Name)
 		if err != nil {
-			return 0, err
+			return Hits{}, err
 		}
 		for _, partition := range partitions {
 			if partition.Leader == leader {
-				count++
+				count[fleet.Way]++
 			}
 		}
 	}
@@ -101,8 +110,7 @@ func (s *System) partitionsLedBy(cluster admin.Cluster, leader int32) (count int
 
 // moveLeaders gives each partition of a topic another leader, and counts those that
 // have it.
-func moveLeaders(ctx context.Context, s *System, r *rand.Rand) (moved int, err error) {
-	fleet := pick(r, s.Fleets)
+func moveLeaders(ctx context.Context, s *System, fleet *Fleet, _ *rand.Rand) (moved int, err error) {
 	before, err := s.Brokers.Admin().DescribeTopic(fleet.Name)
 	if err != nil {
 		return 0, err
@@ -130,17 +138,17 @@ func moveLeaders(ctx context.Context, s *System, r *rand.Rand) (moved int, err e
 }
 
 // loseBrokers kills all brokers. Once every relay has noticed, they stay down for one to two times downtime.
-func loseBrokers(downtime time.Duration) func(context.Context, *System, *rand.Rand) (int, error) {
-	return func(ctx context.Context, s *System, r *rand.Rand) (int, error) {
-		return withRepair(func() (int, error) {
+func loseBrokers(downtime time.Duration) Injector {
+	return func(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
+		return withRepair(func() (Hits, error) {
 			for broker := range Brokers {
 				if err := s.Brokers.KillBroker(ctx, broker); err != nil {
-					return 0, err
+					return Hits{}, err
 				}
 			}
 			hits, err := awaitAffected(ctx, s.Pods(), "unreachable brokers", func(c report.Report) bool { return c.Broker.Code != report.OK })
 			if err != nil {
-				return 0, err
+				return Hits{}, err
 			}
 			return hits, service.Sleep(ctx, time.Duration((1+r.Float64())*float64(downtime)))
 		}, func() error {

@@ -22,30 +22,30 @@ const minBacklog = 20
 
 // stepDatabaseClock steps the clock forward, which expires leases, and back, which postpones due rows. It counts both
 // kinds of row.
-func stepDatabaseClock(ctx context.Context, s *System, r *rand.Rand) (hits int, err error) {
+func stepDatabaseClock(ctx context.Context, s *System, r *rand.Rand) (hits Hits, err error) {
 	clock, err := postgres.NewClock()
 	if err != nil {
-		return 0, err
+		return Hits{}, err
 	}
 	defer func() { err = errors.Join(err, clock.Remove()) }()
 	if err := s.restartWith(ctx, clock.Environment()); err != nil {
-		return 0, err
+		return Hits{}, err
 	}
 	held, forwardErr := s.stepForward(ctx, r, clock, s.Lease+time.Duration(1+r.IntN(10))*time.Second)
 	waiting, backErr := s.stepBack(ctx)
-	return held + waiting, errors.Join(forwardErr, backErr)
+	return held.plus(waiting), errors.Join(forwardErr, backErr)
 }
 
-// stepBack restarts the server on the real clock and counts the rows that are no longer due.
-func (s *System) stepBack(ctx context.Context) (waiting int, err error) {
+// stepBack restarts the server on the real clock and counts the rows whose times are now in the future.
+func (s *System) stepBack(ctx context.Context) (waiting Hits, err error) {
 	var links []*testnet.Proxy
 	for _, site := range s.Sites {
 		links = append(links, site.Database)
 	}
-	return withDisruption(links, (*testnet.Proxy).Cut, func() (int, error) {
+	return withDisruption(links, (*testnet.Proxy).Cut, func() (Hits, error) {
 		waitErr := s.awaitBacklog(ctx)
 		if err := errors.Join(waitErr, s.restartWith(ctx, nil)); err != nil {
-			return 0, err
+			return Hits{}, err
 		}
 		return s.notDueYet(ctx)
 	})
@@ -64,32 +64,30 @@ func (s *System) awaitBacklog(ctx context.Context) error {
 	return nil
 }
 
-// stepForward expires the leases of a frozen relay and counts its rows.
-func (s *System) stepForward(ctx context.Context, r *rand.Rand, clock *postgres.Clock, step time.Duration) (held int, err error) {
-	pod := pick(r, s.Pods())
-	if err := pod.AwaitRunning(ctx); err != nil {
-		return 0, err
+// stepForward steps past the leases of a frozen relay of each Way and counts their rows.
+func (s *System) stepForward(ctx context.Context, r *rand.Rand, clock *postgres.Clock, step time.Duration) (Hits, error) {
+	pods, delivered := s.pickPods(r), r.IntN(2) == 0
+	if err := s.AwaitRunning(ctx); err != nil {
+		return Hits{}, err
 	}
-	if held, err = s.freezeWithClaims(ctx, pod, r.IntN(2) == 0); err != nil {
-		return 0, err
-	}
-	return withRepair(func() (int, error) {
-		if err := clock.Step(step); err != nil {
-			return 0, err
+	return withRepair(func() (Hits, error) {
+		held, err := sideBySide(func(way Way) (int, error) { return s.freezeWithClaims(ctx, pods[way], delivered) })
+		if err != nil {
+			return Hits{}, err
 		}
-		return held, waitFor(ctx, "other relays to reclaim the rows of "+pod.Name, func() bool {
-			still, err := s.claimedRows(ctx, pod)
-			return err == nil && still == 0
-		})
-	}, pod.Relay().Thaw)
+		if err := clock.Step(step); err != nil {
+			return Hits{}, err
+		}
+		return held, errors.Join(s.awaitTakeover(ctx, pods[InRows]), s.awaitTakeover(ctx, pods[ByShard]))
+	}, func() error { return errors.Join(pods[InRows].Relay().Thaw(), pods[ByShard].Relay().Thaw()) })
 }
 
-func (s *System) notDueYet(ctx context.Context) (total int, err error) {
+func (s *System) notDueYet(ctx context.Context) (total Hits, err error) {
 	for _, fleet := range s.Fleets {
 		err := waitFor(ctx, "the database to answer", func() bool {
-			waiting, err := fleet.Count(ctx, s, "status = 'READY' AND next_attempt_at > clock_timestamp()")
+			waiting, err := fleet.Count(ctx, s, "status = 'READY' AND COALESCE(next_attempt_at, created_at) > clock_timestamp()")
 			if err == nil {
-				total += int(waiting)
+				total[fleet.Way] += int(waiting)
 			}
 			return err == nil
 		})

@@ -27,43 +27,46 @@ func connectionFaults() []Fault {
 	}
 }
 
-func restartDatabase(ctx context.Context, s *System, _ *rand.Rand) (int, error) {
-	sessions, err := s.sessions(ctx)
+func restartDatabase(ctx context.Context, s *System, _ *rand.Rand) (Hits, error) {
+	sessions, err := s.sessions(ctx, "true")
 	if err != nil {
-		return 0, err
+		return Hits{}, err
 	}
 	return sessions, s.Database.Restart(ctx)
 }
 
-func crashDatabase(ctx context.Context, s *System, _ *rand.Rand) (int, error) {
-	sessions, err := s.sessions(ctx)
+func crashDatabase(ctx context.Context, s *System, _ *rand.Rand) (Hits, error) {
+	sessions, err := s.sessions(ctx, "true")
 	if err != nil {
-		return 0, err
+		return Hits{}, err
 	}
 	if err := s.Database.StopImmediate(ctx); err != nil {
-		return 0, err
+		return Hits{}, err
 	}
 	return sessions, s.Database.Resume(ctx)
 }
 
 const fromRelaySessions = " FROM pg_stat_activity WHERE application_name LIKE 'relayfleet %'"
 
-// sessions counts the relays' connections.
-func (s *System) sessions(ctx context.Context) (n int, err error) {
-	if err := s.Owner.QueryRow(ctx, "SELECT count(*)"+fromRelaySessions).Scan(&n); err != nil {
-		return 0, fmt.Errorf("count the relays' sessions: %w", err)
-	}
-	return n, nil
+// sessions counts the relays' connections that meet a condition.
+func (s *System) sessions(ctx context.Context, condition string) (Hits, error) {
+	return s.countPerFleet(func(fleet *Fleet) (n int, err error) {
+		err = s.Owner.QueryRow(ctx, "SELECT count(*) FILTER (WHERE "+condition+")"+fromRelaySessions+" AND usename = $1", fleet.Name).Scan(&n)
+		if err != nil {
+			return 0, fmt.Errorf("count the relays' sessions: %w", err)
+		}
+		return n, nil
+	})
 }
 
 // endSessions terminates all sessions of the relays several times.
-func endSessions(ctx context.Context, s *System, r *rand.Rand) (hits int, err error) {
+func endSessions(ctx context.Context, s *System, r *rand.Rand) (hits Hits, err error) {
 	for range 3 + r.IntN(5) {
-		var ended int
-		if err := s.Owner.QueryRow(ctx, "SELECT count(*) FILTER (WHERE pg_terminate_backend(pid))"+fromRelaySessions).Scan(&ended); err != nil {
+		ended, err := s.sessions(ctx, "pg_terminate_backend(pid)")
+		if err != nil {
 			return hits, fmt.Errorf("end the relays' sessions: %w", err)
 		}
-		hits += ended
+		hits = hits.plus(ended)
 		if err := pick(r, s.Fleets).AwaitProgress(ctx, s); err != nil {
 			return hits, err
 		}
@@ -74,10 +77,10 @@ func endSessions(ctx context.Context, s *System, r *rand.Rand) (hits int, err er
 const otherRole = "other_client"
 
 // exhaustConnections fills every connection slot from another role, until each relay reports the failure.
-func exhaustConnections(ctx context.Context, s *System, _ *rand.Rand) (hits int, err error) {
+func exhaustConnections(ctx context.Context, s *System, _ *rand.Rand) (hits Hits, err error) {
 	log := s.logFromHere()
 	if err := s.Database.CreateRole(ctx, otherRole); err != nil {
-		return 0, err
+		return Hits{}, err
 	}
 	occupying, release := context.WithCancel(ctx)
 	var clients sync.WaitGroup
@@ -93,12 +96,12 @@ func exhaustConnections(ctx context.Context, s *System, _ *rand.Rand) (hits int,
 			return err == nil && reportErr == nil && (answer.Database.Code != report.OK || answer.Table.Code != report.OK)
 		})
 		if err != nil {
-			return 0, err
+			return Hits{}, err
 		}
 	}
 	err = waitFor(ctx, "relays that get no connection", func() bool {
-		hits = log.refusedInAllFleets(s, "connection slots are reserved") + log.refusedInAllFleets(s, "too many clients")
-		return hits >= len(s.Pods())
+		hits = log.refusedInAllFleets(s, "connection slots are reserved").plus(log.refusedInAllFleets(s, "too many clients"))
+		return hits[InRows] >= len(podsOf(s.fleetsOf(InRows))) && hits[ByShard] >= len(podsOf(s.fleetsOf(ByShard)))
 	})
 	return hits, err
 }

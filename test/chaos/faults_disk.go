@@ -23,26 +23,39 @@ func diskFaults() []Fault {
 		return nil
 	}
 	return []Fault{
-		{Name: "disk of the database full", Expensive: needsAnotherServer, Inject: fillDisk},
+		{Name: "disk of the database full", Expensive: needsAnotherServer, Inject: onFleets(fillDisk)},
 		{Name: "disk of the database's log full", Expensive: needsAnotherServer, Inject: fillWALDisk},
 	}
 }
 
-// fillDisk puts an index of the outbox on a small disk and fills it, so that inserts and updates fail.
-func fillDisk(ctx context.Context, s *System, r *rand.Rand) (int, error) {
-	fleet := pick(r, s.Fleets)
+// fillDisk fills a small disk that the relays' writes to the outbox need.
+func fillDisk(ctx context.Context, s *System, fleet *Fleet, _ *rand.Rand) (int, error) {
 	small, err := mountDisk("64m")
 	if err != nil {
 		return 0, err
 	}
 	return withRepair(func() (int, error) { return s.exhaustTablespace(ctx, fleet, small) }, func() error {
-		return errors.Join(small.free(), s.execute(ctx, "DROP INDEX IF EXISTS "+fleet.Name+".small", "DROP TABLESPACE IF EXISTS small"), small.remove())
+		_, drop := fleet.tablespaceUse()
+		return errors.Join(small.free(), s.execute(ctx, drop, "DROP TABLESPACE IF EXISTS "+fleet.Name), small.remove())
 	})
 }
 
+// tablespaceUse puts an index into the fleet's tablespace. A delete needs no space, so with claims by shard a trigger
+// archives the rows there.
+func (f *Fleet) tablespaceUse() (create, drop string) {
+	if f.Way == InRows {
+		return fmt.Sprintf("CREATE INDEX small ON %[1]s.outbox (id, generation) TABLESPACE %[1]s", f.Name), "DROP INDEX IF EXISTS " + f.Name + ".small"
+	}
+	create = fmt.Sprintf(`CREATE TABLE %[1]s.archive (payload bytea) TABLESPACE %[1]s;
+		CREATE FUNCTION %[1]s.archive() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS
+			$$ BEGIN INSERT INTO %[1]s.archive VALUES (OLD.payload); RETURN NULL; END $$;
+		CREATE TRIGGER archive AFTER DELETE ON %[1]s.outbox FOR EACH ROW EXECUTE FUNCTION %[1]s.archive()`, f.Name)
+	return create, fmt.Sprintf("DROP FUNCTION IF EXISTS %[1]s.archive CASCADE; DROP TABLE IF EXISTS %[1]s.archive", f.Name)
+}
+
 func (s *System) exhaustTablespace(ctx context.Context, fleet *Fleet, small *disk) (hits int, err error) {
-	err = s.execute(ctx, "CREATE TABLESPACE small LOCATION '"+small.dir+"'",
-		"CREATE INDEX small ON "+fleet.Tables.Outbox().SQL()+" (id, generation) TABLESPACE small")
+	create, _ := fleet.tablespaceUse()
+	err = s.execute(ctx, "CREATE TABLESPACE "+fleet.Name+" LOCATION '"+small.dir+"'", create)
 	if err != nil {
 		return 0, err
 	}
@@ -64,29 +77,29 @@ func (s *System) exhaustTablespace(ctx context.Context, fleet *Fleet, small *dis
 }
 
 // fillWALDisk puts the WAL on a small disk and fills it. The server crashes and cannot start until space is freed.
-func fillWALDisk(ctx context.Context, s *System, _ *rand.Rand) (hits int, err error) {
+func fillWALDisk(ctx context.Context, s *System, _ *rand.Rand) (hits Hits, err error) {
 	small, err := mountDisk("512m") // Several times the WAL of a stopped server.
 	if err != nil {
-		return 0, err
+		return Hits{}, err
 	}
 	log, aside := filepath.Join(s.Database.Dir(), "data", "pg_wal"), filepath.Join(small.dir, "pg_wal")
-	return withRepair(func() (int, error) {
+	return withRepair(func() (Hits, error) {
 		err := s.whileStopped(ctx, func() error { return errors.Join(move(ctx, log, aside), os.Symlink(aside, log)) })
 		if err != nil {
-			return 0, err
+			return Hits{}, err
 		}
 		if err := s.AwaitRunning(ctx); err != nil {
-			return 0, err
+			return Hits{}, err
 		}
 		if err := small.fill(); err != nil {
-			return 0, err
+			return Hits{}, err
 		}
 		err = waitFor(ctx, "the database to crash on a full WAL disk", func() bool {
 			_, _ = s.Owner.Exec(ctx, "SELECT pg_switch_wal()") // Uses up the preallocated segments.
 			return !s.Database.Running()
 		})
 		if err != nil {
-			return 0, err
+			return Hits{}, err
 		}
 		return awaitAffected(ctx, s.Pods(), "an unreachable database", func(c report.Report) bool { return c.Database.Code != report.OK })
 	}, func() error {

@@ -17,36 +17,30 @@ func failoverFaults() []Fault {
 }
 
 // failOver replaces the primary with a synchronous standby, as a database operator does. No commit may be lost.
-func failOver(ctx context.Context, s *System, _ *rand.Rand) (hits int, err error) {
+func failOver(ctx context.Context, s *System, _ *rand.Rand) (hits Hits, err error) {
 	primary := s.Database
 	standby, err := primary.StartStandby(ctx)
 	if err != nil {
-		return 0, fmt.Errorf("start a standby: %w", err)
+		return Hits{}, fmt.Errorf("start a standby: %w", err)
 	}
 	if hits, err = s.makeReadOnly(ctx); err != nil {
-		return 0, errors.Join(err, s.alterSystem(ctx, "default_transaction_read_only", "off"), s.alterSystem(ctx, "synchronous_standby_names", ""), standby.Remove(ctx))
+		return Hits{}, errors.Join(err, s.alterSystem(ctx, "default_transaction_read_only", "off"), s.alterSystem(ctx, "synchronous_standby_names", ""), standby.Remove(ctx))
 	}
 	return hits, s.replace(ctx, primary, standby)
 }
 
 // makeReadOnly makes the standby synchronous and the primary read-only, and waits until the relays report that.
-func (s *System) makeReadOnly(ctx context.Context) (hits int, err error) {
+func (s *System) makeReadOnly(ctx context.Context) (hits Hits, err error) {
 	if err := s.alterSystem(ctx, "synchronous_standby_names", "standby"); err != nil {
-		return 0, err
+		return Hits{}, err
 	}
 	if err := s.awaitStandby(ctx, "sync"); err != nil {
-		return 0, err
+		return Hits{}, err
 	}
 	if err := s.alterSystem(ctx, "default_transaction_read_only", "on"); err != nil {
-		return 0, err
+		return Hits{}, err
 	}
-	for _, pod := range s.Pods() {
-		if err := pod.Await(ctx, "a database that takes no writes", func(c report.Report) bool { return c.Database.Code == report.ReadOnly }); err != nil {
-			return hits, err
-		}
-		hits++
-	}
-	return hits, nil
+	return awaitAffected(ctx, s.Pods(), "a database that takes no writes", func(c report.Report) bool { return c.Database.Code == report.ReadOnly })
 }
 
 // replace promotes the standby and removes the old primary.

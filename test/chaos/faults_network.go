@@ -34,75 +34,78 @@ func networkFaults() []Fault {
 }
 
 // disruptDatabase disrupts one site's database link until its relays report it.
-func disruptDatabase(disrupt func(*testnet.Proxy)) func(context.Context, *System, *rand.Rand) (int, error) {
-	return func(ctx context.Context, s *System, r *rand.Rand) (int, error) {
+func disruptDatabase(disrupt func(*testnet.Proxy)) Injector {
+	return func(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
 		site := pick(r, s.Sites)
-		return withDisruption([]*testnet.Proxy{site.Database}, disrupt, func() (int, error) {
+		return withDisruption([]*testnet.Proxy{site.Database}, disrupt, func() (Hits, error) {
 			return s.awaitSiteAffected(ctx, site, "an unreachable database", func(c report.Report) bool { return c.Database.Code != report.OK })
 		})
 	}
 }
 
-func disruptBrokers(disrupt func(*testnet.Proxy)) func(context.Context, *System, *rand.Rand) (int, error) {
-	return func(ctx context.Context, s *System, r *rand.Rand) (int, error) {
+func disruptBrokers(disrupt func(*testnet.Proxy)) Injector {
+	return func(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
 		site := pick(r, s.Sites)
-		return withDisruption(site.Brokers, disrupt, func() (int, error) {
+		return withDisruption(site.Brokers, disrupt, func() (Hits, error) {
 			return s.awaitSiteAffected(ctx, site, "unreachable brokers", func(c report.Report) bool { return c.Broker.Code != report.OK })
 		})
 	}
 }
 
 // slowDatabase delays one site's database link until its relays report slow claims.
-func slowDatabase(delay func(*testnet.Proxy)) func(context.Context, *System, *rand.Rand) (int, error) {
-	return func(ctx context.Context, s *System, r *rand.Rand) (int, error) {
+func slowDatabase(delay func(*testnet.Proxy)) Injector {
+	return func(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
 		site := pick(r, s.Sites)
-		return withDisruption([]*testnet.Proxy{site.Database}, delay, func() (int, error) {
+		return withDisruption([]*testnet.Proxy{site.Database}, delay, func() (Hits, error) {
 			return s.awaitSiteAffected(ctx, site, "slow claims", func(c report.Report) bool { return isSlow(c.Latencies.ClaimMillis) })
 		})
 	}
 }
 
-func slowBrokers(delay func(*testnet.Proxy)) func(context.Context, *System, *rand.Rand) (int, error) {
-	return func(ctx context.Context, s *System, r *rand.Rand) (int, error) {
+func slowBrokers(delay func(*testnet.Proxy)) Injector {
+	return func(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
 		site := pick(r, s.Sites)
-		return withDisruption(site.Brokers, delay, func() (int, error) {
+		return withDisruption(site.Brokers, delay, func() (Hits, error) {
 			return s.awaitSiteAffected(ctx, site, "slow sends", func(c report.Report) bool { return isSlow(c.Latencies.SendMillis) })
 		})
 	}
 }
 
 // cutSite cuts all links of one site. The other site must take over.
-func cutSite(ctx context.Context, s *System, r *rand.Rand) (int, error) {
+func cutSite(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
 	site := pick(r, s.Sites)
-	return withDisruption(site.Links(), (*testnet.Proxy).Cut, func() (int, error) {
-		if err := s.awaitProgress(ctx); err != nil {
-			return 0, err
+	return withDisruption(site.Links(), (*testnet.Proxy).Cut, func() (Hits, error) {
+		if err := errors.Join(s.awaitTakeover(ctx, s.shardPod(site)), s.awaitProgress(ctx)); err != nil {
+			return Hits{}, err
 		}
 		return s.awaitSiteAffected(ctx, site, "an unreachable database", func(c report.Report) bool { return c.Database.Code != report.OK })
 	})
 }
 
 // isolateBroker cuts the followers off from a broker, until it is the only in-sync replica of a partition.
-func isolateBroker(disrupt func(*testnet.Proxy)) func(context.Context, *System, *rand.Rand) (int, error) {
-	return func(ctx context.Context, s *System, r *rand.Rand) (alone int, err error) {
+func isolateBroker(disrupt func(*testnet.Proxy)) Injector {
+	return func(ctx context.Context, s *System, r *rand.Rand) (alone Hits, err error) {
 		broker := r.IntN(Brokers)
-		return withDisruption(s.InterBroker[broker:broker+1], disrupt, func() (int, error) {
-			err := waitFor(ctx, "a leader without replicas", func() bool { alone = s.unreplicatedPartitions(broker); return alone > 0 })
+		if _, err := s.awaitLeading(ctx, broker); err != nil {
+			return Hits{}, err
+		}
+		return withDisruption(s.InterBroker[broker:broker+1], disrupt, func() (Hits, error) {
+			err := waitFor(ctx, "a leader without replicas", func() bool { alone = s.unreplicatedPartitions(broker); return alone.inBothWays() })
 			return alone, err
 		})
 	}
 }
 
 // unreplicatedPartitions counts the partitions whose only in-sync replica is this broker.
-func (s *System) unreplicatedPartitions(broker int) (count int) {
+func (s *System) unreplicatedPartitions(broker int) (count Hits) {
 	for _, fleet := range s.Fleets {
 		partitions, err := s.Brokers.Admin().DescribeTopic(fleet.Name)
 		if err != nil {
-			return 0
+			return Hits{}
 		}
 		for _, partition := range partitions {
 			if int(partition.Leader) == broker+1 && len(partition.InSync) == 1 {
-				count++
+				count[fleet.Way]++
 			}
 		}
 	}
@@ -110,9 +113,9 @@ func (s *System) unreplicatedPartitions(broker int) (count int) {
 }
 
 // slowBetweenBrokers delays replication until every relay reports slow sends.
-func slowBetweenBrokers(delay func(*testnet.Proxy)) func(context.Context, *System, *rand.Rand) (int, error) {
-	return func(ctx context.Context, s *System, _ *rand.Rand) (int, error) {
-		return withDisruption(s.InterBroker, delay, func() (int, error) {
+func slowBetweenBrokers(delay func(*testnet.Proxy)) Injector {
+	return func(ctx context.Context, s *System, _ *rand.Rand) (Hits, error) {
+		return withDisruption(s.InterBroker, delay, func() (Hits, error) {
 			return awaitAffected(ctx, s.Pods(), "slow sends", func(c report.Report) bool { return isSlow(c.Latencies.SendMillis) })
 		})
 	}
@@ -121,7 +124,7 @@ func slowBetweenBrokers(delay func(*testnet.Proxy)) func(context.Context, *Syste
 func isSlow(latency *report.Latency) bool { return latency != nil && latency.Max >= 200 }
 
 // withDisruption disrupts the links until observe returns.
-func withDisruption(links []*testnet.Proxy, disrupt func(*testnet.Proxy), observe func() (int, error)) (hits int, err error) {
+func withDisruption(links []*testnet.Proxy, disrupt func(*testnet.Proxy), observe func() (Hits, error)) (hits Hits, err error) {
 	for _, link := range links {
 		disrupt(link)
 		defer func() { err = errors.Join(err, link.Restore()) }()
@@ -130,17 +133,17 @@ func withDisruption(links []*testnet.Proxy, disrupt func(*testnet.Proxy), observ
 }
 
 // awaitSiteAffected waits until every relay of the site reports a fault, and counts the relays.
-func (s *System) awaitSiteAffected(ctx context.Context, site *Site, what string, affected func(report.Report) bool) (relays int, err error) {
+func (s *System) awaitSiteAffected(ctx context.Context, site *Site, what string, affected func(report.Report) bool) (relays Hits, err error) {
 	there := slices.DeleteFunc(s.Pods(), func(pod *Pod) bool { return pod.Site != site })
 	return awaitAffected(ctx, there, what, affected)
 }
 
-func awaitAffected(ctx context.Context, pods []*Pod, what string, affected func(report.Report) bool) (relays int, err error) {
+func awaitAffected(ctx context.Context, pods []*Pod, what string, affected func(report.Report) bool) (relays Hits, err error) {
 	for _, pod := range pods {
 		if err := pod.Await(ctx, what, affected); err != nil {
 			return relays, err
 		}
-		relays++
+		relays[pod.Fleet.Way]++
 	}
 	return relays, nil
 }

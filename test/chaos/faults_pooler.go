@@ -9,31 +9,33 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/relays"
+	"github.com/relayfleet/relayfleet/test/volume"
 )
 
 func poolerFaults() []Fault {
 	return []Fault{
-		{Name: "pooler in transaction mode, restarted", Expensive: needsAnotherServer, Inject: restartPooler},
+		{Name: "pooler restarted", Expensive: needsAnotherServer, Inject: restartPooler},
 	}
 }
 
 // restartPooler moves a site's relays behind a pooler in transaction mode and restarts it several times.
-func restartPooler(ctx context.Context, s *System, r *rand.Rand) (int, error) {
+// The relay that claims by shard needs sessions, so it gets a pooler in session mode.
+func restartPooler(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
 	site := pick(r, s.Sites)
-	return withRepair(func() (hits int, err error) {
+	return withRepair(func() (hits Hits, err error) {
 		if err := s.setPooling(ctx, site, settings.PoolingTransaction); err != nil {
-			return 0, err
+			return Hits{}, err
 		}
 		for range 2 + r.IntN(3) {
 			affected, err := s.endPooler(ctx, site)
 			if err != nil {
-				return 0, err
+				return Hits{}, err
 			}
-			hits += affected
+			hits = hits.plus(affected)
 		}
 		return hits, nil
 	}, func() error {
-		if err := site.Database.SetUpstream(s.Database.Address()); err != nil {
+		if err := errors.Join(site.Database.SetUpstream(s.Database.Address()), s.WriteSecret(s.shardPod(site).Fleet, site)); err != nil {
 			return err
 		}
 		return s.setPooling(ctx, site, settings.PoolingSession)
@@ -41,21 +43,37 @@ func restartPooler(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 }
 
 // endPooler starts a pooler, stops it once the site's relays use it, and counts the affected relays.
-func (s *System) endPooler(ctx context.Context, site *Site) (affected int, err error) {
+func (s *System) endPooler(ctx context.Context, site *Site) (affected Hits, err error) {
 	pooler, err := s.startPooler(ctx, site)
 	if err != nil {
-		return 0, err
+		return Hits{}, err
 	}
-	runErr := s.AwaitRunning(ctx)
+	runErr := s.useSessionPooler(ctx, s.shardPod(site))
 	if err := errors.Join(runErr, pooler.Remove(context.WithoutCancel(ctx))); err != nil {
-		return 0, err
+		return Hits{}, err
 	}
 	return s.awaitSiteAffected(ctx, site, "an unreachable pooler", func(c report.Report) bool { return c.Database.Code != report.OK })
 }
 
+// useSessionPooler points a relay's Secret at a pooler of its own, and stops that pooler once all relays run.
+func (s *System) useSessionPooler(ctx context.Context, pod *Pod) (err error) {
+	pooler, err := pgbouncer.Start(ctx, s.Database, pgbouncer.Options{Roles: []string{pod.Fleet.Name}, Mode: "session"})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, pooler.Remove(context.WithoutCancel(ctx))) }()
+	if err := volume.Write(s.Secret(pod.Fleet, pod.Site), "uri", pooler.URI(database, pod.Fleet.Name)); err != nil {
+		return err
+	}
+	if err := pod.Change(ctx, func(*relays.Options) {}); err != nil {
+		return err
+	}
+	return s.AwaitRunning(ctx)
+}
+
 func (s *System) startPooler(ctx context.Context, site *Site) (*pgbouncer.Pooler, error) {
 	var roles []string
-	for _, fleet := range s.Fleets {
+	for _, fleet := range s.fleetsOf(InRows) {
 		roles = append(roles, fleet.Name)
 	}
 	// Fewer sessions than the relays have connections.
@@ -66,9 +84,9 @@ func (s *System) startPooler(ctx context.Context, site *Site) (*pgbouncer.Pooler
 	return pooler, site.Database.SetUpstream(pooler.Address())
 }
 
-// setPooling restarts the site's relays with this pooling mode.
+// setPooling restarts the site's relays that claim in rows with this pooling mode.
 func (s *System) setPooling(ctx context.Context, site *Site, how settings.Pooling) error {
-	for _, pod := range s.Pods() {
+	for _, pod := range podsOf(s.fleetsOf(InRows)) {
 		if pod.Site != site {
 			continue
 		}

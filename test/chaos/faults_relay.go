@@ -13,16 +13,15 @@ import (
 
 func relayFaults() []Fault {
 	return []Fault{
-		{Name: "relay killed while it holds claims", NoRandomKills: true, Inject: killHolding},
-		{Name: "relay frozen beyond its lease", NoRandomKills: true, Inject: freezeBeyondLease},
-		{Name: "relay killed after a publication, before it is recorded", Expensive: waitsForTimeouts, NoRandomKills: true, Inject: killBeforeSettle},
-		{Name: "relay told to end in the middle of a batch", NoRandomKills: true, Inject: terminateHolding},
+		{Name: "relay killed while it holds claims", NoRandomKills: true, Inject: onPods(killHolding)},
+		{Name: "relay frozen beyond its lease", NoRandomKills: true, Inject: onPods(freezeBeyondLease)},
+		{Name: "relay killed after a publication, before it is recorded", Expensive: waitsForTimeouts, NoRandomKills: true, Inject: onPods(killBeforeSettle)},
+		{Name: "relay told to end in the middle of a batch", NoRandomKills: true, Inject: onPods(terminateHolding)},
 		{Name: "all relays killed", Expensive: waitsForTimeouts, NoRandomKills: true, Inject: killAll},
 	}
 }
 
-func killHolding(ctx context.Context, s *System, r *rand.Rand) (int, error) {
-	pod := pick(r, s.Pods())
+func killHolding(ctx context.Context, s *System, pod *Pod, _ *rand.Rand) (int, error) {
 	held, err := s.freezeWithClaims(ctx, pod, false)
 	if err != nil {
 		return 0, err
@@ -30,8 +29,7 @@ func killHolding(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 	return held, pod.Relay().Signal(syscall.SIGKILL)
 }
 
-func killBeforeSettle(ctx context.Context, s *System, r *rand.Rand) (int, error) {
-	pod := pick(r, s.Pods())
+func killBeforeSettle(ctx context.Context, s *System, pod *Pod, _ *rand.Rand) (int, error) {
 	held, err := s.freezeWithClaims(ctx, pod, true)
 	if err != nil {
 		return 0, err
@@ -39,23 +37,16 @@ func killBeforeSettle(ctx context.Context, s *System, r *rand.Rand) (int, error)
 	return held, pod.Relay().Signal(syscall.SIGKILL)
 }
 
-// freezeBeyondLease resumes the relay after other relays have reclaimed its rows.
-func freezeBeyondLease(ctx context.Context, s *System, r *rand.Rand) (int, error) {
-	pod := pick(r, s.Pods())
+// freezeBeyondLease resumes the relay after other relays have taken its rows or shards.
+func freezeBeyondLease(ctx context.Context, s *System, pod *Pod, r *rand.Rand) (int, error) {
 	held, err := s.freezeWithClaims(ctx, pod, r.IntN(2) == 0)
 	if err != nil {
 		return 0, err
 	}
-	return withRepair(func() (int, error) {
-		return held, waitFor(ctx, "the end of the leases of "+pod.Name, func() bool {
-			still, err := s.claimedRows(ctx, pod)
-			return err == nil && still == 0
-		})
-	}, pod.Relay().Thaw)
+	return withRepair(func() (int, error) { return held, s.awaitTakeover(ctx, pod) }, pod.Relay().Thaw)
 }
 
-func terminateHolding(ctx context.Context, s *System, r *rand.Rand) (int, error) {
-	pod := pick(r, s.Pods())
+func terminateHolding(ctx context.Context, s *System, pod *Pod, _ *rand.Rand) (int, error) {
 	held, err := s.freezeWithClaims(ctx, pod, false)
 	if err != nil {
 		return 0, err
@@ -71,12 +62,12 @@ func terminateHolding(ctx context.Context, s *System, r *rand.Rand) (int, error)
 	return held, err
 }
 
-func killAll(_ context.Context, s *System, _ *rand.Rand) (hits int, err error) {
+func killAll(_ context.Context, s *System, _ *rand.Rand) (hits Hits, err error) {
 	for _, pod := range s.Pods() {
 		if err := pod.Relay().Signal(syscall.SIGKILL); err != nil {
 			return hits, err
 		}
-		hits++
+		hits[pod.Fleet.Way]++
 	}
 	return hits, nil
 }
@@ -91,6 +82,7 @@ const (
 // freezeWithClaims freezes the relay while it holds claims, and counts its rows. With delivered, the freeze falls between the
 // publication and the settle.
 func (s *System) freezeWithClaims(ctx context.Context, pod *Pod, delivered bool) (held int, err error) {
+	delivered = delivered || pod.Fleet.Way == ByShard // A claim by shard writes nothing, so only a delivery shows it.
 	for _, link := range pod.Site.Brokers {
 		link.Delay(brokerDelay, brokerDelay/2)
 		defer func() { err = errors.Join(err, link.Restore()) }()
@@ -134,12 +126,16 @@ func (s *System) claimedRows(ctx context.Context, pod *Pod) (int, error) {
 }
 
 func (s *System) claimedAndDelivered(ctx context.Context, pod *Pod) (int, error) {
-	return s.claimedRowsWhere(ctx, pod, "EXISTS (SELECT 1 FROM "+pod.Fleet+".receipts AS r WHERE r.event_id = o.event_id)")
+	return s.claimedRowsWhere(ctx, pod, "EXISTS (SELECT 1 FROM "+pod.Fleet.Name+".receipts AS r WHERE r.event_id = o.event_id)")
 }
 
 func (s *System) claimedRowsWhere(ctx context.Context, pod *Pod, condition string) (n int, err error) {
-	err = s.Owner.QueryRow(ctx, `SELECT count(*) FROM `+pod.Fleet+`.outbox AS o JOIN `+pod.Fleet+`.claims AS c USING (claim_token)
-		WHERE o.status = 'INPROGRESS' AND c.client = $1 AND `+condition, "relayfleet "+pod.Relay().Name).Scan(&n)
+	fleet := pod.Fleet
+	claims := fleet.Name + ".claims AS c ON c.claim_token = o.claim_token AND o.status = 'INPROGRESS'"
+	if fleet.Way == ByShard {
+		claims = fleet.shardHolders() + " AS c ON c.number = " + fleet.Name + ".shard_of(o.key, o.id)"
+	}
+	err = s.Owner.QueryRow(ctx, "SELECT count(*) FROM "+fleet.Name+".outbox AS o JOIN "+claims+" WHERE c.client = $1 AND "+condition, pod.client()).Scan(&n)
 	if err != nil {
 		return 0, fmt.Errorf("count the rows claimed by %s: %w", pod.Name, err)
 	}

@@ -14,8 +14,8 @@ import (
 
 func secretFaults() []Fault {
 	return []Fault{
-		{Name: "Secret deleted", Inject: deleteSecret},
-		{Name: "Secret with wrong passwords", Expensive: waitsForBackOff, Inject: writeWrongPasswords},
+		{Name: "Secret deleted", Inject: onPods(deleteSecret)},
+		{Name: "Secret with wrong passwords", Expensive: waitsForBackOff, Inject: onPods(writeWrongPasswords)},
 		{Name: "password for the database changed", Inject: changeDatabasePassword},
 		{Name: "password for the brokers changed", Expensive: waitsForBackOff, Inject: changeBrokerPassword},
 	}
@@ -25,15 +25,15 @@ func databaseRefuses(c report.Report) bool { return c.Database.Code == report.Au
 func brokersRefuse(c report.Report) bool   { return c.Broker.Code == report.AuthenticationFailed }
 
 // deleteSecret removes the credential files. A restarted relay must wait for them.
-func deleteSecret(ctx context.Context, s *System, r *mathrand.Rand) (int, error) {
-	return s.corruptSecret(ctx, r, func(dir string, _ *Fleet) error { return volume.Remove(dir) },
+func deleteSecret(ctx context.Context, s *System, pod *Pod, _ *mathrand.Rand) (int, error) {
+	return s.corruptSecret(ctx, pod, func(dir string, _ *Fleet) error { return volume.Remove(dir) },
 		func(c report.Report) bool {
 			return c.Database.Code == report.CredentialsMissing && c.Broker.Code == report.CredentialsMissing
 		})
 }
 
-func writeWrongPasswords(ctx context.Context, s *System, r *mathrand.Rand) (int, error) {
-	return s.corruptSecret(ctx, r, func(dir string, fleet *Fleet) error {
+func writeWrongPasswords(ctx context.Context, s *System, pod *Pod, _ *mathrand.Rand) (int, error) {
+	return s.corruptSecret(ctx, pod, func(dir string, fleet *Fleet) error {
 		uri := fmt.Sprintf("postgres://%s:%s@%s/%s", fleet.Name, rand.Text(), s.Database.Address(), database)
 		if err := volume.Write(dir, "uri", uri); err != nil {
 			return err
@@ -43,9 +43,8 @@ func writeWrongPasswords(ctx context.Context, s *System, r *mathrand.Rand) (int,
 }
 
 // corruptSecret corrupts the Secret of one relay, restarts the relay, and waits until it reports the cause.
-func (s *System) corruptSecret(ctx context.Context, r *mathrand.Rand, corrupt func(dir string, fleet *Fleet) error, observe func(report.Report) bool) (int, error) {
-	fleet, place := pick(r, s.Fleets), r.IntN(len(s.Sites))
-	pod := fleet.Pods[place]
+func (s *System) corruptSecret(ctx context.Context, pod *Pod, corrupt func(dir string, fleet *Fleet) error, observe func(report.Report) bool) (int, error) {
+	fleet := pod.Fleet
 	return withRepair(func() (int, error) {
 		if err := corrupt(s.Secret(fleet, pod.Site), fleet); err != nil {
 			return 0, err
@@ -59,20 +58,22 @@ func (s *System) corruptSecret(ctx context.Context, r *mathrand.Rand, corrupt fu
 
 // changeDatabasePassword changes a role's password and ends its sessions: the relays
 // cannot come back until their Secrets have followed.
-func changeDatabasePassword(ctx context.Context, s *System, r *mathrand.Rand) (int, error) {
-	fleet := pick(r, s.Fleets)
-	return s.withOldSecrets(ctx, []*Fleet{fleet}, databaseRefuses, func() error {
-		if err := s.Database.ChangePassword(ctx, fleet.Name); err != nil {
-			return err
-		}
-		if _, err := s.Owner.Exec(ctx, "SELECT pg_terminate_backend(pid)"+fromRelaySessions+" AND usename = $1", fleet.Name); err != nil {
-			return fmt.Errorf("end the fleet's sessions: %w", err)
+func changeDatabasePassword(ctx context.Context, s *System, r *mathrand.Rand) (Hits, error) {
+	fleets := s.pickFleets(r)
+	return s.withOldSecrets(ctx, fleets, databaseRefuses, func() error {
+		for _, fleet := range fleets {
+			if err := s.Database.ChangePassword(ctx, fleet.Name); err != nil {
+				return err
+			}
+			if _, err := s.Owner.Exec(ctx, "SELECT pg_terminate_backend(pid)"+fromRelaySessions+" AND usename = $1", fleet.Name); err != nil {
+				return fmt.Errorf("end the fleet's sessions: %w", err)
+			}
 		}
 		return nil
 	})
 }
 
-func changeBrokerPassword(ctx context.Context, s *System, _ *mathrand.Rand) (int, error) {
+func changeBrokerPassword(ctx context.Context, s *System, _ *mathrand.Rand) (Hits, error) {
 	return s.withOldSecrets(ctx, s.Fleets, brokersRefuse, func() error {
 		if err := s.ChangeBrokerPassword(); err != nil {
 			return err
@@ -91,16 +92,12 @@ func changeBrokerPassword(ctx context.Context, s *System, _ *mathrand.Rand) (int
 
 // withOldSecrets changes a password, and lets the Secrets follow when all relays of the
 // fleets have been refused.
-func (s *System) withOldSecrets(ctx context.Context, fleets []*Fleet, refused func(report.Report) bool, change func() error) (int, error) {
-	var pods []*Pod
-	for _, fleet := range fleets {
-		pods = append(pods, fleet.Pods...)
-	}
-	return withRepair(func() (int, error) {
+func (s *System) withOldSecrets(ctx context.Context, fleets []*Fleet, refused func(report.Report) bool, change func() error) (Hits, error) {
+	return withRepair(func() (Hits, error) {
 		if err := change(); err != nil {
-			return 0, err
+			return Hits{}, err
 		}
-		return awaitAffected(ctx, pods, "a password that is refused", refused)
+		return awaitAffected(ctx, podsOf(fleets), "a password that is refused", refused)
 	}, func() (err error) {
 		for _, fleet := range fleets {
 			for _, site := range s.Sites {

@@ -14,19 +14,21 @@ import (
 // statementFaults make statements fail or wait on a reachable database.
 func statementFaults() []Fault {
 	return []Fault{
-		{Name: "outbox locked by another session", Inject: lockTable},
-		{Name: "claimed rows locked by another session", Expensive: waitsForTimeouts, Inject: lockClaimed},
+		{Name: "outbox locked by another session", Inject: onFleets(lockTable)},
+		{Name: "claimed rows locked by another session", Expensive: waitsForTimeouts, Inject: onFleets(lockClaimed)},
 		{Name: "statements cancelled", Inject: cancelStatements},
-		{Name: "statements that take too long", Expensive: waitsForTimeouts, Inject: slowStatements},
-		{Name: "long transaction that keeps dead rows", Inject: holdSnapshot},
+		{Name: "statements that take too long", Expensive: waitsForTimeouts, Inject: onFleets(slowStatements)},
+		{Name: "long transaction that keeps dead rows", Inject: onFleets(holdSnapshot)},
 	}
 }
 
 // lockTable locks the whole table, as a migration does, until every claim has ended and
 // relays have given up waiting.
-func lockTable(ctx context.Context, s *System, r *rand.Rand) (hits int, err error) {
-	fleet := pick(r, s.Fleets)
+func lockTable(ctx context.Context, s *System, fleet *Fleet, r *rand.Rand) (hits int, err error) {
 	mode := pick(r, []string{"ACCESS EXCLUSIVE", "EXCLUSIVE"})
+	if fleet.Way == ByShard {
+		mode = "ACCESS EXCLUSIVE" // A claim by shard is a read, which the weaker lock allows.
+	}
 	log := s.logFromHere()
 	err = pgx.BeginFunc(ctx, s.Owner, func(tx pgx.Tx) error {
 		if _, err := tx.Exec(ctx, "LOCK TABLE "+fleet.Tables.Outbox().SQL()+" IN "+mode+" MODE"); err != nil {
@@ -34,15 +36,17 @@ func lockTable(ctx context.Context, s *System, r *rand.Rand) (hits int, err erro
 		}
 		return waitFor(ctx, "relays that wait for a locked table", func() bool {
 			hits = log.refused(fleet, "due to lock timeout")
-			return hits >= len(fleet.Pods) && !hasLiveLease(ctx, tx, fleet)
+			return hits >= len(fleet.Pods) && (fleet.Way == ByShard || !hasLiveLease(ctx, tx, fleet))
 		})
 	})
 	return hits, err
 }
 
 // lockClaimed locks rows that a relay holds, until its claim has ended.
-func lockClaimed(ctx context.Context, s *System, r *rand.Rand) (hits int, err error) {
-	fleet := pick(r, s.Fleets)
+func lockClaimed(ctx context.Context, s *System, fleet *Fleet, _ *rand.Rand) (hits int, err error) {
+	if fleet.Way == ByShard {
+		return lockQueued(ctx, s, fleet)
+	}
 	err = pgx.BeginFunc(ctx, s.Owner, func(tx pgx.Tx) error {
 		err := waitFor(ctx, "claimed rows to lock", func() bool {
 			locked, err := tx.Exec(ctx, "SELECT FROM "+fleet.Tables.Outbox().SQL()+" WHERE status = 'INPROGRESS' FOR UPDATE SKIP LOCKED")
@@ -57,6 +61,30 @@ func lockClaimed(ctx context.Context, s *System, r *rand.Rand) (hits int, err er
 	return hits, err
 }
 
+// lockQueued locks rows until they are published, and later events too.
+func lockQueued(ctx context.Context, s *System, fleet *Fleet) (int, error) {
+	var events [][16]byte
+	err := pgx.BeginFunc(ctx, s.Owner, func(tx pgx.Tx) error {
+		err := waitFor(ctx, "queued rows to lock", func() bool {
+			err := tx.QueryRow(ctx, "SELECT ARRAY(SELECT event_id FROM "+fleet.Tables.Outbox().SQL()+" FOR UPDATE SKIP LOCKED)").Scan(&events)
+			return err != nil || len(events) > 0
+		})
+		if err != nil {
+			return err
+		}
+		err = waitFor(ctx, "the events of locked rows", func() bool {
+			var received int
+			err := tx.QueryRow(ctx, "SELECT count(*) FROM "+fleet.Name+".receipts WHERE event_id = ANY ($1)", events).Scan(&received)
+			return err == nil && received == len(events)
+		})
+		if err != nil {
+			return err
+		}
+		return fleet.AwaitProgress(ctx, s)
+	})
+	return len(events), err
+}
+
 func hasLiveLease(ctx context.Context, tx pgx.Tx, fleet *Fleet) (any bool) {
 	err := tx.QueryRow(ctx, "SELECT EXISTS (SELECT FROM "+fleet.Tables.Outbox().SQL()+
 		" WHERE status = 'INPROGRESS' AND lease_until > clock_timestamp())").Scan(&any)
@@ -64,27 +92,30 @@ func hasLiveLease(ctx context.Context, tx pgx.Tx, fleet *Fleet) (any bool) {
 }
 
 // cancelStatements cancels the running statements of the relays.
-func cancelStatements(ctx context.Context, s *System, r *rand.Rand) (hits int, err error) {
+func cancelStatements(ctx context.Context, s *System, r *rand.Rand) (hits Hits, err error) {
 	log, wanted := s.logFromHere(), 10+r.IntN(30)
-	for began := time.Now(); hits < wanted; hits = log.refusedInAllFleets(s, "due to user request") {
+	for began := time.Now(); hits[InRows] < wanted || hits[ByShard] < wanted/4; hits = log.refusedInAllFleets(s, "due to user request") {
 		if _, err := s.Owner.Exec(ctx, "SELECT pg_cancel_backend(pid)"+fromRelaySessions+" AND state = 'active'"); err != nil {
 			return hits, fmt.Errorf("cancel the relays' statements: %w", err)
 		}
 		if time.Since(began) > waitTimeout {
-			return hits, fmt.Errorf("only %d statements could be cancelled", hits)
+			return hits, fmt.Errorf("only %d statements in rows and %d by shard could be cancelled", hits[InRows], hits[ByShard])
 		}
 	}
 	return hits, nil
 }
 
 // slowStatements makes claims or settles exceed the statement timeout.
-func slowStatements(ctx context.Context, s *System, r *rand.Rand) (hits int, err error) {
-	fleet, status := pick(r, s.Fleets), pick(r, []string{"INPROGRESS", "SENT"})
+func slowStatements(ctx context.Context, s *System, fleet *Fleet, r *rand.Rand) (hits int, err error) {
 	table := fleet.Tables.Outbox().SQL()
+	writes := "UPDATE ON " + table + " FOR EACH ROW WHEN (NEW.status = '" + pick(r, []string{"INPROGRESS", "SENT"}) + "')"
+	if fleet.Way == ByShard {
+		writes = "UPDATE OR DELETE ON " + table + " FOR EACH ROW"
+	}
 	log := s.logFromHere()
-	_, err = s.Owner.Exec(ctx, `CREATE OR REPLACE FUNCTION public.slow() RETURNS trigger LANGUAGE plpgsql AS
+	_, err = s.Owner.Exec(ctx, `CREATE OR REPLACE FUNCTION `+fleet.Name+`.slow() RETURNS trigger LANGUAGE plpgsql AS
 			$$ BEGIN PERFORM pg_sleep(60); RETURN NEW; END $$;
-		CREATE TRIGGER slow BEFORE UPDATE ON `+table+` FOR EACH ROW WHEN (NEW.status = '`+status+`') EXECUTE FUNCTION public.slow()`)
+		CREATE TRIGGER slow BEFORE `+writes+` EXECUTE FUNCTION `+fleet.Name+`.slow()`)
 	if err != nil {
 		return 0, fmt.Errorf("make statements slow: %w", err)
 	}
@@ -99,8 +130,11 @@ func slowStatements(ctx context.Context, s *System, r *rand.Rand) (hits int, err
 }
 
 // holdSnapshot keeps an old snapshot open, so that claims scan more and more dead rows. It counts the dead rows.
-func holdSnapshot(ctx context.Context, s *System, r *rand.Rand) (dead int, err error) {
-	fleet, wanted := pick(r, s.Fleets), 300+r.IntN(1000)
+func holdSnapshot(ctx context.Context, s *System, fleet *Fleet, r *rand.Rand) (dead int, err error) {
+	wanted := 300 + r.IntN(1000)
+	if fleet.Way == ByShard {
+		wanted /= 2 // An event leaves one dead row instead of two.
+	}
 	table := fleet.Tables.Outbox().SQL()
 	old := pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly}
 	err = pgx.BeginTxFunc(ctx, s.Owner, old, func(tx pgx.Tx) error {
@@ -146,9 +180,9 @@ func (l serverLog) refused(fleet *Fleet, reason string) (n int) {
 	return n
 }
 
-func (l serverLog) refusedInAllFleets(s *System, reason string) (n int) {
+func (l serverLog) refusedInAllFleets(s *System, reason string) (n Hits) {
 	for _, fleet := range s.Fleets {
-		n += l.refused(fleet, reason)
+		n[fleet.Way] += l.refused(fleet, reason)
 	}
 	return n
 }

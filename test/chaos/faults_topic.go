@@ -20,52 +20,55 @@ import (
 
 func topicFaults() []Fault {
 	return []Fault{
-		{Name: "topic forbidden", Inject: forbidTopic},
+		{Name: "topic forbidden", Inject: onFleets(forbidTopic)},
 		{Name: "too few replicas in sync", Expensive: waitsForKafka, Inject: violateMinInSync},
 		{Name: "relays throttled by a quota", Expensive: waitsForKafka, Inject: throttleRelays},
 		{Name: "one slow broker", Inject: slowLeader},
-		{Name: "event larger than its topic takes", Inject: oversizeEvent},
+		{Name: "event larger than its topic takes", Inject: onFleets(oversizeEvent)},
 		{Name: "topic deleted and made again", Expensive: waitsForKafka, Inject: recreateTopic},
-		{Name: "partitions added", Expensive: waitsForKafka, Inject: addPartitions},
+		{Name: "partitions added", Expensive: waitsForKafka, Inject: onTargets(orderedFleets, addPartitions)},
 	}
 }
 
 // forbidTopic denies a fleet either writes or all operations on its topic.
-func forbidTopic(ctx context.Context, s *System, r *rand.Rand) (int, error) {
-	fleet, brokers := pick(r, s.Fleets), s.Brokers.Admin()
+func forbidTopic(ctx context.Context, s *System, fleet *Fleet, r *rand.Rand) (int, error) {
+	brokers := s.Brokers.Admin()
 	if err := brokers.Forbid(brokerUser, fleet.Name, pick(r, []sarama.AclOperation{sarama.AclOperationWrite, sarama.AclOperationAll})); err != nil {
 		return 0, err
 	}
 	return withRepair(func() (int, error) {
-		return awaitAffected(ctx, fleet.Pods, "a topic that is forbidden", func(c report.Report) bool { return c.Broker.Code == report.TopicForbidden })
+		hits, err := awaitAffected(ctx, fleet.Pods, "a topic that is forbidden", func(c report.Report) bool { return c.Broker.Code == report.TopicForbidden })
+		return hits[fleet.Way], err
 	}, func() error { return brokers.AllowAgain(fleet.Name) })
 }
 
 // violateMinInSync raises min.insync.replicas to all replicas and stops one. Then either the broker returns or the setting is
 // lowered.
-func violateMinInSync(ctx context.Context, s *System, r *rand.Rand) (int, error) {
-	fleet, broker, waitForBroker := pick(r, s.Fleets), r.IntN(Brokers), r.IntN(2) == 0
+func violateMinInSync(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
+	fleets, broker, waitForBroker := s.pickFleets(r), r.IntN(Brokers), r.IntN(2) == 0
 	if err := s.awaitInSync(ctx); err != nil {
-		return 0, err
+		return Hits{}, err
 	}
 	want := func(inSync string) error {
-		return s.Brokers.Admin().ConfigureTopic(fleet.Name, map[string]string{"min.insync.replicas": inSync})
+		return forEach(fleets, func(fleet *Fleet) error {
+			return s.Brokers.Admin().ConfigureTopic(fleet.Name, map[string]string{"min.insync.replicas": inSync})
+		})
 	}
 	if err := want(fmt.Sprint(Brokers)); err != nil {
-		return 0, err
+		return Hits{}, err
 	}
-	return withRepair(func() (int, error) {
+	return withRepair(func() (Hits, error) {
 		if err := s.Brokers.StopBroker(ctx, broker); err != nil {
-			return 0, err
+			return Hits{}, err
 		}
-		hits, err := awaitAffected(ctx, fleet.Pods, "a topic that takes no records", func(c report.Report) bool { return c.Broker.Code == report.BrokerFailed })
+		hits, err := awaitAffected(ctx, podsOf(fleets), "a topic that takes no records", func(c report.Report) bool { return c.Broker.Code == report.BrokerFailed })
 		if err != nil || waitForBroker {
 			return hits, err
 		}
 		if err := want(minInSync); err != nil {
-			return 0, err
+			return Hits{}, err
 		}
-		return hits, fleet.AwaitProgress(ctx, s)
+		return hits, s.awaitProgress(ctx)
 	}, func() error { return errors.Join(s.Brokers.StartBroker(ctx, broker), want("")) })
 }
 
@@ -73,43 +76,46 @@ const (
 	// lowBandwidth is in bytes per second, far below a site's traffic to one broker.
 	lowBandwidth = 1000
 	// quota is only a little below the traffic of all relays: the throttle time grows with the excess.
-	quota = 3_000
+	quota = 4_500
 	// slowClaimAge is far longer than a normal claim, and shorter than the renewal interval (a third of the lease).
 	slowClaimAge = time.Second
 )
 
-func throttleRelays(ctx context.Context, s *System, r *rand.Rand) (hits int, err error) {
+func throttleRelays(ctx context.Context, s *System, r *rand.Rand) (hits Hits, err error) {
 	if err := s.Brokers.Admin().Throttle(brokerUser, quota+r.IntN(quota)); err != nil {
-		return 0, err
+		return Hits{}, err
 	}
 	defer func() { err = errors.Join(err, s.Brokers.Admin().Throttle(brokerUser, 0)) }()
 	return s.awaitSlowClaims(ctx)
 }
 
 // slowLeader slows the link from one site to one broker.
-func slowLeader(ctx context.Context, s *System, r *rand.Rand) (int, error) {
+func slowLeader(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
 	slow := func(l *testnet.Proxy) { l.Delay(slowClaimAge, 0) }
 	if r.IntN(2) == 0 {
 		slow = func(l *testnet.Proxy) { l.LimitBandwidth(lowBandwidth) }
 	}
-	return withDisruption([]*testnet.Proxy{pick(r, pick(r, s.Sites).Brokers)}, slow, func() (int, error) { return s.awaitSlowClaims(ctx) })
+	return withDisruption([]*testnet.Proxy{pick(r, pick(r, s.Sites).Brokers)}, slow, func() (Hits, error) { return s.awaitSlowClaims(ctx) })
 }
 
 // awaitSlowClaims waits until relays of each fleet have waited long for the brokers, and
 // counts the rows that they hold meanwhile.
-func (s *System) awaitSlowClaims(ctx context.Context) (rows int, err error) {
+func (s *System) awaitSlowClaims(ctx context.Context) (rows Hits, err error) {
 	for _, fleet := range s.Fleets {
 		// The end of a lease tells when it began.
 		where := fmt.Sprintf("status = 'INPROGRESS' AND lease_until < clock_timestamp() + interval '%d milliseconds'", (s.Lease - slowClaimAge).Milliseconds())
+		if fleet.Way == ByShard {
+			where = fmt.Sprintf("status = 'READY' AND created_at < clock_timestamp() - interval '%d milliseconds'", slowClaimAge.Milliseconds())
+		}
 		var held int64
 		err := waitFor(ctx, "rows that "+fleet.Name+" holds for long", func() bool {
 			held, err = fleet.Count(ctx, s, where)
 			return err == nil && held > 0
 		})
 		if err != nil {
-			return 0, err
+			return Hits{}, err
 		}
-		rows += int(held)
+		rows[fleet.Way] += int(held)
 	}
 	return rows, nil
 }
@@ -122,25 +128,30 @@ const (
 
 // oversizeEvent lets a topic take only small batches, and has an event that is too
 // large by itself. When that has FAILED the limit is raised, and a replay repairs it.
-func oversizeEvent(ctx context.Context, s *System, r *rand.Rand) (int, error) {
-	fleet, large := pick(r, s.Fleets), load.NewEvent(fmt.Sprintf("large-%x", r.Uint64()), oversize)
+// With ordering, the next event of its key must wait for that.
+func oversizeEvent(ctx context.Context, s *System, fleet *Fleet, r *rand.Rand) (int, error) {
+	large := load.NewEvent(fmt.Sprintf("large-%x", r.Uint64()), oversize)
 	limit := func(bytes string) error {
 		return s.Brokers.Admin().ConfigureTopic(fleet.Name, map[string]string{"max.message.bytes": bytes})
 	}
-	is := func(status string) bool {
-		n, err := fleet.Count(ctx, s, fmt.Sprintf("event_id = '%s' AND status = '%s'", large.ID, status))
+	isFailed := func() bool {
+		n, err := fleet.Count(ctx, s, fmt.Sprintf("event_id = '%s' AND status = 'FAILED'", large.ID))
 		return err == nil && n > 0
+	}
+	isSent := func() bool {
+		n, err := fleet.Count(ctx, s, fmt.Sprintf("key = '%s' AND status <> 'SENT'", large.Key))
+		return err == nil && n == 0
 	}
 	if err := limit(fmt.Sprint(lowLimit)); err != nil {
 		return 0, err
 	}
 	hits, err := withRepair(func() (int, error) {
 		for {
-			if err := load.NewProducer(fleet.Tables, load.Plan{}).Commit(ctx, large); err != nil {
+			if err := load.NewProducer(fleet.Tables, load.Plan{}).Commit(ctx, large, load.NewEvent(large.Key, 0)); err != nil {
 				return 0, err
 			}
-			err := waitFor(ctx, "the end of a large event", func() bool { return is("FAILED") || is("SENT") })
-			if err != nil || is("FAILED") {
+			err := waitFor(ctx, "the end of a large event", func() bool { return isFailed() || isSent() })
+			if err != nil || isFailed() {
 				return 1, err
 			}
 			large = load.NewEvent(large.Key, oversize) // The leader had not applied the limit yet.
@@ -152,7 +163,7 @@ func oversizeEvent(ctx context.Context, s *System, r *rand.Rand) (int, error) {
 	if err := fleet.replay(ctx, s, large.Key); err != nil {
 		return 0, err
 	}
-	return hits, waitFor(ctx, "a large event that is sent again", func() bool { return is("SENT") })
+	return hits, waitFor(ctx, "a large event that is sent again", func() bool { return isSent() })
 }
 
 // replay runs a replay of the FAILED events of one key to its end.
@@ -180,28 +191,32 @@ func (f *Fleet) replay(ctx context.Context, s *System, key string) error {
 	return nil
 }
 
-// recreateTopic deletes a topic and recreates it once the relays report it missing; the other fleet must keep publishing.
+// recreateTopic deletes two topics and recreates them once the relays report them missing; the third fleet must keep publishing.
 // Unread records would count as lost, so the consumer first catches up while the relays are cut off.
-func recreateTopic(ctx context.Context, s *System, r *rand.Rand) (int, error) {
-	at := r.IntN(len(s.Fleets))
-	fleet, other := s.Fleets[at], s.Fleets[1-at]
+func recreateTopic(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
+	fleets := s.pickFleets(r)
+	other := s.Fleets[slices.IndexFunc(s.Fleets, func(f *Fleet) bool { return !slices.Contains(fleets, f) })]
 	var links []*testnet.Proxy
 	for _, site := range s.Sites {
 		links = append(links, site.Brokers...)
 	}
-	_, err := withDisruption(links, (*testnet.Proxy).Cut, func() (int, error) { return 0, fleet.deleteTopic(ctx, s) })
+	_, err := withDisruption(links, (*testnet.Proxy).Cut, func() (Hits, error) {
+		return Hits{}, forEach(fleets, func(fleet *Fleet) error { return fleet.deleteTopic(ctx, s) })
+	})
 	if err != nil {
-		return 0, err
+		return Hits{}, err
 	}
-	return withRepair(func() (int, error) {
-		hits, err := awaitAffected(ctx, fleet.Pods, "a topic that is missing", func(c report.Report) bool { return c.Broker.Code == report.TopicMissing })
+	return withRepair(func() (Hits, error) {
+		hits, err := awaitAffected(ctx, podsOf(fleets), "a topic that is missing", func(c report.Report) bool { return c.Broker.Code == report.TopicMissing })
 		if err != nil {
-			return 0, err
+			return Hits{}, err
 		}
 		return hits, other.AwaitProgress(ctx, s)
 	}, func() error {
-		defer fleet.consume(ctx, s)
-		return fleet.createTopic(ctx, s)
+		return forEach(fleets, func(fleet *Fleet) error {
+			defer fleet.consume(ctx, s)
+			return fleet.createTopic(ctx, s)
+		})
 	})
 }
 
@@ -232,9 +247,13 @@ func (f *Fleet) awaitAllRead(ctx context.Context, s *System) error {
 	})
 }
 
-// addPartitions uses the ordered fleet, whose relays refresh metadata often. It counts the events in the new partitions.
-func addPartitions(ctx context.Context, s *System, r *rand.Rand) (arrived int, err error) {
-	fleet := s.Fleets[slices.IndexFunc(s.Fleets, func(f *Fleet) bool { return f.Ordered })]
+// orderedFleets returns the ordered fleet of each Way.
+func orderedFleets(s *System, _ *rand.Rand) []*Fleet {
+	return slices.DeleteFunc(slices.Clone(s.Fleets), func(f *Fleet) bool { return !f.Ordered })
+}
+
+// addPartitions needs an ordered fleet, whose relays refresh metadata often. It counts the events in the new partitions.
+func addPartitions(ctx context.Context, s *System, fleet *Fleet, r *rand.Rand) (arrived int, err error) {
 	topic, err := s.Brokers.Admin().TopicID(fleet.Name)
 	if err != nil {
 		return 0, err

@@ -23,6 +23,7 @@ import (
 type Fleet struct {
 	// Name is that of topic, schema and database role.
 	Name    string
+	Way     Way
 	Ordered bool
 	Tables  load.Tables
 	// Pods have one relay at each site.
@@ -43,22 +44,18 @@ const maxClaimLeases = 4
 
 func outboxOf(fleet string) outbox.Table { return outbox.Table{Schema: fleet, Name: "outbox"} }
 
-func (s *System) startFleet(ctx context.Context, binary string, order settings.Ordering, perSecond float64) (*Fleet, error) {
-	f := &Fleet{Name: "plain", Ordered: order.Mode == settings.OrderKey, Faults: &load.Faults{}}
-	if f.Ordered {
-		f.Name = "ordered"
-	}
-	f.Tables = s.tables(f.Name)
+func (s *System) startFleet(ctx context.Context, binary string, f *Fleet, perSecond float64) (*Fleet, error) {
+	f.Tables, f.Faults = s.tables(f), &load.Faults{}
 	if err := s.provision(ctx, f); err != nil {
 		return nil, fmt.Errorf("provision fleet %s: %w", f.Name, err)
 	}
 	f.startLoad(ctx, s, perSecond)
 	for _, site := range s.Sites {
-		given, err := s.settings(f, site, order)
+		given, err := s.settings(f, site)
 		if err != nil {
 			return f, err
 		}
-		pod, err := startPod(ctx, f.Name, site, relays.Options{Binary: binary, Dir: s.dir, Settings: given})
+		pod, err := startPod(ctx, f, site, relays.Options{Binary: binary, Dir: s.dir, Settings: given})
 		if err != nil {
 			return f, err
 		}
@@ -78,8 +75,7 @@ func (s *System) provision(ctx context.Context, f *Fleet) error {
 	if _, err := s.Owner.Exec(ctx, f.Tables.Grants(f.Name)); err != nil {
 		return err
 	}
-	// Without these indexes, ordered claims take seconds as soon as there is a backlog.
-	for _, index := range rows.OrderIndexes(f.Tables.Outbox(), settings.PresetRelayfleet.Mapping(), sqlstore.Order{ByKey: f.Ordered, Halt: true}) {
+	for _, index := range f.orderIndexes() {
 		if _, err := s.Owner.Exec(ctx, index.Create); err != nil {
 			return err
 		}
@@ -90,11 +86,19 @@ func (s *System) provision(ctx context.Context, f *Fleet) error {
 	return f.createTopic(ctx, s)
 }
 
+// orderIndexes keep ordered claims in rows from taking seconds as soon as there is a backlog.
+func (f *Fleet) orderIndexes() []sqlstore.Index {
+	if f.Way == ByShard {
+		return nil
+	}
+	return rows.OrderIndexes(f.Tables.Outbox(), settings.PresetRelayfleet.Mapping(), sqlstore.Order{ByKey: f.Ordered, Halt: true})
+}
+
 func (f *Fleet) createTopic(ctx context.Context, s *System) error {
 	return s.Brokers.Admin().CreateTopic(ctx, admin.Topic{Name: f.Name, Partitions: 6, Replicas: Brokers})
 }
 
-func (s *System) settings(f *Fleet, site *Site, order settings.Ordering) (settings.Settings, error) {
+func (s *System) settings(f *Fleet, site *Site) (settings.Settings, error) {
 	if err := s.WriteSecret(f, site); err != nil {
 		return settings.Settings{}, err
 	}
@@ -103,9 +107,14 @@ func (s *System) settings(f *Fleet, site *Site, order settings.Ordering) (settin
 	for _, link := range site.Brokers {
 		addresses = append(addresses, link.Address())
 	}
+	order := settings.Ordering{Mode: settings.OrderNone}
+	if f.Ordered {
+		order.Mode = settings.OrderKey
+	}
 	return settings.Settings{
 		Fleet:                settings.Fleet{Namespace: "shop", Name: f.Name, UID: "uid-of-" + f.Name},
 		Table:                settings.Table(f.Tables.Outbox()),
+		Mapping:              settings.Mapping{Preset: f.Tables.Preset()},
 		Topic:                f.Name,
 		LeaseDurationSeconds: int(s.Lease.Seconds()),
 		MaxClaimSeconds:      int(maxClaimLeases * s.Lease.Seconds()),
@@ -165,9 +174,9 @@ func (f *Fleet) MayFail(events int64) { f.mayFail += events }
 // broker-ca.crt and password (the broker's). See test/volume for how its files change.
 func (s *System) Secret(f *Fleet, site *Site) string { return s.path(f.Name + "-" + site.Name) }
 
-// Count counts rows of the outbox.
+// Count counts rows of the outbox; see load.Tables.WithStatus.
 func (f *Fleet) Count(ctx context.Context, s *System, where string) (n int64, err error) {
-	err = s.Owner.QueryRow(ctx, "SELECT count(*) FROM "+f.Tables.Outbox().SQL()+" WHERE "+where).Scan(&n)
+	err = s.Owner.QueryRow(ctx, "SELECT count(*) FROM "+f.Tables.WithStatus()+" AS o WHERE "+where).Scan(&n)
 	return n, err
 }
 
@@ -203,7 +212,11 @@ func (s *System) awaitProgress(ctx context.Context) error {
 }
 
 func (f *Fleet) newestSent(ctx context.Context, s *System) (id int64, err error) {
-	err = s.Owner.QueryRow(ctx, "SELECT COALESCE(max(id), 0) FROM "+f.Tables.Outbox().SQL()+" WHERE status = 'SENT'").Scan(&id)
+	sent := f.Tables.Outbox().SQL() + " WHERE status = 'SENT'"
+	if f.Way == ByShard {
+		sent = f.Name + ".orders WHERE event_id NOT IN (SELECT event_id FROM " + f.Tables.Outbox().SQL() + ")"
+	}
+	err = s.Owner.QueryRow(ctx, "SELECT COALESCE(max(id), 0) FROM "+sent).Scan(&id)
 	return id, err
 }
 

@@ -61,7 +61,9 @@ func (s *System) LoseCommits(ctx context.Context, behind time.Duration) ([]LostC
 	if err != nil {
 		return nil, err
 	}
-	return lost, errors.Join(primary.Remove(ctx), s.awaitRecovery(ctx))
+	removeErr := primary.Remove(ctx)
+	_, err = s.awaitRecovery(ctx, time.Now())
+	return lost, errors.Join(removeErr, err)
 }
 
 // fallBehind disconnects a standby from its primary and waits for the given time.

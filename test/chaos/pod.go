@@ -19,9 +19,8 @@ import (
 // Pod runs one relay process and restarts it when it exits, as a kubelet does.
 type Pod struct {
 	// Name is unique in the system.
-	Name string
-	// Fleet is the name of its fleet.
-	Fleet string
+	Name  string
+	Fleet *Fleet
 	Site  *Site
 
 	options relays.Options
@@ -36,9 +35,9 @@ type Pod struct {
 // restartDelay is a kubelet's shortest restart delay.
 const restartDelay = time.Second
 
-func startPod(ctx context.Context, fleet string, site *Site, options relays.Options) (*Pod, error) {
+func startPod(ctx context.Context, fleet *Fleet, site *Site, options relays.Options) (*Pod, error) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	p := &Pod{Name: fleet + "-" + site.Name, Fleet: fleet, Site: site, options: options, cancel: cancel, ended: make(chan struct{})}
+	p := &Pod{Name: fleet.Name + "-" + site.Name, Fleet: fleet, Site: site, options: options, cancel: cancel, ended: make(chan struct{})}
 	if err := p.start(); err != nil {
 		cancel()
 		return nil, err
@@ -95,6 +94,9 @@ func (p *Pod) Relay() *relays.Relay {
 	defer p.mu.Unlock()
 	return p.current
 }
+
+// client is the application_name of the current process.
+func (p *Pod) client() string { return "relayfleet " + p.Relay().Name }
 
 // Starts counts the processes so far.
 func (p *Pod) Starts() int {

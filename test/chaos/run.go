@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"os"
 	"syscall"
 	"time"
 
@@ -30,8 +31,8 @@ type Plan struct {
 type injection struct {
 	fault     string
 	began     time.Time
-	hits      int
-	recovered time.Duration
+	hits      Hits
+	recovered [wayCount]time.Duration
 	// killed is the relay that was killed meanwhile; empty: none.
 	killed string
 	// missed is the reason why the fault had no observed effect, or nil.
@@ -39,7 +40,8 @@ type injection struct {
 }
 
 func (s injection) String() string {
-	text := fmt.Sprintf("%s  %s: hit %d, recovered in %s", s.began.UTC().Format(time.TimeOnly), s.fault, s.hits, s.recovered.Round(100*time.Millisecond))
+	text := fmt.Sprintf("%s  %s: in rows hit %d, recovered in %.1f s; by shard hit %d, recovered in %.1f s", s.began.UTC().Format(time.TimeOnly), s.fault,
+		s.hits[InRows], s.recovered[InRows].Seconds(), s.hits[ByShard], s.recovered[ByShard].Seconds())
 	if s.missed != nil {
 		text += "; missed: " + s.missed.Error()
 	}
@@ -53,8 +55,8 @@ func (s injection) String() string {
 const maxFailures = 3
 
 // Run injects the planned faults and returns their effects, also after an error. It fails on a lost event, a stale write,
-// an unexplained duplicate, a fault without hits, or a missing recovery.
-func Run(ctx context.Context, s *System, plan Plan) (Table, error) {
+// an unexplained duplicate, a fault without hits on either way of claiming, or a missing recovery.
+func Run(ctx context.Context, s *System, plan Plan) (Tables, error) {
 	var injections []injection
 	var failed []error
 	sequence := uint64(0)
@@ -71,12 +73,12 @@ func Run(ctx context.Context, s *System, plan Plan) (Table, error) {
 			break
 		}
 	}
-	table, err := s.evaluate(ctx, injections)
+	tables, err := s.evaluate(ctx, injections)
 	if err = errors.Join(append(failed, err)...); err != nil {
 		s.failed = true
-		return table, fmt.Errorf("%w\nthe relays' logs are in %s", err, s.dir)
+		return tables, fmt.Errorf("%w\nthe relays' logs are in %s", errors.Join(err, s.saveStaleWrites(ctx)), s.dir)
 	}
-	return table, nil
+	return tables, nil
 }
 
 // schedule yields the control first, so that no earlier fault can explain its duplicates, and then the shuffled faults.
@@ -128,10 +130,13 @@ func (s *System) inject(ctx context.Context, fault Fault, plan Plan, r *rand.Ran
 	attempt.hits, attempt.missed = fault.Inject(ctx, s, r)
 	repairedAt := time.Now()
 	attempt.killed = kill()
-	err := s.awaitRecovery(ctx)
-	attempt.recovered = time.Since(repairedAt)
+	recovered, err := s.awaitRecovery(ctx, repairedAt)
+	attempt.recovered = recovered
+	if attempt.missed == nil && !attempt.hits.inBothWays() {
+		attempt.missed = fmt.Errorf("%d hits in rows and %d by shard", attempt.hits[InRows], attempt.hits[ByShard])
+	}
 	if attempt.missed != nil {
-		attempt.hits = 0 // A partial effect does not count.
+		attempt.hits = Hits{} // A partial effect does not count.
 	}
 	if errors.Is(attempt.missed, errNoProgress) {
 		err = errors.Join(attempt.missed, err)
@@ -154,14 +159,20 @@ func (s *System) killMeanwhile(ctx context.Context, fault Fault, plan Plan, r *r
 	return func() string { return <-killed }
 }
 
-// awaitRecovery waits until all events committed so far are settled and every relay runs.
-func (s *System) awaitRecovery(ctx context.Context) error {
-	for _, fleet := range s.Fleets {
-		if err := fleet.awaitRecovery(ctx, s); err != nil {
-			return err
+// awaitRecovery waits until all events committed so far are settled and every relay runs. It returns how long
+// after the repair each Way got there.
+func (s *System) awaitRecovery(ctx context.Context, repairedAt time.Time) ([wayCount]time.Duration, error) {
+	took, err := sideBySide(func(way Way) (time.Duration, error) {
+		err := forEach(s.fleetsOf(way), func(f *Fleet) error { return f.awaitRecovery(ctx, s) })
+		if err == nil {
+			err = awaitRunning(ctx, podsOf(s.fleetsOf(way)))
 		}
+		return time.Since(repairedAt), err
+	})
+	if err != nil {
+		return took, err
 	}
-	return s.AwaitRunning(ctx)
+	return took, s.awaitEvenShares(ctx)
 }
 
 // awaitRecovery fails after waitTimeout without progress.
@@ -193,11 +204,24 @@ func (f *Fleet) newest(ctx context.Context, s *System) (id int64) {
 	return id
 }
 
-func (s *System) evaluate(ctx context.Context, injections []injection) (Table, error) {
-	var loads []Load
-	for _, fleet := range s.Fleets {
-		fleet.stopProducer()
-		loads = append(loads, Load{fleet.Name, fleet.checker(s)})
-	}
-	return (&Record{injections}).Evaluate(ctx, loads)
+func (s *System) evaluate(ctx context.Context, injections []injection) (Tables, error) {
+	return sideBySide(func(way Way) (Table, error) {
+		var loads []Load
+		for _, fleet := range s.fleetsOf(way) {
+			fleet.stopProducer()
+			loads = append(loads, Load{fleet.Name, fleet.checker(s)})
+		}
+		return (&Record{injections, way}).Evaluate(ctx, loads)
+	})
+}
+
+// saveStaleWrites keeps the evidence of a failed run, whose database is removed.
+func (s *System) saveStaleWrites(ctx context.Context) error {
+	return forEach(s.Fleets, func(f *Fleet) error {
+		var writes []byte
+		if err := s.Owner.QueryRow(ctx, "SELECT json_agg(w) FROM "+f.Name+".stale_writes AS w").Scan(&writes); err != nil || writes == nil {
+			return err
+		}
+		return os.WriteFile(s.path(f.Name+"-stale-writes.json"), writes, 0o600)
+	})
 }

@@ -21,7 +21,6 @@ import (
 	"github.com/relayfleet/relayfleet/hack/broker/kafka"
 	"github.com/relayfleet/relayfleet/hack/database/postgres"
 	"github.com/relayfleet/relayfleet/hack/service"
-	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/load"
 	"github.com/relayfleet/relayfleet/test/relays"
 	"github.com/relayfleet/relayfleet/test/testnet"
@@ -41,7 +40,7 @@ const (
 	betweenBrokers = "OTHERS"
 	database       = "shop"
 	// maxConnections is twice what all relays and the load need.
-	maxConnections = 100
+	maxConnections = 150
 )
 
 // Options configure a System. The zero value is usable.
@@ -122,8 +121,8 @@ func (s *System) start(ctx context.Context, o Options) (err error) {
 	if err := s.connect(ctx); err != nil {
 		return err
 	}
-	for _, order := range []settings.Ordering{{Mode: settings.OrderNone}, {Mode: settings.OrderKey}} {
-		fleet, err := s.startFleet(ctx, binary, order, o.EventsPerSecond)
+	for _, f := range []Fleet{{Name: "plain"}, {Name: "ordered", Ordered: true}, {Name: "queue", Ordered: true, Way: ByShard}} {
+		fleet, err := s.startFleet(ctx, binary, &f, o.EventsPerSecond)
 		if fleet != nil {
 			s.Fleets = append(s.Fleets, fleet)
 		}
@@ -268,7 +267,7 @@ func (s *System) connect(ctx context.Context) error {
 		return err
 	}
 	uri := strings.Replace(s.Database.URL(database, "postgres"), s.Database.Address(), s.ownerLink.Address(), 1)
-	pool, err := pgxpool.New(ctx, uri+"&pool_max_conns=12&application_name=chaos")
+	pool, err := pgxpool.New(ctx, uri+"&pool_max_conns=18&application_name=chaos")
 	if err != nil {
 		return fmt.Errorf("connect to the database: %w", err)
 	}
@@ -277,17 +276,18 @@ func (s *System) connect(ctx context.Context) error {
 }
 
 // Pods returns the pods of all fleets.
-func (s *System) Pods() []*Pod {
-	var pods []*Pod
-	for _, fleet := range s.Fleets {
-		pods = append(pods, fleet.Pods...)
-	}
-	return pods
-}
+func (s *System) Pods() []*Pod { return podsOf(s.Fleets) }
 
 // AwaitRunning waits until every relay claims and publishes.
 func (s *System) AwaitRunning(ctx context.Context) error {
-	for _, pod := range s.Pods() {
+	if err := awaitRunning(ctx, s.Pods()); err != nil {
+		return err
+	}
+	return s.awaitEvenShares(ctx)
+}
+
+func awaitRunning(ctx context.Context, pods []*Pod) error {
+	for _, pod := range pods {
 		if err := pod.AwaitRunning(ctx); err != nil {
 			return err
 		}
@@ -332,4 +332,9 @@ func (s *System) path(parts ...string) string {
 	return filepath.Join(append([]string{s.dir}, parts...)...)
 }
 
-func (s *System) tables(name string) load.Tables { return load.NewTables(s.Owner, outboxOf(name)) }
+func (s *System) tables(f *Fleet) load.Tables {
+	if f.Way == ByShard {
+		return load.NewQueueTables(s.Owner, outboxOf(f.Name))
+	}
+	return load.NewTables(s.Owner, outboxOf(f.Name))
+}

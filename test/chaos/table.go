@@ -8,6 +8,14 @@ import (
 	"time"
 )
 
+// Tables has a Table for each Way.
+type Tables [wayCount]Table
+
+// String is the tables in Markdown.
+func (t Tables) String() string {
+	return fmt.Sprintf("With %s:\n\n%s\nWith %s:\n\n%s", InRows, t[InRows], ByShard, t[ByShard])
+}
+
 // Table summarizes a run by fault.
 type Table struct {
 	Rows []*Row
@@ -22,11 +30,13 @@ type Row struct {
 	Injections, Missed, Hits int
 	// Lost counts events, StaleWrites rows, Duplicates deliveries.
 	Lost, StaleWrites, Duplicates int64
+	// LongestWait is that of any event, and includes the time that the fault lasted.
+	LongestWait time.Duration
 	// Recovered has, for each injection, the time from the repair until all earlier events were settled.
 	Recovered []time.Duration
 }
 
-func newTable(injections []injection) Table {
+func newTable(injections []injection, way Way) Table {
 	var t Table
 	for _, attempt := range injections {
 		row := t.row(attempt.fault)
@@ -38,8 +48,8 @@ func newTable(injections []injection) Table {
 		if attempt.missed != nil {
 			row.Missed++
 		}
-		row.Hits += attempt.hits
-		row.Recovered = append(row.Recovered, attempt.recovered)
+		row.Hits += attempt.hits[way]
+		row.Recovered = append(row.Recovered, attempt.recovered[way])
 	}
 	slices.SortFunc(t.Rows, func(a, b *Row) int { return strings.Compare(a.Fault, b.Fault) })
 	return t
@@ -67,11 +77,11 @@ func (t Table) requireHits() error {
 // String is the table in Markdown.
 func (t Table) String() string {
 	var text strings.Builder
-	text.WriteString("| fault | injections | hits | lost | stale writes | duplicates | recovered in (median, longest) |\n")
-	text.WriteString("| --- | --- | --- | --- | --- | --- | --- |\n")
+	text.WriteString("| fault | injections | hits | lost | stale writes | duplicates | longest wait | recovered in (median, longest) |\n")
+	text.WriteString("| --- | --- | --- | --- | --- | --- | --- | --- |\n")
 	for _, row := range t.Rows {
-		fmt.Fprintf(&text, "| %s | %s | %d | %d | %d | %d | %s |\n",
-			row.Fault, row.injections(), row.Hits, row.Lost, row.StaleWrites, row.Duplicates, row.recovery())
+		fmt.Fprintf(&text, "| %s | %s | %d | %d | %d | %d | %.1f s | %s |\n",
+			row.Fault, row.injections(), row.Hits, row.Lost, row.StaleWrites, row.Duplicates, row.LongestWait.Seconds(), row.recovery())
 	}
 	for _, verdict := range t.Verdicts {
 		text.WriteString("\n" + verdict + "\n")

@@ -66,8 +66,8 @@ type Duplicate struct {
 
 // explain finds a fault that could have prevented the settle of the earlier delivery. The fault must overlap that
 // claim and begin before the second delivery. Record timestamps are whole milliseconds, and a resent batch keeps the
-// timestamp of its first try.
-func (f *Faults) explain(d Duplicate, lease, claim time.Duration) Fault {
+// timestamp of its first try. Of several faults, it prefers one that lasted at the second delivery.
+func (f *Faults) explain(d Duplicate, lease, claim time.Duration) (found Fault) {
 	from, to, again := d.Earlier.Add(-lease), d.Earlier.Add(claim), d.Again.Add(time.Millisecond)
 	if d.Again.Equal(d.Earlier) {
 		again = to
@@ -77,9 +77,13 @@ func (f *Faults) explain(d Duplicate, lease, claim time.Duration) Fault {
 		if ended.IsZero() {
 			ended = time.Now()
 		}
-		if !fault.Began.After(to) && !ended.Before(from) && fault.Began.Before(again) {
+		switch {
+		case fault.Began.After(to) || ended.Before(from) || !fault.Began.Before(again):
+		case !fault.Began.After(d.Again) && !ended.Before(d.Again):
 			return fault
+		case found.Kind == "":
+			found = fault
 		}
 	}
-	return Fault{}
+	return found
 }

@@ -222,6 +222,17 @@ func TestOnlyAFaultWithinALeaseExplainsADuplicate(t *testing.T) {
 	require.Equal(t, "committed 5, received 5, lost 0, phantoms 0, duplicates 1 (kill: 1)", v.String())
 }
 
+func TestDuplicateIsAttributedToTheFaultThatLasts(t *testing.T) {
+	f, now := newQueue(t, 1), time.Now()
+	f.publishAt(now, f.unsent()...)
+	f.publishAt(now.Add(time.Second), f.unsent()...)
+	f.exec("DELETE FROM shop.outbox")
+	f.awaitDeliveries(2)
+	f.faults.Add(load.Fault{Kind: "previous", Began: now.Add(-lease), Ended: now.Add(-time.Second)})
+	f.faults.Add(load.Fault{Kind: "current", Began: now, Ended: now.Add(lease)})
+	require.Contains(t, f.verdict().String(), "duplicates 1 (current: 1)")
+}
+
 func TestFaultAfterSecondDeliveryExplainsNothing(t *testing.T) {
 	f := newFixture(t)
 	require.NoError(t, load.NewProducer(f.tables, load.Plan{}).Burst(t.Context(), 1))

@@ -24,7 +24,7 @@ func main() {
 	flag.Uint64Var(&plan.Seed, "seed", rand.Uint64(), "seed for the order of the faults and their random choices")
 	options := chaos.Options{Progress: os.Stderr}
 	flag.DurationVar(&options.Lease, "lease", 10*time.Second, "lease of the relays")
-	flag.Float64Var(&options.EventsPerSecond, "rate", 100, "events per second for each of the two fleets")
+	flag.Float64Var(&options.EventsPerSecond, "rate", 100, "events per second for each fleet")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := soak(ctx, options, plan, os.Stdout)
@@ -35,7 +35,7 @@ func main() {
 	}
 }
 
-// soak writes the table, and the verdict as its last line.
+// soak writes a table for each way of claiming, and the verdict as its last line.
 func soak(ctx context.Context, options chaos.Options, plan chaos.Plan, out io.Writer) error {
 	fmt.Fprintf(out, "seed %d, %s, lease %s, %.0f events/s for each fleet, begun %s\n\n",
 		plan.Seed, plan.For, options.Lease, options.EventsPerSecond, time.Now().UTC().Format(time.DateTime))
