@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/relayfleet/relayfleet/relay/event"
@@ -20,6 +21,7 @@ import (
 // claimState is the result of claim_state.sql.
 type claimState struct {
 	Now                   time.Time
+	ReadOnly              bool
 	HasDelayed, HasHalted bool
 	SequencePosition      *int64
 	OpenWriters           []uint32
@@ -103,6 +105,9 @@ func (tx *transaction) queueClaim(c *claim) {
 	tx.queue(name, args).Query(func(result pgx.Rows) error { return c.collect(result, &tx.store.config.Mapping) })
 	tx.queue("claim_state", args).Query(func(result pgx.Rows) (err error) {
 		c.state, err = pgx.CollectOneRow(result, pgx.RowToStructByName[claimState])
+		if c.state.ReadOnly {
+			return pgconn.ErrReadOnlyConnection
+		}
 		return err
 	})
 }
