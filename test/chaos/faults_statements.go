@@ -36,7 +36,7 @@ func lockTable(ctx context.Context, s *System, fleet *Fleet, r *rand.Rand) (hits
 		}
 		return waitFor(ctx, "relays that wait for a locked table", func() bool {
 			hits = log.refused(fleet, "due to lock timeout")
-			return hits >= len(fleet.Pods) && (fleet.Way == ByShard || !hasLiveLease(ctx, tx, fleet))
+			return hits >= len(fleet.Pods) && (fleet.Way == ByShard || !hasLiveLease(ctx, tx, fleet, nil))
 		})
 	})
 	return hits, err
@@ -48,15 +48,16 @@ func lockClaimed(ctx context.Context, s *System, fleet *Fleet, _ *rand.Rand) (hi
 		return lockQueued(ctx, s, fleet)
 	}
 	err = pgx.BeginFunc(ctx, s.Owner, func(tx pgx.Tx) error {
+		var locked []int64
 		err := waitFor(ctx, "claimed rows to lock", func() bool {
-			locked, err := tx.Exec(ctx, "SELECT FROM "+fleet.Tables.Outbox().SQL()+" WHERE status = 'INPROGRESS' FOR UPDATE SKIP LOCKED")
-			hits = int(locked.RowsAffected())
+			err := tx.QueryRow(ctx, "SELECT ARRAY(SELECT id FROM "+fleet.Tables.Outbox().SQL()+" WHERE status = 'INPROGRESS' FOR UPDATE SKIP LOCKED)").Scan(&locked)
+			hits = len(locked)
 			return err != nil || hits > 0
 		})
 		if err != nil {
 			return err
 		}
-		return waitFor(ctx, "the end of claims that cannot be renewed", func() bool { return !hasLiveLease(ctx, tx, fleet) })
+		return waitFor(ctx, "the end of claims that cannot be renewed", func() bool { return !hasLiveLease(ctx, tx, fleet, locked) })
 	})
 	return hits, err
 }
@@ -85,9 +86,10 @@ func lockQueued(ctx context.Context, s *System, fleet *Fleet) (int, error) {
 	return len(events), err
 }
 
-func hasLiveLease(ctx context.Context, tx pgx.Tx, fleet *Fleet) (any bool) {
+// hasLiveLease looks at the rows with these ids, or at all rows if ids is nil.
+func hasLiveLease(ctx context.Context, tx pgx.Tx, fleet *Fleet, ids []int64) (any bool) {
 	err := tx.QueryRow(ctx, "SELECT EXISTS (SELECT FROM "+fleet.Tables.Outbox().SQL()+
-		" WHERE status = 'INPROGRESS' AND lease_until > clock_timestamp())").Scan(&any)
+		" WHERE status = 'INPROGRESS' AND lease_until > clock_timestamp() AND (id = ANY ($1)) IS NOT FALSE)", ids).Scan(&any)
 	return any || err != nil
 }
 
