@@ -45,6 +45,7 @@ func invalidRelays(t *testing.T) []invalid {
 	uri := []string{"database", "uriFrom", "secretKeyRef"}
 	password := object("secretKeyRef", object("name", "orders", "key", "password"))
 	oauth := object("tokenEndpoint", "https://login.example.com/t", "clientID", "c", "clientSecretFrom", password)
+	queue, noStatus := spec("Queue", "mapping", "preset"), spec("", "mapping", "columns", "status")
 	return []invalid{
 		{name: "name too long", change: set(t, strings.Repeat("a", 51), "metadata", "name"), want: "use at most 50 characters"},
 		{name: "name with a dot", change: set(t, "a.b", "metadata", "name"), want: "'-' in place of '.'"},
@@ -217,6 +218,16 @@ func invalidRelays(t *testing.T) []invalid {
 		{name: "preset without its topic", change: both(spec(nil, "topic"), spec("Debezium", "mapping", "preset"), spec(object("column", "c"), "topicFrom")), want: "write topic: the default topic is required"},
 		{name: "order of a random id", change: both(spec(object("mode", "Key"), "ordering"), spec(object("preset", "Debezium", "columns", object("sequence", "")), "mapping")), want: "map mapping.columns.sequence"},
 		{name: "order of no sequence", change: both(spec(object("mode", "Key"), "ordering"), spec(object("preset", "Token", "columns", object("sequence", "")), "mapping")), want: "map mapping.columns.sequence"},
+		{name: "shards through a pooler", change: both(queue, spec("Transaction", "database", "pooling")), want: "connect directly or through a pooler in session mode, or use a preset with a status column"},
+		{name: "no status through a pooler", change: both(noStatus, spec("Transaction", "database", "pooling")), want: "cannot hold the session locks"},
+		{name: "shards and priority", change: both(queue, spec(true, "priority", "enabled")), want: "priority is not available with claims by shard"},
+		{name: "shards and a status column", change: both(queue, spec("state", "mapping", "columns", "status")), want: "are not used with claims by shard"},
+		{name: "shards and status values", change: both(queue, spec("DONE", "mapping", "statuses", "sent")), want: "leave statuses out"},
+		{name: "shards and deleted statuses", change: both(queue, spec([]any{"SENT"}, "retention", "statuses")), want: "leave retention.statuses out"},
+		{name: "shards without failedAt", change: both(queue, spec("", "mapping", "columns", "failedAt")), want: "claims by shard need the columns"},
+		{name: "shards of a random id", change: both(noStatus, spec("Token", "mapping", "preset")), want: "claims by shard need a number that rises"},
+		{name: "onFailed without a key", change: both(queue, spec("", "mapping", "columns", "key"), spec("Skip", "ordering", "onFailed")), want: "onFailed is only for mode Key"},
+		{name: "rows without a lease", change: spec("", "mapping", "columns", "leaseUntil"), want: "map columns.leaseUntil"},
 		{name: "manual without a relay", change: both(spec(int64(0), "replicas"), spec("Manual", "scaling", "mode")), want: "write replicas 1 or more, or suspend: true"},
 		{name: "negative size", change: spec(int64(-1), "replicas"), want: "greater than or equal to 0"},
 		{name: "size over the bound", change: spec(int64(101), "replicas"), want: "less than or equal to 100"},

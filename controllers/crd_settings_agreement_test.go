@@ -14,19 +14,37 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // Any combination of fields that may contradict each other is refused by the API
 // server exactly when the relay would refuse the settings that come of it.
 func TestAdmissionAgreesWithSettingsValidation(t *testing.T) {
 	t.Parallel()
+	requireAgreement(t, drawSpec)
+}
+
+// Claims by shard change the defaults on which most rules depend.
+func TestAdmissionAgreesWithSettingsValidationByShard(t *testing.T) {
+	t.Parallel()
+	requireAgreement(t, func(t *rapid.T, spec map[string]any) {
+		spec["mapping"] = object("preset", "Queue")
+		if rapid.Bool().Draw(t, "empty status") {
+			spec["mapping"] = object("preset", rapid.SampledFrom(settings.Presets()).Draw(t, "preset"), "columns", object("status", ""))
+		}
+		drawSpec(t, spec)
+	})
+}
+
+func requireAgreement(t *testing.T, draw func(*rapid.T, map[string]any)) {
+	t.Helper()
 	f := newFixture(t)
 	plain := unstructuredOf(t, f.outbox())
 	var accepted, refused int
 	rapid.Check(t, func(rt *rapid.T) {
 		for range 5 {
 			written := plain.DeepCopy()
-			drawSpec(rt, written.Object["spec"].(map[string]any))
+			draw(rt, written.Object["spec"].(map[string]any))
 			data, err := yaml.Marshal(written)
 			require.NoError(rt, err)
 			var relay v1alpha1.OutboxRelay
@@ -68,7 +86,7 @@ var choices = []struct {
 	{"mapping.columns.generation", []any{"", "generation", "attempts"}},
 	{"mapping.columns.claimToken", []any{"", "claim_token", "event_id"}},
 	{"mapping.columns.attempts", []any{"", "attempts", "generation"}},
-	{"mapping.columns.leaseUntil", []any{"lease_until", "next_attempt_at"}},
+	{"mapping.columns.leaseUntil", []any{"lease_until", "next_attempt_at", ""}},
 	{"mapping.columns.nextAttemptAt", []any{"due", "sent_at", "failed_at"}},
 	{"mapping.columns.createdAt", []any{"", "next_attempt_at", "born"}},
 	{"mapping.columns.sentAt", []any{"", "sent_at", "failed_at", "created_at"}},

@@ -29,11 +29,10 @@ const (
 )
 
 // Ordering configures the order of publication.
-//
-// +kubebuilder:validation:XValidation:rule="!has(self.onFailed) || (has(self.mode) && self.mode == 'Key')",message="onFailed is only for mode Key: write mode Key, or leave onFailed out"
 type Ordering struct {
 	// mode is None (any order) or Key (an event is never published before an earlier event
-	// of its key). Key requires a key column. Default: None.
+	// of its key). Key requires a key column. Default: Key with claims by shard and a key
+	// column, otherwise None.
 	// +kubebuilder:validation:Enum=None;Key
 	// +optional
 	Mode string `json:"mode,omitempty"`
@@ -51,7 +50,7 @@ type Ordering struct {
 // +kubebuilder:validation:XValidation:rule="!has(self.oldestPercent) || (has(self.enabled) && self.enabled)",message="oldestPercent is only for enabled: true"
 type Priority struct {
 	// enabled turns priorities on. Requires mapping.columns.priority, which the presets
-	// Lab, Token and Debezium do not map. Default: false.
+	// Lab, Token and Debezium do not map. Only for claims in rows. Default: false.
 	// +optional
 	Enabled bool `json:"enabled,omitempty"`
 
@@ -64,26 +63,26 @@ type Priority struct {
 }
 
 // Retention configures the deletion of published rows.
-//
-// +kubebuilder:validation:XValidation:rule="(has(self.policy) && self.policy == 'Delete') || (!has(self.sentSeconds) && !has(self.statuses))",message="sentSeconds and statuses are only for policy Delete: write policy Delete, or leave them out"
 type Retention struct {
 	// policy is Keep or Delete. Delete removes published rows after sentSeconds, and needs
-	// the DELETE grant and an index. FAILED rows are never deleted. Default: Keep.
+	// the DELETE grant and an index. FAILED rows are never deleted. With claims by shard,
+	// a row that is kept is marked in sentAt. Default: Delete with claims by shard,
+	// otherwise Keep.
 	// +kubebuilder:validation:Enum=Keep;Delete
 	// +optional
 	Policy string `json:"policy,omitempty"`
 
 	// sentSeconds is how long a row is kept after publication. Requires policy Delete.
-	// Default: 604800.
+	// Default: deleted at once with claims by shard, otherwise 604800.
 	// +kubebuilder:validation:Minimum=60
 	// +kubebuilder:validation:Maximum=31536000
 	// +optional
 	SentSeconds int32 `json:"sentSeconds,omitempty"`
 
 	// statuses lists the status values whose rows may be deleted. The ready, inProgress
-	// and failed values are not allowed. Requires policy Delete. With preset StatusCodes,
-	// Delete needs this list, because SENT rows are not consumed yet. Default: the SENT
-	// status.
+	// and failed values are not allowed. Requires policy Delete and claims in rows. With
+	// preset StatusCodes, Delete needs this list, because SENT rows are not consumed yet.
+	// Default: the SENT status.
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=5
 	// +kubebuilder:validation:items:MinLength=1

@@ -2,11 +2,12 @@ package v1alpha1
 
 // Preset names a predefined table layout.
 //
-// +kubebuilder:validation:Enum=Relayfleet;Lab;StatusCodes;Token;Debezium
+// +kubebuilder:validation:Enum=Relayfleet;Lab;StatusCodes;Token;Debezium;Queue
 type Preset string
 
 // The presets.
 const (
+	PresetQueue       Preset = "Queue"
 	PresetRelayfleet  Preset = "Relayfleet"
 	PresetLab         Preset = "Lab"
 	PresetStatusCodes Preset = "StatusCodes"
@@ -16,12 +17,19 @@ const (
 
 // Mapping describes the table's columns and status values.
 //
-// +kubebuilder:validation:XValidation:rule="[self.?preset.orValue('Relayfleet')].all(preset, (self.?columns.?generation.hasValue() ? size(self.columns.generation) > 0 : preset != 'Token') || (self.?columns.?claimToken.hasValue() ? size(self.columns.claimToken) > 0 : preset != 'Lab'))",message="map columns.generation or columns.claimToken: one of them is needed to reject writes from expired claims"
-// +kubebuilder:validation:XValidation:rule="[self.?preset.orValue('Relayfleet')].all(preset, (self.?statuses.?inProgress.hasValue() ? size(self.statuses.inProgress) > 0 : preset != 'Token') || (self.?columns.?claimToken.hasValue() ? size(self.columns.claimToken) > 0 : preset != 'Lab'))",message="map columns.claimToken where statuses.inProgress is empty: no other column marks a row as claimed"
-// +kubebuilder:validation:XValidation:rule="[self.?preset.orValue('Relayfleet')].all(preset, [[self.?statuses.?ready.orValue({'StatusCodes': '0', 'Token': 'PENDING'}[?preset].orValue('READY')), self.?statuses.?inProgress.orValue({'StatusCodes': '1', 'Token': \"\"}[?preset].orValue('INPROGRESS')), self.?statuses.?sent.orValue({'StatusCodes': '2'}[?preset].orValue('SENT')), self.?statuses.?failed.orValue({'StatusCodes': '3', 'Lab': \"\"}[?preset].orValue('FAILED'))].filter(value, size(value) > 0)].all(values, values.all(value, values.exists_one(other, other == value))))",message="write four different statuses: ready, inProgress, sent and failed must not share a value (unset fields come from the preset)"
-// +kubebuilder:validation:XValidation:rule="[self.?preset.orValue('Relayfleet')].all(preset, [[self.?columns.?status.orValue({'StatusCodes': 'send_status'}[?preset].orValue('status')), self.?columns.?generation.orValue({'Token': \"\"}[?preset].orValue('generation')), self.?columns.?claimToken.orValue({'Lab': \"\"}[?preset].orValue('claim_token')), self.?columns.?attempts.orValue({'Lab': \"\"}[?preset].orValue('attempts')), self.?columns.?leaseUntil.orValue('lease_until'), self.?columns.?nextAttemptAt.orValue('next_attempt_at'), self.?columns.?sentAt.orValue({'Relayfleet': 'sent_at'}[?preset].orValue(\"\")), self.?columns.?failedAt.orValue({'Relayfleet': 'failed_at', 'Debezium': 'failed_at'}[?preset].orValue(\"\")), self.?columns.?lastError.orValue({'Lab': \"\"}[?preset].orValue('last_error'))].filter(name, size(name) > 0)].all(written, written.all(name, written.exists_one(other, other == name)) && ![self.?columns.?id.orValue({'Token': 'event_id'}[?preset].orValue('id')), self.?columns.?eventID.orValue({'Debezium': 'id'}[?preset].orValue('event_id')), self.?columns.?sequence.orValue({'Debezium': 'seq'}[?preset].orValue(\"\")), self.?columns.?partitionKey.orValue(\"\"), self.?columns.?key.orValue({'Relayfleet': 'key', 'Debezium': 'aggregateid'}[?preset].orValue('aggregate_key')), self.?columns.?payload.orValue('payload'), self.?columns.?createdAt.orValue({'Lab': \"\", 'Debezium': \"\"}[?preset].orValue('created_at'))].exists(name, size(name) > 0 && name in written)))",message="columns that relays write must be distinct: give status, generation, claimToken, attempts, leaseUntil, nextAttemptAt, sentAt, failedAt and lastError names that differ from each other and from id, eventID, sequence, partitionKey, key, payload and createdAt, or \"\" where the table has none (unset fields come from the preset)"
+// +kubebuilder:validation:XValidation:rule="self.?preset.orValue('Relayfleet') == 'Queue' || size(self.?columns.?status.orValue('status')) == 0 || [self.?preset.orValue('Relayfleet')].all(preset, (self.?columns.?generation.hasValue() ? size(self.columns.generation) > 0 : preset != 'Token') || (self.?columns.?claimToken.hasValue() ? size(self.columns.claimToken) > 0 : preset != 'Lab'))",message="map columns.generation or columns.claimToken: one of them is needed to reject writes from expired claims"
+// +kubebuilder:validation:XValidation:rule="self.?preset.orValue('Relayfleet') == 'Queue' || size(self.?columns.?status.orValue('status')) == 0 || [self.?preset.orValue('Relayfleet')].all(preset, (self.?statuses.?inProgress.hasValue() ? size(self.statuses.inProgress) > 0 : preset != 'Token') || (self.?columns.?claimToken.hasValue() ? size(self.columns.claimToken) > 0 : preset != 'Lab'))",message="map columns.claimToken where statuses.inProgress is empty: no other column marks a row as claimed"
+// +kubebuilder:validation:XValidation:rule="self.?preset.orValue('Relayfleet') == 'Queue' || size(self.?columns.?status.orValue('status')) == 0 || [self.?preset.orValue('Relayfleet')].all(preset, [[self.?statuses.?ready.orValue({'StatusCodes': '0', 'Token': 'PENDING'}[?preset].orValue('READY')), self.?statuses.?inProgress.orValue({'StatusCodes': '1', 'Token': \"\"}[?preset].orValue('INPROGRESS')), self.?statuses.?sent.orValue({'StatusCodes': '2'}[?preset].orValue('SENT')), self.?statuses.?failed.orValue({'StatusCodes': '3', 'Lab': \"\"}[?preset].orValue('FAILED'))].filter(value, size(value) > 0)].all(values, values.all(value, values.exists_one(other, other == value))))",message="write four different statuses: ready, inProgress, sent and failed must not share a value (unset fields come from the preset)"
+// +kubebuilder:validation:XValidation:rule="[self.?preset.orValue('Relayfleet')].all(preset, [size(self.?columns.?status.orValue('status')) == 0 ? 'Queue' : preset].all(claims, [[self.?columns.?status.orValue({'Queue': \"\", 'StatusCodes': 'send_status'}[?claims].orValue('status')), self.?columns.?generation.orValue({'Queue': \"\", 'Token': \"\"}[?claims].orValue('generation')), self.?columns.?claimToken.orValue({'Queue': \"\", 'Lab': \"\"}[?claims].orValue('claim_token')), self.?columns.?attempts.orValue({'Lab': \"\"}[?claims].orValue('attempts')), self.?columns.?leaseUntil.orValue({'Queue': \"\"}[?claims].orValue('lease_until')), self.?columns.?nextAttemptAt.orValue('next_attempt_at'), self.?columns.?sentAt.orValue({'Queue': 'sent_at', 'Relayfleet': 'sent_at'}[?claims].orValue(\"\")), self.?columns.?failedAt.orValue({'Queue': 'failed_at', 'Relayfleet': 'failed_at', 'Debezium': 'failed_at'}[?claims].orValue(\"\")), self.?columns.?lastError.orValue({'Lab': \"\"}[?claims].orValue('last_error'))].filter(name, size(name) > 0)].all(written, written.all(name, written.exists_one(other, other == name)) && ![self.?columns.?id.orValue({'Token': 'event_id'}[?preset].orValue('id')), self.?columns.?eventID.orValue({'Debezium': 'id'}[?preset].orValue('event_id')), self.?columns.?sequence.orValue({'Debezium': 'seq'}[?preset].orValue(\"\")), self.?columns.?partitionKey.orValue(\"\"), self.?columns.?key.orValue({'Queue': 'key', 'Relayfleet': 'key', 'Debezium': 'aggregateid'}[?preset].orValue('aggregate_key')), self.?columns.?payload.orValue('payload'), self.?columns.?createdAt.orValue({'Lab': \"\", 'Debezium': \"\"}[?claims].orValue('created_at'))].exists(name, size(name) > 0 && name in written))))",message="columns that relays write must be distinct: give status, generation, claimToken, attempts, leaseUntil, nextAttemptAt, sentAt, failedAt and lastError names that differ from each other and from id, eventID, sequence, partitionKey, key, payload and createdAt, or \"\" where the table has none (unset fields come from the preset)"
+// +kubebuilder:validation:XValidation:rule="self.?preset.orValue('Relayfleet') == 'Queue' || size(self.?columns.?status.orValue('status')) == 0 || size(self.?columns.?leaseUntil.orValue('lease_until')) > 0",message="map columns.leaseUntil: a table with a status column needs it"
+// +kubebuilder:validation:XValidation:rule="!(self.?preset.orValue('Relayfleet') == 'Queue' || size(self.?columns.?status.orValue('status')) == 0) || [self.?columns.?status.orValue(\"\"), self.?columns.?generation.orValue(\"\"), self.?columns.?claimToken.orValue(\"\"), self.?columns.?leaseUntil.orValue(\"\")].all(name, size(name) == 0)",message="columns status, generation, claimToken and leaseUntil are not used with claims by shard: leave them out, or use a preset with a status column, such as Relayfleet"
+// +kubebuilder:validation:XValidation:rule="!(self.?preset.orValue('Relayfleet') == 'Queue' || size(self.?columns.?status.orValue('status')) == 0) || [self.?statuses.?ready.orValue(\"\"), self.?statuses.?inProgress.orValue(\"\"), self.?statuses.?sent.orValue(\"\"), self.?statuses.?failed.orValue(\"\")].all(value, size(value) == 0)",message="a table without a status column has no status values: leave statuses out"
+// +kubebuilder:validation:XValidation:rule="!(self.?preset.orValue('Relayfleet') == 'Queue' || size(self.?columns.?status.orValue('status')) == 0) || [self.?columns.?attempts.orValue('unset'), self.?columns.?createdAt.orValue('unset'), self.?columns.?sentAt.orValue('unset'), self.?columns.?failedAt.orValue('unset'), self.?columns.?lastError.orValue('unset')].all(name, size(name) > 0)",message="claims by shard need the columns attempts, createdAt, sentAt, failedAt and lastError: leave the empty name out, and add the column with relayfleet schema apply"
+// +kubebuilder:validation:XValidation:rule="size(self.?columns.?status.orValue('status')) > 0 || !(self.?preset.orValue('Relayfleet') in ['Token', 'Debezium']) || (self.?columns.?sequence.hasValue() ? size(self.columns.sequence) > 0 : self.preset == 'Debezium')",message="claims by shard need a number that rises with every insert: map columns.sequence"
 type Mapping struct {
-	// preset is the table layout that the other mapping fields override. Default:
+	// preset is the table layout that the other mapping fields override. Queue has no
+	// status column and uses claims by shard: each relay owns a share of the keys. The
+	// other presets use claims in rows, unless columns.status is empty. Default:
 	// Relayfleet.
 	// +optional
 	Preset Preset `json:"preset,omitempty"`
@@ -30,12 +38,14 @@ type Mapping struct {
 	// name means that the table lacks the column. Relays write status, generation,
 	// claimToken, attempts, leaseUntil, nextAttemptAt, sentAt, failedAt and lastError.
 	// These must differ from each other and from id, eventID, sequence, partitionKey, key,
-	// payload and createdAt. Default: from the preset, for each column.
+	// payload and createdAt. Claims by shard need attempts, nextAttemptAt, createdAt,
+	// sentAt, failedAt and lastError, named as in preset Queue unless they are set.
+	// Default: from the preset, for each column.
 	// +optional
 	Columns Columns `json:"columns,omitzero"`
 
 	// statuses overrides the preset's status values, written as text. The four values must
-	// differ. Default: from the preset, for each status.
+	// differ. Only for claims in rows. Default: from the preset, for each status.
 	// +optional
 	Statuses Statuses `json:"statuses,omitzero"`
 
@@ -82,9 +92,10 @@ type Columns struct {
 	// +optional
 	EventID *Name `json:"eventID,omitempty"`
 
-	// sequence defines the order in ordering mode Key: a bigint or integer that increases
-	// with every insert. The column must be NOT NULL. Its sequence must be ascending, have
-	// CACHE 1 and be shared by all partitions. Without this column, a numeric id is used.
+	// sequence defines the order in ordering mode Key and with claims by shard: a bigint
+	// or integer that increases with every insert. The column must be NOT NULL. Its
+	// sequence must be ascending, have CACHE 1 and be shared by all partitions. Without
+	// this column, a numeric id is used.
 	// +optional
 	Sequence *Name `json:"sequence,omitempty"`
 
@@ -119,33 +130,34 @@ type Columns struct {
 	// +optional
 	Priority *Name `json:"priority,omitempty"`
 
-	// status is the row's state: text, smallint, integer or an enum.
-	// +kubebuilder:validation:MinLength=1
+	// status is the row's state: text, smallint, integer or an enum. An empty name selects
+	// claims by shard with any preset. Preset Queue allows no other value.
 	// +optional
 	Status *Name `json:"status,omitempty"`
 
-	// generation counts the row's claims: bigint. At least one of generation and
-	// claimToken is required.
+	// generation counts the row's claims: bigint. Only for claims in rows, which need at
+	// least one of generation and claimToken.
 	// +optional
 	Generation *Name `json:"generation,omitempty"`
 
-	// claimToken is a random value per claim: uuid or text. Without this column, only the
-	// server's start time fences a claim whose commit was lost, and an event that crashes
-	// relays never becomes FAILED.
+	// claimToken is a random value per claim: uuid or text. Only for claims in rows.
+	// Without this column, only the server's start time fences a claim whose commit was
+	// lost, and an event that crashes relays never becomes FAILED.
 	// +optional
 	ClaimToken *Name `json:"claimToken,omitempty"`
 
-	// attempts is incremented by each claim: smallint, integer or bigint. Without this
-	// column, attempts are unlimited.
+	// attempts is incremented by each claim, or with claims by shard by each rejection:
+	// smallint, integer or bigint. Without this column, attempts are unlimited.
 	// +optional
 	Attempts *Name `json:"attempts,omitempty"`
 
-	// leaseUntil is when the claim expires: timestamptz.
-	// +kubebuilder:validation:MinLength=1
+	// leaseUntil is when the claim expires: timestamptz. Only for claims in rows, which
+	// need it.
 	// +optional
 	LeaseUntil *Name `json:"leaseUntil,omitempty"`
 
-	// nextAttemptAt is when a waiting row is due: timestamptz.
+	// nextAttemptAt is when a waiting row is due: timestamptz. With claims by shard, only
+	// relays set it.
 	// +kubebuilder:validation:MinLength=1
 	// +optional
 	NextAttemptAt *Name `json:"nextAttemptAt,omitempty"`

@@ -98,16 +98,18 @@ type BacklogStatus struct {
 	OldestUnsentAgeSeconds *int64 `json:"oldestUnsentAgeSeconds,omitempty"`
 
 	// eligible is the number of claimable rows, up to countLimit. In ordering mode Key it
-	// excludes rows blocked by an earlier event of their key.
+	// excludes rows blocked by an earlier event of their key. With claims by shard it
+	// includes the events in flight.
 	// +optional
 	Eligible *int64 `json:"eligible,omitempty"`
 
-	// inFlight is the number of claimed rows, up to countLimit.
+	// inFlight is the number of claimed rows, up to countLimit. Absent with claims by
+	// shard.
 	// +optional
 	InFlight *int64 `json:"inFlight,omitempty"`
 
 	// expiredLeases is the number of claimed rows whose lease has expired, up to
-	// countLimit.
+	// countLimit. Absent with claims by shard.
 	// +optional
 	ExpiredLeases *int64 `json:"expiredLeases,omitempty"`
 
@@ -130,7 +132,7 @@ type BacklogStatus struct {
 	PublishedPerMinute *int64 `json:"publishedPerMinute,omitempty"`
 
 	// reclaimedPerMinute is the number of rows claimed again after lease expiry in the
-	// last minute.
+	// last minute. Absent with claims by shard.
 	// +optional
 	ReclaimedPerMinute *int64 `json:"reclaimedPerMinute,omitempty"`
 
@@ -159,8 +161,8 @@ type ScalingStatus struct {
 	RecommendedReplicas *int32 `json:"recommendedReplicas,omitempty"`
 
 	// limitedBy names the limit that overrides recommendedReplicas, if any:
-	// KeyParallelism, MaxDatabaseConnections, MaxReplicas, MinReplicas, OperatorLimit or
-	// TableOwner.
+	// KeyParallelism, MaxDatabaseConnections, MaxReplicas, MinReplicas, OperatorLimit,
+	// Shards or TableOwner.
 	// +kubebuilder:validation:MaxLength=64
 	// +optional
 	LimitedBy string `json:"limitedBy,omitempty"`
@@ -186,7 +188,9 @@ type ScalingStatus struct {
 	EstimatedDrainSeconds *int64 `json:"estimatedDrainSeconds,omitempty"`
 
 	// activeKeys is the number of keys that can be published in parallel in ordering mode
-	// Key. A row without a key counts as one key. A value above 100 is a lower bound.
+	// Key. A row without a key counts as one key. A value above 100 is a lower bound. With
+	// claims by shard it is the number of shards that have eligible rows, in any ordering
+	// mode.
 	// +optional
 	ActiveKeys *int64 `json:"activeKeys,omitempty"`
 
@@ -267,7 +271,8 @@ type LeaseStatus struct {
 	ShortestSafeSeconds *int64 `json:"shortestSafeSeconds,omitempty"`
 
 	// recoverySeconds is how long a crashed relay's rows wait for another relay, given the
-	// current lease and no older backlog.
+	// current lease and no older backlog. With claims by shard it applies to a frozen or
+	// disconnected relay; a crashed process frees its shards at once.
 	// +optional
 	RecoverySeconds *int64 `json:"recoverySeconds,omitempty"`
 }

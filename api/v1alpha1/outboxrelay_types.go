@@ -80,11 +80,16 @@ type OutboxRelayList struct {
 // +kubebuilder:validation:XValidation:rule="!(has(self.ordering) && has(self.ordering.mode) && self.ordering.mode == 'Key' && has(self.priority) && has(self.priority.enabled) && self.priority.enabled)",message="priority cannot be combined with ordering mode Key, because an urgent event would overtake earlier ones of its key: write one of them"
 // +kubebuilder:validation:XValidation:rule="self.?ordering.?mode.orValue('None') != 'Key' || !(self.?mapping.?preset.orValue('Relayfleet') in ['Token', 'Debezium']) || (self.?mapping.?columns.?sequence.hasValue() ? size(self.mapping.columns.sequence) > 0 : self.mapping.preset == 'Debezium')",message="ordering mode Key needs a number that rises with every insert: map mapping.columns.sequence"
 // +kubebuilder:validation:XValidation:rule="self.?ordering.?mode.orValue('None') != 'Key' || !self.?mapping.?columns.?key.hasValue() || size(self.mapping.columns.key) > 0",message="ordering mode Key needs a key: map mapping.columns.key"
-// +kubebuilder:validation:XValidation:rule="!self.?priority.?enabled.orValue(false) || (self.?mapping.?columns.?priority.hasValue() ? size(self.mapping.columns.priority) > 0 : self.?mapping.?preset.orValue('Relayfleet') in ['Relayfleet', 'StatusCodes'])",message="priority needs a column: map mapping.columns.priority"
+// +kubebuilder:validation:XValidation:rule="self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status')) == 0 || !self.?priority.?enabled.orValue(false) || (self.?mapping.?columns.?priority.hasValue() ? size(self.mapping.columns.priority) > 0 : self.?mapping.?preset.orValue('Relayfleet') in ['Relayfleet', 'StatusCodes'])",message="priority needs a column: map mapping.columns.priority"
 // +kubebuilder:validation:XValidation:rule="!(has(self.wakeUp) && has(self.wakeUp.mode) && self.wakeUp.mode == 'Notify' && has(self.database.pooling) && self.database.pooling == 'Transaction')",message="wakeUp mode Notify cannot be combined with database.pooling Transaction: a transaction pooler does not forward notifications; write mode Poll"
-// +kubebuilder:validation:XValidation:rule="!(has(self.retention) && has(self.retention.policy) && self.retention.policy == 'Delete' && has(self.mapping) && has(self.mapping.preset) && self.mapping.preset == 'StatusCodes') || has(self.retention.statuses)",message="write retention.statuses: with preset StatusCodes, SENT rows (2) are not consumed yet; [\"4\"] deletes consumed rows"
+// +kubebuilder:validation:XValidation:rule="self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status')) == 0 || !(has(self.retention) && has(self.retention.policy) && self.retention.policy == 'Delete' && has(self.mapping) && has(self.mapping.preset) && self.mapping.preset == 'StatusCodes') || has(self.retention.statuses)",message="write retention.statuses: with preset StatusCodes, SENT rows (2) are not consumed yet; [\"4\"] deletes consumed rows"
 // +kubebuilder:validation:XValidation:rule="!has(self.retention) || !has(self.retention.statuses) || [self.?mapping.?preset.orValue('Relayfleet')].all(preset, [self.?mapping.?statuses.?ready.orValue({'StatusCodes': '0', 'Token': 'PENDING'}[?preset].orValue('READY')), self.?mapping.?statuses.?inProgress.orValue({'StatusCodes': '1', 'Token': \"\"}[?preset].orValue('INPROGRESS')), self.?mapping.?statuses.?failed.orValue({'StatusCodes': '3', 'Lab': \"\"}[?preset].orValue('FAILED'))].all(value, !(value in self.retention.statuses)))",message="retention.statuses must list only completed statuses: rows that wait, are claimed or have FAILED are never deleted; leave out the ready, inProgress and failed status of the mapping"
 // +kubebuilder:validation:XValidation:rule="self.?scaling.?mode.orValue('Auto') != 'Manual' || !has(self.replicas) || self.replicas >= 1",message="a fleet has at least one relay: write replicas 1 or more, or suspend: true to stop all relays"
+// +kubebuilder:validation:XValidation:rule="!self.?ordering.?onFailed.hasValue() || (has(self.ordering.mode) ? self.ordering.mode == 'Key' : (self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status')) == 0) && size(self.?mapping.?columns.?key.orValue('key')) > 0)",message="onFailed is only for mode Key: write mode Key, or leave onFailed out",fieldPath=".ordering"
+// +kubebuilder:validation:XValidation:rule="!(self.?retention.?sentSeconds.hasValue() || self.?retention.?statuses.hasValue()) || (has(self.retention.policy) ? self.retention.policy == 'Delete' : self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status')) == 0)",message="sentSeconds and statuses are only for policy Delete: write policy Delete, or leave them out",fieldPath=".retention"
+// +kubebuilder:validation:XValidation:rule="!(self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status')) == 0) || self.?database.?pooling.orValue('Session') != 'Transaction'",message="Transaction cannot hold the session locks of claims by shard: connect directly or through a pooler in session mode, or use a preset with a status column, such as Relayfleet",fieldPath=".database.pooling"
+// +kubebuilder:validation:XValidation:rule="!(self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status')) == 0) || !self.?priority.?enabled.orValue(false)",message="priority is not available with claims by shard: leave it out, or use a preset with a status column, such as Relayfleet",fieldPath=".priority"
+// +kubebuilder:validation:XValidation:rule="!(self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status')) == 0) || !self.?retention.?statuses.hasValue()",message="a table without a status column has no status values: leave retention.statuses out",fieldPath=".retention"
 type OutboxRelaySpec struct {
 	// table is the outbox table: "schema.table", or "table" in schema public. Each part
 	// has at most 63 lower-case letters, digits and underscores. Set either table or
@@ -114,7 +119,9 @@ type OutboxRelaySpec struct {
 	TopicFrom *TopicFrom `json:"topicFrom,omitempty"`
 
 	// leaseDurationSeconds is how long a claim is valid. When it expires, another relay
-	// can publish the rows of a crashed relay. Default: 30.
+	// can publish the rows of a crashed relay. With claims by shard, it is how long a
+	// frozen or disconnected relay keeps its shards; a crashed process frees them at once.
+	// Default: 30.
 	// +kubebuilder:validation:Minimum=5
 	// +kubebuilder:validation:Maximum=3600
 	// +optional
@@ -154,16 +161,18 @@ type OutboxRelaySpec struct {
 	// +optional
 	Mapping Mapping `json:"mapping,omitzero"`
 
-	// ordering configures the order of publication. Default: any order.
+	// ordering configures the order of publication. Default: by key with claims by shard,
+	// otherwise any order.
 	// +optional
 	Ordering Ordering `json:"ordering,omitzero"`
 
 	// priority publishes events with a higher priority first. It cannot be combined with
-	// ordering mode Key. Default: rows are claimed by due time.
+	// ordering mode Key or claims by shard. Default: rows are claimed by due time.
 	// +optional
 	Priority Priority `json:"priority,omitzero"`
 
-	// retention configures the deletion of published rows. Default: rows are kept.
+	// retention configures the deletion of published rows. Default: rows are deleted at
+	// once with claims by shard, otherwise kept.
 	// +optional
 	Retention Retention `json:"retention,omitzero"`
 
@@ -183,7 +192,8 @@ type OutboxRelaySpec struct {
 
 	// replicas is the number of relays in scaling mode Manual, where it must be at least
 	// 1. kubectl scale and a HorizontalPodAutoscaler write this field. Mode Auto ignores
-	// it and notes that in the status. Default: the current size.
+	// it and notes that in the status. With claims by shard, at most 32 relays run.
+	// Default: the current size.
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=100
 	// +optional
@@ -278,7 +288,7 @@ type Database struct {
 
 	// pooling is Session if a connection keeps its server session, or Transaction behind a
 	// transaction pooler. With Transaction, the rule of one fleet per table is not
-	// enforced. Default: Session.
+	// enforced. Claims by shard need Session. Default: Session.
 	// +optional
 	Pooling Pooling `json:"pooling,omitempty"`
 }

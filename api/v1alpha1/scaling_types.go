@@ -28,14 +28,15 @@ type Scaling struct {
 	// +optional
 	Mode string `json:"mode,omitempty"`
 
-	// minReplicas is the minimum number of relays in mode Auto. Default: 1.
+	// minReplicas is the minimum number of relays in mode Auto. With claims by shard, at
+	// most 32 relays run. Default: 1.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=100
 	// +optional
 	MinReplicas int32 `json:"minReplicas,omitempty"`
 
 	// maxReplicas is the maximum number of relays in mode Auto. Must be at least
-	// minReplicas. Default: 10.
+	// minReplicas. With claims by shard, at most 32 relays run. Default: 10.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=100
 	// +optional

@@ -8,6 +8,8 @@ metadata:
 spec:
   table: public.outbox
   topic: orders.events
+  mapping:
+    preset: Queue
   database:
     uriFrom:
       secretKeyRef:

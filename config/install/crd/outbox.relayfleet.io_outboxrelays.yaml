@@ -208,7 +208,7 @@ spec:
                     description: |-
                       pooling is Session if a connection keeps its server session, or Transaction behind a
                       transaction pooler. With Transaction, the rule of one fleet per table is not
-                      enforced. Default: Session.
+                      enforced. Claims by shard need Session. Default: Session.
                     enum:
                     - Session
                     - Transaction
@@ -924,7 +924,9 @@ spec:
               leaseDurationSeconds:
                 description: |-
                   leaseDurationSeconds is how long a claim is valid. When it expires, another relay
-                  can publish the rows of a crashed relay. Default: 30.
+                  can publish the rows of a crashed relay. With claims by shard, it is how long a
+                  frozen or disconnected relay keeps its shards; a crashed process frees them at once.
+                  Default: 30.
                 format: int32
                 maximum: 3600
                 minimum: 5
@@ -939,12 +941,14 @@ spec:
                       name means that the table lacks the column. Relays write status, generation,
                       claimToken, attempts, leaseUntil, nextAttemptAt, sentAt, failedAt and lastError.
                       These must differ from each other and from id, eventID, sequence, partitionKey, key,
-                      payload and createdAt. Default: from the preset, for each column.
+                      payload and createdAt. Claims by shard need attempts, nextAttemptAt, createdAt,
+                      sentAt, failedAt and lastError, named as in preset Queue unless they are set.
+                      Default: from the preset, for each column.
                     properties:
                       attempts:
                         description: |-
-                          attempts is incremented by each claim: smallint, integer or bigint. Without this
-                          column, attempts are unlimited.
+                          attempts is incremented by each claim, or with claims by shard by each rejection:
+                          smallint, integer or bigint. Without this column, attempts are unlimited.
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -956,9 +960,9 @@ spec:
                           rule: '!self.contains(''\u0000'')'
                       claimToken:
                         description: |-
-                          claimToken is a random value per claim: uuid or text. Without this column, only the
-                          server's start time fences a claim whose commit was lost, and an event that crashes
-                          relays never becomes FAILED.
+                          claimToken is a random value per claim: uuid or text. Only for claims in rows.
+                          Without this column, only the server's start time fences a claim whose commit was
+                          lost, and an event that crashes relays never becomes FAILED.
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -1022,8 +1026,8 @@ spec:
                           rule: '!self.contains(''\u0000'')'
                       generation:
                         description: |-
-                          generation counts the row's claims: bigint. At least one of generation and
-                          claimToken is required.
+                          generation counts the row's claims: bigint. Only for claims in rows, which need at
+                          least one of generation and claimToken.
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -1083,9 +1087,10 @@ spec:
                             allow it'
                           rule: '!self.contains(''\u0000'')'
                       leaseUntil:
-                        description: 'leaseUntil is when the claim expires: timestamptz.'
+                        description: |-
+                          leaseUntil is when the claim expires: timestamptz. Only for claims in rows, which
+                          need it.
                         maxLength: 63
-                        minLength: 1
                         type: string
                         x-kubernetes-validations:
                         - message: 'write at most 63 bytes: PostgreSQL truncates longer
@@ -1095,8 +1100,9 @@ spec:
                             allow it'
                           rule: '!self.contains(''\u0000'')'
                       nextAttemptAt:
-                        description: 'nextAttemptAt is when a waiting row is due:
-                          timestamptz.'
+                        description: |-
+                          nextAttemptAt is when a waiting row is due: timestamptz. With claims by shard, only
+                          relays set it.
                         maxLength: 63
                         minLength: 1
                         type: string
@@ -1160,9 +1166,10 @@ spec:
                           rule: '!self.contains(''\u0000'')'
                       sequence:
                         description: |-
-                          sequence defines the order in ordering mode Key: a bigint or integer that increases
-                          with every insert. The column must be NOT NULL. Its sequence must be ascending, have
-                          CACHE 1 and be shared by all partitions. Without this column, a numeric id is used.
+                          sequence defines the order in ordering mode Key and with claims by shard: a bigint
+                          or integer that increases with every insert. The column must be NOT NULL. Its
+                          sequence must be ascending, have CACHE 1 and be shared by all partitions. Without
+                          this column, a numeric id is used.
                         maxLength: 63
                         type: string
                         x-kubernetes-validations:
@@ -1173,10 +1180,10 @@ spec:
                             allow it'
                           rule: '!self.contains(''\u0000'')'
                       status:
-                        description: 'status is the row''s state: text, smallint,
-                          integer or an enum.'
+                        description: |-
+                          status is the row's state: text, smallint, integer or an enum. An empty name selects
+                          claims by shard with any preset. Preset Queue allows no other value.
                         maxLength: 63
-                        minLength: 1
                         type: string
                         x-kubernetes-validations:
                         - message: 'write at most 63 bytes: PostgreSQL truncates longer
@@ -1234,7 +1241,9 @@ spec:
                     x-kubernetes-list-type: map
                   preset:
                     description: |-
-                      preset is the table layout that the other mapping fields override. Default:
+                      preset is the table layout that the other mapping fields override. Queue has no
+                      status column and uses claims by shard: each relay owns a share of the keys. The
+                      other presets use claims in rows, unless columns.status is empty. Default:
                       Relayfleet.
                     enum:
                     - Relayfleet
@@ -1242,11 +1251,12 @@ spec:
                     - StatusCodes
                     - Token
                     - Debezium
+                    - Queue
                     type: string
                   statuses:
                     description: |-
                       statuses overrides the preset's status values, written as text. The four values must
-                      differ. Default: from the preset, for each status.
+                      differ. Only for claims in rows. Default: from the preset, for each status.
                     properties:
                       failed:
                         description: |-
@@ -1302,20 +1312,23 @@ spec:
                 x-kubernetes-validations:
                 - message: 'map columns.generation or columns.claimToken: one of them
                     is needed to reject writes from expired claims'
-                  rule: '[self.?preset.orValue(''Relayfleet'')].all(preset, (self.?columns.?generation.hasValue()
+                  rule: 'self.?preset.orValue(''Relayfleet'') == ''Queue'' || size(self.?columns.?status.orValue(''status''))
+                    == 0 || [self.?preset.orValue(''Relayfleet'')].all(preset, (self.?columns.?generation.hasValue()
                     ? size(self.columns.generation) > 0 : preset != ''Token'') ||
                     (self.?columns.?claimToken.hasValue() ? size(self.columns.claimToken)
                     > 0 : preset != ''Lab''))'
                 - message: 'map columns.claimToken where statuses.inProgress is empty:
                     no other column marks a row as claimed'
-                  rule: '[self.?preset.orValue(''Relayfleet'')].all(preset, (self.?statuses.?inProgress.hasValue()
+                  rule: 'self.?preset.orValue(''Relayfleet'') == ''Queue'' || size(self.?columns.?status.orValue(''status''))
+                    == 0 || [self.?preset.orValue(''Relayfleet'')].all(preset, (self.?statuses.?inProgress.hasValue()
                     ? size(self.statuses.inProgress) > 0 : preset != ''Token'') ||
                     (self.?columns.?claimToken.hasValue() ? size(self.columns.claimToken)
                     > 0 : preset != ''Lab''))'
                 - message: 'write four different statuses: ready, inProgress, sent
                     and failed must not share a value (unset fields come from the
                     preset)'
-                  rule: '[self.?preset.orValue(''Relayfleet'')].all(preset, [[self.?statuses.?ready.orValue({''StatusCodes'':
+                  rule: 'self.?preset.orValue(''Relayfleet'') == ''Queue'' || size(self.?columns.?status.orValue(''status''))
+                    == 0 || [self.?preset.orValue(''Relayfleet'')].all(preset, [[self.?statuses.?ready.orValue({''StatusCodes'':
                     ''0'', ''Token'': ''PENDING''}[?preset].orValue(''READY'')), self.?statuses.?inProgress.orValue({''StatusCodes'':
                     ''1'', ''Token'': ""}[?preset].orValue(''INPROGRESS'')), self.?statuses.?sent.orValue({''StatusCodes'':
                     ''2''}[?preset].orValue(''SENT'')), self.?statuses.?failed.orValue({''StatusCodes'':
@@ -1327,24 +1340,58 @@ spec:
                     failedAt and lastError names that differ from each other and from
                     id, eventID, sequence, partitionKey, key, payload and createdAt,
                     or "" where the table has none (unset fields come from the preset)'
-                  rule: '[self.?preset.orValue(''Relayfleet'')].all(preset, [[self.?columns.?status.orValue({''StatusCodes'':
-                    ''send_status''}[?preset].orValue(''status'')), self.?columns.?generation.orValue({''Token'':
-                    ""}[?preset].orValue(''generation'')), self.?columns.?claimToken.orValue({''Lab'':
-                    ""}[?preset].orValue(''claim_token'')), self.?columns.?attempts.orValue({''Lab'':
-                    ""}[?preset].orValue(''attempts'')), self.?columns.?leaseUntil.orValue(''lease_until''),
-                    self.?columns.?nextAttemptAt.orValue(''next_attempt_at''), self.?columns.?sentAt.orValue({''Relayfleet'':
-                    ''sent_at''}[?preset].orValue("")), self.?columns.?failedAt.orValue({''Relayfleet'':
-                    ''failed_at'', ''Debezium'': ''failed_at''}[?preset].orValue("")),
-                    self.?columns.?lastError.orValue({''Lab'': ""}[?preset].orValue(''last_error''))].filter(name,
+                  rule: '[self.?preset.orValue(''Relayfleet'')].all(preset, [size(self.?columns.?status.orValue(''status''))
+                    == 0 ? ''Queue'' : preset].all(claims, [[self.?columns.?status.orValue({''Queue'':
+                    "", ''StatusCodes'': ''send_status''}[?claims].orValue(''status'')),
+                    self.?columns.?generation.orValue({''Queue'': "", ''Token'': ""}[?claims].orValue(''generation'')),
+                    self.?columns.?claimToken.orValue({''Queue'': "", ''Lab'': ""}[?claims].orValue(''claim_token'')),
+                    self.?columns.?attempts.orValue({''Lab'': ""}[?claims].orValue(''attempts'')),
+                    self.?columns.?leaseUntil.orValue({''Queue'': ""}[?claims].orValue(''lease_until'')),
+                    self.?columns.?nextAttemptAt.orValue(''next_attempt_at''), self.?columns.?sentAt.orValue({''Queue'':
+                    ''sent_at'', ''Relayfleet'': ''sent_at''}[?claims].orValue("")),
+                    self.?columns.?failedAt.orValue({''Queue'': ''failed_at'', ''Relayfleet'':
+                    ''failed_at'', ''Debezium'': ''failed_at''}[?claims].orValue("")),
+                    self.?columns.?lastError.orValue({''Lab'': ""}[?claims].orValue(''last_error''))].filter(name,
                     size(name) > 0)].all(written, written.all(name, written.exists_one(other,
                     other == name)) && ![self.?columns.?id.orValue({''Token'': ''event_id''}[?preset].orValue(''id'')),
                     self.?columns.?eventID.orValue({''Debezium'': ''id''}[?preset].orValue(''event_id'')),
                     self.?columns.?sequence.orValue({''Debezium'': ''seq''}[?preset].orValue("")),
-                    self.?columns.?partitionKey.orValue(""), self.?columns.?key.orValue({''Relayfleet'':
-                    ''key'', ''Debezium'': ''aggregateid''}[?preset].orValue(''aggregate_key'')),
+                    self.?columns.?partitionKey.orValue(""), self.?columns.?key.orValue({''Queue'':
+                    ''key'', ''Relayfleet'': ''key'', ''Debezium'': ''aggregateid''}[?preset].orValue(''aggregate_key'')),
                     self.?columns.?payload.orValue(''payload''), self.?columns.?createdAt.orValue({''Lab'':
-                    "", ''Debezium'': ""}[?preset].orValue(''created_at''))].exists(name,
-                    size(name) > 0 && name in written)))'
+                    "", ''Debezium'': ""}[?claims].orValue(''created_at''))].exists(name,
+                    size(name) > 0 && name in written))))'
+                - message: 'map columns.leaseUntil: a table with a status column needs
+                    it'
+                  rule: self.?preset.orValue('Relayfleet') == 'Queue' || size(self.?columns.?status.orValue('status'))
+                    == 0 || size(self.?columns.?leaseUntil.orValue('lease_until'))
+                    > 0
+                - message: 'columns status, generation, claimToken and leaseUntil
+                    are not used with claims by shard: leave them out, or use a preset
+                    with a status column, such as Relayfleet'
+                  rule: '!(self.?preset.orValue(''Relayfleet'') == ''Queue'' || size(self.?columns.?status.orValue(''status''))
+                    == 0) || [self.?columns.?status.orValue(""), self.?columns.?generation.orValue(""),
+                    self.?columns.?claimToken.orValue(""), self.?columns.?leaseUntil.orValue("")].all(name,
+                    size(name) == 0)'
+                - message: 'a table without a status column has no status values:
+                    leave statuses out'
+                  rule: '!(self.?preset.orValue(''Relayfleet'') == ''Queue'' || size(self.?columns.?status.orValue(''status''))
+                    == 0) || [self.?statuses.?ready.orValue(""), self.?statuses.?inProgress.orValue(""),
+                    self.?statuses.?sent.orValue(""), self.?statuses.?failed.orValue("")].all(value,
+                    size(value) == 0)'
+                - message: 'claims by shard need the columns attempts, createdAt,
+                    sentAt, failedAt and lastError: leave the empty name out, and
+                    add the column with relayfleet schema apply'
+                  rule: '!(self.?preset.orValue(''Relayfleet'') == ''Queue'' || size(self.?columns.?status.orValue(''status''))
+                    == 0) || [self.?columns.?attempts.orValue(''unset''), self.?columns.?createdAt.orValue(''unset''),
+                    self.?columns.?sentAt.orValue(''unset''), self.?columns.?failedAt.orValue(''unset''),
+                    self.?columns.?lastError.orValue(''unset'')].all(name, size(name)
+                    > 0)'
+                - message: 'claims by shard need a number that rises with every insert:
+                    map columns.sequence'
+                  rule: 'size(self.?columns.?status.orValue(''status'')) > 0 || !(self.?preset.orValue(''Relayfleet'')
+                    in [''Token'', ''Debezium'']) || (self.?columns.?sequence.hasValue()
+                    ? size(self.columns.sequence) > 0 : self.preset == ''Debezium'')'
               maxBytesInFlight:
                 description: |-
                   maxBytesInFlight limits the payload bytes that a relay holds. A larger row is
@@ -1392,13 +1439,15 @@ spec:
                     or leave it out'
                   rule: (has(self.mode) && self.mode == 'Create') || !has(self.metricsNamespace)
               ordering:
-                description: 'ordering configures the order of publication. Default:
-                  any order.'
+                description: |-
+                  ordering configures the order of publication. Default: by key with claims by shard,
+                  otherwise any order.
                 properties:
                   mode:
                     description: |-
                       mode is None (any order) or Key (an event is never published before an earlier event
-                      of its key). Key requires a key column. Default: None.
+                      of its key). Key requires a key column. Default: Key with claims by shard and a key
+                      column, otherwise None.
                     enum:
                     - None
                     - Key
@@ -1413,10 +1462,6 @@ spec:
                     - Skip
                     type: string
                 type: object
-                x-kubernetes-validations:
-                - message: 'onFailed is only for mode Key: write mode Key, or leave
-                    onFailed out'
-                  rule: '!has(self.onFailed) || (has(self.mode) && self.mode == ''Key'')'
               pod:
                 description: pod overrides parts of the relays' pods.
                 properties:
@@ -1694,12 +1739,12 @@ spec:
               priority:
                 description: |-
                   priority publishes events with a higher priority first. It cannot be combined with
-                  ordering mode Key. Default: rows are claimed by due time.
+                  ordering mode Key or claims by shard. Default: rows are claimed by due time.
                 properties:
                   enabled:
                     description: |-
                       enabled turns priorities on. Requires mapping.columns.priority, which the presets
-                      Lab, Token and Debezium do not map. Default: false.
+                      Lab, Token and Debezium do not map. Only for claims in rows. Default: false.
                     type: boolean
                   oldestPercent:
                     description: |-
@@ -1717,19 +1762,23 @@ spec:
                 description: |-
                   replicas is the number of relays in scaling mode Manual, where it must be at least
                   1. kubectl scale and a HorizontalPodAutoscaler write this field. Mode Auto ignores
-                  it and notes that in the status. Default: the current size.
+                  it and notes that in the status. With claims by shard, at most 32 relays run.
+                  Default: the current size.
                 format: int32
                 maximum: 100
                 minimum: 0
                 type: integer
               retention:
-                description: 'retention configures the deletion of published rows.
-                  Default: rows are kept.'
+                description: |-
+                  retention configures the deletion of published rows. Default: rows are deleted at
+                  once with claims by shard, otherwise kept.
                 properties:
                   policy:
                     description: |-
                       policy is Keep or Delete. Delete removes published rows after sentSeconds, and needs
-                      the DELETE grant and an index. FAILED rows are never deleted. Default: Keep.
+                      the DELETE grant and an index. FAILED rows are never deleted. With claims by shard,
+                      a row that is kept is marked in sentAt. Default: Delete with claims by shard,
+                      otherwise Keep.
                     enum:
                     - Keep
                     - Delete
@@ -1737,7 +1786,7 @@ spec:
                   sentSeconds:
                     description: |-
                       sentSeconds is how long a row is kept after publication. Requires policy Delete.
-                      Default: 604800.
+                      Default: deleted at once with claims by shard, otherwise 604800.
                     format: int32
                     maximum: 31536000
                     minimum: 60
@@ -1745,9 +1794,9 @@ spec:
                   statuses:
                     description: |-
                       statuses lists the status values whose rows may be deleted. The ready, inProgress
-                      and failed values are not allowed. Requires policy Delete. With preset StatusCodes,
-                      Delete needs this list, because SENT rows are not consumed yet. Default: the SENT
-                      status.
+                      and failed values are not allowed. Requires policy Delete and claims in rows. With
+                      preset StatusCodes, Delete needs this list, because SENT rows are not consumed yet.
+                      Default: the SENT status.
                     items:
                       maxLength: 63
                       minLength: 1
@@ -1760,11 +1809,6 @@ spec:
                     type: array
                     x-kubernetes-list-type: set
                 type: object
-                x-kubernetes-validations:
-                - message: 'sentSeconds and statuses are only for policy Delete: write
-                    policy Delete, or leave them out'
-                  rule: (has(self.policy) && self.policy == 'Delete') || (!has(self.sentSeconds)
-                    && !has(self.statuses))
               retry:
                 description: |-
                   retry configures retries of events that the broker rejects. A broker or database
@@ -1840,14 +1884,15 @@ spec:
                   maxReplicas:
                     description: |-
                       maxReplicas is the maximum number of relays in mode Auto. Must be at least
-                      minReplicas. Default: 10.
+                      minReplicas. With claims by shard, at most 32 relays run. Default: 10.
                     format: int32
                     maximum: 100
                     minimum: 1
                     type: integer
                   minReplicas:
-                    description: 'minReplicas is the minimum number of relays in mode
-                      Auto. Default: 1.'
+                    description: |-
+                      minReplicas is the minimum number of relays in mode Auto. With claims by shard, at
+                      most 32 relays run. Default: 1.
                     format: int32
                     maximum: 100
                     minimum: 1
@@ -2071,9 +2116,11 @@ spec:
               rule: self.?ordering.?mode.orValue('None') != 'Key' || !self.?mapping.?columns.?key.hasValue()
                 || size(self.mapping.columns.key) > 0
             - message: 'priority needs a column: map mapping.columns.priority'
-              rule: '!self.?priority.?enabled.orValue(false) || (self.?mapping.?columns.?priority.hasValue()
-                ? size(self.mapping.columns.priority) > 0 : self.?mapping.?preset.orValue(''Relayfleet'')
-                in [''Relayfleet'', ''StatusCodes''])'
+              rule: 'self.?mapping.?preset.orValue(''Relayfleet'') == ''Queue'' ||
+                size(self.?mapping.?columns.?status.orValue(''status'')) == 0 || !self.?priority.?enabled.orValue(false)
+                || (self.?mapping.?columns.?priority.hasValue() ? size(self.mapping.columns.priority)
+                > 0 : self.?mapping.?preset.orValue(''Relayfleet'') in [''Relayfleet'',
+                ''StatusCodes''])'
             - message: 'wakeUp mode Notify cannot be combined with database.pooling
                 Transaction: a transaction pooler does not forward notifications;
                 write mode Poll'
@@ -2082,9 +2129,10 @@ spec:
                 == ''Transaction'')'
             - message: 'write retention.statuses: with preset StatusCodes, SENT rows
                 (2) are not consumed yet; ["4"] deletes consumed rows'
-              rule: '!(has(self.retention) && has(self.retention.policy) && self.retention.policy
-                == ''Delete'' && has(self.mapping) && has(self.mapping.preset) &&
-                self.mapping.preset == ''StatusCodes'') || has(self.retention.statuses)'
+              rule: self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
+                == 0 || !(has(self.retention) && has(self.retention.policy) && self.retention.policy
+                == 'Delete' && has(self.mapping) && has(self.mapping.preset) && self.mapping.preset
+                == 'StatusCodes') || has(self.retention.statuses)
             - message: 'retention.statuses must list only completed statuses: rows
                 that wait, are claimed or have FAILED are never deleted; leave out
                 the ready, inProgress and failed status of the mapping'
@@ -2098,6 +2146,39 @@ spec:
                 or suspend: true to stop all relays'
               rule: self.?scaling.?mode.orValue('Auto') != 'Manual' || !has(self.replicas)
                 || self.replicas >= 1
+            - fieldPath: .ordering
+              message: 'onFailed is only for mode Key: write mode Key, or leave onFailed
+                out'
+              rule: '!self.?ordering.?onFailed.hasValue() || (has(self.ordering.mode)
+                ? self.ordering.mode == ''Key'' : (self.?mapping.?preset.orValue(''Relayfleet'')
+                == ''Queue'' || size(self.?mapping.?columns.?status.orValue(''status''))
+                == 0) && size(self.?mapping.?columns.?key.orValue(''key'')) > 0)'
+            - fieldPath: .retention
+              message: 'sentSeconds and statuses are only for policy Delete: write
+                policy Delete, or leave them out'
+              rule: '!(self.?retention.?sentSeconds.hasValue() || self.?retention.?statuses.hasValue())
+                || (has(self.retention.policy) ? self.retention.policy == ''Delete''
+                : self.?mapping.?preset.orValue(''Relayfleet'') == ''Queue'' || size(self.?mapping.?columns.?status.orValue(''status''))
+                == 0)'
+            - fieldPath: .database.pooling
+              message: 'Transaction cannot hold the session locks of claims by shard:
+                connect directly or through a pooler in session mode, or use a preset
+                with a status column, such as Relayfleet'
+              rule: '!(self.?mapping.?preset.orValue(''Relayfleet'') == ''Queue''
+                || size(self.?mapping.?columns.?status.orValue(''status'')) == 0)
+                || self.?database.?pooling.orValue(''Session'') != ''Transaction'''
+            - fieldPath: .priority
+              message: 'priority is not available with claims by shard: leave it out,
+                or use a preset with a status column, such as Relayfleet'
+              rule: '!(self.?mapping.?preset.orValue(''Relayfleet'') == ''Queue''
+                || size(self.?mapping.?columns.?status.orValue(''status'')) == 0)
+                || !self.?priority.?enabled.orValue(false)'
+            - fieldPath: .retention
+              message: 'a table without a status column has no status values: leave
+                retention.statuses out'
+              rule: '!(self.?mapping.?preset.orValue(''Relayfleet'') == ''Queue''
+                || size(self.?mapping.?columns.?status.orValue(''status'')) == 0)
+                || !self.?retention.?statuses.hasValue()'
           status:
             default:
               observedGeneration: -1
@@ -2126,13 +2207,14 @@ spec:
                   eligible:
                     description: |-
                       eligible is the number of claimable rows, up to countLimit. In ordering mode Key it
-                      excludes rows blocked by an earlier event of their key.
+                      excludes rows blocked by an earlier event of their key. With claims by shard it
+                      includes the events in flight.
                     format: int64
                     type: integer
                   expiredLeases:
                     description: |-
                       expiredLeases is the number of claimed rows whose lease has expired, up to
-                      countLimit.
+                      countLimit. Absent with claims by shard.
                     format: int64
                     type: integer
                   failed:
@@ -2140,7 +2222,9 @@ spec:
                     format: int64
                     type: integer
                   inFlight:
-                    description: inFlight is the number of claimed rows, up to countLimit.
+                    description: |-
+                      inFlight is the number of claimed rows, up to countLimit. Absent with claims by
+                      shard.
                     format: int64
                     type: integer
                   oldestEligibleAgeSeconds:
@@ -2164,7 +2248,7 @@ spec:
                   reclaimedPerMinute:
                     description: |-
                       reclaimedPerMinute is the number of rows claimed again after lease expiry in the
-                      last minute.
+                      last minute. Absent with claims by shard.
                     format: int64
                     type: integer
                   rejectedStalePerMinute:
@@ -2269,7 +2353,8 @@ spec:
                   recoverySeconds:
                     description: |-
                       recoverySeconds is how long a crashed relay's rows wait for another relay, given the
-                      current lease and no older backlog.
+                      current lease and no older backlog. With claims by shard it applies to a frozen or
+                      disconnected relay; a crashed process frees its shards at once.
                     format: int64
                     type: integer
                   sendP99Milliseconds:
@@ -2325,7 +2410,9 @@ spec:
                   activeKeys:
                     description: |-
                       activeKeys is the number of keys that can be published in parallel in ordering mode
-                      Key. A row without a key counts as one key. A value above 100 is a lower bound.
+                      Key. A row without a key counts as one key. A value above 100 is a lower bound. With
+                      claims by shard it is the number of shards that have eligible rows, in any ordering
+                      mode.
                     format: int64
                     type: integer
                   desiredReplicas:
@@ -2422,8 +2509,8 @@ spec:
                   limitedBy:
                     description: |-
                       limitedBy names the limit that overrides recommendedReplicas, if any:
-                      KeyParallelism, MaxDatabaseConnections, MaxReplicas, MinReplicas, OperatorLimit or
-                      TableOwner.
+                      KeyParallelism, MaxDatabaseConnections, MaxReplicas, MinReplicas, OperatorLimit,
+                      Shards or TableOwner.
                     maxLength: 64
                     type: string
                   message:

@@ -18,12 +18,14 @@ type BacklogStatusApplyConfiguration struct {
 	// including delayed retries.
 	OldestUnsentAgeSeconds *int64 `json:"oldestUnsentAgeSeconds,omitempty"`
 	// eligible is the number of claimable rows, up to countLimit. In ordering mode Key it
-	// excludes rows blocked by an earlier event of their key.
+	// excludes rows blocked by an earlier event of their key. With claims by shard it
+	// includes the events in flight.
 	Eligible *int64 `json:"eligible,omitempty"`
-	// inFlight is the number of claimed rows, up to countLimit.
+	// inFlight is the number of claimed rows, up to countLimit. Absent with claims by
+	// shard.
 	InFlight *int64 `json:"inFlight,omitempty"`
 	// expiredLeases is the number of claimed rows whose lease has expired, up to
-	// countLimit.
+	// countLimit. Absent with claims by shard.
 	ExpiredLeases *int64 `json:"expiredLeases,omitempty"`
 	// failed is the number of FAILED rows, up to countLimit.
 	Failed *int64 `json:"failed,omitempty"`
@@ -36,7 +38,7 @@ type BacklogStatusApplyConfiguration struct {
 	// minute. Above 16 relays it is extrapolated from a subset.
 	PublishedPerMinute *int64 `json:"publishedPerMinute,omitempty"`
 	// reclaimedPerMinute is the number of rows claimed again after lease expiry in the
-	// last minute.
+	// last minute. Absent with claims by shard.
 	ReclaimedPerMinute *int64 `json:"reclaimedPerMinute,omitempty"`
 	// rejectedStalePerMinute is the number of outcomes rejected in the last minute because
 	// the relay had lost its claim.

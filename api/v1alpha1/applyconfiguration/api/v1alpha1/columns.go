@@ -12,9 +12,10 @@ type ColumnsApplyConfiguration struct {
 	ID *string `json:"id,omitempty"`
 	// eventID identifies the event: uuid, text, bigint or integer.
 	EventID *string `json:"eventID,omitempty"`
-	// sequence defines the order in ordering mode Key: a bigint or integer that increases
-	// with every insert. The column must be NOT NULL. Its sequence must be ascending, have
-	// CACHE 1 and be shared by all partitions. Without this column, a numeric id is used.
+	// sequence defines the order in ordering mode Key and with claims by shard: a bigint
+	// or integer that increases with every insert. The column must be NOT NULL. Its
+	// sequence must be ascending, have CACHE 1 and be shared by all partitions. Without
+	// this column, a numeric id is used.
 	Sequence *string `json:"sequence,omitempty"`
 	// partitionKey is the column by which the table is partitioned, and so part of its
 	// unique keys: any sortable type except an enum.
@@ -32,21 +33,24 @@ type ColumnsApplyConfiguration struct {
 	ContentType *string `json:"contentType,omitempty"`
 	// priority is the event's priority, highest first: smallint, integer or bigint.
 	Priority *string `json:"priority,omitempty"`
-	// status is the row's state: text, smallint, integer or an enum.
+	// status is the row's state: text, smallint, integer or an enum. An empty name selects
+	// claims by shard with any preset. Preset Queue allows no other value.
 	Status *string `json:"status,omitempty"`
-	// generation counts the row's claims: bigint. At least one of generation and
-	// claimToken is required.
+	// generation counts the row's claims: bigint. Only for claims in rows, which need at
+	// least one of generation and claimToken.
 	Generation *string `json:"generation,omitempty"`
-	// claimToken is a random value per claim: uuid or text. Without this column, only the
-	// server's start time fences a claim whose commit was lost, and an event that crashes
-	// relays never becomes FAILED.
+	// claimToken is a random value per claim: uuid or text. Only for claims in rows.
+	// Without this column, only the server's start time fences a claim whose commit was
+	// lost, and an event that crashes relays never becomes FAILED.
 	ClaimToken *string `json:"claimToken,omitempty"`
-	// attempts is incremented by each claim: smallint, integer or bigint. Without this
-	// column, attempts are unlimited.
+	// attempts is incremented by each claim, or with claims by shard by each rejection:
+	// smallint, integer or bigint. Without this column, attempts are unlimited.
 	Attempts *string `json:"attempts,omitempty"`
-	// leaseUntil is when the claim expires: timestamptz.
+	// leaseUntil is when the claim expires: timestamptz. Only for claims in rows, which
+	// need it.
 	LeaseUntil *string `json:"leaseUntil,omitempty"`
-	// nextAttemptAt is when a waiting row is due: timestamptz.
+	// nextAttemptAt is when a waiting row is due: timestamptz. With claims by shard, only
+	// relays set it.
 	NextAttemptAt *string `json:"nextAttemptAt,omitempty"`
 	// createdAt is when the row was inserted: timestamptz. Without this column, event ages
 	// are unknown and retry.maxAgeSeconds does not apply.

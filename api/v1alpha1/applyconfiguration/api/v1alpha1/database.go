@@ -30,7 +30,7 @@ type DatabaseApplyConfiguration struct {
 	TLS *DatabaseTLSApplyConfiguration `json:"tls,omitempty"`
 	// pooling is Session if a connection keeps its server session, or Transaction behind a
 	// transaction pooler. With Transaction, the rule of one fleet per table is not
-	// enforced. Default: Session.
+	// enforced. Claims by shard need Session. Default: Session.
 	Pooling *apiv1alpha1.Pooling `json:"pooling,omitempty"`
 }
 

@@ -19,7 +19,8 @@ type LeaseStatusApplyConfiguration struct {
 	// shortestSafeSeconds is the shortest lease that covers these latencies.
 	ShortestSafeSeconds *int64 `json:"shortestSafeSeconds,omitempty"`
 	// recoverySeconds is how long a crashed relay's rows wait for another relay, given the
-	// current lease and no older backlog.
+	// current lease and no older backlog. With claims by shard it applies to a frozen or
+	// disconnected relay; a crashed process frees its shards at once.
 	RecoverySeconds *int64 `json:"recoverySeconds,omitempty"`
 }
 

@@ -11,17 +11,21 @@ import (
 //
 // Mapping describes the table's columns and status values.
 type MappingApplyConfiguration struct {
-	// preset is the table layout that the other mapping fields override. Default:
+	// preset is the table layout that the other mapping fields override. Queue has no
+	// status column and uses claims by shard: each relay owns a share of the keys. The
+	// other presets use claims in rows, unless columns.status is empty. Default:
 	// Relayfleet.
 	Preset *apiv1alpha1.Preset `json:"preset,omitempty"`
 	// columns overrides the preset's column names. Names are case-sensitive, and an empty
 	// name means that the table lacks the column. Relays write status, generation,
 	// claimToken, attempts, leaseUntil, nextAttemptAt, sentAt, failedAt and lastError.
 	// These must differ from each other and from id, eventID, sequence, partitionKey, key,
-	// payload and createdAt. Default: from the preset, for each column.
+	// payload and createdAt. Claims by shard need attempts, nextAttemptAt, createdAt,
+	// sentAt, failedAt and lastError, named as in preset Queue unless they are set.
+	// Default: from the preset, for each column.
 	Columns *ColumnsApplyConfiguration `json:"columns,omitempty"`
 	// statuses overrides the preset's status values, written as text. The four values must
-	// differ. Default: from the preset, for each status.
+	// differ. Only for claims in rows. Default: from the preset, for each status.
 	Statuses *StatusesApplyConfiguration `json:"statuses,omitempty"`
 	// headers lists extra columns to publish as record headers. A NULL value omits the
 	// header.

@@ -8,7 +8,8 @@ package v1alpha1
 // Ordering configures the order of publication.
 type OrderingApplyConfiguration struct {
 	// mode is None (any order) or Key (an event is never published before an earlier event
-	// of its key). Key requires a key column. Default: None.
+	// of its key). Key requires a key column. Default: Key with claims by shard and a key
+	// column, otherwise None.
 	Mode *string `json:"mode,omitempty"`
 	// onFailed decides whether a FAILED event blocks later events of its key. Halt blocks
 	// them. Skip publishes them once FAILED is recorded. A table without a FAILED status

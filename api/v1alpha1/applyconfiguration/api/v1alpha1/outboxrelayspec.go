@@ -21,7 +21,9 @@ type OutboxRelaySpecApplyConfiguration struct {
 	// topicFrom derives the topic from each row. Default: the mapping's topic column.
 	TopicFrom *TopicFromApplyConfiguration `json:"topicFrom,omitempty"`
 	// leaseDurationSeconds is how long a claim is valid. When it expires, another relay
-	// can publish the rows of a crashed relay. Default: 30.
+	// can publish the rows of a crashed relay. With claims by shard, it is how long a
+	// frozen or disconnected relay keeps its shards; a crashed process frees them at once.
+	// Default: 30.
 	LeaseDurationSeconds *int32 `json:"leaseDurationSeconds,omitempty"`
 	// batchSize is the maximum number of rows per claim. Default: 500.
 	BatchSize *int32 `json:"batchSize,omitempty"`
@@ -39,12 +41,14 @@ type OutboxRelaySpecApplyConfiguration struct {
 	Kafka *KafkaApplyConfiguration `json:"kafka,omitempty"`
 	// mapping describes the table's columns and status values. Default: preset Relayfleet.
 	Mapping *MappingApplyConfiguration `json:"mapping,omitempty"`
-	// ordering configures the order of publication. Default: any order.
+	// ordering configures the order of publication. Default: by key with claims by shard,
+	// otherwise any order.
 	Ordering *OrderingApplyConfiguration `json:"ordering,omitempty"`
 	// priority publishes events with a higher priority first. It cannot be combined with
-	// ordering mode Key. Default: rows are claimed by due time.
+	// ordering mode Key or claims by shard. Default: rows are claimed by due time.
 	Priority *PriorityApplyConfiguration `json:"priority,omitempty"`
-	// retention configures the deletion of published rows. Default: rows are kept.
+	// retention configures the deletion of published rows. Default: rows are deleted at
+	// once with claims by shard, otherwise kept.
 	Retention *RetentionApplyConfiguration `json:"retention,omitempty"`
 	// wakeUp configures how relays detect new rows. Default: polling.
 	WakeUp *WakeUpApplyConfiguration `json:"wakeUp,omitempty"`
@@ -56,7 +60,8 @@ type OutboxRelaySpecApplyConfiguration struct {
 	Scaling *ScalingApplyConfiguration `json:"scaling,omitempty"`
 	// replicas is the number of relays in scaling mode Manual, where it must be at least
 	// 1. kubectl scale and a HorizontalPodAutoscaler write this field. Mode Auto ignores
-	// it and notes that in the status. Default: the current size.
+	// it and notes that in the status. With claims by shard, at most 32 relays run.
+	// Default: the current size.
 	Replicas *int32 `json:"replicas,omitempty"`
 	// suspend stops all relays. They release their claims, and no event is published until
 	// it is false again. Default: false.

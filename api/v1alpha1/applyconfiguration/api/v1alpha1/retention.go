@@ -8,15 +8,17 @@ package v1alpha1
 // Retention configures the deletion of published rows.
 type RetentionApplyConfiguration struct {
 	// policy is Keep or Delete. Delete removes published rows after sentSeconds, and needs
-	// the DELETE grant and an index. FAILED rows are never deleted. Default: Keep.
+	// the DELETE grant and an index. FAILED rows are never deleted. With claims by shard,
+	// a row that is kept is marked in sentAt. Default: Delete with claims by shard,
+	// otherwise Keep.
 	Policy *string `json:"policy,omitempty"`
 	// sentSeconds is how long a row is kept after publication. Requires policy Delete.
-	// Default: 604800.
+	// Default: deleted at once with claims by shard, otherwise 604800.
 	SentSeconds *int32 `json:"sentSeconds,omitempty"`
 	// statuses lists the status values whose rows may be deleted. The ready, inProgress
-	// and failed values are not allowed. Requires policy Delete. With preset StatusCodes,
-	// Delete needs this list, because SENT rows are not consumed yet. Default: the SENT
-	// status.
+	// and failed values are not allowed. Requires policy Delete and claims in rows. With
+	// preset StatusCodes, Delete needs this list, because SENT rows are not consumed yet.
+	// Default: the SENT status.
 	Statuses []string `json:"statuses,omitempty"`
 }
 

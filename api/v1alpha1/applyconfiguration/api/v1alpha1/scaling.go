@@ -10,10 +10,11 @@ type ScalingApplyConfiguration struct {
 	// mode is Auto (the operator sets the size) or Manual (spec.replicas sets the size and
 	// the operator only recommends one). Default: Auto.
 	Mode *string `json:"mode,omitempty"`
-	// minReplicas is the minimum number of relays in mode Auto. Default: 1.
+	// minReplicas is the minimum number of relays in mode Auto. With claims by shard, at
+	// most 32 relays run. Default: 1.
 	MinReplicas *int32 `json:"minReplicas,omitempty"`
 	// maxReplicas is the maximum number of relays in mode Auto. Must be at least
-	// minReplicas. Default: 10.
+	// minReplicas. With claims by shard, at most 32 relays run. Default: 10.
 	MaxReplicas *int32 `json:"maxReplicas,omitempty"`
 	// maxDatabaseConnections limits the fleet's size by its database connections. A relay
 	// counts as eight; with wakeUp.mode Notify it opens one more. Default: no limit.

@@ -16,8 +16,8 @@ type ScalingStatusApplyConfiguration struct {
 	// recommendedReplicas is the number of relays before limits are applied.
 	RecommendedReplicas *int32 `json:"recommendedReplicas,omitempty"`
 	// limitedBy names the limit that overrides recommendedReplicas, if any:
-	// KeyParallelism, MaxDatabaseConnections, MaxReplicas, MinReplicas, OperatorLimit or
-	// TableOwner.
+	// KeyParallelism, MaxDatabaseConnections, MaxReplicas, MinReplicas, OperatorLimit,
+	// Shards or TableOwner.
 	LimitedBy *string `json:"limitedBy,omitempty"`
 	// reason is the machine-readable reason for the decision.
 	Reason *string `json:"reason,omitempty"`
@@ -30,7 +30,9 @@ type ScalingStatusApplyConfiguration struct {
 	// if unknown or if the backlog is not shrinking.
 	EstimatedDrainSeconds *int64 `json:"estimatedDrainSeconds,omitempty"`
 	// activeKeys is the number of keys that can be published in parallel in ordering mode
-	// Key. A row without a key counts as one key. A value above 100 is a lower bound.
+	// Key. A row without a key counts as one key. A value above 100 is a lower bound. With
+	// claims by shard it is the number of shards that have eligible rows, in any ordering
+	// mode.
 	ActiveKeys *int64 `json:"activeKeys,omitempty"`
 	// lastScaleTime is when desiredReplicas last changed.
 	LastScaleTime *v1.Time `json:"lastScaleTime,omitempty"`

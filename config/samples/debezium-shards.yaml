@@ -1,0 +1,21 @@
+# The table of Debezium's outbox event router, claimed by shard because it has no status column. Events go to
+# outbox.event.<aggregatetype>, in insertion order per key.
+apiVersion: outbox.relayfleet.io/v1alpha1
+kind: OutboxRelay
+metadata:
+  name: outboxevent-shards
+  namespace: shop
+spec:
+  table: public.outboxevent
+  mapping:
+    preset: Debezium
+    columns:
+      status: ""
+  database:
+    uriFrom:
+      secretKeyRef:
+        name: orders-db-relay
+        key: uri
+  kafka:
+    bootstrapServers:
+    - kafka-bootstrap:9092

@@ -1,0 +1,21 @@
+# Claims in rows: a table with a status column. Unlike preset Queue, it supports scheduled events, priorities and a pooler
+# in transaction mode.
+apiVersion: outbox.relayfleet.io/v1alpha1
+kind: OutboxRelay
+metadata:
+  name: orders-rows
+  namespace: shop
+spec:
+  table: public.outbox
+  topic: orders.events
+  mapping:
+    preset: Relayfleet
+  database:
+    uriFrom:
+      secretKeyRef:
+        name: orders-db-relay
+        key: uri
+    pooling: Transaction
+  kafka:
+    bootstrapServers:
+    - kafka-bootstrap:9092
