@@ -177,6 +177,9 @@ func replayNow(c *cobra.Command, s settings.Settings, r settings.Replay) error {
 		return err
 	}
 	defer closeAll()
+	if r.Republish && s.Mapping.ByShard() && s.Retention.Policy == settings.RetentionDelete && s.Retention.SentSeconds == 0 {
+		fmt.Fprintln(c.ErrOrStderr(), "Relays delete published rows of this table at once. To keep rows for --republish, set retention.sentSeconds.")
+	}
 	stop := printProgress(c.ErrOrStderr(), run)
 	err = run.Once(c.Context())
 	stop()

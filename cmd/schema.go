@@ -33,7 +33,7 @@ func newSchemaPrint() *cobra.Command {
 		RunE: func(c *cobra.Command, _ []string) error {
 			use := schema.Use{Order: sqlstore.Order{ByKey: byKey, Halt: byKey, ByPriority: byPriority}}
 			if retention {
-				use.Retention = &sqlstore.Retention{}
+				use.Retention = &sqlstore.Retention{Window: time.Hour} // Every window needs the same index.
 			}
 			text, err := presetDDL(preset, table, role, use)
 			if err != nil {
@@ -48,7 +48,7 @@ func newSchemaPrint() *cobra.Command {
 	c.Flags().StringVar(&role, "role", "relayfleet", "the relays' role, which gets the grants")
 	c.Flags().BoolVar(&byKey, "ordering-key", false, "with what ordering.mode Key needs")
 	c.Flags().BoolVar(&byPriority, "priority", false, "with what priority.enabled needs")
-	c.Flags().BoolVar(&retention, "retention", false, "with what retention.policy Delete needs")
+	c.Flags().BoolVar(&retention, "retention", false, "with what retention.policy Delete needs; for Queue, retention.sentSeconds")
 	_ = c.MarkFlagRequired("preset") // The flag exists: it stands a few lines up.
 	return c
 }
@@ -103,8 +103,9 @@ func newSchemaApply() *cobra.Command {
 		Use:   "apply --config FILE --uri-file FILE",
 		Short: "Creates what a relay's table lacks",
 		Long: "Creates what a relay's table lacks: the table of a preset, columns, constraints, indexes (CONCURRENTLY, so that writers\n" +
-			"go on), settings of autovacuum, and grants if a role is named. It prints each statement before it runs it. It changes\n" +
-			"no row, and drops nothing but indexes that are not valid.",
+			"go on), settings of autovacuum, and grants if a role is named. It prints each statement before it runs it. It drops\n" +
+			"nothing but indexes that are not valid. It changes rows only to fill the rising number that claims by shard need,\n" +
+			"in batches and without a rewrite of the table. Repeating an interrupted command resumes it.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			checker, end, err := openChecker(config, uri)

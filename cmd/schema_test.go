@@ -33,7 +33,11 @@ func TestSchemaPrintNeedsNoDatabase(t *testing.T) {
 		text, err := run(t, "schema", "print", "--preset", preset, "--table", "shop.events", "--role", "relay 1")
 		require.NoError(t, err)
 		require.Contains(t, text, `CREATE TABLE "shop"."events"`)
-		require.Contains(t, text, `CREATE INDEX "events_queue"`)
+		index := `CREATE INDEX "events_queue"`
+		if preset == "Queue" {
+			index = `CREATE INDEX "events_shards"`
+		}
+		require.Contains(t, text, index)
 		require.Contains(t, text, `TO "relay 1";`)
 	}
 	text, err := run(t, "schema", "print", "--preset", "Relayfleet", "--ordering-key", "--priority", "--retention")

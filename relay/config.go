@@ -10,8 +10,8 @@ import (
 )
 
 func databaseConfig(s settings.Settings, name string) outbox.Config {
-	c := outbox.Config{Database: s.Database, ApplicationName: clientName(name), MaxConnections: poolSize}
-	if s.Mapping.ByShard() {
+	c := outbox.Config{Database: s.Database, ApplicationName: clientName(name), MaxConnections: poolSize, ByShard: s.Mapping.ByShard()}
+	if c.ByShard {
 		c.MaxConnections-- // The session that holds the shards takes its place.
 	}
 	return c

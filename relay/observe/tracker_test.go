@@ -119,14 +119,14 @@ func TestEveryWarningCanBeReported(t *testing.T) {
 		schema.RowsWithoutLease, schema.RowsWithoutDueTime, schema.StrayLeases, schema.RowsVanish, schema.AutovacuumSlow,
 		schema.OldSnapshot, schema.AsynchronousCommit, schema.AuditTableMissing,
 		schema.Unlogged, schema.ChildTables, schema.SequenceReused, schema.SequenceUnverified, schema.IndexLimitsKeys, schema.VirtualKey,
-		schema.SearchPathWritable,
+		schema.SearchPathWritable, schema.ShardsLocked, schema.RowsKept,
 	}
 	known := []string{}
 	for _, code := range report.FindingCodes() {
 		known = append(known, string(code))
 	}
 	require.ElementsMatch(t, all, known)
-	for _, code := range []string{schema.ColumnsUnwritable, schema.IDNotUnique, schema.StatusNotAllowed, schema.RowSecurity} {
+	for _, code := range []string{schema.ColumnsUnwritable, schema.IDNotUnique, schema.StatusNotAllowed, schema.RowSecurity, schema.StatusUnmapped, schema.ReplicaIdentityMissing} {
 		require.Contains(t, report.Codes(), report.Code(code))
 		require.True(t, isSchemaProblem(report.Code(code)))
 	}

@@ -20,6 +20,8 @@ type Config struct {
 	StatementTimeout, LockTimeout time.Duration
 	// MaxAnswerBytes limits one query result. Its default exceeds the default request limit of a Kafka broker.
 	MaxAnswerBytes int
+	// ByShard changes the advice about a pooler in transaction mode, which claims by shard cannot use.
+	ByShard bool
 }
 
 // connectTimeout applies to each address of a host.

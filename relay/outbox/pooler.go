@@ -11,10 +11,17 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// ErrSharedSession says that a pooler in transaction mode was found where Config.Pooling is SessionPooling.
-var ErrSharedSession = &Problem{Code: PoolingMismatch, Err: errors.New(
-	"a connection does not keep its session from one transaction to the next, as behind a pooler in transaction mode: " +
-		"bypass the pooler, use its session mode, or, for a table with a status column, set database.pooling to Transaction")}
+// SharedSessionError says that a pooler in transaction mode was found where Config.Pooling is Session.
+func (db *DB) SharedSessionError() error { return db.config.sharedSessionError() }
+
+func (c Config) sharedSessionError() error {
+	advice := "set database.pooling to Transaction, or bypass the pooler"
+	if c.ByShard {
+		advice = "claims by shard need a session, so connect directly or through a pooler in session mode, or use a preset with a status column"
+	}
+	return &Problem{Code: PoolingMismatch, Err: errors.New(
+		"a connection does not keep its session from one transaction to the next, as behind a pooler in transaction mode: " + advice)}
+}
 
 var sessionPIDSQL = templates.Render("session_pid", nil)
 
@@ -27,12 +34,13 @@ const (
 
 // poolerProbe tests the connections that are made with one configuration.
 type poolerProbe struct {
-	config *pgconn.Config
+	config    *pgconn.Config
+	errShared error
 	// passed: an earlier test has found session mode, so the last session of a full pool is trusted.
 	passed atomic.Bool
 }
 
-// requireOwnSession returns ErrSharedSession if conn shares its server session with other clients.
+// requireOwnSession returns p.errShared if conn shares its server session with other clients.
 func (p *poolerProbe) requireOwnSession(ctx context.Context, conn *pgconn.PgConn) error {
 	pid, err := queryValue(ctx, conn, templates.Render("session_pin", nil)+sessionPIDSQL)
 	if err != nil || pid == strconv.FormatUint(uint64(conn.PID()), 10) {
@@ -47,7 +55,7 @@ func (p *poolerProbe) requireOwnSession(ctx context.Context, conn *pgconn.PgConn
 	}
 	defer func() { _ = second.Close(ctx) }()
 	for range poolerRounds {
-		if err := compareSessions(ctx, conn, second, pid); err != nil {
+		if err := p.compareSessions(ctx, conn, second, pid); err != nil {
 			return err
 		}
 	}
@@ -65,18 +73,18 @@ func connectSecond(ctx context.Context, config *pgconn.Config) (*pgconn.PgConn, 
 
 // compareSessions opens a transaction on second. A pooler in transaction mode gives it the
 // session that first has just used, or gives first another one next.
-func compareSessions(ctx context.Context, first, second *pgconn.PgConn, pid string) error {
+func (p *poolerProbe) compareSessions(ctx context.Context, first, second *pgconn.PgConn, pid string) error {
 	other, err := queryValue(ctx, second, BeginSQL+sessionPIDSQL)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = second.Exec(ctx, RollbackSQL).Close() }() // It has changed nothing.
 	if other == pid {
-		return ErrSharedSession
+		return p.errShared
 	}
 	again, err := queryValue(ctx, first, sessionPIDSQL)
 	if err == nil && again != pid {
-		return ErrSharedSession
+		return p.errShared
 	}
 	return err
 }

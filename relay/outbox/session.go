@@ -32,7 +32,7 @@ func (c Config) setSession(parsed *pgx.ConnConfig) {
 		parameters["search_path"] = path
 		delete(parsed.RuntimeParams, "search_path")
 	}
-	probe := &poolerProbe{config: &parsed.Config}
+	probe := &poolerProbe{config: &parsed.Config, errShared: c.sharedSessionError()}
 	parsed.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
 		ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 		defer cancel()

@@ -24,10 +24,17 @@ import (
 
 func statementsByFolder() map[string][]outbox.Statement {
 	store := rows.Config{Table: outbox.Table{Schema: "public", Name: "outbox"}, Mapping: settings.PresetRelayfleet.Mapping()}
+	checks := schema.Statements(store, sqlstore.Layout{})
+	store.Mapping = settings.PresetQueue.Mapping()
+	for _, s := range schema.Statements(store, sqlstore.Layout{}) {
+		if !slices.ContainsFunc(checks, func(listed outbox.Statement) bool { return listed.Name == s.Name }) {
+			checks = append(checks, s)
+		}
+	}
 	return map[string][]outbox.Statement{
 		".":         outbox.Statements(outbox.Config{}, "outbox"),
 		"ownership": ownership.Statements(),
-		"schema":    schema.Statements(store, sqlstore.Layout{}),
+		"schema":    checks,
 	}
 }
 

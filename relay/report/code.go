@@ -48,6 +48,10 @@ const (
 	StatusNotAllowed Code = "StatusNotAllowed"
 	// RowSecurity: policies decide which rows the role sees.
 	RowSecurity Code = "RowSecurity"
+	// StatusUnmapped: claims by shard would publish rows again that a status column shows as published.
+	StatusUnmapped Code = "StatusUnmapped"
+	// ReplicaIdentityMissing: a publication makes PostgreSQL refuse UPDATE and DELETE.
+	ReplicaIdentityMissing Code = "ReplicaIdentityMissing"
 	// SequenceBehind: with ordering by key, new rows get lower numbers than rows that wait.
 	SequenceBehind Code = "SequenceBehind"
 
@@ -76,6 +80,7 @@ func Codes() []Code {
 		OK, Unchecked, CredentialsMissing, CredentialsInvalid, TLSTooWeak, TLSFailed, AuthenticationFailed, Unreachable,
 		DatabaseMissing, PoolingMismatch, ReadOnly, DatabaseFailed, TableMissing, ColumnsMissing, ColumnsMistyped, PermissionDenied,
 		ColumnsUnwritable, IDNotUnique, StatusNotAllowed, RowSecurity, SequenceBehind, AuditTableMissing, TooEarly,
+		StatusUnmapped, ReplicaIdentityMissing,
 		TableOwnedBy, RelaysOfBefore, TableNotOwned,
 		TopicMissing, TopicForbidden, BrokerFailed,
 	}
@@ -85,6 +90,10 @@ func Codes() []Code {
 const (
 	// Unlogged: a crash of the server empties the table.
 	Unlogged Code = "Unlogged"
+	// ShardsLocked: a session that is not a relay holds locks of shards.
+	ShardsLocked Code = "ShardsLocked"
+	// RowsKept: a trigger, rule or policy may prevent the deletion of published rows.
+	RowsKept Code = "RowsKept"
 	// ChildTables: other tables inherit from the table.
 	ChildTables Code = "ChildTables"
 	// SequenceUnverified: SequenceBehind cannot be detected.
@@ -140,9 +149,9 @@ const (
 // FindingCodes lists the codes of Findings, most severe first. Readers ignore other codes.
 func FindingCodes() []Code {
 	return []Code{
-		Unlogged, ChildTables, SequenceReused, SequenceUnverified, IndexLimitsKeys,
+		ShardsLocked, Unlogged, ChildTables, SequenceReused, SequenceUnverified, IndexLimitsKeys,
 		RowsWithoutLease, RowsWithoutDueTime, RowsVanish, IndexMissing, IndexInvalid, IndexDifferent, PlanUnsuitable,
-		OldSnapshot, AutovacuumSlow, AuditTableMissing, UpdateTriggers, ForeignKeys, DeleteDenied, AsynchronousCommit, ColumnsNullable,
+		OldSnapshot, AutovacuumSlow, AuditTableMissing, UpdateTriggers, ForeignKeys, RowsKept, DeleteDenied, AsynchronousCommit, ColumnsNullable,
 		LeaseUnchecked, FailedUnchecked, StrayLeases, VirtualKey, SearchPathWritable,
 	}
 }

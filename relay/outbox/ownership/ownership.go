@@ -118,7 +118,7 @@ func (o *Ownership) heartbeat(ctx context.Context) error {
 		return err
 	}
 	if session.PID != o.pid {
-		return outbox.ErrSharedSession
+		return o.db.SharedSessionError()
 	}
 	return nil
 }

@@ -32,7 +32,8 @@ type Changes struct {
 }
 
 // Apply adds the missing table, columns, constraints, indexes and autovacuum settings, and reports the remaining
-// findings. It drops only invalid indexes. The DB must connect as the table's owner.
+// findings. It drops only invalid indexes, and changes rows only to give them a missing number.
+// The DB must connect as the table's owner.
 func (c *Checker) Apply(ctx context.Context, changes Changes) (Report, error) {
 	done := map[string]bool{}
 	report, err := Report{}, error(nil)
@@ -51,7 +52,9 @@ func (c *Checker) Apply(ctx context.Context, changes Changes) (Report, error) {
 			break
 		}
 	}
-	if changes.Role == "" {
+	// The grants would fail on the objects that a refused table still lacks, and hide the finding.
+	isRefused := c.mapping.ByShard() && !changes.DryRun && Blocks(report.Findings) != nil
+	if changes.Role == "" || isRefused {
 		return report, nil
 	}
 	return report, c.execute(ctx, []string{c.Grants(changes.Role, report.sequence)}, changes)
@@ -61,7 +64,7 @@ func (c *Checker) Apply(ctx context.Context, changes Changes) (Report, error) {
 func (c *Checker) Grants(role string, sequence sqlstore.Sequence) string {
 	text := Grants(c.table, c.mapping, role)
 	if c.use.Retention != nil {
-		text += fmt.Sprintf("GRANT DELETE ON TABLE %s TO %s;\n", c.table.SQL(), quoted(role))
+		text += grantDelete(c.table, role) + "\n"
 	}
 	if sequence.Name != "" {
 		text += c.grantSequence(sequence, role)

@@ -12,6 +12,8 @@ type (
 	column struct {
 		Name, Type          string
 		Generated, Identity bool
+		// Default is the expression of the default or of a generated column, or empty.
+		Default string `db:"default_value"`
 	}
 	constraint struct {
 		Name, Expression string

@@ -150,6 +150,10 @@ type checkRun struct {
 	// queueEmpty: no waiting or claimed row was found.
 	queueEmpty     bool
 	missingIndexes []string
+	// neverPublished: no relay has sent an event of this table. It is known only with claims by shard.
+	neverPublished bool
+	// restricted are the commands that row security may restrict.
+	restricted []string
 	// proposedNames are the names that this run has chosen for new indexes.
 	proposedNames []outbox.Table
 	findings      []Finding
@@ -163,12 +167,30 @@ func (r *checkRun) status() string { return r.layout.Shape.Comparable(r.mapping.
 
 func (r *checkRun) blocked() bool { return Blocks(r.findings) != nil }
 
+type check func(context.Context) error
+
+// together runs checks that do not depend on each other as one.
+func together(checks ...check) check {
+	return func(ctx context.Context) error {
+		for _, step := range checks {
+			if err := step(ctx); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
+
 // runBlockingChecks stops at the first blocking finding, because later checks need the results of earlier ones.
 func (r *checkRun) runBlockingChecks(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{
-		r.checkServer, r.checkPooling, r.checkTable, r.checkColumns, r.checkUniqueID, r.rowsOnly(r.checkStatuses),
-		r.checkSequenceGrant, r.checkSequence, r.rowsOnly(r.checkRepeatedNumbers),
-	} {
+	steps := []check{r.checkServer, r.checkPooling, r.checkTable}
+	if r.mapping.ByShard() {
+		steps = append(steps, r.checkReplicaIdentity, r.checkUpdateRules, r.checkUnmappedStatus,
+			together(r.checkColumns, r.checkCrashTable, r.checkDeleteGrant), r.checkUniqueID, r.checkStateConstraints)
+	} else {
+		steps = append(steps, r.checkColumns, r.checkUniqueID, r.checkStatuses)
+	}
+	for _, step := range append(steps, r.checkSequenceGrant, r.checkSequence, r.checkRepeatedNumbers) {
 		if err := step(ctx); err != nil || r.blocked() {
 			return err
 		}
@@ -178,19 +200,14 @@ func (r *checkRun) runBlockingChecks(ctx context.Context) error {
 
 // runWarningChecks skips the checks that need a usable table if there is a blocking finding.
 func (r *checkRun) runWarningChecks(ctx context.Context) error {
-	steps := []func(context.Context) error{
-		r.checkUnlogged, r.checkChildren, r.checkTriggers, r.checkRetention, r.checkAutovacuum, r.checkOldSnapshots, r.checkSearchPath,
+	columns := together(r.checkNullable, r.checkSequenceVerified, r.checkSequenceReuse)
+	indexes := together(r.checkIndexes, r.checkVirtualKey, r.checkPlans)
+	always := together(r.checkUnlogged, r.checkChildren, r.checkTriggers, r.checkRetention, r.checkAutovacuum, r.checkOldSnapshots, r.checkSearchPath)
+	switch {
+	case r.blocked():
+		return always(ctx)
+	case r.mapping.ByShard():
+		return together(r.checkShardLocks, columns, indexes, r.checkShardActivity, r.checkKeptRows, r.checkAuditTable, always)(ctx)
 	}
-	if !r.blocked() {
-		steps = append([]func(context.Context) error{
-			r.rowsOnly(r.checkNullable), r.checkSequenceVerified, r.checkSequenceReuse,
-			r.rowsOnly(r.checkMissingConstraints), r.checkIndexes, r.checkVirtualKey, r.checkPlans, r.rowsOnly(r.checkUnclaimableRows), r.checkAuditTable,
-		}, steps...)
-	}
-	for _, step := range steps {
-		if err := step(ctx); err != nil {
-			return err
-		}
-	}
-	return nil
+	return together(columns, r.checkMissingConstraints, indexes, r.checkUnclaimableRows, r.checkAuditTable, always)(ctx)
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
@@ -19,17 +20,17 @@ func (r *checkRun) checkColumns(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if problem := r.use.Order.Problem(r.mapping, r.layout); problem != nil {
-		r.addFinding(Finding{
-			Code: problem.Code, Severity: Blocking, Details: problem.Details, Message: problem.Error(),
-			Advice: "change the column, or turn off ordering",
-		})
-		return nil
-	}
 	if r.columns, err = queryRows[column](ctx, r, r.render("check_columns", nil), r.tableOID()); err != nil {
 		return err
 	}
-	r.checkWritable()
+	if problem := r.use.Order.Problem(r.mapping, r.layout); problem != nil {
+		return r.reportNumberProblem(ctx, problem)
+	}
+	if r.mapping.ByShard() {
+		r.checkStateColumns()
+	} else {
+		r.checkWritable()
+	}
 	return nil
 }
 
@@ -40,8 +41,15 @@ func (r *checkRun) reportColumnProblem(ctx context.Context, problem *outbox.Prob
 	case outbox.ColumnsMissing:
 		f.Advice = "add them, or map them to others"
 		f.Statements, f.additive = r.addColumnStatements(problem.Details)
-		if !f.additive {
+		switch {
+		case !f.additive && r.mapping.ByShard():
+			f.Advice += "; the application must fill the event columns before a relay runs"
+		case !f.additive:
 			f.Advice += "; the application must fill the event columns and the status before a relay runs"
+		case slices.Contains(problem.Details, "sequence"):
+			if err := r.addNumber(ctx, &f); err != nil {
+				return err
+			}
 		}
 	case outbox.ColumnsMistyped:
 		f.Advice = "change their types, or map them to others; docs/guides/tables.md lists the supported types"
@@ -51,11 +59,10 @@ func (r *checkRun) reportColumnProblem(ctx context.Context, problem *outbox.Prob
 		if err != nil {
 			return err
 		}
-		granted := r.mapping
-		if !hasAudit {
-			granted.Failed = ""
+		f.Statements = []string{grantTable(r.table, r.mapping, r.server.Role)}
+		if hasAudit && r.mapping.RecordsFailed() {
+			f.Statements[0] += grantAudit(r.table, r.server.Role)
 		}
-		f.Statements = []string{Grants(r.table, granted, r.server.Role)}
 	}
 	r.addFinding(f)
 	return nil
@@ -69,20 +76,23 @@ var addableColumns = map[string]string{
 	"sent_at": "timestamptz", "failed_at": "timestamptz", "last_error": "text",
 }
 
-// addColumnStatements also reports whether the statements cover all missing columns.
+// addColumnStatements also reports whether the statements cover all missing columns, except the one that addNumber adds.
 func (r *checkRun) addColumnStatements(roles []string) (statements []string, all bool) {
 	all = true
 	for _, mapped := range r.mapping.MappedColumns() {
 		if !slices.Contains(roles, mapped.Role) {
 			continue
 		}
-		if _, exists := r.layout.Shape[mapped.Column]; exists {
+		if r.hasColumn(mapped.Column) || mapped.Role == "sequence" && r.canAddNumber() {
 			continue
 		}
 		definition, ok := addableColumns[mapped.Role]
 		if !ok {
 			all = false
 			continue
+		}
+		if r.mapping.ByShard() && slices.Contains(outbox.WrittenColumns(r.mapping), mapped.Column) {
+			definition, _, _ = strings.Cut(definition, " NOT NULL")
 		}
 		statements = append(statements, fmt.Sprintf("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s %s;", r.relation.Root, quoted(mapped.Column), definition))
 	}
@@ -138,10 +148,15 @@ var nullReplacements = map[string]string{
 
 // checkNullable covers the columns in which NULL hides a row from claims or breaks its attempt count.
 func (r *checkRun) checkNullable(ctx context.Context) error {
+	required := []string{"status", "next_attempt_at", "generation", "attempts", "event_id"}
+	effect := "A row without status or due time is never claimed, and one without an identity is refused"
+	if r.mapping.ByShard() {
+		required, effect = []string{"event_id"}, "A row without an identity is refused"
+	}
 	var roles, columns, statements []string
 	for _, mapped := range r.mapping.MappedColumns() {
 		c := r.layout.Shape[mapped.Column]
-		if !slices.Contains([]string{"status", "next_attempt_at", "generation", "attempts", "event_id"}, mapped.Role) || c.NotNull || c.DomainNotNull {
+		if !slices.Contains(required, mapped.Role) || c.NotNull || c.DomainNotNull {
 			continue
 		}
 		more, err := r.forbidNull(ctx, mapped)
@@ -153,7 +168,7 @@ func (r *checkRun) checkNullable(ctx context.Context) error {
 	if len(roles) > 0 {
 		r.addFinding(Finding{
 			Code: ColumnsNullable, Severity: Warning, Details: roles, Statements: statements,
-			Message: "columns may be NULL: " + list(columns) + ". A row without status or due time is never claimed, and one without an identity is refused",
+			Message: "columns may be NULL: " + list(columns) + ". " + effect,
 			Advice:  "find such rows, correct them, and forbid NULL; each statement reads the table once under a lock",
 		})
 	}

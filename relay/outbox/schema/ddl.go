@@ -61,20 +61,32 @@ func AuditTable(table outbox.Table, m outbox.Mapping) string {
 
 // Grants returns the minimal GRANT statements for a relay's role.
 func Grants(table outbox.Table, m outbox.Mapping, role string) string {
-	var columns []string
-	for _, column := range outbox.WrittenColumns(m) {
-		columns = append(columns, quoted(column))
-	}
-	text := renderDDL("grants.sql", fragments{
-		"Table": table.SQL(), "Schema": quoted(table.Schema), "Role": quoted(role), "Columns": strings.Join(columns, ", "),
-	})
+	text := grantTable(table, m, role)
 	if m.ByShard() {
-		text += fmt.Sprintf("GRANT SELECT, INSERT, UPDATE ON TABLE %s TO %s;\n", shards.CrashTable(table).SQL(), quoted(role))
+		text += grantCrashes(table, role)
 	}
 	if m.RecordsFailed() {
 		text += grantAudit(table, role)
 	}
 	return text
+}
+
+func grantTable(table outbox.Table, m outbox.Mapping, role string) string {
+	var columns []string
+	for _, column := range outbox.WrittenColumns(m) {
+		columns = append(columns, quoted(column))
+	}
+	return renderDDL("grants.sql", fragments{
+		"Table": table.SQL(), "Schema": quoted(table.Schema), "Role": quoted(role), "Columns": list(columns), "ByShard": m.ByShard(),
+	})
+}
+
+func grantCrashes(table outbox.Table, role string) string {
+	return fmt.Sprintf("GRANT SELECT, INSERT, UPDATE ON TABLE %s TO %s;\n", shards.CrashTable(table).SQL(), quoted(role))
+}
+
+func grantDelete(table outbox.Table, role string) string {
+	return fmt.Sprintf("GRANT DELETE ON TABLE %s TO %s;", table.SQL(), quoted(role))
 }
 
 func grantAudit(table outbox.Table, role string) string {
@@ -88,7 +100,10 @@ func Print(preset string, table outbox.Table, role string, use Use) (string, err
 		return "", err
 	}
 	mapping, _ := settings.LookupPreset(preset) // DDL has found it.
-	if mapping.ByShard() {                      // These are its defaults.
+	if mapping.ByShard() && use.Order.ByPriority {
+		return "", fmt.Errorf("preset %s has no priorities: use a preset with a status column, such as Relayfleet", preset)
+	}
+	if mapping.ByShard() { // These are its defaults.
 		use.Order.ByKey, use.Retention = true, cmp.Or(use.Retention, &sqlstore.Retention{})
 	}
 	c := New(nil, table, mapping, use)
@@ -111,4 +126,13 @@ func renderDDL(file string, values fragments) string {
 		panic(err) // The files are embedded, so only a bug gets here.
 	}
 	return text.String()
+}
+
+// doBlock renders ddl/NAME.sql as a DO statement, with a tag that no identifier in it contains.
+func doBlock(name string, values fragments) string {
+	body, tag := renderDDL(name+".sql", values), "$"+name+"$"
+	for strings.Contains(body, tag) {
+		tag = "$_" + tag[1:]
+	}
+	return "DO " + tag + "\n" + body + tag + ";"
 }

@@ -29,6 +29,14 @@ const (
 	StatusNotAllowed = "StatusNotAllowed"
 	// RowSecurity: policies decide which rows the role sees. Blocking.
 	RowSecurity = "RowSecurity"
+	// StatusUnmapped: claims by shard would publish rows again that a status column shows as published. Blocking.
+	StatusUnmapped = "StatusUnmapped"
+	// ReplicaIdentityMissing: a publication makes PostgreSQL refuse UPDATE and DELETE. Blocking.
+	ReplicaIdentityMissing = "ReplicaIdentityMissing"
+	// ShardsLocked: a session that is not a relay holds locks of shards.
+	ShardsLocked = "ShardsLocked"
+	// RowsKept: a trigger, rule or policy may prevent the deletion of published rows.
+	RowsKept = "RowsKept"
 	// Unlogged: a crash of the server empties the table.
 	Unlogged = "Unlogged"
 	// ChildTables: other tables inherit from the table.
@@ -80,6 +88,13 @@ const (
 	AsynchronousCommit = "AsynchronousCommit"
 	// SearchPathWritable: other roles may create functions and operators on the role's search path.
 	SearchPathWritable = "SearchPathWritable"
+)
+
+// Details that name no column. The operator chooses its message by them.
+const (
+	detailCrashes    = "crashes"
+	detailDelete     = "delete"
+	detailConstraint = "constraint"
 )
 
 // Finding is a problem with the table or its server.

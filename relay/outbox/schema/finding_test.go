@@ -217,12 +217,11 @@ var findingCases = []findingCase{
 
 func TestEachFindingIsReportedAndFixed(t *testing.T) {
 	for _, tc := range findingCases {
-		t.Run(tc.name, func(t *testing.T) { tc.test(t) })
+		t.Run(tc.name, func(t *testing.T) { tc.test(t, database.New(t)) })
 	}
 }
 
-func (tc findingCase) test(t *testing.T) {
-	d := database.New(t)
+func (tc findingCase) test(t *testing.T, d database.Database) {
 	super, err := database.Server.Connect(t.Context(), d.Name)
 	require.NoError(t, err)
 	defer super.Close(t.Context())

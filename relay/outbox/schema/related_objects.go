@@ -2,7 +2,6 @@ package schema
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/jackc/pgx/v5"
 
@@ -39,19 +38,23 @@ func (r *checkRun) checkAuditTable(ctx context.Context) error {
 }
 
 func (r *checkRun) checkTriggers(ctx context.Context) error {
-	if r.relation.OID == 0 {
+	if r.relation.OID == 0 || r.deletesAtOnce() {
 		return nil
 	}
+	columns, when := outbox.WrittenColumns(r.mapping), "every claim and every settle"
+	if r.mapping.ByShard() {
+		columns, when = []string{r.mapping.SentAt}, "every settle"
+	}
 	triggers, err := queryNames(ctx, r, r.render("check_triggers", nil),
-		pgx.StrictNamedArgs{"table_oid": r.relation.OID, "columns": outbox.WrittenColumns(r.mapping)})
+		pgx.StrictNamedArgs{"table_oid": r.relation.OID, "columns": columns})
 	if err != nil {
 		return err
 	}
 	if len(triggers) > 0 {
 		r.addFinding(Finding{
 			Code: UpdateTriggers, Severity: Warning,
-			Message: "row triggers run at every claim and every settle: " + list(triggers),
-			Advice:  "restrict them to INSERT, or to UPDATE OF columns that no claim writes",
+			Message: "row triggers run at " + when + ": " + list(triggers),
+			Advice:  "restrict them to INSERT, or to UPDATE OF columns that relays do not write",
 		})
 	}
 	return nil
@@ -65,19 +68,23 @@ func (r *checkRun) checkRetention(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	effect := "retention deletes nothing"
+	if r.deletesAtOnce() {
+		effect = "relays mark published rows instead of deleting them"
+	}
 	if len(keys) > 0 {
 		r.addFinding(Finding{
 			Code: ForeignKeys, Severity: Warning,
-			Message: "foreign keys reference the table, so retention deletes nothing: " + list(keys),
+			Message: "foreign keys reference the table, so " + effect + ": " + list(keys),
 			Advice:  "drop them, or set retention.policy to Keep",
 		})
 	}
-	if !r.relation.MayDelete {
+	if !r.relation.MayDelete && !r.deletesAtOnce() { // checkDeleteGrant blocks in that case.
 		r.addFinding(Finding{
 			Code: DeleteDenied, Severity: Warning,
 			Message:    "the role may not delete, so retention deletes nothing",
 			Advice:     "grant it",
-			Statements: []string{fmt.Sprintf("GRANT DELETE ON TABLE %s TO %s;", r.table.SQL(), quoted(r.server.Role))},
+			Statements: []string{grantDelete(r.table, r.server.Role)},
 		})
 	}
 	return nil

@@ -33,36 +33,62 @@ func (r *checkRun) checkSequence(ctx context.Context) error {
 	if !r.layout.Sequence.IsWatched() {
 		return nil
 	}
-	position, behindSQL := r.storeSQL().SequenceQueries(r.layout)
-	if behind, err := r.search(ctx, behindSQL); !behind {
+	if behind, err := r.isSequenceBehind(ctx); !behind {
 		return err
 	}
 	problem := sqlstore.Config(r.store()).SequenceBehind()
 	f := Finding{Code: problem.Code, Severity: Blocking, Details: problem.Details, Message: problem.Error(), Advice: renumberByHand}
-	references, err := queryNames(ctx, r, r.render("check_foreign_keys", nil), r.tableOID())
-	// Only the time tells new rows from old ones, and a foreign key would refuse a new id.
-	if r.mapping.CreatedAt != "" && len(references) == 0 {
+	possible, err := r.canRenumber(ctx)
+	if possible {
 		f.Advice = "move the sequence above the highest number and renumber the rows inserted since it fell behind; setval alone leaves those out of order"
-		f.Statements = []string{r.renumberStatement(position)}
+		f.Statements = []string{r.renumberStatement("renumber")}
 	}
 	r.addFinding(f)
 	return err
+}
+
+func (r *checkRun) isSequenceBehind(ctx context.Context) (bool, error) {
+	position, sql := r.storeSQL().SequenceQueries(r.layout)
+	if r.mapping.ByShard() {
+		// Without the index for claims, the search would read the table once per shard, and Apply would time out before it builds it.
+		index, err := r.findEquivalentIndex(ctx, r.storeSQL().Indexes(r.layout)[0])
+		if err != nil {
+			return false, err
+		}
+		if index == "" {
+			sql = r.render("check_sequence_sample", fragments{"Position": subquery(position)})
+		}
+	}
+	return r.search(ctx, sql)
+}
+
+// canRenumber: only the time tells new rows from old ones, and a foreign key would refuse a new id.
+func (r *checkRun) canRenumber(ctx context.Context) (bool, error) {
+	references, err := queryNames(ctx, r, r.render("check_foreign_keys", nil), r.tableOID())
+	return r.mapping.CreatedAt != "" && len(references) == 0 && !r.layout.Sequence.Computed, err
 }
 
 // checkRepeatedNumbers keeps blocking after a sequence has caught up by itself, which it can
 // where the column is not unique.
 func (r *checkRun) checkRepeatedNumbers(ctx context.Context) error {
 	m := r.mapping
-	if !r.use.Order.ByKey || m.Order() == m.ID {
+	mayRepeat := m.Order() != m.ID || m.ByShard() && m.PartitionKey != ""
+	if !r.use.Order.ByKey || !mayRepeat {
 		return nil
 	}
-	repeated, err := r.search(ctx, r.render("check_duplicate_numbers", nil))
-	if repeated {
-		r.addFinding(Finding{
-			Code: outbox.SequenceBehind, Severity: Blocking, Details: []string{"sequence"}, Advice: renumberByHand,
-			Message: fmt.Sprintf("unpublished rows have the same number in column %s: its sequence was restarted or not restored", quoted(m.Order())),
-		})
+	if repeated, err := r.search(ctx, r.render("check_duplicate_numbers", nil)); !repeated {
+		return err
 	}
+	f := Finding{
+		Code: outbox.SequenceBehind, Severity: Blocking, Details: []string{"sequence"}, Advice: renumberByHand,
+		Message: fmt.Sprintf("unpublished rows have the same number in column %s: its sequence was restarted or not restored", quoted(m.Order())),
+	}
+	possible, err := r.canRenumber(ctx)
+	if possible && m.ByShard() {
+		f.Advice = "renumber the unpublished rows in the order of their creation; writers wait meanwhile"
+		f.Statements = []string{r.renumberStatement("renumber_all")}
+	}
+	r.addFinding(f)
 	return err
 }
 
@@ -75,28 +101,30 @@ func (r *checkRun) search(ctx context.Context, sql string) (bool, error) {
 	return found, err
 }
 
-func (r *checkRun) renumberStatement(position string) string {
+func (r *checkRun) renumberStatement(file string) string {
 	m, sequence := r.mapping, r.layout.Sequence
-	var unpublished []string
-	for _, status := range r.statuses() {
-		if status != m.Sent {
-			unpublished = append(unpublished, literal(status))
-		}
-	}
+	position, _ := r.storeSQL().SequenceQueries(r.layout)
 	next := "DEFAULT"
 	if !sequence.Automatic {
 		next = "nextval(" + literal(sequence.Name) + ")"
 	}
-	body := renderDDL("renumber.sql", fragments{
+	return doBlock(file, fragments{
 		"Table": r.target(), "Column": quoted(m.Order()), "Sequence": literal(sequence.Name), "Next": next,
-		"Created": quoted(m.CreatedAt), "Unpublished": fmt.Sprintf("o.%s IN (%s)", r.status(), list(unpublished)),
-		"Position": subquery(position),
+		"Created": quoted(m.CreatedAt), "Unpublished": r.unpublishedCondition(), "Position": subquery(position),
 	})
-	tag := "$renumber$"
-	for strings.Contains(body, tag) {
-		tag = "$_" + tag[1:]
+}
+
+func (r *checkRun) unpublishedCondition() string {
+	if r.mapping.ByShard() {
+		return "o." + quoted(r.mapping.SentAt) + " IS NULL"
 	}
-	return "DO " + tag + "\n" + body + tag + ";"
+	var unpublished []string
+	for _, status := range r.statuses() {
+		if status != r.mapping.Sent {
+			unpublished = append(unpublished, literal(status))
+		}
+	}
+	return fmt.Sprintf("o.%s IN (%s)", r.status(), list(unpublished))
 }
 
 func subquery(statement string) string { return "(" + strings.TrimRight(statement, ";\n") + ")" }

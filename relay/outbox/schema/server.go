@@ -20,7 +20,15 @@ func (r *checkRun) checkServer(ctx context.Context) (err error) {
 			Advice:  "point the connection URI at the primary, or turn off default_transaction_read_only",
 		})
 	}
-	if r.server.SynchronousCommit == "off" {
+	switch {
+	case r.server.SynchronousCommit != "off":
+	case r.mapping.ByShard(): // Relays choose the setting of their own commits.
+		r.addFinding(Finding{
+			Code: AsynchronousCommit, Severity: Warning,
+			Message: "synchronous_commit is off: if the application commits so too, relays can publish an event whose transaction a server crash loses",
+			Advice:  "set it on for the server, or for the roles of the application and the relays",
+		})
+	default:
 		r.addFinding(Finding{
 			Code: AsynchronousCommit, Severity: Warning,
 			Message:    "synchronous_commit is off: a server crash loses the latest outcomes, and those events are published again. Claims stay durable",
@@ -38,7 +46,7 @@ func (r *checkRun) checkPooling(context.Context) error {
 	if r.use.Pooling == settings.PoolingTransaction || sameDuration(r.server.StatementTimeout, configured) && r.server.Isolation == "read committed" {
 		return nil
 	}
-	return outbox.ErrSharedSession
+	return r.db.SharedSessionError()
 }
 
 // sameDuration tries each unit, because PostgreSQL prints a setting in the largest unit that divides it.

@@ -5,11 +5,13 @@ import (
 	"embed"
 	"errors"
 	"maps"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
@@ -24,18 +26,32 @@ type fragments map[string]any
 // expressionPair is a key or the predicate of two indexes that are compared.
 type expressionPair struct{ Existing, Wanted string }
 
-// Statements returns every statement of this package, with <placeholders> for the parts known only during a check.
-// The check also runs or explains statements that packages outbox and rows list.
+// Statements returns this package's statements for a table, with <placeholders> for the parts known only during a check.
+// The check also runs or explains statements that package outbox and the stores list.
 func Statements(store rows.Config, layout sqlstore.Layout) []outbox.Statement {
 	r := &checkRun{Checker: New(nil, store.Table, store.Mapping, Use{}), layout: layout}
-	return templates.All(r.withTable(fragments{
+	all := templates.All(r.withTable(fragments{
 		"Column": "<column>", "Value": "<status value>", "Type": "<status type>", "Constraint": "<CHECK expression>",
 		"Position": "<sequence_position>", "Statement": "<statement>", "Milliseconds": "<milliseconds>",
-		"SyntheticRows": "<SELECT from VALUES lists>",
-		"Predicate":     expressionPair{"<existing predicate>", "<wanted predicate>"},
-		"Keys":          []expressionPair{{"<existing key>", "<wanted key>"}},
+		"SyntheticRows": "<SELECT from VALUES lists>", "Condition": "<condition>",
+		"Predicate": expressionPair{"<existing predicate>", "<wanted predicate>"},
+		"Keys":      []expressionPair{{"<existing key>", "<wanted key>"}},
 	}))
+	unused := shardStatements
+	if store.Mapping.ByShard() {
+		unused = rowStatements
+	}
+	return slices.DeleteFunc(all, func(s outbox.Statement) bool { return slices.Contains(unused, s.Name) })
 }
+
+// The statements that only one way of claiming needs.
+var (
+	rowStatements   = []string{"check_allowed_states", "check_status_type"}
+	shardStatements = []string{
+		"check_crash_table", "check_ever_published", "check_kept_rows", "check_policies", "check_refused_state", "check_replica_identity",
+		"check_rows_exist", "check_sequence_sample", "check_shard_locks", "check_update_rules", "check_writers",
+	}
+)
 
 func (r *checkRun) render(name string, extra fragments) string {
 	return templates.Render(name, r.withTable(extra))
@@ -45,7 +61,11 @@ func (r *checkRun) withTable(extra fragments) fragments {
 	m := r.mapping
 	all := fragments{
 		"Table": r.target(), "UniqueKey": r.uniqueKey(), "Sequence": quoted(m.Order()),
-		"Status": r.status(), "Ready": literal(m.Ready), "LeaseUntil": quoted(m.LeaseUntil), "FailedAt": "",
+		"Status": r.status(), "Waiting": r.status() + " = " + literal(m.Ready), "LeaseUntil": quoted(m.LeaseUntil), "FailedAt": "",
+		"ByShard": m.ByShard(), "CrashTable": shards.CrashTable(r.table).SQL(),
+	}
+	if m.ByShard() {
+		all["Waiting"] = r.queuedCondition()
 	}
 	if m.FailedAt != "" {
 		all["FailedAt"] = quoted(m.FailedAt)

@@ -1,8 +1,6 @@
 package schema
 
 import (
-	"context"
-
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
@@ -20,12 +18,4 @@ func (c *Checker) storeSQL() storeSQL {
 		return shards.Config(c.store())
 	}
 	return c.store()
-}
-
-// rowsOnly skips a check for a table that is claimed by shard.
-func (r *checkRun) rowsOnly(check func(context.Context) error) func(context.Context) error {
-	if r.mapping.ByShard() {
-		return func(context.Context) error { return nil }
-	}
-	return check
 }

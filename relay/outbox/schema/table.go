@@ -22,7 +22,8 @@ func (r *checkRun) checkTable(ctx context.Context) error {
 	if r.leaves, err = queryRows[leaf](ctx, r, r.render("check_storage", nil), r.tableOID()); err != nil {
 		return err
 	}
-	if r.relation.RowSecurity {
+	hidden, err := r.policiesHideRows(ctx)
+	if hidden {
 		r.addFinding(Finding{
 			Code: RowSecurity, Severity: Blocking,
 			Message:    "row security applies to the role: policies decide which events it sees, and those that it does not see are never published",
@@ -30,7 +31,7 @@ func (r *checkRun) checkTable(ctx context.Context) error {
 			Statements: []string{"ALTER TABLE " + r.table.SQL() + " DISABLE ROW LEVEL SECURITY;"},
 		})
 	}
-	return nil
+	return err
 }
 
 // nameHolder is a row of check_name.sql.

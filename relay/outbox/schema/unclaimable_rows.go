@@ -92,7 +92,8 @@ func (r *checkRun) checkVanishingRows(now counters) {
 	last := r.mu.last
 	r.mu.last = &now
 	r.mu.Unlock()
-	if last == nil || !r.queueEmpty || r.use.Retention != nil {
+	relaysDelete := r.use.Retention != nil && !r.neverPublished
+	if last == nil || !r.queueEmpty || relaysDelete {
 		return
 	}
 	inserted, updated, deleted := now.inserted-last.inserted, now.updated-last.updated, now.deleted-last.deleted

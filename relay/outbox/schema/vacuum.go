@@ -31,7 +31,7 @@ func (r *checkRun) checkAutovacuum(context.Context) error {
 	if len(statements) > 0 {
 		r.addFinding(Finding{
 			Code: AutovacuumSlow, Severity: Warning, Statements: statements, additive: true,
-			Message: "autovacuum is off for the table, or its threshold is too high: every event leaves two dead rows behind, and claims slow down with them",
+			Message: "autovacuum is off for the table, or its threshold is too high: every event leaves dead rows behind, and claims slow down with them",
 			Advice:  "set a fixed threshold and no cost delay; the server's autovacuum_naptime limits how often it runs",
 		})
 	}

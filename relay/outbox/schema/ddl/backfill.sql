@@ -1,0 +1,22 @@
+#variable_conflict use_variable
+DECLARE
+    old_row record;
+BEGIN
+    -- Existing rows get negative numbers, the newest first, so that an interrupted run can go on below the lowest.
+    FOR old_row IN
+        SELECT u.*, (SELECT least(min(n.{{.Column}}), 0) FROM {{.Table}} AS n)
+                   - row_number() OVER (ORDER BY u.created DESC, u.age, u.command DESC, u.ctid DESC) AS number
+        FROM (
+            SELECT o.tableoid, o.ctid, o.{{.ID}} AS id,{{if .Partition}} o.{{.Partition}} AS partition,{{end}} o.{{.Created}} AS created, age(o.xmin),
+                   -- An UPDATE overwrites cmin even if it is rolled back.
+                   CASE WHEN bool_and(o.xmax = '0') OVER (PARTITION BY age(o.xmin)) THEN o.cmin::text::bigint END AS command
+            FROM {{.Table}} AS o WHERE o.{{.Column}} IS NULL) AS u
+        ORDER BY number DESC
+    LOOP
+        UPDATE {{.Table}} AS o SET {{.Column}} = old_row.number
+        WHERE o.{{.ID}} = old_row.id{{if .Partition}} AND o.{{.Partition}} = old_row.partition{{end}} AND o.tableoid = old_row.tableoid;
+        IF old_row.number % 1000 = 0 THEN
+            COMMIT;
+        END IF;
+    END LOOP;
+END

@@ -1,0 +1,133 @@
+package schema
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+)
+
+// queuedCondition matches the rows that no relay has written.
+func (r *checkRun) queuedCondition() string {
+	m := r.mapping
+	return fmt.Sprintf("%s IS NULL AND %s IS NULL AND %s IS NULL", quoted(m.NextAttemptAt), quoted(m.FailedAt), quoted(m.SentAt))
+}
+
+// checkStateColumns requires that a new row has NULL in all columns that relays write.
+func (r *checkRun) checkStateColumns() {
+	var roles, columns, statements []string
+	for _, mapped := range r.mapping.MappedColumns() {
+		c, shape := r.column(mapped.Column), r.layout.Shape[mapped.Column]
+		if !slices.Contains(outbox.WrittenColumns(r.mapping), c.Name) || c.Default == "" && !shape.NotNull && !shape.DomainNotNull {
+			continue
+		}
+		roles, columns = append(roles, mapped.Role), append(columns, c.Name)
+		for _, change := range changesForNull(c, shape) {
+			statements = append(statements, fmt.Sprintf("ALTER TABLE %s ALTER %s %s;", r.relation.Root, quoted(c.Name), change))
+		}
+	}
+	if len(roles) > 0 {
+		r.addFinding(Finding{
+			Code: ColumnsUnwritable, Severity: Blocking, Details: roles, Statements: statements,
+			Message: "claims by shard need NULL in the state columns of a new row, but these are generated, refuse NULL or have a default: " + list(columns),
+			Advice: "make them ordinary nullable columns without a default, or map them to new names. Check the existing rows first: relays publish those, " +
+				"and only those, that have NULL in " + quoted(r.mapping.SentAt) + " and " + quoted(r.mapping.FailedAt),
+		})
+	}
+}
+
+func changesForNull(c column, shape outbox.Column) (changes []string) {
+	switch {
+	case shape.Virtual != "" || shape.DomainNotNull: // Views and other columns may depend on these.
+		return nil
+	case c.Generated:
+		changes = append(changes, "DROP EXPRESSION")
+	case c.Identity:
+		changes = append(changes, "DROP IDENTITY")
+	case shape.Domain: // Without a default of its own, the column has the domain's.
+		changes = append(changes, "SET DEFAULT NULL")
+	case c.Default != "":
+		changes = append(changes, "DROP DEFAULT")
+	}
+	if shape.NotNull {
+		changes = append(changes, "DROP NOT NULL")
+	}
+	return changes
+}
+
+// shardState has the values of the state columns that are not NULL.
+type shardState struct {
+	name   string
+	values map[string]string
+}
+
+func (r *checkRun) shardStates() []shardState {
+	const now, reason = "statement_timestamp() + interval '1 second'", "repeat('x', 500)"
+	m := r.mapping
+	return []shardState{
+		{"a new row", nil},
+		{"a retry", map[string]string{m.Attempts: "1", m.NextAttemptAt: now, m.LastError: reason}},
+		{"a row that waits for an earlier event", map[string]string{m.NextAttemptAt: "'infinity'"}},
+		{"a FAILED row", map[string]string{m.Attempts: "1", m.NextAttemptAt: now, m.LastError: reason, m.FailedAt: now}},
+		{"a replayed row", map[string]string{m.Attempts: "0", m.NextAttemptAt: now, m.LastError: reason}},
+		{"a published row", map[string]string{m.SentAt: now}},
+		{"a published retry", map[string]string{m.Attempts: "1", m.NextAttemptAt: now, m.LastError: reason, m.SentAt: now}},
+	}
+}
+
+// checkStateConstraints tests each state of a row against the CHECK constraints.
+func (r *checkRun) checkStateConstraints(ctx context.Context) error {
+	constraints, err := queryRows[constraint](ctx, r, r.render("check_constraints", nil), r.tableOID())
+	for _, c := range constraints {
+		state, err := r.refusedState(ctx, c)
+		if err != nil {
+			return err
+		}
+		if state != "" {
+			r.addFinding(Finding{
+				Code: StatusNotAllowed, Severity: Blocking, Details: []string{detailConstraint},
+				Message:    fmt.Sprintf("the constraint %s refuses the values of %s", quoted(c.Name), state),
+				Advice:     "change or drop it",
+				Statements: []string{fmt.Sprintf("ALTER TABLE %s DROP CONSTRAINT %s;", c.DefinedOn, quoted(c.Name))},
+			})
+		}
+	}
+	return err
+}
+
+// refusedState takes the application's columns at their defaults, and skips a constraint on one without a default.
+func (r *checkRun) refusedState(ctx context.Context, c constraint) (string, error) {
+	isWritten := func(name string) bool { return slices.Contains(outbox.WrittenColumns(r.mapping), name) }
+	isUnknown := func(name string) bool { return !isWritten(name) && r.column(name).Default == "" }
+	if !slices.ContainsFunc(c.Columns, isWritten) || slices.ContainsFunc(c.Columns, isUnknown) {
+		return "", nil
+	}
+	for _, state := range r.shardStates() {
+		var values []string
+		for _, name := range c.Columns {
+			column := r.column(name)
+			values = append(values, fmt.Sprintf("(%s)::%s AS %s", cmp.Or(state.values[name], column.Default, "NULL"), column.Type, quoted(name)))
+		}
+		refused, err := queryBool(ctx, r, r.render("check_refused_state", fragments{"Constraint": c.Expression, "SyntheticRows": "SELECT " + list(values)}))
+		if refused || err != nil && !isExpressionError(err) {
+			return state.name, err
+		}
+	}
+	return "", nil
+}
+
+// checkUpdateRules blocks because a rule either discards the relay's UPDATE or makes PostgreSQL refuse its WITH clause.
+func (r *checkRun) checkUpdateRules(ctx context.Context) error {
+	rules, err := queryNames(ctx, r, r.render("check_update_rules", nil), r.tableOID())
+	for _, rule := range rules {
+		r.addFinding(Finding{
+			Code: StatusNotAllowed, Severity: Blocking, Details: []string{detailConstraint},
+			Message:    "the rule " + quoted(rule) + " rewrites the UPDATE by which relays record a refused event",
+			Advice:     "drop it, or replace it by a trigger",
+			Statements: []string{fmt.Sprintf("DROP RULE %s ON %s;", quoted(rule), r.table.SQL())},
+		})
+	}
+	return err
+}
