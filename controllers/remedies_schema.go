@@ -2,6 +2,7 @@ package controllers
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
@@ -11,6 +12,8 @@ import (
 // schemaWarnings describe the findings of the schema check that do not stop relays.
 var schemaWarnings = map[report.Code]string{
 	report.Unlogged:           "it is UNLOGGED, so a crash of the database loses events",
+	report.ShardsLocked:       "a session that is not a relay holds locks of shards, whose events are not published",
+	report.RowsKept:           "a trigger, rule or policy may keep published rows from being deleted",
 	report.ChildTables:        "tables inherit from it, whose rows are published only if partitionKey is mapped",
 	report.SequenceReused:     "its sequence is below the ids of published rows",
 	report.SequenceUnverified: "relays cannot verify that its numbers rise",
@@ -56,7 +59,10 @@ func warningsNote(codes []report.Code) string {
 }
 
 var schemaRemedies = map[report.Code]remedy{
-	report.TableMissing: {"TableMissing", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+	report.TableMissing: {"TableMissing", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+		if slices.Contains(details, "crashes") {
+			return "the table relayfleet_crashes is missing beside table " + tableName(spec) + ": relayfleet schema apply creates it"
+		}
 		return "table " + tableName(spec) + " does not exist: create it, correct spec.table (views are not supported), or grant USAGE on its schema"
 	}},
 	report.ColumnsMissing: {"ColumnsMissing", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, details []string) string {
@@ -73,16 +79,33 @@ var schemaRemedies = map[report.Code]remedy{
 		if isAboutSequence(spec, details) {
 			return "the database user may not read the sequence that orders table " + tableName(spec) + ": grant SELECT on it"
 		}
+		if slices.Contains(details, "crashes") {
+			return "the database user may not use the table relayfleet_crashes: grant SELECT, INSERT and UPDATE on it"
+		}
+		if slices.Contains(details, "delete") {
+			return "the database user may not delete from table " + tableName(spec) + ": grant DELETE on it, or set spec.retention.policy to Keep"
+		}
 		return "the database user may not use table " + tableName(spec) + ": grant SELECT and UPDATE on it, USAGE on its schema, and CONNECT on the database"
 	}},
 	report.ColumnsUnwritable: {"ColumnsUnwritable", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, details []string) string {
-		return "table " + tableName(spec) + " has columns that a claim cannot write" + columnList(details) + ": they are generated, or refuse NULL"
+		return "table " + tableName(spec) + " has columns that a claim cannot write" + columnList(details) + ": they are generated, or refuse NULL; with claims by shard they must have no default either"
 	}},
 	report.IDNotUnique: {"IDNotUnique", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 		return "no unique index covers the id of table " + tableName(spec) + ": make the id its primary key, or map the key's second column as partitionKey; relayfleet schema check prints the fix"
 	}},
-	report.StatusNotAllowed: {"StatusNotAllowed", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+	report.StatusNotAllowed: {"StatusNotAllowed", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+		if slices.Contains(details, "constraint") {
+			return "a CHECK or a rule of table " + tableName(spec) + " refuses the writes of relays: relayfleet schema check names it"
+		}
 		return "table " + tableName(spec) + " refuses a status of spec.mapping, by the column's type or by a CHECK: allow the value, or correct the mapping"
+	}},
+	report.StatusUnmapped: {"StatusUnmapped", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+		return "an unmapped column of table " + tableName(spec) + " shows rows as published, and claims by shard would publish them again: " +
+			"correct spec.mapping, or mark them as relayfleet schema check says"
+	}},
+	report.ReplicaIdentityMissing: {"ReplicaIdentityMissing", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+		return "table " + tableName(spec) + " is in a publication and has no replica identity, so its rows cannot be deleted or updated: " +
+			"relayfleet schema check prints the fix"
 	}},
 	report.SequenceBehind: {"SequenceBehind", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 		return "the sequence of table " + tableName(spec) + " is below the numbers of unpublished rows, so relays claim nothing: " +

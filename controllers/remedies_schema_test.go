@@ -26,7 +26,18 @@ func TestSchemaWarningsAreTruncated(t *testing.T) {
 	t.Parallel()
 	require.Empty(t, warningsNote(nil))
 	require.Equal(t, "; warnings: an index is missing (IndexMissing); relayfleet schema check prints the fix", warningsNote([]report.Code{report.IndexMissing}))
-	require.Contains(t, warningsNote(report.FindingCodes()), "and 21 more")
+	require.Contains(t, warningsNote(report.FindingCodes()), "and 23 more")
+}
+
+func TestSchemaRemediesOfClaimsByShardNameTheObject(t *testing.T) {
+	t.Parallel()
+	message := func(code report.Code, detail string) string {
+		return schemaRemedies[code].message(&v1alpha1.OutboxRelaySpec{}, []string{detail})
+	}
+	require.Contains(t, message(report.TableMissing, "crashes"), "relayfleet_crashes")
+	require.Contains(t, message(report.PermissionDenied, "crashes"), "relayfleet_crashes")
+	require.Contains(t, message(report.PermissionDenied, "delete"), "grant DELETE")
+	require.Contains(t, message(report.StatusNotAllowed, "constraint"), "a CHECK or a rule")
 }
 
 func TestSchemaValidListsWarnings(t *testing.T) {
