@@ -41,7 +41,7 @@ func (r *checkRun) checkSequence(ctx context.Context) error {
 	possible, err := r.canRenumber(ctx)
 	if possible {
 		f.Advice = "move the sequence above the highest number and renumber the rows inserted since it fell behind; setval alone leaves those out of order"
-		f.Statements = []string{r.renumberStatement("renumber")}
+		f.Statements = []string{r.renumberStatement()}
 	}
 	r.addFinding(f)
 	return err
@@ -72,8 +72,7 @@ func (r *checkRun) canRenumber(ctx context.Context) (bool, error) {
 // where the column is not unique.
 func (r *checkRun) checkRepeatedNumbers(ctx context.Context) error {
 	m := r.mapping
-	mayRepeat := m.Order() != m.ID || m.ByShard() && m.PartitionKey != ""
-	if !r.use.Order.ByKey || !mayRepeat {
+	if !r.use.Order.ByKey || !r.numbersMayRepeat() {
 		return nil
 	}
 	if repeated, err := r.search(ctx, r.render("check_duplicate_numbers", nil)); !repeated {
@@ -86,10 +85,15 @@ func (r *checkRun) checkRepeatedNumbers(ctx context.Context) error {
 	possible, err := r.canRenumber(ctx)
 	if possible && m.ByShard() {
 		f.Advice = "renumber the unpublished rows in the order of their creation; writers wait meanwhile"
-		f.Statements = []string{r.renumberStatement("renumber_all")}
+		f.Statements = []string{r.renumberStatement()}
 	}
 	r.addFinding(f)
 	return err
+}
+
+func (r *checkRun) numbersMayRepeat() bool {
+	m := r.mapping
+	return m.Order() != m.ID || m.ByShard() && m.PartitionKey != ""
 }
 
 // search is queryBool for a search that may time out, which counts as nothing found.
@@ -101,12 +105,16 @@ func (r *checkRun) search(ctx context.Context, sql string) (bool, error) {
 	return found, err
 }
 
-func (r *checkRun) renumberStatement(file string) string {
+func (r *checkRun) renumberStatement() string {
 	m, sequence := r.mapping, r.layout.Sequence
 	position, _ := r.storeSQL().SequenceQueries(r.layout)
 	next := "DEFAULT"
 	if !sequence.Automatic {
 		next = "nextval(" + literal(sequence.Name) + ")"
+	}
+	file := "renumber"
+	if m.ByShard() && r.numbersMayRepeat() { // A low number can then belong to an old row as well as to a new one.
+		file = "renumber_all"
 	}
 	return doBlock(file, fragments{
 		"Table": r.target(), "Column": quoted(m.Order()), "Sequence": literal(sequence.Name), "Next": next,
