@@ -33,7 +33,7 @@ func AtTime(statement string, t time.Time) string {
 	instant := "'" + t.Format(time.RFC3339Nano) + "'::timestamptz"
 	return strings.NewReplacer(
 		"clock_timestamp()", instant, "statement_timestamp()", instant,
-	).Replace(sqlstore.Query)
+	).Replace(statement)
 }
 
 // Part is a batch with some of the events of b.

@@ -178,7 +178,7 @@ func TestReplaySelection(t *testing.T) {
 		}
 		listed, err := store.List(t.Context(), replayBefore(time.Minute).Selection, 1, false)
 		require.NoError(t, err)
-		require.Equal(t, keys[0], listed[0].Key)
+		require.Equal(t, keys[0], listed[0].RowKey)
 		require.Equal(t, "100% too large", *listed[0].Error)
 		require.Nil(t, listed[0].Payload)
 		require.Positive(t, *listed[0].Size)
@@ -299,7 +299,7 @@ func TestFailedRowWithoutTimestampIsReplayed(t *testing.T) {
 	listed, err := store.List(t.Context(), replayBefore(0).Selection, 10, false)
 	require.NoError(t, err)
 	require.Len(t, listed, 1)
-	replayed, err := store.Replay(t.Context(), replayBefore(0), []sqlstore.RowKey{listed[0].Key})
+	replayed, err := store.Replay(t.Context(), replayBefore(0), []sqlstore.RowKey{listed[0].RowKey})
 	require.NoError(t, err)
 	require.Len(t, replayed, 1)
 }
