@@ -65,7 +65,7 @@ func (c Config) SequenceQueries(l sqlstore.Layout) (sequencePosition, behind str
 func (c Config) Probes(l sqlstore.Layout) []sqlstore.Probe {
 	one := []int64{0}
 	args := pgx.NamedArgs{
-		"shards": one, "firsts": one, "lasts": one, "keys": one, "unrecorded": []int64{}, "limit": 500, "max_bytes": chunkBytes, "has_delayed": true,
+		"shards": one, "firsts": one, "lasts": one, "keys": one, "unrecorded": []int64{}, "limit": 500, "max_bytes": chunkBytes,
 	}
 	probe := func(name string, indexes ...string) sqlstore.Probe {
 		for i, suffix := range indexes {
