@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // removeBlocked takes the rows out of the queue that must wait for an earlier event of their key (guarantee I6).
@@ -28,6 +30,9 @@ func (c *connection) removeBlocked(ctx context.Context, claim *claim) error {
 	}
 	claim.blocked += len(moved)
 	claim.remove(isBlocked)
+	if sqlstore.IsCausedByRow(err) { // Rows that reject the update stay queued, like locked ones.
+		return nil
+	}
 	return err
 }
 
