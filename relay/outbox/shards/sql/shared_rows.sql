@@ -24,8 +24,9 @@ FROM unnest(@ids::{{.IDType}}[], @partitions::text[], @events::text[], @versions
                THEN {{if .EventIDIsReusable}}o.xmin = c.version{{else}}COALESCE(o.{{.EventID}}::text, '') = c.event{{end}} END
 {{- end}}
 
+-- With a plain =, and statistics from when the table had one row, the planner reads the whole primary key.
 {{define "isRowC" -}}
-o.{{.ID}} = c.id{{if .PartitionKey}} AND o.{{.PartitionKey}} = c.partition::{{.PartitionType}}{{end}}
+o.{{.ID}} = ANY (ARRAY[c.id]){{if .PartitionKey}} AND o.{{.PartitionKey}} = ANY (ARRAY[c.partition::{{.PartitionType}}]){{end}}
 {{- end}}
 
 -- The exact row versions that were read, without an index lookup. A table rewrite can move another row to an address.
