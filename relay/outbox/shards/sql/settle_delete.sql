@@ -1,11 +1,11 @@
 -- Deletes published rows by their primary key. It skips locked rows, which the relay remembers and deletes later.
+-- It has no WITH, which PostgreSQL refuses on a table with a DO ALSO rule.
 /* relayfleet:settle_delete */
-WITH locked AS MATERIALIZED (
+DELETE FROM {{.Table}} AS o
+USING (
     SELECT c.*
     {{template "fromClaimedRows" .}}
       AND NOT {{template "isReferenced" .}}
     FOR UPDATE OF o SKIP LOCKED
-)
-DELETE FROM {{.Table}} AS o
-USING locked AS c
+) AS c
 WHERE {{template "isRowC" .}};
