@@ -5,7 +5,8 @@ SELECT v.version,
        (CASE WHEN @expected::text = ANY (ARRAY['', v.version]) THEN '0'
              ELSE 'the table has changed, and the relay reads its definition again' END)::int4 AS assertion
 FROM (
-    SELECT concat_ws(' ', t::oid,{{if .ByShard}} pg_relation_filenode(t),{{end}}
+    SELECT concat_ws(' ', t::oid,{{if .ByShard}}
+        COALESCE(pg_relation_filenode(t)::int8, (SELECT sum(pg_relation_filenode(p.relid)::int8) FROM pg_partition_tree(t) AS p)),{{end}}
         ARRAY(SELECT a.xmin FROM pg_attribute AS a
               WHERE a.attrelid = t AND a.attnum > 0 ORDER BY a.attnum){{if .ByKey}},
         (SELECT sum(i.indexrelid::int8) FROM pg_index AS i
