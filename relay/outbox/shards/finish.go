@@ -3,6 +3,7 @@ package shards
 import (
 	"context"
 	"errors"
+	"math"
 	"slices"
 
 	"github.com/jackc/pgx/v5"
@@ -139,5 +140,6 @@ func (c *claim) rewind() {
 	defer c.session.mu.Unlock()
 	for _, scan := range c.scans {
 		scan.shard.position = min(scan.shard.position, scan.first)
+		scan.shard.stoppedAt = math.MinInt64 // Finish stops at the same number, which is no lack of progress.
 	}
 }
