@@ -38,7 +38,7 @@ func (s *Store) Claim(ctx context.Context, request event.ClaimRequest) (batch ev
 		return batch, s.Failed("take shards", err)
 	}
 	err = s.WithCheckedTable(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) (err error) {
-		batch, err = (&connection{s, session, conn, stmts}).claim(ctx, request)
+		batch, err = (&connection{s, session, conn, stmts}).claimPastEmptySuspects(ctx, request)
 		return err
 	})
 	if errors.Is(err, errRescan) {

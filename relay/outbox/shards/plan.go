@@ -75,6 +75,9 @@ func (s *session) plan(request event.ClaimRequest, previous *claim) *claim {
 func chooseQueued(free []*shard, suspected bool) []*shard {
 	chosen := slices.DeleteFunc(slices.Clone(free), func(s *shard) bool { return s.queued.isSuspected() != suspected })
 	slices.SortStableFunc(chosen, func(a, b *shard) int { return cmp.Compare(a.reached, b.reached) })
+	if suspected { // Healthy shards of a crashed batch must not wait until the poison event has failed.
+		slices.SortStableFunc(chosen, func(a, b *shard) int { return cmp.Compare(a.queued.count, b.queued.count) })
+	}
 	if last := slices.IndexFunc(chosen, func(s *shard) bool { return s.hasMore || suspected }); last >= 0 {
 		return chosen[:last+1]
 	}

@@ -61,6 +61,17 @@ func (c *claim) isolatedRow() string {
 	return fmt.Sprintf("%d %d", c.rows[0].number, c.rows[0].version)
 }
 
+// claimPastEmptySuspects repeats a claim that has only cleared an empty shard. A failed read makes all shards of its
+// claim suspected, and the pipeline would back off after each of them.
+func (c *connection) claimPastEmptySuspects(ctx context.Context, request event.ClaimRequest) (b event.Batch, err error) {
+	for range Count {
+		if b, err = c.claim(ctx, request); !request.SuspectedPoison || !b.PoisonWaiting || len(b.Events)+b.PoisonFailed > 0 {
+			break
+		}
+	}
+	return b, err
+}
+
 // readCrashes prepares newly taken shards for claims.
 func (c *connection) readCrashes(ctx context.Context, batchSize int) error {
 	s := c.session
