@@ -98,7 +98,9 @@ func (tx *transaction) queueClaim(c *claim) {
 	name := "claim"
 	if c.retries {
 		name = "claim_retries"
-		tx.count("block_retries", args, &c.blocked)
+		if tx.store.config.Order.ByKey {
+			tx.count("block_retries", args, &c.blocked)
+		}
 	} else if c.watched {
 		name = "claim_ids"
 	}

@@ -89,7 +89,7 @@ func (c Config) Statements(l sqlstore.Layout, batchSize int) []sqlstore.Statemen
 		use("settle_sent", true), use("settle_delete", !c.keepsRows(), key), use("settle_mark", true, key),
 		use("settle_remaining", true, key), use("settle_refused", true, key),
 		use("blocked_keys", c.Order.ByKey, "delayed", "halted"), use("block", c.Order.ByKey, key),
-		use("block_retries", true, "due", "delayed", "halted", key), use("unblock", true, "delayed", "halted", key),
+		use("block_retries", c.Order.ByKey, "due", "delayed", "halted", key), use("unblock", true, "delayed", "halted", key),
 		use("delayed_keys", true, "delayed"), use("due_shards", true, "due"),
 		use("crashes_read", true), use("crashes_write", true),
 		use("backlog", true, "shards", "due", "failed"), use("backlog_capacity", true),

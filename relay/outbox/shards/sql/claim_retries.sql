@@ -1,6 +1,8 @@
 -- Lists the due retries of one shard, each with the blocked rows of its key. A key's rows end before one that is not due,
 -- before a FAILED one that halts it, and before the shard's first queued row, which may be an earlier event of the key.
+-- Without ordering it lists only the due rows.
 /* relayfleet:claim_retries */
+{{if .ByKey -}}
 WITH s AS MATERIALIZED (
     SELECT * FROM unnest(@shards::int8[], @firsts::int8[], @lasts::int8[]) AS s (shard, first, last)
 ), due AS MATERIALIZED (
@@ -29,4 +31,15 @@ CROSS JOIN LATERAL (
         {{template "fromDelayedRows" .}}
         LIMIT (SELECT @limit::int8 / count(*) FROM keys)) AS r
 ) AS e
-WHERE e.follows AND e.number < k.below;
+WHERE e.follows AND e.number < k.below
+{{- else -}}
+SELECT e.*
+FROM unnest(@shards::int8[]) AS s (shard)
+CROSS JOIN LATERAL (
+        SELECT {{template "identity" .}},
+               {{template "size" .}}
+        {{template "fromDueRows" .}}
+        LIMIT @limit::int8
+) AS e
+WHERE e.number <> ALL (@unrecorded::int8[])
+{{- end}};
