@@ -180,6 +180,7 @@ func (c *connection) abandon(ctx context.Context, claim *claim, err error) {
 	for _, scan := range claim.scans {
 		if timedOut && len(claim.rows) == 0 {
 			scan.shard.timeouts, scan.shard.hasMore = scan.shard.timeouts+1, true
+			scan.shard.reached++ // In a new session another shard goes first: scanEnd needs a watermark.
 		}
 	}
 	if timedOut {
