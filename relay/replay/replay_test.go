@@ -16,6 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/replay"
@@ -28,6 +29,8 @@ func TestMain(m *testing.M) { database.Main(m) }
 var failedRows = map[string]string{
 	"Relayfleet": `INSERT INTO outbox (event_id, status, failed_at, last_error)
 		SELECT gen_random_uuid(), 'FAILED', now() - (3600 - n) * interval '1 s', 'refused' FROM generate_series(1, $1::int) AS n`,
+	"Queue": `INSERT INTO outbox (event_id, failed_at, last_error)
+		SELECT gen_random_uuid(), now() - (3600 - n) * interval '1 s', 'refused' FROM generate_series(1, $1::int) AS n`,
 	"StatusCodes": `INSERT INTO outbox (event_id, send_status, next_attempt_at, last_error, payload)
 		SELECT gen_random_uuid(), 3, now() - (3600 - n) * interval '1 s', 'refused', '{}' FROM generate_series(1, $1::int) AS n`,
 	"Token": `INSERT INTO outbox (event_id, status, next_attempt_at, last_error, payload)
@@ -47,8 +50,13 @@ func open(t *testing.T, preset string, n int) database.Database {
 	return d
 }
 
-func store(t *testing.T, d database.Database) *rows.Store {
+func store(t *testing.T, d database.Database) replay.Store {
 	t.Helper()
+	if d.Mapping.ByShard() {
+		s, err := shards.New(d.Open(t), shards.Config{Table: d.Table, Mapping: d.Mapping, Lease: time.Minute})
+		require.NoError(t, err)
+		return s
+	}
 	s, err := rows.New(d.Open(t), rows.Config{Table: d.Table, Mapping: d.Mapping, Lease: time.Minute})
 	require.NoError(t, err)
 	return s
@@ -66,7 +74,7 @@ var errDied = errors.New("the process has died")
 
 // crashingStore fails at its n-th batch, before or after the commit.
 type crashingStore struct {
-	*rows.Store
+	replay.Store
 	left  int
 	after bool
 	// size cuts batches, so that there are many.

@@ -1,5 +1,5 @@
-// Package outboxtest is the conformance suite that every store must pass on every table it supports. The suite
-// contains no SQL: it reads and changes rows through a Table.
+// Package outboxtest is the suite for claims in rows, which runs on every table that supports them. It contains no
+// SQL: it reads and changes rows through a Table. Package conformance has the suite that every store must pass.
 package outboxtest
 
 import (

@@ -1,83 +1,118 @@
 package shards_test
 
 import (
-	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/conformance"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 func TestMain(m *testing.M) { database.Main(m) }
 
-func TestEveryFileIsListedAndValid(t *testing.T) {
-	d := database.NewPreset(t, "Queue", outbox.Table{Schema: "public", Name: "outbox"})
-	listed := map[string]bool{}
-	for _, ordered := range []bool{true, false} {
-		config := shards.Config{Table: d.Table, Mapping: d.Mapping, Order: sqlstore.Order{ByKey: ordered, Halt: ordered}, Retention: &sqlstore.Retention{}}
-		if !ordered {
-			config.Retention.Window = time.Hour
-		}
-		layout, err := sqlstore.Config(config).ReadLayout(t.Context(), d.Owner)
-		require.NoError(t, err)
-		for _, s := range config.Statements(layout, 10) {
-			listed["sql/"+s.Name+".sql"] = true
-			t.Run(s.Name, func(t *testing.T) {
-				require.Contains(t, s.SQL, "\n/* relayfleet:"+s.Name+" */\n")
-				sql, _, err := pgx.NamedArgs{}.RewriteQuery(t.Context(), nil, s.SQL, nil)
-				require.NoError(t, err)
-				_, err = d.Owner.Prepare(t.Context(), "", sql)
-				require.NoError(t, err)
-			})
-		}
-	}
-	files, err := filepath.Glob("sql/*.sql")
-	require.NoError(t, err)
-	for _, f := range files {
-		require.True(t, listed[f] || strings.Contains(f, "/index_") || strings.Contains(f, "/shared_"), f)
-	}
+// queue is a table of preset Queue. Its relays share one pool.
+type queue struct {
+	*conformance.Outbox
+	t  *testing.T
+	db *outbox.DB
 }
 
-func TestRefusedEventBlocksOnlyItsKey(t *testing.T) {
-	ctx, d := t.Context(), database.NewPreset(t, "Queue", outbox.Table{Schema: "public", Name: "outbox"})
-	store, err := shards.New(d.Open(t), shards.Config{
-		Table: d.Table, Mapping: d.Mapping, Lease: time.Minute, Order: sqlstore.Order{ByKey: true, Halt: true}, Retention: &sqlstore.Retention{},
-	})
+func newQueue(t *testing.T) *queue {
+	q := &queue{Outbox: conformance.NewOutbox(t, settings.PresetQueue), t: t}
+	q.openPool(func(*outbox.Config) {})
+	return q
+}
+
+func (q *queue) openPool(change func(*outbox.Config)) {
+	config := q.Config()
+	config.StatementTimeout = time.Minute // The machine may be busy.
+	change(&config)
+	q.db = database.Open(q.t, config)
+}
+
+type relay struct {
+	*conformance.Relay
+	store *shards.Store
+}
+
+func (q *queue) relay() relay {
+	store := openStore(q.t, q.db, q.StoreConfig)
+	return relay{conformance.NewRelay(q.t, store), store}
+}
+
+// idleRelay has found all shards empty, so its batches are not entered in the crash table.
+func (q *queue) idleRelay() relay {
+	r := q.relay()
+	require.Empty(q.t, r.Drain())
+	return r
+}
+
+func openStore(t *testing.T, db *outbox.DB, config sqlstore.Config) *shards.Store {
+	store, err := shards.New(db, shards.Config(config))
 	require.NoError(t, err)
 	t.Cleanup(store.End)
-	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id, key, payload) SELECT gen_random_uuid(), n % 2, 'x' FROM generate_series(1, 12) AS n")
-	drain := func(refused string) (sent []string) {
-		for range 20 {
-			b, err := store.Claim(ctx, event.ClaimRequest{Rows: 2})
-			require.NoError(t, err)
-			settlements := make([]event.Settlement, len(b.Events))
-			for i, e := range b.Events {
-				if e.Row == refused {
-					settlements[i] = event.Settlement{Action: event.Fail, Reason: "too large"}
-					break
-				}
-				settlements[i].Action, sent = event.Sent, append(sent, e.Row)
-			}
-			_, err = store.Settle(ctx, b, settlements)
-			require.NoError(t, err)
-			store.Finish(ctx, b, false)
-			require.NoError(t, store.Maintain(ctx))
-		}
-		return sent
+	return store
+}
+
+// kill ends the session of the only relay, as the death of its process does.
+func (q *queue) kill(r relay) {
+	r.store.End()
+	q.awaitFreeShards()
+}
+
+func (q *queue) awaitFreeShards() {
+	conformance.Eventually(q.t, "the shards are free", func() bool { return q.LockHolders(q.t) == 0 })
+}
+
+// neighbour is an expression for another key in the shard of key a.
+const neighbour = `(SELECT min(n)::text FROM generate_series(1, 1000) AS n WHERE hashtextextended(n::text, 0) & 31 = hashtextextended('a', 0) & 31)`
+
+// insertNeighbour inserts an event that shares its shard with key a.
+func (q *queue) insertNeighbour(name string) {
+	q.Exec("INSERT INTO outbox (key, payload) VALUES ("+neighbour+", $1)", []byte(name))
+}
+
+// enlarge pads the payloads of the rows that meet a condition.
+func (q *queue) enlarge(condition string, bytes int) {
+	q.Exec("UPDATE outbox SET payload = rpad(encode(payload, 'escape'), $1)::bytea WHERE "+condition, bytes)
+}
+
+// series lists the events of a key with the numbers from first to last.
+func series(key string, first, last int) string {
+	var names []string
+	for n := first; n <= last; n++ {
+		names = append(names, key+strconv.Itoa(n))
 	}
-	require.ElementsMatch(t, strings.Fields("1 2 4 6 8 10 12"), drain("3"))
-	backlog, err := store.Backlog(ctx)
-	require.NoError(t, err)
-	require.Equal(t, []int{0, 1, 4}, []int{backlog.Eligible, backlog.Failed, backlog.Blocked})
-	database.Exec(t, d.Owner, "UPDATE outbox SET failed_at = NULL WHERE id = 3")
-	require.Equal(t, strings.Fields("3 5 7 9 11"), drain(""))
-	require.Zero(t, database.Query[int](t, d.Owner, "SELECT count(*) FROM outbox"))
+	return strings.Join(names, " ")
+}
+
+func trigger(when, body string) string {
+	return "CREATE FUNCTION react() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN " + body + "; END $$;" +
+		"CREATE TRIGGER react " + when + " ON outbox FOR EACH ROW EXECUTE FUNCTION react()"
+}
+
+// afterListing runs *sql once whenever it is set: after a claim has listed its rows, and before its next transaction.
+// The server sends small results only when their transaction has ended.
+func (q *queue) afterListing() (sql *string) {
+	sql = new(string)
+	q.StoreConfig.QueueOwnershipCheck = func(tx *pgx.Batch) {
+		tx.Queue("SELECT").Exec(func(pgconn.CommandTag) error {
+			if *sql != "" {
+				q.Exec(*sql)
+			}
+			*sql = ""
+			return nil
+		})
+	}
+	return sql
 }

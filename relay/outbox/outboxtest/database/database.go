@@ -33,7 +33,7 @@ func Main(m *testing.M) { os.Exit(run(m)) }
 
 func run(m *testing.M) int {
 	ctx := context.Background()
-	server, err := postgres.Start(ctx, postgres.Options{NotDurable: true, DieWithCaller: true})
+	server, err := postgres.Start(ctx, postgres.Options{NotDurable: true, DieWithCaller: true, Settings: map[string]string{"max_prepared_transactions": "2"}})
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "start PostgreSQL:", err)
 		return 1

@@ -1,0 +1,63 @@
+// Package conformance tests the guarantees that every store must keep, however it claims. Its table and relay also
+// serve the tests of a single store.
+package conformance
+
+import (
+	"testing"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/effort"
+)
+
+// Subject is a kind of store.
+type Subject struct {
+	Preset settings.Preset
+	// Open opens a store until the test ends.
+	Open func(t *testing.T, db *outbox.DB, config sqlstore.Config) Store
+	// ExpireLeases does what the database does when the leases of all relays end.
+	ExpireLeases func(t *testing.T, o *Outbox)
+}
+
+// fixture shares one table and pool between cases: creating them costs more than most cases.
+type fixture struct {
+	*Outbox
+	subject Subject
+	db      *outbox.DB
+}
+
+func (f fixture) relay() *Relay { return NewRelay(f.t, f.subject.Open(f.t, f.db, f.StoreConfig)) }
+
+func (f fixture) expireLeases() { f.subject.ExpireLeases(f.t, f.Outbox) }
+
+type testCase struct {
+	name string
+	run  func(*testing.T, fixture)
+}
+
+// Run runs the suite on the server of package database.
+func Run(t *testing.T, subject Subject) {
+	t.Run("plain table", func(t *testing.T) { subject.run(t, NewOutbox(t, subject.Preset), outcomes, tableChanges, faults) })
+	t.Run("partitioned table", func(t *testing.T) {
+		o := NewOutbox(t, subject.Preset)
+		o.Partition()
+		subject.run(t, o, outcomes, tableChanges, effort.Pick(nil, faults))
+	})
+	t.Run("database clock", func(t *testing.T) { databaseClock(t, subject) })
+}
+
+func (s Subject) run(t *testing.T, shared *Outbox, groups ...[]testCase) {
+	db := shared.Open(t)
+	for _, group := range groups {
+		for _, test := range group {
+			t.Run(test.name, func(t *testing.T) {
+				o := *shared
+				o.t = t
+				Eventually(t, "the previous relays end", func() bool { return o.LockHolders(t) == 0 })
+				o.Exec("DELETE FROM outbox; SELECT setval('outbox_id_seq', 1, false)")
+				test.run(t, fixture{&o, s, db})
+			})
+		}
+	}
+}

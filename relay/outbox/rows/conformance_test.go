@@ -1,0 +1,27 @@
+package rows_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/conformance"
+	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+func TestConformance(t *testing.T) {
+	conformance.Run(t, conformance.Subject{
+		Preset: settings.PresetRelayfleet,
+		Open: func(t *testing.T, db *outbox.DB, config sqlstore.Config) conformance.Store {
+			store, err := rows.New(db, rows.Config(config))
+			require.NoError(t, err)
+			return store
+		},
+		ExpireLeases: func(_ *testing.T, o *conformance.Outbox) {
+			o.Exec("UPDATE outbox SET lease_until = now() WHERE status = 'INPROGRESS'")
+		},
+	})
+}

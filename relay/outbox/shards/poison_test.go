@@ -1,0 +1,130 @@
+package shards_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/conformance"
+	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+)
+
+const maxAttempts = 4
+
+var suspectedPoison = event.ClaimRequest{Rows: 10, SuspectedPoison: true, MaxAttempts: maxAttempts}
+
+// claimAny takes suspected poison events if there are no others.
+func (r relay) claimAny(t *testing.T) event.Batch {
+	require.NoError(t, r.store.Maintain(t.Context()))
+	b := r.Claim()
+	if len(b.Events) > 0 || !b.PoisonWaiting {
+		return b
+	}
+	b, err := r.store.Claim(t.Context(), suspectedPoison)
+	require.NoError(t, err)
+	return b
+}
+
+func TestPoisonEventFailsAloneWhicheverRelayTakesIt(t *testing.T) {
+	for name, state := range map[string]string{"queued": "NULL", "retry": "now()"} {
+		t.Run(name, func(t *testing.T) {
+			q := newQueue(t)
+			r := q.idleRelay()
+			q.insertNeighbour("n1")
+			q.Insert("a1 b1 a2 b2")
+			q.insertNeighbour("n2")
+			q.Exec("UPDATE outbox SET next_attempt_at = " + state + " WHERE payload = 'a2'")
+			q.Exec(trigger("BEFORE UPDATE", "ASSERT OLD.payload = 'a2', 'a write to a healthy row'; RETURN NEW"))
+			var published []string
+			deaths, failed := 0, 0
+			for range 30 {
+				b := r.claimAny(t)
+				failed += b.PoisonFailed
+				if strings.Contains(conformance.Names(b), "a2") {
+					q.kill(r)
+					r, deaths = q.relay(), deaths+1
+					require.LessOrEqual(t, deaths, maxAttempts+1)
+				} else {
+					published = append(published, r.Publish(b)...)
+				}
+			}
+			require.GreaterOrEqual(t, deaths, maxAttempts)
+			require.Equal(t, 1, failed)
+			require.Equal(t, "a1 b1 b2 n1 n2", conformance.ByKey(published))
+			require.Equal(t, "a2", q.Where("failed_at IS NOT NULL AND last_error LIKE 'abandoned%'"))
+			require.Zero(t, database.Query[int](t, q.Owner, "SELECT count(*) FROM relayfleet_crashes WHERE sending OR crashes > 0"))
+			require.Equal(t, 1, r.Replay(sqlstore.Selection{}))
+			require.Equal(t, "a2", r.Drain())
+		})
+	}
+}
+
+func TestEventFailsOnlyAfterACrashOfItsOwn(t *testing.T) {
+	q := newQueue(t)
+	q.Insert("a1")
+	q.Exec("INSERT INTO relayfleet_crashes VALUES ('outbox', hashtextextended('a', 0) & 31, false, 99, true, '', '2000-01-01')")
+	b := q.relay().claimAny(t)
+	require.Equal(t, "a1", conformance.Names(b))
+	require.True(t, b.Isolated)
+}
+
+func TestLostSessionsAndCleanStopsAreNotCrashes(t *testing.T) {
+	q := newQueue(t)
+	r := q.relay()
+	q.Insert("a1")
+	for round := range 6 {
+		b := r.Claim()
+		require.Equal(t, "a1", conformance.Names(b), "round %d", round)
+		if round < 3 {
+			q.kill(r) // The same relay connects again.
+			continue
+		}
+		r.Release(b, event.Stopping, 0)
+		q.kill(r)
+		r = q.relay()
+	}
+}
+
+func TestUnacknowledgedEventIsIsolatedAndDelayed(t *testing.T) {
+	q := newQueue(t)
+	r := q.idleRelay()
+	q.Insert("a1")
+	q.insertNeighbour("n1")
+	for _, want := range []string{"a1 n1", "a1 n1", "a1"} {
+		b := r.claimAny(t)
+		require.Equal(t, want, conformance.Names(b))
+		r.store.Finish(t.Context(), b, true)
+	}
+	require.Equal(t, "a1", q.Where("attempts = 3 AND next_attempt_at > now()"))
+	require.Equal(t, "n1", r.Drain())
+}
+
+// The pipeline waits for seconds after each claim for suspected poison events that fails or finds nothing.
+func TestUnreadableRowFailsAloneAfterOtherShardsAreServed(t *testing.T) {
+	q := newQueue(t)
+	q.openPool(func(c *outbox.Config) { c.MaxAnswerBytes = 100_000 })
+	r := q.idleRelay()
+	q.Insert("a1 b1 c1 d1 e1")
+	q.enlarge("key = 'a'", 300_000)
+	for range 2 {
+		_, err := r.store.Claim(t.Context(), r.Request)
+		require.ErrorIs(t, err, outbox.ErrResponseTooLarge)
+	}
+	for waits := 0; r.Claim().PoisonWaiting; {
+		b, err := r.store.Claim(t.Context(), suspectedPoison)
+		if err != nil || len(b.Events)+b.PoisonFailed == 0 {
+			waits++
+		}
+		r.Publish(b)
+		require.LessOrEqual(t, waits, maxAttempts)
+		if waits > 1 {
+			require.Equal(t, "a1", q.Unsent())
+		}
+	}
+	require.Equal(t, "a1", q.Where("failed_at IS NOT NULL"))
+	require.Equal(t, "a1", q.Unsent())
+}

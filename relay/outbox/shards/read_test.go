@@ -1,0 +1,50 @@
+package shards_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/conformance"
+)
+
+func TestBatchesKeepTheByteLimit(t *testing.T) {
+	q := newQueue(t)
+	r := q.idleRelay()
+	r.Request.Bytes = 2500
+	q.Insert(series("a", 1, 6))
+	q.enlarge("true", 1000)
+	q.enlarge("id = 4", 9000)
+	for _, want := range []string{"a1 a2", "a3", "a4", "a5 a6"} {
+		b := r.Claim()
+		require.Equal(t, want, conformance.Names(b))
+		r.Publish(b)
+		require.NoError(t, r.store.Maintain(t.Context()))
+	}
+	require.Empty(t, q.Unsent())
+}
+
+func TestLargePayloadsAreReadInChunks(t *testing.T) {
+	const size = 900_000
+	q := newQueue(t)
+	q.openPool(func(c *outbox.Config) { c.MaxAnswerBytes = 2 * size })
+	r := q.idleRelay()
+	q.Insert("a1 a2 a3 a4")
+	q.enlarge("id <> 2", size)
+	b := r.Claim()
+	require.Equal(t, "a1 a2 a3 a4", conformance.Names(b))
+	for i, want := range []int{size, 2, size, size} {
+		require.Len(t, b.Events[i].Payload, want)
+	}
+}
+
+func TestRowThatChangesBeforeItsReadKeepsItsPlace(t *testing.T) {
+	q := newQueue(t)
+	afterListing := q.afterListing()
+	r := q.relay()
+	q.Insert("a1 a2 a3 b1")
+	*afterListing = "UPDATE outbox SET event_id = gen_random_uuid() WHERE payload = 'a2'"
+	require.Equal(t, "a1 b1", conformance.ByKey(r.Publish(r.Claim())))
+	require.Equal(t, "a2 a3", r.Drain())
+}

@@ -1,0 +1,84 @@
+package shards_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/conformance"
+)
+
+func TestSettleAndClaimDrainsABacklogInOrder(t *testing.T) {
+	q := newQueue(t)
+	r := q.idleRelay()
+	all := series("a", 1, 35) + " " + series("b", 1, 12)
+	q.Insert(all)
+	var published []string
+	for b := r.Claim(); len(b.Events) > 0; {
+		published = append(published, strings.Fields(conformance.Names(b))...)
+		require.NoError(t, r.store.Maintain(t.Context()))
+		var settled bool
+		b, settled = r.store.SettleAndClaim(t.Context(), b)
+		require.True(t, settled)
+	}
+	require.Equal(t, all, conformance.ByKey(published))
+	require.Empty(t, q.Where("true"))
+	q.Insert("a36 b13")
+	require.Equal(t, "a36 b13", r.Drain(), "no shard stays reserved")
+}
+
+func TestDeclinedSettleAndClaimSkipsNoEvent(t *testing.T) {
+	for name, disturb := range map[string]func(*queue){
+		"locked row":    func(q *queue) { q.Lock("a2") },
+		"updated rows":  func(q *queue) { q.Exec("UPDATE outbox SET topic = 'other'") },
+		"altered table": func(q *queue) { q.Exec("ALTER TABLE outbox ADD note text") },
+		"ended session": func(q *queue) { q.TerminateLockHolders(q.t) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			q := newQueue(t)
+			r := q.idleRelay()
+			q.Insert(series("a", 1, 25))
+			r.Finish(r.Claim())
+			require.NoError(t, r.store.Maintain(t.Context())) // The position can now pass the batch.
+			b := r.Claim()
+			disturb(q)
+			next, settled := r.store.SettleAndClaim(t.Context(), b)
+			require.False(t, settled)
+			require.Empty(t, next.Events)
+			r.Finish(b)
+			require.Equal(t, series("a", 1, 25), r.Drain())
+		})
+	}
+}
+
+func TestDeclinedSettleAndClaimKeepsTheShardsTurn(t *testing.T) {
+	q := newQueue(t)
+	r := q.idleRelay()
+	q.Insert(series("a", 1, 30))
+	b := r.Claim()
+	q.Insert(series("b", 1, 30))
+	r.Publish(r.Claim())
+	q.Exec("UPDATE outbox SET topic = 'other' WHERE id = 1")
+	_, settled := r.store.SettleAndClaim(t.Context(), b)
+	require.False(t, settled)
+	require.Equal(t, event.RowCounts{Sent: 10}, r.Settle(b, conformance.Sent))
+	r.Finish(b)
+	require.Equal(t, series("a", 11, 20), conformance.Names(r.Claim()), "the oldest events go first")
+}
+
+func TestSettleAndClaimYieldsToCrashRecordsAndRetries(t *testing.T) {
+	q := newQueue(t)
+	r := q.relay()
+	r.Refuse["b1"] = event.Settlement{Action: event.Retry}
+	for _, name := range []string{"b1", "a1"} {
+		q.Insert(name)
+		b := r.Claim()
+		require.NoError(t, r.store.Maintain(t.Context()))
+		_, settled := r.store.SettleAndClaim(t.Context(), b)
+		require.False(t, settled, name)
+		r.Publish(b)
+	}
+	require.Equal(t, "b1", r.Drain())
+}

@@ -1,0 +1,144 @@
+package shards_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/conformance"
+	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+)
+
+func TestPublishedRowsAreDeletedOrMarked(t *testing.T) {
+	const all = "a1 a2 b1"
+	for name, test := range map[string]struct{ ddl, kept string }{
+		"plain table":         {},
+		"trigger that skips":  {trigger("BEFORE DELETE", "RETURN CASE WHEN OLD.key = 'a' THEN OLD END"), "b1"},
+		"trigger that raises": {trigger("BEFORE DELETE", "RAISE 'append only'"), all},
+		"rule":                {"CREATE RULE keep AS ON DELETE TO outbox DO INSTEAD NOTHING", all},
+		"rule that also copies": {`CREATE TABLE archive (id bigint); ` + trigger("BEFORE DELETE", "RETURN NULL") + `;
+			CREATE RULE copy AS ON DELETE TO outbox DO ALSO INSERT INTO archive VALUES (OLD.id)`, all},
+		"row security": {`ALTER TABLE outbox ENABLE ROW LEVEL SECURITY;
+			CREATE POLICY reads ON outbox FOR SELECT USING (true); CREATE POLICY marks ON outbox FOR UPDATE USING (true)`, all},
+		"foreign key with cascade": {"CREATE TABLE receipts (id bigint REFERENCES outbox ON DELETE CASCADE); INSERT INTO receipts VALUES (1)", all},
+	} {
+		t.Run(name, func(t *testing.T) {
+			q := newQueue(t)
+			r := q.relay()
+			q.Insert(all)
+			b := r.Claim()
+			q.Exec(test.ddl)
+			require.Equal(t, event.RowCounts{Sent: 3}, r.Settle(b, conformance.Sent))
+			r.Finish(b)
+			require.Equal(t, test.kept, q.Where("true"))
+			require.Empty(t, q.Unsent())
+			require.Empty(t, r.Drain())
+		})
+	}
+}
+
+func TestKeptRowsCanBeRepublishedInOrder(t *testing.T) {
+	q := newQueue(t)
+	q.StoreConfig.Retention = nil
+	r := q.relay()
+	r.Request.Rows = 2
+	q.Insert("a1 a2 b1 a3")
+	require.Equal(t, "a1 a2 a3 b1", r.Drain())
+	require.Equal(t, 3, r.Replay(sqlstore.Selection{Republish: true, Keys: []string{"a"}}))
+	q.Insert("a4")
+	require.Equal(t, "a1 a2 a3 a4", r.Drain())
+	require.Equal(t, "a1 a2 b1 a3 a4", q.Where("sent_at IS NOT NULL"))
+}
+
+func TestRetentionDeletesOnlyRowsPublishedBeforeTheWindow(t *testing.T) {
+	q := newQueue(t)
+	q.StoreConfig.Retention = &sqlstore.Retention{Window: time.Hour}
+	r := q.relay()
+	r.Refuse["b1"] = conformance.Fail
+	q.Insert("a1 a2 b1 b2")
+	require.Equal(t, "a1 a2", r.Drain())
+	q.Exec("UPDATE outbox SET sent_at = sent_at - interval '2 h', failed_at = failed_at - interval '2 h' WHERE payload <> 'a2'")
+	deleted, _, err := r.store.Purge(t.Context())
+	require.NoError(t, err)
+	require.Equal(t, 1, deleted)
+	require.Equal(t, "a2 b1 b2", q.Where("true"))
+}
+
+func TestSettleFindsRowsThatHaveMoved(t *testing.T) {
+	for _, move := range []string{"VACUUM FULL outbox", "UPDATE outbox SET topic = 'other' WHERE id = 3"} {
+		t.Run(move, func(t *testing.T) {
+			q := newQueue(t)
+			r := q.relay()
+			r.Request.Rows = 2
+			q.Insert(series("a", 1, 6))
+			r.Publish(r.Claim())
+			b := r.Claim()
+			q.Exec(move)
+			require.Equal(t, event.RowCounts{Sent: 2}, r.Settle(b, conformance.Sent))
+			r.Finish(b)
+			require.Equal(t, "a5 a6", r.Drain())
+		})
+	}
+}
+
+func TestSettleSparesAnotherEventWithTheSameAddressAndID(t *testing.T) {
+	q := newQueue(t)
+	r := q.relay()
+	q.Insert("a1")
+	b := r.Claim()
+	q.Exec("DELETE FROM outbox")
+	conformance.Eventually(t, "the address is free", func() bool {
+		q.Exec("VACUUM outbox")
+		return database.Query[int](t, q.Owner, "SELECT pg_relation_size('outbox')") == 0
+	})
+	q.Exec(conformance.InsertWithIDSQL(1, "a2"))
+	r.Publish(b)
+	require.Equal(t, "a2", r.Drain())
+}
+
+func TestLockedRowIsPublishedOnceAndDeletedLater(t *testing.T) {
+	q := newQueue(t)
+	r := q.relay()
+	q.Insert("a1 a2")
+	unlock := q.Lock("a1")
+	require.Equal(t, "a1 a2", r.Drain())
+	require.Equal(t, "a1", q.Unsent())
+	require.Zero(t, r.Backlog().Eligible)
+	unlock()
+	require.Empty(t, r.Drain())
+	require.Empty(t, q.Where("true"))
+}
+
+func TestTooManyUnremovableRowsStopClaims(t *testing.T) {
+	q := newQueue(t)
+	r := q.relay()
+	r.Request.Rows = 2000
+	q.Insert(series("a", 1, 2001))
+	q.Exec(trigger("BEFORE UPDATE OR DELETE", "RETURN NULL"))
+	require.Len(t, r.Publish(r.Claim()), 2000)
+	_, err := r.store.Claim(t.Context(), r.Request)
+	require.ErrorContains(t, err, "neither deleted nor marked")
+	q.Exec("DROP TRIGGER react ON outbox")
+	require.NoError(t, r.store.Maintain(t.Context()))
+	require.Equal(t, "a2001", r.Drain())
+}
+
+func TestInvalidArgumentsAreErrors(t *testing.T) {
+	q := newQueue(t)
+	r := q.relay()
+	q.Insert("a1")
+	_, err := r.store.Claim(t.Context(), event.ClaimRequest{})
+	require.Error(t, err)
+	b := r.Claim()
+	_, err = r.store.Settle(t.Context(), b, nil)
+	require.Error(t, err)
+	_, err = r.store.Release(t.Context(), b, []int{1}, event.Outage)
+	require.Error(t, err)
+	b.Claim = "another store's"
+	_, err = r.store.Settle(t.Context(), b, []event.Settlement{conformance.Sent})
+	require.Error(t, err)
+	require.Equal(t, "a1", q.Unsent())
+}

@@ -1,0 +1,610 @@
+-- Starts the session that holds a relay's shards. The server ends it, and frees them, after a lease without a statement.
+/* relayfleet:shards_session */
+SELECT statement_timestamp() AS now, pg_try_advisory_lock(@session_key::int4, @session_id::int4) AS acquired,
+       set_config('idle_session_timeout', @lease::text, false) AS idle_timeout;
+
+-- The heartbeat of that session: the relays that want shards, and the shards that are taken.
+/* relayfleet:shards_owners */
+SELECT statement_timestamp() AS now,
+       COALESCE(array_agg(l.objid::int8) FILTER (WHERE l.classid = @member_key::int4::oid), '{}') AS members,
+       COALESCE(array_agg(l.objid::int8) FILTER (WHERE l.classid = @shard_key::int4::oid), '{}') AS taken
+FROM pg_locks AS l
+WHERE l.locktype = 'advisory' AND l.objsubid = 2 AND l.granted
+  AND l.database = (SELECT d.oid FROM pg_database AS d WHERE d.datname = current_database());
+
+-- Takes advisory locks without waiting, and returns those that it got.
+/* relayfleet:shards_lock */
+SELECT n FROM unnest(@numbers::int4[]) AS n WHERE pg_try_advisory_lock(@key::int4, n);
+
+-- Releases advisory locks.
+/* relayfleet:shards_unlock */
+SELECT n FROM unnest(@numbers::int4[]) AS n WHERE pg_advisory_unlock(@key::int4, n);
+
+-- Runs first in each transaction on shards. If the relay's session lock is free, so are its shards: the cast then fails.
+-- Commits are asynchronous, because losing one only repeats events. Planning each execution would cost more than most take.
+/* relayfleet:guard */
+SELECT (CASE WHEN pg_try_advisory_xact_lock_shared(@session_key::int4, @session_id::int4)
+             THEN 'the session that held the shards of this relay has ended' ELSE '0' END)::int4 AS assertion,
+       set_config('synchronous_commit', 'off', true) AS synchronous_commit,
+       set_config('plan_cache_mode', 'force_generic_plan', true) AS plan_cache_mode,
+       set_config('lock_timeout', COALESCE(@lock_timeout::text, current_setting('lock_timeout')), true) AS lock_timeout;
+
+-- The version of the table's definition: its OID, the catalog rows of its columns, its valid indexes and its sequence.
+-- It runs last in each transaction, under a lock that excludes ALTER TABLE. On an unexpected version the cast fails and rolls back.
+/* relayfleet:version */
+SELECT v.version,
+       (CASE WHEN @expected::text = ANY (ARRAY['', v.version]) THEN '0'
+             ELSE 'the table has changed, and the relay reads its definition again' END)::int4 AS assertion
+FROM (
+    SELECT concat_ws(' ', t::oid,
+        COALESCE(pg_relation_filenode(t)::int8, (SELECT sum(pg_relation_filenode(p.relid)::int8) FROM pg_partition_tree(t) AS p)),
+        ARRAY(SELECT a.xmin FROM pg_attribute AS a
+              WHERE a.attrelid = t AND a.attnum > 0 ORDER BY a.attnum),
+        (SELECT sum(i.indexrelid::int8) FROM pg_index AS i
+         WHERE i.indrelid = t AND i.indisvalid),
+        (SELECT s.xmin FROM pg_sequence AS s WHERE s.seqrelid = '1'),
+        (SELECT c.xmin FROM pg_class AS c WHERE c.oid = '1')) AS version
+    FROM to_regclass('"public"."outbox"') AS t
+    OFFSET 0
+) AS v;
+
+-- Reads the next events of the given shards, one shard after the other. It locks and writes nothing.
+-- Large payloads are left to read.sql, so that the size of the result is bounded.
+/* relayfleet:claim */
+SELECT e.id, e.partition, e.event_id, e.number, e.key_hash, e.tid, e.version, e.attempts,
+       e.topic, e.key, e.headers, e.created_at, e.content_type, e.extra, octet_length(e.payload) AS bytes,
+       CASE WHEN octet_length(e.payload) <= @max_bytes::int8 THEN e.payload END AS payload
+FROM unnest(@shards::int8[], @firsts::int8[], @lasts::int8[]) AS s (shard, first, last)
+CROSS JOIN LATERAL (
+        SELECT o."id" AS id, NULL::text AS partition, o."event_id"::text AS event_id, o."id"::int8 AS number,
+               COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, o.ctid AS tid, o.xmin AS version, o."attempts"::int8 AS attempts,
+               o."topic"::text AS topic, o."key"::text AS key, o."payload" AS payload, o."headers"::text AS headers,
+               o."created_at" AS created_at, NULL::text AS content_type, NULL::text[] AS extra
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.first)
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, s.last)
+          AND o."id" <> ALL (@unrecorded::int8[])
+        ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id"
+        LIMIT @limit::int8
+) AS e
+LIMIT @limit::int8;
+
+-- Like claim.sql, without content. It serves shards that may hold an event that crashes relays; see crashes_write.sql.
+/* relayfleet:claim_ids */
+SELECT e.*
+FROM unnest(@shards::int8[], @firsts::int8[], @lasts::int8[]) AS s (shard, first, last)
+CROSS JOIN LATERAL (
+        SELECT o."id" AS id, NULL::text AS partition, o."event_id"::text AS event_id, o."id"::int8 AS number,
+               COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, o.ctid AS tid, o.xmin AS version, o."attempts"::int8 AS attempts,
+               CASE WHEN @limit::int8 > 1 THEN octet_length(o."payload") END AS bytes
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.first)
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, s.last)
+          AND o."id" <> ALL (@unrecorded::int8[])
+        ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id"
+        LIMIT @limit::int8
+) AS e
+LIMIT @limit::int8;
+
+-- Lists the due retries of one shard, each with the blocked rows of its key. A key's rows end before one that is not due,
+-- before a FAILED one that halts it, and before the shard's first queued row, which may be an earlier event of the key.
+-- Without ordering it lists only the due rows.
+/* relayfleet:claim_retries */
+WITH s AS MATERIALIZED (
+    SELECT * FROM unnest(@shards::int8[], @firsts::int8[], @lasts::int8[]) AS s (shard, first, last)
+), due AS MATERIALIZED (
+    SELECT DISTINCT d.key_hash FROM s CROSS JOIN LATERAL (
+        SELECT COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) >= s.shard
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at") <= (s.shard, statement_timestamp())
+        ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at"
+        LIMIT @limit::int8) AS d
+), queued AS MATERIALIZED (
+    SELECT COALESCE((
+        SELECT o."id"
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.first)
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, s.last)
+          AND o."id" <> ALL (@unrecorded::int8[])
+        ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id"
+        LIMIT 1), s.last) AS number
+    FROM s
+), keys AS MATERIALIZED (
+    SELECT k.key_hash, LEAST((SELECT number FROM queued), (
+        SELECT o."id" FROM ONLY "public"."outbox" AS o
+        WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1)) AS below
+    FROM due AS k
+)
+SELECT e.id, e.partition, e.event_id, e.number, e.key_hash, e.tid, e.version, e.attempts, e.bytes
+FROM keys AS k
+CROSS JOIN LATERAL (
+    SELECT r.*, bool_and(r.ready) OVER (ORDER BY r.key_hash, r.number) AS follows FROM (
+        SELECT o."id" AS id, NULL::text AS partition, o."event_id"::text AS event_id, o."id"::int8 AS number,
+               COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, o.ctid AS tid, o.xmin AS version, o."attempts"::int8 AS attempts,
+               CASE WHEN @limit::int8 > 1 THEN octet_length(o."payload") END AS bytes,
+               (o."next_attempt_at" <= statement_timestamp() OR o."next_attempt_at" = 'infinity')
+                   AND o."id" <> ALL (@unrecorded::int8[]) AS ready
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id"
+        LIMIT (SELECT @limit::int8 / count(*) FROM keys)) AS r
+) AS e
+WHERE e.follows AND e.number < k.below;
+
+-- Runs after each claim, so that it sees every change that the claim saw: whether any row can block others, the position
+-- of the sequence, and which of the known long transactions are still open.
+/* relayfleet:claim_state */
+SELECT statement_timestamp() AS now,
+       EXISTS (SELECT FROM ONLY "public"."outbox" AS o WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL) AS has_delayed,
+       EXISTS (SELECT FROM ONLY "public"."outbox" AS o WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL) AS has_halted,
+       (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s) AS sequence_position,
+       ARRAY(SELECT x::xid FROM pg_snapshot_xip(pg_current_snapshot()) AS x
+             WHERE x::xid = ANY (@long_writers::xid[])) AS open_writers;
+
+-- Reads the content of claimed rows that the claim has left out.
+/* relayfleet:read */
+SELECT c.place, o."id" AS id, NULL::text AS partition, o."event_id"::text AS event_id,
+       o."topic"::text AS topic, o."key"::text AS key, o."payload" AS payload, o."headers"::text AS headers,
+               o."created_at" AS created_at, NULL::text AS content_type, NULL::text[] AS extra
+FROM unnest(@ids::int8[], @partitions::text[], @events::text[], @versions::xid[])
+        WITH ORDINALITY AS c (id, partition, event, version, place)
+    JOIN ONLY "public"."outbox" AS o ON o."id" = ANY (ARRAY[c.id])
+    WHERE CASE WHEN o."sent_at" IS NULL AND o."failed_at" IS NULL
+               THEN COALESCE(o."event_id"::text, '') = c.event END;
+
+-- The transactions that may have drawn a number and not yet committed: each holds this lock from before it draws until it
+-- ends. xid is 0 until the transaction shows in snapshots. pg_locks needs no grant.
+/* relayfleet:writers */
+SELECT l.virtualtransaction AS name, bool_or(l.pid IS NULL) AS prepared,
+       COALESCE((array_agg(l.transactionid) FILTER (
+           WHERE l.mode = 'ExclusiveLock' AND l.granted
+             AND l.transactionid = ANY (ARRAY(SELECT x::xid FROM pg_snapshot_xip(pg_current_snapshot()) AS x))))[1], '0') AS xid
+FROM pg_locks AS l
+GROUP BY l.virtualtransaction
+HAVING bool_or(l.mode = 'RowExclusiveLock'
+    AND l.database = (SELECT d.oid FROM pg_database AS d WHERE d.datname = current_database())
+    AND l.relation = '1');
+
+-- Removes published rows that have not changed since the claim. settle_delete.sql and settle_mark.sql handle the others.
+/* relayfleet:settle_sent */
+DELETE FROM ONLY "public"."outbox" AS o
+USING unnest(@tids::tid[], @versions::xid[], @numbers::int8[]) AS c (tid, version, number)
+WHERE o.ctid = c.tid AND (o.xmin = c.version AND o."id" = c.number) IS TRUE
+  AND NOT EXISTS (
+        SELECT FROM pg_trigger AS t JOIN pg_constraint AS f ON f.oid = t.tgconstraint AND f.confrelid = t.tgrelid
+        WHERE t.tgrelid = ANY ('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p)));
+
+-- Deletes published rows by their primary key. It skips locked rows, which the relay remembers and deletes later.
+-- It has no WITH, which PostgreSQL refuses on a table with a DO ALSO rule.
+/* relayfleet:settle_delete */
+DELETE FROM ONLY "public"."outbox" AS o
+USING (
+    SELECT c.*
+    FROM unnest(@ids::int8[], @partitions::text[], @events::text[], @versions::xid[])
+        WITH ORDINALITY AS c (id, partition, event, version, place)
+    JOIN ONLY "public"."outbox" AS o ON o."id" = ANY (ARRAY[c.id])
+    WHERE CASE WHEN o."sent_at" IS NULL AND o."failed_at" IS NULL
+               THEN COALESCE(o."event_id"::text, '') = c.event END
+      AND NOT EXISTS (
+        SELECT FROM pg_trigger AS t JOIN pg_constraint AS f ON f.oid = t.tgconstraint AND f.confrelid = t.tgrelid
+        WHERE t.tgrelid = ANY ('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p)))
+    FOR UPDATE OF o SKIP LOCKED
+) AS c
+WHERE o."id" = ANY (ARRAY[c.id]);
+
+-- Marks published rows that stay: by the retention policy, or because a foreign key, trigger or policy keeps them.
+/* relayfleet:settle_mark */
+WITH locked AS MATERIALIZED (
+    SELECT c.*
+    FROM unnest(@ids::int8[], @partitions::text[], @events::text[], @versions::xid[])
+        WITH ORDINALITY AS c (id, partition, event, version, place)
+    JOIN ONLY "public"."outbox" AS o ON o."id" = ANY (ARRAY[c.id])
+    WHERE CASE WHEN o."sent_at" IS NULL AND o."failed_at" IS NULL
+               THEN COALESCE(o."event_id"::text, '') = c.event END
+    FOR NO KEY UPDATE OF o SKIP LOCKED
+)
+UPDATE ONLY "public"."outbox" AS o SET "sent_at" = statement_timestamp()
+FROM locked AS c
+WHERE o."id" = ANY (ARRAY[c.id]);
+
+-- The published rows that are neither deleted nor marked. The relay must not publish them again.
+/* relayfleet:settle_remaining */
+SELECT c.place
+FROM unnest(@ids::int8[], @partitions::text[], @events::text[], @versions::xid[])
+        WITH ORDINALITY AS c (id, partition, event, version, place)
+    JOIN ONLY "public"."outbox" AS o ON o."id" = ANY (ARRAY[c.id])
+    WHERE CASE WHEN o."sent_at" IS NULL AND o."failed_at" IS NULL
+               THEN COALESCE(o."event_id"::text, '') = c.event END;
+
+-- Schedules a retry (delays in microseconds) or marks rows as FAILED. The comparison of attempts makes it safe to repeat.
+-- A FAILED row gets a due time too, so that clearing its failure time makes it a retry, ahead of the later events of its key.
+/* relayfleet:settle_refused */
+WITH refused AS MATERIALIZED (
+    SELECT c.*
+    FROM unnest(@ids::int8[], @partitions::text[], @events::text[], @versions::xid[])
+        WITH ORDINALITY AS c (id, partition, event, version, place)
+    JOIN ONLY "public"."outbox" AS o ON o."id" = ANY (ARRAY[c.id])
+    WHERE CASE WHEN o."sent_at" IS NULL AND o."failed_at" IS NULL
+               THEN COALESCE(o."event_id"::text, '') = c.event END
+)
+UPDATE ONLY "public"."outbox" AS o
+SET "attempts" = LEAST((@attempts::int8[])[c.place], 32766),
+    "next_attempt_at" = clock_timestamp() + (@delays::int8[])[c.place] * '1 microsecond'::interval,
+    "failed_at" = CASE WHEN @failed::bool THEN statement_timestamp() END,
+    "last_error" = left((@reasons::text[])[c.place], 500)
+FROM refused AS c
+WHERE o."id" = ANY (ARRAY[c.id])
+  AND COALESCE(o."attempts", 0) < (@attempts::int8[])[c.place];
+
+-- For each of the keys that has one, the number of the first row that blocks the later ones.
+/* relayfleet:blocked_keys */
+SELECT b.key_hash, b.number FROM (
+    SELECT k.key_hash, LEAST((
+        SELECT o."id"
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1), (
+        SELECT o."id" FROM ONLY "public"."outbox" AS o
+        WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1))::int8 AS number
+    FROM unnest(@keys::int8[]) AS k (key_hash)
+    OFFSET 0
+) AS b
+WHERE b.number IS NOT NULL;
+
+-- Takes rows that wait for an earlier event of their key out of the queue, so that no later claim steps over them.
+/* relayfleet:block */
+WITH locked AS MATERIALIZED (
+    SELECT c.*
+    FROM unnest(@ids::int8[], @partitions::text[], @events::text[], @versions::xid[])
+        WITH ORDINALITY AS c (id, partition, event, version, place)
+    JOIN ONLY "public"."outbox" AS o ON o."id" = ANY (ARRAY[c.id])
+    WHERE CASE WHEN o."sent_at" IS NULL AND o."failed_at" IS NULL
+               THEN COALESCE(o."event_id"::text, '') = c.event END
+    FOR NO KEY UPDATE OF o SKIP LOCKED
+)
+UPDATE ONLY "public"."outbox" AS o SET "next_attempt_at" = 'infinity'
+FROM locked AS c
+WHERE o."id" = ANY (ARRAY[c.id])
+RETURNING c.place;
+
+-- Like block.sql, for due retries of one shard that are behind another delayed or FAILED event of their key.
+/* relayfleet:block_retries */
+WITH due AS MATERIALIZED (
+    SELECT d.* FROM unnest(@shards::int8[]) AS s (shard) CROSS JOIN LATERAL (
+        SELECT o."id" AS id, NULL::text AS partition, COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, o."id" AS number
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) >= s.shard
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at") <= (s.shard, statement_timestamp())
+        ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at"
+        LIMIT @limit::int8 FOR NO KEY UPDATE SKIP LOCKED) AS d
+), heads AS MATERIALIZED (
+    SELECT k.key_hash, LEAST((
+        SELECT o."id"
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1), (
+        SELECT o."id" FROM ONLY "public"."outbox" AS o
+        WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1)) AS number
+    FROM (SELECT DISTINCT key_hash FROM due) AS k
+)
+UPDATE ONLY "public"."outbox" AS o SET "next_attempt_at" = 'infinity'
+FROM due AS c
+WHERE o."id" = ANY (ARRAY[c.id])
+  AND (c.key_hash, c.number) NOT IN (SELECT key_hash, number FROM heads);
+
+-- Makes the first blocked row of each key due if nothing blocks it any more. claim_retries.sql takes the others with it.
+/* relayfleet:unblock */
+WITH heads AS MATERIALIZED (
+    SELECT h.id, h.partition
+    FROM unnest(@keys::int8[]) AS k (key_hash)
+    CROSS JOIN LATERAL (
+        SELECT o."id" AS id, NULL::text AS partition, o."id" AS number, o."next_attempt_at" AS due
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1
+    ) AS h
+    WHERE h.due = 'infinity' AND (h.number > (
+        SELECT o."id" FROM ONLY "public"."outbox" AS o
+        WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1)) IS NOT TRUE
+), locked AS MATERIALIZED (
+    SELECT c.* FROM heads AS c JOIN ONLY "public"."outbox" AS o ON o."id" = ANY (ARRAY[c.id])
+    FOR NO KEY UPDATE OF o SKIP LOCKED
+)
+UPDATE ONLY "public"."outbox" AS o SET "next_attempt_at" = statement_timestamp()
+FROM locked AS c
+WHERE o."id" = ANY (ARRAY[c.id]);
+
+-- The next keys that have delayed rows, with one index lookup per key however many rows it has.
+/* relayfleet:delayed_keys */
+WITH RECURSIVE keys AS (
+    SELECT @after::int8 AS key_hash, 0 AS nth
+    UNION ALL
+    SELECT n.key_hash, k.nth + 1 FROM keys AS k CROSS JOIN LATERAL (
+        SELECT COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL AND COALESCE(hashtextextended(o."key"::text, 0), o."id") > k.key_hash
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1) AS n
+    WHERE k.nth < @limit::int8
+)
+SELECT key_hash FROM keys WHERE nth > 0;
+
+-- The shards that have a due retry.
+/* relayfleet:due_shards */
+SELECT s.shard
+FROM generate_series(0::int8, 31) AS s (shard)
+CROSS JOIN LATERAL (
+        SELECT
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) >= s.shard
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at") <= (s.shard, statement_timestamp())
+        ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at" LIMIT 1
+) AS d;
+
+-- What the previous owners of shards have recorded. A batch that is still marked as being sent counts as a crash, unless
+-- this relay has lost its own session since: the database was unreachable then.
+/* relayfleet:crashes_read */
+SELECT c.shard, c.retries, c.crashes + u.crashed::int4 AS crashes,
+       CASE WHEN u.crashed OR NOT c.sending THEN c.isolated_row ELSE '' END AS isolated_row
+FROM "public"."relayfleet_crashes" AS c
+CROSS JOIN LATERAL (
+    SELECT c.sending AND c.recorded_at NOT BETWEEN @first_session::timestamptz AND @this_session::timestamptz AS crashed) AS u
+WHERE c.outbox = '"public"."outbox"'::regclass AND (c.sending OR c.crashes > 0);
+
+-- Records that a batch is being sent, and afterwards that the relay has survived it. Only retries and the first batch
+-- after taking over a shard are recorded, so that an event that crashes relays is found without a write to any event.
+/* relayfleet:crashes_write */
+INSERT INTO "public"."relayfleet_crashes" (outbox, shard, retries, crashes, sending, isolated_row, recorded_at)
+SELECT '"public"."outbox"'::regclass, c.shard, @retries::bool, c.crashes, @sending::bool, c.isolated_row, statement_timestamp()
+FROM unnest(@shards::int8[], @crashes::int8[], @isolated_rows::text[]) AS c (shard, crashes, isolated_row)
+ON CONFLICT (outbox, shard, retries) DO UPDATE
+SET crashes = excluded.crashes, sending = excluded.sending, isolated_row = excluded.isolated_row, recorded_at = excluded.recorded_at;
+
+-- Measures the backlog with bounded work: a count at its limit means "or more". It also returns the first number of each
+-- shard, which shows rows that were inserted below a relay's scan position.
+/* relayfleet:backlog */
+WITH heads AS MATERIALIZED (
+    SELECT s.shard, h.number AS first, s.last, h.created
+    FROM (SELECT generate_series(0::int8, 31) AS shard, -9223372036854775808 AS first, 9223372036854775807 AS last) AS s
+    CROSS JOIN LATERAL (
+        SELECT o."id"::int8 AS number, o."created_at" AS created
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.first)
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, s.last)
+          AND o."id" <> ALL (@unrecorded::int8[])
+        ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 1) AS h
+), queued AS MATERIALIZED (
+    SELECT FROM heads AS s CROSS JOIN LATERAL (
+        SELECT
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.first)
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, s.last)
+          AND o."id" <> ALL (@unrecorded::int8[])
+        ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 10000) AS q
+    LIMIT 10000
+), due AS MATERIALIZED (
+    SELECT s.shard, d.since FROM generate_series(0::int8, 31) AS s (shard) CROSS JOIN LATERAL (
+        SELECT o."next_attempt_at" AS since
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) >= s.shard
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at") <= (s.shard, statement_timestamp())
+        ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at" LIMIT 10000) AS d
+    LIMIT 10000
+), delayed AS MATERIALIZED (
+    SELECT o."created_at" AS created FROM ONLY "public"."outbox" AS o WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL LIMIT 10000
+), blocked AS MATERIALIZED (
+    SELECT FROM ONLY "public"."outbox" AS o
+    WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+      AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY(SELECT generate_series(0::int8, 31))) AND o."next_attempt_at" = 'infinity'
+    LIMIT 10000
+), failed AS MATERIALIZED (
+    SELECT FROM ONLY "public"."outbox" AS o WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL LIMIT 10000
+)
+SELECT statement_timestamp() AS sampled_at,
+       LEAST((SELECT min(created) FROM heads), (SELECT min(since) FROM due)) AS oldest_eligible,
+       LEAST((SELECT min(created) FROM heads), (SELECT min(created) FROM delayed)) AS oldest_unsent,
+       LEAST((SELECT count(*) FROM queued) + (SELECT count(*) FROM due), 10000) AS eligible,
+       (SELECT count(*) FROM blocked) AS blocked,
+       (SELECT count(*) FROM failed) AS failed,
+       (SELECT count(*) FROM (SELECT shard FROM heads UNION SELECT shard FROM due) AS a) AS active_shards,
+       (SELECT COALESCE(jsonb_object_agg(shard, first), '{}') FROM heads) AS first_numbers,
+       (SELECT COALESCE(sum(s.n_tup_ins), 0)::int8 FROM pg_stat_user_tables AS s
+        WHERE s.relid = ANY ('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p))) AS inserted;
+
+-- The size of the table with indexes and partitions, and how many more connections server, database and role allow.
+/* relayfleet:backlog_capacity */
+SELECT pg_total_relation_size('"public"."outbox"'::regclass)
+           + (SELECT COALESCE(sum(pg_total_relation_size(t.relid)), 0)::int8
+                                   FROM pg_partition_tree('"public"."outbox"'::regclass) AS t
+                                   WHERE t.relid <> '"public"."outbox"'::regclass) AS table_bytes,
+       LEAST(current_setting('max_connections')::int8
+                 - current_setting('superuser_reserved_connections')::int8
+                 - COALESCE(current_setting('reserved_connections', true), '0')::int8
+                 - s.server,
+             NULLIF(d.datconnlimit, -1) - s.database,
+             NULLIF(r.rolconnlimit, -1) - s.role) AS spare_connections
+FROM pg_database AS d
+JOIN pg_roles AS r ON r.rolname = SESSION_USER
+CROSS JOIN LATERAL (
+    SELECT count(*) AS server,
+           count(*) FILTER (WHERE a.datid = d.oid) AS database,
+           count(*) FILTER (WHERE a.usesysid = r.oid) AS role
+    FROM pg_stat_activity AS a
+    WHERE a.usesysid IS NOT NULL
+) AS s
+WHERE d.datname = current_database();
+
+-- The sequences that fill a column: that of its identity or default, in the table and in each partition, and those that
+-- are only OWNED BY it, from which a trigger or the application draws.
+/* relayfleet:sequence_source */
+SELECT q.seqrelid AS oid,
+       format('%s.%I', c.relnamespace::regnamespace, c.relname) AS name,
+       has_schema_privilege(c.relnamespace, 'USAGE') AND has_sequence_privilege(q.seqrelid, 'SELECT') AS readable,
+       c.relnamespace::regnamespace::text AS schema,
+       r.is_root AS of_root, s.automatic, s.computed, q.seqcache AS cache, q.seqincrement AS increment, q.seqcycle AS cycles
+FROM (SELECT '"public"."outbox"'::regclass AS relation, true AS is_root
+      UNION ALL
+      SELECT l.relid, false FROM pg_partition_tree('"public"."outbox"'::regclass) AS l
+      WHERE l.level > 0) AS r
+JOIN pg_attribute AS a ON a.attrelid = r.relation AND a.attname = @column::text
+CROSS JOIN LATERAL (
+    SELECT d.objid AS sequence, d.deptype = 'i' AS automatic, false AS computed
+    FROM pg_depend AS d
+    WHERE d.refclassid = 'pg_class'::regclass
+      AND d.refobjid = a.attrelid AND d.refobjsubid = a.attnum
+      AND d.classid = 'pg_class'::regclass
+    UNION ALL
+    SELECT d.refobjid, true,
+           pg_get_expr(f.adbin, f.adrelid) !~ '^[(]?nextval[(].*::regclass[)]([)]::[a-z]+)?$'
+    FROM pg_attrdef AS f
+    JOIN pg_depend AS d
+      ON d.classid = 'pg_attrdef'::regclass AND d.objid = f.oid
+         AND d.refclassid = 'pg_class'::regclass
+    WHERE f.adrelid = a.attrelid AND f.adnum = a.attnum
+) AS s
+JOIN pg_sequence AS q ON q.seqrelid = s.sequence
+JOIN pg_class AS c ON c.oid = q.seqrelid;
+
+-- The position of the sequence that orders the table: each number that it gives from here on is higher.
+/* relayfleet:sequence_position */
+SELECT (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s);
+
+-- Whether an unpublished row has a number above the sequence's position, so that new events of its key would overtake it.
+/* relayfleet:sequence_behind */
+SELECT EXISTS (
+    SELECT FROM generate_series(0::int8, 31) AS n (shard) CROSS JOIN LATERAL (
+        SELECT FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = n.shard AND o."id" > (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s)
+        LIMIT 1) AS r
+) OR EXISTS (
+    SELECT FROM ONLY "public"."outbox" AS o
+    WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL AND o."id" > (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s)
+) OR EXISTS (
+    SELECT FROM ONLY "public"."outbox" AS o
+    WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL AND o."id" > (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s)
+);
+
+-- Whether the replay's cut-off time is in the future, and whether the audit table exists and may be used.
+/* relayfleet:replay_begin */
+SELECT @before::timestamptz > statement_timestamp() AS too_early, c.oid IS NOT NULL AS exists,
+       COALESCE(has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT')
+           AND has_table_privilege(c.oid, 'INSERT'), false) AS usable
+FROM pg_namespace AS n
+LEFT JOIN pg_class AS c
+    ON c.relnamespace = n.oid AND c.relname = 'relayfleet_replay'
+       AND c.relkind = ANY ('{r,p}'::"char"[])
+WHERE n.nspname = @schema::text;
+
+-- Counts the events that a replay has done.
+/* relayfleet:replay_recorded */
+SELECT count(*)
+FROM "public"."relayfleet_replay" AS r
+WHERE r.replay = @replay::bytea AND r.outbox = '"public"."outbox"'::regclass;
+
+-- Allows table scans and sorts in this transaction: no index leads to SENT rows.
+/* relayfleet:replay_scan */
+SELECT set_config('enable_seqscan', 'on', true), set_config('enable_bitmapscan', 'on', true),
+       set_config('enable_sort', 'on', true), set_config('enable_hashjoin', 'on', true);
+
+-- Counts the rows that a replay has left, up to a limit.
+/* relayfleet:replay_count */
+SELECT count(*)
+FROM (
+    SELECT FROM ONLY "public"."outbox" AS o
+    WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
+  AND (o."failed_at" < @before::timestamptz) IS NOT FALSE
+  AND o."id" = ANY (@ids::int8[])
+  AND (@keys::text[] IS NULL OR o."key"::text = ANY (@keys::text[]))
+  AND (@error_pattern::text IS NULL OR o."last_error"::text LIKE @error_pattern::text ESCAPE '')
+      AND (
+      SELECT true FROM "public"."relayfleet_replay" AS r
+      WHERE r.replay = @replay::bytea AND r.outbox = '"public"."outbox"'::regclass
+        AND r.event = COALESCE(o."event_id"::text, o."id"::text)
+        AND r.id = o."id"::text) IS NULL
+    LIMIT @limit::int8
+) AS remaining;
+
+-- The oldest rows that a replay has left. It locks nothing: replay.sql checks each row again.
+/* relayfleet:replay_find */
+SELECT o."id" AS id, NULL::text AS partition
+FROM ONLY "public"."outbox" AS o
+WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
+  AND (o."failed_at" < @before::timestamptz) IS NOT FALSE
+  AND o."id" = ANY (@ids::int8[])
+  AND (@keys::text[] IS NULL OR o."key"::text = ANY (@keys::text[]))
+  AND (@error_pattern::text IS NULL OR o."last_error"::text LIKE @error_pattern::text ESCAPE '')
+  AND (
+      SELECT true FROM "public"."relayfleet_replay" AS r
+      WHERE r.replay = @replay::bytea AND r.outbox = '"public"."outbox"'::regclass
+        AND r.event = COALESCE(o."event_id"::text, o."id"::text)
+        AND r.id = o."id"::text) IS NULL
+ORDER BY o."failed_at", o."id"
+LIMIT @limit::int8;
+
+-- Lists FAILED rows for the command line, oldest first.
+/* relayfleet:replay_list */
+SELECT o."id" AS id, NULL::text AS partition,
+       o."event_id"::text AS event_id, o."topic"::text AS topic, o."key"::text AS key, o."attempts"::int8 AS attempts,
+       o."created_at" AS created_at, o."failed_at" AS failed_at, o."last_error"::text AS error, o."headers"::text AS headers,
+       octet_length(o."payload") AS size, o."payload" AS payload
+FROM ONLY "public"."outbox" AS o
+WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
+  AND (o."failed_at" < @before::timestamptz) IS NOT FALSE
+  AND o."id" = ANY (@ids::int8[])
+  AND (@keys::text[] IS NULL OR o."key"::text = ANY (@keys::text[]))
+  AND (@error_pattern::text IS NULL OR o."last_error"::text LIKE @error_pattern::text ESCAPE '')
+ORDER BY o."failed_at", o."id"
+LIMIT @limit::int8;
+
+-- Makes rows due retries and writes the audit records, in one statement. Concurrent runs of a replay collide on the audit
+-- table's key. IS TRUE leaves the planner only the primary key.
+/* relayfleet:replay */
+WITH replayed AS (
+    UPDATE ONLY "public"."outbox" AS o
+    SET "attempts" = 0, "failed_at" = NULL, "sent_at" = NULL, "next_attempt_at" = statement_timestamp()
+    WHERE o."id" = ANY (@ids::int8[])
+      AND (o."failed_at" IS NOT NULL AND o."sent_at" IS NULL AND o."failed_at" < @before::timestamptz) IS TRUE
+      AND (
+      SELECT true FROM "public"."relayfleet_replay" AS r
+      WHERE r.replay = @replay::bytea AND r.outbox = '"public"."outbox"'::regclass
+        AND r.event = COALESCE(o."event_id"::text, o."id"::text)
+        AND r.id = o."id"::text) IS NULL
+    RETURNING o."id" AS id, NULL::text AS partition, COALESCE(o."event_id"::text, o."id"::text) AS event, o."last_error"::text AS error
+), recorded AS (
+    INSERT INTO "public"."relayfleet_replay" (replay, event, id, outbox, reason, requested_by, previous_error)
+    SELECT @replay::bytea, d.event, d.id::text, '"public"."outbox"'::regclass, @reason::text, @requested_by::text, min(d.error)
+    FROM replayed AS d
+    GROUP BY d.event, d.id
+)
+SELECT d.id, d.partition FROM replayed AS d;
+
+CREATE INDEX "outbox_shards" ON "public"."outbox" ((COALESCE(hashtextextended("key"::text, 0), "id") & 31), "id")
+    WHERE "next_attempt_at" IS NULL AND "failed_at" IS NULL AND "sent_at" IS NULL;
+CREATE INDEX "outbox_due" ON "public"."outbox" ((COALESCE(hashtextextended("key"::text, 0), "id") & 31), "next_attempt_at")
+    WHERE "next_attempt_at" IS NOT NULL AND "failed_at" IS NULL AND "sent_at" IS NULL;
+CREATE INDEX "outbox_delayed" ON "public"."outbox" (COALESCE(hashtextextended("key"::text, 0), "id"), "id")
+    WHERE "next_attempt_at" IS NOT NULL AND "failed_at" IS NULL AND "sent_at" IS NULL;
+CREATE INDEX "outbox_halted" ON "public"."outbox" (COALESCE(hashtextextended("key"::text, 0), "id"), "id")
+    WHERE "failed_at" IS NOT NULL AND "sent_at" IS NULL;
+CREATE INDEX "outbox_failed" ON "public"."outbox" ("failed_at", "id") WHERE "failed_at" IS NOT NULL AND "sent_at" IS NULL;

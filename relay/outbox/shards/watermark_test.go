@@ -1,0 +1,108 @@
+package shards_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/conformance"
+	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+)
+
+// These tests never sample the backlog, which would find a row that the watermark has missed.
+
+func TestWatermarkWaitsForOpenWriters(t *testing.T) {
+	const prepare, commitPrepared = "PREPARE TRANSACTION 'late'", "COMMIT PREPARED 'late'"
+	insert := conformance.InsertSQL("a1")
+	for name, test := range map[string]struct {
+		begin, then, end string
+		unordered        bool
+	}{
+		"late commit":           {begin: insert, end: "COMMIT"},
+		"without ordering":      {begin: insert, end: "COMMIT", unordered: true},
+		"nextval before insert": {begin: "SELECT nextval('outbox_id_seq')", end: conformance.InsertWithIDSQL(2, "a1") + "; COMMIT"},
+		"prepared transaction":  {begin: insert, then: prepare, end: commitPrepared},
+	} {
+		t.Run(name, func(t *testing.T) {
+			q := newQueue(t)
+			if test.unordered {
+				q.StoreConfig.Order = sqlstore.Order{}
+			}
+			r := q.relay()
+			q.Insert("b1") // Only the first nextval assigns a transaction id.
+			late := q.Begin(test.begin)
+			q.Insert("b2")
+			require.Equal(t, "b1 b2", r.Drain())
+			database.Exec(t, late, test.then)
+			require.Empty(t, r.Drain())
+			database.Exec(t, late, test.end)
+			q.Insert("a2")
+			require.Equal(t, "a1 a2", r.Drain())
+		})
+	}
+}
+
+func TestWatermarkPassesALongWriterAndReturnsForIt(t *testing.T) {
+	t.Parallel()
+	q := newQueue(t)
+	r := q.idleRelay()
+	long := q.Begin("SAVEPOINT s;" + conformance.InsertSQL("a1"))
+	q.Insert("b1 b2")
+	require.Equal(t, "b1 b2", r.Drain())
+	time.Sleep(time.Second)
+	require.Empty(t, r.Drain())
+	q.Exec(conformance.InsertWithIDSQL(2, "c1"))
+	require.Empty(t, r.Drain(), "claims start above the long writer's number")
+
+	q.Insert("a0")
+	inFlight := r.Claim()
+	database.Exec(t, long, "COMMIT")
+	q.Insert("a2")
+	require.Equal(t, "c1", r.Drain())
+	r.Publish(inFlight) // It must not raise its shard's position again.
+	require.Equal(t, "a1 a2", r.Drain())
+}
+
+func TestSequenceBehindStopsClaimsUntilItIsRepaired(t *testing.T) {
+	q := newQueue(t)
+	r := q.idleRelay()
+	q.Exec(conformance.InsertWithIDSQL(100, "a1"))
+	for range 2 {
+		_, err := r.store.Claim(t.Context(), r.Request)
+		require.Error(t, err)
+		require.Equal(t, outbox.SequenceBehind, outbox.Classify(err).Code)
+	}
+	q.Exec("SELECT setval('outbox_id_seq', 100)")
+	q.Insert("a2")
+	require.Equal(t, "a1 a2", r.Drain())
+
+	q.Exec("SELECT setval('outbox_id_seq', 1)")
+	q.Insert("a3")
+	require.Equal(t, "a3", r.Drain(), "a sequence may fall while no row is above it")
+}
+
+func TestClaimsAfterTimeoutsSkipNoRow(t *testing.T) {
+	q, timesOut := newQueue(t), false
+	q.StoreConfig.QueueOwnershipCheck = func(tx *pgx.Batch) {
+		if timesOut {
+			tx.Queue("DO $$ BEGIN RAISE query_canceled; END $$")
+		}
+	}
+	r := q.relay()
+	q.Exec(`INSERT INTO outbox (id, payload) OVERRIDING SYSTEM VALUE VALUES (1, 'b1'), (32, 'a1'), (320000, 'a2'), (150018, 'c1');
+		SELECT setval('outbox_id_seq', 320000)`) // Without keys, a is in shard 0, b in 1 and c in 2.
+	timesOut = true
+	for range 2 {
+		_, err := r.store.Claim(t.Context(), r.Request)
+		require.Error(t, err)
+	}
+	timesOut = false
+	require.Equal(t, []string{"b1"}, r.Publish(r.Claim()), "the slow shard does not go first again")
+	require.NoError(t, r.store.Maintain(t.Context()))
+	require.Equal(t, []string{"a1"}, r.Publish(r.Claim()), "its scan ends early")
+	require.Equal(t, "a2 c1", r.Drain())
+}

@@ -1,0 +1,192 @@
+package pipeline
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+)
+
+// fakeShardStore adds the reservation of shards to fakeStore, whose mutex guards it.
+type fakeShardStore struct {
+	*fakeStore
+	changed chan struct{}
+	// declines makes SettleAndClaim report false.
+	declines bool
+	// open counts unfinished batches, and combined the settles that were combined with a claim.
+	open, maxOpen, combined int
+	finished                []finishCall
+}
+
+// finishCall has the number of events whose outcome was recorded or released before a Finish.
+type finishCall struct {
+	recorded int
+	unacked  bool
+}
+
+func (s *fakeShardStore) Claim(ctx context.Context, request event.ClaimRequest) (event.Batch, error) {
+	b, err := s.fakeStore.Claim(ctx, request)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.open += min(1, len(b.Events))
+	s.maxOpen, b.More, b.Claim = max(s.maxOpen, s.open), len(b.Events) == request.Rows, request
+	return b, err
+}
+
+func (s *fakeShardStore) Finish(_ context.Context, _ event.Batch, unacked bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.open--
+	s.finished = append(s.finished, finishCall{len(s.sent) + len(s.retried) + len(s.failed) + len(s.released) + len(s.unknown), unacked})
+}
+
+func (s *fakeShardStore) SettleAndClaim(ctx context.Context, b event.Batch) (event.Batch, bool) {
+	if s.declines {
+		return event.Batch{}, false
+	}
+	if _, err := s.Settle(ctx, b, slices.Repeat([]event.Settlement{{Action: event.Sent}}, len(b.Events))); err != nil {
+		return event.Batch{}, false
+	}
+	s.mu.Lock()
+	s.open, s.combined = s.open-1, s.combined+1
+	s.mu.Unlock()
+	following, _ := s.Claim(ctx, b.Claim.(event.ClaimRequest))
+	return following, true
+}
+
+func (s *fakeShardStore) Changed() <-chan struct{} { return s.changed }
+
+func newShardFixture(rows, workers int, changes ...func(*Config)) (*fixture, *fakeShardStore) {
+	f := newFixture(rows)
+	store := &fakeShardStore{fakeStore: f.store, changed: make(chan struct{}, 1)}
+	f.withWorkers(workers, func(c *Config) {
+		c.Store = store
+		for _, change := range changes {
+			change(c)
+		}
+	})
+	return f, store
+}
+
+func (f *fixture) runFor(t *testing.T, d time.Duration) {
+	t.Helper()
+	defer f.start(t)()
+	time.Sleep(d)
+}
+
+func TestShardWorkersDrainABacklog(t *testing.T) {
+	for declines, combined := range map[bool]int{false: 20, true: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			var claimed, sent, inFlight atomic.Int64
+			f, store := newShardFixture(205, 3, func(c *Config) {
+				on(c, func(n Claimed) { claimed.Add(int64(len(n.Batch.Events))) })
+				on(c, func(n Settled) { sent.Add(int64(n.Rows.Sent)) })
+				on(c, func(n InFlightChanged) { inFlight.Store(int64(n.Events)) })
+			})
+			store.declines = declines
+			f.runFor(t, time.Second)
+			require.Len(t, store.sent, 205)
+			require.Equal(t, []int64{205, 205, 0}, []int64{claimed.Load(), sent.Load(), inFlight.Load()})
+			require.Equal(t, combined, store.combined, "only full batches")
+			require.Equal(t, 3, store.maxOpen, "no batch reserves shards while it waits for a worker")
+			require.Zero(t, store.open)
+		})
+	}
+}
+
+func TestShardWorkerSettlesAnUnpublishedEventSeparately(t *testing.T) {
+	for _, kind := range []event.OutcomeKind{event.RetriableError, event.PermanentError, event.Unsent, event.Unknown} {
+		synctest.Test(t, func(t *testing.T) {
+			f, store := newShardFixture(10, 1)
+			f.publisher.answer = func(b event.Batch) ([]event.Outcome, error) {
+				outcomes := allOfKind(b, event.Published)
+				outcomes[0].Kind = kind
+				return outcomes, nil
+			}
+			f.runFor(t, time.Second)
+			require.Len(t, store.sent, 9)
+			require.Equal(t, finishCall{recorded: 10}, store.finished[0], "Finish comes last")
+			require.Zero(t, store.open)
+		})
+	}
+}
+
+func TestShardWorkerClaimsNothingAfterAStop(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, store := newShardFixture(100, 1)
+		f.publisher.took = time.Second
+		f.runFor(t, 2500*time.Millisecond)
+		require.Len(t, store.sent, 30)
+		require.Zero(t, store.open)
+	})
+}
+
+func TestShardWorkerClaimsNothingDuringAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, store := newShardFixture(100, 1)
+		f.publisher.answer = func(b event.Batch) ([]event.Outcome, error) {
+			f.database.set(errDown)
+			f.pipeline.database.trip(errDown)
+			return allOfKind(b, event.Published), nil
+		}
+		f.runFor(t, time.Minute)
+		require.Len(t, store.sent, 10)
+	})
+}
+
+func TestShardsAreFreedAfterAFailedSettle(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, store := newShardFixture(10, 1)
+		store.down = true
+		f.runFor(t, time.Minute)
+		require.Equal(t, []finishCall{{}}, store.finished)
+	})
+}
+
+func TestShardsOfABatchClaimedDuringAStopAreFreed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, store := newShardFixture(10, 1)
+		store.commitTakes = 2 * time.Second
+		f.runFor(t, time.Second)
+		require.Len(t, store.released, 10)
+		require.Equal(t, []finishCall{{recorded: 10}}, store.finished)
+	})
+}
+
+func TestShardStoreLearnsWhetherASilentBrokerWasHealthy(t *testing.T) {
+	silent := errors.New("no response")
+	for _, check := range []error{nil, silent} {
+		synctest.Test(t, func(t *testing.T) {
+			f, store := newShardFixture(10, 1)
+			f.publisher.answer = func(b event.Batch) ([]event.Outcome, error) {
+				f.broker.set(check)
+				return allOfKind(b, event.Unknown), silent
+			}
+			f.runFor(t, time.Minute)
+			require.Len(t, store.finished, 1)
+			require.Equal(t, check == nil, store.finished[0].unacked)
+		})
+	}
+}
+
+func TestShardChangeWakesTheClaimer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, store := newShardFixture(0, 1)
+		defer f.start(t)()
+		time.Sleep(10 * time.Second)
+		for range 3 {
+			_, _, _, before := store.snapshot()
+			store.changed <- struct{}{}
+			time.Sleep(2 * minShardWait)
+			_, _, _, after := store.snapshot()
+			require.Greater(t, after, before)
+		}
+	})
+}
