@@ -6,7 +6,7 @@
 //	go run ./hack/mutations watermark  those whose name or file has the word
 //
 // The tree itself is not touched: the defects are overlays of the go command. They
-// stand in mutations.go; one that a test does not notice asks for another test.
+// stand in mutations.go and shards.go; one that a test does not notice asks for another test.
 //
 // A defect counts as noticed when its test says so itself: not when the code does
 // not compile, a statement is no SQL, or the test hangs or panics. The command fails

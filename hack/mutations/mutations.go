@@ -1,6 +1,10 @@
 package main
 
-import "github.com/relayfleet/relayfleet/hack/mutations/overlay"
+import (
+	"slices"
+
+	"github.com/relayfleet/relayfleet/hack/mutations/overlay"
+)
 
 // mutation is a defect with a name, and the cheapest test that has to notice it.
 type mutation struct {
@@ -23,11 +27,13 @@ const (
 	poison  = store + "/sql/claim_poison.sql"
 )
 
-// every is a case of the suite that every store must pass.
+// every is a case of the suite for claims in rows.
 func every(name string) test { return test{store, "TestStore/Relayfleet/" + name} }
 
-// mutations are sorted by what they break.
-var mutations = []mutation{
+var mutations = slices.Concat(rowMutations, shardMutations)
+
+// rowMutations are sorted by what they break.
+var rowMutations = []mutation{
 	// The guard of every settle, release and renewal.
 	{
 		"a guard without the generation",

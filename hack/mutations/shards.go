@@ -1,0 +1,89 @@
+package main
+
+import "github.com/relayfleet/relayfleet/hack/mutations/overlay"
+
+const shards = "relay/outbox/shards"
+
+// shardMutations are the defects of claims by shard.
+var shardMutations = []mutation{
+	{
+		"a shard guard that ignores the end of the session",
+		overlay.Change{File: shards + "/sql/guard.sql", Old: `@session_id::int4)`, New: `@session_id::int4) AND false`},
+		test{shards, "TestConformance/plain table/a stale relay writes nothing"},
+	},
+	{
+		"a shard lease that counts from the claim",
+		overlay.Change{File: shards + "/claim.go", Old: `c.session.leaseLeft(b.Started, lease)`, New: `lease`},
+		test{shards, "TestLeaseCountsFromTheLastHeartbeat"},
+	},
+	{
+		"a shard that moves during a batch",
+		overlay.Change{File: shards + "/balance.go", Old: ` && shard.users == 0`},
+		test{shards, "TestShardMovesOnlyBetweenBatches"},
+	},
+	{
+		"a shard in two batches at once",
+		overlay.Change{File: shards + "/plan.go", Old: `isFree := shard.users == 0`, New: `isFree := shard.users < 2`},
+		test{shards, "TestConformance/plain table/a key is in one batch at a time"},
+	},
+	{
+		"a shard watermark that waits for no writer",
+		overlay.Change{File: shards + "/sql/writers.sql", Old: `'RowExclusiveLock'`, New: `'ShareLock'`},
+		test{shards, "TestWatermarkWaitsForOpenWriters/late commit"},
+	},
+	{
+		"a shard that is not rescanned after a long writer",
+		overlay.Change{File: shards + "/watermark.go", Old: `rewind(below)`, New: `rewind(max(below, s.watermark.value))`},
+		test{shards, "TestWatermarkPassesALongWriterAndReturnsForIt"},
+	},
+	{
+		"a shard position that stays after a declined settle",
+		overlay.Change{File: shards + "/finish.go", Old: `previous.rewind()`},
+		test{shards, "TestDeclinedSettleAndClaimSkipsNoEvent/updated rows"},
+	},
+	{
+		"a shard settle by address without the row version",
+		overlay.Change{File: shards + "/sql/shared_rows.sql", Old: `(o.xmin = c.version AND `, New: `(`},
+		test{shards, "TestSettleSparesAnotherEventWithTheSameAddressAndID"},
+	},
+	{
+		"a shard settle by key without the event id",
+		overlay.Change{File: shards + "/sql/shared_rows.sql", Old: `COALESCE(o.{{.EventID}}::text, '') = c.event`, New: `true`},
+		test{shards, "TestConformance/plain table/a settle after TRUNCATE spares the new rows"},
+	},
+	{
+		"a shard settle that cascades through a foreign key",
+		overlay.Change{File: shards + "/sql/settle_sent.sql", Old: `AND NOT {{template "isReferenced" .}}`},
+		test{shards, "TestPublishedRowsAreDeletedOrMarked/foreign key with cascade"},
+	},
+	{
+		"a shard that forgets a published row that is locked",
+		overlay.Change{File: shards + "/settle_sent.go", Old: `setRecorded(remaining, false)`},
+		test{shards, "TestLockedRowIsPublishedOnceAndDeletedLater"},
+	},
+	{
+		"a shard claim that passes a FAILED event",
+		overlay.Change{File: shards + "/blocked.go", Old: ` || claim.state.HasHalted`},
+		test{shards, "TestConformance/plain table/a FAILED event halts its key until a replay"},
+	},
+	{
+		"a shard retry that passes a queued event",
+		overlay.Change{File: shards + "/sql/claim_retries.sql", Old: `(SELECT number FROM queued)`, New: `(SELECT last FROM s)`},
+		test{shards, "TestLockedBlockedRowKeepsItsPlace"},
+	},
+	{
+		"a shard that fails an event that never crashed alone",
+		overlay.Change{File: shards + "/poison.go", Old: `crashes.isolatedRow != claim.isolatedRow() || `},
+		test{shards, "TestEventFailsOnlyAfterACrashOfItsOwn"},
+	},
+	{
+		"a shard that counts a database outage as a crash",
+		overlay.Change{File: shards + "/sql/crashes_read.sql", Old: `BETWEEN @first_session`, New: `BETWEEN @this_session`},
+		test{shards, "TestLostSessionsAndCleanStopsAreNotCrashes"},
+	},
+	{
+		"a shard worker that settles refused events as sent",
+		overlay.Change{File: pipeline + "/shard_worker.go", Old: `o.Kind != event.Published`, New: `o.Kind == event.Unknown`},
+		test{pipeline, "TestShardWorkerSettlesAnUnpublishedEventSeparately"},
+	},
+}
