@@ -16,7 +16,7 @@ var rewrite = flag.Bool("rewrite", false, "write the tables into docs/guides/tab
 
 // tableNames are the names used in the docs, by preset.
 var tableNames = map[string]string{
-	"Relayfleet": "outbox", "Lab": "outbox_lab", "StatusCodes": "notification_outbox", "Token": "delivery_outbox", "Debezium": "outboxevent",
+	"Queue": "outbox", "Relayfleet": "outbox", "Lab": "outbox_lab", "StatusCodes": "notification_outbox", "Token": "delivery_outbox", "Debezium": "outboxevent",
 }
 
 func TestDocsShowCurrentDDL(t *testing.T) {

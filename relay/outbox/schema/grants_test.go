@@ -39,7 +39,7 @@ func TestEachMissingGrantIsReported(t *testing.T) {
 		t.Run(preset, func(t *testing.T) {
 			d := database.NewEmpty(t, outbox.Table{Schema: "public", Name: "outbox"})
 			mapping, _ := settings.LookupPreset(preset)
-			use := schema.Use{Retention: &sqlstore.Retention{Window: time.Hour}}
+			use := schema.Use{Order: sqlstore.Order{ByKey: mapping.ByShard()}, Retention: &sqlstore.Retention{Window: time.Hour}}
 			printed, err := schema.Print(preset, d.Table, d.Role, use)
 			require.NoError(t, err)
 			database.Exec(t, d.Owner, printed)
@@ -73,6 +73,8 @@ func requireMissingGrant(t *testing.T, m outbox.Mapping, grant string, report sc
 	switch {
 	case strings.HasSuffix(grant, "relayfleet_replay"):
 		require.Equal(t, schema.AuditTableMissing, found.Code, grant)
+	case strings.HasSuffix(grant, "_seq"):
+		require.Equal(t, schema.SequenceUnverified, found.Code, grant)
 	case strings.HasPrefix(grant, "DELETE"):
 		require.Equal(t, schema.DeleteDenied, found.Code, grant)
 	default:
