@@ -16,12 +16,12 @@ o.{{.FailedAt}} IS NOT NULL AND o.{{.SentAt}} IS NULL
 {{if .Republish}}o.{{.SentAt}} IS NOT NULL{{else}}{{template "isFailed" .}}{{end}}
 {{- end}}
 
--- The due rows of shard s.shard. With a range instead of =, only the intended index has the right order.
+-- The due rows of shard s.shard. With ANY instead of =, only the intended index has the right order.
+-- With a row comparison, PostgreSQL 15 would read on to the end of the shard.
 {{define "fromDueRows" -}}
 FROM {{.Table}} AS o
         WHERE {{template "isDelayed" .}}
-          AND {{.Shard}} >= s.shard
-          AND ({{.Shard}}, o.{{.NextAttemptAt}}) <= (s.shard, statement_timestamp())
+          AND {{.Shard}} = ANY (ARRAY[s.shard]) AND o.{{.NextAttemptAt}} <= statement_timestamp()
         ORDER BY {{.Shard}}, o.{{.NextAttemptAt}}
 {{- end}}
 

@@ -99,8 +99,7 @@ WITH s AS MATERIALIZED (
         SELECT COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) >= s.shard
-          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at") <= (s.shard, statement_timestamp())
+          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY[s.shard]) AND o."next_attempt_at" <= statement_timestamp()
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at"
         LIMIT @limit::int8) AS d
 ), queued AS MATERIALIZED (
@@ -140,9 +139,10 @@ CROSS JOIN LATERAL (
 WHERE e.follows AND e.number < k.below;
 
 -- Runs after each claim, so that it sees every change that the claim saw: whether any row can block others, the position
--- of the sequence, and which of the known long transactions are still open.
+-- of the sequence, and which of the known long transactions are still open. An idle relay writes nothing, so only
+-- read_only shows it a switchover.
 /* relayfleet:claim_state */
-SELECT statement_timestamp() AS now,
+SELECT statement_timestamp() AS now, current_setting('transaction_read_only')::bool AS read_only,
        EXISTS (SELECT FROM ONLY "public"."outbox" AS o WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL) AS has_delayed,
        EXISTS (SELECT FROM ONLY "public"."outbox" AS o WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL) AS has_halted,
        (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s) AS sequence_position,
@@ -285,8 +285,7 @@ WITH due AS MATERIALIZED (
         SELECT o."id" AS id, NULL::text AS partition, COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, o."id" AS number
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) >= s.shard
-          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at") <= (s.shard, statement_timestamp())
+          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY[s.shard]) AND o."next_attempt_at" <= statement_timestamp()
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at"
         LIMIT @limit::int8 FOR NO KEY UPDATE SKIP LOCKED) AS d
 ), heads AS MATERIALIZED (
@@ -353,8 +352,7 @@ CROSS JOIN LATERAL (
         SELECT
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) >= s.shard
-          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at") <= (s.shard, statement_timestamp())
+          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY[s.shard]) AND o."next_attempt_at" <= statement_timestamp()
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at" LIMIT 1
 ) AS d;
 
@@ -406,8 +404,7 @@ WITH heads AS MATERIALIZED (
         SELECT o."next_attempt_at" AS since
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) >= s.shard
-          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at") <= (s.shard, statement_timestamp())
+          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY[s.shard]) AND o."next_attempt_at" <= statement_timestamp()
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at" LIMIT 10000) AS d
     LIMIT 10000
 ), delayed AS MATERIALIZED (
