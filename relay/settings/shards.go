@@ -22,15 +22,18 @@ func (m TableMapping) withoutClaims() TableMapping {
 	return queue
 }
 
+const useRows = "use a preset with a status column, such as Relayfleet"
+
 // shards checks what a table without a status column excludes.
 func (p *problems) shards(s Settings, m TableMapping) {
-	const instead = "use a preset with a status column, such as Relayfleet"
 	p.check(s.Database.Pooling != PoolingTransaction, "database.pooling",
-		"Transaction cannot hold the session locks of claims by shard: connect directly or through a pooler in session mode, or "+instead)
-	p.check(!s.Priority.Enabled, "priority.enabled", "is not available with claims by shard: "+instead)
-	p.check(m.Status+m.Generation+m.ClaimToken+m.LeaseUntil == "", "mapping.columns",
-		"status, generation, claimToken and leaseUntil are not used with claims by shard: remove them, or "+instead)
-	p.check(m.Ready+m.InProgress+m.Sent+m.Failed == "", "mapping.statuses", "are not used with claims by shard: remove them")
-	p.check(len(s.Retention.Statuses) == 0, "retention.statuses", "are not used with claims by shard: remove them")
+		"Transaction cannot hold the session locks of claims by shard: connect directly or through a pooler in session mode, or "+useRows)
+	p.check(m.Status == "", "mapping.columns.status", "is not used with preset Queue: remove it, or "+useRows)
 	p.check(s.Mapping.hasRisingColumn(), "mapping.columns.sequence", "is required: claims by shard need a number that rises with every insert")
+}
+
+func (p *problems) noClaimColumns(m TableMapping) {
+	p.check(m.Generation+m.ClaimToken+m.LeaseUntil == "", "mapping.columns",
+		"generation, claimToken and leaseUntil are not used with claims by shard: remove them, or "+useRows)
+	p.check(m.Ready+m.InProgress+m.Sent+m.Failed == "", "mapping.statuses", "are not used with claims by shard: remove them")
 }

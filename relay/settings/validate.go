@@ -29,10 +29,11 @@ func (s Settings) validate() error {
 	p.kafka(s.Kafka)
 	p.transportSecurity(s)
 	table := s.withKnownPreset().TableMapping()
-	p.mapping(s.Mapping, table)
 	if s.Mapping.ByShard() {
 		p.shards(s, table)
+		table.Status = "" // A stray status must not cause an error for each claim column.
 	}
+	p.mapping(s.Mapping, table)
 	p.behaviour(s, table)
 	p.retry(s.Retry)
 	return errors.Join(p...)

@@ -11,7 +11,8 @@ func (p *problems) behaviour(s Settings, m TableMapping) {
 	oneOf(p, "ordering.mode", s.Ordering.Mode, OrderNone, OrderKey)
 	if s.Ordering.Mode == OrderKey {
 		oneOf(p, "ordering.onFailed", s.Ordering.OnFailed, Halt, Skip)
-		p.check(s.Mapping.hasRisingColumn(), "ordering.mode", "Key needs a number that rises with every insert: map mapping.columns.sequence")
+		p.check(m.ByShard() || s.Mapping.hasRisingColumn(), "ordering.mode",
+			"Key needs a number that rises with every insert: map mapping.columns.sequence")
 	} else {
 		p.check(s.Ordering.OnFailed == "", "ordering.onFailed", "is only for ordering.mode Key")
 	}
@@ -78,8 +79,13 @@ func (m TableMapping) Supports(byKey, byPriority bool, deleted []string) error {
 }
 
 func (p *problems) features(m TableMapping, byKey, byPriority bool, deleted []string) {
-	p.check(!byKey || !byPriority, "priority.enabled", "contradicts ordering.mode Key: an urgent event would overtake earlier ones of its key")
 	p.check(!byKey || m.Key != "", "ordering.mode", "Key needs a key: map mapping.columns.key")
+	if m.ByShard() {
+		p.check(!byPriority, "priority.enabled", "is not available with claims by shard: "+useRows)
+		p.check(len(deleted) == 0, "retention.statuses", "are not used with claims by shard: remove them")
+		return
+	}
+	p.check(!byKey || !byPriority, "priority.enabled", "contradicts ordering.mode Key: an urgent event would overtake earlier ones of its key")
 	p.check(!byPriority || m.Priority != "", "priority.enabled", "needs a column: map mapping.columns.priority")
 	for _, status := range []string{m.Ready, m.InProgress, m.Failed} {
 		p.check(status == "" || !slices.Contains(deleted, status), "retention.statuses", "rows with status %q are not done and must not be deleted", status)

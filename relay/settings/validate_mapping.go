@@ -42,7 +42,9 @@ func (m TableMapping) Validate() error {
 }
 
 func (p *problems) tableMapping(m TableMapping) {
-	if !m.ByShard() {
+	if m.ByShard() {
+		p.noClaimColumns(m)
+	} else {
 		p.claimColumns(m)
 	}
 	p.fieldRules("mapping.columns", m.columns(Columns{}), "a column that relays write cannot have a second role")
