@@ -3,7 +3,9 @@ package relay
 import (
 	"context"
 	"sync"
+	"time"
 
+	"github.com/relayfleet/relayfleet/relay/observe"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
@@ -49,6 +51,7 @@ func (r *Relay) keepShards(ctx context.Context) (free func()) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var keeping sync.WaitGroup
 	if store, ok := r.store.(*shards.Store); ok {
+		keeping.Go(func() { r.countShards(ctx, store) })
 		keeping.Go(func() {
 			store.Run(ctx, func(task string, err error) { r.observe(pipeline.TaskFailed{Task: task, Err: err}) })
 		})
@@ -56,5 +59,15 @@ func (r *Relay) keepShards(ctx context.Context) (free func()) {
 	return func() {
 		cancel()
 		keeping.Wait()
+	}
+}
+
+func (r *Relay) countShards(ctx context.Context, store *shards.Store) {
+	for ctx.Err() == nil {
+		r.observe(observe.ShardsCounted{Owned: len(store.Owned())})
+		select {
+		case <-time.After(time.Second):
+		case <-ctx.Done():
+		}
 	}
 }

@@ -26,7 +26,7 @@ type Metrics struct {
 	stalled                                     prometheus.Counter
 	unpublished, recorded, refused              *prometheus.CounterVec
 	claim, send, settle                         prometheus.Histogram
-	events, bytes                               prometheus.Gauge
+	events, bytes, shards                       prometheus.Gauge
 	table                                       tableGauges
 	findings                                    *prometheus.GaugeVec
 	breakers                                    map[pipeline.Dependency]*breakerMetrics
@@ -70,6 +70,8 @@ func NewMetrics() *Metrics {
 
 	m.events = m.gauge("events_in_flight", "Events that are claimed and not yet settled by this relay.")
 	m.bytes = m.gauge("payload_bytes_in_flight", "Payload bytes that this relay holds.")
+	m.shards = m.gauge("owned_shards", "Shards that this relay owns; NaN with claims in rows.")
+	m.shards.Set(math.NaN())
 	m.table = m.tableGauges()
 	m.findings = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: metricsPrefix + "table_findings", Help: "1 if the latest schema check has this finding; see docs/guides/tables.md.",
@@ -89,7 +91,7 @@ func (m *Metrics) tableGauges() tableGauges {
 		oldestEligible: m.gauge("table_oldest_eligible_age_seconds", "Age, since it was due, of the oldest row that could be claimed; 0 when there is none."),
 		oldestUnsent:   m.gauge("table_oldest_unsent_age_seconds", "Age, since its insert, of the oldest row that is neither SENT nor FAILED; 0 when there is none."),
 		eligible:       m.gauge("table_eligible_rows", "Rows that could be claimed; counting stops at a cap."),
-		claimed:        m.gauge("table_claimed_rows", "Rows under a claim of any relay; counting stops at a cap."),
+		claimed:        m.gauge("table_claimed_rows", "Rows under a claim of any relay; counting stops at a cap. 0 with claims by shard."),
 		expired:        m.gauge("table_expired_leases", "Rows with an expired lease that are not yet reclaimed; counting stops at a cap."),
 		failed:         m.gauge("table_failed_rows", "Rows that are FAILED; counting stops at a cap."),
 	}
@@ -135,6 +137,8 @@ func (m *Metrics) Observe(notice any) {
 		m.purged.Add(float64(n.Rows))
 	case SchemaChecked:
 		m.onSchemaChecked(n.Findings)
+	case ShardsCounted:
+		m.shards.Set(float64(n.Owned))
 	case ProcessStalled:
 		m.stalled.Add(n.Duration.Seconds())
 	}

@@ -89,6 +89,8 @@ func TestMetricsCountNotices(t *testing.T) {
 	observe(pipeline.InFlightChanged{Events: 5, Bytes: 600})
 	observe(pipeline.Purged{Rows: 7})
 	observe(pipeline.WokenUp{})
+	require.Contains(t, served(m), "relayfleet_owned_shards NaN")
+	observe(ShardsCounted{Owned: 11})
 	observe(ProcessStalled{Duration: 1500 * time.Millisecond})
 	require.Contains(t, served(m), `relayfleet_table_findings{code="OldSnapshot"} NaN`)
 	observe(SchemaChecked{Findings: warnings(schema.OldSnapshot)})
@@ -101,7 +103,7 @@ func TestMetricsCountNotices(t *testing.T) {
 		`relayfleet_refused_records_total{kind="stale"} 1`, `relayfleet_refused_records_total{kind="overtaken"} 1`,
 		`relayfleet_unrecorded_events_total 4`, `relayfleet_abandoned_events_total 1`, `relayfleet_reclaimed_events_total 2`,
 		`relayfleet_suspected_batches_total 1`, `relayfleet_purged_rows_total 7`, `relayfleet_empty_claims_total 1`, `relayfleet_hinted_waits_total 1`,
-		`relayfleet_standstill_seconds_total 1.5`,
+		`relayfleet_standstill_seconds_total 1.5`, `relayfleet_owned_shards 11`,
 		`relayfleet_claim_seconds_count 1`, `relayfleet_send_seconds_sum 1`, `relayfleet_settle_seconds_count 1`,
 		`relayfleet_events_in_flight 5`, `relayfleet_payload_bytes_in_flight 600`,
 		`relayfleet_table_oldest_eligible_age_seconds 8`, `relayfleet_table_oldest_unsent_age_seconds 80`,

@@ -15,6 +15,8 @@ type (
 	PartitionsChanged struct{ Count, Previous int }
 	// ListenerChanged reports that LISTEN has started to work, or has failed with Err.
 	ListenerChanged struct{ Err error }
+	// ShardsCounted carries the number of shards that the relay owns.
+	ShardsCounted struct{ Owned int }
 	// ProcessStalled carries the longest stall of the last second, normally close to 0.
 	ProcessStalled struct{ Duration time.Duration }
 )
