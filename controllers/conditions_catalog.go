@@ -138,7 +138,7 @@ var conditionCatalog = []conditionInfo{
 			{"DatabaseUnreachable", "False", "Relays cannot connect.", "Check that the database runs, then the host, port and network policies."},
 			{"DatabaseMissing", "False", "The server has no database of that name.", "Create it, or correct the URI."},
 			{"DatabaseReadOnly", "False", "The server is a standby or is set read-only.", "Point the URI to the primary. After a failover, relays recover once the host name resolves to it."},
-			{"PoolingMismatch", "False", "The connection uses a pooler in transaction mode.", "Set `database.pooling: Transaction`, or bypass the pooler."},
+			{"PoolingMismatch", "False", "The connection uses a pooler in transaction mode.", "Bypass it or use session mode. Claims in rows also work with `database.pooling: Transaction`."},
 			{"DatabaseFailed", "False", "The database refuses statements.", "Check the logs of relays and database for exhausted connections, a full disk or recovery."},
 			unknownProblem,
 		},
@@ -286,8 +286,9 @@ var conditionCatalog = []conditionInfo{
 			{"MinReplicas", "True", "Fewer relays would be enough.", "Optionally lower `scaling.minReplicas`."},
 			{"MaxReplicas", "True", "More relays would help.", "Raise `scaling.maxReplicas` if the backlog is too old."},
 			{"TableOwner", "True", "Another fleet owns the table, so only a standby relay runs.", "See [TableOwned](#tableowned)."},
-			{"KeyParallelism", "True", "The backlog has few keys, and one relay at a time works on each.", "Spread the load over more keys, or make relays faster."},
+			{"KeyParallelism", "True", "The backlog has few keys or shards, and one relay at a time works on each.", "Spread the load over more keys, or make relays faster."},
 			{"MaxDatabaseConnections", "True", "More relays would exceed `scaling.maxDatabaseConnections`.", "Raise it if the database has spare connections."},
+			{"Shards", "True", "With claims by shard, at most 32 relays run, even if `minReplicas` or `replicas` is higher.", "Ask for 32 or fewer. For more throughput, use several tables."},
 			{"OperatorLimit", "True", "The recommended or requested size exceeds the operator's limit.", "Raise `--max-replicas`."},
 		},
 	},
@@ -297,7 +298,7 @@ var conditionCatalog = []conditionInfo{
 			"claim, two sends (a batch may wait for another), two settles, the longest recent process stall, and a margin of a fifth of the " +
 			"lease (1 to 5 s). The recommendation rises at once and falls 5 to 10 minutes after the last slow minute. It does not count on " +
 			"lease renewal, which needs a responsive database. A longer lease delays the rows of a crashed relay: see " +
-			"`status.lease.recoverySeconds`.",
+			"`status.lease.recoverySeconds`. With claims by shard, it delays only those of a frozen or disconnected relay.",
 		reasons: []reasonInfo{
 			{"LeaseLongEnough", "True", "The lease covers the measured times.", "Optionally lower it to `status.lease.shortestSafeSeconds` for faster recovery."},
 			{
@@ -310,7 +311,7 @@ var conditionCatalog = []conditionInfo{
 		},
 	},
 	{
-		name: v1alpha1.ConditionKeyOrderKept, healthy: "True", events: true, present: "with `ordering.mode: Key`",
+		name: v1alpha1.ConditionKeyOrderKept, healthy: "True", events: true, present: "with `ordering.mode: Key`, the default with claims by shard",
 		summary: "Whether consumers can rely on the order of each key's events.",
 		reasons: []reasonInfo{
 			{"PartitionsUnchanged", "True", "The topic has gained no partition in the last hour.", ""},

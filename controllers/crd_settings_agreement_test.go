@@ -49,11 +49,14 @@ func requireAgreement(t *testing.T, draw func(*rapid.T, map[string]any)) {
 			require.NoError(rt, err)
 			var relay v1alpha1.OutboxRelay
 			require.NoError(rt, yaml.UnmarshalStrict(data, &relay))
-			_, unreadable := resources.RenderSettings(&relay)
+			rendered, unreadable := resources.RenderSettings(&relay)
 			err = admin.Create(t.Context(), written, client.DryRunAll, client.FieldValidation(metav1.FieldValidationStrict))
 			require.Equal(rt, unreadable == nil, err == nil, "admission: %v\nrelay: %v\n%s", err, unreadable, data)
 			if err == nil {
 				accepted++
+				read := must(settings.Parse(rendered.Content))
+				require.Equal(rt, read.TableMapping().ByShard(), relay.Spec.ByShard(), "%s", data)
+				require.EqualValues(rt, read.Ordering.Mode, relay.Spec.EffectiveOrderingMode(), "%s", data)
 			} else {
 				refused++
 			}

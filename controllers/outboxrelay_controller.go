@@ -21,6 +21,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 	"github.com/relayfleet/relayfleet/controllers/upgrades"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // These are the operator's permissions in the namespaces that it serves; none covers Secrets. Those for its own
@@ -176,6 +177,9 @@ func (s *relayScope) result() (reconcile.Result, error) {
 // loadState reads the Deployment, and restores the state after a restart.
 func (r *OutboxRelayReconciler) loadState(ctx context.Context, s *relayScope) error {
 	s.policy = r.limits.cap(policyOf(s.relay.Spec.Scaling, r.poller.MaxSampleAge()))
+	if s.relay.Spec.ByShard() {
+		s.policy = s.policy.WithShards(settings.Shards)
+	}
 	var deployment appsv1.Deployment
 	err := r.client.Get(ctx, types.NamespacedName{Namespace: s.relay.Namespace, Name: resources.Name(s.relay)}, &deployment)
 	switch {

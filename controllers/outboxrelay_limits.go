@@ -70,11 +70,7 @@ func (l Limits) apply(d scaling.Decision, wanted v1alpha1.EffectiveScaling) scal
 	if l.Replicas == 0 || d.Desired < l.Replicas {
 		return d
 	}
-	d.Recommended = max(d.Recommended, d.Desired)
-	if wanted.Mode == v1alpha1.ScalingAuto {
-		d.Recommended = max(d.Recommended, wanted.MinReplicas)
-	}
-	d.Desired = l.Replicas
+	d.Desired, d.Recommended = l.Replicas, unlimitedSize(d, wanted)
 	// An equally low maxReplicas is reported as the user's limit.
 	if d.Recommended > l.Replicas && (wanted.Mode == v1alpha1.ScalingManual || wanted.MaxReplicas > l.Replicas) {
 		if d.LimitedBy == "" {
@@ -83,4 +79,25 @@ func (l Limits) apply(d scaling.Decision, wanted v1alpha1.EffectiveScaling) scal
 		d.LimitedBy = scaling.LimitOperator
 	}
 	return d
+}
+
+// limitToShards also overrides mode Manual and minReplicas: a relay without a shard only uses up connections.
+func limitToShards(d scaling.Decision, wanted v1alpha1.EffectiveScaling, shards int32) scaling.Decision {
+	if shards == 0 || d.Desired < shards {
+		return d
+	}
+	d.Desired, d.Recommended = shards, unlimitedSize(d, wanted)
+	if d.Recommended > shards {
+		d.LimitedBy = scaling.LimitShards
+		d.Message += fmt.Sprintf("; the table has %d shards, so more relays would be idle", shards)
+	}
+	return d
+}
+
+// unlimitedSize is the largest size that the load or the user asks for.
+func unlimitedSize(d scaling.Decision, wanted v1alpha1.EffectiveScaling) int32 {
+	if wanted.Mode == v1alpha1.ScalingAuto {
+		return max(d.Recommended, d.Desired, wanted.MinReplicas)
+	}
+	return max(d.Recommended, d.Desired)
 }

@@ -45,7 +45,8 @@ func (r *OutboxRelayReconciler) decideSize(_ context.Context, s *relayScope) err
 	case spec.Scaling.Effective().Mode == v1alpha1.ScalingManual:
 		s.decision = scaling.DecideManual(state.desired, spec.Replicas, s.decision)
 	}
-	s.decision = s.limitByOwnership(r.limits.apply(s.decision, s.relay.Spec.Scaling.Effective()))
+	wanted := s.relay.Spec.Scaling.Effective()
+	s.decision = s.limitByOwnership(limitToShards(r.limits.apply(s.decision, wanted), wanted, s.policy.Shards))
 	if isFirst := state.desired == 0 && s.relay.Status.Scaling == nil; !isFirst && state.desired != s.decision.Desired {
 		state.history = state.history.Scaled(s.now, sample, s.decision)
 		change := v1alpha1.ScaleChange{Time: statusTime(s.now), From: state.desired, To: s.decision.Desired, Reason: string(s.decision.Reason)}
@@ -86,6 +87,9 @@ func sampleOf(s *relayScope) scaling.Sample {
 		PublishedPerMinute: &rates.Published,
 		ActiveKeys:         b.ActiveKeys,
 		Blocked:            b.HeldBack,
+	}
+	if s.relay.Spec.ByShard() { // Blocked rows have a count of their own, so they hide no eligible ones.
+		sample.Backlog.Capped = b.Cap > 0 && b.Eligible >= b.Cap
 	}
 	if keys := b.ActiveKeys; keys != nil && *keys > maxKeys {
 		sample.Backlog.ActiveKeys = nil

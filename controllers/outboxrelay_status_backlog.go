@@ -116,6 +116,9 @@ func (s *relayScope) setBacklog(status *v1alpha1.OutboxRelayStatus) {
 		TableBytes:               b.TableBytes,
 		SampledAt:                new(statusTime(sample.At)),
 	}
+	if s.relay.Spec.ByShard() { // The table shows no claims, so a zero would be wrong.
+		status.Backlog.InFlight, status.Backlog.ExpiredLeases, status.Backlog.ReclaimedPerMinute = nil, nil, nil
+	}
 	if b.Cap > 0 {
 		status.Backlog.CountLimit = new(b.Cap)
 	}

@@ -39,7 +39,7 @@ func (s *relayScope) setTopic(status *v1alpha1.OutboxRelayStatus) {
 // setKeyOrderKept says when the numbers that order events do not rise, or keys may have
 // moved to other partitions.
 func (s *relayScope) setKeyOrderKept(status *v1alpha1.OutboxRelayStatus) {
-	if s.relay.Spec.Ordering.Mode != v1alpha1.OrderingKey {
+	if s.relay.Spec.EffectiveOrderingMode() != v1alpha1.OrderingKey {
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionKeyOrderKept)
 		return
 	}
@@ -70,7 +70,7 @@ func (s *relayScope) setKeyOrderKept(status *v1alpha1.OutboxRelayStatus) {
 	}
 }
 
-// isAboutSequence reports whether the details name the column that orders the events of a key.
+// isAboutSequence reports whether the details name the column that orders the events of a key or shard.
 func isAboutSequence(spec *v1alpha1.OutboxRelaySpec, details []string) bool {
-	return spec.Ordering.Mode == v1alpha1.OrderingKey && slices.Equal(details, []string{"sequence"})
+	return (spec.ByShard() || spec.Ordering.Mode == v1alpha1.OrderingKey) && slices.Equal(details, []string{"sequence"})
 }

@@ -26,11 +26,20 @@ var parameterRemedies = map[string]string{
 	"password":    "move it to postgresql://user:password@host",
 }
 
+// sessionRemedy replaces the advice to set pooling Transaction, which admission refuses with claims by shard.
+const sessionRemedy = "claims by shard need a session: connect directly or through a pooler in session mode, or use a preset with a status column"
+
+func parameterRemedy(spec *v1alpha1.OutboxRelaySpec, name string) string {
+	if name == "pgbouncer" && spec.ByShard() {
+		return "remove it; " + sessionRemedy
+	}
+	return cmp.Or(parameterRemedies[name], "correct or remove it")
+}
+
 func databaseCredentialsInvalid(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	for _, detail := range details {
 		if name, ok := strings.CutPrefix(detail, detailParameterPrefix); ok {
-			return "parameter " + name + " of the URI in " + uriSource(spec) + " cannot be used: " +
-				cmp.Or(parameterRemedies[name], "correct or remove it")
+			return "parameter " + name + " of the URI in " + uriSource(spec) + " cannot be used: " + parameterRemedy(spec, name)
 		}
 	}
 	if spec.Database.Host == "" {
@@ -78,6 +87,9 @@ var databaseRemedies = map[report.Code]remedy{
 	}},
 	report.DatabaseFailed: {"DatabaseFailed", outage, fixedMessage("the database refuses statements: see the logs of the relays and of the database")},
 	report.PoolingMismatch: {"PoolingMismatch", needsUser, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+		if spec.ByShard() {
+			return uriSource(spec) + " points to a pooler in transaction mode, but " + sessionRemedy
+		}
 		return "the connection uses a pooler in transaction mode: set spec.database.pooling to Transaction, or bypass the pooler in " + uriSource(spec)
 	}},
 }

@@ -69,6 +69,9 @@ var schemaRemedies = map[report.Code]remedy{
 		return "table " + tableName(spec) + " lacks columns" + columnList(details) + ": add them"
 	}},
 	report.ColumnsMistyped: {"ColumnsMistyped", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+		if isAboutSequence(spec, details) && spec.EffectiveOrderingMode() == v1alpha1.OrderingNone {
+			return "claims by shard need a NOT NULL integer in table " + tableName(spec) + " that rises: relayfleet schema check says what to change"
+		}
 		if isAboutSequence(spec, details) {
 			return "ordering by key needs a NOT NULL integer in table " + tableName(spec) +
 				" that one rising sequence fills, with CACHE 1 and NO CYCLE: relayfleet schema check says what to change"

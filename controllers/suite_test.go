@@ -202,7 +202,7 @@ func resourceList(memory string) corev1.ResourceList {
 	return corev1.ResourceList{corev1.ResourceMemory: resource.MustParse(memory)}
 }
 
-func must(data []byte, err error) []byte {
+func must[T any](data T, err error) T {
 	if err != nil {
 		panic(err)
 	}

@@ -34,6 +34,21 @@ func (s *OutboxRelaySpec) EffectiveLeaseDurationSeconds() int32 {
 	return orDefault(s.LeaseDurationSeconds, defaultLeaseDurationSeconds)
 }
 
+// ByShard says whether relays claim shards instead of rows: the table has no status column.
+func (s *OutboxRelaySpec) ByShard() bool {
+	return s.Mapping.Preset == PresetQueue || isUnmapped(s.Mapping.Columns.Status)
+}
+
+// EffectiveOrderingMode is Ordering.Mode, or its default.
+func (s *OutboxRelaySpec) EffectiveOrderingMode() string {
+	if s.ByShard() && !isUnmapped(s.Mapping.Columns.Key) {
+		return cmp.Or(s.Ordering.Mode, OrderingKey)
+	}
+	return cmp.Or(s.Ordering.Mode, OrderingNone)
+}
+
+func isUnmapped(column *Name) bool { return column != nil && *column == "" }
+
 // Effective returns the policy with defaults applied. The maximum is never below the
 // minimum.
 func (s Scaling) Effective() EffectiveScaling {

@@ -86,7 +86,7 @@ func keyParallelism(in input) (verdict, bool) {
 	if !limited || !in.grows() || keys > in.current {
 		return verdict{}, false
 	}
-	v := in.hold(KeyParallelism, "the size stays %d, because only one relay at a time publishes a key", in.current)
+	v := in.hold(KeyParallelism, "the size stays %d, because only one relay at a time publishes a %s", in.current, in.policy.serialUnit())
 	v.recommended = in.wanted
 	return v, true
 }

@@ -36,7 +36,7 @@ func (in input) limit(v verdict) Decision {
 	p := in.policy
 	d := Decision{Desired: v.recommended, Recommended: v.recommended, Reason: v.reason, Message: v.message}
 	if keys, limited := in.keys(); limited {
-		d.lower(max(in.current, keys), LimitKeys, "limited to the %d active keys", keys)
+		d.lower(max(in.current, keys), LimitKeys, "limited to the %d active %ss", keys, p.serialUnit())
 	}
 	d.lower(max(p.MinReplicas, p.byConnections()), LimitConnections, "limited by the maximum of %d database connections", p.MaxConnections)
 	d.lower(p.MaxReplicas, LimitMax, "limited to the maximum of %d", p.MaxReplicas)
@@ -47,10 +47,10 @@ func (in input) limit(v verdict) Decision {
 	return d
 }
 
-func (d *Decision) lower(to int32, by Limit, format string, arg int32) {
+func (d *Decision) lower(to int32, by Limit, format string, args ...any) {
 	if d.Desired > to {
 		d.Desired, d.LimitedBy = to, by
-		d.Message += "; " + fmt.Sprintf(format, arg)
+		d.Message += "; " + fmt.Sprintf(format, args...)
 	}
 }
 
@@ -58,6 +58,9 @@ func (d *Decision) lower(to int32, by Limit, format string, arg int32) {
 func (in input) keys() (int32, bool) {
 	if !in.hasLoad() || in.sample.Backlog.ActiveKeys == nil {
 		return 0, false
+	}
+	if shards := int64(in.policy.Shards); shards > 0 && *in.sample.Backlog.ActiveKeys >= shards {
+		return 0, false // More keys would not help.
 	}
 	return int32(min(max(1, *in.sample.Backlog.ActiveKeys), maxRequired)), true //nolint:gosec // Between 1 and maxRequired.
 }

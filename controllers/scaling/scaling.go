@@ -15,6 +15,8 @@ type Policy struct {
 	MinReplicas, MaxReplicas int32
 	// MaxConnections limits the fleet's database connections; 0 is unlimited. MinReplicas takes precedence.
 	MaxConnections int32
+	// Shards is the number of shards that the relays share, or 0 with claims in rows.
+	Shards int32
 	// TargetBacklogAge is the age above which the fleet is too small.
 	TargetBacklogAge time.Duration
 	// CatchUp is the target time to clear a backlog.
@@ -98,7 +100,7 @@ type Backlog struct {
 	// PublishedPerMinute is the fleet's total for the last minute.
 	PublishedPerMinute *int64
 	// ActiveKeys limits parallelism under key ordering. It is nil without ordering, or if there are more keys than a
-	// fleet can have relays.
+	// fleet can have relays. With Policy.Shards, it counts the shards that have eligible rows.
 	ActiveKeys *int64
 	// Blocked counts due rows blocked by an earlier event of their key that is FAILED or awaits a retry. Eligible
 	// excludes them.

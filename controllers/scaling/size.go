@@ -102,6 +102,7 @@ func (h History) requiredRelays(now time.Time, policy Policy, sample Sample, l l
 		surplus := max(0, l.waiting-l.recentArrivals*policy.TargetBacklogAge.Seconds()/2)
 		rate := l.recentArrivals + surplus/policy.CatchUp.Seconds()
 		relays := rate / (h.PerRelay * float64(policy.UtilizationPercent) / 100)
+		relays = max(relays, policy.forWholeShards(rate/h.PerRelay))
 		return int32(math.Ceil(min(max(1, relays), maxRequired)))
 	case policy.overTarget(seen):
 		return min(2*current, maxRequired)
