@@ -73,18 +73,12 @@ func (c *connection) settleByAddress(ctx context.Context, claim *claim, some []*
 
 func (c *connection) settleByKey(ctx context.Context, some []*row) (sent int, err error) {
 	if !c.store.config.keepsRows() {
-		if sent, err = c.removeRows(ctx, some, "settle_delete", "settle_mark"); !isDeleteRefused(err) {
+		// A trigger may forbid deletes by raising an error.
+		if sent, err = c.removeRows(ctx, some, "settle_delete", "settle_mark"); !sqlstore.IsCausedByRow(err) {
 			return sent, err
 		}
 	}
 	return c.removeRows(ctx, some, "settle_mark")
-}
-
-// isDeleteRefused: a trigger has raised an error, or a rule adds a statement, which PostgreSQL refuses after WITH.
-func isDeleteRefused(err error) bool {
-	const notSupported = "0A000"
-	server, ok := errors.AsType[*pgconn.PgError](err)
-	return ok && server.Code == notSupported || sqlstore.IsCausedByRow(err)
 }
 
 func (c *connection) removeRows(ctx context.Context, some []*row, statements ...string) (sent int, err error) {
