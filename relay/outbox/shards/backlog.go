@@ -17,7 +17,7 @@ import (
 func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
 	session := cmp.Or(s.liveSession(), &session{})
 	session.mu.Lock()
-	before, args := session.shards, pgx.NamedArgs{"unrecorded": numbersOf(session.unrecorded)}
+	before, args := session.shards, pgx.NamedArgs{"unrecorded": session.unrecordedNumbers()}
 	session.mu.Unlock()
 	var (
 		found     sample

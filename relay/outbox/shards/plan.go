@@ -22,9 +22,10 @@ type claim struct {
 	isPartial bool
 	// watched: the claim is entered in the crash table before its content is read.
 	watched bool
-	// watermark and unrecorded are copies from before the claim's snapshot.
+	// These are copies from before the claim's snapshot.
 	watermark  watermark
 	unrecorded []int64
+	numbering  int
 
 	state claimState
 	// rows and events belong together by index.
@@ -49,7 +50,7 @@ type scan struct {
 // The caller holds mu.
 func (s *session) plan(request event.ClaimRequest, previous *claim) *claim {
 	s.claimedAt = time.Now()
-	c := &claim{session: s, request: request, watermark: s.watermark, unrecorded: numbersOf(s.unrecorded)}
+	c := &claim{session: s, request: request, watermark: s.watermark, unrecorded: s.unrecordedNumbers(), numbering: s.numbering}
 	c.watermark.longWriters = maps.Clone(s.watermark.longWriters)
 	c.limit = min(request.Rows, cmp.Or(s.rowsFit, request.Rows))
 	free := s.shardsWhere(func(shard *shard) bool {

@@ -24,6 +24,8 @@ type row struct {
 	version         uint32
 	attempts, bytes int64
 	hasContent      bool
+	// numbering is that of the session when the row was claimed.
+	numbering int
 	// published: the broker has the event. recorded: the table has its outcome.
 	published, recorded bool
 }
@@ -51,7 +53,7 @@ func (c *claim) collect(result pgx.Rows, m *outbox.Mapping) error {
 			return sqlstore.ErrUnexpectedResult
 		}
 		r.key, r.eventID, r.attempts, r.bytes = content.Key(), content.EventID(), attempts.Int64, bytes.Int64
-		r.hasContent = !c.watched && r.bytes <= c.inlineBytes()
+		r.numbering, r.hasContent = c.numbering, !c.watched && r.bytes <= c.inlineBytes()
 		c.append(r, e)
 		return nil
 	})
@@ -90,14 +92,6 @@ func rowsWhere(all []row, matches func(i int) bool) (found []*row) {
 		}
 	}
 	return found
-}
-
-func numbersOf(all []row) []int64 {
-	numbers := make([]int64, len(all))
-	for i := range all {
-		numbers[i] = all[i].number
-	}
-	return numbers
 }
 
 // rowArgs are the arguments of "fromClaimedRows".

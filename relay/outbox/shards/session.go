@@ -56,6 +56,8 @@ type session struct {
 	claimedAt   time.Time
 	shards      [Count]shard
 	watermark   watermark
+	// numbering rises whenever numbers may be used again.
+	numbering int
 	// unrecorded rows are published, but could be neither deleted nor marked.
 	unrecorded []row
 	// hasDelayed is from the last claim. nextKey is where the search for unblocked keys goes on.

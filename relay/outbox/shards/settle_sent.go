@@ -123,3 +123,14 @@ func (s *session) checkUnrecorded() error {
 	return fmt.Errorf("%d published rows can be neither deleted nor marked as sent: "+
 		"end the transaction that locks them, or change the trigger, rule or row security policy that keeps them", len(s.unrecorded))
 }
+
+// unrecordedNumbers are those that claims skip. A number from before a TRUNCATE may belong to a new event.
+func (s *session) unrecordedNumbers() []int64 {
+	numbers := []int64{}
+	for i := range s.unrecorded {
+		if r := &s.unrecorded[i]; r.numbering == s.numbering {
+			numbers = append(numbers, r.number)
+		}
+	}
+	return numbers
+}

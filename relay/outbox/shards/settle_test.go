@@ -112,6 +112,20 @@ func TestLockedRowIsPublishedOnceAndDeletedLater(t *testing.T) {
 	require.Empty(t, q.Where("true"))
 }
 
+func TestNumberOfALockedRowHidesNoEventAfterATruncate(t *testing.T) {
+	q := newQueue(t)
+	r := q.relay()
+	q.Insert("a1")
+	unlock := q.Lock("a1")
+	require.Equal(t, "a1", r.Drain())
+	unlock()
+	q.Exec("TRUNCATE outbox RESTART IDENTITY")
+	q.Insert("a2 a3")
+	b, err := r.store.Claim(t.Context(), event.ClaimRequest{Rows: 10})
+	require.NoError(t, err)
+	require.Len(t, b.Events, 2)
+}
+
 func TestTooManyUnremovableRowsStopClaims(t *testing.T) {
 	q := newQueue(t)
 	r := q.relay()

@@ -67,6 +67,7 @@ func (s *shard) rewind(to int64) {
 func (s *session) forgetPositions() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.numbering++
 	s.watermark = newWatermark(s.watermark.resets + 1)
 	for i := range s.shards {
 		s.shards[i].rewind(math.MinInt64)
