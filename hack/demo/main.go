@@ -46,7 +46,7 @@ func command() *cobra.Command {
 		&cobra.Command{
 			Use: "sql STATEMENTS", Short: "Run statements in the demo's database, whose outbox is the table outbox", Args: cobra.ExactArgs(1),
 			RunE: func(c *cobra.Command, args []string) error {
-				return scenario.SQL(c.Context(), c.OutOrStdout(), args[0])
+				return scenario.SQL(c.Context(), scenario.Demo, c.OutOrStdout(), args[0])
 			},
 		},
 		&cobra.Command{
@@ -63,7 +63,7 @@ func demo(ctx context.Context, w io.Writer) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.Close(context.WithoutCancel(ctx))) }()
-	result, err := scenario.Run(ctx, s, w)
+	result, err := scenario.Run(ctx, s, scenario.Demo, w)
 	if result.ExitCode != 0 {
 		fmt.Fprintf(w, "The killed relay ended with exit code %d.\n", result.ExitCode)
 	}

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/demo/scenario"
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
 	"github.com/relayfleet/relayfleet/hack/service"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 var testStack *stack.Stack
@@ -109,8 +111,33 @@ func inode(path string) uint64 {
 	return info.Sys().(*syscall.Stat_t).Ino
 }
 
+// TestDemo runs the demo by shard and in rows at the same time, because a run mostly waits.
 func TestDemo(t *testing.T) {
-	result, err := scenario.Run(t.Context(), testStack, t.Output())
+	rows := scenario.Setup{Name: "shop-rows", Topic: "orders.rows", Preset: settings.PresetRelayfleet}
+	var runs sync.WaitGroup
+	for _, setup := range []scenario.Setup{rows, scenario.Demo} {
+		runs.Go(func() { t.Run(string(setup.Preset), func(t *testing.T) { checkDemo(t, setup) }) })
+		if testStack.Database() == nil { // Both runs use the same table of an external database.
+			runs.Wait()
+			deleteFleet(t, rows.Name)
+		}
+	}
+	runs.Wait()
+	defer deleteFleet(t, rows.Name)
+	if testStack.CanKill() && !t.Failed() {
+		checkUpgrade(t, scenario.Demo.Name, rows.Name)
+	}
+}
+
+func deleteFleet(t *testing.T, namespace string) {
+	t.Helper()
+	_, err := testStack.Kubectl.Run(t.Context(), "delete", "outboxrelay/orders", "-n", namespace, "--ignore-not-found")
+	require.NoError(t, err)
+}
+
+func checkDemo(t *testing.T, setup scenario.Setup) {
+	t.Helper()
+	result, err := scenario.Run(t.Context(), testStack, setup, t.Output())
 	require.NoError(t, err)
 	require.Zero(t, result.Verdict.Lost)
 	require.Empty(t, result.Verdict.Unexplained())
@@ -118,21 +145,24 @@ func TestDemo(t *testing.T) {
 	require.Positive(t, result.ScaledOutAfter, "the fleet has grown")
 	t.Logf("more relays were decided %s after the burst had begun, the first of them published after %s", result.DecidedAfter, result.ScaledOutAfter)
 	if testStack.Database() != nil {
-		checkManualReplay(t)
+		checkManualReplay(t, setup)
 	}
 	if testStack.CanKill() {
 		require.Equal(t, 137, result.ExitCode, "a relay was killed by the container runtime")
-		checkUpgrade(t)
 	}
 }
 
 // checkManualReplay follows the documented steps after the demo: an event fails on a header, is corrected, and is replayed with
 // `relayfleet failed replay`.
-func checkManualReplay(t *testing.T) {
+func checkManualReplay(t *testing.T, setup scenario.Setup) {
 	t.Helper()
+	isFailed, isUnpublished := "status = 'FAILED'", "status <> 'SENT'"
+	if setup.Preset == settings.PresetQueue {
+		isFailed, isUnpublished = "failed_at IS NOT NULL", "true"
+	}
 	sql := func(statement string) string {
 		var output strings.Builder
-		require.NoError(t, scenario.SQL(t.Context(), &output, statement))
+		require.NoError(t, scenario.SQL(t.Context(), setup, &output, statement))
 		return output.String()
 	}
 	awaitResult := func(what, query, answer string) {
@@ -142,12 +172,12 @@ func checkManualReplay(t *testing.T) {
 		}))
 	}
 	sql(`INSERT INTO outbox (event_id, key, headers) VALUES (gen_random_uuid(), 'order-7', '{"type": 7}')`)
-	awaitResult("the event fails", "SELECT last_error FROM outbox WHERE status = 'FAILED'", "headers has a value that is not a string")
-	require.Equal(t, "UPDATE 1\n", sql("UPDATE outbox SET headers = '{}' WHERE status = 'FAILED'"))
-	output, err := testStack.Kubectl.Run(t.Context(), "exec", "-n", "shop", "deploy/orders-relay", "--",
+	awaitResult("the event fails", "SELECT last_error FROM outbox WHERE "+isFailed, "headers has a value that is not a string")
+	require.Equal(t, "UPDATE 1\n", sql("UPDATE outbox SET headers = '{}' WHERE "+isFailed))
+	output, err := testStack.Kubectl.Run(t.Context(), "exec", "-n", setup.Name, "deploy/orders-relay", "--",
 		"/relayfleet", "failed", "replay", "--config", "/etc/relayfleet/settings/settings.yaml",
 		"--failed-before", time.Now().Format(time.RFC3339Nano), "--reason", "the header is text", "--requested-by", "the test", "--execute")
 	require.NoError(t, err)
 	require.Contains(t, output, "1 events wait for publication again")
-	awaitResult("the event is published", "SELECT count(*) FROM outbox WHERE status <> 'SENT'", "0\n")
+	awaitResult("the event is published", "SELECT count(*) FROM outbox WHERE "+isUnpublished, "0\n")
 }

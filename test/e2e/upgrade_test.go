@@ -13,7 +13,7 @@ import (
 )
 
 // checkUpgrade changes the managers' image. A new manager must become leader and upgrade the demo's relays.
-func checkUpgrade(t *testing.T) {
+func checkUpgrade(t *testing.T, namespaces ...string) {
 	t.Helper()
 	kubectl := testStack.Kubectl
 	next, err := testStack.NextVersion(t.Context())
@@ -22,16 +22,9 @@ func checkUpgrade(t *testing.T) {
 	require.NoError(t, err)
 	_, err = kubectl.Run(t.Context(), "rollout", "status", "deployment/relayfleet-manager", "-n", "relayfleet-system", "--timeout=180s")
 	require.NoError(t, err)
-	err = stack.Await(t.Context(), 2*time.Minute, "the relays are of the next version", func(ctx context.Context) (bool, string, error) {
-		images, err := kubectl.Run(ctx, "get", "pods", "-n", "shop", "-l", "app.kubernetes.io/component=relay",
-			"-o", "jsonpath={range .items[*]}{.spec.containers[0].image} {end}")
-		all := strings.Fields(images)
-		isOther := func(image string) bool { return image != next }
-		return len(all) > 0 && !slices.ContainsFunc(all, isOther), "there are " + images, err
-	})
-	require.NoError(t, err)
-	_, err = kubectl.Run(t.Context(), "wait", "--for=condition=Ready", "outboxrelay/orders", "-n", "shop", "--timeout=60s")
-	require.NoError(t, err)
+	for _, namespace := range namespaces {
+		awaitRelayImage(t, namespace, next)
+	}
 
 	leader, err := kubectl.Run(t.Context(), "get", "lease", "relayfleet-controller", "-n", "relayfleet-system", "-o", "jsonpath={.spec.holderIdentity}")
 	require.NoError(t, err)
@@ -39,4 +32,19 @@ func checkUpgrade(t *testing.T) {
 	image, err := kubectl.Run(t.Context(), "get", "pod", pod, "-n", "relayfleet-system", "-o", "jsonpath={.spec.containers[0].image}")
 	require.NoError(t, err)
 	require.Equal(t, next, image, "the leader is one of the new managers")
+}
+
+func awaitRelayImage(t *testing.T, namespace, next string) {
+	t.Helper()
+	kubectl := testStack.Kubectl
+	err := stack.Await(t.Context(), 2*time.Minute, "the relays are of the next version", func(ctx context.Context) (bool, string, error) {
+		images, err := kubectl.Run(ctx, "get", "pods", "-n", namespace, "-l", "app.kubernetes.io/component=relay",
+			"-o", "jsonpath={range .items[*]}{.spec.containers[0].image} {end}")
+		all := strings.Fields(images)
+		isOther := func(image string) bool { return image != next }
+		return len(all) > 0 && !slices.ContainsFunc(all, isOther), "there are " + images, err
+	})
+	require.NoError(t, err)
+	_, err = kubectl.Run(t.Context(), "wait", "--for=condition=Ready", "outboxrelay/orders", "-n", namespace, "--timeout=60s")
+	require.NoError(t, err)
 }

@@ -25,9 +25,9 @@ type fleetState struct {
 }
 
 // newFleet feeds the relays' logs to faults, which uses them to explain duplicates.
-func newFleet(ctx context.Context, s *stack.Stack, faults *load.Faults) (fleet, error) {
+func newFleet(ctx context.Context, s *stack.Stack, setup Setup, faults *load.Faults) (fleet, error) {
 	if s.HasCluster() {
-		return newPods(ctx, s, faults)
+		return newPods(ctx, s, setup, faults)
 	}
-	return &processes{stack: s, faults: faults}, nil
+	return &processes{stack: s, setup: setup, faults: faults}, nil
 }

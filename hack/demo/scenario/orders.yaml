@@ -3,10 +3,12 @@ apiVersion: outbox.relayfleet.io/v1alpha1
 kind: OutboxRelay
 metadata:
   name: orders
-  namespace: shop
+  namespace: ${NAMESPACE}
 spec:
   table: relayfleet_demo.outbox
-  topic: orders.events
+  topic: ${TOPIC}
+  mapping:
+    preset: ${PRESET}
   leaseDurationSeconds: 10
   batchSize: 20              # 500 when unset
   database:

@@ -18,15 +18,16 @@ var ordersYAML string
 // pods is a fleet that the operator runs and scales.
 type pods struct {
 	stack *stack.Stack
+	setup Setup
 	logs  *stack.Logs
 }
 
 // newPods first removes the fleet of an earlier run, which would publish from the new table.
-func newPods(ctx context.Context, s *stack.Stack, faults *load.Faults) (*pods, error) {
-	if _, err := s.Kubectl.Run(ctx, "delete", "outboxrelay", "orders", "-n", namespace, "--ignore-not-found"); err != nil {
+func newPods(ctx context.Context, s *stack.Stack, setup Setup, faults *load.Faults) (*pods, error) {
+	if _, err := s.Kubectl.Run(ctx, "delete", "outboxrelay", "orders", "-n", setup.Name, "--ignore-not-found"); err != nil {
 		return nil, err
 	}
-	p := &pods{stack: s}
+	p := &pods{stack: s, setup: setup}
 	err := stack.Await(ctx, time.Minute, "the relays of an earlier run end", func(ctx context.Context) (bool, string, error) {
 		names, err := p.names(ctx)
 		return len(names) == 0, fmt.Sprintf("%d are still there", len(names)), err
@@ -34,13 +35,13 @@ func newPods(ctx context.Context, s *stack.Stack, faults *load.Faults) (*pods, e
 	if err != nil {
 		return nil, err
 	}
-	p.logs = s.ReadLogs(ctx, namespace)
+	p.logs = s.ReadLogs(ctx, setup.Name)
 	faults.Listen("orders", p.logs.Of("orders"))
 	return p, nil
 }
 
 func (p *pods) start(ctx context.Context, database stack.Database) error {
-	return p.stack.Kubectl.Apply(ctx, namespaceAndSecrets(database)+"---\n"+outboxRelay(p.stack, database))
+	return p.stack.Kubectl.Apply(ctx, namespaceAndSecrets(p.setup.Name, database)+"---\n"+outboxRelay(p.stack, p.setup, database))
 }
 
 func (p *pods) state(ctx context.Context) (fleetState, error) {
@@ -54,7 +55,7 @@ func (p *pods) state(ctx context.Context) (fleetState, error) {
 			}
 		}
 	}
-	err := p.stack.Kubectl.Get(ctx, &resource, "outboxrelay", "orders", "-n", namespace)
+	err := p.stack.Kubectl.Get(ctx, &resource, "outboxrelay", "orders", "-n", p.setup.Name)
 	status := resource.Status
 	state := fleetState{ready: status.ReadyReplicas, desired: status.Scaling.DesiredReplicas, decision: status.Scaling.Reason, detail: status.Scaling.Message}
 	for _, c := range status.Conditions {
@@ -66,7 +67,7 @@ func (p *pods) state(ctx context.Context) (fleetState, error) {
 }
 
 func (p *pods) names(ctx context.Context) ([]string, error) {
-	out, err := p.stack.Kubectl.Run(ctx, "get", "pods", "-n", namespace, "-o", "jsonpath={.items[*].metadata.name}",
+	out, err := p.stack.Kubectl.Run(ctx, "get", "pods", "-n", p.setup.Name, "-o", "jsonpath={.items[*].metadata.name}",
 		"-l", "app.kubernetes.io/component=relay,app.kubernetes.io/instance=orders")
 	return strings.Fields(out), err
 }
@@ -79,7 +80,7 @@ func (p *pods) killOne(ctx context.Context) (exitCode int, err error) {
 	if len(names) == 0 {
 		return 0, errors.New("there is no relay to kill")
 	}
-	return p.stack.Kill(ctx, namespace, names[0])
+	return p.stack.Kill(ctx, p.setup.Name, names[0])
 }
 
 // close leaves the relays running, for the user to look at.
@@ -87,7 +88,7 @@ func (p *pods) close() { p.logs.Stop() }
 
 // namespaceAndSecrets are as a database operator leaves them, in a namespace
 // that admits only pods of the restricted profile.
-func namespaceAndSecrets(d stack.Database) string {
+func namespaceAndSecrets(namespace string, d stack.Database) string {
 	return fmt.Sprintf(`
 apiVersion: v1
 kind: Namespace
@@ -105,7 +106,7 @@ stringData: {ca.crt: %[3]q}
 `, namespace, d.PodURL, d.CA)
 }
 
-func outboxRelay(s *stack.Stack, d stack.Database) string {
+func outboxRelay(s *stack.Stack, setup Setup, d stack.Database) string {
 	tls := "{caFrom: {secretKeyRef: {name: orders-db-ca, key: ca.crt}}}"
 	switch {
 	case d.CA == "" && strings.Contains(d.PodURL, "sslmode=disable"):
@@ -113,5 +114,6 @@ func outboxRelay(s *stack.Stack, d stack.Database) string {
 	case d.CA == "":
 		tls = "{mode: Require}"
 	}
-	return strings.NewReplacer("${BROKERS}", strings.Join(s.PodBrokers, ", "), "${TLS}", tls).Replace(ordersYAML)
+	return strings.NewReplacer("${BROKERS}", strings.Join(s.PodBrokers, ", "), "${TLS}", tls,
+		"${NAMESPACE}", setup.Name, "${TOPIC}", setup.Topic, "${PRESET}", string(setup.Preset)).Replace(ordersYAML)
 }

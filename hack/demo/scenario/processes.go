@@ -19,6 +19,7 @@ import (
 // processes is a fleet of two relays without Kubernetes.
 type processes struct {
 	stack    *stack.Stack
+	setup    Setup
 	faults   *load.Faults
 	settings settings.Settings
 
@@ -33,8 +34,9 @@ func (p *processes) start(_ context.Context, database stack.Database) error {
 		return err
 	}
 	p.settings = settings.Settings{
-		Fleet: settings.Fleet{Namespace: namespace, Name: "orders"}, Table: settings.Table(table), Topic: topic,
+		Fleet: settings.Fleet{Namespace: p.setup.Name, Name: "orders"}, Table: settings.Table(table), Topic: p.setup.Topic,
 		BatchSize: batchSize, LeaseDurationSeconds: int(lease.Seconds()),
+		Mapping:  settings.Mapping{Preset: p.setup.Preset},
 		Database: settings.Database{URIFile: uriFile, TLS: settings.TLS{CAFile: p.stack.Database().CAFile()}},
 		Kafka:    settings.Kafka{BootstrapServers: p.stack.Admin().Addresses},
 	}

@@ -39,6 +39,7 @@ type Result struct {
 
 type runner struct {
 	stack    *stack.Stack
+	setup    Setup
 	out      io.Writer
 	faults   load.Faults
 	fleet    fleet
@@ -49,8 +50,8 @@ type runner struct {
 }
 
 // Run runs the demo and prints its progress to w. A failed verdict is an error.
-func Run(ctx context.Context, s *stack.Stack, w io.Writer) (Result, error) {
-	r := &runner{stack: s, out: w}
+func Run(ctx context.Context, s *stack.Stack, setup Setup, w io.Writer) (Result, error) {
+	r := &runner{stack: s, setup: setup, out: w}
 	defer r.close()
 	err := service.Steps{Out: w}.Do("create table and topic, start relays", 6*time.Second, func() error { return r.open(ctx) })
 	if err == nil {
@@ -60,12 +61,12 @@ func Run(ctx context.Context, s *stack.Stack, w io.Writer) (Result, error) {
 }
 
 func (r *runner) open(ctx context.Context) error {
-	relays, err := newFleet(ctx, r.stack, &r.faults)
+	relays, err := newFleet(ctx, r.stack, r.setup, &r.faults)
 	if err != nil {
 		return err
 	}
 	r.fleet = relays
-	if r.shop, err = openShop(ctx, r.stack); err != nil {
+	if r.shop, err = openShop(ctx, r.stack, r.setup); err != nil {
 		return err
 	}
 	r.live, r.producer = load.NewLive(r.shop.tables), load.NewProducer(r.shop.tables, load.Plan{Keys: 1000, RollBack: 0.05})
@@ -95,7 +96,7 @@ func (r *runner) runUnderLoad(ctx context.Context) error {
 	producing, stopProducing := context.WithCancel(ctx)
 	var observers, producers sync.WaitGroup
 	var consumerErr error
-	observers.Go(func() { consumerErr = load.NewConsumer(r.shop.tables, r.stack.Admin(), topic).Run(consuming) })
+	observers.Go(func() { consumerErr = load.NewConsumer(r.shop.tables, r.stack.Admin(), r.setup.Topic).Run(consuming) })
 	observers.Go(func() { showTable(consuming, r.out, r.shop.tables, r.fleet) })
 	producers.Go(func() { r.producer.Run(producing, perSecond) })
 
@@ -134,7 +135,7 @@ func (r *runner) burst(ctx context.Context) error {
 	return r.producer.Burst(ctx, Burst)
 }
 
-// awaitBusy lets the kill hit a relay that holds rows.
+// awaitBusy lets the kill hit a relay that is publishing.
 func (r *runner) awaitBusy(ctx context.Context) error {
 	return stack.Await(ctx, stepTimeout, "the relays begin on the burst", func(ctx context.Context) (bool, string, error) {
 		sample, err := r.live.Sample(ctx)
@@ -167,7 +168,11 @@ func (r *runner) kill(ctx context.Context) (err error) {
 		r.announce("no SIGKILL: this cluster's container runtime is out of reach")
 		return nil
 	}
-	r.announce("SIGKILL to a relay; the rows that it holds wait for its lease of %s", lease)
+	if r.shop.tables.ByShard() {
+		r.announce("SIGKILL to a relay; the database frees its shards at once, and the other relay takes them")
+	} else {
+		r.announce("SIGKILL to a relay; the rows that it holds wait for its lease of %s", lease)
+	}
 	defer r.faults.Begin("SIGKILL", "a relay")()
 	if r.result.ExitCode, err = r.fleet.killOne(ctx); err == nil && r.result.ExitCode != sigkilled {
 		return fmt.Errorf("the relay ended with exit code %d, not %d", r.result.ExitCode, sigkilled)

@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/broker/admin"
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/load"
 )
 
@@ -20,9 +21,6 @@ import (
 var slowSQL string
 
 const (
-	namespace    = "shop"
-	databaseName = "shop"
-	topic        = "orders.events"
 	// lease and batchSize are those of orders.yaml.
 	lease     = 10 * time.Second
 	batchSize = 20
@@ -38,11 +36,11 @@ type shop struct {
 }
 
 // openShop replaces the database and topic of an earlier run.
-func openShop(ctx context.Context, s *stack.Stack) (*shop, error) {
-	if err := freshTopic(ctx, s.Admin()); err != nil {
+func openShop(ctx context.Context, s *stack.Stack, setup Setup) (*shop, error) {
+	if err := freshTopic(ctx, s.Admin(), setup.Topic); err != nil {
 		return nil, err
 	}
-	database, err := s.FreshDatabase(ctx, databaseName)
+	database, err := s.FreshDatabase(ctx, setup.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -51,6 +49,9 @@ func openShop(ctx context.Context, s *stack.Stack) (*shop, error) {
 		return nil, errors.New("connect to the database: its URL cannot be used") // The cause may show the password.
 	}
 	result := &shop{database: database, pool: pool, tables: load.NewTables(pool, table)}
+	if setup.Preset == settings.PresetQueue {
+		result.tables = load.NewQueueTables(pool, table)
+	}
 	if err := result.createTables(ctx); err != nil {
 		pool.Close()
 		return nil, fmt.Errorf("begin with empty tables: %w", err)
@@ -69,7 +70,7 @@ func (s *shop) createTables(ctx context.Context) error {
 	return err
 }
 
-func freshTopic(ctx context.Context, cluster admin.Cluster) error {
+func freshTopic(ctx context.Context, cluster admin.Cluster, topic string) error {
 	if err := cluster.DeleteTopic(ctx, topic); err != nil && !errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
 		return err
 	}

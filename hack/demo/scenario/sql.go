@@ -9,9 +9,9 @@ import (
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
 )
 
-// SQL runs statements in the demo's database and schema, and prints one line per row.
-func SQL(ctx context.Context, w io.Writer, statements string) error {
-	conn, err := stack.Connect(ctx, databaseName)
+// SQL runs statements in a run's database and schema, and prints one line per row.
+func SQL(ctx context.Context, setup Setup, w io.Writer, statements string) error {
+	conn, err := stack.Connect(ctx, setup.Name)
 	if err != nil {
 		return err
 	}

@@ -32,6 +32,8 @@ func (s *Stack) FreshDatabase(ctx context.Context, database string) (Database, e
 	if s.database == nil {
 		return Database{URL: s.external, PodURL: s.external}, nil
 	}
+	s.creating.Lock()
+	defer s.creating.Unlock()
 	if err := s.database.DropDatabase(ctx, database); err != nil {
 		return Database{}, err
 	}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"sync"
 
 	"golang.org/x/sync/errgroup"
 
@@ -35,6 +36,8 @@ type Stack struct {
 	// external is the database of an existing cluster.
 	external string
 	steps    service.Steps
+	// creating guards the passwords of the database, which FreshDatabase adds to.
+	creating sync.Mutex
 }
 
 // Up starts the stack or reuses a running one. Several goroutines write progress to w.
