@@ -50,6 +50,20 @@ func Read(root string) ([]Page, error) {
 	return pages, err
 }
 
+// NamedBlocks returns the blocks of all pages that tests read, by name.
+func NamedBlocks(root string) (map[string]Block, error) {
+	pages, err := Read(root)
+	blocks := map[string]Block{}
+	for _, page := range pages {
+		for _, block := range page.Blocks {
+			if name, ok := block.Name(); ok {
+				blocks[name] = block
+			}
+		}
+	}
+	return blocks, err
+}
+
 var fencedBlock = regexp.MustCompile("(?m)(?:^ *<!-- (.*) -->\n)?^( *)```(.*)\n((?s:.*?))^ *```$")
 
 func parse(file, text string) Page {

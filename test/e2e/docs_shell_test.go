@@ -26,6 +26,8 @@ type docsShell struct {
 	blocks map[string]docs.Block
 	// replacements are pairs of a name or placeholder in the docs and its value in the test.
 	replacements []string
+	// inRows: the table has preset Relayfleet instead of the quickstart's Queue.
+	inRows bool
 }
 
 func newDocsShell(t *testing.T) *docsShell {
@@ -33,19 +35,12 @@ func newDocsShell(t *testing.T) *docsShell {
 	if _, err := exec.LookPath("psql"); err != nil || testStack.Broker() == nil {
 		t.Fatal("needs psql (Debian: postgresql-client), Java, and a cluster that the tests have started")
 	}
-	s := &docsShell{t: t, dir: filepath.Join(t.TempDir(), "relayfleet"), blocks: map[string]docs.Block{}}
+	blocks, err := docs.NamedBlocks("../..")
+	require.NoError(t, err)
+	s := &docsShell{t: t, dir: filepath.Join(t.TempDir(), "relayfleet"), blocks: blocks}
 	require.NoError(t, os.CopyFS(filepath.Join(s.dir, "config"), os.DirFS("../../config")))
 	path := []string{filepath.Dir(testStack.Binary), filepath.Dir(testStack.Kubectl.Program), os.Getenv("PATH")}
 	s.env = append(testStack.Kubectl.Environ(), "PATH="+strings.Join(path, ":"))
-	pages, err := docs.Read("../..")
-	require.NoError(t, err)
-	for _, page := range pages {
-		for _, block := range page.Blocks {
-			if name, ok := block.Name(); ok {
-				s.blocks[name] = block
-			}
-		}
-	}
 	return s
 }
 
@@ -108,10 +103,16 @@ func (s *docsShell) sql(statements string) string {
 }
 
 // awaitStatuses waits until the table's distinct statuses are these, in alphabetical order.
+// In a Queue table, a number that was drawn and has no row counts as SENT.
 func (s *docsShell) awaitStatuses(want string) {
 	s.t.Helper()
+	from := `(SELECT CASE WHEN o.id IS NULL THEN 'SENT' WHEN failed_at IS NULL THEN 'READY' ELSE 'FAILED' END AS status
+		FROM outbox AS o FULL JOIN generate_series(1, pg_sequence_last_value('outbox_id_seq')) AS n ON n = o.id) AS statuses`
+	if s.inRows {
+		from = "outbox"
+	}
 	require.NoError(s.t, stack.Await(s.t.Context(), 3*time.Minute, "statuses "+want, func(context.Context) (bool, string, error) {
-		got := s.sql("SELECT string_agg(DISTINCT status, ' ' ORDER BY status) FROM outbox")
+		got := s.sql("SELECT string_agg(DISTINCT status, ' ' ORDER BY status) FROM " + from)
 		return got == want, got, nil
 	}))
 }

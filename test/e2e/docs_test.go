@@ -29,6 +29,21 @@ func TestDocs(t *testing.T) {
 	s.checkFailedEventExercise()
 	s.checkReplay()
 	s.run("remove/fleets")
+}
+
+// TestDocsInRows repeats what differs with preset Relayfleet, and follows the migrations to claims in rows.
+func TestDocsInRows(t *testing.T) {
+	s := newDocsShell(t)
+	s.inRows = true
+	s.replace("Queue", "Relayfleet", "failed_at IS NOT NULL", "status = 'FAILED'")
+	s.prepareQuickstart("inrows")
+	s.finishQuickstart()
+	require.Regexp(t, `^SENT\|\d`, s.sql("SELECT status, sent_at FROM outbox"))
+	s.run("security/grants-rows", "tables/print", "tables/check", "tables/check-in-pod", "tables/autovacuum", "tables/notify")
+	s.checkManifests()
+	s.checkFailedEventExercise()
+	s.checkReplay()
+	s.run("remove/fleets")
 	s.checkMigrationFromPoller()
 	s.checkMigrationFromDebezium()
 }
@@ -56,7 +71,7 @@ func (s *docsShell) prepareQuickstart(name string) {
 func (s *docsShell) finishQuickstart() {
 	s.run("quickstart/fleet", "quickstart/insert")
 	s.awaitStatuses("SENT")
-	require.Regexp(s.t, `^SENT\|\d`, s.run("quickstart/status"))
+	require.Equal(s.t, "0", s.run("quickstart/status"))
 }
 
 // checkManifests uses a dry run, because these manifests name hosted services or need other controllers.
@@ -89,8 +104,13 @@ func (s *docsShell) checkFailedEventExercise() {
 
 func (s *docsShell) checkReplay() {
 	const eventID = "00000000-0000-4000-8000-000000004711"
-	s.sql(`INSERT INTO outbox (id, event_id, key, status, failed_at, last_error) OVERRIDING SYSTEM VALUE
-		VALUES (4711, '` + eventID + `', 'order-7', 'FAILED', now() - interval '1 hour', 'larger than the limit')`)
+	s.sql("SELECT setval('outbox_id_seq', 4711)") // Ordering by key refuses a row above the sequence.
+	column, value := "next_attempt_at", "now()"
+	if s.inRows {
+		column, value = "status", "'FAILED'"
+	}
+	s.sql(`INSERT INTO outbox (id, event_id, key, ` + column + `, failed_at, last_error) OVERRIDING SYSTEM VALUE
+		VALUES (4711, '` + eventID + `', 'order-7', ` + value + `, now() - interval '1 hour', 'larger than the limit')`)
 	s.replace("2026-12-01T10:00:00Z", time.Now().UTC().Format(time.RFC3339), "EVENT_ID", eventID)
 	require.Contains(s.t, s.run("failed/list"), eventID)
 	require.Contains(s.t, s.run("failed/query"), "larger than the limit|1|")
@@ -121,8 +141,8 @@ func (s *docsShell) checkMigrationFromDebezium() {
 	const insert = `INSERT INTO outboxevent VALUES (gen_random_uuid(), 'order', '7', 'OrderPlaced', '{}')`
 	s.sql(`CREATE TABLE outboxevent (id uuid PRIMARY KEY, aggregatetype varchar(255) NOT NULL, aggregateid varchar(255) NOT NULL,
 		type varchar(255) NOT NULL, payload jsonb);` + insert)
-	settings := strings.Replace(s.code("standalone/settings"), "name: outbox", "name: outboxevent", 1)
-	s.write("relay.yaml", settings+"mapping: {preset: Debezium}\n"+s.code("ordering/spec"))
+	settings := strings.NewReplacer("name: outbox", "name: outboxevent", "Relayfleet", "Debezium").Replace(s.code("standalone/settings"))
+	s.write("relay.yaml", settings+s.code("ordering/spec"))
 	require.NotContains(s.t, s.run("migration/debezium", "tables/apply", "tables/check"), "warning Index")
 	s.sql(insert)
 	require.Equal(s.t, "SENT\nREADY", s.sql("SELECT status FROM outboxevent ORDER BY seq"))

@@ -1,0 +1,2 @@
+// Package migration follows the migration guides under load, with the pages' own code blocks.
+package migration
