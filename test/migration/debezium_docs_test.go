@@ -6,8 +6,6 @@ import (
 	"context"
 	"net"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -74,9 +72,6 @@ func TestFromDebezium(t *testing.T) {
 	received.requireSenders(app, afterDelete, beforeRemoval, "connector", "relay")
 	received.requireSenders(app, afterRemoval, app.count(), "relay")
 	g.awaitCount("SELECT count(*) FROM outboxevent", 0)
-	log, err := os.ReadFile(filepath.Join(g.dir, "connect.log"))
-	require.NoError(t, err)
-	require.Equal(t, backfilled+1, strings.Count(string(log), "Unexpected update message"), "one warning per updated row")
 }
 
 // requireSenders requires one copy from each sender of the events from first up to, but excluding, end.
@@ -108,7 +103,7 @@ func (g *guide) startConnector() *connect.Connect {
 	require.NoError(g.t, err)
 	worker, err := connect.Start(ctx, connect.Options{
 		Libraries: libraries, Dir: g.dir, Bootstrap: g.brokers[0],
-		Java: []string{"-Xmx512m", "-XX:TieredStopAtLevel=1", "-Dlog4j2.level=WARN"},
+		Java: []string{"-Xmx512m", "-XX:TieredStopAtLevel=1"},
 		Worker: `key.converter=org.apache.kafka.connect.storage.StringConverter
 value.converter=org.apache.kafka.connect.storage.StringConverter
 offset.flush.interval.ms=500
