@@ -13,7 +13,7 @@ import (
 func TestFromRowsToShards(t *testing.T) {
 	const (
 		intoRows  = `INSERT INTO outbox (event_id, key, payload) VALUES (:id, :key, '{"total": 12}')`
-		intoQueue = `INSERT INTO outbox_queue (event_id, key, payload) VALUES (:id, :key, '{"total": 12}')`
+		intoQueue = `INSERT INTO event_queue (event_id, key, payload) VALUES (:id, :key, '{"total": 12}')`
 	)
 	broker, err := kfake.NewCluster(kfake.NumBrokers(1))
 	require.NoError(t, err)
@@ -27,7 +27,7 @@ func TestFromRowsToShards(t *testing.T) {
 
 	queue := g.writeSettings("queue.yaml", g.code("rows-to-shards/settings"))
 	g.run("rows-to-shards/table")
-	g.sql("GRANT INSERT ON outbox_queue TO app")
+	g.sql("GRANT INSERT ON event_queue TO app")
 	stopQueue := g.startRelay("queue", queue)
 	moved := g.startWriter(2, intoQueue)
 	received.await(moved.awaitMore(1), 1)
@@ -56,5 +56,5 @@ func TestFromRowsToShards(t *testing.T) {
 
 	received.awaitAll(moving, moved)
 	require.Zero(t, received.duplicates())
-	g.awaitCount("SELECT count(*) FROM outbox_queue", 0)
+	g.awaitCount("SELECT count(*) FROM event_queue", 0)
 }

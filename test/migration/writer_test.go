@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"sync"
@@ -41,7 +42,7 @@ func (w *writer) use(statements ...string) { w.statements.Store(&statements) }
 func (w *writer) commit() error {
 	n, statements := w.count(), *w.statements.Load()
 	values := strings.NewReplacer(":id", "'"+w.id(n)+"'", ":key", fmt.Sprintf("'order-%d-%d'", w.number, n/4%8))
-	_, err := w.guide.app.Exec(w.guide.t.Context(), values.Replace(statements[n%len(statements)]))
+	_, err := w.guide.app.Exec(context.WithoutCancel(w.guide.t.Context()), values.Replace(statements[n%len(statements)]))
 	return err
 }
 
