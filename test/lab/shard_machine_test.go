@@ -38,7 +38,8 @@ func TestRandomShardHistories(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			m := newShardMachine(t, c.config, rand.New(rand.NewPCG(seed, uint64(i))))
 			for range effort.Pick(2, 12) {
-				m.run(150)
+				m.failFirstEvent()
+				m.run(effort.Pick(100, 150))
 				m.drain()
 			}
 			t.Logf("%d events; %v", len(m.rows), m.reached)
@@ -153,16 +154,10 @@ func (m *shardMachine) requireExclusiveShards() {
 // catchUp runs the relays without faults until every event that is left waits for a retry or a repair. It never calls
 // Backlog, which would find the rows that a wrong watermark has passed.
 func (m *shardMachine) catchUp() {
-	const maxIdleRounds = 50
 	m.note("catch up")
-	for idle := 0; len(m.claimable()) > 0; idle++ {
-		require.Less(m.t, idle, maxIdleRounds, "no relay claims %v", m.claimable())
-		for _, r := range m.relays {
-			m.poll(r)
-		}
-		for ; len(m.batches) > 0; idle = 0 {
-			m.acknowledge(m.batches[0])
-		}
+	for len(m.claimable())+len(m.batches) > 0 {
+		m.pollUntilBatch()
+		m.acknowledge(m.batches[0])
 	}
 }
 

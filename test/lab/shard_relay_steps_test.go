@@ -84,6 +84,16 @@ func (m *shardMachine) poll(r *shardRelay) {
 	m.claim(r)
 }
 
+func (m *shardMachine) pollUntilBatch() {
+	const maxRounds = 50
+	for round := 0; len(m.batches) == 0; round++ {
+		require.Less(m.t, round, maxRounds, "no relay claims %v", m.claimable())
+		for _, r := range m.relays {
+			m.poll(r)
+		}
+	}
+}
+
 // hold checks the result of a claim and adds it to the model.
 func (m *shardMachine) hold(r *shardRelay, batch event.Batch) {
 	r.poisonWaiting = batch.PoisonWaiting
@@ -160,6 +170,15 @@ func (m *shardMachine) refuseSome(b *shardBatch) {
 		}
 	}
 	m.settleBatch(b, settlements)
+}
+
+// failFirstEvent gives a drained table a FAILED row without any delayed one, which random steps rarely do.
+func (m *shardMachine) failFirstEvent() {
+	key := oneOf(m.random, m.keys)
+	m.insertWith(m.Owner, key, ready)
+	m.pollUntilBatch()
+	m.settleBatch(m.batches[0], []event.Settlement{{Action: event.Fail, Reason: "rejected"}})
+	m.insertWith(m.Owner, key, ready)
 }
 
 func (m *shardMachine) settleBatch(b *shardBatch, settlements []event.Settlement) {

@@ -22,8 +22,8 @@ func (m *shardMachine) findKeys() []string {
 		SELECT 'k' || n AS key FROM generate_series(1, 1000) AS n WHERE hashtextextended('k' || n, 0) & $1 = shard LIMIT 2) AS k`, shards.Count-1)
 }
 
-func (m *shardMachine) insertWith(conn *pgx.Conn, status string) *queueRow {
-	w := &queueRow{id: newID(m.random), key: oneOf(m.random, m.keys), queueRecord: queueRecord{status: status}}
+func (m *shardMachine) insertWith(conn *pgx.Conn, key, status string) *queueRow {
+	w := &queueRow{id: newID(m.random), key: key, queueRecord: queueRecord{status: status}}
 	require.NoError(m.t, conn.QueryRow(m.t.Context(), "INSERT INTO "+m.Table.SQL()+` (event_id, key, payload) VALUES ($1, nullif($2, ''), $3)
 		RETURNING id, coalesce(hashtextextended(key, 0), id) & $4`,
 		w.id, w.key, make([]byte, m.random.IntN(maxPayloadBytes)), shards.Count-1).Scan(&w.number, &w.shard))
@@ -35,7 +35,7 @@ func (m *shardMachine) insertWith(conn *pgx.Conn, status string) *queueRow {
 
 func (m *shardMachine) commitEvents() {
 	for range 1 + m.random.IntN(5) {
-		m.insertWith(m.Owner, ready)
+		m.insertWith(m.Owner, oneOf(m.random, m.keys), ready)
 	}
 }
 
@@ -50,7 +50,7 @@ func (m *shardMachine) insertLate() {
 	if len(w.rows) == 0 {
 		database.Exec(m.t, w.conn, "BEGIN")
 	}
-	w.rows = append(w.rows, m.insertWith(w.conn, uncommitted))
+	w.rows = append(w.rows, m.insertWith(w.conn, oneOf(m.random, m.keys), uncommitted))
 }
 
 func (m *shardMachine) endWriter(w *lateWriter) {
@@ -77,7 +77,7 @@ func (m *shardMachine) outlastWatermark() {
 		m.commitEvents()
 		m.catchUp()
 		for _, r := range m.relays {
-			m.maintain(r)
+			m.poll(r)
 		}
 		time.Sleep(wait)
 	}
