@@ -117,7 +117,7 @@ func testRejectedRecordFailsAlone(t *testing.T, preset settings.Preset) {
 	require.EqualValues(t, 600, f.count("status = 'SENT'"))
 	var reason string
 	require.NoError(t, f.owner.QueryRow(t.Context(),
-		"SELECT last_error FROM outbox WHERE status = 'FAILED' AND event_id = $1 AND failed_at IS NOT NULL", large.ID.String()).Scan(&reason))
+		"SELECT last_error FROM "+f.tables.WithStatus()+" AS o WHERE status = 'FAILED' AND event_id = $1 AND failed_at IS NOT NULL", large.ID.String()).Scan(&reason))
 	require.Equal(t, "the record is larger than the topic allows", reason)
 	require.EqualValues(t, 1, r.report().Rates.Failed)
 }

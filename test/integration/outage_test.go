@@ -47,7 +47,7 @@ func testBrokerOutageCostsNoAttempt(t *testing.T, preset settings.Preset) {
 }
 
 func TestDatabaseCrashCostsNoAttempt(t *testing.T) {
-	runWith(t, bothWays, testDatabaseCrashCostsNoAttempt)
+	runWith(t, bothWaysIfFull, testDatabaseCrashCostsNoAttempt)
 }
 
 func testDatabaseCrashCostsNoAttempt(t *testing.T, preset settings.Preset) {

@@ -56,7 +56,7 @@ func (f *fleet) requireHandoverAfter(end time.Time) {
 }
 
 func TestSecondFleetWaitsUntilFirstIsGone(t *testing.T) {
-	runParallelWith(t, bothWays, testSecondFleetWaitsUntilFirstIsGone)
+	runParallelWith(t, bothWaysIfFull, testSecondFleetWaitsUntilFirstIsGone)
 }
 
 func testSecondFleetWaitsUntilFirstIsGone(t *testing.T, preset settings.Preset) {
