@@ -334,7 +334,7 @@ LIMIT @limit::int8;
 
 /* relayfleet:replay_list */
 SELECT o."id" AS id, NULL::text AS partition,
-       o."id"::text AS event_id, NULL::text AS topic, o."aggregateid"::text AS key, o."attempts"::int8 AS attempts,
+       o."id"::text AS event_id, NULL::text AS topic, o."aggregateid"::text AS key, COALESCE(o."attempts"::int8, 0) AS attempts,
        NULL::timestamptz AS created_at, o."failed_at" AS failed_at, o."last_error"::text AS error, NULL::text AS headers,
        octet_length(o."payload"::text) AS size, o."payload"::text AS payload
 FROM ONLY "public"."outboxevent" AS o

@@ -335,7 +335,7 @@ LIMIT @limit::int8;
 
 /* relayfleet:replay_list */
 SELECT o."id" AS id, NULL::text AS partition,
-       o."event_id"::text AS event_id, o."topic"::text AS topic, o."key"::text AS key, o."attempts"::int8 AS attempts,
+       o."event_id"::text AS event_id, o."topic"::text AS topic, o."key"::text AS key, COALESCE(o."attempts"::int8, 0) AS attempts,
        o."created_at" AS created_at, o."failed_at" AS failed_at, o."last_error"::text AS error, o."headers"::text AS headers,
        octet_length(o."payload") AS size, o."payload" AS payload
 FROM ONLY "public"."outbox" AS o

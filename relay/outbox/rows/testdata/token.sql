@@ -316,7 +316,7 @@ LIMIT @limit::int8;
 
 /* relayfleet:replay_list */
 SELECT o."event_id" AS id, NULL::text AS partition,
-       o."event_id"::text AS event_id, NULL::text AS topic, o."aggregate_key"::text AS key, o."attempts"::int8 AS attempts,
+       o."event_id"::text AS event_id, NULL::text AS topic, o."aggregate_key"::text AS key, COALESCE(o."attempts"::int8, 0) AS attempts,
        o."created_at" AS created_at, o."next_attempt_at" AS failed_at, o."last_error"::text AS error, NULL::text AS headers,
        octet_length(o."payload"::text) AS size, o."payload"::text AS payload
 FROM ONLY "public"."delivery_outbox" AS o
