@@ -18,7 +18,7 @@ func TestPoisonEventThatCrashesShardOwnersFailsAlone(t *testing.T) {
 	t.Parallel()
 	const maxAttempts = 3
 	f := newQueueFleet(t).keepingRows()
-	f.setLease(longLease)
+	f.useLongLease()
 	f.settings.Retry = settings.Retry{MaxAttempts: maxAttempts}
 	f.settings.Kafka.Compression = settings.CompressionNone // The proxy has to find the event.
 	f.produce(500)

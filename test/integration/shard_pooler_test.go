@@ -22,7 +22,7 @@ func (f *fleet) connectThroughPooler(mode string) {
 func TestShardsBehindSessionPooler(t *testing.T) {
 	t.Parallel()
 	f := newQueueFleet(t)
-	f.setLease(longLease)
+	f.useLongLease()
 	f.connectThroughPooler("session")
 	f.consume()
 	first, second := f.start(), f.start()

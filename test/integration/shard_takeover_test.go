@@ -18,8 +18,8 @@ import (
 // longLease outlasts every wait of a test.
 const longLease = 10 * soon
 
-func (f *fleet) setLease(lease time.Duration) {
-	f.lease, f.settings.LeaseDurationSeconds = lease, int(lease.Seconds())
+func (f *fleet) useLongLease() {
+	f.lease, f.settings.LeaseDurationSeconds = longLease, int(longLease.Seconds())
 }
 
 // startVia starts a relay that reaches the broker only through proxy.
@@ -63,7 +63,7 @@ func (f *fleet) commitTogether(key string, n int) {
 func TestShardsMoveUnderLoadWithoutDuplicates(t *testing.T) {
 	t.Parallel()
 	f := newQueueFleet(t)
-	f.setLease(longLease)
+	f.useLongLease()
 	require.NoError(t, f.tables.Watch(t.Context()))
 	f.consume()
 	slow := newFaultProxy(t, broker.Addresses()[0], &produceFaults{})
@@ -88,7 +88,7 @@ func TestShardsMoveUnderLoadWithoutDuplicates(t *testing.T) {
 func TestKilledRelaysShardsAreFreeBeforeLeaseEnds(t *testing.T) {
 	t.Parallel()
 	f := newQueueFleet(t)
-	f.setLease(longLease)
+	f.useLongLease()
 	f.consume()
 	proxy := newFaultProxy(t, broker.Addresses()[0], &produceFaults{})
 	proxy.delay(longLease)
@@ -142,7 +142,7 @@ func TestFrozenRelayLosesShardsAfterLeaseAndSendsNothingOld(t *testing.T) {
 func TestRelayThatCannotReachBrokerGivesUpItsShards(t *testing.T) {
 	t.Parallel()
 	f := newQueueFleet(t).keepingRows()
-	f.setLease(longLease)
+	f.useLongLease()
 	f.consume()
 	proxy := testnet.NewKafkaProxy(t, broker.Addresses()[0])
 	cutOff, other := f.startVia(proxy), f.start()

@@ -34,6 +34,6 @@ func TestEmptyClaimNoticesReadOnlyServer(t *testing.T) {
 	}))
 	err = claim()
 	require.Error(t, err)
-	require.EqualValues(t, outbox.ReadOnly, outbox.Classify(err).Code)
+	require.Equal(t, outbox.ReadOnly, outbox.Classify(err).Code)
 	require.NoError(t, claim(), "the pool has reconnected")
 }
