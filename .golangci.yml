@@ -218,9 +218,6 @@ linters:
         linters: [gosec, noctx, containedctx, forbidigo]
       - path: relay/outbox/ # its suites are made of tests that look like helpers
         linters: [thelper]
-      - path: test/integration/ # tests that take a preset are no helpers
-        linters: [thelper]
-        source: ^func test
       - path: (_test\.go|test/|hack/)
         linters: [errcheck]
         text: \.Close. is not checked

@@ -23,6 +23,7 @@ func TestDatabaseRestartsFailNoEvent(t *testing.T) {
 }
 
 func testDatabaseRestartsFailNoEvent(t *testing.T, preset settings.Preset) {
+	t.Helper()
 	const restarts = 20
 	f := newFleetOf(t, postgres.StartForTest(t, postgres.Options{NotDurable: true}), preset).keepingRows()
 	f.settings.Retry = fewAttempts
@@ -57,6 +58,7 @@ func TestDatabaseOutageLongerThanLeaseCostsNoAttempt(t *testing.T) {
 }
 
 func testDatabaseOutageLongerThanLeaseCostsNoAttempt(t *testing.T, preset settings.Preset) {
+	t.Helper()
 	f := newFleetOf(t, postgres.StartForTest(t, postgres.Options{NotDurable: true}), preset).keepingRows()
 	f.settings.Retry = fewAttempts
 	f.exec(`CREATE TABLE slow ();
@@ -126,6 +128,7 @@ func TestFailoverFailsNoEvent(t *testing.T) {
 }
 
 func testFailoverFailsNoEvent(t *testing.T, preset settings.Preset) {
+	t.Helper()
 	primary := postgres.StartForTest(t, postgres.Options{NotDurable: true})
 	f := newFleetOf(t, primary, preset).keepingRows()
 	standby, err := primary.StartStandby(t.Context())

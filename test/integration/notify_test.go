@@ -58,6 +58,7 @@ func TestNotificationsWakeARelay(t *testing.T) {
 }
 
 func testNotificationsWakeARelay(t *testing.T, preset settings.Preset) {
+	t.Helper()
 	f := newNotifiedFleet(t, preset)
 	f.consume()
 	r := f.start()
@@ -92,6 +93,7 @@ func TestDroppedNotifyTriggerIsReportedAndFallsBackToPolling(t *testing.T) {
 }
 
 func testDroppedNotifyTriggerIsReportedAndFallsBackToPolling(t *testing.T, preset settings.Preset) {
+	t.Helper()
 	f := newNotifiedFleet(t, preset)
 	f.consume()
 	r := f.start()

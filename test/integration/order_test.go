@@ -26,6 +26,7 @@ func TestOrderByKeyThatHalts(t *testing.T) {
 }
 
 func testOrderByKeyThatHalts(t *testing.T, preset settings.Preset) {
+	t.Helper()
 	o := newOrdered(t, preset, settings.Halt)
 	o.begin()
 	o.replay()
@@ -48,6 +49,7 @@ func TestOrderByKeyThatSkips(t *testing.T) {
 }
 
 func testOrderByKeyThatSkips(t *testing.T, preset settings.Preset) {
+	t.Helper()
 	o := newOrdered(t, preset, settings.Skip)
 	o.begin()
 	for range 2 {

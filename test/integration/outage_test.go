@@ -18,6 +18,7 @@ func TestBrokerOutageCostsNoAttempt(t *testing.T) {
 }
 
 func testBrokerOutageCostsNoAttempt(t *testing.T, preset settings.Preset) {
+	t.Helper()
 	f := newFleetOf(t, database, preset).keepingRows()
 	f.consume()
 	r := f.start()
@@ -51,6 +52,7 @@ func TestDatabaseCrashCostsNoAttempt(t *testing.T) {
 }
 
 func testDatabaseCrashCostsNoAttempt(t *testing.T, preset settings.Preset) {
+	t.Helper()
 	f := newFleetOf(t, database, preset).keepingRows()
 	f.consume()
 	r := f.start()

@@ -60,6 +60,7 @@ func TestSecondFleetWaitsUntilFirstIsGone(t *testing.T) {
 }
 
 func testSecondFleetWaitsUntilFirstIsGone(t *testing.T, preset settings.Preset) {
+	t.Helper()
 	f := newFleetOf(t, database, preset)
 	f.consume()
 	first := f.start()

@@ -54,6 +54,7 @@ func TestNeverAcknowledgedRecordFailsAlone(t *testing.T) {
 }
 
 func testNeverAcknowledgedRecordFailsAlone(t *testing.T, preset settings.Preset) {
+	t.Helper()
 	f := newFleetOf(t, database, preset).keepingRows()
 	f.produce(1000)
 	poison := f.addPoison()
