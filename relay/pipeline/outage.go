@@ -14,12 +14,14 @@ type outageDetector struct {
 	mu sync.Mutex
 	// unacknowledged has the event IDs of the last batch with unknown outcomes, until an event is published.
 	unacknowledged map[string]bool
+	// confirmed: unrelated batches have had unknown outcomes since then.
+	confirmed bool
 }
 
 func (d *outageDetector) sawPublished() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.unacknowledged = nil
+	d.unacknowledged, d.confirmed = nil, false
 }
 
 // sawUnknown records b and reports whether the previous batch with unknown outcomes had no event in common with
@@ -33,14 +35,24 @@ func (d *outageDetector) sawUnknown(b event.Batch) (unrelated bool) {
 		ids[b.Events[i].ID] = true
 		unrelated = unrelated && !d.unacknowledged[b.Events[i].ID]
 	}
-	d.unacknowledged = ids
+	d.unacknowledged, d.confirmed = ids, d.confirmed || unrelated
 	return unrelated
+}
+
+func (d *outageDetector) isConfirmed() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.confirmed
 }
 
 // brokerIsHealthy is called after unknown outcomes. Two unrelated batches in a row mean an outage, unless this one
 // consists of suspected poison events. Otherwise the health check decides.
 func (p *Pipeline) brokerIsHealthy(workCtx context.Context, leased *leasedBatch) bool {
 	if p.outageDetector.sawUnknown(leased.batch) && !leased.claimedAsPoison {
+		return false
+	}
+	// By shard each claim starts at the same events, so in an outage all shards become suspected.
+	if p.shards != nil && leased.claimedAsPoison && p.outageDetector.isConfirmed() {
 		return false
 	}
 	ctx, cancel := context.WithDeadline(workCtx, leased.leaseEnd().Add(-settings.MinMargin))

@@ -190,3 +190,16 @@ func TestShardChangeWakesTheClaimer(t *testing.T) {
 		}
 	})
 }
+
+func TestUnansweredSuspectedShardsAreAnOutageUntilAnEventIsPublished(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, _ := newShardFixture(0, 1)
+		isBlamed := func(id string) bool {
+			leased := &leasedBatch{batch: event.Batch{Events: []event.Event{{ID: id}}}, claimedAsPoison: true, end: time.Now().Add(time.Minute)}
+			return f.pipeline.brokerIsHealthy(t.Context(), leased)
+		}
+		require.Equal(t, []bool{true, true, false, false}, []bool{isBlamed("a"), isBlamed("a"), isBlamed("b"), isBlamed("b")})
+		f.pipeline.outageDetector.sawPublished()
+		require.True(t, isBlamed("b"))
+	})
+}
