@@ -79,12 +79,16 @@ func (c *connection) findRetries(ctx context.Context) error {
 	s.maintaining.Lock()
 	defer s.maintaining.Unlock()
 	tx := c.begin()
-	tx.queue("unblock", pgx.NamedArgs{"keys": s.visitKeys(keys)})
+	var unblocked int
+	tx.count("unblock", pgx.NamedArgs{"keys": s.visitKeys(keys)}, &unblocked)
 	due, err := commitWith(ctx, tx, pgx.RowTo[int64], "due_shards", nil)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, number := range due {
 		if shard := &s.shards[shardOf(number)]; shard.owned {
+			if unblocked > 0 { // The user may have queued the blocking row again by clearing its columns.
+				shard.rewind(math.MinInt64)
+			}
 			shard.retriesDue = true
 			c.store.signal()
 		}

@@ -34,6 +34,15 @@ func TestRepairResumesAHaltedKeyInOrder(t *testing.T) {
 	}
 }
 
+func TestRowThatTheUserQueuesAgainPrecedesItsBlockedRows(t *testing.T) {
+	q := newQueue(t)
+	r := q.relay()
+	q.halt(r)
+	require.Empty(t, r.Drain())
+	q.Exec("UPDATE outbox SET failed_at = NULL, next_attempt_at = NULL, attempts = NULL WHERE payload = 'a1'")
+	require.Equal(t, "a1 a2 a3", r.Drain())
+}
+
 func TestRepairDuringAClaimKeepsTheOrder(t *testing.T) {
 	q := newQueue(t)
 	afterListing := q.afterListing()

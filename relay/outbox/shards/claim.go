@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -174,16 +175,17 @@ func (c *claim) fill(b *event.Batch, lease time.Duration) {
 // abandon ends a claim that has failed, and makes the next one avoid the cause.
 func (c *connection) abandon(ctx context.Context, claim *claim, err error) {
 	timedOut := outbox.Classify(err).Overload || errors.Is(err, context.DeadlineExceeded)
-	isTooSlow := timedOut && len(claim.rows) == 1 && claim.rows[0].bytes > chunkBytes
+	isTooSlow := timedOut && len(claim.rows) == 1 && (claim.rows[0].bytes > chunkBytes || claim.isIsolated())
 	isUnreadable := sqlstore.IsCausedByRow(err) && outbox.Classify(err).Code == outbox.DatabaseFailed || errors.Is(err, outbox.ErrResponseTooLarge)
 	c.session.mu.Lock()
 	for _, scan := range claim.scans {
 		if timedOut && len(claim.rows) == 0 {
 			scan.shard.timeouts, scan.shard.hasMore = scan.shard.timeouts+1, true
-			scan.shard.reached++ // In a new session another shard goes first: scanEnd needs a watermark.
+			scan.shard.reached++ // Another shard goes first.
 		}
 	}
 	if timedOut {
+		c.session.needsHighest = c.session.watermark.highest == math.MinInt64 && c.stmts.Layout.Sequence.IsWatched()
 		c.session.rowsFit = max(2, claim.limit/8)
 	}
 	claim.updateCrashes(claim.scans, isUnreadable || isTooSlow, false)

@@ -53,6 +53,10 @@ func (s *session) plan(request event.ClaimRequest, previous *claim) *claim {
 	c := &claim{session: s, request: request, watermark: s.watermark, unrecorded: s.unrecordedNumbers(), numbering: s.numbering}
 	c.watermark.longWriters = maps.Clone(s.watermark.longWriters)
 	c.limit = min(request.Rows, cmp.Or(s.rowsFit, request.Rows))
+	if s.needsHighest {
+		s.needsHighest = false
+		return c
+	}
 	free := s.shardsWhere(func(shard *shard) bool {
 		isFree := shard.users == 0 || previous != nil && previous.scanOf(shard.number) != nil
 		shard.skipped = !isFree
@@ -62,7 +66,6 @@ func (s *session) plan(request event.ClaimRequest, previous *claim) *claim {
 	c.retries = retries != nil && previous == nil && (!s.tookRetries || len(queued) == 0)
 	c.isPartial = c.retries || len(queued) > 0 && queued[len(queued)-1].hasMore
 	if s.tookRetries = c.retries; c.retries {
-		retries.retriedAt = time.Now()
 		c.reserve(retries, &retries.retries)
 		return c
 	}
@@ -77,7 +80,9 @@ func chooseQueued(free []*shard, suspected bool) []*shard {
 	chosen := slices.DeleteFunc(slices.Clone(free), func(s *shard) bool { return s.queued.isSuspected() != suspected })
 	slices.SortStableFunc(chosen, func(a, b *shard) int { return cmp.Compare(a.reached, b.reached) })
 	if suspected { // Healthy shards of a crashed batch must not wait until the poison event has failed.
-		slices.SortStableFunc(chosen, func(a, b *shard) int { return cmp.Compare(a.queued.count, b.queued.count) })
+		slices.SortStableFunc(chosen, func(a, b *shard) int {
+			return cmp.Or(cmp.Compare(a.queued.count, b.queued.count), a.queued.triedAt.Compare(b.queued.triedAt))
+		})
 	}
 	if last := slices.IndexFunc(chosen, func(s *shard) bool { return s.hasMore || suspected }); last >= 0 {
 		return chosen[:last+1]
@@ -87,7 +92,7 @@ func chooseQueued(free []*shard, suspected bool) []*shard {
 
 func chooseRetries(free []*shard, suspected bool) (chosen *shard) {
 	for _, s := range free {
-		if s.retriesDue && s.retries.isSuspected() == suspected && (chosen == nil || s.retriedAt.Before(chosen.retriedAt)) {
+		if s.retriesDue && s.retries.isSuspected() == suspected && (chosen == nil || s.retries.triedAt.Before(chosen.retries.triedAt)) {
 			chosen = s
 		}
 	}
@@ -96,7 +101,8 @@ func chooseRetries(free []*shard, suspected bool) (chosen *shard) {
 
 func (c *claim) reserve(s *shard, crashes *crashRecord) {
 	s.users++
-	c.scans = append(c.scans, &scan{shard: s, crashes: crashes, rewinds: s.rewinds, first: s.position, last: s.scanEnd(c.watermark.value)})
+	crashes.triedAt = c.session.claimedAt
+	c.scans = append(c.scans, &scan{shard: s, crashes: crashes, rewinds: s.rewinds, first: s.position, last: s.scanEnd(c.watermark.highest)})
 	c.watched = c.watched || c.retries || crashes.isWatched()
 	c.limit = min(c.limit, crashes.limit(c.request))
 }

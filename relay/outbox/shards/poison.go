@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -30,6 +31,8 @@ type crashRecord struct {
 	unproven int
 	// stored: the crash table may have a count or an unfinished batch.
 	stored bool
+	// triedAt lets suspected shards, and retries, take turns.
+	triedAt time.Time
 }
 
 func (r *crashRecord) isWatched() bool { return r.unproven > 0 || r.count > 0 || r.stored }
@@ -130,6 +133,9 @@ func (c *claim) updateCrashes(scans []*scan, crashed, ran bool) {
 		case r.isWatched():
 			r.isolatedRow = ""
 			r.unproven -= len(rowsWhere(c.rows, func(i int) bool { return c.rows[i].recorded && shardOf(c.rows[i].keyHash) == scan.shard.number }))
+			if len(c.scans) == 1 {
+				r.unproven -= c.blocked
+			}
 			if isEmpty := scan.isComplete() && (!c.retries || len(c.rows)+c.blocked == 0); ran && (isEmpty || r.unproven <= 0) {
 				r.count, r.unproven = 0, 0
 			}

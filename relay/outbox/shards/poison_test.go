@@ -128,3 +128,31 @@ func TestUnreadableRowFailsAloneAfterOtherShardsAreServed(t *testing.T) {
 	require.Equal(t, "a1", q.Where("failed_at IS NOT NULL"))
 	require.Equal(t, "a1", q.Unsent())
 }
+
+const manyCrashes = "INSERT INTO relayfleet_crashes VALUES ('outbox', hashtextextended('a', 0) & 31, false, 9, false, '', '2000-01-01')"
+
+func TestRowThatIsTooSlowToReadFails(t *testing.T) {
+	q := newQueue(t)
+	q.Insert("a1")
+	q.Exec(manyCrashes + `;
+		CREATE FUNCTION time_out() RETURNS boolean LANGUAGE plpgsql AS $$ BEGIN
+			IF current_query() LIKE '%relayfleet:read%' THEN RAISE query_canceled; END IF;
+			RETURN true;
+		END $$;
+		ALTER TABLE outbox ENABLE ROW LEVEL SECURITY;
+		CREATE POLICY slow ON outbox USING (time_out())`)
+	r := q.relay()
+	_, err := r.store.Claim(t.Context(), suspectedPoison)
+	require.Error(t, err)
+	require.Equal(t, 1, r.claimAny(t).PoisonFailed)
+}
+
+func TestBlockedRowsClearASuspectedShard(t *testing.T) {
+	q := newQueue(t)
+	q.Insert(series("a", 1, 100))
+	q.insertNeighbour("n1")
+	q.Exec(manyCrashes + "; UPDATE outbox SET failed_at = now() WHERE payload = 'a1'")
+	r := q.relay()
+	require.False(t, r.claimAny(t).PoisonWaiting)
+	require.Equal(t, "n1", r.Drain())
+}

@@ -63,6 +63,8 @@ type session struct {
 	// hasDelayed is from the last claim. nextKey is where the search for unblocked keys goes on.
 	hasDelayed bool
 	nextKey    int64
+	// needsHighest makes the next claim scan nothing: scanEnd needs the sequence's position, which only a claim that ends returns.
+	needsHighest bool
 	// tookRetries makes claims alternate between retries and queued rows.
 	tookRetries bool
 	// rowsFit limits claims while payloads are large or reads are slow; 0: no limit.

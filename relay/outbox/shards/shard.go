@@ -29,7 +29,6 @@ type shard struct {
 	timeouts int
 
 	retriesDue bool
-	retriedAt  time.Time
 
 	// crashesKnown: the two records have been read since the shard was taken.
 	crashesKnown    bool
@@ -79,10 +78,10 @@ const minScanRange = 100_000
 
 // scanEnd is the last number of the next scan. A snapshot held for hours keeps more dead rows than one statement can
 // step over, so each timeout divides the range by eight.
-func (s *shard) scanEnd(watermark int64) int64 {
+func (s *shard) scanEnd(highest int64) int64 {
 	first := max(s.position, 0)
-	if s.timeouts == 0 || watermark <= first || watermark-first <= minScanRange {
+	if s.timeouts == 0 || highest <= first || highest-first <= minScanRange {
 		return math.MaxInt64
 	}
-	return first + max((watermark-first)>>(3*s.timeouts), minScanRange)
+	return first + max((highest-first)>>(3*s.timeouts), minScanRange)
 }

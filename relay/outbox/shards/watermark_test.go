@@ -96,10 +96,15 @@ func TestClaimsAfterTimeoutsSkipNoRow(t *testing.T) {
 	q.Exec(`INSERT INTO outbox (id, payload) OVERRIDING SYSTEM VALUE VALUES (1, 'b1'), (32, 'a1'), (320000, 'a2'), (150018, 'c1');
 		SELECT setval('outbox_id_seq', 320000)`) // Without keys, a is in shard 0, b in 1 and c in 2.
 	timesOut = true
-	for range 2 {
-		_, err := r.store.Claim(t.Context(), r.Request)
-		require.Error(t, err)
-	}
+	_, err := r.store.Claim(t.Context(), r.Request)
+	require.Error(t, err)
+	timesOut = false
+	b, err := r.store.Claim(t.Context(), r.Request)
+	require.NoError(t, err)
+	require.Empty(t, b.Events, "this claim only reads the sequence's position")
+	timesOut = true
+	_, err = r.store.Claim(t.Context(), r.Request)
+	require.Error(t, err)
 	timesOut = false
 	require.Equal(t, []string{"b1"}, r.Publish(r.Claim()), "the slow shard does not go first again")
 	require.NoError(t, r.store.Maintain(t.Context()))
