@@ -26,9 +26,9 @@ type claimer struct {
 // run passes batches to the workers until ctx ends.
 func (c *claimer) run(ctx context.Context) {
 	defer close(c.claimed)
-	for c.waitForWorker(ctx) == nil && c.waitAllHealthy(ctx) == nil {
-		b, ok := c.claim(ctx, event.ClaimRequest{Rows: c.config.BatchSize, Bytes: c.batchBytes()})
-		if !ok {
+	for idle := false; c.waitForWorker(ctx) == nil && c.waitAllHealthy(ctx) == nil; {
+		b, ok := c.claim(ctx, event.ClaimRequest{Rows: c.config.BatchSize, Bytes: c.batchBytes(), Idle: idle})
+		if idle = false; !ok {
 			continue
 		}
 		c.detectMissingNotify(b)
@@ -41,6 +41,7 @@ func (c *claimer) run(ctx context.Context) {
 		if !full && c.waitForRows(ctx, taken > 0) != nil {
 			return
 		}
+		idle = !full && c.waitTimedOut
 	}
 }
 

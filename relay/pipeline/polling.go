@@ -29,10 +29,10 @@ func (c *claimer) waitForRows(ctx context.Context, active bool) error {
 	if active {
 		c.idle = shortest
 	}
-	if err := Sleep(ctx, shortest); err != nil || c.idle == shortest {
-		return err
+	if c.idle == shortest {
+		return Sleep(ctx, shortest)
 	}
-	timer := time.NewTimer(Jittered(c.idle - shortest))
+	begin, timer := time.Now(), time.NewTimer(Jittered(c.idle))
 	defer timer.Stop()
 	select {
 	case <-timer.C:
@@ -43,7 +43,7 @@ func (c *claimer) waitForRows(ctx context.Context, active bool) error {
 	case <-c.shardsChanged():
 	case <-ctx.Done():
 	}
-	return ctx.Err()
+	return Sleep(ctx, shortest-time.Since(begin))
 }
 
 func (c *claimer) maxIdle() time.Duration {

@@ -74,6 +74,11 @@ func (c *connection) claim(ctx context.Context, request event.ClaimRequest) (eve
 	if err := c.readCrashes(ctx, request.Rows); err != nil {
 		return event.Batch{}, err
 	}
+	if request.Idle {
+		if empty, err := c.isStillEmpty(ctx); empty || err != nil {
+			return event.Batch{}, err
+		}
+	}
 	c.session.mu.Lock()
 	claim := c.session.plan(request, nil)
 	c.session.mu.Unlock()

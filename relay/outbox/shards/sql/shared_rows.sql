@@ -1,6 +1,6 @@
 -- What identifies a claimed row.
 {{define "identity" -}}
-o.{{.ID}} AS id, {{.PartitionText}} AS partition, o.{{.EventID}}::text AS event_id, o.{{.Order}}::int8 AS number,
+o.{{.ID}} AS id, {{.PartitionText}} AS partition, o.{{.EventID}} AS event_id, o.{{.Order}}::int8 AS number,
                {{.KeyHash}} AS key_hash, o.ctid AS tid, o.xmin AS version, o.{{.Attempts}}::int8 AS attempts
 {{- end}}
 
@@ -31,7 +31,7 @@ o.{{.ID}} = ANY (ARRAY[c.id]){{if .PartitionKey}} AND o.{{.PartitionKey}} = ANY 
 
 -- The exact row versions that were read, without an index lookup. A table rewrite can move another row to an address.
 {{define "unchangedRows" -}}
-unnest(@tids::tid[], @versions::xid[], @numbers::int8[]) AS c (tid, version, number)
+(SELECT unnest(@tids::tid[]) AS tid, unnest(@versions::xid[]) AS version, unnest(@numbers::int8[]) AS number) AS c
 WHERE o.ctid = c.tid AND (o.xmin = c.version AND o.{{.Order}} = c.number) IS TRUE
 {{- end}}
 

@@ -56,7 +56,7 @@ SELECT e.id, e.partition, e.event_id, e.number, e.key_hash, e.tid, e.version, e.
        CASE WHEN octet_length(e.payload) <= @max_bytes::int8 THEN e.payload END AS payload
 FROM unnest(@shards::int8[], @firsts::int8[], @lasts::int8[]) AS s (shard, first, last)
 CROSS JOIN LATERAL (
-        SELECT o."id" AS id, NULL::text AS partition, o."event_id"::text AS event_id, o."id"::int8 AS number,
+        SELECT o."id" AS id, NULL::text AS partition, o."event_id" AS event_id, o."id"::int8 AS number,
                COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, o.ctid AS tid, o.xmin AS version, o."attempts"::int8 AS attempts,
                o."topic"::text AS topic, o."key"::text AS key, o."payload" AS payload, o."headers"::text AS headers,
                o."created_at" AS created_at, NULL::text AS content_type, NULL::text[] AS extra
@@ -75,7 +75,7 @@ LIMIT @limit::int8;
 SELECT e.*
 FROM unnest(@shards::int8[], @firsts::int8[], @lasts::int8[]) AS s (shard, first, last)
 CROSS JOIN LATERAL (
-        SELECT o."id" AS id, NULL::text AS partition, o."event_id"::text AS event_id, o."id"::int8 AS number,
+        SELECT o."id" AS id, NULL::text AS partition, o."event_id" AS event_id, o."id"::int8 AS number,
                COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, o.ctid AS tid, o.xmin AS version, o."attempts"::int8 AS attempts,
                CASE WHEN @limit::int8 > 1 THEN octet_length(o."payload") END AS bytes
         FROM ONLY "public"."outbox" AS o
@@ -125,7 +125,7 @@ SELECT e.id, e.partition, e.event_id, e.number, e.key_hash, e.tid, e.version, e.
 FROM keys AS k
 CROSS JOIN LATERAL (
     SELECT r.*, bool_and(r.ready) OVER (ORDER BY r.key_hash, r.number) AS follows FROM (
-        SELECT o."id" AS id, NULL::text AS partition, o."event_id"::text AS event_id, o."id"::int8 AS number,
+        SELECT o."id" AS id, NULL::text AS partition, o."event_id" AS event_id, o."id"::int8 AS number,
                COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, o.ctid AS tid, o.xmin AS version, o."attempts"::int8 AS attempts,
                CASE WHEN @limit::int8 > 1 THEN octet_length(o."payload") END AS bytes,
                (o."next_attempt_at" <= statement_timestamp() OR o."next_attempt_at" = 'infinity')
@@ -176,7 +176,7 @@ HAVING bool_or(l.mode = 'RowExclusiveLock'
 -- Removes published rows that have not changed since the claim. settle_delete.sql and settle_mark.sql handle the others.
 /* relayfleet:settle_sent */
 DELETE FROM ONLY "public"."outbox" AS o
-USING unnest(@tids::tid[], @versions::xid[], @numbers::int8[]) AS c (tid, version, number)
+USING (SELECT unnest(@tids::tid[]) AS tid, unnest(@versions::xid[]) AS version, unnest(@numbers::int8[]) AS number) AS c
 WHERE o.ctid = c.tid AND (o.xmin = c.version AND o."id" = c.number) IS TRUE
   AND NOT EXISTS (
         SELECT FROM pg_trigger AS t JOIN pg_constraint AS f ON f.oid = t.tgconstraint AND f.confrelid = t.tgrelid
