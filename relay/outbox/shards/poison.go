@@ -43,7 +43,7 @@ func (s *shard) hasSuspects() bool {
 	return s.queued.isSuspected() || s.retriesDue && s.retries.isSuspected()
 }
 
-// limit divides a batch by eight with each crash after the first.
+// limit divides a batch by eight with each crash after the second. A healthy shard, suspected after an outage, needs one batch.
 func (r *crashRecord) limit(request event.ClaimRequest) int {
 	switch {
 	case !r.isSuspected():
@@ -51,7 +51,7 @@ func (r *crashRecord) limit(request event.ClaimRequest) int {
 	case r.count+1 >= request.MaxAttempts:
 		return 1
 	}
-	return max(1, request.Rows>>(3*(r.count-1)))
+	return max(1, request.Rows>>(3*(r.count-2)))
 }
 
 func (c *claim) isIsolated() bool { return c.request.SuspectedPoison && len(c.rows) == 1 }

@@ -94,12 +94,12 @@ func TestUnacknowledgedEventIsIsolatedAndDelayed(t *testing.T) {
 	r := q.idleRelay()
 	q.Insert("a1")
 	q.insertNeighbour("n1")
-	for _, want := range []string{"a1 n1", "a1 n1", "a1"} {
+	for _, want := range []string{"a1 n1", "a1 n1", "a1 n1", "a1"} {
 		b := r.claimAny(t)
 		require.Equal(t, want, conformance.Names(b))
 		r.store.Finish(t.Context(), b, true)
 	}
-	require.Equal(t, "a1", q.Where("attempts = 3 AND next_attempt_at > now()"))
+	require.Equal(t, "a1", q.Where("attempts = 4 AND next_attempt_at > now()"))
 	require.Equal(t, "n1", r.Drain())
 }
 
@@ -155,4 +155,16 @@ func TestBlockedRowsClearASuspectedShard(t *testing.T) {
 	r := q.relay()
 	require.False(t, r.claimAny(t).PoisonWaiting)
 	require.Equal(t, "n1", r.Drain())
+}
+
+func TestOneBatchClearsAHealthySuspectedShard(t *testing.T) {
+	q := newQueue(t)
+	r := q.idleRelay()
+	q.Insert(series("a", 1, 30))
+	for range 2 {
+		r.store.Finish(t.Context(), r.Claim(), true)
+	}
+	require.True(t, r.Claim().PoisonWaiting)
+	r.Publish(r.claimAny(t))
+	require.False(t, r.Claim().PoisonWaiting)
 }
