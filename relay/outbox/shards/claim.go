@@ -39,7 +39,7 @@ func (s *Store) Claim(ctx context.Context, request event.ClaimRequest) (batch ev
 		return batch, s.Failed("take shards", err)
 	}
 	err = s.WithCheckedTable(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) (err error) {
-		batch, err = (&connection{s, session, conn, stmts}).claimPastEmptySuspects(ctx, request)
+		batch, err = (&connection{s, session, conn, stmts}).claimPastEmptyShards(ctx, request)
 		return err
 	})
 	if errors.Is(err, errRescan) {
@@ -172,8 +172,8 @@ func (c *claim) fill(b *event.Batch, lease time.Duration) {
 		}
 	}
 	for _, s := range c.session.shardsWhere((*shard).isUsable) {
-		b.PoisonWaiting = b.PoisonWaiting || s.hasSuspects()
-		b.More = b.More || s.users == 0 && !s.hasSuspects() && (s.hasMore || s.retriesDue)
+		b.PoisonWaiting = b.PoisonWaiting || s.hasSuspectedPoison()
+		b.More = b.More || s.users == 0 && !s.hasSuspectedPoison() && (s.hasMore || s.retriesDue)
 	}
 }
 

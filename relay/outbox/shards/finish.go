@@ -125,7 +125,7 @@ func (s *session) planAfter(previous *claim) *claim {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	needsClaim := func(shard *shard) bool {
-		return shard.owned && (!shard.crashesKnown || shard.retriesDue || shard.hasSuspects())
+		return shard.owned && (!shard.crashesKnown || shard.retriesDue || shard.hasSuspectedPoison())
 	}
 	if len(s.shardsWhere(needsClaim)) > 0 {
 		return nil

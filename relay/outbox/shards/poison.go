@@ -39,7 +39,7 @@ func (r *crashRecord) isWatched() bool { return r.unproven > 0 || r.count > 0 ||
 
 func (r *crashRecord) isSuspected() bool { return r.count >= 2 }
 
-func (s *shard) hasSuspects() bool {
+func (s *shard) hasSuspectedPoison() bool {
 	return s.queued.isSuspected() || s.retriesDue && s.retries.isSuspected()
 }
 
@@ -64,9 +64,9 @@ func (c *claim) isolatedRow() string {
 	return fmt.Sprintf("%d %d", c.rows[0].number, c.rows[0].version)
 }
 
-// claimPastEmptySuspects repeats a claim that has only cleared an empty shard. A failed read makes all shards of its
+// claimPastEmptyShards repeats a claim that has only cleared an empty shard. A failed read makes all shards of its
 // claim suspected, and the pipeline would back off after each of them.
-func (c *connection) claimPastEmptySuspects(ctx context.Context, request event.ClaimRequest) (b event.Batch, err error) {
+func (c *connection) claimPastEmptyShards(ctx context.Context, request event.ClaimRequest) (b event.Batch, err error) {
 	for range Count {
 		if b, err = c.claim(ctx, request); !request.SuspectedPoison || !b.PoisonWaiting || len(b.Events)+b.PoisonFailed > 0 {
 			break
