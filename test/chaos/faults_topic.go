@@ -180,7 +180,7 @@ func (f *Fleet) replay(ctx context.Context, s *System, key string) error {
 	if err != nil {
 		return err
 	}
-	config := s.path("replay-" + key + ".yaml")
+	config := s.path(f.Name + "-replay-" + key + ".yaml")
 	if err := os.WriteFile(config, data, 0o600); err != nil {
 		return err
 	}
