@@ -89,7 +89,25 @@ func (i Instance) Own() error {
 	if err != nil {
 		return err
 	}
-	return i.write(ownerFile, self)
+	return i.write(ownerFile, owner{self, pidNamespace()})
+}
+
+// owner is the content of ownerFile.
+type owner struct {
+	Process
+	PIDNamespace string `json:"pidNamespace"`
+}
+
+// hasEnded is false for a process in another PID namespace, which cannot be seen from here: the kind test has its own.
+func (o owner) hasEnded() bool {
+	self, err := Find(os.Getpid())
+	isHidden := o.Boot == self.Boot && o.PIDNamespace != "" && o.PIDNamespace != pidNamespace()
+	return err == nil && !isHidden && !o.Alive()
+}
+
+func pidNamespace() string {
+	name, _ := os.Readlink("/proc/self/ns/pid") // It is empty on a kernel without namespaces.
+	return name
 }
 
 // SaveState records state, which may hold passwords, readable by the owner alone. A reader sees the old or the new one.
@@ -134,9 +152,9 @@ func Abandoned(kind string) ([]Instance, error) {
 	}
 	var found []Instance
 	for _, file := range owners {
-		var owner Process
+		var owner owner
 		text, err := os.ReadFile(file)
-		if err != nil || json.Unmarshal(text, &owner) != nil || owner.Alive() {
+		if err != nil || json.Unmarshal(text, &owner) != nil || !owner.hasEnded() {
 			continue
 		}
 		dir := filepath.Dir(file)
