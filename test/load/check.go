@@ -67,8 +67,8 @@ type Verdict struct {
 	OutOfOrder, PassedBy, Skipped int64
 	// Scattered keys are in several partitions, between which there is no order.
 	Scattered int64
-	// MovedByConsumer is the longest time by which an event trailed a later one of any key. No guarantee limits it.
-	MovedByConsumer time.Duration
+	// CrossKeyDelay is the longest time by which an event trailed a later one of any key. No guarantee limits it.
+	CrossKeyDelay time.Duration
 	// MaySkip is copied from the Checker.
 	MaySkip bool
 }
@@ -77,7 +77,7 @@ type Verdict struct {
 func (c Checker) Check(ctx context.Context) (Verdict, error) {
 	v := Verdict{MayFail: c.MayFail, MaySkip: c.MaySkip}
 	err := c.Tables.pool.QueryRow(ctx, c.Tables.sql(checkSQL)).Scan(&v.Committed, &v.Received, &v.Lost, &v.LostEvents,
-		&v.Phantoms, &v.PhantomEvents, &v.Unsent, &v.Failed, &v.Corrupt, &v.StaleWrites, &v.MovedByConsumer)
+		&v.Phantoms, &v.PhantomEvents, &v.Unsent, &v.Failed, &v.Corrupt, &v.StaleWrites, &v.CrossKeyDelay)
 	if err != nil {
 		return Verdict{}, fmt.Errorf("check: %w", err)
 	}
@@ -210,8 +210,8 @@ func (v Verdict) String() string {
 			fmt.Fprintf(&text, ", %s %d", more.what, more.count)
 		}
 	}
-	if v.MovedByConsumer >= noticeable {
-		fmt.Fprintf(&text, ", order across keys off by up to %s (none is promised)", v.MovedByConsumer.Round(100*time.Millisecond))
+	if v.CrossKeyDelay >= noticeable {
+		fmt.Fprintf(&text, ", order across keys off by up to %s (none is promised)", v.CrossKeyDelay.Round(100*time.Millisecond))
 	}
 	return text.String()
 }

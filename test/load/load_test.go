@@ -281,7 +281,7 @@ func TestReorderingAcrossKeysIsMeasured(t *testing.T) {
 	f.publishAt(now.Add(7*time.Second), rows[3])
 	f.settle()
 	v := f.verdict()
-	require.Equal(t, 5*time.Second, v.MovedByConsumer)
+	require.Equal(t, 5*time.Second, v.CrossKeyDelay)
 	require.Contains(t, v.String(), "order across keys off by up to 5s")
 }
 
