@@ -94,15 +94,16 @@ func (f *fleet) freezeBeyondLease(first *relay) (refused int64) {
 	require.NoError(f.t, first.Thaw())
 	endFault()
 	first.await("refused outcomes", func(c report.Report) bool {
-		refused = c.Rates.Stale
-		return refused > 0 || strings.Count(first.log(), gaveUp) > before
+		return c.Rates.Stale > 0 || strings.Count(first.log(), gaveUp) > before
 	})
-	require.LessOrEqual(f.t, refused, int64(len(held)), "a claim that it had not yet read is not settled")
 	first.awaitRunning()
 	require.Equal(f.t, digest, f.tableDigest(), "the table is as the second relay left it")
 	require.EqualValues(f.t, len(held), f.count("id = ANY ($1) AND generation = 2", held))
 	require.NoError(f.t, second.Signal(syscall.SIGTERM))
 	require.Zero(f.t, second.awaitExit())
+	// One batch can time out before another is refused, and that refusal must not count for the next round.
+	first.await("the final count", func(c report.Report) bool { refused = c.Rates.Stale; return true })
+	require.LessOrEqual(f.t, refused, int64(len(held)), "a claim that it had not yet read is not settled")
 	return refused
 }
 
