@@ -25,7 +25,7 @@ func (s *Server) Ping(ctx context.Context) error {
 
 // CreateRole makes a role that can log in, with a random password that URL then knows. One that was made before is kept.
 func (s *Server) CreateRole(ctx context.Context, name string) error {
-	if s.state.Passwords[name] != "" {
+	if s.Password(name) != "" {
 		return nil
 	}
 	if err := s.setPassword(ctx, "CREATE", name); err != nil {
@@ -48,6 +48,8 @@ func (s *Server) setPassword(ctx context.Context, verb, role string) error {
 	if err := s.execute(ctx, verb+" ROLE "+quote(role)+" LOGIN PASSWORD '"+password+"'"); err != nil {
 		return err
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	s.state.Passwords[role] = password
 	return s.instance.SaveState(s.state)
 }

@@ -33,7 +33,7 @@ func (s *Server) configure(options Options, bin string) (err error) {
 	if err := service.WriteOwned(filepath.Join(s.dataDir(), "pg_hba.conf"), []byte(options.hba()), user); err != nil {
 		return err
 	}
-	return s.instance.SaveState(s.state)
+	return s.saveState()
 }
 
 func (o Options) listenAddresses() string {

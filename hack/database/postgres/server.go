@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"sync"
 	"syscall"
 	"time"
 
@@ -29,6 +30,8 @@ type Server struct {
 	instance service.Instance
 	state    state
 	steps    service.Steps
+	// mu guards the passwords and the state file: parallel tests create roles on one server.
+	mu sync.Mutex
 }
 
 // state is saved to disk, so that a later command can find the server.
@@ -199,7 +202,7 @@ func (s *Server) run(ctx context.Context) (err error) {
 	if s.state.Process, err = service.Start(command); err != nil {
 		return err
 	}
-	if err := s.instance.SaveState(s.state); err != nil {
+	if err := s.saveState(); err != nil {
 		return err
 	}
 	return s.waitUntilReady(ctx)
@@ -343,7 +346,7 @@ func (s *Server) PodURL(database, role string) string {
 func (s *Server) url(host, database, role string) *url.URL {
 	return &url.URL{
 		Scheme: "postgres",
-		User:   url.UserPassword(role, s.state.Passwords[role]),
+		User:   url.UserPassword(role, s.Password(role)),
 		Host:   net.JoinHostPort(host, strconv.Itoa(s.state.Options.Port)),
 		Path:   "/" + database,
 	}
@@ -358,7 +361,17 @@ func (s *Server) Address() string {
 func (s *Server) Port() int { return s.state.Options.Port }
 
 // Password is that of a role whose password this package knows; empty for others.
-func (s *Server) Password(role string) string { return s.state.Passwords[role] }
+func (s *Server) Password(role string) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.state.Passwords[role]
+}
+
+func (s *Server) saveState() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.instance.SaveState(s.state)
+}
 
 // CAFile is the certificate of the server's authority, PEM; empty without TLS.
 func (s *Server) CAFile() string {

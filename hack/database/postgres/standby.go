@@ -29,7 +29,9 @@ func (s *Server) StartStandby(ctx context.Context) (*Server, error) {
 	}
 	options.Settings["primary_conninfo"] = fmt.Sprintf("host=%s port=%d user=%s password=%s application_name=standby sslmode=verify-full sslrootcert=%s",
 		service.Loopback, s.Port(), superuser, s.Password(superuser), s.CAFile())
+	s.mu.Lock()
 	standby := &Server{steps: s.steps, state: state{Passwords: maps.Clone(s.state.Passwords)}}
+	s.mu.Unlock()
 	if standby.instance, err = service.OpenInstance(kind, options.Name); err != nil {
 		return nil, err
 	}
