@@ -17,7 +17,7 @@ import (
 
 func start(t *testing.T) *chaos.System {
 	t.Helper()
-	system, err := chaos.Start(t.Context(), chaos.Options{})
+	system, err := chaos.Start(t.Context(), chaos.Options{EventsPerTransaction: effort.Pick(20, 5)})
 	if err != nil {
 		var why strings.Builder
 		service.Explain(&why, err)

@@ -44,12 +44,12 @@ const maxClaimLeases = 4
 
 func outboxOf(fleet string) outbox.Table { return outbox.Table{Schema: fleet, Name: "outbox"} }
 
-func (s *System) startFleet(ctx context.Context, binary string, f *Fleet, perSecond float64) (*Fleet, error) {
+func (s *System) startFleet(ctx context.Context, binary string, f *Fleet, o Options) (*Fleet, error) {
 	f.Tables, f.Faults = s.tables(f), &load.Faults{}
 	if err := s.provision(ctx, f); err != nil {
 		return nil, fmt.Errorf("provision fleet %s: %w", f.Name, err)
 	}
-	f.startLoad(ctx, s, perSecond)
+	f.startLoad(ctx, s, o)
 	for _, site := range s.Sites {
 		given, err := s.settings(f, site)
 		if err != nil {
@@ -149,11 +149,11 @@ func (s *System) WriteSecret(f *Fleet, site *Site) error {
 }
 
 // startLoad commits and consumes events until the fleet closes.
-func (f *Fleet) startLoad(ctx context.Context, s *System, perSecond float64) {
+func (f *Fleet) startLoad(ctx context.Context, s *System, o Options) {
 	producing, stop := context.WithCancel(context.WithoutCancel(ctx))
 	produced := make(chan struct{})
-	producer := load.NewProducer(f.Tables, load.Plan{Keys: 200, RollBack: 0.1})
-	go func() { defer close(produced); producer.Run(producing, perSecond) }()
+	producer := load.NewProducer(f.Tables, load.Plan{Keys: 200, RollBack: 0.1, EventsPerTransaction: o.EventsPerTransaction})
+	go func() { defer close(produced); producer.Run(producing, o.EventsPerSecond) }()
 	f.stopProducer = func() { stop(); <-produced }
 	f.consume(ctx, s)
 }

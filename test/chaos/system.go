@@ -49,6 +49,8 @@ type Options struct {
 	Lease time.Duration
 	// EventsPerSecond is how many events are committed for each fleet; unset: 100.
 	EventsPerSecond float64
+	// EventsPerTransaction is that of load.Plan. The CPU time of a run follows the transactions, not the events.
+	EventsPerTransaction int
 	// Progress gets a line for each step; nil is silent.
 	Progress io.Writer
 }
@@ -122,7 +124,7 @@ func (s *System) start(ctx context.Context, o Options) (err error) {
 		return err
 	}
 	for _, f := range []Fleet{{Name: "plain"}, {Name: "ordered", Ordered: true}, {Name: "queue", Ordered: true, Way: ByShard}} {
-		fleet, err := s.startFleet(ctx, binary, &f, o.EventsPerSecond)
+		fleet, err := s.startFleet(ctx, binary, &f, o)
 		if fleet != nil {
 			s.Fleets = append(s.Fleets, fleet)
 		}
@@ -172,7 +174,7 @@ func (s *Site) listener() string { return "SITE" + strings.ToUpper(s.Name) }
 func (s *System) startServices(ctx context.Context, o Options) (binary string, err error) {
 	var starting sync.WaitGroup
 	var buildErr, brokersErr, databaseErr error
-	starting.Go(func() { binary, buildErr = relays.Build(ctx, s.dir) })
+	starting.Go(func() { binary, buildErr = relays.Build(ctx, s.dir, relays.WithoutManager) })
 	starting.Go(func() { s.Brokers, brokersErr = s.startBrokers(ctx, o.Progress) })
 	starting.Go(func() {
 		s.Database, databaseErr = postgres.Start(ctx, postgres.Options{

@@ -31,7 +31,7 @@ func TestMessagesMatchDebeziumRouter(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts PostgreSQL and Kafka")
 	}
-	binary, err := relays.Build(t.Context(), t.TempDir())
+	binary, err := relays.Build(t.Context(), t.TempDir(), relays.WithoutManager)
 	require.NoError(t, err)
 	server := postgres.StartForTest(t, postgres.Options{NotDurable: true})
 	require.NoError(t, server.CreateRole(t.Context(), "relay"))

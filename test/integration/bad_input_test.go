@@ -9,6 +9,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/hack/authority"
 	"github.com/relayfleet/relayfleet/hack/database/pgbouncer"
+	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -134,8 +135,6 @@ func badInputs(t *testing.T) []badInput {
 		}, {
 			input: "a pooler in transaction mode that the settings do not know of",
 			breakIt: func(f *fleet) {
-				databaseMu.Lock()
-				defer databaseMu.Unlock()
 				pooler := pgbouncer.StartForTest(f.t, database, pgbouncer.Options{Roles: []string{f.role}})
 				f.write("uri", pooler.URI(f.name, f.role))
 			},

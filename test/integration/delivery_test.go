@@ -79,9 +79,7 @@ func TestTwoRelaysShareATableAndSendEveryEventOnce(t *testing.T) {
 func TestRelayBehindTransactionPooler(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
-	databaseMu.Lock()
 	pooler := pgbouncer.StartForTest(t, database, pgbouncer.Options{Roles: []string{f.role}, PoolSize: 4})
-	databaseMu.Unlock()
 	f.write("uri", pooler.URI(f.name, f.role))
 	f.settings.Database.Pooling = settings.PoolingTransaction
 	f.produce(2000)

@@ -17,6 +17,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/broker/admin"
 	"github.com/relayfleet/relayfleet/hack/database/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/effort"
 	"github.com/relayfleet/relayfleet/test/load"
 	"github.com/relayfleet/relayfleet/test/secrecy"
 	"github.com/relayfleet/relayfleet/test/volume"
@@ -99,8 +100,6 @@ func newFleetOf(t *testing.T, server *postgres.Server, preset settings.Preset) *
 }
 
 func (f *fleet) createDatabase(preset settings.Preset) {
-	databaseMu.Lock()
-	defer databaseMu.Unlock()
 	ctx := f.t.Context()
 	require.NoError(f.t, f.server.CreateRole(ctx, f.role))
 	require.NoError(f.t, f.server.CreateDatabase(ctx, f.name, "postgres"))
@@ -124,8 +123,6 @@ func (f *fleet) createTopic() {
 
 // uri is the connection URI as a Secret has it: without TLS parameters.
 func (f *fleet) uri() string {
-	databaseMu.Lock()
-	defer databaseMu.Unlock()
 	uri, _, _ := strings.Cut(f.server.URL(f.name, f.role), "?")
 	return uri
 }
@@ -177,9 +174,9 @@ func (f *fleet) produce(events int) {
 	require.NoError(f.t, load.NewProducer(f.tables, plan).Burst(f.t.Context(), events))
 }
 
-// produceSteadily commits events until stop is called.
+// produceSteadily commits events until stop is called. A quick run saves CPU time with ten transactions a second.
 func (f *fleet) produceSteadily(perSecond float64) (stop func() load.Produced) {
-	return f.produceWith(load.Plan{RollBack: 0.1, Keys: 200}, perSecond)
+	return f.produceWith(load.Plan{RollBack: 0.1, Keys: 200, EventsPerTransaction: effort.Pick(int(perSecond/10), 5)}, perSecond)
 }
 
 // produceWith is produceSteadily with a custom plan.

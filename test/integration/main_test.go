@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/hack/broker/kafka"
 	"github.com/relayfleet/relayfleet/hack/database/postgres"
 	"github.com/relayfleet/relayfleet/hack/service"
+	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/test/relays"
 )
 
@@ -21,10 +22,8 @@ var (
 	binary string
 	broker *kafka.Cluster
 	// trusted has signed the broker's certificate, and signs those of its clients.
-	trusted *authority.Authority
-	// database is not safe for concurrent changes: hold databaseMu.
-	database   *postgres.Server
-	databaseMu sync.Mutex
+	trusted  *authority.Authority
+	database *postgres.Server
 )
 
 func TestMain(m *testing.M) { os.Exit(run(m)) }

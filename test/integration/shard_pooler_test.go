@@ -12,8 +12,6 @@ import (
 
 func (f *fleet) connectThroughPooler(mode string) {
 	f.t.Helper()
-	databaseMu.Lock()
-	defer databaseMu.Unlock()
 	pooler := pgbouncer.StartForTest(f.t, database, pgbouncer.Options{Roles: []string{f.role}, Mode: mode})
 	f.write("uri", pooler.URI(f.name, f.role))
 }

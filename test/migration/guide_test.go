@@ -45,7 +45,7 @@ func newGuide(t *testing.T, server *postgres.Server, cluster admin.Cluster) *gui
 	var err error
 	g.blocks, err = docs.NamedBlocks("../..")
 	require.NoError(t, err)
-	g.binary, err = relays.Build(t.Context(), g.dir, "-tags=nomanager")
+	g.binary, err = relays.Build(t.Context(), g.dir, relays.WithoutManager)
 	require.NoError(t, err)
 	require.NoError(t, cluster.CreateTopic(t.Context(), admin.Topic{Name: topic, Partitions: 3, Replicas: 1}))
 	require.NoError(t, server.CreateRole(t.Context(), "relay"))

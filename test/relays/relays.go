@@ -24,6 +24,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
+// WithoutManager is a flag for Build that leaves Kubernetes out. Such a binary links and starts faster.
+const WithoutManager = "-tags=nomanager"
+
 // Build builds the binary into dir and returns its path. It passes flags to go build.
 func Build(ctx context.Context, dir string, flags ...string) (string, error) {
 	binary := filepath.Join(dir, "relayfleet")
