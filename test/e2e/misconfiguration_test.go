@@ -20,12 +20,6 @@ import (
 
 const mistakesNamespace = "mistakes"
 
-type resource struct {
-	Status struct {
-		Conditions []struct{ Type, Status, Reason, Message string }
-	}
-}
-
 type podList struct {
 	Items []struct {
 		Metadata struct{ UID string }
@@ -191,21 +185,13 @@ func awaitDrained(t *testing.T, checker load.Checker) load.Verdict {
 // awaitReason waits for a condition's reason and checks that its message contains names.
 func awaitReason(t *testing.T, namespace, condition, reason string, names ...string) {
 	t.Helper()
-	var message string
-	err := stack.Await(t.Context(), 3*time.Minute, namespace+": "+condition+" has reason "+reason, func(ctx context.Context) (bool, string, error) {
-		var r resource
-		if err := testStack.Kubectl.Get(ctx, &r, "outboxrelay", "orders", "-n", namespace); err != nil {
-			return false, "", err
-		}
-		for _, c := range r.Status.Conditions {
-			if c.Type == condition {
-				message = c.Message
-				return c.Reason == reason, fmt.Sprintf("it is %s, %s: %s", c.Status, c.Reason, c.Message), nil
-			}
-		}
-		return false, "the condition is not there", nil
-	})
-	require.NoError(t, err)
+	path := `jsonpath={.status.conditions[?(@.type=="` + condition + `")].`
+	message, err := testStack.Kubectl.Run(t.Context(), "wait", "outboxrelay/orders", "-n", namespace, "--timeout=3m",
+		"--for="+path+"reason}="+reason, "-o", path+"message}")
+	if err != nil {
+		described, _ := testStack.Kubectl.Run(t.Context(), "describe", "outboxrelay/orders", "-n", namespace)
+		t.Fatalf("%s: %s does not get reason %s: %v\n%s", namespace, condition, reason, err, described)
+	}
 	for _, name := range names {
 		require.Contains(t, message, name)
 	}
