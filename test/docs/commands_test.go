@@ -58,3 +58,28 @@ func TestInlineRelayfleetCommandsAreRun(t *testing.T) {
 		}
 	}
 }
+
+// Prose abbreviates, so a command counts as run if a tested line has its words in the same order.
+func TestInlineCommandsOfOtherProgramsAreRun(t *testing.T) {
+	scripts := captures("s\\.bash\\([\"`](.*)", text(t, "test/e2e/inline_docs_test.go"))
+	for _, file := range []string{"hack/verify", "test/kind/run", "test/addons/run"} {
+		scripts = append(scripts, regexp.MustCompile(`#.*`).ReplaceAllString(text(t, file), ""))
+	}
+	blocks, err := NamedBlocks(root)
+	require.NoError(t, err)
+	for _, block := range blocks {
+		scripts = append(scripts, block.Code)
+	}
+	tested, checked := strings.Join(scripts, "\n"), 0
+	for _, page := range pages(t) {
+		for _, command := range captures(`(?m)^((?:kubectl|psql|helm|docker|go|hack/\S+) .*)`, strings.Join(page.InlineCode(), "\n")) {
+			if page.Path == "CHANGELOG.md" || strings.HasPrefix(command, "hack/verify ") {
+				continue
+			}
+			checked++
+			inOrder := regexp.MustCompile(strings.ReplaceAll(regexp.QuoteMeta(command), " ", " (.* )?") + `\b`)
+			assert.True(t, inOrder.MatchString(tested), "%s: no test runs `%s`", page.Path, command)
+		}
+	}
+	require.NotZero(t, checked)
+}

@@ -27,6 +27,7 @@ func TestInstallDocs(t *testing.T) {
 	s.run("readme/install", "install/cluster")
 	s.prepareQuickstart("shop")
 	s.finishQuickstart()
+	s.checkInlineCommands()
 	s.write("pull-secret.json", `{"auths": {}}`)
 	s.run("install/pull-secret")
 	s.checkAddons()
