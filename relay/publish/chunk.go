@@ -24,6 +24,8 @@ type chunk struct {
 	batch  *sarama.RecordBatch
 	// size is an upper bound of the batch before compression.
 	size int
+	// skippedLZ4: the batch is compressed only if the broker finds it too large.
+	skippedLZ4 bool
 	// producer is the producer id that the batch carries.
 	producer producerID
 	// mayBeAppended is set by an attempt with an unknown outcome. Retries then keep the producer id and sequence
@@ -68,7 +70,18 @@ func (d *delivery) makeChunks(events []int, limit int) []*chunk {
 		}
 		size += record
 	}
-	return append(chunks, d.newChunk(events[first:], size))
+	return append(chunks, d.newChunk(events[first:], size).plainIfSmall())
+}
+
+// minLZ4Bytes is the smallest batch that LZ4 compresses. Below it, setting up the codec's buffers costs relay, broker
+// and consumer more than the few bytes save.
+const minLZ4Bytes = 2 << 10
+
+func (c *chunk) plainIfSmall() *chunk {
+	if c.batch.Codec == sarama.CompressionLZ4 && c.size < minLZ4Bytes {
+		c.batch.Codec, c.skippedLZ4 = sarama.CompressionNone, true
+	}
+	return c
 }
 
 // newChunk stamps the records with the send time. With the row's time, topic retention would delete events that

@@ -3,6 +3,7 @@ package publish_test
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -139,4 +140,18 @@ func TestOversizeCostsFewRequests(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestSmallBatchIsCompressedOnlyIfItDoesNotFit(t *testing.T) {
+	cluster := newCluster(t)
+	uncompressed := cluster.Fault(kfake.Fault{
+		Keys: produceRequests, Err: kerr.MessageTooLarge, Count: -1,
+		When: func(r kmsg.Request) bool { return slices.Max(codecs(r)) == codecNone },
+	})
+	p := newProducer(t, cluster.ListenAddrs())
+	requirePublished(t, p, numbered(500))
+	require.Zero(t, uncompressed.Hits())
+	requirePublished(t, p, numbered(1))
+	require.Equal(t, 1, uncompressed.Hits())
+	require.Len(t, consume(t, cluster.ListenAddrs(), fleetTopic), 501)
 }

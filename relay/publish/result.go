@@ -67,6 +67,9 @@ func (d *delivery) applyResult(s *session, result chunkResult) error {
 		s.uncompressed, d.codec = true, sarama.CompressionNone
 		q.chunks[0] = d.rechunk(c.events)
 		return nil
+	case errors.Is(result.err, sarama.ErrMessageSizeTooLarge) && c.skippedLZ4:
+		q.chunks[0] = d.rechunk(c.events)
+		return nil
 	case errors.Is(result.err, sarama.ErrPolicyViolation) && len(namedRecords(result.block, len(c.events))) > 0:
 		d.isolate(q, result, event.Outcome{Kind: event.RetriableError, Reason: "the record violates a policy of the broker"})
 		return nil
