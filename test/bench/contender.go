@@ -52,7 +52,12 @@ func (b *bench) run(ctx context.Context, c contender, events int) (r result, err
 	if err := c.settled(ctx, s); err != nil {
 		return r, err
 	}
-	if err := service.Sleep(ctx, cooldown); err != nil {
+	if err := s.comeToRest(ctx); err != nil {
+		return r, err
+	}
+	// The broker compiles its code again for a new kind of load, on the cores that everything shares.
+	_, warmUp, err := b.latency(ctx, s, c.insert(), reader, min(4*b.latencyFor(), maxWarmUp))
+	if err != nil {
 		return r, err
 	}
 	latencies, sent, err := b.latency(ctx, s, c.insert(), reader, b.latencyFor())
@@ -60,11 +65,11 @@ func (b *bench) run(ctx context.Context, c contender, events int) (r result, err
 		return r, err
 	}
 	r.Latency = percentilesOf(latencies)
-	if r.ResidentMB, err = peakMB(c); err != nil {
+	if r.ResidentMB, r.PrivateMB, err = peakMB(c); err != nil {
 		return r, err
 	}
 	if err := c.stop(ctx); err != nil {
 		return r, err
 	}
-	return r, reader.check(ctx, warm+events+sent)
+	return r, reader.check(ctx, warm+events+warmUp+sent)
 }

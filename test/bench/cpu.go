@@ -81,16 +81,16 @@ func ownTime() (time.Duration, error) {
 	return time.Duration(r.Utime.Nano() + r.Stime.Nano()), nil
 }
 
-// maxResident is the most memory, in bytes, that a running process has had.
-func maxResident(pid int) (int64, error) {
+// memoryMB reads a field of a running process's status.
+func memoryMB(pid int, field string) (float64, error) {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
 		return 0, fmt.Errorf("read the memory: %w", err)
 	}
-	_, rest, _ := strings.Cut(string(status), "VmHWM:")
-	var kibibytes int64
+	_, rest, _ := strings.Cut(string(status), field+":")
+	var kibibytes float64
 	if _, err := fmt.Sscan(rest, &kibibytes); err != nil {
 		return 0, fmt.Errorf("read the memory of process %d: %w", pid, err)
 	}
-	return kibibytes << 10, nil
+	return kibibytes / 1024, nil
 }

@@ -68,13 +68,17 @@ func timeIfRunning(p service.Process) (time.Duration, error) {
 }
 
 // peakMB is the most memory that any one of the contenders has had.
-func peakMB[C contender](group ...C) (peak float64, _ error) {
+func peakMB[C contender](group ...C) (resident, private float64, _ error) {
 	for _, c := range group {
-		resident, err := maxResident(c.process().PID)
+		peak, err := memoryMB(c.process().PID, "VmHWM")
 		if err != nil {
-			return 0, err
+			return 0, 0, err
 		}
-		peak = max(peak, float64(resident)/(1<<20))
+		files, err := memoryMB(c.process().PID, "RssFile")
+		if err != nil {
+			return 0, 0, err
+		}
+		resident, private = max(resident, peak), max(private, peak-files)
 	}
-	return peak, nil
+	return resident, private, nil
 }

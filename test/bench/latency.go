@@ -17,8 +17,12 @@ const (
 	// writers commit while latency is measured, each perTransaction events at once.
 	writers        = 2
 	perTransaction = 5
-	// cooldown separates the drain from the latency measurement.
+	// cooldown separates the start of a relay from a steady measurement.
 	cooldown = 2 * time.Second
+	// subscribeTime covers the delay with which sarama adds partitions to its fetch requests.
+	subscribeTime = 500 * time.Millisecond
+	// maxWarmUp bounds the steady load that runs unmeasured first.
+	maxWarmUp = 40 * time.Second
 )
 
 // commits remembers when an event's COMMIT was sent.
@@ -49,6 +53,9 @@ func (b *bench) latency(ctx context.Context, s *services, insert string, reader 
 	defer stop()
 	arrivals, err := reader.follow(following, sarama.OffsetNewest)
 	if err != nil {
+		return nil, 0, err
+	}
+	if err := service.Sleep(ctx, subscribeTime); err != nil {
 		return nil, 0, err
 	}
 	expected := int(float64(b.rate) * d.Seconds())

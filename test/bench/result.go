@@ -16,6 +16,8 @@ type result struct {
 	Broker   float64 `json:"eventsPerBrokerCPUSecond"`
 	// ResidentMB is the most memory that the relay has had.
 	ResidentMB float64 `json:"residentMB"`
+	// PrivateMB is ResidentMB without mapped files, which processes share and the kernel can reclaim.
+	PrivateMB float64 `json:"privateMB"`
 	// Latency is from the commit to the consumer; nil: not measured.
 	Latency *percentiles `json:"latencyMilliseconds,omitempty"`
 }
@@ -33,6 +35,7 @@ func (r result) String() string {
 	add("%.0f per database CPU-second", r.Database)
 	add("%.0f per broker CPU-second", r.Broker)
 	add("%.0f MB", r.ResidentMB)
+	add("%.0f MB private", r.PrivateMB)
 	add("p50 %.1f ms", orNone(r.Latency).P50)
 	add("p99 %.1f ms", orNone(r.Latency).P99)
 	return r.Name + ": " + strings.Join(parts, ", ")
@@ -64,6 +67,7 @@ func medianOf(runs []result) result {
 		Database:   figure(func(r result) float64 { return r.Database }),
 		Broker:     figure(func(r result) float64 { return r.Broker }),
 		ResidentMB: figure(func(r result) float64 { return r.ResidentMB }),
+		PrivateMB:  figure(func(r result) float64 { return r.PrivateMB }),
 	}
 	if runs[0].Latency != nil {
 		m.Latency = &percentiles{

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -142,6 +143,12 @@ func (s *services) fill(ctx context.Context, insert string, events int) error {
 	if err := errors.Join(errs[:]...); err != nil {
 		return fmt.Errorf("fill the table: %w", err)
 	}
+	return s.comeToRest(ctx)
+}
+
+// comeToRest does the vacuum and the writes to disk that would otherwise fall into the next measurement.
+func (s *services) comeToRest(ctx context.Context) error {
+	defer syscall.Sync()
 	return s.exec(ctx, "VACUUM ANALYZE", "CHECKPOINT")
 }
 

@@ -63,7 +63,7 @@ func (b *bench) drainBacklog(ctx context.Context, relay *relayProcess, l backlog
 	if r, err = drain(ctx, s, reader, 0, l.events, group...); err != nil {
 		return r, err
 	}
-	if r.ResidentMB, err = peakMB(group...); err != nil {
+	if r.ResidentMB, r.PrivateMB, err = peakMB(group...); err != nil {
 		return r, err
 	}
 	left, err := l.finish(ctx, s, group)

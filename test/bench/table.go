@@ -42,11 +42,11 @@ func (t table) print(out io.Writer) error {
 }
 
 func (t table) printResults(w *tabwriter.Writer) {
-	fmt.Fprintln(w, "\tevents/s\tper CPU-second:\t\t\t\tMB\tms from commit\t\t\t\t")
-	fmt.Fprintln(w, "\t\trelay\tdatabase\tbroker\tall\tresident\tp50\tp90\tp99\tmax\t")
+	fmt.Fprintln(w, "\tevents/s\tper CPU-second:\t\t\t\tMB\t\tms from commit\t\t\t\t")
+	fmt.Fprintln(w, "\t\trelay\tdatabase\tbroker\tall\tresident\tprivate\tp50\tp90\tp99\tmax\t")
 	for _, r := range t.Results {
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t", r.Name, whole(r.PerSecond), whole(r.Relay), whole(r.Database),
-			whole(r.Broker), whole(perTotalCPUSecond(r)), whole(r.ResidentMB))
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t", r.Name, whole(r.PerSecond), whole(r.Relay), whole(r.Database),
+			whole(r.Broker), whole(perTotalCPUSecond(r)), whole(r.ResidentMB), whole(r.PrivateMB))
 		l := orNone(r.Latency)
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t\n", tenths(l.P50), tenths(l.P90), tenths(l.P99), tenths(l.Max))
 	}

@@ -80,11 +80,11 @@ func rateOf(relay *relayProcess, latest report.Report, worked time.Duration) (r 
 	if err != nil {
 		return r, err
 	}
-	resident, err := maxResident(relay.relay.PID())
+	resident, private, err := peakMB(relay)
 	if err != nil {
 		return r, err
 	}
-	r = result{Name: "relay, your table", PerSecond: perSecond, ResidentMB: float64(resident) / (1 << 20)}
+	r = result{Name: "relay, your table", PerSecond: perSecond, ResidentMB: resident, PrivateMB: private}
 	r.Relay = perSecond * worked.Seconds() / used.Seconds()
 	return r, nil
 }
