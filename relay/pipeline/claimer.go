@@ -13,6 +13,7 @@ type claimer struct {
 	// releaseBatch releases a batch that no worker has started.
 	releaseBatch func(*leasedBatch)
 	idle         time.Duration
+	activeAt     time.Time
 	// waitTimedOut is set if the last wait was long and ended without a notification. missedNotifies counts
 	// consecutive claims that found new rows after such a wait; at maxMissedNotifies, notifyMissing is set.
 	waitTimedOut   bool

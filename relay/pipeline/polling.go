@@ -14,6 +14,8 @@ const (
 	maxIdleWait = 150 * time.Millisecond
 	// minShardWait replaces minIdleWait for claims by shard, where a small batch costs no durable commit.
 	minShardWait = time.Millisecond
+	// shardBackoffAfter is how long after the last event polling by shard keeps that pace.
+	shardBackoffAfter = 8 * time.Millisecond
 	// notifiedIdleWait replaces maxIdleWait while notifications arrive. Polling continues because they can get lost.
 	notifiedIdleWait = time.Second
 )
@@ -27,6 +29,9 @@ func (c *claimer) waitForRows(ctx context.Context, active bool) error {
 	c.waitTimedOut = false
 	c.idle = min(max(2*c.idle, shortest), c.maxIdle())
 	if active {
+		c.activeAt = time.Now()
+	}
+	if active || c.shards != nil && time.Since(c.activeAt) < shardBackoffAfter {
 		c.idle = shortest
 	}
 	if c.idle == shortest {

@@ -10,8 +10,9 @@ import (
 )
 
 const (
-	// tick is the period of the timer whose delay is measured.
-	tick        = 50 * time.Millisecond
+	// tick is the period of the timer whose delay is measured. A stall can seem that much shorter; a faster timer would be
+	// the largest cost of an idle relay.
+	tick        = 100 * time.Millisecond
 	reportEvery = time.Second
 )
 
