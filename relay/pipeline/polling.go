@@ -37,7 +37,7 @@ func (c *claimer) waitForRows(ctx context.Context, active bool) error {
 	if c.idle == shortest {
 		return Sleep(ctx, shortest)
 	}
-	begin, timer := time.Now(), time.NewTimer(Jittered(c.idle))
+	begin, timer := time.Now(), time.NewTimer(c.idleWait())
 	defer timer.Stop()
 	select {
 	case <-timer.C:
@@ -49,6 +49,13 @@ func (c *claimer) waitForRows(ctx context.Context, active bool) error {
 	case <-ctx.Done():
 	}
 	return Sleep(ctx, shortest-time.Since(begin))
+}
+
+func (c *claimer) idleWait() time.Duration {
+	if c.shards != nil && c.idle == maxIdleWait {
+		return event.UntilNext(event.Tick)
+	}
+	return Jittered(c.idle)
 }
 
 func (c *claimer) maxIdle() time.Duration {

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/controllers/lease"
+	"github.com/relayfleet/relayfleet/relay/event"
 )
 
 // adviser computes the operator's lease recommendation from a relay's reports, on a faster clock.
@@ -56,7 +57,7 @@ func TestSlowSendsAndStallsRaiseShortestSafeLease(t *testing.T) {
 	// Each batch may have to wait for another one, so it is 10 s and a margin.
 	slow := a.awaitAdvice("a slow broker", func(d time.Duration) bool { return d >= 12*time.Second })
 	require.NoError(t, r.Freeze(t.Context()))
-	time.Sleep(3 * time.Second)
+	time.Sleep(3*time.Second + event.Tick)
 	require.NoError(t, r.Thaw())
 	// The broker delay alone may reach this value before the relay reports the stall.
 	a.awaitAdvice("a process stall", func(d time.Duration) bool {

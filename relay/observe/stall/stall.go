@@ -7,24 +7,20 @@ import (
 	"io/fs"
 	"os"
 	"time"
+
+	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-const (
-	// tick is the period of the timer whose delay is measured. A stall can seem that much shorter; a faster timer would be
-	// the largest cost of an idle relay.
-	tick        = 100 * time.Millisecond
-	reportEvery = time.Second
-)
+// reportEvery leaves half a tick of slack, so that a report falls on every full second.
+const reportEvery = time.Second - event.Tick/2
 
 // Watch reports the longest stall of each second until ctx ends. All CPU throttling of that second counts as one
-// stall.
+// stall. Other stalls are measured as the delay of a timer, and can seem up to event.Tick shorter.
 func Watch(ctx context.Context, report func(time.Duration)) {
 	watch(ctx, os.DirFS("/"), report)
 }
 
 func watch(ctx context.Context, root fs.FS, report func(time.Duration)) {
-	ticker := time.NewTicker(tick)
-	defer ticker.Stop()
 	throttled := throttling(root)
 	last := time.Now()
 	reported, longest := last, time.Duration(0)
@@ -32,10 +28,10 @@ func watch(ctx context.Context, root fs.FS, report func(time.Duration)) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-ticker.C:
+		case <-time.After(event.UntilNext(event.Tick)):
 		}
 		now := time.Now()
-		longest = max(longest, elapsed(last, now)-tick)
+		longest = max(longest, elapsed(last, now)-event.Tick)
 		last = now
 		if took := elapsed(reported, now); took >= reportEvery {
 			report(max(longest, min(throttled(), took)))

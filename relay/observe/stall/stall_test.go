@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/event"
 )
 
 // childVariable turns this test binary into a child process that prints its stalls.
@@ -79,7 +81,7 @@ func TestFrozenProcessReportsStall(t *testing.T) {
 	require.NoError(t, w.process.Signal(syscall.SIGSTOP))
 	time.Sleep(1500 * time.Millisecond)
 	require.NoError(t, w.process.Signal(syscall.SIGCONT))
-	w.awaitStall(1500*time.Millisecond - tick)
+	w.awaitStall(1500*time.Millisecond - event.Tick)
 }
 
 // A limit of a fiftieth of a processor stops the process for at most 0.1 s at a time,

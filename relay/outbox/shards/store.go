@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -59,13 +60,15 @@ func (s *Store) signal() {
 }
 
 // tick bounds how long the shards of a dead relay have no owner, and how late a retry is.
-const tick = 250 * time.Millisecond
+const tick = 2 * event.Tick
 
 // Run repeats Balance and Maintain until ctx ends, and then frees the shards. Errors go to failed.
 func (s *Store) Run(ctx context.Context, failed func(task string, err error)) {
 	repeat := func(task string, step func(context.Context) error) {
-		for wait := tick; ctx.Err() == nil; wait = tick {
-			if err := step(ctx); err != nil && ctx.Err() == nil {
+		for ctx.Err() == nil {
+			err := step(ctx)
+			wait := event.UntilNext(tick)
+			if err != nil && ctx.Err() == nil {
 				failed(task, err)
 				wait = time.Second
 			}
