@@ -113,8 +113,8 @@ replay:
   name: again
   selection: {failedBefore: %q, ids: ["1", "4"]}
   execute: true
-  reason: mended
-  requestedBy: somebody
+  reason: fixed
+  requestedBy: alice
 `, time.Now().Add(-time.Minute).UTC().Format(time.RFC3339)), 0o600))
 	result := filepath.Join(t.TempDir(), "termination-log")
 	replay := func() report.Replay {

@@ -97,7 +97,7 @@ ordering: {mode: Key, shards: 3}
 	response, err := http.Get("http://" + address + "/readyz")
 	require.NoError(t, err)
 	require.NoError(t, response.Body.Close())
-	require.Equal(t, http.StatusServiceUnavailable, response.StatusCode, "the relays of before stay")
+	require.Equal(t, http.StatusServiceUnavailable, response.StatusCode, "the relays of the previous version stay")
 	cancel()
 	require.NoError(t, <-ended)
 }

@@ -82,11 +82,11 @@ func sampleOf(s *relayScope) scaling.Sample {
 		At:                 newest.At,
 		OldestEligibleAge:  time.Duration(b.OldestEligibleAgeSeconds * float64(time.Second)),
 		Eligible:           b.Eligible,
-		Capped:             b.Cap > 0 && b.Eligible+b.HeldBack >= b.Cap,
+		Capped:             b.Cap > 0 && b.Eligible+b.Blocked >= b.Cap,
 		Inserted:           b.Inserted,
 		PublishedPerMinute: &rates.Published,
 		ActiveKeys:         b.ActiveKeys,
-		Blocked:            b.HeldBack,
+		Blocked:            b.Blocked,
 	}
 	if s.relay.Spec.ByShard() { // Blocked rows have a count of their own, so they hide no eligible ones.
 		sample.Backlog.Capped = b.Cap > 0 && b.Eligible >= b.Cap

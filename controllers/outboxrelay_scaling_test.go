@@ -94,7 +94,7 @@ func TestReportedLimitsPreventScaleUp(t *testing.T) {
 
 	f.setReport(o, pod, func(r *report.Report) { backlogAge(90)(r); r.Backlog.SpareConnections = new(int64(2)) })
 	f.waitForDecision(scaling.DatabaseSaturated, 1)
-	f.setReport(o, pod, func(r *report.Report) { backlogAge(0)(r); r.Backlog.HeldBack = 5 })
+	f.setReport(o, pod, func(r *report.Report) { backlogAge(0)(r); r.Backlog.Blocked = 5 })
 	f.waitForDecision(scaling.HeadOfLineBlocked, 1)
 	f.setReport(o, pod, brokerProblem(report.AuthenticationFailed))
 	f.waitFor(v1alpha1.ConditionScalingActive, metav1.ConditionFalse, string(scaling.CredentialsInvalid))

@@ -70,7 +70,7 @@ func TestSaturatedDatabaseHoldsShardFleet(t *testing.T) {
 func TestBlockedRowsDoNotCapTheBacklogByShard(t *testing.T) {
 	t.Parallel()
 	o := &v1alpha1.OutboxRelay{}
-	r := reporting(func(r *report.Report) { r.Backlog.Eligible, r.Backlog.HeldBack = 0, r.Backlog.Cap })
+	r := reporting(func(r *report.Report) { r.Backlog.Eligible, r.Backlog.Blocked = 0, r.Backlog.Cap })
 	require.True(t, sampleOf(scopeWith(o, r)).Backlog.Capped)
 	byShard(o)
 	require.False(t, sampleOf(scopeWith(o, r)).Backlog.Capped)

@@ -21,7 +21,7 @@ func latencies(took, stall time.Duration) func(*report.Report) {
 		r.Latencies = report.Latencies{
 			ClaimMillis: fast, SettleMillis: fast, SendMillis: &report.Latency{P50: 2, P99: took.Milliseconds(), Max: took.Milliseconds()},
 		}
-		r.StandstillMillis = stall.Milliseconds()
+		r.StallMillis = stall.Milliseconds()
 	}
 }
 

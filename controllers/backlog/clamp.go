@@ -39,7 +39,7 @@ func clamp(r report.Report) report.Report {
 	for _, l := range []**report.Latency{&r.Latencies.ClaimMillis, &r.Latencies.SendMillis, &r.Latencies.SettleMillis} {
 		*l = clampLatency(*l)
 	}
-	r.StandstillMillis = min(max(0, r.StandstillMillis), maxMillis)
+	r.StallMillis = min(max(0, r.StallMillis), maxMillis)
 	if r.Backlog != nil {
 		r.Backlog = clampBacklog(*r.Backlog)
 	}
@@ -83,7 +83,7 @@ func clampBacklog(b report.Backlog) *report.Backlog {
 		*age = min(max(0, *age), maxAgeSeconds)
 	}
 	b.ArrivalsPerMinute = clampArrivals(b.ArrivalsPerMinute)
-	for _, n := range []*int64{&b.Eligible, &b.InFlight, &b.ExpiredLeases, &b.Failed, &b.HeldBack, &b.Cap} {
+	for _, n := range []*int64{&b.Eligible, &b.InFlight, &b.ExpiredLeases, &b.Failed, &b.Blocked, &b.Cap} {
 		*n = clampCount(*n)
 	}
 	for _, n := range []**int64{&b.Inserted, &b.ActiveKeys, &b.TableBytes, &b.SpareConnections} {

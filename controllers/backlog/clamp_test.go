@@ -37,7 +37,7 @@ func FuzzClamp(f *testing.F) {
 		for _, key := range r.Refused {
 			require.Regexp(t, `^[a-zA-Z0-9.]+$`, key)
 		}
-		counts := []int64{r.Rates.Published, r.Rates.Batches, r.Partitions, r.StandstillMillis}
+		counts := []int64{r.Rates.Published, r.Rates.Batches, r.Partitions, r.StallMillis}
 		if b := r.Backlog; b != nil {
 			counts = append(counts, b.Eligible, b.Failed, b.Cap)
 			for _, age := range []float64{b.AgeSeconds, b.OldestEligibleAgeSeconds, b.OldestUnsentAgeSeconds} {
@@ -69,10 +69,10 @@ func TestClampBoundsUntrustedValues(t *testing.T) {
 		Latencies: report.Latencies{
 			ClaimMillis: &report.Latency{P50: -1, P99: math.MaxInt64, Max: 7}, SendMillis: &report.Latency{P99: -1, Max: 5},
 		},
-		StandstillMillis: math.MaxInt64,
+		StallMillis: math.MaxInt64,
 	})
 	require.Equal(t, report.Latencies{ClaimMillis: &report.Latency{P99: maxMillis, Max: 7}}, got.Latencies)
-	require.EqualValues(t, maxMillis, got.StandstillMillis)
+	require.EqualValues(t, maxMillis, got.StallMillis)
 	require.Equal(t, report.Health{Code: report.Unchecked, Details: []string{"a", "b"}}, got.Database)
 	require.Equal(t, report.Rates{Stale: maxCount}, got.Rates)
 	require.Equal(t, []string{"age", "token"}, got.Limits)

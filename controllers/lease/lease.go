@@ -23,7 +23,7 @@ type Times struct {
 func FromReport(r report.Report) Times {
 	return Times{
 		Claim: p99(r.Latencies.ClaimMillis), Send: p99(r.Latencies.SendMillis), Settle: p99(r.Latencies.SettleMillis),
-		Stall: time.Duration(r.StandstillMillis) * time.Millisecond,
+		Stall: time.Duration(r.StallMillis) * time.Millisecond,
 	}
 }
 

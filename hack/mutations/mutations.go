@@ -79,7 +79,7 @@ var rowMutations = []mutation{
 	},
 	{
 		"a claim that leaves ended leases alone",
-		overlay.Change{File: store + "/sql/shared_claimable.sql", Old: `{{.Unresolved}}){{if`, New: `'{READY}'){{if`},
+		overlay.Change{File: store + "/sql/shared_claimable.sql", Old: `{{.ReadyOrInProgress}}){{if`, New: `'{READY}'){{if`},
 		every("an expired lease is reclaimed as the same event"),
 	},
 	{
@@ -113,8 +113,8 @@ var rowMutations = []mutation{
 		test{store, "TestClaimIsDurable"},
 	},
 	{
-		"a claim whose lease is counted from its answer",
-		overlay.Change{File: store + "/claim.go", Old: `Isolated: t.isIsolated(), Started: t.started,`, New: `Isolated: t.isIsolated(), Started: time.Now(),`},
+		"a claim whose lease is counted from its response",
+		overlay.Change{File: store + "/claim.go", Old: `Isolated: pending.isIsolated(), Started: pending.started,`, New: `Isolated: pending.isIsolated(), Started: time.Now(),`},
 		test{store, "TestLeaseExpiresInRelayNoLaterThanInDatabase"},
 	},
 	{
@@ -167,7 +167,7 @@ var rowMutations = []mutation{
 		every("a release resets the due time at shutdown but not in an outage"),
 	},
 	{
-		"an unanswered event that gets two attempts back",
+		"an unacknowledged event that gets two attempts back",
 		overlay.Change{File: store + "/sql/refund_attempt.sql", Old: `AND o.{{.Attempts}}::text = (@attempts::jsonb ->> o.{{.ID}}::text)`},
 		every("an unknown outcome keeps the claim and refunds the attempt once"),
 	},
@@ -187,7 +187,7 @@ var rowMutations = []mutation{
 		test{pipeline, "TestLockedRowBlocksLaterEventsOfItsKey"},
 	},
 	{
-		"an event without an answer that counts as published",
+		"an event with an unknown outcome that counts as published",
 		overlay.Change{
 			File: pipeline + "/retry.go", Old: `result.unknown = append(result.unknown, i)`,
 			New: `result.settlements[i] = event.Settlement{Action: event.Sent}`,
@@ -203,7 +203,7 @@ var rowMutations = []mutation{
 	},
 	{
 		"an ordered claim that takes what its owner has settled meanwhile",
-		overlay.Change{File: store + "/sql/shared_claimable.sql", Old: "({{.Unresolved}})" + andIsDue, New: "({{.Unresolved}})"},
+		overlay.Change{File: store + "/sql/shared_claimable.sql", Old: "({{.ReadyOrInProgress}})" + andIsDue, New: "({{.ReadyOrInProgress}})"},
 		test{store, "TestConcurrentlySettledRowIsNotClaimed/whole"},
 	},
 	{
@@ -218,12 +218,12 @@ var rowMutations = []mutation{
 	},
 	{
 		"a sequence that falls unnoticed",
-		overlay.Change{File: store + "/sequence.go", Old: `t.sequencePosition < w.sequencePosition || `, New: ``},
+		overlay.Change{File: store + "/sequence.go", Old: `pending.sequencePosition < w.sequencePosition || `, New: ``},
 		test{store, "TestSequenceBehindStopsClaimsUntilItIsRepaired"},
 	},
 	{
 		"a claim above the sequence that is not noticed",
-		overlay.Change{File: store + "/sequence.go", Old: `row.ordinal.Int64 > t.sequencePosition`, New: `row.ordinal.Int64 < 0`},
+		overlay.Change{File: store + "/sequence.go", Old: `row.ordinal.Int64 > pending.sequencePosition`, New: `row.ordinal.Int64 < 0`},
 		test{store, "TestSequenceBehindStopsClaimsUntilItIsRepaired"},
 	},
 	{
@@ -265,7 +265,7 @@ var rowMutations = []mutation{
 	},
 	{
 		"a watermark above what is due",
-		overlay.Change{File: store + "/watermark.go", Old: `w.dueTime = t.nextWatermark`, New: `w.dueTime = t.now`},
+		overlay.Change{File: store + "/watermark.go", Old: `w.dueTime = pending.nextWatermark`, New: `w.dueTime = pending.now`},
 		test{store, "TestWatermarkStaysBelowUnclaimedRows"},
 	},
 	{
@@ -317,11 +317,11 @@ var rowMutations = []mutation{
 	},
 	{
 		"a renewal by who has lost the table",
-		overlay.Change{File: store + "/settle.go", Old: `args: pgx.NamedArgs{"lease": s.config.Lease}, extends: true,`, New: `args: pgx.NamedArgs{"lease": s.config.Lease},`},
+		overlay.Change{File: store + "/settle.go", Old: `args: pgx.NamedArgs{"lease": s.config.Lease}, isRenewal: true,`, New: `args: pgx.NamedArgs{"lease": s.config.Lease},`},
 		test{store, "TestLostOwnershipAllowsOnlySettles"},
 	},
 	{
-		"a roll-out that does not wait for the claims of before",
+		"a roll-out that does not wait for the claims of the previous configuration",
 		overlay.Change{File: relay + "/outbox/ownership/ownership.go", Old: `if now.Before(until) {`, New: `if now.IsZero() {`},
 		test{relay + "/outbox/ownership", "TestNewConfigHashWaitsForPreviousRelaysAndLeases"},
 	},

@@ -79,8 +79,7 @@ type Batch struct {
 	// PoisonFailed counts the poison events that this claim marked FAILED: their last attempt was isolated and its lease
 	// expired.
 	PoisonFailed int
-	// Started was read from the local clock before the claim was sent, so that
-	// Started plus Lease is never later than the lease's end in the database.
+	// Started is on the local clock. Started plus Lease is never later than the lease's end in the database.
 	Started time.Time
 	// Lease is how long the claim holds, counted by the database.
 	Lease time.Duration
@@ -96,7 +95,7 @@ type Batch struct {
 type OutcomeKind int
 
 const (
-	// Unknown: sent without a reliable acknowledgement. The row stays claimed until its lease ends. It is the zero
+	// Unknown: sent without a reliable acknowledgement. The event will be claimed again. It is the zero
 	// value because it is the only safe assumption.
 	Unknown OutcomeKind = iota
 	// Published: the broker has acknowledged the record.

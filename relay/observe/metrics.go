@@ -207,7 +207,7 @@ type breakerMetrics struct {
 	count prometheus.Counter
 
 	mu     sync.Mutex
-	since  time.Time // zero: not paused
+	since  time.Time // zero: not tripped
 	before time.Duration
 }
 
@@ -225,7 +225,7 @@ func (m *Metrics) newBreakerMetrics(s pipeline.Dependency) *breakerMetrics {
 	return p
 }
 
-// begin is also called in the middle of a pause, when its reason changes.
+// begin is also called while the breaker is tripped, when the reason changes.
 func (p *breakerMetrics) begin() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

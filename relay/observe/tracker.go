@@ -176,7 +176,7 @@ func (t *Tracker) Report() report.Report {
 	r.Latencies = report.Latencies{
 		ClaimMillis: minute.claim.latency(), SendMillis: minute.send.latency(), SettleMillis: minute.settle.latency(),
 	}
-	r.StandstillMillis = milliseconds(minute.longestStall)
+	r.StallMillis = milliseconds(minute.longestStall)
 	return r
 }
 
@@ -220,7 +220,7 @@ func (t *Tracker) backlog() *report.Backlog {
 		ExpiredLeases:            int64(b.ExpiredLeases),
 		Failed:                   int64(b.Failed),
 		Cap:                      int64(b.Cap),
-		HeldBack:                 int64(b.Blocked),
+		Blocked:                  int64(b.Blocked),
 		ArrivalsPerMinute:        t.mu.arrivals,
 		Inserted:                 new(b.Inserted),
 		ActiveKeys:               activeKeys(b.ActiveKeys),

@@ -61,11 +61,11 @@ func TestReportCountsLastMinute(t *testing.T) {
 			ClaimMillis: &report.Latency{P50: 3, P99: 3, Max: 3}, SendMillis: &report.Latency{P50: 80, P99: 80, Max: 80},
 			SettleMillis: &report.Latency{P50: 1, P99: 1, Max: 1},
 		}, r.Latencies)
-		require.EqualValues(t, 3000, r.StandstillMillis)
+		require.EqualValues(t, 3000, r.StallMillis)
 		time.Sleep(62 * time.Second)
 		require.Equal(t, report.Rates{}, tracker.Report().Rates)
 		require.Equal(t, report.Latencies{}, tracker.Report().Latencies)
-		require.Zero(t, tracker.Report().StandstillMillis)
+		require.Zero(t, tracker.Report().StallMillis)
 	})
 }
 
@@ -78,7 +78,7 @@ func TestReportIncludesBacklogSample(t *testing.T) {
 	r := tracker.Report()
 	require.EqualValues(t, 1, r.Rates.Overloads)
 	b := r.Backlog
-	require.Equal(t, []int64{7, 2, 3, 8192, 90}, []int64{*b.Inserted, b.HeldBack, *b.ActiveKeys, *b.TableBytes, *b.SpareConnections})
+	require.Equal(t, []int64{7, 2, 3, 8192, 90}, []int64{*b.Inserted, b.Blocked, *b.ActiveKeys, *b.TableBytes, *b.SpareConnections})
 	observe(pipeline.BacklogSampled{Backlog: event.Backlog{}})
 	require.Nil(t, tracker.Report().Backlog.ActiveKeys, "there is no order of keys")
 }

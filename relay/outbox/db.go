@@ -175,8 +175,8 @@ func (db *DB) testConnection(ctx context.Context, connection *pgx.ConnConfig) er
 	return nil
 }
 
-// Failed classifies a statement's error, and resets the pool after a failover. Call it for every such error.
-func (db *DB) Failed(err error) error {
+// HandleError classifies a statement's error, and resets the pool after a failover. Call it for every such error.
+func (db *DB) HandleError(err error) error {
 	problem := Classify(err)
 	var server *pgconn.PgError
 	if problem.Code == ReadOnly || problem.Code == PoolingMismatch || (errors.As(err, &server) && problem.Code == Unreachable) {

@@ -196,7 +196,7 @@ func TestServerStopsAndStarts(t *testing.T) {
 	db := database.Open(t, outbox.Config{Database: settings.Database{URIFile: file, TLS: settings.TLS{Mode: settings.TLSDisable}}})
 	query := func() error {
 		if _, err := db.Pool().Exec(t.Context(), "SELECT"); err != nil {
-			return db.Failed(err)
+			return db.HandleError(err)
 		}
 		return nil
 	}

@@ -2,11 +2,13 @@
 // and the classification of errors. Its subpackages do the rest:
 //
 //   - rows claims and settles events by updating their rows.
+//   - shards claims shares of the keys by advisory locks, and has a protocol of its own.
+//   - sqlstore has what both stores share.
 //   - ownership reserves a table for one fleet.
 //   - schema checks a table and prints its DDL and grants.
 //   - outboxtest is the test suite that every store must pass.
 //
-// # The protocol
+// # The protocol of claims in rows
 //
 // A row is claimed, published, then settled. No transaction stays open while the relay waits for the broker,
 // so the claim is stored in the row. I2 to I5 refer to docs/guarantees.md.

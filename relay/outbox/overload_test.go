@@ -19,7 +19,7 @@ func TestClassifyDetectsOverload(t *testing.T) {
 	config.StatementTimeout = time.Second
 	db := database.Open(t, config)
 	_, err := db.Pool().Exec(t.Context(), "SELECT pg_sleep(60)")
-	require.True(t, outbox.Classify(db.Failed(err)).Overload, err)
+	require.True(t, outbox.Classify(db.HandleError(err)).Overload, err)
 
 	super, err := database.Server.Connect(t.Context(), d.Name)
 	require.NoError(t, err)

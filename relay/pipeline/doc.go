@@ -23,7 +23,7 @@
 //
 // # Attempts and poison events
 //
-// Each claim counts as an attempt, so that a crash counts too. The attempt is refunded if the event was not sent or an
+// In rows each claim counts as an attempt, so that a crash counts too; a ShardStore counts crashes per shard. The attempt is refunded if the event was not sent or an
 // outage left its outcome unknown. If a healthy broker leaves the outcome unknown, the attempt counts (outage.go, I10).
 //
 // An event whose lease expired after two or more attempts is a suspected poison event: it may crash relays, or never be

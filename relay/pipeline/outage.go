@@ -51,7 +51,7 @@ func (p *Pipeline) brokerIsHealthy(workCtx context.Context, leased *leasedBatch)
 	if p.outageDetector.sawUnknown(leased.batch) && !leased.claimedAsPoison {
 		return false
 	}
-	// By shard each claim starts at the same events, so in an outage all shards become suspected.
+	// In an outage the first batch of every shard fails repeatedly, and so looks like poison.
 	if p.shards != nil && leased.claimedAsPoison && p.outageDetector.isConfirmed() {
 		return false
 	}

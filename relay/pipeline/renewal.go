@@ -24,8 +24,8 @@ type leasedBatch struct {
 	deadline *event.Deadline
 	// claimedAsPoison marks a batch of suspected poison events.
 	claimedAsPoison bool
-	// lost is set when a renewal finds rows that this relay no longer holds.
-	lost atomic.Bool
+	// leaseLost is set when a renewal finds rows that this relay no longer holds.
+	leaseLost atomic.Bool
 
 	mu sync.Mutex
 	// end is the end of the lease on the local clock.
@@ -87,7 +87,7 @@ func (p *Pipeline) renewOnce(ctx context.Context, leased *leasedBatch) (event.Ro
 	case err != nil:
 		p.storeFailed(err)
 	case renewed.Stale > 0:
-		leased.lost.Store(true)
+		leased.leaseLost.Store(true)
 		leased.deadline.Expire()
 		p.observe(Renewed{Rows: renewed})
 	default:

@@ -47,6 +47,7 @@ func (p RetryPolicy) plan(table event.Capabilities, b event.Batch, outcomes []ev
 				result.unknown = append(result.unknown, i)
 			case b.Isolated && table.HasFailedStatus && table.HasAttempts && e.Attempts >= p.MaxAttempts:
 				result.settlements[i] = event.Settlement{Action: event.Fail, Reason: mayBePublished}
+			default: // Action Leave: the lease expires, and the attempt counts.
 			}
 		}
 	}

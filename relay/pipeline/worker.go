@@ -52,7 +52,7 @@ func (p *Pipeline) publishOnce(workCtx context.Context, publisher Publisher, lea
 		if hasKind(outcomes, event.Published) {
 			p.outageDetector.sawPublished()
 		}
-	case workCtx.Err() != nil || leased.lost.Load():
+	case workCtx.Err() != nil || leased.leaseLost.Load():
 		// A shutdown or a lost claim ended the send; the broker did not fail.
 	case hasKind(outcomes, event.Unknown) && p.brokerIsHealthy(workCtx, leased):
 		sent.unackedByHealthyBroker = true

@@ -44,7 +44,7 @@ type classification struct {
 	retry bool
 }
 
-// errorCodes classifies Kafka's error codes. A code that can also follow an append must be ClassUnknown: otherwise
+// errorCodes classifies Kafka's error codes. A code that can also follow an append must be ClassMaybeAppended: otherwise
 // its sequence numbers would be reused, and the broker would drop new records as duplicates.
 var errorCodes = map[sarama.KError]classification{
 	// Caused by a record.

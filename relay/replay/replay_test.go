@@ -65,7 +65,7 @@ func store(t *testing.T, d database.Database) replay.Store {
 func config(s replay.Store) replay.Config {
 	return replay.Config{
 		Store: s, Limit: 1000, RowsPerSecond: 100_000, Execute: true, Replay: sqlstore.Replay{
-			Selection: sqlstore.Selection{Before: time.Now().Add(-time.Second)}, Request: []byte("a request"), Reason: "mended", RequestedBy: "somebody",
+			Selection: sqlstore.Selection{Before: time.Now().Add(-time.Second)}, Request: []byte("a request"), Reason: "fixed", RequestedBy: "alice",
 		},
 	}
 }
@@ -126,7 +126,7 @@ func TestCrashingRunsReplayEachRowOnce(t *testing.T) {
 			require.EqualValues(t, all, database.Query[int64](t, d.Owner, "SELECT count(*) FROM changes"))
 			require.EqualValues(t, all, database.Query[int64](t, d.Owner, "SELECT count(DISTINCT event) FROM changes"))
 			require.EqualValues(t, all, database.Query[int64](t, d.Owner,
-				"SELECT count(*) FROM relayfleet_replay JOIN changes USING (event) WHERE reason = 'mended' AND previous_error = 'refused'"))
+				"SELECT count(*) FROM relayfleet_replay JOIN changes USING (event) WHERE reason = 'fixed' AND previous_error = 'refused'"))
 
 			// As in a rebuilt cluster, only the database knows the replay.
 			again := replay.New(config(s))

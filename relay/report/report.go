@@ -62,8 +62,8 @@ type Report struct {
 	Rates Rates `json:"rates"`
 	// Latencies are this relay's own, of the last minute.
 	Latencies Latencies `json:"latencies"`
-	// StandstillMillis is the longest process stall of the last minute, rounded up; 0 if unknown.
-	StandstillMillis int64 `json:"standstillMillis,omitempty"`
+	// StallMillis is the longest process stall of the last minute, rounded up; 0 if unknown.
+	StallMillis int64 `json:"standstillMillis,omitempty"`
 }
 
 // The limits.
@@ -125,7 +125,7 @@ type Backlog struct {
 	InFlight                 int64   `json:"inFlight"`
 	ExpiredLeases            int64   `json:"expiredLeases"`
 	Failed                   int64   `json:"failed"`
-	HeldBack                 int64   `json:"heldBack,omitempty"`
+	Blocked                  int64   `json:"heldBack,omitempty"`
 	Cap                      int64   `json:"cap"`
 	// ArrivalsPerMinute includes rolled-back inserts. It is nil until there are two samples.
 	ArrivalsPerMinute *float64 `json:"arrivalsPerMinute,omitempty"`

@@ -28,13 +28,13 @@ func TestTheLargestReportFits(t *testing.T) {
 		Backlog: &Backlog{
 			AgeSeconds: 1 / 3.0, OldestEligibleAgeSeconds: 1e7 / 3.0, OldestUnsentAgeSeconds: 1e7 / 3.0, SampledAt: time.Now(),
 			Eligible: big, InFlight: big, ExpiredLeases: big, Failed: big, Cap: big, ArrivalsPerMinute: new(1e7 / 3.0),
-			HeldBack: big, Inserted: &most, ActiveKeys: &big, TableBytes: &most, SpareConnections: &most,
+			Blocked: big, Inserted: &most, ActiveKeys: &big, TableBytes: &most, SpareConnections: &most,
 		},
 		Rates: Rates{
 			Published: big, Retried: big, Failed: big, Released: big, Reclaimed: big, Stale: big, MovedByConsumer: big,
 			AlreadyMine: big, PoisonFailed: big, Suspected: big, Batches: big, FullBatches: big, Hinted: big, Overloads: big,
 		},
-		Latencies: Latencies{ClaimMillis: slow, SendMillis: slow, SettleMillis: slow}, StandstillMillis: big,
+		Latencies: Latencies{ClaimMillis: slow, SendMillis: slow, SettleMillis: slow}, StallMillis: big,
 	})
 	require.NoError(t, err)
 	require.LessOrEqual(t, len(data), MaxBytes)

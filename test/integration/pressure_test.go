@@ -166,7 +166,7 @@ func TestPressureOfManyKeysAndAHotOne(t *testing.T) {
 	require.Eventually(t, func() bool { return f.count("status <> 'SENT' AND id <= $1 AND "+others, events) == 0 }, 5*soon, 10*often)
 	require.Zero(t, f.count("status = 'SENT' AND "+isHot))
 	first.await("an age that the halted key does not raise", func(c report.Report) bool {
-		return c.Backlog != nil && c.Backlog.HeldBack > 0 && c.Backlog.OldestEligibleAgeSeconds < 5
+		return c.Backlog != nil && c.Backlog.Blocked > 0 && c.Backlog.OldestEligibleAgeSeconds < 5
 	})
 	stop()
 	f.exec("UPDATE outbox SET status = 'READY', failed_at = NULL WHERE id = (SELECT first FROM hot)")

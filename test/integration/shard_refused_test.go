@@ -46,7 +46,7 @@ func TestRefusedEventByShardIsReportedAndReplayedInOrder(t *testing.T) {
 	f.commitTogether("poison", 5)
 	f.produce(100)
 	r.await("the halted key", func(c report.Report) bool {
-		return c.Rates.Published == 100 && c.Backlog != nil && c.Backlog.Failed == 1 && c.Backlog.HeldBack == 5 && c.Backlog.Eligible == 0
+		return c.Rates.Published == 100 && c.Backlog != nil && c.Backlog.Failed == 1 && c.Backlog.Blocked == 5 && c.Backlog.Eligible == 0
 	})
 	f.awaitMetrics(`relayfleet_published_events_total 100`, `relayfleet_unpublished_events_total{outcome="refused"} 3`,
 		`relayfleet_recorded_events_total{as="retried"} 2`, `relayfleet_recorded_events_total{as="failed"} 1`, `relayfleet_table_failed_rows 1`)

@@ -17,7 +17,7 @@ import (
 
 // docs/guides/tables.md: varchar is as good as text. The reason for a failed poison event must fit the column, or
 // the statement would block the other rows.
-func TestAShortColumnForErrorsHoldsUpNoSuspect(t *testing.T) {
+func TestShortErrorColumnDoesNotBlockPoisonEvents(t *testing.T) {
 	d := openOrdered(t, sqlstore.Order{})
 	database.Exec(t, d.Owner, "ALTER TABLE outbox ALTER last_error TYPE varchar(100)")
 	poison, other := d.put(t, nil, -2000), d.put(t, nil, -1000)

@@ -22,8 +22,7 @@ import (
 
 // claim identifies the rows of a batch, one entry per event. Ids are text, whatever their type in the table.
 type claim struct {
-	// fence is what every later statement compares: the token, or where the table
-	// has none, when the server was started.
+	// fence is what every later statement compares: the claim token or, without a token column, PostgreSQL's start time.
 	fence       string
 	ids         []string
 	generations []int64
@@ -80,36 +79,36 @@ func (s *Store) beforeClaim(ctx context.Context, conn *pgxpool.Conn, stmts *sqls
 }
 
 func (s *Store) claim(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, request event.ClaimRequest) (event.Batch, error) {
-	attempt := s.newPendingClaim(request)
-	err := s.take(ctx, conn, stmts, attempt)
-	if err == nil && attempt.isPartial && len(attempt.taken) == 0 {
-		attempt = s.newPendingClaim(request) // Scan the rest at once: an empty claim makes the claimer sleep.
-		err = s.take(ctx, conn, stmts, attempt)
+	pending := s.newPendingClaim(request)
+	err := s.commitClaim(ctx, conn, stmts, pending)
+	if err == nil && pending.isPartial && len(pending.taken) == 0 {
+		pending = s.newPendingClaim(request) // Scan the rest at once: an empty claim makes the claimer sleep.
+		err = s.commitClaim(ctx, conn, stmts, pending)
 	}
 	if err != nil {
 		if maybeCommitted(err) {
-			s.rememberLost(attempt)
+			s.rememberForRelease(pending)
 		}
 		return event.Batch{}, err
 	}
-	if err := s.checkSequence(ctx, conn, stmts, attempt); err != nil {
-		if s.releaseUnread(ctx, conn, stmts, newClaim(s.fence(attempt), attempt.taken)) != nil {
-			s.rememberLost(attempt)
+	if err := s.checkSequence(ctx, conn, stmts, pending); err != nil {
+		if s.releaseUnread(ctx, conn, stmts, newClaim(s.fence(pending), pending.taken)) != nil {
+			s.rememberForRelease(pending)
 		}
 		return event.Batch{}, err
 	}
-	batch := attempt.batch(s.config.Lease)
-	if len(attempt.taken) == 0 {
+	batch := pending.batch(s.config.Lease)
+	if len(pending.taken) == 0 {
 		return batch, nil
 	}
-	kept, surplus := s.splitByBytes(attempt.taken, request.Bytes)
-	if err := s.releaseUnread(ctx, conn, stmts, newClaim(s.fence(attempt), surplus)); err != nil {
-		s.rememberLost(attempt)
+	kept, surplus := s.splitByBytes(pending.taken, request.Bytes)
+	if err := s.releaseUnread(ctx, conn, stmts, newClaim(s.fence(pending), surplus)); err != nil {
+		s.rememberForRelease(pending)
 		return event.Batch{}, fmt.Errorf("give back rows beyond %d bytes: %w", request.Bytes, err)
 	}
-	if err := s.read(ctx, conn, stmts, &batch, attempt, kept); err != nil {
+	if err := s.read(ctx, conn, stmts, &batch, pending, kept); err != nil {
 		if !cannotBeRead(kept, err) {
-			s.rememberLost(attempt)
+			s.rememberForRelease(pending)
 			s.shrinkNextClaim(len(kept))
 		}
 		return event.Batch{}, fmt.Errorf("read claimed rows: %w", err)
@@ -150,7 +149,8 @@ type pendingClaim struct {
 	poisonWaiting bool
 	poisonFailed  int
 	taken         []claimedRow
-	// nextKey is where the next key scan starts; nil means the first key.
+	// nextKey is where the next key scan starts; nil means the first key. A key scan reads the first row of one key after
+	// another, when blocked rows hide the due ones.
 	nextKey *string
 	// congested: the oldest due rows are blocked or locked, and hide the newer ones.
 	congested bool
@@ -163,41 +163,43 @@ type pendingClaim struct {
 }
 
 // isolatedToken marks the claim of a single suspected poison event: UUID version 8 instead of 4.
-func (t *pendingClaim) isolatedToken() uuid.UUID {
-	token := t.token
+func (pending *pendingClaim) isolatedToken() uuid.UUID {
+	token := pending.token
 	token[6] = token[6]&0x0f | 0x80
 	return token
 }
 
-func (t *pendingClaim) isIsolated() bool { return t.request.SuspectedPoison && len(t.taken) == 1 }
-
-func (t *pendingClaim) storedToken() uuid.UUID {
-	if t.isIsolated() {
-		return t.isolatedToken()
-	}
-	return t.token
+func (pending *pendingClaim) isIsolated() bool {
+	return pending.request.SuspectedPoison && len(pending.taken) == 1
 }
 
-func (t *pendingClaim) batch(lease time.Duration) event.Batch {
+func (pending *pendingClaim) storedToken() uuid.UUID {
+	if pending.isIsolated() {
+		return pending.isolatedToken()
+	}
+	return pending.token
+}
+
+func (pending *pendingClaim) batch(lease time.Duration) event.Batch {
 	return event.Batch{
-		Token: t.storedToken(), Isolated: t.isIsolated(), Started: t.started, Lease: lease,
-		PoisonWaiting: t.poisonWaiting, PoisonFailed: t.poisonFailed,
+		Token: pending.storedToken(), Isolated: pending.isIsolated(), Started: pending.started, Lease: lease,
+		PoisonWaiting: pending.poisonWaiting, PoisonFailed: pending.poisonFailed,
 	}
 }
 
 // fence is the fencing token that guards compare: the claim's token, or else the server's start time.
-func (s *Store) fence(t *pendingClaim) string {
+func (s *Store) fence(pending *pendingClaim) string {
 	if s.config.Mapping.ClaimToken == "" {
-		return t.serverStartedAt
+		return pending.serverStartedAt
 	}
-	return t.storedToken().String()
+	return pending.storedToken().String()
 }
 
-// take runs the claim and returns when its commit is known (I4).
-func (s *Store) take(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, t *pendingClaim) error {
-	plan := s.planScan(t.started)
-	t.mayScanKeys = plan.mayScanKeys && plan.scanRange == deepScan
-	t.isPartial = s.config.Order.ByKey && !t.request.SuspectedPoison && (plan.scanRange != fullScan || plan.nextKey != nil)
+// commitClaim runs the claim and returns when its commit is known (I4).
+func (s *Store) commitClaim(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, pending *pendingClaim) error {
+	plan := s.planScan(pending.started)
+	pending.mayScanKeys = plan.mayScanKeys && plan.scanRange == lookbackScan
+	pending.isPartial = s.config.Order.ByKey && !pending.request.SuspectedPoison && (plan.scanRange != fullScan || plan.nextKey != nil)
 	tx := &pgx.Batch{}
 	s.QueueOwnershipCheck(tx)
 	if s.config.Order.ByKey {
@@ -205,50 +207,50 @@ func (s *Store) take(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.St
 		tx.Queue(stmts.Get("lock_ordered").SQL)
 	}
 	tx.Queue(stmts.Get("claim_begin").SQL).Query(sqlstore.Columns{
-		"now": &t.now, "server_start": &t.serverStartedAt, "poison_waiting": &t.poisonWaiting, "synchronous_commit": nil,
+		"now": &pending.now, "server_start": &pending.serverStartedAt, "poison_waiting": &pending.poisonWaiting, "synchronous_commit": nil,
 	}.ScanOne)
-	if t.request.SuspectedPoison {
-		s.queuePoisonClaim(tx, stmts, t, plan.outages)
+	if pending.request.SuspectedPoison {
+		s.queuePoisonClaim(tx, stmts, pending, plan.outages)
 	} else {
-		t.queue(tx, stmts, claimStatement(s.config.Order, plan.scanRange), pgx.NamedArgs{
-			"token": t.token.String(), "lease": s.config.Lease, "outages": plan.outages,
+		pending.queue(tx, stmts, claimStatement(s.config.Order, plan.scanRange), pgx.NamedArgs{
+			"token": pending.token.String(), "lease": s.config.Lease, "outages": plan.outages,
 			"due_since": orNegativeInfinity(plan.lowerBound), "start_key": plan.nextKey, "scan_keys": plan.mayScanKeys,
 		})
 	}
-	if stmts.Layout.Sequence.IsWatched() {
-		tx.Queue(stmts.Get("sequence_position").SQL).QueryRow(func(row pgx.Row) error { return row.Scan(&t.sequencePosition) })
+	if stmts.Layout.Sequence.HasPosition() {
+		tx.Queue(stmts.Get("sequence_position").SQL).QueryRow(func(row pgx.Row) error { return row.Scan(&pending.sequencePosition) })
 	}
 	if err := s.CommitIfUnchanged(ctx, conn, tx, stmts); err != nil {
-		s.recordFailedScan(t, plan.scanRange, err)
+		s.recordFailedScan(pending, plan.scanRange, err)
 		return err
 	}
-	s.recordScan(t, plan.scanRange)
-	slices.SortFunc(t.taken, func(a, b claimedRow) int {
+	s.recordScan(pending, plan.scanRange)
+	slices.SortFunc(pending.taken, func(a, b claimedRow) int {
 		return cmp.Or(cmp.Compare(a.ordinal.Int64, b.ordinal.Int64), a.due.Compare(b.due), cmp.Compare(len(a.id), len(b.id)), cmp.Compare(a.id, b.id))
 	})
 	return nil
 }
 
 // queuePoisonClaim first fails the events that have used up their attempts.
-func (s *Store) queuePoisonClaim(tx *pgx.Batch, stmts *sqlstore.Statements, t *pendingClaim, outages string) {
+func (s *Store) queuePoisonClaim(tx *pgx.Batch, stmts *sqlstore.Statements, pending *pendingClaim, outages string) {
 	if s.config.Mapping.Counter() == "" {
 		return
 	}
 	budget := int64(1) // Without a count of attempts each suspected poison event is claimed alone.
 	if s.config.Mapping.Attempts != "" {
-		budget = int64(max(t.request.MaxAttempts, 1))
+		budget = int64(max(pending.request.MaxAttempts, 1))
 	}
 	args := pgx.NamedArgs{
-		"token": t.token.String(), "isolated_token": t.isolatedToken().String(), "lease": s.config.Lease, "max_attempts": budget, "outages": outages,
+		"token": pending.token.String(), "isolated_token": pending.isolatedToken().String(), "lease": s.config.Lease, "max_attempts": budget, "outages": outages,
 	}
 	if canFailPoison(s.config.Mapping) {
 		stmt := stmts.Get("fail_poison")
 		tx.Queue(stmt.SQL, stmt.Args(args)...).Exec(func(tag pgconn.CommandTag) error {
-			t.poisonFailed = int(tag.RowsAffected())
+			pending.poisonFailed = int(tag.RowsAffected())
 			return nil
 		})
 	}
-	t.queue(tx, stmts, "claim_poison", args)
+	pending.queue(tx, stmts, "claim_poison", args)
 }
 
 // canFailPoison says whether the table has what fail_poison.sql needs.
@@ -256,13 +258,13 @@ func canFailPoison(m outbox.Mapping) bool {
 	return m.ClaimToken != "" && m.Attempts != "" && m.Failed != ""
 }
 
-func (t *pendingClaim) queue(tx *pgx.Batch, stmts *sqlstore.Statements, name string, args pgx.NamedArgs) {
-	stmt := stmts.Limited(name, t.request.Rows)
-	tx.Queue(stmt.SQL, stmt.Args(args)...).Query(func(rows pgx.Rows) error { return t.collect(name, rows) })
+func (pending *pendingClaim) queue(tx *pgx.Batch, stmts *sqlstore.Statements, name string, args pgx.NamedArgs) {
+	stmt := stmts.Limited(name, pending.request.Rows)
+	tx.Queue(stmt.SQL, stmt.Args(args)...).Query(func(rows pgx.Rows) error { return pending.collect(name, rows) })
 }
 
 // collect reads the result of the claim statement with that name.
-func (t *pendingClaim) collect(name string, rows pgx.Rows) error {
+func (pending *pendingClaim) collect(name string, rows pgx.Rows) error {
 	var (
 		id                            sqlstore.TextID
 		generation, attempts, ordinal pgtype.Int8
@@ -279,18 +281,18 @@ func (t *pendingClaim) collect(name string, rows pgx.Rows) error {
 	case "claim_priority":
 		result["ordinal"] = &ordinal
 	case "claim_ordered":
-		result["ordinal"], result["next_key"], result["congested"] = &ordinal, &t.nextKey, &t.congested
+		result["ordinal"], result["next_key"], result["congested"] = &ordinal, &pending.nextKey, &pending.congested
 	}
 	return result.ForEach(rows, func() error {
 		if !generation.Valid { // An ordered claim that took nothing still returns nextKey.
 			return nil
 		}
-		t.nextWatermark, t.taken = sqlstore.Finite(nextWatermark), append(t.taken, claimedRow{
+		pending.nextWatermark, pending.taken = sqlstore.Finite(nextWatermark), append(pending.taken, claimedRow{
 			id: id.String(), generation: generation.Int64, attempts: attempts.Int64, due: sqlstore.Finite(due),
 			bytes: bytes.Int32, partition: partition.String, reclaimed: reclaimed.Bool, ordinal: ordinal,
 		})
-		if len(t.taken) > t.request.Rows {
-			return fmt.Errorf("%w: more than %d rows", errOverClaimed, t.request.Rows)
+		if len(pending.taken) > pending.request.Rows {
+			return fmt.Errorf("%w: more than %d rows", errOverClaimed, pending.request.Rows)
 		}
 		return nil
 	})

@@ -26,17 +26,17 @@ type lostClaim struct {
 	searchAt time.Time
 }
 
-// rememberLost notes the tokens that the rows of a claim may have. Without a token
+// rememberForRelease notes the tokens that the rows of a claim may have. Without a token
 // they cannot be found, and their lease must end.
-func (s *Store) rememberLost(t *pendingClaim) {
+func (s *Store) rememberForRelease(pending *pendingClaim) {
 	if s.config.Mapping.ClaimToken == "" {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.mu.lost = append(s.mu.lost, lostClaim{token: t.token.String(), started: t.started})
-	if t.request.SuspectedPoison {
-		s.mu.lost = append(s.mu.lost, lostClaim{token: t.isolatedToken().String(), started: t.started})
+	s.mu.lost = append(s.mu.lost, lostClaim{token: pending.token.String(), started: pending.started})
+	if pending.request.SuspectedPoison {
+		s.mu.lost = append(s.mu.lost, lostClaim{token: pending.isolatedToken().String(), started: pending.started})
 	}
 }
 

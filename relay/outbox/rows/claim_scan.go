@@ -21,7 +21,7 @@ func (s *Store) planScan(started time.Time) scanPlan {
 	defer s.mu.Unlock()
 	plan := scanPlan{outages: s.mu.outages.text(), nextKey: s.mu.nextKey}
 	w := &s.mu.watermark
-	w.begin()
+	w.rewindToReleased()
 	switch {
 	case s.config.Order.ByKey:
 		plan.scanRange, plan.mayScanKeys = w.byKey(started)
@@ -34,31 +34,31 @@ func (s *Store) planScan(started time.Time) scanPlan {
 	return plan
 }
 
-func (s *Store) recordScan(t *pendingClaim, r scanRange) {
+func (s *Store) recordScan(pending *pendingClaim, r scanRange) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.mu.outages.recordClaim(t.now)
-	if !t.request.SuspectedPoison {
-		s.mu.watermark.advance(t, r)
-		s.mu.nextKey = t.nextKey
+	s.mu.outages.recordClaim(pending.now)
+	if !pending.request.SuspectedPoison {
+		s.mu.watermark.advance(pending, r)
+		s.mu.nextKey = pending.nextKey
 	}
 	// Ordered claims find overdue rows by their keys, so they need no lookback.
-	if !t.request.SuspectedPoison && !s.config.Order.ByKey {
-		s.mu.watermark.lookback.finished(r, t.started, time.Since(t.started))
+	if !pending.request.SuspectedPoison && !s.config.Order.ByKey {
+		s.mu.watermark.lookback.finished(r, pending.started, time.Since(pending.started))
 	}
 }
 
-func (s *Store) recordFailedScan(t *pendingClaim, r scanRange, err error) {
+func (s *Store) recordFailedScan(pending *pendingClaim, r scanRange, err error) {
 	overload := outbox.Classify(err).Overload
-	if t.now.IsZero() || t.request.SuspectedPoison || !overload && !sqlstore.IsCausedByRow(err) {
+	if pending.now.IsZero() || pending.request.SuspectedPoison || !overload && !sqlstore.IsCausedByRow(err) {
 		return
 	}
 	if overload {
-		s.shrinkNextClaim(t.request.Rows) // Measuring large JSON payloads is slow.
+		s.shrinkNextClaim(pending.request.Rows) // Measuring large JSON payloads is slow.
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.mu.watermark.scanFailed(t, r, s.config.Order.ByKey)
+	s.mu.watermark.scanFailed(pending, r, s.config.Order.ByKey)
 }
 
 // claimStatement names the claim's file. Priorities need a full scan; without one the oldest rows go first.

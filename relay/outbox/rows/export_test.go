@@ -69,7 +69,7 @@ func (s *Store) FailKeyScan() {
 func (s *Store) LooksBackWithoutLimit() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.mu.watermark.lowerBound(deepScan).IsZero()
+	return s.mu.watermark.lowerBound(lookbackScan).IsZero()
 }
 
 // LookingBackIsExpensive keeps deep scans at their least depth, as beside a long-held snapshot.

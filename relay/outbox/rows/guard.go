@@ -19,9 +19,9 @@ type guardedUpdate struct {
 	// count turns the number of changed rows into a result.
 	count func(n int) event.RowCounts
 	// isAlreadyApplied tells whether a row looks as this statement leaves it.
-	isAlreadyApplied func(refusedRow) bool
-	// extends: it makes claims last longer, which only the owner of the table may.
-	extends bool
+	isAlreadyApplied func(rowAfterUpdate) bool
+	// isRenewal: it makes claims last longer, which only the owner of the table may.
+	isRenewal bool
 }
 
 // runGuarded runs a guarded statement. Rows that the guard refuses are only counted (guarantee I2).
@@ -51,8 +51,8 @@ type state struct {
 	Attempts   int64
 }
 
-// refusedRow pairs a row's current state with the values that the claim expected.
-type refusedRow struct {
+// rowAfterUpdate pairs a row's current state with the values that the claim expected.
+type rowAfterUpdate struct {
 	current    state
 	generation int64
 	attempts   int64
@@ -61,12 +61,12 @@ type refusedRow struct {
 }
 
 // isOurs: no other claim has come after ours.
-func (r refusedRow) isOurs() bool {
+func (r rowAfterUpdate) isOurs() bool {
 	return r.current.Generation == r.generation && (r.token == "" || r.current.Token.Valid && r.current.Token.String == r.token)
 }
 
 // isReleased: only the claim's owner makes a row READY without a new generation.
-func (s *Store) isReleased(r refusedRow) bool {
+func (s *Store) isReleased(r rowAfterUpdate) bool {
 	if r.current.Status.String != s.config.Mapping.Ready || r.current.Token.Valid {
 		return false
 	}
@@ -75,8 +75,8 @@ func (s *Store) isReleased(r refusedRow) bool {
 }
 
 // endedAs returns a test for whether this claim has given a row that status.
-func endedAs(status string) func(refusedRow) bool {
-	return func(r refusedRow) bool { return r.current.Status.String == status && r.isOurs() }
+func endedAs(status string) func(rowAfterUpdate) bool {
+	return func(r rowAfterUpdate) bool { return r.current.Status.String == status && r.isOurs() }
 }
 
 // countRefusals reads the rows of a partly refused statement and counts the refusals by cause. A deleted row is stale.
@@ -88,7 +88,7 @@ func (s *Store) countRefusals(ctx context.Context, c *claim, rows []int, changed
 	var seen event.RowCounts
 	for _, row := range rows {
 		now, there := states[c.key(row)]
-		found := refusedRow{current: now, generation: c.generations[row], attempts: c.attempts[row]}
+		found := rowAfterUpdate{current: now, generation: c.generations[row], attempts: c.attempts[row]}
 		if s.config.Mapping.ClaimToken != "" {
 			found.token = c.fence
 		}
@@ -104,7 +104,7 @@ func (s *Store) countRefusals(ctx context.Context, c *claim, rows []int, changed
 	refused := len(rows) - changed
 	// A renewed row looks unchanged, so the loop above has counted it as stale.
 	stale := min(seen.Stale, refused)
-	if update.count(1).Renewed > 0 {
+	if update.isRenewal {
 		stale = max(0, refused-seen.AlreadyRecorded-seen.MovedByConsumer)
 	}
 	moved := min(seen.MovedByConsumer, refused-stale)
@@ -112,7 +112,7 @@ func (s *Store) countRefusals(ctx context.Context, c *claim, rows []int, changed
 }
 
 // isMovedByConsumer: a consumer moved a row that was still ours to a status of its own.
-func (s *Store) isMovedByConsumer(r refusedRow) bool {
+func (s *Store) isMovedByConsumer(r rowAfterUpdate) bool {
 	m := s.config.Mapping
 	switch r.current.Status.String {
 	case m.Ready, m.InProgress, m.Sent, m.Failed:

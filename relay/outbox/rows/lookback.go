@@ -6,7 +6,7 @@ const (
 	// lookbackBudget is how much longer than a shallow scan a deep scan may take.
 	lookbackBudget = 100 * time.Millisecond
 	// unlimited is the depth from which a deep scan has no lower end.
-	unlimited = 1024 * minDeepDepth
+	unlimited = 1024 * minLookback
 )
 
 // lookback is how far below the watermark a deep scan begins. Such a scan finds rows that were
@@ -14,8 +14,8 @@ const (
 // keeps dead index entries, and then the depth follows lookbackBudget.
 type lookback struct {
 	depth time.Duration
-	// shallowScanCost is the time of the fastest shallow scan since the last deeper one; 0: there was none.
-	shallowScanCost time.Duration
+	// recentScanCost is the time of the fastest shallow scan since the last deeper one; 0: there was none.
+	recentScanCost time.Duration
 	// growAt keeps the depth from running into the same dead entries again and again.
 	growAt time.Time
 }
@@ -25,19 +25,19 @@ func (l *lookback) below(watermark time.Time) time.Time {
 	if l.depth >= unlimited {
 		return time.Time{}
 	}
-	return watermark.Add(-max(l.depth, minDeepDepth))
+	return watermark.Add(-max(l.depth, minLookback))
 }
 
 // finished adapts the depth to what a claim has cost.
 func (l *lookback) finished(r scanRange, started time.Time, cost time.Duration) {
-	if r == shallowScan {
-		if l.shallowScanCost == 0 || cost < l.shallowScanCost {
-			l.shallowScanCost = cost
+	if r == recentScan {
+		if l.recentScanCost == 0 || cost < l.recentScanCost {
+			l.recentScanCost = cost
 		}
 		return
 	}
-	extra := cost - l.shallowScanCost
-	l.shallowScanCost = 0
+	extra := cost - l.recentScanCost
+	l.recentScanCost = 0
 	switch {
 	case r == fullScan:
 		if extra <= lookbackBudget {
@@ -47,7 +47,7 @@ func (l *lookback) finished(r scanRange, started time.Time, cost time.Duration) 
 		l.depth /= 1 + extra/lookbackBudget // At least by half.
 		l.growAt = started.Add(pauseFactor * extra)
 	case extra <= lookbackBudget/2 && !started.Before(l.growAt):
-		l.depth = min(2*max(l.depth, minDeepDepth), unlimited)
+		l.depth = min(2*max(l.depth, minLookback), unlimited)
 	}
 }
 

@@ -13,16 +13,16 @@ func TestLookbackFollowsItsBudget(t *testing.T) {
 	var l lookback
 	now := time.Now()
 	look := func(held time.Duration) (extra time.Duration) {
-		now = now.Add(maxDeepInterval)
+		now = now.Add(maxLookbackInterval)
 		extra = min(now.Sub(l.below(now)), held) / slowdown
-		l.finished(shallowScan, now, claim)
-		l.finished(deepScan, now, claim+extra)
+		l.finished(recentScan, now, claim)
+		l.finished(lookbackScan, now, claim+extra)
 		return extra
 	}
 	l.finished(fullScan, now, time.Millisecond)
 	look(0)
 	require.Zero(t, l.below(now), "a claim that is slow by itself does not limit the depth")
-	for held := time.Duration(0); held < time.Hour; held += maxDeepInterval {
+	for held := time.Duration(0); held < time.Hour; held += maxLookbackInterval {
 		require.Less(t, look(held), 2*lookbackBudget)
 		require.GreaterOrEqual(t, l.depth, slowdown*lookbackBudget/2)
 	}
@@ -33,5 +33,5 @@ func TestLookbackFollowsItsBudget(t *testing.T) {
 
 	l.failed(now, time.Millisecond)
 	look(0)
-	require.Equal(t, minDeepDepth, now.Sub(l.below(now)))
+	require.Equal(t, minLookback, now.Sub(l.below(now)))
 }

@@ -58,7 +58,7 @@ func (s *Store) readChunk(
 	tx.Queue(stmt.SQL, stmt.Args(c.args(allOf(c), stmts, nil))...).Query(func(found pgx.Rows) error {
 		var row sqlstore.Content
 		return row.Columns().ForEach(found, func() error {
-			place, asked := places[row.Key()]
+			place, asked := places[row.RowKey()]
 			e, fits := row.Event(&s.config.Mapping, now)
 			if !asked || !fits {
 				return sqlstore.ErrUnexpectedResult

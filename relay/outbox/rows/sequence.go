@@ -27,21 +27,21 @@ type sequenceWatch struct {
 	comparedAt       time.Time
 }
 
-func (w sequenceWatch) needsComparison(t *pendingClaim) bool {
-	isAbove := func(row claimedRow) bool { return row.ordinal.Valid && row.ordinal.Int64 > t.sequencePosition }
-	return t.sequencePosition < w.sequencePosition || slices.ContainsFunc(t.taken, isAbove) || t.started.Sub(w.comparedAt) >= compareEvery
+func (w sequenceWatch) needsComparison(pending *pendingClaim) bool {
+	isAbove := func(row claimedRow) bool { return row.ordinal.Valid && row.ordinal.Int64 > pending.sequencePosition }
+	return pending.sequencePosition < w.sequencePosition || slices.ContainsFunc(pending.taken, isAbove) || pending.started.Sub(w.comparedAt) >= compareEvery
 }
 
 // checkSequence runs between a claim and the reading of its rows.
-func (s *Store) checkSequence(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, t *pendingClaim) error {
-	if !stmts.Layout.Sequence.IsWatched() {
+func (s *Store) checkSequence(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, pending *pendingClaim) error {
+	if !stmts.Layout.Sequence.HasPosition() {
 		return nil
 	}
 	s.mu.Lock()
 	watch := s.mu.sequence
 	s.mu.sequence = sequenceWatch{} // Unless this check passes, the next claim compares.
 	s.mu.Unlock()
-	if watch.needsComparison(t) {
+	if watch.needsComparison(pending) {
 		behind, err := sqlstore.QueryOne(ctx, s.Table, conn, pgx.RowTo[bool], stmts.Get("sequence_behind"), nil)
 		// A search that times out has found nothing, and must not stop a large backlog.
 		if err != nil && !outbox.Classify(err).Overload {
@@ -52,7 +52,7 @@ func (s *Store) checkSequence(ctx context.Context, conn *pgxpool.Conn, stmts *sq
 		}
 		watch.comparedAt = time.Now()
 	}
-	watch.sequencePosition = t.sequencePosition
+	watch.sequencePosition = pending.sequencePosition
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.mu.sequence = watch

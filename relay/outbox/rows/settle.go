@@ -153,7 +153,7 @@ func (s *Store) releaseChange(cause event.ReleaseCause, c *claim, rows []int) gu
 		}
 		return guardedUpdate{
 			statement: "refund_attempt", args: pgx.NamedArgs{"attempts": attempts}, count: count,
-			isAlreadyApplied: func(r refusedRow) bool { return r.isOurs() && r.current.Attempts < r.attempts },
+			isAlreadyApplied: func(r rowAfterUpdate) bool { return r.isOurs() && r.current.Attempts < r.attempts },
 		}
 	}
 	dueNow := cause == event.Stopping
@@ -170,9 +170,9 @@ func (s *Store) Renew(ctx context.Context, b event.Batch) (event.RowCounts, erro
 		return event.RowCounts{}, fmt.Errorf("renew: %w", err)
 	}
 	renewed, err := s.runGuarded(ctx, c, allOf(c), guardedUpdate{
-		statement: "renew", args: pgx.NamedArgs{"lease": s.config.Lease}, extends: true,
+		statement: "renew", args: pgx.NamedArgs{"lease": s.config.Lease}, isRenewal: true,
 		count:            func(n int) event.RowCounts { return event.RowCounts{Renewed: n} },
-		isAlreadyApplied: func(r refusedRow) bool { return endedAs(s.config.Mapping.Sent)(r) || s.isReleased(r) },
+		isAlreadyApplied: func(r rowAfterUpdate) bool { return endedAs(s.config.Mapping.Sent)(r) || s.isReleased(r) },
 	})
 	return renewed, s.recordError(ctx, "renew", err)
 }

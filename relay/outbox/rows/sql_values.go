@@ -32,7 +32,7 @@ func (c Config) statuses() sqlstore.Values {
 	m := c.Mapping
 	return sqlstore.QuoteAll(outbox.Literal, map[string]string{
 		"Ready": m.Ready, "InProgress": m.InProgress, "Sent": m.Sent, "Failed": m.Failed, "Claimed": m.ClaimedStatus(),
-		"Unresolved": arrayOf(m.Ready, m.InProgress), "Unpublished": arrayOf(m.Ready, m.InProgress, m.Failed),
+		"ReadyOrInProgress": arrayOf(m.Ready, m.InProgress), "Unpublished": arrayOf(m.Ready, m.InProgress, m.Failed),
 		"Deletable": arrayOf(c.deletableStatuses()...),
 	})
 }

@@ -34,8 +34,8 @@ func (c Config) usages(l sqlstore.Layout) []sqlstore.Usage {
 		use("backlog_ordered", byKey, "queue", "suspects", "ordered", "halted"),
 		use("key_indexes", byKey),
 		use("sequence_source", byKey),
-		use("sequence_position", l.Sequence.IsWatched()),
-		use("sequence_behind", l.Sequence.IsWatched(), "ordered", "halted", sqlstore.PrimaryKey),
+		use("sequence_position", l.Sequence.HasPosition()),
+		use("sequence_behind", l.Sequence.HasPosition(), "ordered", "halted", sqlstore.PrimaryKey),
 		use("retention", c.Retention != nil, "retention", sqlstore.PrimaryKey),
 		use("foreign_keys", c.Retention != nil),
 	}, sqlstore.ReplayUsages(hasFailed)...)

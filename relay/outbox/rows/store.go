@@ -52,7 +52,7 @@ func (s *Store) recordError(ctx context.Context, operation string, err error) er
 	if err == nil {
 		return nil
 	}
-	problem := s.Failed(operation, err)
+	problem := s.HandleError(operation, err)
 	code := outbox.Classify(problem).Code
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -68,7 +68,7 @@ func (s *Store) exec(ctx context.Context, update guardedUpdate, args func(*sqlst
 	err = sqlstore.RetryOnConflict(func() error {
 		return s.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) error {
 			tx := &pgx.Batch{}
-			if update.extends {
+			if update.isRenewal {
 				s.QueueOwnershipCheck(tx)
 			}
 			tag, err := s.RunIn(ctx, conn, tx, stmts.Get(update.statement), args(stmts))

@@ -10,22 +10,22 @@ import (
 type scanRange int
 
 const (
-	// shallowScan finds the rows of short transactions.
-	shallowScan scanRange = iota
-	// deepScan also finds rows of long transactions, of late clocks, and rows that were locked; see lookback.
-	deepScan
+	// recentScan finds the rows of short transactions.
+	recentScan scanRange = iota
+	// lookbackScan also finds rows of long transactions, of late clocks, and rows that were locked; see lookback.
+	lookbackScan
 	// fullScan has no lower bound.
 	fullScan
 )
 
 const (
-	shallowDepth = 100 * time.Millisecond
-	minDeepDepth = 5 * time.Second
-	// pauseFactor limits deep and full scans to a twentieth of the time each, within the maximum intervals.
-	pauseFactor     = 20
-	maxDeepInterval = 500 * time.Millisecond
-	minFullInterval = 15 * time.Second
-	maxFullInterval = 5 * time.Minute
+	recentDepth = 100 * time.Millisecond
+	minLookback = 5 * time.Second
+	// pauseFactor limits lookback and full scans to a twentieth of the time each, within the maximum intervals.
+	pauseFactor         = 20
+	maxLookbackInterval = 500 * time.Millisecond
+	minFullInterval     = 15 * time.Second
+	maxFullInterval     = 5 * time.Minute
 	// keyScanBackoff is the wait after a failed key scan.
 	keyScanBackoff = 2 * time.Minute
 	// expensiveScan is the cost from which claims by key or priority space out their full scans.
@@ -42,8 +42,8 @@ type watermark struct {
 	// releasedSince is the oldest due time of the rows released since the last claim.
 	dueTime, releasedSince time.Time
 	// The last scan of each kind, by the local clock.
-	deepScanAt, fullScanAt, keyScanFailedAt time.Time
-	deepScanCost, fullScanCost              time.Duration
+	lookbackScanAt, fullScanAt, keyScanFailedAt time.Time
+	lookbackScanCost, fullScanCost              time.Duration
 	// congested: in the last full scan of an ordered claim, blocked rows hid the others.
 	congested bool
 	// skippedAhead: failures have moved dueTime past rows that were never scanned.
@@ -56,10 +56,10 @@ func (w *watermark) next(started time.Time) scanRange {
 	switch {
 	case w.dueTime.IsZero() || started.Sub(w.fullScanAt) >= max(minFullInterval, min(pauseFactor*w.fullScanCost, maxFullInterval)):
 		return fullScan
-	case !w.lastFailed && started.Sub(w.deepScanAt) >= min(pauseFactor*w.deepScanCost, maxDeepInterval):
-		return deepScan
+	case !w.lastFailed && started.Sub(w.lookbackScanAt) >= min(pauseFactor*w.lookbackScanCost, maxLookbackInterval):
+		return lookbackScan
 	}
-	return shallowScan
+	return recentScan
 }
 
 func (w *watermark) fullScanMustWait(started time.Time) bool {
@@ -80,11 +80,11 @@ func (w *watermark) byKey(started time.Time) (r scanRange, mayScanKeys bool) {
 	if w.dueTime.IsZero() || !w.congested && !w.fullScanMustWait(started) {
 		return fullScan, true
 	}
-	return deepScan, started.Sub(w.keyScanFailedAt) >= keyScanBackoff
+	return lookbackScan, started.Sub(w.keyScanFailedAt) >= keyScanBackoff
 }
 
-// begin lowers the watermark to the released rows, unless this claim is reserved for recent rows.
-func (w *watermark) begin() {
+// rewindToReleased lowers the watermark to the released rows. Under congestion this claim scans only recent rows.
+func (w *watermark) rewindToReleased() {
 	if w.congested {
 		return
 	}
@@ -97,9 +97,9 @@ func (w *watermark) begin() {
 // lowerBound is zero for a scan from the oldest row.
 func (w *watermark) lowerBound(r scanRange) time.Time {
 	switch r {
-	case shallowScan:
-		return w.dueTime.Add(-shallowDepth)
-	case deepScan:
+	case recentScan:
+		return w.dueTime.Add(-recentDepth)
+	case lookbackScan:
 		return w.lookback.below(w.dueTime)
 	case fullScan:
 	}
@@ -116,50 +116,50 @@ func orNegativeInfinity(t time.Time) pgtype.Timestamptz {
 
 // advance moves the watermark to the due time that the claim returned, or to the database's time
 // when nothing was due.
-func (w *watermark) advance(t *pendingClaim, r scanRange) {
-	w.dueTime = t.now
-	if len(t.taken) > 0 {
-		w.dueTime = t.nextWatermark
+func (w *watermark) advance(pending *pendingClaim, r scanRange) {
+	w.dueTime = pending.now
+	if len(pending.taken) > 0 {
+		w.dueTime = pending.nextWatermark
 	}
-	w.congested = t.congested && r == fullScan
+	w.congested = pending.congested && r == fullScan
 	w.lastFailed, w.fullScanFailed = false, w.fullScanFailed && r != fullScan
-	w.recordCost(t, r)
+	w.recordCost(pending, r)
 	if w.skippedAhead { // The skipped range may hold a backlog.
 		w.skippedAhead, w.fullScanAt = false, time.Time{}
 	}
 }
 
-func (w *watermark) recordCost(t *pendingClaim, r scanRange) {
+func (w *watermark) recordCost(pending *pendingClaim, r scanRange) {
 	switch r {
-	case shallowScan:
-	case deepScan:
-		w.deepScanAt, w.deepScanCost = t.started, time.Since(t.started)
+	case recentScan:
+	case lookbackScan:
+		w.lookbackScanAt, w.lookbackScanCost = pending.started, time.Since(pending.started)
 	case fullScan:
-		w.deepScanAt = t.started
-		w.fullScanAt, w.fullScanCost = t.started, time.Since(t.started)
+		w.lookbackScanAt = pending.started
+		w.fullScanAt, w.fullScanCost = pending.started, time.Since(pending.started)
 	}
 }
 
 // scanFailed narrows the next scan after a timeout or a bad row, so that newer rows still go out.
 // Under a snapshot held for hours every full scan times out.
-func (w *watermark) scanFailed(t *pendingClaim, r scanRange, byKey bool) {
-	w.recordCost(t, r)
+func (w *watermark) scanFailed(pending *pendingClaim, r scanRange, byKey bool) {
+	w.recordCost(pending, r)
 	w.lastFailed, w.congested = true, false
 	if r != fullScan || w.lookback.depth >= unlimited {
-		w.lookback.failed(t.started, time.Since(t.started))
+		w.lookback.failed(pending.started, time.Since(pending.started))
 	}
 	switch {
 	case r == fullScan:
 		w.fullScanFailed, w.fullScanCost = true, max(w.fullScanCost, expensiveScan)
 		if w.dueTime.IsZero() {
-			w.dueTime = t.now.Add(-fallbackDepth)
+			w.dueTime = pending.now.Add(-fallbackDepth)
 		}
-	case t.mayScanKeys:
-		w.keyScanFailedAt = t.started
-	case r == deepScan && !byKey: // The next scan is shallow.
+	case pending.mayScanKeys:
+		w.keyScanFailedAt = pending.started
+	case r == lookbackScan && !byKey: // The next scan covers only recent rows.
 	default:
 		w.skippedAhead = true
-		w.dueTime = t.now.Add(-max(0, t.now.Sub(w.dueTime)) / shrinkFactor)
+		w.dueTime = pending.now.Add(-max(0, pending.now.Sub(w.dueTime)) / shrinkFactor)
 	}
 }
 

@@ -13,11 +13,11 @@ import (
 func TestDeepScanInterval(t *testing.T) {
 	begin := time.Now()
 	for cost, wait := range map[time.Duration]time.Duration{
-		time.Millisecond: pauseFactor * time.Millisecond, 10 * time.Millisecond: pauseFactor * 10 * time.Millisecond, time.Minute: maxDeepInterval,
+		time.Millisecond: pauseFactor * time.Millisecond, 10 * time.Millisecond: pauseFactor * 10 * time.Millisecond, time.Minute: maxLookbackInterval,
 	} {
-		w := watermark{dueTime: begin, deepScanAt: begin, fullScanAt: begin, deepScanCost: cost}
-		require.Equal(t, shallowScan, w.next(begin.Add(wait-time.Microsecond)), cost)
-		require.Equal(t, deepScan, w.next(begin.Add(wait)), cost)
+		w := watermark{dueTime: begin, lookbackScanAt: begin, fullScanAt: begin, lookbackScanCost: cost}
+		require.Equal(t, recentScan, w.next(begin.Add(wait-time.Microsecond)), cost)
+		require.Equal(t, lookbackScan, w.next(begin.Add(wait)), cost)
 		require.Equal(t, fullScan, w.next(begin.Add(minFullInterval)), cost)
 	}
 	require.Equal(t, fullScan, (&watermark{}).next(begin), "nothing is known yet")
@@ -28,7 +28,7 @@ func TestFullScanInterval(t *testing.T) {
 	for cost, wait := range map[time.Duration]time.Duration{
 		time.Millisecond: minFullInterval, 2 * time.Second: pauseFactor * 2 * time.Second, time.Hour: maxFullInterval,
 	} {
-		w := watermark{dueTime: begin, deepScanAt: begin, fullScanAt: begin, fullScanCost: cost}
+		w := watermark{dueTime: begin, lookbackScanAt: begin, fullScanAt: begin, fullScanCost: cost}
 		require.NotEqual(t, fullScan, w.next(begin.Add(wait-time.Microsecond)), cost)
 		require.Equal(t, fullScan, w.next(begin.Add(wait)), cost)
 	}
@@ -43,9 +43,9 @@ func TestScanRangeOfOrderedClaims(t *testing.T) {
 		return r
 	}
 	require.Equal(t, fullScan, next(watermark{}, 0))
-	require.Equal(t, deepScan, next(watermark{congested: true}, time.Hour))
+	require.Equal(t, lookbackScan, next(watermark{congested: true}, time.Hour))
 	require.Equal(t, fullScan, next(watermark{fullScanCost: expensiveScan - 1}, 0))
-	require.Equal(t, deepScan, next(watermark{fullScanCost: expensiveScan}, pauseFactor*expensiveScan-1))
+	require.Equal(t, lookbackScan, next(watermark{fullScanCost: expensiveScan}, pauseFactor*expensiveScan-1))
 	require.Equal(t, fullScan, next(watermark{fullScanCost: expensiveScan}, pauseFactor*expensiveScan))
 	require.Equal(t, fullScan, next(watermark{fullScanCost: time.Hour}, maxFullInterval))
 
@@ -59,24 +59,24 @@ func TestScanRangeOfOrderedClaims(t *testing.T) {
 func TestReleasedRowsLowerTheWatermark(t *testing.T) {
 	begin := time.Now()
 	w := watermark{dueTime: begin, releasedSince: begin.Add(-time.Hour), congested: true}
-	w.begin()
+	w.rewindToReleased()
 	require.Equal(t, begin, w.dueTime)
 	w.congested = false
-	w.begin()
+	w.rewindToReleased()
 	require.Equal(t, begin.Add(-time.Hour), w.dueTime)
 	w.releasedSince = begin
-	w.begin()
+	w.rewindToReleased()
 	require.Equal(t, begin.Add(-time.Hour), w.dueTime)
 	require.Zero(t, w.releasedSince)
 }
 
 func TestLowerBoundOfEachScanRange(t *testing.T) {
 	w := watermark{dueTime: time.Now()}
-	require.Equal(t, shallowDepth, w.dueTime.Sub(w.lowerBound(shallowScan)))
-	require.Equal(t, minDeepDepth, w.dueTime.Sub(w.lowerBound(deepScan)))
+	require.Equal(t, recentDepth, w.dueTime.Sub(w.lowerBound(recentScan)))
+	require.Equal(t, minLookback, w.dueTime.Sub(w.lowerBound(lookbackScan)))
 	require.Equal(t, pgtype.NegativeInfinity, orNegativeInfinity(w.lowerBound(fullScan)).InfinityModifier)
-	require.Less(t, shallowDepth, minDeepDepth)
-	require.Positive(t, shallowDepth)
+	require.Less(t, recentDepth, minLookback)
+	require.Positive(t, recentDepth)
 }
 
 func TestFailedScanShrinksTheNext(t *testing.T) {
@@ -96,13 +96,13 @@ func TestFailedScanShrinksTheNext(t *testing.T) {
 		giveUp := func() {
 			r := look()
 			_, mayScanKeys := w.byKey(now)
-			w.scanFailed(&pendingClaim{now: now, started: now, mayScanKeys: order.ByKey && r == deepScan && mayScanKeys}, r, order.ByKey)
+			w.scanFailed(&pendingClaim{now: now, started: now, mayScanKeys: order.ByKey && r == lookbackScan && mayScanKeys}, r, order.ByKey)
 		}
 		require.Equal(t, fullScan, look())
 		giveUp()
 		require.Equal(t, fallbackDepth, now.Sub(w.dueTime))
 		for range 6 {
-			now = now.Add(2 * maxDeepInterval)
+			now = now.Add(2 * maxLookbackInterval)
 			require.NotEqual(t, fullScan, look())
 			giveUp()
 		}

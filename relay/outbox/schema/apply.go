@@ -96,7 +96,7 @@ func (c *Checker) execute(ctx context.Context, statements []string, changes Chan
 	}
 	conn, err := c.db.Pool().Acquire(ctx)
 	if err != nil {
-		return c.db.Failed(err)
+		return c.db.HandleError(err)
 	}
 	defer conn.Release()
 	for _, statement := range statements {
@@ -111,7 +111,7 @@ func (c *Checker) execute(ctx context.Context, statements []string, changes Chan
 			templates.Render("apply", fragments{"Statement": statement}),
 		} {
 			if _, err := conn.Exec(ctx, sql, pgx.QueryExecModeSimpleProtocol); err != nil {
-				return fmt.Errorf("%s: %w", firstLine(statement), c.db.Failed(err))
+				return fmt.Errorf("%s: %w", firstLine(statement), c.db.HandleError(err))
 			}
 		}
 	}

@@ -124,12 +124,12 @@ func (c *Checker) run(ctx context.Context, step func(*checkRun, context.Context)
 	defer cancel()
 	conn, err := c.db.Pool().Acquire(ctx)
 	if err != nil {
-		return Report{}, c.db.Failed(err)
+		return Report{}, c.db.HandleError(err)
 	}
 	defer conn.Release()
 	r := &checkRun{Checker: c, conn: conn}
 	if err := step(r, ctx); err != nil {
-		return Report{}, c.db.Failed(err)
+		return Report{}, c.db.HandleError(err)
 	}
 	return Report{Server: r.server, Findings: r.findings, sequence: r.layout.Sequence}, nil
 }

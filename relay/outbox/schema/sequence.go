@@ -13,7 +13,7 @@ import (
 // sequence that starts at 1.
 func (r *checkRun) checkSequenceGrant(context.Context) error {
 	switch sequence := r.layout.Sequence; {
-	case sequence.IsWatched():
+	case sequence.HasPosition():
 		r.watchedSequence.Store(true)
 	case !sequence.Computed && r.watchedSequence.Load():
 		r.addFinding(Finding{
@@ -30,7 +30,7 @@ const renumberByHand = "suspend the fleet, move the sequence above the highest n
 
 // checkSequence blocks while new rows get lower numbers than unpublished ones.
 func (r *checkRun) checkSequence(ctx context.Context) error {
-	if !r.layout.Sequence.IsWatched() {
+	if !r.layout.Sequence.HasPosition() {
 		return nil
 	}
 	if behind, err := r.isSequenceBehind(ctx); !behind {
@@ -161,7 +161,7 @@ func (r *checkRun) checkSequenceVerified(context.Context) error {
 // checkSequenceReuse finds a sequence that is behind and breaks no order.
 func (r *checkRun) checkSequenceReuse(ctx context.Context) error {
 	sequence := r.layout.Sequence
-	if !sequence.IsWatched() || r.mapping.Order() != r.mapping.ID { // Only the id has an index for its maximum.
+	if !sequence.HasPosition() || r.mapping.Order() != r.mapping.ID { // Only the id has an index for its maximum.
 		return nil
 	}
 	position, _ := r.storeSQL().SequenceQueries(r.layout)

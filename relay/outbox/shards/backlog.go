@@ -17,26 +17,26 @@ import (
 func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
 	session := cmp.Or(s.liveSession(), &session{})
 	session.mu.Lock()
-	before, args := session.shards, pgx.NamedArgs{"unrecorded": session.unrecordedNumbers()}
+	before, args := session.shards, pgx.NamedArgs{"pending_removal": session.pendingRemovalNumbers()}
 	session.mu.Unlock()
 	var (
-		found     sample
-		isWatched bool
+		found       sample
+		hasPosition bool
 	)
 	err := s.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) (err error) {
-		isWatched = stmts.Layout.Sequence.IsWatched()
+		hasPosition = stmts.Layout.Sequence.HasPosition()
 		if found, err = sqlstore.QueryOne(ctx, s.Table, conn, scanSample, stmts.Get("backlog"), args); err != nil {
 			return err
 		}
 		return s.AddCapacity(ctx, conn, stmts, &found.Backlog)
 	})
 	if err != nil {
-		return event.Backlog{}, s.Failed("measure the backlog", err)
+		return event.Backlog{}, s.HandleError("measure the backlog", err)
 	}
-	for number, first := range found.firstNumbers {
+	for id, first := range found.firstNumbers {
 		// The rows of a batch in flight can be below the position too; the rescan then costs one batch of dead rows.
-		if shard := &before[shardOf(number)]; first < shard.position {
-			session.rescan(shard.number, first, !isWatched)
+		if shard := &before[shardOf(id)]; first < shard.scanFrom {
+			session.rescan(shard.id, first, !hasPosition)
 			s.signal()
 		}
 	}
@@ -45,10 +45,10 @@ func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
 
 // rescan lowers a shard's position. A watermark that comes from the rows themselves may have followed one number that was
 // far too high, so it is lowered too.
-func (s *session) rescan(number, first int64, lowerWatermark bool) {
+func (s *session) rescan(shardID, first int64, lowerWatermark bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.shards[number].rewind(first)
+	s.shards[shardID].rewind(first)
 	if w := &s.watermark; lowerWatermark {
 		w.value, w.highest, w.awaited, w.resets = min(w.value, first), min(w.highest, first), nil, w.resets+1
 	}

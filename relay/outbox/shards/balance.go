@@ -10,17 +10,18 @@ import (
 )
 
 const (
-	// leaveAfter without a claim, a relay gives up its shards: it may be the only one that cannot reach the broker.
+	// resignAfter is how long a relay keeps its shards without claiming: it may be the only one that cannot reach the broker.
 	// An idle relay claims at least once a second.
-	leaveAfter = 3 * time.Second
-	// adoptAfter is how long a shard stays free before a relay takes it beyond its share. A frozen relay still counts.
+	resignAfter = 3 * time.Second
+	// adoptAfter is how long a shard stays free before a relay takes it beyond its share. A frozen relay keeps its
+	// member lock, so its share would stay free.
 	adoptAfter = time.Second
 )
 
 // Balance sends a heartbeat, and takes or gives up shards until the relay has its share.
 func (s *Store) Balance(ctx context.Context) error {
 	if session := s.liveSession(); session != nil {
-		return s.Failed("keep shards", s.balance(ctx, session))
+		return s.HandleError("keep shards", s.balance(ctx, session))
 	}
 	return nil
 }
@@ -49,7 +50,7 @@ func (s *Store) balance(ctx context.Context, session *session) error {
 
 func (s *session) updateMembership(ctx context.Context) error {
 	s.mu.Lock()
-	isClaiming := time.Since(s.claimedAt) < leaveAfter
+	isClaiming := time.Since(s.claimedAt) < resignAfter
 	s.mu.Unlock()
 	if s.isMember.Swap(isClaiming) == isClaiming {
 		return nil
@@ -62,11 +63,11 @@ func (s *session) updateMembership(ctx context.Context) error {
 	return err
 }
 
-func (s *session) changeLocks(ctx context.Context, sql string, key int32, numbers []int64) (changed []int64, err error) {
-	if len(numbers) == 0 {
+func (s *session) changeLocks(ctx context.Context, sql string, key int32, ids []int64) (changed []int64, err error) {
+	if len(ids) == 0 {
 		return nil, nil
 	}
-	result, err := s.conn.Query(ctx, sql, pgx.StrictNamedArgs{"key": key, "numbers": numbers})
+	result, err := s.conn.Query(ctx, sql, pgx.StrictNamedArgs{"key": key, "numbers": ids})
 	if err != nil {
 		return nil, err
 	}
@@ -92,51 +93,51 @@ func (s *session) giveUp(share int) (released []int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i, shard := range s.shardsWhere(func(shard *shard) bool { return shard.owned }) {
-		if shard.leaving = i >= share; shard.leaving && shard.users == 0 {
+		if shard.releasing = i >= share; shard.releasing && shard.users == 0 {
 			shard.owned = false
-			released = append(released, shard.number)
+			released = append(released, shard.id)
 		}
 	}
-	s.unrecorded = slices.DeleteFunc(s.unrecorded, func(r row) bool { return !s.shards[shardOf(r.keyHash)].owned })
+	s.pendingRemoval = slices.DeleteFunc(s.pendingRemoval, func(r row) bool { return !s.shards[shardOf(r.keyHash)].owned })
 	return released
 }
 
 // wanted returns the free shards that the relay should take.
-func (s *session) wanted(share int, taken []int64) (numbers []int64) {
+func (s *session) wanted(share int, taken []int64) (ids []int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	missing := share - len(s.shardsWhere(func(shard *shard) bool { return shard.owned }))
 	for i := range s.shards {
 		shard := &s.shards[i]
-		if shard.owned || slices.Contains(taken, shard.number) {
+		if shard.owned || slices.Contains(taken, shard.id) {
 			shard.freeSince = time.Time{}
 			continue
 		}
 		shard.freeSince = cmp.Or(shard.freeSince, time.Now())
-		if len(numbers) < missing || s.isMember.Load() && time.Since(shard.freeSince) > adoptAfter {
-			numbers = append(numbers, shard.number)
+		if len(ids) < missing || s.isMember.Load() && time.Since(shard.freeSince) > adoptAfter {
+			ids = append(ids, shard.id)
 		}
 	}
-	return numbers
+	return ids
 }
 
-func (s *session) own(numbers []int64) {
+func (s *session) own(ids []int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, n := range numbers {
+	for _, n := range ids {
 		shard := &s.shards[shardOf(n)]
-		shard.owned, shard.leaving, shard.crashesKnown, shard.retriesDue = true, false, false, false
+		shard.owned, shard.releasing, shard.crashesKnown, shard.retriesDue = true, false, false, false
 	}
 }
 
 // Owned returns the shards that the relay holds.
-func (s *Store) Owned() (numbers []int64) {
+func (s *Store) Owned() (ids []int64) {
 	if session := s.liveSession(); session != nil {
 		session.mu.Lock()
 		defer session.mu.Unlock()
 		for _, shard := range session.shardsWhere(func(shard *shard) bool { return shard.owned }) {
-			numbers = append(numbers, shard.number)
+			ids = append(ids, shard.id)
 		}
 	}
-	return numbers
+	return ids
 }

@@ -13,7 +13,7 @@ import (
 // removeBlocked takes the rows out of the queue that must wait for an earlier event of their key (guarantee I6).
 func (c *connection) removeBlocked(ctx context.Context, claim *claim) error {
 	mayBlock := c.store.config.Order.ByKey && (claim.state.HasDelayed || claim.state.HasHalted)
-	if !mayBlock || claim.retries || len(claim.rows) == 0 {
+	if !mayBlock || claim.isRetry || len(claim.rows) == 0 {
 		return nil
 	}
 	isBlocked, err := c.findBlocked(ctx, claim)
@@ -24,7 +24,7 @@ func (c *connection) removeBlocked(ctx context.Context, claim *claim) error {
 	if len(blocked) == 0 {
 		return nil
 	}
-	moved, err := commitWith(ctx, c.begin(), byPlace(blocked), "block", c.rowArgs(blocked))
+	moved, err := commitWith(ctx, c.begin(), byOrdinal(blocked), "block", c.rowArgs(blocked))
 	for _, r := range moved {
 		r.recorded = true
 	}
@@ -84,8 +84,8 @@ func (c *connection) findRetries(ctx context.Context) error {
 	due, err := commitWith(ctx, tx, pgx.RowTo[int64], "due_shards", nil)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, number := range due {
-		if shard := &s.shards[shardOf(number)]; shard.owned {
+	for _, id := range due {
+		if shard := &s.shards[shardOf(id)]; shard.owned {
 			if unblocked > 0 { // The user may have queued the blocking row again by clearing its columns.
 				shard.rewind(math.MinInt64)
 			}
@@ -110,5 +110,5 @@ func (s *session) visitKeys(keys []int64) []int64 {
 func (s *session) needsMaintenance() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.isMember.Load() && (s.hasDelayed || len(s.unrecorded) > 0 || s.watermark.highest > s.watermark.value)
+	return s.isMember.Load() && (s.hasDelayed || len(s.pendingRemoval) > 0 || s.watermark.highest > s.watermark.value)
 }

@@ -36,7 +36,7 @@ func (s *Store) Claim(ctx context.Context, request event.ClaimRequest) (batch ev
 	}
 	session, err := s.join(ctx)
 	if err != nil {
-		return batch, s.Failed("take shards", err)
+		return batch, s.HandleError("take shards", err)
 	}
 	err = s.WithCheckedTable(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) (err error) {
 		batch, err = (&connection{s, session, conn, stmts}).claimPastEmptyShards(ctx, request)
@@ -45,7 +45,7 @@ func (s *Store) Claim(ctx context.Context, request event.ClaimRequest) (batch ev
 	if errors.Is(err, errRescan) {
 		return event.Batch{More: true}, nil
 	}
-	return batch, s.Failed("claim", err)
+	return batch, s.HandleError("claim", err)
 }
 
 // join returns a session that has its share of the free shards and most of its lease.
@@ -68,7 +68,7 @@ func (s *Store) hasFreshLease(session *session) bool {
 }
 
 func (c *connection) claim(ctx context.Context, request event.ClaimRequest) (event.Batch, error) {
-	if err := cmp.Or(c.store.MayClaim(c.stmts), c.session.checkUnrecorded()); err != nil {
+	if err := cmp.Or(c.store.MayClaim(c.stmts), c.session.checkPendingRemoval()); err != nil {
 		return event.Batch{}, err
 	}
 	if err := c.readCrashes(ctx, request.Rows); err != nil {
@@ -88,26 +88,26 @@ func (c *connection) claim(ctx context.Context, request event.ClaimRequest) (eve
 		c.abandon(ctx, claim, err)
 		return event.Batch{}, err
 	}
-	return c.complete(ctx, claim)
+	return c.buildBatch(ctx, claim)
 }
 
 func (tx *transaction) queueClaim(c *claim) {
 	tx.store.QueueOwnershipCheck(&tx.batch)
-	var numbers, firsts, lasts []int64
+	var ids, firsts, lasts []int64
 	for _, scan := range c.scans {
-		numbers, firsts, lasts = append(numbers, scan.shard.number), append(firsts, scan.first), append(lasts, scan.last)
+		ids, firsts, lasts = append(ids, scan.shard.id), append(firsts, scan.first), append(lasts, scan.last)
 	}
 	args := pgx.NamedArgs{
-		"shards": numbers, "firsts": firsts, "lasts": lasts, "limit": c.limit, "max_bytes": c.inlineBytes(), "unrecorded": c.unrecorded,
+		"shards": ids, "firsts": firsts, "lasts": lasts, "limit": c.limit, "max_bytes": c.inlineBytes(), "pending_removal": c.pendingRemoval,
 		"long_writers": slices.Collect(maps.Keys(c.watermark.longWriters)),
 	}
 	name := "claim"
-	if c.retries {
+	if c.isRetry {
 		name = "claim_retries"
 		if tx.store.config.Order.ByKey {
 			tx.count("block_retries", args, &c.blocked)
 		}
-	} else if c.watched {
+	} else if c.tracksCrashes {
 		name = "claim_ids"
 	}
 	tx.queue(name, args).Query(func(result pgx.Rows) error { return c.collect(result, &tx.store.config.Mapping) })
@@ -120,8 +120,8 @@ func (tx *transaction) queueClaim(c *claim) {
 	})
 }
 
-// complete turns the listed rows into a batch.
-func (c *connection) complete(ctx context.Context, claim *claim) (event.Batch, error) {
+// buildBatch turns the listed rows into a batch.
+func (c *connection) buildBatch(ctx context.Context, claim *claim) (event.Batch, error) {
 	isFull := len(claim.rows) == claim.limit
 	if isFull {
 		claim.endAtLastRow()
@@ -151,7 +151,7 @@ func (c *connection) complete(ctx context.Context, claim *claim) (event.Batch, e
 // endAtLastRow handles a claim that has reached its limit: the shards after the last row were not scanned.
 func (c *claim) endAtLastRow() {
 	last := &c.rows[len(c.rows)-1]
-	c.leave(last)
+	c.keepForNextScan(last)
 	c.free(c.scans[slices.Index(c.scans, c.scanOf(last.keyHash))+1:])
 }
 
@@ -186,11 +186,11 @@ func (c *connection) abandon(ctx context.Context, claim *claim, err error) {
 	for _, scan := range claim.scans {
 		if timedOut && len(claim.rows) == 0 {
 			scan.shard.timeouts, scan.shard.hasMore = scan.shard.timeouts+1, true
-			scan.shard.reached++ // Another shard goes first.
+			scan.shard.turn++ // Another shard goes first.
 		}
 	}
 	if timedOut {
-		c.session.needsHighest = c.session.watermark.highest == math.MinInt64 && c.stmts.Layout.Sequence.IsWatched()
+		c.session.readSequenceFirst = c.session.watermark.highest == math.MinInt64 && c.stmts.Layout.Sequence.HasPosition()
 		c.session.rowsFit = max(2, claim.limit/8)
 	}
 	claim.updateCrashes(claim.scans, isUnreadable || isTooSlow, false)

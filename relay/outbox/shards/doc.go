@@ -1,6 +1,8 @@
 // Package shards is the store that claims shards instead of rows. A shard is a share of the keys. Its owner is the only
 // relay that reads its events, one batch at a time, so a healthy event is read once and deleted.
 //
+// A row's number is its value in the ordering column, which a sequence fills.
+//
 // # Ownership
 //
 // A relay holds its shards as advisory locks on one session, whose idle timeout is the lease (session.go). Relays that

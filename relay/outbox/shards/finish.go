@@ -25,7 +25,7 @@ func (s *Store) Finish(ctx context.Context, b event.Batch, unacked bool) {
 		}
 	}
 	claim.endScans(claim.scans, unacked)
-	if len(claim.storedScans(claim.scans)) > 0 {
+	if len(claim.scansToWrite(claim.scans)) > 0 {
 		// After an error the next claim of these shards writes the records, and findRetries unblocks the keys.
 		_ = s.withConnection(ctx, claim.session, func(ctx context.Context, c *connection) error {
 			return errors.Join(c.writeCrashes(ctx, claim, claim.scans, false), c.unblock(ctx, claim))
@@ -37,7 +37,7 @@ func (s *Store) Finish(ctx context.Context, b event.Batch, unacked bool) {
 }
 
 func (c *connection) unblock(ctx context.Context, claim *claim) error {
-	if !claim.retries {
+	if !claim.isRetry {
 		return nil
 	}
 	tx := c.begin()
@@ -53,9 +53,9 @@ func (c *claim) endScans(scans []*scan, crashed bool) {
 		switch r := &c.rows[i]; {
 		case r.recorded || !slices.Contains(scans, c.scanOf(r.keyHash)):
 		case r.published:
-			c.session.unrecorded = append(c.session.unrecorded, *r)
+			c.session.pendingRemoval = append(c.session.pendingRemoval, *r)
 		default:
-			c.leave(r)
+			c.keepForNextScan(r)
 		}
 	}
 	c.advance(scans)
@@ -69,7 +69,7 @@ func (c *claim) splitScans() (used, empty []*scan) {
 		hasRows[shardOf(c.rows[i].keyHash)] = true
 	}
 	for _, scan := range c.scans {
-		if hasRows[scan.shard.number] {
+		if hasRows[scan.shard.id] {
 			used = append(used, scan)
 		} else {
 			empty = append(empty, scan)
@@ -90,11 +90,11 @@ func (c *connection) finishEmptyScans(ctx context.Context, claim *claim) {
 // If it reports false, b still needs Settle and Finish, which also show any error.
 func (s *Store) SettleAndClaim(ctx context.Context, b event.Batch) (next event.Batch, settled bool) {
 	previous, err := claimOf(b)
-	if err != nil || previous.watched || len(previous.scans) == 0 || !s.hasFreshLease(previous.session) {
+	if err != nil || previous.tracksCrashes || len(previous.scans) == 0 || !s.hasFreshLease(previous.session) {
 		return next, false
 	}
 	_ = s.withConnection(ctx, previous.session, func(ctx context.Context, c *connection) error {
-		if s.MayClaim(c.stmts) == nil && c.canSettleByAddress() {
+		if s.MayClaim(c.stmts) == nil && c.canSettleByCTID() {
 			next, settled = c.settleAndClaim(ctx, previous)
 		}
 		return nil
@@ -110,13 +110,13 @@ func (c *connection) settleAndClaim(ctx context.Context, previous *claim) (next 
 	if claim == nil {
 		return next, false
 	}
-	if done, _ := c.settleByAddress(ctx, previous, rowsWhere(previous.rows, func(int) bool { return true }), claim); !done {
+	if done, _ := c.settleByCTID(ctx, previous, rowsWhere(previous.rows, func(int) bool { return true }), claim); !done {
 		claim.free(claim.scans)
 		previous.rewind()
 		return next, false
 	}
 	previous.free(previous.scans)
-	next, _ = c.complete(ctx, claim) // The next Claim meets the same error.
+	next, _ = c.buildBatch(ctx, claim) // The next Claim meets the same error.
 	return next, true
 }
 
@@ -139,7 +139,7 @@ func (c *claim) rewind() {
 	c.session.mu.Lock()
 	defer c.session.mu.Unlock()
 	for _, scan := range c.scans {
-		scan.shard.position = min(scan.shard.position, scan.first)
-		scan.shard.stoppedAt = math.MinInt64 // Finish stops at the same number, which is no lack of progress.
+		scan.shard.scanFrom = min(scan.shard.scanFrom, scan.first)
+		scan.shard.lastStop = math.MinInt64 // Finish stops at the same number again; stopAt must not take that for a stall.
 	}
 }

@@ -13,7 +13,7 @@ const idleClaimEvery = 2 * time.Second
 // statement instead of five, and no lookup per shard.
 func (c *connection) isStillEmpty(ctx context.Context) (bool, error) {
 	position, isEmpty := c.session.emptyUpTo()
-	if !isEmpty || !c.stmts.Layout.Sequence.IsWatched() {
+	if !isEmpty || !c.stmts.Layout.Sequence.HasPosition() {
 		return false, nil
 	}
 	var now int64
@@ -26,7 +26,7 @@ func (s *session) emptyUpTo() (position int64, isEmpty bool) {
 	defer s.mu.Unlock()
 	position = s.watermark.highest
 	needsClaim := func(shard *shard) bool {
-		isDrained := shard.position >= position && shard.stoppedAt == math.MaxInt64 && time.Since(shard.queued.triedAt) < idleClaimEvery
+		isDrained := shard.scanFrom >= position && shard.lastStop == math.MaxInt64 && time.Since(shard.queueCrashes.triedAt) < idleClaimEvery
 		return shard.owned && (!isDrained || shard.retriesDue)
 	}
 	ownsAny := len(s.shardsWhere((*shard).isUsable)) > 0

@@ -16,16 +16,16 @@ type claim struct {
 	request event.ClaimRequest
 	scans   []*scan
 	limit   int
-	// retries: the rows are delayed ones of one shard.
-	retries bool
+	// isRetry: the rows are delayed ones of one shard.
+	isRetry bool
 	// isPartial: the claim leaves out shards that are free.
 	isPartial bool
-	// watched: the claim is entered in the crash table before its content is read.
-	watched bool
+	// tracksCrashes: the claim is entered in the crash table before its content is read.
+	tracksCrashes bool
 	// These are copies from before the claim's snapshot.
-	watermark  watermark
-	unrecorded []int64
-	numbering  int
+	watermark      watermark
+	pendingRemoval []int64
+	sequenceEpoch  int
 
 	state claimState
 	// rows and events belong together by index.
@@ -33,8 +33,8 @@ type claim struct {
 	events []event.Event
 	// blocked counts the rows that the claim has taken out of the queue.
 	blocked int
-	// uncounted rows have been removed by a statement that missed others.
-	uncounted int
+	// settledBeforeFallback counts the rows that settle_sent.sql removed although it missed others.
+	settledBeforeFallback int
 }
 
 // scan is the part of a claim that reads one shard.
@@ -42,7 +42,7 @@ type scan struct {
 	shard   *shard
 	crashes *crashRecord
 	rewinds int
-	// last is first the end of the range, then the lowest number that the claim has left in the shard.
+	// The scan covers the numbers from first to last. keepForNextScan lowers last to a row that stays in the shard.
 	first, last int64
 }
 
@@ -50,38 +50,38 @@ type scan struct {
 // The caller holds mu.
 func (s *session) plan(request event.ClaimRequest, previous *claim) *claim {
 	s.claimedAt = time.Now()
-	c := &claim{session: s, request: request, watermark: s.watermark, unrecorded: s.unrecordedNumbers(), numbering: s.numbering}
+	c := &claim{session: s, request: request, watermark: s.watermark, pendingRemoval: s.pendingRemovalNumbers(), sequenceEpoch: s.sequenceEpoch}
 	c.watermark.longWriters = maps.Clone(s.watermark.longWriters)
 	c.limit = min(request.Rows, cmp.Or(s.rowsFit, request.Rows))
-	if s.needsHighest {
-		s.needsHighest = false
+	if s.readSequenceFirst {
+		s.readSequenceFirst = false
 		return c
 	}
 	free := s.shardsWhere(func(shard *shard) bool {
-		isFree := shard.users == 0 || previous != nil && previous.scanOf(shard.number) != nil
+		isFree := shard.users == 0 || previous != nil && previous.scanOf(shard.id) != nil
 		shard.skipped = !isFree
 		return isFree && shard.isUsable()
 	})
 	queued, retries := chooseQueued(free, request.SuspectedPoison), chooseRetries(free, request.SuspectedPoison)
-	c.retries = retries != nil && previous == nil && (!s.tookRetries || len(queued) == 0)
-	c.isPartial = c.retries || len(queued) > 0 && queued[len(queued)-1].hasMore
-	if s.tookRetries = c.retries; c.retries {
-		c.reserve(retries, &retries.retries)
+	c.isRetry = retries != nil && previous == nil && (!s.tookRetries || len(queued) == 0)
+	c.isPartial = c.isRetry || len(queued) > 0 && queued[len(queued)-1].hasMore
+	if s.tookRetries = c.isRetry; c.isRetry {
+		c.reserve(retries, &retries.retryCrashes)
 		return c
 	}
 	for _, shard := range queued {
-		c.reserve(shard, &shard.queued)
+		c.reserve(shard, &shard.queueCrashes)
 	}
 	return c
 }
 
 // chooseQueued stops at the first shard that fills a batch, and leaves the others to other workers.
 func chooseQueued(free []*shard, suspected bool) []*shard {
-	chosen := slices.DeleteFunc(slices.Clone(free), func(s *shard) bool { return s.queued.isSuspected() != suspected })
-	slices.SortStableFunc(chosen, func(a, b *shard) int { return cmp.Compare(a.reached, b.reached) })
+	chosen := slices.DeleteFunc(slices.Clone(free), func(s *shard) bool { return s.queueCrashes.isSuspected() != suspected })
+	slices.SortStableFunc(chosen, func(a, b *shard) int { return cmp.Compare(a.turn, b.turn) })
 	if suspected { // Healthy shards of a crashed batch must not wait until the poison event has failed.
 		slices.SortStableFunc(chosen, func(a, b *shard) int {
-			return cmp.Or(cmp.Compare(a.queued.count, b.queued.count), a.queued.triedAt.Compare(b.queued.triedAt))
+			return cmp.Or(cmp.Compare(a.queueCrashes.count, b.queueCrashes.count), a.queueCrashes.triedAt.Compare(b.queueCrashes.triedAt))
 		})
 	}
 	if last := slices.IndexFunc(chosen, func(s *shard) bool { return s.hasMore || suspected }); last >= 0 {
@@ -92,7 +92,7 @@ func chooseQueued(free []*shard, suspected bool) []*shard {
 
 func chooseRetries(free []*shard, suspected bool) (chosen *shard) {
 	for _, s := range free {
-		if s.retriesDue && s.retries.isSuspected() == suspected && (chosen == nil || s.retries.triedAt.Before(chosen.retries.triedAt)) {
+		if s.retriesDue && s.retryCrashes.isSuspected() == suspected && (chosen == nil || s.retryCrashes.triedAt.Before(chosen.retryCrashes.triedAt)) {
 			chosen = s
 		}
 	}
@@ -102,39 +102,40 @@ func chooseRetries(free []*shard, suspected bool) (chosen *shard) {
 func (c *claim) reserve(s *shard, crashes *crashRecord) {
 	s.users++
 	crashes.triedAt = c.session.claimedAt
-	c.scans = append(c.scans, &scan{shard: s, crashes: crashes, rewinds: s.rewinds, first: s.position, last: s.scanEnd(c.watermark.highest)})
-	c.watched = c.watched || c.retries || crashes.isWatched()
+	c.scans = append(c.scans, &scan{shard: s, crashes: crashes, rewinds: s.rewinds, first: s.scanFrom, last: s.scanEnd(c.watermark.highest)})
+	c.tracksCrashes = c.tracksCrashes || c.isRetry || crashes.isOnProbation()
 	c.limit = min(c.limit, crashes.limit(c.request))
 }
 
+// scanOf takes the hash of a key. The id of a shard is such a hash too.
 func (c *claim) scanOf(keyHash int64) *scan {
 	for _, s := range c.scans {
-		if s.shard.number == shardOf(keyHash) {
+		if s.shard.id == shardOf(keyHash) {
 			return s
 		}
 	}
 	return nil
 }
 
-// leave notes that a row stays in its shard.
-func (c *claim) leave(r *row) {
+// keepForNextScan notes that a row stays in its shard.
+func (c *claim) keepForNextScan(r *row) {
 	scan := c.scanOf(r.keyHash)
 	scan.last = min(scan.last, r.number)
 }
 
-func (s *scan) isComplete() bool { return s.last == math.MaxInt64 }
+func (s *scan) reachedEnd() bool { return s.last == math.MaxInt64 }
 
 // advance moves shards past the rows that scans have dealt with. The caller holds mu.
 func (c *claim) advance(scans []*scan) {
 	for _, scan := range scans {
 		shard := scan.shard
 		switch {
-		case c.retries:
+		case c.isRetry:
 			shard.retriesDue = len(c.rows)+c.blocked > 0
 		case shard.rewinds == scan.rewinds:
-			shard.position = max(shard.position, min(scan.last, c.watermark.value))
+			shard.scanFrom = max(shard.scanFrom, min(scan.last, c.watermark.value))
 			shard.stopAt(scan.last, c.session.watermark.highest)
-			if scan.isComplete() || len(c.rows) > 0 {
+			if scan.reachedEnd() || len(c.rows) > 0 {
 				shard.timeouts = 0
 			}
 		}

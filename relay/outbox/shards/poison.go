@@ -27,20 +27,20 @@ type crashRecord struct {
 	count int
 	// isolatedRow is the row that was alone in the last crash, or empty.
 	isolatedRow string
-	// unproven is how many more events must pass before the shard is trusted.
-	unproven int
-	// stored: the crash table may have a count or an unfinished batch.
-	stored bool
+	// probationLeft is how many more events must pass before the shard is trusted.
+	probationLeft int
+	// needsWrite: the crash table may have a count or an unfinished batch.
+	needsWrite bool
 	// triedAt lets suspected shards, and retries, take turns.
 	triedAt time.Time
 }
 
-func (r *crashRecord) isWatched() bool { return r.unproven > 0 || r.count > 0 || r.stored }
+func (r *crashRecord) isOnProbation() bool { return r.probationLeft > 0 || r.count > 0 || r.needsWrite }
 
 func (r *crashRecord) isSuspected() bool { return r.count >= 2 }
 
 func (s *shard) hasSuspectedPoison() bool {
-	return s.queued.isSuspected() || s.retriesDue && s.retries.isSuspected()
+	return s.queueCrashes.isSuspected() || s.retriesDue && s.retryCrashes.isSuspected()
 }
 
 // limit divides a batch by eight with each crash after the second. A healthy shard, suspected after an outage, needs one batch.
@@ -61,7 +61,7 @@ func (c *claim) isolatedRow() string {
 	if !c.isIsolated() {
 		return ""
 	}
-	return fmt.Sprintf("%d %d", c.rows[0].number, c.rows[0].version)
+	return fmt.Sprintf("%d %d", c.rows[0].number, c.rows[0].xmin)
 }
 
 // claimPastEmptyShards repeats a claim that has only cleared an empty shard. A failed read makes all shards of its
@@ -96,27 +96,27 @@ func (c *connection) readCrashes(ctx context.Context, batchSize int) error {
 		return err
 	}
 	find := func(shard *shard, retries bool) crashRecord {
-		if i := slices.IndexFunc(entries, func(e entry) bool { return e.Shard == shard.number && e.Retries == retries }); i >= 0 {
-			return crashRecord{count: entries[i].Crashes, isolatedRow: entries[i].IsolatedRow, unproven: batchSize, stored: true}
+		if i := slices.IndexFunc(entries, func(e entry) bool { return e.Shard == shard.id && e.Retries == retries }); i >= 0 {
+			return crashRecord{count: entries[i].Crashes, isolatedRow: entries[i].IsolatedRow, probationLeft: batchSize, needsWrite: true}
 		}
-		return crashRecord{unproven: batchSize}
+		return crashRecord{probationLeft: batchSize}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, shard := range taken {
-		shard.queued, shard.retries, shard.crashesKnown = find(shard, false), find(shard, true), true
+		shard.queueCrashes, shard.retryCrashes, shard.crashesKnown = find(shard, false), find(shard, true), true
 	}
 	return nil
 }
 
 func (c *connection) recordSending(ctx context.Context, claim *claim) error {
-	if !claim.watched {
+	if !claim.tracksCrashes {
 		return nil
 	}
 	used, _ := claim.splitScans()
 	c.session.mu.Lock()
 	for _, scan := range used {
-		scan.crashes.stored = claim.retries || scan.crashes.isWatched()
+		scan.crashes.needsWrite = claim.isRetry || scan.crashes.isOnProbation()
 		scan.crashes.isolatedRow = claim.isolatedRow()
 	}
 	c.session.mu.Unlock()
@@ -129,44 +129,44 @@ func (c *claim) updateCrashes(scans []*scan, crashed, ran bool) {
 		r := scan.crashes
 		switch {
 		case crashed:
-			r.count, r.unproven, r.stored = r.count+1, c.request.Rows, true
-		case r.isWatched():
+			r.count, r.probationLeft, r.needsWrite = r.count+1, c.request.Rows, true
+		case r.isOnProbation():
 			r.isolatedRow = ""
-			r.unproven -= len(rowsWhere(c.rows, func(i int) bool { return c.rows[i].recorded && shardOf(c.rows[i].keyHash) == scan.shard.number }))
+			r.probationLeft -= len(rowsWhere(c.rows, func(i int) bool { return c.rows[i].recorded && shardOf(c.rows[i].keyHash) == scan.shard.id }))
 			if len(c.scans) == 1 {
-				r.unproven -= c.blocked
+				r.probationLeft -= c.blocked
 			}
-			if isEmpty := scan.isComplete() && (!c.retries || len(c.rows)+c.blocked == 0); ran && (isEmpty || r.unproven <= 0) {
-				r.count, r.unproven = 0, 0
+			if isEmpty := scan.reachedEnd() && (!c.isRetry || len(c.rows)+c.blocked == 0); ran && (isEmpty || r.probationLeft <= 0) {
+				r.count, r.probationLeft = 0, 0
 			}
 		}
 	}
 }
 
-// storedScans returns those of scans whose crash record must be written.
-func (c *claim) storedScans(scans []*scan) []*scan {
+// scansToWrite returns those of scans whose crash record must be written.
+func (c *claim) scansToWrite(scans []*scan) []*scan {
 	c.session.mu.Lock()
 	defer c.session.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(scans), func(s *scan) bool { return !s.crashes.stored })
+	return slices.DeleteFunc(slices.Clone(scans), func(s *scan) bool { return !s.crashes.needsWrite })
 }
 
 func (c *connection) writeCrashes(ctx context.Context, claim *claim, scans []*scan, sending bool) error {
-	if scans = claim.storedScans(scans); len(scans) == 0 {
+	if scans = claim.scansToWrite(scans); len(scans) == 0 {
 		return nil
 	}
-	numbers, counts, isolated := make([]int64, len(scans)), make([]int, len(scans)), make([]string, len(scans))
+	ids, counts, isolated := make([]int64, len(scans)), make([]int, len(scans)), make([]string, len(scans))
 	for i, scan := range scans { // Only the claim that has reserved a shard changes its records.
-		numbers[i], counts[i], isolated[i] = scan.shard.number, scan.crashes.count, scan.crashes.isolatedRow
+		ids[i], counts[i], isolated[i] = scan.shard.id, scan.crashes.count, scan.crashes.isolatedRow
 	}
 	tx := c.begin()
-	tx.queue("crashes_write", pgx.NamedArgs{"shards": numbers, "crashes": counts, "isolated_rows": isolated, "retries": claim.retries, "sending": sending})
+	tx.queue("crashes_write", pgx.NamedArgs{"shards": ids, "crashes": counts, "isolated_rows": isolated, "retries": claim.isRetry, "sending": sending})
 	if err := tx.commit(ctx); err != nil {
 		return err
 	}
 	c.session.mu.Lock()
 	defer c.session.mu.Unlock()
 	for _, scan := range scans {
-		scan.crashes.stored = sending || scan.crashes.count > 0
+		scan.crashes.needsWrite = sending || scan.crashes.count > 0
 	}
 	return nil
 }
@@ -200,5 +200,5 @@ func (c *connection) failPoison(ctx context.Context, claim *claim, failed *int) 
 func (c *claim) clearCrashes() {
 	c.session.mu.Lock()
 	defer c.session.mu.Unlock()
-	*c.scans[0].crashes = crashRecord{unproven: c.request.Rows, stored: true}
+	*c.scans[0].crashes = crashRecord{probationLeft: c.request.Rows, needsWrite: true}
 }

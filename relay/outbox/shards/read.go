@@ -74,23 +74,23 @@ func (c *claim) unreadChunks() (chunks [][]int) {
 
 func (c *connection) readChunk(ctx context.Context, claim *claim, chunk []int) error {
 	some := make([]*row, len(chunk))
-	for place, i := range chunk {
-		some[place] = &claim.rows[i]
+	for ordinal, i := range chunk {
+		some[ordinal] = &claim.rows[i]
 	}
 	var (
 		content sqlstore.Content
-		place   int
+		ordinal int
 	)
 	columns := content.Columns()
-	columns["place"] = &place
+	columns["ordinal"] = &ordinal
 	tx := c.begin()
 	tx.queue("read", c.rowArgs(some)).Query(func(result pgx.Rows) error {
 		return columns.ForEach(result, func() error {
 			e, fits := content.Event(&c.store.config.Mapping, time.Time{})
-			if !fits || place < 1 || place > len(chunk) {
+			if !fits || ordinal < 1 || ordinal > len(chunk) {
 				return sqlstore.ErrUnexpectedResult
 			}
-			claim.events[chunk[place-1]], some[place-1].hasContent = e, true
+			claim.events[chunk[ordinal-1]], some[ordinal-1].hasContent = e, true
 			return nil
 		})
 	})

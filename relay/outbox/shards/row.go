@@ -21,12 +21,12 @@ type row struct {
 	// number is the value of the ordering column.
 	number, keyHash int64
 	tid             pgtype.TID
-	version         uint32
+	xmin            uint32
 	attempts, bytes int64
 	hasContent      bool
-	// numbering is that of the session when the row was claimed.
-	numbering int
-	// published: the broker has the event. recorded: the table has its outcome.
+	// sequenceEpoch is that of the session when the row was claimed.
+	sequenceEpoch int
+	// published: the broker has the event. recorded: the table has its outcome, or says that it is blocked.
 	published, recorded bool
 }
 
@@ -38,22 +38,22 @@ func (c *claim) collect(result pgx.Rows, m *outbox.Mapping) error {
 		attempts, bytes pgtype.Int8
 	)
 	columns := content.Columns()
-	if c.watched {
+	if c.tracksCrashes {
 		columns = sqlstore.Columns{"id": columns["id"], "partition": columns["partition"], "event_id": columns["event_id"]}
 	}
 	maps.Copy(columns, sqlstore.Columns{
-		"number": &r.number, "key_hash": &r.keyHash, "tid": &r.tid, "version": &r.version, "attempts": &attempts, "bytes": &bytes,
+		"number": &r.number, "key_hash": &r.keyHash, "tid": &r.tid, "version": &r.xmin, "attempts": &attempts, "bytes": &bytes,
 	})
 	return columns.ForEach(result, func() error {
 		e, fits := event.Event{}, true
-		if !c.watched {
+		if !c.tracksCrashes {
 			e, fits = content.Event(m, time.Time{})
 		}
 		if !fits || len(c.rows) == c.limit || c.scanOf(r.keyHash) == nil {
 			return sqlstore.ErrUnexpectedResult
 		}
-		r.key, r.eventID, r.attempts, r.bytes = content.Key(), content.EventID(), attempts.Int64, bytes.Int64
-		r.numbering, r.hasContent = c.numbering, !c.watched && r.bytes <= c.inlineBytes()
+		r.key, r.eventID, r.attempts, r.bytes = content.RowKey(), content.EventID(), attempts.Int64, bytes.Int64
+		r.sequenceEpoch, r.hasContent = c.sequenceEpoch, !c.tracksCrashes && r.bytes <= c.inlineBytes()
 		c.append(r, e)
 		return nil
 	})
@@ -78,7 +78,7 @@ func (c *claim) remove(matches func(*row) bool) {
 			c.rows[kept], c.events[kept] = *r, c.events[i]
 			kept++
 		case !r.recorded:
-			c.leave(r)
+			c.keepForNextScan(r)
 		}
 	}
 	clear(c.events[kept:])
@@ -99,18 +99,18 @@ func (c *connection) rowArgs(some []*row) pgx.NamedArgs {
 	n := len(some)
 	ids, partitions, events, versions := make([]string, n), make([]string, n), make([]string, n), make([]uint32, n)
 	for i, r := range some {
-		ids[i], partitions[i], events[i], versions[i] = r.key.ID, r.key.Partition, r.eventID, r.version
+		ids[i], partitions[i], events[i], versions[i] = r.key.ID, r.key.Partition, r.eventID, r.xmin
 	}
 	return pgx.NamedArgs{"ids": c.stmts.IDs(ids), "partitions": partitions, "events": events, "versions": versions}
 }
 
-// byPlace scans the column place, which counts the rows of rowArgs from 1.
-func byPlace(some []*row) pgx.RowToFunc[*row] {
+// byOrdinal scans the column ordinal, which counts the rows of rowArgs from 1.
+func byOrdinal(some []*row) pgx.RowToFunc[*row] {
 	return func(result pgx.CollectableRow) (*row, error) {
-		place, err := pgx.RowTo[int](result)
-		if err != nil || place < 1 || place > len(some) {
+		ordinal, err := pgx.RowTo[int](result)
+		if err != nil || ordinal < 1 || ordinal > len(some) {
 			return nil, cmp.Or(err, sqlstore.ErrUnexpectedResult)
 		}
-		return some[place-1], nil
+		return some[ordinal-1], nil
 	}
 }

@@ -56,21 +56,21 @@ type session struct {
 	claimedAt   time.Time
 	shards      [Count]shard
 	watermark   watermark
-	// numbering rises whenever numbers may be used again.
-	numbering int
-	// unrecorded rows are published, but could be neither deleted nor marked.
-	unrecorded []row
+	// sequenceEpoch rises whenever the sequence may have been reset, so that numbers can repeat.
+	sequenceEpoch int
+	// pendingRemoval rows are published, but could be neither deleted nor marked.
+	pendingRemoval []row
 	// hasDelayed is from the last claim. nextKey is where the search for unblocked keys goes on.
 	hasDelayed bool
 	nextKey    int64
-	// needsHighest makes the next claim scan nothing: scanEnd needs the sequence's position, which only a claim that ends returns.
-	needsHighest bool
+	// readSequenceFirst follows a timeout: the next claim scans nothing and only reads the sequence's position, which scanEnd needs.
+	readSequenceFirst bool
 	// tookRetries makes claims alternate between retries and queued rows.
 	tookRetries bool
 	// rowsFit limits claims while payloads are large or reads are slow; 0: no limit.
 	rowsFit int
-	// byKeyUntil suspends settle_sent.sql after it has missed rows.
-	byKeyUntil time.Time
+	// byPrimaryKeyUntil suspends settle_sent.sql after it has missed rows.
+	byPrimaryKeyUntil time.Time
 }
 
 var (
@@ -113,7 +113,7 @@ func newSession(conn *pgx.Conn, table outbox.Table) *session {
 	id := int64(rand.Int32()) //nolint:gosec // It must be unique, not secret.
 	s := &session{id: id, keys: newLockKeys(table), conn: conn, socket: conn.PgConn().Conn(), nextKey: math.MinInt64}
 	for i := range s.shards {
-		s.shards[i].number = int64(i)
+		s.shards[i].id = int64(i)
 	}
 	s.forgetPositions()
 	return s
@@ -213,7 +213,7 @@ func (s *Store) Renew(ctx context.Context, b event.Batch) (event.RowCounts, erro
 	case claim.session.ended.Load():
 		return event.RowCounts{Stale: len(b.Events)}, nil
 	case err != nil:
-		return event.RowCounts{}, s.Failed("renew", err)
+		return event.RowCounts{}, s.HandleError("renew", err)
 	}
 	return event.RowCounts{Renewed: len(b.Events)}, nil
 }

@@ -40,7 +40,7 @@ func (s *Store) Settle(ctx context.Context, b event.Batch, settlements []event.S
 		case errors.Is(err, errSessionEnded):
 			counts.Stale += len(some)
 		case err != nil:
-			return counts, s.Failed("settle", err)
+			return counts, s.HandleError("settle", err)
 		default:
 			counts = counts.Add(countsOf(action, changed, len(some)))
 		}
@@ -98,7 +98,7 @@ func (c *connection) recordRefused(ctx context.Context, claim *claim, action eve
 	if err := tx.commit(ctx); err != nil {
 		return 0, err
 	}
-	// If the statement has missed a row, all stay unrecorded: the next scan starts low enough to find it.
+	// If the statement has missed a row, none counts as recorded: the next scan starts low enough to find it.
 	setRecorded(some, changed == len(some))
 	return changed, nil
 }

@@ -17,40 +17,40 @@ import (
 const (
 	// shortLockTimeout applies to settle_sent.sql, which cannot skip a locked row.
 	shortLockTimeout = "50ms"
-	// byKeyPeriod is how long settles go by primary key after settle_sent.sql has missed rows.
-	byKeyPeriod = 5 * time.Second
-	// maxUnrecorded bounds the list that every claim compares its rows with.
-	maxUnrecorded = 2000
+	// byPrimaryKeyPeriod is how long settles go by primary key after settle_sent.sql has missed rows.
+	byPrimaryKeyPeriod = 5 * time.Second
+	// maxPendingRemoval bounds the list that every claim compares its rows with.
+	maxPendingRemoval = 2000
 )
 
-// recordSent deletes or marks published rows. Rows that are locked count as sent: recordLater removes them.
+// recordSent deletes or marks published rows. Rows that are locked count as sent: removePending removes them.
 func (c *connection) recordSent(ctx context.Context, claim *claim, some []*row) (sent int, err error) {
-	if c.canSettleByAddress() {
-		done, err := c.settleByAddress(ctx, claim, some, nil)
+	if c.canSettleByCTID() {
+		done, err := c.settleByCTID(ctx, claim, some, nil)
 		if _, isServerError := errors.AsType[*pgconn.PgError](err); done || err != nil && !isServerError {
 			return len(some), err
 		}
 	}
-	if sent, err = c.settleByKey(ctx, some); err != nil {
+	if sent, err = c.settleByPrimaryKey(ctx, some); err != nil {
 		return 0, err
 	}
-	sent, claim.uncounted = min(sent+claim.uncounted, len(some)), 0
+	sent, claim.settledBeforeFallback = min(sent+claim.settledBeforeFallback, len(some)), 0
 	return sent, nil
 }
 
-// canSettleByAddress excludes partitioned tables, where an address would be tried in every partition.
-func (c *connection) canSettleByAddress() bool {
+// canSettleByCTID excludes partitioned tables, where an address would be tried in every partition.
+func (c *connection) canSettleByCTID() bool {
 	m := &c.store.config.Mapping
 	c.session.mu.Lock()
 	defer c.session.mu.Unlock()
-	return c.stmts.Layout.Shape[m.ID].Unpartitioned && m.PartitionKey == "" && time.Now().After(c.session.byKeyUntil)
+	return c.stmts.Layout.Shape[m.ID].Unpartitioned && m.PartitionKey == "" && time.Now().After(c.session.byPrimaryKeyUntil)
 }
 
-// settleByAddress runs settle_sent.sql, followed by the claim next if that is not nil.
-func (c *connection) settleByAddress(ctx context.Context, claim *claim, some []*row, next *claim) (done bool, err error) {
+// settleByCTID runs settle_sent.sql, followed by the claim next if that is not nil.
+func (c *connection) settleByCTID(ctx context.Context, claim *claim, some []*row, next *claim) (done bool, err error) {
 	tids, versions, numbers := make([]pgtype.TID, len(some)), make([]uint32, len(some)), make([]int64, len(some))
 	for i, r := range some {
-		tids[i], versions[i], numbers[i] = r.tid, r.version, r.number
+		tids[i], versions[i], numbers[i] = r.tid, r.xmin, r.number
 	}
 	var changed int
 	tx := c.beginWithLockTimeout(new(shortLockTimeout))
@@ -63,15 +63,15 @@ func (c *connection) settleByAddress(ctx context.Context, claim *claim, some []*
 		return true, nil
 	}
 	if err == nil {
-		claim.uncounted += changed
+		claim.settledBeforeFallback += changed
 	}
 	c.session.mu.Lock()
 	defer c.session.mu.Unlock()
-	c.session.byKeyUntil = time.Now().Add(byKeyPeriod)
+	c.session.byPrimaryKeyUntil = time.Now().Add(byPrimaryKeyPeriod)
 	return false, err
 }
 
-func (c *connection) settleByKey(ctx context.Context, some []*row) (sent int, err error) {
+func (c *connection) settleByPrimaryKey(ctx context.Context, some []*row) (sent int, err error) {
 	if !c.store.config.keepsRows() {
 		// A trigger may forbid deletes by raising an error.
 		if sent, err = c.removeRows(ctx, some, "settle_delete", "settle_mark"); !sqlstore.IsCausedByRow(err) {
@@ -86,7 +86,7 @@ func (c *connection) removeRows(ctx context.Context, some []*row, statements ...
 	for _, name := range statements {
 		tx.count(name, args, &sent)
 	}
-	remaining, err := commitWith(ctx, tx, byPlace(some), "settle_remaining", args)
+	remaining, err := commitWith(ctx, tx, byOrdinal(some), "settle_remaining", args)
 	if err != nil {
 		return 0, err
 	}
@@ -95,40 +95,40 @@ func (c *connection) removeRows(ctx context.Context, some []*row, statements ...
 	return sent + len(remaining), nil
 }
 
-// recordLater tries again to remove published rows.
-func (c *connection) recordLater(ctx context.Context) error {
+// removePending tries again to remove published rows.
+func (c *connection) removePending(ctx context.Context) error {
 	s := c.session
 	s.maintaining.Lock()
 	defer s.maintaining.Unlock()
 	s.mu.Lock()
-	tried := slices.Clone(s.unrecorded)
+	tried := slices.Clone(s.pendingRemoval)
 	s.mu.Unlock()
 	if len(tried) == 0 {
 		return nil
 	}
-	_, err := c.settleByKey(ctx, rowsWhere(tried, func(int) bool { return true }))
+	_, err := c.settleByPrimaryKey(ctx, rowsWhere(tried, func(int) bool { return true }))
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.unrecorded = append(tried, s.unrecorded[len(tried):]...) // Others only append while maintaining is held.
-	s.unrecorded = slices.DeleteFunc(s.unrecorded, func(r row) bool { return r.recorded })
+	s.pendingRemoval = append(tried, s.pendingRemoval[len(tried):]...) // Others only append while maintaining is held.
+	s.pendingRemoval = slices.DeleteFunc(s.pendingRemoval, func(r row) bool { return r.recorded })
 	return err
 }
 
-func (s *session) checkUnrecorded() error {
+func (s *session) checkPendingRemoval() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.unrecorded) < maxUnrecorded {
+	if len(s.pendingRemoval) < maxPendingRemoval {
 		return nil
 	}
 	return fmt.Errorf("%d published rows can be neither deleted nor marked as sent: "+
-		"end the transaction that locks them, or change the trigger, rule or row security policy that keeps them", len(s.unrecorded))
+		"end the transaction that locks them, or change the trigger, rule or row security policy that keeps them", len(s.pendingRemoval))
 }
 
-// unrecordedNumbers are those that claims skip. A number from before a TRUNCATE may belong to a new event.
-func (s *session) unrecordedNumbers() []int64 {
+// pendingRemovalNumbers are those that claims skip. A number from before a TRUNCATE may belong to a new event.
+func (s *session) pendingRemovalNumbers() []int64 {
 	numbers := []int64{}
-	for i := range s.unrecorded {
-		if r := &s.unrecorded[i]; r.numbering == s.numbering {
+	for i := range s.pendingRemoval {
+		if r := &s.pendingRemoval[i]; r.sequenceEpoch == s.sequenceEpoch {
 			numbers = append(numbers, r.number)
 		}
 	}

@@ -7,32 +7,32 @@ import (
 
 // shard is what a relay knows about one shard. session.mu guards it.
 type shard struct {
-	number int64
-	// A leaving shard is given up when its batch has ended.
-	owned, leaving bool
-	freeSince      time.Time
+	id int64
+	// A releasing shard is given up when its batch has ended.
+	owned, releasing bool
+	freeSince        time.Time
 	// users counts the claims that have reserved the shard: two while a settle and the next claim share a transaction.
 	users int
 	// skipped: a claim has run while the shard was reserved.
 	skipped bool
 
-	// position is where the next scan starts: no queued row is below it.
-	position int64
-	// rewinds counts how often position was lowered. A claim from before must not raise it again.
+	// scanFrom is the number at which the next scan starts: no queued row is below it.
+	scanFrom int64
+	// rewinds counts how often scanFrom was lowered. A claim from before must not raise it again.
 	rewinds int
-	// reached is the last number that was scanned. Claims serve the lowest first.
-	reached int64
-	// stoppedAt is the lowest number that the last scan has left, and hasMore says that another scan should follow.
-	stoppedAt int64
-	hasMore   bool
+	// turn orders the shards: claims serve the lowest first. It is usually the last number that was scanned.
+	turn int64
+	// lastStop is the lowest number that the last scan has left, and hasMore says that another scan should follow.
+	lastStop int64
+	hasMore  bool
 	// timeouts counts recent scans that took too long; see scanEnd.
 	timeouts int
 
 	retriesDue bool
 
 	// crashesKnown: the two records have been read since the shard was taken.
-	crashesKnown    bool
-	queued, retries crashRecord
+	crashesKnown               bool
+	queueCrashes, retryCrashes crashRecord
 }
 
 func shardOf(keyHash int64) int64 { return keyHash & (Count - 1) }
@@ -46,19 +46,19 @@ func (s *session) shardsWhere(matches func(*shard) bool) (found []*shard) {
 	return found
 }
 
-func (s *shard) isUsable() bool { return s.owned && !s.leaving && s.crashesKnown }
+func (s *shard) isUsable() bool { return s.owned && !s.releasing && s.crashesKnown }
 
 // stopAt puts a shard that has made no progress behind all others, or it would starve them.
 func (s *shard) stopAt(number, highest int64) {
-	s.reached, s.hasMore = min(number, highest), number != math.MaxInt64
-	if s.hasMore && number == s.stoppedAt {
-		s.reached, s.hasMore = highest+1, false
+	s.turn, s.hasMore = min(number, highest), number != math.MaxInt64
+	if s.hasMore && number == s.lastStop {
+		s.turn, s.hasMore = highest+1, false
 	}
-	s.stoppedAt = number
+	s.lastStop = number
 }
 
 func (s *shard) rewind(to int64) {
-	s.position, s.reached = min(s.position, to), min(s.reached, to)
+	s.scanFrom, s.turn = min(s.scanFrom, to), min(s.turn, to)
 	s.rewinds++
 }
 
@@ -66,7 +66,7 @@ func (s *shard) rewind(to int64) {
 func (s *session) forgetPositions() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.numbering++
+	s.sequenceEpoch++
 	s.watermark = newWatermark(s.watermark.resets + 1)
 	for i := range s.shards {
 		s.shards[i].rewind(math.MinInt64)
@@ -79,7 +79,7 @@ const minScanRange = 100_000
 // scanEnd is the last number of the next scan. A snapshot held for hours keeps more dead rows than one statement can
 // step over, so each timeout divides the range by eight.
 func (s *shard) scanEnd(highest int64) int64 {
-	first := max(s.position, 0)
+	first := max(s.scanFrom, 0)
 	if s.timeouts == 0 || highest <= first || highest-first <= minScanRange {
 		return math.MaxInt64
 	}

@@ -25,7 +25,7 @@ func (c Config) sqlValues(l sqlstore.Layout) sqlstore.Values {
 	m := c.Mapping
 	return sqlstore.Config(c).Values(l).With(c.shardValues(func(column string) string { return "o." + sqlstore.Quoted(column) })).With(sqlstore.Values{
 		"CrashTable": CrashTable(c.Table).SQL(), "LastShard": Count - 1, "Halt": c.Order.Halt, "KeepsRows": c.keepsRows(),
-		"SequenceIsWatched": l.Sequence.IsWatched(), "EventIDIsReusable": slices.Contains([]string{"bigint", "integer"}, l.Shape[m.EventID].Type),
+		"SequenceHasPosition": l.Sequence.HasPosition(), "EventIDIsReusable": slices.Contains([]string{"bigint", "integer"}, l.Shape[m.EventID].Type),
 	})
 }
 
@@ -65,7 +65,7 @@ func (c Config) SequenceQueries(l sqlstore.Layout) (sequencePosition, behind str
 func (c Config) Probes(l sqlstore.Layout) []sqlstore.Probe {
 	one := []int64{0}
 	args := pgx.NamedArgs{
-		"shards": one, "firsts": one, "lasts": one, "keys": one, "unrecorded": []int64{}, "limit": 500, "max_bytes": chunkBytes,
+		"shards": one, "firsts": one, "lasts": one, "keys": one, "pending_removal": []int64{}, "limit": 500, "max_bytes": chunkBytes,
 	}
 	probe := func(name string, indexes ...string) sqlstore.Probe {
 		for i, suffix := range indexes {
@@ -80,7 +80,7 @@ func (c Config) Probes(l sqlstore.Layout) []sqlstore.Probe {
 // Statements returns every statement that a store sends for this table.
 func (c Config) Statements(l sqlstore.Layout, batchSize int) []sqlstore.Statement {
 	const key = sqlstore.PrimaryKey
-	use, purges, isWatched := sqlstore.Use, c.Retention != nil && c.keepsRows(), l.Sequence.IsWatched()
+	use, purges, hasPosition := sqlstore.Use, c.Retention != nil && c.keepsRows(), l.Sequence.HasPosition()
 	return c.dialect().List(sqlstore.Config(c), l, batchSize, append([]sqlstore.Usage{
 		use("shards_session", true), use("shards_owners", true), use("shards_lock", true), use("shards_unlock", true),
 		use("guard", true), use("version", true),
@@ -93,7 +93,7 @@ func (c Config) Statements(l sqlstore.Layout, batchSize int) []sqlstore.Statemen
 		use("delayed_keys", true, "delayed"), use("due_shards", true, "due"),
 		use("crashes_read", true), use("crashes_write", true),
 		use("backlog", true, "shards", "due", "failed"), use("backlog_capacity", true),
-		use("sequence_source", c.Order.ByKey), use("sequence_position", isWatched), use("sequence_behind", isWatched, "shards", "delayed", "halted"),
+		use("sequence_source", c.Order.ByKey), use("sequence_position", hasPosition), use("sequence_behind", hasPosition, "shards", "delayed", "halted"),
 		use("retention", purges, "sent", key), use("foreign_keys", purges),
 	}, sqlstore.ReplayUsages(true)...), c.Indexes(l))
 }

@@ -93,9 +93,9 @@ func (s *Store) Maintain(ctx context.Context) error {
 		return nil
 	}
 	err := s.withConnection(ctx, session, func(ctx context.Context, c *connection) error {
-		return errors.Join(c.advanceWatermark(ctx), c.findRetries(ctx), c.recordLater(ctx))
+		return errors.Join(c.advanceWatermark(ctx), c.findRetries(ctx), c.removePending(ctx))
 	})
-	return s.Failed("maintain shards", err)
+	return s.HandleError("maintain shards", err)
 }
 
 // ConfigHash covers the settings that relays must share to claim side by side.

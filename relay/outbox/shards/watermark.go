@@ -13,7 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
-// longWriterAfter is how long a transaction may hold back the watermark.
+// longWriterAfter is how long a transaction may delay the watermark.
 const longWriterAfter = time.Second
 
 // watermark tells how far scan positions may rise. A transaction can commit a low number late, and a claim that started
@@ -21,7 +21,8 @@ const longWriterAfter = time.Second
 type watermark struct {
 	// value is the low watermark: all rows up to it are committed or never will be, except those of longWriters.
 	value int64
-	// highest is a number that has been drawn. It becomes candidate, and value when the transactions in awaited have ended.
+	// highest is the last number that the sequence has allocated. candidate is an earlier highest, which becomes value
+	// when the transactions in awaited have ended.
 	highest, candidate int64
 	awaited            []writer
 	awaitedSince       time.Time
@@ -62,7 +63,7 @@ func (c *connection) advanceWatermark(ctx context.Context) error {
 	return err
 }
 
-// advance takes the transactions that were open at some time after highest had been drawn.
+// advance takes the transactions that were open at some time after highest had been allocated.
 func (w *watermark) advance(highest int64, open []writer) {
 	if len(w.awaited) > 0 {
 		w.await(stillOpen(w.awaited, open))

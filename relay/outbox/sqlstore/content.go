@@ -31,7 +31,7 @@ func (r *Content) Columns() Columns {
 }
 
 // Key names the row.
-func (r *Content) Key() RowKey { return RowKey{r.id.String(), r.partition.String} }
+func (r *Content) RowKey() RowKey { return RowKey{r.id.String(), r.partition.String} }
 
 // EventID is empty for NULL.
 func (r *Content) EventID() string { return r.identity.String }

@@ -14,12 +14,12 @@ import (
 // ErrUnexpectedResult means that a result has other rows or columns than its statement gives.
 var ErrUnexpectedResult = errors.New("unexpected result shape from PostgreSQL")
 
-// Failed classifies an error and names the operation in it. It returns nil for nil.
-func (s *Table) Failed(operation string, err error) error {
+// HandleError classifies an error, names the operation in it, and resets the pool after a failover. It returns nil for nil.
+func (s *Table) HandleError(operation string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("%s: %w", operation, s.db.Failed(err))
+	return fmt.Errorf("%s: %w", operation, s.db.HandleError(err))
 }
 
 const maxTries = 5

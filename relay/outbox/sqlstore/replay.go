@@ -63,7 +63,7 @@ func (s *Table) Begin(ctx context.Context, r Replay) (done int64, err error) {
 		done, err = QueryOne(ctx, s, conn, pgx.RowTo[int64], stmts.render("replay_recorded"), pgx.NamedArgs{"replay": r.Request})
 		return err
 	})
-	return done, s.Failed("begin the replay", err)
+	return done, s.HandleError("begin the replay", err)
 }
 
 func (s *Table) mayBegin(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements, r Replay) error {
@@ -109,7 +109,7 @@ func (s *Table) Replay(ctx context.Context, r Replay, rows []RowKey) (replayed [
 			return err
 		})
 	})
-	return replayed, s.Failed("replay", err)
+	return replayed, s.HandleError("replay", err)
 }
 
 type replayStatements struct {

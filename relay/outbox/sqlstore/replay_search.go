@@ -23,7 +23,7 @@ func (s *Table) Remaining(ctx context.Context, r Replay, limit int64) (count int
 		}
 		return err
 	})
-	return count, s.Failed("count the rows to replay", err)
+	return count, s.HandleError("count the rows to replay", err)
 }
 
 // Find returns the rows that a replay has still to do, the oldest first, at most limit.
@@ -32,7 +32,7 @@ func (s *Table) Find(ctx context.Context, r Replay, limit int64) (found []RowKey
 		found, err = scan(ctx, s, conn, stmts, scanKey, "replay_find", r, limit)
 		return err
 	})
-	return found, s.Failed("find the rows to replay", err)
+	return found, s.HandleError("find the rows to replay", err)
 }
 
 // FailedRow is a FAILED row as a person sees it; what is not recorded is empty or nil.
@@ -54,7 +54,7 @@ func (s *Table) List(ctx context.Context, selection Selection, limit int64, payl
 		found, err = scan(ctx, s, conn, stmts, scanFailedRow, "replay_list", Replay{Selection: selection}, limit)
 		return err
 	})
-	return found, s.Failed("read FAILED rows", err)
+	return found, s.HandleError("read FAILED rows", err)
 }
 
 // scan runs one of the searches. SENT rows have no index that leads to them.

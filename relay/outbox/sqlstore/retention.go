@@ -41,7 +41,7 @@ func (s *Table) Purge(ctx context.Context) (deleted int, more bool, err error) {
 			return err
 		})
 	})
-	return deleted, deleted == purgeRows, s.Failed("delete published rows", err)
+	return deleted, deleted == purgeRows, s.HandleError("delete published rows", err)
 }
 
 // ErrReferenced says that a delete would reach through a foreign key into another table,

@@ -24,8 +24,8 @@ type Sequence struct {
 	Cycles           bool
 }
 
-// IsWatched says whether relays compare its position with the numbers of the rows.
-func (s Sequence) IsWatched() bool { return s.Readable && !s.Computed }
+// HasPosition says whether relays can compare its position with the numbers of the rows.
+func (s Sequence) HasPosition() bool { return s.Readable && !s.Computed }
 
 // onlySequence is the one sequence that the table and all its partitions draw from.
 func onlySequence(found []Sequence) Sequence {

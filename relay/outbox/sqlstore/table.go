@@ -151,7 +151,7 @@ func QueryAll[T any](ctx context.Context, s *Table, conn *pgxpool.Conn, scan pgx
 	return found, s.CommitIfUnchanged(ctx, conn, tx, stmt.source)
 }
 
-// QueryOne is query for a statement that always returns one row.
+// QueryOne is QueryAll for a statement that always returns one row.
 func QueryOne[T any](ctx context.Context, s *Table, conn *pgxpool.Conn, scan pgx.RowToFunc[T], stmt Query, args pgx.NamedArgs) (found T, err error) {
 	results, err := QueryAll(ctx, s, conn, scan, stmt, args)
 	if err == nil && len(results) != 1 {

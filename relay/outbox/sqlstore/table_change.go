@@ -88,7 +88,7 @@ func (s *Table) prepare(ctx context.Context, conn *pgxpool.Conn) (*Statements, e
 }
 
 // isOutdated tells whether a change of the table explains err. An outdated statement may
-// fail in any way before the check behind it runs.
+// fail in any way before the version check that follows it.
 func isOutdated(ctx context.Context, conn *pgxpool.Conn, v version, err error) bool {
 	if err == nil || errors.Is(err, errTableChanged) {
 		return err != nil

@@ -31,7 +31,7 @@ WITH RECURSIVE due AS MATERIALIZED (
         SELECT {{template "isDelayed" .}} AS delayed,
                o.{{.Order}} AS ordinal
         FROM {{.Table}} AS o
-        WHERE {{.OrderKey}} >= k.key AND o.{{.Status}} = ANY ({{.Unresolved}})
+        WHERE {{.OrderKey}} >= k.key AND o.{{.Status}} = ANY ({{.ReadyOrInProgress}})
         ORDER BY {{.OrderKey}}, o.{{.Order}}
         LIMIT 1
     ) AS head ON true{{if .Halt}}
@@ -46,7 +46,7 @@ WITH RECURSIVE due AS MATERIALIZED (
     (SELECT {{.OrderKey}} AS key, o.{{.Order}} AS ordinal, {{template "dueAt" .}} AS since,
             {{template "isDelayed" .}} AS delayed, 1 AS nth
      FROM {{.Table}} AS o
-     WHERE o.{{.Status}} = ANY ({{.Unresolved}}) AND {{.OrderKey}} IS NOT NULL
+     WHERE o.{{.Status}} = ANY ({{.ReadyOrInProgress}}) AND {{.OrderKey}} IS NOT NULL
      ORDER BY {{.OrderKey}}, o.{{.Order}}
      LIMIT 1)
     UNION ALL
@@ -56,7 +56,7 @@ WITH RECURSIVE due AS MATERIALIZED (
         SELECT {{.OrderKey}} AS key, o.{{.Order}} AS ordinal, {{template "dueAt" .}} AS since,
                {{template "isDelayed" .}} AS delayed
         FROM {{.Table}} AS o
-        WHERE o.{{.Status}} = ANY ({{.Unresolved}}) AND {{.OrderKey}} > h.key
+        WHERE o.{{.Status}} = ANY ({{.ReadyOrInProgress}}) AND {{.OrderKey}} > h.key
         ORDER BY {{.OrderKey}}, o.{{.Order}}
         LIMIT 1
     ) AS n

@@ -4,7 +4,7 @@
 -- MATERIALIZED: inlined, the locking subquery could run once per row and lock more rows each time.
 -- The limit is a literal: a plan for an unknown limit scans the table.
 -- ANY (ARRAY(...)) costs a third less than a join. The jsonb object serves as a hash set.
--- Payloads are left to read.sql: a full socket must not keep rows locked.
+-- Payloads are left to read.sql, so that a relay that reads slowly holds no row locks.
 /* relayfleet:claim */
 WITH candidate AS MATERIALIZED (
     SELECT o.{{.ID}} AS id,{{if .PartitionKey}} o.{{.PartitionKey}} AS partition_key,{{end}}

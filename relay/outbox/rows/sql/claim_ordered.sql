@@ -20,7 +20,7 @@ WITH RECURSIVE page AS MATERIALIZED (
     CROSS JOIN LATERAL (
         SELECT o.{{.Order}} AS ordinal, {{template "isClaimable" .}} AS claimable
         FROM {{.Table}} AS o
-        WHERE {{.OrderKey}} >= k.key AND o.{{.Status}} = ANY ({{.Unresolved}})
+        WHERE {{.OrderKey}} >= k.key AND o.{{.Status}} = ANY ({{.ReadyOrInProgress}})
         ORDER BY {{.OrderKey}}, o.{{.Order}}
         LIMIT 1
     ) AS head
@@ -42,9 +42,9 @@ WITH RECURSIVE page AS MATERIALIZED (
     -- The key scan: the first unresolved row of each next key, however many rows the key has.
     (SELECT {{.OrderKey}} AS key, o.{{.Order}} AS ordinal, {{template "isClaimable" .}} AS claimable, 1 AS nth
      FROM {{.Table}} AS o
-     WHERE (SELECT congested FROM congestion) AND o.{{.Status}} = ANY ({{.Unresolved}})
+     WHERE (SELECT congested FROM congestion) AND o.{{.Status}} = ANY ({{.ReadyOrInProgress}})
        AND {{.OrderKey}} >= COALESCE(@start_key::text::{{.KeyType}},
-               (SELECT {{.OrderKey}} FROM {{.Table}} AS o WHERE o.{{.Status}} = ANY ({{.Unresolved}})
+               (SELECT {{.OrderKey}} FROM {{.Table}} AS o WHERE o.{{.Status}} = ANY ({{.ReadyOrInProgress}})
                 ORDER BY {{.OrderKey}}, o.{{.Order}} LIMIT 1))
      ORDER BY {{.OrderKey}}, o.{{.Order}}
      LIMIT 1)
@@ -54,7 +54,7 @@ WITH RECURSIVE page AS MATERIALIZED (
     CROSS JOIN LATERAL (
         SELECT {{.OrderKey}} AS key, o.{{.Order}} AS ordinal, {{template "isClaimable" .}} AS claimable
         FROM {{.Table}} AS o
-        WHERE o.{{.Status}} = ANY ({{.Unresolved}}) AND {{.OrderKey}} > h.key
+        WHERE o.{{.Status}} = ANY ({{.ReadyOrInProgress}}) AND {{.OrderKey}} > h.key
         ORDER BY {{.OrderKey}}, o.{{.Order}}
         LIMIT 1
     ) AS n
@@ -96,7 +96,7 @@ WITH RECURSIVE page AS MATERIALIZED (
                  {{template "isClaimable" .}} AS claimable
           FROM {{.Table}} AS o
           WHERE (SELECT congested FROM congestion) AND @due_since::timestamptz = '-infinity'
-            AND {{.OrderKey}} IS NULL AND o.{{.Status}} = ANY ({{.Unresolved}})
+            AND {{.OrderKey}} IS NULL AND o.{{.Status}} = ANY ({{.ReadyOrInProgress}})
           ORDER BY {{.OrderKey}}, o.{{.Order}}
           LIMIT {{.KeyScanLimit}}) AS w
     WHERE w.claimable
@@ -124,7 +124,7 @@ WITH RECURSIVE page AS MATERIALIZED (
                      ({{template "isClaimable" .}}) IS TRUE AS claimable
               FROM {{.Table}} AS o
               WHERE {{.OrderKey}} >= t.key AND ({{.OrderKey}}, o.{{.Order}}) <= (t.key, t.upto)
-                AND o.{{.Status}} = ANY ({{.Unresolved}})
+                AND o.{{.Status}} = ANY ({{.ReadyOrInProgress}})
               ORDER BY {{.OrderKey}}, o.{{.Order}}
               LIMIT t.max_rows) AS n
     ) AS r

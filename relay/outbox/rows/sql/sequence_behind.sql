@@ -3,7 +3,7 @@
 /* relayfleet:sequence_behind */
 SELECT EXISTS (
     SELECT FROM {{.Table}} AS o
-    WHERE o.{{.Status}} = ANY ({{.Unresolved}})
+    WHERE o.{{.Status}} = ANY ({{.ReadyOrInProgress}})
       AND o.{{.Order}} > {{template "sequencePosition" .}}
 ){{if .Halt}} OR EXISTS (
     SELECT FROM {{.Table}} AS o

@@ -21,7 +21,7 @@ o.{{.ID}} AS id, {{.GenerationOrZero}} AS generation, {{.CounterOrZero}} AS atte
 {{define "andFirstOfItsKey" -}}
 {{if .ByKey}}
       AND (SELECT true FROM {{.Table}} AS e
-           WHERE {{.EarlierKey}} = {{.OrderKey}} AND e.{{.Order}} < o.{{.Order}} AND e.{{.Status}} = ANY ({{.Unresolved}})
+           WHERE {{.EarlierKey}} = {{.OrderKey}} AND e.{{.Order}} < o.{{.Order}} AND e.{{.Status}} = ANY ({{.ReadyOrInProgress}})
            ORDER BY {{.EarlierKey}} DESC, e.{{.Order}} DESC LIMIT 1) IS NULL
       {{- if .Halt}}
       AND NOT EXISTS (SELECT FROM {{.Table}} AS e

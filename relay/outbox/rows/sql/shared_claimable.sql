@@ -8,9 +8,10 @@
 (CASE WHEN {{template "isClaimed" .}} THEN o.{{.LeaseUntil}} ELSE o.{{.NextAttemptAt}} END)
 {{- end}}
 
--- The predicate of the queue index.
+-- The predicate of the queue index. Counter is the attempts column, or else the generation: a row that is still claimed
+-- at its second claim is a suspected poison event.
 {{define "isQueued" -}}
-o.{{.Status}} = ANY ({{.Unresolved}}){{if .Counter}}
+o.{{.Status}} = ANY ({{.ReadyOrInProgress}}){{if .Counter}}
       AND ({{if .InProgress}}o.{{.Status}} <> {{.InProgress}}{{else}}o.{{.ClaimToken}} IS NULL{{end}} OR o.{{.Counter}} < 2){{end}}
 {{- end}}
 
@@ -27,7 +28,7 @@ o.{{.Status}} = ANY ({{.Unresolved}}){{if .Counter}}
 
 -- isClaimable for rows found by id. The concatenation keeps the planner off the partial indexes.
 {{define "isStillClaimable" -}}
-(o.{{.Status}}::text || '') = ANY ({{.Unresolved}})
+(o.{{.Status}}::text || '') = ANY ({{.ReadyOrInProgress}})
       AND {{template "dueAt" .}} <= statement_timestamp()
 {{- end}}
 

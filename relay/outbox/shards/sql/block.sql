@@ -7,5 +7,5 @@ WITH locked AS MATERIALIZED (
 )
 UPDATE {{.Table}} AS o SET {{.NextAttemptAt}} = 'infinity'
 FROM locked AS c
-WHERE {{template "isRowC" .}}
-RETURNING c.place;
+WHERE {{template "hasPrimaryKeyOfC" .}}
+RETURNING c.ordinal;

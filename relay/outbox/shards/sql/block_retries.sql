@@ -13,5 +13,5 @@ WITH due AS MATERIALIZED (
 )
 UPDATE {{.Table}} AS o SET {{.NextAttemptAt}} = 'infinity'
 FROM due AS c
-WHERE {{template "isRowC" .}}
+WHERE {{template "hasPrimaryKeyOfC" .}}
   AND (c.key_hash, c.number) NOT IN (SELECT key_hash, number FROM heads);

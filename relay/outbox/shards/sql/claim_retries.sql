@@ -27,7 +27,7 @@ CROSS JOIN LATERAL (
         SELECT {{template "identity" .}},
                {{template "size" .}},
                (o.{{.NextAttemptAt}} <= statement_timestamp() OR o.{{.NextAttemptAt}} = 'infinity')
-                   AND o.{{.Order}} <> ALL (@unrecorded::int8[]) AS ready
+                   AND o.{{.Order}} <> ALL (@pending_removal::int8[]) AS ready
         {{template "fromDelayedRows" .}}
         LIMIT (SELECT @limit::int8 / count(*) FROM keys)) AS r
 ) AS e
@@ -41,5 +41,5 @@ CROSS JOIN LATERAL (
         {{template "fromDueRows" .}}
         LIMIT @limit::int8
 ) AS e
-WHERE e.number <> ALL (@unrecorded::int8[])
+WHERE e.number <> ALL (@pending_removal::int8[])
 {{- end}};

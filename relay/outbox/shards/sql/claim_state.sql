@@ -5,6 +5,6 @@
 SELECT statement_timestamp() AS now, current_setting('transaction_read_only')::bool AS read_only,
        EXISTS (SELECT FROM {{.Table}} AS o WHERE {{template "isDelayed" .}}) AS has_delayed,
        {{if .Halt}}EXISTS (SELECT FROM {{.Table}} AS o WHERE {{template "isFailed" .}}){{else}}false{{end}} AS has_halted,
-       {{if .SequenceIsWatched}}{{template "sequencePosition" .}}{{else}}NULL::int8{{end}} AS sequence_position,
+       {{if .SequenceHasPosition}}{{template "sequencePosition" .}}{{else}}NULL::int8{{end}} AS sequence_position,
        ARRAY(SELECT x::xid FROM pg_snapshot_xip(pg_current_snapshot()) AS x
              WHERE x::xid = ANY (@long_writers::xid[])) AS open_writers;

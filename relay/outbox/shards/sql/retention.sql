@@ -11,4 +11,4 @@ WITH old AS MATERIALIZED (
 )
 DELETE FROM {{.Table}} AS o
 USING old AS c
-WHERE {{template "isRowC" .}};
+WHERE {{template "hasPrimaryKeyOfC" .}};

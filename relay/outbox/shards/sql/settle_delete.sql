@@ -8,4 +8,4 @@ USING (
       AND NOT {{template "isReferenced" .}}
     FOR UPDATE OF o SKIP LOCKED
 ) AS c
-WHERE {{template "isRowC" .}};
+WHERE {{template "hasPrimaryKeyOfC" .}};

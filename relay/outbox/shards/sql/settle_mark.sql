@@ -7,4 +7,4 @@ WITH locked AS MATERIALIZED (
 )
 UPDATE {{.Table}} AS o SET {{.SentAt}} = statement_timestamp()
 FROM locked AS c
-WHERE {{template "isRowC" .}};
+WHERE {{template "hasPrimaryKeyOfC" .}};

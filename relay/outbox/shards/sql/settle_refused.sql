@@ -6,10 +6,10 @@ WITH refused AS MATERIALIZED (
     {{template "fromClaimedRows" .}}
 )
 UPDATE {{.Table}} AS o
-SET {{.Attempts}} = LEAST((@attempts::int8[])[c.place], 32766),
-    {{.NextAttemptAt}} = clock_timestamp() + (@delays::int8[])[c.place] * '1 microsecond'::interval,
+SET {{.Attempts}} = LEAST((@attempts::int8[])[c.ordinal], 32766),
+    {{.NextAttemptAt}} = clock_timestamp() + (@delays::int8[])[c.ordinal] * '1 microsecond'::interval,
     {{.FailedAt}} = CASE WHEN @failed::bool THEN statement_timestamp() END,
-    {{.LastError}} = left((@reasons::text[])[c.place], {{.ErrorLength}})
+    {{.LastError}} = left((@reasons::text[])[c.ordinal], {{.ErrorLength}})
 FROM refused AS c
-WHERE {{template "isRowC" .}}
-  AND COALESCE(o.{{.Attempts}}, 0) < (@attempts::int8[])[c.place];
+WHERE {{template "hasPrimaryKeyOfC" .}}
+  AND COALESCE(o.{{.Attempts}}, 0) < (@attempts::int8[])[c.ordinal];

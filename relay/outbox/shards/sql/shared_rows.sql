@@ -18,14 +18,14 @@ CASE WHEN @limit::int8 > 1 THEN octet_length({{.Payload}}) END AS bytes
 -- event can have the same id. CASE keeps the planner off the partial indexes.
 {{define "fromClaimedRows" -}}
 FROM unnest(@ids::{{.IDType}}[], @partitions::text[], @events::text[], @versions::xid[])
-        WITH ORDINALITY AS c (id, partition, event, version, place)
-    JOIN {{.Table}} AS o ON {{template "isRowC" .}}
+        WITH ORDINALITY AS c (id, partition, event, version, ordinal)
+    JOIN {{.Table}} AS o ON {{template "hasPrimaryKeyOfC" .}}
     WHERE CASE WHEN o.{{.SentAt}} IS NULL AND o.{{.FailedAt}} IS NULL
                THEN {{if .EventIDIsReusable}}o.xmin = c.version{{else}}COALESCE(o.{{.EventID}}::text, '') = c.event{{end}} END
 {{- end}}
 
 -- With a plain =, and statistics from when the table had one row, the planner reads the whole primary key.
-{{define "isRowC" -}}
+{{define "hasPrimaryKeyOfC" -}}
 o.{{.ID}} = ANY (ARRAY[c.id]){{if .PartitionKey}} AND o.{{.PartitionKey}} = ANY (ARRAY[c.partition::{{.PartitionType}}]){{end}}
 {{- end}}
 

@@ -31,7 +31,7 @@ FROM {{.Table}} AS o
         WHERE {{template "isQueued" .}}
           AND ({{.Shard}}, o.{{.Order}}) >= (s.shard, s.first)
           AND ({{.Shard}}, o.{{.Order}}) <= (s.shard, s.last)
-          AND o.{{.Order}} <> ALL (@unrecorded::int8[])
+          AND o.{{.Order}} <> ALL (@pending_removal::int8[])
         ORDER BY {{.Shard}}, o.{{.Order}}
 {{- end}}
 

@@ -9,9 +9,9 @@ WITH heads AS MATERIALIZED (
     ) AS h
     WHERE h.due = 'infinity' AND (h.number > {{template "haltedAt" .}}) IS NOT TRUE
 ), locked AS MATERIALIZED (
-    SELECT c.* FROM heads AS c JOIN {{.Table}} AS o ON {{template "isRowC" .}}
+    SELECT c.* FROM heads AS c JOIN {{.Table}} AS o ON {{template "hasPrimaryKeyOfC" .}}
     FOR NO KEY UPDATE OF o SKIP LOCKED
 )
 UPDATE {{.Table}} AS o SET {{.NextAttemptAt}} = statement_timestamp()
 FROM locked AS c
-WHERE {{template "isRowC" .}};
+WHERE {{template "hasPrimaryKeyOfC" .}};

@@ -3,7 +3,7 @@
 SELECT statement_timestamp() AS now, pg_try_advisory_lock(@session_key::int4, @session_id::int4) AS acquired,
        set_config('idle_session_timeout', @lease::text, false) AS idle_timeout;
 
--- The heartbeat of that session: the relays that want shards, and the shards that are taken.
+-- The heartbeat of the session that holds the shard locks: the relays that want shards, and the shards that are taken.
 /* relayfleet:shards_owners */
 SELECT statement_timestamp() AS now,
        COALESCE(array_agg(l.objid::int8) FILTER (WHERE l.classid = @member_key::int4::oid), '{}') AS members,
@@ -64,7 +64,7 @@ CROSS JOIN LATERAL (
         WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
           AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.first)
           AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, s.last)
-          AND o."id" <> ALL (@unrecorded::int8[])
+          AND o."id" <> ALL (@pending_removal::int8[])
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id"
         LIMIT @limit::int8
 ) AS e
@@ -82,7 +82,7 @@ CROSS JOIN LATERAL (
         WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
           AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.first)
           AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, s.last)
-          AND o."id" <> ALL (@unrecorded::int8[])
+          AND o."id" <> ALL (@pending_removal::int8[])
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id"
         LIMIT @limit::int8
 ) AS e
@@ -109,7 +109,7 @@ WITH s AS MATERIALIZED (
         WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
           AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.first)
           AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, s.last)
-          AND o."id" <> ALL (@unrecorded::int8[])
+          AND o."id" <> ALL (@pending_removal::int8[])
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id"
         LIMIT 1), s.last) AS number
     FROM s
@@ -129,7 +129,7 @@ CROSS JOIN LATERAL (
                COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, o.ctid AS tid, o.xmin AS version, o."attempts"::int8 AS attempts,
                CASE WHEN @limit::int8 > 1 THEN octet_length(o."payload") END AS bytes,
                (o."next_attempt_at" <= statement_timestamp() OR o."next_attempt_at" = 'infinity')
-                   AND o."id" <> ALL (@unrecorded::int8[]) AS ready
+                   AND o."id" <> ALL (@pending_removal::int8[]) AS ready
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
           AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash
@@ -151,11 +151,11 @@ SELECT statement_timestamp() AS now, current_setting('transaction_read_only')::b
 
 -- Reads the content of claimed rows that the claim has left out.
 /* relayfleet:read */
-SELECT c.place, o."id" AS id, NULL::text AS partition, o."event_id"::text AS event_id,
+SELECT c.ordinal, o."id" AS id, NULL::text AS partition, o."event_id"::text AS event_id,
        o."topic"::text AS topic, o."key"::text AS key, o."payload" AS payload, o."headers"::text AS headers,
                o."created_at" AS created_at, NULL::text AS content_type, NULL::text[] AS extra
 FROM unnest(@ids::int8[], @partitions::text[], @events::text[], @versions::xid[])
-        WITH ORDINALITY AS c (id, partition, event, version, place)
+        WITH ORDINALITY AS c (id, partition, event, version, ordinal)
     JOIN ONLY "public"."outbox" AS o ON o."id" = ANY (ARRAY[c.id])
     WHERE CASE WHEN o."sent_at" IS NULL AND o."failed_at" IS NULL
                THEN COALESCE(o."event_id"::text, '') = c.event END;
@@ -189,7 +189,7 @@ DELETE FROM ONLY "public"."outbox" AS o
 USING (
     SELECT c.*
     FROM unnest(@ids::int8[], @partitions::text[], @events::text[], @versions::xid[])
-        WITH ORDINALITY AS c (id, partition, event, version, place)
+        WITH ORDINALITY AS c (id, partition, event, version, ordinal)
     JOIN ONLY "public"."outbox" AS o ON o."id" = ANY (ARRAY[c.id])
     WHERE CASE WHEN o."sent_at" IS NULL AND o."failed_at" IS NULL
                THEN COALESCE(o."event_id"::text, '') = c.event END
@@ -205,7 +205,7 @@ WHERE o."id" = ANY (ARRAY[c.id]);
 WITH locked AS MATERIALIZED (
     SELECT c.*
     FROM unnest(@ids::int8[], @partitions::text[], @events::text[], @versions::xid[])
-        WITH ORDINALITY AS c (id, partition, event, version, place)
+        WITH ORDINALITY AS c (id, partition, event, version, ordinal)
     JOIN ONLY "public"."outbox" AS o ON o."id" = ANY (ARRAY[c.id])
     WHERE CASE WHEN o."sent_at" IS NULL AND o."failed_at" IS NULL
                THEN COALESCE(o."event_id"::text, '') = c.event END
@@ -217,9 +217,9 @@ WHERE o."id" = ANY (ARRAY[c.id]);
 
 -- The published rows that are neither deleted nor marked. The relay must not publish them again.
 /* relayfleet:settle_remaining */
-SELECT c.place
+SELECT c.ordinal
 FROM unnest(@ids::int8[], @partitions::text[], @events::text[], @versions::xid[])
-        WITH ORDINALITY AS c (id, partition, event, version, place)
+        WITH ORDINALITY AS c (id, partition, event, version, ordinal)
     JOIN ONLY "public"."outbox" AS o ON o."id" = ANY (ARRAY[c.id])
     WHERE CASE WHEN o."sent_at" IS NULL AND o."failed_at" IS NULL
                THEN COALESCE(o."event_id"::text, '') = c.event END;
@@ -230,19 +230,19 @@ FROM unnest(@ids::int8[], @partitions::text[], @events::text[], @versions::xid[]
 WITH refused AS MATERIALIZED (
     SELECT c.*
     FROM unnest(@ids::int8[], @partitions::text[], @events::text[], @versions::xid[])
-        WITH ORDINALITY AS c (id, partition, event, version, place)
+        WITH ORDINALITY AS c (id, partition, event, version, ordinal)
     JOIN ONLY "public"."outbox" AS o ON o."id" = ANY (ARRAY[c.id])
     WHERE CASE WHEN o."sent_at" IS NULL AND o."failed_at" IS NULL
                THEN COALESCE(o."event_id"::text, '') = c.event END
 )
 UPDATE ONLY "public"."outbox" AS o
-SET "attempts" = LEAST((@attempts::int8[])[c.place], 32766),
-    "next_attempt_at" = clock_timestamp() + (@delays::int8[])[c.place] * '1 microsecond'::interval,
+SET "attempts" = LEAST((@attempts::int8[])[c.ordinal], 32766),
+    "next_attempt_at" = clock_timestamp() + (@delays::int8[])[c.ordinal] * '1 microsecond'::interval,
     "failed_at" = CASE WHEN @failed::bool THEN statement_timestamp() END,
-    "last_error" = left((@reasons::text[])[c.place], 500)
+    "last_error" = left((@reasons::text[])[c.ordinal], 500)
 FROM refused AS c
 WHERE o."id" = ANY (ARRAY[c.id])
-  AND COALESCE(o."attempts", 0) < (@attempts::int8[])[c.place];
+  AND COALESCE(o."attempts", 0) < (@attempts::int8[])[c.ordinal];
 
 -- For each of the keys that has one, the number of the first row that blocks the later ones.
 /* relayfleet:blocked_keys */
@@ -267,7 +267,7 @@ WHERE b.number IS NOT NULL;
 WITH locked AS MATERIALIZED (
     SELECT c.*
     FROM unnest(@ids::int8[], @partitions::text[], @events::text[], @versions::xid[])
-        WITH ORDINALITY AS c (id, partition, event, version, place)
+        WITH ORDINALITY AS c (id, partition, event, version, ordinal)
     JOIN ONLY "public"."outbox" AS o ON o."id" = ANY (ARRAY[c.id])
     WHERE CASE WHEN o."sent_at" IS NULL AND o."failed_at" IS NULL
                THEN COALESCE(o."event_id"::text, '') = c.event END
@@ -276,7 +276,7 @@ WITH locked AS MATERIALIZED (
 UPDATE ONLY "public"."outbox" AS o SET "next_attempt_at" = 'infinity'
 FROM locked AS c
 WHERE o."id" = ANY (ARRAY[c.id])
-RETURNING c.place;
+RETURNING c.ordinal;
 
 -- Like block.sql, for due retries of one shard that are behind another delayed or FAILED event of their key.
 /* relayfleet:block_retries */
@@ -387,7 +387,7 @@ WITH heads AS MATERIALIZED (
         WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
           AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.first)
           AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, s.last)
-          AND o."id" <> ALL (@unrecorded::int8[])
+          AND o."id" <> ALL (@pending_removal::int8[])
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 1) AS h
 ), queued AS MATERIALIZED (
     SELECT FROM heads AS s CROSS JOIN LATERAL (
@@ -396,7 +396,7 @@ WITH heads AS MATERIALIZED (
         WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
           AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.first)
           AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, s.last)
-          AND o."id" <> ALL (@unrecorded::int8[])
+          AND o."id" <> ALL (@pending_removal::int8[])
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 10000) AS q
     LIMIT 10000
 ), due AS MATERIALIZED (
