@@ -37,6 +37,11 @@ var shardMutations = []mutation{
 		test{shards, "TestWatermarkPassesALongWriterAndReturnsForIt"},
 	},
 	{
+		"a shard sequence that is compared only once",
+		overlay.Change{File: shards + "/sequence.go", Old: ` && !c.session.takeDueComparison()`},
+		test{shards, "TestSequenceBehindARowThatNoClaimListsIsFound/FAILED"},
+	},
+	{
 		"a shard position that stays after a declined settle",
 		overlay.Change{File: shards + "/finish.go", Old: `previous.rewind()`},
 		test{shards, "TestDeclinedSettleAndClaimSkipsNoEvent/updated rows"},

@@ -58,6 +58,8 @@ type session struct {
 	watermark   watermark
 	// sequenceEpoch rises whenever the sequence may have been reset, so that numbers can repeat.
 	sequenceEpoch int
+	// nextComparison is when a claim compares the sequence with all unpublished rows again.
+	nextComparison time.Time
 	// pendingRemoval rows are published, but could be neither deleted nor marked.
 	pendingRemoval []row
 	// hasDelayed is from the last claim. nextKey is where the search for unblocked keys goes on.

@@ -26,6 +26,7 @@ func (c Config) sqlValues(l sqlstore.Layout) sqlstore.Values {
 	return sqlstore.Config(c).Values(l).With(c.shardValues(func(column string) string { return "o." + sqlstore.Quoted(column) })).With(sqlstore.Values{
 		"CrashTable": CrashTable(c.Table).SQL(), "LastShard": Count - 1, "Halt": c.Order.Halt, "KeepsRows": c.keepsRows(),
 		"SequenceHasPosition": l.Sequence.HasPosition(), "EventIDIsReusable": slices.Contains([]string{"bigint", "integer"}, l.Shape[m.EventID].Type),
+		"OrderIsUnique": m.Order() == m.ID && m.PartitionKey == "",
 	})
 }
 

@@ -8,9 +8,6 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
-
-	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // longWriterAfter is how long a transaction may delay the watermark.
@@ -141,21 +138,4 @@ func (c *claim) rewindForEndedWriters() (rewound bool) {
 		}
 	}
 	return rewound
-}
-
-func (c *connection) checkSequence(ctx context.Context, claim *claim, hasRowAbove bool) error {
-	if *claim.state.SequencePosition < claim.watermark.highest {
-		return errRescan
-	}
-	if claim.watermark.sequenceChecked && !hasRowAbove {
-		return nil
-	}
-	behind, err := commitWith(ctx, c.begin(), pgx.RowTo[bool], "sequence_behind", nil)
-	switch {
-	case slices.Contains(behind, true):
-		return sqlstore.Config(c.store.config).SequenceBehind()
-	case err != nil && !outbox.Classify(err).Overload: // A search that times out must not stop a large backlog.
-		return err
-	}
-	return nil
 }

@@ -487,8 +487,13 @@ JOIN pg_class AS c ON c.oid = q.seqrelid;
 SELECT (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s);
 
 -- Whether an unpublished row has a number above the sequence's position, so that new events of its key would overtake it.
+-- The searches for delayed and FAILED rows can read a whole index. One lookup in the primary key usually spares them.
 /* relayfleet:sequence_behind */
-SELECT EXISTS (
+SELECT (
+    SELECT o."id" FROM ONLY "public"."outbox" AS o
+    WHERE o."id" > (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s)
+    ORDER BY o."id" LIMIT 1
+) IS NOT NULL AND (EXISTS (
     SELECT FROM generate_series(0::int8, 31) AS n (shard) CROSS JOIN LATERAL (
         SELECT FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
@@ -500,7 +505,7 @@ SELECT EXISTS (
 ) OR EXISTS (
     SELECT FROM ONLY "public"."outbox" AS o
     WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL AND o."id" > (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s)
-);
+));
 
 -- Whether the replay's cut-off time is in the future, and whether the audit table exists and may be used.
 /* relayfleet:replay_begin */
