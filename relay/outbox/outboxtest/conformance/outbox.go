@@ -38,6 +38,13 @@ func NewOutbox(t *testing.T, preset settings.Preset) *Outbox {
 	return o
 }
 
+// For returns the same table for a subtest.
+func (o *Outbox) For(t *testing.T) *Outbox {
+	shared := *o
+	shared.t = t
+	return &shared
+}
+
 // Partition replaces the table with one that spreads each key over three partitions.
 func (o *Outbox) Partition() {
 	indexes := database.Query[string](o.t, o.Owner,

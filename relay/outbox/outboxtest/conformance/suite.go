@@ -52,11 +52,10 @@ func (s Subject) run(t *testing.T, shared *Outbox, groups ...[]testCase) {
 	for _, group := range groups {
 		for _, test := range group {
 			t.Run(test.name, func(t *testing.T) {
-				o := *shared
-				o.t = t
+				o := shared.For(t)
 				Eventually(t, "the previous relays end", func() bool { return o.LockHolders(t) == 0 })
 				o.Exec("DELETE FROM outbox; SELECT setval('outbox_id_seq', 1, false)")
-				test.run(t, fixture{&o, s, db})
+				test.run(t, fixture{o, s, db})
 			})
 		}
 	}

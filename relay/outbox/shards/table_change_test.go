@@ -1,0 +1,119 @@
+package shards_test
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/conformance"
+	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/test/effort"
+)
+
+// grantNewTable adds what claims by shard need beyond the grants of conformance.SwapTable.
+const grantNewTable = ";GRANT DELETE ON outbox TO PUBLIC; GRANT SELECT ON ALL SEQUENCES IN SCHEMA public TO PUBLIC"
+
+// forEachColumnChange runs the named changes, or all. They share one database: creating it costs more than a case.
+func forEachColumnChange(t *testing.T, only []string, run func(t *testing.T, q *queue, change string)) {
+	shared := newQueue(t)
+	shared.openPool(func(c *outbox.Config) { c.LockTimeout = time.Minute })
+	create, err := schema.Print("Queue", shared.Table, shared.Role, schema.Use{})
+	require.NoError(t, err)
+	changes := maps.Clone(conformance.ColumnChanges)
+	changes["the event id becomes text"] = conformance.ColumnChange{Change: "ALTER TABLE outbox ALTER event_id TYPE text"}
+	for name, test := range changes {
+		if only != nil && !slices.Contains(only, name) {
+			continue
+		}
+		t.Run(name, func(t *testing.T) {
+			q := &queue{Outbox: shared.For(t), t: t, db: shared.db}
+			q.awaitFreeShards()
+			q.Exec("DROP TABLE IF EXISTS outbox, old, relayfleet_crashes, relayfleet_replay;" + create + test.Before)
+			q.db.Reconnect() // Its statements are prepared for the previous table.
+			run(t, q, test.Change+grantNewTable)
+		})
+	}
+}
+
+// requireSettledOnce expects each row to be deleted, or FAILED at its first attempt.
+func (q *queue) requireSettledOnce() {
+	require.Zero(q.t, database.Query[int](q.t, q.Owner, "SELECT count(*) FROM outbox WHERE failed_at IS NULL OR attempts <> 1"))
+}
+
+func TestTableChangesUnderLoad(t *testing.T) {
+	forEachColumnChange(t, nil, func(t *testing.T, q *queue, change string) {
+		conformance.ChangeUnderLoad(t, q.Database, q.relay().store, change, 80)
+		q.requireSettledOnce()
+	})
+}
+
+func TestTableChangesBetweenClaimAndSettle(t *testing.T) {
+	forEachColumnChange(t, nil, func(t *testing.T, q *queue, change string) {
+		r := q.idleRelay()
+		conformance.InsertNumbered(t, q.Database, 1, 2)
+		b := r.Claim()
+		q.Exec(change)
+		conformance.InsertNumbered(t, q.Database, 3, 4)
+		next, settled := r.store.SettleAndClaim(t.Context(), b)
+		require.False(t, settled) // It leaves the outdated statements to Settle.
+		require.Empty(t, next.Events)
+		require.Equal(t, 2, conformance.SettleNumbered(t.Context(), t, r.store, b))
+		require.Equal(t, 2, conformance.SettleNumbered(t.Context(), t, r.store, r.Claim()))
+		q.requireSettledOnce()
+	})
+}
+
+func TestTableChangesWhileTheRelayIsIdle(t *testing.T) {
+	only := effort.Pick([]string{"text becomes bytea", "another table takes the name"}, nil)
+	forEachColumnChange(t, only, func(t *testing.T, q *queue, change string) {
+		r := q.idleRelay()
+		r.Request.Idle = true
+		q.Exec(change)
+		conformance.InsertNumbered(t, q.Database, 1, 2)
+		b := r.Claim()
+		if len(b.Events) == 0 { // After a swap the relay watches the old table's sequence until its next whole claim.
+			r.store.Elapse(shards.IdleClaimEvery)
+			b = r.Claim()
+		}
+		require.Equal(t, 2, conformance.SettleNumbered(t.Context(), t, r.store, b))
+		q.requireSettledOnce()
+	})
+}
+
+func TestChangedTableIsCheckedBeforeTheNextClaim(t *testing.T) {
+	q, checkErr := newQueue(t), errors.New("the new table cannot serve")
+	q.StoreConfig.Check = func(context.Context) error { return checkErr }
+	r := q.idleRelay()
+	q.Insert(series("a", 1, 11))
+	b := r.Claim()
+	q.Exec("ALTER TABLE outbox ADD note text")
+	r.Backlog() // It notices the change, so SettleAndClaim gets current statements.
+	_, settled := r.store.SettleAndClaim(t.Context(), b)
+	require.False(t, settled)
+	r.Publish(b)
+	for range 2 {
+		_, err := r.store.Claim(t.Context(), r.Request)
+		require.ErrorIs(t, err, checkErr)
+	}
+	checkErr = nil
+	require.Equal(t, "a11", r.Drain())
+}
+
+func TestSettleDoesNotReachIntoASwappedTable(t *testing.T) {
+	q := newQueue(t)
+	r := q.idleRelay()
+	q.Insert("a1")
+	b := r.Claim()
+	q.Exec(conformance.SwapTable + conformance.InsertSQL("a2") + grantNewTable)
+	require.Zero(t, r.Settle(b, conformance.Sent).Sent, "a2 has the id and the address of a1")
+	r.Finish(b)
+	require.Equal(t, "a2", r.Drain())
+}
