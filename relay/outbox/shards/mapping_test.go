@@ -26,7 +26,7 @@ func requireEveryPath(t *testing.T, q *queue) {
 	table := q.StoreConfig.Table.SQL()
 	q.Exec("VACUUM FULL " + table)
 	r.Publish(b)
-	require.Zero(t, database.Query[int](t, q.Owner, "SELECT count(*) FROM "+table))
+	require.Zero(t, database.Query[int](t, q.Owner, "SELECT count(*) FROM ONLY "+table))
 }
 
 func TestOddNames(t *testing.T) {
