@@ -1,6 +1,7 @@
 package schema_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -22,8 +23,11 @@ const (
 	unchecked   = "ALTER TABLE outbox DROP CONSTRAINT outbox_status_check, DROP CONSTRAINT outbox_check, DROP CONSTRAINT outbox_check1;"
 )
 
-// unusualTables have no finding after the printed statements ran, or one whose text contains remains.
-var unusualTables = map[string]struct{ ddl, partitionKey, remains string }{
+// unusualTable has no finding after the printed statements ran, or one whose text contains remains.
+// found, if set, is the code of a finding before they ran.
+type unusualTable struct{ ddl, partitionKey, found, remains string }
+
+var unusualTables = map[string]unusualTable{
 	"a composite key":             {ddl: tenants},
 	"ids per tenant":              {ddl: tenants + sameIDs, remains: `map columns.partitionKey to "tenant"`},
 	"ids per tenant, mapped":      {ddl: tenants + sameIDs, partitionKey: "tenant"},
@@ -67,21 +71,51 @@ var unusualTables = map[string]struct{ ddl, partitionKey, remains string }{
 func TestEveryPrintedStatementRuns(t *testing.T) {
 	for name, test := range unusualTables {
 		t.Run(name, func(t *testing.T) {
-			d := database.New(t)
-			if strings.HasSuffix(test.ddl, "VIRTUAL") && !d.HasVirtualColumns(t) {
-				test.ddl, test.remains = strings.Replace(test.ddl, "VIRTUAL", "STORED", 1), ""
-			}
-			d.Mapping.PartitionKey = test.partitionKey
-			database.Exec(t, d.Owner, test.ddl)
-			left := runPrintedFixes(t, d, schema.Use{Preset: "Relayfleet", Order: sqlstore.Order{ByKey: true, Halt: true}})
-			if test.remains == "" {
-				require.Empty(t, left)
-				return
-			}
-			require.Len(t, left, 1)
-			require.Contains(t, left[0].Message+": "+left[0].Advice, test.remains)
+			test.run(t, database.New(t), schema.Use{Preset: "Relayfleet", Order: sqlstore.Order{ByKey: true, Halt: true}})
 		})
 	}
+}
+
+// unusualQueues are those of unusualTables that fit preset Queue, and those for which claims by shard have advice of their own.
+var unusualQueues = map[string]unusualTable{
+	"a composite key":                 unusualTables["a composite key"],
+	"partitions, mapped":              unusualTables["partitions, mapped"],
+	"a view":                          unusualTables["a view"],
+	"renamed away":                    unusualTables["renamed away"],
+	"a virtual key":                   unusualTables["a virtual key"],
+	"a constraint with an index name": {ddl: "DROP INDEX outbox_shards; ALTER TABLE outbox ADD CONSTRAINT outbox_shards UNIQUE (event_id)"},
+	"a virtual last_error":            {ddl: "ALTER TABLE outbox DROP last_error, ADD last_error text GENERATED ALWAYS AS (topic) VIRTUAL", remains: "ordinary nullable columns"},
+	"unlogged":                        {ddl: "ALTER TABLE outbox SET UNLOGGED", found: schema.Unlogged},
+	"a sequence that cycles":          {ddl: "ALTER TABLE outbox ALTER id SET CYCLE", found: outbox.ColumnsMistyped},
+	"no sequence":                     {ddl: "ALTER TABLE outbox ALTER id DROP IDENTITY", remains: "is not drawn from a sequence"},
+}
+
+func TestEveryPrintedStatementRunsByShard(t *testing.T) {
+	use := byShard
+	use.Preset = "Queue"
+	for name, test := range unusualQueues {
+		t.Run(name, func(t *testing.T) { test.run(t, newQueue(t), use) })
+	}
+}
+
+func (u unusualTable) run(t *testing.T, d database.Database, use schema.Use) {
+	if strings.HasSuffix(u.ddl, "VIRTUAL") && !d.HasVirtualColumns(t) {
+		u.ddl, u.remains = strings.Replace(u.ddl, "VIRTUAL", "STORED", 1), ""
+	}
+	d.Mapping.PartitionKey = u.partitionKey
+	require.NotEmpty(t, u.ddl)
+	database.Exec(t, d.Owner, u.ddl)
+	if u.found != "" {
+		findings := checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, use)).Findings
+		require.True(t, slices.ContainsFunc(findings, func(f schema.Finding) bool { return f.Code == u.found }), findings)
+	}
+	left := runPrintedFixes(t, d, use)
+	if u.remains == "" {
+		require.Empty(t, left)
+		return
+	}
+	require.Len(t, left, 1)
+	require.Contains(t, left[0].Message+": "+left[0].Advice, u.remains)
 }
 
 // runPrintedFixes runs what the check prints, as the table's owner, until it prints no statement.
