@@ -48,7 +48,7 @@ var shardMutations = []mutation{
 	},
 	{
 		"a shard settle by address without the row version",
-		overlay.Change{File: shards + "/sql/shared_rows.sql", Old: `(o.xmin = c.version AND `, New: `(`},
+		overlay.Change{File: shards + "/sql/shared_rows.sql", Old: `o.xmin = (@versions::xid[])[width_bucket(o.ctid, @tids::tid[])]`, New: `@versions::xid[] IS NOT NULL`},
 		test{shards, "TestSettleSparesAnotherEventWithTheSameAddressAndID"},
 	},
 	{

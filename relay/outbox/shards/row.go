@@ -52,7 +52,7 @@ func (c *claim) collect(result pgx.Rows, m *outbox.Mapping) error {
 		if !fits || len(c.rows) == c.limit || c.scanOf(r.keyHash) == nil {
 			return sqlstore.ErrUnexpectedResult
 		}
-		r.key, r.eventID, r.attempts, r.bytes = content.RowKey(), content.EventID(), attempts.Int64, bytes.Int64
+		r.key, r.eventID, r.attempts, r.bytes = content.RowKey(), content.EventID(), attempts.Int64, max(bytes.Int64, int64(len(e.Payload)))
 		r.sequenceEpoch, r.hasContent = c.sequenceEpoch, !c.tracksCrashes && r.bytes <= c.inlineBytes()
 		c.append(r, e)
 		return nil

@@ -1,6 +1,7 @@
 package shards
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,13 +49,9 @@ func (c *connection) canSettleByCTID() bool {
 
 // settleByCTID runs settle_sent.sql, followed by the claim next if that is not nil.
 func (c *connection) settleByCTID(ctx context.Context, claim *claim, some []*row, next *claim) (done bool, err error) {
-	tids, versions, numbers := make([]pgtype.TID, len(some)), make([]uint32, len(some)), make([]int64, len(some))
-	for i, r := range some {
-		tids[i], versions[i], numbers[i] = r.tid, r.xmin, r.number
-	}
 	var changed int
 	tx := c.beginWithLockTimeout(new(shortLockTimeout))
-	tx.count("settle_sent", pgx.NamedArgs{"tids": tids, "versions": versions, "numbers": numbers}, &changed)
+	tx.count("settle_sent", ctidArgs(some), &changed)
 	if next != nil {
 		tx.queueClaim(next)
 	}
@@ -69,6 +66,20 @@ func (c *connection) settleByCTID(ctx context.Context, claim *claim, some []*row
 	defer c.session.mu.Unlock()
 	c.session.byPrimaryKeyUntil = time.Now().Add(byPrimaryKeyPeriod)
 	return false, err
+}
+
+// ctidArgs are the arguments of "unchangedRows".
+func ctidArgs(some []*row) pgx.NamedArgs {
+	sorted := slices.Clone(some)
+	slices.SortFunc(sorted, func(a, b *row) int {
+		return cmp.Or(cmp.Compare(a.tid.BlockNumber, b.tid.BlockNumber), cmp.Compare(a.tid.OffsetNumber, b.tid.OffsetNumber))
+	})
+	n := len(sorted)
+	tids, versions, numbers := make(pgtype.FlatArray[*pgtype.TID], n), make(pgtype.FlatArray[uint32], n), make([]int64, n)
+	for i, r := range sorted {
+		tids[i], versions[i], numbers[i] = &r.tid, r.xmin, r.number
+	}
+	return pgx.NamedArgs{"tids": tids, "versions": versions, "numbers": numbers}
 }
 
 func (c *connection) settleByPrimaryKey(ctx context.Context, some []*row) (sent int, err error) {

@@ -12,14 +12,15 @@ import (
 
 // Content is the part of a row that becomes an event.
 type Content struct {
-	id                        TextID
-	partition                 pgtype.Text
-	identity, topic, eventKey pgtype.Text
-	payload                   []byte
-	headers                   []byte
-	created                   pgtype.Timestamptz
-	contentType               pgtype.Text
-	extra                     []pgtype.Text
+	id              TextID
+	partition       pgtype.Text
+	identity, topic pgtype.Text
+	eventKey        []byte // nil for NULL, which is no key; an empty key is a key
+	payload         []byte
+	headers         []byte
+	created         pgtype.Timestamptz
+	contentType     pgtype.Text
+	extra           []pgtype.Text
 }
 
 // Columns are the targets for scanning a row into r.
@@ -30,7 +31,7 @@ func (r *Content) Columns() Columns {
 	}
 }
 
-// Key names the row.
+// RowKey names the row.
 func (r *Content) RowKey() RowKey { return RowKey{r.id.String(), r.partition.String} }
 
 // EventID is empty for NULL.
@@ -50,7 +51,7 @@ func (r *Content) Event(m *outbox.Mapping, now time.Time) (event.Event, bool) {
 		invalid = "a column that names the event's topic is NULL"
 	}
 	return event.Event{
-		ID: r.identity.String, Row: r.id.String(), Topic: topic, Key: keyBytes(r.eventKey), Payload: r.payload,
+		ID: r.identity.String, Row: r.id.String(), Topic: topic, Key: r.eventKey, Payload: r.payload,
 		Headers: r.withColumns(m, headers), ContentType: r.contentType.String, Invalid: invalid,
 		CreatedAt: Finite(r.created), Age: Age(now, r.created),
 	}, true
@@ -90,14 +91,6 @@ func Age(now time.Time, t pgtype.Timestamptz) time.Duration {
 		return max(0, now.Sub(then))
 	}
 	return 0
-}
-
-// keyBytes keeps NULL, which is no key, apart from an empty key.
-func keyBytes(key pgtype.Text) []byte {
-	if !key.Valid {
-		return nil
-	}
-	return []byte(key.String)
 }
 
 // Finite is the zero time for NULL and for PostgreSQL's infinities: a row that

@@ -30,9 +30,11 @@ o.{{.ID}} = ANY (ARRAY[c.id]){{if .PartitionKey}} AND o.{{.PartitionKey}} = ANY 
 {{- end}}
 
 -- The exact row versions that were read, without an index lookup. A table rewrite can move another row to an address.
+-- The addresses are sorted, and width_bucket finds a row's place among them: a join would take twice as long.
 {{define "unchangedRows" -}}
-(SELECT unnest(@tids::tid[]) AS tid, unnest(@versions::xid[]) AS version, unnest(@numbers::int8[]) AS number) AS c
-WHERE o.ctid = c.tid AND (o.xmin = c.version AND o.{{.Order}} = c.number) IS TRUE
+o.ctid = ANY (@tids::tid[])
+  AND (o.xmin = (@versions::xid[])[width_bucket(o.ctid, @tids::tid[])]
+       AND o.{{.Order}} = (@numbers::int8[])[width_bucket(o.ctid, @tids::tid[])]) IS TRUE
 {{- end}}
 
 -- A foreign key references the table or a partition. A delete would cascade through it, or fail.

@@ -49,10 +49,10 @@ FROM (
 ) AS v;
 
 -- Reads the next events of the given shards, one shard after the other. It locks and writes nothing.
--- Large payloads are left to read.sql, so that the size of the result is bounded.
+-- Large payloads are left to read.sql, so that the size of the result is bounded. Only their size is returned.
 /* relayfleet:claim */
 SELECT e.id, e.partition, e.event_id, e.number, e.key_hash, e.tid, e.version, e.attempts,
-       e.topic, e.key, e.headers, e.created_at, e.content_type, e.extra, octet_length(e.payload) AS bytes,
+       e.topic, e.key, e.headers, e.created_at, e.content_type, e.extra, CASE WHEN octet_length(e.payload) > @max_bytes::int8 THEN octet_length(e.payload) END AS bytes,
        CASE WHEN octet_length(e.payload) <= @max_bytes::int8 THEN e.payload END AS payload
 FROM unnest(@shards::int8[], @firsts::int8[], @lasts::int8[]) AS s (shard, first, last)
 CROSS JOIN LATERAL (
@@ -176,8 +176,9 @@ HAVING bool_or(l.mode = 'RowExclusiveLock'
 -- Removes published rows that have not changed since the claim. settle_delete.sql and settle_mark.sql handle the others.
 /* relayfleet:settle_sent */
 DELETE FROM ONLY "public"."outbox" AS o
-USING (SELECT unnest(@tids::tid[]) AS tid, unnest(@versions::xid[]) AS version, unnest(@numbers::int8[]) AS number) AS c
-WHERE o.ctid = c.tid AND (o.xmin = c.version AND o."id" = c.number) IS TRUE
+WHERE o.ctid = ANY (@tids::tid[])
+  AND (o.xmin = (@versions::xid[])[width_bucket(o.ctid, @tids::tid[])]
+       AND o."id" = (@numbers::int8[])[width_bucket(o.ctid, @tids::tid[])]) IS TRUE
   AND NOT EXISTS (
         SELECT FROM pg_trigger AS t JOIN pg_constraint AS f ON f.oid = t.tgconstraint AND f.confrelid = t.tgrelid
         WHERE t.tgrelid = ANY ('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p)));
