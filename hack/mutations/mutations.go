@@ -163,7 +163,7 @@ var rowMutations = []mutation{
 	},
 	{
 		"a release in an outage that makes the event young again",
-		overlay.Change{File: store + "/settle.go", Old: `dueNow := cause == event.Stopping`, New: `dueNow := true`},
+		overlay.Change{File: store + "/settle.go", Old: `dueNow := mode == event.DueNow`, New: `dueNow := true`},
 		every("a release resets the due time at shutdown but not in an outage"),
 	},
 	{
@@ -253,7 +253,7 @@ var rowMutations = []mutation{
 	},
 	{
 		"a release that moves the due time of an ordered event",
-		overlay.Change{File: pipeline + "/settler.go", Old: `cause == event.Stopping && p.config.Ordered`, New: `false`},
+		overlay.Change{File: pipeline + "/settler.go", Old: `mode == event.DueNow && p.config.Ordered`, New: `false`},
 		test{pipeline, "TestReleaseKeepsDueTimeWithOrdering"},
 	},
 

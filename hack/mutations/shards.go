@@ -43,7 +43,7 @@ var shardMutations = []mutation{
 	},
 	{
 		"a shard position that stays after a declined settle",
-		overlay.Change{File: shards + "/finish.go", Old: `previous.rewind()`},
+		overlay.Change{File: shards + "/finish.go", Old: `previous.undoAdvance()`},
 		test{shards, "TestDeclinedSettleAndClaimSkipsNoEvent/updated rows"},
 	},
 	{

@@ -139,16 +139,16 @@ type Settlement struct {
 	Reason string
 }
 
-// ReleaseCause decides how rows are released. Every release refunds the attempt.
-type ReleaseCause int
+// ReleaseMode decides how rows are released. Every release refunds the attempt.
+type ReleaseMode int
 
 const (
-	// Stopping: the relay shuts down. The rows are due at once.
-	Stopping ReleaseCause = iota
-	// Outage: the broker is unavailable. The rows keep their due time, and so their age.
-	Outage
-	// UnknownOutcome: the broker may have the events, so the rows stay claimed until the lease ends.
-	UnknownOutcome
+	// DueNow makes the rows due at once. It serves a shutdown.
+	DueNow ReleaseMode = iota
+	// KeepDueTime keeps the age and the order of the rows. It serves an outage, and a shutdown with ordering by key.
+	KeepDueTime
+	// RefundOnly leaves the rows claimed until the lease ends, because the broker may have the events.
+	RefundOnly
 )
 
 // RowCounts counts the rows of a settle, release or renewal. The last three fields count unchanged rows.

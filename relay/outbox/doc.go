@@ -37,7 +37,7 @@
 // Settle, release, renew. A settle records SENT, FAILED, or READY with a retry delay. A release returns unsent
 // rows and refunds their attempt; they are due at once after a shutdown, and keep their due time in an outage.
 // Rows that were sent but not acknowledged keep their claim and get only the refund. A renewal restarts a lease
-// that has not expired. All these statements lock rows in key order to avoid deadlocks. The store reads rejected
+// that has not expired. All these statements lock rows in primary key order to avoid deadlocks. The store reads rejected
 // rows once to count the cause: already recorded, advanced by a consumer, or claim lost.
 //
 // Outages. The store records, by the database's clock, when the database was unreachable. A lease that expired

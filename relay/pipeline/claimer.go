@@ -7,7 +7,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// claimer is the only goroutine that claims. Several were slower: they contend for the same index pages.
+// claimer is the one goroutine that polls for events. With the rows store several were slower: they contend for the same
+// index pages. Shard workers claim by themselves while there is a backlog.
 type claimer struct {
 	*Pipeline
 	// releaseBatch releases a batch that no worker has started.

@@ -3,7 +3,8 @@
 //
 // # The path of a batch
 //
-//  1. The claimer claims a batch (claimer.go). The claim is committed and holds until its lease ends.
+//  1. The claimer claims a batch (claimer.go). The rows store commits the claim, which holds until its lease ends.
+//     A ShardStore only reads, and reserves the shards in memory.
 //  2. A worker publishes the batch and gets one outcome per event (worker.go). No transaction is open meanwhile (I4).
 //  3. The retry policy turns each outcome into SENT, a retry, FAILED or a release (retry.go).
 //  4. The worker's settler records the result in the table (settler.go). This step is called settling. If an outcome
@@ -23,8 +24,9 @@
 //
 // # Attempts and poison events
 //
-// In rows each claim counts as an attempt, so that a crash counts too; a ShardStore counts crashes per shard. The attempt is refunded if the event was not sent or an
-// outage left its outcome unknown. If a healthy broker leaves the outcome unknown, the attempt counts (outage.go, I10).
+// With the rows store each claim counts as an attempt, so that a crash counts too; a ShardStore counts crashes per
+// shard. The attempt is refunded if the event was not sent or an outage left its outcome unknown. If a healthy broker
+// leaves the outcome unknown, the attempt counts (outage_or_poison.go, I10).
 //
 // An event whose lease expired after two or more attempts is a suspected poison event: it may crash relays, or never be
 // acknowledged. Such events are claimed separately, with nothing else in flight, in ever smaller batches (poison.go).

@@ -49,7 +49,7 @@ type fakeStore struct {
 	down bool
 	// locked is an event whose row another session has locked.
 	locked string
-	causes []event.ReleaseCause
+	causes []event.ReleaseMode
 }
 
 var errDown = errors.New("the database is away")
@@ -177,7 +177,7 @@ func (s *fakeStore) Renew(ctx context.Context, b event.Batch) (event.RowCounts, 
 	return done, nil
 }
 
-func (s *fakeStore) Release(ctx context.Context, b event.Batch, events []int, cause event.ReleaseCause) (event.RowCounts, error) {
+func (s *fakeStore) Release(ctx context.Context, b event.Batch, events []int, mode event.ReleaseMode) (event.RowCounts, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.contended = s.contended || s.busy
@@ -187,10 +187,10 @@ func (s *fakeStore) Release(ctx context.Context, b event.Batch, events []int, ca
 	if err := errors.Join(ctx.Err(), next(&s.releaseErr)); err != nil {
 		return event.RowCounts{}, err
 	}
-	s.causes = append(s.causes, cause)
+	s.causes = append(s.causes, mode)
 	for _, i := range events {
 		id := b.Events[i].ID
-		if cause == event.UnknownOutcome {
+		if mode == event.RefundOnly {
 			s.unknown = append(s.unknown, id)
 			continue
 		}

@@ -18,8 +18,8 @@ type Store interface {
 	// drop concurrently.
 	Renew(ctx context.Context, b event.Batch) (event.RowCounts, error)
 	// Release returns the events with these indexes to the table and refunds their attempt.
-	// With UnknownOutcome it only refunds: rows stay claimed until their lease expires, and shards until Finish.
-	Release(ctx context.Context, b event.Batch, events []int, cause event.ReleaseCause) (event.RowCounts, error)
+	// With RefundOnly, rows stay claimed until their lease expires, and shards until Finish.
+	Release(ctx context.Context, b event.Batch, events []int, mode event.ReleaseMode) (event.RowCounts, error)
 	// Backlog samples the table.
 	Backlog(ctx context.Context) (event.Backlog, error)
 }

@@ -132,7 +132,7 @@ func (p *Pipeline) Run(ctx context.Context) {
 			stages.Go(func() { p.runShardWorker(workCtx, publisher, p.workers[i]) })
 			continue
 		}
-		done := make(chan sentBatch)
+		done := make(chan attemptedBatch)
 		stages.Go(func() { p.runWorker(workCtx, publisher, p.workers[i].sending, done) })
 		stages.Go(func() { p.runSettler(workCtx, p.workers[i].settling, done) })
 	}

@@ -19,7 +19,7 @@ const (
 )
 
 // runSettler records the outcomes of one worker.
-func (p *Pipeline) runSettler(workCtx context.Context, settling *watchdog, done <-chan sentBatch) {
+func (p *Pipeline) runSettler(workCtx context.Context, settling *watchdog, done <-chan attemptedBatch) {
 	for sent := range done {
 		settling.begin(sent.leaseEnd().Add(minSettleTime + SettleGrace))
 		p.settleOne(workCtx, sent)
@@ -27,13 +27,13 @@ func (p *Pipeline) runSettler(workCtx context.Context, settling *watchdog, done 
 	}
 }
 
-func (p *Pipeline) settleOne(workCtx context.Context, sent sentBatch) {
+func (p *Pipeline) settleOne(workCtx context.Context, sent attemptedBatch) {
 	defer p.finish(workCtx, sent.leasedBatch, sent.unackedByHealthyBroker)
 	sent.stopRenewal()
 	todo := p.config.Retry.plan(p.config.Capabilities, sent.batch, sent.outcomes, sent.unackedByHealthyBroker, rand.Float64)
 	p.settlePlanned(workCtx, sent.leasedBatch, todo.settlements)
-	p.release(workCtx, sent.leasedBatch, todo.unsent, p.unsentCause())
-	p.release(workCtx, sent.leasedBatch, todo.unknown, event.UnknownOutcome)
+	p.release(workCtx, sent.leasedBatch, todo.unsent, p.unsentMode())
+	p.release(workCtx, sent.leasedBatch, todo.unknown, event.RefundOnly)
 }
 
 // releaseBatch releases a batch that no worker has started.
@@ -44,14 +44,14 @@ func (p *Pipeline) releaseBatch(workCtx context.Context, leased *leasedBatch) {
 	for i := range all {
 		all[i] = i
 	}
-	p.release(workCtx, leased, all, event.Stopping)
+	p.release(workCtx, leased, all, event.DueNow)
 }
 
-func (p *Pipeline) unsentCause() event.ReleaseCause {
+func (p *Pipeline) unsentMode() event.ReleaseMode {
 	if p.stopping.Load() {
-		return event.Stopping
+		return event.DueNow
 	}
-	return event.Outage
+	return event.KeepDueTime
 }
 
 // settlePlanned records each action separately, so that an error leaves no recorded outcome uncounted.
@@ -84,15 +84,15 @@ func indexes(s []event.Settlement, action event.Action) []int {
 	return found
 }
 
-func (p *Pipeline) release(workCtx context.Context, leased *leasedBatch, events []int, cause event.ReleaseCause) {
+func (p *Pipeline) release(workCtx context.Context, leased *leasedBatch, events []int, mode event.ReleaseMode) {
 	if len(events) == 0 {
 		return
 	}
-	if cause == event.Stopping && p.config.Ordered {
-		cause = event.Outage // Outage keeps the due time, and with it the order of the key.
+	if mode == event.DueNow && p.config.Ordered {
+		mode = event.KeepDueTime // A new due time would change the order of the key.
 	}
 	p.writeWithRetry(workCtx, leased, [][]int{events}, func(ctx context.Context, events []int) (event.RowCounts, error) {
-		return p.config.Store.Release(ctx, leased.batch, events, cause)
+		return p.config.Store.Release(ctx, leased.batch, events, mode)
 	})
 }
 

@@ -24,7 +24,7 @@ func (p *Pipeline) runShardWorker(workCtx context.Context, publisher Publisher, 
 	}
 }
 
-func (p *Pipeline) settleAndClaim(workCtx context.Context, sent sentBatch) (next *leasedBatch, settled bool) {
+func (p *Pipeline) settleAndClaim(workCtx context.Context, sent attemptedBatch) (next *leasedBatch, settled bool) {
 	isUnpublished := func(o event.Outcome) bool { return o.Kind != event.Published }
 	if !sent.batch.More || p.stopping.Load() || !p.allHealthy() || slices.ContainsFunc(sent.outcomes, isUnpublished) {
 		return nil, false

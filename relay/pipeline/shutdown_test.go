@@ -101,11 +101,11 @@ func TestReleaseKeepsDueTimeWithOrdering(t *testing.T) {
 			stop := f.start(t)
 			time.Sleep(time.Second)
 			stop()
-			want := event.Stopping
+			want := event.DueNow
 			if ordered {
-				want = event.Outage
+				want = event.KeepDueTime
 			}
-			require.Equal(t, []event.ReleaseCause{want}, f.store.causes)
+			require.Equal(t, []event.ReleaseMode{want}, f.store.causes)
 		}
 	})
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// sentBatch passes from a worker to its settler.
-type sentBatch struct {
+// attemptedBatch is a batch with its outcomes, whatever they are. It passes from a worker to its settler.
+type attemptedBatch struct {
 	*leasedBatch
 	outcomes []event.Outcome
 	// unackedByHealthyBroker is set if outcomes are unknown although the broker is healthy.
@@ -18,25 +18,25 @@ type sentBatch struct {
 }
 
 // runWorker publishes claimed batches and passes them to its settler.
-func (p *Pipeline) runWorker(workCtx context.Context, publisher Publisher, sending *watchdog, done chan<- sentBatch) {
+func (p *Pipeline) runWorker(workCtx context.Context, publisher Publisher, sending *watchdog, done chan<- attemptedBatch) {
 	defer close(done)
 	for leased := range p.claimed {
 		done <- p.send(workCtx, publisher, sending, leased)
 	}
 }
 
-func (p *Pipeline) send(workCtx context.Context, publisher Publisher, sending *watchdog, leased *leasedBatch) sentBatch {
+func (p *Pipeline) send(workCtx context.Context, publisher Publisher, sending *watchdog, leased *leasedBatch) attemptedBatch {
 	defer p.inFlight.dropPayloads(leased.batch)
 	// Sending during a known outage would only use up the lease.
 	if !p.broker.isHealthy() {
-		return sentBatch{leasedBatch: leased, outcomes: allUnsent(leased.batch)}
+		return attemptedBatch{leasedBatch: leased, outcomes: allUnsent(leased.batch)}
 	}
 	sending.begin(leased.batch.Started.Add(max(p.config.MaxClaimDuration, leased.batch.Lease)))
 	defer sending.end()
 	return p.publishOnce(workCtx, publisher, leased)
 }
 
-func (p *Pipeline) publishOnce(workCtx context.Context, publisher Publisher, leased *leasedBatch) sentBatch {
+func (p *Pipeline) publishOnce(workCtx context.Context, publisher Publisher, leased *leasedBatch) attemptedBatch {
 	b, begin := leased.batch, time.Now()
 	outcomes, err := publisher.Publish(workCtx, b, leased.deadline)
 	if len(outcomes) != len(b.Events) {
@@ -45,7 +45,7 @@ func (p *Pipeline) publishOnce(workCtx context.Context, publisher Publisher, lea
 	}
 	took := time.Since(begin)
 	p.observe(Published{Batch: b, Outcomes: outcomes, Took: took, Err: err})
-	sent := sentBatch{leasedBatch: leased, outcomes: outcomes}
+	sent := attemptedBatch{leasedBatch: leased, outcomes: outcomes}
 	switch {
 	case err == nil:
 		p.broker.recordSuccess()

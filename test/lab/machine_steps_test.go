@@ -235,7 +235,7 @@ func requireSettled(r *rapid.T, want event.RowCounts, refused int, got event.Row
 
 func (m *machine) releaseRows(r *rapid.T) {
 	h, c := m.pick(r)
-	cause := rapid.SampledFrom([]event.ReleaseCause{event.Stopping, event.Outage, event.UnknownOutcome}).Draw(r, "cause")
+	cause := rapid.SampledFrom([]event.ReleaseMode{event.DueNow, event.KeepDueTime, event.RefundOnly}).Draw(r, "cause")
 	released, now := 0, m.now()
 	var named []int
 	for i := range c.rows {

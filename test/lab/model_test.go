@@ -182,24 +182,24 @@ func (m *model) settle(c *held, w *row, action event.Action) (accepted bool) {
 }
 
 // release releases row i of a claim. After an unknown outcome it only refunds the attempt.
-func (m *model) release(c *held, i int, cause event.ReleaseCause, now int) (accepted bool) {
+func (m *model) release(c *held, i int, mode event.ReleaseMode, now int) (accepted bool) {
 	w, attempts := c.rows[i], m.mapping.Attempts != ""
-	if cause == event.UnknownOutcome && !attempts {
+	if mode == event.RefundOnly && !attempts {
 		return true // There is nothing to give back.
 	}
-	if !c.owns(w) || cause == event.UnknownOutcome && w.counter != c.counters[i] {
+	if !c.owns(w) || mode == event.RefundOnly && w.counter != c.counters[i] {
 		return false
 	}
 	if attempts && w.counter > 0 {
 		w.counter--
 	}
-	switch cause {
-	case event.Stopping:
+	switch mode {
+	case event.DueNow:
 		w.makeReady(now)
-	case event.Outage:
+	case event.KeepDueTime:
 		w.makeReady(w.due)
 		w.hidden = true
-	case event.UnknownOutcome:
+	case event.RefundOnly:
 	}
 	return true
 }

@@ -21,14 +21,14 @@ func outcomes(table Table) []outcome {
 	all := []outcome{
 		{"sent", settling(event.Settlement{Action: event.Sent})},
 		{"retry", settling(event.Settlement{Action: event.Retry, Delay: time.Minute})},
-		{"released at shutdown", releasing(event.Stopping)},
-		{"released in an outage", releasing(event.Outage)},
+		{"released at shutdown", releasing(event.DueNow)},
+		{"released in an outage", releasing(event.KeepDueTime)},
 	}
 	if table.Capabilities().HasFailedStatus {
 		all = append(all, outcome{"failed", settling(event.Settlement{Action: event.Fail})})
 	}
 	if table.Capabilities().HasAttempts {
-		all = append(all, outcome{"unknown outcome", releasing(event.UnknownOutcome)})
+		all = append(all, outcome{"unknown outcome", releasing(event.RefundOnly)})
 	}
 	return all
 }
@@ -46,10 +46,10 @@ func settling(s event.Settlement) func(*testing.T, Store, event.Batch, []int) ev
 	}
 }
 
-func releasing(cause event.ReleaseCause) func(*testing.T, Store, event.Batch, []int) event.RowCounts {
+func releasing(mode event.ReleaseMode) func(*testing.T, Store, event.Batch, []int) event.RowCounts {
 	return func(t *testing.T, store Store, b event.Batch, events []int) event.RowCounts {
 		t.Helper()
-		settled, err := store.Release(t.Context(), b, events, cause)
+		settled, err := store.Release(t.Context(), b, events, mode)
 		require.NoError(t, err)
 		return settled
 	}

@@ -81,7 +81,7 @@ func emptyClaim(t *testing.T, table Table) {
 	settled, err := store.Settle(t.Context(), batch, nil)
 	require.NoError(t, err)
 	require.Zero(t, settled)
-	settled, err = store.Release(t.Context(), batch, nil, event.Stopping)
+	settled, err = store.Release(t.Context(), batch, nil, event.DueNow)
 	require.NoError(t, err)
 	require.Zero(t, settled)
 	settled, err = store.Renew(t.Context(), batch)
@@ -261,7 +261,7 @@ func failedIsVisible(t *testing.T, table Table) {
 func releaseRefundsAttempt(t *testing.T, table Table) {
 	ids := table.Insert(t, 2)
 	store := table.Store(t)
-	for _, cause := range []event.ReleaseCause{event.Stopping, event.Outage} {
+	for _, cause := range []event.ReleaseMode{event.DueNow, event.KeepDueTime} {
 		batch := claim(t, store, 2)
 		require.Len(t, batch.Events, 2)
 		settled, err := store.Release(t.Context(), batch, []int{1, 0, 1}, cause)
@@ -289,11 +289,11 @@ func releaseSetsDueTime(t *testing.T, table Table) {
 	store := table.Store(t)
 	due := func() time.Duration { return table.Look(t, ids[0]).DueIn }
 	inserted := due()
-	_, err := store.Release(t.Context(), claim(t, store, 1), []int{0}, event.Outage)
+	_, err := store.Release(t.Context(), claim(t, store, 1), []int{0}, event.KeepDueTime)
 	require.NoError(t, err)
 	kept := due()
 	require.LessOrEqual(t, kept, inserted, "an outage does not reset the age of an event")
-	_, err = store.Release(t.Context(), claim(t, store, 1), []int{0}, event.Stopping)
+	_, err = store.Release(t.Context(), claim(t, store, 1), []int{0}, event.DueNow)
 	require.NoError(t, err)
 	require.Greater(t, due(), kept)
 	require.Len(t, claim(t, table.Store(t), 1).Events, 1)
@@ -305,12 +305,12 @@ func unknownOutcomeKeepsClaim(t *testing.T, table Table) {
 	claim(t, store, 1)
 	table.Disturb(t, ids[0], LeaseEnded)
 	batch := claim(t, store, 1)
-	settled, err := store.Release(t.Context(), batch, []int{0}, event.UnknownOutcome)
+	settled, err := store.Release(t.Context(), batch, []int{0}, event.RefundOnly)
 	require.NoError(t, err)
 	require.Equal(t, event.RowCounts{Released: 1}, settled)
 	row := table.Look(t, ids[0])
 	require.Equal(t, InProgress, row.Status)
-	settled, err = store.Release(t.Context(), batch, []int{0}, event.UnknownOutcome)
+	settled, err = store.Release(t.Context(), batch, []int{0}, event.RefundOnly)
 	require.NoError(t, err)
 	if table.Capabilities().HasAttempts {
 		require.Equal(t, 1, row.Attempts)
@@ -324,7 +324,7 @@ func releaseIsSelective(t *testing.T, table Table) {
 	ids := table.Insert(t, 3)
 	store := table.Store(t)
 	batch := claim(t, store, 3)
-	settled, err := store.Release(t.Context(), batch, []int{1}, event.Stopping)
+	settled, err := store.Release(t.Context(), batch, []int{1}, event.DueNow)
 	require.NoError(t, err)
 	require.Equal(t, event.RowCounts{Released: 1}, settled)
 	settled, err = store.Settle(t.Context(), batch, all(batch, event.Settlement{Action: event.Sent}))
@@ -409,7 +409,7 @@ func invalidArgumentsAreErrors(t *testing.T, table Table) {
 	batch := claim(t, store, 2)
 	_, err = store.Settle(t.Context(), batch, []event.Settlement{{Action: event.Sent}})
 	require.Error(t, err, "one settlement for two events")
-	_, err = store.Release(t.Context(), batch, []int{2}, event.Stopping)
+	_, err = store.Release(t.Context(), batch, []int{2}, event.DueNow)
 	require.Error(t, err, "an index beyond the batch")
 	foreign := batch
 	foreign.Claim = "another store's"

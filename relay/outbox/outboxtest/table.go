@@ -15,7 +15,7 @@ type Store interface {
 	Claim(ctx context.Context, ask event.ClaimRequest) (event.Batch, error)
 	Settle(ctx context.Context, b event.Batch, settlements []event.Settlement) (event.RowCounts, error)
 	Renew(ctx context.Context, b event.Batch) (event.RowCounts, error)
-	Release(ctx context.Context, b event.Batch, events []int, cause event.ReleaseCause) (event.RowCounts, error)
+	Release(ctx context.Context, b event.Batch, events []int, mode event.ReleaseMode) (event.RowCounts, error)
 	Backlog(ctx context.Context) (event.Backlog, error)
 }
 

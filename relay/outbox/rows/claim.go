@@ -36,7 +36,7 @@ type claim struct {
 	tableOID string
 }
 
-func (c *claim) key(row int) sqlstore.RowKey {
+func (c *claim) rowKey(row int) sqlstore.RowKey {
 	return sqlstore.RowKey{ID: c.ids[row], Partition: c.partitions[row]}
 }
 
@@ -81,7 +81,7 @@ func (s *Store) beforeClaim(ctx context.Context, conn *pgxpool.Conn, stmts *sqls
 func (s *Store) claim(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, request event.ClaimRequest) (event.Batch, error) {
 	pending := s.newPendingClaim(request)
 	err := s.commitClaim(ctx, conn, stmts, pending)
-	if err == nil && pending.isPartial && len(pending.taken) == 0 {
+	if err == nil && pending.scanIncomplete && len(pending.taken) == 0 {
 		pending = s.newPendingClaim(request) // Scan the rest at once: an empty claim makes the claimer sleep.
 		err = s.commitClaim(ctx, conn, stmts, pending)
 	}
@@ -154,8 +154,8 @@ type pendingClaim struct {
 	nextKey *string
 	// congested: the oldest due rows are blocked or locked, and hide the newer ones.
 	congested bool
-	// isPartial: an ordered claim that did not cover all due rows or all keys.
-	isPartial bool
+	// scanIncomplete: an ordered claim that did not cover all due rows or all keys.
+	scanIncomplete bool
 	// mayScanKeys: an ordered claim with a lower bound that may fall back to a key scan.
 	mayScanKeys bool
 	// sequencePosition is that of the table's sequence after the claim; see sequence_position.sql.
@@ -199,7 +199,7 @@ func (s *Store) fence(pending *pendingClaim) string {
 func (s *Store) commitClaim(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, pending *pendingClaim) error {
 	plan := s.planScan(pending.started)
 	pending.mayScanKeys = plan.mayScanKeys && plan.scanRange == lookbackScan
-	pending.isPartial = s.config.Order.ByKey && !pending.request.SuspectedPoison && (plan.scanRange != fullScan || plan.nextKey != nil)
+	pending.scanIncomplete = s.config.Order.ByKey && !pending.request.SuspectedPoison && (plan.scanRange != fullScan || plan.nextKey != nil)
 	tx := &pgx.Batch{}
 	s.QueueOwnershipCheck(tx)
 	if s.config.Order.ByKey {
@@ -220,7 +220,7 @@ func (s *Store) commitClaim(ctx context.Context, conn *pgxpool.Conn, stmts *sqls
 	if stmts.Layout.Sequence.HasPosition() {
 		tx.Queue(stmts.Get("sequence_position").SQL).QueryRow(func(row pgx.Row) error { return row.Scan(&pending.sequencePosition) })
 	}
-	if err := s.CommitIfUnchanged(ctx, conn, tx, stmts); err != nil {
+	if err := s.CommitIfSameTable(ctx, conn, tx, stmts); err != nil {
 		s.recordFailedScan(pending, plan.scanRange, err)
 		return err
 	}

@@ -246,7 +246,7 @@ func TestWatermark(t *testing.T) {
 
 	// An empty claim raises the watermark. A row released in an outage keeps its old due time and must still be found.
 	require.Empty(t, claim(t, store, 10).Events)
-	_, err := store.Release(t.Context(), batch, []int{0}, event.Outage)
+	_, err := store.Release(t.Context(), batch, []int{0}, event.KeepDueTime)
 	require.NoError(t, err)
 	require.Len(t, claim(t, store, 10).Events, 1)
 }
@@ -295,7 +295,7 @@ func TestRowsFromOutageAreClaimedDespiteFullScanTimeout(t *testing.T) {
 			_, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 10})
 			require.True(t, outbox.Classify(err).Overload, err)
 			inserted := d.put(t, "b", -30_000)
-			_, err = store.Release(t.Context(), b, []int{0}, event.Outage)
+			_, err = store.Release(t.Context(), b, []int{0}, event.KeepDueTime)
 			require.NoError(t, err)
 			require.ElementsMatch(t, texts(held, inserted), taken(t, store, event.ClaimRequest{Rows: 10}))
 		})

@@ -37,7 +37,7 @@ func (s *Store) runGuarded(ctx context.Context, c *claim, rows []int, update gua
 	if changed == len(rows) {
 		return settled, nil
 	}
-	why, err := s.countRefusals(ctx, c, rows, changed, update)
+	why, err := s.countUnchanged(ctx, c, rows, changed, update)
 	return settled.Add(why), err
 }
 
@@ -79,15 +79,15 @@ func endedAs(status string) func(rowAfterUpdate) bool {
 	return func(r rowAfterUpdate) bool { return r.current.Status.String == status && r.isOurs() }
 }
 
-// countRefusals reads the rows of a partly refused statement and counts the refusals by cause. A deleted row is stale.
-func (s *Store) countRefusals(ctx context.Context, c *claim, rows []int, changed int, update guardedUpdate) (event.RowCounts, error) {
+// countUnchanged reads the rows of a partly refused statement and counts the refusals by cause. A deleted row is stale.
+func (s *Store) countUnchanged(ctx context.Context, c *claim, rows []int, changed int, update guardedUpdate) (event.RowCounts, error) {
 	states, err := s.states(ctx, c, rows)
 	if err != nil {
 		return event.RowCounts{}, err
 	}
 	var seen event.RowCounts
 	for _, row := range rows {
-		now, there := states[c.key(row)]
+		now, there := states[c.rowKey(row)]
 		found := rowAfterUpdate{current: now, generation: c.generations[row], attempts: c.attempts[row]}
 		if s.config.Mapping.ClaimToken != "" {
 			found.token = c.fence

@@ -3,24 +3,24 @@ package rows
 import "time"
 
 const (
-	// lookbackBudget is how much longer than a shallow scan a deep scan may take.
+	// lookbackBudget is how much longer than a recent scan a lookback scan may take.
 	lookbackBudget = 100 * time.Millisecond
-	// unlimited is the depth from which a deep scan has no lower end.
+	// unlimited is the depth from which a lookback scan has no lower end.
 	unlimited = 1024 * minLookback
 )
 
-// lookback is how far below the watermark a deep scan begins. Such a scan finds rows that were
+// lookback is how far below the watermark a lookback scan begins. Such a scan finds rows that were
 // overdue when they were committed. It has no lower end while that is cheap. A held snapshot
 // keeps dead index entries, and then the depth follows lookbackBudget.
 type lookback struct {
 	depth time.Duration
-	// recentScanCost is the time of the fastest shallow scan since the last deeper one; 0: there was none.
+	// recentScanCost is the time of the fastest recent scan since the last wider one; 0: there was none.
 	recentScanCost time.Duration
 	// growAt keeps the depth from running into the same dead entries again and again.
 	growAt time.Time
 }
 
-// below is where a deep scan begins; zero: at the oldest row.
+// below is where a lookback scan begins; zero: at the oldest row.
 func (l *lookback) below(watermark time.Time) time.Time {
 	if l.depth >= unlimited {
 		return time.Time{}

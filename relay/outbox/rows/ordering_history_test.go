@@ -218,7 +218,7 @@ func (h *history) relay(ctx context.Context, t *testing.T, store *rows.Store, br
 		}
 		record := []func() error{
 			func() error { _, err := store.Settle(uncanceled, b, settlements); return err },
-			func() error { _, err := store.Release(uncanceled, b, released, event.Outage); return err },
+			func() error { _, err := store.Release(uncanceled, b, released, event.KeepDueTime); return err },
 		}
 		if rand.IntN(2) == 0 {
 			record[0], record[1] = record[1], record[0]

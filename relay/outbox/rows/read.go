@@ -50,7 +50,7 @@ func (s *Store) readChunk(
 ) ([]event.Event, error) {
 	places := make(map[sqlstore.RowKey]int, len(c.ids))
 	for i := range c.ids {
-		places[c.key(i)] = i
+		places[c.rowKey(i)] = i
 	}
 	events := make([]event.Event, len(c.ids))
 	tx := &pgx.Batch{}
@@ -68,5 +68,5 @@ func (s *Store) readChunk(
 			return nil
 		})
 	})
-	return events, s.CommitIfUnchanged(ctx, conn, tx, stmts)
+	return events, s.CommitIfSameTable(ctx, conn, tx, stmts)
 }

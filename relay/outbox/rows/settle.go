@@ -117,9 +117,9 @@ func (c *claim) reasons(rows []int, settlements []event.Settlement) map[string]s
 }
 
 // Release returns events, by index, to the queue and refunds their attempt. Repeated indexes count once.
-// With UnknownOutcome it only refunds, and the rows stay claimed.
+// With RefundOnly the rows stay claimed.
 func (s *Store) Release(
-	ctx context.Context, b event.Batch, events []int, cause event.ReleaseCause,
+	ctx context.Context, b event.Batch, events []int, mode event.ReleaseMode,
 ) (event.RowCounts, error) {
 	c, err := claimOf(b)
 	if err != nil {
@@ -133,20 +133,20 @@ func (s *Store) Release(
 		listed[i] = true
 	}
 	rows := c.rowsWhere(func(row int) bool { return listed[row] })
-	if cause == event.UnknownOutcome && s.config.Mapping.Attempts == "" {
+	if mode == event.RefundOnly && s.config.Mapping.Attempts == "" {
 		return event.RowCounts{Released: len(rows)}, nil // There is no attempt to give back.
 	}
-	settled, err := s.runGuarded(ctx, c, rows, s.releaseChange(cause, c, rows))
-	if cause == event.Outage {
+	settled, err := s.runGuarded(ctx, c, rows, s.releaseChange(mode, c, rows))
+	if mode == event.KeepDueTime {
 		s.rescanFrom(c.oldest)
 	}
 	return settled, s.recordError(ctx, "release", err)
 }
 
 // releaseChange releases rows, or only refunds their attempt if their outcome is unknown.
-func (s *Store) releaseChange(cause event.ReleaseCause, c *claim, rows []int) guardedUpdate {
+func (s *Store) releaseChange(mode event.ReleaseMode, c *claim, rows []int) guardedUpdate {
 	count := func(n int) event.RowCounts { return event.RowCounts{Released: n} }
-	if cause == event.UnknownOutcome {
+	if mode == event.RefundOnly {
 		attempts := make(map[string]string, len(rows))
 		for _, row := range rows {
 			attempts[c.ids[row]] = strconv.FormatInt(c.attempts[row], 10)
@@ -156,7 +156,7 @@ func (s *Store) releaseChange(cause event.ReleaseCause, c *claim, rows []int) gu
 			isAlreadyApplied: func(r rowAfterUpdate) bool { return r.isOurs() && r.current.Attempts < r.attempts },
 		}
 	}
-	dueNow := cause == event.Stopping
+	dueNow := mode == event.DueNow
 	return guardedUpdate{
 		statement: "release", args: pgx.NamedArgs{"due_now": dueNow}, count: count,
 		isAlreadyApplied: s.isReleased,

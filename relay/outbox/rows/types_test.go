@@ -110,7 +110,7 @@ func TestRowsWithSameIDAreSettledSeparately(t *testing.T) {
 	require.Equal(t, event.RowCounts{Sent: 2}, settled)
 	states := database.Query[[]int32](t, d.Owner, "SELECT array_agg(state ORDER BY born) FROM own")
 	require.Equal(t, []int32{2, 1, 2}, states)
-	settled, err = store.Release(t.Context(), b, []int{0, 1}, event.Stopping)
+	settled, err = store.Release(t.Context(), b, []int{0, 1}, event.DueNow)
 	require.NoError(t, err)
 	require.Equal(t, event.RowCounts{Released: 1, Stale: 1}, settled)
 }

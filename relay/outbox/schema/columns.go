@@ -54,14 +54,8 @@ func (r *checkRun) reportColumnProblem(ctx context.Context, problem *outbox.Prob
 	case outbox.ColumnsMistyped:
 		f.Advice = "change their types, or map them to others; docs/guides/tables.md lists the supported types"
 	case outbox.PermissionDenied:
-		f.Advice = "grant the missing privileges"
-		hasAudit, err := r.isNameTaken(ctx, sqlstore.AuditTable(r.table))
-		if err != nil {
+		if err := r.adviseTableGrants(ctx, &f); err != nil {
 			return err
-		}
-		f.Statements = []string{grantTable(r.table, r.mapping, r.server.Role)}
-		if hasAudit && r.mapping.RecordsFailed() {
-			f.Statements[0] += grantAudit(r.table, r.server.Role)
 		}
 	}
 	r.addFinding(f)

@@ -59,40 +59,6 @@ func AuditTable(table outbox.Table, m outbox.Mapping) string {
 	return renderDDL("replay.sql", fragments{"Audit": sqlstore.AuditTable(table).SQL()})
 }
 
-// Grants returns the minimal GRANT statements for a relay's role.
-func Grants(table outbox.Table, m outbox.Mapping, role string) string {
-	text := grantTable(table, m, role)
-	if m.ByShard() {
-		text += grantCrashes(table, role)
-	}
-	if m.RecordsFailed() {
-		text += grantAudit(table, role)
-	}
-	return text
-}
-
-func grantTable(table outbox.Table, m outbox.Mapping, role string) string {
-	var columns []string
-	for _, column := range outbox.WrittenColumns(m) {
-		columns = append(columns, quoted(column))
-	}
-	return renderDDL("grants.sql", fragments{
-		"Table": table.SQL(), "Schema": quoted(table.Schema), "Role": quoted(role), "Columns": list(columns), "ByShard": m.ByShard(),
-	})
-}
-
-func grantCrashes(table outbox.Table, role string) string {
-	return fmt.Sprintf("GRANT SELECT, INSERT, UPDATE ON TABLE %s TO %s;\n", shards.CrashTable(table).SQL(), quoted(role))
-}
-
-func grantDelete(table outbox.Table, role string) string {
-	return fmt.Sprintf("GRANT DELETE ON TABLE %s TO %s;", table.SQL(), quoted(role))
-}
-
-func grantAudit(table outbox.Table, role string) string {
-	return fmt.Sprintf("GRANT SELECT, INSERT ON TABLE %s TO %s;\n", sqlstore.AuditTable(table).SQL(), quoted(role))
-}
-
 // Print returns a preset's DDL with the indexes and grants for the given use.
 func Print(preset string, table outbox.Table, role string, use Use) (string, error) {
 	ddl, err := DDL(preset, table)

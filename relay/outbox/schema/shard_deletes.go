@@ -5,24 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 )
 
 // deletesAtOnce says whether a settle deletes the published rows instead of marking them.
 func (c *Checker) deletesAtOnce() bool {
 	return c.mapping.ByShard() && c.use.Retention != nil && c.use.Retention.Window == 0
-}
-
-func (r *checkRun) checkDeleteGrant(context.Context) error {
-	if r.deletesAtOnce() && !r.relation.MayDelete {
-		r.addFinding(Finding{
-			Code: outbox.PermissionDenied, Severity: Blocking, Details: []string{detailDelete},
-			Message:    "the role lacks DELETE on the table, so relays cannot remove published rows",
-			Advice:     "grant it, or set retention.policy to Keep",
-			Statements: []string{grantDelete(r.table, r.server.Role)},
-		})
-	}
-	return nil
 }
 
 func (r *checkRun) checkReplicaIdentity(ctx context.Context) error {

@@ -10,8 +10,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
-// removeBlocked takes the rows out of the queue that must wait for an earlier event of their key (guarantee I6).
-func (c *connection) removeBlocked(ctx context.Context, claim *claim) error {
+// markBlocked marks the rows that must wait for an earlier event of their key, and drops them from the batch (guarantee I6).
+func (c *connection) markBlocked(ctx context.Context, claim *claim) error {
 	mayBlock := c.store.config.Order.ByKey && (claim.state.HasDelayed || claim.state.HasHalted)
 	if !mayBlock || claim.isRetry || len(claim.rows) == 0 {
 		return nil
@@ -80,7 +80,7 @@ func (c *connection) findRetries(ctx context.Context) error {
 	defer s.maintaining.Unlock()
 	tx := c.begin()
 	var unblocked int
-	tx.count("unblock", pgx.NamedArgs{"keys": s.visitKeys(keys)}, &unblocked)
+	tx.queueExec("unblock", pgx.NamedArgs{"keys": s.visitKeys(keys)}, &unblocked)
 	due, err := commitWith(ctx, tx, pgx.RowTo[int64], "due_shards", nil)
 	s.mu.Lock()
 	defer s.mu.Unlock()

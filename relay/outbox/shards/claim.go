@@ -83,7 +83,7 @@ func (c *connection) claim(ctx context.Context, request event.ClaimRequest) (eve
 	claim := c.session.plan(request, nil)
 	c.session.mu.Unlock()
 	tx := c.begin()
-	tx.queueClaim(claim)
+	tx.addClaimStatements(claim)
 	if err := tx.commit(ctx); err != nil {
 		c.abandon(ctx, claim, err)
 		return event.Batch{}, err
@@ -91,7 +91,7 @@ func (c *connection) claim(ctx context.Context, request event.ClaimRequest) (eve
 	return c.buildBatch(ctx, claim)
 }
 
-func (tx *transaction) queueClaim(c *claim) {
+func (tx *transaction) addClaimStatements(c *claim) {
 	tx.store.QueueOwnershipCheck(&tx.batch)
 	var ids, firsts, lasts []int64
 	for _, scan := range c.scans {
@@ -105,9 +105,9 @@ func (tx *transaction) queueClaim(c *claim) {
 	if c.isRetry {
 		name = "claim_retries"
 		if tx.store.config.Order.ByKey {
-			tx.count("block_retries", args, &c.blocked)
+			tx.queueExec("block_retries", args, &c.blocked)
 		}
-	} else if c.tracksCrashes {
+	} else if c.needsCrashMarker {
 		name = "claim_ids"
 	}
 	tx.queue(name, args).Query(func(result pgx.Rows) error { return c.collect(result, &tx.store.config.Mapping) })
@@ -129,10 +129,10 @@ func (c *connection) buildBatch(ctx context.Context, claim *claim) (event.Batch,
 	var batch event.Batch
 	for _, step := range []func() error{
 		func() error { return c.checkPositions(ctx, claim) },
-		func() error { return c.removeBlocked(ctx, claim) },
+		func() error { return c.markBlocked(ctx, claim) },
 		func() error { claim.limitBytes(); return nil },
 		func() error { return c.failPoison(ctx, claim, &batch.PoisonFailed) },
-		func() error { return c.recordSending(ctx, claim) },
+		func() error { return c.writeCrashMarker(ctx, claim) },
 		func() error { return c.read(ctx, claim) },
 	} {
 		if err := step(); err != nil {
@@ -140,11 +140,11 @@ func (c *connection) buildBatch(ctx context.Context, claim *claim) (event.Batch,
 			return event.Batch{}, err
 		}
 	}
-	// A full list of blocked rows that are all locked would come again at once.
+	// A full claim that sends, blocks and fails nothing has only locked rows. With More set, the claimer would spin.
 	isStuck := isFull && len(claim.rows)+claim.blocked+batch.PoisonFailed == 0
 	c.finishEmptyScans(ctx, claim)
 	claim.fill(&batch, c.store.config.Lease)
-	batch.More = (batch.More || isFull || claim.isPartial) && !isStuck
+	batch.More = (batch.More || isFull || claim.leavesShardsUnscanned) && !isStuck
 	return batch, nil
 }
 

@@ -62,8 +62,8 @@ func (tx *transaction) queue(name string, args pgx.NamedArgs) *pgx.QueuedQuery {
 	return tx.batch.Queue(stmt.SQL, stmt.Args(args)...)
 }
 
-// count queues a statement and adds the number of changed rows to changed.
-func (tx *transaction) count(name string, args pgx.NamedArgs, changed *int) {
+// queueExec queues a statement and adds the number of changed rows to changed.
+func (tx *transaction) queueExec(name string, args pgx.NamedArgs, changed *int) {
 	tx.queue(name, args).Exec(func(tag pgconn.CommandTag) error {
 		*changed += int(tag.RowsAffected())
 		return nil
@@ -71,7 +71,7 @@ func (tx *transaction) count(name string, args pgx.NamedArgs, changed *int) {
 }
 
 func (tx *transaction) commit(ctx context.Context) error {
-	return tx.store.CommitIfUnchanged(ctx, tx.conn, &tx.batch, tx.stmts)
+	return tx.store.CommitIfSameTable(ctx, tx.conn, &tx.batch, tx.stmts)
 }
 
 // commitWith appends a query to tx, commits, and returns the query's rows.

@@ -15,7 +15,7 @@ func (s *Store) Elapse(d time.Duration) {
 	defer session.mu.Unlock()
 	session.nextComparison = session.nextComparison.Add(-d)
 	for i := range session.shards {
-		crashes := &session.shards[i].queueCrashes
+		crashes := &session.shards[i].queuedRowCrashes
 		crashes.triedAt = crashes.triedAt.Add(-d)
 	}
 }

@@ -46,7 +46,7 @@ func (c *connection) unblock(ctx context.Context, claim *claim) error {
 }
 
 // endScans notes what has become of the rows of some scans.
-func (c *claim) endScans(scans []*scan, crashed bool) {
+func (c *claim) endScans(scans []*scan, countAsCrash bool) {
 	c.session.mu.Lock()
 	defer c.session.mu.Unlock()
 	for i := range c.rows {
@@ -59,7 +59,7 @@ func (c *claim) endScans(scans []*scan, crashed bool) {
 		}
 	}
 	c.advance(scans)
-	c.updateCrashes(scans, crashed, true)
+	c.updateCrashes(scans, countAsCrash, true)
 }
 
 // splitScans tells the scans that have rows in the batch from the others.
@@ -90,7 +90,7 @@ func (c *connection) finishEmptyScans(ctx context.Context, claim *claim) {
 // If it reports false, b still needs Settle and Finish, which also show any error.
 func (s *Store) SettleAndClaim(ctx context.Context, b event.Batch) (next event.Batch, settled bool) {
 	previous, err := claimOf(b)
-	if err != nil || previous.tracksCrashes || len(previous.scans) == 0 || !s.hasFreshLease(previous.session) {
+	if err != nil || previous.needsCrashMarker || len(previous.scans) == 0 || !s.hasFreshLease(previous.session) {
 		return next, false
 	}
 	_ = s.withConnection(ctx, previous.session, func(ctx context.Context, c *connection) error {
@@ -112,7 +112,7 @@ func (c *connection) settleAndClaim(ctx context.Context, previous *claim) (next 
 	}
 	if done, _ := c.settleByCTID(ctx, previous, rowsWhere(previous.rows, func(int) bool { return true }), claim); !done {
 		claim.free(claim.scans)
-		previous.rewind()
+		previous.undoAdvance()
 		return next, false
 	}
 	previous.free(previous.scans)
@@ -134,12 +134,12 @@ func (s *session) planAfter(previous *claim) *claim {
 	return s.plan(previous.request, previous)
 }
 
-// rewind undoes planAfter.
-func (c *claim) rewind() {
+// undoAdvance undoes planAfter.
+func (c *claim) undoAdvance() {
 	c.session.mu.Lock()
 	defer c.session.mu.Unlock()
 	for _, scan := range c.scans {
 		scan.shard.scanFrom = min(scan.shard.scanFrom, scan.first)
-		scan.shard.lastStop = math.MinInt64 // Finish stops at the same number again; stopAt must not take that for a stall.
+		scan.shard.lastStop = math.MinInt64 // Finish stops at the same number again; recordScanEnd must not take that for a stall.
 	}
 }

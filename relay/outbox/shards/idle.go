@@ -26,7 +26,7 @@ func (s *session) emptyUpTo() (position int64, isEmpty bool) {
 	defer s.mu.Unlock()
 	position = s.watermark.highest
 	needsClaim := func(shard *shard) bool {
-		isDrained := shard.scanFrom >= position && shard.lastStop == math.MaxInt64 && time.Since(shard.queueCrashes.triedAt) < idleClaimEvery
+		isDrained := shard.scanFrom >= position && shard.lastStop == math.MaxInt64 && time.Since(shard.queuedRowCrashes.triedAt) < idleClaimEvery
 		return shard.owned && (!isDrained || shard.retriesDue)
 	}
 	ownsAny := len(s.shardsWhere((*shard).isUsable)) > 0

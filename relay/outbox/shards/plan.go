@@ -18,10 +18,10 @@ type claim struct {
 	limit   int
 	// isRetry: the rows are delayed ones of one shard.
 	isRetry bool
-	// isPartial: the claim leaves out shards that are free.
-	isPartial bool
-	// tracksCrashes: the claim is entered in the crash table before its content is read.
-	tracksCrashes bool
+	// leavesShardsUnscanned: the claim leaves out shards that no batch has reserved.
+	leavesShardsUnscanned bool
+	// needsCrashMarker: the claim is entered in the crash table before its content is read.
+	needsCrashMarker bool
 	// These are copies from before the claim's snapshot.
 	watermark      watermark
 	pendingRemoval []int64
@@ -42,7 +42,8 @@ type scan struct {
 	shard   *shard
 	crashes *crashRecord
 	rewinds int
-	// The scan covers the numbers from first to last. keepForNextScan lowers last to a row that stays in the shard.
+	// The scan covers the numbers from first to last. After the claim, last is where the next scan resumes:
+	// keepForNextScan lowers it to the first row that stays in the shard.
 	first, last int64
 }
 
@@ -64,24 +65,24 @@ func (s *session) plan(request event.ClaimRequest, previous *claim) *claim {
 	})
 	queued, retries := chooseQueued(free, request.SuspectedPoison), chooseRetries(free, request.SuspectedPoison)
 	c.isRetry = retries != nil && previous == nil && (!s.tookRetries || len(queued) == 0)
-	c.isPartial = c.isRetry || len(queued) > 0 && queued[len(queued)-1].hasMore
+	c.leavesShardsUnscanned = c.isRetry || len(queued) > 0 && queued[len(queued)-1].hasMore
 	if s.tookRetries = c.isRetry; c.isRetry {
 		c.reserve(retries, &retries.retryCrashes)
 		return c
 	}
 	for _, shard := range queued {
-		c.reserve(shard, &shard.queueCrashes)
+		c.reserve(shard, &shard.queuedRowCrashes)
 	}
 	return c
 }
 
 // chooseQueued stops at the first shard that fills a batch, and leaves the others to other workers.
 func chooseQueued(free []*shard, suspected bool) []*shard {
-	chosen := slices.DeleteFunc(slices.Clone(free), func(s *shard) bool { return s.queueCrashes.isSuspected() != suspected })
+	chosen := slices.DeleteFunc(slices.Clone(free), func(s *shard) bool { return s.queuedRowCrashes.isSuspected() != suspected })
 	slices.SortStableFunc(chosen, func(a, b *shard) int { return cmp.Compare(a.turn, b.turn) })
 	if suspected { // Healthy shards of a crashed batch must not wait until the poison event has failed.
 		slices.SortStableFunc(chosen, func(a, b *shard) int {
-			return cmp.Or(cmp.Compare(a.queueCrashes.count, b.queueCrashes.count), a.queueCrashes.triedAt.Compare(b.queueCrashes.triedAt))
+			return cmp.Or(cmp.Compare(a.queuedRowCrashes.count, b.queuedRowCrashes.count), a.queuedRowCrashes.triedAt.Compare(b.queuedRowCrashes.triedAt))
 		})
 	}
 	if last := slices.IndexFunc(chosen, func(s *shard) bool { return s.hasMore || suspected }); last >= 0 {
@@ -103,7 +104,7 @@ func (c *claim) reserve(s *shard, crashes *crashRecord) {
 	s.users++
 	crashes.triedAt = c.session.claimedAt
 	c.scans = append(c.scans, &scan{shard: s, crashes: crashes, rewinds: s.rewinds, first: s.scanFrom, last: s.scanEnd(c.watermark.highest)})
-	c.tracksCrashes = c.tracksCrashes || c.isRetry || crashes.isOnProbation()
+	c.needsCrashMarker = c.needsCrashMarker || c.isRetry || crashes.isOnProbation()
 	c.limit = min(c.limit, crashes.limit(c.request))
 }
 
@@ -134,7 +135,7 @@ func (c *claim) advance(scans []*scan) {
 			shard.retriesDue = len(c.rows)+c.blocked > 0
 		case shard.rewinds == scan.rewinds:
 			shard.scanFrom = max(shard.scanFrom, min(scan.last, c.watermark.value))
-			shard.stopAt(scan.last, c.session.watermark.highest)
+			shard.recordScanEnd(scan.last, c.session.watermark.highest)
 			if scan.reachedEnd() || len(c.rows) > 0 {
 				shard.timeouts = 0
 			}

@@ -40,7 +40,7 @@ func (r *crashRecord) isOnProbation() bool { return r.probationLeft > 0 || r.cou
 func (r *crashRecord) isSuspected() bool { return r.count >= 2 }
 
 func (s *shard) hasSuspectedPoison() bool {
-	return s.queueCrashes.isSuspected() || s.retriesDue && s.retryCrashes.isSuspected()
+	return s.queuedRowCrashes.isSuspected() || s.retriesDue && s.retryCrashes.isSuspected()
 }
 
 // limit divides a batch by eight with each crash after the second. A healthy shard, suspected after an outage, needs one batch.
@@ -104,13 +104,13 @@ func (c *connection) readCrashes(ctx context.Context, batchSize int) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, shard := range taken {
-		shard.queueCrashes, shard.retryCrashes, shard.crashesKnown = find(shard, false), find(shard, true), true
+		shard.queuedRowCrashes, shard.retryCrashes, shard.crashesKnown = find(shard, false), find(shard, true), true
 	}
 	return nil
 }
 
-func (c *connection) recordSending(ctx context.Context, claim *claim) error {
-	if !claim.tracksCrashes {
+func (c *connection) writeCrashMarker(ctx context.Context, claim *claim) error {
+	if !claim.needsCrashMarker {
 		return nil
 	}
 	used, _ := claim.splitScans()
@@ -124,11 +124,11 @@ func (c *connection) recordSending(ctx context.Context, claim *claim) error {
 }
 
 // updateCrashes follows the end of scans. ran is false if the claim failed. The caller holds mu.
-func (c *claim) updateCrashes(scans []*scan, crashed, ran bool) {
+func (c *claim) updateCrashes(scans []*scan, countAsCrash, ran bool) {
 	for _, scan := range scans {
 		r := scan.crashes
 		switch {
-		case crashed:
+		case countAsCrash:
 			r.count, r.probationLeft, r.needsWrite = r.count+1, c.request.Rows, true
 		case r.isOnProbation():
 			r.isolatedRow = ""

@@ -83,7 +83,7 @@ func TestLostSessionsAndCleanStopsAreNotCrashes(t *testing.T) {
 			q.kill(r) // The same relay connects again.
 			continue
 		}
-		r.Release(b, event.Stopping, 0)
+		r.Release(b, event.DueNow, 0)
 		q.kill(r)
 		r = q.relay()
 	}

@@ -38,7 +38,7 @@ func (c *claim) collect(result pgx.Rows, m *outbox.Mapping) error {
 		attempts, bytes pgtype.Int8
 	)
 	columns := content.Columns()
-	if c.tracksCrashes {
+	if c.needsCrashMarker {
 		columns = sqlstore.Columns{"id": columns["id"], "partition": columns["partition"], "event_id": columns["event_id"]}
 	}
 	maps.Copy(columns, sqlstore.Columns{
@@ -46,14 +46,14 @@ func (c *claim) collect(result pgx.Rows, m *outbox.Mapping) error {
 	})
 	return columns.ForEach(result, func() error {
 		e, fits := event.Event{}, true
-		if !c.tracksCrashes {
+		if !c.needsCrashMarker {
 			e, fits = content.Event(m, time.Time{})
 		}
 		if !fits || len(c.rows) == c.limit || c.scanOf(r.keyHash) == nil {
 			return sqlstore.ErrUnexpectedResult
 		}
 		r.key, r.eventID, r.attempts, r.bytes = content.RowKey(), content.EventID(), attempts.Int64, max(bytes.Int64, int64(len(e.Payload)))
-		r.sequenceEpoch, r.hasContent = c.sequenceEpoch, !c.tracksCrashes && r.bytes <= c.inlineBytes()
+		r.sequenceEpoch, r.hasContent = c.sequenceEpoch, !c.needsCrashMarker && r.bytes <= c.inlineBytes()
 		c.append(r, e)
 		return nil
 	})

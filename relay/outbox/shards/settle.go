@@ -94,7 +94,7 @@ func (c *connection) recordRefused(ctx context.Context, claim *claim, action eve
 	args := c.rowArgs(some)
 	maps.Copy(args, pgx.NamedArgs{"attempts": attempts, "delays": delays, "reasons": reasons, "failed": action == event.Fail})
 	tx := c.begin()
-	tx.count("settle_refused", args, &changed)
+	tx.queueExec("settle_refused", args, &changed)
 	if err := tx.commit(ctx); err != nil {
 		return 0, err
 	}
@@ -110,7 +110,7 @@ func setRecorded(some []*row, recorded bool) {
 }
 
 // Release writes nothing: events without an outcome are claimed again after Finish, and have used no attempt.
-func (s *Store) Release(_ context.Context, b event.Batch, events []int, _ event.ReleaseCause) (event.RowCounts, error) {
+func (s *Store) Release(_ context.Context, b event.Batch, events []int, _ event.ReleaseMode) (event.RowCounts, error) {
 	if _, err := claimOf(b); err != nil {
 		return event.RowCounts{}, fmt.Errorf("release: %w", err)
 	}

@@ -51,9 +51,9 @@ func (c *connection) canSettleByCTID() bool {
 func (c *connection) settleByCTID(ctx context.Context, claim *claim, some []*row, next *claim) (done bool, err error) {
 	var changed int
 	tx := c.beginWithLockTimeout(new(shortLockTimeout))
-	tx.count("settle_sent", ctidArgs(some), &changed)
+	tx.queueExec("settle_sent", ctidArgs(some), &changed)
 	if next != nil {
-		tx.queueClaim(next)
+		tx.addClaimStatements(next)
 	}
 	if err = tx.commit(ctx); err == nil && changed == len(some) {
 		setRecorded(some, true)
@@ -85,17 +85,17 @@ func ctidArgs(some []*row) pgx.NamedArgs {
 func (c *connection) settleByPrimaryKey(ctx context.Context, some []*row) (sent int, err error) {
 	if !c.store.config.keepsRows() {
 		// A trigger may forbid deletes by raising an error.
-		if sent, err = c.removeRows(ctx, some, "settle_delete", "settle_mark"); !sqlstore.IsCausedByRow(err) {
+		if sent, err = c.deleteOrMark(ctx, some, "settle_delete", "settle_mark"); !sqlstore.IsCausedByRow(err) {
 			return sent, err
 		}
 	}
-	return c.removeRows(ctx, some, "settle_mark")
+	return c.deleteOrMark(ctx, some, "settle_mark")
 }
 
-func (c *connection) removeRows(ctx context.Context, some []*row, statements ...string) (sent int, err error) {
+func (c *connection) deleteOrMark(ctx context.Context, some []*row, statements ...string) (sent int, err error) {
 	tx, args := c.begin(), c.rowArgs(some)
 	for _, name := range statements {
-		tx.count(name, args, &sent)
+		tx.queueExec(name, args, &sent)
 	}
 	remaining, err := commitWith(ctx, tx, byOrdinal(some), "settle_remaining", args)
 	if err != nil {

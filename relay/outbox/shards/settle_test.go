@@ -149,7 +149,7 @@ func TestInvalidArgumentsAreErrors(t *testing.T) {
 	b := r.Claim()
 	_, err = r.store.Settle(t.Context(), b, nil)
 	require.Error(t, err)
-	_, err = r.store.Release(t.Context(), b, []int{1}, event.Outage)
+	_, err = r.store.Release(t.Context(), b, []int{1}, event.KeepDueTime)
 	require.Error(t, err)
 	b.Claim = "another store's"
 	_, err = r.store.Settle(t.Context(), b, []event.Settlement{conformance.Sent})

@@ -31,8 +31,8 @@ type shard struct {
 	retriesDue bool
 
 	// crashesKnown: the two records have been read since the shard was taken.
-	crashesKnown               bool
-	queueCrashes, retryCrashes crashRecord
+	crashesKnown                   bool
+	queuedRowCrashes, retryCrashes crashRecord
 }
 
 func shardOf(keyHash int64) int64 { return keyHash & (Count - 1) }
@@ -48,8 +48,8 @@ func (s *session) shardsWhere(matches func(*shard) bool) (found []*shard) {
 
 func (s *shard) isUsable() bool { return s.owned && !s.releasing && s.crashesKnown }
 
-// stopAt puts a shard that has made no progress behind all others, or it would starve them.
-func (s *shard) stopAt(number, highest int64) {
+// recordScanEnd notes where a scan has ended. A shard without progress goes behind all others, or it would starve them.
+func (s *shard) recordScanEnd(number, highest int64) {
 	s.turn, s.hasMore = min(number, highest), number != math.MaxInt64
 	if s.hasMore && number == s.lastStop {
 		s.turn, s.hasMore = highest+1, false

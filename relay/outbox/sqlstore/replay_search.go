@@ -74,7 +74,7 @@ func scan[T any](
 		found, err = pgx.CollectRows(rows, row)
 		return err
 	})
-	return found, s.CommitIfUnchanged(ctx, conn, tx, stmt.source)
+	return found, s.CommitIfSameTable(ctx, conn, tx, stmt.source)
 }
 
 // validIDs drops the ids that the column's type cannot hold.

@@ -138,7 +138,7 @@ func (s *Table) RunIn(ctx context.Context, conn *pgxpool.Conn, tx *pgx.Batch, st
 		tag = t
 		return nil
 	})
-	return tag, s.CommitIfUnchanged(ctx, conn, tx, stmt.source)
+	return tag, s.CommitIfSameTable(ctx, conn, tx, stmt.source)
 }
 
 // QueryAll runs one statement in a transaction of its own and collects its rows.
@@ -148,7 +148,7 @@ func QueryAll[T any](ctx context.Context, s *Table, conn *pgxpool.Conn, scan pgx
 		found, err = pgx.CollectRows(rows, scan)
 		return err
 	})
-	return found, s.CommitIfUnchanged(ctx, conn, tx, stmt.source)
+	return found, s.CommitIfSameTable(ctx, conn, tx, stmt.source)
 }
 
 // QueryOne is QueryAll for a statement that always returns one row.

@@ -35,8 +35,8 @@ func (s *Statements) TableOID() string {
 	return oid
 }
 
-// CommitIfUnchanged runs a transaction that commits only if the table is still the one that stmts were made for.
-func (s *Table) CommitIfUnchanged(ctx context.Context, conn *pgxpool.Conn, transaction *pgx.Batch, stmts *Statements) error {
+// CommitIfSameTable runs a transaction that commits only if the table is still the one that stmts were made for.
+func (s *Table) CommitIfSameTable(ctx context.Context, conn *pgxpool.Conn, transaction *pgx.Batch, stmts *Statements) error {
 	v := stmts.version
 	transaction.Queue(v.sql, v.value).QueryRow(func(row pgx.Row) error {
 		const invalidText = "22P02"

@@ -61,7 +61,7 @@ func unknownOutcome(t *testing.T, f fixture) {
 	first, second := f.relay(), f.relay()
 	f.Insert("a1")
 	b := first.Claim()
-	first.Release(b, event.UnknownOutcome, 0)
+	first.Release(b, event.RefundOnly, 0)
 	f.expireLeases()
 	again := second.Claim()
 	require.Equal(t, []string{"a1"}, second.Publish(again))

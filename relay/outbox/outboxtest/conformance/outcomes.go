@@ -95,7 +95,7 @@ func failed(t *testing.T, f fixture) {
 func release(t *testing.T, f fixture) {
 	r := f.relay()
 	f.Insert("a1")
-	for _, cause := range []event.ReleaseCause{event.Stopping, event.Outage, event.Outage} {
+	for _, cause := range []event.ReleaseMode{event.DueNow, event.KeepDueTime, event.KeepDueTime} {
 		b := r.Claim()
 		require.Equal(t, "a1", Names(b))
 		require.Equal(t, 1, b.Events[0].Attempts)

@@ -81,8 +81,8 @@ func (r *Relay) Finish(b event.Batch) {
 }
 
 // Release returns some events of b and finishes it.
-func (r *Relay) Release(b event.Batch, cause event.ReleaseCause, events ...int) {
-	counts, err := r.store.Release(r.t.Context(), b, events, cause)
+func (r *Relay) Release(b event.Batch, mode event.ReleaseMode, events ...int) {
+	counts, err := r.store.Release(r.t.Context(), b, events, mode)
 	require.NoError(r.t, err)
 	require.Equal(r.t, event.RowCounts{Released: len(events)}, counts)
 	r.Finish(b)
@@ -105,7 +105,7 @@ func (r *Relay) Publish(b event.Batch) (published []string) {
 	}
 	_, err := r.store.Settle(r.t.Context(), b, settlements)
 	require.NoError(r.t, err)
-	r.Release(b, event.Outage, unsent...)
+	r.Release(b, event.KeepDueTime, unsent...)
 	return published
 }
 

@@ -12,6 +12,7 @@
     {{.ClaimToken}} = (SELECT @token::text::{{.TokenType}}){{end}}
 {{- end}}
 
+-- Here due is the time that a release keeps, also for a row that was due by its expired lease.
 {{define "claimResult" -}}
 o.{{.ID}} AS id, {{.GenerationOrZero}} AS generation, {{.CounterOrZero}} AS attempts, o.{{.NextAttemptAt}} AS due,
           COALESCE(octet_length({{.Payload}}), 0) AS bytes, {{.PartitionText}} AS partition

@@ -8,8 +8,8 @@
 (CASE WHEN {{template "isClaimed" .}} THEN o.{{.LeaseUntil}} ELSE o.{{.NextAttemptAt}} END)
 {{- end}}
 
--- The predicate of the queue index. Counter is the attempts column, or else the generation: a row that is still claimed
--- at its second claim is a suspected poison event.
+-- The predicate of the queue index. Counter is the attempts column, or else the generation: a row that is claimed for
+-- the second time or later is left out. It is a suspected poison event once that lease expires.
 {{define "isQueued" -}}
 o.{{.Status}} = ANY ({{.ReadyOrInProgress}}){{if .Counter}}
       AND ({{if .InProgress}}o.{{.Status}} <> {{.InProgress}}{{else}}o.{{.ClaimToken}} IS NULL{{end}} OR o.{{.Counter}} < 2){{end}}
