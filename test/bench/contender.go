@@ -55,8 +55,7 @@ func (b *bench) run(ctx context.Context, c contender, events int) (r result, err
 	if err := s.comeToRest(ctx); err != nil {
 		return r, err
 	}
-	// The broker compiles its code again for a new kind of load, on the cores that everything shares.
-	_, warmUp, err := b.latency(ctx, s, c.insert(), reader, min(4*b.latencyFor(), maxWarmUp))
+	warmUp, err := b.warmUp(ctx, s, c.insert(), reader)
 	if err != nil {
 		return r, err
 	}

@@ -19,9 +19,9 @@
 //	BENCH_PROFILE=DIR     write a CPU profile of each relay's drain there, for go tool pprof; it costs memory
 //	BENCH_JSON=FILE       write the table as JSON too
 //
-// With BENCH=shards, BENCH_EVENTS is 1000000 and BENCH_SECONDS is 10 if unset, and all sizes follow them:
+// With BENCH=shards, BENCH_EVENTS is 1000000 and BENCH_SECONDS is 30 if unset, and all sizes follow them:
 //
-//	relay, rows; relay, shards  a million events, then 10 s of latency; Debezium likewise with BENCH_PEERS=1
+//	relay, rows; relay, shards  a million events, then 30 s of latency; Debezium likewise with BENCH_PEERS=1
 //	deep backlog                the first million of 5 million events
 //	uniform keys                300,000 events: the baseline for the next five
 //	hot key                     half of them have one key
@@ -29,8 +29,8 @@
 //	blocked key                 behind a FAILED row and 100,000 rows of its key, which the relay marks during the drain
 //	four relays, four tables    a quarter of them in each table; memory is that of the largest relay
 //	four relays, one table      including the time in which the relays share the shards
-//	idle table                  20 s of CPU time without events
-//	held snapshot               latency for 10 s before and 120 s during a REPEATABLE READ transaction
+//	idle table                  30 s of CPU time without events
+//	held snapshot               latency for 30 s before and 120 s during a REPEATABLE READ transaction
 //
 // The last two run once, whatever BENCH_RUNS says.
 //

@@ -82,6 +82,12 @@ func (b *bench) latency(ctx context.Context, s *services, insert string, reader 
 	return latencies, expected, nil
 }
 
+// warmUp runs the steady load unmeasured: the broker compiles its code again for it, on the cores that everything shares.
+func (b *bench) warmUp(ctx context.Context, s *services, insert string, reader *topic) (sent int, err error) {
+	_, sent, err = b.latency(ctx, s, insert, reader, min(2*b.latencyFor(), maxWarmUp))
+	return sent, err
+}
+
 // write commits events at a rate. A writer that falls behind catches up.
 func (s *services) write(ctx context.Context, insert string, rate int, d time.Duration, committed *commits) error {
 	ctx, cancel := context.WithCancelCause(ctx)

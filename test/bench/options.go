@@ -53,7 +53,7 @@ func readOptions() (options, error) {
 	case heldXmin:
 		rate, seconds = 3000, 120
 	case byShard:
-		events, seconds = 1_000_000, 10
+		events, seconds = 1_000_000, 30
 	default:
 		return o, fmt.Errorf("BENCH=%s: there is only %s, %s, %s, %s and %s", o.benchmark, history, heldXmin, retention, byKey, byShard)
 	}

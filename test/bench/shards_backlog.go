@@ -19,6 +19,8 @@ type backlog struct {
 	before, insert string
 	// relays and tables are 1 if unset.
 	relays, tables int
+	// serverSettings are in addition to the usual ones.
+	serverSettings map[string]string
 }
 
 // Relays do not read the payloads of FAILED rows, so small ones save time.
@@ -40,12 +42,13 @@ func backlogs(events int) []backlog {
 		{name: "blocked key", baseline: uniform, events: fewer, before: blocked},
 		{name: "four relays, four tables", baseline: uniform, events: fewer, relays: relays, tables: relays},
 		{name: "four relays, one table", baseline: uniform, events: fewer, relays: relays},
-		{name: "deep backlog", baseline: shardsName, events: events, extra: 4 * events},
+		// Five million events are 3.5 GB. The baseline is in memory, so this table must be too.
+		{name: "deep backlog", baseline: shardsName, events: events, extra: 4 * events, serverSettings: map[string]string{"shared_buffers": "5GB"}},
 	}
 }
 
 func (b *bench) drainBacklog(ctx context.Context, relay *relayProcess, l backlog) (r result, err error) {
-	s, err := b.startServices(ctx, b.cluster, nil)
+	s, err := b.startServices(ctx, b.cluster, l.serverSettings)
 	if err != nil {
 		return r, err
 	}

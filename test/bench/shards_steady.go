@@ -67,7 +67,7 @@ func (b *bench) idle(ctx context.Context, s *services, relay *relayProcess, _ *t
 	if err != nil {
 		return 0, err
 	}
-	d := 2 * b.latencyFor()
+	d := b.latencyFor()
 	if err := service.Sleep(ctx, d); err != nil {
 		return 0, err
 	}
@@ -97,6 +97,11 @@ func (b *bench) heldSnapshot(ctx context.Context, s *services, relay *relayProce
 		b.record(r)
 		return r.Latency, nil
 	}
+	warmUp, err := b.warmUp(ctx, s, relay.insert(), reader)
+	if err != nil {
+		return 0, err
+	}
+	events += warmUp
 	before, err := measure("before", b.latencyFor())
 	if err != nil {
 		return 0, err
@@ -109,7 +114,7 @@ func (b *bench) heldSnapshot(ctx context.Context, s *services, relay *relayProce
 	if _, err := tx.Exec(ctx, "SELECT FROM outbox LIMIT 1"); err != nil {
 		return 0, err
 	}
-	last, step := before, 3*b.latencyFor()
+	last, step := before, b.latencyFor()
 	for held := step; held <= 4*step; held += step {
 		if last, err = measure(fmt.Sprintf("to %.0f s", held.Seconds()), step); err != nil {
 			return 0, err
