@@ -92,6 +92,7 @@ func (c *connection) claim(ctx context.Context, request event.ClaimRequest) (eve
 }
 
 func (tx *transaction) addClaimStatements(c *claim) {
+	c.stmts = tx.stmts
 	tx.store.QueueOwnershipCheck(&tx.batch)
 	var ids, firsts, lasts []int64
 	for _, scan := range c.scans {

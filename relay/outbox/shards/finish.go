@@ -94,7 +94,7 @@ func (s *Store) SettleAndClaim(ctx context.Context, b event.Batch) (next event.B
 		return next, false
 	}
 	_ = s.withConnection(ctx, previous.session, func(ctx context.Context, c *connection) error {
-		if s.MayClaim(c.stmts) == nil && c.canSettleByCTID() {
+		if s.MayClaim(c.stmts) == nil && c.canSettleByCTID(previous) {
 			next, settled = c.settleAndClaim(ctx, previous)
 		}
 		return nil

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // claim is one batch, from the reservation of its shards until Finish.
@@ -27,6 +28,8 @@ type claim struct {
 	pendingRemoval []int64
 	sequenceEpoch  int
 
+	// stmts listed the rows. They are replaced when the table changes or is rewritten.
+	stmts *sqlstore.Statements
 	state claimState
 	// rows and events belong together by index.
 	rows   []row

@@ -26,7 +26,7 @@ const (
 
 // recordSent deletes or marks published rows. Rows that are locked count as sent: removePending removes them.
 func (c *connection) recordSent(ctx context.Context, claim *claim, some []*row) (sent int, err error) {
-	if c.canSettleByCTID() {
+	if c.canSettleByCTID(claim) {
 		done, err := c.settleByCTID(ctx, claim, some, nil)
 		if _, isServerError := errors.AsType[*pgconn.PgError](err); done || err != nil && !isServerError {
 			return len(some), err
@@ -39,8 +39,12 @@ func (c *connection) recordSent(ctx context.Context, claim *claim, some []*row) 
 	return sent, nil
 }
 
-// canSettleByCTID excludes partitioned tables, where an address would be tried in every partition.
-func (c *connection) canSettleByCTID() bool {
+// canSettleByCTID excludes partitioned tables, where an address would be tried in every partition. It also excludes a
+// table that has changed since the claim: a rewrite can move a row with the same version and number to the address.
+func (c *connection) canSettleByCTID(claim *claim) bool {
+	if claim.stmts != c.stmts {
+		return false
+	}
 	m := &c.store.config.Mapping
 	c.session.mu.Lock()
 	defer c.session.mu.Unlock()

@@ -99,6 +99,22 @@ func TestSettleSparesAnotherEventWithTheSameAddressAndID(t *testing.T) {
 	require.Equal(t, "a2", r.Drain())
 }
 
+// Without ordering, numbers may repeat. Rows of one transaction can then differ in nothing that settle_sent.sql compares.
+func TestSettleAfterARewriteSparesRowsWithTheSameNumber(t *testing.T) {
+	q := newQueue(t)
+	q.StoreConfig.Order, q.StoreConfig.Mapping.Sequence = sqlstore.Order{}, "revision"
+	q.Exec("ALTER TABLE outbox ADD revision integer NOT NULL DEFAULT 1; CREATE INDEX newest ON outbox (id DESC)")
+	q.recreateIndexes()
+	r := q.relay()
+	r.Request.Rows = 2
+	q.Insert("a1 a2 a3 a4")
+	b := r.Claim()
+	q.Exec("CLUSTER outbox USING newest")
+	r.Backlog() // It notices the rewrite, so the settle gets current statements.
+	require.Equal(t, []string{"a1", "a2"}, r.Publish(b))
+	require.Equal(t, "a3 a4", q.Unsent())
+}
+
 func TestLockedRowIsPublishedOnceAndDeletedLater(t *testing.T) {
 	q := newQueue(t)
 	r := q.relay()
