@@ -6,8 +6,6 @@ import (
 	"slices"
 
 	"github.com/jackc/pgx/v5"
-
-	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 // markBlocked marks the rows that must wait for an earlier event of their key, and drops them from the batch (guarantee I6).
@@ -30,7 +28,7 @@ func (c *connection) markBlocked(ctx context.Context, claim *claim) error {
 	}
 	claim.blocked += len(moved)
 	claim.remove(isBlocked)
-	if sqlstore.IsCausedByRow(err) { // Rows that reject the update stay queued, like locked ones.
+	if rejectsWrite(err) { // Rows that reject the update stay queued, like locked ones.
 		return nil
 	}
 	return err

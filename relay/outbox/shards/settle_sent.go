@@ -89,11 +89,16 @@ func ctidArgs(some []*row) pgx.NamedArgs {
 func (c *connection) settleByPrimaryKey(ctx context.Context, some []*row) (sent int, err error) {
 	if !c.store.config.keepsRows() {
 		// A trigger may forbid deletes by raising an error.
-		if sent, err = c.deleteOrMark(ctx, some, "settle_delete", "settle_mark"); !sqlstore.IsCausedByRow(err) {
+		if sent, err = c.deleteOrMark(ctx, some, "settle_delete", "settle_mark"); !rejectsWrite(err) {
 			return sent, err
 		}
 	}
 	return c.deleteOrMark(ctx, some, "settle_mark")
+}
+
+// rejectsWrite says whether a constraint or a trigger has refused a write, and would do so again.
+func rejectsWrite(err error) bool {
+	return sqlstore.IsCausedByRow(err) || sqlstore.IsCausedByTrigger(err)
 }
 
 func (c *connection) deleteOrMark(ctx context.Context, some []*row, statements ...string) (sent int, err error) {

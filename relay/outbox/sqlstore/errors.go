@@ -60,6 +60,19 @@ var rowErrorCodes = []string{
 	"XX001", // Damaged data.
 }
 
+// IsCausedByTrigger says whether a function that the statement has called fails in a way that would recur.
+// The error's code then says nothing about the outbox: the function may lack a grant on another table.
+func IsCausedByTrigger(err error) bool {
+	server, ok := errors.AsType[*pgconn.PgError](err)
+	if !ok || !strings.Contains(server.Where, "PL/") { // The context names the language in every translation.
+		return false
+	}
+	return !slices.ContainsFunc(transientCodes, func(code string) bool { return strings.HasPrefix(server.Code, code) })
+}
+
+// transientCodes are prefixes of SQLSTATE codes: connections, read-only servers, conflicts, resources, locks, timeouts and I/O.
+var transientCodes = []string{"08", "25", "40", "53", "55P03", "57", "58"}
+
 // SmallerBatchMayWork says whether one row, or the size of the batch, may have caused a settle or release to fail.
 func SmallerBatchMayWork(err error) bool {
 	const tooManyConnections = "53300"

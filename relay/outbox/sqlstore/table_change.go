@@ -99,6 +99,9 @@ func isOutdated(ctx context.Context, conn *pgxpool.Conn, v version, err error) b
 
 // isAboutLayout: the cause may be a change that the version does not cover, such as a renamed type.
 func isAboutLayout(err error) bool {
+	if IsCausedByTrigger(err) {
+		return false
+	}
 	codes := []string{outbox.TableMissing, outbox.ColumnsMissing, outbox.ColumnsMistyped, outbox.PermissionDenied}
 	const undefinedObject = "42704"
 	server, ok := errors.AsType[*pgconn.PgError](err)

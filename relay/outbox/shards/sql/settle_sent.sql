@@ -3,4 +3,5 @@
 {{if .KeepsRows}}UPDATE {{.Table}} AS o SET {{.SentAt}} = statement_timestamp()
 WHERE {{template "unchangedRows" .}}{{else}}DELETE FROM {{.Table}} AS o
 WHERE {{template "unchangedRows" .}}
-  AND NOT {{template "isReferenced" .}}{{end}};
+  AND NOT {{template "isReferenced" .}}{{if .EventIDIsReusable}}
+  AND NOT {{template "mayDeleteSoftly" .}}{{end}}{{end}};

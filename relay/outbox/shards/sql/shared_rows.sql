@@ -21,7 +21,12 @@ FROM unnest(@ids::{{.IDType}}[], @partitions::text[], @events::text[], @versions
         WITH ORDINALITY AS c (id, partition, event, version, ordinal)
     JOIN {{.Table}} AS o ON {{template "hasPrimaryKeyOfC" .}}
     WHERE CASE WHEN o.{{.SentAt}} IS NULL AND o.{{.FailedAt}} IS NULL
-               THEN {{if .EventIDIsReusable}}o.xmin = c.version{{else}}COALESCE(o.{{.EventID}}::text, '') = c.event{{end}} END
+               THEN {{if .EventIDIsReusable}}{{template "hasVersionOfC" .}}{{else}}COALESCE(o.{{.EventID}}::text, '') = c.event{{end}} END
+{{- end}}
+
+-- A trigger or rule may turn settle_delete.sql into an UPDATE. The new version inherits that statement's row lock.
+{{define "hasVersionOfC" -}}
+o.xmin = c.version OR o.xmax = pg_current_xact_id_if_assigned()::xid
 {{- end}}
 
 -- With a plain =, and statistics from when the table had one row, the planner reads the whole primary key.
@@ -42,6 +47,14 @@ o.ctid = ANY (@tids::tid[])
 EXISTS (
         SELECT FROM pg_trigger AS t JOIN pg_constraint AS f ON f.oid = t.tgconstraint AND f.confrelid = t.tgrelid
         WHERE t.tgrelid = ANY ({{template "tableAndPartitions" .}}))
+{{- end}}
+
+-- A BEFORE DELETE trigger (2 and 8 in tgtype) or a rule may update a row instead of deleting it.
+{{define "mayDeleteSoftly" -}}
+EXISTS (
+        SELECT FROM pg_trigger AS t WHERE t.tgrelid = {{.TableName}}::regclass AND t.tgtype & 10 = 10
+        UNION ALL
+        SELECT FROM pg_rewrite AS r WHERE r.ev_class = {{.TableName}}::regclass AND r.ev_type = '4')
 {{- end}}
 
 {{define "tableAndPartitions" -}}
