@@ -3,8 +3,8 @@ package schema
 // Result rows of the catalog queries in the folder sql.
 type (
 	relation struct {
-		OID                                              uint32
-		Partitioned, IsPartition, RowSecurity, MayDelete bool
+		OID                                                         uint32
+		Partitioned, IsPartition, RowSecurity, MaySelect, MayDelete bool
 		// Root is the table whose columns can be altered: not a partition.
 		Root     string
 		Children []string

@@ -186,7 +186,7 @@ func (r *checkRun) runBlockingChecks(ctx context.Context) error {
 	steps := []check{r.checkServer, r.checkPooling, r.checkTable}
 	if r.mapping.ByShard() {
 		steps = append(steps, r.checkReplicaIdentity, r.checkUpdateRules, r.checkUnmappedStatus,
-			together(r.checkColumns, r.checkCrashTable, r.checkDeleteGrant), r.checkUniqueID, r.checkStateConstraints)
+			together(r.checkColumns, r.checkCrashTable, r.checkDeleteGrant), r.checkSelectGrant, r.checkUniqueID, r.checkStateConstraints)
 	} else {
 		steps = append(steps, r.checkColumns, r.checkUniqueID, r.checkStatuses)
 	}

@@ -147,7 +147,21 @@ func (r *checkRun) checkNullable(ctx context.Context) error {
 	if r.mapping.ByShard() {
 		required, effect = []string{"event_id"}, "A row without an identity is refused"
 	}
-	var roles, columns, statements []string
+	roles, columns, statements, err := r.findNullable(ctx, required...)
+	if len(roles) > 0 {
+		r.addFinding(Finding{
+			Code: ColumnsNullable, Severity: Warning, Details: roles, Statements: statements,
+			Message: "columns may be NULL: " + list(columns) + ". " + effect,
+			Advice:  forbidNullAdvice,
+		})
+	}
+	return err
+}
+
+const forbidNullAdvice = "find such rows, correct them, and forbid NULL; each statement reads the table once under a lock"
+
+// findNullable returns those of the required roles whose columns allow NULL, and the statements that forbid it.
+func (r *checkRun) findNullable(ctx context.Context, required ...string) (roles, columns, statements []string, err error) {
 	for _, mapped := range r.mapping.MappedColumns() {
 		c := r.layout.Shape[mapped.Column]
 		if !slices.Contains(required, mapped.Role) || c.NotNull || c.DomainNotNull {
@@ -155,18 +169,11 @@ func (r *checkRun) checkNullable(ctx context.Context) error {
 		}
 		more, err := r.forbidNull(ctx, mapped)
 		if err != nil {
-			return err
+			return nil, nil, nil, err
 		}
 		roles, columns, statements = append(roles, mapped.Role), append(columns, mapped.Column), append(statements, more...)
 	}
-	if len(roles) > 0 {
-		r.addFinding(Finding{
-			Code: ColumnsNullable, Severity: Warning, Details: roles, Statements: statements,
-			Message: "columns may be NULL: " + list(columns) + ". " + effect,
-			Advice:  "find such rows, correct them, and forbid NULL; each statement reads the table once under a lock",
-		})
-	}
-	return nil
+	return roles, columns, statements, nil
 }
 
 // forbidNull has no statement while rows lack a value that only the application knows.

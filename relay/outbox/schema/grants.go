@@ -57,6 +57,18 @@ func (r *checkRun) adviseTableGrants(ctx context.Context, f *Finding) error {
 	return nil
 }
 
+func (r *checkRun) checkSelectGrant(context.Context) error {
+	if !r.relation.MaySelect {
+		r.addFinding(Finding{
+			Code: outbox.PermissionDenied, Severity: Blocking,
+			Message:    "the role has SELECT only on single columns, but claims by shard also read the system columns ctid and xmin",
+			Advice:     "grant SELECT on the table",
+			Statements: []string{grantTable(r.table, r.mapping, r.server.Role)},
+		})
+	}
+	return nil
+}
+
 func (r *checkRun) checkDeleteGrant(context.Context) error {
 	if r.deletesAtOnce() && !r.relation.MayDelete {
 		r.addFinding(Finding{

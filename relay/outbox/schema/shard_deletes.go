@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-
 )
 
 // deletesAtOnce says whether a settle deletes the published rows instead of marking them.

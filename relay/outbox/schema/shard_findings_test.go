@@ -26,6 +26,10 @@ var shardFindingCases = []findingCase{
 	}, {
 		name: "no DELETE", code: outbox.PermissionDenied, details: []string{"delete"}, setup: "REVOKE DELETE ON outbox FROM %role",
 	}, {
+		name: "SELECT only on columns", code: outbox.PermissionDenied, message: "ctid",
+		setup: `REVOKE SELECT ON outbox FROM %role; GRANT SELECT (id, event_id, topic, key, payload, headers, created_at,
+			attempts, next_attempt_at, failed_at, last_error, sent_at) ON outbox TO %role`,
+	}, {
 		name: "state columns with values", code: schema.ColumnsUnwritable, details: []string{"attempts", "next_attempt_at", "sent_at", "last_error"},
 		setup: `CREATE DOMAIN reason AS text DEFAULT ''; ALTER TABLE outbox ALTER last_error TYPE reason, ALTER attempts SET NOT NULL,
 			ALTER next_attempt_at SET NOT NULL, ALTER next_attempt_at SET DEFAULT now(), ALTER sent_at SET DEFAULT now()`,
@@ -75,6 +79,15 @@ func TestEachShardFindingIsReportedAndFixed(t *testing.T) {
 	}
 }
 
+func TestNullableRowKeyIsRefusedByShard(t *testing.T) {
+	d := newQueue(t)
+	d.Mapping.ID, d.Mapping.Sequence, d.Mapping.PartitionKey = "uid", "id", "tenant"
+	findingCase{
+		use: byShard, code: schema.IDNotUnique, severity: schema.Blocking, details: []string{"id", "partition_key"}, message: "NULL",
+		setup: "ALTER TABLE outbox ADD uid uuid, ADD tenant text, ADD UNIQUE (uid, tenant)",
+	}.test(t, d)
+}
+
 func TestHarmlessChangesOfQueueTableAreNoFindings(t *testing.T) {
 	d := newQueue(t)
 	database.Exec(t, d.Owner, threeEvents+skipFunction+rowSecurity+`CREATE POLICY everything ON outbox USING (true);
@@ -85,4 +98,10 @@ func TestHarmlessChangesOfQueueTableAreNoFindings(t *testing.T) {
 		CREATE TRIGGER archive AFTER UPDATE OR DELETE ON outbox FOR EACH ROW EXECUTE FUNCTION skip();
 		DROP INDEX outbox_shards; CREATE INDEX own ON outbox ((COALESCE(hashtextextended(key, 0), id) & 31), id, created_at)`+whereQueued)
 	require.Empty(t, checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, byShard)).Findings)
+}
+
+func TestUnusableNumberWithoutOrderingIsNotBlamedOnOrdering(t *testing.T) {
+	d := newQueue(t)
+	d.Mapping.ID = "event_id"
+	require.ErrorContains(t, schema.New(d.Open(t), d.Table, d.Mapping, schema.Use{}).Check(t.Context()), "claims by shard need an integer")
 }

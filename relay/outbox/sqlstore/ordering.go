@@ -46,6 +46,9 @@ func (o Order) Problem(m outbox.Mapping, l Layout) *outbox.Problem {
 	default:
 		return nil
 	}
-	return &outbox.Problem{Code: outbox.ColumnsMistyped, Details: []string{"sequence"}, Err: fmt.Errorf(
-		"order by key needs a number that rises with every insert, and %q %s", m.Order(), why)}
+	needs := "order by key needs a number that rises with every insert"
+	if !o.ByKey {
+		needs = "claims by shard need an integer in every row, even without ordering"
+	}
+	return &outbox.Problem{Code: outbox.ColumnsMistyped, Details: []string{"sequence"}, Err: fmt.Errorf("%s, and %q %s", needs, m.Order(), why)}
 }

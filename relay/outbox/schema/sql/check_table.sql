@@ -5,6 +5,7 @@ SELECT c.oid,
        c.relkind::text = 'p' AS partitioned,
        c.relispartition AS is_partition,
        row_security_active(c.oid) AS row_security,
+       has_table_privilege(c.oid, 'SELECT') AS may_select,
        has_table_privilege(c.oid, 'DELETE') AS may_delete,
        (pg_identify_object('pg_class'::regclass::oid, COALESCE(pg_partition_root(c.oid)::oid, c.oid), 0)).identity AS root,
        ARRAY(SELECT (pg_identify_object('pg_class'::regclass::oid, i.inhrelid, 0)).identity
