@@ -154,7 +154,7 @@ var conditionCatalog = []conditionInfo{
 			{"ColumnsMistyped", "False", "Columns have an unsupported type.", "Change the type, or correct `spec.mapping`."},
 			{"ColumnsUnwritable", "False", "Columns that a claim writes are generated or refuse NULL. With claims by shard, a default is refused too.", "Change the table, or map other columns."},
 			{"PermissionDenied", "False", "The user lacks a grant, or CONNECT on the database.", "[Grant it](security.md#database-role)."},
-			{"IDNotUnique", "False", "Two rows can have the same id.", "Make the id the primary key, or map the key's second column as `partitionKey`."},
+			{"IDNotUnique", "False", "Two rows can have the same id or, by shard, none.", "Make the id the primary key, or map the key's second column as `partitionKey`. By shard, both must be NOT NULL."},
 			{"StatusNotAllowed", "False", "The status column's type or CHECK refuses a mapped status. With claims by shard, a CHECK or rule refuses a write.", "Allow the value, or correct `mapping.statuses`."},
 			{
 				"SequenceBehind", "False",

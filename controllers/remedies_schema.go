@@ -94,7 +94,7 @@ var schemaRemedies = map[report.Code]remedy{
 		return "table " + tableName(spec) + " has columns that a claim cannot write" + columnList(details) + ": they are generated, or refuse NULL; with claims by shard they must have no default either"
 	}},
 	report.IDNotUnique: {"IDNotUnique", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "no unique index covers the id of table " + tableName(spec) + ": make the id its primary key, or map the key's second column as partitionKey; relayfleet schema check prints the fix"
+		return "the id of table " + tableName(spec) + " has no unique index, or may be NULL: make the id its primary key, or map the key's second column as partitionKey; relayfleet schema check prints the fix"
 	}},
 	report.StatusNotAllowed: {"StatusNotAllowed", misconfigured, func(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 		if slices.Contains(details, "constraint") {
