@@ -74,7 +74,9 @@ func ChangeUnderLoad(t *testing.T, d database.Database, store outboxtest.Store, 
 
 func claimAndSettle(ctx context.Context, t *testing.T, store outboxtest.Store) int {
 	b, err := store.Claim(ctx, event.ClaimRequest{Rows: 10})
-	assert.NoError(t, err)
+	if !assert.NoError(t, err) {
+		return 0
+	}
 	return SettleNumbered(ctx, t, store, b)
 }
 
