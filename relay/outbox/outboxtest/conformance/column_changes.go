@@ -74,7 +74,8 @@ func ChangeUnderLoad(t *testing.T, d database.Database, store outboxtest.Store, 
 
 func claimAndSettle(ctx context.Context, t *testing.T, store outboxtest.Store) int {
 	b, err := store.Claim(ctx, event.ClaimRequest{Rows: 10})
-	if !assert.NoError(t, err) {
+	if err != nil {
+		t.Errorf("claim: %v", err) // Workers must not call FailNow.
 		return 0
 	}
 	return SettleNumbered(ctx, t, store, b)
