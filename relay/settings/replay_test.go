@@ -15,8 +15,8 @@ replay:
   uid: 0b20
   selection: {failedBefore: "2026-12-01T10:00:00Z", ids: ["2", "1"], keys: [b, a], errorPattern: "%large%", limit: 10}
   execute: true
-  reason: fixed
-  requestedBy: alice
+  reason: mended
+  requestedBy: somebody
 `
 
 // Users' audit tables contain these digests. A changed digest would repeat finished replays.
