@@ -4,15 +4,11 @@ import (
 	"time"
 
 	"github.com/IBM/sarama"
-
-	"github.com/relayfleet/relayfleet/relay/event"
 )
 
 const (
-	// Upper bounds of the bytes that Kafka's record format adds.
-	batchOverhead  = 61
-	recordOverhead = 36
-	headerOverhead = 10
+	// batchOverhead is the size of a record batch without records.
+	batchOverhead = 61
 	// partitionOverhead covers the topic name, the partition number and the compression frame.
 	partitionOverhead = 320
 )
@@ -21,7 +17,8 @@ const (
 type chunk struct {
 	// events are indexes into delivery.events.
 	events []int
-	batch  *sarama.RecordBatch
+	// batch gets its records when it is first sent.
+	batch *sarama.RecordBatch
 	// size is an upper bound of the batch before compression.
 	size int
 	// skippedLZ4: the batch is compressed only if the broker finds it too large.
@@ -33,29 +30,6 @@ type chunk struct {
 	mayBeAppended bool
 }
 
-// buildRecords returns one entry per event, nil for events that are not wanted.
-func buildRecords(style HeaderStyle, events []event.Event, wanted func(int) bool) []*sarama.Record {
-	headers := newHeaderBuilder(style, events)
-	slab := make([]sarama.Record, len(events))
-	all := make([]*sarama.Record, len(events))
-	for i := range events {
-		if wanted(i) {
-			e := &events[i]
-			slab[i] = sarama.Record{Key: e.Key, Value: e.Payload, Headers: headers.build(e)}
-			all[i] = &slab[i]
-		}
-	}
-	return all
-}
-
-func recordSize(r *sarama.Record) int {
-	size := recordOverhead + len(r.Key) + len(r.Value)
-	for _, h := range r.Headers {
-		size += headerOverhead + len(h.Key) + len(h.Value)
-	}
-	return size
-}
-
 // makeChunks splits events, in order, into chunks of at most limit bytes. An oversize record gets its own chunk:
 // it may fit once compressed, and otherwise it fails alone.
 func (d *delivery) makeChunks(events []int, limit int) []*chunk {
@@ -63,7 +37,7 @@ func (d *delivery) makeChunks(events []int, limit int) []*chunk {
 	var chunks []*chunk
 	first, size := 0, batchOverhead
 	for i, at := range events {
-		record := recordSize(d.records[at])
+		record := d.records[at].size()
 		if i > first && size+record > limit {
 			chunks = append(chunks, d.newChunk(events[first:i], size))
 			first, size = i, batchOverhead
@@ -91,31 +65,20 @@ func (d *delivery) newChunk(events []int, size int) *chunk {
 	if now.Unix() < 0 {
 		now = time.Unix(0, 0) // A clock before 1970 cannot be encoded.
 	}
-	records := make([]*sarama.Record, len(events))
-	for i, at := range events {
-		records[i] = d.records[at]
-		records[i].OffsetDelta = int64(i)
-	}
 	return &chunk{
 		events: events, size: size,
 		batch: &sarama.RecordBatch{
-			Version: 2, PartitionLeaderEpoch: -1,
-			Codec: d.codec, CompressionLevel: compressionLevel,
+			Version: 2, PartitionLeaderEpoch: -1, Codec: d.codec,
 			FirstTimestamp: now, MaxTimestamp: now,
 			LastOffsetDelta: int32(len(events) - 1), //nolint:gosec // A batch has far fewer events.
-			Records:         records,
 		},
 	}
 }
 
-// compressionLevel is the fastest of zstd and gzip, which also needs the least memory; LZ4 has
-// no levels.
-const compressionLevel = 1
-
 func (d *delivery) rechunk(events []int) *chunk {
 	size := batchOverhead
 	for _, at := range events {
-		size += recordSize(d.records[at])
+		size += d.records[at].size()
 	}
 	return d.newChunk(events, size)
 }

@@ -17,7 +17,7 @@ type delivery struct {
 	codec         sarama.CompressionCodec
 	events        []event.Event
 	outcomes      []event.Outcome
-	records       []*sarama.Record
+	records       []record
 	queues        []*queue
 	refusals      refusedTopics
 	topicFailures []topicFailure

@@ -13,6 +13,7 @@
 //     a PermanentError or RetriableError, and the others are sent again.
 //   - Any other error: the chunk is retried with fresh metadata until RetryFor or the deadline ends.
 //
+// A chunk is encoded (record.go) and compressed (compress.go) when it is first sent. sarama adds the header of the batch.
 // Retries keep their partitions, even if the topic has grown.
 //
 // # Unknown outcomes
@@ -34,7 +35,7 @@
 //
 // # Memory
 //
-// A round sends at most 4 MiB, or one larger record. With the default budget of 32 MiB of payloads in flight, three
+// A round sends at most 4 MiB, or one larger record. With the default budget of 32 MiB of payloads in flight, four
 // workers use less than 80 MiB, or 96 MiB with zstd. See TestRealKafka/memory.
 //
 // # Credentials

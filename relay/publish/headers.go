@@ -1,10 +1,10 @@
 package publish
 
 import (
+	"encoding/binary"
+	"iter"
 	"strconv"
 	"time"
-
-	"github.com/IBM/sarama"
 
 	"github.com/relayfleet/relayfleet/relay/event"
 )
@@ -43,86 +43,80 @@ const DebeziumIDHeader = "id"
 const (
 	secondLayout    = "2006-01-02T15:04:05."
 	createdAtLayout = secondLayout + "000Z"
-	// Per record: the headers event-id, row-id and created-at, and the most bytes of numbers and times.
-	usualHeaders      = 3
-	maxFormattedBytes = len("-9223372036854775808") + len(createdAtLayout) + len("10000")
+	// usualHeaderBytes fits the count, the names and lengths of the Standard headers, a generation and a time.
+	usualHeaderBytes = 80
 )
 
-var (
-	eventIDKey     = []byte(EventIDHeader)
-	generationKey  = []byte(GenerationHeader)
-	rowIDKey       = []byte(RowIDHeader)
-	createdAtKey   = []byte(CreatedAtHeader)
-	contentTypeKey = []byte(ContentTypeHeader)
-	debeziumIDKey  = []byte(DebeziumIDHeader)
-)
-
-// headerBuilder preallocates the headers of a whole batch, because allocations dominate the cost of small events.
-type headerBuilder struct {
-	style    HeaderStyle
-	entries  []sarama.RecordHeader
-	pointers []*sarama.RecordHeader
-	text     []byte
+// headerEncoder encodes the headers of a whole batch into one buffer, because allocations dominate the cost of small events.
+type headerEncoder struct {
+	style HeaderStyle
+	all   []byte
+	// pairs and count are the headers of the current event.
+	pairs []byte
+	count int
 	// stamp caches the formatted second, which most rows of a batch share.
 	stamp  []byte
 	second int64
 }
 
-func newHeaderBuilder(style HeaderStyle, events []event.Event) *headerBuilder {
-	headers, text := 0, 0
+func newHeaderEncoder(style HeaderStyle, events []event.Event) *headerEncoder {
+	size := 0
 	for i := range events {
 		e := &events[i]
-		headers += usualHeaders + len(e.Headers)
-		if e.Generation != 0 {
-			headers++
-		}
-		if e.ContentType != "" {
-			headers++
-		}
-		text += maxFormattedBytes + len(e.ID) + len(e.Row) + len(e.ContentType)
-		for j := range e.Headers {
-			text += len(e.Headers[j].Key)
+		size += usualHeaderBytes + len(e.ID) + len(e.Row) + len(e.ContentType)
+		for _, h := range e.Headers {
+			size += varintSize(len(h.Key)) + len(h.Key) + nullableSize(h.Value)
 		}
 	}
-	return &headerBuilder{
-		style:   style,
-		entries: make([]sarama.RecordHeader, 0, headers), pointers: make([]*sarama.RecordHeader, 0, headers), text: make([]byte, 0, text),
-	}
+	return &headerEncoder{style: style, all: make([]byte, 0, size)}
 }
 
-func (s *headerBuilder) build(e *event.Event) []*sarama.RecordHeader {
-	first := len(s.pointers)
+func (s *headerEncoder) encode(e *event.Event) []byte {
+	s.pairs, s.count = s.pairs[:0], 0
 	if s.style == Debezium {
-		s.add(debeziumIDKey, s.copyText(e.ID))
+		s.addText(DebeziumIDHeader, e.ID)
 	} else {
-		s.standard(e)
+		s.addStandard(e)
 	}
-	for i := range e.Headers {
-		if h := &e.Headers[i]; !s.isReserved(e, h.Key) {
-			s.add(s.copyText(h.Key), h.Value)
+	for _, h := range e.Headers {
+		if !s.isReserved(e, h.Key) {
+			s.add(h.Key, h.Value)
 		}
 	}
-	return s.pointers[first:len(s.pointers):len(s.pointers)]
+	first := len(s.all)
+	s.all = append(appendVarint(s.all, s.count), s.pairs...)
+	return s.all[first:]
 }
 
-func (s *headerBuilder) standard(e *event.Event) {
-	s.add(eventIDKey, s.copyText(e.ID))
+func (s *headerEncoder) addStandard(e *event.Event) {
+	var formatted [len(createdAtLayout)]byte
+	s.addText(EventIDHeader, e.ID)
 	if e.Generation != 0 {
-		s.add(generationKey, s.commit(strconv.AppendInt(s.text, e.Generation, 10)))
+		s.add(GenerationHeader, strconv.AppendInt(formatted[:0], e.Generation, 10))
 	}
 	if e.Row != "" {
-		s.add(rowIDKey, s.copyText(e.Row))
+		s.addText(RowIDHeader, e.Row)
 	}
 	if !e.CreatedAt.IsZero() {
-		s.add(createdAtKey, s.commit(s.appendTime(s.text, e.CreatedAt)))
+		s.add(CreatedAtHeader, s.appendTime(formatted[:0], e.CreatedAt))
 	}
 	if e.ContentType != "" {
-		s.add(contentTypeKey, s.copyText(e.ContentType))
+		s.addText(ContentTypeHeader, e.ContentType)
 	}
+}
+
+func (s *headerEncoder) add(name string, value []byte) {
+	s.pairs = appendNullable(appendString(s.pairs, name), value)
+	s.count++
+}
+
+func (s *headerEncoder) addText(name, value string) {
+	s.pairs = appendString(appendString(s.pairs, name), value)
+	s.count++
 }
 
 // appendTime appends t in createdAtLayout.
-func (s *headerBuilder) appendTime(b []byte, t time.Time) []byte {
+func (s *headerEncoder) appendTime(b []byte, t time.Time) []byte {
 	if second := t.Unix(); second != s.second || len(s.stamp) == 0 {
 		s.stamp, s.second = t.UTC().AppendFormat(s.stamp[:0], secondLayout), second
 	}
@@ -130,7 +124,7 @@ func (s *headerBuilder) appendTime(b []byte, t time.Time) []byte {
 	return append(append(b, s.stamp...), byte('0'+milli/100), byte('0'+milli/10%10), byte('0'+milli%10), 'Z') //nolint:gosec // Below 1000.
 }
 
-func (s *headerBuilder) isReserved(e *event.Event, name string) bool {
+func (s *headerEncoder) isReserved(e *event.Event, name string) bool {
 	if s.style == Debezium {
 		return name == DebeziumIDHeader
 	}
@@ -146,16 +140,16 @@ func (s *headerBuilder) isReserved(e *event.Event, name string) bool {
 	}
 }
 
-func (s *headerBuilder) add(key, value []byte) {
-	s.entries = append(s.entries, sarama.RecordHeader{Key: key, Value: value})
-	s.pointers = append(s.pointers, &s.entries[len(s.entries)-1])
-}
-
-func (s *headerBuilder) copyText(text string) []byte { return s.commit(append(s.text, text...)) }
-
-// commit stores the extended buffer and returns the appended part.
-func (s *headerBuilder) commit(text []byte) []byte {
-	added := text[len(s.text):len(text):len(text)]
-	s.text = text
-	return added
+// decodeHeaders yields the names and values of what headerEncoder has encoded.
+func decodeHeaders(encoded []byte) iter.Seq2[[]byte, []byte] {
+	return func(yield func(name, value []byte) bool) {
+		_, countSize := binary.Varint(encoded)
+		for rest := encoded[countSize:]; len(rest) > 0; {
+			var name, value []byte
+			name, rest = cutNullable(rest)
+			if value, rest = cutNullable(rest); !yield(name, value) {
+				return
+			}
+		}
+	}
 }

@@ -27,6 +27,7 @@ func TestRealKafka(t *testing.T) {
 		run  func(*testing.T, *kafka.Cluster)
 	}{
 		{"records arrive unchanged", realRecords},
+		{"record format", realRecordFormat},
 		{"topic appears", realTopicAppears},
 		{"oversize", realOversize},
 		{"exact size limit", realExactLimit},

@@ -20,11 +20,11 @@ import (
 	"github.com/relayfleet/relayfleet/test/effort"
 )
 
-// Three workers send incompressible payloads of 1 MiB, with the default budget of 32 MiB in flight. The heap
+// Four workers send incompressible payloads of 1 MiB, with the default budget of 32 MiB in flight. The heap
 // stays below 2.5 times the budget, or 3 times with zstd's tables.
 func realMemory(t *testing.T, c *kafka.Cluster) {
 	t.Helper()
-	const workers, rows, budget = 3, 10, 32 << 20
+	const workers, rows, budget = 4, 8, 32 << 20
 	rounds := effort.Pick(4, 7) // Both send more than the heap may hold.
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(2 * budget))
 	createTopic(t, c, admin.Topic{Name: "memory", Partitions: 48})

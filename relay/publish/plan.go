@@ -27,7 +27,7 @@ func (d *delivery) plan(ctx context.Context, s *session, p *partitioner) {
 		if t == nil || !d.isUnsent(i) {
 			continue
 		}
-		partition, err := p.choose(d.events[i].Key, recordSize(d.records[i]), t)
+		partition, err := p.choose(d.events[i].Key, d.records[i].size(), t)
 		if err != nil {
 			d.recordProblem("choose a partition", err)
 			continue
@@ -51,8 +51,8 @@ func (d *delivery) plan(ctx context.Context, s *session, p *partitioner) {
 
 // rejectOversize fails the records for which the broker would close the connection without a response.
 func (d *delivery) rejectOversize() {
-	for i, record := range d.records {
-		if record != nil && recordSize(record) > d.config.maxRequestBytes {
+	for i := range d.records {
+		if record := &d.records[i]; record.size() > d.config.maxRequestBytes {
 			reason := fmt.Sprintf("the record exceeds the broker's request limit of %d bytes", d.config.maxRequestBytes)
 			d.outcomes[i] = event.Outcome{Kind: event.PermanentError, Reason: reason + largeHeaderHint(record)}
 		}

@@ -56,7 +56,7 @@ func brokerReason(err error) string {
 }
 
 // recordDetail returns a suffix for the reason of the refused record at index.
-func recordDetail(err error, index int, record *sarama.Record) string {
+func recordDetail(err error, index int, r *record) string {
 	var detail string
 	if refused, ok := errors.AsType[*batchError](err); ok {
 		if message := cmp.Or(refused.records[index], refused.message); message != "" {
@@ -65,8 +65,8 @@ func recordDetail(err error, index int, record *sarama.Record) string {
 	}
 	switch {
 	case errors.Is(err, sarama.ErrMessageSizeTooLarge), errors.Is(err, sarama.ErrMessageSetSizeTooLarge):
-		return largeHeaderHint(record) + detail
-	case detail == "" && errors.Is(err, sarama.ErrInvalidRecord) && record.Key == nil:
+		return largeHeaderHint(r) + detail
+	case detail == "" && errors.Is(err, sarama.ErrInvalidRecord) && r.key == nil:
 		return ": it has no key, which a compacted topic requires"
 	default:
 		return detail
@@ -74,11 +74,10 @@ func recordDetail(err error, index int, record *sarama.Record) string {
 }
 
 // largeHeaderHint names the header that makes up most of a record, if there is one.
-func largeHeaderHint(record *sarama.Record) string {
-	half := recordSize(record) / 2
-	for _, h := range record.Headers {
-		if size := len(h.Key) + len(h.Value); size > half {
-			return fmt.Sprintf(" (header %.64q has %d bytes)", h.Key, size)
+func largeHeaderHint(r *record) string {
+	for name, value := range decodeHeaders(r.headers) {
+		if size := len(name) + len(value); size > r.size()/2 {
+			return fmt.Sprintf(" (header %.64q has %d bytes)", name, size)
 		}
 	}
 	return ""

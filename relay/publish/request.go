@@ -16,8 +16,11 @@ const roundBytes = 4 << 20
 
 // request is one produce request, to the leader of all its queues.
 type request struct {
-	leader  *sarama.Broker
-	queues  []*queue
+	leader *sarama.Broker
+	queues []*queue
+	// chunks are the first of each queue, and records are those of the whole delivery.
+	chunks  []*chunk
+	records []record
 	produce *sarama.ProduceRequest
 	// size is an upper bound of the batches before compression.
 	size int
@@ -73,7 +76,7 @@ func (d *delivery) sequenceWouldOverflow(s *session) bool {
 }
 
 func (d *delivery) newRequest(leader *sarama.Broker) *request {
-	return &request{leader: leader, produce: &sarama.ProduceRequest{
+	return &request{leader: leader, records: d.records, produce: &sarama.ProduceRequest{
 		Version: produceVersion, RequiredAcks: sarama.WaitForAll,
 		Timeout: int32(min(d.config.ReplicationTimeout.Milliseconds(), math.MaxInt32)), //nolint:gosec // Bounded right here.
 	}}
@@ -87,9 +90,18 @@ func (r *request) add(s *session, q *queue) {
 		c.batch.ProducerID, c.batch.ProducerEpoch = s.producer.id, s.producer.epoch
 		c.batch.FirstSequence = s.nextSequence[q.target]
 	}
-	r.queues = append(r.queues, q)
+	r.queues, r.chunks = append(r.queues, q), append(r.chunks, c)
 	r.size += c.size + partitionOverhead
 	r.produce.AddBatch(q.target.topic, q.target.partition, c.batch)
+}
+
+func (r *request) encode() error {
+	for _, c := range r.chunks {
+		if err := c.encode(r.records); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // sendAll sends the requests concurrently and returns one result per chunk.
@@ -131,6 +143,10 @@ func (s *session) send(ctx context.Context, r *request, throttledUntil time.Time
 	s.background.Go(func() {
 		if err := connected(r.leader); err != nil {
 			done <- reply{err: err}
+			return
+		}
+		if err := r.encode(); err != nil {
+			done <- reply{err: unsentError{err}}
 			return
 		}
 		begun.Store(true)

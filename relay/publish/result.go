@@ -112,7 +112,7 @@ func (d *delivery) isolate(q *queue, result chunkResult, refusal event.Outcome) 
 	var others []int
 	for i, at := range c.events {
 		if named[i] {
-			d.outcomes[at] = event.Outcome{Kind: refusal.Kind, Reason: refusal.Reason + recordDetail(result.err, i, d.records[at])}
+			d.outcomes[at] = event.Outcome{Kind: refusal.Kind, Reason: refusal.Reason + recordDetail(result.err, i, &d.records[at])}
 		} else {
 			others = append(others, at)
 		}
@@ -131,7 +131,7 @@ func (q *queue) mayFitUncompressed(c *chunk) bool {
 // split halves a chunk. A record larger than all others together is the likely cause and is separated instead.
 func (d *delivery) split(c *chunk) [][]int {
 	for i, at := range c.events {
-		if 2*recordSize(d.records[at]) > c.size {
+		if 2*d.records[at].size() > c.size {
 			return slices.DeleteFunc([][]int{c.events[:i], {at}, c.events[i+1:]}, func(part []int) bool { return len(part) == 0 })
 		}
 	}

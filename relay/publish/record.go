@@ -1,0 +1,65 @@
+package publish
+
+import (
+	"encoding/binary"
+	"math/bits"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+)
+
+// recordOverhead is an upper bound of the bytes that Kafka's record format adds to key, value and headers.
+const recordOverhead = 36
+
+// record is an event as Kafka gets it. A nil key or value is sent as null.
+type record struct {
+	key, value []byte
+	// headers are encoded already, with their count in front.
+	headers []byte
+}
+
+// buildRecords returns one entry per event, an empty one for events that are not wanted.
+func buildRecords(style HeaderStyle, events []event.Event, wanted func(int) bool) []record {
+	headers := newHeaderEncoder(style, events)
+	records := make([]record, len(events))
+	for i := range events {
+		if e := &events[i]; wanted(i) {
+			records[i] = record{key: e.Key, value: e.Payload, headers: headers.encode(e)}
+		}
+	}
+	return records
+}
+
+func (r *record) size() int { return recordOverhead + len(r.key) + len(r.value) + len(r.headers) }
+
+// appendTo encodes the record in version 2 of Kafka's format. It has the timestamp of its batch.
+func (r *record) appendTo(b []byte, offsetDelta int) []byte {
+	const attributes, timestampDelta = 0, 0
+	b = appendVarint(b, 2+varintSize(offsetDelta)+nullableSize(r.key)+nullableSize(r.value)+len(r.headers))
+	b = appendVarint(append(b, attributes, timestampDelta), offsetDelta)
+	b = appendNullable(appendNullable(b, r.key), r.value)
+	return append(b, r.headers...)
+}
+
+func appendVarint(b []byte, n int) []byte { return binary.AppendVarint(b, int64(n)) }
+
+func appendString(b []byte, s string) []byte { return append(appendVarint(b, len(s)), s...) }
+
+func appendNullable(b, field []byte) []byte {
+	if field == nil {
+		return appendVarint(b, -1)
+	}
+	return append(appendVarint(b, len(field)), field...)
+}
+
+// varintSize is for numbers that are not negative. Each byte holds seven bits, and one bit is the sign.
+func varintSize(n int) int { return bits.Len(uint(n))/7 + 1 } //nolint:gosec // Not negative.
+
+// nullableSize also fits nil, because -1 and 0 both take one byte.
+func nullableSize(field []byte) int { return varintSize(len(field)) + len(field) }
+
+// cutNullable undoes appendNullable.
+func cutNullable(b []byte) (field, rest []byte) {
+	length, n := binary.Varint(b)
+	end := n + int(max(0, length))
+	return b[n:end], b[end:]
+}

@@ -1,0 +1,70 @@
+package publish_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/IBM/sarama"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/relayfleet/relayfleet/hack/broker/admin"
+	"github.com/relayfleet/relayfleet/hack/broker/kafka"
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+// lengthBoundaries returns events in which each length and count lies on both sides of where its varint grows.
+func lengthBoundaries() (b event.Batch) {
+	fields := [][]byte{nil, {}, noise(1), noise(63), noise(64), noise(8191), noise(8192)}
+	add := func(e event.Event) {
+		e.ID = fmt.Sprint(len(b.Events))
+		b.Events = append(b.Events, e)
+	}
+	for i, key := range fields {
+		for j, payload := range fields {
+			add(event.Event{Key: key, Payload: payload, Headers: []event.Header{{Key: string(fields[j]), Value: fields[i]}}})
+		}
+	}
+	for n := range 70 {
+		add(event.Event{Payload: filler(n), Headers: make([]event.Header, n)})
+	}
+	for len(b.Events) <= 8192 {
+		add(event.Event{})
+	}
+	add(event.Event{Payload: filler(1 << 20)})
+	return b
+}
+
+// The broker validates the lengths and offsets of each record, and another client library decodes them.
+func realRecordFormat(t *testing.T, c *kafka.Cluster) {
+	t.Helper()
+	batch := lengthBoundaries()
+	for _, compression := range []settings.Compression{settings.LZ4, settings.Zstd, settings.Gzip, settings.CompressionNone} {
+		topic := "format." + string(compression)
+		createTopic(t, c, admin.Topic{Name: topic, Partitions: 1, Config: map[string]string{"max.message.bytes": "4000000"}})
+		requirePublished(t, newProducer(t, c.Addresses(), to(topic), func(c *publish.Config) { c.Compression = compression }), batch)
+		got := consume(t, c.Addresses(), topic)
+		require.Len(t, got, len(batch.Events))
+		for i, e := range batch.Events {
+			headers := []kgo.RecordHeader{{Key: publish.EventIDHeader, Value: []byte(e.ID)}}
+			for _, h := range e.Headers {
+				headers = append(headers, kgo.RecordHeader(h))
+			}
+			require.Equal(t, []any{int64(i), e.Key, e.Payload, headers}, []any{got[i].Offset, got[i].Key, got[i].Value, got[i].Headers}, compression)
+		}
+	}
+}
+
+// A consumer would have to decompress the record, however small its batch is.
+func TestRecordAboveTheRequestLimitFailsAlone(t *testing.T) {
+	cluster := newCluster(t)
+	batch := numbered(20)
+	batch.Events[7].Payload = make([]byte, sarama.MaxRequestSize)
+	outcomes, err := publishBatch(t, newProducer(t, cluster.ListenAddrs()), batch)
+	require.NoError(t, err)
+	require.Equal(t, event.PermanentError, outcomes[7].Kind)
+	require.Equal(t, 19, count(outcomes, event.Published))
+	require.Len(t, consume(t, cluster.ListenAddrs(), fleetTopic), 19)
+}
