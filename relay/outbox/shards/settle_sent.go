@@ -40,7 +40,7 @@ func (c *connection) recordSent(ctx context.Context, claim *claim, some []*row) 
 }
 
 // canSettleByCTID excludes partitioned tables, where an address would be tried in every partition. It also excludes a
-// table that has changed since the claim: a rewrite can move a row with the same version and number to the address.
+// table that has changed since the claim: a rewrite can move a row with the same version to the address.
 func (c *connection) canSettleByCTID(claim *claim) bool {
 	if claim.stmts != c.stmts {
 		return false
@@ -79,11 +79,11 @@ func ctidArgs(some []*row) pgx.NamedArgs {
 		return cmp.Or(cmp.Compare(a.tid.BlockNumber, b.tid.BlockNumber), cmp.Compare(a.tid.OffsetNumber, b.tid.OffsetNumber))
 	})
 	n := len(sorted)
-	tids, versions, numbers := make(pgtype.FlatArray[*pgtype.TID], n), make(pgtype.FlatArray[uint32], n), make([]int64, n)
+	tids, versions := make(pgtype.FlatArray[*pgtype.TID], n), make(pgtype.FlatArray[uint32], n)
 	for i, r := range sorted {
-		tids[i], versions[i], numbers[i] = &r.tid, r.xmin, r.number
+		tids[i], versions[i] = &r.tid, r.xmin
 	}
-	return pgx.NamedArgs{"tids": tids, "versions": versions, "numbers": numbers}
+	return pgx.NamedArgs{"tids": tids, "versions": versions}
 }
 
 func (c *connection) settleByPrimaryKey(ctx context.Context, some []*row) (sent int, err error) {

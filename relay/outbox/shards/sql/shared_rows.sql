@@ -34,12 +34,11 @@ o.xmin = c.version OR o.xmax = pg_current_xact_id_if_assigned()::xid
 o.{{.ID}} = ANY (ARRAY[c.id]){{if .PartitionKey}} AND o.{{.PartitionKey}} = ANY (ARRAY[c.partition::{{.PartitionType}}]){{end}}
 {{- end}}
 
--- The exact row versions that were read, without an index lookup. A table rewrite can move another row to an address.
+-- The exact row versions that were read, without an index lookup. A table rewrite moves rows, but fails version.sql.
 -- The addresses are sorted, and width_bucket finds a row's place among them: a join would take twice as long.
 {{define "unchangedRows" -}}
 o.ctid = ANY (@tids::tid[])
-  AND (o.xmin = (@versions::xid[])[width_bucket(o.ctid, @tids::tid[])]
-       AND o.{{.Order}} = (@numbers::int8[])[width_bucket(o.ctid, @tids::tid[])]) IS TRUE
+  AND (o.xmin = (@versions::xid[])[width_bucket(o.ctid, @tids::tid[])]) IS TRUE
 {{- end}}
 
 -- A foreign key references the table or a partition. A delete would cascade through it, or fail.

@@ -177,8 +177,7 @@ HAVING bool_or(l.mode = 'RowExclusiveLock'
 /* relayfleet:settle_sent */
 DELETE FROM ONLY "public"."outbox" AS o
 WHERE o.ctid = ANY (@tids::tid[])
-  AND (o.xmin = (@versions::xid[])[width_bucket(o.ctid, @tids::tid[])]
-       AND o."id" = (@numbers::int8[])[width_bucket(o.ctid, @tids::tid[])]) IS TRUE
+  AND (o.xmin = (@versions::xid[])[width_bucket(o.ctid, @tids::tid[])]) IS TRUE
   AND NOT EXISTS (
         SELECT FROM pg_trigger AS t JOIN pg_constraint AS f ON f.oid = t.tgconstraint AND f.confrelid = t.tgrelid
         WHERE t.tgrelid = ANY ('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p)));
