@@ -30,6 +30,7 @@ type ShardStore interface {
 	// Finish frees the shards of b, after its last Settle or Release.
 	Finish(ctx context.Context, b event.Batch, unackedByHealthyBroker bool)
 	// SettleAndClaim replaces Settle, Finish and the next Claim for a batch whose events are all published, if it can.
+	// It may overwrite the payloads of b, and the events of the batch that preceded b.
 	SettleAndClaim(ctx context.Context, b event.Batch) (next event.Batch, settled bool)
 	// Changed signals that a claim may find events that the last one could not take.
 	Changed() <-chan struct{}

@@ -88,6 +88,7 @@ func (c *connection) finishEmptyScans(ctx context.Context, claim *claim) {
 
 // SettleAndClaim records all events of b as published, finishes b and claims the next batch, in one round trip.
 // If it reports false, b still needs Settle and Finish, which also show any error.
+// Either way it may overwrite the payloads of b, and the events of the batch that preceded b.
 func (s *Store) SettleAndClaim(ctx context.Context, b event.Batch) (next event.Batch, settled bool) {
 	previous, err := claimOf(b)
 	if err != nil || previous.needsCrashMarker || len(previous.scans) == 0 || !s.hasFreshLease(previous.session) {
@@ -110,6 +111,7 @@ func (c *connection) settleAndClaim(ctx context.Context, previous *claim) (next 
 	if claim == nil {
 		return next, false
 	}
+	claim.reuseMemoryOf(previous)
 	if done, _ := c.settleByCTID(ctx, previous, rowsWhere(previous.rows, func(int) bool { return true }), claim); !done {
 		claim.free(claim.scans)
 		previous.undoAdvance()
@@ -118,6 +120,14 @@ func (c *connection) settleAndClaim(ctx context.Context, previous *claim) (next 
 	previous.free(previous.scans)
 	next, _ = c.buildBatch(ctx, claim) // The next Claim meets the same error.
 	return next, true
+}
+
+// reuseMemoryOf spares the garbage collector half of its work under a backlog. previous is published, so its payloads are
+// free. Its rows and events are needed until it is settled, so they go to the claim after c.
+func (c *claim) reuseMemoryOf(previous *claim) {
+	c.payloads = previous.payloads.Reuse()
+	c.rows, c.events = previous.spareRows[:0], previous.spareEvents[:0]
+	c.spareRows, c.spareEvents = previous.rows, previous.events
 }
 
 // planAfter plans as if previous were settled. It returns nil if there is work that only Claim does.

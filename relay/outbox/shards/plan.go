@@ -34,6 +34,10 @@ type claim struct {
 	// rows and events belong together by index.
 	rows   []row
 	events []event.Event
+	// payloads holds those of events. The spare slices are those of the previous batch; see reuseMemoryOf.
+	payloads    sqlstore.PayloadBuffer
+	spareRows   []row
+	spareEvents []event.Event
 	// blocked counts the rows that the claim has taken out of the queue.
 	blocked int
 	// settledBeforeFallback counts the rows that settle_sent.sql removed although it missed others.

@@ -32,8 +32,9 @@ type row struct {
 
 // collect reads the result of a claim statement.
 func (c *claim) collect(result pgx.Rows, m *outbox.Mapping) error {
+	content := sqlstore.Content{Payloads: c.payloads}
+	defer func() { c.payloads = content.Payloads }()
 	var (
-		content         sqlstore.Content
 		r               row
 		attempts, bytes pgtype.Int8
 	)

@@ -1,6 +1,8 @@
 package shards_test
 
 import (
+	"bytes"
+	"slices"
 	"strings"
 	"testing"
 
@@ -27,6 +29,34 @@ func TestSettleAndClaimDrainsABacklogInOrder(t *testing.T) {
 	require.Empty(t, q.Where("true"))
 	q.Insert("a36 b13")
 	require.Equal(t, "a36 b13", r.Drain(), "no shard stays reserved")
+}
+
+// The batches share their memory. The payloads grow and shrink, and include tombstones, empty ones and some for read.sql.
+func TestSettleAndClaimKeepsEachPayload(t *testing.T) {
+	q := newQueue(t)
+	r := q.idleRelay()
+	r.Request.Bytes = 100_000
+	sizeOf := func(id int) int { return []int{id, 0, 300 - id, 1, id % 4 * 6000, 7}[id%6] }
+	payloads := make([][]byte, 200)
+	for id := range payloads {
+		if id%7 > 0 {
+			payloads[id] = bytes.Repeat([]byte{byte(id)}, sizeOf(id))
+		}
+	}
+	q.Exec("INSERT INTO outbox (key, payload) SELECT 'a', unnest($1::bytea[])", payloads)
+	seen := 0
+	for b := r.Claim(); len(b.Events) > 0; {
+		before := slices.Clone(b.Events)
+		for _, e := range b.Events {
+			require.Equal(t, payloads[seen], e.Payload, "event %d", seen)
+			seen++
+		}
+		next, settled := r.store.SettleAndClaim(t.Context(), b)
+		require.True(t, settled)
+		require.Equal(t, before, b.Events, "the pipeline still reads the settled batch")
+		b = next
+	}
+	require.Len(t, payloads, seen)
 }
 
 func TestDeclinedSettleAndClaimSkipsNoEvent(t *testing.T) {

@@ -12,15 +12,18 @@ import (
 
 // Content is the part of a row that becomes an event.
 type Content struct {
+	// Payloads receives the payload of each event.
+	Payloads PayloadBuffer
+
 	id              TextID
 	partition       pgtype.Text
 	identity, topic pgtype.Text
 	eventKey        []byte // nil for NULL, which is no key; an empty key is a key
-	payload         []byte
-	headers         []byte
-	created         pgtype.Timestamptz
-	contentType     pgtype.Text
-	extra           []pgtype.Text
+	// payload and headers are valid only until the next row.
+	payload, headers pgtype.DriverBytes
+	created          pgtype.Timestamptz
+	contentType      pgtype.Text
+	extra            pgtype.FlatArray[pgtype.Text]
 }
 
 // Columns are the targets for scanning a row into r.
@@ -51,7 +54,7 @@ func (r *Content) Event(m *outbox.Mapping, now time.Time) (event.Event, bool) {
 		invalid = "a column that names the event's topic is NULL"
 	}
 	return event.Event{
-		ID: r.identity.String, Row: r.id.String(), Topic: topic, Key: r.eventKey, Payload: r.payload,
+		ID: r.identity.String, Row: r.id.String(), Topic: topic, Key: r.eventKey, Payload: r.Payloads.clone(r.payload),
 		Headers: r.withColumns(m, headers), ContentType: r.contentType.String, Invalid: invalid,
 		CreatedAt: Finite(r.created), Age: Age(now, r.created),
 	}, true
