@@ -34,7 +34,7 @@ func (r *Relay) watchPartitions(ctx context.Context) {
 	}
 	for pipeline.Sleep(ctx, watchPartitionsEvery) == nil {
 		if r.BrokerAvailable() {
-			_ = r.producers[workers].Probe(ctx) // The next send reports a failure.
+			_ = r.producers[r.workers()].Probe(ctx) // The next send reports a failure.
 		}
 	}
 }

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// workers is the number of batches sent in parallel. More gave no measurable gain.
-	workers = 3
+	// A worker sends one batch at a time. More gave no measurable gain in rows, and cost 2 MB each by shard.
+	rowWorkers, shardWorkers = 3, 4
 	// poolSize excludes the connection that holds the ownership lock.
 	poolSize = 7
 	// takeoverDelay is how long another fleet must be gone from the table: longer than replacing a relay takes.
@@ -76,6 +76,13 @@ func Open(s settings.Settings, options Options) (*Relay, error) {
 	return r, nil
 }
 
+func (r *Relay) workers() int {
+	if r.settings.Mapping.ByShard() {
+		return shardWorkers
+	}
+	return rowWorkers
+}
+
 func (r *Relay) openProducers(c publish.Config) (err error) {
 	c.Partitions = publish.NewPartitions(func(count, previous int) {
 		r.observe(observe.PartitionsChanged{Count: count, Previous: previous})
@@ -83,7 +90,7 @@ func (r *Relay) openProducers(c publish.Config) (err error) {
 	if c.Credentials, err = publish.NewCredentials(c); err != nil {
 		return err
 	}
-	for range workers + 1 {
+	for range r.workers() + 1 {
 		producer, err := publish.New(c)
 		if err != nil {
 			return err
@@ -99,7 +106,7 @@ func (r *Relay) pipelineConfig(grace time.Duration) pipeline.Config {
 		Store:            r.store,
 		Capabilities:     r.table.Capabilities(),
 		CheckDatabase:    func(ctx context.Context) error { return checkDatabase(ctx, r.db, r.checker) },
-		CheckBroker:      r.producers[workers].Probe,
+		CheckBroker:      r.producers[r.workers()].Probe,
 		CheckOwnership:   r.ownership.Keep,
 		Diagnose:         Diagnose,
 		BatchSize:        s.BatchSize,
@@ -112,7 +119,7 @@ func (r *Relay) pipelineConfig(grace time.Duration) pipeline.Config {
 		Grace:    grace,
 		Observer: r.observe,
 	}
-	for _, p := range r.producers[:workers] {
+	for _, p := range r.producers[:r.workers()] {
 		c.Publishers = append(c.Publishers, p)
 	}
 	if s.Retention.SentSeconds > 0 {

@@ -47,9 +47,13 @@ func (c *claimer) run(ctx context.Context) {
 	}
 }
 
-// batchBytes divides MaxBytes between one batch per worker and one that waits in the claimer.
+// batchBytes divides MaxBytes between one batch per worker and, with claims in rows, one that waits in the claimer.
 func (c *claimer) batchBytes() int64 {
-	return c.config.MaxBytes / int64(len(c.config.Publishers)+1)
+	batches := len(c.config.Publishers)
+	if c.shards == nil {
+		batches++
+	}
+	return c.config.MaxBytes / int64(batches)
 }
 
 func (c *claimer) waitAllHealthy(ctx context.Context) error {

@@ -101,6 +101,21 @@ func TestShardWorkersDrainABacklog(t *testing.T) {
 	}
 }
 
+func TestShardWorkersUseTheWholePayloadBudget(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const budget = 32 << 10
+		var most int64
+		f, store := newShardFixture(500, 4, func(c *Config) {
+			c.MaxBytes = budget
+			on(c, func(n InFlightChanged) { most = max(most, n.Bytes) })
+		})
+		store.payload, f.publisher.took = 1<<10, 50*time.Millisecond
+		f.runFor(t, 30*time.Second)
+		require.Len(t, store.sent, 500)
+		require.EqualValues(t, budget, most)
+	})
+}
+
 func TestShardWorkerSettlesAnUnpublishedEventSeparately(t *testing.T) {
 	for _, kind := range []event.OutcomeKind{event.RetriableError, event.PermanentError, event.Unsent, event.Unknown} {
 		synctest.Test(t, func(t *testing.T) {
