@@ -46,6 +46,7 @@ func runRelay(ctx context.Context, f relayFlags) error {
 	if err != nil {
 		return serveRefusal(ctx, f, err)
 	}
+	tuneGC(s)
 	log := newLog(f.verbose).With(resourceAttr("fleet", s.Fleet.Namespace, s.Fleet.Name))
 	tracker, metrics := observe.NewTracker(identity(s), s.BatchSize), observe.NewMetrics()
 	opened, err := relay.Open(s, relay.Options{ //nolint:contextcheck // Opening connects nowhere; Run has the context.
