@@ -20,7 +20,7 @@ type inFlight struct {
 
 func (f *inFlight) begin(b event.Batch) { f.add(1, len(b.Events), payloadBytes(b)) }
 
-// dropPayloads frees memory for the next claim: settling needs no payloads.
+// dropPayloads leaves their memory to the next claim: settling needs no payloads.
 func (f *inFlight) dropPayloads(b event.Batch) {
 	bytes := payloadBytes(b)
 	for i := range b.Events {

@@ -2,6 +2,7 @@ package publish
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"sync"
 
@@ -13,12 +14,8 @@ import (
 
 // compressor keeps the tables and buffers of one codec between batches.
 type compressor struct {
-	writer interface {
-		io.WriteCloser
-		Reset(io.Writer)
-	}
-	input  []byte
-	output bytes.Buffer
+	appendCompressed func(output, input []byte) ([]byte, error)
+	input, output    []byte
 }
 
 // compressors use the fastest level, which also needs the least memory. LZ4 and zstd leave out their checksums, because
@@ -27,21 +24,32 @@ var compressors = map[sarama.CompressionCodec]*sync.Pool{
 	sarama.CompressionLZ4: {New: func() any {
 		w := lz4.NewWriter(nil)
 		_ = w.Apply(lz4.BlockSizeOption(lz4.Block64Kb), lz4.ChecksumOption(false))
-		return &compressor{writer: w}
+		return streamCompressor(w, w.Reset)
+	}},
+	sarama.CompressionGZIP: {New: func() any {
+		w, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed)
+		return streamCompressor(w, w.Reset)
 	}},
 	sarama.CompressionZSTD: {New: func() any {
 		w, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1),
 			zstd.WithWindowSize(defaultMessageBytes), zstd.WithEncoderCRC(false))
-		return &compressor{writer: w}
-	}},
-	sarama.CompressionGZIP: {New: func() any {
-		w, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed)
-		return &compressor{writer: w}
+		// Unlike a stream, EncodeAll states the decompressed size. Without it, kafka-python 2 reads at most 1 MiB.
+		return &compressor{appendCompressed: func(output, input []byte) ([]byte, error) { return w.EncodeAll(input, output), nil }}
 	}},
 }
 
+func streamCompressor(w io.WriteCloser, reset func(io.Writer)) *compressor {
+	return &compressor{appendCompressed: func(output, input []byte) ([]byte, error) {
+		buffer := bytes.NewBuffer(output)
+		reset(buffer)
+		_, err := w.Write(input)
+		err = errors.Join(err, w.Close())
+		return buffer.Bytes(), err
+	}}
+}
+
 // compress returns what appendInput appends, compressed. size is an upper bound of that input.
-func compress(codec sarama.CompressionCodec, size int, appendInput func([]byte) []byte) ([]byte, error) {
+func compress(codec sarama.CompressionCodec, size int, appendInput func([]byte) []byte) (_ []byte, err error) {
 	if codec == sarama.CompressionNone {
 		return appendInput(make([]byte, 0, size)), nil
 	}
@@ -50,17 +58,10 @@ func compress(codec sarama.CompressionCodec, size int, appendInput func([]byte) 
 	if cap(c.input) < size {
 		c.input = make([]byte, 0, size+size/8) // The next batch may be a little larger.
 	}
-	c.output.Reset()
-	c.writer.Reset(&c.output)
-	if _, err := c.writer.Write(appendInput(c.input)); err != nil {
-		return nil, err
-	}
-	if err := c.writer.Close(); err != nil {
-		return nil, err
-	}
-	if size > roundBytes { // Buffers of this size are not worth keeping.
-		return c.output.Bytes(), nil
+	c.output, err = c.appendCompressed(c.output[:0], appendInput(c.input))
+	if err != nil || size > roundBytes { // Larger buffers are not worth keeping.
+		return c.output, err
 	}
 	defer pool.Put(c)
-	return bytes.Clone(c.output.Bytes()), nil
+	return bytes.Clone(c.output), nil
 }

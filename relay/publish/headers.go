@@ -1,8 +1,7 @@
 package publish
 
 import (
-	"encoding/binary"
-	"iter"
+	"slices"
 	"strconv"
 	"time"
 
@@ -47,7 +46,8 @@ const (
 	usualHeaderBytes = 80
 )
 
-// headerEncoder encodes the headers of a whole batch into one buffer, because allocations dominate the cost of small events.
+// headerEncoder encodes the headers that the relay sets. A batch shares one buffer, because allocations dominate the cost
+// of small events.
 type headerEncoder struct {
 	style HeaderStyle
 	all   []byte
@@ -64,24 +64,17 @@ func newHeaderEncoder(style HeaderStyle, events []event.Event) *headerEncoder {
 	for i := range events {
 		e := &events[i]
 		size += usualHeaderBytes + len(e.ID) + len(e.Row) + len(e.ContentType)
-		for _, h := range e.Headers {
-			size += varintSize(len(h.Key)) + len(h.Key) + nullableSize(h.Value)
-		}
 	}
 	return &headerEncoder{style: style, all: make([]byte, 0, size)}
 }
 
-func (s *headerEncoder) encode(e *event.Event) []byte {
-	s.pairs, s.count = s.pairs[:0], 0
+// encode starts with the count, which includes the row's headers that will follow.
+func (s *headerEncoder) encode(e *event.Event, rowHeaders int) []byte {
+	s.pairs, s.count = s.pairs[:0], rowHeaders
 	if s.style == Debezium {
 		s.addText(DebeziumIDHeader, e.ID)
 	} else {
 		s.addStandard(e)
-	}
-	for _, h := range e.Headers {
-		if !s.isReserved(e, h.Key) {
-			s.add(h.Key, h.Value)
-		}
 	}
 	first := len(s.all)
 	s.all = append(appendVarint(s.all, s.count), s.pairs...)
@@ -124,8 +117,17 @@ func (s *headerEncoder) appendTime(b []byte, t time.Time) []byte {
 	return append(append(b, s.stamp...), byte('0'+milli/100), byte('0'+milli/10%10), byte('0'+milli%10), 'Z') //nolint:gosec // Below 1000.
 }
 
-func (s *headerEncoder) isReserved(e *event.Event, name string) bool {
-	if s.style == Debezium {
+// unreserved returns the row's headers that are sent.
+func (s HeaderStyle) unreserved(e *event.Event) []event.Header {
+	isReserved := func(h event.Header) bool { return s.isReserved(e, h.Key) }
+	if !slices.ContainsFunc(e.Headers, isReserved) {
+		return e.Headers
+	}
+	return slices.DeleteFunc(slices.Clone(e.Headers), isReserved)
+}
+
+func (s HeaderStyle) isReserved(e *event.Event, name string) bool {
+	if s == Debezium {
 		return name == DebeziumIDHeader
 	}
 	switch name {
@@ -137,19 +139,5 @@ func (s *headerEncoder) isReserved(e *event.Event, name string) bool {
 		return e.ContentType != ""
 	default:
 		return false
-	}
-}
-
-// decodeHeaders yields the names and values of what headerEncoder has encoded.
-func decodeHeaders(encoded []byte) iter.Seq2[[]byte, []byte] {
-	return func(yield func(name, value []byte) bool) {
-		_, countSize := binary.Varint(encoded)
-		for rest := encoded[countSize:]; len(rest) > 0; {
-			var name, value []byte
-			name, rest = cutNullable(rest)
-			if value, rest = cutNullable(rest); !yield(name, value) {
-				return
-			}
-		}
 	}
 }

@@ -73,11 +73,11 @@ func recordDetail(err error, index int, r *record) string {
 	}
 }
 
-// largeHeaderHint names the header that makes up most of a record, if there is one.
+// largeHeaderHint names the row's header that makes up most of a record, if there is one.
 func largeHeaderHint(r *record) string {
-	for name, value := range decodeHeaders(r.headers) {
-		if size := len(name) + len(value); size > r.size()/2 {
-			return fmt.Sprintf(" (header %.64q has %d bytes)", name, size)
+	for _, h := range r.rowHeaders {
+		if size := len(h.Key) + len(h.Value); size > r.size()/2 {
+			return fmt.Sprintf(" (header %.64q has %d bytes)", h.Key, size)
 		}
 	}
 	return ""

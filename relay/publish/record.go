@@ -13,8 +13,11 @@ const recordOverhead = 36
 // record is an event as Kafka gets it. A nil key or value is sent as null.
 type record struct {
 	key, value []byte
-	// headers are encoded already, with their count in front.
-	headers []byte
+	// encodedHeaders has the count of all headers, and those that the relay sets. The row's can be large, and are not copied.
+	encodedHeaders []byte
+	rowHeaders     []event.Header
+	// headerBytes is the encoded size of both.
+	headerBytes int
 }
 
 // buildRecords returns one entry per event, an empty one for events that are not wanted.
@@ -22,22 +25,35 @@ func buildRecords(style HeaderStyle, events []event.Event, wanted func(int) bool
 	headers := newHeaderEncoder(style, events)
 	records := make([]record, len(events))
 	for i := range events {
-		if e := &events[i]; wanted(i) {
-			records[i] = record{key: e.Key, value: e.Payload, headers: headers.encode(e)}
+		if e, r := &events[i], &records[i]; wanted(i) {
+			r.key, r.value, r.rowHeaders = e.Key, e.Payload, style.unreserved(e)
+			r.encodedHeaders = headers.encode(e, len(r.rowHeaders))
+			r.headerBytes = len(r.encodedHeaders) + headersSize(r.rowHeaders)
 		}
 	}
 	return records
 }
 
-func (r *record) size() int { return recordOverhead + len(r.key) + len(r.value) + len(r.headers) }
+func (r *record) size() int { return recordOverhead + len(r.key) + len(r.value) + r.headerBytes }
 
 // appendTo encodes the record in version 2 of Kafka's format. It has the timestamp of its batch.
 func (r *record) appendTo(b []byte, offsetDelta int) []byte {
 	const attributes, timestampDelta = 0, 0
-	b = appendVarint(b, 2+varintSize(offsetDelta)+nullableSize(r.key)+nullableSize(r.value)+len(r.headers))
+	b = appendVarint(b, 2+varintSize(offsetDelta)+nullableSize(r.key)+nullableSize(r.value)+r.headerBytes)
 	b = appendVarint(append(b, attributes, timestampDelta), offsetDelta)
 	b = appendNullable(appendNullable(b, r.key), r.value)
-	return append(b, r.headers...)
+	b = append(b, r.encodedHeaders...)
+	for _, h := range r.rowHeaders {
+		b = appendNullable(appendString(b, h.Key), h.Value)
+	}
+	return b
+}
+
+func headersSize(headers []event.Header) (size int) {
+	for _, h := range headers {
+		size += varintSize(len(h.Key)) + len(h.Key) + nullableSize(h.Value)
+	}
+	return size
 }
 
 func appendVarint(b []byte, n int) []byte { return binary.AppendVarint(b, int64(n)) }
@@ -56,10 +72,3 @@ func varintSize(n int) int { return bits.Len(uint(n))/7 + 1 } //nolint:gosec // 
 
 // nullableSize also fits nil, because -1 and 0 both take one byte.
 func nullableSize(field []byte) int { return varintSize(len(field)) + len(field) }
-
-// cutNullable undoes appendNullable.
-func cutNullable(b []byte) (field, rest []byte) {
-	length, n := binary.Varint(b)
-	end := n + int(max(0, length))
-	return b[n:end], b[end:]
-}

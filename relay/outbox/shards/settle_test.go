@@ -113,7 +113,7 @@ func TestSettleSparesAnotherEventWithTheSameAddressAndID(t *testing.T) {
 	require.Equal(t, "a2", r.Drain())
 }
 
-// Without ordering, numbers may repeat. Rows of one transaction can then differ in nothing that settle_sent.sql compares.
+// A rewrite moves other rows of the same transaction to the claimed addresses. Without ordering, even their numbers may be equal.
 func TestSettleAfterARewriteSparesRowsWithTheSameNumber(t *testing.T) {
 	q := newQueue(t)
 	q.StoreConfig.Order, q.StoreConfig.Mapping.Sequence = sqlstore.Order{}, "revision"
