@@ -52,6 +52,21 @@ var shardMutations = []mutation{
 		test{shards, "TestSettleSparesAnotherEventWithTheSameAddressAndID"},
 	},
 	{
+		"a shard settle by address after a rewrite",
+		overlay.Change{File: "relay/outbox/sqlstore/sql/version.sql", Old: `COALESCE(pg_relation_filenode(t)::int8,`, New: `COALESCE(0,`},
+		test{shards, "TestSettleFindsRowsThatHaveMoved/VACUUM FULL outbox"},
+	},
+	{
+		"a shard batch that overwrites the events of an unsettled one",
+		overlay.Change{File: shards + "/finish.go", Old: `previous.spareEvents[:0]`, New: `previous.events[:0]`},
+		test{shards, "TestSettleAndClaimKeepsEachPayload"},
+	},
+	{
+		"a shard batch whose payloads overlap",
+		overlay.Change{File: "relay/outbox/sqlstore/payload_buffer.go", Old: `append(b.space, payload...)`, New: `append(b.space, payload...)[:start]`},
+		test{shards, "TestSettleAndClaimKeepsEachPayload"},
+	},
+	{
 		"a shard settle by key without the event id",
 		overlay.Change{File: shards + "/sql/shared_rows.sql", Old: `COALESCE(o.{{.EventID}}::text, '') = c.event`, New: `true`},
 		test{shards, "TestConformance/plain table/a settle after TRUNCATE spares the new rows"},
