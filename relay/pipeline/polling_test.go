@@ -82,6 +82,7 @@ func TestMissingNotifyRestoresFastPolling(t *testing.T) {
 			require.Less(t, claims(), 25)
 			insert(fmt.Sprint("silent ", i))
 			time.Sleep(2 * time.Second)
+			synctest.Wait() // Orders the observer's writes before the reads below.
 		}
 		require.Equal(t, []bool{false}, notifying)
 		require.Greater(t, claims(), 50)
@@ -89,6 +90,7 @@ func TestMissingNotifyRestoresFastPolling(t *testing.T) {
 		insert("announced")
 		notifications <- struct{}{}
 		require.Less(t, claims(), 30)
+		synctest.Wait()
 		require.Equal(t, []bool{false, true}, notifying)
 		require.Equal(t, 1, wakeUps)
 		sent, _, _, _ := f.store.snapshot()
