@@ -142,9 +142,10 @@ type OutboxRelaySpec struct {
 	// +optional
 	MaxClaimSeconds int32 `json:"maxClaimSeconds,omitempty"`
 
-	// maxBytesInFlight limits the payload bytes that a relay holds. A larger row is
-	// processed alone. A relay needs about three times this much memory plus 64 MiB, so
-	// the default memory limit supports up to 134217728. Default: 33554432.
+	// maxBytesInFlight limits the payload bytes that a relay holds. Each of its four
+	// batches gets a quarter, or one larger row; headers are not counted. A relay needs
+	// about three times this much memory plus 64 MiB, so the default memory limit supports
+	// up to 134217728. Default: 33554432.
 	// +kubebuilder:validation:Minimum=1048576
 	// +kubebuilder:validation:Maximum=1073741824
 	// +optional

@@ -1395,9 +1395,10 @@ spec:
                     ? size(self.columns.sequence) > 0 : self.preset == ''Debezium'')'
               maxBytesInFlight:
                 description: |-
-                  maxBytesInFlight limits the payload bytes that a relay holds. A larger row is
-                  processed alone. A relay needs about three times this much memory plus 64 MiB, so
-                  the default memory limit supports up to 134217728. Default: 33554432.
+                  maxBytesInFlight limits the payload bytes that a relay holds. Each of its four
+                  batches gets a quarter, or one larger row; headers are not counted. A relay needs
+                  about three times this much memory plus 64 MiB, so the default memory limit supports
+                  up to 134217728. Default: 33554432.
                 format: int64
                 maximum: 1073741824
                 minimum: 1048576

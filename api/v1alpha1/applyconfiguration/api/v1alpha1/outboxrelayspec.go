@@ -32,9 +32,10 @@ type OutboxRelaySpecApplyConfiguration struct {
 	// are canceled and the claim expires. Must be at least leaseDurationSeconds. Default:
 	// four times leaseDurationSeconds.
 	MaxClaimSeconds *int32 `json:"maxClaimSeconds,omitempty"`
-	// maxBytesInFlight limits the payload bytes that a relay holds. A larger row is
-	// processed alone. A relay needs about three times this much memory plus 64 MiB, so
-	// the default memory limit supports up to 134217728. Default: 33554432.
+	// maxBytesInFlight limits the payload bytes that a relay holds. Each of its four
+	// batches gets a quarter, or one larger row; headers are not counted. A relay needs
+	// about three times this much memory plus 64 MiB, so the default memory limit supports
+	// up to 134217728. Default: 33554432.
 	MaxBytesInFlight *int64 `json:"maxBytesInFlight,omitempty"`
 	// database configures the PostgreSQL connection.
 	Database *DatabaseApplyConfiguration `json:"database,omitempty"`
