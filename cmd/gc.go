@@ -7,7 +7,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// shardGCPercent saves 4 MB for 3 % of the rate: a relay by shard reuses most of its heap, and makes little garbage.
+// shardGCPercent saves 4 MB and costs only 3 % of the rate, because a relay by shard reuses most of its heap.
 const shardGCPercent = 65
 
 // tuneGC leaves the choice to a user who has set GOGC.

@@ -68,7 +68,7 @@ func appendNullable(b, field []byte) []byte {
 }
 
 // varintSize is for numbers that are not negative. Each byte holds seven bits, and one bit is the sign.
-func varintSize(n int) int { return bits.Len(uint(n))/7 + 1 } //nolint:gosec // Not negative.
+func varintSize(n int) int { return bits.Len(uint(n))/7 + 1 }
 
 // nullableSize also fits nil, because -1 and 0 both take one byte.
 func nullableSize(field []byte) int { return varintSize(len(field)) + len(field) }
