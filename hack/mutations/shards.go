@@ -37,6 +37,21 @@ var shardMutations = []mutation{
 		test{shards, "TestWatermarkPassesALongWriterAndReturnsForIt"},
 	},
 	{
+		"a shard sample that reads all dead rows each time",
+		overlay.Change{File: shards + "/backlog.go", Old: `session.moveSamplePositions(scans[:], found.firstNumbers)`},
+		test{shards, "TestSamplesDoNotReadDeadRowsOfAHeldSnapshotAgain"},
+	},
+	{
+		"a shard sample that passes an open writer",
+		overlay.Change{File: shards + "/backlog.go", Old: `s.watermark.value}`, New: `s.watermark.highest}`},
+		test{shards, "TestSamplePositionPassesNoRowThatWaits"},
+	},
+	{
+		"a shard search for low rows that always starts with the same shard",
+		overlay.Change{File: shards + "/search.go", Old: `var ids, lasts []int64`, New: `var ids, lasts []int64; s.nextSearched = 0`},
+		test{shards, "TestShardsTakeTurnsInTheSearchForLowRows"},
+	},
+	{
 		"a shard sequence that is compared only once",
 		overlay.Change{File: shards + "/sequence.go", Old: ` && !c.session.takeDueComparison()`},
 		test{shards, "TestSequenceBehindARowThatNoClaimListsIsFound/FAILED"},

@@ -1,6 +1,9 @@
 package shards
 
-import "time"
+import (
+	"context"
+	"time"
+)
 
 // ComparisonWait is the time between two comparisons of the sequence.
 var ComparisonWait = comparisonWait
@@ -19,3 +22,17 @@ func (s *Store) Elapse(d time.Duration) {
 		crashes.triedAt = crashes.triedAt.Add(-d)
 	}
 }
+
+// ShardsThatFit is the size of the next search below the positions.
+var ShardsThatFit = shardsThatFit
+
+// SearchNext sets how many shards the next search covers, which otherwise depends on the speed of the machine.
+func (s *Store) SearchNext(shards int) {
+	session := s.session.Load()
+	session.mu.Lock()
+	defer session.mu.Unlock()
+	session.shardsPerSearch = shards
+}
+
+// SearchBelow is the first step of Backlog. It is all that has an effect while samples time out.
+func (s *Store) SearchBelow(ctx context.Context) error { return s.searchBelow(ctx, s.session.Load()) }

@@ -60,6 +60,9 @@ type session struct {
 	sequenceEpoch int
 	// nextComparison is when a claim compares the sequence with all unpublished rows again.
 	nextComparison time.Time
+	// The next search below the positions covers shardsPerSearch shards, starting with nextSearched.
+	shardsPerSearch int
+	nextSearched    int64
 	// pendingRemoval rows are published, but could be neither deleted nor marked.
 	pendingRemoval []row
 	// hasDelayed is from the last claim. nextKey is where the search for unblocked keys goes on.
@@ -101,7 +104,8 @@ func (s *Store) connect(ctx context.Context) (*session, error) {
 		s.DB().Reconnect() // The pool's idle connections may be using up a connection limit.
 		return nil, err
 	}
-	session := newSession(conn, s.config.Table)
+	session := newSession(s.config.Table)
+	session.conn, session.socket = conn, conn.PgConn().Conn()
 	if err := s.talk(ctx, session, func(ctx context.Context) error { return session.start(ctx, s.config.Lease) }); err != nil {
 		return nil, err
 	}
@@ -111,9 +115,9 @@ func (s *Store) connect(ctx context.Context) (*session, error) {
 	return session, nil
 }
 
-func newSession(conn *pgx.Conn, table outbox.Table) *session {
+func newSession(table outbox.Table) *session {
 	id := int64(rand.Int32()) //nolint:gosec // It must be unique, not secret.
-	s := &session{id: id, keys: newLockKeys(table), conn: conn, socket: conn.PgConn().Conn(), nextKey: math.MinInt64}
+	s := &session{id: id, keys: newLockKeys(table), nextKey: math.MinInt64, shardsPerSearch: Count}
 	for i := range s.shards {
 		s.shards[i].id = int64(i)
 	}

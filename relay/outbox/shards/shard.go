@@ -18,7 +18,9 @@ type shard struct {
 
 	// scanFrom is the number at which the next scan starts: no queued row is below it.
 	scanFrom int64
-	// rewinds counts how often scanFrom was lowered. A claim from before must not raise it again.
+	// sampleFrom is the same for samples of the backlog, which cover the shards of other relays too. Claims never rely on it.
+	sampleFrom int64
+	// rewinds counts how often scanFrom was lowered. A claim or sample from before must not raise its position again.
 	rewinds int
 	// turn orders the shards: claims serve the lowest first. It is usually the last number that was scanned.
 	turn int64
@@ -58,7 +60,7 @@ func (s *shard) recordScanEnd(number, highest int64) {
 }
 
 func (s *shard) rewind(to int64) {
-	s.scanFrom, s.turn = min(s.scanFrom, to), min(s.turn, to)
+	s.scanFrom, s.sampleFrom, s.turn = min(s.scanFrom, to), min(s.sampleFrom, to), min(s.turn, to)
 	s.rewinds++
 }
 

@@ -93,7 +93,7 @@ func (c Config) Statements(l sqlstore.Layout, batchSize int) []sqlstore.Statemen
 		use("block_retries", c.Order.ByKey, "due", "delayed", "halted", key), use("unblock", true, "delayed", "halted", key),
 		use("delayed_keys", true, "delayed"), use("due_shards", true, "due"),
 		use("crashes_read", true), use("crashes_write", true),
-		use("backlog", true, "shards", "due", "failed"), use("backlog_capacity", true),
+		use("backlog", true, "shards", "due", "failed"), use("backlog_capacity", true), use("search_below", true, "shards"),
 		use("sequence_source", c.Order.ByKey), use("sequence_position", hasPosition), use("sequence_behind", hasPosition, "shards", "delayed", "halted"),
 		use("retention", purges, "sent", key), use("foreign_keys", purges),
 	}, sqlstore.ReplayUsages(true)...), c.Indexes(l))

@@ -1,9 +1,9 @@
--- Measures the backlog with bounded work: a count at its limit means "or more". It also returns the first number of each
--- shard, which shows rows that were inserted below a relay's scan position.
+-- Measures the backlog with bounded work: a count at its limit means "or more". Each shard is scanned from the
+-- position that the last sample has left. Its first number also shows rows that were inserted below a claim's position.
 /* relayfleet:backlog */
 WITH heads AS MATERIALIZED (
     SELECT s.shard, h.number AS first, s.last, h.created
-    FROM (SELECT generate_series(0::int8, {{.LastShard}}) AS shard, -9223372036854775808 AS first, 9223372036854775807 AS last) AS s
+    FROM (SELECT n AS shard, (@firsts::int8[])[n + 1] AS first, 9223372036854775807 AS last FROM generate_series(0::int8, {{.LastShard}}) AS n) AS s
     CROSS JOIN LATERAL (
         SELECT o.{{.Order}}::int8 AS number, {{.CreatedOrNull}} AS created
         {{template "fromQueuedRows" .}} LIMIT 1) AS h

@@ -383,12 +383,12 @@ FROM unnest(@shards::int8[], @crashes::int8[], @isolated_rows::text[]) AS c (sha
 ON CONFLICT (outbox, shard, retries) DO UPDATE
 SET crashes = excluded.crashes, sending = excluded.sending, isolated_row = excluded.isolated_row, recorded_at = excluded.recorded_at;
 
--- Measures the backlog with bounded work: a count at its limit means "or more". It also returns the first number of each
--- shard, which shows rows that were inserted below a relay's scan position.
+-- Measures the backlog with bounded work: a count at its limit means "or more". Each shard is scanned from the
+-- position that the last sample has left. Its first number also shows rows that were inserted below a claim's position.
 /* relayfleet:backlog */
 WITH heads AS MATERIALIZED (
     SELECT s.shard, h.number AS first, s.last, h.created
-    FROM (SELECT generate_series(0::int8, 31) AS shard, -9223372036854775808 AS first, 9223372036854775807 AS last) AS s
+    FROM (SELECT n AS shard, (@firsts::int8[])[n + 1] AS first, 9223372036854775807 AS last FROM generate_series(0::int8, 31) AS n) AS s
     CROSS JOIN LATERAL (
         SELECT o."id"::int8 AS number, o."created_at" AS created
         FROM ONLY "public"."outbox" AS o
@@ -458,6 +458,21 @@ CROSS JOIN LATERAL (
     WHERE a.usesysid IS NOT NULL
 ) AS s
 WHERE d.datname = current_database();
+
+-- The first queued row of each given shard below the position where backlog.sql starts, and how long that took.
+-- The time is the server's, so that a slow network does not count.
+/* relayfleet:search_below */
+SELECT COALESCE(jsonb_object_agg(s.shard, h.number), '{}') AS first_numbers, clock_timestamp() - statement_timestamp() AS took
+FROM (SELECT u.shard, -9223372036854775808 AS first, u.last FROM unnest(@shards::int8[], @lasts::int8[]) AS u (shard, last)) AS s
+CROSS JOIN LATERAL (
+        SELECT o."id"::int8 AS number
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.first)
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, s.last)
+          AND o."id" <> ALL (@pending_removal::int8[])
+        ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 1
+) AS h;
 
 -- The sequences that fill a column: that of its identity or default, in the table and in each partition, and those that
 -- are only OWNED BY it, from which a trigger or the application draws.
