@@ -112,6 +112,16 @@ var shardMutations = []mutation{
 		test{shards, "TestEventFailsOnlyAfterACrashOfItsOwn"},
 	},
 	{
+		"a shard that stays suspected while new events arrive",
+		overlay.Change{File: shards + "/poison.go", Old: `cmp.Or(r.lastSuspect, c.state.SequencePosition)`, New: `cmp.Or(c.state.SequencePosition)`},
+		test{shards, "TestNewEventsDoNotProlongTheSuspicion"},
+	},
+	{
+		"a shard that is trusted before the events of its last crash have passed",
+		overlay.Change{File: shards + "/poison.go", Old: `r.count+1, c.request.Rows, nil,`, New: `r.count+1, c.request.Rows, r.lastSuspect,`},
+		test{shards, "TestAnotherCrashMakesNewEventsSuspectsToo"},
+	},
+	{
 		"a shard that counts a database outage as a crash",
 		overlay.Change{File: shards + "/sql/crashes_read.sql", Old: `BETWEEN @first_session`, New: `BETWEEN @this_session`},
 		test{shards, "TestLostSessionsAndCleanStopsAreNotCrashes"},

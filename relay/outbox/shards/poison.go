@@ -1,6 +1,7 @@
 package shards
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -29,6 +30,8 @@ type crashRecord struct {
 	isolatedRow string
 	// probationLeft is how many more events must pass before the shard is trusted.
 	probationLeft int
+	// lastSuspect is a position of the sequence after the last crash, or nil. Later rows were not in that batch.
+	lastSuspect *int64
 	// needsWrite: the crash table may have a count or an unfinished batch.
 	needsWrite bool
 	// triedAt lets suspected shards, and retries, take turns.
@@ -129,18 +132,30 @@ func (c *claim) updateCrashes(scans []*scan, countAsCrash, ran bool) {
 		r := scan.crashes
 		switch {
 		case countAsCrash:
-			r.count, r.probationLeft, r.needsWrite = r.count+1, c.request.Rows, true
+			r.count, r.probationLeft, r.lastSuspect, r.needsWrite = r.count+1, c.request.Rows, nil, true
 		case r.isOnProbation():
 			r.isolatedRow = ""
 			r.probationLeft -= len(rowsWhere(c.rows, func(i int) bool { return c.rows[i].recorded && shardOf(c.rows[i].keyHash) == scan.shard.id }))
 			if len(c.scans) == 1 {
 				r.probationLeft -= c.blocked
 			}
-			if isEmpty := scan.reachedEnd() && (!c.isRetry || len(c.rows)+c.blocked == 0); ran && (isEmpty || r.probationLeft <= 0) {
-				r.count, r.probationLeft = 0, 0
+			if ran && !c.isRetry {
+				r.lastSuspect = cmp.Or(r.lastSuspect, c.state.SequencePosition)
+			}
+			if ran && (c.leavesNoSuspect(scan) || r.probationLeft <= 0) {
+				r.count, r.probationLeft, r.lastSuspect = 0, 0, nil
 			}
 		}
 	}
+}
+
+// leavesNoSuspect is true if no row that may have caused a crash is left. New events must not prolong the probation:
+// a shard that sends one event at a time may never run empty.
+func (c *claim) leavesNoSuspect(s *scan) bool {
+	if c.isRetry {
+		return s.reachedEnd() && len(c.rows)+c.blocked == 0
+	}
+	return s.reachedEnd() || s.crashes.lastSuspect != nil && s.last > *s.crashes.lastSuspect
 }
 
 // scansToWrite returns those of scans whose crash record must be written.

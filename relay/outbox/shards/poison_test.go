@@ -168,3 +168,35 @@ func TestOneBatchClearsAHealthySuspectedShard(t *testing.T) {
 	r.Publish(r.claimAny(t))
 	require.False(t, r.Claim().PoisonWaiting)
 }
+
+func TestNewEventsDoNotProlongTheSuspicion(t *testing.T) {
+	q := newQueue(t)
+	q.Insert("a1 a2 a3")
+	q.Exec(manyCrashes)
+	r := q.relay()
+	require.Equal(t, []string{"a1"}, r.Publish(r.claimAny(t)))
+	q.Insert(series("a", 4, 8))
+	for _, alone := range []string{"a2", "a3", "a4"} {
+		b := r.claimAny(t)
+		require.True(t, b.Isolated)
+		require.Equal(t, []string{alone}, r.Publish(b))
+	}
+	require.Equal(t, series("a", 5, 8), conformance.Names(r.Claim()))
+}
+
+func TestAnotherCrashMakesNewEventsSuspectsToo(t *testing.T) {
+	q := newQueue(t)
+	q.Insert("a1")
+	q.Exec(strings.Replace(manyCrashes, ", 9,", ", 2,", 1))
+	r := q.relay()
+	r.Release(r.claimAny(t), event.DueNow, 0)
+	q.Insert("a2 a3")
+	b := r.claimAny(t)
+	require.Equal(t, "a1 a2 a3", conformance.Names(b))
+	r.store.Finish(t.Context(), b, true)
+	for _, alone := range []string{"a1", "a2", "a3"} {
+		b := r.claimAny(t)
+		require.True(t, b.Isolated, alone)
+		require.Equal(t, []string{alone}, r.Publish(b))
+	}
+}
