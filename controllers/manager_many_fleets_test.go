@@ -30,7 +30,6 @@ const concurrentRequests = 8
 // After a restart each fleet is scaled within two polls, even while one is edited constantly. Afterwards only changed
 // numbers cause writes.
 func TestManyResources(t *testing.T) {
-	t.Parallel()
 	f := newFixture(t)
 	many := make([]*v1alpha1.OutboxRelay, manyResources)
 	// age is the backlog's in seconds, by resource.
@@ -67,6 +66,7 @@ func TestManyResources(t *testing.T) {
 	cancel()
 	editing.Wait()
 	stop()
+	t.Parallel() // The time limit above needs the API server without the load of other tests.
 
 	// The age of every second fleet changes by more than a factor of two at each poll.
 	for i := range age {
