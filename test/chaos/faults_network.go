@@ -21,7 +21,8 @@ func networkFaults() []Fault {
 		{Name: "network between a relay and the database frozen", Inject: disruptDatabase((*testnet.Proxy).Freeze)},
 		{Name: "network between a relay and the database resets connections", Inject: disruptDatabase(reset)},
 		{Name: "network between a relay and the database tears answers", Inject: disruptDatabase(truncate)},
-		{Name: "network between a relay and the database slow", Inject: slowDatabase(delay)},
+		// A relay cannot start over a link this slow; see docs/guides/connections.md.
+		{Name: "network between a relay and the database slow", NoRandomKills: true, Inject: slowDatabase(delay)},
 		{Name: "network between a relay and the brokers cut", Inject: disruptBrokers((*testnet.Proxy).Cut)},
 		{Name: "network between a relay and the brokers frozen", Expensive: waitsForTimeouts, Inject: disruptBrokers((*testnet.Proxy).Freeze)},
 		{Name: "network between a relay and the brokers resets connections", Expensive: waitsForTimeouts, Inject: disruptBrokers(reset)},
