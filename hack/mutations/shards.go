@@ -127,6 +127,11 @@ var shardMutations = []mutation{
 		test{shards, "TestLostSessionsAndCleanStopsAreNotCrashes"},
 	},
 	{
+		"a shard that counts a step of the database's clock as a crash",
+		overlay.Change{File: shards + "/sql/crashes_read.sql", Old: `AND c.recorded_at <= statement_timestamp()`},
+		test{shards, "TestBatchFromBeforeTheClockSteppedBackIsNoCrash"},
+	},
+	{
 		"a shard worker that settles refused events as sent",
 		overlay.Change{File: pipeline + "/shard_worker.go", Old: `o.Kind != event.Published`, New: `o.Kind == event.Unknown`},
 		test{pipeline, "TestShardWorkerSettlesAnUnpublishedEventSeparately"},

@@ -15,7 +15,7 @@ type Fault struct {
 	// Expensive gives the reason to leave this fault to `make verify` and the soak. If it is empty, `make test` runs it too.
 	Expensive string
 	Inject    Injector
-	// NoRandomKills disables Plan.KillProbability, for faults that track individual relay processes.
+	// NoRandomKills disables Plan.KillProbability, for faults that track individual relay processes or keep relays from starting.
 	NoRandomKills bool
 	// IsControl marks the control, which explains no duplicate.
 	IsControl bool

@@ -200,3 +200,15 @@ func TestAnotherCrashMakesNewEventsSuspectsToo(t *testing.T) {
 		require.Equal(t, []string{alone}, r.Publish(b))
 	}
 }
+
+// The new server of a failover can have a slower clock than the one that recorded the batch.
+func TestBatchFromBeforeTheClockSteppedBackIsNoCrash(t *testing.T) {
+	q := newQueue(t)
+	r := q.relay()
+	q.Insert("a1")
+	for round := range 3 {
+		require.Equal(t, "a1", conformance.Names(r.Claim()), "round %d", round)
+		q.kill(r)
+		q.Exec("UPDATE relayfleet_crashes SET recorded_at = recorded_at + interval '1 hour'")
+	}
+}

@@ -1,9 +1,11 @@
 -- What the previous owners of shards have recorded. A batch that is still marked as being sent counts as a crash, unless
--- this relay has lost its own session since: the database was unreachable then.
+-- this relay has lost its own session since: the database was unreachable then. A time in the future tells nothing:
+-- the clock has stepped back, as it can in a failover.
 /* relayfleet:crashes_read */
 SELECT c.shard, c.retries, c.crashes + u.crashed::int4 AS crashes,
        CASE WHEN u.crashed OR NOT c.sending THEN c.isolated_row ELSE '' END AS isolated_row
 FROM {{.CrashTable}} AS c
 CROSS JOIN LATERAL (
-    SELECT c.sending AND c.recorded_at NOT BETWEEN @first_session::timestamptz AND @this_session::timestamptz AS crashed) AS u
+    SELECT c.sending AND c.recorded_at NOT BETWEEN @first_session::timestamptz AND @this_session::timestamptz
+           AND c.recorded_at <= statement_timestamp() AS crashed) AS u
 WHERE c.outbox = {{.TableName}}::regclass AND (c.sending OR c.crashes > 0);

@@ -365,13 +365,15 @@ CROSS JOIN LATERAL (
 ) AS d;
 
 -- What the previous owners of shards have recorded. A batch that is still marked as being sent counts as a crash, unless
--- this relay has lost its own session since: the database was unreachable then.
+-- this relay has lost its own session since: the database was unreachable then. A time in the future tells nothing:
+-- the clock has stepped back, as it can in a failover.
 /* relayfleet:crashes_read */
 SELECT c.shard, c.retries, c.crashes + u.crashed::int4 AS crashes,
        CASE WHEN u.crashed OR NOT c.sending THEN c.isolated_row ELSE '' END AS isolated_row
 FROM "public"."relayfleet_crashes" AS c
 CROSS JOIN LATERAL (
-    SELECT c.sending AND c.recorded_at NOT BETWEEN @first_session::timestamptz AND @this_session::timestamptz AS crashed) AS u
+    SELECT c.sending AND c.recorded_at NOT BETWEEN @first_session::timestamptz AND @this_session::timestamptz
+           AND c.recorded_at <= statement_timestamp() AS crashed) AS u
 WHERE c.outbox = '"public"."outbox"'::regclass AND (c.sending OR c.crashes > 0);
 
 -- Records that a batch is being sent, and afterwards that the relay has survived it. Only retries and the first batch
