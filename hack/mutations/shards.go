@@ -38,13 +38,28 @@ var shardMutations = []mutation{
 	},
 	{
 		"a shard sample that reads all dead rows each time",
-		overlay.Change{File: shards + "/backlog.go", Old: `session.moveSamplePositions(scans[:], found.firstNumbers)`},
+		overlay.Change{File: shards + "/backlog.go", Old: `s.usePositions(session, stmts, lookups, found.firstNumbers)`},
 		test{shards, "TestSamplesDoNotReadDeadRowsOfAHeldSnapshotAgain"},
 	},
 	{
 		"a shard sample that passes an open writer",
-		overlay.Change{File: shards + "/backlog.go", Old: `s.watermark.value}`, New: `s.watermark.highest}`},
+		overlay.Change{File: shards + "/sample_position.go", Old: `limit := w.value`, New: `limit := w.highest`},
 		test{shards, "TestSamplePositionPassesNoRowThatWaits"},
+	},
+	{
+		"a shard sample that passes a long writer",
+		overlay.Change{File: shards + "/sample_position.go", Old: `min(limit, below)`, New: `max(limit, below)`},
+		test{shards, "TestSampleCountsALongWriterThatNoClaimHasSeenEnd"},
+	},
+	{
+		"a shard sample that repeats a scan that has timed out",
+		overlay.Change{File: shards + "/backlog.go", Old: `session.catchUpWithClaims()`},
+		test{shards, "TestSampleThatTimesOutContinuesWhereClaimsAre"},
+	},
+	{
+		"a shard claim that repeats a scan that has timed out after some rows",
+		overlay.Change{File: shards + "/claim.go", Old: `claim.state.Now.IsZero()`, New: `len(claim.rows) == 0`},
+		test{shards, "TestClaimThatTimesOutAfterSomeRowsScansLessNextTime"},
 	},
 	{
 		"a shard search for low rows that always starts with the same shard",

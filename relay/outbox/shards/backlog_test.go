@@ -19,10 +19,24 @@ func (r relay) eligible(searched int) int {
 	return r.Backlog().Eligible
 }
 
+// skipLookback advances the sequence, so that samples may pass all existing rows.
+func (q *queue) skipLookback() {
+	q.Exec("SELECT setval('outbox_id_seq', nextval('outbox_id_seq') + $1)", shards.SampleLookback)
+}
+
+// timeOut makes one of the relay's statements time out when it meets a row, until repair is called.
+func (q *queue) timeOut(statement string) (repair func()) {
+	q.Exec(`CREATE FUNCTION is_in_time() RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
+			IF current_query() LIKE '%relayfleet:` + statement + ` %' THEN RAISE query_canceled; END IF; RETURN true; END $$;
+		CREATE POLICY slow ON outbox USING (is_in_time()); ALTER TABLE outbox ENABLE ROW LEVEL SECURITY`)
+	return func() { q.Exec("ALTER TABLE outbox DISABLE ROW LEVEL SECURITY") }
+}
+
 // leaveDeadRows publishes manyRows events, evenly from all shards, while a snapshot keeps their rows.
 func (q *queue) leaveDeadRows(relays ...relay) {
-	q.Begin("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM outbox")
+	q.Begin("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT")
 	q.fill("NULL", "NULL", "NULL")
+	q.skipLookback()
 	for _, r := range relays {
 		r.Request.Rows = 1000
 		r.Drain()
@@ -56,12 +70,56 @@ func TestSearchesGiveANewSessionItsSamplePositions(t *testing.T) {
 	q.requireCheapSample(r)
 }
 
+func TestSampleThatTimesOutContinuesWhereClaimsAre(t *testing.T) {
+	q := newMeasuredQueue(t)
+	r := q.relay()
+	q.leaveDeadRows(r)
+	repair := q.timeOut("backlog")
+	q.Insert("a1")
+	r.store.SearchNext(0)
+	_, err := r.store.Backlog(t.Context())
+	require.Error(t, err)
+	repair()
+	q.Exec("DELETE FROM outbox")
+	w := q.measure(func() { require.Zero(t, r.eligible(0)) })
+	require.Less(t, w.Tuples, 1000)
+}
+
+func TestSampleCountsALongWriterThatNoClaimHasSeenEnd(t *testing.T) {
+	t.Parallel()
+	q := newQueue(t)
+	r := q.idleRelay()
+	long := q.Begin(conformance.InsertSQL("a1"))
+	q.skipLookback()
+	q.Insert("b1")
+	require.Equal(t, "b1", r.Drain())
+	time.Sleep(time.Second)
+	require.Empty(t, r.Drain())
+	require.Zero(t, r.eligible(0))
+	database.Exec(t, long, "COMMIT")
+	require.Equal(t, 1, r.eligible(0))
+}
+
+func TestSampleFindsANumberOfARecentBlockWithoutASearch(t *testing.T) {
+	q := newQueue(t)
+	r := q.idleRelay()
+	q.Exec("SELECT setval('outbox_id_seq', 1000000)")
+	q.Insert("b1")
+	require.Equal(t, "b1", r.Drain())
+	require.Zero(t, r.eligible(0))
+	q.Exec(conformance.InsertWithIDSQL(995_000, "a1"))
+	require.Empty(t, r.Drain())
+	require.Equal(t, 1, r.eligible(0))
+	require.Equal(t, "a1", r.Drain())
+}
+
 func TestSamplePositionPassesNoRowThatWaits(t *testing.T) {
 	q := newQueue(t)
 	r := q.idleRelay()
 	q.Insert("a1")
 	inFlight := r.Claim()
 	late := q.Begin(conformance.InsertSQL("b1"))
+	q.skipLookback()
 	q.Insert("c1")
 	require.Equal(t, "c1", r.Drain())
 	require.Equal(t, 1, r.eligible(0))
@@ -75,15 +133,19 @@ func TestSamplePositionPassesNoRowThatWaits(t *testing.T) {
 	require.Zero(t, r.eligible(0))
 }
 
+const lowRowPerShard = "INSERT INTO outbox (id, payload) OVERRIDING SYSTEM VALUE SELECT n, 'x' FROM generate_series(-32, -1) AS n"
+
 func TestShardsTakeTurnsInTheSearchForLowRows(t *testing.T) {
 	q := newQueue(t)
 	r := q.idleRelay()
+	q.skipLookback()
 	q.Insert("a1")
 	require.Equal(t, "a1", r.Drain())
 	require.Zero(t, r.eligible(shards.Count))
-	q.Exec("INSERT INTO outbox (id, payload) OVERRIDING SYSTEM VALUE SELECT n, 'x' FROM generate_series(-32, -1) AS n") // One per shard.
+	q.Exec(lowRowPerShard)
 	for _, searched := range []int{1, 20, 11} {
-		require.Equal(t, searched, r.eligible(searched))
+		r.store.SearchNext(searched)
+		require.NoError(t, r.store.SearchBelow(t.Context()))
 		require.Len(t, strings.Fields(r.Drain()), searched)
 	}
 	require.Empty(t, q.Unsent())
@@ -92,16 +154,15 @@ func TestShardsTakeTurnsInTheSearchForLowRows(t *testing.T) {
 func TestSearchThatTimesOutCostsNoSampleAndShrinks(t *testing.T) {
 	q := newQueue(t)
 	r := q.idleRelay()
+	q.skipLookback()
 	q.Insert("a1")
 	require.Equal(t, "a1", r.Drain())
 	require.Zero(t, r.eligible(shards.Count))
-	q.Exec(`CREATE FUNCTION is_in_time() RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
-			IF current_query() LIKE '%relayfleet:search_below%' THEN RAISE query_canceled; END IF; RETURN true; END $$;
-		CREATE POLICY slow ON outbox USING (is_in_time()); ALTER TABLE outbox ENABLE ROW LEVEL SECURITY;
-		INSERT INTO outbox (id, payload) OVERRIDING SYSTEM VALUE SELECT n, 'x' FROM generate_series(-32, -1) AS n`)
+	repair := q.timeOut("search_below")
+	q.Exec(lowRowPerShard)
 	q.Insert("a2")
 	require.Equal(t, 1, r.eligible(shards.Count))
-	q.Exec("ALTER TABLE outbox DISABLE ROW LEVEL SECURITY")
+	repair()
 	require.Equal(t, 2, r.Backlog().Eligible, "the next search covers one shard")
 }
 
@@ -115,9 +176,9 @@ func TestSearchSizeFollowsItsTime(t *testing.T) {
 		{32, 100 * time.Millisecond, 8},
 		{32, 5 * time.Second, 1},
 		{1, time.Second, 1},
-		{1, 5 * time.Millisecond, 5},
-		{1, 0, 32},
-		{1, -time.Hour, 32},
+		{4, 20 * time.Millisecond, 5},
+		{4, 0, 8},
+		{4, -time.Hour, 8},
 	} {
 		assert.Equal(t, test.want, shards.ShardsThatFit(test.searched, test.took), "%d shards in %s", test.searched, test.took)
 	}

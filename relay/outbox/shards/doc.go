@@ -18,7 +18,7 @@
 //
 // A row never becomes queued again. Each shard can therefore be scanned from a position that only rises (shard.go), as
 // far as no open transaction can still insert below it (watermark.go).
-// backlog.go and search.go find rows that appear below it nevertheless.
+// sample_position.go and search.go find rows that appear below it nevertheless.
 // sequence.go stops claims while the sequence is below an unpublished row.
 //
 // # The path of a batch

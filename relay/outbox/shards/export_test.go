@@ -23,6 +23,9 @@ func (s *Store) Elapse(d time.Duration) {
 	}
 }
 
+// SampleLookback is how far below the watermark samples start.
+const SampleLookback = sampleLookback
+
 // ShardsThatFit is the size of the next search below the positions.
 var ShardsThatFit = shardsThatFit
 

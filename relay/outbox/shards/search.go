@@ -24,45 +24,47 @@ type searchResult struct {
 	Took         time.Duration
 }
 
-// searchBelow corrects the sample positions of the next shards.
+// searchBelow looks for rows below the sample positions of the next shards.
 func (s *Store) searchBelow(ctx context.Context, session *session) error {
-	scans, args := session.planSearch()
+	lookups, args := session.planSearch()
 	var found searchResult
 	err := s.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) (err error) {
-		found, err = sqlstore.QueryOne(ctx, s.Table, conn, pgx.RowToStructByName[searchResult], stmts.Get("search_below"), args)
+		if found, err = sqlstore.QueryOne(ctx, s.Table, conn, pgx.RowToStructByName[searchResult], stmts.Get("search_below"), args); err == nil {
+			s.usePositions(session, stmts, lookups, found.FirstNumbers)
+		}
 		return err
 	})
-	switch {
-	case err == nil:
-		session.moveSamplePositions(scans, found.FirstNumbers)
-	case outbox.Classify(err).Overload: // A search that times out must not cost the sample.
-		found.Took = s.ResponseTimeout()
-	default:
-		return err
+	if err != nil {
+		if !outbox.Classify(err).Overload {
+			return err
+		}
+		found.Took = s.ResponseTimeout() // A search that times out must not cost the sample.
 	}
 	session.mu.Lock()
 	defer session.mu.Unlock()
-	session.shardsPerSearch = shardsThatFit(len(scans), found.Took)
+	session.shardsPerSearch = shardsThatFit(len(lookups), found.Took)
 	return nil
 }
 
-func (s *session) planSearch() (scans []sampleScan, args pgx.NamedArgs) {
+func (s *session) planSearch() (lookups []lookup, args pgx.NamedArgs) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var ids, lasts []int64
 	for range s.shardsPerSearch {
-		scan := sampleScan{s.shards[s.nextSearched], s.shards[s.nextSearched].sampleFrom}
-		if scan.upTo == math.MinInt64 { // A new session may face more dead rows than one sample can step over.
-			scan.upTo = s.watermark.value
+		shard := &s.shards[s.nextSearched]
+		last := shard.sampleFrom
+		if last == math.MinInt64 { // A new session may face more dead rows than one sample can step over.
+			last = s.watermark.sampleLimit()
 		}
-		scans, ids, lasts = append(scans, scan), append(ids, scan.before.id), append(lasts, scan.upTo)
+		lookups, ids, lasts = append(lookups, lookup{*shard, last}), append(ids, shard.id), append(lasts, last)
 		s.nextSearched = (s.nextSearched + 1) % Count
 	}
-	return scans, pgx.NamedArgs{"shards": ids, "lasts": lasts, "pending_removal": s.pendingRemovalNumbers()}
+	return lookups, pgx.NamedArgs{"shards": ids, "lasts": lasts, "pending_removal": s.pendingRemovalNumbers()}
 }
 
-// shardsThatFit is the size of the next search. The database's clock can step, so took may be negative.
+// shardsThatFit is the size of the next search. It at most doubles, because the next shard may have a hot key.
+// The database's clock can step, so took may be negative.
 func shardsThatFit(searched int, took time.Duration) int {
-	fit := time.Duration(searched) * searchTime / max(took, time.Microsecond)
-	return int(min(max(fit, 1), Count))
+	fit := int(time.Duration(searched) * searchTime / max(took, time.Microsecond))
+	return max(1, min(fit, 2*searched, Count))
 }

@@ -18,7 +18,7 @@ type shard struct {
 
 	// scanFrom is the number at which the next scan starts: no queued row is below it.
 	scanFrom int64
-	// sampleFrom is the same for samples of the backlog, which cover the shards of other relays too. Claims never rely on it.
+	// sampleFrom is where the next sample of the backlog starts, also in a shard of another relay. Claims never rely on it.
 	sampleFrom int64
 	// rewinds counts how often scanFrom was lowered. A claim or sample from before must not raise its position again.
 	rewinds int

@@ -7,6 +7,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/conformance"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
@@ -110,4 +111,19 @@ func TestClaimsAfterTimeoutsSkipNoRow(t *testing.T) {
 	require.NoError(t, r.store.Maintain(t.Context()))
 	require.Equal(t, []string{"a1"}, r.Publish(r.Claim()), "its scan ends early")
 	require.Equal(t, "a2 c1", r.Drain())
+}
+
+func TestClaimThatTimesOutAfterSomeRowsScansLessNextTime(t *testing.T) {
+	q := newQueue(t)
+	r := q.relay()
+	// Without keys, a is in shard 0. The delayed row is for claim_state.sql to time out on.
+	q.Exec(`INSERT INTO outbox (id, payload, next_attempt_at) OVERRIDING SYSTEM VALUE
+		VALUES (1, 'b1', now() + interval '1 hour'), (32, 'a1', NULL), (320000, 'a2', NULL); SELECT setval('outbox_id_seq', 320000)`)
+	r.Release(r.Claim(), event.DueNow, 0, 1)
+	repair := q.timeOut("claim_state")
+	_, err := r.store.Claim(t.Context(), r.Request)
+	require.Error(t, err)
+	repair()
+	require.Equal(t, []string{"a1"}, r.Publish(r.Claim()))
+	require.Equal(t, "a2", r.Drain())
 }

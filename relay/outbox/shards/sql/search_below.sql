@@ -1,4 +1,4 @@
--- The first queued row of each given shard below the position where backlog.sql starts, and how long that took.
+-- The first queued row of each given shard up to the position where backlog.sql starts, and how long that took.
 -- The time is the server's, so that a slow network does not count.
 /* relayfleet:search_below */
 SELECT COALESCE(jsonb_object_agg(s.shard, h.number), '{}') AS first_numbers, clock_timestamp() - statement_timestamp() AS took
