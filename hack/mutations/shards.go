@@ -38,7 +38,7 @@ var shardMutations = []mutation{
 	},
 	{
 		"a shard sample that reads all dead rows each time",
-		overlay.Change{File: shards + "/backlog.go", Old: `s.usePositions(session, stmts, lookups, found.firstNumbers)`},
+		overlay.Change{File: shards + "/backlog.go", Old: `stmts, lookups, found`, New: `stmts, lookups[:0], found`},
 		test{shards, "TestSamplesDoNotReadDeadRowsOfAHeldSnapshotAgain"},
 	},
 	{
