@@ -122,7 +122,7 @@ func (c *connection) settleAndClaim(ctx context.Context, previous *claim) (next 
 	return next, true
 }
 
-// reuseMemoryOf spares the garbage collector half of its work under a backlog. previous is published, so its payloads are
+// reuseMemoryOf spares the garbage collector work under a backlog. previous is published, so its payloads are
 // free. Its rows and events are needed until it is settled, so they go to the claim after c.
 func (c *claim) reuseMemoryOf(previous *claim) {
 	c.payloads = previous.payloads.Reuse()
