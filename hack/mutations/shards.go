@@ -123,8 +123,23 @@ var shardMutations = []mutation{
 	},
 	{
 		"a shard that fails an event that never crashed alone",
-		overlay.Change{File: shards + "/poison.go", Old: `crashes.isolatedRow != claim.isolatedRow() || `},
+		overlay.Change{File: shards + "/poison.go", Old: `crashes.crashedRow != claim.isolatedRow() || `},
 		test{shards, "TestEventFailsOnlyAfterACrashOfItsOwn"},
+	},
+	{
+		"a shard that forgets the row of its last crash when another goes first",
+		overlay.Change{File: shards + "/poison.go", Old: `crashes.crashedRow != claim`, New: `crashes.isolatedRow != claim`},
+		test{shards, "TestPoisonEventBehindALockedRowFails"},
+	},
+	{
+		"a shard that never suspects a large row whose listing times out",
+		overlay.Change{File: shards + "/claim.go", Old: `isTooSlow := timedOut &&`, New: `isTooSlow := timedOut && !scanTimedOut &&`},
+		test{shards, "TestLargeRowThatIsListedBeforeEachTimeoutIsSuspected"},
+	},
+	{
+		"a shard that times out and goes first again",
+		overlay.Change{File: shards + "/claim.go", Old: `max(scan.shard.turn, c.session.watermark.highest) + 1`, New: `scan.shard.turn + 1`},
+		test{shards, "TestShardThatTimesOutGoesBehindAllOthers"},
 	},
 	{
 		"a shard that stays suspected while new events arrive",

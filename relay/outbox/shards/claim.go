@@ -183,13 +183,13 @@ func (c *connection) abandon(ctx context.Context, claim *claim, err error) {
 	timedOut := outbox.Classify(err).Overload || errors.Is(err, context.DeadlineExceeded)
 	// The server may have listed some rows before it met too many dead ones.
 	scanTimedOut := timedOut && claim.state.Now.IsZero()
-	isTooSlow := timedOut && !scanTimedOut && len(claim.rows) == 1 && (claim.rows[0].bytes > chunkBytes || claim.isIsolated())
+	isTooSlow := timedOut && len(claim.rows) == 1 && (claim.rows[0].bytes > chunkBytes || claim.isIsolated())
 	isUnreadable := sqlstore.IsCausedByRow(err) && outbox.Classify(err).Code == outbox.DatabaseFailed || errors.Is(err, outbox.ErrResponseTooLarge)
 	c.session.mu.Lock()
 	for _, scan := range claim.scans {
 		if scanTimedOut {
 			scan.shard.timeouts, scan.shard.hasMore = scan.shard.timeouts+1, true
-			scan.shard.turn++ // Another shard goes first.
+			scan.shard.turn = max(scan.shard.turn, c.session.watermark.highest) + 1 // All other shards go first.
 		}
 	}
 	if timedOut {

@@ -26,8 +26,9 @@ func CrashTable(table outbox.Table) outbox.Table {
 // acknowledges count as crashes too.
 type crashRecord struct {
 	count int
-	// isolatedRow is the row that was alone in the last crash, or empty.
-	isolatedRow string
+	// crashedRow is the row that was alone in the last crash, or empty. isolatedRow is the one for the crash table, which
+	// each batch replaces: a locked row that could not be removed goes first after every crash.
+	crashedRow, isolatedRow string
 	// probationLeft is how many more events must pass before the shard is trusted.
 	probationLeft int
 	// lastSuspect is a position of the sequence after the last crash, or nil. Later rows were not in that batch.
@@ -100,7 +101,8 @@ func (c *connection) readCrashes(ctx context.Context, batchSize int) error {
 	}
 	find := func(shard *shard, retries bool) crashRecord {
 		if i := slices.IndexFunc(entries, func(e entry) bool { return e.Shard == shard.id && e.Retries == retries }); i >= 0 {
-			return crashRecord{count: entries[i].Crashes, isolatedRow: entries[i].IsolatedRow, probationLeft: batchSize, needsWrite: true}
+			e := entries[i]
+			return crashRecord{count: e.Crashes, crashedRow: e.IsolatedRow, isolatedRow: e.IsolatedRow, probationLeft: batchSize, needsWrite: true}
 		}
 		return crashRecord{probationLeft: batchSize}
 	}
@@ -133,6 +135,7 @@ func (c *claim) updateCrashes(scans []*scan, countAsCrash, ran bool) {
 		switch {
 		case countAsCrash:
 			r.count, r.probationLeft, r.lastSuspect, r.needsWrite = r.count+1, c.request.Rows, nil, true
+			r.crashedRow = r.isolatedRow
 		case r.isOnProbation():
 			r.isolatedRow = ""
 			r.probationLeft -= len(rowsWhere(c.rows, func(i int) bool { return c.rows[i].recorded && shardOf(c.rows[i].keyHash) == scan.shard.id }))
@@ -143,7 +146,7 @@ func (c *claim) updateCrashes(scans []*scan, countAsCrash, ran bool) {
 				r.lastSuspect = cmp.Or(r.lastSuspect, c.state.SequencePosition)
 			}
 			if ran && (c.leavesNoSuspect(scan) || r.probationLeft <= 0) {
-				r.count, r.probationLeft, r.lastSuspect = 0, 0, nil
+				r.count, r.probationLeft, r.lastSuspect, r.crashedRow = 0, 0, nil, ""
 			}
 		}
 	}
@@ -199,7 +202,7 @@ func (c *connection) failPoison(ctx context.Context, claim *claim, failed *int) 
 	}
 	crashes := claim.scans[0].crashes
 	attempts := int(claim.rows[0].attempts) + crashes.count
-	if crashes.isolatedRow != claim.isolatedRow() || attempts < claim.request.MaxAttempts {
+	if crashes.crashedRow != claim.isolatedRow() || attempts < claim.request.MaxAttempts {
 		return nil
 	}
 	claim.events[0].Attempts = attempts

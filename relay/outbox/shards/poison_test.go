@@ -10,6 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/conformance"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
@@ -211,4 +212,38 @@ func TestBatchFromBeforeTheClockSteppedBackIsNoCrash(t *testing.T) {
 		q.kill(r)
 		q.Exec("UPDATE relayfleet_crashes SET recorded_at = recorded_at + interval '1 hour'")
 	}
+}
+
+func TestPoisonEventBehindALockedRowFails(t *testing.T) {
+	q := newQueue(t)
+	r := q.idleRelay()
+	q.insertNeighbour("n1")
+	q.Insert("a1")
+	q.Lock("n1")
+	deaths := 0
+	for range 20 {
+		if b := r.claimAny(t); strings.Contains(conformance.Names(b), "a1") {
+			q.kill(r)
+			r, deaths = q.relay(), deaths+1
+		} else {
+			r.Publish(b)
+		}
+	}
+	require.LessOrEqual(t, deaths, maxAttempts+1)
+	require.Equal(t, "a1", q.Where("failed_at IS NOT NULL"))
+}
+
+func TestLargeRowThatIsListedBeforeEachTimeoutIsSuspected(t *testing.T) {
+	q := newQueue(t)
+	r := q.idleRelay()
+	q.Insert("a1 b1")
+	q.enlarge("key = 'a'", 2_000_000)
+	q.Exec("UPDATE outbox SET next_attempt_at = now() + interval '1 hour' WHERE key = 'b'") // For claim_state.sql to time out on.
+	repair := q.timeOut("claim_state")
+	for range 1 + shards.Count { // After the first timeout, each shard is claimed by itself.
+		_, err := r.store.Claim(t.Context(), r.Request)
+		require.Error(t, err)
+	}
+	repair()
+	require.True(t, r.Claim().PoisonWaiting)
 }

@@ -109,8 +109,9 @@ func TestClaimsAfterTimeoutsSkipNoRow(t *testing.T) {
 	timesOut = false
 	require.Equal(t, []string{"b1"}, r.Publish(r.Claim()), "the slow shard does not go first again")
 	require.NoError(t, r.store.Maintain(t.Context()))
+	require.Equal(t, []string{"c1"}, r.Publish(r.Claim()))
 	require.Equal(t, []string{"a1"}, r.Publish(r.Claim()), "its scan ends early")
-	require.Equal(t, "a2 c1", r.Drain())
+	require.Equal(t, "a2", r.Drain())
 }
 
 func TestClaimThatTimesOutAfterSomeRowsScansLessNextTime(t *testing.T) {
@@ -126,4 +127,25 @@ func TestClaimThatTimesOutAfterSomeRowsScansLessNextTime(t *testing.T) {
 	repair()
 	require.Equal(t, []string{"a1"}, r.Publish(r.Claim()))
 	require.Equal(t, "a2", r.Drain())
+}
+
+func TestShardThatTimesOutGoesBehindAllOthers(t *testing.T) {
+	q, timesOut := newQueue(t), false
+	q.StoreConfig.QueueOwnershipCheck = func(tx *pgx.Batch) {
+		if timesOut {
+			tx.Queue("DO $$ BEGIN RAISE query_canceled; END $$")
+		}
+	}
+	r := q.idleRelay()
+	r.Request.Rows = 2
+	q.Insert(series("a", 1, 10))
+	q.Exec("SELECT setval('outbox_id_seq', 1000)")
+	require.Equal(t, []string{"a1", "a2"}, r.Publish(r.Claim()))
+	require.Equal(t, []string{"a3", "a4"}, r.Publish(r.Claim()))
+	q.Insert("b1")
+	timesOut = true
+	_, err := r.store.Claim(t.Context(), r.Request)
+	require.Error(t, err)
+	timesOut = false
+	require.Contains(t, r.Publish(r.Claim()), "b1")
 }
