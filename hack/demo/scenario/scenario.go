@@ -91,7 +91,7 @@ func (r *runner) close() {
 
 // runUnderLoad runs the steps under load, prints the table meanwhile, and checks every event.
 func (r *runner) runUnderLoad(ctx context.Context) error {
-	r.announce("%d orders a second; each relay is slowed to about 400 events a second, so that a backlog can be seen", perSecond)
+	r.announce("%d orders a second; triggers on the table slow each relay to about 400 events a second, so that a backlog can be seen", perSecond)
 	consuming, stopConsuming := context.WithCancel(ctx)
 	producing, stopProducing := context.WithCancel(ctx)
 	var observers, producers sync.WaitGroup

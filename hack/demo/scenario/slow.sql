@@ -1,10 +1,10 @@
 -- One relay publishes tens of thousands of events a second, so no burst that fits into a demo would need a second one.
 -- Pauses limit a relay to about 400 a second, the same on any machine.
 
--- By shard, each of a relay's three workers deletes the rows that it has published.
+-- By shard, each of a relay's four workers deletes the rows that it has published.
 CREATE FUNCTION relayfleet_demo.pause_per_row() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN
-    PERFORM pg_sleep(0.007 * count(*)) FROM deleted;
+    PERFORM pg_sleep(0.01 * count(*)) FROM deleted;
     RETURN NULL;
 END $$;
 
