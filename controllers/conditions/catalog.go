@@ -114,7 +114,7 @@ var Catalog = []Condition{
 				"Set the CA in `database.tls.caFrom`. Check that the server's certificate covers the URI's host.",
 			},
 			{"DatabaseAuthenticationFailed", "False", "The user or password is refused.", "Correct the Secret. No restart is needed."},
-			{"DatabaseUnreachable", "False", "Relays cannot connect.", "Check that the database runs, then the host, port and network policies."},
+			{"DatabaseUnreachable", "False", "Relays cannot connect.", "Check that the database runs, then the host, port, network policies and [distance](../guides/connections.md#distance)."},
 			{"DatabaseMissing", "False", "The server has no database of that name.", "Create it, or correct the URI."},
 			{"DatabaseReadOnly", "False", "The server is a standby or is set read-only.", "Point the URI to the primary. After a failover, relays recover once the host name resolves to it."},
 			{"PoolingMismatch", "False", "The connection uses a pooler in transaction mode.", "Bypass it or use session mode. Claims in rows also work with `database.pooling: Transaction`."},
