@@ -133,15 +133,21 @@ func TestSamplePositionPassesNoRowThatWaits(t *testing.T) {
 	require.Zero(t, r.eligible(0))
 }
 
+// relayPastLowRows has positions above zero, so that only a search finds a negative number.
+func (q *queue) relayPastLowRows() relay {
+	r := q.idleRelay()
+	q.skipLookback()
+	q.Insert("a1")
+	require.Equal(q.t, "a1", r.Drain())
+	require.Zero(q.t, r.eligible(shards.Count))
+	return r
+}
+
 const lowRowPerShard = "INSERT INTO outbox (id, payload) OVERRIDING SYSTEM VALUE SELECT n, 'x' FROM generate_series(-32, -1) AS n"
 
 func TestShardsTakeTurnsInTheSearchForLowRows(t *testing.T) {
 	q := newQueue(t)
-	r := q.idleRelay()
-	q.skipLookback()
-	q.Insert("a1")
-	require.Equal(t, "a1", r.Drain())
-	require.Zero(t, r.eligible(shards.Count))
+	r := q.relayPastLowRows()
 	q.Exec(lowRowPerShard)
 	for _, searched := range []int{1, 20, 11} {
 		r.store.SearchNext(searched)
@@ -153,11 +159,7 @@ func TestShardsTakeTurnsInTheSearchForLowRows(t *testing.T) {
 
 func TestSearchThatTimesOutCostsNoSampleAndShrinks(t *testing.T) {
 	q := newQueue(t)
-	r := q.idleRelay()
-	q.skipLookback()
-	q.Insert("a1")
-	require.Equal(t, "a1", r.Drain())
-	require.Zero(t, r.eligible(shards.Count))
+	r := q.relayPastLowRows()
 	repair := q.timeOut("search_below")
 	q.Exec(lowRowPerShard)
 	q.Insert("a2")
