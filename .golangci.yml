@@ -116,6 +116,7 @@ linters:
             - github.com/google/uuid
             - github.com/jackc/pgx
             - github.com/relayfleet/relayfleet/relay/event
+            - github.com/relayfleet/relayfleet/relay/journal
             - github.com/relayfleet/relayfleet/relay/outbox
             - github.com/relayfleet/relayfleet/relay/report
             - github.com/relayfleet/relayfleet/relay/settings

@@ -94,6 +94,8 @@ type Batch struct {
 	Reclaimed int
 	// Events are in the order in which they are to be published.
 	Events []Event
+	// Journal is nil unless delivery is exactly once.
+	Journal Journal
 	// Claim is private to the store.
 	Claim any
 }
@@ -207,6 +209,8 @@ type Backlog struct {
 	// Inserted counts all inserts into the table since its statistics began, those
 	// of rolled-back transactions included.
 	Inserted int64
+	// InDoubt counts the events that exactly-once delivery may have published twice, since the journal was made.
+	InDoubt int64
 	// TableBytes is the size of the table on disk, with its indexes.
 	TableBytes int64
 	// SpareConnections is how many more connections the server, the database and the

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/IBM/sarama"
+
+	"github.com/relayfleet/relayfleet/relay/event"
 )
 
 const (
@@ -23,11 +25,18 @@ type chunk struct {
 	size int
 	// skippedLZ4: the batch is compressed only if the broker finds it too large.
 	skippedLZ4 bool
-	// producer is the producer id that the batch carries.
-	producer producerID
+	// target and producer are set with the sequence numbers, and topicID when the chunk is entered in a journal.
+	target   topicPartition
+	producer event.Producer
+	topicID  [16]byte
 	// mayBeAppended is set by an attempt with an unknown outcome. Retries then keep the producer id and sequence
 	// number, so that the broker can deduplicate them.
 	mayBeAppended bool
+}
+
+func (c *chunk) number(target topicPartition, p event.Producer, firstSequence int32) {
+	c.target, c.producer = target, p
+	c.batch.ProducerID, c.batch.ProducerEpoch, c.batch.FirstSequence = p.ID, p.Epoch, firstSequence
 }
 
 // makeChunks splits events, in order, into chunks of at most limit bytes. An oversize record gets its own chunk:

@@ -21,6 +21,10 @@ type delivery struct {
 	records       []record
 	queues        []*queue
 	topicFailures []topicFailure
+	// journal is nil unless delivery is exactly once. unknown are the chunks that have had an unknown outcome.
+	journal event.Journal
+	unknown []*chunk
+	doubts  []event.Doubt
 	// requestBytes limits the batches of one request.
 	requestBytes int
 	// isClusterUnreachable is set if a metadata request got no response.
@@ -107,6 +111,10 @@ func (d *delivery) dropEmpty() {
 // chunks, so blocked events are removed only after all results are applied.
 func (d *delivery) round(ctx context.Context, s *session) []failure {
 	requests, failed := d.requests(ctx, s)
+	if d.enter(ctx, s, requests) != nil { // The store reports it.
+		d.drainAll()
+		return nil
+	}
 	results, isTooLarge := s.sendAll(ctx, requests), false
 	for _, r := range requests {
 		d.checkSize(ctx, s, r)
@@ -206,6 +214,10 @@ func (d *delivery) giveUp(f failure) {
 // abandon empties all queues after a failure of the whole session.
 func (d *delivery) abandon(operation string, err error) {
 	d.recordProblem(operation, err)
+	d.drainAll()
+}
+
+func (d *delivery) drainAll() {
 	for _, q := range d.queues {
 		d.drain(q)
 	}

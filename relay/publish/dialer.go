@@ -29,12 +29,15 @@ type dialer struct {
 	dials       map[*context.CancelFunc]struct{}
 	// written has the size of the last request, by broker address.
 	written map[string]int
+	// dialCounts are by broker address.
+	dialCounts map[string]int
 }
 
 func newDialer(timeout time.Duration, tlsConfig *tls.Config, p *throttles) *dialer {
 	return &dialer{
 		timeout: timeout, tls: tlsConfig, throttles: p,
 		conns: map[*deadlineConn]struct{}{}, dials: map[*context.CancelFunc]struct{}{}, written: map[string]int{},
+		dialCounts: map[string]int{},
 	}
 }
 
@@ -101,6 +104,7 @@ func (d *dialer) Dial(network, address string) (net.Conn, error) {
 		return nil, errDialerClosed
 	}
 	d.dials[&cancel] = struct{}{}
+	d.dialCounts[address]++
 	d.mu.Unlock()
 	defer d.forget(&cancel)
 
@@ -128,6 +132,12 @@ func (d *dialer) lastWritten(address string) int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.written[address]
+}
+
+func (d *dialer) dialsTo(address string) int {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.dialCounts[address]
 }
 
 func (d *dialer) forget(dial *context.CancelFunc) {

@@ -27,6 +27,11 @@
 //
 // At the deadline all connections are reset and Publish returns (dialer.go).
 //
+// # Exactly once
+//
+// A batch with a journal has each round written down before it is sent (journal.go), because another relay may repeat it.
+// Its sequence numbers are never given out again (epoch.go), and each connection must lead to the same cluster (cluster.go).
+//
 // # Event failures and broker failures
 //
 // Outcomes describe events. The error, a Problem, describes the broker, or a failure of every topic in use. A broker failure

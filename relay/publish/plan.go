@@ -14,10 +14,11 @@ import (
 // plan gives every event its partition, and makes the chunks.
 func (d *delivery) plan(ctx context.Context, s *session, p *partitioner) {
 	d.records = buildRecords(d.config.Headers, d.events, d.isUnsent)
-	d.rejectOversize()
 	if s.uncompressed {
 		d.codec = sarama.CompressionNone
 	}
+	d.inherit()
+	d.rejectOversize()
 	topics := d.topics(ctx, s)
 	indexes := map[topicPartition][]int{}
 	var order []topicPartition
@@ -38,21 +39,31 @@ func (d *delivery) plan(ctx context.Context, s *session, p *partitioner) {
 		}
 		indexes[to] = append(indexes[to], i)
 	}
+	inherited := len(d.queues)
 	for _, to := range order {
 		if outcome, refused := d.config.Limits.topics.cached(to); refused {
 			d.setOutcome(indexes[to], outcome)
 			continue
 		}
-		limit := topics[to.topic].limit
-		d.queues = append(d.queues, &queue{target: to, limit: limit, chunks: d.makeChunks(indexes[to], limit)})
+		d.enqueue(to, topics[to.topic].limit, indexes[to], d.queues[:inherited])
 	}
 	d.removeBlocked()
+}
+
+// enqueue keeps one queue per partition: a request has one batch for each.
+func (d *delivery) enqueue(to topicPartition, limit int, events []int, inherited []*queue) {
+	chunks := d.makeChunks(events, limit)
+	if at := slices.IndexFunc(inherited, func(q *queue) bool { return q.target == to }); at >= 0 {
+		inherited[at].chunks = append(inherited[at].chunks, chunks...)
+		return
+	}
+	d.queues = append(d.queues, &queue{target: to, limit: limit, chunks: chunks})
 }
 
 // rejectOversize fails the records for which the broker would close the connection without a response.
 func (d *delivery) rejectOversize() {
 	for i := range d.records {
-		if record := &d.records[i]; record.size() > d.config.maxRequestBytes {
+		if record := &d.records[i]; d.isUnsent(i) && record.size() > d.config.maxRequestBytes {
 			reason := fmt.Sprintf("the record exceeds the broker's request limit of %d bytes", d.config.maxRequestBytes)
 			d.outcomes[i] = event.Outcome{Kind: event.PermanentError, Reason: reason + largeHeaderHint(record)}
 		}

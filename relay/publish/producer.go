@@ -61,6 +61,7 @@ func (p *Producer) Credentials() *Credentials { return p.config.Credentials }
 // records, a deadline that had already passed and a process stall are not errors.
 func (p *Producer) Publish(ctx context.Context, b event.Batch, deadline *event.Deadline) ([]event.Outcome, error) {
 	d := newDelivery(p.config, b.Events)
+	d.journal = b.Journal
 	if d.isDone() || deadline.Passed() {
 		return d.outcomes, nil
 	}
@@ -88,14 +89,22 @@ func stalledPast(deadline *event.Deadline) bool {
 }
 
 func (p *Producer) deliver(ctx context.Context, d *delivery, deadline *event.Deadline) {
-	if err := p.open(ctx, deadline); err != nil {
+	err := p.open(ctx, deadline)
+	if err == nil {
+		err = p.session.prepareProducer(ctx, d.journal)
+	}
+	if err != nil {
 		d.recordProblem("connect", err)
 		p.noteRefusedLogin(d.problem)
 		p.discard()
 		return
 	}
 	d.plan(ctx, p.session, p.partitioner)
+	if err := d.identifyCluster(ctx, p.session); err != nil {
+		d.abandon("identify the cluster", err)
+	}
 	d.run(ctx, p.session)
+	d.endJournal(p.session)
 	p.noteRefusedLogin(d.problem)
 	if d.discardSession || !p.session.dialer.isOpen() {
 		p.discard()

@@ -40,6 +40,10 @@ func (d *delivery) requests(ctx context.Context, s *session) ([]*request, []fail
 	if err == nil && d.sequenceWouldOverflow(s) {
 		err = s.initProducerID(ctx)
 	}
+	if err == nil {
+		d.checkLeaders(ctx, s, leaders, errs)
+		err = d.leaveSpentNumbers(ctx, s)
+	}
 	if err != nil {
 		d.abandon("find the leaders", err)
 		return nil, nil
@@ -49,6 +53,9 @@ func (d *delivery) requests(ctx context.Context, s *session) ([]*request, []fail
 	byLeader := map[*sarama.Broker]*request{}
 	size := 0
 	for i, q := range d.queues {
+		if len(q.chunks) == 0 { // Its topic was made anew.
+			continue
+		}
 		if errs[i] != nil {
 			failed = append(failed, failure{q, errs[i]})
 			continue
@@ -90,9 +97,7 @@ func (d *delivery) newRequest(leader *sarama.Broker) *request {
 func (r *request) add(s *session, q *queue) {
 	c := q.chunks[0]
 	if !c.mayBeAppended {
-		c.producer = s.producer
-		c.batch.ProducerID, c.batch.ProducerEpoch = s.producer.id, s.producer.epoch
-		c.batch.FirstSequence = s.nextSequence[q.target]
+		c.number(q.target, s.producer, s.nextSequence[q.target])
 	}
 	r.queues, r.chunks = append(r.queues, q), append(r.chunks, c)
 	r.size += c.size + partitionOverhead

@@ -48,7 +48,8 @@ func (d *delivery) applyResult(s *session, result chunkResult) error {
 	q, c := result.queue, result.queue.chunks[0]
 	if result.err == nil {
 		d.setOutcome(c.events, event.Outcome{Kind: event.Published})
-		if c.producer == s.producer {
+		if c.mayBeAppended = false; c.producer == s.producer {
+			delete(s.unacknowledged, q.target)
 			s.nextSequence[q.target] = c.batch.FirstSequence + int32(len(c.events)) //nolint:gosec // sequenceWouldOverflow prevents an overflow.
 		}
 		if q.failures > 0 {
@@ -59,13 +60,16 @@ func (d *delivery) applyResult(s *session, result chunkResult) error {
 		return nil
 	}
 	switch v := classify(result.err); {
+	case d.endsRepeats(result):
+		d.doubt(c, causeRefused)
+		q.chunks[0] = d.rechunk(c.events)
+		return nil
 	case result.request.isTooLarge && !c.mayBeAppended:
 		d.applyTooLarge(q, result.request)
 		return nil
 	case v.class == ClassMaybeAppended:
 		if !c.mayBeAppended {
-			c.mayBeAppended = true
-			d.setOutcome(c.events, event.Outcome{Kind: event.Unknown})
+			d.setUnknown(c)
 		}
 	case c.mayBeAppended: // The batch must not change, or the broker could not deduplicate it.
 	case errors.Is(result.err, sarama.ErrUnsupportedForMessageFormat) && c.batch.Codec != sarama.CompressionNone:
@@ -83,6 +87,11 @@ func (d *delivery) applyResult(s *session, result chunkResult) error {
 		return nil
 	}
 	return result.err
+}
+
+func (d *delivery) setUnknown(c *chunk) {
+	c.mayBeAppended, d.unknown = true, append(d.unknownChunks(), c)
+	d.setOutcome(c.events, event.Outcome{Kind: event.Unknown})
 }
 
 func (q *queue) advance() {

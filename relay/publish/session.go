@@ -7,8 +7,11 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync"
+	"time"
 
 	"github.com/IBM/sarama"
+
+	"github.com/relayfleet/relayfleet/relay/event"
 )
 
 var errTimeout = errors.New("timed out waiting for the broker")
@@ -22,18 +25,20 @@ type session struct {
 	client     sarama.Client
 	background *sync.WaitGroup
 
-	producer     producerID
+	producer     event.Producer
 	nextSequence map[topicPartition]int32
-	topics       map[string]*topic
+	// The next fields serve batches with a journal; see epoch.go. unacknowledged has the chunk that got a partition's next numbers.
+	producerSince  time.Time
+	term           uint64
+	unacknowledged map[topicPartition]*chunk
+	isEpochSpent   bool
+	cluster        cluster
+
+	topics map[string]*topic
 	// limitsUnavailable is set once DescribeConfigs has failed.
 	limitsUnavailable bool
 	// uncompressed: the broker has refused a compressed batch for its format.
 	uncompressed bool
-}
-
-type producerID struct {
-	id    int64
-	epoch int16
 }
 
 type topicPartition struct {
@@ -105,8 +110,7 @@ func (s *session) initProducerID(ctx context.Context) error {
 			return fmt.Errorf("request a producer id: %w", err)
 		}
 		if errors.Is(response.Err, sarama.ErrNoError) {
-			s.producer = producerID{response.ProducerID, response.ProducerEpoch}
-			s.nextSequence = map[topicPartition]int32{}
+			s.setProducer(event.Producer{ID: response.ProducerID, Epoch: response.ProducerEpoch}, time.Now())
 			return nil
 		}
 		err = fmt.Errorf("request a producer id: %w", response.Err)

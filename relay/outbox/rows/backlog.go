@@ -16,7 +16,7 @@ import (
 func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
 	var backlog event.Backlog
 	err := s.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) (err error) {
-		if backlog, err = s.SampleBacklog(ctx, conn, stmts, scanBacklog, nil); err != nil || !s.config.Order.ByKey {
+		if backlog, err = s.SampleBacklog(ctx, conn, &pgx.Batch{}, stmts, scanBacklog, nil); err != nil || !s.config.Order.ByKey {
 			return err
 		}
 		keys, err := sqlstore.QueryOne(ctx, s.Table, conn, pgx.RowToStructByName[orderedBacklog], stmts.Get("backlog_ordered"), nil)

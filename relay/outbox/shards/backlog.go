@@ -25,7 +25,9 @@ func (s *Store) Backlog(ctx context.Context) (found event.Backlog, err error) {
 		firsts = append(firsts, view.SampleFrom(shard))
 	}
 	err = s.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) (err error) {
-		found, err = s.SampleBacklog(ctx, conn, stmts, scanSample, pgx.NamedArgs{"firsts": firsts, "pending_removal": skip})
+		var inDoubt int64
+		found, err = s.SampleBacklog(ctx, conn, s.countInDoubt(stmts, &inDoubt), stmts, scanSample, pgx.NamedArgs{"firsts": firsts, "pending_removal": skip})
+		found.InDoubt = inDoubt
 		return err
 	})
 	if err != nil {

@@ -54,6 +54,9 @@ func (c *connection) claim(ctx context.Context, request event.ClaimRequest) (eve
 			return event.Batch{}, err
 		}
 	}
+	if repeat, err := c.followJournal(ctx, request); repeat.More || err != nil {
+		return repeat, err
+	}
 	if request.Idle {
 		if empty, err := c.isStillEmpty(ctx); empty || err != nil {
 			return event.Batch{}, err
@@ -130,6 +133,7 @@ func (c *connection) buildBatch(ctx context.Context, claim *claim) (event.Batch,
 		}
 		claim.free(empty)
 	}
+	c.beginEntry(claim)
 	batch := claim.batch()
 	// A full claim that sends, blocks and fails nothing has only locked rows. With More set, the claimer would spin.
 	isStuck := isFull && len(claim.rows)+claim.blocked+len(claim.poisonFailed) == 0
@@ -199,6 +203,10 @@ func (s *Store) Settle(ctx context.Context, b event.Batch, settlements []event.S
 	if err != nil || len(settlements) != len(b.Events) {
 		return counts, fmt.Errorf("settle: %w", errForeignBatch)
 	}
+	if claim.entry.IsRepeat() {
+		return countRepeated(settlements), nil
+	}
+	settlements = claim.withoutOpenEvents(settlements)
 	for _, action := range []event.Action{event.Sent, event.Retry, event.Fail} {
 		some := rowsWhere(claim.rows, func(i int) bool { return settlements[i].Action == action })
 		if len(some) == 0 {
@@ -217,7 +225,7 @@ func (s *Store) Settle(ctx context.Context, b event.Batch, settlements []event.S
 			return err
 		})
 		switch {
-		case errors.Is(err, errSessionEnded):
+		case isStale(err):
 			counts.Stale += len(some)
 		case err != nil:
 			return counts, s.HandleError("settle", err)
@@ -250,6 +258,9 @@ func (c *connection) recordSent(ctx context.Context, claim *claim, some []*row) 
 			return len(some), err
 		}
 	}
+	if err := c.closeEntry(ctx, claim); err != nil {
+		return 0, err
+	}
 	c.stmts = c.stmts.ForRowsOf(claim.stmts)
 	if sent, err = c.settleByPrimaryKey(ctx, removable); err != nil {
 		return 0, err
@@ -276,6 +287,7 @@ const (
 func (c *connection) settleByCTID(ctx context.Context, claim *claim, some []*row, next *claim) (done bool, err error) {
 	var changed int
 	tx := c.beginWithLockTimeout(new(shortLockTimeout))
+	closed := tx.queueClose(claim)
 	tx.queueExec("settle_sent", ctidArgs(some), &changed)
 	if next != nil {
 		tx.list(next)
@@ -283,11 +295,11 @@ func (c *connection) settleByCTID(ctx context.Context, claim *claim, some []*row
 	} else {
 		err = c.store.CommitIfSameFile(ctx, c.conn, &tx.batch, c.stmts)
 	}
-	if err == nil && changed == len(some) {
-		setRecorded(some, true)
-		return true, nil
-	}
 	if err == nil {
+		if closed(); changed == len(some) {
+			setRecorded(some, true)
+			return true, nil
+		}
 		claim.settledBeforeFallback += changed
 	}
 	c.ctidPause.reset(byPrimaryKeyPeriod)
@@ -302,7 +314,12 @@ func (s *Store) Finish(ctx context.Context, b event.Batch, unacked bool) {
 	if err != nil || len(claim.scans) == 0 {
 		return
 	}
-	if unacked && b.Isolated {
+	defer s.signalJournal(claim.session)
+	if s.finishEntry(ctx, claim); claim.entry.IsRepeat() {
+		claim.free(claim.scans)
+		return
+	}
+	if unacked && b.Isolated && len(claim.entry.OpenEvents()) == 0 {
 		unacked = !s.delayUnacknowledged(ctx, b, claim)
 	}
 	claim.endScans(claim.scans, unacked)
@@ -319,7 +336,7 @@ func (s *Store) Finish(ctx context.Context, b event.Batch, unacked bool) {
 // Either way it may overwrite the payloads of b, and the events of the batch that preceded b.
 func (s *Store) SettleAndClaim(ctx context.Context, b event.Batch) (next event.Batch, settled bool) {
 	previous, err := claimOf(b)
-	if err != nil || previous.needsCrashEntry || len(previous.scans) == 0 || !previous.session.owner.HasFreshLease() {
+	if err != nil || previous.needsCrashEntry || previous.entry.IsRepeat() || len(previous.scans) == 0 || !previous.session.owner.HasFreshLease() {
 		return next, false
 	}
 	_ = s.withConnection(ctx, previous.session, func(ctx context.Context, c *connection) error {

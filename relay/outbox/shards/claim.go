@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/journal"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/cursor"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
@@ -36,6 +37,8 @@ type claim struct {
 	poisonFailed []event.Event
 	// entries is set while the crash table may say that the batch is being sent.
 	entries *crashEntries
+	// entry is nil unless delivery is exactly once.
+	entry *journal.Batch
 	// settledBeforeFallback counts the rows that settle_sent.sql removed although it missed others.
 	settledBeforeFallback int
 }
@@ -114,7 +117,7 @@ func (c *claim) collect(result pgx.Rows, m *outbox.Mapping) error {
 const fewRows = 16
 
 func (c *claim) append(r row, e event.Event) {
-	if len(c.rows) == fewRows {
+	if len(c.rows) == fewRows && c.limit > fewRows {
 		c.rows, c.events = slices.Grow(c.rows, c.limit-fewRows), slices.Grow(c.events, c.limit-fewRows)
 	}
 	c.rows, c.events = append(c.rows, r), append(c.events, e)
@@ -171,8 +174,9 @@ func (c *claim) remove(matches func(*row) bool) {
 
 // keepForNextScan notes that a row stays in its shard.
 func (c *claim) keepForNextScan(r *row) {
-	scan := c.scanOf(r.keyHash)
-	scan.resumeAt = min(scan.resumeAt, r.number)
+	if scan := c.scanOf(r.keyHash); scan != nil { // A repeat has rows of shards that it has not reserved.
+		scan.resumeAt = min(scan.resumeAt, r.number)
+	}
 }
 
 func (c *claim) isIsolated() bool { return c.request.SuspectedPoison && len(c.rows) == 1 }
@@ -181,6 +185,9 @@ func (c *claim) isIsolated() bool { return c.request.SuspectedPoison && len(c.ro
 func (c *claim) batch() event.Batch {
 	b := event.Batch{Started: time.Now(), Events: c.events, Claim: c, Isolated: c.isIsolated(), PoisonFailed: c.poisonFailed}
 	b.Lease = c.session.owner.LeaseLeft(b.Started)
+	if c.entry != nil {
+		b.Journal = c.entry
+	}
 	b.More, b.PoisonWaiting = c.session.planner.waiting()
 	for i := range b.Events {
 		e := &b.Events[i]

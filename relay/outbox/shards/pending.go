@@ -147,33 +147,38 @@ func (c *connection) confirmPending(ctx context.Context) error {
 	for _, r := range old {
 		r.recorded = isOld(*r) || isTouched[r.keyHash]
 		isTouched[r.keyHash] = r.recorded && c.store.config.Order.ByKey
+		if r.recorded {
+			c.journal.Changed(shardOf(r.keyHash), r.eventID)
+		}
 	}
 	c.planner.updatePending(pending)
 	return nil
 }
 
-// removePending tries again to remove published rows: the first of each key, and then the rest of the keys where that worked.
 func (s *Store) removePending(ctx context.Context, session *session) error {
 	if len(session.planner.pendingRows()) == 0 {
 		return nil
 	}
-	return s.withConnection(ctx, session, func(ctx context.Context, c *connection) error {
-		if err := c.confirmPending(ctx); err != nil {
-			return err
-		}
-		defer c.owner.Hold()()
-		pending := slices.DeleteFunc(c.planner.pendingRows(), func(r row) bool { return r.epoch == earlierSession })
-		defer c.planner.updatePending(pending)
-		all := rowsWhere(pending, func(int) bool { return true })
-		firsts := c.notBehind(all, all)
-		if _, err := c.settleByPrimaryKey(ctx, firsts); err != nil {
-			return err
-		}
-		left := rowsWhere(pending, func(i int) bool { return !pending[i].recorded })
-		stuck := slices.DeleteFunc(firsts, func(r *row) bool { return r.recorded })
-		_, err := c.settleByPrimaryKey(ctx, without(c.notBehind(left, stuck), stuck))
+	return s.withConnection(ctx, session, func(ctx context.Context, c *connection) error { return c.removePending(ctx) })
+}
+
+// removePending tries again to remove published rows: the first of each key, and then the rest of the keys where that worked.
+func (c *connection) removePending(ctx context.Context) error {
+	if err := c.confirmPending(ctx); err != nil {
 		return err
-	})
+	}
+	defer c.owner.Hold()()
+	pending := slices.DeleteFunc(c.planner.pendingRows(), func(r row) bool { return r.epoch == earlierSession })
+	defer c.planner.updatePending(pending)
+	all := rowsWhere(pending, func(int) bool { return true })
+	firsts := c.notBehind(all, all)
+	if _, err := c.settleByPrimaryKey(ctx, firsts); err != nil {
+		return err
+	}
+	left := rowsWhere(pending, func(i int) bool { return !pending[i].recorded })
+	stuck := slices.DeleteFunc(firsts, func(r *row) bool { return r.recorded })
+	_, err := c.settleByPrimaryKey(ctx, without(c.notBehind(left, stuck), stuck))
+	return err
 }
 
 func without(some, others []*row) []*row {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/journal"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/cursor"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/owner"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/poison"
@@ -14,8 +15,9 @@ import (
 
 // planner decides what the next claim reads: which shards, queued rows or retries, and how many. Only the planner reserves shards.
 type planner struct {
-	owner  *owner.Session
-	cursor *cursor.Cursor
+	owner   *owner.Session
+	cursor  *cursor.Cursor
+	journal *journal.Journal
 
 	mu     sync.Mutex
 	shards [Count]schedule
@@ -58,6 +60,11 @@ func (s *schedule) hasSuspectedPoison() bool {
 
 func (s *schedule) knowsCrashes() bool { return s.queued.crashes.State != poison.Unknown }
 
+// isReady says whether the crash table and the journal have been read for a shard. It requires mu.
+func (p *planner) isReady(shard int64) bool {
+	return p.shards[shard].knowsCrashes() && p.journal.IsReady(shard)
+}
+
 // plan is what one claim reads.
 type plan struct {
 	request event.ClaimRequest
@@ -96,11 +103,29 @@ func (p *plan) scanOf(keyHash int64) *scan {
 	return nil
 }
 
+func (p *plan) shards() (ids []int64) {
+	for _, s := range p.scans {
+		ids = append(ids, s.shard)
+	}
+	return ids
+}
+
 // plan reserves the shards of the next claim.
 func (p *planner) plan(request event.ClaimRequest) plan {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.planFrom(p.cursor.View(), request, nil)
+}
+
+// planRepeat reserves shards that are not ready, for a read of the journal. It scans nothing.
+func (p *planner) planRepeat(shards []int64) plan {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	next := plan{view: p.cursor.View()}
+	for _, id := range p.owner.Reserve(shards) {
+		next.scans = append(next.scans, &scan{shard: id, crashes: p.shards[id].queued.crashes})
+	}
+	return next
 }
 
 // planAfter plans as if previous were settled, and may reserve its shards again. It reports false if there is work that only
@@ -109,7 +134,7 @@ func (p *planner) planAfter(previous *claim) (plan, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for id, shard := range p.owner.Shards() {
-		if s := &p.shards[id]; shard.Owned && (!s.knowsCrashes() || s.retriesDue || s.hasSuspectedPoison()) {
+		if s := &p.shards[id]; shard.Owned && (!p.isReady(int64(id)) || s.retriesDue || s.hasSuspectedPoison()) {
 			return plan{}, false
 		}
 	}
@@ -152,7 +177,7 @@ func (p *planner) freeShards(previous *plan) (free []int64) {
 		id := int64(i)
 		isFree := shard.Reservations == 0 || previous != nil && previous.scanOf(id) != nil
 		p.shards[id].skipped = !isFree
-		if isFree && shard.Usable && p.shards[id].knowsCrashes() {
+		if isFree && shard.Usable && p.isReady(id) {
 			free = append(free, id)
 		}
 	}
@@ -199,7 +224,7 @@ func (p *planner) free(of *plan, scans []*scan) (again bool) {
 		s := &p.shards[scan.shard]
 		s.lane(of.isRetry).crashes = scan.crashes
 		isFree := p.owner.Free(scan.shard)
-		again = again || isFree && (view.HasMore(scan.shard) || s.retriesDue || s.skipped)
+		again = again || isFree && p.isReady(scan.shard) && (view.HasMore(scan.shard) || s.retriesDue || s.skipped)
 	}
 	of.scans = slices.DeleteFunc(slices.Clone(of.scans), func(s *scan) bool { return slices.Contains(scans, s) })
 	return again
@@ -211,7 +236,7 @@ func (p *planner) waiting() (events, suspectedPoison bool) {
 	defer p.mu.Unlock()
 	view := p.cursor.View()
 	for id, shard := range p.owner.Shards() {
-		if s := &p.shards[id]; shard.Usable && s.knowsCrashes() {
+		if s := &p.shards[id]; shard.Usable && p.isReady(int64(id)) {
 			suspectedPoison = suspectedPoison || s.hasSuspectedPoison()
 			events = events || shard.Reservations == 0 && !s.hasSuspectedPoison() && (view.HasMore(int64(id)) || s.retriesDue)
 		}
@@ -267,6 +292,7 @@ func (p *planner) shardsTaken(shards []int64) {
 	for _, id := range shards {
 		p.shards[id] = schedule{}
 	}
+	p.journal.Forget(shards)
 }
 
 // withUnknownCrashes lists the shards that get no claim until loadCrashes.

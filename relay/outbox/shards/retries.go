@@ -15,6 +15,9 @@ import (
 
 // recordRefused schedules retries, or marks events as FAILED.
 func (c *connection) recordRefused(ctx context.Context, claim *claim, action event.Action, settlements []event.Settlement) (changed int, err error) {
+	if err := c.closeEntry(ctx, claim); err != nil {
+		return 0, err
+	}
 	var (
 		some             []*row
 		attempts, delays []int64

@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/relayfleet/relayfleet/relay/journal"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/cursor"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/owner"
@@ -24,6 +25,8 @@ type session struct {
 	owner   *owner.Session
 	cursor  *cursor.Cursor
 	planner *planner
+	// journal is nil unless delivery is exactly once.
+	journal *journal.Journal
 	retries retrySearch
 	lowRows lowRowSearch
 	lagCost lagCost
@@ -83,8 +86,8 @@ func (s *Store) connect(ctx context.Context) (*session, error) {
 		s.DB().Reconnect() // The pool's idle connections may be using up a connection limit.
 		return nil, err
 	}
-	p := &planner{cursor: cursor.New()}
-	if previous := s.session.Load(); previous != nil {
+	p := &planner{cursor: cursor.New(), journal: s.newJournal()}
+	if previous := s.session.Load(); previous != nil && p.journal == nil { // A journal has these rows itself.
 		p.pending = previous.planner.leftToNextSession()
 	}
 	p.owner, err = owner.Open(ctx, conn, owner.Config{
@@ -95,7 +98,7 @@ func (s *Store) connect(ctx context.Context) (*session, error) {
 		return nil, err
 	}
 	s.firstSession = cmp.Or(s.firstSession, p.owner.Started())
-	s.session.Store(&session{owner: p.owner, cursor: p.cursor, planner: p, firstStarted: s.firstSession})
+	s.session.Store(&session{owner: p.owner, cursor: p.cursor, planner: p, journal: p.journal, firstStarted: s.firstSession})
 	return s.session.Load(), nil
 }
 

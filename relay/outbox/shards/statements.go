@@ -22,11 +22,16 @@ func (c Config) dialect() sqlstore.Dialect {
 
 func (c Config) keepsRows() bool { return c.Retention == nil || c.Retention.Window > 0 }
 
+// hasReusableEventIDs: integers come again after a TRUNCATE or a restore.
+func (c Config) hasReusableEventIDs(l sqlstore.Layout) bool {
+	return slices.Contains([]string{"bigint", "integer"}, l.Shape[c.Mapping.EventID].Type)
+}
+
 func (c Config) sqlValues(l sqlstore.Layout) sqlstore.Values {
 	m := c.Mapping
 	return sqlstore.Config(c).Values(l).With(c.shardValues(l, func(column string) string { return "o." + sqlstore.Quoted(column) })).With(sqlstore.Values{
 		"LastShard": Count - 1, "Halt": c.Order.Halt, "KeepsRows": c.keepsRows(),
-		"SequenceHasPosition": l.Sequence.HasPosition(), "EventIDIsReusable": slices.Contains([]string{"bigint", "integer"}, l.Shape[m.EventID].Type),
+		"SequenceHasPosition": l.Sequence.HasPosition(), "EventIDIsReusable": c.hasReusableEventIDs(l),
 		"OrderIsUnique": m.Order() == m.ID && m.PartitionKey == "",
 	})
 }
@@ -97,6 +102,9 @@ func (c Config) Statements(l sqlstore.Layout, batchSize int) []sqlstore.Statemen
 		use("delayed_keys", true, "delayed"), use("due_shards", true, "due"),
 		use("crashes_read", true), use("crashes_write", true), use("crashes_take_back", true),
 		use("fail_poison", true, key), use("unfail_poison", true, key),
+		use("journal_plans", c.ExactlyOnce), use("journal_create", c.ExactlyOnce), use("journal_take", c.ExactlyOnce),
+		use("journal_read", c.ExactlyOnce), use("journal_rows", c.ExactlyOnce, key), use("journal_write", c.ExactlyOnce),
+		use("journal_in_doubt", c.ExactlyOnce),
 		use("backlog", true, "shards", "due", "failed"), use("backlog_capacity", true), use("search_below", true, "shards"), use("search_recent", true, "shards"),
 		use("audit_heads", true, "shards", "due"), use("audit_access", true),
 		use("sequence_source", c.Order.ByKey), use("sequence_position", hasPosition), use("sequence_behind", hasPosition, "shards", "delayed", "halted"),

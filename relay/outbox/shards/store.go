@@ -102,6 +102,9 @@ func (c Config) ConfigHash() uint32 {
 		strconv.FormatBool(c.Order.ByKey), strconv.FormatBool(c.Order.Halt),
 	}
 	terms = append(terms, sqlstore.FilterTerms(m)...)
+	if c.ExactlyOnce { // Beside a relay that ignores the journal, a repeat could follow newer events.
+		terms = append(terms, "exactly once")
+	}
 	sum := sha256.Sum256([]byte(strings.Join(terms, "\x00")))
 	return binary.BigEndian.Uint32(sum[:])
 }

@@ -76,6 +76,7 @@ func (s *Store) followTable(ctx context.Context, atAnyCost bool) (err error) {
 	if session == nil || !session.owner.IsMember() && len(session.planner.pendingRows()) == 0 {
 		return nil
 	}
+	s.signalJournal(session)
 	if atAnyCost || session.lagCost.exceedsRead() {
 		err = s.advanceWatermark(ctx, session)
 	}

@@ -12,11 +12,11 @@ import (
 // BacklogCap is where counting stops: 10,000 rows are counted in milliseconds.
 const BacklogCap = 10_000
 
-// SampleBacklog runs a store's backlog.sql and backlog_capacity.sql in one round trip.
+// SampleBacklog appends a store's backlog.sql and backlog_capacity.sql to tx, and commits it.
 func (s *Table) SampleBacklog(
-	ctx context.Context, conn *pgxpool.Conn, stmts *Statements, scan pgx.RowToFunc[event.Backlog], args pgx.NamedArgs,
+	ctx context.Context, conn *pgxpool.Conn, tx *pgx.Batch, stmts *Statements, scan pgx.RowToFunc[event.Backlog], args pgx.NamedArgs,
 ) (b event.Backlog, err error) {
-	tx, sample := &pgx.Batch{}, stmts.Get("backlog")
+	sample := stmts.Get("backlog")
 	tx.Queue(sample.SQL, sample.Args(args)...).Query(func(result pgx.Rows) (err error) {
 		b, err = pgx.CollectExactlyOneRow(result, scan)
 		return err

@@ -12,8 +12,9 @@ import (
 
 // The tables that relays keep for themselves. Several outboxes can share each.
 const (
-	AuditTableName = "relayfleet_replay"
-	CrashTableName = "relayfleet_crashes"
+	AuditTableName   = "relayfleet_replay"
+	CrashTableName   = "relayfleet_crashes"
+	JournalTableName = "relayfleet_journal"
 )
 
 // OwnSchemas are the schemas of the relays' own tables, by table name. It lacks the tables that do not exist.
@@ -33,7 +34,7 @@ func FindOwnTable(ctx context.Context, q outbox.Querier, outboxTable outbox.Tabl
 // OwnTablesRead is the query of FindOwnTable.
 func OwnTablesRead(outboxTable outbox.Table) outbox.Read {
 	return Values{}.render("own_tables").read(pgx.NamedArgs{
-		"names": []string{AuditTableName, CrashTableName}, "outbox_schema": outboxTable.Schema, "own_schema": outbox.OwnSchema,
+		"names": []string{AuditTableName, CrashTableName, JournalTableName}, "outbox_schema": outboxTable.Schema, "own_schema": outbox.OwnSchema,
 	})
 }
 

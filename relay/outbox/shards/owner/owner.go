@@ -84,6 +84,16 @@ func (s *Session) Shards() [Count]Shard {
 	return s.shards
 }
 
+// FreeShards lists the usable shards that are in no batch.
+func (s *Session) FreeShards() (ids []int64) {
+	for id, shard := range s.Shards() {
+		if shard.Usable && shard.Reservations == 0 {
+			ids = append(ids, int64(id))
+		}
+	}
+	return ids
+}
+
 // Reserve keeps those of the shards that are usable until Free, and returns them.
 func (s *Session) Reserve(shards []int64) (reserved []int64) {
 	s.mu.Lock()

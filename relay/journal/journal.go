@@ -1,0 +1,157 @@
+package journal
+
+import (
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+// Journal is what one session knows about the journal table. It is safe for concurrent use. A nil Journal stands for delivery
+// at least once: every shard is ready, and batches have no entry.
+type Journal struct {
+	report func(cause string, eventIDs []string)
+	term   atomic.Uint64
+
+	mu     sync.Mutex
+	shards [settings.Shards]shard
+	// nextRead is when waiting shards are worth another read.
+	nextRead time.Time
+	// failure is the last error of a write that no caller has reported.
+	failure error
+}
+
+type state int
+
+const (
+	untaken state = iota
+	waiting
+	ready
+)
+
+type shard struct {
+	state state
+	// The next three fields follow the record while the shard is ready.
+	generation   int64
+	givenUp      bool
+	restoredUpTo *int64
+	// uncounted are events in doubt that the next write counts. Until then the record's published rows name them.
+	uncounted int
+}
+
+const (
+	// readEvery is the wait for another relay's repeat, and repeatPause that after a repeat of this relay that left parts.
+	readEvery   = 50 * time.Millisecond
+	repeatPause = time.Second
+)
+
+// lastTerm keeps the terms of a process apart.
+var lastTerm atomic.Uint64
+
+// New returns the journal of a new session. report gets the events in doubt.
+func New(report func(cause string, eventIDs []string)) *Journal {
+	j := &Journal{report: report}
+	j.endTerm()
+	return j
+}
+
+func (j *Journal) endTerm() { j.term.Store(lastTerm.Add(1)) }
+
+// IsReady says whether a shard may be claimed.
+func (j *Journal) IsReady(shard int64) bool {
+	if j == nil {
+		return true
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.shards[shard].state == ready
+}
+
+// Forget makes shards untaken.
+func (j *Journal) Forget(shards []int64) {
+	if j == nil {
+		return
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, id := range shards {
+		j.shards[id] = shard{}
+	}
+}
+
+// ToRead returns those of the relay's shards for which the table should be read now, and the ones among them to take first.
+func (j *Journal) ToRead(owned []int64) (read, take []int64) {
+	if j == nil {
+		return nil, nil
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, id := range owned {
+		if j.shards[id].state == untaken {
+			read, take = append(read, id), append(take, id)
+		} else if j.shards[id].state == waiting && time.Now().After(j.nextRead) {
+			read = append(read, id)
+		}
+	}
+	return read, take
+}
+
+// Read takes the whole table, as it was after the generations of taken were raised. Of the given shards it returns the
+// records that no entry names, and one that is the home of an entry, or nil.
+func (j *Journal) Read(table []Record, shards, taken []int64) (free []Record, home *Record) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, id := range taken {
+		j.shards[id].state = waiting
+	}
+	for _, id := range shards {
+		at := slices.IndexFunc(table, func(r Record) bool { return r.Shard == id })
+		switch {
+		case at < 0: // The user has emptied the table.
+			j.shards[id] = shard{}
+		case j.shards[id].state != waiting:
+		case table[at].Entry != nil:
+			home = &table[at]
+		case !slices.ContainsFunc(table, func(r Record) bool { return r.names(id) }):
+			free = append(free, table[at])
+		}
+	}
+	if home == nil {
+		j.nextRead = time.Now().Add(readEvery)
+	}
+	return free, home
+}
+
+// SetReady follows Read, once the published rows of free records are remembered or in doubt.
+func (j *Journal) SetReady(free []Record) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for i := range free {
+		r, s := &free[i], &j.shards[free[i].Shard]
+		s.state, s.generation, s.givenUp, s.restoredUpTo = ready, r.Generation, r.GivenUp, r.RestoredUpTo
+	}
+}
+
+// Changed puts a published row in doubt that has changed before it could be removed. It is published again.
+func (j *Journal) Changed(shard int64, eventID string) {
+	if j == nil {
+		return
+	}
+	j.mu.Lock()
+	j.shards[shard].uncounted++
+	j.mu.Unlock()
+	j.report(causeChanged, []string{eventID})
+}
+
+// Failure returns the error of a failed write, once. The publisher that met it can only stop.
+func (j *Journal) Failure() (err error) {
+	if j == nil {
+		return nil
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	err, j.failure = j.failure, nil
+	return err
+}

@@ -1,0 +1,18 @@
+-- What relays with delivery ExactlyOnce are sending, one row per outbox and shard. Emptying it can cause duplicates.
+CREATE TABLE IF NOT EXISTS {{.Table}} (
+    outbox          regclass    NOT NULL,
+    shard           bigint      NOT NULL,
+    generation      bigint      NOT NULL,
+    entry           bytea,
+    entry_shards    bigint      NOT NULL DEFAULT 0,
+    entered_at      timestamptz NOT NULL DEFAULT now(),
+    failed_repeats  integer     NOT NULL DEFAULT 0,
+    given_up        boolean     NOT NULL DEFAULT false,
+    published       bytea,
+    restored_up_to  bigint,
+    in_doubt        bigint      NOT NULL DEFAULT 0,
+    written_at      timestamptz NOT NULL DEFAULT now(),
+    written_by      xid         NOT NULL,
+    PRIMARY KEY (outbox, shard, generation)
+);
+ALTER TABLE {{.Table}} ALTER entry SET STORAGE EXTERNAL, ALTER published SET STORAGE EXTERNAL;

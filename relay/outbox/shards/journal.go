@@ -1,0 +1,149 @@
+package shards
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/journal"
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+)
+
+// This file writes the entries of batches for package journal. journal_takeover.go reads them.
+
+func (s *Store) newJournal() *journal.Journal {
+	if !s.config.ExactlyOnce {
+		return nil
+	}
+	return journal.New(func(cause string, eventIDs []string) {
+		if s.config.InDoubt != nil {
+			s.config.InDoubt(cause, eventIDs)
+		}
+	})
+}
+
+func (r *row) inJournal() journal.Row {
+	return journal.Row{ID: r.key.ID, Partition: r.key.Partition, Version: r.xmin, Digest: journal.Digest(r.eventID, r.keyHash)}
+}
+
+func (c *claim) journalRows() []journal.ClaimedRow {
+	rows := make([]journal.ClaimedRow, len(c.rows))
+	for i := range c.rows {
+		r := &c.rows[i]
+		rows[i] = journal.ClaimedRow{Row: r.inJournal(), EventID: r.eventID, Shard: shardOf(r.keyHash), Number: r.number}
+	}
+	return rows
+}
+
+// beginEntry gives a batch its entry. The publisher writes it.
+func (c *connection) beginEntry(claim *claim) {
+	if c.journal == nil || len(claim.rows) == 0 {
+		return
+	}
+	var pending [Count][]journal.Row
+	for _, r := range c.planner.pendingRows() {
+		pending[shardOf(r.keyHash)] = append(pending[shardOf(r.keyHash)], r.inJournal())
+	}
+	shards := make([]journal.Shard, len(claim.scans))
+	for i, scan := range claim.scans {
+		shards[i] = journal.Shard{ID: scan.shard, Pending: pending[scan.shard], HasCrashes: scan.crashes.Crashes() > 0}
+	}
+	slices.SortFunc(shards, func(a, b journal.Shard) int { return cmp.Compare(a.ID, b.ID) })
+	claim.entry = c.journal.Begin(journal.Claim{Rows: claim.journalRows(), Now: claim.table.Now, Commit: c.store.journalCommit(c.session)}, shards)
+}
+
+// journalCommit writes on any connection of the pool.
+func (s *Store) journalCommit(session *session) journal.Commit {
+	return func(ctx context.Context, w journal.Write) error {
+		err := s.withConnection(ctx, session, func(ctx context.Context, c *connection) error { return c.writeJournal(ctx, w) })
+		if isStale(err) {
+			return journal.ErrOvertaken
+		}
+		return err
+	}
+}
+
+// isStale: the transaction has changed nothing, because the batch's shards may have other owners.
+func isStale(err error) bool {
+	return errors.Is(err, errSessionEnded) || errors.Is(err, journal.ErrOvertaken)
+}
+
+// writeJournal does not touch the outbox, so it also works while that is locked.
+func (c *connection) writeJournal(ctx context.Context, w journal.Write) error {
+	tx := c.begin()
+	tx.queueJournalWrite(w)
+	return c.store.DB().Flush(ctx, c.conn, &tx.batch)
+}
+
+func (tx *transaction) queueJournalWrite(w journal.Write) {
+	tx.queue("journal_plans", nil)
+	tx.queue("journal_write", pgx.NamedArgs{
+		"shards": w.Shards, "generations": w.Generations, "published": w.Published, "given_up": w.GivenUp, "home": w.Home, "entry": w.Entry,
+		"entry_shards": w.EntryShards, "entered_at": w.EnteredAt, "failed_repeats": w.FailedRepeats, "in_doubt": w.InDoubt, "durable": w.IsDurable,
+	}).QueryRow(func(row pgx.Row) error {
+		err := row.Scan(nil, nil)
+		if outbox.GuardReason(err) != "" {
+			return journal.ErrOvertaken
+		}
+		return err
+	})
+}
+
+// queueClose makes tx close the entry of a claim. closed must follow the commit.
+func (tx *transaction) queueClose(claim *claim) (closed func()) {
+	if claim.entry.IsClosed() {
+		return func() {}
+	}
+	w, closed := claim.entry.Closing()
+	tx.queueJournalWrite(w)
+	return closed
+}
+
+// closeEntry precedes a write to the rows of a claim that does not close the entry itself.
+func (c *connection) closeEntry(ctx context.Context, claim *claim) error {
+	return claim.entry.Close(ctx, c.writeJournal)
+}
+
+// withoutOpenEvents leaves the rows alone whose part stays in the entry.
+func (c *claim) withoutOpenEvents(settlements []event.Settlement) []event.Settlement {
+	open := c.entry.OpenEvents()
+	if len(open) > 0 {
+		settlements = slices.Clone(settlements)
+	}
+	for _, i := range open {
+		settlements[i] = event.Settlement{Action: event.Leave}
+	}
+	return settlements
+}
+
+// finishEntry makes the last try to close an entry. If that fails, the published rows stay for the repeat.
+func (s *Store) finishEntry(ctx context.Context, claim *claim) {
+	if claim.entry.Close(ctx, s.journalCommit(claim.session)) != nil {
+		for i := range claim.rows {
+			claim.rows[i].published = false
+		}
+	}
+	claim.entry.Finish()
+}
+
+// signalJournal wakes the claimer if shards wait for an entry, which may have gone or be due for a repeat.
+func (s *Store) signalJournal(session *session) {
+	if read, _ := session.journal.ToRead(session.owner.FreeShards()); len(read) > 0 {
+		s.signal()
+	}
+}
+
+// countInDoubt returns the start of a transaction that samples the backlog.
+func (s *Store) countInDoubt(stmts *sqlstore.Statements, count *int64) *pgx.Batch {
+	tx := &pgx.Batch{}
+	if s.config.ExactlyOnce {
+		tx.Queue(stmts.Get("journal_plans").SQL)
+		tx.Queue(stmts.Get("journal_in_doubt").SQL).QueryRow(func(row pgx.Row) error { return row.Scan(count) })
+	}
+	return tx
+}

@@ -1,0 +1,18 @@
+-- Replaces the records of a batch's shards if each still has its generation; 0 stands for any. Otherwise the cast fails.
+/* relayfleet:journal_write */
+WITH written AS (
+    UPDATE {{.JournalTable}} AS j
+    SET generation = j.generation + 1, written_at = statement_timestamp(), written_by = pg_current_xact_id()::xid,
+        published = (@published::bytea[])[array_position(@shards::int8[], j.shard)],
+        given_up = (@given_up::bool[])[array_position(@shards::int8[], j.shard)],
+        entry = CASE WHEN j.shard = @home::int8 THEN @entry::bytea END,
+        in_doubt = j.in_doubt + CASE WHEN j.shard = @home::int8 THEN @in_doubt::int8 ELSE 0 END,
+        entry_shards = @entry_shards::int8, entered_at = @entered_at::timestamptz, failed_repeats = @failed_repeats::int4
+    WHERE {{template "isNewestRecordOfShards" .}}
+      AND (@generations::int8[])[array_position(@shards::int8[], j.shard)] IN (0, j.generation)
+    RETURNING 1
+)
+SELECT (CASE WHEN count(*) = cardinality(@shards::int8[]) THEN '0'
+             ELSE 'relayfleet rolls back on purpose: the journal has changed since this relay read it' END)::int4 AS assertion,
+       set_config('synchronous_commit', CASE WHEN @durable::bool THEN 'on' ELSE 'off' END, true) AS synchronous_commit
+FROM written;

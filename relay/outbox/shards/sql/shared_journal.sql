@@ -1,0 +1,11 @@
+-- The newest record of shard s.shard. A backward scan meets it first, however many dead versions an old snapshot keeps.
+{{define "fromNewestRecord" -}}
+FROM {{.JournalTable}} AS n
+        WHERE n.outbox = {{.TableName}}::regclass AND n.shard = s.shard
+        ORDER BY n.generation DESC LIMIT 1
+{{- end}}
+
+{{define "isNewestRecordOfShards" -}}
+j.ctid = ANY (ARRAY(SELECT (
+        SELECT n.ctid {{template "fromNewestRecord" .}}) FROM unnest(@shards::int8[]) AS s (shard)))
+{{- end}}

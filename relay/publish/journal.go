@@ -1,0 +1,118 @@
+package publish
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/IBM/sarama"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+)
+
+// This file keeps the journal of a batch that is delivered exactly once. Package journal has the protocol, and numbers its invariants.
+
+const (
+	causeRefused = "the broker refused a batch that may have been sent before"
+	causeRebuilt = "the cluster or the topic was made anew"
+)
+
+// inherit queues the parts of an entry, as chunks whose first send has had an unknown outcome.
+func (d *delivery) inherit() {
+	if d.journal == nil || d.journal.Repeat() == nil {
+		return
+	}
+	for _, part := range d.journal.Repeat().Parts {
+		if len(part.Events) == 0 {
+			continue
+		}
+		c := d.rechunk(part.Events)
+		if !part.IsCompressed {
+			c.batch.Codec = sarama.CompressionNone
+		}
+		c.number(topicPartition{part.Topic, part.Partition}, part.Producer, part.FirstSequence)
+		c.topicID = part.TopicID
+		d.setUnknown(c)
+		d.queues = append(d.queues, &queue{target: c.target, limit: defaultMessageBytes, chunks: []*chunk{c}})
+	}
+}
+
+// enter writes the chunks of a round into the journal (invariant 2). It encodes them first, so that an event that crashes
+// the relay leaves no entry.
+func (d *delivery) enter(ctx context.Context, s *session, requests []*request) error {
+	if d.journal == nil {
+		return nil
+	}
+	var numbered []*chunk
+	for _, r := range requests {
+		_ = r.encode() // The send meets the same error.
+		for _, c := range r.chunks {
+			if !c.mayBeAppended {
+				c.topicID, s.unacknowledged[c.target], numbered = s.cluster.topicIDs[c.target.topic], c, append(numbered, c)
+			}
+		}
+	}
+	if len(numbered) == 0 {
+		return nil
+	}
+	return d.journal.Write(ctx, d.progress(s, numbered))
+}
+
+// progress has a part for each chunk with an unknown outcome, and for those that are about to be sent.
+func (d *delivery) progress(s *session, numbered []*chunk) event.Progress {
+	p := event.Progress{
+		Entry:  event.Entry{ClusterID: s.cluster.id, Producer: s.producer, ProducerSince: s.producerSince},
+		Doubts: d.doubts,
+	}
+	for _, c := range slices.Concat(d.unknownChunks(), numbered) {
+		p.Parts = append(p.Parts, event.Part{
+			Topic: c.target.topic, TopicID: c.topicID, Partition: c.target.partition, Producer: c.producer,
+			FirstSequence: c.batch.FirstSequence, IsCompressed: c.batch.Codec != sarama.CompressionNone, Events: c.events,
+		})
+	}
+	for i := range d.outcomes {
+		if d.outcomes[i].Kind == event.Published {
+			p.Published = append(p.Published, i)
+		}
+	}
+	return p
+}
+
+func (d *delivery) unknownChunks() []*chunk {
+	d.unknown = slices.DeleteFunc(d.unknown, func(c *chunk) bool { return !c.mayBeAppended })
+	return d.unknown
+}
+
+// endJournal hands over what is known at the end. A repeat records no refusal: the next claim meets it again.
+func (d *delivery) endJournal(s *session) {
+	if d.journal == nil {
+		return
+	}
+	p := d.progress(s, nil)
+	p.IsUnanswered = len(p.Parts) > 0 && (d.problem == nil || classify(d.problem.Err).class == ClassMaybeAppended)
+	d.journal.End(p)
+	if d.journal.Repeat() == nil {
+		return
+	}
+	s.retireProducer()
+	for i, o := range d.outcomes {
+		if o.Kind == event.RetriableError || o.Kind == event.PermanentError {
+			d.outcomes[i] = event.Outcome{Kind: event.Unsent}
+		}
+	}
+}
+
+// endsRepeats says whether a chunk with an unknown outcome will never be acknowledged. A broker validates a batch before it
+// looks for a duplicate, so even a refusal does not show that the first send has failed (invariant 3).
+func (d *delivery) endsRepeats(result chunkResult) bool {
+	c, v := result.queue.chunks[0], classify(result.err)
+	isRefused := v.class == ClassEvent || errors.Is(result.err, sarama.ErrPolicyViolation) && len(namedRecords(result.block, len(c.events))) > 0
+	return d.journal != nil && c.mayBeAppended && (isRefused || v.newProducerID || result.request.isTooLarge)
+}
+
+// doubt gives up the sequence numbers of a chunk with an unknown outcome. Its events count as unsent.
+func (d *delivery) doubt(c *chunk, cause string) {
+	c.mayBeAppended, d.newlyRefused = false, true
+	d.doubts = append(d.doubts, event.Doubt{Cause: cause, Events: c.events})
+	d.setOutcome(c.events, event.Outcome{Kind: event.Unsent})
+}
