@@ -22,6 +22,8 @@ const (
 	DetailParameterPrefix = "parameter_"
 	// DetailCrashes: the problem is with the table relayfleet_crashes.
 	DetailCrashes = "crashes"
+	// DetailJournal: the problem is with the table relayfleet_journal.
+	DetailJournal = "journal"
 	// DetailDelete: the missing grant is DELETE.
 	DetailDelete = "delete"
 	// DetailConstraint: a CHECK or a rule refuses a write.

@@ -50,6 +50,8 @@ type Use struct {
 	Preset string
 	// WakeTrigger: relays use the trigger relayfleet_wake if the table has it.
 	WakeTrigger bool
+	// ExactlyOnce: relays keep a journal. Only claims by shard can.
+	ExactlyOnce bool
 }
 
 // New returns a checker without connecting.
@@ -58,7 +60,7 @@ func New(db *outbox.DB, table outbox.Table, m outbox.Mapping, use Use) *Checker 
 }
 
 func (c *Checker) store() rows.Config {
-	return rows.Config{Table: c.table, Mapping: c.mapping, Order: c.use.Order, Retention: c.use.Retention}
+	return rows.Config{Table: c.table, Mapping: c.mapping, Order: c.use.Order, Retention: c.use.Retention, ExactlyOnce: c.use.ExactlyOnce}
 }
 
 // Server holds the settings in effect for the relay's statements.
@@ -197,7 +199,8 @@ type checkRun struct {
 	// unnumbered: Apply would fill the ordering column, so its present values say nothing.
 	unnumbered bool
 
-	audit, crashes ownTable
+	// own has the tables of ownTables, by name.
+	own            map[string]ownTable
 	lacksOwnSchema bool
 
 	// queueEmpty: no waiting or claimed row was found.

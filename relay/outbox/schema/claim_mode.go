@@ -20,7 +20,7 @@ type claimMode interface {
 	unusedStatements() []string
 	// trials are the statements that checkStatements tries.
 	trials(r *checkRun) []trial
-	ownTables(outbox.Mapping) []string
+	ownTables(outbox.Mapping, Use) []string
 	// deletesAtOnce says whether a settle deletes the published rows instead of marking them.
 	deletesAtOnce(Use) bool
 	// deletesFromPartitions says whether a foreign key to a partition counts as one to the table.

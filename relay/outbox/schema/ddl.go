@@ -21,9 +21,11 @@ var ddlTemplates = template.Must(template.New("").Option("missingkey=error").Par
 
 // DDL returns a preset's table with its indexes, autovacuum settings, wake-up trigger and audit table. It fails for
 // an unknown preset.
-func DDL(preset string, table outbox.Table) (string, error) { return Changes{}.ddl(preset, table) }
+func DDL(preset string, table outbox.Table) (string, error) {
+	return Changes{}.ddl(preset, table, Use{})
+}
 
-func (changes Changes) ddl(preset string, table outbox.Table) (string, error) {
+func (changes Changes) ddl(preset string, table outbox.Table, use Use) (string, error) {
 	m, ok := settings.LookupPreset(preset)
 	if !ok {
 		return "", fmt.Errorf("there is no preset %q", preset)
@@ -36,7 +38,7 @@ func (changes Changes) ddl(preset string, table outbox.Table) (string, error) {
 	if changes.OwnSchema && m.RecordsFailed() {
 		ddl = append(ddl, createOwnSchema)
 	}
-	for _, name := range slices.Backward(modeOf(m).ownTables(m)) {
+	for _, name := range slices.Backward(modeOf(m).ownTables(m, use)) {
 		ddl = append(ddl, ownTableDDL(changes.ownSchemas().Table(table, name)))
 	}
 	return strings.Join(ddl, ""), nil
@@ -47,7 +49,11 @@ func (changes Changes) ownSchemas() sqlstore.OwnSchemas {
 	if !changes.OwnSchema {
 		return nil
 	}
-	return sqlstore.OwnSchemas{sqlstore.AuditTableName: outbox.OwnSchema, sqlstore.CrashTableName: outbox.OwnSchema}
+	schemas := sqlstore.OwnSchemas{}
+	for name := range ownPrivileges {
+		schemas[name] = outbox.OwnSchema
+	}
+	return schemas
 }
 
 const createOwnSchema = `CREATE SCHEMA IF NOT EXISTS "` + outbox.OwnSchema + "\";\n"
@@ -83,7 +89,7 @@ func (changes Changes) Print(preset string, table outbox.Table, use Use) (string
 	if err := changes.validate(); err != nil {
 		return "", err
 	}
-	ddl, err := changes.ddl(preset, table)
+	ddl, err := changes.ddl(preset, table, use)
 	if err != nil {
 		return "", err
 	}

@@ -19,7 +19,7 @@ func (c *Checker) Grants(role string, sequence sqlstore.Sequence) string {
 
 // grants include those for retention and ordering.
 func (c *Checker) grants(role string, l sqlstore.Layout) string {
-	text := c.grantTable(role) + grantOwnTables(c.table, l.OwnSchemas, role, c.mode.ownTables(c.mapping)...)
+	text := c.grantTable(role) + grantOwnTables(c.table, l.OwnSchemas, role, c.ownTables()...)
 	if c.use.Retention != nil {
 		text += grantDelete(c.table, role) + "\n"
 	}
@@ -64,7 +64,7 @@ func (r *checkRun) adviseTableGrants(f *Finding) {
 		}
 	}
 	f.Statements = []string{r.grantTable(r.server.Role)}
-	if r.audit.Exists {
-		f.Statements[0] += grantOwnTables(r.table, r.layout.OwnSchemas, r.server.Role, r.audit.Name)
+	if r.audit().Exists {
+		f.Statements[0] += grantOwnTables(r.table, r.layout.OwnSchemas, r.server.Role, r.audit().Name)
 	}
 }

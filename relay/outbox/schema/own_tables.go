@@ -11,7 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// ownTable is the audit table or the crash table: where it is, or where Apply creates it.
+// ownTable is a table that relays keep for themselves: where it is, or where Apply creates it.
 type ownTable struct {
 	outbox.Table
 	ownTableState
@@ -31,9 +31,18 @@ type ownTableState struct {
 func (s ownTableState) isUsable() bool { return s.MayUseSchema && s.Granted }
 
 var ownPrivileges = map[string][]string{
-	sqlstore.AuditTableName: {"SELECT", "INSERT"},
-	sqlstore.CrashTableName: {"SELECT", "INSERT", "UPDATE"},
+	sqlstore.AuditTableName:   {"SELECT", "INSERT"},
+	sqlstore.CrashTableName:   {"SELECT", "INSERT", "UPDATE"},
+	sqlstore.JournalTableName: {"SELECT", "INSERT", "UPDATE"},
 }
+
+// ownTables names the tables that relays need for the mapping and the use. No check or statement touches another.
+func (c *Checker) ownTables() []string { return c.mode.ownTables(c.mapping, c.use) }
+
+// Each is the zero value if relays do not need the table.
+func (r *checkRun) audit() ownTable   { return r.own[sqlstore.AuditTableName] }
+func (r *checkRun) crashes() ownTable { return r.own[sqlstore.CrashTableName] }
+func (r *checkRun) journal() ownTable { return r.own[sqlstore.JournalTableName] }
 
 // auditTables is empty for a mapping that has nothing to replay.
 func auditTables(m outbox.Mapping) []string {
@@ -44,8 +53,8 @@ func auditTables(m outbox.Mapping) []string {
 }
 
 func (r *checkRun) findOwnTables(ctx context.Context) error {
-	r.layout.OwnSchemas = sqlstore.OwnSchemas{}
-	for _, name := range r.mode.ownTables(r.mapping) {
+	r.layout.OwnSchemas, r.own = sqlstore.OwnSchemas{}, map[string]ownTable{}
+	for _, name := range r.ownTables() {
 		table, err := r.findOwnTable(ctx, name)
 		if err == nil && r.changes.OwnSchema {
 			err = r.preferOwnSchema(ctx, &table)
@@ -53,11 +62,7 @@ func (r *checkRun) findOwnTables(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if r.layout.OwnSchemas[name] = table.Schema; name == sqlstore.CrashTableName {
-			r.crashes = table
-		} else {
-			r.audit = table
-		}
+		r.layout.OwnSchemas[name], r.own[name] = table.Schema, table
 	}
 	return nil
 }
@@ -156,16 +161,16 @@ const useOwnSchema = "schema apply --own-schema --role ROLE creates it in a sche
 
 // checkAuditTable warns early, before a replay is needed.
 func (r *checkRun) checkAuditTable(ctx context.Context) error {
-	if r.mapping.RecordsFailed() && r.needsFix(r.audit) {
-		f := r.ownTableFinding(r.audit, ", which records replays: FAILED events cannot be replayed")
+	if r.mapping.RecordsFailed() && r.needsFix(r.audit()) {
+		f := r.ownTableFinding(r.audit(), ", which records replays: FAILED events cannot be replayed")
 		f.Code, f.Severity = report.AuditTableMissing, Warning
 		r.addFinding(f)
 	}
-	fix, err := r.rowSecurityFix(ctx, r.audit)
+	fix, err := r.rowSecurityFix(ctx, r.audit())
 	if fix != nil {
 		r.addFinding(Finding{
 			Code: report.AuditTableMissing, Severity: Warning, Advice: rowSecurityAdvice, Statements: fix,
-			Message: "row security applies to the role on table " + r.audit.SQL() + ", which records replays: a replay may fail, or requeue an event twice",
+			Message: "row security applies to the role on table " + r.audit().SQL() + ", which records replays: a replay may fail, or requeue an event twice",
 		})
 	}
 	return err

@@ -17,7 +17,7 @@ func (r *checkRun) readAheadByName(ctx context.Context) error {
 		outbox.NewRead(r.render("check_server", nil)), sqlstore.OwnTablesRead(r.table),
 		outbox.NewRead(r.render("check_table", nil), pgx.StrictNamedArgs{"schema": r.table.Schema, "table": r.table.Name}),
 	}
-	for _, name := range r.mode.ownTables(r.mapping) {
+	for _, name := range r.ownTables() {
 		reads = append(reads, r.ownTableRead(outbox.Table{Schema: r.table.Schema, Name: name}), r.ownTableRead(outbox.Table{Schema: outbox.OwnSchema, Name: name}))
 	}
 	return r.reader.ReadAhead(ctx, reads...)
@@ -28,7 +28,7 @@ func (r *checkRun) readAheadDefinition(ctx context.Context) error {
 	if r.mapping.ByShard() {
 		reads = append(reads, r.readsByOID("check_replica_identity", "check_update_rules")...)
 	}
-	if r.crashes.isUsable() {
+	if r.crashes().isUsable() {
 		reads = append(reads, r.readsByOID("check_adoption")...)
 	}
 	return r.reader.ReadAhead(ctx, append(reads, sqlstore.Config(r.store()).LayoutReads()...)...)

@@ -61,9 +61,9 @@ func (inRows) trials(*checkRun) []trial {
 	}
 }
 
-func (inRows) ownTables(m outbox.Mapping) []string { return auditTables(m) }
-func (inRows) deletesAtOnce(Use) bool              { return false }
-func (inRows) deletesFromPartitions() bool         { return false }
+func (inRows) ownTables(m outbox.Mapping, _ Use) []string { return auditTables(m) }
+func (inRows) deletesAtOnce(Use) bool                     { return false }
+func (inRows) deletesFromPartitions() bool                { return false }
 
 func (inRows) regularUpdates(m outbox.Mapping) (columns []string, when string) {
 	return outbox.WrittenColumns(m), "every claim and every settle"
@@ -138,7 +138,12 @@ func (inRows) maySearchAllNumbers(_ context.Context, r *checkRun) (bool, error) 
 	return len(r.planned) == 0, nil
 }
 
-func (inRows) presetUse(_ string, use Use) (Use, error) { return use, nil }
+func (inRows) presetUse(preset string, use Use) (Use, error) {
+	if use.ExactlyOnce {
+		return use, fmt.Errorf("delivery ExactlyOnce needs claims by shard, and preset %s keeps its claims in rows: use preset Queue", preset)
+	}
+	return use, nil
+}
 
 func (inRows) grantsComment() string {
 	return "-- The relay's role reads rows and updates the claim columns. It cannot insert, delete or alter an event. It also needs\n" +

@@ -42,7 +42,7 @@ func (r *checkRun) planExistingRows(ctx context.Context, hasFixes bool) ([]strin
 	if choice == "" && (!hasFixes || r.adoption.State != "" || len(r.unmappedColumns()) == 0) {
 		return nil, err
 	}
-	statements, record := r.createOwnTable(r.crashes), r.recordStatement(cmp.Or(choice, adoptionChecked))
+	statements, record := r.createOwnTable(r.crashes()), r.recordStatement(cmp.Or(choice, adoptionChecked))
 	if choice == SkipRows { // One transaction, so that a second run skips no further rows.
 		return slices.Concat(statements, r.addColumnStatements(r.mapping.SentAt), []string{r.markStatement("") + "\n" + record}), err
 	}

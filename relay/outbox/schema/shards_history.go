@@ -31,7 +31,7 @@ func (a adoption) isChosen() bool { return a.State == PublishRows || a.State == 
 
 // checkHistory keeps relays from publishing rows that an unmapped column may mark as published.
 func (r *checkRun) checkHistory(ctx context.Context) (err error) {
-	if r.crashes.isUsable() {
+	if r.crashes().isUsable() {
 		if r.adoption, err = queryRow[adoption](ctx, r, r.render("check_adoption", nil), r.tableOID()); err != nil {
 			return err
 		}
@@ -58,8 +58,8 @@ func (r *checkRun) checkHistory(ctx context.Context) (err error) {
 		f.Message += ". With --existing-rows publish: " + rows
 	case forReport, forMonitor:
 	}
-	if len(r.planned) == 0 && !r.crashes.Exists && r.crashes.insteadOf == "" {
-		f.Advice += ". If relays have served the table until " + r.crashes.Name + " was dropped, choose publish"
+	if len(r.planned) == 0 && !r.crashes().Exists && r.crashes().insteadOf == "" {
+		f.Advice += ". If relays have served the table until " + r.crashes().Name + " was dropped, choose publish"
 	}
 	r.addFinding(f)
 	return nil
@@ -70,7 +70,7 @@ func (r *checkRun) requiredEvidence(ctx context.Context) (evidence, error) {
 	switch {
 	case r.isServed(), r.isOfEarlierVersion():
 		return knownMarker, nil
-	case !r.crashes.isUsable() && (r.crashes.Exists || r.purpose.isRelay()): // The record may be there, and another finding names the cause.
+	case !r.crashes().isUsable() && (r.crashes().Exists || r.purpose.isRelay()): // The record may be there, and another finding names the cause.
 		return knownMarker, nil
 	case r.adoption.State == adoptionChecked:
 		return likelyMarker, nil
@@ -112,7 +112,7 @@ func (r *checkRun) isUnused() bool {
 
 // isOfEarlierVersion covers a fleet that has left no trace, as after a restore. An upgrade must not stop it.
 func (r *checkRun) isOfEarlierVersion() bool {
-	return r.crashes.Exists && !r.crashes.RecordsAdoption && r.adoption.State == "" && (r.purpose.isRelay() || r.relayIndex("shards").Valid)
+	return r.crashes().Exists && !r.crashes().RecordsAdoption && r.adoption.State == "" && (r.purpose.isRelay() || r.relayIndex("shards").Valid)
 }
 
 func (r *checkRun) historyFinding() Finding {

@@ -30,7 +30,7 @@ func (byShard) checks(r *checkRun) checkList {
 	return checkList{
 		blocking: []check{
 			r.readLayout, r.checkFilter, r.checkReplicaIdentity, r.checkUpdateRules, r.checkHistory, r.checkColumns, r.checkOrder,
-			r.checkStateColumns, r.checkCrashTable, r.checkDeleteGrant, r.checkSelectGrant, r.checkUniqueID, r.checkRowKeyNotNull,
+			r.checkStateColumns, r.checkCrashTable, r.checkJournal, r.checkDeleteGrant, r.checkSelectGrant, r.checkUniqueID, r.checkRowKeyNotNull,
 			r.checkStateConstraints, r.checkSequenceGrant, r.checkSequence, r.checkRepeatedNumbers, r.checkStatements,
 		},
 		accepted:     []check{r.recordServed},
@@ -64,8 +64,11 @@ func (byShard) trials(r *checkRun) []trial {
 	}
 }
 
-func (byShard) ownTables(m outbox.Mapping) []string {
-	return append([]string{sqlstore.CrashTableName}, auditTables(m)...)
+func (byShard) ownTables(m outbox.Mapping, use Use) (names []string) {
+	if use.ExactlyOnce {
+		names = append(names, sqlstore.JournalTableName)
+	}
+	return slices.Concat(names, []string{sqlstore.CrashTableName}, auditTables(m))
 }
 
 func (byShard) deletesAtOnce(use Use) bool  { return use.Retention != nil && use.Retention.Window == 0 }

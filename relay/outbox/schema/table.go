@@ -89,7 +89,11 @@ func (r *checkRun) presetStatements(ctx context.Context) ([]string, error) {
 			statements = append(statements, r.createAs(w, "CONCURRENTLY "+quoted(name.Name), r.table.SQL()))
 		}
 	}
-	statements[0] += strings.Join(distinct(slices.Concat(r.createOwnTable(r.audit), r.createOwnTable(r.crashes))), "")
+	var own []string
+	for _, name := range slices.Backward(r.ownTables()) {
+		own = append(own, r.createOwnTable(r.own[name])...)
+	}
+	statements[0] += strings.Join(distinct(own), "")
 	if r.presetSequence(statements[0]).Name == "" {
 		return statements, nil
 	}

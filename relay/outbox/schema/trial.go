@@ -75,7 +75,7 @@ func (r *checkRun) renderTrials() []trial {
 
 // skipsTrial is true if another finding names the missing grant, or if the result could not stop the relay that waits for it.
 func (r *checkRun) skipsTrial(t trial) bool {
-	return t.name == "retention" && !r.relation.MayDelete || t.name == "replay" && !r.audit.isUsable() ||
+	return t.name == "retention" && !r.relation.MayDelete || t.name == "replay" && !r.audit().isUsable() ||
 		t.need == forNoEvent && r.purpose == forRelay
 }
 

@@ -84,7 +84,7 @@ func (r *checkRun) explainRefusal(ctx context.Context, t trial, refusal error, f
 	switch {
 	case t.onCrashTable:
 		f.Details = []string{report.DetailCrashes}
-		if f.Statements, err = r.rowSecurityFix(ctx, r.crashes); f.Statements != nil {
+		if f.Statements, err = r.rowSecurityFix(ctx, r.crashes()); f.Statements != nil {
 			f.Advice = rowSecurityAdvice
 			return report.RowSecurity, err
 		}
