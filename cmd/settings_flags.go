@@ -19,7 +19,7 @@ type settingsFlags struct {
 	// asOwner: the command changes the table, so it does not use the login of the settings file.
 	asOwner bool
 
-	config, databaseURL, uriFile, table, brokers, topic string
+	config, databaseURL, uriFile, table, brokers, topic, delivery string
 
 	command *cobra.Command
 	// withVariable are the names of the flags that have a variable.
@@ -41,7 +41,8 @@ func (f *settingsFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.table, "table", "", "the outbox, name or schema.name; without a settings file, public.outbox")
 	c.Flags().StringVar(&f.brokers, "brokers", "", "Kafka's bootstrap servers, host:port with commas between"+unneeded)
 	c.Flags().StringVar(&f.topic, "topic", "", "the topic of events that name none"+unneeded)
-	f.addVariables("config", "database-url", "table", "brokers", "topic")
+	c.Flags().StringVar(&f.delivery, "delivery", "", "AtLeastOnce, or ExactlyOnce, which needs the table relayfleet_journal; without a settings file, AtLeastOnce")
+	f.addVariables("config", "database-url", "table", "brokers", "topic", "delivery")
 }
 
 // addVariables gives flags a variable. It is read by load and not as the flag's default, which --help would print.
@@ -116,8 +117,9 @@ func misplacedURI(place string) error {
 func (f *settingsFlags) overrides() (settings.Overrides, error) {
 	o := settings.Overrides{
 		DatabaseURL: f.databaseURL, URIFile: f.uriFile, Topic: f.topic, Brokers: parseBrokers(f.brokers), DatabaseOnly: !f.publishes,
+		Delivery: settings.Delivery(f.delivery),
 	}
-	for _, name := range []string{"config", "uri-file", "table", "brokers", "topic"} {
+	for _, name := range []string{"config", "uri-file", "table", "brokers", "topic", "delivery"} {
 		if flag := f.command.Flag(name); flag != nil && isMisplacedURI(flag.Value.String()) {
 			return o, fmt.Errorf("%w\n--%s is %s", misplacedURI("--"+name), name, flag.Usage)
 		}

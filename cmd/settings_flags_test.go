@@ -69,6 +69,31 @@ func TestFlagWinsOverVariableAndVariableOverFile(t *testing.T) {
 	require.Empty(t, s.Database.Host)
 }
 
+func TestDeliveryComesFromFlagVariableOrFile(t *testing.T) {
+	load := func(args ...string) (settings.Delivery, error) {
+		s, err := loadFlags(t, settingsFlags{}, append(args, "--database-url", madeUpURL)...)
+		return s.Delivery, err
+	}
+	expect := func(want settings.Delivery, args ...string) {
+		t.Helper()
+		got, err := load(args...)
+		require.NoError(t, err)
+		require.Equal(t, want, got)
+	}
+	file := settingsFile(t, completeFile+"mapping: {preset: Queue}\ndelivery: ExactlyOnce\n")
+	expect(settings.AtLeastOnce)
+	expect(settings.ExactlyOnce, "--delivery", "ExactlyOnce")
+	expect(settings.ExactlyOnce, "--config", file)
+	expect(settings.AtLeastOnce, "--config", file, "--delivery", "AtLeastOnce")
+	t.Setenv("RELAYFLEET_DELIVERY", "ExactlyOnce")
+	expect(settings.ExactlyOnce)
+
+	_, err := load("--delivery", "exactly-once")
+	require.ErrorContains(t, err, "AtLeastOnce, ExactlyOnce")
+	_, err = load("--config", settingsFile(t, completeFile))
+	require.ErrorContains(t, err, "ExactlyOnce needs claims by shard")
+}
+
 func TestOperatorsPodsIgnoreVariables(t *testing.T) {
 	t.Setenv("RELAYFLEET_TOPIC", "from-variable")
 	t.Setenv("RELAYFLEET_DATABASE_URL", madeUpURL)

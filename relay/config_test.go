@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -93,4 +94,15 @@ func TestEveryLoginCanBeOpened(t *testing.T) {
 		_, err := publish.New(brokerConfig(s, ""))
 		require.NoError(t, err)
 	}
+}
+
+// Relays with different hashes never claim together, so a change of delivery is a handover.
+func TestDeliveryChangesTheConfigHash(t *testing.T) {
+	config := func(text string) shards.Config {
+		s := parse(t, "mapping: {preset: Queue}\n"+text)
+		return shards.Config(storeConfig(s, s.TableMapping()))
+	}
+	require.True(t, config("delivery: ExactlyOnce").ExactlyOnce)
+	require.NotEqual(t, config("").ConfigHash(), config("delivery: ExactlyOnce").ConfigHash())
+	require.Equal(t, config("").ConfigHash(), config("delivery: AtLeastOnce").ConfigHash())
 }

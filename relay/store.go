@@ -39,6 +39,9 @@ func (r *Relay) openStore() error {
 	}
 	r.ownership, r.checker = ownership.New(r.db, owner), newChecker(r.settings, r.db, mapping)
 	config.QueueOwnershipCheck, config.Check = r.ownership.QueueCheck, checkAndSignal(r.checker, r.tableChanged)
+	config.InDoubt = func(cause string, eventIDs []string) {
+		r.observe(observe.EventsInDoubt{Cause: cause, EventIDs: eventIDs})
+	}
 	var err error
 	r.store, r.table, err = newStore(r.db, config)
 	return err

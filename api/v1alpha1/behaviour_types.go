@@ -20,6 +20,14 @@ type TopicFrom struct {
 	Template string `json:"template,omitempty"`
 }
 
+// The values of OutboxRelaySpec.Delivery.
+const (
+	// DeliveryAtLeastOnce publishes an event again if its outcome is unknown.
+	DeliveryAtLeastOnce = "AtLeastOnce"
+	// DeliveryExactlyOnce appends each event to its topic once, or counts it as in doubt.
+	DeliveryExactlyOnce = "ExactlyOnce"
+)
+
 // The values of Ordering.Mode.
 const (
 	// OrderingNone publishes events in any order.

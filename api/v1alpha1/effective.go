@@ -39,6 +39,9 @@ func (s *OutboxRelaySpec) ByShard() bool {
 	return s.Mapping.Preset == PresetQueue || isUnmapped(s.Mapping.Columns.Status)
 }
 
+// EffectiveDelivery is Delivery, or its default.
+func (s *OutboxRelaySpec) EffectiveDelivery() string { return cmp.Or(s.Delivery, DeliveryAtLeastOnce) }
+
 // EffectiveOrderingMode is Ordering.Mode, or its default.
 func (s *OutboxRelaySpec) EffectiveOrderingMode() string {
 	if s.ByShard() && !isUnmapped(s.Mapping.Columns.Key) {

@@ -55,6 +55,13 @@ type OutboxRelayStatus struct {
 	// +optional
 	Backlog *BacklogStatus `json:"backlog,omitempty"`
 
+	// eventsInDoubt is the number of events that delivery ExactlyOnce may have published
+	// twice since the table's journal was created. The relays log their IDs. The number is
+	// exact, and a change is written within a minute. Absent with AtLeastOnce, and until a
+	// relay reports it.
+	// +optional
+	EventsInDoubt *int64 `json:"eventsInDoubt,omitempty"`
+
 	// scaling is the latest scaling decision.
 	// +optional
 	Scaling *ScalingStatus `json:"scaling,omitempty"`

@@ -48,9 +48,9 @@ type OutboxRelay struct {
 	//
 	// Changes to scaling, replicas, suspend, backlog, podMonitor and networkPolicy restart
 	// no relay. Any other change starts a rolling update, which removes an old relay only
-	// after a new one is ready. After a change to ordering, or to the mapping that claims
-	// use, the new relays become ready but claim only after the last old relay has
-	// stopped.
+	// after a new one is ready. After a change to delivery, to ordering, or to the mapping
+	// that claims use, the new relays become ready but claim only after the last old relay
+	// has stopped.
 	//
 	// Secrets and ConfigMaps must be in the same namespace. If one is missing, the relays
 	// start, report it and continue when it appears. Relays test changed content on a
@@ -99,6 +99,7 @@ type OutboxRelayList struct {
 // +kubebuilder:validation:XValidation:rule="!(self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status')) == 0) || !self.?priority.?enabled.orValue(false)",message="priority is not available with claims by shard: leave it out, or use a preset with a status column, such as Relayfleet",fieldPath=".priority"
 // +kubebuilder:validation:XValidation:rule="!(self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status')) == 0) || !self.?retention.?statuses.hasValue()",message="a table without a status column has no status values: leave retention.statuses out",fieldPath=".retention"
 // +kubebuilder:validation:XValidation:rule="!has(self.maxEventsPerSecond) || self.?database.?pooling.orValue('Session') != 'Transaction'",message="relays share the rate limit through session locks, which database.pooling Transaction cannot hold: connect directly or through a pooler in session mode",fieldPath=".maxEventsPerSecond"
+// +kubebuilder:validation:XValidation:rule="self.?delivery.orValue('AtLeastOnce') != 'ExactlyOnce' || self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status')) == 0",message="ExactlyOnce needs claims by shard, because the next owner of a shard repeats its unfinished batch: use a table without a status column, such as preset Queue, or leave delivery out",fieldPath=".delivery"
 type OutboxRelaySpec struct {
 	// table is the outbox table: "schema.table", or "table" in schema public. Each part
 	// has at most 63 lower-case letters, digits and underscores. Set either table or
@@ -179,6 +180,14 @@ type OutboxRelaySpec struct {
 	// mapping describes the table's columns and status values. Default: preset Relayfleet.
 	// +optional
 	Mapping Mapping `json:"mapping,omitzero"`
+
+	// delivery is AtLeastOnce (a crash can cause duplicates) or ExactlyOnce (each event is
+	// appended to its topic once, or counted in status.eventsInDoubt). ExactlyOnce requires
+	// claims by shard and the table relayfleet_journal, which "relayfleet schema apply
+	// --delivery ExactlyOnce" creates. Default: AtLeastOnce.
+	// +kubebuilder:validation:Enum=AtLeastOnce;ExactlyOnce
+	// +optional
+	Delivery string `json:"delivery,omitempty"`
 
 	// ordering configures the order of publication. Default: by key with claims by shard,
 	// otherwise any order.

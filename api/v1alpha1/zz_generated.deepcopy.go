@@ -816,6 +816,11 @@ func (in *OutboxRelayStatus) DeepCopyInto(out *OutboxRelayStatus) {
 		*out = new(BacklogStatus)
 		(*in).DeepCopyInto(*out)
 	}
+	if in.EventsInDoubt != nil {
+		in, out := &in.EventsInDoubt, &out.EventsInDoubt
+		*out = new(int64)
+		**out = **in
+	}
 	if in.Scaling != nil {
 		in, out := &in.Scaling, &out.Scaling
 		*out = new(ScalingStatus)

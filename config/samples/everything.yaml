@@ -99,6 +99,7 @@ spec:
     filter:
       column: listener
       values: [kafka]
+  delivery: AtLeastOnce
   ordering:
     mode: Key
     onFailed: Skip

@@ -95,6 +95,9 @@ func settingsOf(relay *v1alpha1.OutboxRelay) (s settings.Settings, err error) {
 	if s.WakeUp.Mode == settings.WakeUpAuto {
 		s.WakeUp.Mode = "" // It is the default, and a relay image that predates the value would refuse it.
 	}
+	if s.Delivery == settings.AtLeastOnce {
+		s.Delivery = "" // Likewise. Such an image must refuse ExactlyOnce.
+	}
 	setDatabaseFiles(&s.Database, spec.Database)
 	setKafkaFiles(&s.Kafka, spec.Kafka)
 	return s, nil

@@ -93,3 +93,18 @@ func TestWakeUpModeAutoIsNotRendered(t *testing.T) {
 		require.Equal(t, usesTrigger, parsed.UsesWakeTrigger(), mode)
 	}
 }
+
+// Writing the default must not restart the relays. ExactlyOnce is in the file, so an image that predates it refuses the file.
+func TestOnlyExactlyOnceChangesTheSettingsFile(t *testing.T) {
+	t.Parallel()
+	render := func(delivery string) string {
+		rendered, err := RenderSettings(relay(func(r *v1alpha1.OutboxRelay) {
+			r.Spec.Mapping.Preset, r.Spec.Delivery = v1alpha1.PresetQueue, delivery
+		}))
+		require.NoError(t, err)
+		return string(rendered.Content)
+	}
+	require.NotContains(t, render(""), "delivery")
+	require.Equal(t, render(""), render(v1alpha1.DeliveryAtLeastOnce))
+	require.Contains(t, render(v1alpha1.DeliveryExactlyOnce), "\ndelivery: ExactlyOnce\n")
+}

@@ -54,6 +54,7 @@ func requireAgreement(t *testing.T, draw func(*rapid.T, map[string]any)) {
 				accepted++
 				read := must(settings.Parse(rendered.Content))
 				require.Equal(rt, read.TableMapping().ByShard(), relay.Spec.ByShard(), "%s", data)
+				require.EqualValues(rt, read.Delivery, relay.Spec.EffectiveDelivery(), "%s", data)
 				require.EqualValues(rt, read.Ordering.Mode, relay.Spec.EffectiveOrderingMode(), "%s", data)
 			} else {
 				refused++
@@ -111,6 +112,7 @@ var choices = []struct {
 		object("column", "listener", "values", []any{"\x00"}),
 		object("column", "listener"),
 	}},
+	{"delivery", []any{"ExactlyOnce", "AtLeastOnce", "AtMostOnce"}},
 	{"ordering.mode", []any{"None", "Key"}},
 	{"ordering.onFailed", []any{"Halt", "Skip"}},
 	{"priority.enabled", []any{true, false}},

@@ -1,5 +1,15 @@
 package settings
 
+// Delivery says how often an event may be appended to its topic.
+type Delivery string
+
+const (
+	// AtLeastOnce publishes an event again if its outcome is unknown. The default.
+	AtLeastOnce Delivery = "AtLeastOnce"
+	// ExactlyOnce repeats a batch from the table relayfleet_journal, so that the broker drops what it already has.
+	ExactlyOnce Delivery = "ExactlyOnce"
+)
+
 // Ordering says in which order events are published.
 type Ordering struct {
 	// Mode is Key to publish the events of each key in order. Default: None; Key by shard, if a key column is mapped.

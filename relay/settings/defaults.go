@@ -30,6 +30,7 @@ func (s Settings) withDefaults() Settings {
 		}
 	}
 	setDefault(&s.BatchSize, defaultBatchSize)
+	setDefault(&s.Delivery, AtLeastOnce)
 	setDefault(&s.Ordering.Mode, OrderNone)
 	if s.Ordering.Mode == OrderKey {
 		setDefault(&s.Ordering.OnFailed, Halt)

@@ -12,6 +12,7 @@ type Overrides struct {
 	Table                Table
 	Brokers              []string
 	Topic                string
+	Delivery             Delivery
 	// DatabaseOnly accepts settings without brokers and topic, for commands that publish nothing.
 	DatabaseOnly bool
 }
@@ -43,6 +44,7 @@ func (o Overrides) complete(s Settings) (Settings, error) {
 		s.Database = Database{TLS: d.TLS, Pooling: d.Pooling}.WithURL(o.DatabaseURL)
 	}
 	s.Table, s.Topic = cmp.Or(o.Table, s.Table), cmp.Or(o.Topic, s.Topic)
+	s.Delivery = cmp.Or(o.Delivery, s.Delivery)
 	if len(o.Brokers) > 0 {
 		s.Kafka.BootstrapServers = o.Brokers
 	}

@@ -47,6 +47,8 @@ type Settings struct {
 	Kafka Kafka `json:"kafka"`
 	// Mapping describes the table: a preset, and what differs from it.
 	Mapping Mapping `json:"mapping,omitzero"`
+	// Delivery is ExactlyOnce to keep a journal, so that a crash causes no duplicates. Only by shard. Default: AtLeastOnce.
+	Delivery Delivery `json:"delivery,omitempty"`
 	// Ordering says in which order events are published.
 	Ordering Ordering `json:"ordering,omitzero"`
 	// Priority lets urgent events go first. Only in rows, and not with ordering by key.

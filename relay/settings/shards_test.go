@@ -102,3 +102,21 @@ func TestBatchesByShardAreLargerUnlessSet(t *testing.T) {
 		require.Equal(t, want, s.BatchSize)
 	}
 }
+
+func TestDeliveryIsAtLeastOnceUnlessSet(t *testing.T) {
+	for file, want := range map[string]Delivery{
+		minimal:                                AtLeastOnce,
+		minimal + "delivery: AtLeastOnce":      AtLeastOnce,
+		minimalQueue:                           AtLeastOnce,
+		minimalQueue + "delivery: ExactlyOnce": ExactlyOnce,
+		minimal + "mapping: {columns: {status: ''}}\ndelivery: ExactlyOnce": ExactlyOnce,
+	} {
+		require.Equal(t, want, parsed(t, file).Delivery, file)
+	}
+}
+
+func TestExactlyOnceIsRefusedInRows(t *testing.T) {
+	_, err := Parse([]byte(minimal + "delivery: ExactlyOnce"))
+	require.ErrorContains(t, err, "delivery: ExactlyOnce needs claims by shard")
+	require.ErrorContains(t, err, "such as preset Queue")
+}

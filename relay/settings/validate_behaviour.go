@@ -6,8 +6,12 @@ import (
 	"slices"
 )
 
-// behaviour checks ordering, priority, retention and wake-up against each other.
+// behaviour checks delivery, ordering, priority, retention and wake-up against each other.
 func (p *problems) behaviour(s Settings, m TableMapping) {
+	oneOf(p, "delivery", s.Delivery, AtLeastOnce, ExactlyOnce)
+	p.check(s.Delivery != ExactlyOnce || m.ByShard(), "delivery",
+		"ExactlyOnce needs claims by shard, because the next owner of a shard repeats its unfinished batch: "+
+			"use a table without a status column, such as preset Queue, or leave delivery out")
 	oneOf(p, "ordering.mode", s.Ordering.Mode, OrderNone, OrderKey)
 	if s.Ordering.Mode == OrderKey {
 		oneOf(p, "ordering.onFailed", s.Ordering.OnFailed, Halt, Skip)

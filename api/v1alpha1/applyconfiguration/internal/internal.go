@@ -478,6 +478,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: database
       type:
         namedType: com.github.relayfleet.relayfleet.api.v1alpha1.Database
+    - name: delivery
+      type:
+        scalar: string
     - name: image
       type:
         scalar: string
@@ -561,6 +564,9 @@ var schemaYAML = typed.YAMLObject(`types:
           elementRelationship: associative
           keys:
           - type
+    - name: eventsInDoubt
+      type:
+        scalar: numeric
     - name: history
       type:
         list:

@@ -102,9 +102,9 @@ spec:
 
               Changes to scaling, replicas, suspend, backlog, podMonitor and networkPolicy restart
               no relay. Any other change starts a rolling update, which removes an old relay only
-              after a new one is ready. After a change to ordering, or to the mapping that claims
-              use, the new relays become ready but claim only after the last old relay has
-              stopped.
+              after a new one is ready. After a change to delivery, to ordering, or to the mapping
+              that claims use, the new relays become ready but claim only after the last old relay
+              has stopped.
 
               Secrets and ConfigMaps must be in the same namespace. If one is missing, the relays
               start, report it and continue when it appears. Relays test changed content on a
@@ -438,6 +438,16 @@ spec:
                     has(self.name) || has(self.usernameFrom) || has(self.passwordFrom))
                     : has(self.host) && has(self.name) && has(self.usernameFrom) &&
                     has(self.passwordFrom)'
+              delivery:
+                description: |-
+                  delivery is AtLeastOnce (a crash can cause duplicates) or ExactlyOnce (each event is
+                  appended to its topic once, or counted in status.eventsInDoubt). ExactlyOnce requires
+                  claims by shard and the table relayfleet_journal, which "relayfleet schema apply
+                  --delivery ExactlyOnce" creates. Default: AtLeastOnce.
+                enum:
+                - AtLeastOnce
+                - ExactlyOnce
+                type: string
               image:
                 description: |-
                   image pins the relay image. An image that does not support a field of this spec is
@@ -2251,6 +2261,13 @@ spec:
                 mode'
               rule: '!has(self.maxEventsPerSecond) || self.?database.?pooling.orValue(''Session'')
                 != ''Transaction'''
+            - fieldPath: .delivery
+              message: 'ExactlyOnce needs claims by shard, because the next owner
+                of a shard repeats its unfinished batch: use a table without a status
+                column, such as preset Queue, or leave delivery out'
+              rule: self.?delivery.orValue('AtLeastOnce') != 'ExactlyOnce' || self.?mapping.?preset.orValue('Relayfleet')
+                == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
+                == 0
           status:
             default:
               observedGeneration: -1
@@ -2402,6 +2419,14 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              eventsInDoubt:
+                description: |-
+                  eventsInDoubt is the number of events that delivery ExactlyOnce may have published
+                  twice since the table's journal was created. The relays log their IDs. The number is
+                  exact, and a change is written within a minute. Absent with AtLeastOnce, and until a
+                  relay reports it.
+                format: int64
+                type: integer
               history:
                 description: |-
                   history has the main numbers of the status writes of the last hour, oldest first. Each

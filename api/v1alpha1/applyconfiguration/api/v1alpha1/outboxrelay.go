@@ -27,9 +27,9 @@ type OutboxRelayApplyConfiguration struct {
 	//
 	// Changes to scaling, replicas, suspend, backlog, podMonitor and networkPolicy restart
 	// no relay. Any other change starts a rolling update, which removes an old relay only
-	// after a new one is ready. After a change to ordering, or to the mapping that claims
-	// use, the new relays become ready but claim only after the last old relay has
-	// stopped.
+	// after a new one is ready. After a change to delivery, to ordering, or to the mapping
+	// that claims use, the new relays become ready but claim only after the last old relay
+	// has stopped.
 	//
 	// Secrets and ConfigMaps must be in the same namespace. If one is missing, the relays
 	// start, report it and continue when it appears. Relays test changed content on a

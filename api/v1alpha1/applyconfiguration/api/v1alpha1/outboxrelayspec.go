@@ -47,6 +47,11 @@ type OutboxRelaySpecApplyConfiguration struct {
 	Kafka *KafkaApplyConfiguration `json:"kafka,omitempty"`
 	// mapping describes the table's columns and status values. Default: preset Relayfleet.
 	Mapping *MappingApplyConfiguration `json:"mapping,omitempty"`
+	// delivery is AtLeastOnce (a crash can cause duplicates) or ExactlyOnce (each event is
+	// appended to its topic once, or counted in status.eventsInDoubt). ExactlyOnce requires
+	// claims by shard and the table relayfleet_journal, which "relayfleet schema apply
+	// --delivery ExactlyOnce" creates. Default: AtLeastOnce.
+	Delivery *string `json:"delivery,omitempty"`
 	// ordering configures the order of publication. Default: by key with claims by shard,
 	// otherwise any order.
 	Ordering *OrderingApplyConfiguration `json:"ordering,omitempty"`
@@ -189,6 +194,14 @@ func (b *OutboxRelaySpecApplyConfiguration) WithKafka(value *KafkaApplyConfigura
 // If called multiple times, the Mapping field is set to the value of the last call.
 func (b *OutboxRelaySpecApplyConfiguration) WithMapping(value *MappingApplyConfiguration) *OutboxRelaySpecApplyConfiguration {
 	b.Mapping = value
+	return b
+}
+
+// WithDelivery sets the Delivery field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Delivery field is set to the value of the last call.
+func (b *OutboxRelaySpecApplyConfiguration) WithDelivery(value string) *OutboxRelaySpecApplyConfiguration {
+	b.Delivery = &value
 	return b
 }
 

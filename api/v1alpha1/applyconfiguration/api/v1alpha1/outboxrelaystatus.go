@@ -36,6 +36,11 @@ type OutboxRelayStatusApplyConfiguration struct {
 	// backlog is the newest backlog sample of any relay. While condition BacklogKnown is
 	// not True, it is the last known sample and its ages are lower bounds.
 	Backlog *BacklogStatusApplyConfiguration `json:"backlog,omitempty"`
+	// eventsInDoubt is the number of events that delivery ExactlyOnce may have published
+	// twice since the table's journal was created. The relays log their IDs. The number is
+	// exact, and a change is written within a minute. Absent with AtLeastOnce, and until a
+	// relay reports it.
+	EventsInDoubt *int64 `json:"eventsInDoubt,omitempty"`
 	// scaling is the latest scaling decision.
 	Scaling *ScalingStatusApplyConfiguration `json:"scaling,omitempty"`
 	// lease shows the latencies that spec.leaseDurationSeconds must cover. Each is the
@@ -128,6 +133,14 @@ func (b *OutboxRelayStatusApplyConfiguration) WithTopic(value *TopicStatusApplyC
 // If called multiple times, the Backlog field is set to the value of the last call.
 func (b *OutboxRelayStatusApplyConfiguration) WithBacklog(value *BacklogStatusApplyConfiguration) *OutboxRelayStatusApplyConfiguration {
 	b.Backlog = value
+	return b
+}
+
+// WithEventsInDoubt sets the EventsInDoubt field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the EventsInDoubt field is set to the value of the last call.
+func (b *OutboxRelayStatusApplyConfiguration) WithEventsInDoubt(value int64) *OutboxRelayStatusApplyConfiguration {
+	b.EventsInDoubt = &value
 	return b
 }
 
