@@ -12,18 +12,16 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/owner"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
 func TestEveryFileIsListedAndValid(t *testing.T) {
-	d := database.NewPreset(t, "Queue", outbox.Table{Schema: "public", Name: "outbox"})
+	d := newJournaledQueue(t)
 	listed := map[string]bool{}
 	for _, ordered := range []bool{true, false} {
-		config := shards.Config{Table: d.Table, Mapping: d.Mapping, Order: sqlstore.Order{ByKey: ordered, Halt: ordered}, Retention: &sqlstore.Retention{}}
+		config := shards.Config{Table: d.Table, Mapping: d.StoreConfig.Mapping, ExactlyOnce: true, Order: sqlstore.Order{ByKey: ordered, Halt: ordered}, Retention: &sqlstore.Retention{}}
 		if !ordered {
 			config.Retention.Window = time.Hour
 		}
@@ -52,7 +50,7 @@ func TestEveryFileIsListedAndValid(t *testing.T) {
 var rewrite = flag.Bool("rewrite", false, "write the golden file instead of comparing with it")
 
 func TestStatementsMatchGoldenFile(t *testing.T) {
-	q := newQueue(t)
+	q := newJournaledQueue(t)
 	layout, err := q.StoreConfig.ReadLayout(t.Context(), q.Owner)
 	require.NoError(t, err)
 	layout.Sequence.OID = 1 // It differs between databases.

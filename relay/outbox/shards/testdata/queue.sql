@@ -507,6 +507,86 @@ WHERE o."id" = ANY (ARRAY[c.id])
   AND CASE WHEN o."sent_at" IS NULL AND o."failed_at" IS NOT NULL
            THEN o."next_attempt_at" IN (@entered_at::timestamptz, @entered_at::timestamptz(3), @entered_at::timestamptz(0)) END;
 
+-- Precedes the statements on the journal. It has few rows, so the planner would read all of it, dead versions included.
+/* relayfleet:journal_plans */
+SELECT set_config('enable_seqscan', 'off', true) AS enable_seqscan;
+
+-- Makes the missing records of shards. Generations start at the clock, so that they do not come again after a TRUNCATE.
+/* relayfleet:journal_create */
+INSERT INTO "public"."relayfleet_journal" (outbox, shard, generation, written_by)
+SELECT '"public"."outbox"'::regclass, s.shard, (extract(epoch FROM now()) * 1000000)::int8, pg_current_xact_id()::xid
+FROM unnest(@shards::int8[]) AS s (shard)
+WHERE (SELECT n.generation FROM "public"."relayfleet_journal" AS n
+        WHERE n.outbox = '"public"."outbox"'::regclass AND n.shard = s.shard
+        ORDER BY n.generation DESC LIMIT 1) IS NULL;
+
+-- Raises the generation of shards, durably. It waits for a write of the previous owner, and makes later ones fail.
+-- A record that another transaction has written comes from a dump: all rows that the outbox has then are in doubt.
+/* relayfleet:journal_take */
+UPDATE "public"."relayfleet_journal" AS j
+SET generation = j.generation + 1, written_by = pg_current_xact_id()::xid,
+    entry = CASE WHEN j.written_by = j.xmin THEN j.entry END,
+    published = CASE WHEN j.written_by = j.xmin THEN j.published END,
+    restored_up_to = CASE WHEN j.written_by = j.xmin THEN j.restored_up_to
+                          ELSE (SELECT max(o."id")::int8 FROM ONLY "public"."outbox" AS o) END
+WHERE j.ctid = ANY (ARRAY(SELECT (
+        SELECT n.ctid FROM "public"."relayfleet_journal" AS n
+        WHERE n.outbox = '"public"."outbox"'::regclass AND n.shard = s.shard
+        ORDER BY n.generation DESC LIMIT 1) FROM unnest(@shards::int8[]) AS s (shard)))
+RETURNING j.shard, set_config('synchronous_commit', 'on', true) AS synchronous_commit;
+
+-- The records of all shards: an entry that names a shard may be kept in any.
+/* relayfleet:journal_read */
+SELECT j.*, statement_timestamp() AS now
+FROM generate_series(0::int8, 31) AS s (shard)
+CROSS JOIN LATERAL (
+        SELECT n.shard, n.generation, n.entry, n.entry_shards, n.entered_at, n.failed_repeats, n.given_up, n.published,
+               n.restored_up_to, n.written_at
+        FROM "public"."relayfleet_journal" AS n
+        WHERE n.outbox = '"public"."outbox"'::regclass AND n.shard = s.shard
+        ORDER BY n.generation DESC LIMIT 1) AS j
+ORDER BY s.shard;
+
+-- Lists the unpublished rows that have the primary keys of rows in the journal, whatever has happened to them.
+/* relayfleet:journal_rows */
+SELECT c.ordinal, COALESCE(o."event_id"::text, '') AS event_id, o."id"::int8 AS number, COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, o.xmin AS version,
+       COALESCE(octet_length(o."payload"), 0) AS bytes, o."failed_at" IS NOT NULL AS is_failed,
+       COALESCE(o."next_attempt_at" BETWEEN (@written_at::timestamptz[])[c.ordinal] AND statement_timestamp(), false) AS is_replayed,
+       COALESCE(o."next_attempt_at" > statement_timestamp(), false) AS is_waiting
+FROM unnest(@ids::int8[], @partitions::text[]) WITH ORDINALITY AS c (id, partition, ordinal)
+JOIN ONLY "public"."outbox" AS o ON o."id" = ANY (ARRAY[c.id])
+WHERE CASE WHEN o."sent_at" IS NULL THEN true END
+ORDER BY c.ordinal;
+
+-- Replaces the records of a batch's shards if each still has its generation; 0 stands for any. Otherwise the cast fails.
+/* relayfleet:journal_write */
+WITH written AS (
+    UPDATE "public"."relayfleet_journal" AS j
+    SET generation = j.generation + 1, written_at = statement_timestamp(), written_by = pg_current_xact_id()::xid,
+        published = (@published::bytea[])[array_position(@shards::int8[], j.shard)],
+        given_up = (@given_up::bool[])[array_position(@shards::int8[], j.shard)],
+        entry = CASE WHEN j.shard = @home::int8 THEN @entry::bytea END,
+        in_doubt = j.in_doubt + CASE WHEN j.shard = @home::int8 THEN @in_doubt::int8 ELSE 0 END,
+        entry_shards = @entry_shards::int8, entered_at = @entered_at::timestamptz, failed_repeats = @failed_repeats::int4
+    WHERE j.ctid = ANY (ARRAY(SELECT (
+        SELECT n.ctid FROM "public"."relayfleet_journal" AS n
+        WHERE n.outbox = '"public"."outbox"'::regclass AND n.shard = s.shard
+        ORDER BY n.generation DESC LIMIT 1) FROM unnest(@shards::int8[]) AS s (shard)))
+      AND (@generations::int8[])[array_position(@shards::int8[], j.shard)] IN (0, j.generation)
+    RETURNING 1
+)
+SELECT (CASE WHEN count(*) = cardinality(@shards::int8[]) THEN '0'
+             ELSE 'relayfleet rolls back on purpose: the journal has changed since this relay read it' END)::int4 AS assertion,
+       set_config('synchronous_commit', CASE WHEN @durable::bool THEN 'on' ELSE 'off' END, true) AS synchronous_commit
+FROM written;
+
+-- How many events have been in doubt since the journal was made.
+/* relayfleet:journal_in_doubt */
+SELECT COALESCE(sum((SELECT n.in_doubt FROM "public"."relayfleet_journal" AS n
+        WHERE n.outbox = '"public"."outbox"'::regclass AND n.shard = s.shard
+        ORDER BY n.generation DESC LIMIT 1)), 0)::int8 AS in_doubt
+FROM generate_series(0::int8, 31) AS s (shard);
+
 -- Measures the backlog with bounded work: a count at its limit means "or more". Each shard is scanned from the
 -- position that claims or searches have reached. Its age is that of its first row with a usable time.
 /* relayfleet:backlog */
