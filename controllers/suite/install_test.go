@@ -66,7 +66,7 @@ func TestSupportedVersionsAreTheTestedOnes(t *testing.T) {
 		{"hack/fetch", "kubernetes)\n\t\tversion=" + kubernetes.Oldest + "."},
 		{"hack/tools/kubernetes/go.mod", "k8s.io/kubernetes v" + kubernetes.Newest + "."},
 		{"hack/verify", "RELAYFLEET_TEST_POSTGRES=" + postgres.Oldest + " "},
-		{"test/database/postgres/binaries.go", `npmVersion = "` + postgres.Newest + "."},
+		{"test/database/postgres/binaries.go", `condaVersion = "` + postgres.Newest + "."},
 		{"hack/verify", "RELAYFLEET_TEST_KAFKA=" + kafka.Oldest + "."},
 		{"test/broker/kafka/options.go", `DefaultVersion = "` + kafka.Newest + "."},
 	} {
