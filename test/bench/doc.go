@@ -71,7 +71,7 @@
 // BENCH_RUNS and BENCH_EVENTS are as for BENCH=everyday. BENCH_PARTS selects from:
 //
 //	cpu       a cgroup limits each relay to a tenth of a core; it is left out without the right to make one
-//	distance  a proxy adds 20 ms to each round trip to the broker: with batches of 100 events, and with the default
+//	distance  a proxy adds 20 ms to each round trip to the broker: with batches of 25 events, and with the default
 //
 // # Your own table
 //

@@ -16,7 +16,7 @@ const (
 	// brokerDistance is the round trip to the distant broker.
 	brokerDistance  = 20 * time.Millisecond
 	distantListener = "DISTANT"
-	smallBatch      = 100
+	smallBatch      = 25
 	largestFleet    = 4
 )
 
