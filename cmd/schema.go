@@ -38,7 +38,11 @@ func newSchemaPrint() *cobra.Command {
 			if err := source.readVariables(); err != nil {
 				return err
 			}
-			use := schema.Use{Order: sqlstore.Order{ByKey: byKey, Halt: byKey, ByPriority: byPriority}}
+			delivery := cmp.Or(settings.Delivery(source.delivery), settings.AtLeastOnce)
+			if delivery != settings.AtLeastOnce && delivery != settings.ExactlyOnce {
+				return errors.New("--delivery is neither AtLeastOnce nor ExactlyOnce")
+			}
+			use := schema.Use{Order: sqlstore.Order{ByKey: byKey, Halt: byKey, ByPriority: byPriority}, ExactlyOnce: delivery == settings.ExactlyOnce}
 			if retention {
 				use.Retention = &sqlstore.Retention{Window: time.Hour} // Every window needs the same index.
 			}
@@ -52,8 +56,9 @@ func newSchemaPrint() *cobra.Command {
 	}
 	c.Flags().StringVar(&preset, "preset", "", strings.Join(settings.Presets(), ", ")+" (required)")
 	c.Flags().StringVar(&source.table, "table", "public.outbox", "the table, schema.name")
+	c.Flags().StringVar(&source.delivery, "delivery", "", "AtLeastOnce (the default), or ExactlyOnce, which adds the table relayfleet_journal")
 	source.command = c
-	source.addVariables("table")
+	source.addVariables("table", "delivery")
 	c.Flags().StringVar(&changes.Role, "role", "relayfleet", "the relays' role, which gets the grants")
 	c.Flags().BoolVar(&byKey, "ordering-key", false, "with what ordering.mode Key needs")
 	c.Flags().BoolVar(&byPriority, "priority", false, "with what priority.enabled needs")

@@ -53,6 +53,17 @@ func TestSchemaPrintNeedsNoDatabase(t *testing.T) {
 	require.ErrorContains(t, err, "is not schema.name")
 }
 
+func TestSchemaPrintAddsTheJournalForExactlyOnce(t *testing.T) {
+	text, err := run(t, "schema", "print", "--preset", "Queue", "--delivery", "ExactlyOnce")
+	require.NoError(t, err)
+	require.Contains(t, text, `GRANT SELECT, INSERT, UPDATE ON TABLE "public"."relayfleet_journal"`)
+	text, err = run(t, "schema", "print", "--preset", "Queue")
+	require.NoError(t, err)
+	require.NotContains(t, text, "relayfleet_journal")
+	_, err = run(t, "schema", "print", "--preset", "Queue", "--delivery", "exactly-once")
+	require.ErrorContains(t, err, "neither AtLeastOnce nor ExactlyOnce")
+}
+
 func TestSchemaFromAnEmptyDatabaseToOneThatServes(t *testing.T) {
 	server := postgres.StartForTest(t, postgres.Options{NotDurable: true, Settings: map[string]string{"shared_preload_libraries": "pg_stat_statements"}})
 	for _, role := range []string{"shop", "relay"} {

@@ -132,7 +132,7 @@ var Catalog = []Condition{
 			{ReasonNotReported, "Unknown", "No relay has checked the table yet.", "See [DatabaseReachable](#databasereachable)."},
 			{
 				string(report.TableMissing), "False",
-				"The table does not exist, or the user cannot see it. Claims by shard also need `relayfleet_crashes`, which an ORM's migration may have dropped.",
+				"The table does not exist, or the user cannot see it. Claims by shard also need `relayfleet_crashes`, and ExactlyOnce `relayfleet_journal`.",
 				"[Create it](../guides/tables.md), correct `spec.table`, or grant USAGE on the schema. Keep [migrations](../guides/tables.md#orm-migrations) from dropping it.",
 			},
 			{string(report.ColumnsMissing), "False", "The table lacks columns.", "Run `relayfleet schema apply`, or correct `spec.mapping`: `\"\"` leaves an optional column out."},
@@ -153,6 +153,7 @@ var Catalog = []Condition{
 			},
 			{string(report.ReplicaIdentityMissing), "False", "A publication refuses updates or deletes.", "Run `relayfleet schema check`."},
 			{string(report.StatementRefused), "False", "PostgreSQL refuses a claim or settle.", "Run `relayfleet schema check`."},
+			{string(report.Unlogged), "False", "`relayfleet_journal` is UNLOGGED.", "Set it LOGGED."},
 			{string(report.RowSecurity), "False", "Row security policies could hide events from the relays.", "Give the role a policy `USING (true)`."},
 			unknownProblem,
 		},

@@ -1,6 +1,7 @@
 package remedies
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -69,6 +70,10 @@ var Schema = Table{
 			return "the table relayfleet_crashes is missing for table " + TableName(spec) + ". If it has existed, an ORM's migration has probably dropped it: " +
 				"relayfleet schema apply --own-schema --role ROLE creates it in a schema that ORMs leave alone"
 		}
+		if slices.Contains(details, report.DetailJournal) {
+			return "the table relayfleet_journal, which spec.delivery ExactlyOnce needs, is missing for table " + TableName(spec) +
+				": relayfleet schema apply --delivery ExactlyOnce --role ROLE creates it, with --own-schema in a schema that ORMs leave alone"
+		}
 		return "table " + TableName(spec) + " does not exist: create it, correct spec.table (views are not supported), or grant USAGE on its schema"
 	}},
 	report.ColumnsMissing: {sameAsCode, Misconfigured, func(spec *v1alpha1.OutboxRelaySpec, details []string) string {
@@ -91,8 +96,8 @@ var Schema = Table{
 		if IsAboutSequence(spec, details) {
 			return "the database user may not read the sequence that orders table " + TableName(spec) + ": grant SELECT on it"
 		}
-		if slices.Contains(details, report.DetailCrashes) {
-			return "the database user may not use the table relayfleet_crashes: grant SELECT, INSERT and UPDATE on it, and USAGE on its schema"
+		if own := ownTable(details); own != "" {
+			return "the database user may not use the table " + own + ": grant SELECT, INSERT and UPDATE on it, and USAGE on its schema"
 		}
 		if slices.Contains(details, report.DetailDelete) {
 			return "the database user may not delete from table " + TableName(spec) + ": grant DELETE on it, or set spec.retention.policy to Keep"
@@ -115,8 +120,8 @@ var Schema = Table{
 		return "an unmapped column of table " + TableName(spec) + " may mark rows as published, and claims by shard would publish them again: " +
 			"map the column that relayfleet schema check names, or decide by relayfleet schema apply --existing-rows publish or skip"
 	}},
-	report.ReplicaIdentityMissing: {sameAsCode, Misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
-		return "table " + TableName(spec) + " is in a publication that its replica identity does not suit, so its rows cannot be deleted or updated: " +
+	report.ReplicaIdentityMissing: {sameAsCode, Misconfigured, func(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+		return "table " + affectedTable(spec, details) + " is in a publication that its replica identity does not suit, so its rows cannot be deleted or updated: " +
 			"relayfleet schema check names the publication"
 	}},
 	report.StatementRefused: {sameAsCode, Misconfigured, func(spec *v1alpha1.OutboxRelaySpec, details []string) string {
@@ -126,6 +131,9 @@ var Schema = Table{
 	report.SequenceBehind: {sameAsCode, Misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 		return "the sequence of table " + TableName(spec) + " is below the numbers of unpublished rows, so relays claim nothing: " +
 			"relayfleet schema check says how to restore the order; if the application supplies the numbers, map columns.sequence to a new name"
+	}},
+	report.Unlogged: {sameAsCode, Misconfigured, func(*v1alpha1.OutboxRelaySpec, []string) string {
+		return "the table relayfleet_journal is UNLOGGED, so a crash of the database would cause duplicates: run ALTER TABLE ... SET LOGGED, as relayfleet schema check prints it"
 	}},
 	report.RowSecurity: {sameAsCode, Misconfigured, func(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 		return "row security decides which rows of table " + affectedTable(spec, details) + " the database user sees: give the user a policy USING (true), or BYPASSRLS"
@@ -139,10 +147,18 @@ func TableName(spec *v1alpha1.OutboxRelaySpec) string {
 }
 
 func affectedTable(spec *v1alpha1.OutboxRelaySpec, details []string) string {
-	if slices.Contains(details, report.DetailCrashes) {
+	return cmp.Or(ownTable(details), TableName(spec))
+}
+
+// ownTable is empty unless the details name one of the relays' own tables.
+func ownTable(details []string) string {
+	switch {
+	case slices.Contains(details, report.DetailCrashes):
 		return "relayfleet_crashes"
+	case slices.Contains(details, report.DetailJournal):
+		return "relayfleet_journal"
 	}
-	return TableName(spec)
+	return ""
 }
 
 func columnList(details []string) string {

@@ -37,6 +37,12 @@ func TestSchemaRemediesOfClaimsByShardNameTheObject(t *testing.T) {
 	require.Contains(t, message(report.TableMissing, "crashes"), "relayfleet_crashes")
 	require.Regexp(t, "an ORM's migration .* --own-schema", message(report.TableMissing, "crashes"))
 	require.Contains(t, message(report.PermissionDenied, "crashes"), "relayfleet_crashes")
+	require.Contains(t, message(report.TableMissing, "journal"), "schema apply --delivery ExactlyOnce")
+	for _, code := range []report.Code{
+		report.TableMissing, report.PermissionDenied, report.RowSecurity, report.Unlogged, report.ReplicaIdentityMissing, report.StatementRefused,
+	} {
+		require.Contains(t, message(code, "journal"), "relayfleet_journal", code)
+	}
 	require.Contains(t, message(report.PermissionDenied, "delete"), "grant DELETE")
 	require.Contains(t, message(report.StatusNotAllowed, "constraint"), "a CHECK or a rule")
 }

@@ -275,6 +275,6 @@ func isSchemaProblem(code report.Code) bool {
 	return slices.Contains([]report.Code{
 		report.TableMissing, report.ColumnsMissing, report.ColumnsMistyped, report.PermissionDenied,
 		report.ColumnsUnwritable, report.IDNotUnique, report.StatusNotAllowed, report.RowSecurity, report.SequenceBehind,
-		report.StatusUnmapped, report.ReplicaIdentityMissing, report.StatementRefused,
+		report.StatusUnmapped, report.ReplicaIdentityMissing, report.StatementRefused, report.Unlogged,
 	}, code)
 }

@@ -113,7 +113,7 @@ func warnings(codes ...report.Code) (findings []schema.Finding) {
 }
 
 func TestEveryWarningCanBeReported(t *testing.T) {
-	for _, code := range []report.Code{report.ColumnsUnwritable, report.IDNotUnique, report.StatusNotAllowed, report.RowSecurity, report.StatusUnmapped, report.ReplicaIdentityMissing} {
+	for _, code := range []report.Code{report.ColumnsUnwritable, report.IDNotUnique, report.StatusNotAllowed, report.RowSecurity, report.StatusUnmapped, report.ReplicaIdentityMissing, report.Unlogged} {
 		require.Contains(t, report.Codes(), code)
 		require.True(t, isSchemaProblem(code))
 	}

@@ -87,8 +87,8 @@ var (
 	DefaultGrants = warning("DefaultGrants")
 	// ShardsLocked: a session that is not a relay holds locks of shards.
 	ShardsLocked = warning("ShardsLocked")
-	// Unlogged: a crash of the server empties the table.
-	Unlogged = warning("Unlogged")
+	// Unlogged: a crash of the server empties the table. It stops relays if that table is their journal.
+	Unlogged = health(warning("Unlogged"))
 	// ChildTables: other tables inherit from the table.
 	ChildTables = warning("ChildTables")
 	// ManyPartitions: each claim reads many partitions.

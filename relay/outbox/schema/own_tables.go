@@ -21,9 +21,9 @@ type ownTable struct {
 
 // ownTableState is a row of check_own_table.sql.
 type ownTableState struct {
-	Exists                             bool `db:"-"`
-	OID                                uint32
-	MayUseSchema, Granted, RowSecurity bool
+	Exists                                       bool `db:"-"`
+	OID                                          uint32
+	MayUseSchema, Granted, RowSecurity, Unlogged bool
 	// RecordsAdoption is false for a crash table of an earlier version.
 	RecordsAdoption bool
 }
@@ -56,8 +56,8 @@ func (r *checkRun) findOwnTables(ctx context.Context) error {
 	r.layout.OwnSchemas, r.own = sqlstore.OwnSchemas{}, map[string]ownTable{}
 	for _, name := range r.ownTables() {
 		table, err := r.findOwnTable(ctx, name)
-		if err == nil && r.changes.OwnSchema {
-			err = r.preferOwnSchema(ctx, &table)
+		if err == nil {
+			err = r.placeOwnTable(ctx, &table)
 		}
 		if err != nil {
 			return err
@@ -115,6 +115,18 @@ func (t ownTable) describeMissingGrants() string {
 	return "without " + strings.Join(missing, " and ") + " the role may not use table " + t.SQL()
 }
 
+// placeOwnTable lets a table that is added later join the crash table in the own schema, without the option.
+func (r *checkRun) placeOwnTable(ctx context.Context, table *ownTable) error {
+	joins := !table.Exists && table.insteadOf == "" && r.crashes().Exists && r.crashes().Schema == outbox.OwnSchema
+	switch {
+	case joins && r.purpose != forApply: // The owner runs the fix, so this role's privileges say nothing.
+		table.Schema = outbox.OwnSchema
+	case joins, r.changes.OwnSchema:
+		return r.preferOwnSchema(ctx, table)
+	}
+	return nil
+}
+
 func (r *checkRun) preferOwnSchema(ctx context.Context, table *ownTable) error {
 	own := outbox.Table{Schema: outbox.OwnSchema, Name: table.Name}
 	if table.Table == own {
@@ -162,7 +174,7 @@ const useOwnSchema = "schema apply --own-schema --role ROLE creates it in a sche
 // checkAuditTable warns early, before a replay is needed.
 func (r *checkRun) checkAuditTable(ctx context.Context) error {
 	if r.mapping.RecordsFailed() && r.needsFix(r.audit()) {
-		f := r.ownTableFinding(r.audit(), ", which records replays: FAILED events cannot be replayed")
+		f := r.ownTableFinding(r.audit(), ", which records replays: FAILED events cannot be replayed", r.droppedByORM(useOwnSchema))
 		f.Code, f.Severity = report.AuditTableMissing, Warning
 		r.addFinding(f)
 	}
@@ -181,12 +193,11 @@ func (r *checkRun) needsFix(table ownTable) bool {
 	return !table.Granted || !table.MayUseSchema && table.Schema != r.table.Schema
 }
 
-func (r *checkRun) ownTableFinding(table ownTable, purpose string) Finding {
+// ownTableFinding ends its message with purpose and, if there is no such table, with ifMissing.
+func (r *checkRun) ownTableFinding(table ownTable, purpose, ifMissing string) Finding {
+	grant := grantOwnTables(r.table, r.layout.OwnSchemas, r.server.Role, table.Name)
 	if table.Exists {
-		return Finding{
-			Message: table.describeMissingGrants() + purpose, Advice: "grant it",
-			Statements: []string{grantOwnTables(r.table, r.layout.OwnSchemas, r.server.Role, table.Name)},
-		}
+		return Finding{Message: table.describeMissingGrants() + purpose, Advice: "grant it", Statements: []string{grant}}
 	}
 	if table.insteadOf != "" {
 		return Finding{
@@ -194,9 +205,13 @@ func (r *checkRun) ownTableFinding(table ownTable, purpose string) Finding {
 			Statements: r.createOwnTable(table), additive: true,
 		}
 	}
+	statements := r.createOwnTable(table)
+	if r.purpose != forApply { // Apply is connected as the owner, and grants to Changes.Role.
+		statements = append(statements, grant)
+	}
 	return Finding{
-		Message:    "there is no table " + table.SQL() + purpose + r.droppedByORM(useOwnSchema),
+		Message:    "there is no table " + table.SQL() + purpose + ifMissing,
 		Advice:     "create it, and grant the relays' role " + list(ownPrivileges[table.Name]) + " on it",
-		Statements: r.createOwnTable(table), additive: true,
+		Statements: statements, additive: true,
 	}
 }

@@ -45,10 +45,10 @@ func (byShard) unusedStatements() []string      { return []string{"check_allowed
 
 // trials write a real record of a crash, since policies and triggers judge only rows. The second write updates it.
 func (byShard) trials(r *checkRun) []trial {
-	record := trial{name: "crashes_write", runs: true, need: forSomeEvents, onCrashTable: true, args: pgx.NamedArgs{
+	record := trial{name: "crashes_write", runs: true, need: forSomeEvents, ownTable: sqlstore.CrashTableName, args: pgx.NamedArgs{
 		"shards": []int64{shards.Count - 1}, "crashes": []int64{0}, "isolated_rows": []string{""}, "retries": true, "sending": false,
 	}}
-	return []trial{
+	return append([]trial{
 		{name: "shards_lock"},
 		{name: "guard"},
 		{name: "claim", args: pgx.NamedArgs{"max_bytes": 1}}, // With NULL the planner would drop the payload.
@@ -58,17 +58,18 @@ func (byShard) trials(r *checkRun) []trial {
 		{name: "settle_refused", runs: true, need: forSomeEvents},
 		{name: "retention", need: forNoEvent},
 		{name: "replay", need: forNoEvent},
-		{name: "crashes_read", need: forSomeEvents, onCrashTable: true},
+		{name: "crashes_read", need: forSomeEvents, ownTable: sqlstore.CrashTableName},
 		record,
 		record,
-	}
+	}, journalTrials()...)
 }
 
-func (byShard) ownTables(m outbox.Mapping, use Use) (names []string) {
+func (byShard) ownTables(m outbox.Mapping, use Use) []string {
+	names := append([]string{sqlstore.CrashTableName}, auditTables(m)...)
 	if use.ExactlyOnce {
 		names = append(names, sqlstore.JournalTableName)
 	}
-	return slices.Concat(names, []string{sqlstore.CrashTableName}, auditTables(m))
+	return names
 }
 
 func (byShard) deletesAtOnce(use Use) bool  { return use.Retention != nil && use.Retention.Window == 0 }

@@ -3,25 +3,25 @@ package schema
 import (
 	"context"
 
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-func (r *checkRun) checkCrashTable(context.Context) error {
-	r.requireOwnTable(r.crashes(), report.DetailCrashes, ", by which relays find an event that crashes them")
-	return nil
+// ownDetails tell the operator which table a blocking finding is about.
+var ownDetails = map[string][]string{
+	sqlstore.CrashTableName:   {report.DetailCrashes},
+	sqlstore.JournalTableName: {report.DetailJournal},
 }
 
-func (r *checkRun) checkJournal(context.Context) error {
-	if r.use.ExactlyOnce {
-		r.requireOwnTable(r.journal(), report.DetailJournal, ", which delivery ExactlyOnce needs")
-	}
+func (r *checkRun) checkCrashTable(context.Context) error {
+	r.requireOwnTable(r.crashes(), ", by which relays find an event that crashes them", r.droppedByORM(useOwnSchema))
 	return nil
 }
 
 // requireOwnTable blocks relays while the table is missing or the role may not use it.
-func (r *checkRun) requireOwnTable(table ownTable, detail, purpose string) {
-	f := r.ownTableFinding(table, purpose)
-	if f.Code, f.Severity, f.Details = report.TableMissing, Blocking, []string{detail}; table.Exists {
+func (r *checkRun) requireOwnTable(table ownTable, purpose, ifMissing string) {
+	f := r.ownTableFinding(table, purpose, ifMissing)
+	if f.Code, f.Severity, f.Details = report.TableMissing, Blocking, ownDetails[table.Name]; table.Exists {
 		f.Code = report.PermissionDenied
 	}
 	if r.needsFix(table) {

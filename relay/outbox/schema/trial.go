@@ -23,8 +23,9 @@ type trial struct {
 	args pgx.NamedArgs
 	// mayMarkInstead: if a trigger refuses this DELETE, relays mark the rows.
 	mayMarkInstead bool
-	onCrashTable   bool
-	sql            string
+	// ownTable names the table of the statement, unless that is the outbox.
+	ownTable string
+	sql      string
 }
 
 // need says which events cannot be published without a statement.
@@ -50,10 +51,12 @@ func (r *checkRun) checkStatements(ctx context.Context) error {
 		if !isRefusal(err) || passed == len(trials) {
 			return r.reportUntried(err)
 		}
-		if err := r.reportRefusal(ctx, trials[passed], err); err != nil {
+		refused := trials[passed]
+		if err := r.reportRefusal(ctx, refused, err); err != nil {
 			return err
 		}
-		trials = trials[passed+1:]
+		// The trials of an own table build on each other's rows, which the refusal has rolled back.
+		trials = slices.DeleteFunc(trials[passed+1:], func(t trial) bool { return t.ownTable != "" && t.ownTable == refused.ownTable })
 	}
 	return nil
 }

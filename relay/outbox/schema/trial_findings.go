@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
@@ -59,6 +60,9 @@ func (r *checkRun) severityOfRefusal(t trial, refusal error) Severity {
 func (r *checkRun) reportRefusal(ctx context.Context, t trial, refusal error) error {
 	r.refused = append(r.refused, t.name)
 	cause := outbox.Classify(refusal).Error()
+	if t.ownTable != "" && outbox.GuardReason(refusal) != "" { // The error's text blames another relay.
+		cause = "a write to table " + r.own[t.ownTable].SQL() + " has no effect"
+	}
 	f := Finding{
 		Code: report.StatementRefused, Severity: r.severityOfRefusal(t, refusal),
 		Message: "PostgreSQL refuses the statement " + t.name + " of relays: " + cause,
@@ -80,19 +84,27 @@ func (r *checkRun) reportRefusal(ctx context.Context, t trial, refusal error) er
 
 // explainRefusal adds to f what the server's error does not say, and returns the code of the cause.
 func (r *checkRun) explainRefusal(ctx context.Context, t trial, refusal error, f *Finding) (code report.Code, err error) {
-	server, _ := errors.AsType[*pgconn.PgError](refusal)
-	switch {
-	case t.onCrashTable:
-		f.Details = []string{report.DetailCrashes}
-		if f.Statements, err = r.rowSecurityFix(ctx, r.crashes()); f.Statements != nil {
-			f.Advice = rowSecurityAdvice
-			return report.RowSecurity, err
-		}
-	case server.Routine == "CheckCmdReplicaIdentity" && server.Where == "":
-		publications, err := queryNames(ctx, r, r.render("check_publications", nil), r.tableOID())
-		f.Message += " Publications of the table: " + list(publications)
-		f.Advice = "let the publication publish only inserts, or change the replica identity: a row filter may use only its columns, and a column list must have them all"
-		return report.ReplicaIdentityMissing, err
+	own, table := r.own[t.ownTable], r.relation.OID
+	if own.Exists {
+		f.Details, table = ownDetails[own.Name], own.OID
+	}
+	if server, _ := errors.AsType[*pgconn.PgError](refusal); server.Routine == "CheckCmdReplicaIdentity" && server.Where == "" {
+		return report.ReplicaIdentityMissing, r.explainPublications(ctx, table, f)
+	}
+	if f.Statements, err = r.rowSecurityFix(ctx, own); f.Statements != nil {
+		f.Advice = rowSecurityAdvice
+		return report.RowSecurity, err
 	}
 	return report.StatementRefused, err
+}
+
+func (r *checkRun) explainPublications(ctx context.Context, table uint32, f *Finding) error {
+	publications, err := queryNames(ctx, r, r.render("check_publications", nil), pgx.StrictNamedArgs{"table_oid": table})
+	if err != nil {
+		return err
+	}
+	f.Message += " Publications of the table: " + list(publications)
+	f.Advice = "let the publication publish only inserts, or change the replica identity: a row filter may use only its columns, and a column list must have them all"
+	_, f.Statements, err = r.missingReplicaIdentities(ctx, table)
+	return err
 }

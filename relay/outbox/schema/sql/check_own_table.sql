@@ -1,6 +1,6 @@
--- Tests whether the role may use the audit table or the table of crashes. A missing table gives no row.
+-- Tests whether the role may use one of the relays' own tables. A missing table gives no row.
 /* relayfleet:check_own_table */
-SELECT c.oid, row_security_active(c.oid) AS row_security,
+SELECT c.oid, row_security_active(c.oid) AS row_security, c.relpersistence = 'u' AS unlogged,
        has_schema_privilege(n.oid, 'USAGE') AS may_use_schema,
        (SELECT bool_and(has_table_privilege(c.oid, p.name)) FROM unnest(@privileges::text[]) AS p (name)) AS granted,
        EXISTS (SELECT FROM pg_constraint AS k WHERE k.conrelid = c.oid AND k.conname = 'relayfleet_adoption') AS records_adoption
