@@ -19,7 +19,7 @@ type Record struct {
 	// GivenUp: an entry of the shard was given up, and the shard's crashes have not ended since. Its entries are not repeated.
 	GivenUp   bool
 	Published []byte
-	// RestoredUpTo is the highest number of the outbox when it came from a dump, or nil.
+	// RestoredUpTo is the highest number of the outbox when it was restored, or nil.
 	RestoredUpTo *int64
 	WrittenAt    time.Time
 }

@@ -13,7 +13,7 @@ import (
 // failover promotes a standby that lacks the primary's last commits: the outcome of a2, and all of a3.
 func failover(t *testing.T, subject Subject) {
 	primary := startOwnServer(t, nil)
-	o := newOutboxOn(t, primary, subject.Preset)
+	o := NewOutboxOn(t, primary, subject.Preset)
 	r := fixture{o, subject, o.Open(t)}.relay()
 	o.Insert("a1")
 	r.Await("a1")

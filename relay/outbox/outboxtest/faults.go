@@ -120,7 +120,7 @@ func databaseClock(t *testing.T, subject Subject) {
 	clock := newClock(t)
 	server := startOwnServer(t, clock.Environment())
 	require.NoError(t, clock.Step(-day))
-	o := newOutboxOn(t, server, subject.Preset)
+	o := NewOutboxOn(t, server, subject.Preset)
 	r := fixture{o, subject, o.Open(t)}.relay()
 	o.Insert("a1")
 	b := r.Claim()

@@ -30,10 +30,11 @@ type Outbox struct {
 
 // NewOutbox creates a preset's table for ordering by key, with Halt.
 func NewOutbox(t *testing.T, preset settings.Preset) *Outbox {
-	return newOutboxOn(t, database.Server, preset)
+	return NewOutboxOn(t, database.Server, preset)
 }
 
-func newOutboxOn(t *testing.T, server *postgres.Server, preset settings.Preset) *Outbox {
+// NewOutboxOn is NewOutbox on a server of the test's own.
+func NewOutboxOn(t *testing.T, server *postgres.Server, preset settings.Preset) *Outbox {
 	o := &Outbox{Database: database.NewEmptyOn(t, server, outbox.Table{Schema: "public", Name: "outbox"}), t: t}
 	o.StoreConfig = sqlstore.Config{
 		Table: o.Table, Mapping: preset.Mapping(), Lease: Lease,

@@ -6,7 +6,7 @@
 // # The parts
 //
 // All that a relay knows about its shards belongs to one session, and ends with it. That covers failovers too. Only
-// pendingRemoval passes to the next session, which confirms each row.
+// pendingRemoval passes to the next session, which confirms each row. With a journal, the table keeps that list.
 //
 //	owner.Session  which shards the relay holds, until when, and which of them a batch has reserved
 //	cursor.Cursor  where the next scan of each shard may start
@@ -25,6 +25,9 @@
 //
 // Under a backlog, SettleAndClaim puts the delete and the next listing into one transaction. The next claim is planned on a
 // copy of the cursor; the cursor itself advances only after that commit.
+//
+// With delivery exactly once, each batch has an entry in the journal, which the publisher writes and the settle closes
+// (journal.go). A shard gets no claim before its entries are repeated (journal_takeover.go). Package journal has the protocol.
 //
 // Four tasks run beside the batches (tasks.go): Balance keeps the shards, FollowTable finds due retries and, by need, raises
 // the low watermark (writers.go), FindLowRows searches below the positions, and TakeBackCrashes corrects the crash table.
@@ -48,7 +51,7 @@
 //  4. Each transaction that writes for a shard begins with guard.sql, which fails if the session has ended (I2). Replays,
 //     retention and take_back.go need no shard, and have no guard.
 //  5. A settle changes only the row that was claimed: the same version at the same address, or the same id and event id.
-//  6. Guarded commits are asynchronous. Losing one repeats events, and loses none.
+//  6. Guarded commits are asynchronous, except those of the journal. Losing one repeats events, and loses none.
 //  7. The published rows of a key leave the table in their order, so a repetition ends with the key's newest event.
 //
 // # When a relay freezes

@@ -521,13 +521,20 @@ WHERE (SELECT n.generation FROM "public"."relayfleet_journal" AS n
         ORDER BY n.generation DESC LIMIT 1) IS NULL;
 
 -- Raises the generation of shards, durably. It waits for a write of the previous owner, and makes later ones fail.
--- A record that another transaction has written comes from a dump: all rows that the outbox has then are in doubt.
+-- After a restore, all rows that the outbox has are in doubt. A record from a dump was written by another transaction than it says.
+-- A server that was recovered from a backup has replayed only commits from before its start, unlike a standby. Aurora cannot tell.
 /* relayfleet:journal_take */
+WITH server AS MATERIALIZED (
+    SELECT CASE WHEN to_regproc('aurora_version') IS NOT NULL THEN '-infinity'
+                WHEN pg_last_xact_replay_timestamp() < pg_postmaster_start_time() THEN pg_postmaster_start_time()
+                ELSE '-infinity' END AS recovered_at
+)
 UPDATE "public"."relayfleet_journal" AS j
 SET generation = j.generation + 1, written_by = pg_current_xact_id()::xid,
+    written_at = GREATEST(j.written_at, (SELECT recovered_at FROM server)),
     entry = CASE WHEN j.written_by = j.xmin THEN j.entry END,
     published = CASE WHEN j.written_by = j.xmin THEN j.published END,
-    restored_up_to = CASE WHEN j.written_by = j.xmin THEN j.restored_up_to
+    restored_up_to = CASE WHEN j.written_by = j.xmin AND j.written_at >= (SELECT recovered_at FROM server) THEN j.restored_up_to
                           ELSE (SELECT max(o."id")::int8 FROM ONLY "public"."outbox" AS o) END
 WHERE j.ctid = ANY (ARRAY(SELECT (
         SELECT n.ctid FROM "public"."relayfleet_journal" AS n
