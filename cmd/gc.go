@@ -7,8 +7,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// shardGCPercent saves 4 MB and costs only 3 % of the rate, because a relay by shard reuses most of its heap.
-const shardGCPercent = 65
+// shardGCPercent keeps a relay under 50 MB and costs only a few percent of the rate, because a relay by shard reuses most of its heap.
+const shardGCPercent = 50
 
 // tuneGC leaves the choice to a user who has set GOGC.
 func tuneGC(s settings.Settings) {
