@@ -15,8 +15,8 @@ import (
 func TestEveryPromiseNamesItsTests(t *testing.T) {
 	tests, page := testFolders(t), text(t, "docs/guarantees.md")
 	stated, rows := captures(`(?m)^\*\*(I\d+)\.`, page), captures(`(?m)^\| (I\d+ \|.*)`, page)
-	require.Len(t, stated, 14)
-	require.Len(t, rows, 14)
+	require.Len(t, stated, 15)
+	require.Len(t, rows, 15)
 	for i, promise := range rows {
 		number := fmt.Sprint("I", i+1)
 		require.Contains(t, stated, number)
