@@ -86,13 +86,16 @@ func runRelay(ctx context.Context, f *relayFlags) error {
 	}
 	defer stopServing()
 	context.AfterFunc(ctx, tracker.Stopping)
-	log.Info("relay starting", "version", version, "table", s.Table.Schema+"."+s.Table.Name, "topic", s.Topic)
+	log.Info("relay starting", "version", version, "table", s.Table.Schema+"."+s.Table.Name, "topic", s.Topic, "delivery", s.Delivery)
 	defer log.Info("relay stopped")
 	work := func(ctx context.Context) error { return createAndRun(ctx, opened, f.create) }
 	if !f.drain {
 		return work(ctx)
 	}
 	left, err := drain.Run(ctx, opened, work)
+	if s.Delivery == settings.ExactlyOnce {
+		return drainResult(ctx, log.With("eventsInDoubt", left.InDoubt), left, err)
+	}
 	return drainResult(ctx, log, left, err)
 }
 

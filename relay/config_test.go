@@ -6,8 +6,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/observe"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -105,4 +108,19 @@ func TestDeliveryChangesTheConfigHash(t *testing.T) {
 	require.True(t, config("delivery: ExactlyOnce").ExactlyOnce)
 	require.NotEqual(t, config("").ConfigHash(), config("delivery: ExactlyOnce").ConfigHash())
 	require.Equal(t, config("").ConfigHash(), config("delivery: AtLeastOnce").ConfigHash())
+}
+
+func TestOnlyExactlyOnceCountsEventsInDoubt(t *testing.T) {
+	for delivery, want := range map[string][]any{"AtLeastOnce": nil, "ExactlyOnce": {observe.InDoubtCounted{Total: 3}}} {
+		var notices []any
+		r, err := Open(parse(t, "mapping: {preset: Queue}\ndelivery: "+delivery), Options{Observer: func(notice any) {
+			if _, ok := notice.(observe.InDoubtCounted); ok {
+				notices = append(notices, notice)
+			}
+		}})
+		require.NoError(t, err)
+		r.observe(pipeline.BacklogSampled{Backlog: event.Backlog{InDoubt: 3}})
+		r.Close()
+		require.Equal(t, want, notices, delivery)
+	}
 }

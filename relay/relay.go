@@ -64,7 +64,7 @@ type Relay struct {
 // Open assembles a relay. It does not connect or read credentials; Run waits for them.
 func Open(s settings.Settings, options Options) (*Relay, error) {
 	r := &Relay{settings: s, auditor: audit.New(s.Lease()), tableChanged: make(chan struct{}, 1)}
-	r.observe = pipeline.Observers(options.Observer, r.auditor.Observe)
+	r.observe = pipeline.Observers(options.Observer, r.auditor.Observe, r.countInDoubt)
 	var err error
 	if r.db, err = outbox.Open(databaseConfig(s, options.Name)); err != nil {
 		return nil, fmt.Errorf("open database: %w", err)

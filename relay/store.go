@@ -97,3 +97,10 @@ func (r *Relay) countShards(ctx context.Context, store *shards.Store) {
 		}
 	}
 }
+
+// countInDoubt passes on a sample's total only with a journal. Without one, a zero would promise that there are no duplicates.
+func (r *Relay) countInDoubt(notice any) {
+	if n, ok := notice.(pipeline.BacklogSampled); ok && r.settings.Delivery == settings.ExactlyOnce {
+		r.observe(observe.InDoubtCounted{Total: n.Backlog.InDoubt})
+	}
+}

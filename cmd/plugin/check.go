@@ -130,6 +130,9 @@ func (r *checkResult) writeTo(w io.Writer) {
 // needsOf reads Secrets and ConfigMaps from the pod that the operator would create, so the two cannot differ.
 func needsOf(relay *v1alpha1.OutboxRelay, s settings.Settings) []string {
 	needs := []string{fmt.Sprintf("table %s.%s, preset %s", s.Table.Schema, s.Table.Name, s.Mapping.Preset)}
+	if s.Delivery == settings.ExactlyOnce {
+		needs = append(needs, "table relayfleet_journal, for delivery ExactlyOnce")
+	}
 	if s.Topic != "" {
 		needs = append(needs, "topic "+s.Topic)
 	}

@@ -47,6 +47,7 @@ func TestCheckAcceptsEverySampleAndListsItsKeys(t *testing.T) {
 		require.Contains(t, stdout, " is valid\n", sample)
 		text, err := os.ReadFile(sample)
 		require.NoError(t, err)
+		require.Equal(t, strings.Contains(string(text), "delivery: ExactlyOnce"), strings.Contains(stdout, "relayfleet_journal"), sample)
 		asJSON, err := yaml.YAMLToJSON(text)
 		require.NoError(t, err)
 		references := regexp.MustCompile(`KeyRef":\{"key":"([^"]+)","name":"([^"]+)"`).FindAllStringSubmatch(string(asJSON), -1)

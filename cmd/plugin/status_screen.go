@@ -47,6 +47,7 @@ func fleetScreen(f fleetStatus, now time.Time, width int, coloured bool) []strin
 		labelled("FAILED", countFigure(f.Failed, f.CountLimit)),
 		labelled("Events/s", rateFigure(f.EventsPerSecond)),
 		labelled("Measured", sampled),
+		labelled("Delivery", clipText(deliveryLine(f), width)),
 		labelled("Relays", clipText(relaysLine(f), width)),
 		labelled("Scaling", scalingLines(f.Scaling, now, width)...),
 		labelled("Also", otherProblemLines(f, width)...),
@@ -57,6 +58,13 @@ func fleetScreen(f fleetStatus, now time.Time, width int, coloured bool) []strin
 		top[0] = colourState(top[0], f.State)
 	}
 	return append(top, body...)
+}
+
+func deliveryLine(f fleetStatus) string {
+	if f.Delivery != v1alpha1.DeliveryExactlyOnce {
+		return f.Delivery
+	}
+	return f.Delivery + "; events in doubt: " + countFigure(f.EventsInDoubt, nil)
 }
 
 func relaysLine(f fleetStatus) string {

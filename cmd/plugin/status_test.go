@@ -100,12 +100,26 @@ Waiting       10,000+
 FAILED        1,234
 Events/s      10
 Measured      11m ago
+Delivery      AtLeastOnce
 Relays        2 ready, 2 desired; mode Auto, 1 to 2; limited by MaxReplicas
 Scaling       BacklogOverTarget: 5 relays are needed
               60m ago: from 1 to 2 (BacklogOverTarget)
 Also          EventsFailed: rows are FAILED
 Next          More relays would help. Allow them with
               `+"`kubectl relayfleet scale orders -n "+namespace+" --max N --kubeconfig "+kubeconfig+"`.\n", out)
+}
+
+func TestStatusShowsEventsInDoubt(t *testing.T) {
+	namespace := plugintest.Namespace(t)
+	plugintest.Fleet(t, namespace, "orders", func(r *v1alpha1.OutboxRelay) {
+		r.Spec.Mapping.Preset, r.Spec.Delivery, r.Status.EventsInDoubt = v1alpha1.PresetQueue, v1alpha1.DeliveryExactlyOnce, new(int64(12345))
+	})
+	out, err := run(t, "status", "orders", "-n", namespace)
+	require.NoError(t, err)
+	assert.Contains(t, out, "\nDelivery      ExactlyOnce; events in doubt: 12,345\n")
+	out, err = run(t, "status", "orders", "-n", namespace, "-o", "yaml")
+	require.NoError(t, err)
+	assert.Contains(t, out, "\neventsInDoubt: 12345\n")
 }
 
 func TestWorstFleetFitsOneScreen(t *testing.T) {

@@ -89,7 +89,7 @@ func clampBacklog(b report.Backlog) *report.Backlog {
 	for _, n := range []*int64{&b.Eligible, &b.InFlight, &b.ExpiredLeases, &b.Failed, &b.Blocked, &b.Cap} {
 		*n = clampCount(*n)
 	}
-	for _, n := range []**int64{&b.Inserted, &b.ActiveKeys, &b.TableBytes, &b.SpareConnections} {
+	for _, n := range []**int64{&b.Inserted, &b.ActiveKeys, &b.TableBytes, &b.SpareConnections, &b.EventsInDoubt} {
 		if *n != nil {
 			*n = new(min(max(0, **n), maxTotal))
 		}

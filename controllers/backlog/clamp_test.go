@@ -65,7 +65,7 @@ func TestClampBoundsUntrustedValues(t *testing.T) {
 		Rates:    report.Rates{Published: -5, Stale: math.MaxInt64, Overloads: -1},
 		Limits:   []string{"token", "<b>", "age", "token"},
 		Findings: []report.Code{"<b>", report.IndexMissing, report.OK, report.RowsVanish, report.IndexMissing},
-		Backlog:  &report.Backlog{AgeSeconds: -3, OldestEligibleAgeSeconds: 1e300, Eligible: math.MaxInt64, Failed: -1, Inserted: new(int64(math.MaxInt64)), ActiveKeys: new(int64(-1))},
+		Backlog:  &report.Backlog{AgeSeconds: -3, OldestEligibleAgeSeconds: 1e300, Eligible: math.MaxInt64, Failed: -1, Inserted: new(int64(math.MaxInt64)), ActiveKeys: new(int64(-1)), EventsInDoubt: new(int64(-1))},
 		Latencies: report.Latencies{
 			ClaimMillis: &report.Latency{P50: -1, P99: math.MaxInt64, Max: 7}, SendMillis: &report.Latency{P99: -1, Max: 5},
 		},
@@ -78,7 +78,7 @@ func TestClampBoundsUntrustedValues(t *testing.T) {
 	require.Equal(t, []string{"age", "token"}, got.Limits)
 	require.Equal(t, []report.Code{report.RowsVanish, report.IndexMissing}, got.Findings)
 	require.Equal(t, &report.Backlog{
-		OldestEligibleAgeSeconds: maxAgeSeconds, Eligible: maxCount, Inserted: new(int64(maxTotal)), ActiveKeys: new(int64(0)),
+		OldestEligibleAgeSeconds: maxAgeSeconds, Eligible: maxCount, Inserted: new(int64(maxTotal)), ActiveKeys: new(int64(0)), EventsInDoubt: new(int64(0)),
 	}, got.Backlog)
 	for _, age := range []float64{math.NaN(), math.Inf(1), math.Inf(-1)} {
 		require.Nil(t, clamp(report.Report{Backlog: &report.Backlog{OldestEligibleAgeSeconds: age}}).Backlog)

@@ -58,6 +58,15 @@ func (o Observation) Newest() (sample Sample, known bool) {
 	return sample, known
 }
 
+// EventsInDoubt returns the newest total, or nil. During a change of delivery, only some relays report one.
+func (o Observation) EventsInDoubt() *int64 {
+	o.Responses = slices.DeleteFunc(slices.Clone(o.Responses), func(a Response) bool {
+		return a.Report.Backlog == nil || a.Report.Backlog.EventsInDoubt == nil
+	})
+	sample, _ := o.Newest()
+	return sample.Backlog.EventsInDoubt
+}
+
 // Limits returns the table limits reported by any relay, sorted.
 func (o Observation) Limits() []string {
 	var limits []string

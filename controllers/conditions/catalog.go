@@ -72,7 +72,7 @@ var Catalog = []Condition{
 			{ReasonRolloutPaused, "True", "`kubectl rollout pause` delays a change. Scaling and `suspend` still apply.", "Run `kubectl rollout resume` on the Deployment."},
 			{
 				string(report.RelaysOfBefore), "True",
-				"After a change of mapping or ordering, or a [restore](restore.md), new relays wait until the previous ones have stopped and their claims have expired." +
+				"After a change of mapping, ordering or delivery, or a [restore](restore.md), new relays wait until the previous ones have stopped and their claims have expired." +
 					" The previous relays publish until they stop.",
 				"Wait. If it lasts, look for old pods on unreachable nodes.",
 			},

@@ -67,6 +67,8 @@ var fleetGauges = append([]fleetGauge{
 		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.Eligible })),
 	gaugeOf("failed_rows", "Rows that are FAILED; counting stops at a cap.",
 		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.Failed })),
+	gaugeOf("events_in_doubt", "Events that delivery ExactlyOnce may have published twice since the table's journal was created.",
+		func(s fleetSnapshot) (float64, bool) { return known(s.EventsInDoubt) }),
 	gaugeOf("desired_relays", "Desired number of relays.",
 		ofScaling(func(s *v1alpha1.ScalingStatus) *int32 { return s.DesiredReplicas })),
 	gaugeOf("recommended_relays", "How many relays there would be without limits.",

@@ -22,6 +22,8 @@ type relayState struct {
 	recent []v1alpha1.ScaleChange
 	// backlog is the last known one, written or not; nil is none since the start.
 	backlog *v1alpha1.BacklogStatus
+	// eventsInDoubt is the last known total, likewise.
+	eventsInDoubt *int64
 	// templateGeneration is the Deployment's generation when its template last
 	// changed: later ones only changed the size.
 	templateGeneration int64

@@ -47,6 +47,7 @@ func (s *relayScope) status(before v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRe
 	}
 	s.setRelays(&status)
 	s.setBacklog(&status)
+	s.setEventsInDoubt(&status)
 	s.setTopic(&status)
 	s.setScaling(&status)
 	s.setLease(&status)

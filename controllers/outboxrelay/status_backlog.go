@@ -1,6 +1,7 @@
 package outboxrelay
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -134,6 +135,15 @@ func (s *relayScope) setBacklog(status *v1alpha1.OutboxRelayStatus) {
 	if b.ArrivalsPerMinute != nil {
 		status.Backlog.ArrivalsPerMinute = new(int64(*b.ArrivalsPerMinute))
 	}
+}
+
+// setEventsInDoubt keeps the last known total while no relay reports one.
+func (s *relayScope) setEventsInDoubt(status *v1alpha1.OutboxRelayStatus) {
+	s.state.eventsInDoubt = cmp.Or(s.observation.EventsInDoubt(), s.state.eventsInDoubt, status.EventsInDoubt)
+	if s.relay.Spec.Delivery != v1alpha1.DeliveryExactlyOnce {
+		s.state.eventsInDoubt = nil
+	}
+	status.EventsInDoubt = s.state.eventsInDoubt
 }
 
 func (s *relayScope) setBacklogKnown(status *v1alpha1.OutboxRelayStatus) {

@@ -28,13 +28,14 @@ func shouldWriteStatus(before, after v1alpha1.OutboxRelayStatus, sinceWrite time
 		return reconciling.Differ(before, after)
 	default:
 		return sinceWrite >= reconciling.StepInterval &&
-			(replicasChanged || recommendationChanged(before, after) || !slices.EqualFunc(measurements(before), measurements(after), similar))
+			(replicasChanged || recommendationChanged(before, after) || reconciling.Differ(before.EventsInDoubt, after.EventsInDoubt) ||
+				!slices.EqualFunc(measurements(before), measurements(after), similar))
 	}
 }
 
 func withoutMeasurements(status v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRelayStatus {
 	s := *status.DeepCopy()
-	s.Replicas, s.ReadyReplicas, s.Backlog, s.Lease = nil, nil, nil, nil
+	s.Replicas, s.ReadyReplicas, s.Backlog, s.Lease, s.EventsInDoubt = nil, nil, nil, nil, nil
 	if s.Scaling != nil {
 		// Only a new size is a decision. Its explanation can change with every report.
 		s.Scaling.Reason, s.Scaling.Message, s.Scaling.RecommendedReplicas, s.Scaling.HistoryCompleteAt = "", "", nil, nil

@@ -15,7 +15,7 @@ import (
 
 func baseStatus() v1alpha1.OutboxRelayStatus {
 	return v1alpha1.OutboxRelayStatus{
-		ObservedGeneration: 1, Replicas: new(int32(2)), ReadyReplicas: new(int32(2)),
+		ObservedGeneration: 1, Replicas: new(int32(2)), ReadyReplicas: new(int32(2)), EventsInDoubt: new(int64(1000)),
 		Conditions: []metav1.Condition{{Type: v1alpha1.ConditionReady, Status: metav1.ConditionTrue, Reason: "RelaysRunning"}},
 		Backlog: &v1alpha1.BacklogStatus{
 			OldestEligibleAgeSeconds: new(int64(40)), Eligible: new(int64(1000)), Failed: new(int64(0)), TableBytes: new(int64(100 << 20)),
@@ -55,6 +55,7 @@ func TestStatusWriteIntervals(t *testing.T) {
 		"an age that moves less":   {func(s *v1alpha1.OutboxRelayStatus) { *s.Backlog.OldestEligibleAgeSeconds = 79 }, unchanged},
 		"a backlog that is gone":   {func(s *v1alpha1.OutboxRelayStatus) { *s.Backlog.Eligible = 0 }, step},
 		"the first failed row":     {func(s *v1alpha1.OutboxRelayStatus) { *s.Backlog.Failed = 1 }, step},
+		"one more event in doubt":  {func(s *v1alpha1.OutboxRelayStatus) { *s.EventsInDoubt++ }, step},
 		"a number becomes unknown": {func(s *v1alpha1.OutboxRelayStatus) { s.Backlog.Failed = nil }, step},
 		"a longer safe lease":      {func(s *v1alpha1.OutboxRelayStatus) { *s.Lease.ShortestSafeSeconds = 13 }, step},
 		"a shorter safe lease":     {func(s *v1alpha1.OutboxRelayStatus) { *s.Lease.ShortestSafeSeconds = 7 }, unchanged},

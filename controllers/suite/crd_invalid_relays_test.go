@@ -224,6 +224,8 @@ func invalidRelays(t *testing.T) []invalid {
 		{name: "order of no sequence", change: both(spec(object("mode", "Key"), "ordering"), spec(object("preset", "Token", "columns", object("sequence", "")), "mapping")), want: "map mapping.columns.sequence"},
 		{name: "shards through a pooler", change: both(queue, spec("Transaction", "database", "pooling")), want: "connect directly or through a pooler in session mode, or use a preset with a status column"},
 		{name: "no status through a pooler", change: both(noStatus, spec("Transaction", "database", "pooling")), want: "cannot hold the session locks"},
+		{name: "exactly once in rows", change: spec("ExactlyOnce", "delivery"), want: "ExactlyOnce needs claims by shard"},
+		{name: "unknown delivery", change: both(queue, spec("AtMostOnce", "delivery")), want: "ExactlyOnce"},
 		{name: "shards and priority", change: both(queue, spec(true, "priority", "enabled")), want: "priority is not available with claims by shard"},
 		{name: "shards and a status column", change: both(queue, spec("state", "mapping", "columns", "status")), want: "are not used with claims by shard"},
 		{name: "shards and status values", change: both(queue, spec("DONE", "mapping", "statuses", "sent")), want: "leave statuses out"},

@@ -12,6 +12,9 @@ type EventsInDoubt struct {
 	EventIDs []string
 }
 
+// InDoubtCounted carries the table's total of events in doubt. It follows each backlog sample of exactly-once delivery.
+type InDoubtCounted struct{ Total int64 }
+
 // maxIDBytesPerLine keeps a line below the 16 KiB at which container runtimes split it.
 const maxIDBytesPerLine = 4096
 

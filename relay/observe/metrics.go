@@ -27,7 +27,7 @@ type Metrics struct {
 	unpublished, recorded, refused              *prometheus.CounterVec
 	claim, send, settle                         prometheus.Histogram
 	events, bytes, shards, refusingTopics       prometheus.Gauge
-	publishing                                  prometheus.Gauge
+	publishing, inDoubt                         prometheus.Gauge
 	table                                       tableGauges
 	findings                                    *prometheus.GaugeVec
 	breakers                                    map[pipeline.Dependency]*breakerMetrics
@@ -78,6 +78,8 @@ func NewMetrics() *Metrics {
 	m.shards.Set(math.NaN())
 	m.publishing = m.gauge("publishing", "1 if the audit of the table finds progress, 0 during a stall; NaN without a verdict.")
 	m.publishing.Set(math.NaN())
+	m.inDoubt = m.gauge("events_in_doubt", "Events of the whole table that may have been published twice since its journal was created; NaN without delivery ExactlyOnce.")
+	m.inDoubt.Set(math.NaN())
 	m.table = m.tableGauges()
 	m.findings = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: metricsPrefix + "table_findings", Help: "1 if the latest schema check has this finding; see docs/reference/findings.md.",
@@ -137,6 +139,8 @@ func (m *Metrics) Observe(notice any) {
 		m.breakers[n.Dependency].end()
 	case pipeline.BacklogSampled:
 		m.onSampled(n.Backlog)
+	case InDoubtCounted:
+		m.inDoubt.Set(float64(n.Total))
 	case pipeline.WokenUp:
 		m.wakeUps.Inc()
 	case pipeline.Purged:

@@ -21,6 +21,7 @@ type Tracker struct {
 		database, schema, table, broker health
 		backlog                         *event.Backlog
 		sampled                         time.Time
+		inDoubt                         *int64
 		// arrivals is per minute, between the last two samples; nil if unknown.
 		arrivals   *float64
 		findings   []report.Code
@@ -81,6 +82,8 @@ func (t *Tracker) updateState(notice any) {
 	case pipeline.BacklogSampled:
 		t.mu.arrivals = arrivals(t.mu.backlog, n.Backlog)
 		t.mu.backlog, t.mu.sampled = &n.Backlog, time.Now()
+	case InDoubtCounted:
+		t.mu.inDoubt = &n.Total
 	case pipeline.NotifyTriggerChanged:
 		t.mu.notifyMissing = !n.Working
 	case ListenerChanged:
@@ -227,6 +230,7 @@ func (t *Tracker) backlog() *report.Backlog {
 		Failed:                   int64(b.Failed),
 		Cap:                      int64(b.Cap),
 		Blocked:                  int64(b.Blocked),
+		EventsInDoubt:            t.mu.inDoubt,
 		ArrivalsPerMinute:        t.mu.arrivals,
 		Inserted:                 new(b.Inserted),
 		ActiveKeys:               activeKeys(b.ActiveKeys),

@@ -136,6 +136,8 @@ type Backlog struct {
 	Failed                   int64   `json:"failed"`
 	Blocked                  int64   `json:"heldBack,omitempty"`
 	Cap                      int64   `json:"cap"`
+	// EventsInDoubt is the table's total since its journal was created. It is nil without delivery ExactlyOnce.
+	EventsInDoubt *int64 `json:"eventsInDoubt,omitempty"`
 	// ArrivalsPerMinute includes rolled-back inserts. It is nil until there are two samples.
 	ArrivalsPerMinute *float64 `json:"arrivalsPerMinute,omitempty"`
 	// These are nil if unknown.

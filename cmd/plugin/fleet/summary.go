@@ -35,6 +35,10 @@ type Summary struct {
 	// SampledAt dates the numbers above. The operator writes small changes only every ten minutes.
 	SampledAt *metav1.Time `json:"sampledAt,omitempty"`
 
+	Delivery string `json:"delivery"`
+	// EventsInDoubt is the total since the table's journal was created. Only ExactlyOnce has one.
+	EventsInDoubt *int64 `json:"eventsInDoubt,omitempty"`
+
 	ReadyRelays   int32  `json:"readyRelays"`
 	DesiredRelays *int32 `json:"desiredRelays,omitempty"`
 	Suspended     bool   `json:"suspended"`
@@ -45,6 +49,7 @@ func Summarize(relay *v1alpha1.OutboxRelay, now time.Time) Summary {
 	s := Summary{
 		Namespace: relay.Namespace, Name: relay.Name, Problems: problemsOf(relay, now), Suspended: relay.Spec.Suspend,
 		TargetSeconds: relay.Spec.Scaling.Effective().TargetBacklogAgeSeconds,
+		Delivery:      relay.Spec.EffectiveDelivery(), EventsInDoubt: relay.Status.EventsInDoubt,
 	}
 	if b := relay.Status.Backlog; b != nil {
 		s.Failed, s.CountLimit, s.SampledAt = b.Failed, b.CountLimit, b.SampledAt

@@ -23,6 +23,23 @@ spec:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: {{ $value }} events are FAILED'
         description: These events are not published until you replay them.
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetfailedevents
+    - alert: RelayfleetEventsInDoubt
+      # The rise within an hour. increase() would miss one during a leader change, and count a restored total as a rise.
+      expr: |-
+        max by (namespace, exported_namespace, name) (label_replace(
+          relayfleet_fleet_events_in_doubt,
+          "namespace", "$1", "exported_namespace", "(.+)"
+        )) - min by (namespace, exported_namespace, name) (label_replace(
+          min_over_time(relayfleet_fleet_events_in_doubt[1h]),
+          "namespace", "$1", "exported_namespace", "(.+)"
+        )) > 0
+      for: 1m
+      labels:
+        severity: warning
+      annotations:
+        summary: '{{ $labels.namespace }}/{{ $labels.name }}: {{ $value }} events may have been published twice in the last hour'
+        description: Nothing is lost. The relays' logs have the cause and the IDs.
+        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleeteventsindoubt
     - alert: RelayfleetBacklogOverTarget
       expr: |-
         max by (namespace, exported_namespace, name) (label_replace(

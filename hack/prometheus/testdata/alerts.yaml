@@ -10,6 +10,18 @@
   quiet: |
     relayfleet_fleet_failed_rows{namespace="shop", name="orders"} 0x9 3 0x100
 
+- alert: RelayfleetEventsInDoubt
+  # The total rises while the leader changes.
+  series: |
+    relayfleet_fleet_events_in_doubt{namespace="shop", name="orders", pod="a"} 40x9 _x100
+    relayfleet_fleet_events_in_doubt{namespace="shop", name="orders", pod="b"} _x10 41x100
+  fires: 11
+  for: {namespace: shop, name: orders}
+  # An old total, and one that a restore has lowered.
+  quiet: |
+    relayfleet_fleet_events_in_doubt{namespace="shop", name="orders"} 40x110
+    relayfleet_fleet_events_in_doubt{namespace="shop", name="letters"} 40x9 30x100
+
 - alert: RelayfleetBacklogOverTarget
   # The leader changes meanwhile.
   series: |

@@ -54,6 +54,7 @@ function Figures({ fleet }) {
     "Age / target": <Age fleet={fleet} />,
     Waiting: count(fleet.waiting, fleet.countLimit),
     FAILED: count(fleet.failed, fleet.countLimit),
+    ...(fleet.delivery === "ExactlyOnce" && { "ExactlyOnce: in doubt": count(fleet.eventsInDoubt) }),
     "Events/s": number(fleet.eventsPerSecond),
     "Relays ready": <RelayCount fleet={fleet} />,
   };
