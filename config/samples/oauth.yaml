@@ -9,6 +9,7 @@ spec:
   topic: orders.events
   mapping:
     preset: Queue
+  delivery: ExactlyOnce
   database:
     uriFrom:
       secretKeyRef:

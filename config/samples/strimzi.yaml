@@ -10,6 +10,7 @@ spec:
   topic: orders.events
   mapping:
     preset: Queue
+  delivery: ExactlyOnce
   database:
     uriFrom:
       secretKeyRef:

@@ -32,6 +32,8 @@ func TestExampleJobPreparesTheTableOfItsFleet(t *testing.T) {
 	assert.Equal(t, "sales.events", s.Table.Schema+"."+s.Table.Name)
 	assert.Equal(t, "sales.events", at(shop[fleet], "spec table"))
 	assert.EqualValues(t, s.Mapping.Preset, at(shop[fleet], "spec mapping preset"))
+	assert.Equal(t, settings.ExactlyOnce, s.Delivery)
+	assert.EqualValues(t, s.Delivery, at(shop[fleet], "spec delivery"))
 	assert.Subset(t, at(shop[schemaJob], container+"args"), []any{"--uri-file=" + s.Database.URIFile, "--role=publisher"})
 	assert.Nil(t, at(shop[schemaJob], container+"env"))
 }

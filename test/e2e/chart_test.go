@@ -38,7 +38,7 @@ func TestChartInstallUpgradeUninstall(t *testing.T) {
 	// Older CRDs would break the parallel tests, so the release gets them with the upgrade.
 	applyOperator(previousChart(t, helm), previousImage, "--set=crds.enabled=false")
 	awaitManagers(t, operator, previousImage)
-	runProgram(t, helm, "install", "orders", "../../config/examples/shop", "-n", namespace,
+	runProgram(t, helm, "install", "orders", "../../config/examples/shop", "-n", namespace, "--set=delivery=", // The previous version lacks it.
 		fmt.Sprintf("--set=image=%s,topic=%s,database.relayRole=%s,kafka.bootstrapServers={%s}", previousImage, s.name, s.relayRole(), testStack.PodBrokers[0]))
 	finishLoad := s.startLoad(t)
 	awaitRelayImage(t, namespace, previousImage)

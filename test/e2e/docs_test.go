@@ -38,7 +38,7 @@ func TestDocs(t *testing.T) {
 func TestDocsInRows(t *testing.T) {
 	s := newDocsShell(t)
 	s.inRows = true
-	s.replace("Queue", "Relayfleet", "failed_at IS NOT NULL AND sent_at IS NULL", "status = 'FAILED'")
+	s.replace("Queue", "Relayfleet", "ExactlyOnce", "AtLeastOnce", "failed_at IS NOT NULL AND sent_at IS NULL", "status = 'FAILED'")
 	s.prepareQuickstart("inrows")
 	s.finishQuickstart()
 	require.Regexp(t, `^SENT\|\d`, s.sql("SELECT status, sent_at FROM outbox"))

@@ -79,6 +79,7 @@ func (s services) createTable(t *testing.T, user shell) {
 table: {schema: public, name: outbox}
 topic: %s
 mapping: {preset: Queue}
+delivery: ExactlyOnce
 database: {uriFile: %s/uri, tls: {mode: VerifyFull, caFile: %s}}
 kafka: {bootstrapServers: [%q]}
 `, topic, user.dir, s.database.CAFile(), s.broker.Addresses()[0]))

@@ -6,6 +6,8 @@ imagePullSecrets: []
 
 table: {schema: public, name: outbox}
 topic: orders.events
+# Empty is AtLeastOnce.
+delivery: ExactlyOnce
 
 # The role and the Secrets exist before the installation.
 database:

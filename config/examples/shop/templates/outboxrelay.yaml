@@ -9,6 +9,9 @@ spec:
   table: {{ printf "%s.%s" .Values.table.schema .Values.table.name | quote }}
   topic: {{ quote .Values.topic }}
   mapping: {preset: Queue}
+  {{- with .Values.delivery }}
+  delivery: {{ quote . }}
+  {{- end }}
   database:
     uriFrom: {secretKeyRef: {name: {{ quote .Values.database.relaySecret }}, key: uri}}
     tls: {caFrom: {secretKeyRef: {name: {{ quote .Values.database.caSecret }}, key: ca.crt}}}

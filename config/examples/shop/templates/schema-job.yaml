@@ -24,6 +24,9 @@ spec:
           table: {{ toJson .Values.table }}
           topic: {{ quote .Values.topic }}
           mapping: {preset: Queue}
+          {{- with .Values.delivery }}
+          delivery: {{ quote . }}
+          {{- end }}
           database: {uriFile: /etc/schema/owner-uri, tls: {mode: VerifyFull, caFile: /etc/schema/ca.crt}}
           kafka: {bootstrapServers: {{ toJson .Values.kafka.bootstrapServers }}}
     spec:
