@@ -6,12 +6,18 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"syscall"
+
+	"github.com/IBM/sarama"
 
 	"github.com/relayfleet/relayfleet/test/connect"
 	"github.com/relayfleet/relayfleet/test/service"
 )
 
 const (
+	debeziumName     = "Debezium " + connect.Newest
+	debeziumOnceName = "Debezium, exactly once"
+
 	connector = "bench"
 	// routedTopics is what the router puts before a row's aggregate type to get its topic.
 	routedTopics = "outbox.event."
@@ -24,14 +30,26 @@ const (
 		payload       text)`
 )
 
-// debezium is Debezium's outbox event router on Kafka Connect standalone. Its
+// exactlyOnceWorker commits a Kafka transaction for each poll. The next one often has to wait for the markers of the last, so
+// the backoff is short. An open transaction of a killed worker can delay the next worker's start until its timeout.
+const exactlyOnceWorker = `exactly.once.source.support=enabled
+producer.retry.backoff.ms=1
+producer.transaction.timeout.ms=15000
+`
+
+// transactionSettings shorten the same backoff in the broker, which is 20 ms by default. Only transactions are affected.
+var transactionSettings = map[string]string{"add.partitions.to.txn.retry.backoff.ms": "1"}
+
+// debezium is Debezium's outbox event router on Kafka Connect. Its
 // virtual machine and its connector are started and warm before the table is
 // filled; what is measured begins with the connector's resumption.
 type debezium struct {
 	libraries string
 	// warmUp is the number of events that it publishes before the measurement, for the JIT compiler.
 	warmUp int
-	worker *connect.Connect
+	// isExactlyOnce needs a distributed worker. Otherwise the worker is standalone.
+	isExactlyOnce bool
+	worker        *connect.Connect
 }
 
 func newDebezium(ctx context.Context, steps service.Steps) (*debezium, error) {
@@ -39,7 +57,20 @@ func newDebezium(ctx context.Context, steps service.Steps) (*debezium, error) {
 	return &debezium{libraries: libraries, warmUp: 500_000}, err
 }
 
-func (*debezium) name() string { return "Debezium " + connect.Newest }
+func (d *debezium) name() string {
+	if d.isExactlyOnce {
+		return debeziumOnceName
+	}
+	return debeziumName
+}
+
+// isolation is what its consumers have to set.
+func (d *debezium) isolation() sarama.IsolationLevel {
+	if d.isExactlyOnce {
+		return sarama.ReadCommitted
+	}
+	return sarama.ReadUncommitted
+}
 
 func (*debezium) serverSettings() map[string]string { return map[string]string{"wal_level": "logical"} }
 
@@ -56,7 +87,7 @@ func (d *debezium) prepare(ctx context.Context, s *services) (int, error) {
 	if err := d.launch(ctx, s); err != nil {
 		return 0, err
 	}
-	if err := d.worker.Call(ctx, http.MethodPost, "/connectors", map[string]any{"name": connector, "config": d.config(s)}); err != nil {
+	if err := d.register(ctx, s); err != nil {
 		return 0, err
 	}
 	if err := d.awaitSlot(ctx, s, true); err != nil {
@@ -65,15 +96,29 @@ func (d *debezium) prepare(ctx context.Context, s *services) (int, error) {
 	if err := s.fill(ctx, d.insert(), d.warmUp); err != nil {
 		return 0, err
 	}
-	reader, err := openTopic(s.cluster, s.topic)
+	reader, err := openTopicWith(s.cluster, s.topic, d.isolation())
 	if err != nil {
 		return 0, err
 	}
 	defer reader.close()
-	if _, _, err := reader.awaitRecords(ctx, d.warmUp); err != nil {
+	if _, _, err := reader.measureRate(ctx, 0, d.warmUp); err != nil {
 		return 0, err
 	}
 	return d.warmUp, d.pause(ctx, s)
+}
+
+func (d *debezium) register(ctx context.Context, s *services) error {
+	return d.worker.Call(ctx, http.MethodPost, "/connectors", map[string]any{"name": connector, "config": d.config(s)})
+}
+
+func (d *debezium) killAndRestart(ctx context.Context, s *services) error {
+	if err := d.worker.Process.End(ctx, syscall.SIGKILL, progressTimeout); err != nil {
+		return err
+	}
+	if err := d.launch(ctx, s); err != nil || d.isExactlyOnce { // A distributed worker remembers the connector.
+		return err
+	}
+	return d.register(ctx, s)
 }
 
 func (d *debezium) pause(ctx context.Context, s *services) error {
@@ -93,12 +138,17 @@ func (*debezium) settled(context.Context, *services) error { return nil }
 
 func (d *debezium) process() service.Process { return d.worker.Process }
 
-func (d *debezium) stop(ctx context.Context) error { return d.worker.Stop(ctx) }
+func (d *debezium) stop(ctx context.Context) error {
+	if d.worker == nil {
+		return nil
+	}
+	return d.worker.Stop(ctx)
+}
 
 // launch tunes Connect as far as its documentation goes: large producer batches,
 // and a linger of 1 ms.
-func (d *debezium) launch(ctx context.Context, s *services) (err error) {
-	d.worker, err = connect.Start(ctx, connect.Options{
+func (d *debezium) launch(ctx context.Context, s *services) error {
+	options := connect.Options{
 		Libraries: d.libraries, Dir: s.dir, Bootstrap: s.cluster.Addresses()[0], Java: []string{"-Xms256m", "-Xmx2g", "-Dlog4j2.level=WARN"},
 		Worker: `key.converter=org.apache.kafka.connect.storage.StringConverter
 value.converter=org.apache.kafka.connect.storage.StringConverter
@@ -108,13 +158,21 @@ producer.batch.size=262144
 producer.buffer.memory=67108864
 producer.compression.type=` + strings.ToLower(string(codec)) + `
 `,
-	})
+	}
+	if d.isExactlyOnce {
+		options.Group = connector
+		options.Worker += exactlyOnceWorker
+	}
+	worker, err := connect.Start(ctx, options)
+	if worker != nil {
+		d.worker = worker
+	}
 	return err
 }
 
 func (d *debezium) config(s *services) map[string]string {
 	host, port, _ := net.SplitHostPort(s.server.Address())
-	return map[string]string{
+	config := map[string]string{
 		"connector.class": "io.debezium.connector.postgresql.PostgresConnector", "tasks.max": "1",
 		"database.hostname": host, "database.port": port, "database.sslmode": "require",
 		"database.user": "postgres", "database.password": s.server.Password("postgres"), "database.dbname": database,
@@ -124,6 +182,10 @@ func (d *debezium) config(s *services) map[string]string {
 		"poll.interval.ms": "5", "max.batch.size": "8192", "max.queue.size": "65536",
 		"transforms": "outbox", "transforms.outbox.type": "io.debezium.transforms.outbox.EventRouter",
 	}
+	if d.isExactlyOnce {
+		config["exactly.once.support"], config["transaction.boundary"] = "required", "poll"
+	}
+	return config
 }
 
 // awaitSlot waits until changes are followed, or no longer: the connector does not see what

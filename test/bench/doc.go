@@ -2,7 +2,7 @@
 // in one run on one machine. It fails on a lost event, never on speed.
 //
 //	make bench                 throughput, processor time, memory and latency, with claims in rows and by shard
-//	BENCH=everyday make bench  latency and cost at 1 to 2,000 commits/s, the cost to writers, idleness, drain and takeover
+//	BENCH=everyday make bench  latency and cost at 1 to 2,000 commits/s, the cost to writers, idleness, drain, takeover and kills
 //	BENCH=scaling make bench   the drain by 1, 2 and 4 relays that a CPU limit or a distant broker holds back
 //	BENCH=history make bench   the claim over 10 thousand, 1 and 5 million SENT rows
 //	BENCH=xmin make bench      the claim while a transaction is held open for 120 s
@@ -40,19 +40,30 @@
 //
 // # BENCH=everyday
 //
-// It prints Markdown tables, and each target as met or missed. Servers and Debezium start once. Contenders take turns,
-// and only one runs at a time. BENCH_RUNS is 3 and BENCH_EVENTS 300000 if unset. BENCH_SECONDS replaces all lengths below.
+// It prints a Markdown table as each part ends, and at last each target as met or missed. Servers and Debezium start once.
+// Contenders take turns, and only one runs at a time. One that fails is left out of that table, and the run ends with its error.
+// BENCH_RUNS is 3 and BENCH_EVENTS 300000 if unset. BENCH_SECONDS replaces all lengths below.
 // BENCH_PARTS=rates,idle selects from:
 //
-//	rates     commits of five events at random times: 1, 20, 200 and 2,000 a second, for 20, 10, 5 and 5 s; Poll mode at 20
+//	rates     commits of five events at random times: 1, 20, 200 and 2,000 a second, for 15, 10, 5 and 5 s; Poll mode at 20
 //	locks     the same at 20 and 200 a second, while another session holds 20,000 advisory locks
 //	idle      20 s without events, after 25 s in which the relay closes spare connections; it runs once
 //	writers   commits/s of 32 writers for 3 s: with the trigger and without, and beside each contender and alone
 //	drain     rate and memory with a backlog of BENCH_EVENTS
 //	takeover  the longest wait of an event after one of two relays gets SIGKILL, at 200 commits/s
+//	snapshot  two relays with exactly once at 200 commits/s while a REPEATABLE READ transaction is held: 10 s at its start,
+//	          10 s after three times as long, and then a takeover; it runs once
+//	kills     lost events and duplicates, by event id, after three SIGKILLs and restarts in a drain of half of BENCH_EVENTS;
+//	          it runs once, and an event that Debezium loses does not fail the run
 //
-// BENCH_RATES=20,200 replaces the rates. BENCH_ONLY selects from relay, polling and Debezium. BENCH_OTHER takes its turn in
-// all parts but locks and writers. This is one short measurement, with a short warm-up of the broker:
+// Two more contenders take part in rates, drain and kills:
+//
+//	relay, exactly once     delivery: ExactlyOnce
+//	Debezium, exactly once  with BENCH_PEERS=1: distributed Connect, a Kafka transaction for each poll, backoffs of 1 ms, and
+//	                        a read_committed consumer; of the rates only 20 and 200; in kills a default consumer too
+//
+// BENCH_RATES=20,200 replaces the rates. BENCH_ONLY selects from relay, polling, Debezium and 'exactly once'. BENCH_OTHER takes
+// its turn in all parts but locks, writers and snapshot. This is one short measurement, with a short warm-up of the broker:
 //
 //	BENCH=everyday BENCH_PARTS=rates BENCH_ONLY=relay BENCH_RATES=20 BENCH_SECONDS=5 BENCH_RUNS=1 BENCH_EVENTS=10000 make bench
 //
@@ -60,6 +71,7 @@
 //
 //	reached       commits/s until the last event has come; well below the rate, the machine was full and latency says little
 //	p50, p99      from just before COMMIT to a consumer; of all runs together if one has under 1,000 commits
+//	events/s      from the topic's offsets; with Kafka transactions the committed ones, less the share of their markers
 //	database CPU  the CPU clocks of all server processes, the writers' too; processes that end meanwhile count in steps of 10 ms
 //	statements    pg_stat_statements, with BEGIN and COMMIT
 //	round trips   TCP segments with data that the server got, by ss of iproute2; a connection that closes meanwhile is missed

@@ -4,6 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/IBM/sarama"
+
 	"github.com/relayfleet/relayfleet/test/service"
 )
 
@@ -42,7 +44,13 @@ func (t *topic) measureRate(ctx context.Context, warm, events int) (published in
 		return 0, 0, err
 	}
 	last, ended, err := t.awaitRecords(ctx, warm+events)
-	return last - warm, float64(last-first) / ended.Sub(began).Seconds(), err
+	if err != nil || t.isolation() == sarama.ReadUncommitted {
+		return last - warm, float64(last-first) / ended.Sub(began).Seconds(), err
+	}
+	// The markers of transactions take offsets too, so some events may still be missing, and only a share of the offsets are events.
+	last, ended, err = t.awaitRest(ctx, last, ended)
+	share := float64(events) / float64(last-warm)
+	return events, share * float64(last-first) / ended.Sub(began).Seconds(), err
 }
 
 // usedWith returns the CPU time so far, with the sum of the running contenders as the relay's.

@@ -3,14 +3,17 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/service"
 )
 
 const (
 	relayName = "relay"
+	onceName  = "relay, exactly once"
 	otherName = "relay, other program"
 )
 
@@ -21,6 +24,8 @@ type resident interface {
 	reset(ctx context.Context, s *services) error
 	// pause ends its work and its connections until the next start.
 	pause(ctx context.Context, s *services) error
+	// killAndRestart sends SIGKILL to the process, and starts another that goes on with its work.
+	killAndRestart(ctx context.Context, s *services) error
 }
 
 // entrant is a contender at its site.
@@ -32,45 +37,71 @@ type entrant struct {
 // ordinaryDay is a run of BENCH=everyday.
 type ordinaryDay struct {
 	*bench
-	relay *relayProcess
-	// home is the site of all relays. Debezium has its own, or it would have to read their WAL.
-	home *site
-	// peer is nil without Debezium.
-	peer    *entrant
-	targets *targets
+	// once is the relay with exactly once.
+	relay, once *relayProcess
+	// home is the site of all relays. Each Debezium has its own, or it would have to read the WAL of the others.
+	home      *site
+	debeziums []entrant
+	targets   *targets
 }
 
 func (b *bench) everyday(ctx context.Context, relay *relayProcess) error {
 	return b.withSite(ctx, nil, func(home *site) error {
-		d := &ordinaryDay{bench: b, relay: relay.byShard(relayName), home: home, targets: newTargets()}
-		if !b.peers || !b.wants(new(debezium).name()) {
-			return d.measure(ctx)
+		d := &ordinaryDay{bench: b, relay: relay.byShard(relayName), once: relay.byShard(onceName), home: home, targets: newTargets()}
+		d.once.delivery = settings.ExactlyOnce
+		peers, err := d.wantedPeers(ctx)
+		return errors.Join(err, d.measureWith(ctx, peers))
+	})
+}
+
+// wantedPeers returns Debezium without and with exactly once, as far as a wanted part measures them.
+func (d *ordinaryDay) wantedPeers(ctx context.Context) (peers []*debezium, _ error) {
+	isCompared := slices.ContainsFunc([]string{ratesPart, drainPart, killsPart}, d.wantsPart)
+	for _, name := range []string{debeziumName, debeziumOnceName} {
+		hasPart := isCompared || name == debeziumName && d.wantsPart(writersPart)
+		if !d.peers || !d.wants(name) || !hasPart {
+			continue
 		}
-		peer, err := newDebezium(ctx, b.steps)
+		peer, err := newDebezium(ctx, d.steps)
 		if err != nil {
+			return nil, err
+		}
+		peer.warmUp, peer.isExactlyOnce = min(peer.warmUp, 2*d.events), name == debeziumOnceName
+		peers = append(peers, peer)
+	}
+	return peers, nil
+}
+
+// measureWith starts each peer at its own site, and then measures. A peer that does not start is left out.
+func (d *ordinaryDay) measureWith(ctx context.Context, peers []*debezium) error {
+	if len(peers) == 0 {
+		return d.measure(ctx)
+	}
+	peer := peers[0]
+	return d.withSite(ctx, peer.serverSettings(), func(s *site) (err error) {
+		own := *s
+		if own.reader, err = openTopicWith(s.cluster, s.topic, peer.isolation()); err != nil {
 			return err
 		}
-		peer.warmUp = min(peer.warmUp, 2*b.events)
-		return b.withSite(ctx, peer.serverSettings(), func(s *site) error {
-			err := b.steps.Do("start Debezium", 30*time.Second, func() error {
-				_, err := peer.prepare(ctx, s.services)
-				return err
-			})
-			if err != nil {
-				return err
+		defer own.reader.close()
+		err = d.steps.Do("start "+peer.name(), 30*time.Second, func() error {
+			if _, err := peer.prepare(ctx, s.services); err != nil {
+				return errors.Join(fmt.Errorf("start %s: %w", peer.name(), err), peer.stop(ctx))
 			}
-			d.peer = &entrant{peer, s}
-			return errors.Join(d.measure(ctx), peer.stop(context.WithoutCancel(ctx)))
+			d.debeziums = append(d.debeziums, entrant{peer, &own})
+			return nil
 		})
+		return errors.Join(d.explain(err), d.measureWith(ctx, peers[1:]), peer.stop(context.WithoutCancel(ctx)))
 	})
 }
 
 // measure runs the wanted parts. A failed part does not cost the later ones.
 func (d *ordinaryDay) measure(ctx context.Context) error {
+	fmt.Fprintf(d.out, "\n%s\n\n", d.table.Machine)
 	var errs []error
 	run := func(measure func(context.Context) error, parts ...string) {
 		if ctx.Err() == nil && slices.ContainsFunc(parts, d.wantsPart) {
-			errs = append(errs, measure(ctx))
+			errs = append(errs, d.explain(measure(ctx)))
 		}
 	}
 	run(d.byRate, ratesPart, locksPart)
@@ -78,8 +109,26 @@ func (d *ordinaryDay) measure(ctx context.Context) error {
 	run(d.writerRates, writersPart)
 	run(d.drains, drainPart)
 	run(d.takeovers, takeoverPart)
+	run(d.underSnapshot, snapshotPart)
+	run(d.kills, killsPart) // It is last, because it leaves Debezium cold.
 	d.keep(d.targets.sheet)
-	return errors.Join(append(errs, ctx.Err(), d.report())...)
+	return errors.Join(append(errs, ctx.Err(), d.save())...)
+}
+
+// keep prints a sheet at once, and saves it for BENCH_JSON.
+func (d *ordinaryDay) keep(s sheet) {
+	d.bench.keep(s)
+	if len(s.Rows) > 0 {
+		fmt.Fprintln(d.out, s)
+	}
+}
+
+// explain prints an error at once, because the run goes on for minutes, and returns it.
+func (d *ordinaryDay) explain(err error) error {
+	if err != nil {
+		service.Explain(d.steps.Out, err)
+	}
+	return err
 }
 
 // programs returns the relay and the program of BENCH_OTHER, as far as they are wanted.
@@ -93,15 +142,15 @@ func (d *ordinaryDay) programs() []*relayProcess {
 	return slices.DeleteFunc(all, func(o *relayProcess) bool { return !d.wants(o.name()) })
 }
 
-// entrants returns the programs, and then Debezium.
+// entrants returns the programs, the relay with exactly once, and then Debezium.
 func (d *ordinaryDay) entrants() (all []entrant) {
 	for _, program := range d.programs() {
 		all = append(all, entrant{program, d.home})
 	}
-	if d.peer != nil {
-		all = append(all, *d.peer)
+	if d.wants(onceName) {
+		all = append(all, entrant{d.once, d.home})
 	}
-	return all
+	return append(all, d.debeziums...)
 }
 
 // takeTurn runs the contender on an empty table. It calls measure when events have flowed, and the contender has come to rest.

@@ -8,26 +8,36 @@ import (
 
 func (d *ordinaryDay) drains(ctx context.Context) error {
 	all := d.entrants()
-	runs, err := inTurn(ctx, d.bench, all, func(e entrant, _ int) (result, error) { return e.drainTurn(ctx, d.events) })
-	if err != nil {
-		return err
-	}
+	runs, err := survivorsInTurn(ctx, d.bench, all, func(e entrant, _ int) (result, error) { return e.drainTurn(ctx, d.events) })
 	table := newSheet(fmt.Sprintf("Drain of %d events", d.events),
 		"contender", "events/s", "per process CPU-second", "per database CPU-second", "peak MB", "private MB")
 	byName := map[string]result{}
 	for i, e := range all {
+		if runs[i] == nil {
+			continue
+		}
 		r := medianOf(runs[i])
 		byName[e.name()] = r
 		table.add(e.name(), r.PerSecond, r.Relay, r.Database, r.ResidentMB, r.PrivateMB)
 	}
 	d.keep(table)
-	if relay, isMeasured := byName[relayName]; isMeasured {
-		if d.peer != nil {
-			d.targets.atLeast("drain, times Debezium's", 3.5, relay.PerSecond/byName[d.peer.name()].PerSecond)
+	d.targets.judgeDrain(byName)
+	return err
+}
+
+func (t *targets) judgeDrain(byName map[string]result) {
+	compare := func(figure string, limit float64, name, baseline string) {
+		r, isMeasured := byName[name]
+		if base, hasBase := byName[baseline]; isMeasured && hasBase {
+			t.atLeast(figure, limit, r.PerSecond/base.PerSecond)
 		}
-		d.targets.atMost("peak memory, MB", 50, relay.ResidentMB)
 	}
-	return nil
+	compare("drain, times Debezium's", 3.5, relayName, debeziumName)
+	if relay, isMeasured := byName[relayName]; isMeasured {
+		t.atMost("peak memory, MB", 50, relay.ResidentMB)
+	}
+	compare("exactly once: drain, times that without", 0.85, onceName, relayName)
+	compare("exactly once: drain, times Debezium's without", 3, onceName, debeziumName)
 }
 
 func (e entrant) drainTurn(ctx context.Context, events int) (r result, err error) {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -27,7 +28,7 @@ var (
 func usualLength(rate int) time.Duration {
 	switch {
 	case rate < 10:
-		return 20 * time.Second
+		return 15 * time.Second
 	case rate < 100:
 		return 10 * time.Second
 	default:
@@ -58,29 +59,24 @@ type rateSummary struct {
 }
 
 func (d *ordinaryDay) byRate(ctx context.Context) error {
-	all := d.series()
-	if err := d.warmSites(ctx, all); err != nil {
-		return err
-	}
-	runs, err := inTurn(ctx, d.bench, all, func(s series, run int) (map[int]atRate, error) { return d.measureSeries(ctx, s, run) })
-	if err != nil {
-		return err
-	}
+	all, failedWarmUp := d.warmSites(ctx, d.series())
+	runs, err := survivorsInTurn(ctx, d.bench, all, func(s series, run int) (map[int]atRate, error) { return d.measureSeries(ctx, s, run) })
 	table := newSheet("By rate", "commits/s", "contender", "commits/s reached", "p50 ms", "p99 ms", "commits sampled",
 		"database CPU ms/s", "process CPU ms/s", "statements/s", "round trips/s", "connections")
 	for _, rate := range d.rates() {
 		byName := map[string]rateSummary{}
 		for i, s := range all {
-			if slices.Contains(s.rates, rate) {
+			if runs[i] != nil && slices.Contains(s.rates, rate) {
 				r := summarize(runs[i], rate)
 				byName[s.name()] = r
 				table.add(rate, s.name(), r.reached, r.p50, r.p99, r.samples, r.databaseMS, r.processMS, r.statements, r.roundTrips, int(r.connections))
 			}
 		}
 		d.targets.judgeRate(rate, byName)
+		d.targets.judgeExactlyOnce(rate, byName)
 	}
 	d.keep(table)
-	return nil
+	return errors.Join(failedWarmUp, err)
 }
 
 // rates ascend, so that no measurement follows a busier one of the same turn.
@@ -102,7 +98,10 @@ func (d *ordinaryDay) series() (all []series) {
 		all = append(all, series{entrant: entrant{d.relay, d.home}, rates: unlessChosen(cpuRates)})
 	} else {
 		for _, e := range d.entrants() {
-			all = append(all, series{entrant: e, rates: d.rates()})
+			rates := slices.DeleteFunc(slices.Clone(d.rates()), func(rate int) bool {
+				return e.name() == debeziumOnceName && !slices.Contains(cpuRates, rate)
+			})
+			all = append(all, series{entrant: e, rates: rates})
 		}
 		polling := d.relay.byShard(pollingName)
 		polling.wakeUp.Mode = settings.WakeUpPoll
@@ -111,29 +110,30 @@ func (d *ordinaryDay) series() (all []series) {
 	if d.wantsPart(locksPart) {
 		all = append(all, series{entrant{d.relay.byShard(lockedName), d.home}, unlessChosen(cpuRates), foreignLocks})
 	}
-	return slices.DeleteFunc(all, func(s series) bool { return !d.wants(s.name()) })
+	return slices.DeleteFunc(all, func(s series) bool { return !d.wants(s.name()) || len(s.rates) == 0 })
 }
 
 // warmSites runs small commits unmeasured, once at each site: broker and Debezium compile their code again for them.
-func (d *ordinaryDay) warmSites(ctx context.Context, all []series) error {
+// The relays need no warm-up of their own after Debezium's. It returns the series that have not failed.
+func (d *ordinaryDay) warmSites(ctx context.Context, all []series) (warm []series, failures error) {
 	const perSecond, longest = 1000, 15 * time.Second
-	isWarm := map[*site]bool{}
+	isWarm := map[*site]bool{d.home: slices.ContainsFunc(all, func(s series) bool { return s.site != d.home })}
 	for _, s := range all {
-		if isWarm[s.site] {
-			continue
-		}
-		isWarm[s.site] = true
-		err := d.steps.Do("warm up with "+s.name(), 0, func() error {
-			return s.takeTurn(ctx, func(arrivals <-chan arrival) error {
-				_, err := s.flow(ctx, arrivals, perSecond, min(d.lasting(longest), longest), 0)
-				return err
+		if !isWarm[s.site] {
+			err := d.steps.Do("warm up with "+s.name(), 0, func() error {
+				return s.takeTurn(ctx, func(arrivals <-chan arrival) error {
+					_, err := s.flow(ctx, arrivals, perSecond, min(d.lasting(longest), longest), 0)
+					return err
+				})
 			})
-		})
-		if err != nil {
-			return err
+			if err != nil {
+				failures = errors.Join(failures, fmt.Errorf("warm up with %s: %w", s.name(), err))
+				continue
+			}
 		}
+		isWarm[s.site], warm = true, append(warm, s)
 	}
-	return nil
+	return warm, failures
 }
 
 // measureSeries gives every contender the same arrival times in the same run.
@@ -198,7 +198,7 @@ func (t *targets) judgeRate(rate int, byName map[string]rateSummary) {
 		return
 	}
 	at := fmt.Sprintf(" at %d commits/s", rate)
-	if peer, isMeasured := byName[new(debezium).name()]; isMeasured {
+	if peer, isMeasured := byName[debeziumName]; isMeasured {
 		t.atMost("p50"+at+", times Debezium's", 0.5, relay.p50/peer.p50)
 		t.atMost("p99"+at+", times Debezium's", 1, relay.p99/peer.p99)
 		if slices.Contains(cpuRates, rate) {
@@ -210,5 +210,20 @@ func (t *targets) judgeRate(rate int, byName map[string]rateSummary) {
 	}
 	if locked, isMeasured := byName[lockedName]; isMeasured {
 		t.atMost("database CPU"+at+" beside 20,000 locks, times that without", 1.2, locked.databaseMS/relay.databaseMS)
+	}
+}
+
+func (t *targets) judgeExactlyOnce(rate int, byName map[string]rateSummary) {
+	once, isMeasured := byName[onceName]
+	if !isMeasured {
+		return
+	}
+	at := fmt.Sprintf(" at %d commits/s", rate)
+	if relay, isMeasured := byName[relayName]; isMeasured {
+		t.atMost("exactly once: p50"+at+", ms more than without", 1.5, once.p50-relay.p50)
+		t.atMost("exactly once: database CPU"+at+", times that without", 1.7, once.databaseMS/relay.databaseMS)
+	}
+	if peer, isMeasured := byName[debeziumName]; isMeasured {
+		t.atMost("exactly once: p99"+at+", times Debezium's without", 1, once.p99/peer.p99)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"syscall"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -12,9 +11,11 @@ import (
 	"github.com/relayfleet/relayfleet/test/service"
 )
 
+const maxTakeoverSeconds = 1.5
+
 func (d *ordinaryDay) takeovers(ctx context.Context) error {
 	programs := d.programs()
-	runs, err := inTurn(ctx, d.bench, programs, func(o *relayProcess, run int) (seconds float64, err error) {
+	runs, err := survivorsInTurn(ctx, d.bench, programs, func(o *relayProcess, run int) (seconds float64, err error) {
 		err = d.home.withFleet(ctx, o, 2, func(fleet []*relayProcess) error {
 			// The runs kill either relay, and at different moments between two heartbeats.
 			after := time.Second + time.Second*time.Duration(run)/time.Duration(d.runs)
@@ -24,18 +25,18 @@ func (d *ordinaryDay) takeovers(ctx context.Context) error {
 		})
 		return seconds, err
 	})
-	if err != nil {
-		return err
-	}
 	table := newSheet("Takeover after SIGKILL of one of two relays", "contender", "median s", "longest s")
 	for i, o := range programs {
+		if runs[i] == nil {
+			continue
+		}
 		table.add(o.name(), median(runs[i]), slices.Max(runs[i]))
 		if o == d.relay {
-			d.targets.atMost("takeover, s", 1.5, median(runs[i]))
+			d.targets.atMost("takeover, s", maxTakeoverSeconds, median(runs[i]))
 		}
 	}
 	d.keep(table)
-	return nil
+	return err
 }
 
 // killUnderLoad returns the longest time that an event waited after the kill.
@@ -53,11 +54,7 @@ func (s *site) killUnderLoad(ctx context.Context, victim *relayProcess, after ti
 			return err
 		}
 		killed = time.Now()
-		if err := victim.relay.Signal(syscall.SIGKILL); err != nil {
-			return err
-		}
-		_, err := victim.relay.Wait(ctx)
-		return err
+		return victim.kill(ctx)
 	})
 	deliveries, err := entrant{victim, s}.flow(ctx, arrivals, 200, after+2*time.Second, seed)
 	if err := errors.Join(err, killer.Wait()); err != nil {

@@ -1,10 +1,12 @@
 package main
 
 import (
+	"errors"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 )
 
@@ -37,9 +39,9 @@ func TestFewSamplesArePooled(t *testing.T) {
 func TestTargetsAtOneRate(t *testing.T) {
 	goals := newTargets()
 	goals.judgeRate(20, map[string]rateSummary{
-		relayName:            {p50: 4, p99: 30, cost: cost{databaseMS: 20}},
-		lockedName:           {cost: cost{databaseMS: 25}},
-		new(debezium).name(): {p50: 10, p99: 15, cost: cost{databaseMS: 8}},
+		relayName:    {p50: 4, p99: 30, cost: cost{databaseMS: 20}},
+		lockedName:   {cost: cost{databaseMS: 25}},
+		debeziumName: {p50: 10, p99: 15, cost: cost{databaseMS: 8}},
 	})
 	require.Equal(t, `### Targets
 
@@ -50,6 +52,47 @@ func TestTargetsAtOneRate(t *testing.T) {
 | database CPU at 20 commits/s, times Debezium's | at most 3 | 2.50 | met |
 | database CPU at 20 commits/s beside 20,000 locks, times that without | at most 1.2 | 1.25 | missed |
 `, goals.String())
+}
+
+func TestTargetsOfExactlyOnce(t *testing.T) {
+	goals := newTargets()
+	goals.judgeExactlyOnce(20, map[string]rateSummary{
+		relayName:    {p50: 4, cost: cost{databaseMS: 20}},
+		onceName:     {p50: 5, p99: 12, cost: cost{databaseMS: 36}},
+		debeziumName: {p99: 15},
+	})
+	goals.judgeDrain(map[string]result{onceName: {PerSecond: 90}, debeziumName: {PerSecond: 36}})
+	require.Equal(t, [][]string{
+		{"exactly once: p50 at 20 commits/s, ms more than without", "at most 1.5", "1.00", "met"},
+		{"exactly once: database CPU at 20 commits/s, times that without", "at most 1.7", "1.80", "missed"},
+		{"exactly once: p99 at 20 commits/s, times Debezium's without", "at most 1", "0.80", "met"},
+		{"exactly once: drain, times Debezium's without", "at least 3", "2.50", "missed"},
+	}, goals.Rows)
+}
+
+func TestFailedSubjectLeavesTheOthers(t *testing.T) {
+	subjects := []measurement{{title: "broken"}, {title: "sound"}}
+	runs, err := survivorsInTurn(t.Context(), &bench{options: options{runs: 3}}, subjects, func(m measurement, run int) (int, error) {
+		if m.title == "broken" && run == 1 {
+			return 0, errors.New("no answer")
+		}
+		return run, nil
+	})
+	require.EqualError(t, err, "measure broken: no answer")
+	require.Equal(t, [][]int{nil, {0, 1, 2}}, runs)
+}
+
+func TestTallyCountsByEventID(t *testing.T) {
+	once, thrice, never, earlier := uuid.New(), uuid.New(), uuid.New(), uuid.New()
+	arrivals := make(chan arrival, 6)
+	for _, id := range []uuid.UUID{earlier, thrice, once, thrice, earlier, thrice} {
+		arrivals <- arrival{event: id}
+	}
+	close(arrivals)
+	got := newTally("default", &commits{at: map[uuid.UUID]time.Time{once: {}, thrice: {}, never: {}}})
+	got.readUntilComplete(arrivals)
+	require.Equal(t, 1, got.lost)
+	require.Equal(t, 2, got.duplicates)
 }
 
 func TestSegmentsReceivedByPort(t *testing.T) {

@@ -55,7 +55,7 @@ func (d *ordinaryDay) writerRates(ctx context.Context) error {
 
 	contenderCost := newSheet("Commits/s of 32 writers at full load", "contender", "beside it", "alone, on its table", "ratio")
 	for _, e := range d.entrants() {
-		if e.name() == otherName {
+		if e.name() != relayName && e.name() != debeziumName {
 			continue
 		}
 		beside := fullLoad{title: e.name(), site: e.site, group: []resident{e.resident}}

@@ -75,7 +75,7 @@ func (b *bench) withBroker(ctx context.Context, benchmark func(context.Context, 
 	if err != nil {
 		return err
 	}
-	b.cluster, err = kafka.Start(ctx, kafka.Options{DieWithCaller: true, FullSpeed: true, Listeners: listeners})
+	b.cluster, err = kafka.Start(ctx, kafka.Options{DieWithCaller: true, FullSpeed: true, Listeners: listeners, Settings: transactionSettings})
 	if err != nil {
 		return fmt.Errorf("start the broker: %w", err)
 	}
@@ -136,24 +136,34 @@ func (b *bench) repeatInTurn(ctx context.Context, all ...measurement) error {
 }
 
 // inTurn alternates between subjects, so that a change of the machine's speed affects all alike. It returns the runs of each.
+// After a failure it returns none at all.
 func inTurn[S interface{ name() string }, R any](ctx context.Context, b *bench, subjects []S, measure func(subject S, run int) (R, error)) ([][]R, error) {
-	runs := make([][]R, len(subjects))
+	runs, err := survivorsInTurn(ctx, b, subjects, measure)
+	if err != nil {
+		return nil, err
+	}
+	return runs, nil
+}
+
+// survivorsInTurn is inTurn, in which only a subject that fails has no runs.
+func survivorsInTurn[S interface{ name() string }, R any](ctx context.Context, b *bench, subjects []S, measure func(subject S, run int) (R, error)) ([][]R, error) {
+	runs, failures := make([][]R, len(subjects)), make([]error, len(subjects))
 	for run := range b.runs {
 		for i, subject := range subjects {
+			if failures[i] != nil || ctx.Err() != nil {
+				continue
+			}
 			err := b.steps.Do(fmt.Sprintf("measure %s, %d of %d", subject.name(), run+1, b.runs), 0, func() error {
 				r, err := measure(subject, run)
 				runs[i] = append(runs[i], r)
 				return err
 			})
 			if err != nil {
-				return nil, fmt.Errorf("measure %s: %w", subject.name(), err)
-			}
-			if err := ctx.Err(); err != nil {
-				return nil, err
+				runs[i], failures[i] = nil, fmt.Errorf("measure %s: %w", subject.name(), err)
 			}
 		}
 	}
-	return runs, nil
+	return runs, errors.Join(append(failures, ctx.Err())...)
 }
 
 // record prints a result at once and keeps it for the table.
@@ -171,6 +181,10 @@ func (b *bench) report() error {
 	if err := b.table.print(b.out); err != nil {
 		return err
 	}
+	return b.save()
+}
+
+func (b *bench) save() error {
 	if b.json == "" {
 		return nil
 	}

@@ -57,12 +57,14 @@ const (
 	writersPart  = "writers"
 	drainPart    = "drain"
 	takeoverPart = "takeover"
+	snapshotPart = "snapshot"
+	killsPart    = "kills"
 	cpuPart      = "cpu"
 	distancePart = "distance"
 )
 
 var partsOf = map[string][]string{
-	everyday: {ratesPart, locksPart, idlePart, writersPart, drainPart, takeoverPart},
+	everyday: {ratesPart, locksPart, idlePart, writersPart, drainPart, takeoverPart, snapshotPart, killsPart},
 	scaling:  {cpuPart, distancePart},
 }
 

@@ -49,6 +49,7 @@ type relayProcess struct {
 	// ordering is that of the settings; the zero value is the preset's default.
 	ordering settings.Ordering
 	wakeUp   settings.WakeUp
+	delivery settings.Delivery
 	// batchSize is 0 for the default, and brokers is nil for the cluster's own addresses.
 	batchSize int
 	brokers   []string
@@ -81,7 +82,7 @@ func (o *relayProcess) prepare(ctx context.Context, s *services) (int, error) {
 	if !o.mapping.ByShard() {
 		return 0, s.createOutbox(ctx)
 	}
-	ddl, err := schema.Print(string(o.mapping.Preset), o.table, relayRole, schema.Use{})
+	ddl, err := schema.Print(string(o.mapping.Preset), o.table, relayRole, schema.Use{ExactlyOnce: o.delivery == settings.ExactlyOnce})
 	if err != nil {
 		return 0, err
 	}
@@ -99,6 +100,21 @@ func (o *relayProcess) reset(ctx context.Context, s *services) error {
 
 func (o *relayProcess) pause(ctx context.Context, _ *services) error { return o.stop(ctx) }
 
+func (o *relayProcess) kill(ctx context.Context) error {
+	if err := o.relay.Signal(syscall.SIGKILL); err != nil {
+		return err
+	}
+	_, err := o.relay.Wait(ctx)
+	return err
+}
+
+func (o *relayProcess) killAndRestart(ctx context.Context, s *services) error {
+	if err := o.kill(ctx); err != nil {
+		return err
+	}
+	return o.start(ctx, s)
+}
+
 func (o *relayProcess) start(_ context.Context, s *services) (err error) {
 	uri, err := s.uriFile(relayRole)
 	if err != nil {
@@ -115,6 +131,7 @@ func (o *relayProcess) start(_ context.Context, s *services) (err error) {
 		Topic:                s.topic,
 		LeaseDurationSeconds: int(lease.Seconds()),
 		Ordering:             o.ordering,
+		Delivery:             o.delivery,
 		WakeUp:               o.wakeUp,
 		BatchSize:            o.batchSize,
 		Database:             settings.Database{URIFile: uri, TLS: settings.TLS{CAFile: s.server.CAFile()}},

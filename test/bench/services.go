@@ -126,6 +126,11 @@ func (s *services) exec(ctx context.Context, statements ...string) error {
 // fill commits that many events by insert, which takes arrays of identities,
 // keys and payloads, and leaves the table as a server at rest would have it.
 func (s *services) fill(ctx context.Context, insert string, events int) error {
+	return s.fillNoting(ctx, insert, events, func([][16]byte) {})
+}
+
+// fillNoting is fill, which passes all identities to note, from several goroutines.
+func (s *services) fillNoting(ctx context.Context, insert string, events int, note func(ids [][16]byte)) error {
 	const chunk = 5000
 	var (
 		group sync.WaitGroup
@@ -135,6 +140,7 @@ func (s *services) fill(ctx context.Context, insert string, events int) error {
 		group.Go(func() {
 			for done := w * chunk; done < events && errs[w] == nil; done += writers * chunk {
 				ids, names, payloads := newEvents(done, min(chunk, events-done))
+				note(ids)
 				_, errs[w] = s.pool.Exec(ctx, insert, ids, names, payloads)
 			}
 		})

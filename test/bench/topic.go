@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -21,7 +22,12 @@ type topic struct {
 }
 
 func openTopic(cluster *kafka.Cluster, name string) (*topic, error) {
+	return openTopicWith(cluster, name, sarama.ReadUncommitted)
+}
+
+func openTopicWith(cluster *kafka.Cluster, name string, isolation sarama.IsolationLevel) (*topic, error) {
 	config := cluster.Admin().Config()
+	config.Consumer.IsolationLevel = isolation
 	config.ClientID = "relayfleet-bench"
 	config.Consumer.MaxWaitTime = 100 * time.Millisecond
 	client, err := sarama.NewClient(cluster.Addresses(), config)
@@ -51,28 +57,39 @@ func awaitLeaders(ctx context.Context, cluster *kafka.Cluster, name string) erro
 
 func (t *topic) close() { _ = t.client.Close() }
 
-func (t *topic) count() (int, error) {
+func (t *topic) isolation() sarama.IsolationLevel { return t.client.Config().Consumer.IsolationLevel }
+
+// count adds up the ends. The markers of transactions count as records.
+func (t *topic) count() (total int, _ error) {
+	ends, err := t.ends()
+	for _, end := range ends {
+		total += int(end)
+	}
+	return total, err
+}
+
+// ends returns the offset up to which a consumer can read each partition.
+func (t *topic) ends() (ends []int64, _ error) {
 	broker, err := t.client.Leader(t.name, 0)
 	if err != nil {
-		return 0, fmt.Errorf("count records: %w", err)
+		return nil, fmt.Errorf("count records: %w", err)
 	}
-	request := &sarama.OffsetRequest{Version: 1}
+	request := &sarama.OffsetRequest{Version: 2, IsolationLevel: t.isolation()}
 	for p := range int32(partitions) {
 		request.AddBlock(t.name, p, sarama.OffsetNewest, 1)
 	}
 	response, err := broker.GetAvailableOffsets(request)
 	if err != nil {
-		return 0, fmt.Errorf("count records: %w", err)
+		return nil, fmt.Errorf("count records: %w", err)
 	}
-	total := 0
 	for p := range int32(partitions) {
 		block := response.GetBlock(t.name, p)
 		if block == nil || !errors.Is(block.Err, sarama.ErrNoError) {
-			return 0, fmt.Errorf("count records: no answer about partition %d", p)
+			return nil, fmt.Errorf("count records: no answer about partition %d", p)
 		}
-		total += int(block.Offset)
+		ends = append(ends, block.Offset)
 	}
-	return total, nil
+	return ends, nil
 }
 
 // Offset requests add to the broker's measured CPU time, so they are frequent only near the awaited record.
@@ -110,6 +127,23 @@ func (t *topic) awaitRecords(ctx context.Context, records int) (int, time.Time, 
 	}
 }
 
+// awaitRest waits until the count has stood still for half a second, and returns it with the time of its last change.
+func (t *topic) awaitRest(ctx context.Context, last int, moved time.Time) (int, time.Time, error) {
+	for time.Since(moved) < time.Second/2 {
+		if err := service.Sleep(ctx, minCountInterval); err != nil {
+			return last, moved, err
+		}
+		n, err := t.count()
+		if err != nil {
+			return last, moved, err
+		}
+		if n != last {
+			last, moved = n, time.Now()
+		}
+	}
+	return last, moved, nil
+}
+
 // arrival is a record that a consumer was given.
 type arrival struct {
 	event uuid.UUID
@@ -119,6 +153,11 @@ type arrival struct {
 // follow reads all partitions from offset on, which is sarama's oldest or newest,
 // until ctx ends; then it closes the channel. It returns when it follows.
 func (t *topic) follow(ctx context.Context, offset int64) (<-chan arrival, error) {
+	return t.followFrom(ctx, slices.Repeat([]int64{offset}, partitions))
+}
+
+// followFrom is follow with an offset for each partition.
+func (t *topic) followFrom(ctx context.Context, offsets []int64) (<-chan arrival, error) {
 	consumer, err := sarama.NewConsumerFromClient(t.client)
 	if err != nil {
 		return nil, fmt.Errorf("follow the topic: %w", err)
@@ -126,7 +165,7 @@ func (t *topic) follow(ctx context.Context, offset int64) (<-chan arrival, error
 	arrivals := make(chan arrival, 10_000)
 	var readers sync.WaitGroup
 	for p := range int32(partitions) {
-		partition, err := consumer.ConsumePartition(t.name, p, offset)
+		partition, err := consumer.ConsumePartition(t.name, p, offsets[p])
 		if err != nil {
 			return nil, fmt.Errorf("follow partition %d: %w", p, err)
 		}

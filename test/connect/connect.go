@@ -1,4 +1,4 @@
-// Package connect runs Debezium on Kafka Connect standalone: beside the relay in
+// Package connect runs Debezium on one worker of Kafka Connect: beside the relay in
 // the benchmark, and to record what the outbox event router sends.
 package connect
 
@@ -55,7 +55,7 @@ func LibrariesOf(ctx context.Context, steps service.Steps, version string) (dir 
 	return dir, nil
 }
 
-// Options say how to run Connect. All are required but Java.
+// Options say how to run Connect. All are required but Java and Group.
 type Options struct {
 	// Libraries are those of the function Libraries.
 	Libraries string
@@ -67,6 +67,28 @@ type Options struct {
 	Worker string
 	// Java are arguments of the virtual machine.
 	Java []string
+	// Group makes the worker a distributed one, whose connectors and offsets are in topics that begin with this name.
+	// Unset: it is standalone, and forgets its connectors when it ends.
+	Group string
+}
+
+// mode returns the worker's main class, and the settings for where it keeps its state.
+func (o Options) mode() (class, lines string) {
+	if o.Group == "" {
+		return "ConnectStandalone", "offset.storage.file.filename=" + filepath.Join(o.Dir, "offsets") + "\n"
+	}
+	// By default the tasks of a killed worker wait five minutes for its return.
+	return "ConnectDistributed", fmt.Sprintf(`group.id=%[1]s
+scheduled.rebalance.max.delay.ms=0
+config.storage.topic=%[1]s-configs
+config.storage.replication.factor=1
+offset.storage.topic=%[1]s-offsets
+offset.storage.replication.factor=1
+offset.storage.partitions=1
+status.storage.topic=%[1]s-status
+status.storage.replication.factor=1
+status.storage.partitions=1
+`, o.Group)
 }
 
 // Connect is a worker that runs.
@@ -87,14 +109,14 @@ func Start(ctx context.Context, o Options) (*Connect, error) {
 		address: "http://" + net.JoinHostPort(service.Loopback, strconv.Itoa(port)), log: filepath.Join(o.Dir, "connect.log"),
 	}
 	worker := filepath.Join(o.Dir, "worker.properties")
-	lines := "bootstrap.servers=" + o.Bootstrap + "\nlisteners=" + c.address + "\noffset.storage.file.filename=" +
-		filepath.Join(o.Dir, "offsets") + "\nplugin.discovery=service_load\n" + o.Worker
+	class, storage := o.mode()
+	lines := "bootstrap.servers=" + o.Bootstrap + "\nlisteners=" + c.address + "\nplugin.discovery=service_load\n" + storage + o.Worker
 	if err := os.WriteFile(worker, []byte(lines), 0o600); err != nil {
 		return nil, err
 	}
 	args := append([]string{"java"}, o.Java...)
 	args = append(args, "-XX:-UsePerfData", "-Djava.io.tmpdir="+o.Dir,
-		"-cp", filepath.Join(o.Libraries, "*"), "org.apache.kafka.connect.cli.ConnectStandalone", worker)
+		"-cp", filepath.Join(o.Libraries, "*"), "org.apache.kafka.connect.cli."+class, worker)
 	c.Process, err = service.Start(service.Command{Args: args, Dir: o.Dir, LogFile: c.log, DeathSignal: syscall.SIGKILL})
 	if err != nil {
 		return nil, err
