@@ -4,24 +4,31 @@ import (
 	"cmp"
 	"fmt"
 	"log/slog"
-	"sync"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 )
 
-const eventLinesPerMinute = 100
+const (
+	eventLinesPerMinute = 100
+	// retryLinesPerCause names a few examples. A topic that refuses everything has one cause for all its events.
+	retryLinesPerCause = 3
+)
 
 // eventLog names single events. Each kind of line has its own limit, so that retries cannot hide a FAILED event.
 type eventLog struct {
 	log                       *slog.Logger
 	defaultTopic              string
 	failed, retried, isolated lineLimit
+	omitted                   repeatedLine
 }
 
 func logEvents(log *slog.Logger, defaultTopic string) pipeline.Observer {
 	l := &eventLog{log: log, defaultTopic: defaultTopic}
+	l.omitted.write = func(counts []int) {
+		log.Warn("too many events to name each, lines left out", "lines", counts[0], "limitPerMinute", eventLinesPerMinute)
+	}
 	return func(notice any) {
 		switch n := notice.(type) {
 		case pipeline.Claimed:
@@ -68,7 +75,7 @@ func (l *eventLog) settled(n pipeline.Settled) {
 		switch {
 		case s.Action == event.Fail && l.failed.allow():
 			l.about(n.Batch.Events[i]).Error("event marked FAILED", "cause", s.Reason)
-		case s.Action == event.Retry && l.retried.allow():
+		case s.Action == event.Retry && l.retried.allowFor(lineCause{shortened(n.Batch.Events[i].Topic), s.Reason}, retryLinesPerCause):
 			l.about(n.Batch.Events[i]).Warn("event will be retried", "cause", s.Reason, "delay", s.Delay.Round(time.Millisecond).String())
 		case s.Action == event.Fail || s.Action == event.Retry:
 			lines++
@@ -77,10 +84,9 @@ func (l *eventLog) settled(n pipeline.Settled) {
 	l.leftOut(lines)
 }
 
-// leftOut reports at once, with one line for a batch. A count kept for later would be lost when the relay stops.
 func (l *eventLog) leftOut(lines int) {
 	if lines > 0 {
-		l.log.Warn("too many events to name each, lines left out", "lines", lines, "limitPerMinute", eventLinesPerMinute)
+		l.omitted.add(lines)
 	}
 }
 
@@ -90,20 +96,3 @@ func (l *eventLog) about(e event.Event) *slog.Logger {
 
 // shortened bounds a value from a row. Every legal topic name fits.
 func shortened(text string) string { return fmt.Sprintf("%.256s", text) }
-
-// lineLimit allows eventLinesPerMinute lines in the minute that begins with the first.
-type lineLimit struct {
-	mu    sync.Mutex
-	since time.Time
-	lines int
-}
-
-func (l *lineLimit) allow() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if time.Since(l.since) >= time.Minute {
-		l.since, l.lines = time.Now(), 0
-	}
-	l.lines++
-	return l.lines <= eventLinesPerMinute
-}

@@ -3,7 +3,7 @@ package observe
 import (
 	"bytes"
 	"log/slog"
-	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -21,11 +21,11 @@ func newEventLog() (*bytes.Buffer, pipeline.Observer) {
 }
 
 func settledAs(action event.Action, events int) pipeline.Settled {
-	return pipeline.Settled{
-		Batch:       event.Batch{Events: make([]event.Event, events)},
-		Settlements: slices.Repeat([]event.Settlement{{Action: action}}, events),
-		Rows:        event.RowCounts{AlreadyRecorded: events},
+	n := pipeline.Settled{Batch: event.Batch{Events: make([]event.Event, events)}, Rows: event.RowCounts{AlreadyRecorded: events}}
+	for i := range events {
+		n.Settlements = append(n.Settlements, event.Settlement{Action: action, Reason: strconv.Itoa(i)})
 	}
+	return n
 }
 
 func TestFailedAndRetriedEventsAreNamedWithoutTheirContent(t *testing.T) {
@@ -77,13 +77,40 @@ func TestEventLinesAreLimitedAndTheRestIsCounted(t *testing.T) {
 		time.Sleep(59 * time.Second)
 		observe(settledAs(event.Retry, 7))
 		require.Equal(t, 100, strings.Count(text.String(), "will be retried"))
-		require.Regexp(t, `(?s)left out" lines=30 .*left out" lines=7 `, text.String())
 
 		observe(settledAs(event.Fail, 1))
 		require.Contains(t, text.String(), "marked FAILED", "retries have a limit of their own")
 
 		time.Sleep(time.Second)
+		synctest.Wait()
+		require.Regexp(t, `(?s)left out" lines=30 .*left out" lines=7 `, text.String())
 		observe(settledAs(event.Retry, 2))
 		require.Equal(t, 102, strings.Count(text.String(), "will be retried"))
+	})
+}
+
+func TestTopicThatRefusesEverythingMakesAFewLinesAMinute(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		text, observe := newEventLog()
+		refuse := func(topic string, kind event.OutcomeKind) {
+			b := event.Batch{Events: []event.Event{{Topic: topic}}}
+			observe(pipeline.Published{Batch: b, Outcomes: []event.Outcome{{Kind: kind}}})
+			observe(pipeline.Settled{Batch: b, Settlements: []event.Settlement{{Action: event.Retry, Reason: "no replicas"}}, Rows: event.RowCounts{Retried: 1}})
+		}
+		for range 1200 {
+			refuse("strict", event.RetriableError)
+			time.Sleep(49 * time.Millisecond)
+		}
+		require.Equal(t, 5, strings.Count(text.String(), "\n"), text.String())
+
+		refuse("other", event.Unknown)
+		require.Contains(t, text.String(), "topic=other", "another cause is not hidden")
+		require.Contains(t, text.String(), "unknown=1", "a possible duplicate is logged at once")
+
+		time.Sleep(10 * time.Minute)
+		synctest.Wait()
+		require.Contains(t, text.String(), "batches=1199 events=1199 published=0 refused=1199 ")
+		require.Contains(t, text.String(), `left out" lines=1196 `)
+		require.Equal(t, 5+2+2, strings.Count(text.String(), "\n"), text.String())
 	})
 }

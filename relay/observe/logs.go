@@ -18,7 +18,7 @@ const minLoggedStall = 2 * time.Second
 // Logs returns an observer that logs problems and recoveries. It never logs a payload, key or credential.
 func Logs(log *slog.Logger, defaultTopic string) pipeline.Observer {
 	return pipeline.Observers(logEachBatch(log), logBatches(log), logEvents(log, defaultTopic), logHealth(log), logBrokerLimits(log), logFindings(log), logAudit(log),
-		logInDoubt(log))
+		logInDoubt(log), logUnpublished(log))
 }
 
 func logBatches(log *slog.Logger) pipeline.Observer {
@@ -32,12 +32,6 @@ func logBatches(log *slog.Logger) pipeline.Observer {
 			if n.Rows.Stale > 0 {
 				log.Warn("claim lost, send cancelled", "stale", n.Rows.Stale, "kept", n.Rows.Renewed)
 			}
-		case pipeline.Published:
-			if kinds := countKinds(n.Outcomes); kinds[event.Published] != len(n.Batch.Events) {
-				log.Warn("batch not fully published", "events", len(n.Batch.Events),
-					"published", kinds[event.Published], "refused", kinds[event.RetriableError], "rejected", kinds[event.PermanentError],
-					"unsent", kinds[event.Unsent], "unknown", kinds[event.Unknown], "took", n.Took.String())
-			}
 		case pipeline.PoisonSuspected:
 			log.Warn("healthy broker did not acknowledge a batch, poison event suspected", "events", len(n.Batch.Events), "error", n.Err)
 		case pipeline.Settled:
@@ -49,6 +43,37 @@ func logBatches(log *slog.Logger) pipeline.Observer {
 			log.Error("outcomes not recorded, rows stay in the table", "rows", n.Rows, "error", n.Err)
 		case pipeline.Purged:
 			log.Debug("retention deleted published rows", "rows", n.Rows, "took", n.Took.String())
+		}
+	}
+}
+
+// logUnpublished sums up refusals, which recur with every retry while claims go on. A batch with an unknown outcome has its own
+// line, because its time explains duplicates.
+func logUnpublished(log *slog.Logger) pipeline.Observer {
+	write := func(counts []int, more ...any) {
+		var attributes []any
+		for i, name := range []string{"batches", "events", "published", "refused", "rejected", "unsent", "unknown"} {
+			attributes = append(attributes, name, counts[i])
+		}
+		log.Warn("batch not fully published", append(attributes, more...)...)
+	}
+	refusals := &repeatedLine{write: func(counts []int) { write(counts) }}
+	return func(notice any) {
+		n, ok := notice.(pipeline.Published)
+		if !ok {
+			return
+		}
+		kinds := countKinds(n.Outcomes)
+		if kinds[event.Published] == len(n.Batch.Events) {
+			return
+		}
+		counts := []int{
+			1, len(n.Batch.Events), kinds[event.Published], kinds[event.RetriableError], kinds[event.PermanentError], kinds[event.Unsent], kinds[event.Unknown],
+		}
+		if kinds[event.Unknown] > 0 {
+			write(counts, "took", n.Took.String())
+		} else {
+			refusals.add(counts...)
 		}
 	}
 }
