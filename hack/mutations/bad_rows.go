@@ -17,6 +17,16 @@ var badRowMutations = []mutation{
 		test{store, "TestUnreadableRowsDoNotCutTheBatch"},
 	},
 	{
+		"an unreadable id that stops its shard",
+		overlay.Change{File: sqlstore + "/unreadable_ids.go", Old: `!isEncodingError(claimErr)`, New: `true`},
+		test{shards, "TestConformance/unreadable ids/invalid event id"},
+	},
+	{
+		"a list of FAILED rows that ends at an unreadable one",
+		overlay.Change{File: sqlstore + "/replay_list.go", Old: `if mayBeValue(err) {`, New: `if false {`},
+		test{shards, "TestConformance/bad rows/damaged jsonb"},
+	},
+	{
 		"a claim in rows that reads JSON to measure it",
 		overlay.Change{File: "relay/outbox/sqlstore/sql/shared_content.sql", Old: `COALESCE({{if .JSONPayload}}pg_column_size`, New: `COALESCE({{if false}}pg_column_size`},
 		test{store, "TestConformance/bad rows/damaged jsonb"},

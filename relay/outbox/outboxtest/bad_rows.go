@@ -10,6 +10,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/test/effort"
 )
 
@@ -70,6 +71,85 @@ func badRows(t *testing.T, subject Subject) {
 			require.Regexp(t, "^3 1 ", reason)
 			require.Contains(t, reason, bad.reason)
 			require.NotContains(t, reason, "secret")
+
+			o.Exec("INSERT INTO outbox (key, payload) VALUES ('c', '42')")
+			r.Refuse["6"] = Fail
+			r.drainRows(false)
+			r.requireListed(bad, false)
+			if effort.Full() || !strings.Contains(bad.set, huge) {
+				r.requireListed(bad, true)
+			}
+		})
+	}
+}
+
+func (r *Relay) listFailed(payloads bool) []sqlstore.FailedRow {
+	listed, err := r.store.List(r.t.Context(), sqlstore.Selection{Before: time.Now().Add(time.Hour)}, 10, payloads)
+	require.NoError(r.t, err)
+	return listed
+}
+
+// requireListed wants the bad row 3 with its reason and readable values, and all of the healthy FAILED row 6.
+func (r *Relay) requireListed(bad badRow, payloads bool) {
+	listed := r.listFailed(payloads)
+	require.Len(r.t, listed, 2)
+	require.Equal(r.t, []string{"3", "6"}, []string{listed[0].ID, listed[1].ID})
+	require.Contains(r.t, *listed[0].Error, bad.reason)
+	require.Len(r.t, *listed[0].Event, 36)
+	require.Equal(r.t, strings.HasPrefix(bad.set, "key"), listed[0].EventKey == nil)
+	require.Equal(r.t, "c", *listed[1].EventKey)
+	require.EqualValues(r.t, 2, *listed[1].Size)
+	require.Equal(r.t, payloads, string(listed[1].Payload) == "42")
+}
+
+// unreadableIDs spoils the text that names row 3. That of row 2 is not ASCII either, but valid.
+func unreadableIDs(t *testing.T, subject Subject) {
+	for _, test := range []struct {
+		name, encoding, bytes string
+		isPrimaryKey          bool
+	}{
+		{"invalid event id", "SQL_ASCII", `\374`, false},
+		{"invalid primary key", "SQL_ASCII", `\374`, true},
+		{"untranslatable primary key", "WIN1252", `\201`, true},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			o := NewOutbox(t, subject.Preset)
+			database.Exec(t, o.Connect(t, "postgres"), strings.Replace(anyBytes, "SQL_ASCII", test.encoding, 1))
+			m, changes, listedID := &o.StoreConfig.Mapping, "ADD name text NOT NULL DEFAULT gen_random_uuid()", "3"
+			if m.EventID = "name"; test.isPrimaryKey {
+				m.ID, m.Sequence, listedID = "name", "id", "n"+test.bytes
+				changes += " PRIMARY KEY, DROP CONSTRAINT outbox_pkey"
+			}
+			fixture{Outbox: o}.alter(changes)
+			r := o.relayWithLimits(subject)
+			require.Empty(t, r.Drain())
+			database.Exec(t, o.Connect(t, database.Owner), InsertSQL("a1 b1 a2 b2 a3")+
+				"; UPDATE outbox SET name = 'Zürich' WHERE id = 2; UPDATE outbox SET name = E'n"+test.bytes+"' WHERE id = 3")
+
+			require.Len(t, r.drainRows(false), 3)
+			require.Equal(t, "a2 a3", o.Unsent())
+			listed := r.listFailed(false)
+			require.Len(t, listed, 1)
+			require.Equal(t, listedID, listed[0].ID)
+			require.Equal(t, "a", *listed[0].EventKey)
+			require.Contains(t, *listed[0].Error, "cannot be converted to the encoding UTF-8")
+			if !test.isPrimaryKey {
+				require.Equal(t, 1, r.Replay(sqlstore.Selection{}))
+				clear(r.Refuse)
+				Eventually(t, "a replay without a repair fails again", func() bool {
+					if store, ok := r.store.(shardStore); ok {
+						require.NoError(t, store.FollowTable(t.Context()))
+					}
+					require.Empty(t, r.drainRows(false))
+					return len(r.listFailed(false)) == 1
+				})
+				require.Equal(t, "a2 a3", o.Unsent())
+			}
+
+			o.Exec("UPDATE outbox SET name = 'repaired' WHERE id = 3")
+			clear(r.Refuse)
+			require.Equal(t, 1, r.Replay(sqlstore.Selection{}))
+			r.Await("a2 a3")
 		})
 	}
 }

@@ -66,6 +66,9 @@ func (s *Store) Claim(ctx context.Context, request event.ClaimRequest) (event.Ba
 			return err
 		}
 		pending, err = s.claim(ctx, conn, stmts, request)
+		if s.failUnreadableIDs(ctx, conn, stmts, err) {
+			pending, err = s.claim(ctx, conn, stmts, request)
+		}
 		return err
 	})
 	if err != nil {

@@ -10,6 +10,9 @@ import (
 
 // abandon ends a claim that has failed, and makes the next one avoid the cause. It returns the error to report.
 func (c *connection) abandon(ctx context.Context, claim *claim, err error) error {
+	if claim.needsCrashEntry && !claim.isListed && c.failUnreadableIDs(ctx, claim, err) {
+		err = errRescan
+	}
 	timedOut, mayBeRow := sqlstore.IsTimeout(err), sqlstore.MayBeUnreadable(err)
 	// claim.sql cannot tell which row it has failed on. Shards on probation are listed without content, and read.sql can.
 	mayBeContent := !claim.needsCrashEntry && !claim.isListed && (timedOut || mayBeRow)
@@ -37,4 +40,15 @@ func (c *connection) abandon(ctx context.Context, claim *claim, err error) error
 		return errRescan
 	}
 	return err
+}
+
+// failUnreadableIDs reports whether it has removed the cause of err. If it fails, the next claim leads here again.
+func (c *connection) failUnreadableIDs(ctx context.Context, claim *claim, err error) bool {
+	rows := c.store.FindUnreadableIDs(ctx, c.conn, c.stmts, err, claim.listArgs())
+	if rows == nil {
+		return false
+	}
+	tx, failed := c.begin(), 0
+	tx.queueExec("unreadable_fail", rows, &failed)
+	return tx.commit(ctx) == nil && failed > 0
 }

@@ -87,16 +87,7 @@ func (c *connection) isStillEmpty(ctx context.Context) (bool, error) {
 func (tx *transaction) list(c *claim) {
 	c.stmts = tx.stmts
 	tx.store.QueueOwnershipCheck(&tx.batch)
-	var ids, firsts, lasts []int64
-	for _, scan := range c.scans {
-		first, last := c.view.Range(scan.shard)
-		ids, firsts, lasts = append(ids, scan.shard), append(firsts, first), append(lasts, last)
-	}
-	args := pgx.NamedArgs{
-		"shards": ids, "firsts": firsts, "lasts": lasts, "limit": c.limit, "max_bytes": c.inlineBytes(), "pending_removal": c.skip,
-		"long_writers": c.view.LongWriters(),
-	}
-	name := "claim"
+	name, args := "claim", c.listArgs()
 	if c.isRetry {
 		name = "claim_retries"
 		if tx.store.config.Order.ByKey {
@@ -113,6 +104,18 @@ func (tx *transaction) list(c *claim) {
 		}
 		return err
 	})
+}
+
+func (c *claim) listArgs() pgx.NamedArgs {
+	var ids, firsts, lasts []int64
+	for _, scan := range c.scans {
+		first, last := c.view.Range(scan.shard)
+		ids, firsts, lasts = append(ids, scan.shard), append(firsts, first), append(lasts, last)
+	}
+	return pgx.NamedArgs{
+		"shards": ids, "firsts": firsts, "lasts": lasts, "limit": c.limit, "max_bytes": c.inlineBytes(), "pending_removal": c.skip,
+		"long_writers": c.view.LongWriters(),
+	}
 }
 
 // buildBatch turns the listed rows into a batch.

@@ -105,6 +105,7 @@ func (c Config) Statements(l sqlstore.Layout, batchSize int) []sqlstore.Statemen
 		use("journal_plans", c.ExactlyOnce), use("journal_create", c.ExactlyOnce), use("journal_take", c.ExactlyOnce),
 		use("journal_read", c.ExactlyOnce), use("journal_rows", c.ExactlyOnce, key), use("journal_write", c.ExactlyOnce),
 		use("journal_in_doubt", c.ExactlyOnce),
+		use("unreadable_find", true, "shards", "due"), use("unreadable_convert", true), use("unreadable_fail", true),
 		use("backlog", true, "shards", "due", "failed"), use("backlog_capacity", true), use("search_below", true, "shards"), use("search_recent", true, "shards"),
 		use("audit_heads", true, "shards", "due"), use("audit_access", true),
 		use("sequence_source", c.Order.ByKey), use("sequence_position", hasPosition), use("sequence_behind", hasPosition, "shards", "delayed", "halted"),

@@ -2,9 +2,9 @@ package sqlstore
 
 import (
 	"context"
+	"maps"
 	"math"
 	"strconv"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgtype"
@@ -14,7 +14,7 @@ import (
 // Remaining counts the rows that a replay has still to do, at most limit.
 func (s *Table) Remaining(ctx context.Context, r Replay, limit int64) (count int64, err error) {
 	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements) error {
-		counted, err := scan(ctx, s, conn, stmts, pgx.RowTo[int64], "replay_count", r, limit)
+		counted, err := scan(ctx, s, conn, stmts, pgx.RowTo[int64], "replay_count", r, pgx.NamedArgs{"limit": limit})
 		if err == nil && len(counted) != 1 {
 			err = ErrUnexpectedResult
 		}
@@ -29,48 +29,27 @@ func (s *Table) Remaining(ctx context.Context, r Replay, limit int64) (count int
 // Find returns the rows that a replay has still to do, the oldest first, at most limit.
 func (s *Table) Find(ctx context.Context, r Replay, limit int64) (found []RowKey, err error) {
 	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements) (err error) {
-		found, err = scan(ctx, s, conn, stmts, scanKey, "replay_find", r, limit)
+		found, err = scan(ctx, s, conn, stmts, scanKey, "replay_find", r, pgx.NamedArgs{"limit": limit})
 		return err
 	})
 	return found, s.HandleError("find the rows to replay", err)
 }
 
-// FailedRow is a FAILED row as a person sees it; what is not recorded is empty or nil.
-type FailedRow struct {
-	RowKey
-	Event, Topic, EventKey *string
-	Attempts               int64
-	CreatedAt, FailedAt    *time.Time
-	Error, Headers         *string
-	// Size is that of the payload, in bytes; Payload is read only when it is asked for.
-	Size    *int64
-	Payload []byte
-}
-
-// List returns rows of a selection, the oldest first, at most limit.
-func (s *Table) List(ctx context.Context, selection Selection, limit int64, payloads bool) (found []FailedRow, err error) {
-	err = s.withReplay(ctx, selection, func(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements) (err error) {
-		stmts.replayValues["WithPayloads"] = payloads
-		found, err = scan(ctx, s, conn, stmts, scanFailedRow, "replay_list", Replay{Selection: selection}, limit)
-		return err
-	})
-	return found, s.HandleError("read FAILED rows", err)
-}
-
 // scan runs one of the searches. SENT rows have no index that leads to them.
 func scan[T any](
-	ctx context.Context, s *Table, conn *pgxpool.Conn, stmts replayStatements, row pgx.RowToFunc[T], file string, r Replay, limit int64,
+	ctx context.Context, s *Table, conn *pgxpool.Conn, stmts replayStatements, row pgx.RowToFunc[T], file string, r Replay, more pgx.NamedArgs,
 ) (found []T, err error) {
 	tx, stmt := &pgx.Batch{}, stmts.render(file)
 	if r.Republish {
 		tx.Queue(stmts.render("replay_scan").SQL)
 	}
 	pattern := pgtype.Text{String: r.ErrorPattern, Valid: r.ErrorPattern != ""}
-	args := stmt.Args(pgx.NamedArgs{
+	args := pgx.NamedArgs{
 		"replay": r.Request, "ids": stmts.keys.array(stmts.validIDs(r.IDs)), "keys": r.Keys,
-		"before": r.Before, "error_pattern": pattern, "limit": limit,
-	})
-	tx.Queue(stmt.SQL, args...).Query(func(rows pgx.Rows) (err error) {
+		"before": r.Before, "error_pattern": pattern,
+	}
+	maps.Copy(args, more)
+	tx.Queue(stmt.SQL, stmt.Args(args)...).Query(func(rows pgx.Rows) (err error) {
 		found, err = pgx.CollectRows(rows, row)
 		return err
 	})
@@ -110,18 +89,4 @@ func scanKey(row pgx.CollectableRow) (RowKey, error) {
 	)
 	err := Columns{"id": &id, "partition": &partition}.Scan(row)
 	return RowKey{id.String(), partition.String}, err
-}
-
-func scanFailedRow(row pgx.CollectableRow) (FailedRow, error) {
-	var (
-		id        TextID
-		partition pgtype.Text
-		g         FailedRow
-	)
-	err := Columns{
-		"id": &id, "partition": &partition, "event_id": &g.Event, "topic": &g.Topic, "key": &g.EventKey, "attempts": &g.Attempts,
-		"created_at": &g.CreatedAt, "failed_at": &g.FailedAt, "error": &g.Error, "headers": &g.Headers, "size": &g.Size, "payload": &g.Payload,
-	}.Scan(row)
-	g.RowKey = RowKey{id.String(), partition.String}
-	return g, err
 }

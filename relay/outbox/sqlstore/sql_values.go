@@ -111,5 +111,5 @@ func (v Values) forReplay(s Selection) Values {
 	if s.Republish {
 		status = "Sent"
 	}
-	return v.With(Values{"ByIDs": s.IDs != nil, "Republish": s.Republish, "ReplayTime": v[status+"Time"], "WithPayloads": true})
+	return v.With(Values{"ByIDs": s.IDs != nil, "Republish": s.Republish, "ReplayTime": v[status+"Time"], "ByAddress": false})
 }

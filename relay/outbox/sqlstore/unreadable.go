@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -61,6 +62,24 @@ func whyUnreadable(err error) string {
 		cause = "a value is too large or too deeply nested to convert to text"
 	}
 	return fmt.Sprintf("the row cannot be read: %s (SQLSTATE %s)", cause, sqlState(err))
+}
+
+// narrowDown bisects until it knows the items for which try fails alone. It returns an error that no item may have caused.
+func narrowDown[T any](items []T, mayBeItem func(error) bool, try func([]T) error) (bad []T, err error) {
+	if err := try(items); !mayBeItem(err) {
+		return nil, err
+	}
+	if len(items) <= 1 {
+		return items, nil
+	}
+	for half := range slices.Chunk(items, (len(items)+1)/2) {
+		found, err := narrowDown(half, mayBeItem, try)
+		if err != nil {
+			return nil, err
+		}
+		bad = append(bad, found...)
+	}
+	return bad, nil
 }
 
 func (r *Reader) readAlone(ctx context.Context, i int) error {

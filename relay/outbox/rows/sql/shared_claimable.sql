@@ -53,3 +53,10 @@ COALESCE({{template "dueAt" .}} > statement_timestamp() AND ({{template "isClaim
 {{define "isReplayable" -}}
 o.{{.Status}} = {{if .Republish}}{{.Sent}}{{else}}{{.Failed}}{{end}}{{template "andInFilter" .}}
 {{- end}}
+
+-- The rows that a claim may take, for unreadable_find.sql.
+{{define "claimCandidates" -}}
+SELECT o.ctid AS tid, {{template "rawIdentity" .}} AS bytes FROM {{.Table}} AS o
+    WHERE {{template "isClaimable" .}}
+    ORDER BY {{template "dueAt" .}}
+{{- end}}

@@ -397,10 +397,18 @@ ORDER BY o."failed_at", o."id"
 LIMIT @limit::int8;
 
 /* relayfleet:replay_list */
-SELECT o."id" AS id, NULL::text AS partition,
-       o."event_id"::text AS event_id, o."topic"::text AS topic, o."key"::text AS key, COALESCE(o."attempts"::int8, 0) AS attempts,
-       CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created_at, o."failed_at" AS failed_at, o."last_error"::text AS error, o."headers"::text AS headers,
-       octet_length(o."payload") AS size, o."payload" AS payload
+SELECT o.tableoid, o.ctid AS tid,
+       CASE WHEN 'id' <> ALL (@omitted::text[]) THEN o."id"::text
+            ELSE encode(convert_to(o."id"::text, getdatabaseencoding()), 'escape') END AS id,
+       CASE WHEN 'partition' <> ALL (@omitted::text[]) THEN NULL::text END AS partition,
+       CASE WHEN 'event_id' <> ALL (@omitted::text[]) THEN o."event_id"::text END AS event_id,
+       CASE WHEN 'topic' <> ALL (@omitted::text[]) THEN o."topic"::text END AS topic,
+       CASE WHEN 'key' <> ALL (@omitted::text[]) THEN o."key"::text END AS key,
+       CASE WHEN 'error' <> ALL (@omitted::text[]) THEN o."last_error"::text END AS error,
+       CASE WHEN 'size' <> ALL (@omitted::text[]) THEN octet_length(o."payload") END AS size,
+       CASE WHEN 'headers' <> ALL (@omitted::text[]) THEN o."headers"::text END AS headers,
+       CASE WHEN 'payload' <> ALL (@omitted::text[]) THEN o."payload" END AS payload,
+       COALESCE(o."attempts"::int8, 0) AS attempts, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created_at, o."failed_at" AS failed_at
 FROM ONLY "Shop ""1"""."out; DROP TABLE ""box""" AS o
 WHERE o."status" = 'FAILED'
   AND (o."failed_at" < @before::timestamptz) IS NOT FALSE
@@ -536,6 +544,32 @@ SET "status" = 'READY', "claim_token" = NULL, "attempts" = 0,
 WHERE o."status" = 'FAILED'
   AND o."failed_at" >= statement_timestamp() - @age::interval
   AND o."claim_token" = @isolated_token::text::uuid;
+
+/* relayfleet:unreadable_convert */
+SELECT count(convert(i.bytes, getdatabaseencoding(), 'UTF8')) FROM unnest(@identities::bytea[]) AS i (bytes);
+
+/* relayfleet:unreadable_fail */
+UPDATE ONLY "Shop ""1"""."out; DROP TABLE ""box""" AS o
+SET "status" = 'FAILED', "lease_until" = NULL,
+    "attempts" = LEAST(COALESCE(o."attempts", 0), 32765) + 1,
+    "last_error" = left('the row cannot be read: its id, event id or partition key cannot be converted to the encoding UTF-8', 500),
+    "failed_at" = statement_timestamp()
+WHERE o.ctid = ANY (@tids::tid[]) AND convert_to(concat(o."id", ' ', o."event_id", ' ', NULL::text), getdatabaseencoding()) = ANY (@identities::bytea[])
+  AND (o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp()) IS TRUE;
+
+/* relayfleet:unreadable_find */
+SELECT c.tid, c.bytes
+FROM (
+    SELECT o.ctid AS tid, convert_to(concat(o."id", ' ', o."event_id", ' ', NULL::text), getdatabaseencoding()) AS bytes FROM ONLY "Shop ""1"""."out; DROP TABLE ""box""" AS o
+    WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp()
+    ORDER BY (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
+) AS c
+WHERE length(encode(c.bytes, 'escape')) > length(c.bytes)
+LIMIT 10000;
 
 /* relayfleet:version */
 SELECT v.version,

@@ -395,10 +395,18 @@ ORDER BY o."next_attempt_at", o."id"
 LIMIT @limit::int8;
 
 /* relayfleet:replay_list */
-SELECT o."id" AS id, NULL::text AS partition,
-       o."event_id"::text AS event_id, NULL::text AS topic, o."aggregate_key"::text AS key, COALESCE(o."attempts"::int8, 0) AS attempts,
-       CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created_at, o."next_attempt_at" AS failed_at, o."last_error"::text AS error, NULL::text AS headers,
-       octet_length(o."payload"::text) AS size, o."payload"::text AS payload
+SELECT o.tableoid, o.ctid AS tid,
+       CASE WHEN 'id' <> ALL (@omitted::text[]) THEN o."id"::text
+            ELSE encode(convert_to(o."id"::text, getdatabaseencoding()), 'escape') END AS id,
+       CASE WHEN 'partition' <> ALL (@omitted::text[]) THEN NULL::text END AS partition,
+       CASE WHEN 'event_id' <> ALL (@omitted::text[]) THEN o."event_id"::text END AS event_id,
+       CASE WHEN 'topic' <> ALL (@omitted::text[]) THEN NULL::text END AS topic,
+       CASE WHEN 'key' <> ALL (@omitted::text[]) THEN o."aggregate_key"::text END AS key,
+       CASE WHEN 'error' <> ALL (@omitted::text[]) THEN o."last_error"::text END AS error,
+       CASE WHEN 'size' <> ALL (@omitted::text[]) THEN octet_length(o."payload"::text) END AS size,
+       CASE WHEN 'headers' <> ALL (@omitted::text[]) THEN NULL::text END AS headers,
+       CASE WHEN 'payload' <> ALL (@omitted::text[]) THEN o."payload"::text END AS payload,
+       COALESCE(o."attempts"::int8, 0) AS attempts, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created_at, o."next_attempt_at" AS failed_at
 FROM ONLY "public"."notification_outbox" AS o
 WHERE o."send_status" = '3'
   AND (o."next_attempt_at" < @before::timestamptz) IS NOT FALSE
@@ -533,6 +541,32 @@ SET "send_status" = '0', "claim_token" = NULL, "attempts" = 0,
 WHERE o."send_status" = '3'
   AND o."next_attempt_at" >= statement_timestamp() - @age::interval
   AND o."claim_token" = @isolated_token::text::uuid;
+
+/* relayfleet:unreadable_convert */
+SELECT count(convert(i.bytes, getdatabaseencoding(), 'UTF8')) FROM unnest(@identities::bytea[]) AS i (bytes);
+
+/* relayfleet:unreadable_fail */
+UPDATE ONLY "public"."notification_outbox" AS o
+SET "send_status" = '3', "lease_until" = NULL,
+    "attempts" = LEAST(COALESCE(o."attempts", 0), 32765) + 1,
+    "last_error" = left('the row cannot be read: its id, event id or partition key cannot be converted to the encoding UTF-8', 500),
+    "next_attempt_at" = statement_timestamp()
+WHERE o.ctid = ANY (@tids::tid[]) AND convert_to(concat(o."id", ' ', o."event_id", ' ', NULL::text), getdatabaseencoding()) = ANY (@identities::bytea[])
+  AND (o."send_status" = ANY ('{"0","1"}')
+      AND (o."send_status" <> '1' OR o."attempts" < 2)
+      AND (CASE WHEN o."send_status" = '1' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp()) IS TRUE;
+
+/* relayfleet:unreadable_find */
+SELECT c.tid, c.bytes
+FROM (
+    SELECT o.ctid AS tid, convert_to(concat(o."id", ' ', o."event_id", ' ', NULL::text), getdatabaseencoding()) AS bytes FROM ONLY "public"."notification_outbox" AS o
+    WHERE o."send_status" = ANY ('{"0","1"}')
+      AND (o."send_status" <> '1' OR o."attempts" < 2)
+      AND (CASE WHEN o."send_status" = '1' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp()
+    ORDER BY (CASE WHEN o."send_status" = '1' THEN o."lease_until" ELSE o."next_attempt_at" END)
+) AS c
+WHERE length(encode(c.bytes, 'escape')) > length(c.bytes)
+LIMIT 10000;
 
 /* relayfleet:version */
 SELECT v.version,

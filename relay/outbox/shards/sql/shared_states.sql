@@ -61,3 +61,14 @@ CROSS JOIN LATERAL (
         {{template "fromQueuedRows" .}} LIMIT 1
 ) AS h
 {{- end}}
+
+-- The rows that a claim of the given shards may list, for unreadable_find.sql.
+{{define "claimCandidates" -}}
+SELECT q.* FROM unnest(@shards::int8[], @firsts::int8[], @lasts::int8[]) AS s (shard, first, last)
+    CROSS JOIN LATERAL (
+        SELECT o.ctid AS tid, {{template "rawIdentity" .}} AS bytes
+        {{template "fromQueuedRows" .}} LIMIT @limit::int8) AS q
+    UNION ALL
+    SELECT o.ctid, {{template "rawIdentity" .}} FROM {{.Table}} AS o
+    WHERE {{template "isDelayed" .}} AND {{.Shard}} = ANY (@shards::int8[])
+{{- end}}

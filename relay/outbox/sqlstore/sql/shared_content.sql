@@ -36,3 +36,8 @@ o.{{.EventID}}::text AS event_id,
        {{if .JSONPayload}}pg_column_compression({{.JSONPayload}}) IS NOT NULL OR {{end -}}
        {{if .JSONHeaders}}pg_column_compression({{.JSONHeaders}}) IS NOT NULL{{else}}false{{end}} AS compressed
 {{- end}}
+
+-- What names row o in statements, in the database's own encoding. These bytes can always be read.
+{{define "rawIdentity" -}}
+convert_to(concat(o.{{.ID}}, ' ', o.{{.EventID}}, ' ', {{.PartitionText}}), getdatabaseencoding())
+{{- end}}
