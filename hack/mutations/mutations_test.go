@@ -24,10 +24,14 @@ func TestVerdict(t *testing.T) {
 	require.Equal(t, "TestStore/a_guard", failed)
 	_, err = verdict("--- FAIL: TestStore (1s)\n    x.go:1: ERROR: permission denied (SQLSTATE 42501)\n")
 	require.NoError(t, err)
+	const refused = "--- FAIL: TestStore (1s)\n    ERROR: cannot update table \"outbox\" (SQLSTATE 42P10) DETAIL: Column used in the publication\n"
+	_, err = verdict(refused)
+	require.NoError(t, err)
 	for output, why := range map[string]string{
-		"--- FAIL: TestStore (1s)\n    x.go:1: ERROR: syntax error (SQLSTATE 42601)\n": "no SQL",
-		"--- FAIL: TestStore (1s)\npanic: runtime error\n":                             "panic",
-		"=== RUN TestStore\npanic: test timed out after 3m0s\n":                        "panic",
+		"--- FAIL: TestStore (1s)\n    x.go:1: ERROR: syntax error (SQLSTATE 42601)\n":  "no SQL",
+		"--- FAIL: TestStore (1s)\npanic: runtime error\n":                              "panic",
+		"=== RUN TestStore\npanic: test timed out after 3m0s\n":                         "panic",
+		refused + "ERROR: ORDER BY position 3 is not in select list (SQLSTATE 42P10)\n": "no SQL",
 		"exit status 1\n": "no test has failed",
 	} {
 		_, err := verdict(output)

@@ -67,6 +67,8 @@ var (
 	failure = regexp.MustCompile(`(?m)^\s*--- FAIL: (\S+)`)
 	// broken is what a statement that means nothing makes PostgreSQL say, but for a lack of privileges.
 	broken = regexp.MustCompile(`SQLSTATE 42(?:[^5]|5[^0]|50[^1])`)
+	// refusedByPublication has a code of that class too, for a correct statement on a table that a test has spoilt.
+	refusedByPublication = regexp.MustCompile(`cannot (update|delete from) table .* \(SQLSTATE 42P10\)`)
 )
 
 // verdict returns the innermost test that has failed by itself.
@@ -74,7 +76,7 @@ func verdict(output string) (failed string, err error) {
 	if strings.Contains(output, "\npanic: ") {
 		return "", fmt.Errorf("it makes the test panic: %s", output)
 	}
-	if said := broken.FindString(output); said != "" {
+	if broken.MatchString(refusedByPublication.ReplaceAllString(output, "")) {
 		return "", fmt.Errorf("it is no SQL: %s", output)
 	}
 	for _, found := range failure.FindAllStringSubmatch(output, -1) {
