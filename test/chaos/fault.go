@@ -32,10 +32,12 @@ const (
 	needsAnotherServer = "it sets up another database server, disk or pooler"
 	waitsForTimeouts   = "it waits for time limits, and then for a lease"
 	waitsForBackOff    = "it waits until the relays' back-off has ended"
+	needsLongLoad      = "it needs many seconds of steady load"
 )
 
 // control is a period without a fault. Without it, every duplicate of a run could be attributed to some fault.
-var control = Fault{Name: "nothing at all (the control)", Inject: doNothing, NoRandomKills: true, IsControl: true}
+// Every run begins with it, expensive or not.
+var control = Fault{Name: "nothing at all (the control)", Expensive: needsLongLoad, Inject: doNothing, NoRandomKills: true, IsControl: true}
 
 // doNothing lasts four leases, to outlast the after-effects of the previous fault.
 func doNothing(ctx context.Context, s *System, _ *rand.Rand) (Hits, error) {

@@ -3,13 +3,17 @@ package chaos
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/test/broker/admin"
+	"github.com/relayfleet/relayfleet/test/load"
 	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 func brokerFaults() []Fault {
@@ -18,7 +22,8 @@ func brokerFaults() []Fault {
 		{Name: "broker restarted", Expensive: restartsBrokers, Inject: restartBroker},
 		{Name: "broker frozen", Expensive: waitsForKafka, Inject: freezeBroker},
 		{Name: "leaders moved", Inject: onFleets(moveLeaders)},
-		{Name: "all brokers killed", Inject: loseBrokers(0)},
+		{Name: "brokers hang up on large requests", NoRandomKills: true, Inject: limitRequests},
+		{Name: "all brokers killed", Expensive: restartsBrokers, Inject: loseBrokers(0)},
 		{Name: "all brokers away for one to two minutes", Expensive: restartsBrokers, Inject: loseBrokers(time.Minute)},
 	}
 }
@@ -135,6 +140,38 @@ func moveLeaders(ctx context.Context, s *System, fleet *Fleet, _ *rand.Rand) (mo
 		return 0, err
 	}
 	return moved, fleet.AwaitProgress(ctx, s)
+}
+
+// requestLimit is above an ordinary batch, and above the event of oversizeEvent.
+const requestLimit = 50_000
+
+// limitRequests lets all brokers close the connection on a large request, until a burst of large events is published.
+func limitRequests(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
+	limit := func(l *testnet.Proxy) { l.CloseOnLargeRequests(requestLimit) }
+	return withDisruption(s.brokerLinks(), limit, func() (Hits, error) { return onFleets(publishBurst)(ctx, s, r) })
+}
+
+// publishBurst counts the relays that have lowered their request size.
+func publishBurst(ctx context.Context, s *System, fleet *Fleet, _ *rand.Rand) (lowered int, err error) {
+	burst := make([]load.Event, 60) // Several requests' worth for each broker, even if both relays take a half.
+	for i := range burst {
+		burst[i] = load.NewEvent(fmt.Sprint("burst-", i), requestLimit/3)
+	}
+	if err := load.NewProducer(fleet.Tables, load.Plan{}).Commit(ctx, burst...); err != nil {
+		return 0, err
+	}
+	if err := fleet.awaitRecovery(ctx, s); err != nil {
+		return 0, fmt.Errorf("%w: %w", errNoProgress, err)
+	}
+	err = waitFor(ctx, "a relay that lowers its request size", func() bool {
+		for _, pod := range fleet.Pods {
+			if log, err := pod.Relay().Output(); err == nil && strings.Contains(log, "request size lowered") {
+				lowered++
+			}
+		}
+		return lowered > 0
+	})
+	return lowered, err
 }
 
 // loseBrokers kills all brokers. Once every relay has noticed, they stay down for one to two times downtime.

@@ -18,7 +18,7 @@ func networkFaults() []Fault {
 	truncate := func(l *testnet.Proxy) { l.CloseAfterBytes(3000) }
 	return []Fault{
 		{Name: "network between a relay and the database cut", Inject: disruptDatabase((*testnet.Proxy).Cut)},
-		{Name: "network between a relay and the database frozen", Inject: disruptDatabase((*testnet.Proxy).Freeze)},
+		{Name: "network between a relay and the database frozen", Expensive: waitsForTimeouts, Inject: disruptDatabase((*testnet.Proxy).Freeze)},
 		{Name: "network between a relay and the database resets connections", Inject: disruptDatabase(reset)},
 		{Name: "network between a relay and the database tears answers", Inject: disruptDatabase(truncate)},
 		// A relay cannot start over a link this slow; see docs/guides/connections.md.

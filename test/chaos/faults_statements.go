@@ -18,7 +18,7 @@ func statementFaults() []Fault {
 		{Name: "claimed rows locked by another session", Expensive: waitsForTimeouts, Inject: onFleets(lockClaimed)},
 		{Name: "statements cancelled", Inject: cancelStatements},
 		{Name: "statements that take too long", Expensive: waitsForTimeouts, Inject: onFleets(slowStatements)},
-		{Name: "long transaction that keeps dead rows", Inject: onFleets(holdSnapshot)},
+		{Name: "long transaction that keeps dead rows", Expensive: needsLongLoad, Inject: onFleets(holdSnapshot)},
 	}
 }
 

@@ -196,11 +196,7 @@ func (f *Fleet) replay(ctx context.Context, s *System, key string) error {
 func recreateTopic(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
 	fleets := s.pickFleets(r)
 	other := s.Fleets[slices.IndexFunc(s.Fleets, func(f *Fleet) bool { return !slices.Contains(fleets, f) })]
-	var links []*testnet.Proxy
-	for _, site := range s.Sites {
-		links = append(links, site.Brokers...)
-	}
-	_, err := withDisruption(links, (*testnet.Proxy).Cut, func() (Hits, error) {
+	_, err := withDisruption(s.brokerLinks(), (*testnet.Proxy).Cut, func() (Hits, error) {
 		return Hits{}, forEach(fleets, func(fleet *Fleet) error { return fleet.deleteTopic(ctx, s) })
 	})
 	if err != nil {

@@ -277,6 +277,14 @@ func (s *System) connect(ctx context.Context) error {
 	return nil
 }
 
+// brokerLinks returns the links from all sites to all brokers.
+func (s *System) brokerLinks() (links []*testnet.Proxy) {
+	for _, site := range s.Sites {
+		links = append(links, site.Brokers...)
+	}
+	return links
+}
+
 // Pods returns the pods of all fleets.
 func (s *System) Pods() []*Pod { return podsOf(s.Fleets) }
 

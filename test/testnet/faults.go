@@ -5,6 +5,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -14,6 +15,7 @@ type faults struct {
 	latency, jitter, resetAfter time.Duration
 	bytesPerSecond              int
 	maxResponseBytes            int
+	maxRequestBytes             int
 	// ended is closed by Restore and Close.
 	ended chan struct{}
 }
@@ -41,6 +43,12 @@ func (p *Proxy) LimitBandwidth(bytesPerSecond int) {
 
 // CloseAfterBytes closes each connection after n more bytes of responses, usually in the middle of one.
 func (p *Proxy) CloseAfterBytes(n int) { p.changeFaults(func(f *faults) { f.maxResponseBytes = n }) }
+
+// CloseOnLargeRequests closes a connection whose client sends more than n bytes without a response, as a broker does above
+// socket.request.max.bytes.
+func (p *Proxy) CloseOnLargeRequests(n int) {
+	p.changeFaults(func(f *faults) { f.maxRequestBytes = n })
+}
 
 // Restore ends the faults of this file. Delayed bytes are delivered; frozen connections are closed.
 func (p *Proxy) Restore() error {
@@ -81,8 +89,11 @@ func (f faults) sleep(d time.Duration) {
 
 func (p *Proxy) pipeWithFaults(client, server net.Conn) {
 	var responses sync.WaitGroup
-	responses.Go(func() { (&stream{proxy: p, from: server, to: client, isResponse: true}).run() })
-	(&stream{proxy: p, from: client, to: server}).run()
+	var requestBytes atomic.Int64
+	responses.Go(func() {
+		(&stream{proxy: p, from: server, to: client, isResponse: true, requestBytes: &requestBytes}).run()
+	})
+	(&stream{proxy: p, from: client, to: server, requestBytes: &requestBytes}).run()
 	responses.Wait()
 }
 
@@ -93,6 +104,8 @@ type stream struct {
 	isResponse bool
 	// counted is the number of bytes toward maxResponseBytes.
 	counted int
+	// requestBytes counts what the client has sent since the last response. Both directions share it.
+	requestBytes *atomic.Int64
 }
 
 type chunk struct {
@@ -133,6 +146,10 @@ func (s *stream) run() {
 
 // deliver ends a connection by closing s.to. The opposite stream then closes s.from.
 func (s *stream) deliver(data []byte) {
+	if s.exceedsRequestLimit(len(data)) {
+		_ = s.to.Close()
+		return
+	}
 	for len(data) > 0 {
 		f, n := s.proxy.currentFaults(), len(data)
 		switch {
@@ -161,6 +178,15 @@ func (s *stream) deliver(data []byte) {
 		}
 		data = data[n:]
 	}
+}
+
+func (s *stream) exceedsRequestLimit(bytes int) bool {
+	if s.isResponse {
+		s.requestBytes.Store(0)
+		return false
+	}
+	sent, limit := s.requestBytes.Add(int64(bytes)), s.proxy.currentFaults().maxRequestBytes
+	return limit > 0 && sent > int64(limit)
 }
 
 func resetOnClose(conn net.Conn) {
