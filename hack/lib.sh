@@ -140,7 +140,7 @@ download_modules() {
 # Releases and benchmarks never use it.
 compile_quickly() {
 	local pattern flags
-	flags="$(GOTOOLCHAIN=local go env GOFLAGS) '-gcflags=all=-dwarf=false -c=1'"
+	flags="$(GOTOOLCHAIN=local go env GOFLAGS) -ldflags=-w '-gcflags=all=-dwarf=false -c=1'"
 	for pattern; do flags+=" '-gcflags=$pattern=-dwarf=false -c=1 -N -l'"; done
 	export GOFLAGS=$flags
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/broker/admin"
 	"github.com/relayfleet/relayfleet/test/broker/kafka"
+	"github.com/relayfleet/relayfleet/test/effort"
 )
 
 // The subtests share one broker and use separate topics.
@@ -23,10 +24,11 @@ func TestRealKafka(t *testing.T) {
 		t.Skip("starts a real broker")
 	}
 	cluster := kafka.StartForTest(t, kafka.Options{})
-	for _, part := range []struct {
+	type part struct {
 		name string
 		run  func(*testing.T, *kafka.Cluster)
-	}{
+	}
+	quick := []part{
 		{"records arrive unchanged", realRecords},
 		{"record format", realRecordFormat},
 		{"changed field of sarama", realChangedSaramaField},
@@ -37,9 +39,12 @@ func TestRealKafka(t *testing.T) {
 		{"added partitions", realAddedPartitions},
 		{"retries keep their partitions", realRetriesKeepPartitions},
 		{"frozen broker", realFrozenBroker},
+	}
+	slow := []part{
 		{"killed broker", realKilledBroker},
 		{"memory", realMemory}, // Last: a killed broker would have to recover hundreds of MB.
-	} {
+	}
+	for _, part := range append(quick, effort.Pick(nil, slow)...) {
 		t.Run(part.name, func(t *testing.T) { part.run(t, cluster) })
 	}
 }

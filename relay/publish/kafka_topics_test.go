@@ -1,3 +1,5 @@
+//go:build verify
+
 package publish_test
 
 import (

@@ -17,7 +17,6 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/broker/admin"
 	"github.com/relayfleet/relayfleet/test/broker/kafka"
-	"github.com/relayfleet/relayfleet/test/effort"
 )
 
 // Four workers send incompressible payloads of 1 MiB, with the default budget of 32 MiB in flight. The heap
@@ -25,7 +24,7 @@ import (
 func realMemory(t *testing.T, c *kafka.Cluster) {
 	t.Helper()
 	const workers, rows, budget = 4, 8, 32 << 20
-	rounds := effort.Pick(4, 7) // Both send more than the heap may hold.
+	const rounds = 7 // They send more than the heap may hold.
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(2 * budget))
 	createTopic(t, c, admin.Topic{Name: "memory", Partitions: 48})
 	runtime.GC()

@@ -18,6 +18,7 @@ import (
 	"github.com/relayfleet/relayfleet/test/authority"
 	"github.com/relayfleet/relayfleet/test/broker/admin"
 	"github.com/relayfleet/relayfleet/test/broker/kafka"
+	"github.com/relayfleet/relayfleet/test/effort"
 	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
@@ -151,9 +152,11 @@ func TestSecurity(t *testing.T) {
 		t.Skip("starts a real broker")
 	}
 	s := startSecureCluster(t)
-	for name, run := range map[string]func(*testing.T, *secureCluster){
-		"logins": realLogins, "refusals": realRefusals, "reauthentication": realReauthentication, "rotation": realRotation,
-	} {
+	parts := map[string]func(*testing.T, *secureCluster){"logins": realLogins, "refusals": realRefusals}
+	if effort.Full() { // They wait for logins and tokens to expire.
+		parts["reauthentication"], parts["rotation"] = realReauthentication, realRotation
+	}
+	for name, run := range parts {
 		t.Run(name, func(t *testing.T) { run(t, s) })
 	}
 }

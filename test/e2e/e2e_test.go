@@ -19,13 +19,14 @@ import (
 	"github.com/relayfleet/relayfleet/hack/demo/scenario"
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/effort"
 	"github.com/relayfleet/relayfleet/test/service"
 )
 
 var testStack *stack.Stack
 
 func TestMain(m *testing.M) {
-	// The parallel tests mostly wait, so all three run at once, also on two cores.
+	// The parallel tests mostly wait, so all of them run at once, also on two cores.
 	if err := flag.Set("test.parallel", "3"); err != nil {
 		panic(err)
 	}
@@ -118,11 +119,13 @@ func inode(path string) uint64 {
 	return info.Sys().(*syscall.Stat_t).Ino
 }
 
-// TestDemo runs the demo by shard and in rows at the same time, because a run mostly waits.
+// TestDemo runs the demo by shard. At full size it runs in rows at the same time, because a run mostly waits.
 func TestDemo(t *testing.T) {
 	rows := scenario.Setup{Name: "shop-rows", Topic: "orders.rows", Preset: settings.PresetRelayfleet}
 	var runs sync.WaitGroup
-	for _, setup := range []scenario.Setup{rows, scenario.Demo} {
+	var namespaces []string
+	for _, setup := range effort.Pick([]scenario.Setup{scenario.Demo}, []scenario.Setup{rows, scenario.Demo}) {
+		namespaces = append(namespaces, setup.Name)
 		runs.Go(func() { t.Run(string(setup.Preset), func(t *testing.T) { checkDemo(t, setup) }) })
 		if testStack.Database() == nil { // Both runs use the same table of an external database.
 			runs.Wait()
@@ -133,7 +136,7 @@ func TestDemo(t *testing.T) {
 	defer deleteFleet(t, rows.Name)
 	checkPageOpens(t, testStack.PageCommand(), append(testStack.Kubectl.Environ(), "KUBECONFIG="+os.DevNull))
 	if testStack.CanKill() && !t.Failed() {
-		checkUpgrade(t, scenario.Demo.Name, rows.Name)
+		checkUpgrade(t, namespaces...)
 	}
 }
 

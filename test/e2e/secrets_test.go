@@ -1,9 +1,10 @@
+//go:build verify
+
 package e2e
 
 import (
 	"fmt"
 	"net/url"
-	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -17,9 +18,6 @@ import (
 )
 
 const secretsNamespace = "secrets"
-
-// specialChars has characters that URLs, JSON and YAML escape differently.
-const specialChars = `?#/@:%&=+,"\ü s3cret`
 
 // A recreated immutable Secret does not reach running pods; a Secret with a new name does. No credential may appear in any
 // object, log, report or metric.
@@ -129,30 +127,4 @@ metadata: {name: %[1]s, namespace: %[2]s}
 immutable: true
 stringData: {uri: %[3]q, ca.crt: %[4]q}
 `, name, secretsNamespace, u, database.CA)
-}
-
-// visibleOutput returns the objects (except Secrets), logs, reports and metrics of a namespace, and the operator's
-// objects and logs.
-func visibleOutput(t *testing.T, namespace string) string {
-	t.Helper()
-	var all strings.Builder
-	read := func(args ...string) string {
-		out, err := testStack.Kubectl.Run(t.Context(), args...)
-		require.NoError(t, err)
-		require.NotEmpty(t, out, args)
-		all.WriteString(out)
-		return out
-	}
-	kinds := "all,outboxrelays,outboxreplays,configmaps,events,serviceaccounts,poddisruptionbudgets,networkpolicies,leases"
-	for _, place := range []string{namespace, "relayfleet-system"} {
-		read("get", kinds, "-n", place, "-o", "yaml")
-	}
-	read("logs", "-n", "relayfleet-system", "-l", "app.kubernetes.io/component=manager", "--tail=-1", "--prefix")
-	const staying = `go-template={{range .items}}{{if not .metadata.deletionTimestamp}}{{.metadata.name}} {{end}}{{end}}`
-	for pod := range strings.FieldsSeq(read("get", "pods", "-n", namespace, "-l", "app.kubernetes.io/component=relay", "-o", staying)) {
-		read("logs", "-n", namespace, pod, "--tail=-1")
-		read("get", "--raw", "/api/v1/namespaces/"+namespace+"/pods/"+pod+":8080/proxy/v1/report")
-		read("get", "--raw", "/api/v1/namespaces/"+namespace+"/pods/"+pod+":9090/proxy/metrics")
-	}
-	return all.String()
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/effort"
 	"github.com/relayfleet/relayfleet/test/load"
 )
 
@@ -24,9 +25,10 @@ func TestPoisonEventThatCrashesRelaysFailsAlone(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.settings.Retry = settings.Retry{MaxAttempts: 3}
-	f.produce(2500)
+	half := effort.Pick(500, 2500)
+	f.produce(half)
 	poison := f.addPoison()
-	f.produce(2500)
+	f.produce(half)
 	// The trigger keeps the relay from settling the poison event before the kill.
 	f.exec(`CREATE FUNCTION deadly() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE EXCEPTION 'deadly'; END $$`)
 	f.exec(`CREATE TRIGGER deadly BEFORE UPDATE ON outbox FOR EACH ROW
@@ -44,7 +46,7 @@ func TestPoisonEventThatCrashesRelaysFailsAlone(t *testing.T) {
 		}
 	}
 	require.GreaterOrEqual(t, kills, 3)
-	require.EqualValues(t, 5000, f.count("status = 'SENT'"))
+	require.EqualValues(t, 2*half, f.count("status = 'SENT'"))
 	require.EqualValues(t, 1, f.count("status = 'FAILED' AND event_id = $1 AND last_error LIKE '%may have been published%'", poison))
 }
 
@@ -56,9 +58,10 @@ func TestNeverAcknowledgedRecordFailsAlone(t *testing.T) {
 func testNeverAcknowledgedRecordFailsAlone(t *testing.T, preset settings.Preset) {
 	t.Helper()
 	f := newFleetOf(t, database, preset).keepingRows()
-	f.produce(1000)
+	half := effort.Pick(300, 1000)
+	f.produce(half)
 	poison := f.addPoison()
-	f.produce(1000)
+	f.produce(half)
 	f.consume()
 	sends := &produceFaults{poison: []byte(poison)}
 	f.settings.Kafka.BootstrapServers = []string{newFaultProxy(t, broker.Addresses()[0], sends).Address()}
@@ -69,7 +72,7 @@ func testNeverAcknowledgedRecordFailsAlone(t *testing.T, preset settings.Preset)
 
 	v := f.awaitVerdict(1)
 	require.NoError(t, v.Err())
-	require.EqualValues(t, 2000, f.count("status = 'SENT'"))
+	require.EqualValues(t, 2*half, f.count("status = 'SENT'"))
 	require.EqualValues(t, 1, f.count("status = 'FAILED' AND event_id = $1 AND last_error LIKE '%may have been published%'", poison))
 	require.GreaterOrEqual(t, sends.count(requestLost), 3)
 	require.NotContains(t, r.log(), "dependency failed, claiming stopped", "the circuit breaker must stay closed")

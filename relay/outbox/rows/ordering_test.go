@@ -84,7 +84,7 @@ func (d orderedTable) storeOn(t testing.TB, db *outbox.DB) *rows.Store {
 
 func TestStoreWithOrdering(t *testing.T) {
 	t.Parallel()
-	for name, order := range orders {
+	for name, order := range effort.Pick(map[string]sqlstore.Order{"priority": orders["priority"]}, orders) {
 		t.Run(name, func(t *testing.T) {
 			openOrdered(t, order).exercise(t)
 		})

@@ -12,6 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/database/pgbouncer"
+	"github.com/relayfleet/relayfleet/test/effort"
 )
 
 // pooled is a table whose stores reach it through PgBouncer in transaction mode.
@@ -41,7 +42,7 @@ func (p pooled) Store(t *testing.T) *rows.Store {
 func TestStoreBehindPgBouncerInTransactionMode(t *testing.T) {
 	t.Parallel()
 	// One with every column, and one whose second fence is not a token.
-	for _, preset := range []string{"Relayfleet", "Lab"} {
+	for _, preset := range effort.Pick([]string{"Relayfleet"}, []string{"Relayfleet", "Lab"}) {
 		name := presets[preset]
 		t.Run(preset, func(t *testing.T) {
 			openPooled(t, preset, outbox.Table{Schema: "public", Name: name}).exercise(t)

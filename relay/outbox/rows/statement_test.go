@@ -18,6 +18,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/effort"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write the golden files instead of comparing with them")
@@ -116,10 +117,11 @@ func TestEveryFileIsListedAndValid(t *testing.T) {
 // lead to nothing else that is in the database.
 func TestNamesCannotChangeAStatement(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{
-		`{{.Table}}`, `@token`, `/*if token*/`, `*/ OR true --`, `{ready}`, `a$1`, `o.id`, `/*end*/`, `"`, "line\nbreak", `\`, `'; DROP TABLE canary; --`, `" || canary() || "`, `') || canary() --`,
-		`x" WHERE canary() --`, ` DESC`,
-	} {
+	quick := []string{`{{.Table}}`, `@token`, `\`, `'; DROP TABLE canary; --`, `" || canary() || "`}
+	more := []string{
+		`/*if token*/`, `*/ OR true --`, `{ready}`, `a$1`, `o.id`, `/*end*/`, `"`, "line\nbreak", `') || canary() --`, `x" WHERE canary() --`, ` DESC`,
+	}
+	for _, name := range append(quick, effort.Pick(nil, more)...) {
 		d := database.NewEmpty(t, outbox.Table{Schema: name, Name: name + "0"})
 		m := settings.PresetRelayfleet.Mapping()
 		m.Key, m.LastError, m.ContentType = name, name+"2", name+"3"
