@@ -594,6 +594,41 @@ SELECT COALESCE(sum((SELECT n.in_doubt FROM "public"."relayfleet_journal" AS n
         ORDER BY n.generation DESC LIMIT 1)), 0)::int8 AS in_doubt
 FROM generate_series(0::int8, 31) AS s (shard);
 
+-- After a claim has failed to convert text: the rows that it may have reached whose id or event id is not plain ASCII.
+-- The escape format of other bytes is longer than they are.
+/* relayfleet:unreadable_find */
+SELECT c.tid, c.bytes
+FROM (
+    SELECT q.* FROM unnest(@shards::int8[], @firsts::int8[], @lasts::int8[]) AS s (shard, first, last)
+    CROSS JOIN LATERAL (
+        SELECT o.ctid AS tid, convert_to(concat(o."id", ' ', o."event_id", ' ', NULL::text), getdatabaseencoding()) AS bytes
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.first)
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, s.last)
+          AND o."id" <> ALL (@pending_removal::int8[])
+        ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT @limit::int8) AS q
+    UNION ALL
+    SELECT o.ctid, convert_to(concat(o."id", ' ', o."event_id", ' ', NULL::text), getdatabaseencoding()) FROM ONLY "public"."outbox" AS o
+    WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (@shards::int8[])
+) AS c
+WHERE length(encode(c.bytes, 'escape')) > length(c.bytes)
+LIMIT 10000;
+
+-- Fails if one of the identities cannot be converted to UTF-8.
+/* relayfleet:unreadable_convert */
+SELECT count(convert(i.bytes, getdatabaseencoding(), 'UTF8')) FROM unnest(@identities::bytea[]) AS i (bytes);
+
+-- Marks waiting rows as FAILED whose id or event id cannot be converted to UTF-8. No relay can claim them.
+/* relayfleet:unreadable_fail */
+UPDATE ONLY "public"."outbox" AS o
+SET "next_attempt_at" = statement_timestamp(),
+    "attempts" = LEAST(COALESCE(o."attempts", 0), 32765) + 1,
+    "last_error" = left('the row cannot be read: its id, event id or partition key cannot be converted to the encoding UTF-8', 500),
+    "failed_at" = statement_timestamp()
+WHERE o.ctid = ANY (@tids::tid[]) AND convert_to(concat(o."id", ' ', o."event_id", ' ', NULL::text), getdatabaseencoding()) = ANY (@identities::bytea[])
+  AND (o."failed_at" IS NULL AND o."sent_at" IS NULL) IS TRUE;
+
 -- Measures the backlog with bounded work: a count at its limit means "or more". Each shard is scanned from the
 -- position that claims or searches have reached. Its age is that of its first row with a usable time.
 /* relayfleet:backlog */
@@ -883,12 +918,21 @@ WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
 ORDER BY o."failed_at", o."id"
 LIMIT @limit::int8;
 
--- Lists FAILED rows for the command line, oldest first.
+-- Lists FAILED rows for the command line, oldest first. If a row cannot be read, the rows are listed again without their
+-- values, and then read by address. The values that are named in omitted are not read.
 /* relayfleet:replay_list */
-SELECT o."id" AS id, NULL::text AS partition,
-       o."event_id"::text AS event_id, o."topic"::text AS topic, o."key"::text AS key, COALESCE(o."attempts"::int8, 0) AS attempts,
-       CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created_at, o."failed_at" AS failed_at, o."last_error"::text AS error, o."headers"::text AS headers,
-       octet_length(o."payload") AS size, o."payload" AS payload
+SELECT o.tableoid, o.ctid AS tid,
+       CASE WHEN 'id' <> ALL (@omitted::text[]) THEN o."id"::text
+            ELSE encode(convert_to(o."id"::text, getdatabaseencoding()), 'escape') END AS id,
+       CASE WHEN 'partition' <> ALL (@omitted::text[]) THEN NULL::text END AS partition,
+       CASE WHEN 'event_id' <> ALL (@omitted::text[]) THEN o."event_id"::text END AS event_id,
+       CASE WHEN 'topic' <> ALL (@omitted::text[]) THEN o."topic"::text END AS topic,
+       CASE WHEN 'key' <> ALL (@omitted::text[]) THEN o."key"::text END AS key,
+       CASE WHEN 'error' <> ALL (@omitted::text[]) THEN o."last_error"::text END AS error,
+       CASE WHEN 'size' <> ALL (@omitted::text[]) THEN octet_length(o."payload") END AS size,
+       CASE WHEN 'headers' <> ALL (@omitted::text[]) THEN o."headers"::text END AS headers,
+       CASE WHEN 'payload' <> ALL (@omitted::text[]) THEN o."payload" END AS payload,
+       COALESCE(o."attempts"::int8, 0) AS attempts, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created_at, o."failed_at" AS failed_at
 FROM ONLY "public"."outbox" AS o
 WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
   AND (o."failed_at" < @before::timestamptz) IS NOT FALSE
