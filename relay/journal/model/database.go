@@ -73,7 +73,11 @@ func (s *step) commit(tx transaction) bool {
 	if t.inDoubt |= tx.inDoubt; tx.inDoubt != 0 {
 		s.say("counts %v in doubt", tx.inDoubt)
 	}
-	if removed := s.find(tx.removes); removed != 0 {
+	removed := s.find(tx.removes)
+	if s.faults&unsendableRow != 0 {
+		removed = s.findUnchanged(tx.removes)
+	}
+	if removed != 0 {
 		t.outbox &^= removed
 		s.say("removes %v", removed)
 	}

@@ -13,7 +13,7 @@ const afterFailover = duplicatesCounted | lastRecordIsNewest
 
 const late = freeze | lateRequest
 
-// scenarios have one more event or one more fault in the full size. A million states take about 2.5 s.
+// Most scenarios have one more event or one more fault in the full size. A million states take about 4 s.
 func scenarios() map[string]scenario {
 	const three, oneKey = a1 | b1 | a2, a1 | a2
 	two, more := effort.Pick(a1|b1, three), effort.Pick[uint8](0, 1)
@@ -34,7 +34,7 @@ func scenarios() map[string]scenario {
 		"reused id":             {outbox: two, partSize: 2, sharesPartition: true, faults: reusedID | harmless, budget: 2},
 		"edited or deleted row": {outbox: three, partSize: 2, sharesPartition: true, faults: editedRow | deletedRow | late | crash, budget: 2},
 		"edited row, entry given up": {
-			outbox: oneKey, partSize: 2, faults: givenUp | unsendableRow | lockedRow | late, budget: 3 + more, waived: lastRecordIsNewest,
+			outbox: oneKey, partSize: 2, faults: givenUp | unsendableRow | lockedRow | late | unknownCommit, budget: 3 + more, waived: lastRecordIsNewest,
 		},
 		"database goes back": {
 			outbox: oneKey, large: a1, partSize: 1, faults: laggingStandby | crash | loweredLimit | late, budget: 3 + more, waived: afterFailover,
@@ -104,6 +104,7 @@ func TestEachRuleIsNeeded(t *testing.T) {
 		"producer id kept after the session ends": {one(newProducerPerSession, a1|b1, freeze, 1), noDoubt},
 		"epochs counted, not taken from a clock":  {failover(epochsByClock), noLoss},
 		"shard stays ready after a failed close":  {one(takeAfterFailedClose, a1, unknownCommit, 1), duplicatesCounted},
+		"changed row left by a settle, uncounted": {one(doubtAfterMissedRemoval, a1, unsendableRow, 1), duplicatesCounted},
 		"waiting shard not read again":            {one(readWhileWaiting, a1, kill, 1), canFinish},
 	})
 }
@@ -114,9 +115,9 @@ func TestWhereALateDuplicateEndsItsKey(t *testing.T) {
 		return counterexample{scenario{outbox: a1 | a2, large: a1, partSize: 1, faults: faults, budget: budget}, lastRecordIsNewest}
 	}
 	requireCounterexamples(t, map[string]counterexample{
-		"the entry is given up":              with(givenUp|freeze, 2),
-		"the changed row cannot be repeated": with(unsendableRow|freeze, 2),
-		"the replacement is refused too":     with(loweredLimit|earlyRaise|freeze, 3),
-		"a late removal follows an edit":     with(editedRow|lockedRow|kill, 3),
+		"the entry is given up":            with(givenUp|freeze, 2),
+		"a row with an integer id changes": with(unsendableRow, 1),
+		"the replacement is refused too":   with(loweredLimit|earlyRaise|freeze, 3),
+		"a late removal follows an edit":   with(editedRow|lockedRow|kill, 3),
 	})
 }

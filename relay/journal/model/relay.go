@@ -148,9 +148,17 @@ func (s *step) committed(r *relay, tx transaction) {
 		r.batch.written, r.batch.toSend = tx.entry.parts.rows(), tx.entry.parts.rows()
 	case closing:
 		r.counted(tx)
+		s.doubtChanged(r, tx.removes)
 		s.finish(r, tx)
 	default:
+		s.doubtChanged(r, tx.removes)
 		r.pending = 0
+	}
+}
+
+func (s *step) doubtChanged(r *relay, settled rows) {
+	if s.keeps(doubtAfterMissedRemoval) {
+		r.changed |= s.find(settled).events()
 	}
 }
 

@@ -33,7 +33,8 @@ const (
 	loweredLimit
 	// earlyRaise raises the limit again while a late sender still has its request.
 	earlyRaise
-	// editedRow changes a1 by hand. unsendableRow also keeps a repeat from sending it, as a delay or an integer event id does.
+	// editedRow changes a1 by hand. unsendableRow does so where event ids are integers: no repeat sends the new
+	// version, and no settle removes it.
 	editedRow
 	unsendableRow
 	deletedRow
@@ -62,6 +63,7 @@ const (
 	epochsByClock
 	takeAfterFailedClose
 	readWhileWaiting
+	doubtAfterMissedRemoval
 )
 
 func (c *scenario) keeps(r rule) bool { return c.without != r }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -107,6 +108,28 @@ func (tx *transaction) queueClose(claim *claim) (closed func()) {
 // closeEntry precedes a write to the rows of a claim that does not close the entry itself.
 func (c *connection) closeEntry(ctx context.Context, claim *claim) error {
 	return claim.entry.Close(ctx, c.writeJournal)
+}
+
+// doubtChanged follows a settle that has missed rows. With an integer event id it leaves a row that has changed, which a later
+// claim publishes again.
+func (c *connection) doubtChanged(ctx context.Context, settled []*row) error {
+	if c.journal == nil || !c.store.config.hasReusableEventIDs(c.stmts.Layout) {
+		return nil
+	}
+	named := make([]journal.Row, len(settled))
+	for i, r := range settled {
+		named[i] = r.inJournal()
+	}
+	found, err := c.findRows(ctx, named, make([]time.Time, len(named)))
+	if err != nil {
+		return err
+	}
+	for i := range found {
+		if r := &found[i]; r.isChanged && !r.isFailed {
+			c.journal.Changed(shardOf(r.keyHash), r.eventID)
+		}
+	}
+	return nil
 }
 
 // withoutOpenEvents leaves the rows alone whose part stays in the entry.

@@ -89,6 +89,11 @@ func (c *connection) deleteOrMark(ctx context.Context, some []*row, statements .
 	if err := tx.commit(ctx); err != nil {
 		return 0, remaining, err
 	}
+	if changed+len(remaining) < len(some) {
+		if err := c.doubtChanged(ctx, without(slices.Clone(some), remaining)); err != nil {
+			return 0, remaining, err
+		}
+	}
 	setRecorded(some, true)
 	setRecorded(remaining, false)
 	return changed, remaining, nil
