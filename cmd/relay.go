@@ -93,10 +93,7 @@ func runRelay(ctx context.Context, f *relayFlags) error {
 		return work(ctx)
 	}
 	left, err := drain.Run(ctx, opened, work)
-	if s.Delivery == settings.ExactlyOnce {
-		return drainResult(ctx, log.With("eventsInDoubt", left.InDoubt), left, err)
-	}
-	return drainResult(ctx, log, left, err)
+	return drainResult(ctx, log, s.Delivery, left, err)
 }
 
 func createAndRun(ctx context.Context, r *relay.Relay, create bool) error {
@@ -109,7 +106,10 @@ func createAndRun(ctx context.Context, r *relay.Relay, create bool) error {
 	return nil
 }
 
-func drainResult(ctx context.Context, log *slog.Logger, left event.Backlog, err error) error {
+func drainResult(ctx context.Context, log *slog.Logger, delivery settings.Delivery, left event.Backlog, err error) error {
+	if delivery == settings.ExactlyOnce {
+		log = log.With("eventsInDoubt", left.InDoubt)
+	}
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return errInterrupted
