@@ -45,7 +45,7 @@
 //     acknowledged: a crash then brings back entry and rows together, and the next durable write of that producer id flushes it.
 //  7. A shard gets no claim while an entry names it, and its generation is raised before the entries are read. So a late write
 //     of the previous owner is either seen or refused.
-//  8. What replaces a part in doubt has the same producer id with a higher epoch, so the broker refuses a late send of the part.
+//  8. What replaces a part in doubt has the same producer id with a higher epoch, so a broker that has appended it refuses a late send of the part.
 //     Epochs count the id's age, so that an entry from a backup or a lagging standby never gets an epoch that was used.
 //  9. An event in doubt is counted in the write that drops its part or settles it, before it is published again. That includes
 //     the repeat of an entry older than ten minutes, whose producer the broker may have forgotten.

@@ -113,7 +113,9 @@ func (j *Journal) Read(table []Record, shards, taken []int64) (free []Record, ho
 			j.shards[id] = shard{}
 		case j.shards[id].state != waiting:
 		case table[at].Entry != nil:
-			home = &table[at]
+			if home == nil || table[at].WrittenAt.Before(home.WrittenAt) { // Entries take turns.
+				home = &table[at]
+			}
 		case !slices.ContainsFunc(table, func(r Record) bool { return r.names(id) }):
 			free = append(free, table[at])
 		}

@@ -166,7 +166,7 @@ func (c *connection) prepareRows(ctx context.Context, claim *claim) error {
 	return nil
 }
 
-// errRescan discards a claim that may have started above some rows, or has met a row that it cannot read.
+// errRescan discards a claim that may have started above some rows, or could not read all of them.
 var errRescan = errors.New("rows may have appeared below the scan position")
 
 // checkPositions fails unless the scans have seen every row that must precede those of the claim.

@@ -169,6 +169,10 @@ func (c *connection) claimRepeat(ctx context.Context, claim *claim, table []jour
 	if claim.entry.MayRepeat() {
 		err = c.readRepeat(ctx, claim, byNumber(found))
 	}
+	if errors.Is(err, errRescan) { // The repeat counts as failed, so a row that is always slow does not hold its shards for good.
+		claim.entry.Finish()
+		return event.Batch{}, err
+	}
 	if err == nil {
 		claim.entry.SetRows(entry, claim.journalRows(), leftOut(found, claim.rows))
 	}
@@ -193,8 +197,12 @@ func (c *connection) readRepeat(ctx context.Context, claim *claim, found []store
 		}
 		claim.append(r.row, event.Event{})
 	}
+	listed := len(claim.rows)
 	if err := c.read(ctx, claim); err != nil {
 		return err
+	}
+	if len(claim.rows) < listed || slices.ContainsFunc(claim.events, func(e event.Event) bool { return e.TooSlow }) {
+		return errRescan
 	}
 	clear(isBlocked)
 	for i := range claim.rows {
