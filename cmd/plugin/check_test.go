@@ -79,6 +79,7 @@ func TestCheckReadsEveryFormAndStoresNothing(t *testing.T) {
 		require.NoError(t, err, form)
 		require.Equal(t, namespace+`/orders is valid
   needs    table public.outbox, preset Queue
+  needs    table relayfleet_journal, for delivery ExactlyOnce
   needs    topic orders.events
   needs    any topic that a row names in its column topic
   needs    Secret orders-db-relay, key username (database username)
