@@ -2,6 +2,7 @@ package rows
 
 import (
 	"context"
+	"errors"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgtype"
@@ -22,7 +23,12 @@ type guardedUpdate struct {
 	isAlreadyApplied func(rowAfterUpdate) bool
 	// isRenewal: it makes claims last longer, which only the owner of the table may.
 	isRenewal bool
+	// isSettle: the guard holds for no row that the statement has changed.
+	isSettle bool
 }
+
+// errSkipped makes a write without effect a failure. Counted as stale, its event would be published again with every lease.
+var errSkipped = errors.New("a trigger or a row security policy skips the UPDATE that records the outcome of an event")
 
 // runGuarded runs a guarded statement. Rows that the guard refuses are only counted (guarantee I2).
 func (s *Store) runGuarded(ctx context.Context, c *claim, rows []int, update guardedUpdate) (event.RowCounts, error) {
@@ -49,6 +55,7 @@ type state struct {
 	Generation int64
 	Token      pgtype.Text
 	Attempts   int64
+	IsHeld     bool
 }
 
 // rowAfterUpdate pairs a row's current state with the values that the claim expected.
@@ -93,6 +100,8 @@ func (s *Store) countUnchanged(ctx context.Context, c *claim, rows []int, change
 			found.token = c.fence
 		}
 		switch {
+		case now.IsHeld && update.isSettle:
+			return event.RowCounts{}, errSkipped
 		case there && update.isAlreadyApplied(found):
 			seen.AlreadyRecorded++
 		case there && s.isMovedByConsumer(found):

@@ -66,7 +66,9 @@ func (s *Store) Settle(ctx context.Context, b event.Batch, settlements []event.S
 	var settled event.RowCounts
 	for _, action := range []event.Action{event.Sent, event.Retry, event.Fail} {
 		rows := c.rowsWhere(func(row int) bool { return settlements[row].Action == action })
-		done, err := s.runGuarded(ctx, c, rows, s.settlement(action, c, rows, settlements))
+		update := s.settlement(action, c, rows, settlements)
+		update.isSettle = true
+		done, err := s.runGuarded(ctx, c, rows, update)
 		if err != nil {
 			return settled, s.recordError(ctx, "settle", err)
 		}

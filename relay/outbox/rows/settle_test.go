@@ -68,6 +68,22 @@ func TestSettleRecordsSentEventsFirst(t *testing.T) {
 	require.Equal(t, int64(1), database.Query[int64](t, d.Owner, "SELECT count(*) FROM outbox WHERE status = 'SENT'"))
 }
 
+func TestSettleThatATriggerSkipsFails(t *testing.T) {
+	t.Parallel()
+	d := database.New(t)
+	database.Exec(t, d.Owner, `CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+		CREATE TRIGGER skip BEFORE UPDATE ON outbox FOR EACH ROW WHEN (NEW.status = 'SENT' AND NEW.id = 1) EXECUTE FUNCTION skip();
+		INSERT INTO outbox (event_id) SELECT gen_random_uuid() FROM generate_series(1, 2)`)
+	store := newStore(t, d)
+	batch, sent := claim(t, store, 2), []event.Settlement{{Action: event.Sent}, {Action: event.Sent}}
+	_, err := store.Settle(t.Context(), batch, sent)
+	require.ErrorContains(t, err, "a trigger")
+	database.Exec(t, d.Owner, "DROP TRIGGER skip ON outbox")
+	settled, err := store.Settle(t.Context(), batch, sent)
+	require.NoError(t, err)
+	require.Equal(t, event.RowCounts{Sent: 1, AlreadyRecorded: 1}, settled)
+}
+
 func TestErrorsThatSmallerBatchesMayAvoid(t *testing.T) {
 	t.Parallel()
 	for code, may := range map[string]bool{

@@ -288,7 +288,16 @@ WHERE o."id" = ANY (ARRAY[d.id]);
 
 /* relayfleet:row_states */
 SELECT o."id" AS id, NULL::text AS partition, o."status"::text AS status,
-       o."generation"::int8 AS generation, NULL::text AS token, 0::int8 AS attempts
+       o."generation"::int8 AS generation, NULL::text AS token, 0::int8 AS attempts,
+       (o."id" = ANY (@ids::int8[])
+  AND ((o."id", o."generation") = ANY (
+          SELECT c.id, c.generation
+          FROM unnest(@ids::int8[], @generations::int8[])
+              AS c (id, generation)
+      )) IS TRUE
+  AND (o."status"::text || '') = 'INPROGRESS'
+  AND pg_postmaster_start_time() = (SELECT @fence::text::timestamptz)
+  AND o."lease_until" > clock_timestamp()) IS TRUE AS is_held
 FROM ONLY "public"."outbox_lab" AS o
 WHERE o."id" = ANY (@ids::int8[]);
 

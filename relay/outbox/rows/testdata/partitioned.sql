@@ -486,7 +486,22 @@ WHERE o."id" = ANY (ARRAY[d.id]) AND o."event_id" = ANY (ARRAY[d.partition_key])
 
 /* relayfleet:row_states */
 SELECT o."id" AS id, o."event_id"::text AS partition, o."status"::text AS status,
-       o."generation"::int8 AS generation, o."claim_token"::text AS token, o."attempts"::int8 AS attempts
+       o."generation"::int8 AS generation, o."claim_token"::text AS token, o."attempts"::int8 AS attempts,
+       (o."id" = ANY (@ids::int8[])
+  AND ((o."id", o."generation", o."event_id") = ANY (
+          SELECT c.id, c.generation, c.partition_key
+          FROM unnest(@ids::int8[], @generations::int8[], @partitions::text[]::uuid[])
+              AS c (id, generation, partition_key)
+      )) IS TRUE
+  AND o."event_id" >= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p LIMIT 1)
+  AND o."event_id" <= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p DESC LIMIT 1)
+  AND ((o."id", o."event_id") = ANY (
+          SELECT c.id, c.partition_key
+          FROM unnest(@ids::int8[], @partitions::text[]::uuid[]) AS c (id, partition_key)
+      )) IS TRUE
+  AND (o."status"::text || '') = 'INPROGRESS'
+  AND o."claim_token" = (SELECT @fence::text::uuid)
+  AND o."lease_until" > clock_timestamp()) IS TRUE AS is_held
 FROM "public"."outbox" AS o
 WHERE o."id" = ANY (@ids::int8[])
   AND o."event_id" >= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p LIMIT 1)

@@ -449,7 +449,16 @@ WHERE o."id" = ANY (ARRAY[d.id]);
 
 /* relayfleet:row_states */
 SELECT o."id" AS id, NULL::text AS partition, o."status"::text AS status,
-       o."generation"::int8 AS generation, o."claim_token"::text AS token, o."attempts"::int8 AS attempts
+       o."generation"::int8 AS generation, o."claim_token"::text AS token, o."attempts"::int8 AS attempts,
+       (o."id" = ANY (@ids::int8[])
+  AND ((o."id", o."generation") = ANY (
+          SELECT c.id, c.generation
+          FROM unnest(@ids::int8[], @generations::int8[])
+              AS c (id, generation)
+      )) IS TRUE
+  AND (o."status"::text || '') = 'INPROGRESS'
+  AND o."claim_token" = (SELECT @fence::text::uuid)
+  AND o."lease_until" > clock_timestamp()) IS TRUE AS is_held
 FROM ONLY "public"."outbox" AS o
 WHERE o."id" = ANY (@ids::int8[]);
 

@@ -430,7 +430,11 @@ WHERE o."event_id" = ANY (ARRAY[d.id]);
 
 /* relayfleet:row_states */
 SELECT o."event_id" AS id, NULL::text AS partition, o."status"::text AS status,
-       0::int8 AS generation, o."claim_token"::text AS token, o."attempts"::int8 AS attempts
+       0::int8 AS generation, o."claim_token"::text AS token, o."attempts"::int8 AS attempts,
+       (o."event_id" = ANY (@ids::text[])
+  AND (o."status"::text || '') = 'PENDING'
+  AND o."claim_token" = (SELECT @fence::text::text)
+  AND o."lease_until" > clock_timestamp()) IS TRUE AS is_held
 FROM ONLY "public"."delivery_outbox" AS o
 WHERE o."event_id" = ANY (@ids::text[]);
 
