@@ -110,6 +110,14 @@ func TestStallIsReportedWithItsCause(t *testing.T) {
 			notify(pipeline.BreakerReset{Dependency: pipeline.Broker})
 			return heads(stuck)
 		}, report.Publishing{Code: report.RowsNotServed, Cause: report.BrokerFailed, Dependency: "broker"}},
+		"a settle that has failed long ago": {func(n int64, notify pipeline.Observer) (event.Sight, error) {
+			if n == 1 {
+				notify(tripped(pipeline.Database, report.StatementRefused))
+				notify(pipeline.SettleFailed{Rows: 1})
+				notify(pipeline.BreakerReset{Dependency: pipeline.Database})
+			}
+			return heads(stuck)
+		}, report.Publishing{Code: report.RowsNotServed, Cause: report.StatementRefused, Dependency: "database"}},
 		"a database outage": {func(_ int64, notify pipeline.Observer) (event.Sight, error) {
 			notify(tripped(pipeline.Database, report.Unreachable))
 			return event.Sight{}, errors.New("no connection")

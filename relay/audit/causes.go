@@ -17,6 +17,8 @@ type causes struct {
 	breakers   map[pipeline.Dependency]breaker
 	findings   []schema.Finding
 	hasClaimed bool
+	// unsettled is why the last settle has failed. Its rows stay, although the breaker is reset.
+	unsettled pipeline.Cause
 }
 
 // breaker outlasts a reset, because a dependency may pass each health check and fail each use.
@@ -35,6 +37,7 @@ var stallingFindings = map[report.Code][]report.Code{
 	report.ShardWithoutOwner: {report.ShardsLocked},
 	report.RowsNotServed: {
 		report.ShardsLocked, report.RowsKept, report.IndexMissing, report.IndexInvalid, report.PlanUnsuitable, report.OldSnapshot,
+		report.UpdateTriggers,
 	},
 }
 
@@ -51,6 +54,10 @@ func (c *causes) observe(notice any) {
 		c.breakers[n.Dependency] = breaker{cause: c.breakers[n.Dependency].cause, resetAt: time.Now()}
 	case pipeline.Claimed:
 		c.hasClaimed = c.hasClaimed || len(n.Batch.Events) > 0
+	case pipeline.SettleFailed:
+		c.unsettled = c.breakers[pipeline.Database].cause
+	case pipeline.Settled:
+		c.unsettled = pipeline.Cause{}
 	case observe.SchemaChecked:
 		c.findings = n.Findings
 	}
@@ -79,7 +86,7 @@ func (c *causes) takeHasClaimed() (hasClaimed bool) {
 	return hasClaimed
 }
 
-// explain prefers a tripped breaker to one that was reset, and both to a finding.
+// explain prefers a tripped breaker to one that was reset, both to a failed settle, and that to a finding.
 func (c *causes) explain(symptom report.Code) report.Publishing {
 	if symptom == report.RowsHidden {
 		return report.Publishing{Code: symptom, Cause: report.RowSecurity}
@@ -92,6 +99,9 @@ func (c *causes) explain(symptom report.Code) report.Publishing {
 				return report.Publishing{Code: symptom, Cause: b.cause.Code, Dependency: string(d), Details: b.cause.Details}
 			}
 		}
+	}
+	if symptom == report.RowsNotServed && c.unsettled.Code != "" {
+		return report.Publishing{Code: symptom, Cause: c.unsettled.Code, Dependency: string(pipeline.Database), Details: c.unsettled.Details}
 	}
 	for _, code := range stallingFindings[symptom] {
 		if slices.ContainsFunc(c.findings, func(f schema.Finding) bool { return f.Code == code }) {

@@ -80,6 +80,8 @@ func code(err error) report.Code {
 	switch {
 	case errors.As(err, &server) && server.Code == protocolViolation && strings.Contains(server.Message, "startup parameter"):
 		return report.CredentialsInvalid // A pooler, in any mode, refuses a parameter of the URI and names it.
+	case errors.As(err, &server) && strings.HasPrefix(server.Code, accessRuleViolation) && strings.Contains(server.Where, "PL/"):
+		return report.StatementRefused // The missing grant, table or column is one that a trigger needs, not the outbox's.
 	case errors.As(err, &server):
 		return codeOfState(server.Code)
 	case errors.Is(err, pgconn.ErrReadOnlyConnection):
@@ -94,7 +96,7 @@ func code(err error) report.Code {
 	return report.DatabaseFailed
 }
 
-const protocolViolation = "08P01"
+const protocolViolation, accessRuleViolation = "08P01", "42"
 
 // codesBySQLState maps an SQLSTATE, or its two-character class, to a code. The full SQLSTATE takes precedence.
 var codesBySQLState = map[string]report.Code{

@@ -42,6 +42,7 @@ func TestClassify(t *testing.T) {
 		{server("42883"), report.ColumnsMistyped},
 		{server("22P02"), report.ColumnsMistyped},
 		{server("42501"), report.PermissionDenied},
+		{&pgconn.PgError{Code: "42P01", Where: "PL/pgSQL function audit() line 1"}, report.StatementRefused},
 		{server("57014"), report.DatabaseFailed}, // statement_timeout
 		{server("53300"), report.DatabaseFailed}, // too many connections
 		{server(""), report.DatabaseFailed},
