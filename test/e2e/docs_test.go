@@ -59,7 +59,7 @@ func (s *docsShell) prepareQuickstart(name string) {
 	s.replace("shop", name, "orders.events", topic, "/etc/relay/", s.dir+"/",
 		"orders-db-rw\n    name", fmt.Sprintf("%s\n    port: %s\n    name", database.Hostname(), database.Port()),
 		"kafka-topics.sh", "'"+strings.Join(testStack.Broker().TopicsCommand(), "' '")+"'")
-	for _, table := range []string{"relayfleet_crashes", "relayfleet_replay"} { // The quickstart gives them their own schema.
+	for _, table := range []string{"relayfleet_crashes", "relayfleet_replay", "relayfleet_journal"} { // The quickstart gives them their own schema.
 		s.replace(" "+table, " relayfleet."+table)
 	}
 	s.write("config/samples/orders.yaml", strings.ReplaceAll(s.code("readme/example"), "kafka-bootstrap:9092", testStack.PodBrokers[0]))

@@ -29,7 +29,15 @@ func (l *laptop) requireRecord(programs, code string) {
 	l.inClone(programs, code).requireExit(0, "\n"+payload+"\n")
 }
 
+// requireJournal shows that the relay has run with delivery ExactlyOnce.
+func (l *laptop) requireJournal() {
+	l.t.Helper()
+	require.NotEqual(l.t, "0", l.value("SELECT count(*) FROM relayfleet.relayfleet_journal"))
+}
+
 func TestQuickstartDrainsAnEventWithoutACluster(t *testing.T) {
 	t.Parallel()
-	newLaptop(t).requireRecord(filepath.Dir(binary), guideBlock(t, "quickstart/drain"))
+	l := newLaptop(t)
+	l.requireRecord(filepath.Dir(binary), guideBlock(t, "quickstart/drain"))
+	l.requireJournal()
 }

@@ -22,4 +22,5 @@ func TestReadmeLeadsFromACloneToARecord(t *testing.T) {
 	l.exec("CREATE TABLE orders AS SELECT 7 AS id, false AS paid")
 	l.exec(guideBlock(t, "readme/insert"))
 	l.inClone(programs, "kcat -C -b localhost:9092 -t orders -c 2").requireExit(0, `{"paid": true}`)
+	l.requireJournal()
 }
