@@ -9,6 +9,7 @@ spec:
   topic: ${TOPIC}
   mapping:
     preset: ${PRESET}
+  delivery: ${DELIVERY}
   leaseDurationSeconds: 10
   batchSize: 20              # 500 when unset
   database:

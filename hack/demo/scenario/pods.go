@@ -115,5 +115,5 @@ func outboxRelay(s *stack.Stack, setup Setup, d stack.Database) string {
 		tls = "{mode: Require}"
 	}
 	return strings.NewReplacer("${BROKERS}", strings.Join(s.PodBrokers, ", "), "${TLS}", tls,
-		"${NAMESPACE}", setup.Name, "${TOPIC}", setup.Topic, "${PRESET}", string(setup.Preset)).Replace(ordersYAML)
+		"${NAMESPACE}", setup.Name, "${TOPIC}", setup.Topic, "${PRESET}", string(setup.Preset), "${DELIVERY}", string(setup.delivery())).Replace(ordersYAML)
 }

@@ -35,7 +35,7 @@ func (p *processes) start(_ context.Context, database stack.Database) error {
 	}
 	p.settings = settings.Settings{
 		Fleet: settings.Fleet{Namespace: p.setup.Name, Name: "orders"}, Table: settings.Table(table), Topic: p.setup.Topic,
-		BatchSize: batchSize, LeaseDurationSeconds: int(lease.Seconds()),
+		BatchSize: batchSize, LeaseDurationSeconds: int(lease.Seconds()), Delivery: p.setup.delivery(),
 		Mapping:  settings.Mapping{Preset: p.setup.Preset},
 		Database: settings.Database{URIFile: uriFile, TLS: settings.TLS{CAFile: p.stack.Database().CAFile()}},
 		Kafka:    settings.Kafka{BootstrapServers: p.stack.Admin().Addresses},

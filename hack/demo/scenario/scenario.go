@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
+	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/load"
 	"github.com/relayfleet/relayfleet/test/service"
 )
@@ -107,6 +108,9 @@ func (r *runner) runUnderLoad(ctx context.Context) error {
 		r.announce("checking every event")
 		r.result.Verdict, err = load.Checker{Tables: r.shop.tables, Faults: &r.faults, Lease: lease}.Await(ctx, time.Minute)
 	}
+	if n := len(r.result.Verdict.Duplicates); n > 0 && r.setup.delivery() == settings.ExactlyOnce {
+		err = errors.Join(err, fmt.Errorf("%d duplicates, although the delivery is ExactlyOnce", n))
+	}
 	stopConsuming()
 	observers.Wait()
 	return errors.Join(err, consumerErr, r.result.Verdict.Err())
@@ -169,7 +173,7 @@ func (r *runner) kill(ctx context.Context) (err error) {
 		return nil
 	}
 	if r.shop.tables.ByShard() {
-		r.announce("SIGKILL to a relay; the database frees its shards at once, and the other relay takes them")
+		r.announce("SIGKILL to a relay; the database frees its shards at once, and the other relay finishes its batches from the journal")
 	} else {
 		r.announce("SIGKILL to a relay; the rows that it holds wait for its lease of %s", lease)
 	}

@@ -10,5 +10,13 @@ type Setup struct {
 	Preset settings.Preset
 }
 
+// delivery is the best that the preset offers.
+func (s Setup) delivery() settings.Delivery {
+	if s.Preset == settings.PresetQueue {
+		return settings.ExactlyOnce
+	}
+	return settings.AtLeastOnce
+}
+
 // Demo is the setup that `make demo` shows.
 var Demo = Setup{Name: "shop", Topic: "orders.events", Preset: settings.PresetQueue}

@@ -5,6 +5,8 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -12,6 +14,8 @@ import (
 
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/broker/admin"
 	"github.com/relayfleet/relayfleet/test/load"
@@ -53,21 +57,33 @@ func openShop(ctx context.Context, s *stack.Stack, setup Setup) (*shop, error) {
 		result.tables = load.NewQueueTables(pool, table)
 	}
 	result.tables = result.tables.WithJSONPayload()
-	if err := result.createTables(ctx); err != nil {
+	if err := result.createTables(ctx, setup.delivery()); err != nil {
 		pool.Close()
 		return nil, fmt.Errorf("begin with empty tables: %w", err)
 	}
 	return result, nil
 }
 
-func (s *shop) createTables(ctx context.Context) error {
+func (s *shop) createTables(ctx context.Context, delivery settings.Delivery) error {
 	if _, err := s.pool.Exec(ctx, "DROP SCHEMA IF EXISTS "+table.Schema+" CASCADE"); err != nil {
 		return err
 	}
 	if err := s.tables.Create(ctx); err != nil {
 		return err
 	}
-	_, err := s.pool.Exec(ctx, slowSQL)
+	if _, err := s.pool.Exec(ctx, slowSQL); err != nil || delivery != settings.ExactlyOnce {
+		return err
+	}
+	var role string
+	if err := s.pool.QueryRow(ctx, "SELECT current_user").Scan(&role); err != nil {
+		return err
+	}
+	ddl, err := schema.Print(string(settings.PresetQueue), table, role, schema.Use{ExactlyOnce: true})
+	if err != nil {
+		return err
+	}
+	journal := slices.DeleteFunc(strings.SplitAfter(ddl, ";\n"), func(s string) bool { return !strings.Contains(s, sqlstore.JournalTableName) })
+	_, err = s.pool.Exec(ctx, strings.Join(journal, ""))
 	return err
 }
 
