@@ -38,6 +38,10 @@ type Checker struct {
 	Repartitioned int
 	// MayFail is the number of FAILED rows allowed.
 	MayFail int64
+	// ExactlyOnce allows only duplicates that the relays have counted, or that an exception explains. It needs
+	// Tables.CreateJournal, and the relays' logs in Faults. MayDoubt is the number of events in doubt allowed.
+	ExactlyOnce bool
+	MayDoubt    int64
 	// MaySkip allows later events of a key to overtake FAILED ones.
 	MaySkip bool
 }
@@ -71,13 +75,17 @@ type Verdict struct {
 	CrossKeyDelay time.Duration
 	// LongestWait is that of any event; see Checker.LongestWaits.
 	LongestWait time.Duration
-	// MaySkip is copied from the Checker.
-	MaySkip bool
+	// Journal is only read with ExactlyOnce, and so are DoubtCauses, from the relays' logs.
+	Journal     Journal
+	DoubtCauses []string
+	// These are copied from the Checker.
+	MaySkip, ExactlyOnce bool
+	MayDoubt             int64
 }
 
 // Check needs an idle system, because events in transit would count as lost. See Await.
 func (c Checker) Check(ctx context.Context) (Verdict, error) {
-	v := Verdict{MayFail: c.MayFail, MaySkip: c.MaySkip}
+	v := Verdict{MayFail: c.MayFail, MaySkip: c.MaySkip, ExactlyOnce: c.ExactlyOnce, MayDoubt: c.MayDoubt}
 	err := c.Tables.pool.QueryRow(ctx, c.Tables.sql(checkSQL)).Scan(&v.Committed, &v.Received, &v.Lost, &v.LostEvents,
 		&v.Phantoms, &v.PhantomEvents, &v.Unsent, &v.Failed, &v.Corrupt, &v.StaleWrites, &v.CrossKeyDelay)
 	if err != nil {
@@ -85,6 +93,11 @@ func (c Checker) Check(ctx context.Context) (Verdict, error) {
 	}
 	if v.Duplicates, err = c.duplicates(ctx); err != nil {
 		return Verdict{}, fmt.Errorf("check duplicates: %w", err)
+	}
+	if c.ExactlyOnce {
+		if err := c.checkDoubts(ctx, &v); err != nil {
+			return Verdict{}, fmt.Errorf("check the events in doubt: %w", err)
+		}
 	}
 	waits, err := c.LongestWaits(ctx, []time.Time{time.Now()})
 	if err != nil {
@@ -160,9 +173,11 @@ func (c Checker) progress(ctx context.Context) (unsentAndReceived [2]int64, err 
 	return unsentAndReceived, err
 }
 
-// Unexplained are the duplicates that no recorded fault explains.
+// Unexplained are the duplicates that no recorded fault explains. With ExactlyOnce, they are neither counted nor excepted.
 func (v Verdict) Unexplained() []Duplicate {
-	return slices.DeleteFunc(slices.Clone(v.Duplicates), func(d Duplicate) bool { return d.Because.Kind != "" })
+	return slices.DeleteFunc(slices.Clone(v.Duplicates), func(d Duplicate) bool {
+		return d.IsCounted || d.Because.IsException || !v.ExactlyOnce && d.Because.Kind != ""
+	})
 }
 
 // Disordered counts the events that broke the order of their key.
@@ -189,8 +204,12 @@ func (v Verdict) Err() error {
 	add(v.Scattered, "keys are in several partitions")
 	add(v.Unsent, "rows are not sent yet")
 	add(v.Failed-v.MayFail, "rows are FAILED that should not be")
-	unexplained := v.Unexplained()
-	add(int64(len(unexplained)), "duplicates are not explained by a fault: %s", examples(unexplained))
+	add(v.Journal.InDoubt-v.MayDoubt, "events are in doubt that should not be: %s", strings.Join(v.DoubtCauses, "; "))
+	unexplained, why := v.Unexplained(), "are not explained by a fault"
+	if v.ExactlyOnce {
+		why = "were not counted as in doubt"
+	}
+	add(int64(len(unexplained)), "duplicates %s: %s", why, examples(unexplained))
 	return errors.Join(errs...)
 }
 
@@ -209,6 +228,9 @@ func (v Verdict) String() string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "committed %d, received %d, lost %d, phantoms %d, duplicates %d%s",
 		v.Committed, v.Received, v.Lost, v.Phantoms, len(v.Duplicates), v.causes())
+	if v.ExactlyOnce {
+		text.WriteString(", " + v.Journal.String())
+	}
 	for _, more := range []struct {
 		count int64
 		what  string

@@ -12,6 +12,8 @@ type Fault struct {
 	Kind, Target string
 	// Began equals Ended for an instant fault such as a kill. Ended is zero while a fault lasts.
 	Began, Ended time.Time
+	// IsException marks a fault that the guarantee of exactly once excepts, such as an asynchronous failover.
+	IsException bool
 }
 
 // Faults records faults. The zero value is ready; it may be used from several
@@ -30,10 +32,19 @@ func (f *Faults) Record(kind, target string) {
 
 // Begin records a fault that lasts until end is called.
 func (f *Faults) Begin(kind, target string) (end func()) {
+	return f.begin(Fault{Kind: kind, Target: target, Began: time.Now()})
+}
+
+// BeginException is Begin for a fault that explains duplicates of delivery exactly once too.
+func (f *Faults) BeginException(kind, target string) (end func()) {
+	return f.begin(Fault{Kind: kind, Target: target, Began: time.Now(), IsException: true})
+}
+
+func (f *Faults) begin(fault Fault) (end func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	at := len(f.list)
-	f.list = append(f.list, Fault{Kind: kind, Target: target, Began: time.Now()})
+	f.list = append(f.list, fault)
 	return func() {
 		f.mu.Lock()
 		defer f.mu.Unlock()
@@ -62,6 +73,8 @@ type Duplicate struct {
 	Earlier, Again time.Time
 	// Because is the fault that explains it; its Kind is empty if none does.
 	Because Fault
+	// IsCounted: a relay has logged the event as in doubt, and the journal's count covers it.
+	IsCounted bool
 }
 
 // explain finds a fault that could have prevented the settle of the earlier delivery. The fault must overlap that

@@ -31,19 +31,24 @@ type notice struct {
 // notices returns the notices of all relays, oldest first. within is the longest delay between a cause and its log
 // entry.
 func (f *Faults) notices(within time.Duration) ([]notice, error) {
+	var all []notice
+	err := f.readLogs(func(relay, text string) { all = append(all, noticesIn(text, relay, within)...) })
+	slices.SortStableFunc(all, func(a, b notice) int { return a.fault.Began.Compare(b.fault.Began) })
+	return all, err
+}
+
+func (f *Faults) readLogs(use func(relay, text string)) error {
 	f.mu.Lock()
 	sources := slices.Clone(f.sources)
 	f.mu.Unlock()
-	var all []notice
 	for _, s := range sources {
 		text, err := s.readLog()
 		if err != nil {
-			return nil, fmt.Errorf("read the log of relay %s: %w", s.relay, err)
+			return fmt.Errorf("read the log of relay %s: %w", s.relay, err)
 		}
-		all = append(all, noticesIn(text, s.relay, within)...)
+		use(s.relay, text)
 	}
-	slices.SortStableFunc(all, func(a, b notice) int { return a.fault.Began.Compare(b.fault.Began) })
-	return all, nil
+	return nil
 }
 
 // entry holds the relevant fields of a log line.
