@@ -2,7 +2,6 @@ package chaos_test
 
 import (
 	"os"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -34,12 +33,10 @@ func TestNothingIsLostUnderFaults(t *testing.T) {
 	if given, err := strconv.ParseUint(os.Getenv("CHAOS_SEED"), 10, 64); err == nil {
 		seed = given
 	}
-	only, err := regexp.Compile(os.Getenv("CHAOS_FAULT"))
+	only := os.Getenv("CHAOS_FAULT")
+	faults, err := chaos.FaultsMatching(only)
 	require.NoError(t, err)
-	faults := slices.DeleteFunc(chaos.Faults(), func(f chaos.Fault) bool {
-		return !only.MatchString(f.Name) || only.String() == "" && f.Expensive != "" && !effort.Full()
-	})
-	require.NotEmpty(t, faults)
+	faults = slices.DeleteFunc(faults, func(f chaos.Fault) bool { return only == "" && f.Expensive != "" && !effort.Full() })
 	system := start(t)
 	t.Logf("CHAOS_SEED=%d", seed)
 	table, err := chaos.Run(t.Context(), system, chaos.Plan{Seed: seed, Faults: faults, Progress: t.Output()})

@@ -3,7 +3,9 @@ package chaos
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 
 	"github.com/relayfleet/relayfleet/test/service"
@@ -19,20 +21,31 @@ type Fault struct {
 	NoRandomKills bool
 	// IsControl marks the control, which explains no duplicate.
 	IsControl bool
+	// MayDoubt gives the reason why the fault may put events of ExactlyOnce in doubt. If it is empty, one such event fails the run.
+	MayDoubt string
+	// LeavesEntry makes it a miss if the relays of ExactlyOnce have repeated no entry of the journal.
+	LeavesEntry bool
 }
 
-// Injector breaks something, waits for an effect on the relays of both ways of claiming, and repairs it. Hits are observed
+// Injector breaks something, waits for an effect on the relays of every Way, and repairs it. Hits are observed
 // effects, not attempts. Random choices must come from r, so that a seed repeats them.
 type Injector func(ctx context.Context, s *System, r *rand.Rand) (Hits, error)
 
 // Why a fault is expensive.
 const (
-	restartsBrokers    = "a broker takes 10 s of processor time to start again"
-	waitsForKafka      = "it waits until replicas, quotas or metadata have changed on all brokers"
-	needsAnotherServer = "it sets up another database server, disk or pooler"
-	waitsForTimeouts   = "it waits for time limits, and then for a lease"
-	waitsForBackOff    = "it waits until the relays' back-off has ended"
-	needsLongLoad      = "it needs many seconds of steady load"
+	restartsBrokers     = "a broker takes 10 s of processor time to start again"
+	waitsForKafka       = "it waits until replicas, quotas or metadata have changed on all brokers"
+	needsAnotherServer  = "it sets up another database server, disk or pooler"
+	waitsForTimeouts    = "it waits for time limits, and then for a lease"
+	waitsForBackOff     = "it waits until the relays' back-off has ended"
+	needsLongLoad       = "it needs many seconds of steady load"
+	repeatsAnotherFault = "it repeats another fault with other timing"
+)
+
+// Why a fault may put events in doubt. The relay counts them, and only those may be published twice.
+const (
+	forgetsProducers = "a new topic does not know what the old one had"
+	refusesRepeats   = "a lowered size limit can refuse a repeated batch, which says nothing about the first send"
 )
 
 // control is a period without a fault. Without it, every duplicate of a run could be attributed to some fault.
@@ -52,7 +65,20 @@ func doNothing(ctx context.Context, s *System, _ *rand.Rand) (Hits, error) {
 
 // Faults returns every fault.
 func Faults() []Fault {
-	return slices.Concat([]Fault{control}, relayFaults(), databaseFaults(), brokerFaults(), topicFaults(), networkFaults())
+	return slices.Concat([]Fault{control}, relayFaults(), databaseFaults(), brokerFaults(), topicFaults(), networkFaults(), midBatchFaults())
+}
+
+// FaultsMatching returns the faults whose name matches a regular expression.
+func FaultsMatching(pattern string) ([]Fault, error) {
+	name, err := regexp.Compile(pattern)
+	if err != nil {
+		return nil, err
+	}
+	faults := slices.DeleteFunc(Faults(), func(f Fault) bool { return !name.MatchString(f.Name) })
+	if len(faults) == 0 {
+		return nil, fmt.Errorf("no fault matches %q", pattern)
+	}
+	return faults, nil
 }
 
 // withRepair always calls repair after inject. If either fails, no hit counts.

@@ -22,7 +22,7 @@ func brokerFaults() []Fault {
 		{Name: "broker restarted", Expensive: restartsBrokers, Inject: restartBroker},
 		{Name: "broker frozen", Expensive: waitsForKafka, Inject: freezeBroker},
 		{Name: "leaders moved", Inject: onFleets(moveLeaders)},
-		{Name: "brokers hang up on large requests", NoRandomKills: true, Inject: limitRequests},
+		{Name: "brokers hang up on large requests", NoRandomKills: true, MayDoubt: refusesRepeats, Inject: limitRequests},
 		{Name: "all brokers killed", Expensive: restartsBrokers, Inject: loseBrokers(0)},
 		{Name: "all brokers away for one to two minutes", Expensive: restartsBrokers, Inject: loseBrokers(time.Minute)},
 	}
@@ -89,11 +89,11 @@ func (s *System) awaitInSync(ctx context.Context) error {
 	})
 }
 
-// awaitLeading waits until a broker leads partitions of both ways of claiming, which takes seconds after its restart.
+// awaitLeading waits until a broker leads partitions of every Way, which takes seconds after its restart.
 func (s *System) awaitLeading(ctx context.Context, broker int) (led Hits, err error) {
 	err = waitFor(ctx, "a broker to lead partitions again", func() bool {
 		led, err = s.partitionsLedBy(s.Brokers.Admin(), int32(broker+1))
-		return err == nil && led.inBothWays()
+		return err == nil && led.inAllWays()
 	})
 	return led, err
 }

@@ -78,8 +78,8 @@ func (s *System) stepForward(ctx context.Context, r *rand.Rand, clock *postgres.
 		if err := clock.Step(step); err != nil {
 			return Hits{}, err
 		}
-		return held, errors.Join(s.awaitTakeover(ctx, pods[InRows]), s.awaitTakeover(ctx, pods[ByShard]))
-	}, func() error { return errors.Join(pods[InRows].Relay().Thaw(), pods[ByShard].Relay().Thaw()) })
+		return held, s.awaitTakeover(ctx, pods...)
+	}, func() error { return forEach(pods, func(pod *Pod) error { return pod.Relay().Thaw() }) })
 }
 
 func (s *System) notDueYet(ctx context.Context) (total Hits, err error) {

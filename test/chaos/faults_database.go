@@ -101,7 +101,7 @@ func exhaustConnections(ctx context.Context, s *System, _ *rand.Rand) (hits Hits
 	}
 	err = waitFor(ctx, "relays that get no connection", func() bool {
 		hits = log.refusedInAllFleets(s, "connection slots are reserved").plus(log.refusedInAllFleets(s, "too many clients"))
-		return hits[InRows] >= len(podsOf(s.fleetsOf(InRows))) && hits[ByShard] >= len(podsOf(s.fleetsOf(ByShard)))
+		return !slices.ContainsFunc(s.Fleets, func(f *Fleet) bool { return hits[f.Way] < len(podsOf(s.fleetsOf(f.Way))) })
 	})
 	return hits, err
 }

@@ -76,7 +76,7 @@ func slowBrokers(delay func(*testnet.Proxy)) Injector {
 func cutSite(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
 	site := pick(r, s.Sites)
 	return withDisruption(site.Links(), (*testnet.Proxy).Cut, func() (Hits, error) {
-		if err := errors.Join(s.awaitTakeover(ctx, s.shardPod(site)), s.awaitProgress(ctx)); err != nil {
+		if err := errors.Join(s.awaitTakeover(ctx, s.shardPods(site)...), s.awaitProgress(ctx)); err != nil {
 			return Hits{}, err
 		}
 		return s.awaitSiteAffected(ctx, site, "an unreachable database", func(c report.Report) bool { return c.Database.Code != report.OK })
@@ -91,7 +91,7 @@ func isolateBroker(disrupt func(*testnet.Proxy)) Injector {
 			return Hits{}, err
 		}
 		return withDisruption(s.InterBroker[broker:broker+1], disrupt, func() (Hits, error) {
-			err := waitFor(ctx, "a leader without replicas", func() bool { alone = s.unreplicatedPartitions(broker); return alone.inBothWays() })
+			err := waitFor(ctx, "a leader without replicas", func() bool { alone = s.unreplicatedPartitions(broker); return alone.inAllWays() })
 			return alone, err
 		})
 	}

@@ -19,7 +19,7 @@ func poolerFaults() []Fault {
 }
 
 // restartPooler moves a site's relays behind a pooler in transaction mode and restarts it several times.
-// The relay that claims by shard needs sessions, so it gets a pooler in session mode.
+// The relays that claim by shard need sessions, so they get a pooler in session mode.
 func restartPooler(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
 	site := pick(r, s.Sites)
 	return withRepair(func() (hits Hits, err error) {
@@ -35,7 +35,8 @@ func restartPooler(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
 		}
 		return hits, nil
 	}, func() error {
-		if err := errors.Join(site.Database.SetUpstream(s.Database.Address()), s.WriteSecret(s.shardPod(site).Fleet, site)); err != nil {
+		secretsErr := forEach(s.shardPods(site), func(pod *Pod) error { return s.WriteSecret(pod.Fleet, site) })
+		if err := errors.Join(site.Database.SetUpstream(s.Database.Address()), secretsErr); err != nil {
 			return err
 		}
 		return s.setPooling(ctx, site, settings.PoolingSession)
@@ -48,25 +49,31 @@ func (s *System) endPooler(ctx context.Context, site *Site) (affected Hits, err 
 	if err != nil {
 		return Hits{}, err
 	}
-	runErr := s.useSessionPooler(ctx, s.shardPod(site))
+	runErr := s.useSessionPooler(ctx, s.shardPods(site))
 	if err := errors.Join(runErr, pooler.Remove(context.WithoutCancel(ctx))); err != nil {
 		return Hits{}, err
 	}
 	return s.awaitSiteAffected(ctx, site, "an unreachable pooler", func(c report.Report) bool { return c.Database.Code != report.OK })
 }
 
-// useSessionPooler points a relay's Secret at a pooler of its own, and stops that pooler once all relays run.
-func (s *System) useSessionPooler(ctx context.Context, pod *Pod) (err error) {
-	pooler, err := pgbouncer.Start(ctx, s.Database, pgbouncer.Options{Roles: []string{pod.Fleet.Name}, Mode: "session"})
+// useSessionPooler points the Secrets of some relays at a pooler of their own, and stops that pooler once all relays run.
+func (s *System) useSessionPooler(ctx context.Context, pods []*Pod) (err error) {
+	var roles []string
+	for _, pod := range pods {
+		roles = append(roles, pod.Fleet.Name)
+	}
+	pooler, err := pgbouncer.Start(ctx, s.Database, pgbouncer.Options{Roles: roles, Mode: "session"})
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, pooler.Remove(context.WithoutCancel(ctx))) }()
-	if err := volume.Write(s.Secret(pod.Fleet, pod.Site), "uri", pooler.URI(database, pod.Fleet.Name)); err != nil {
-		return err
-	}
-	if err := pod.Change(ctx, func(*relays.Options) {}); err != nil {
-		return err
+	for _, pod := range pods {
+		if err := volume.Write(s.Secret(pod.Fleet, pod.Site), "uri", pooler.URI(database, pod.Fleet.Name)); err != nil {
+			return err
+		}
+		if err := pod.Change(ctx, func(*relays.Options) {}); err != nil {
+			return err
+		}
 	}
 	return s.AwaitRunning(ctx)
 }

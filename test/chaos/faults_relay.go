@@ -9,12 +9,13 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 func relayFaults() []Fault {
 	return []Fault{
-		{Name: "relay killed while it holds claims", NoRandomKills: true, Inject: onPods(killHolding)},
-		{Name: "relay frozen beyond its lease", NoRandomKills: true, Inject: onPods(freezeBeyondLease)},
+		{Name: "relay killed while it holds claims", NoRandomKills: true, LeavesEntry: true, Inject: onPods(killHolding)},
+		{Name: "relay frozen beyond its lease", NoRandomKills: true, LeavesEntry: true, Inject: onPods(freezeBeyondLease)},
 		{Name: "relay killed after a publication, before it is recorded", Expensive: waitsForTimeouts, NoRandomKills: true, Inject: onPods(killBeforeSettle)},
 		{Name: "relay told to end in the middle of a batch", NoRandomKills: true, Inject: onPods(terminateHolding)},
 		{Name: "all relays killed", Expensive: waitsForTimeouts, NoRandomKills: true, Inject: killAll},
@@ -79,15 +80,17 @@ const (
 	statementGrace = 200 * time.Millisecond
 )
 
+func keepBatchesOpen(link *testnet.Proxy) { link.Delay(brokerDelay, brokerDelay/2) }
+
 // freezeWithClaims freezes the relay while it holds claims, and counts its rows. With delivered, the freeze falls between the
 // publication and the settle.
 func (s *System) freezeWithClaims(ctx context.Context, pod *Pod, delivered bool) (held int, err error) {
-	delivered = delivered || pod.Fleet.Way == ByShard // A claim by shard writes nothing, so only a delivery shows it.
-	for _, link := range pod.Site.Brokers {
-		link.Delay(brokerDelay, brokerDelay/2)
-		defer func() { err = errors.Join(err, link.Restore()) }()
-	}
+	delivered = delivered || pod.Fleet.Way.hasShards() // A claim by shard writes nothing, so only a delivery shows it.
+	defer func() { err = errors.Join(err, forEach(pod.Site.Brokers, (*testnet.Proxy).Restore)) }()
 	for began := time.Now(); time.Since(began) < waitTimeout; {
+		for _, link := range pod.Site.Brokers {
+			keepBatchesOpen(link) // The same fault of another Way may have restored it.
+		}
 		if err := pod.Relay().Freeze(ctx); err != nil {
 			return 0, err
 		}
@@ -132,7 +135,7 @@ func (s *System) claimedAndDelivered(ctx context.Context, pod *Pod) (int, error)
 func (s *System) claimedRowsWhere(ctx context.Context, pod *Pod, condition string) (n int, err error) {
 	fleet := pod.Fleet
 	claims := fleet.Name + ".claims AS c ON c.claim_token = o.claim_token AND o.status = 'INPROGRESS'"
-	if fleet.Way == ByShard {
+	if fleet.Way.hasShards() {
 		claims = fleet.shardHolders() + " AS c ON c.number = " + fleet.Name + ".shard_of(o.key, o.id)"
 	}
 	err = s.Owner.QueryRow(ctx, "SELECT count(*) FROM "+fleet.Name+".outbox AS o JOIN "+claims+" WHERE c.client = $1 AND "+condition, pod.client()).Scan(&n)

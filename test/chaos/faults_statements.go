@@ -26,7 +26,7 @@ func statementFaults() []Fault {
 // relays have given up waiting.
 func lockTable(ctx context.Context, s *System, fleet *Fleet, r *rand.Rand) (hits int, err error) {
 	mode := pick(r, []string{"ACCESS EXCLUSIVE", "EXCLUSIVE"})
-	if fleet.Way == ByShard {
+	if fleet.Way.hasShards() {
 		mode = "ACCESS EXCLUSIVE" // A claim by shard is a read, which the weaker lock allows.
 	}
 	log := s.logFromHere()
@@ -36,7 +36,7 @@ func lockTable(ctx context.Context, s *System, fleet *Fleet, r *rand.Rand) (hits
 		}
 		return waitFor(ctx, "relays that wait for a locked table", func() bool {
 			hits = log.refused(fleet, "due to lock timeout")
-			return hits >= len(fleet.Pods) && (fleet.Way == ByShard || !hasLiveLease(ctx, tx, fleet, nil))
+			return hits >= len(fleet.Pods) && (fleet.Way.hasShards() || !hasLiveLease(ctx, tx, fleet, nil))
 		})
 	})
 	return hits, err
@@ -44,7 +44,7 @@ func lockTable(ctx context.Context, s *System, fleet *Fleet, r *rand.Rand) (hits
 
 // lockClaimed locks rows that a relay holds, until its claim has ended.
 func lockClaimed(ctx context.Context, s *System, fleet *Fleet, _ *rand.Rand) (hits int, err error) {
-	if fleet.Way == ByShard {
+	if fleet.Way.hasShards() {
 		return lockQueued(ctx, s, fleet)
 	}
 	err = pgx.BeginFunc(ctx, s.Owner, func(tx pgx.Tx) error {
@@ -96,12 +96,12 @@ func hasLiveLease(ctx context.Context, tx pgx.Tx, fleet *Fleet, ids []int64) (an
 // cancelStatements cancels the running statements of the relays.
 func cancelStatements(ctx context.Context, s *System, r *rand.Rand) (hits Hits, err error) {
 	log, wanted := s.logFromHere(), 10+r.IntN(30)
-	for began := time.Now(); hits[InRows] < wanted || hits[ByShard] < wanted/4; hits = log.refusedInAllFleets(s, "due to user request") {
+	for began := time.Now(); hits[InRows] < wanted || min(hits[ByShard], hits[ExactlyOnce]) < wanted/4; hits = log.refusedInAllFleets(s, "due to user request") {
 		if _, err := s.Owner.Exec(ctx, "SELECT pg_cancel_backend(pid)"+fromRelaySessions+" AND state = 'active'"); err != nil {
 			return hits, fmt.Errorf("cancel the relays' statements: %w", err)
 		}
 		if time.Since(began) > waitTimeout {
-			return hits, fmt.Errorf("only %d statements in rows and %d by shard could be cancelled", hits[InRows], hits[ByShard])
+			return hits, fmt.Errorf("too few statements could be cancelled: %v", hits)
 		}
 	}
 	return hits, nil
@@ -111,7 +111,7 @@ func cancelStatements(ctx context.Context, s *System, r *rand.Rand) (hits Hits, 
 func slowStatements(ctx context.Context, s *System, fleet *Fleet, r *rand.Rand) (hits int, err error) {
 	table := fleet.Tables.Outbox().SQL()
 	writes := "UPDATE ON " + table + " FOR EACH ROW WHEN (NEW.status = '" + pick(r, []string{"INPROGRESS", "SENT"}) + "')"
-	if fleet.Way == ByShard {
+	if fleet.Way.hasShards() {
 		writes = "UPDATE OR DELETE ON " + table + " FOR EACH ROW"
 	}
 	log := s.logFromHere()
@@ -134,7 +134,7 @@ func slowStatements(ctx context.Context, s *System, fleet *Fleet, r *rand.Rand) 
 // holdSnapshot keeps an old snapshot open, so that claims scan more and more dead rows. It counts the dead rows.
 func holdSnapshot(ctx context.Context, s *System, fleet *Fleet, r *rand.Rand) (dead int, err error) {
 	wanted := 300 + r.IntN(1000)
-	if fleet.Way == ByShard {
+	if fleet.Way.hasShards() {
 		wanted /= 2 // An event leaves one dead row instead of two.
 	}
 	table := fleet.Tables.Outbox().SQL()

@@ -24,8 +24,8 @@ func topicFaults() []Fault {
 		{Name: "too few replicas in sync", Expensive: waitsForKafka, Inject: violateMinInSync},
 		{Name: "relays throttled by a quota", Expensive: waitsForKafka, Inject: throttleRelays},
 		{Name: "one slow broker", Inject: slowLeader},
-		{Name: "event larger than its topic takes", Inject: onFleets(oversizeEvent)},
-		{Name: "topic deleted and made again", Expensive: waitsForKafka, Inject: recreateTopic},
+		{Name: "event larger than its topic takes", MayDoubt: refusesRepeats, Inject: onFleets(oversizeEvent)},
+		{Name: "topic deleted and made again", Expensive: waitsForKafka, MayDoubt: forgetsProducers, Inject: recreateTopic},
 		{Name: "partitions added", Expensive: waitsForKafka, Inject: onTargets(orderedFleets, addPartitions)},
 	}
 }
@@ -76,7 +76,7 @@ const (
 	// lowBandwidth is in bytes per second, far below a site's traffic to one broker.
 	lowBandwidth = 1000
 	// quota is only a little below the traffic of all relays: the throttle time grows with the excess.
-	quota = 4_500
+	quota = 6_000
 	// slowClaimAge is far longer than a normal claim, and shorter than the renewal interval (a third of the lease).
 	slowClaimAge = time.Second
 )
@@ -104,7 +104,7 @@ func (s *System) awaitSlowClaims(ctx context.Context) (rows Hits, err error) {
 	for _, fleet := range s.Fleets {
 		// The end of a lease tells when it began.
 		where := fmt.Sprintf("status = 'INPROGRESS' AND lease_until < clock_timestamp() + interval '%d milliseconds'", (s.Lease - slowClaimAge).Milliseconds())
-		if fleet.Way == ByShard {
+		if fleet.Way.hasShards() {
 			where = fmt.Sprintf("status = 'READY' AND created_at < clock_timestamp() - interval '%d milliseconds'", slowClaimAge.Milliseconds())
 		}
 		var held int64
@@ -191,7 +191,7 @@ func (f *Fleet) replay(ctx context.Context, s *System, key string) error {
 	return nil
 }
 
-// recreateTopic deletes two topics and recreates them once the relays report them missing; the third fleet must keep publishing.
+// recreateTopic deletes a topic of each Way and recreates them once the relays report them missing; the other fleet must keep publishing.
 // Unread records would count as lost, so the consumer first catches up while the relays are cut off.
 func recreateTopic(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
 	fleets := s.pickFleets(r)
@@ -219,6 +219,9 @@ func recreateTopic(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
 // deleteTopic ends the consumer when it has read everything, and deletes the topic.
 func (f *Fleet) deleteTopic(ctx context.Context, s *System) error {
 	if err := f.awaitAllRead(ctx, s); err != nil {
+		return err
+	}
+	if err := f.readWithKcat(ctx, s); err != nil {
 		return err
 	}
 	if err := f.stopConsumer(); err != nil {

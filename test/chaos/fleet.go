@@ -31,7 +31,9 @@ type Fleet struct {
 	// Faults explains duplicates. Run records its injections here.
 	Faults *load.Faults
 
-	mayFail int64
+	mayFail, mayDoubt int64
+	// readByKcat sums up the topics that the fleet has had.
+	readByKcat load.Comparison
 	// repartitioned is how often the topic has got another number of partitions.
 	repartitioned int
 	// stopProducer and stopConsumer may be called more than once.
@@ -80,6 +82,11 @@ func (s *System) provision(ctx context.Context, f *Fleet) error {
 			return err
 		}
 	}
+	if f.Way == ExactlyOnce {
+		if err := f.Tables.CreateJournal(ctx, f.Name); err != nil {
+			return err
+		}
+	}
 	if err := f.Tables.Watch(ctx); err != nil {
 		return err
 	}
@@ -88,7 +95,7 @@ func (s *System) provision(ctx context.Context, f *Fleet) error {
 
 // orderIndexes keep ordered claims in rows from taking seconds as soon as there is a backlog.
 func (f *Fleet) orderIndexes() []sqlstore.Index {
-	if f.Way == ByShard {
+	if f.Way.hasShards() {
 		return nil
 	}
 	return rows.OrderIndexes(f.Tables.Outbox(), settings.PresetRelayfleet.Mapping(), sqlstore.Order{ByKey: f.Ordered, Halt: true})
@@ -111,6 +118,10 @@ func (s *System) settings(f *Fleet, site *Site) (settings.Settings, error) {
 	if f.Ordered {
 		order.Mode = settings.OrderKey
 	}
+	delivery := settings.AtLeastOnce
+	if f.Way == ExactlyOnce {
+		delivery = settings.ExactlyOnce
+	}
 	return settings.Settings{
 		Fleet:                settings.Fleet{Namespace: "shop", Name: f.Name, UID: "uid-of-" + f.Name},
 		Table:                settings.Table(f.Tables.Outbox()),
@@ -120,6 +131,7 @@ func (s *System) settings(f *Fleet, site *Site) (settings.Settings, error) {
 		MaxClaimSeconds:      int(maxClaimLeases * s.Lease.Seconds()),
 		BatchSize:            100,
 		Ordering:             order,
+		Delivery:             delivery,
 		// No outage may use up an attempt: three would soon be gone.
 		Retry:    settings.Retry{MaxAttempts: 3, MaxAgeSeconds: new(0), BackoffSeconds: 1, MaxBackoffSeconds: 1},
 		Database: settings.Database{URIFile: secret + "/uri", TLS: settings.TLS{CAFile: secret + "/ca.crt"}},
@@ -213,7 +225,7 @@ func (s *System) awaitProgress(ctx context.Context) error {
 
 func (f *Fleet) newestSent(ctx context.Context, s *System) (id int64, err error) {
 	sent := f.Tables.Outbox().SQL() + " WHERE status = 'SENT'"
-	if f.Way == ByShard {
+	if f.Way.hasShards() {
 		sent = f.Name + ".orders WHERE event_id NOT IN (SELECT event_id FROM " + f.Tables.Outbox().SQL() + ")"
 	}
 	err = s.Owner.QueryRow(ctx, "SELECT COALESCE(max(id), 0) FROM "+sent).Scan(&id)
@@ -223,7 +235,7 @@ func (f *Fleet) newestSent(ctx context.Context, s *System) (id int64, err error)
 func (f *Fleet) checker(s *System) load.Checker {
 	return load.Checker{
 		Tables: f.Tables, Faults: f.Faults, Lease: s.Lease, MaxClaimDuration: maxClaimLeases * s.Lease, Ordered: f.Ordered,
-		Repartitioned: f.repartitioned, MayFail: f.mayFail,
+		Repartitioned: f.repartitioned, MayFail: f.mayFail, ExactlyOnce: f.Way == ExactlyOnce, MayDoubt: f.mayDoubt,
 	}
 }
 

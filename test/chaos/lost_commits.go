@@ -44,7 +44,7 @@ func (s *System) LoseCommits(ctx context.Context, behind time.Duration) ([]LostC
 		return nil, err
 	}
 	for _, fleet := range s.Fleets {
-		defer fleet.Faults.Begin("commits lost", fleet.Name)()
+		defer fleet.Faults.BeginException("commits lost", fleet.Name)()
 		// The consumer's stored offsets may be lost too, so it has to reload them.
 		if err := fleet.stopConsumer(); err != nil {
 			return nil, err
@@ -63,7 +63,9 @@ func (s *System) LoseCommits(ctx context.Context, behind time.Duration) ([]LostC
 	}
 	removeErr := primary.Remove(ctx)
 	_, err = s.awaitRecovery(ctx, time.Now())
-	return lost, errors.Join(removeErr, err)
+	journal, journalErr := s.exactlyOnce().journal(ctx)
+	s.exactlyOnce().mayDoubt = journal.InDoubt // The standby's journal is behind the brokers.
+	return lost, errors.Join(removeErr, err, journalErr)
 }
 
 // fallBehind disconnects a standby from its primary and waits for the given time.

@@ -9,7 +9,7 @@ import (
 	"github.com/relayfleet/relayfleet/test/load"
 )
 
-// Record lists the injections of a run, and evaluates them for one way of claiming.
+// Record lists the injections of a run, and evaluates them for one Way.
 type Record struct {
 	injections []injection
 	way        Way

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/relayfleet/relayfleet/test/load"
 	"github.com/relayfleet/relayfleet/test/service"
 )
 
@@ -33,6 +34,8 @@ type injection struct {
 	began     time.Time
 	hits      Hits
 	recovered [wayCount]time.Duration
+	// journal is what the injection has added to the counts of ExactlyOnce.
+	journal load.Journal
 	// killed is the relay that was killed meanwhile; empty: none.
 	killed string
 	// missed is the reason why the fault had no observed effect, or nil.
@@ -42,6 +45,7 @@ type injection struct {
 func (s injection) String() string {
 	text := fmt.Sprintf("%s  %s: in rows hit %d, recovered in %.1f s; by shard hit %d, recovered in %.1f s", s.began.UTC().Format(time.TimeOnly), s.fault,
 		s.hits[InRows], s.recovered[InRows].Seconds(), s.hits[ByShard], s.recovered[ByShard].Seconds())
+	text += fmt.Sprintf("; exactly once hit %d, recovered in %.1f s, %s", s.hits[ExactlyOnce], s.recovered[ExactlyOnce].Seconds(), s.journal)
 	if s.missed != nil {
 		text += "; missed: " + s.missed.Error()
 	}
@@ -51,11 +55,21 @@ func (s injection) String() string {
 	return text
 }
 
+func (s injection) lackOfEffect(fault Fault) error {
+	switch {
+	case !s.hits.inAllWays():
+		return fmt.Errorf("the hits by way are %v", s.hits)
+	case fault.LeavesEntry && s.journal.Repeated == 0:
+		return errors.New("no entry of the journal was repeated")
+	}
+	return nil
+}
+
 // maxFailures ends a run early: after that many, the system is unlikely to recover.
 const maxFailures = 3
 
 // Run injects the planned faults and returns their effects, also after an error. It fails on a lost event, a stale write,
-// an unexplained duplicate, a fault without hits on either way of claiming, or a missing recovery.
+// an unexplained duplicate or event in doubt, a fault without hits on some Way, or a missing recovery.
 func Run(ctx context.Context, s *System, plan Plan) (Tables, error) {
 	var injections []injection
 	var failed []error
@@ -125,6 +139,10 @@ func (s *System) inject(ctx context.Context, fault Fault, plan Plan, r *rand.Ran
 			defer fleet.Faults.Begin(fault.Name, fleet.Name)()
 		}
 	}
+	before, err := s.exactlyOnce().journal(ctx)
+	if err != nil {
+		return attempt, err
+	}
 	attempt.began = time.Now()
 	kill := s.killMeanwhile(ctx, fault, plan, r)
 	attempt.hits, attempt.missed = fault.Inject(ctx, s, r)
@@ -132,8 +150,11 @@ func (s *System) inject(ctx context.Context, fault Fault, plan Plan, r *rand.Ran
 	attempt.killed = kill()
 	recovered, err := s.awaitRecovery(ctx, repairedAt)
 	attempt.recovered = recovered
-	if attempt.missed == nil && !attempt.hits.inBothWays() {
-		attempt.missed = fmt.Errorf("%d hits in rows and %d by shard", attempt.hits[InRows], attempt.hits[ByShard])
+	if err == nil {
+		attempt.journal, err = s.exactlyOnce().journalSince(ctx, before, fault)
+	}
+	if attempt.missed == nil {
+		attempt.missed = attempt.lackOfEffect(fault)
 	}
 	if attempt.missed != nil {
 		attempt.hits = Hits{} // A partial effect does not count.
@@ -205,14 +226,21 @@ func (f *Fleet) newest(ctx context.Context, s *System) (id int64) {
 }
 
 func (s *System) evaluate(ctx context.Context, injections []injection) (Tables, error) {
-	return sideBySide(func(way Way) (Table, error) {
+	for _, fleet := range s.Fleets {
+		fleet.stopProducer()
+	}
+	once := s.exactlyOnce()
+	// This precedes the verdict, because it also waits for the consumer to read a duplicate at the very end.
+	readErr := errors.Join(once.awaitRecovery(ctx, s), once.readWithKcat(ctx, s))
+	tables, err := sideBySide(func(way Way) (Table, error) {
 		var loads []Load
 		for _, fleet := range s.fleetsOf(way) {
-			fleet.stopProducer()
 			loads = append(loads, Load{fleet.Name, fleet.checker(s)})
 		}
 		return (&Record{injections, way}).Evaluate(ctx, loads)
 	})
+	tables[ExactlyOnce].Verdicts = append(tables[ExactlyOnce].Verdicts, once.Name+": "+once.readByKcat.String())
+	return tables, errors.Join(err, readErr, once.readByKcat.Err())
 }
 
 // saveStaleWrites keeps the evidence of a failed run, whose database is removed.

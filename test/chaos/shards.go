@@ -8,9 +8,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 )
 
-// shardPod returns the site's relay that claims by shard.
-func (s *System) shardPod(site *Site) *Pod {
-	return s.fleetsOf(ByShard)[0].Pods[slices.Index(s.Sites, site)]
+// shardPods returns the relays at these sites that claim by shard.
+func (s *System) shardPods(sites ...*Site) []*Pod {
+	return slices.DeleteFunc(s.Pods(), func(p *Pod) bool { return !p.Fleet.Way.hasShards() || !slices.Contains(sites, p.Site) })
 }
 
 // shardHolders is a FROM item with the columns number and client. load.Tables.Watch creates its function.
@@ -28,7 +28,7 @@ func (s *System) countShards(ctx context.Context, pod *Pod) (own, others int, er
 
 // awaitEvenShares makes sure that the next fault finds shards at either site.
 func (s *System) awaitEvenShares(ctx context.Context) error {
-	for _, pod := range podsOf(s.fleetsOf(ByShard)) {
+	for _, pod := range s.shardPods(s.Sites...) {
 		err := waitFor(ctx, pod.Name+" to hold its share of the shards", func() bool {
 			own, _, err := s.countShards(ctx, pod)
 			return err == nil && own == shards.Count/len(pod.Fleet.Pods)
@@ -40,14 +40,16 @@ func (s *System) awaitEvenShares(ctx context.Context) error {
 	return nil
 }
 
-// awaitTakeover waits until other relays have taken a relay's rows or shards.
-func (s *System) awaitTakeover(ctx context.Context, pod *Pod) error {
-	return waitFor(ctx, "other relays to take over from "+pod.Name, func() bool {
-		if pod.Fleet.Way == ByShard {
-			_, others, err := s.countShards(ctx, pod)
-			return err == nil && others == shards.Count
-		}
-		still, err := s.claimedRows(ctx, pod)
-		return err == nil && still == 0
+// awaitTakeover waits until other relays have taken the rows or shards of these.
+func (s *System) awaitTakeover(ctx context.Context, pods ...*Pod) error {
+	return forEach(pods, func(pod *Pod) error {
+		return waitFor(ctx, "other relays to take over from "+pod.Name, func() bool {
+			if pod.Fleet.Way.hasShards() {
+				_, others, err := s.countShards(ctx, pod)
+				return err == nil && others == shards.Count
+			}
+			still, err := s.claimedRows(ctx, pod)
+			return err == nil && still == 0
+		})
 	})
 }

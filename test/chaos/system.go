@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -40,7 +41,7 @@ const (
 	betweenBrokers = "OTHERS"
 	database       = "shop"
 	// maxConnections is twice what all relays and the load need.
-	maxConnections = 150
+	maxConnections = 180
 )
 
 // Options configure a System. The zero value is usable.
@@ -100,6 +101,9 @@ func Start(ctx context.Context, o Options) (*System, error) {
 }
 
 func (s *System) start(ctx context.Context, o Options) (err error) {
+	if _, err := exec.LookPath("kcat"); err != nil {
+		return fmt.Errorf("install kcat, which reads a topic at the end: %w", err)
+	}
 	if s.dir, err = os.MkdirTemp("", "relayfleet-chaos"); err != nil {
 		return err
 	}
@@ -123,7 +127,9 @@ func (s *System) start(ctx context.Context, o Options) (err error) {
 	if err := s.connect(ctx); err != nil {
 		return err
 	}
-	for _, f := range []Fleet{{Name: "plain"}, {Name: "ordered", Ordered: true}, {Name: "queue", Ordered: true, Way: ByShard}} {
+	for _, f := range []Fleet{
+		{Name: "plain"}, {Name: "ordered", Ordered: true}, {Name: "queue", Ordered: true, Way: ByShard}, {Name: "once", Ordered: true, Way: ExactlyOnce},
+	} {
 		fleet, err := s.startFleet(ctx, binary, &f, o)
 		if fleet != nil {
 			s.Fleets = append(s.Fleets, fleet)
@@ -269,7 +275,7 @@ func (s *System) connect(ctx context.Context) error {
 		return err
 	}
 	uri := strings.Replace(s.Database.URL(database, "postgres"), s.Database.Address(), s.ownerLink.Address(), 1)
-	pool, err := pgxpool.New(ctx, uri+"&pool_max_conns=18&application_name=chaos")
+	pool, err := pgxpool.New(ctx, uri+"&pool_max_conns=24&application_name=chaos")
 	if err != nil {
 		return fmt.Errorf("connect to the database: %w", err)
 	}
@@ -343,7 +349,7 @@ func (s *System) path(parts ...string) string {
 }
 
 func (s *System) tables(f *Fleet) load.Tables {
-	if f.Way == ByShard {
+	if f.Way.hasShards() {
 		return load.NewQueueTables(s.Owner, outboxOf(f.Name))
 	}
 	return load.NewTables(s.Owner, outboxOf(f.Name))

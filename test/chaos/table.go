@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/relayfleet/relayfleet/test/load"
 )
 
 // Tables has a Table for each Way.
@@ -13,7 +15,11 @@ type Tables [wayCount]Table
 
 // String is the tables in Markdown.
 func (t Tables) String() string {
-	return fmt.Sprintf("With %s:\n\n%s\nWith %s:\n\n%s", InRows, t[InRows], ByShard, t[ByShard])
+	var texts []string
+	for way := range wayCount {
+		texts = append(texts, fmt.Sprintf("With %s:\n\n%s", way, t[way]))
+	}
+	return strings.Join(texts, "\n")
 }
 
 // Table summarizes a run by fault.
@@ -21,6 +27,7 @@ type Table struct {
 	Rows []*Row
 	// Verdicts are those of the loads, a line each.
 	Verdicts []string
+	way      Way
 }
 
 // Row sums up the injections of one fault.
@@ -30,6 +37,8 @@ type Row struct {
 	Injections, Missed, Hits int
 	// Lost counts events, StaleWrites rows, Duplicates deliveries.
 	Lost, StaleWrites, Duplicates int64
+	// Journal is only shown for ExactlyOnce.
+	Journal load.Journal
 	// LongestWait is that of any event, and includes the time that the fault lasted.
 	LongestWait time.Duration
 	// Recovered has, for each injection, the time from the repair until all earlier events were settled.
@@ -37,7 +46,7 @@ type Row struct {
 }
 
 func newTable(injections []injection, way Way) Table {
-	var t Table
+	t := Table{way: way}
 	for _, attempt := range injections {
 		row := t.row(attempt.fault)
 		if row == nil {
@@ -48,6 +57,8 @@ func newTable(injections []injection, way Way) Table {
 		if attempt.missed != nil {
 			row.Missed++
 		}
+		row.Journal.Repeated += attempt.journal.Repeated
+		row.Journal.InDoubt += attempt.journal.InDoubt
 		row.Hits += attempt.hits[way]
 		row.Recovered = append(row.Recovered, attempt.recovered[way])
 	}
@@ -77,11 +88,18 @@ func (t Table) requireHits() error {
 // String is the table in Markdown.
 func (t Table) String() string {
 	var text strings.Builder
-	text.WriteString("| fault | injections | hits | lost | stale writes | duplicates | longest wait | recovered in (median, longest) |\n")
-	text.WriteString("| --- | --- | --- | --- | --- | --- | --- | --- |\n")
+	head := "| fault | injections | hits | lost | stale writes | duplicates | longest wait | recovered in (median, longest) |"
+	if t.way == ExactlyOnce {
+		head += " counted in doubt | entries repeated |"
+	}
+	text.WriteString(head + "\n" + strings.Repeat("| --- ", strings.Count(head, "|")-1) + "|\n")
 	for _, row := range t.Rows {
-		fmt.Fprintf(&text, "| %s | %s | %d | %d | %d | %d | %.1f s | %s |\n",
+		fmt.Fprintf(&text, "| %s | %s | %d | %d | %d | %d | %.1f s | %s |",
 			row.Fault, row.injections(), row.Hits, row.Lost, row.StaleWrites, row.Duplicates, row.LongestWait.Seconds(), row.recovery())
+		if t.way == ExactlyOnce {
+			fmt.Fprintf(&text, " %d | %d |", row.Journal.InDoubt, row.Journal.Repeated)
+		}
+		text.WriteString("\n")
 	}
 	for _, verdict := range t.Verdicts {
 		text.WriteString("\n" + verdict + "\n")

@@ -9,38 +9,54 @@ import (
 	"sync"
 )
 
-// Way is a way of claiming.
+// Way is a way of claiming and delivering.
 type Way int
 
-// The ways of claiming.
+// ExactlyOnce claims by shard too. The others deliver at least once.
 const (
 	InRows Way = iota
 	ByShard
+	ExactlyOnce
 	wayCount
 )
 
-func (w Way) String() string { return [...]string{"claims in rows", "claims by shard"}[w] }
+func (w Way) String() string {
+	return [...]string{"claims in rows", "claims by shard", "delivery exactly once"}[w]
+}
+
+func (w Way) hasShards() bool { return w != InRows }
 
 // Hits counts the observed effects of a fault for each Way.
 type Hits [wayCount]int
 
-func (h Hits) plus(more Hits) Hits { return Hits{h[InRows] + more[InRows], h[ByShard] + more[ByShard]} }
+func (h Hits) plus(more Hits) Hits {
+	for way := range h {
+		h[way] += more[way]
+	}
+	return h
+}
 
-func (h Hits) inBothWays() bool { return h[InRows] > 0 && h[ByShard] > 0 }
+func (h Hits) inAllWays() bool { return !slices.Contains(h[:], 0) }
 
 func (s *System) fleetsOf(way Way) []*Fleet {
 	return slices.DeleteFunc(slices.Clone(s.Fleets), func(f *Fleet) bool { return f.Way != way })
 }
 
 // pickFleets returns one fleet for each Way.
-func (s *System) pickFleets(r *rand.Rand) []*Fleet {
-	return []*Fleet{InRows: pick(r, s.fleetsOf(InRows)), ByShard: pick(r, s.fleetsOf(ByShard))}
+func (s *System) pickFleets(r *rand.Rand) (fleets []*Fleet) {
+	for way := range wayCount {
+		fleets = append(fleets, pick(r, s.fleetsOf(way)))
+	}
+	return fleets
 }
 
-// pickPods returns one pod for each Way. They are at different sites, so that each has its links to itself.
-func (s *System) pickPods(r *rand.Rand) []*Pod {
-	fleets, site := s.pickFleets(r), r.IntN(len(s.Sites))
-	return []*Pod{InRows: fleets[InRows].Pods[site], ByShard: fleets[ByShard].Pods[(site+1)%len(s.Sites)]}
+// pickPods returns one pod for each Way. They alternate between the sites.
+func (s *System) pickPods(r *rand.Rand) (pods []*Pod) {
+	site := r.IntN(len(s.Sites))
+	for i, fleet := range s.pickFleets(r) {
+		pods = append(pods, fleet.Pods[(site+i)%len(s.Sites)])
+	}
+	return pods
 }
 
 // onFleets injects a fault of one fleet into a fleet of each Way.
@@ -60,7 +76,7 @@ func onTargets[T any](choose func(*System, *rand.Rand) []T, inject func(context.
 	}
 }
 
-// sideBySide calls do for both ways at once, so that the second adds no time to a run.
+// sideBySide calls do for all ways at once, so that a further one adds no time to a run.
 func sideBySide[T any](do func(Way) (T, error)) (results [wayCount]T, err error) {
 	var errs [wayCount]error
 	var running sync.WaitGroup
@@ -94,9 +110,9 @@ func podsOf(fleets []*Fleet) (pods []*Pod) {
 	return pods
 }
 
-func forEach(fleets []*Fleet, do func(*Fleet) error) (err error) {
-	for _, fleet := range fleets {
-		err = errors.Join(err, do(fleet))
+func forEach[T any](list []T, do func(T) error) (err error) {
+	for _, item := range list {
+		err = errors.Join(err, do(item))
 	}
 	return err
 }

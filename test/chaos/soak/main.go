@@ -22,6 +22,10 @@ func main() {
 	plan := chaos.Plan{Faults: chaos.Faults(), KillProbability: 0.3, Progress: os.Stderr}
 	flag.DurationVar(&plan.For, "for", time.Hour, "duration of the run")
 	flag.Uint64Var(&plan.Seed, "seed", rand.Uint64(), "seed for the order of the faults and their random choices")
+	flag.Func("faults", "regular expression for the names of the faults (default all)", func(pattern string) (err error) {
+		plan.Faults, err = chaos.FaultsMatching(pattern)
+		return err
+	})
 	options := chaos.Options{Progress: os.Stderr}
 	flag.DurationVar(&options.Lease, "lease", 10*time.Second, "lease of the relays")
 	flag.Float64Var(&options.EventsPerSecond, "rate", 100, "events per second for each fleet")
@@ -35,7 +39,7 @@ func main() {
 	}
 }
 
-// soak writes a table for each way of claiming, and the verdict as its last line.
+// soak writes a table for each chaos.Way, and the verdict as its last line.
 func soak(ctx context.Context, options chaos.Options, plan chaos.Plan, out io.Writer) error {
 	fmt.Fprintf(out, "seed %d, %s, lease %s, %.0f events/s for each fleet, begun %s\n\n",
 		plan.Seed, plan.For, options.Lease, options.EventsPerSecond, time.Now().UTC().Format(time.DateTime))
