@@ -14,7 +14,7 @@ import (
 var schemaWarnings = map[report.Code]string{
 	report.Unlogged:           "it is UNLOGGED, so a crash of the database loses events",
 	report.WakeUpDenied:       "a role may not execute the functions of the trigger relayfleet_wake, so its inserts fail",
-	report.StatementRefused:   "PostgreSQL refuses a statement that relays need for retries, replays or retention",
+	report.StatementRefused:   "PostgreSQL refuses a statement that relays need for some rows, or for retries, replays, retention or monitoring",
 	report.DefaultGrants:      "default privileges let roles other than the application's read or write it",
 	report.ShardsLocked:       "a session that is not a relay holds locks of shards, whose events are not published",
 	report.RowsKept:           "a trigger, rule or policy may keep published rows from being deleted",
@@ -26,7 +26,7 @@ var schemaWarnings = map[report.Code]string{
 	report.VirtualKey:         "the key is a virtual column",
 	report.SearchPathWritable: "other roles may create objects on the search path of the relay role",
 	report.RowsWithoutLease:   "claimed rows without a lease, which no relay takes",
-	report.RowsWithoutDueTime: "waiting rows without a due time, which no relay takes",
+	report.RowsWithoutDueTime: "waiting rows without a due time, or with a zero time of publication, which no relay takes",
 	report.RowsVanish:         "rows are deleted before a relay can claim them",
 	report.IndexMissing:       "an index is missing, which an ORM's migrations drop unless its model declares it",
 	report.IndexInvalid:       "an index is not valid",

@@ -273,7 +273,7 @@ func (r *checkRun) runAllChecks(ctx context.Context) error {
 	if r.relation.OID != 0 {
 		steps = append(steps, checks.surroundings...)
 	}
-	return r.runSteps(ctx, append(steps, r.checkOldSnapshots, r.checkSearchPath, r.checkDefaultGrants, r.checkWakeTrigger)...)
+	return r.runSteps(ctx, append(steps, r.checkOldSnapshots, r.checkSearchPath, r.checkDefaultGrants, r.checkWakeTrigger, r.checkConnectionLimit)...)
 }
 
 // canDefineIndexes is false while the fix of a finding would change the definitions.

@@ -20,6 +20,8 @@ type claimMode interface {
 	unusedStatements() []string
 	// trials are the statements that checkStatements tries.
 	trials(r *checkRun) []trial
+	// fewestConnections are the sessions that hold locks, and one for statements.
+	fewestConnections() int
 	ownTables(outbox.Mapping, Use) []string
 	// deletesAtOnce says whether a settle deletes the published rows instead of marking them.
 	deletesAtOnce(Use) bool
@@ -40,6 +42,8 @@ type claimMode interface {
 	unpublished(r *checkRun) string
 	// publishedValues are what relays have written to a row that is published at the first attempt.
 	publishedValues(r *checkRun) map[string]string
+	// rowWrites lead a waiting row to the state of a published one that is kept.
+	rowWrites(r *checkRun) []rowWrite
 	// sampleValues are the untyped SQL literals of a column in the synthetic rows.
 	sampleValues(r *checkRun, column string) []string
 

@@ -37,7 +37,7 @@ func (g defaultGrant) isIntended(relayRole string) bool {
 
 func (r *checkRun) defaultGrantsRead() outbox.Read {
 	return outbox.NewRead(r.render("check_default_grants", nil),
-		pgx.StrictNamedArgs{"table_oid": r.relation.OID, "own_tables": []uint32{r.crashes().OID, r.audit().OID, r.journal().OID}})
+		pgx.StrictNamedArgs{"table_oid": r.relation.OID, "own_tables": []uint32{r.crashes().OID, r.audit().OID, r.journal().OID}, "web_roles": webRoles})
 }
 
 // checkDefaultGrants warns because a role that may insert can publish to any topic, and one that may read sees the payloads.

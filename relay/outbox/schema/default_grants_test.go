@@ -32,6 +32,9 @@ func TestDefaultGrantsNameRolesOtherThanTheApplication(t *testing.T) {
 	require.Contains(t, found.Message, `: "anon" (DELETE, INSERT, SELECT, TRUNCATE, UPDATE), "`+d.Role+`_reports" (SELECT).`)
 	require.Equal(t, `REVOKE ALL ON TABLE public.outbox, public.relayfleet_crashes, public.relayfleet_replay FROM "anon";`, found.Statements[0])
 
+	database.Exec(t, d.Owner, "ALTER DEFAULT PRIVILEGES IN SCHEMA public REVOKE ALL ON TABLES FROM anon")
+	require.Equal(t, found, find(checkAll(t, checker), report.DefaultGrants), "the table keeps its grants")
+
 	database.Exec(t, d.Owner, rowSecurity+"CREATE POLICY relays ON outbox TO "+d.Role+" USING (true)")
 	require.NotContains(t, find(checkAll(t, checker), report.DefaultGrants).Statements[0], "outbox")
 

@@ -32,7 +32,7 @@ func (inRows) checks(r *checkRun) checkList {
 			r.checkPublishedRow, r.checkNullable, r.checkSequenceVerified, r.checkSequenceReuse, r.checkMissingConstraints,
 			r.checkIndexes, r.checkKeyLength, r.checkVirtualKey,
 		},
-		statements:   []check{r.checkPlans, r.checkUnclaimableRows},
+		statements:   []check{r.checkPlans, r.checkUnclaimableRows, r.checkRowTriggers, r.checkViolatingRows},
 		surroundings: []check{r.checkKeptRows, r.checkAuditTable, r.checkUnlogged, r.checkChildren, r.checkPartitions, r.checkTriggers, r.checkRetention, r.checkAutovacuum},
 	}
 }
@@ -42,7 +42,7 @@ func (inRows) storeSQL(c rows.Config) storeSQL { return c }
 func (inRows) unusedStatements() []string {
 	return []string{
 		"apply_count", "check_adoption", "check_column_values", "check_replica_identity",
-		"check_shard_locks", "check_trial_row", "check_update_rules", "record_adoption",
+		"check_shard_locks", "check_unset_sent_times", "check_update_rules", "record_adoption",
 	}
 }
 
@@ -61,6 +61,7 @@ func (inRows) trials(*checkRun) []trial {
 	}
 }
 
+func (inRows) fewestConnections() int                     { return 2 }
 func (inRows) ownTables(m outbox.Mapping, _ Use) []string { return auditTables(m) }
 func (inRows) deletesAtOnce(Use) bool                     { return false }
 func (inRows) deletesFromPartitions() bool                { return false }
@@ -102,6 +103,17 @@ func (inRows) publishedValues(r *checkRun) map[string]string {
 		m.Status: literal(m.Sent), m.SentAt: shape.Stamp(m.SentAt), m.Attempts: "1", m.Generation: "1",
 		m.ClaimToken: someUUID, m.LeaseUntil: "NULL", m.NextAttemptAt: shape.Stamp(m.NextAttemptAt),
 	}
+}
+
+func (s inRows) rowWrites(r *checkRun) []rowWrite {
+	m, shape := r.mapping, r.layout.Shape
+	next := func(counter string) string { return "COALESCE(" + quoted(counter) + ", 0) + 1" }
+	claim := map[string]string{
+		m.Status: literal(m.ClaimedStatus()), m.LeaseUntil: shape.Stamp(m.LeaseUntil) + " + interval '1 minute'",
+		m.ClaimToken: someUUID, m.Generation: next(m.Generation), m.Attempts: next(m.Attempts),
+	}
+	settle := map[string]string{m.Status: literal(m.Sent), m.LeaseUntil: "NULL", m.SentAt: shape.Stamp(m.SentAt)}
+	return []rowWrite{{claim, r.claimedCondition()}, {settle, "NOT (" + s.unpublished(r) + ")"}}
 }
 
 func (inRows) sampleValues(r *checkRun, name string) []string {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/jackc/pgx/v5"
+
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -24,6 +26,22 @@ func (r *checkRun) checkServer(ctx context.Context) (err error) {
 		r.addFinding(r.mode.asynchronousCommit(r.server.Role))
 	}
 	return nil
+}
+
+// checkConnectionLimit is for the user, whose check needs one connection. A relay meets the limit by itself.
+func (r *checkRun) checkConnectionLimit(ctx context.Context) error {
+	if r.purpose != forReport || r.use.Pooling == settings.PoolingTransaction {
+		return nil
+	}
+	limits, err := query(ctx, r, pgx.RowTo[int], r.render("check_connection_limit", nil))
+	if needed := r.mode.fewestConnections(); len(limits) > 0 && limits[0] < needed {
+		r.addFinding(Finding{
+			Code: report.DatabaseFailed, Severity: Blocking,
+			Message: fmt.Sprintf("the role or the database has CONNECTION LIMIT %d, and a relay cannot work with fewer than %d connections", limits[0], needed),
+			Advice:  "raise the limit: each relay uses up to eight connections under load",
+		})
+	}
+	return err
 }
 
 // checkPooling finds a pooler whose mode has changed under an open connection. New

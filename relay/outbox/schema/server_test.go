@@ -72,6 +72,16 @@ func TestCheckNeedsOnlyOneConnection(t *testing.T) {
 	require.EventuallyWithT(t, func(c *assert.CollectT) { assert.NoError(c, one.Check(t.Context())) }, 30*time.Second, 10*time.Millisecond)
 }
 
+func TestConnectionLimitBelowTheNeedOfARelayBlocks(t *testing.T) {
+	t.Parallel()
+	d := newQueue(t)
+	checker := schema.New(d.Open(t), d.Table, d.Mapping, byShard)
+	execAsSuperuser(t, d, "ALTER ROLE %role CONNECTION LIMIT 3")
+	require.Empty(t, checkAll(t, checker).Findings)
+	execAsSuperuser(t, d, "ALTER ROLE %role CONNECTION LIMIT 2")
+	require.ErrorContains(t, schema.Blocks(checkAll(t, checker).Findings), "CONNECTION LIMIT 2")
+}
+
 func TestCheckReportsReadOnlyServer(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Connect(t, "postgres"), "ALTER ROLE "+d.Role+" SET default_transaction_read_only = on")

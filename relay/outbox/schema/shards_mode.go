@@ -35,7 +35,7 @@ func (byShard) checks(r *checkRun) checkList {
 		},
 		accepted:     []check{r.recordServed},
 		definition:   []check{r.checkPublishedRow, r.checkNullable, r.checkSequenceVerified, r.checkSequenceReuse, r.checkIndexes, r.checkVirtualKey},
-		statements:   []check{r.checkShardLocks, r.checkPlans, r.checkShardActivity, r.checkMarkTriggers},
+		statements:   []check{r.checkShardLocks, r.checkPlans, r.checkShardActivity, r.checkRowTriggers, r.checkViolatingRows, r.checkUnsetSentTimes},
 		surroundings: []check{r.checkKeptRows, r.checkAuditTable, r.checkUnlogged, r.checkChildren, r.checkPartitions, r.checkTriggers, r.checkRetention, r.checkAutovacuum},
 	}
 }
@@ -49,8 +49,8 @@ func (byShard) trials(r *checkRun) []trial {
 		"shards": []int64{shards.Count - 1}, "crashes": []int64{0}, "isolated_rows": []string{""}, "retries": true, "sending": false,
 	}}
 	return append([]trial{
-		{name: "shards_lock"},
-		{name: "guard"},
+		{name: "shards_lock", args: lockArgs},
+		{name: "guard", args: lockArgs},
 		{name: "claim", args: pgx.NamedArgs{"max_bytes": 1}}, // With NULL the planner would drop the payload.
 		{name: "claim_state"},
 		{name: "settle_sent", runs: true, mayMarkInstead: r.deletesAtOnce()},
@@ -63,6 +63,8 @@ func (byShard) trials(r *checkRun) []trial {
 		record,
 	}, journalTrials()...)
 }
+
+func (byShard) fewestConnections() int { return 3 }
 
 func (byShard) ownTables(m outbox.Mapping, use Use) []string {
 	names := append([]string{sqlstore.CrashTableName}, auditTables(m)...)
@@ -99,6 +101,10 @@ func (byShard) unpublished(r *checkRun) string { return r.layout.Shape.IsUnset(r
 
 func (byShard) publishedValues(r *checkRun) map[string]string {
 	return map[string]string{r.mapping.SentAt: r.layout.Shape.Stamp(r.mapping.SentAt)}
+}
+
+func (s byShard) rowWrites(r *checkRun) []rowWrite {
+	return []rowWrite{{s.publishedValues(r), "NOT (" + s.unpublished(r) + ")"}}
 }
 
 func (byShard) sampleValues(r *checkRun, name string) []string {

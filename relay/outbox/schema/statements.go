@@ -33,7 +33,7 @@ func Statements(store rows.Config, layout sqlstore.Layout) []outbox.Statement {
 		"Column": "<column>", "Value": "<status value>", "Type": "<status type>", "Constraint": "<CHECK expression>",
 		"Position": "<sequence_position>", "Statement": "<statement>", "Milliseconds": "<milliseconds>",
 		"SyntheticRows": "<SELECT from VALUES lists>", "Condition": "<condition>", "Limit": "<limit>", "State": "<state>",
-		"Unpublished": "<condition>", "Published": "<condition>", "Created": "<column>",
+		"Unpublished": "<condition>", "Published": "<condition>", "Created": "<column>", "Assignments": "<assignments>",
 		"Predicate": expressionPair{"<existing predicate>", "<wanted predicate>"},
 		"Keys":      []expressionPair{{"<existing key>", "<wanted key>"}},
 	}))

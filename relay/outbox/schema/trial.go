@@ -8,7 +8,9 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // trial is a statement of the store that the check sends as a relay would. PostgreSQL applies rules, and checks privileges
@@ -36,6 +38,22 @@ const (
 	forSomeEvents
 	forNoEvent
 )
+
+// lockArgs keep the calls of lock functions in a plan. With NULL the planner would drop them, and check no privilege.
+var lockArgs = pgx.NamedArgs{
+	"key": 0, "fleet_key": 0, "fleet": 0, "config_hash_key": 0, "config_hash": 0, "session_key": 0, "session_id": 0, "claim_key": 0,
+}
+
+// sharedTrials need views and functions of the catalog, which a hardened database revokes.
+var sharedTrials = []trial{
+	{name: "ownership_mutex", args: lockArgs},
+	{name: "ownership_locks"},
+	{name: "ownership_acquire", args: lockArgs},
+	{name: "ownership_guard", args: lockArgs},
+	{name: "backlog", need: forNoEvent},
+	{name: "backlog_capacity", need: forNoEvent},
+	{name: "audit_access", need: forNoEvent},
+}
 
 // checkStatements takes one round trip, and one more for each statement that is refused.
 func (r *checkRun) checkStatements(ctx context.Context) error {
@@ -67,7 +85,13 @@ func (r *checkRun) try(ctx context.Context, reads ...outbox.Read) (passed int, e
 }
 
 func (r *checkRun) renderTrials() []trial {
-	trials := withSQL(slices.DeleteFunc(r.mode.trials(r), r.skipsTrial), r.storeSQL().Statements(r.layout, 1))
+	sent := r.storeSQL().Statements(r.layout, 1)
+	if r.use.Pooling != settings.PoolingTransaction {
+		for _, s := range ownership.Statements() {
+			sent = append(sent, sqlstore.Statement{Statement: s})
+		}
+	}
+	trials := withSQL(slices.DeleteFunc(slices.Concat(r.mode.trials(r), sharedTrials), r.skipsTrial), sent)
 	if whole := r.layout; len(whole.Partitions.Skipped) > 0 { // Relays skip empty partitions only until they get rows.
 		whole.Partitions = sqlstore.Partitions{}
 		settle := trial{name: "settle_sent", need: forSomeEvents}

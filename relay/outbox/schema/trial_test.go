@@ -44,6 +44,14 @@ func TestRefusedStatementsBlockBothWaysOfClaiming(t *testing.T) {
 				name: "a revoked function", code: report.StatementRefused, message: "octet_length",
 				setup: "REVOKE ALL ON FUNCTION octet_length(bytea) FROM PUBLIC", fix: "GRANT ALL ON FUNCTION octet_length(bytea) TO PUBLIC",
 			},
+			{
+				name: "a revoked view of the catalog", code: report.StatementRefused, message: "pg_locks",
+				setup: "REVOKE ALL ON pg_locks FROM PUBLIC", fix: "GRANT SELECT ON pg_locks TO PUBLIC",
+			},
+			{
+				name: "a revoked lock function", code: report.StatementRefused, message: "pg_try_advisory_lock",
+				setup: "REVOKE ALL ON FUNCTION pg_try_advisory_lock(int, int) FROM PUBLIC", fix: "GRANT ALL ON FUNCTION pg_try_advisory_lock(int, int) TO PUBLIC",
+			},
 		} {
 			tc.use, tc.severity = use, schema.Blocking
 			t.Run(preset+"/"+tc.name, func(t *testing.T) { tc.test(t, d) })
@@ -84,6 +92,32 @@ func TestRefusalsThatLetAFleetPublishOnlyWarn(t *testing.T) {
 		use: schema.Use{Retention: byShard.Retention}, code: report.StatementRefused, severity: schema.Warning, message: "retention", fix: dropCDC,
 		setup: "GRANT DELETE ON outbox TO %role; CREATE INDEX ON outbox (sent_at, id) WHERE status = 'SENT';" + rowFilter + " WITH (publish = 'delete')",
 	}.test(t, inRows)
+}
+
+func TestRowTriggersAreTriedOnAWaitingRow(t *testing.T) {
+	t.Parallel()
+	const before = "CREATE TRIGGER t BEFORE UPDATE ON outbox FOR EACH ROW "
+	for preset, use := range map[string]schema.Use{"Queue": byShard, "Relayfleet": {}} {
+		d := database.NewPreset(t, preset, publicOutbox)
+		checker := schema.New(d.Open(t), d.Table, d.Mapping, use)
+		execAsSuperuser(t, d, "INSERT INTO outbox (event_id) VALUES (gen_random_uuid())")
+		for _, tc := range []struct{ trigger, body, want string }{
+			{before, "RETURN NEW", ""},
+			{before, "RETURN OLD", "skips or undoes"},
+			{before + "WHEN (NEW.sent_at IS NOT NULL) ", "RETURN NULL", "skips or undoes"},
+			{"CREATE CONSTRAINT TRIGGER t AFTER UPDATE ON outbox INITIALLY DEFERRED FOR EACH ROW WHEN (NEW.sent_at IS NOT NULL) ", "RAISE 'late'", "late"},
+		} {
+			execAsSuperuser(t, d, "DROP FUNCTION IF EXISTS f CASCADE; CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN "+
+				tc.body+"; END$$;"+tc.trigger+"EXECUTE FUNCTION f()")
+			found := find(checkAll(t, checker), report.StatementRefused)
+			if tc.want == "" {
+				require.Nil(t, found, preset)
+				continue
+			}
+			require.NotNil(t, found, preset, tc.body)
+			require.Contains(t, found.Message, tc.want)
+		}
+	}
 }
 
 func TestStatementForSomeEventsStopsAFleetOnlyOnceItHasFailed(t *testing.T) {

@@ -1,5 +1,6 @@
 -- Lists the roles that default privileges let read or write the table, its partitions or the relays' own tables, unless row
 -- security keeps them out. Grantee 0 is PUBLIC. The owner and the relay's role do not count.
+-- The roles of web requests count without a default privilege: tables keep their grants when that is revoked.
 /* relayfleet:check_default_grants */
 WITH granted AS (
     SELECT c.oid, c.relnamespace, c.relowner, c.relrowsecurity, g.grantee, g.privilege_type
@@ -19,9 +20,10 @@ SELECT COALESCE(r.rolname::text, '') AS role,
              WHERE l.rolcanlogin AND pg_has_role(l.oid, r.oid, 'USAGE') AND NOT pg_has_role(l.oid, min(g.relowner), 'USAGE')) AS logins
 FROM granted AS g
 LEFT JOIN pg_roles AS r ON r.oid = g.grantee
-WHERE EXISTS (SELECT FROM pg_default_acl AS d CROSS JOIN aclexplode(d.defaclacl) AS a
-              WHERE d.defaclobjtype = 'r' AND d.defaclnamespace IN (0, g.relnamespace)
-                AND a.grantee = g.grantee AND a.privilege_type = g.privilege_type AND a.grantee <> d.defaclrole)
+WHERE (r.rolname = ANY (@web_roles::text[])
+       OR EXISTS (SELECT FROM pg_default_acl AS d CROSS JOIN aclexplode(d.defaclacl) AS a
+                  WHERE d.defaclobjtype = 'r' AND d.defaclnamespace IN (0, g.relnamespace)
+                    AND a.grantee = g.grantee AND a.privilege_type = g.privilege_type AND a.grantee <> d.defaclrole))
   AND (r.oid IS NULL OR r.rolname <> current_user AND NOT pg_has_role(r.oid, g.relowner, 'USAGE')
                         AND has_schema_privilege(r.oid, g.relnamespace, 'USAGE'))
   AND (NOT g.relrowsecurity OR r.rolbypassrls OR EXISTS (
