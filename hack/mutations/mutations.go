@@ -30,7 +30,8 @@ const (
 // every is a case of TestStore, which runs on every kind of table with claims in rows.
 func every(name string) test { return test{store, "TestStore/Relayfleet/" + name} }
 
-var mutations = slices.Concat(rowMutations, shardMutations, wakeUpMutations, settleMutations, badRowMutations, brokerMutations, checkMutations, auditMutations)
+var mutations = slices.Concat(rowMutations, shardMutations, wakeUpMutations, settleMutations, badRowMutations, brokerMutations, checkMutations, auditMutations,
+	journalMutations)
 
 // rowMutations are sorted by what they break.
 var rowMutations = []mutation{

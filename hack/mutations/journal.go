@@ -1,0 +1,52 @@
+package main
+
+import "github.com/relayfleet/relayfleet/hack/mutations/overlay"
+
+const journal = "relay/journal"
+
+// journalMutations are the defects of delivery exactly once.
+var journalMutations = []mutation{
+	{
+		"a journal write without the generation check",
+		overlay.Change{File: shards + "/sql/journal_write.sql", Old: `IN (0, j.generation)`, New: `IS NOT NULL`},
+		test{shards, "TestLateWriteOfThePreviousOwnerIsSeenOrRefused"},
+	},
+	{
+		"a journal entry that is not repeated",
+		overlay.Change{File: shards + "/sql/journal_take.sql", Old: `THEN j.entry END`, New: `THEN NULL::bytea END`},
+		test{shards, "TestEntryIsRepeatedBeforeItsShardsAreClaimed"},
+	},
+	{
+		"a journal entry that is committed asynchronously",
+		overlay.Change{File: journal + "/batch.go", Old: `w.IsDurable, b.mayBeEntered = true, true`, New: `b.mayBeEntered = true`},
+		test{shards, "TestEntryIsCommittedSynchronously"},
+	},
+	{
+		"a settle without its journal entry",
+		overlay.Change{File: shards + "/batch.go", Old: `closed := tx.queueClose(claim)`, New: `closed := func() {}`},
+		test{shards, "TestSettleNeedsItsEntry"},
+	},
+	{
+		"a journal's sequence numbers that are kept after a refusal",
+		overlay.Change{File: publish + "/epoch.go", Old: `other != nil && other != c`, New: `other != nil && false`},
+		test{publish, "TestRefusedNumbersGoToNoOtherEvent"},
+	},
+	{
+		"a journal's repeat that takes \"out of order\" as success",
+		overlay.Change{
+			File: publish + "/result.go", Old: `errors.Is(b.Err, sarama.ErrDuplicateSequenceNumber):`,
+			New: `errors.Is(b.Err, sarama.ErrDuplicateSequenceNumber), errors.Is(b.Err, sarama.ErrOutOfOrderSequenceNumber):`,
+		},
+		test{publish, "TestRepeatOutOfOrderIsInDoubtAndPublishedAgain"},
+	},
+	{
+		"a journal entry with two batches for one partition",
+		overlay.Change{File: publish + "/plan.go", Old: `d.queues[:inherited]`, New: `d.queues[inherited:inherited]`},
+		test{publish, "TestEntryHasOneBatchPerPartition"},
+	},
+	{
+		"a journal entry that is replaced without the fence",
+		overlay.Change{File: publish + "/epoch.go", Old: `return s.nextEpoch(ctx)`, New: `return s.initProducerID(ctx)`},
+		test{publish, "TestReplacementFencesALateRequest"},
+	},
+}
