@@ -1,0 +1,76 @@
+package integration
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/test/testnet"
+)
+
+// These are the quick cases of guarantee I15. The area exactly_once of hack/verify has all.
+
+func TestExactlyOnceWhenARelayIsKilledBeforeTheAnswer(t *testing.T) {
+	t.Parallel()
+	f := newOnceFleet(t)
+	f.killAndTakeOver(f.catch(answerLost, f.onAllShards()))
+}
+
+func TestExactlyOnceWhenARequestArrivesAfterTheTakeover(t *testing.T) {
+	t.Parallel()
+	f := newOnceFleet(t)
+	f.killAndTakeOver(f.catch(requestOnItsWay, f.onAllShards()))
+}
+
+func TestExactlyOnceCountsThePartOfADeletedRow(t *testing.T) {
+	t.Parallel()
+	f := newOnceFleet(t)
+	part, _ := f.leaveEntryAndDeleteRow(answerLost)
+	f.start()
+	f.publishMore()
+	require.Len(t, part, f.requireInDoubt(part), "the broker had them all")
+}
+
+// killAndTakeOver lets two successors share the shards of the caught batch.
+func (f *onceFleet) killAndTakeOver(caught trapped) {
+	f.t.Helper()
+	successors := f.startSuccessors()
+	caught.kill()
+	f.takeOver(caught, successors)
+	f.requireExactlyOnce()
+}
+
+func (f *onceFleet) startSuccessors() []*relay {
+	f.t.Helper()
+	successors := []*relay{f.start(), f.start()}
+	for _, r := range successors {
+		r.awaitRunning()
+	}
+	return successors
+}
+
+// takeOver delivers the held message as late as possible: after newer events, unless the successors wait for its locks.
+func (f *onceFleet) takeOver(caught trapped, successors []*relay) {
+	f.t.Helper()
+	require.Eventually(f.t, func() bool {
+		first, second := successors[0].ownedShards(), successors[1].ownedShards()
+		return first > 0 && second > 0 && first+second == shards.Count
+	}, soon, often, "the successors should share all shards")
+	if caught.step.stage == testnet.BeforeCommit {
+		caught.release()
+	}
+	f.publishMore()
+	caught.release()
+}
+
+// leaveEntryAndDeleteRow returns the other events of the row's part.
+func (f *onceFleet) leaveEntryAndDeleteRow(at step) (part []*onceEvent, release func()) {
+	f.t.Helper()
+	events := f.onAllShards()
+	release, deleted := f.leaveEntry(at, events), events[0]
+	f.exec("DELETE FROM outbox WHERE event_id = '" + deleted.id + "'")
+	deleted.isOptional = true
+	return slices.DeleteFunc(f.inPartitionOf(deleted, events), func(e *onceEvent) bool { return e == deleted }), release
+}
