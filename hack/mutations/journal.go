@@ -9,7 +9,7 @@ var journalMutations = []mutation{
 	{
 		"a journal write without the generation check",
 		overlay.Change{File: shards + "/sql/journal_write.sql", Old: `IN (0, j.generation)`, New: `IS NOT NULL`},
-		test{shards, "TestLateWriteOfThePreviousOwnerIsSeenOrRefused"},
+		test{shards, "TestSettleNeedsItsEntry"},
 	},
 	{
 		"a journal entry that is not repeated",
