@@ -77,7 +77,7 @@ verify: ## Run the slow checks; AREAS="kind faults" picks some
 
 .PHONY: soak
 soak: ## Inject random faults for an hour; SEED=42 repeats a run, FOR=10m shortens it
-	@. hack/lib.sh && install_packages pgbouncer libfaketime
+	@. hack/lib.sh && install_packages pgbouncer libfaketime kcat
 	@go run ./test/chaos/soak --for $(or $(FOR),1h) $(if $(SEED),--seed $(SEED))
 
 .PHONY: bench

@@ -46,8 +46,9 @@ type ClaimedRow struct {
 type Shard struct {
 	ID int64
 	// Pending are the published rows that could not be removed yet.
-	Pending    []Row
-	HasCrashes bool
+	Pending []Row
+	// MayHavePoison: the rows of a crash, or of a takeover, have not all passed.
+	MayHavePoison bool
 }
 
 // Batch is the entry of one batch, used by one goroutine at a time. It is the publisher's event.Journal. A nil Batch has no entry.
@@ -87,7 +88,7 @@ func (j *Journal) Begin(claim Claim, shards []Shard) *Batch {
 	defer j.mu.Unlock()
 	for _, s := range shards {
 		known := j.shards[s.ID]
-		known.givenUp = known.givenUp && s.HasCrashes
+		known.givenUp = known.givenUp && s.MayHavePoison
 		b.shards = append(b.shards, batchShard{known, s.ID, s.Pending})
 	}
 	return b

@@ -16,7 +16,7 @@ type Record struct {
 	// EnteredAt is the database's time before the entry was first sent.
 	EnteredAt     time.Time
 	FailedRepeats int
-	// GivenUp: an entry of the shard was given up, and the shard's crashes have not ended since. Its entries are not repeated.
+	// GivenUp: an entry of the shard was given up, and the shard may still have its poison event. Its entries are not repeated.
 	GivenUp   bool
 	Published []byte
 	// RestoredUpTo is the highest number of the outbox when it was restored, or nil.

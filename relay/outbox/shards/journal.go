@@ -12,6 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/journal"
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards/poison"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
@@ -52,7 +53,7 @@ func (c *connection) beginEntry(claim *claim) {
 	}
 	shards := make([]journal.Shard, len(claim.scans))
 	for i, scan := range claim.scans {
-		shards[i] = journal.Shard{ID: scan.shard, Pending: pending[scan.shard], HasCrashes: scan.crashes.Crashes() > 0}
+		shards[i] = journal.Shard{ID: scan.shard, Pending: pending[scan.shard], MayHavePoison: scan.crashes.State != poison.Trusted}
 	}
 	slices.SortFunc(shards, func(a, b journal.Shard) int { return cmp.Compare(a.ID, b.ID) })
 	claim.entry = c.journal.Begin(journal.Claim{Rows: claim.journalRows(), Now: claim.table.Now, Commit: c.store.journalCommit(c.session)}, shards)
