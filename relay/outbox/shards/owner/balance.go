@@ -8,9 +8,6 @@ import (
 )
 
 const (
-	// resignAfter is how long a relay keeps its shards without claiming: it may be the only one that cannot reach the broker.
-	// An idle relay claims twice in that time.
-	resignAfter = 3 * time.Second
 	// adoptAfter is how long a shard stays free before a relay takes it beyond its share. A frozen relay keeps its
 	// member lock, so its share would stay free.
 	adoptAfter = time.Second
@@ -112,9 +109,7 @@ func (s *Session) setAsking(ctx context.Context, lacksShards bool) error {
 }
 
 func (s *Session) updateMembership(ctx context.Context) error {
-	s.mu.Lock()
-	isClaiming := time.Since(s.claimedAt) < resignAfter
-	s.mu.Unlock()
+	isClaiming := s.isWorking()
 	if s.isMember.Swap(isClaiming) == isClaiming {
 		return nil
 	}

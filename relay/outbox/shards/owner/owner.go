@@ -62,6 +62,8 @@ type Session struct {
 	confirmedAt time.Time
 	claimedAt   time.Time
 	nextBalance time.Time
+	// slowBatchAt is when batches last went on after they had kept the relay from claiming for resignAfter.
+	slowBatchAt time.Time
 	// lackingSince is zero while the session has its share.
 	lackingSince time.Time
 	shards       [Count]Shard
@@ -98,6 +100,7 @@ func (s *Session) FreeShards() (ids []int64) {
 func (s *Session) Reserve(shards []int64) (reserved []int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.noteSlowBatch()
 	s.claimedAt = time.Now()
 	for _, id := range shards {
 		if s.shards[id].Usable {
@@ -112,6 +115,7 @@ func (s *Session) Reserve(shards []int64) (reserved []int64) {
 func (s *Session) Free(shard int64) (isFree bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.noteSlowBatch()
 	s.shards[shard].Reservations--
 	return s.shards[shard].Reservations == 0
 }
@@ -133,6 +137,7 @@ func (s *Session) Hold() (release func()) {
 func (s *Session) WantShards() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.noteSlowBatch()
 	s.claimedAt = time.Now()
 }
 
