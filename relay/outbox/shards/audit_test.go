@@ -3,10 +3,12 @@ package shards_test
 import (
 	"testing"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
+	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 )
 
@@ -38,9 +40,27 @@ func TestProbePassesAPublishedRowThatIsLocked(t *testing.T) {
 	q := newQueue(t)
 	r := q.relay()
 	q.Insert("a1")
-	unlock := q.Lock("a1")
-	require.Empty(t, look(t, r.store.NewProbe()).Heads)
-	unlock()
+	const share = "SELECT FROM outbox FOR KEY SHARE"
+	for _, lockers := range [][]string{
+		{"SELECT FROM outbox FOR UPDATE"},
+		{"SAVEPOINT a; " + share},
+		{"SAVEPOINT a; " + share + "; RELEASE a"},
+		{share + "; SAVEPOINT a; SELECT FROM outbox FOR UPDATE"},
+		{share, "SAVEPOINT a; " + share},
+	} {
+		var open []*pgx.Conn
+		for _, sql := range lockers {
+			open = append(open, q.Begin(sql))
+		}
+		q.Exec("SELECT pg_current_xact_id()") // Snapshots list only transactions that are older than one that has ended.
+		for _, conn := range open {
+			require.Empty(t, look(t, r.store.NewProbe()).Heads, lockers)
+			database.Exec(t, conn, "COMMIT")
+		}
+		require.Len(t, look(t, r.store.NewProbe()).Heads, 1, lockers)
+	}
+	q.Begin("SAVEPOINT a; " + share + "; ROLLBACK TO a")
+	q.Exec("SELECT pg_current_xact_id()")
 	require.Len(t, look(t, r.store.NewProbe()).Heads, 1)
 }
 

@@ -1,6 +1,7 @@
 -- Part of the audit of progress: the first queued row and the first due retry of each shard. A scan starts at the beginning
 -- while that is cheap, and otherwise where the previous one ended. After half a second the other shards are left out.
--- A row that an open transaction locks is passed over: relays publish it, and remove it later.
+-- A row that an open transaction locks is passed over: relays publish it, and remove it later. Its xmax names a
+-- transaction, a savepoint or a group of lockers (a multixact). SQL cannot tell which, so each reading that is in range is tried.
 /* relayfleet:audit_heads */
 SELECT s.shard, s.first, q.number AS queued, d.number AS retry, d.due::text AS due,
        {{if .SequenceHasPosition}}{{template "sequencePosition" .}}{{else}}NULL::int8{{end}} AS sequence_position
@@ -19,8 +20,17 @@ LEFT JOIN LATERAL (
         WHERE s.first IS NOT NULL AND {{template "isQueued" .}}
           AND ({{.Shard}}, o.{{.Order}}) >= (s.shard, s.first)
           AND ({{.Shard}}, o.{{.Order}}) <= (s.shard, 9223372036854775807)
-          AND o.xmax <> ALL (ARRAY(SELECT x::xid FROM pg_snapshot_xip(pg_current_snapshot()) AS x))
-          AND age(o.xmax) > (SELECT age(pg_snapshot_xmax(pg_current_snapshot())::xid))
+          AND (o.xmax = '0' OR NOT EXISTS (
+              SELECT FROM (
+                  SELECT o.xmax AS xid
+                  UNION ALL
+                  SELECT m.xid FROM pg_class AS c, pg_get_multixact_members(
+                      CASE WHEN mxid_age(o.xmax) BETWEEN 1 AND mxid_age(c.relminmxid) THEN o.xmax END) AS m
+                  WHERE c.oid = o.tableoid
+              ) AS locker, pg_snapshot_xmax(pg_current_snapshot()) AS newest
+              WHERE CASE WHEN age(locker.xid) <= age(newest::xid) THEN true
+                         WHEN age(locker.xid) <= age(pg_snapshot_xmin(pg_current_snapshot())::xid)
+                         THEN pg_xact_status((newest::text::int8 - age(locker.xid) + age(newest::xid))::text::xid8) = 'in progress' END))
         ORDER BY {{.Shard}}, o.{{.Order}} LIMIT 1
 ) AS q ON true
 LEFT JOIN LATERAL (

@@ -745,7 +745,8 @@ CROSS JOIN LATERAL (
 
 -- Part of the audit of progress: the first queued row and the first due retry of each shard. A scan starts at the beginning
 -- while that is cheap, and otherwise where the previous one ended. After half a second the other shards are left out.
--- A row that an open transaction locks is passed over: relays publish it, and remove it later.
+-- A row that an open transaction locks is passed over: relays publish it, and remove it later. Its xmax names a
+-- transaction, a savepoint or a group of lockers (a multixact). SQL cannot tell which, so each reading that is in range is tried.
 /* relayfleet:audit_heads */
 SELECT s.shard, s.first, q.number AS queued, d.number AS retry, d.due::text AS due,
        (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s) AS sequence_position
@@ -764,8 +765,17 @@ LEFT JOIN LATERAL (
         WHERE s.first IS NOT NULL AND o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
           AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.first)
           AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, 9223372036854775807)
-          AND o.xmax <> ALL (ARRAY(SELECT x::xid FROM pg_snapshot_xip(pg_current_snapshot()) AS x))
-          AND age(o.xmax) > (SELECT age(pg_snapshot_xmax(pg_current_snapshot())::xid))
+          AND (o.xmax = '0' OR NOT EXISTS (
+              SELECT FROM (
+                  SELECT o.xmax AS xid
+                  UNION ALL
+                  SELECT m.xid FROM pg_class AS c, pg_get_multixact_members(
+                      CASE WHEN mxid_age(o.xmax) BETWEEN 1 AND mxid_age(c.relminmxid) THEN o.xmax END) AS m
+                  WHERE c.oid = o.tableoid
+              ) AS locker, pg_snapshot_xmax(pg_current_snapshot()) AS newest
+              WHERE CASE WHEN age(locker.xid) <= age(newest::xid) THEN true
+                         WHEN age(locker.xid) <= age(pg_snapshot_xmin(pg_current_snapshot())::xid)
+                         THEN pg_xact_status((newest::text::int8 - age(locker.xid) + age(newest::xid))::text::xid8) = 'in progress' END))
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 1
 ) AS q ON true
 LEFT JOIN LATERAL (
