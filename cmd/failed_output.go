@@ -71,19 +71,24 @@ func writeOne(w io.Writer, row sqlstore.FailedRow, payload bool) error {
 		fmt.Fprintf(table, "headers:\t%s\n", formatText(row.Headers))
 	}
 	err := table.Flush()
-	if payload && row.Payload != nil {
-		_, problem := fmt.Fprintf(w, "\n%s\n", formatPayload(row.Payload))
+	if payload {
+		_, problem := fmt.Fprintf(w, "\n%s\n", formatPayload(row))
 		err = errors.Join(err, problem)
 	}
 	return err
 }
 
 // formatPayload returns text unchanged and binary data in base64.
-func formatPayload(payload []byte) string {
-	if utf8.Valid(payload) && !strings.ContainsFunc(string(payload), func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }) {
+func formatPayload(row sqlstore.FailedRow) string {
+	switch payload := row.Payload; {
+	case payload == nil && row.Size != nil:
+		return "(the payload cannot be read)"
+	case payload == nil: // Measuring may have failed too.
+		return "(the payload is NULL, or cannot be read)"
+	case utf8.Valid(payload) && !strings.ContainsFunc(string(payload), func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }):
 		return string(payload)
 	}
-	return base64.StdEncoding.EncodeToString(payload)
+	return base64.StdEncoding.EncodeToString(row.Payload)
 }
 
 func formatTime(t *time.Time) string {
