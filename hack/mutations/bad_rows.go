@@ -18,8 +18,18 @@ var badRowMutations = []mutation{
 	},
 	{
 		"an unreadable id that stops its shard",
-		overlay.Change{File: sqlstore + "/unreadable_ids.go", Old: `!isEncodingError(claimErr)`, New: `true`},
+		overlay.Change{File: sqlstore + "/unreadable_ids.go", Old: `!IsEncodingError(claimErr)`, New: `true`},
 		test{shards, "TestConformance/unreadable ids/invalid event id"},
+	},
+	{
+		"a row that refuses its update and stops all claims",
+		overlay.Change{File: store + "/refusing_search.go", Old: `!mayBeRefusal(err) ||`, New: `true ||`},
+		test{store, "TestConformance/refusing rows/constraint"},
+	},
+	{
+		"healthy rows that are FAILED for a trigger that refuses all",
+		overlay.Change{File: store + "/refusing_review.go", Old: `isCertain := othersWork ||`, New: `isCertain := true ||`},
+		test{store, "TestRefusingRowIsFailedOnlyIfOthersCanBeClaimed"},
 	},
 	{
 		"a list of FAILED rows that ends at an unreadable one",

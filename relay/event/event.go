@@ -86,6 +86,8 @@ type Batch struct {
 	// PoisonFailed are the poison events that this claim marked FAILED, because a relay did not survive them alone. Their
 	// content is not read, so they have only ID, Row and Attempts.
 	PoisonFailed []Event
+	// Unclaimable are rows that this claim has marked FAILED or begun to pass over.
+	Unclaimable []UnclaimableRow
 	// Started is on the local clock. Started plus Lease is never later than the lease's end in the database.
 	Started time.Time
 	// Lease is how long the claim holds, counted by the database.
@@ -98,6 +100,13 @@ type Batch struct {
 	Journal Journal
 	// Claim is private to the store.
 	Claim any
+}
+
+// UnclaimableRow is a row that makes every claim of it fail.
+type UnclaimableRow struct {
+	// Row is the row's id, with unreadable bytes escaped. Reason quotes no data.
+	Row, Reason string
+	IsFailed    bool
 }
 
 // OutcomeKind says what became of one event at the broker.
@@ -125,6 +134,8 @@ type Outcome struct {
 	Reason string
 	// RetryAfter is set for a RetriableError that an outage of the event's topic has caused. It costs no attempt.
 	RetryAfter time.Duration
+	// IsEarlier marks a Published event that was not sent again: only its settle was missing.
+	IsEarlier bool
 }
 
 // Action says what a settle records of one event.

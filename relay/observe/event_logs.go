@@ -33,6 +33,7 @@ func logEvents(log *slog.Logger, defaultTopic string) pipeline.Observer {
 		switch n := notice.(type) {
 		case pipeline.Claimed:
 			l.poisonFailed(n.Batch.PoisonFailed)
+			l.unclaimable(n.Batch.Unclaimable)
 			l.claimed(n.Batch)
 		case pipeline.Settled:
 			l.settled(n)
@@ -52,6 +53,19 @@ func (l *eventLog) poisonFailed(events []event.Event) {
 			"cause", "relays crashed repeatedly, the last one while publishing this event alone")
 	}
 	l.leftOut(lines)
+}
+
+func (l *eventLog) unclaimable(rows []event.UnclaimableRow) {
+	for _, row := range rows {
+		switch {
+		case !l.failed.allow():
+			l.leftOut(1)
+		case row.IsFailed:
+			l.log.Error("event marked FAILED", "id", shortened(row.Row), "cause", row.Reason)
+		default:
+			l.log.Error("row is passed over", "id", shortened(row.Row), "cause", row.Reason, "remedy", "correct or delete the row")
+		}
+	}
 }
 
 // claimed names a suspected poison event before it is sent, because the relay may not survive it.

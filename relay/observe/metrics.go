@@ -174,9 +174,15 @@ func (m *Metrics) onClaimed(b event.Batch, took time.Duration) {
 
 func (m *Metrics) onPublished(outcomes []event.Outcome, took time.Duration) {
 	m.send.Observe(took.Seconds())
+	earlier := 0
+	for i := range outcomes {
+		if outcomes[i].IsEarlier {
+			earlier++
+		}
+	}
 	for kind, n := range countKinds(outcomes) {
 		if kind == event.Published {
-			m.published.Add(float64(n))
+			m.published.Add(float64(n - earlier))
 		} else {
 			m.unpublished.WithLabelValues(outcomeNames[kind]).Add(float64(n))
 		}

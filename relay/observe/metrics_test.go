@@ -81,7 +81,9 @@ func TestMetricsCountNotices(t *testing.T) {
 	observe := m.Observe
 	observe(pipeline.Claimed{Took: time.Millisecond})
 	observe(pipeline.Claimed{Batch: event.Batch{Events: make([]event.Event, 3), Reclaimed: 2, PoisonFailed: make([]event.Event, 1)}, Took: time.Millisecond})
-	observe(pipeline.Published{Outcomes: []event.Outcome{{Kind: event.Published}, {Kind: event.Published}, {Kind: event.Unsent}}, Took: time.Second})
+	observe(pipeline.Published{Outcomes: []event.Outcome{
+		{Kind: event.Published}, {Kind: event.Published}, {Kind: event.Published, IsEarlier: true}, {Kind: event.Unsent},
+	}, Took: time.Second})
 	observe(pipeline.Settled{Rows: event.RowCounts{Sent: 2, Stale: 1}, Took: time.Millisecond})
 	observe(pipeline.Renewed{Rows: event.RowCounts{Renewed: 3, MovedByConsumer: 1}})
 	observe(pipeline.PoisonSuspected{Took: time.Second})

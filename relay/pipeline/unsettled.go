@@ -129,7 +129,7 @@ func (p publishOnlyOnce) Publish(ctx context.Context, b event.Batch, deadline *e
 	b.Events = nil
 	for i := range all {
 		if skip[i] {
-			outcomes[i].Kind = event.Published
+			outcomes[i] = event.Outcome{Kind: event.Published, IsEarlier: true}
 		} else {
 			sent, b.Events = append(sent, i), append(b.Events, all[i])
 		}

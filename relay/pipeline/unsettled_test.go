@@ -48,7 +48,10 @@ func TestUnsettledEventsAreSentAgainOnlyWhereOrderOrAReplayNeedsIt(t *testing.T)
 		outcomes, err := publishOnlyOnce{recordingPublisher{&sent}, u}.Publish(t.Context(), test.next, nil)
 		require.NoError(t, err)
 		require.Equal(t, test.want, strings.Join(sent, " "), name)
-		require.Equal(t, slices.Repeat([]event.Outcome{{Kind: event.Published}}, len(test.next.Events)), outcomes, name)
+		require.Len(t, outcomes, len(test.next.Events), name)
+		for i, e := range test.next.Events {
+			require.Equal(t, event.Outcome{Kind: event.Published, IsEarlier: !slices.Contains(sent, e.ID)}, outcomes[i], name)
+		}
 	}
 }
 

@@ -65,11 +65,10 @@ func (s *Store) Claim(ctx context.Context, request event.ClaimRequest) (event.Ba
 		if err := s.beforeClaim(ctx, conn, stmts); err != nil {
 			return err
 		}
-		pending, err = s.claim(ctx, conn, stmts, request)
-		if s.failUnreadableIDs(ctx, conn, stmts, err) {
-			pending, err = s.claim(ctx, conn, stmts, request)
+		if pending, err = s.claim(ctx, conn, stmts, request); err != nil {
+			return err
 		}
-		return err
+		return s.reviewRefusing(ctx, conn, stmts, pending)
 	})
 	if err != nil {
 		return event.Batch{}, s.recordError(ctx, claiming, err)
@@ -87,11 +86,10 @@ func (s *Store) beforeClaim(ctx context.Context, conn *pgxpool.Conn, stmts *sqls
 }
 
 func (s *Store) claim(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, request event.ClaimRequest) (*pendingClaim, error) {
-	pending := s.newPendingClaim(request)
-	err := s.commitClaim(ctx, conn, stmts, pending)
+	pending, err := s.claimPastRefusing(ctx, conn, stmts, request)
 	if err == nil && pending.scanIncomplete && len(pending.taken) == 0 {
-		pending = s.newPendingClaim(request) // Scan the rest at once: an empty claim makes the claimer sleep.
-		err = s.commitClaim(ctx, conn, stmts, pending)
+		// Scan the rest at once: an empty claim makes the claimer sleep.
+		pending, err = s.claimPastRefusing(ctx, conn, stmts, request)
 	}
 	if err != nil {
 		if maybeCommitted(err) {
@@ -111,7 +109,11 @@ func (s *Store) claim(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.S
 
 func (s *Store) newPendingClaim(request event.ClaimRequest) *pendingClaim {
 	request.Rows = s.claimLimit(request.Rows)
-	return &pendingClaim{token: withConfigHash(newToken(), s.configHash), started: time.Now(), request: request}
+	pending := &pendingClaim{token: withConfigHash(newToken(), s.configHash), started: time.Now(), request: request}
+	if pending.passedOver = s.refusing.versions(); pending.passedOver != "" {
+		pending.flags = []string{passesOver}
+	}
+	return pending
 }
 
 // pendingClaim is a claim from before it is sent until its rows are read.
@@ -119,6 +121,10 @@ type pendingClaim struct {
 	request event.ClaimRequest
 	token   uuid.UUID
 	started time.Time
+	plan    scanPlan
+	// passedOver and flags make the statements leave out the refusing rows.
+	passedOver string
+	flags      []string
 
 	// now is the database's time of the claim.
 	now             time.Time
@@ -129,6 +135,9 @@ type pendingClaim struct {
 	poisonWaiting bool
 	poisonFailed  []event.Event
 	taken         []claimedRow
+	unclaimable   []event.UnclaimableRow
+	// more: the search for refusing rows, or their review, is not done.
+	more bool
 	// nextKey is where the next key scan starts; nil means the first key. A key scan reads the first row of one key after
 	// another, when blocked rows hide the due ones.
 	nextKey *string
@@ -168,7 +177,7 @@ func (pending *pendingClaim) storedToken() uuid.UUID {
 func (pending *pendingClaim) batch(lease time.Duration) event.Batch {
 	return event.Batch{
 		Token: pending.storedToken(), Isolated: pending.isIsolated(), Started: pending.started, Lease: lease,
-		PoisonWaiting: pending.poisonWaiting, PoisonFailed: pending.poisonFailed,
+		PoisonWaiting: pending.poisonWaiting, PoisonFailed: pending.poisonFailed, Unclaimable: pending.unclaimable, More: pending.more,
 	}
 }
 
@@ -183,6 +192,7 @@ func (s *Store) fence(pending *pendingClaim) string {
 // commitClaim runs the claim and returns when its commit is known (I4).
 func (s *Store) commitClaim(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, pending *pendingClaim) error {
 	plan := s.planScan(pending.started)
+	pending.plan = plan
 	pending.mayScanKeys = plan.mayScanKeys && plan.scanRange == lookbackScan
 	pending.scanIncomplete = s.config.Order.ByKey && !pending.request.SuspectedPoison && (plan.scanRange != fullScan || plan.nextKey != nil)
 	tx := &pgx.Batch{}
@@ -191,22 +201,19 @@ func (s *Store) commitClaim(ctx context.Context, conn *pgxpool.Conn, stmts *sqls
 		// Before the claim, so that its snapshot includes the previous claim.
 		tx.Queue(stmts.Get("lock_ordered").SQL)
 	}
-	tx.Queue(stmts.Get("claim_begin").SQL).Query(sqlstore.Columns{
+	begin, args := stmts.Get("claim_begin", pending.flags...), s.claimArgs(pending)
+	tx.Queue(begin.SQL, begin.Args(args)...).Query(sqlstore.Columns{
 		"now": &pending.now, "server_start": &pending.serverStartedAt, "poison_waiting": &pending.poisonWaiting, "synchronous_commit": nil,
 	}.ScanOne)
 	if pending.request.SuspectedPoison {
-		s.queuePoisonClaim(tx, stmts, pending, plan.outages)
+		s.queuePoisonClaim(tx, stmts, pending, args)
 	} else {
-		pending.queue(tx, stmts, claimStatement(s.config.Order, plan.scanRange), pgx.NamedArgs{
-			"token": pending.token.String(), "lease": s.config.Lease, "outages": plan.outages,
-			"due_since": orNegativeInfinity(plan.lowerBound), "start_key": plan.nextKey, "scan_keys": plan.mayScanKeys,
-		})
+		pending.queue(tx, stmts, claimStatement(s.config.Order, plan.scanRange), args)
 	}
 	if stmts.Layout.Sequence.HasPosition() {
 		tx.Queue(stmts.Get("sequence_position").SQL).QueryRow(func(row pgx.Row) error { return row.Scan(&pending.sequencePosition) })
 	}
 	if err := s.CommitIfSameTable(ctx, conn, tx, stmts); err != nil {
-		s.recordFailedScan(pending, plan.scanRange, err)
 		return err
 	}
 	s.recordScan(pending, plan.scanRange)
@@ -216,8 +223,16 @@ func (s *Store) commitClaim(ctx context.Context, conn *pgxpool.Conn, stmts *sqls
 	return nil
 }
 
+func (s *Store) claimArgs(pending *pendingClaim) pgx.NamedArgs {
+	plan := pending.plan
+	return pgx.NamedArgs{
+		"token": pending.token.String(), "lease": s.config.Lease, "outages": plan.outages, "passed_over": pending.passedOver,
+		"due_since": orNegativeInfinity(plan.lowerBound), "start_key": plan.nextKey, "scan_keys": plan.mayScanKeys,
+	}
+}
+
 // queuePoisonClaim first fails the events that have used up their attempts.
-func (s *Store) queuePoisonClaim(tx *pgx.Batch, stmts *sqlstore.Statements, pending *pendingClaim, outages string) {
+func (s *Store) queuePoisonClaim(tx *pgx.Batch, stmts *sqlstore.Statements, pending *pendingClaim, args pgx.NamedArgs) {
 	if s.config.Mapping.Counter() == "" {
 		return
 	}
@@ -225,11 +240,9 @@ func (s *Store) queuePoisonClaim(tx *pgx.Batch, stmts *sqlstore.Statements, pend
 	if s.config.Mapping.Attempts != "" {
 		budget = int64(max(pending.request.MaxAttempts, 1))
 	}
-	args := pgx.NamedArgs{
-		"token": pending.token.String(), "isolated_token": pending.isolatedToken().String(), "lease": s.config.Lease, "max_attempts": budget, "outages": outages,
-	}
+	args["isolated_token"], args["max_attempts"] = pending.isolatedToken().String(), budget
 	if canFailPoison(s.config.Mapping) {
-		stmt := stmts.Get("fail_poison")
+		stmt := stmts.Get("fail_poison", pending.flags...)
 		tx.Queue(stmt.SQL, stmt.Args(args)...).Query(pending.collectPoison)
 	}
 	pending.queue(tx, stmts, "claim_poison", args)
@@ -249,7 +262,7 @@ func canFailPoison(m outbox.Mapping) bool {
 }
 
 func (pending *pendingClaim) queue(tx *pgx.Batch, stmts *sqlstore.Statements, name string, args pgx.NamedArgs) {
-	stmt := stmts.Limited(name, pending.request.Rows)
+	stmt := stmts.Limited(name, pending.request.Rows, pending.flags...)
 	tx.Queue(stmt.SQL, stmt.Args(args)...).Query(func(rows pgx.Rows) error { return pending.collect(name, rows) })
 }
 

@@ -43,6 +43,10 @@
 // Outages. The store records, by the database's clock, when the database was unreachable. A lease that expired in that
 // period costs its row no attempt and never fails it. A relay that did not see the outage counts the attempt as usual.
 //
+// Refusing rows. A constraint, a trigger or an unreadable id can make every claim fail that reaches one row. The store
+// finds that row by bisection and passes it over (refusing_search.go). It marks the row FAILED if it can, or else tries it
+// again from time to time (refusing_review.go).
+//
 // Replay. A replay makes FAILED rows (or SENT rows, on request) from before a cutoff time READY and due, with reset
 // attempts and a new generation. The same statement writes the audit table, so repeating a replay does not repeat its
 // events.
@@ -63,6 +67,7 @@
 //	releasedSince        Released rows lie below the watermark, and wait for a wider scan.
 //	mu.nextKey           The blocked rows of a few keys hide the due rows of all others.
 //	mu.rowsFit           Claims take more rows than fit in memory or in the timeout, again and again.
+//	refusing             One row that cannot be claimed stops all claims.
 //	mu.sequence          A sequence that fell behind breaks the order of keys unnoticed.
 //
 // # Locks

@@ -53,6 +53,13 @@ func Part(b event.Batch, events ...int) event.Batch {
 // ForceFullScan makes the next claim look below the watermark.
 func (s *Store) ForceFullScan() { s.rescanFrom(time.Time{}) }
 
+// ReviewNow lets the next claim try the refusing rows again.
+func (s *Store) ReviewNow() {
+	s.refusing.mu.Lock()
+	defer s.refusing.mu.Unlock()
+	s.refusing.reviewAt = time.Time{}
+}
+
 func (s *Store) MakeFullScansExpensive() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

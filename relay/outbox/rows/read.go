@@ -55,7 +55,7 @@ func (s *Store) fill(b *event.Batch, pending *pendingClaim, rows []sqlstore.Clai
 			}
 		}
 	}
-	b.Claim, b.More = s.claimOfRows(pending, found), len(rows) < len(pending.taken)
+	b.Claim, b.More = s.claimOfRows(pending, found), b.More || len(rows) < len(pending.taken)
 }
 
 func (s *Store) claimOfRows(pending *pendingClaim, rows []claimedRow) *claim {

@@ -13,6 +13,14 @@ var sqlFiles embed.FS
 
 var templates = sqlstore.ParseTemplates(sqlFiles)
 
+// These flags vary the claim statements once a row has made one of them fail; see refusing_search.go.
+const (
+	// passesOver leaves out the rows of @passed_over.
+	passesOver = "PassesOver"
+	// listsOnly returns the rows that the claim would take, and changes none.
+	listsOnly = "ListsOnly"
+)
+
 func (c Config) dialect() sqlstore.Dialect {
 	return sqlstore.Dialect{Templates: templates, Values: c.sqlValues}
 }
@@ -26,6 +34,7 @@ func (c Config) sqlValues(l sqlstore.Layout) sqlstore.Values {
 		"Status": l.Shape.Comparable(m.Status), "KeyType": sqlstore.CastName(keyType),
 		"OrderKey": c.orderKey(l, "o."+sqlstore.Quoted(m.Key)), "EarlierKey": c.orderKey(l, "e."+sqlstore.Quoted(m.Key)),
 		"LeaseTime": l.Shape.Time(m.LeaseUntil), "DueTime": l.Shape.Time(m.NextAttemptAt),
+		passesOver: false, listsOnly: false,
 	})
 }
 

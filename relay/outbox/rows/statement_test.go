@@ -108,7 +108,7 @@ func TestEveryFileIsListedAndValid(t *testing.T) {
 	for i, file := range files {
 		files[i] = filepath.Base(file)
 	}
-	byShardOnly := []string{"partitions.sql", "partitions_empty.sql", "same_file.sql"}
+	byShardOnly := []string{"partitions.sql", "partitions_empty.sql", "same_file.sql", "unreadable_find.sql", "unreadable_convert.sql", "unreadable_fail.sql"}
 	files = slices.DeleteFunc(files, func(f string) bool { return slices.Contains(byShardOnly, f) })
 	require.ElementsMatch(t, files, slices.Collect(maps.Keys(listed)))
 }

@@ -20,6 +20,7 @@ type Store struct {
 	*sqlstore.Table
 	config     Config
 	configHash uint32
+	refusing   refusingRows
 
 	mu struct {
 		sync.Mutex

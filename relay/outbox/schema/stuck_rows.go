@@ -25,7 +25,7 @@ func (r *checkRun) checkViolatingRows(ctx context.Context) error {
 		if found {
 			r.addFinding(Finding{
 				Code: report.StatementRefused, Severity: Warning,
-				Message: fmt.Sprintf("waiting rows violate the constraint %s, which is NOT VALID. Relays cannot update them, and other events can wait behind them", quoted(c.Name)),
+				Message: fmt.Sprintf("waiting rows violate the constraint %s, which is NOT VALID. Relays cannot update them, and later events of their keys can wait behind them", quoted(c.Name)),
 				Advice:  fmt.Sprintf("correct the rows, or drop the constraint; this finds them: SELECT %s FROM %s WHERE %s", quoted(r.mapping.ID), r.target(), violating),
 			})
 		}

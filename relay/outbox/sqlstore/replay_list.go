@@ -71,7 +71,7 @@ func (l listing) readOneByOne(ctx context.Context, values []string, limit int64)
 
 // readWhatIsReadable returns no row if it has changed since it was listed.
 func (l listing) readWhatIsReadable(ctx context.Context, values []string, address pgx.NamedArgs) (row []FailedRow, err error) {
-	unreadable, err := narrowDown(values, mayBeValue, func(some []string) (err error) {
+	unreadable, err := NarrowDown(values, mayBeValue, func(some []string) (err error) {
 		row, err = l.read(ctx, some, address)
 		return err
 	})

@@ -27,7 +27,7 @@ func (c Config) Values(l Layout) Values {
 		"JournalTable": l.OwnSchemas.Table(c.Table, JournalTableName).SQL(),
 		"IDType":       CastName(l.Shape[m.ID].Type), "TokenType": CastName(l.Shape[m.ClaimToken].Type),
 		"PartitionType": CastName(l.Shape[m.PartitionKey].Type), "ErrorLength": errorLength(l.Shape[m.LastError]),
-		"BacklogCap": BacklogCap, "Partitioned": l.Shape[m.ID].Type != "" && !l.Shape[m.ID].Unpartitioned,
+		"BacklogCap": BacklogCap, "MaxEventBytes": maxEventBytes, "Partitioned": l.Shape[m.ID].Type != "" && !l.Shape[m.ID].Unpartitioned,
 	}.With(columnNames(m)).With(columnValues(m, l.Shape)).With(sentValues(m, l.Shape)).With(c.ordering(l)).With(l.Partitions.values(m))
 }
 

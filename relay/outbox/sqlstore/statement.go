@@ -5,6 +5,7 @@ import (
 	"embed"
 	"io/fs"
 	"regexp"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -94,6 +95,7 @@ type Statements struct {
 type cacheKey struct {
 	name  string
 	limit int
+	flags string
 }
 
 // maxCached is reached only if payload sizes, and with them the limits, vary widely.
@@ -107,23 +109,29 @@ func newStatements(c Config, d Dialect, l Layout, v version) *Statements {
 }
 
 // Get returns the statement of sql/NAME.sql.
-func (s *Statements) Get(name string) Query { return s.Limited(name, fixedLimits[name]) }
+func (s *Statements) Get(name string, flags ...string) Query {
+	return s.Limited(name, fixedLimits[name], flags...)
+}
 
 // fixedLimits are the rows per execution of statements that do not follow the batch size.
 var fixedLimits = map[string]int{"retention": purgeRows, "fail_poison": 500}
 
-// Limited returns a statement that takes at most limit rows.
-func (s *Statements) Limited(name string, limit int) Query {
+// Limited returns a statement that takes at most limit rows. The flags are values of its template that are true.
+func (s *Statements) Limited(name string, limit int, flags ...string) Query {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	key := cacheKey{name, limit}
+	key := cacheKey{name, limit, strings.Join(flags, " ")}
 	if cached, ok := s.cache[key]; ok {
 		return cached
 	}
 	if len(s.cache) >= maxCached {
 		clear(s.cache)
 	}
-	s.cache[key] = s.renderWith(name, s.values.With(s.order.limits(limit)))
+	values := s.values.With(s.order.limits(limit))
+	for _, flag := range flags {
+		values[flag] = true
+	}
+	s.cache[key] = s.renderWith(name, values)
 	return s.cache[key]
 }
 

@@ -43,7 +43,8 @@ func sqlState(err error) string {
 	return ""
 }
 
-func isEncodingError(err error) bool {
+// IsEncodingError says whether text cannot be converted to UTF-8.
+func IsEncodingError(err error) bool {
 	const invalidBytes, untranslatable = "22021", "22P05"
 	return sqlState(err) == invalidBytes || sqlState(err) == untranslatable
 }
@@ -54,7 +55,7 @@ func whyUnreadable(err error) string {
 	switch code := sqlState(err); {
 	case code == "":
 		return "the row cannot be read: it is too large for one response from PostgreSQL"
-	case isEncodingError(err):
+	case IsEncodingError(err):
 		cause = "it has text that cannot be converted to the encoding UTF-8"
 	case code == damagedData || code == internalError:
 		cause = "its stored data is damaged, or too large to convert"
@@ -64,8 +65,8 @@ func whyUnreadable(err error) string {
 	return fmt.Sprintf("the row cannot be read: %s (SQLSTATE %s)", cause, sqlState(err))
 }
 
-// narrowDown bisects until it knows the items for which try fails alone. It returns an error that no item may have caused.
-func narrowDown[T any](items []T, mayBeItem func(error) bool, try func([]T) error) (bad []T, err error) {
+// NarrowDown bisects until it knows the items for which try fails alone. It returns an error that no item may have caused.
+func NarrowDown[T any](items []T, mayBeItem func(error) bool, try func([]T) error) (bad []T, err error) {
 	if err := try(items); !mayBeItem(err) {
 		return nil, err
 	}
@@ -73,7 +74,7 @@ func narrowDown[T any](items []T, mayBeItem func(error) bool, try func([]T) erro
 		return items, nil
 	}
 	for half := range slices.Chunk(items, (len(items)+1)/2) {
-		found, err := narrowDown(half, mayBeItem, try)
+		found, err := NarrowDown(half, mayBeItem, try)
 		if err != nil {
 			return nil, err
 		}
@@ -106,7 +107,7 @@ func (r *Reader) readAlone(ctx context.Context, i int) error {
 func (r *Reader) refuse(ctx context.Context, i int, reason string) error {
 	outline, err := r.readOutline(ctx, i)
 	switch {
-	case isEncodingError(err): // The key itself is unreadable.
+	case IsEncodingError(err): // The key itself is unreadable.
 		outline.exists = true
 	case err != nil:
 		return err

@@ -20,14 +20,14 @@ type rawIdentity struct {
 // FindUnreadableIDs looks for the cause of a claim's error. It returns the arguments of unreadable_fail.sql, or nil if it finds
 // no such row. args are those of the store's "claimCandidates".
 func (s *Table) FindUnreadableIDs(ctx context.Context, conn *pgxpool.Conn, stmts *Statements, claimErr error, args pgx.NamedArgs) pgx.NamedArgs {
-	if !isEncodingError(claimErr) {
+	if !IsEncodingError(claimErr) {
 		return nil
 	}
 	candidates, err := QueryAll(ctx, s, conn, pgx.RowToStructByName[rawIdentity], stmts.Get("unreadable_find"), args)
 	if err != nil {
 		return nil
 	}
-	unreadable, err := narrowDown(candidates, isEncodingError, func(some []rawIdentity) error {
+	unreadable, err := NarrowDown(candidates, IsEncodingError, func(some []rawIdentity) error {
 		_, err := s.Run(ctx, conn, stmts.Get("unreadable_convert"), identityArgs(some))
 		return err
 	})

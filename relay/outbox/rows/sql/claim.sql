@@ -19,6 +19,7 @@ WITH candidate AS MATERIALIZED (
     LIMIT {{.Limit}}
     FOR UPDATE SKIP LOCKED
 )
+{{if .ListsOnly}}{{template "listCandidates" .}}{{else -}}
 UPDATE {{.Table}} AS o
 SET {{template "claimColumns" .}}
 {{if .PartitionKey}}FROM candidate AS c
@@ -26,4 +27,4 @@ WHERE o.{{.ID}} = c.id AND o.{{.PartitionKey}} = c.partition_key{{else}}WHERE o.
 RETURNING {{template "claimResult" .}},
           (SELECT min(w.due) FROM candidate AS w) AS watermark,
           COALESCE((SELECT jsonb_object_agg(w.id::text, true) FROM candidate AS w WHERE w.reclaimed)
-                   ? o.{{.ID}}::text, false) AS reclaimed;
+                   ? o.{{.ID}}::text, false) AS reclaimed;{{end}}

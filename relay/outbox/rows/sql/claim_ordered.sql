@@ -3,8 +3,9 @@
 -- Keys are compared as the index holds them: as a hash, unless the table has only indexes on the key itself.
 /* relayfleet:claim_ordered */
 WITH RECURSIVE page AS MATERIALIZED (
-    -- The oldest due rows.
-    SELECT o.{{.ID}} AS id,{{if .PartitionKey}} o.{{.PartitionKey}} AS partition_key,{{end}} {{.OrderKey}} AS key, o.{{.Order}} AS ordinal,
+    -- The oldest due rows. A key that is too large to publish needs no order, and each hash of it would take long.
+    SELECT o.{{.ID}} AS id,{{if .PartitionKey}} o.{{.PartitionKey}} AS partition_key,{{end}} o.{{.Order}} AS ordinal,
+           CASE WHEN octet_length({{.RecordKey}}) <= {{.MaxEventBytes}} THEN {{.OrderKey}} END AS key,
            {{template "dueAt" .}} AS due
     FROM {{.Table}} AS o
     WHERE {{template "isClaimable" .}}
@@ -13,21 +14,22 @@ WITH RECURSIVE page AS MATERIALIZED (
     LIMIT {{.Limit}}
 ), page_keys AS MATERIALIZED (
     -- The keys of the page that are not blocked. Each is looked up once, since under a held snapshot a lookup steps
-    -- over dead rows. With >= instead of =, only the index by key has the right order.
+    -- over dead rows. With >= instead of =, only the index by key has the right order. The upper bound keeps a lookup from
+    -- hashing the next key, which may be huge.
     SELECT k.key, LEAST(k.upto, h.upto) AS upto, k.found
     FROM (SELECT p.key, max(p.ordinal) AS upto, count(*) AS found
           FROM page AS p WHERE p.key IS NOT NULL GROUP BY p.key) AS k
     CROSS JOIN LATERAL (
         SELECT o.{{.Order}} AS ordinal, {{template "isClaimable" .}} AS claimable
         FROM {{.Table}} AS o
-        WHERE {{.OrderKey}} >= k.key AND {{template "isUnresolved" .}}
+        WHERE {{.OrderKey}} >= k.key AND ({{.OrderKey}}, o.{{.Order}}) <= (k.key, 9223372036854775807) AND {{template "isUnresolved" .}}
         ORDER BY {{.OrderKey}}, o.{{.Order}}
         LIMIT 1
     ) AS head
     CROSS JOIN LATERAL (SELECT {{if .Halt}}COALESCE((
         SELECT CASE WHEN {{.OrderKey}} = k.key THEN o.{{.Order}} END
         FROM {{.Table}} AS o
-        WHERE {{.OrderKey}} >= k.key AND {{template "isFailed" .}}
+        WHERE {{.OrderKey}} >= k.key AND ({{.OrderKey}}, o.{{.Order}}) <= (k.key, 9223372036854775807) AND {{template "isFailed" .}}
         ORDER BY {{.OrderKey}}, o.{{.Order}}
         LIMIT 1), 9223372036854775807){{else}}9223372036854775807{{end}} AS upto OFFSET 0) AS h
     WHERE head.claimable AND h.upto > head.ordinal
@@ -65,7 +67,7 @@ WITH RECURSIVE page AS MATERIALIZED (
         SELECT h.key, h.ordinal, h.nth, {{if .Halt}}COALESCE((
             SELECT CASE WHEN {{.OrderKey}} = h.key THEN o.{{.Order}} END
             FROM {{.Table}} AS o
-            WHERE {{.OrderKey}} >= h.key AND {{template "isFailed" .}}
+            WHERE {{.OrderKey}} >= h.key AND ({{.OrderKey}}, o.{{.Order}}) <= (h.key, 9223372036854775807) AND {{template "isFailed" .}}
             ORDER BY {{.OrderKey}}, o.{{.Order}}
             LIMIT 1), 9223372036854775807){{else}}9223372036854775807{{end}} AS upto
         FROM heads AS h
@@ -153,6 +155,10 @@ WITH RECURSIVE page AS MATERIALIZED (
 ), keyed AS MATERIALIZED (
     SELECT l.id,{{if .PartitionKey}} l.partition_key,{{end}} l.reclaimed FROM locked AS l
     WHERE COALESCE(((SELECT firsts FROM skipped) -> l.key)::int8 > l.ordinal, true)
+{{if .ListsOnly}}), candidate AS (
+    SELECT * FROM keyless_locked UNION ALL SELECT * FROM keyed
+)
+{{template "listCandidates" .}}{{else -}}
 ), taken AS (
 UPDATE {{.Table}} AS o
 SET {{template "claimColumns" .}}
@@ -170,4 +176,4 @@ RETURNING {{template "claimResult" .}},
 SELECT t.*, w.key AS next_key,
        (SELECT congested FROM congestion) OR (SELECT count(*) FROM page) = {{.Limit}}
            AND NOT EXISTS (SELECT FROM keyless_locked) AND NOT EXISTS (SELECT FROM keyed) AS congested
-FROM next_scan AS w LEFT JOIN taken AS t ON true;
+FROM next_scan AS w LEFT JOIN taken AS t ON true;{{end}}

@@ -29,6 +29,7 @@ WITH oldest AS MATERIALIZED (
 ), candidate AS MATERIALIZED (
     SELECT * FROM oldest UNION ALL SELECT * FROM urgent
 )
+{{if .ListsOnly}}{{template "listCandidates" .}}{{else -}}
 UPDATE {{.Table}} AS o
 SET {{template "claimColumns" .}}
 {{if .PartitionKey}}FROM candidate AS c
@@ -37,4 +38,4 @@ RETURNING {{template "claimResult" .}},
           (SELECT min(w.due) FROM candidate AS w) AS watermark,
           COALESCE((SELECT jsonb_object_agg(w.id::text, true) FROM candidate AS w WHERE w.reclaimed)
                    ? o.{{.ID}}::text, false) AS reclaimed,
-          0 - o.{{.Priority}}::int8 AS ordinal;
+          0 - o.{{.Priority}}::int8 AS ordinal;{{end}}

@@ -20,13 +20,13 @@ o.{{.Status}} = {{.Failed}}{{template "andInFilter" .}}
 -- the second time or later is left out. It is a suspected poison event once that lease expires.
 {{define "isQueued" -}}
 {{template "isUnresolved" .}}{{if .Counter}}
-      AND ({{if .InProgress}}o.{{.Status}} <> {{.InProgress}}{{else}}o.{{.ClaimToken}} IS NULL{{end}} OR o.{{.Counter}} < 2){{end}}
+      AND ({{if .InProgress}}o.{{.Status}} <> {{.InProgress}}{{else}}o.{{.ClaimToken}} IS NULL{{end}} OR o.{{.Counter}} < 2){{end}}{{template "andNotPassedOver" .}}
 {{- end}}
 
 -- The predicate of the suspects index.
 {{define "isSuspectedPoison" -}}
 {{if .Counter}}o.{{.Status}} = {{if .InProgress}}{{.InProgress}}{{else}}{{.Ready}} AND o.{{.ClaimToken}} IS NOT NULL{{end}}
-      AND o.{{.Counter}} >= 2{{template "andInFilter" .}}{{else}}false{{end}}
+      AND o.{{.Counter}} >= 2{{template "andInFilter" .}}{{template "andNotPassedOver" .}}{{else}}false{{end}}
 {{- end}}
 
 {{define "isClaimable" -}}
@@ -52,11 +52,4 @@ COALESCE({{template "dueAt" .}} > statement_timestamp() AND ({{template "isClaim
 
 {{define "isReplayable" -}}
 o.{{.Status}} = {{if .Republish}}{{.Sent}}{{else}}{{.Failed}}{{end}}{{template "andInFilter" .}}
-{{- end}}
-
--- The rows that a claim may take, for unreadable_find.sql.
-{{define "claimCandidates" -}}
-SELECT o.ctid AS tid, {{template "rawIdentity" .}} AS bytes FROM {{.Table}} AS o
-    WHERE {{template "isClaimable" .}}
-    ORDER BY {{template "dueAt" .}}
 {{- end}}

@@ -272,6 +272,57 @@ WHERE o."id" = ANY (@ids::uuid[])
   AND o."attempts"::text = (@attempts::jsonb ->> o."id"::text)
   AND o."attempts" > 0;
 
+/* relayfleet:refusing_constraints */
+SET CONSTRAINTS ALL IMMEDIATE;
+
+/* relayfleet:refusing_fail */
+WITH candidate AS MATERIALIZED (
+    SELECT o."id" AS id
+    FROM ONLY "public"."outboxevent" AS o
+    WHERE o.ctid = ANY (@tids::text[]::tid[]) AND concat(o.tableoid, o.ctid, o.xmin) = ANY (@versions::text[])
+    FOR UPDATE SKIP LOCKED
+)
+UPDATE ONLY "public"."outboxevent" AS o
+SET "status" = 'FAILED', "lease_until" = NULL,
+    "attempts" = LEAST(COALESCE(o."attempts", 0), 32765) + 1,
+    "last_error" = left(@reason::text, 500),
+    "failed_at" = statement_timestamp()
+FROM candidate AS c
+WHERE o."id" = c.id;
+
+/* relayfleet:refusing_suspects */
+WITH candidate AS MATERIALIZED (
+    SELECT o."id" AS id
+    FROM ONLY "public"."outboxevent" AS o
+    WHERE o."status" = 'INPROGRESS'
+      AND o."attempts" >= 2
+      AND o."lease_until" <= statement_timestamp()
+    ORDER BY o."attempts" DESC, o."lease_until", o."seq"
+    LIMIT 2000
+)
+SELECT o.ctid::text AS tid, concat(o.tableoid, o.ctid, o.xmin) AS version,
+       left(encode(convert_to(o."id"::text, getdatabaseencoding()), 'escape'), 256) AS id
+FROM candidate AS c JOIN ONLY "public"."outboxevent" AS o ON o."id" = c.id;
+
+/* relayfleet:refusing_trial */
+WITH candidate AS MATERIALIZED (
+    SELECT o."id" AS id
+    FROM ONLY "public"."outboxevent" AS o
+    WHERE o.ctid = ANY (@tids::text[]::tid[]) AND concat(o.tableoid, o.ctid, o.xmin) = ANY (@versions::text[])
+    FOR UPDATE SKIP LOCKED
+)
+UPDATE ONLY "public"."outboxevent" AS o
+SET "lease_until" = statement_timestamp() + @lease::interval,
+    "status" = 'INPROGRESS',
+    "generation" = COALESCE(o."generation", 0) + 1,
+    "attempts" = LEAST(COALESCE(o."attempts", 0), 32766)
+        + (CASE WHEN (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" END) <@ (SELECT @outages::text::tstzmultirange) THEN 0 ELSE 1 END),
+    "claim_token" = (SELECT @token::text::uuid)
+FROM candidate AS c
+WHERE o."id" = c.id
+RETURNING o."id" AS id, o."generation"::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
+          COALESCE(pg_column_size(o."payload"), 0) AS bytes, NULL::text AS partition;
+
 /* relayfleet:release */
 UPDATE ONLY "public"."outboxevent" AS o
 SET "status" = 'READY', "lease_until" = NULL,
@@ -552,32 +603,6 @@ SET "status" = 'READY', "claim_token" = NULL, "attempts" = 0,
 WHERE o."status" = 'FAILED'
   AND o."failed_at" >= statement_timestamp() - @age::interval
   AND o."claim_token" = @isolated_token::text::uuid;
-
-/* relayfleet:unreadable_convert */
-SELECT count(convert(i.bytes, getdatabaseencoding(), 'UTF8')) FROM unnest(@identities::bytea[]) AS i (bytes);
-
-/* relayfleet:unreadable_fail */
-UPDATE ONLY "public"."outboxevent" AS o
-SET "status" = 'FAILED', "lease_until" = NULL,
-    "attempts" = LEAST(COALESCE(o."attempts", 0), 32765) + 1,
-    "last_error" = left('the row cannot be read: its id, event id or partition key cannot be converted to the encoding UTF-8', 500),
-    "failed_at" = statement_timestamp()
-WHERE o.ctid = ANY (@tids::tid[]) AND convert_to(concat(o."id", ' ', o."id", ' ', NULL::text), getdatabaseencoding()) = ANY (@identities::bytea[])
-  AND (o."status" = ANY ('{"READY","INPROGRESS"}')
-      AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
-      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp()) IS TRUE;
-
-/* relayfleet:unreadable_find */
-SELECT c.tid, c.bytes
-FROM (
-    SELECT o.ctid AS tid, convert_to(concat(o."id", ' ', o."id", ' ', NULL::text), getdatabaseencoding()) AS bytes FROM ONLY "public"."outboxevent" AS o
-    WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
-      AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
-      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp()
-    ORDER BY (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
-) AS c
-WHERE length(encode(c.bytes, 'escape')) > length(c.bytes)
-LIMIT 10000;
 
 /* relayfleet:version */
 SELECT v.version,

@@ -242,6 +242,39 @@ WHERE o."id" = ANY (@ids::int8[])
   AND pg_postmaster_start_time() = (SELECT @fence::text::timestamptz)
   AND o."lease_until" > clock_timestamp();
 
+/* relayfleet:refusing_constraints */
+SET CONSTRAINTS ALL IMMEDIATE;
+
+/* relayfleet:refusing_suspects */
+WITH candidate AS MATERIALIZED (
+    SELECT o."id" AS id
+    FROM ONLY "public"."outbox_lab" AS o
+    WHERE o."status" = 'INPROGRESS'
+      AND o."generation" >= 2
+      AND o."lease_until" <= statement_timestamp()
+    ORDER BY o."generation" DESC, o."lease_until", o."id"
+    LIMIT 2000
+)
+SELECT o.ctid::text AS tid, concat(o.tableoid, o.ctid, o.xmin) AS version,
+       left(encode(convert_to(o."id"::text, getdatabaseencoding()), 'escape'), 256) AS id
+FROM candidate AS c JOIN ONLY "public"."outbox_lab" AS o ON o."id" = c.id;
+
+/* relayfleet:refusing_trial */
+WITH candidate AS MATERIALIZED (
+    SELECT o."id" AS id
+    FROM ONLY "public"."outbox_lab" AS o
+    WHERE o.ctid = ANY (@tids::text[]::tid[]) AND concat(o.tableoid, o.ctid, o.xmin) = ANY (@versions::text[])
+    FOR UPDATE SKIP LOCKED
+)
+UPDATE ONLY "public"."outbox_lab" AS o
+SET "lease_until" = statement_timestamp() + @lease::interval,
+    "status" = 'INPROGRESS',
+    "generation" = COALESCE(o."generation", 0) + 1
+FROM candidate AS c
+WHERE o."id" = c.id
+RETURNING o."id" AS id, o."generation"::int8 AS generation, o."generation"::int8 AS attempts, o."next_attempt_at" AS due,
+          COALESCE(octet_length(o."payload"), 0) AS bytes, NULL::text AS partition;
+
 /* relayfleet:release */
 UPDATE ONLY "public"."outbox_lab" AS o
 SET "status" = 'READY', "lease_until" = NULL,

@@ -105,8 +105,9 @@ SELECT LEAST((SELECT min(d.since) FROM due AS d WHERE NOT d.blocked),
 
 /* relayfleet:claim_ordered */
 WITH RECURSIVE page AS MATERIALIZED (
-    -- The oldest due rows.
-    SELECT o."id" AS id, o."event_id" AS partition_key, hashtextextended(o."key"::text, 0) AS key, o."id" AS ordinal,
+    -- The oldest due rows. A key that is too large to publish needs no order, and each hash of it would take long.
+    SELECT o."id" AS id, o."event_id" AS partition_key, o."id" AS ordinal,
+           CASE WHEN octet_length(o."key"::text) <= 104857600 THEN hashtextextended(o."key"::text, 0) END AS key,
            (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) AS due
     FROM "public"."outbox" AS o
     WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
@@ -117,7 +118,8 @@ WITH RECURSIVE page AS MATERIALIZED (
     LIMIT 25
 ), page_keys AS MATERIALIZED (
     -- The keys of the page that are not blocked. Each is looked up once, since under a held snapshot a lookup steps
-    -- over dead rows. With >= instead of =, only the index by key has the right order.
+    -- over dead rows. With >= instead of =, only the index by key has the right order. The upper bound keeps a lookup from
+    -- hashing the next key, which may be huge.
     SELECT k.key, LEAST(k.upto, h.upto) AS upto, k.found
     FROM (SELECT p.key, max(p.ordinal) AS upto, count(*) AS found
           FROM page AS p WHERE p.key IS NOT NULL GROUP BY p.key) AS k
@@ -126,14 +128,14 @@ WITH RECURSIVE page AS MATERIALIZED (
       AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
       AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp() AS claimable
         FROM "public"."outbox" AS o
-        WHERE hashtextextended(o."key"::text, 0) >= k.key AND o."status" = ANY ('{"READY","INPROGRESS"}')
+        WHERE hashtextextended(o."key"::text, 0) >= k.key AND (hashtextextended(o."key"::text, 0), o."id") <= (k.key, 9223372036854775807) AND o."status" = ANY ('{"READY","INPROGRESS"}')
         ORDER BY hashtextextended(o."key"::text, 0), o."id"
         LIMIT 1
     ) AS head
     CROSS JOIN LATERAL (SELECT COALESCE((
         SELECT CASE WHEN hashtextextended(o."key"::text, 0) = k.key THEN o."id" END
         FROM "public"."outbox" AS o
-        WHERE hashtextextended(o."key"::text, 0) >= k.key AND o."status" = 'FAILED'
+        WHERE hashtextextended(o."key"::text, 0) >= k.key AND (hashtextextended(o."key"::text, 0), o."id") <= (k.key, 9223372036854775807) AND o."status" = 'FAILED'
         ORDER BY hashtextextended(o."key"::text, 0), o."id"
         LIMIT 1), 9223372036854775807) AS upto OFFSET 0) AS h
     WHERE head.claimable AND h.upto > head.ordinal
@@ -175,7 +177,7 @@ WITH RECURSIVE page AS MATERIALIZED (
         SELECT h.key, h.ordinal, h.nth, COALESCE((
             SELECT CASE WHEN hashtextextended(o."key"::text, 0) = h.key THEN o."id" END
             FROM "public"."outbox" AS o
-            WHERE hashtextextended(o."key"::text, 0) >= h.key AND o."status" = 'FAILED'
+            WHERE hashtextextended(o."key"::text, 0) >= h.key AND (hashtextextended(o."key"::text, 0), o."id") <= (h.key, 9223372036854775807) AND o."status" = 'FAILED'
             ORDER BY hashtextextended(o."key"::text, 0), o."id"
             LIMIT 1), 9223372036854775807) AS upto
         FROM heads AS h

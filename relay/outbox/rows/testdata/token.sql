@@ -266,6 +266,55 @@ WHERE o."event_id" = ANY (@ids::text[])
   AND o."attempts"::text = (@attempts::jsonb ->> o."event_id"::text)
   AND o."attempts" > 0;
 
+/* relayfleet:refusing_constraints */
+SET CONSTRAINTS ALL IMMEDIATE;
+
+/* relayfleet:refusing_fail */
+WITH candidate AS MATERIALIZED (
+    SELECT o."event_id" AS id
+    FROM ONLY "public"."delivery_outbox" AS o
+    WHERE o.ctid = ANY (@tids::text[]::tid[]) AND concat(o.tableoid, o.ctid, o.xmin) = ANY (@versions::text[])
+    FOR UPDATE SKIP LOCKED
+)
+UPDATE ONLY "public"."delivery_outbox" AS o
+SET "status" = 'FAILED', "lease_until" = NULL,
+    "attempts" = LEAST(COALESCE(o."attempts", 0), 32765) + 1,
+    "last_error" = left(@reason::text, 500),
+    "next_attempt_at" = statement_timestamp()
+FROM candidate AS c
+WHERE o."event_id" = c.id;
+
+/* relayfleet:refusing_suspects */
+WITH candidate AS MATERIALIZED (
+    SELECT o."event_id" AS id
+    FROM ONLY "public"."delivery_outbox" AS o
+    WHERE o."status" = 'PENDING' AND o."claim_token" IS NOT NULL
+      AND o."attempts" >= 2
+      AND o."lease_until" <= statement_timestamp()
+    ORDER BY o."attempts" DESC, o."lease_until"
+    LIMIT 2000
+)
+SELECT o.ctid::text AS tid, concat(o.tableoid, o.ctid, o.xmin) AS version,
+       left(encode(convert_to(o."event_id"::text, getdatabaseencoding()), 'escape'), 256) AS id
+FROM candidate AS c JOIN ONLY "public"."delivery_outbox" AS o ON o."event_id" = c.id;
+
+/* relayfleet:refusing_trial */
+WITH candidate AS MATERIALIZED (
+    SELECT o."event_id" AS id
+    FROM ONLY "public"."delivery_outbox" AS o
+    WHERE o.ctid = ANY (@tids::text[]::tid[]) AND concat(o.tableoid, o.ctid, o.xmin) = ANY (@versions::text[])
+    FOR UPDATE SKIP LOCKED
+)
+UPDATE ONLY "public"."delivery_outbox" AS o
+SET "lease_until" = statement_timestamp() + @lease::interval,
+    "attempts" = LEAST(COALESCE(o."attempts", 0), 32766)
+        + (CASE WHEN (CASE WHEN o."claim_token" IS NOT NULL THEN o."lease_until" END) <@ (SELECT @outages::text::tstzmultirange) THEN 0 ELSE 1 END),
+    "claim_token" = (SELECT @token::text::text)
+FROM candidate AS c
+WHERE o."event_id" = c.id
+RETURNING o."event_id" AS id, 0::int8 AS generation, o."attempts"::int8 AS attempts, o."next_attempt_at" AS due,
+          COALESCE(octet_length(o."payload"::text), 0) AS bytes, NULL::text AS partition;
+
 /* relayfleet:release */
 UPDATE ONLY "public"."delivery_outbox" AS o
 SET  "lease_until" = NULL,
@@ -511,32 +560,6 @@ SET "status" = 'PENDING', "claim_token" = NULL, "attempts" = 0,
 WHERE o."status" = 'FAILED'
   AND o."next_attempt_at" >= statement_timestamp() - @age::interval
   AND o."claim_token" = @isolated_token::text::text;
-
-/* relayfleet:unreadable_convert */
-SELECT count(convert(i.bytes, getdatabaseencoding(), 'UTF8')) FROM unnest(@identities::bytea[]) AS i (bytes);
-
-/* relayfleet:unreadable_fail */
-UPDATE ONLY "public"."delivery_outbox" AS o
-SET "status" = 'FAILED', "lease_until" = NULL,
-    "attempts" = LEAST(COALESCE(o."attempts", 0), 32765) + 1,
-    "last_error" = left('the row cannot be read: its id, event id or partition key cannot be converted to the encoding UTF-8', 500),
-    "next_attempt_at" = statement_timestamp()
-WHERE o.ctid = ANY (@tids::tid[]) AND convert_to(concat(o."event_id", ' ', o."event_id", ' ', NULL::text), getdatabaseencoding()) = ANY (@identities::bytea[])
-  AND (o."status" = ANY ('{"PENDING"}')
-      AND (o."claim_token" IS NULL OR o."attempts" < 2)
-      AND (CASE WHEN o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp()) IS TRUE;
-
-/* relayfleet:unreadable_find */
-SELECT c.tid, c.bytes
-FROM (
-    SELECT o.ctid AS tid, convert_to(concat(o."event_id", ' ', o."event_id", ' ', NULL::text), getdatabaseencoding()) AS bytes FROM ONLY "public"."delivery_outbox" AS o
-    WHERE o."status" = ANY ('{"PENDING"}')
-      AND (o."claim_token" IS NULL OR o."attempts" < 2)
-      AND (CASE WHEN o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp()
-    ORDER BY (CASE WHEN o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END)
-) AS c
-WHERE length(encode(c.bytes, 'escape')) > length(c.bytes)
-LIMIT 10000;
 
 /* relayfleet:version */
 SELECT v.version,

@@ -1,11 +1,11 @@
 -- Marks waiting rows as FAILED whose id or event id cannot be converted to UTF-8. No relay can claim them.
 /* relayfleet:unreadable_fail */
 UPDATE {{.Table}} AS o
-SET {{if .ByShard}}{{.NextAttemptAt}} = statement_timestamp(){{else}}{{.StatusColumn}} = {{.Failed}}, {{.LeaseUntil}} = NULL{{end}},
+SET {{.NextAttemptAt}} = statement_timestamp(),
     {{- if .Attempts}}
     {{.Attempts}} = LEAST(COALESCE(o.{{.Attempts}}, 0), 32765) + 1,{{end}}
     {{- if .LastError}}
     {{.LastError}} = left('the row cannot be read: its id, event id or partition key cannot be converted to the encoding UTF-8', {{.ErrorLength}}),{{end}}
     {{.FailedTime}} = statement_timestamp()
 WHERE o.ctid = ANY (@tids::tid[]) AND {{template "rawIdentity" .}} = ANY (@identities::bytea[])
-  AND ({{if .ByShard}}o.{{.FailedAt}} IS NULL AND o.{{.IsUnsent}}{{else}}{{template "isClaimable" .}}{{end}}) IS TRUE;
+  AND (o.{{.FailedAt}} IS NULL AND o.{{.IsUnsent}}) IS TRUE;
