@@ -5,8 +5,6 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/IBM/sarama"
@@ -14,8 +12,6 @@ import (
 
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/schema"
-	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/broker/admin"
 	"github.com/relayfleet/relayfleet/test/load"
@@ -78,13 +74,7 @@ func (s *shop) createTables(ctx context.Context, delivery settings.Delivery) err
 	if err := s.pool.QueryRow(ctx, "SELECT current_user").Scan(&role); err != nil {
 		return err
 	}
-	ddl, err := schema.Print(string(settings.PresetQueue), table, role, schema.Use{ExactlyOnce: true})
-	if err != nil {
-		return err
-	}
-	journal := slices.DeleteFunc(strings.SplitAfter(ddl, ";\n"), func(s string) bool { return !strings.Contains(s, sqlstore.JournalTableName) })
-	_, err = s.pool.Exec(ctx, strings.Join(journal, ""))
-	return err
+	return s.tables.CreateJournal(ctx, role)
 }
 
 func freshTopic(ctx context.Context, cluster admin.Cluster, topic string) error {
