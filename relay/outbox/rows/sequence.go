@@ -34,7 +34,7 @@ func (w sequenceWatch) needsComparison(pending *pendingClaim) bool {
 
 // checkSequence runs between a claim and the reading of its rows.
 func (s *Store) checkSequence(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, pending *pendingClaim) error {
-	if !stmts.Layout.Sequence.HasPosition() {
+	if !stmts.Layout.Sequence.HasPosition() || pending.more { // With more, no claim has read the position.
 		return nil
 	}
 	s.mu.Lock()
