@@ -19,6 +19,8 @@ func (b *Batch) Closing() (w Write, closed func()) {
 	}
 	if w.Entry == nil {
 		w.FailedRepeats, w.EntryShards = 0, 0
+	} else if b.progress != nil { // Shards without a part need not wait for the next repeat.
+		w.EntryShards = b.shardsOf(b.progress.Parts)
 	}
 	// If a crash brought back a part that was refused, its repeat would be in doubt.
 	w.IsDurable = w.InDoubt > 0 || b.IsRepeat() || !b.isAcknowledged(b.written)

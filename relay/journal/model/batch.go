@@ -114,7 +114,9 @@ func (r *relay) write(p purpose, isDurable bool) transaction {
 	tx := transaction{purpose: p, shards: b.shards, checked: b.shards, published: b.published | b.kept, inDoubt: b.doubts, isDurable: isDurable}
 	names := b.parts.rows().shards() | b.shards.home()
 	if b.isRepeat {
-		tx.checked, names = b.shards.home(), b.shards
+		if tx.checked = b.shards.home(); p != closing {
+			names = b.shards
+		}
 	} else {
 		tx.inDoubt |= r.changed & b.shards.rows()
 	}

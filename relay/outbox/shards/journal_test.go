@@ -195,6 +195,21 @@ func TestPartsSettleIndependently(t *testing.T) {
 	q.requireInDoubt(r, 0)
 }
 
+// The shard of b is the lowest, and so the home.
+func TestUnansweredPartOfARepeatHoldsOnlyItsShardsAndTheHome(t *testing.T) {
+	t.Parallel()
+	q := newJournaledQueue(t)
+	next := q.killWithEntry("a1 b1 c1")
+	q.finish(next, q.awaitRepeat(next, "a1 b1 c1"), "c")
+	q.Insert("a2 b2 c2")
+	repeat := q.awaitRepeat(next, "c1")
+	require.Equal(t, "a2", q.drain(next))
+	q.finish(next, repeat, "")
+	require.Equal(t, "b2 c2", q.drain(next))
+	require.Empty(t, q.Unsent())
+	q.requireInDoubt(next, 0)
+}
+
 func TestLockedRowIsNeverSentAgain(t *testing.T) {
 	t.Parallel()
 	q := newJournaledQueue(t)
