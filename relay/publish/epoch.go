@@ -61,14 +61,14 @@ func (d *delivery) leaveSpentNumbers(ctx context.Context, s *session) error {
 
 // nextEpoch needs no request: a broker accepts a higher epoch that starts at sequence 0, and refuses lower ones from then on.
 func (s *session) nextEpoch(ctx context.Context) error {
-	next := time.Duration(s.producer.Epoch) + 1
+	next := int64(s.producer.Epoch) + 1
 	// A longer wait means that the database's clock has stepped back.
-	if wait := time.Until(s.producerSince.Add(next * epochTick)); wait > 0 {
+	if wait := time.Until(s.producerSince.Add(time.Duration(next) * epochTick)); wait > 0 {
 		if err := sleep(ctx, min(wait, epochTick)); err != nil {
 			return unsentError{errTimeout}
 		}
 	}
-	if next = max(next, time.Since(s.producerSince)/epochTick); next > math.MaxInt16 {
+	if next = max(next, int64(time.Since(s.producerSince)/epochTick)); next > math.MaxInt16 {
 		return s.initProducerID(ctx)
 	}
 	s.setProducer(event.Producer{ID: s.producer.ID, Epoch: int16(next)}, s.producerSince) //nolint:gosec // Bounded right above.

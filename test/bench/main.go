@@ -163,7 +163,7 @@ func survivorsInTurn[S interface{ name() string }, R any](ctx context.Context, b
 			}
 		}
 	}
-	return runs, errors.Join(append(failures, ctx.Err())...)
+	return runs, errors.Join(errors.Join(failures...), ctx.Err())
 }
 
 // record prints a result at once and keeps it for the table.
