@@ -166,7 +166,7 @@ func (c Cluster) ConfigureTopic(name string, config map[string]string) error {
 	return nil
 }
 
-// MoveLeaders elects another replica as leader of each partition, without stopping a broker.
+// MoveLeaders elects the next replica as the preferred leader of each partition, without stopping a broker.
 func (c Cluster) MoveLeaders(topic string) error {
 	partitions, err := c.DescribeTopic(topic)
 	if err != nil {
@@ -174,8 +174,8 @@ func (c Cluster) MoveLeaders(topic string) error {
 	}
 	assignment, all := make([][]int32, len(partitions)), make([]int32, len(partitions))
 	for i, p := range partitions {
-		others := slices.DeleteFunc(slices.Clone(p.Replicas), func(replica int32) bool { return replica == p.Leader })
-		assignment[i], all[i] = append(others, p.Leader), p.ID // The first is the preferred leader.
+		// The first is the preferred leader. Going by the current leaders could leave a broker without any.
+		assignment[i], all[i] = slices.Concat(p.Replicas[1:], p.Replicas[:1]), p.ID
 	}
 	err = c.withAdmin(func(admin sarama.ClusterAdmin) error {
 		if err := admin.AlterPartitionReassignments(topic, assignment); err != nil {
