@@ -18,7 +18,7 @@ func Diagnose(d pipeline.Dependency, err error) pipeline.Cause {
 		return pipeline.Cause{Code: problem.Code, Details: problem.Details, Overload: problem.Overload, Splittable: sqlstore.SmallerBatchMayWork(err)}
 	}
 	if problem, ok := errors.AsType[*publish.Problem](err); ok {
-		return pipeline.Cause{Code: problem.Code, Details: problem.Details}
+		return pipeline.Cause{Code: problem.Code, Details: problem.Details, Outage: publish.LacksReplicas(problem)}
 	}
 	return pipeline.Cause{Code: report.BrokerFailed}
 }

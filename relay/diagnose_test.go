@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/IBM/sarama"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/stretchr/testify/require"
 
@@ -17,6 +18,9 @@ import (
 func TestDiagnose(t *testing.T) {
 	require.Equal(t, pipeline.Cause{Code: report.TopicMissing},
 		Diagnose(pipeline.Broker, &publish.Problem{Code: report.TopicMissing, Err: errors.New("no topic")}))
+	for code, isOutage := range map[sarama.KError]bool{sarama.ErrNotEnoughReplicas: true, sarama.ErrNotLeaderForPartition: true, sarama.ErrUnknown: false} {
+		require.Equal(t, isOutage, Diagnose(pipeline.Broker, &publish.Problem{Code: report.BrokerFailed, Err: fmt.Errorf("send: %w", code)}).Outage, code)
+	}
 	require.Equal(t, pipeline.Cause{Code: report.BrokerFailed}, Diagnose(pipeline.Broker, errors.New("anything else")))
 	require.Equal(t, pipeline.Cause{Code: report.ColumnsMissing, Details: []string{"claim_token"}},
 		Diagnose(pipeline.Database, &outbox.Problem{Code: report.ColumnsMissing, Details: []string{"claim_token"}, Err: errors.New("columns")}))

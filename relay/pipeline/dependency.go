@@ -23,6 +23,8 @@ type Cause struct {
 	Details []string
 	// Overload is set if the database ran out of time or resources.
 	Overload bool
+	// Outage is set if the broker itself says that it cannot replicate, whatever its health check finds.
+	Outage bool
 	// Splittable is set if the statement may succeed with fewer rows.
 	Splittable bool
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 var errNoAck = errors.New("no answer")
@@ -102,6 +103,23 @@ func TestFailedHealthCheckMeansOutage(t *testing.T) {
 		_, _, unknown, _ := f.store.snapshot()
 		require.Len(t, unknown, 10, "attempts are given back")
 		require.Equal(t, []int{0, 1}, []int{suspected, paused})
+	})
+}
+
+func TestBrokerWithoutReplicasIsAnOutageAlthoughItsHealthCheckPasses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(10)
+		f.publisher.answer = neverAcknowledge("0")
+		suspected, paused := 0, 0
+		f.withWorkers(1, func(c *Config) {
+			countFailures(&suspected, &paused)(c)
+			c.Diagnose = func(Dependency, error) Cause { return Cause{Code: report.BrokerFailed, Outage: true} }
+		})
+		stop := f.start(t)
+		time.Sleep(10 * time.Second)
+		stop()
+		require.Zero(t, suspected)
+		require.Positive(t, paused)
 	})
 }
 

@@ -46,7 +46,7 @@ func (p *Pipeline) publishOnce(workCtx context.Context, publisher Publisher, lea
 		}
 	case workCtx.Err() != nil || leased.leaseLost.Load():
 		// A shutdown or a lost claim ended the send; the broker did not fail.
-	case hasKind(outcomes, event.Unknown) && p.brokerIsHealthy(workCtx, leased):
+	case hasKind(outcomes, event.Unknown) && !p.config.Diagnose(Broker, err).Outage && p.brokerIsHealthy(workCtx, leased):
 		sent.unackedByHealthyBroker = true
 		p.observe(PoisonSuspected{Batch: b, Took: took, Err: err})
 	default:

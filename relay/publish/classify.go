@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"net"
+	"slices"
 
 	"github.com/IBM/sarama"
 
@@ -110,6 +111,16 @@ var errorCodes = map[sarama.KError]classification{
 	sarama.ErrInvalidTopic: {class: ClassConfig, code: report.BrokerFailed},
 	// Timestamps come from the relay's clock, so no single event is at fault.
 	sarama.ErrInvalidTimestamp: {class: ClassConfig, code: report.BrokerFailed},
+}
+
+// LacksReplicas reports whether a broker has named its partition's replicas or leader as the cause, which no record can be.
+// REQUEST_TIMED_OUT names no cause.
+func LacksReplicas(err error) bool {
+	code, _ := errors.AsType[sarama.KError](err)
+	return slices.Contains([]sarama.KError{
+		sarama.ErrNotEnoughReplicas, sarama.ErrNotEnoughReplicasAfterAppend, sarama.ErrNotLeaderForPartition,
+		sarama.ErrLeaderNotAvailable, sarama.ErrKafkaStorageError,
+	}, code)
 }
 
 // unsentError marks a failure before the request was fully written. Brokers ignore incomplete requests.

@@ -89,7 +89,7 @@ func (d *delivery) endJournal(s *session) {
 		return
 	}
 	p := d.progress(s, nil)
-	p.IsUnanswered = len(p.Parts) > 0 && (d.problem == nil || classify(d.problem.Err).class == ClassMaybeAppended)
+	p.IsUnanswered = len(p.Parts) > 0 && (d.problem == nil || classify(d.problem.Err).class == ClassMaybeAppended && !LacksReplicas(d.problem))
 	d.journal.End(p)
 	if d.journal.Repeat() == nil {
 		return
