@@ -19,9 +19,6 @@ var ErrNotFound = errors.New("no such service")
 const (
 	stateFile = "state.json"
 	ownerFile = "owner.json"
-	// scratchVariable names a folder, instead of the cache, for services with a TemporaryName. hack/test has one in memory.
-	scratchVariable = "RELAYFLEET_TEST_SCRATCH"
-	temporaryPrefix = "test-"
 )
 
 var nameRule = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$`)
@@ -40,18 +37,15 @@ func OpenInstance(kind, name string) (Instance, error) {
 	if !nameRule.MatchString(name) {
 		return Instance{}, fmt.Errorf("name %q: want up to 40 lower-case letters, digits and hyphens, not at an end", name)
 	}
-	root, err := CacheDir()
+	cache, err := CacheDir()
 	if err != nil {
 		return Instance{}, err
 	}
-	if scratch := os.Getenv(scratchVariable); scratch != "" && strings.HasPrefix(name, temporaryPrefix) {
-		root = scratch
-	}
-	return Instance{Dir: filepath.Join(root, "run", kind, name), Kind: kind, Name: name}, nil
+	return Instance{Dir: filepath.Join(cache, "run", kind, name), Kind: kind, Name: name}, nil
 }
 
 // TemporaryName is a name that no other instance has.
-func TemporaryName() string { return temporaryPrefix + strings.ToLower(rand.Text()[:12]) }
+func TemporaryName() string { return "test-" + strings.ToLower(rand.Text()[:12]) }
 
 // Lock makes the folder and keeps every other command from changing this service until unlock is called.
 func (i Instance) Lock(ctx context.Context) (unlock func(), err error) {
@@ -155,10 +149,6 @@ func Abandoned(kind string) ([]Instance, error) {
 	owners, err := filepath.Glob(filepath.Join(cache, "run", kind, "*", ownerFile))
 	if err != nil {
 		return nil, err
-	}
-	if scratch := os.Getenv(scratchVariable); scratch != "" {
-		more, _ := filepath.Glob(filepath.Join(scratch, "run", kind, "*", ownerFile)) // A bad pattern matches nothing.
-		owners = append(owners, more...)
 	}
 	var found []Instance
 	for _, file := range owners {
