@@ -43,7 +43,7 @@ type refusingRows struct {
 	inARow int
 }
 
-// add reports whether there was room for the row.
+// add reports false if the set is full.
 func (r *refusingRows) add(row refusingRow) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -62,9 +62,9 @@ func (s *Store) findRefusing(ctx context.Context, conn *pgxpool.Conn, stmts *sql
 		candidates[i].listedRow = row
 	}
 	_ = s.bisect(ctx, conn, stmts, failed, candidates, func(row refusingRow) bool { // What it has found counts after an error too.
-		hasRoom := s.refusing.add(row)
-		found = found || hasRoom
-		return hasRoom && time.Now().Before(end)
+		isAdded := s.refusing.add(row)
+		found = found || isAdded
+		return isAdded && time.Now().Before(end)
 	})
 	return found
 }

@@ -21,7 +21,7 @@ func (r *checkRun) checkJournal(context.Context) error {
 	if journal.Unlogged {
 		r.addFinding(Finding{
 			Code: report.Unlogged, Severity: Blocking, Details: ownDetails[journal.Name],
-			Message: "table " + journal.SQL() + " is UNLOGGED: a crash or a fail-over of the server empties it, which causes duplicates that nobody counts",
+			Message: "table " + journal.SQL() + " is UNLOGGED: a crash or a fail-over of the server empties it, which causes duplicates that are not counted",
 			Advice:  "make it logged", Statements: []string{"ALTER TABLE " + journal.SQL() + " SET LOGGED;"},
 		})
 	}
