@@ -173,8 +173,18 @@ var shardMutations = []mutation{
 	},
 	{
 		"a shard that is trusted before the events of its last crash have passed",
-		overlay.Change{File: shards + "/poison/poison.go", Old: `batchSize, nil, true`, New: `batchSize, r.lastSuspect, true`},
+		overlay.Change{File: shards + "/poison/poison.go", Old: ` && r.failures == 0`},
 		test{shards, "TestAnotherCrashMakesNewEventsSuspectsToo"},
+	},
+	{
+		"a shard that stays suspected after the events of its failed batch have passed",
+		overlay.Change{File: shards + "/poison/poison.go", Old: `r.failedRows <= 0`, New: `r.failedRows <= -1000`},
+		test{shards, "TestSuspicionEndsWithTheEventsOfTheFailedBatch"},
+	},
+	{
+		"an isolated event that answers for the failures of other events",
+		overlay.Change{File: shards + "/claim.go", Old: `crashes.FailuresInARow()`, New: `crashes.Setbacks()`},
+		test{shards, "TestEventCountsOnlyTheFailuresThatItWasIn"},
 	},
 	{
 		"a shard that counts a database outage as a crash",

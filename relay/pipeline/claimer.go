@@ -35,7 +35,8 @@ func (c *claimer) run(ctx context.Context) {
 		taken := len(b.Events)
 		c.dispatch(ctx, b, false)
 		if b.PoisonWaiting {
-			taken += c.claimPoison(ctx)
+			suspected := c.claimPoison(ctx)
+			taken, b.More = taken+suspected, b.More || suspected > 0 // No notification announces the next ones.
 			waiter.pollUntil = c.nextPoisonClaim.Add(longestPoll)
 		}
 		if b.More {

@@ -24,7 +24,7 @@ func (c *connection) abandon(ctx context.Context, claim *claim, err error) error
 		case mayBeContent:
 			scan.crashes.Distrust(claim.request.Rows)
 		case mayBeRow: // Suspected shards are claimed one by one, so the others go on.
-			scan.crashes.Failed(claim.request.Rows)
+			scan.crashes.Failed(claim.passed(scan), claim.limit)
 		default:
 			scan.crashes.Abandoned(claim.passed(scan))
 		}

@@ -326,7 +326,7 @@ func (s *Store) Finish(ctx context.Context, b event.Batch, unacked bool) {
 		unacked = !s.delayUnacknowledged(ctx, b, claim)
 	}
 	claim.endScans(claim.scans, unacked)
-	if claim.needsCrashEntry || unacked {
+	if claim.needsCrashEntry {
 		s.leaveCrashTable(ctx, claim)
 	}
 	if claim.free(claim.scans) {

@@ -193,7 +193,7 @@ func (c *claim) batch() event.Batch {
 		e := &b.Events[i]
 		e.Attempts = int(c.rows[i].attempts) + 1
 		if b.Isolated {
-			e.Attempts += c.scans[0].crashes.Crashes()
+			e.Attempts += c.scans[0].crashes.FailuresInARow()
 		}
 		if !e.CreatedAt.IsZero() {
 			e.Age = max(0, c.table.Now.Sub(e.CreatedAt))
@@ -219,7 +219,8 @@ func (c *claim) splitScans() (used, empty []*scan) {
 }
 
 // endScans moves shards past the rows that have an outcome. It precedes free.
-func (c *claim) endScans(scans []*scan, countAsCrash bool) {
+func (c *claim) endScans(scans []*scan, unacked bool) {
+	var left [Count]int
 	for i := range c.rows {
 		switch r := &c.rows[i]; {
 		case r.recorded || !slices.Contains(scans, c.scanOf(r.keyHash)):
@@ -227,6 +228,7 @@ func (c *claim) endScans(scans []*scan, countAsCrash bool) {
 			c.session.planner.removeLater(*r)
 		default:
 			c.keepForNextScan(r)
+			left[shardOf(r.keyHash)]++
 		}
 	}
 	for _, scan := range scans {
@@ -235,8 +237,8 @@ func (c *claim) endScans(scans []*scan, countAsCrash bool) {
 		} else {
 			c.session.cursor.Advance(c.view, c.progress(scan))
 		}
-		if countAsCrash {
-			scan.crashes.Failed(c.request.Rows)
+		if unacked && left[scan.shard] > 0 {
+			scan.crashes.Failed(c.passed(scan), left[scan.shard])
 		} else if c.needsCrashEntry {
 			scan.crashes.Survived(c.survivedBatch(scan))
 		}

@@ -195,7 +195,7 @@ func (p *planner) chooseQueued(view *cursor.View, free []int64, request event.Cl
 	if suspected { // Healthy shards of a crashed batch must not wait until the poison event has failed.
 		slices.SortStableFunc(chosen, func(a, b int64) int {
 			x, y := &p.shards[a].queued, &p.shards[b].queued
-			return cmp.Or(cmp.Compare(x.crashes.Crashes(), y.crashes.Crashes()), x.claimedAt.Compare(y.claimedAt))
+			return cmp.Or(cmp.Compare(x.crashes.Setbacks(), y.crashes.Setbacks()), x.claimedAt.Compare(y.claimedAt))
 		})
 	}
 	if last := slices.IndexFunc(chosen, func(id int64) bool { return view.HasMore(id) || suspected }); last >= 0 {

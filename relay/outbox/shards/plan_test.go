@@ -13,9 +13,9 @@ func TestLateReadOfTheCrashTableLosesNoCrash(t *testing.T) {
 	var p planner
 	read := poison.Load(nil, 10)
 	p.loadCrashes(0, read, read)
-	p.shards[0].queued.crashes.Failed(10)
+	p.shards[0].queued.crashes.Failed(0, 10)
 	p.loadCrashes(0, read, read)
-	require.Equal(t, 1, p.shards[0].queued.crashes.Crashes())
+	require.Equal(t, 1, p.shards[0].queued.crashes.Setbacks())
 
 	p.shardsTaken([]int64{0})
 	p.loadCrashes(0, poison.Load(&poison.Entry{Crashes: 3}, 10), read)

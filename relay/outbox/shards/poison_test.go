@@ -102,6 +102,31 @@ func TestUnacknowledgedEventIsIsolatedAndDelayed(t *testing.T) {
 	require.Equal(t, "n1", r.Drain())
 }
 
+// A broker that comes and goes leaves batches unanswered, whatever their events.
+func TestSuspicionEndsWithTheEventsOfTheFailedBatch(t *testing.T) {
+	q := newQueue(t)
+	r := q.idleRelay()
+	q.Insert("a1 a2")
+	for range maxAttempts - 1 {
+		r.store.Finish(t.Context(), r.claimAny(t), true)
+	}
+	q.Insert(series("a", 3, 30))
+	for _, want := range []string{"a1", "a2", series("a", 3, 12)} {
+		require.Equal(t, want, strings.Join(r.Publish(r.claimAny(t)), " "))
+	}
+}
+
+func TestEventCountsOnlyTheFailuresThatItWasIn(t *testing.T) {
+	q := newQueue(t)
+	q.Insert("a1 a2")
+	q.Exec(manyCrashes)
+	r := q.relay()
+	require.Equal(t, []string{"a1"}, r.Publish(r.claimAny(t)))
+	b := r.claimAny(t)
+	require.True(t, b.Isolated)
+	require.Equal(t, 1, b.Events[0].Attempts)
+}
+
 const manyCrashes = "INSERT INTO relayfleet_crashes VALUES ('outbox', hashtextextended('a', 0) & 31, false, 9, false, '', '2000-01-01')"
 
 func TestBlockedRowsClearASuspectedShard(t *testing.T) {

@@ -3,7 +3,8 @@
 // Such an event is in the first batch of its shard's next owner. That batch is entered in the crash table before it is read,
 // and taken out afterwards. An entry that stays shows the next owner a crash. After two crashes the shard's batches are sent
 // with nothing else in flight, and shrink until the event is alone (guarantee I3). Failed claims, and sends that a healthy
-// broker never acknowledges, raise the count too, but only a batch that has not ended makes an event FAILED.
+// broker never acknowledges, shrink the batches too. The relay survives these, so it counts them in memory, and only until the
+// rows of the last such batch have passed.
 //
 // Each shard has one Record for its queued rows and one for its retries:
 //
@@ -12,7 +13,7 @@
 //	Probation  are entered in the crash table              Trusted when the rows of the last crash have passed and the entry
 //	                                                       is cleared (Survived, Written); Suspected at the second crash
 //	Suspected  are entered too, go alone, and shrink       Probation when those rows have passed, or the event is removed
-//	Trusted    cost nothing                                Probation at a crash or an unreadable row, and during each batch of retries
+//	Trusted    cost nothing                                Probation at a failure or an unreadable row, and during each batch of retries
 package poison
 
 import (
@@ -46,6 +47,10 @@ type Record struct {
 	probationLeft int
 	// lastSuspect is a position of the sequence after the last crash, or nil. Later rows were not in that batch.
 	lastSuspect *int64
+	// failures counts the failed batches that the relay has survived, and failedRows the rows of the last that have not passed.
+	failures, failedRows int
+	// failuresInARow have had no passed row between them, so each had the row that is first now.
+	failuresInARow int
 	// isEntered: the crash table may have a count or an unfinished batch.
 	isEntered bool
 }
@@ -71,9 +76,9 @@ func Load(entry *Entry, batchSize int) Record {
 
 func (r *Record) updateState() {
 	switch {
-	case r.entry.Crashes >= suspectedAfter:
+	case r.Setbacks() >= suspectedAfter:
 		r.State = Suspected
-	case r.entry.Crashes > 0 || r.probationLeft > 0 || r.isEntered:
+	case r.Setbacks() > 0 || r.probationLeft > 0 || r.isEntered:
 		r.State = Probation
 	default:
 		r.State = Trusted
@@ -83,15 +88,21 @@ func (r *Record) updateState() {
 // Crashes counts the crashes since the shard was last trusted.
 func (r *Record) Crashes() int { return r.entry.Crashes }
 
-// BatchLimit divides a batch by eight with each crash after the second. A healthy shard, suspected after an outage, needs one batch.
+// Setbacks adds the failures that the relay has survived.
+func (r *Record) Setbacks() int { return r.entry.Crashes + r.failures }
+
+// FailuresInARow counts the failed batches that the first row of the shard was in.
+func (r *Record) FailuresInARow() int { return r.failuresInARow }
+
+// BatchLimit divides a batch by eight with each crash or failure after the second. A healthy shard, suspected after an outage, needs one batch.
 func (r *Record) BatchLimit(batchSize, maxAttempts int) int {
 	switch {
 	case r.State != Suspected:
 		return batchSize
-	case r.Crashes()+1 >= maxAttempts:
+	case r.Setbacks()+1 >= maxAttempts:
 		return 1
 	}
-	return max(1, batchSize>>(3*(r.Crashes()-suspectedAfter)))
+	return max(1, batchSize>>(3*(r.Setbacks()-suspectedAfter)))
 }
 
 // CrashedAlone says whether a row was alone in the last crash. Only that makes it a poison event.
@@ -112,11 +123,21 @@ func (r *Record) Sending(isRetry bool, isolatedRow string) {
 	r.updateState()
 }
 
-// Failed counts a failure that the relay has survived. It shrinks the batches, and blames no row.
-func (r *Record) Failed(batchSize int) {
-	r.entry.Crashes++
-	r.entry.IsolatedRow, r.probationLeft, r.lastSuspect, r.isEntered = "", batchSize, nil, true
+// Failed counts a failure that the relay has survived, and that has left at most so many rows. It blames none of them.
+func (r *Record) Failed(passed, left int) {
+	r.pass(passed)
+	r.failures, r.failuresInARow, r.failedRows = r.failures+1, r.failuresInARow+1, left
 	r.updateState()
+}
+
+func (r *Record) pass(rows int) {
+	r.entry.IsolatedRow, r.probationLeft, r.failedRows = "", r.probationLeft-rows, r.failedRows-rows
+	if rows > 0 {
+		r.failuresInARow = 0
+	}
+	if r.failedRows <= 0 {
+		r.failures = 0
+	}
 }
 
 // Distrust puts the next rows on probation without counting a crash.
@@ -142,9 +163,10 @@ func (r *Record) Survived(b Batch) {
 	if r.State == Trusted {
 		return
 	}
-	r.entry.IsolatedRow, r.probationLeft = "", r.probationLeft-b.Passed
+	r.pass(b.Passed)
 	r.lastSuspect = cmp.Or(r.lastSuspect, b.SequencePosition)
-	if b.IsLast || r.probationLeft <= 0 || r.lastSuspect != nil && b.ResumeAt > *r.lastSuspect {
+	isPastCrashes := r.probationLeft <= 0 || r.lastSuspect != nil && b.ResumeAt > *r.lastSuspect
+	if b.IsLast || isPastCrashes && r.failures == 0 {
 		*r = Record{isEntered: r.isEntered}
 	}
 	r.updateState()
@@ -152,7 +174,7 @@ func (r *Record) Survived(b Batch) {
 
 // Abandoned follows a claim that failed for a reason that is not about its rows.
 func (r *Record) Abandoned(passed int) {
-	r.entry.IsolatedRow, r.probationLeft = "", r.probationLeft-passed
+	r.pass(passed)
 	r.updateState()
 }
 

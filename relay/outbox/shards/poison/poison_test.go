@@ -38,14 +38,14 @@ func TestEachWayOutOfProbation(t *testing.T) {
 func TestCrashesShrinkTheBatchUntilAnEventIsAlone(t *testing.T) {
 	r := poison.Load(nil, batchSize)
 	for _, want := range []int{1000, 1000, 125, 15, 1} {
-		r.Failed(batchSize)
+		r.Failed(0, batchSize)
 		require.Equal(t, want, r.BatchLimit(batchSize, 10))
 	}
 	require.Equal(t, poison.Suspected, r.State)
 	r.Sending(false, "7")
-	r.Failed(batchSize)
+	r.Failed(0, batchSize)
 	require.False(t, r.CrashedAlone("7"), "the relay has survived")
-	r = poison.Load(&poison.Entry{Crashes: r.Crashes(), IsolatedRow: "7"}, batchSize)
+	r = poison.Load(&poison.Entry{Crashes: r.Setbacks(), IsolatedRow: "7"}, batchSize)
 	require.True(t, r.CrashedAlone("7"))
 	r.CauseRemoved(batchSize)
 	require.Equal(t, poison.Probation, r.State)
