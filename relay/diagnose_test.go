@@ -18,7 +18,7 @@ import (
 func TestDiagnose(t *testing.T) {
 	require.Equal(t, pipeline.Cause{Code: report.TopicMissing},
 		Diagnose(pipeline.Broker, &publish.Problem{Code: report.TopicMissing, Err: errors.New("no topic")}))
-	for code, isOutage := range map[sarama.KError]bool{sarama.ErrNotEnoughReplicas: true, sarama.ErrNotLeaderForPartition: true, sarama.ErrUnknown: false} {
+	for code, isOutage := range map[sarama.KError]bool{sarama.ErrNotEnoughReplicas: true, sarama.ErrNotLeaderForPartition: true, sarama.ErrRequestTimedOut: true, sarama.ErrUnknown: false} {
 		require.Equal(t, isOutage, Diagnose(pipeline.Broker, &publish.Problem{Code: report.BrokerFailed, Err: fmt.Errorf("send: %w", code)}).Outage, code)
 	}
 	require.Equal(t, pipeline.Cause{Code: report.BrokerFailed}, Diagnose(pipeline.Broker, errors.New("anything else")))

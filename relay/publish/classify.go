@@ -114,12 +114,12 @@ var errorCodes = map[sarama.KError]classification{
 }
 
 // LacksReplicas reports whether a broker has named its partition's replicas or leader as the cause, which no record can be.
-// REQUEST_TIMED_OUT names no cause.
+// REQUEST_TIMED_OUT comes from a leader that has appended the batch and waited for its followers.
 func LacksReplicas(err error) bool {
 	code, _ := errors.AsType[sarama.KError](err)
 	return slices.Contains([]sarama.KError{
 		sarama.ErrNotEnoughReplicas, sarama.ErrNotEnoughReplicasAfterAppend, sarama.ErrNotLeaderForPartition,
-		sarama.ErrLeaderNotAvailable, sarama.ErrKafkaStorageError,
+		sarama.ErrLeaderNotAvailable, sarama.ErrKafkaStorageError, sarama.ErrRequestTimedOut,
 	}, code)
 }
 

@@ -122,7 +122,7 @@ func (d *delivery) round(ctx context.Context, s *session) []failure {
 	}
 	for _, result := range results {
 		if err := d.applyResult(s, result); err != nil {
-			failed = append(failed, failure{result.queue, err})
+			failed = append(failed, failure{result.queue, result.queue.causeOf(err)})
 		}
 	}
 	if d.newlyRefused {
@@ -133,6 +133,14 @@ func (d *delivery) round(ctx context.Context, s *session) []failure {
 		d.shrinkRequests(ctx, s)
 	}
 	return failed
+}
+
+// causeOf prefers what the broker has answered to a retry that the deadline has cut short.
+func (q *queue) causeOf(err error) error {
+	if errors.Is(err, errTimeout) && LacksReplicas(q.err) {
+		return q.err
+	}
+	return err
 }
 
 // failure is a queue whose first chunk has no final outcome yet.

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/report"
@@ -31,6 +32,33 @@ func TestBrokerLimits(t *testing.T) {
 				part.run(f, cluster)
 			})
 		}
+	}
+}
+
+// The leader passes every health check, and answers each batch with REQUEST_TIMED_OUT until the follower leaves the in-sync replicas.
+func TestBrokerLimitsOfAFrozenFollowerFailNoEvent(t *testing.T) {
+	const long = "120000"
+	cluster := kafka.StartForTest(t, kafka.Options{Count: 3, Settings: map[string]string{"broker.session.timeout.ms": long, "replica.lag.time.max.ms": long}})
+	for _, preset := range bothWays {
+		t.Run(string(preset), func(t *testing.T) {
+			f := newFleetOf(t, database, preset).failAtFirstRefusal()
+			require.NoError(t, cluster.Admin().CreateTopic(t.Context(), admin.Topic{Name: f.name, Partitions: 1, Replicas: 3}))
+			found, err := cluster.Admin().DescribeTopic(f.name)
+			require.NoError(t, err)
+			leader := int(found[0].Leader) - 1 // Node ids begin at 1.
+			follower := (leader + 1) % 3
+			f.settings.Kafka = settings.Kafka{BootstrapServers: cluster.Addresses()[leader : leader+1]}
+			r := f.start()
+			r.awaitRunning()
+			f.publishBeside(f.name)
+
+			require.NoError(t, cluster.PauseBroker(t.Context(), follower))
+			f.commitOfSize(1, 100)
+			assert.True(t, f.staysTrue("SELECT NOT EXISTS (SELECT FROM outbox WHERE status IN ('SENT', 'FAILED'))", 6*f.lease))
+			require.NoError(t, cluster.ResumeBroker(follower))
+			require.True(t, f.becomesTrue("SELECT bool_and(status = 'SENT') FROM outbox", progressTimeout))
+			require.Contains(t, r.log(), "claiming stopped")
+		})
 	}
 }
 
