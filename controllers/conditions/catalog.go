@@ -154,7 +154,7 @@ var Catalog = []Condition{
 			{string(report.ReplicaIdentityMissing), "False", "A publication refuses updates or deletes.", "Run `relayfleet schema check`."},
 			{string(report.StatementRefused), "False", "PostgreSQL refuses a claim or settle.", "Run `relayfleet schema check`."},
 			{string(report.Unlogged), "False", "`relayfleet_journal` is UNLOGGED.", "Set it LOGGED."},
-			{string(report.RowSecurity), "False", "Row security policies could hide events from the relays.", "Give the role a policy `USING (true)`."},
+			{string(report.RowSecurity), "False", "Row security policies could hide events from the relays.", "Give the role a policy `USING (true)`, or BYPASSRLS."},
 			unknownProblem,
 		},
 	},

@@ -13,7 +13,7 @@ var publishing = Condition{
 		{ReasonProgressing, "True", "No eligible row waits, or a backlog drains.", ""},
 		{ReasonNotReported, "Unknown", "No relay has a verdict yet, or their version has no audit.", "See [BacklogKnown](#backlogknown)."},
 		{ReasonSuspended, "Unknown", "`spec.suspend` is true.", ""},
-		{string(report.RowsHidden), "False", "Row security may hide events from the relays.", "Give the role BYPASSRLS, or disable row security on the table."},
+		{string(report.RowsHidden), "False", "Row security may hide events from the relays.", "Give the role a policy `USING (true)`, or BYPASSRLS."},
 		{
 			string(report.ShardWithoutOwner), "False", "A shard has had no working owner for longer than a lease.",
 			"End the session that holds its advisory lock. Make a pooler in session mode reset sessions with DISCARD ALL.",

@@ -84,7 +84,7 @@ func logHealth(log *slog.Logger) pipeline.Observer {
 		switch n := notice.(type) {
 		case pipeline.BreakerTripped:
 			hasFailed.Store(n.Dependency, true)
-			log.Warn("dependency failed, claiming stopped", "dependency", n.Dependency, "error", n.Err)
+			log.Warn("dependency failed, claiming stopped", "dependency", n.Dependency, "code", n.Cause.Code, "error", n.Err)
 		case pipeline.BreakerReset:
 			if _, failed := hasFailed.Load(n.Dependency); !failed {
 				log.Info("dependency ready", "dependency", n.Dependency)

@@ -52,7 +52,7 @@ func Codes(findings []Finding, severity Severity) []report.Code {
 func Blocks(findings []Finding) error {
 	for _, f := range findings {
 		if f.Severity == Blocking {
-			return &outbox.Problem{Code: f.Code, Details: f.Details, Err: errors.New(f.Message)}
+			return &outbox.Problem{Code: f.Code, Details: f.Details, Err: errors.New(f.Message + "; " + f.Advice)}
 		}
 	}
 	return nil
