@@ -13,7 +13,7 @@ import (
 const (
 	causeChanged  = "rows were changed or deleted while their events were published"
 	causeOld      = "the batch was repeated after more than ten minutes, so the broker may have forgotten it"
-	causeRestored = "the database was restored"
+	causeRestored = "the database was restored, or the table or its id column was replaced"
 	causeGivenUp  = "repeats of the batch got no answer, or relays crashed during them"
 )
 

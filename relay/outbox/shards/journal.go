@@ -83,7 +83,6 @@ func (c *connection) writeJournal(ctx context.Context, w journal.Write) error {
 }
 
 func (tx *transaction) queueJournalWrite(w journal.Write) {
-	tx.queue("journal_plans", nil)
 	tx.queue("journal_write", pgx.NamedArgs{
 		"shards": w.Shards, "generations": w.Generations, "published": w.Published, "given_up": w.GivenUp, "home": w.Home, "entry": w.Entry,
 		"entry_shards": w.EntryShards, "entered_at": w.EnteredAt, "failed_repeats": w.FailedRepeats, "in_doubt": w.InDoubt, "durable": w.IsDurable,
@@ -166,7 +165,6 @@ func (s *Store) signalJournal(session *session) {
 func (s *Store) countInDoubt(stmts *sqlstore.Statements, count *int64) *pgx.Batch {
 	tx := &pgx.Batch{}
 	if s.config.ExactlyOnce {
-		tx.Queue(stmts.Get("journal_plans").SQL)
 		tx.Queue(stmts.Get("journal_in_doubt").SQL).QueryRow(func(row pgx.Row) error { return row.Scan(count) })
 	}
 	return tx

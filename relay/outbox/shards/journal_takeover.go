@@ -52,7 +52,6 @@ func (c *connection) followJournal(ctx context.Context, request event.ClaimReque
 func (c *connection) readJournal(ctx context.Context, claim *claim, untaken []int64) (table []journal.Record, taken []int64, err error) {
 	tx, args := c.begin(), pgx.NamedArgs{"shards": untaken}
 	c.store.QueueOwnershipCheck(&tx.batch)
-	tx.queue("journal_plans", nil)
 	if len(untaken) > 0 {
 		var shard int64
 		tx.queue("journal_create", args)

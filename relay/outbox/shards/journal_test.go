@@ -296,6 +296,30 @@ func TestRowsOfARestoredOutboxAreInDoubt(t *testing.T) {
 	q.requireInDoubt(next, 3)
 }
 
+func TestRowsOfATableThatTakesTheNameOfTheOutboxAreInDoubt(t *testing.T) {
+	t.Parallel()
+	q := newJournaledQueue(t)
+	next := q.killWithEntry("a1 a2")
+	q.Exec(`ALTER TABLE outbox RENAME TO old; CREATE TABLE outbox (LIKE old INCLUDING ALL); GRANT ALL ON outbox TO ` + q.Role + `;
+		INSERT INTO outbox OVERRIDING SYSTEM VALUE SELECT * FROM old; SELECT setval(pg_get_serial_sequence('outbox', 'id'), 100);
+		GRANT SELECT ON ALL SEQUENCES IN SCHEMA public TO ` + q.Role)
+	require.Equal(t, "a1 a2", q.drain(next))
+	q.Insert("a3")
+	require.Equal(t, "a3", q.drain(next))
+	q.requireInDoubt(next, 2)
+}
+
+func TestRowsAreInDoubtAfterAChangeOfTheIDColumn(t *testing.T) {
+	t.Parallel()
+	q := newJournaledQueue(t)
+	q.Exec("CREATE UNIQUE INDEX ON outbox (event_id)")
+	q.killWithEntry("a1 a2")
+	q.StoreConfig.Mapping.ID, q.StoreConfig.Mapping.Sequence = "event_id", "id"
+	next := q.relay()
+	require.Equal(t, "a1 a2", q.drain(next))
+	q.requireInDoubt(next, 2)
+}
+
 func TestRepeatAfterTenMinutesIsInDoubt(t *testing.T) {
 	t.Parallel()
 	for age, inDoubt := range map[time.Duration]int{9 * time.Minute: 0, 11 * time.Minute: 2} {

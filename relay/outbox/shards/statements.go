@@ -7,6 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/owner"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
@@ -30,7 +31,7 @@ func (c Config) hasReusableEventIDs(l sqlstore.Layout) bool {
 func (c Config) sqlValues(l sqlstore.Layout) sqlstore.Values {
 	m := c.Mapping
 	return sqlstore.Config(c).Values(l).With(c.shardValues(l, func(column string) string { return "o." + sqlstore.Quoted(column) })).With(sqlstore.Values{
-		"LastShard": Count - 1, "Halt": c.Order.Halt, "KeepsRows": c.keepsRows(),
+		"LastShard": Count - 1, "IDName": outbox.Literal(m.ID), "Halt": c.Order.Halt, "KeepsRows": c.keepsRows(),
 		"SequenceHasPosition": l.Sequence.HasPosition(), "EventIDIsReusable": c.hasReusableEventIDs(l),
 		"OrderIsUnique": m.Order() == m.ID && m.PartitionKey == "",
 	})
@@ -102,7 +103,7 @@ func (c Config) Statements(l sqlstore.Layout, batchSize int) []sqlstore.Statemen
 		use("delayed_keys", true, "delayed"), use("due_shards", true, "due"),
 		use("crashes_read", true), use("crashes_write", true), use("crashes_take_back", true),
 		use("fail_poison", true, key), use("unfail_poison", true, key),
-		use("journal_plans", c.ExactlyOnce), use("journal_create", c.ExactlyOnce), use("journal_take", c.ExactlyOnce),
+		use("journal_create", c.ExactlyOnce), use("journal_take", c.ExactlyOnce),
 		use("journal_read", c.ExactlyOnce), use("journal_rows", c.ExactlyOnce, key), use("journal_write", c.ExactlyOnce),
 		use("journal_in_doubt", c.ExactlyOnce),
 		use("unreadable_find", true, "shards", "due"), use("unreadable_convert", true), use("unreadable_fail", true),

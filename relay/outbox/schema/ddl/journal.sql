@@ -13,6 +13,8 @@ CREATE TABLE IF NOT EXISTS {{.Table}} (
     in_doubt        bigint      NOT NULL DEFAULT 0,
     written_at      timestamptz NOT NULL DEFAULT now(),
     written_by      xid         NOT NULL,
+    outbox_name     text,
+    id_column       text,
     PRIMARY KEY (outbox, shard, generation)
 );
 ALTER TABLE {{.Table}} ALTER entry SET STORAGE EXTERNAL, ALTER published SET STORAGE EXTERNAL;

@@ -9,3 +9,8 @@ FROM {{.JournalTable}} AS n
 j.ctid = ANY (ARRAY(SELECT (
         SELECT n.ctid {{template "fromNewestRecord" .}}) FROM unnest(@shards::int8[]) AS s (shard)))
 {{- end}}
+
+-- False for a record from a dump, which was written by another transaction than it says, and after a change of the id column.
+{{define "namesTheseRows" -}}
+j.written_by = j.xmin AND j.id_column = {{.IDName}}
+{{- end}}

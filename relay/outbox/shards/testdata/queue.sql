@@ -507,21 +507,20 @@ WHERE o."id" = ANY (ARRAY[c.id])
   AND CASE WHEN o."sent_at" IS NULL AND o."failed_at" IS NOT NULL
            THEN o."next_attempt_at" IN (@entered_at::timestamptz, @entered_at::timestamptz(3), @entered_at::timestamptz(0)) END;
 
--- Precedes the statements on the journal. It has few rows, so the planner would read all of it, dead versions included.
-/* relayfleet:journal_plans */
-SELECT set_config('enable_seqscan', 'off', true) AS enable_seqscan;
-
 -- Makes the missing records of shards. Generations start at the clock, so that they do not come again after a TRUNCATE.
+-- If another table had the outbox's name, this one may be its copy. Like a record from a dump, the new one then names no transaction.
 /* relayfleet:journal_create */
-INSERT INTO "public"."relayfleet_journal" (outbox, shard, generation, written_by)
-SELECT '"public"."outbox"'::regclass, s.shard, (extract(epoch FROM now()) * 1000000)::int8, pg_current_xact_id()::xid
+INSERT INTO "public"."relayfleet_journal" (outbox, shard, generation, id_column, written_by)
+SELECT '"public"."outbox"'::regclass, s.shard, (extract(epoch FROM now()) * 1000000)::int8, 'id',
+       CASE WHEN EXISTS (SELECT FROM "public"."relayfleet_journal" AS p WHERE p.outbox_name = '"public"."outbox"' AND p.outbox <> '"public"."outbox"'::regclass)
+            THEN '0'::xid ELSE pg_current_xact_id()::xid END
 FROM unnest(@shards::int8[]) AS s (shard)
 WHERE (SELECT n.generation FROM "public"."relayfleet_journal" AS n
         WHERE n.outbox = '"public"."outbox"'::regclass AND n.shard = s.shard
         ORDER BY n.generation DESC LIMIT 1) IS NULL;
 
 -- Raises the generation of shards, durably. It waits for a write of the previous owner, and makes later ones fail.
--- After a restore, all rows that the outbox has are in doubt. A record from a dump was written by another transaction than it says.
+-- After a restore, all rows that the outbox has are in doubt.
 -- A server that was recovered from a backup has replayed only commits from before its start, unlike a standby. Aurora cannot tell.
 /* relayfleet:journal_take */
 WITH server AS MATERIALIZED (
@@ -530,11 +529,11 @@ WITH server AS MATERIALIZED (
                 ELSE '-infinity' END AS recovered_at
 )
 UPDATE "public"."relayfleet_journal" AS j
-SET generation = j.generation + 1, written_by = pg_current_xact_id()::xid,
+SET generation = j.generation + 1, written_by = pg_current_xact_id()::xid, outbox_name = '"public"."outbox"', id_column = 'id',
     written_at = GREATEST(j.written_at, (SELECT recovered_at FROM server)),
-    entry = CASE WHEN j.written_by = j.xmin THEN j.entry END,
-    published = CASE WHEN j.written_by = j.xmin THEN j.published END,
-    restored_up_to = CASE WHEN j.written_by = j.xmin AND j.written_at >= (SELECT recovered_at FROM server) THEN j.restored_up_to
+    entry = CASE WHEN j.written_by = j.xmin AND j.id_column = 'id' THEN j.entry END,
+    published = CASE WHEN j.written_by = j.xmin AND j.id_column = 'id' THEN j.published END,
+    restored_up_to = CASE WHEN j.written_by = j.xmin AND j.id_column = 'id' AND j.written_at >= (SELECT recovered_at FROM server) THEN j.restored_up_to
                           ELSE (SELECT max(o."id")::int8 FROM ONLY "public"."outbox" AS o) END
 WHERE j.ctid = ANY (ARRAY(SELECT (
         SELECT n.ctid FROM "public"."relayfleet_journal" AS n
