@@ -54,9 +54,10 @@ func TestBrokerLimitsOfAFrozenFollowerFailNoEvent(t *testing.T) {
 
 			require.NoError(t, cluster.PauseBroker(t.Context(), follower))
 			f.commitOfSize(1, 100)
-			assert.True(t, f.staysTrue("SELECT NOT EXISTS (SELECT FROM outbox WHERE status IN ('SENT', 'FAILED'))", 6*f.lease))
+			time.Sleep(6 * f.lease)
+			assert.Zero(t, f.count("status IN ('SENT', 'FAILED')"))
 			require.NoError(t, cluster.ResumeBroker(follower))
-			require.True(t, f.becomesTrue("SELECT bool_and(status = 'SENT') FROM outbox", progressTimeout))
+			require.True(t, f.becomesTrue("SELECT bool_and(sent_at IS NOT NULL) FROM outbox", progressTimeout))
 			require.Contains(t, r.log(), "claiming stopped")
 		})
 	}
