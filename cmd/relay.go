@@ -137,7 +137,7 @@ func logStart(log *slog.Logger, s settings.Settings) pipeline.Observer {
 			log.Info("topic created", "topic", s.Topic)
 		case pipeline.BreakerTripped:
 			if s.Fleet.UID == "" && (n.Cause.Code == report.TableMissing || n.Cause.Code == report.TopicMissing) {
-				log.Info("--create makes a missing table or topic")
+				log.Info("--create makes a missing table or topic, if this login may")
 			}
 		case pipeline.Claimed:
 			ready.Do(func() { log.Info("relay ready", "table", s.Table.Schema+"."+s.Table.Name, "topic", s.Topic) })

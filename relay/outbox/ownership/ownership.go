@@ -219,7 +219,7 @@ func (o *Ownership) checkAvailable(ctx context.Context, seen lockHolders) error 
 		w.owner = seen.fleet
 		return ownedBy(*seen.fleet)
 	case seen.otherConfigHash:
-		return previousRelaysActive("relays of this fleet still use the table with incompatible settings")
+		return previousRelaysActive("relays of this fleet still use the table with incompatible settings, such as another delivery, ordering or mapping: this one starts when they have stopped")
 	case seen.orphanedClaim:
 		return previousRelaysActive("a relay that lost table ownership is still claiming")
 	case seen.peers:
@@ -249,7 +249,7 @@ func (o *Ownership) checkLeasesExpired(ctx context.Context, q outbox.Querier) er
 
 func ownedBy(fleet uint32) error {
 	return &outbox.Problem{
-		Code: report.TableOwnedBy, Details: []string{fmt.Sprintf("%08x", fleet)}, Err: errors.New("another fleet owns the table"),
+		Code: report.TableOwnedBy, Details: []string{fmt.Sprintf("%08x", fleet)}, Err: errors.New("another fleet owns the table: this one takes over when those relays have stopped"),
 	}
 }
 
