@@ -15,7 +15,7 @@
 //
 // A row is named by its primary key and its version (xmin), which any change replaces. A record carries the id of the
 // transaction that wrote it. If that is not its own xmin, it comes from a dump, and its versions mean nothing.
-// The same holds if another table has taken the name of the outbox, or another column is its id.
+// The same holds if another table has taken the name of the outbox, or other columns name its rows.
 //
 // The generation is part of the primary key, so the newest version of a record is the first that a backward scan meets. Dead
 // versions, which an old snapshot keeps, slow nothing down.

@@ -31,11 +31,11 @@ func (s *Store) NewProbe() event.Probe {
 	return p.look
 }
 
-// shardHeads is a row of audit_heads.sql. First is nil if the shard was left out.
+// shardHeads is a row of audit_heads.sql. First is nil if the shard was left out. Oldest is Queued, or a row that was passed over.
 type shardHeads struct {
-	Shard                                  int64
-	First, Queued, Retry, SequencePosition *int64
-	Due                                    *string
+	Shard                                          int64
+	First, Oldest, Queued, Retry, SequencePosition *int64
+	Due                                            *string
 }
 
 func (p *probe) look(ctx context.Context) (event.Sight, error) {
@@ -69,7 +69,7 @@ func (p *probe) look(ctx context.Context) (event.Sight, error) {
 	return sight, nil
 }
 
-// advance moves each position to its shard's head, or near the highest number. The next rescan finds a later commit below it.
+// advance moves each position to its shard's oldest row, or near the highest number. The next rescan finds a later commit below it.
 func (p *probe) advance(found []shardHeads) {
 	highest := cursor.Start + cursor.Lookback
 	for _, s := range found {
@@ -81,8 +81,8 @@ func (p *probe) advance(found []shardHeads) {
 	}
 	for _, s := range found {
 		switch position := &p.positions[shardOf(s.Shard)]; {
-		case s.Queued != nil:
-			*position = *s.Queued
+		case s.Oldest != nil:
+			*position = *s.Oldest
 		case s.First != nil && (s.SequencePosition != nil || highest-cursor.Lookback > *position):
 			*position = highest - cursor.Lookback
 		}

@@ -64,6 +64,20 @@ func TestProbePassesAPublishedRowThatIsLocked(t *testing.T) {
 	require.Len(t, look(t, r.store.NewProbe()).Heads, 1)
 }
 
+func TestProbePassesTheRowsThatStayBehindALockedOne(t *testing.T) {
+	t.Parallel()
+	q := newQueue(t)
+	r := q.idleRelay()
+	q.Insert("a1 a2 a3")
+	q.Lock("a1")
+	require.Equal(t, "a1 a2 a3", r.Drain())
+	require.Equal(t, "a1 a2 a3", q.Unsent())
+	probe := r.store.NewProbe()
+	require.Empty(t, look(t, probe).Heads)
+	q.insertNeighbour("n1")
+	require.Len(t, look(t, probe).Heads, 1, "another key of the shard")
+}
+
 func TestProbesDoNotReadDeadRowsOfAHeldSnapshotAgain(t *testing.T) {
 	q := newMeasuredQueue(t)
 	r := q.relay()

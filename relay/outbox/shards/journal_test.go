@@ -9,6 +9,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/journal"
+	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
@@ -309,15 +310,22 @@ func TestRowsOfATableThatTakesTheNameOfTheOutboxAreInDoubt(t *testing.T) {
 	q.requireInDoubt(next, 2)
 }
 
-func TestRowsAreInDoubtAfterAChangeOfTheIDColumn(t *testing.T) {
+func TestRowsAreInDoubtWhenOtherColumnsNameThem(t *testing.T) {
 	t.Parallel()
-	q := newJournaledQueue(t)
-	q.Exec("CREATE UNIQUE INDEX ON outbox (event_id)")
-	q.killWithEntry("a1 a2")
-	q.StoreConfig.Mapping.ID, q.StoreConfig.Mapping.Sequence = "event_id", "id"
-	next := q.relay()
-	require.Equal(t, "a1 a2", q.drain(next))
-	q.requireInDoubt(next, 2)
+	for name, change := range map[string]func(*outbox.Mapping){
+		"id":           func(m *outbox.Mapping) { m.ID, m.Sequence = "event_id", "id" },
+		"partitionKey": func(m *outbox.Mapping) { m.PartitionKey = "event_id" },
+	} {
+		t.Run(name, func(t *testing.T) {
+			q := newJournaledQueue(t)
+			q.Exec("CREATE UNIQUE INDEX ON outbox (event_id)")
+			q.killWithEntry("a1 a2")
+			change(&q.StoreConfig.Mapping)
+			next := q.relay()
+			require.Equal(t, "a1 a2", q.drain(next))
+			q.requireInDoubt(next, 2)
+		})
+	}
 }
 
 func TestRepeatAfterTenMinutesIsInDoubt(t *testing.T) {

@@ -31,7 +31,7 @@ func (c Config) hasReusableEventIDs(l sqlstore.Layout) bool {
 func (c Config) sqlValues(l sqlstore.Layout) sqlstore.Values {
 	m := c.Mapping
 	return sqlstore.Config(c).Values(l).With(c.shardValues(l, func(column string) string { return "o." + sqlstore.Quoted(column) })).With(sqlstore.Values{
-		"LastShard": Count - 1, "IDName": outbox.Literal(m.ID), "Halt": c.Order.Halt, "KeepsRows": c.keepsRows(),
+		"LastShard": Count - 1, "KeyColumns": outbox.Literal(m.ID + "," + m.PartitionKey), "Halt": c.Order.Halt, "KeepsRows": c.keepsRows(),
 		"SequenceHasPosition": l.Sequence.HasPosition(), "EventIDIsReusable": c.hasReusableEventIDs(l),
 		"OrderIsUnique": m.Order() == m.ID && m.PartitionKey == "",
 	})

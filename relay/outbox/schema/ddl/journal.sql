@@ -14,7 +14,7 @@ CREATE TABLE IF NOT EXISTS {{.Table}} (
     written_at      timestamptz NOT NULL DEFAULT now(),
     written_by      xid         NOT NULL,
     outbox_name     text,
-    id_column       text,
+    key_columns     text,
     PRIMARY KEY (outbox, shard, generation)
 );
 ALTER TABLE {{.Table}} ALTER entry SET STORAGE EXTERNAL, ALTER published SET STORAGE EXTERNAL;

@@ -1,9 +1,10 @@
 -- Part of the audit of progress: the first queued row and the first due retry of each shard. A scan starts at the beginning
 -- while that is cheap, and otherwise where the previous one ended. After half a second the other shards are left out.
--- A row that an open transaction locks is passed over: relays publish it, and remove it later. Its xmax names a
--- transaction, a savepoint or a group of lockers (a multixact). SQL cannot tell which, so each reading that is in range is tried.
+-- A row that an open transaction locks is passed over, and so are the later rows of its key: relays publish them, and
+-- remove them later. The row's xmax names a transaction, a savepoint or a group of lockers (a multixact).
+-- SQL cannot tell which, so each reading that is in range is tried.
 /* relayfleet:audit_heads */
-SELECT s.shard, s.first, q.number AS queued, d.number AS retry, d.due::text AS due,
+SELECT s.shard, s.first, f.number AS oldest, q.number AS queued, d.number AS retry, d.due::text AS due,
        {{if .SequenceHasPosition}}{{template "sequencePosition" .}}{{else}}NULL::int8{{end}} AS sequence_position
 FROM (
     SELECT p.shard,
@@ -20,6 +21,19 @@ LEFT JOIN LATERAL (
         WHERE s.first IS NOT NULL AND {{template "isQueued" .}}
           AND ({{.Shard}}, o.{{.Order}}) >= (s.shard, s.first)
           AND ({{.Shard}}, o.{{.Order}}) <= (s.shard, 9223372036854775807)
+        ORDER BY {{.Shard}}, o.{{.Order}} LIMIT 1
+) AS f ON true
+LEFT JOIN LATERAL (
+        SELECT this.number
+        FROM {{.Table}} AS o, LATERAL (SELECT o.{{.Order}}::int8 AS number, {{.KeyHash}} AS key_hash) AS this
+        WHERE f.number IS NOT NULL AND {{template "isQueued" .}}
+          AND ({{.Shard}}, o.{{.Order}}) >= (s.shard, f.number)
+          AND ({{.Shard}}, o.{{.Order}}) <= (s.shard, 9223372036854775807)
+          AND NOT EXISTS (
+              SELECT FROM {{.Table}} AS o
+              WHERE {{template "isQueued" .}} AND {{.KeyHash}} = this.key_hash
+                AND ({{.Shard}}, o.{{.Order}}) >= (s.shard, f.number) AND ({{.Shard}}, o.{{.Order}}) < (s.shard, this.number)
+              OFFSET 0)
           AND (o.xmax = '0' OR NOT EXISTS (
               SELECT FROM (
                   SELECT o.xmax AS xid

@@ -8,7 +8,7 @@ WITH server AS MATERIALIZED (
                 ELSE '-infinity' END AS recovered_at
 )
 UPDATE {{.JournalTable}} AS j
-SET generation = j.generation + 1, written_by = pg_current_xact_id()::xid, outbox_name = {{.TableName}}, id_column = {{.IDName}},
+SET generation = j.generation + 1, written_by = pg_current_xact_id()::xid, outbox_name = {{.TableName}}, key_columns = {{.KeyColumns}},
     written_at = GREATEST(j.written_at, (SELECT recovered_at FROM server)),
     entry = CASE WHEN {{template "namesTheseRows" .}} THEN j.entry END,
     published = CASE WHEN {{template "namesTheseRows" .}} THEN j.published END,

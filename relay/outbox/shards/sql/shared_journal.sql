@@ -10,7 +10,7 @@ j.ctid = ANY (ARRAY(SELECT (
         SELECT n.ctid {{template "fromNewestRecord" .}}) FROM unnest(@shards::int8[]) AS s (shard)))
 {{- end}}
 
--- False for a record from a dump, which was written by another transaction than it says, and after a change of the id column.
+-- False for a record from a dump, which was written by another transaction than it says, and after a change of the columns that name a row.
 {{define "namesTheseRows" -}}
-j.written_by = j.xmin AND j.id_column = {{.IDName}}
+j.written_by = j.xmin AND j.key_columns = {{.KeyColumns}}
 {{- end}}

@@ -510,8 +510,8 @@ WHERE o."id" = ANY (ARRAY[c.id])
 -- Makes the missing records of shards. Generations start at the clock, so that they do not come again after a TRUNCATE.
 -- If another table had the outbox's name, this one may be its copy. Like a record from a dump, the new one then names no transaction.
 /* relayfleet:journal_create */
-INSERT INTO "public"."relayfleet_journal" (outbox, shard, generation, id_column, written_by)
-SELECT '"public"."outbox"'::regclass, s.shard, (extract(epoch FROM now()) * 1000000)::int8, 'id',
+INSERT INTO "public"."relayfleet_journal" (outbox, shard, generation, key_columns, written_by)
+SELECT '"public"."outbox"'::regclass, s.shard, (extract(epoch FROM now()) * 1000000)::int8, 'id,',
        CASE WHEN EXISTS (SELECT FROM "public"."relayfleet_journal" AS p WHERE p.outbox_name = '"public"."outbox"' AND p.outbox <> '"public"."outbox"'::regclass)
             THEN '0'::xid ELSE pg_current_xact_id()::xid END
 FROM unnest(@shards::int8[]) AS s (shard)
@@ -529,11 +529,11 @@ WITH server AS MATERIALIZED (
                 ELSE '-infinity' END AS recovered_at
 )
 UPDATE "public"."relayfleet_journal" AS j
-SET generation = j.generation + 1, written_by = pg_current_xact_id()::xid, outbox_name = '"public"."outbox"', id_column = 'id',
+SET generation = j.generation + 1, written_by = pg_current_xact_id()::xid, outbox_name = '"public"."outbox"', key_columns = 'id,',
     written_at = GREATEST(j.written_at, (SELECT recovered_at FROM server)),
-    entry = CASE WHEN j.written_by = j.xmin AND j.id_column = 'id' THEN j.entry END,
-    published = CASE WHEN j.written_by = j.xmin AND j.id_column = 'id' THEN j.published END,
-    restored_up_to = CASE WHEN j.written_by = j.xmin AND j.id_column = 'id' AND j.written_at >= (SELECT recovered_at FROM server) THEN j.restored_up_to
+    entry = CASE WHEN j.written_by = j.xmin AND j.key_columns = 'id,' THEN j.entry END,
+    published = CASE WHEN j.written_by = j.xmin AND j.key_columns = 'id,' THEN j.published END,
+    restored_up_to = CASE WHEN j.written_by = j.xmin AND j.key_columns = 'id,' AND j.written_at >= (SELECT recovered_at FROM server) THEN j.restored_up_to
                           ELSE (SELECT max(o."id")::int8 FROM ONLY "public"."outbox" AS o) END
 WHERE j.ctid = ANY (ARRAY(SELECT (
         SELECT n.ctid FROM "public"."relayfleet_journal" AS n
@@ -744,10 +744,11 @@ CROSS JOIN LATERAL (
 
 -- Part of the audit of progress: the first queued row and the first due retry of each shard. A scan starts at the beginning
 -- while that is cheap, and otherwise where the previous one ended. After half a second the other shards are left out.
--- A row that an open transaction locks is passed over: relays publish it, and remove it later. Its xmax names a
--- transaction, a savepoint or a group of lockers (a multixact). SQL cannot tell which, so each reading that is in range is tried.
+-- A row that an open transaction locks is passed over, and so are the later rows of its key: relays publish them, and
+-- remove them later. The row's xmax names a transaction, a savepoint or a group of lockers (a multixact).
+-- SQL cannot tell which, so each reading that is in range is tried.
 /* relayfleet:audit_heads */
-SELECT s.shard, s.first, q.number AS queued, d.number AS retry, d.due::text AS due,
+SELECT s.shard, s.first, f.number AS oldest, q.number AS queued, d.number AS retry, d.due::text AS due,
        (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s) AS sequence_position
 FROM (
     SELECT p.shard,
@@ -764,6 +765,19 @@ LEFT JOIN LATERAL (
         WHERE s.first IS NOT NULL AND o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
           AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.first)
           AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, 9223372036854775807)
+        ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 1
+) AS f ON true
+LEFT JOIN LATERAL (
+        SELECT this.number
+        FROM ONLY "public"."outbox" AS o, LATERAL (SELECT o."id"::int8 AS number, COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash) AS this
+        WHERE f.number IS NOT NULL AND o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, f.number)
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, 9223372036854775807)
+          AND NOT EXISTS (
+              SELECT FROM ONLY "public"."outbox" AS o
+              WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL AND COALESCE(hashtextextended(o."key"::text, 0), o."id") = this.key_hash
+                AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, f.number) AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") < (s.shard, this.number)
+              OFFSET 0)
           AND (o.xmax = '0' OR NOT EXISTS (
               SELECT FROM (
                   SELECT o.xmax AS xid
