@@ -155,7 +155,8 @@ func limitRequests(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
 func publishBurst(ctx context.Context, s *System, fleet *Fleet, _ *rand.Rand) (lowered int, err error) {
 	burst := make([]load.Event, 60) // Several requests' worth for each broker, even if both relays take a half.
 	for i := range burst {
-		burst[i] = load.NewEvent(fmt.Sprint("burst-", i), requestLimit/3)
+		// The events of a partition compress to little more than one. Two partitions of a broker must exceed the limit.
+		burst[i] = load.NewEvent(fmt.Sprint("burst-", i), requestLimit*3/5)
 	}
 	if err := load.NewProducer(fleet.Tables, load.Plan{}).Commit(ctx, burst...); err != nil {
 		return 0, err
