@@ -59,6 +59,7 @@ func TestBrokerLimitsOfAFrozenFollowerFailNoEvent(t *testing.T) {
 			require.NoError(t, cluster.ResumeBroker(follower))
 			require.True(t, f.becomesTrue("SELECT bool_and(sent_at IS NOT NULL) FROM outbox", progressTimeout))
 			require.Contains(t, r.log(), "claiming stopped")
+			require.NotContains(t, r.log(), "healthy broker did not acknowledge a batch, poison event suspected")
 		})
 	}
 }
