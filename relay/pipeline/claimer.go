@@ -32,11 +32,11 @@ func (c *claimer) run(ctx context.Context) {
 		if why = expectingRows; !ok {
 			continue
 		}
-		taken := len(b.Events)
 		c.dispatch(ctx, b, false)
 		if b.PoisonWaiting {
-			suspected := c.claimPoison(ctx)
-			taken, b.More = taken+suspected, b.More || suspected > 0 // No notification announces the next ones.
+			if c.claimPoison(ctx) > 0 {
+				b.More = true // No notification announces the next suspected events.
+			}
 			waiter.pollUntil = c.nextPoisonClaim.Add(longestPoll)
 		}
 		if b.More {
@@ -44,7 +44,7 @@ func (c *claimer) run(ctx context.Context) {
 			continue
 		}
 		var err error
-		if why, err = waiter.wait(ctx, taken > 0); err != nil {
+		if why, err = waiter.wait(ctx, len(b.Events) > 0); err != nil {
 			return
 		}
 	}

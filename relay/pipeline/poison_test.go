@@ -58,6 +58,21 @@ func TestPoisonAndOrdinaryClaimsAlternate(t *testing.T) {
 	})
 }
 
+func TestSuspectedPoisonWaitsForNoNotification(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(0)
+		for i := range 50 {
+			f.store.poison = append(f.store.poison, "s"+strconv.Itoa(i))
+		}
+		f.withWorkers(1, func(c *Config) { c.Notifications, c.Listening = make(chan struct{}), func() bool { return true } })
+		stop := f.start(t)
+		time.Sleep(time.Second)
+		stop()
+		sent, _, _, _ := f.store.snapshot()
+		require.Len(t, sent, 50)
+	})
+}
+
 func TestEmptyPoisonClaimsBackOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(0)

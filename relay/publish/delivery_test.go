@@ -67,6 +67,22 @@ func TestUnknownOutcomeStaysUnknown(t *testing.T) {
 	}
 }
 
+func TestRetryThatTheDeadlineEndsKeepsTheBrokersCause(t *testing.T) {
+	cluster := newCluster(t)
+	p := newProducer(t, cluster.ListenAddrs())
+	requirePublished(t, p, numbered(1))
+	fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Err: kerr.RequestTimedOut})
+	cluster.ControlKey(int16(kmsg.Produce), func(kmsg.Request) (kmsg.Response, error, bool) {
+		if fault.Hits() > 0 {
+			cluster.SleepControl(func() { <-t.Context().Done() })
+		}
+		return nil, nil, false
+	})
+	outcomes, err := p.Publish(t.Context(), numbered(1), event.NewDeadline(time.Now().Add(time.Second)))
+	requireAll(t, event.Unknown, outcomes)
+	require.True(t, publish.LacksReplicas(err), err)
+}
+
 func TestUnknownBatchKeepsItsProducerID(t *testing.T) {
 	cluster := newCluster(t)
 	p := newProducer(t, cluster.ListenAddrs())

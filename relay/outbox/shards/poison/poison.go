@@ -88,7 +88,7 @@ func (r *Record) updateState() {
 // Crashes counts the crashes since the shard was last trusted.
 func (r *Record) Crashes() int { return r.entry.Crashes }
 
-// Setbacks adds the failures that the relay has survived.
+// Setbacks counts the crashes, and the failures that the relay has survived.
 func (r *Record) Setbacks() int { return r.entry.Crashes + r.failures }
 
 // FailuresInARow counts the failed batches that the first row of the shard was in.
@@ -123,7 +123,7 @@ func (r *Record) Sending(isRetry bool, isolatedRow string) {
 	r.updateState()
 }
 
-// Failed counts a failure that the relay has survived, and that has left at most so many rows. It blames none of them.
+// Failed counts a failure that the relay has survived. left bounds the rows of its batch that have not passed, and none is blamed.
 func (r *Record) Failed(passed, left int) {
 	r.pass(passed)
 	r.failures, r.failuresInARow, r.failedRows = r.failures+1, r.failuresInARow+1, left
