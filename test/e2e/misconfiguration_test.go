@@ -61,7 +61,12 @@ spec:
 `, mistakesNamespace, testStack.PodBrokers[0])))
 
 	logs := testStack.ReadLogs(t.Context(), mistakesNamespace)
-	t.Cleanup(logs.Stop)
+	t.Cleanup(func() {
+		if logs.Stop(); t.Failed() {
+			text, _ := logs.Of("orders")() // It never fails.
+			t.Logf("log of the relays:\n%s", text)
+		}
+	})
 	awaitReason(t, mistakesNamespace, "DatabaseReachable", "CredentialsMissing", `Secret "db-app" with key "uri" is missing`)
 	pods := relayPods(t)
 
