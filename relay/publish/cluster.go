@@ -100,7 +100,7 @@ func (d *delivery) identify(ctx context.Context, s *session, broker *sarama.Brok
 	if err != nil {
 		return nil, err
 	}
-	d.dropOutdated(s, found)
+	d.dropOutdated(s, found, failed)
 	switch known := s.cluster; {
 	case known.topicIDs == nil:
 	case known.isIn(found):
@@ -125,13 +125,17 @@ func (c cluster) isIn(other cluster) bool {
 	return c.id == other.id
 }
 
-// dropOutdated puts the chunks in doubt whose topic is gone for good, and leaves their partitions to the next claim.
-func (d *delivery) dropOutdated(s *session, found cluster) {
+// dropOutdated puts the chunks in doubt whose topic is gone, and leaves their partitions to the next claim.
+func (d *delivery) dropOutdated(s *session, found cluster, failed map[string]error) {
 	for _, c := range d.unknownChunks() {
-		if id, has := found.topicIDs[c.target.topic]; found.id == s.cluster.id && (!has || id == c.topicID) {
+		switch id, has := found.topicIDs[c.target.topic]; {
+		case found.id != s.cluster.id || has && id != c.topicID:
+			d.doubt(c, causeRebuilt)
+		case d.isWithdrawn(c.target.topic, failed[c.target.topic]):
+			d.doubt(c, causeWithdrawn)
+		default:
 			continue
 		}
-		d.doubt(c, causeRebuilt)
 		delete(s.topics, c.target.topic)
 		for _, q := range d.queues {
 			if q.target == c.target {
@@ -139,6 +143,15 @@ func (d *delivery) dropOutdated(s *session, found cluster) {
 			}
 		}
 	}
+}
+
+// isWithdrawn says whether a topic is deleted or forbidden, while the events of other topics would wait for its entry.
+func (d *delivery) isWithdrawn(topic string, err error) bool {
+	if err == nil || !isTopicError(err) {
+		return false
+	}
+	delaysOthers, _ := d.config.Limits.topics.standing(topic)
+	return delaysOthers || d.config.Limits.topics.rowsAreAtFault(topic, err)
 }
 
 func (s *session) askCluster(ctx context.Context, broker *sarama.Broker, topics []string) (found cluster, failed map[string]error, err error) {
@@ -149,6 +162,8 @@ func (s *session) askCluster(ctx context.Context, broker *sarama.Broker, topics 
 		response, err := broker.GetMetadata(sarama.NewMetadataRequest(kafkaVersion, topics))
 		if err != nil {
 			_ = broker.Close() // The next round reconnects.
+		} else if len(response.Brokers) == 0 { // With ZooKeeper, a broker that has just started knows no topic yet.
+			err = sarama.ErrOutOfBrokers
 		}
 		return response, err
 	})

@@ -13,8 +13,9 @@ import (
 // This file keeps the journal of a batch that is delivered exactly once. Package journal has the protocol, and numbers its invariants.
 
 const (
-	causeRefused = "the broker refused a batch that may have been sent before"
-	causeRebuilt = "the cluster or the topic was made anew"
+	causeRefused   = "the broker refused a batch that may have been sent before"
+	causeRebuilt   = "the cluster or the topic was made anew"
+	causeWithdrawn = "the topic was deleted, or the relay may no longer use it"
 )
 
 // inherit queues the parts of an entry, as chunks whose first send has had an unknown outcome.

@@ -211,6 +211,29 @@ func TestExactlyOnceCountsAnEntryOfATopicMadeAnew(t *testing.T) {
 	f.requireEntryInNewTopic(events)
 }
 
+// The entry names all shards, and half of its keys have the topic that is deleted.
+func TestExactlyOnceLetsNoTopicWaitForADeletedOne(t *testing.T) {
+	t.Parallel()
+	f := newOnceFleet(t, addTopic)
+	other := admin.Topic{Name: f.topics[1], Partitions: 3, Replicas: 1}
+	events := f.onAllShards()
+	f.leaveEntry(answerLost, events)
+	require.NoError(t, broker.Admin().DeleteTopic(t.Context(), other.Name))
+	for _, e := range f.events {
+		e.isOptional = e.topic == other.Name
+	}
+	f.commitEvents(f.onAllShards())
+	f.start().awaitRunning()
+	began := time.Now()
+	require.True(t, f.becomesTrue("SELECT NOT EXISTS (SELECT FROM outbox WHERE topic IS NULL)", soon))
+	t.Logf("the other topic was drained after %s", time.Since(began))
+	require.Less(t, time.Since(began), 3*time.Second)
+
+	require.NoError(t, broker.Admin().CreateTopic(t.Context(), other))
+	require.True(t, f.becomesTrue("SELECT NOT EXISTS (SELECT FROM outbox)", 2*soon))
+	require.Zero(t, f.requireInDoubt(slices.DeleteFunc(events, func(e *onceEvent) bool { return e.topic != other.Name })))
+}
+
 func TestExactlyOnceCountsAnEntryOfAnotherCluster(t *testing.T) {
 	t.Parallel()
 	f, other := newOnceFleet(t), kafka.StartForTest(t, kafka.Options{})
