@@ -49,4 +49,14 @@ var journalMutations = []mutation{
 		overlay.Change{File: publish + "/epoch.go", Old: `return s.nextEpoch(ctx)`, New: `return s.initProducerID(ctx)`},
 		test{publish, "TestReplacementFencesALateRequest"},
 	},
+	{
+		"a journal that goes back in time unnoticed",
+		overlay.Change{File: shards + "/journal_takeover.go", Old: `tx.queue("journal_rewound", args)`, New: ``},
+		test{shards, "TestRunningRelayNoticesAJournalThatWentBackInTime"},
+	},
+	{
+		"a journal's history that takes an asynchronous write as durable",
+		overlay.Change{File: journal + "/batch.go", Old: `if w.IsDurable {`, New: `if true {`},
+		test{shards, "TestLostCloseIsNoJournalThatWentBackInTime"},
+	},
 }

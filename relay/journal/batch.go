@@ -13,7 +13,7 @@ import (
 const (
 	causeChanged  = "rows were changed or deleted while their events were published"
 	causeOld      = "the batch was repeated after more than ten minutes, so the broker may have forgotten it"
-	causeRestored = "the database was restored, or the table or its id column was replaced"
+	causeRestored = "the database was restored or has lost commits, the journal was emptied, or the table or its id column was replaced"
 	causeGivenUp  = "repeats of the batch got no answer, or relays crashed during them"
 )
 
@@ -231,6 +231,9 @@ func (b *Batch) committed(w Write) {
 		s := &b.shards[i]
 		if w.Generations[i] != AnyGeneration {
 			s.generation++
+			if w.IsDurable {
+				b.journal.history.setDurable(s.id, s.generation)
+			}
 		}
 		if known := &b.journal.shards[s.id]; !b.IsRepeat() {
 			known.generation, known.givenUp, known.uncounted = s.generation, s.givenUp, known.uncounted-s.uncounted

@@ -52,4 +52,6 @@
 //     the repeat of an entry older than ten minutes, whose producer the broker may have forgotten.
 //  10. No entry holds its shards for good. After three repeats that crashed a relay or got no answer, and a minute, it is given
 //     up. Its events are in doubt, and the search for a poison event takes over.
+//  11. A durable generation never comes undone. A process that finds a record missing, or older than its History says, puts all
+//     rows in doubt: the database was restored from a copy of its disk, has failed over with a loss, or the table was emptied.
 package journal

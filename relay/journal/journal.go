@@ -12,8 +12,9 @@ import (
 // Journal is what one session knows about the journal table. It is safe for concurrent use. A nil Journal stands for delivery
 // at least once: every shard is ready, and batches have no entry.
 type Journal struct {
-	report func(cause string, eventIDs []string)
-	term   atomic.Uint64
+	history *History
+	report  func(cause string, eventIDs []string)
+	term    atomic.Uint64
 
 	mu     sync.Mutex
 	shards [settings.Shards]shard
@@ -51,8 +52,8 @@ const (
 var lastTerm atomic.Uint64
 
 // New returns the journal of a new session. report gets the events in doubt.
-func New(report func(cause string, eventIDs []string)) *Journal {
-	j := &Journal{report: report}
+func New(history *History, report func(cause string, eventIDs []string)) *Journal {
+	j := &Journal{history: history, report: report}
 	j.endTerm()
 	return j
 }
@@ -105,6 +106,11 @@ func (j *Journal) Read(table []Record, shards, taken []int64) (free []Record, ho
 	defer j.mu.Unlock()
 	for _, id := range taken {
 		j.shards[id].state = waiting
+	}
+	if len(taken) > 0 { // That commit has flushed all that it has read.
+		for i := range table {
+			j.history.setDurable(table[i].Shard, table[i].Generation)
+		}
 	}
 	for _, id := range shards {
 		at := slices.IndexFunc(table, func(r Record) bool { return r.Shard == id })

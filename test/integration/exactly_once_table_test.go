@@ -5,6 +5,7 @@ package integration
 import (
 	"path/filepath"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 
@@ -79,6 +80,58 @@ func TestExactlyOnceCountsTheRowsOfARestoredDump(t *testing.T) {
 	require.Len(t, events, f.requireInDoubt(events))
 }
 
+// PostgreSQL cannot tell a copy of its disk from a restart. A relay that lives through the restore can, and so can the user.
+func TestExactlyOnceCountsTheRowsOfARestoredDisk(t *testing.T) {
+	t.Parallel()
+	for name, isRelayStopped := range map[string]bool{"the relay runs": false, "the user marks the journal": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := newOnceFleetOn(t, postgres.StartForTest(t, postgres.Options{NotDurable: true}))
+			r := f.start()
+			f.publishMore()
+			r.kill()
+			events := f.commitEvents(f.onAllShards())
+			f.whileServerIsStopped("cp -a data copy")
+			r = f.start()
+			f.requireExactlyOnce()
+			if isRelayStopped {
+				r.kill()
+			}
+			f.whileServerIsStopped("rm -r data && mv copy data")
+			if isRelayStopped {
+				f.exec("UPDATE relayfleet_journal SET written_by = '0'")
+				f.start()
+			}
+			f.awaitDrained()
+			f.publishMore()
+			require.Len(t, events, f.requireInDoubt(events))
+		})
+	}
+}
+
+// whileServerIsStopped runs a script in the folder of the fleet's own server.
+func (f *onceFleet) whileServerIsStopped(script string) {
+	f.t.Helper()
+	require.NoError(f.t, f.server.Stop(f.t.Context()))
+	f.runProgram("sh", "-c", `cd "$0" && `+script, f.server.Dir())
+	require.NoError(f.t, f.server.Resume(f.t.Context()))
+	f.owner.Reset()
+}
+
+// The journal is emptied while the broker's answer is on its way.
+func TestExactlyOnceCountsABatchWhoseJournalWasEmptied(t *testing.T) {
+	t.Parallel()
+	f := newOnceFleet(t)
+	events := f.onAllShards()
+	caught := f.catch(answerLost, events)
+	f.exec("TRUNCATE relayfleet_journal")
+	caught.release()
+	require.NoError(t, caught.Signal(syscall.SIGCONT))
+	f.awaitDrained()
+	f.publishMore()
+	require.Len(t, events, f.requireInDoubt(events))
+}
+
 func TestExactlyOnceWithARowThatIsLockedOverRestarts(t *testing.T) {
 	t.Parallel()
 	f := newOnceFleet(t)
@@ -123,10 +176,7 @@ func TestExactlyOnceOnOtherTables(t *testing.T) {
 	for name, change := range map[string]func(*onceFleet){
 		"rows are kept": func(f *onceFleet) { f.keepingRows() },
 		"partitioned":   partitionOutbox,
-		"topics by row": func(f *onceFleet) {
-			f.topics = append(f.topics, f.name+"-other")
-			require.NoError(f.t, broker.Admin().CreateTopic(f.t.Context(), admin.Topic{Name: f.topics[1], Partitions: 3, Replicas: 1}))
-		},
+		"topics by row": addTopic,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -134,6 +184,12 @@ func TestExactlyOnceOnOtherTables(t *testing.T) {
 			f.killAndTakeOver(f.catch(answerLost, f.onAllShards()))
 		})
 	}
+}
+
+// addTopic makes the rows of every second key name another topic.
+func addTopic(f *onceFleet) {
+	f.topics = append(f.topics, f.name+"-other")
+	require.NoError(f.t, broker.Admin().CreateTopic(f.t.Context(), admin.Topic{Name: f.topics[1], Partitions: 3, Replicas: 1}))
 }
 
 // partitionOutbox spreads the rows of each batch over three partitions.

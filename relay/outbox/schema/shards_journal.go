@@ -36,6 +36,7 @@ func journalTrials() []trial {
 	shards := pgx.NamedArgs{"shards": []int64{noShard}}
 	return []trial{
 		{name: "journal_rows"},
+		{name: "journal_rewound", ownTable: journal},
 		{name: "journal_create", ownTable: journal, runs: true, args: shards},
 		{name: "journal_take", ownTable: journal, runs: true, args: shards},
 		{name: "journal_write", ownTable: journal, runs: true, args: pgx.NamedArgs{

@@ -22,7 +22,7 @@ func (s *Store) newJournal() *journal.Journal {
 	if !s.config.ExactlyOnce {
 		return nil
 	}
-	return journal.New(func(cause string, eventIDs []string) {
+	return journal.New(&s.history, func(cause string, eventIDs []string) {
 		if s.config.InDoubt != nil {
 			s.config.InDoubt(cause, eventIDs)
 		}

@@ -50,10 +50,11 @@ func (c *connection) followJournal(ctx context.Context, request event.ClaimReque
 
 // readJournal raises the generations of untaken shards, and then reads all records.
 func (c *connection) readJournal(ctx context.Context, claim *claim, untaken []int64) (table []journal.Record, taken []int64, err error) {
-	tx, args := c.begin(), pgx.NamedArgs{"shards": untaken}
+	tx, args := c.begin(), pgx.NamedArgs{"shards": untaken, "known": c.store.history.Generations()}
 	c.store.QueueOwnershipCheck(&tx.batch)
 	if len(untaken) > 0 {
 		var shard int64
+		tx.queue("journal_rewound", args)
 		tx.queue("journal_create", args)
 		tx.queue("journal_take", args).Query(func(result pgx.Rows) error {
 			return sqlstore.Columns{"shard": &shard, "synchronous_commit": nil}.ForEach(result, func() error {

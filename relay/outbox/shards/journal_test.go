@@ -297,6 +297,57 @@ func TestRowsOfARestoredOutboxAreInDoubt(t *testing.T) {
 	q.requireInDoubt(next, 3)
 }
 
+// The copy keeps written_by equal to xmin, as that of a disk does. The second relay has seen none of the lost writes.
+func TestRunningRelayNoticesAJournalThatWentBackInTime(t *testing.T) {
+	t.Parallel()
+	q := newJournaledQueue(t)
+	r := q.idleRelay()
+	q.Insert("a1 b1")
+	q.Exec("CREATE TABLE rows_then AS TABLE outbox; CREATE TABLE journal_then AS TABLE relayfleet_journal")
+	require.Equal(t, "a1 b1", q.drain(r))
+	r.store.End()
+	q.Exec(`TRUNCATE outbox, relayfleet_journal; UPDATE journal_then SET written_by = pg_current_xact_id()::xid;
+		INSERT INTO outbox OVERRIDING SYSTEM VALUE TABLE rows_then; INSERT INTO relayfleet_journal TABLE journal_then`)
+	b := q.awaitBatch(r)
+	r.Finish(b)
+	q.kill(r)
+	next := q.relay()
+	require.Equal(t, "a1 b1", q.drain(next))
+	q.Insert("a2 b2")
+	require.Equal(t, "a2 b2", q.drain(next))
+	q.requireInDoubt(next, 2)
+}
+
+// A crash of the database may lose the close of an entry, whose commit is asynchronous.
+func TestLostCloseIsNoJournalThatWentBackInTime(t *testing.T) {
+	t.Parallel()
+	q := newJournaledQueue(t)
+	r := q.idleRelay()
+	q.Insert("a1")
+	q.finish(r, q.enter(r, "a1"), "")
+	r.store.End()
+	q.Exec("UPDATE relayfleet_journal SET generation = generation - 1, written_by = pg_current_xact_id()::xid WHERE published IS NOT NULL")
+	q.Insert("a2")
+	b := q.awaitBatch(r)
+	require.NoError(t, b.Journal.Write(t.Context(), event.Progress{Entry: entryOf(b)}))
+	q.finish(r, b, "")
+	q.requireInDoubt(r, 0)
+}
+
+func TestRunningRelayNoticesAnEmptiedJournal(t *testing.T) {
+	t.Parallel()
+	q := newJournaledQueue(t)
+	r := q.idleRelay()
+	q.Insert("a1 b1")
+	b := q.enter(r, "a1 b1")
+	q.Exec("TRUNCATE relayfleet_journal")
+	require.Zero(t, q.finish(r, b, "").Sent)
+	require.Equal(t, "a1 b1", q.drain(r))
+	q.Insert("a2")
+	require.Equal(t, "a2", q.drain(r))
+	q.requireInDoubt(r, 2)
+}
+
 func TestRowsOfATableThatTakesTheNameOfTheOutboxAreInDoubt(t *testing.T) {
 	t.Parallel()
 	q := newJournaledQueue(t)

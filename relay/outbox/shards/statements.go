@@ -103,7 +103,7 @@ func (c Config) Statements(l sqlstore.Layout, batchSize int) []sqlstore.Statemen
 		use("delayed_keys", true, "delayed"), use("due_shards", true, "due"),
 		use("crashes_read", true), use("crashes_write", true), use("crashes_take_back", true),
 		use("fail_poison", true, key), use("unfail_poison", true, key),
-		use("journal_create", c.ExactlyOnce), use("journal_take", c.ExactlyOnce),
+		use("journal_rewound", c.ExactlyOnce), use("journal_create", c.ExactlyOnce), use("journal_take", c.ExactlyOnce),
 		use("journal_read", c.ExactlyOnce), use("journal_rows", c.ExactlyOnce, key), use("journal_write", c.ExactlyOnce),
 		use("journal_in_doubt", c.ExactlyOnce),
 		use("unreadable_find", true, "shards", "due"), use("unreadable_convert", true), use("unreadable_fail", true),

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/journal"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/owner"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
@@ -33,6 +34,7 @@ type Store struct {
 	firstSession time.Time
 	session      atomic.Pointer[session]
 	survivals    survivals
+	history      journal.History
 }
 
 // New validates the mapping without connecting. Run must accompany the claims.

@@ -13,6 +13,6 @@ SET generation = j.generation + 1, written_by = pg_current_xact_id()::xid, outbo
     entry = CASE WHEN {{template "namesTheseRows" .}} THEN j.entry END,
     published = CASE WHEN {{template "namesTheseRows" .}} THEN j.published END,
     restored_up_to = CASE WHEN {{template "namesTheseRows" .}} AND j.written_at >= (SELECT recovered_at FROM server) THEN j.restored_up_to
-                          ELSE (SELECT max(o.{{.Order}})::int8 FROM {{.Table}} AS o) END
+                          ELSE {{template "highestNumber" .}} END
 WHERE {{template "isNewestRecordOfShards" .}}
 RETURNING j.shard, set_config('synchronous_commit', 'on', true) AS synchronous_commit;

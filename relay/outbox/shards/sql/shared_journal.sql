@@ -14,3 +14,16 @@ j.ctid = ANY (ARRAY(SELECT (
 {{define "namesTheseRows" -}}
 j.written_by = j.xmin AND j.key_columns = {{.KeyColumns}}
 {{- end}}
+
+-- The generation of shard s.shard that the relay knows to be durable, or 0.
+{{define "knownGeneration" -}}
+(@known::int8[])[s.shard + 1]
+{{- end}}
+
+{{define "clockAsGeneration" -}}
+(extract(epoch FROM now()) * 1000000)::int8
+{{- end}}
+
+{{define "highestNumber" -}}
+(SELECT max(o.{{.Order}})::int8 FROM {{.Table}} AS o)
+{{- end}}
