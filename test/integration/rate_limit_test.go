@@ -10,6 +10,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/effort"
 )
 
 // startLimited starts three relays with a rate limit, and a consumer.
@@ -43,7 +44,8 @@ func (f *fleet) requireRate(burst int) {
 		SELECT count(*) / (max(at) - min(at)), max(excess) FROM periods`, limit).Scan(&rate, &excess))
 	f.t.Logf("limit %.0f/s: %.1f events/s, largest burst %.0f", limit, rate, excess)
 	require.LessOrEqual(f.t, excess, float64(burst))
-	require.Greater(f.t, rate, 0.7*limit)
+	// One relay's even share is a third. Only a full run has the machine to itself, and can ask for speed.
+	require.Greater(f.t, rate, effort.Pick(0.4, 0.7)*limit)
 }
 
 func TestRateLimitHoldsWhileRelaysChange(t *testing.T) {
