@@ -54,4 +54,5 @@
 //     up. Its events are in doubt, and the search for a poison event takes over.
 //  11. A durable generation never comes undone. A process that finds a record missing, or older than its History says, puts all
 //     rows in doubt: the database was restored from a copy of its disk, has failed over with a loss, or the table was emptied.
+//     Rows that another process has published meanwhile stay uncounted.
 package journal

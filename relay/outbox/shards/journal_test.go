@@ -12,6 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/test/effort"
 )
@@ -334,18 +335,24 @@ func TestLostCloseIsNoJournalThatWentBackInTime(t *testing.T) {
 	q.requireInDoubt(r, 0)
 }
 
-func TestRunningRelayNoticesAnEmptiedJournal(t *testing.T) {
+// The record of the entry is not that of its other shard. The records of idle shards come back too.
+func TestRunningRelayNoticesDeletedRecords(t *testing.T) {
 	t.Parallel()
-	q := newJournaledQueue(t)
-	r := q.idleRelay()
-	q.Insert("a1 b1")
-	b := q.enter(r, "a1 b1")
-	q.Exec("TRUNCATE relayfleet_journal")
-	require.Zero(t, q.finish(r, b, "").Sent)
-	require.Equal(t, "a1 b1", q.drain(r))
-	q.Insert("a2")
-	require.Equal(t, "a2", q.drain(r))
-	q.requireInDoubt(r, 2)
+	for _, statement := range []string{"TRUNCATE relayfleet_journal", "DELETE FROM relayfleet_journal WHERE entry IS NOT NULL"} {
+		t.Run(statement, func(t *testing.T) {
+			q := newJournaledQueue(t)
+			r := q.idleRelay()
+			q.Insert("a1 b1")
+			b := q.enter(r, "a1 b1")
+			q.Exec(statement)
+			require.Zero(t, q.finish(r, b, "").Sent)
+			require.Equal(t, "a1 b1", q.drain(r))
+			require.Equal(t, shards.Count, database.Query[int](t, q.Owner, "SELECT count(*) FROM relayfleet_journal"))
+			q.Insert("a2")
+			require.Equal(t, "a2", q.drain(r))
+			q.requireInDoubt(r, 2)
+		})
+	}
 }
 
 func TestRowsOfATableThatTakesTheNameOfTheOutboxAreInDoubt(t *testing.T) {

@@ -1,4 +1,4 @@
--- Puts all rows of the outbox in doubt if a record is older than this relay knows it to have been.
+-- Puts all rows of the outbox in doubt if a record is missing, or older than this relay knows it to have been.
 -- Generations go on from the clock, so that the lost ones do not come again. The owners of shards then take them anew.
 /* relayfleet:journal_rewound */
 UPDATE {{.JournalTable}} AS j
@@ -8,4 +8,4 @@ WHERE j.ctid = ANY (ARRAY(SELECT (
         SELECT n.ctid {{template "fromNewestRecord" .}}) FROM generate_series(0::int8, {{.LastShard}}) AS s (shard)))
   AND {{template "namesTheseRows" .}}
   AND EXISTS (SELECT FROM generate_series(0::int8, {{.LastShard}}) AS s (shard)
-              WHERE (SELECT n.generation {{template "fromNewestRecord" .}}) < {{template "knownGeneration" .}});
+              WHERE COALESCE((SELECT n.generation {{template "fromNewestRecord" .}}), 0) < {{template "knownGeneration" .}});

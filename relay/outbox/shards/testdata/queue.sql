@@ -507,7 +507,7 @@ WHERE o."id" = ANY (ARRAY[c.id])
   AND CASE WHEN o."sent_at" IS NULL AND o."failed_at" IS NOT NULL
            THEN o."next_attempt_at" IN (@entered_at::timestamptz, @entered_at::timestamptz(3), @entered_at::timestamptz(0)) END;
 
--- Puts all rows of the outbox in doubt if a record is older than this relay knows it to have been.
+-- Puts all rows of the outbox in doubt if a record is missing, or older than this relay knows it to have been.
 -- Generations go on from the clock, so that the lost ones do not come again. The owners of shards then take them anew.
 /* relayfleet:journal_rewound */
 UPDATE "public"."relayfleet_journal" AS j
@@ -519,11 +519,12 @@ WHERE j.ctid = ANY (ARRAY(SELECT (
         ORDER BY n.generation DESC LIMIT 1) FROM generate_series(0::int8, 31) AS s (shard)))
   AND j.written_by = j.xmin AND j.key_columns = 'id,'
   AND EXISTS (SELECT FROM generate_series(0::int8, 31) AS s (shard)
-              WHERE (SELECT n.generation FROM "public"."relayfleet_journal" AS n
+              WHERE COALESCE((SELECT n.generation FROM "public"."relayfleet_journal" AS n
         WHERE n.outbox = '"public"."outbox"'::regclass AND n.shard = s.shard
-        ORDER BY n.generation DESC LIMIT 1) < (@known::int8[])[s.shard + 1]);
+        ORDER BY n.generation DESC LIMIT 1), 0) < (@known::int8[])[s.shard + 1]);
 
--- Makes the missing records of shards. Generations start at the clock, so that they do not come again after a TRUNCATE.
+-- Makes the missing records of shards, and all that the relay knows, or journal_rewound.sql would find them missing again.
+-- Generations start at the clock, so that they do not come again after a TRUNCATE.
 -- Rows may have been published if the relay knows an earlier record, or if another table had the outbox's name. Like a record from a dump,
 -- the new one then names no transaction.
 /* relayfleet:journal_create */
@@ -532,7 +533,8 @@ SELECT '"public"."outbox"'::regclass, s.shard, (extract(epoch FROM now()) * 1000
        CASE WHEN (@known::int8[])[s.shard + 1] > 0
                  OR EXISTS (SELECT FROM "public"."relayfleet_journal" AS p WHERE p.outbox_name = '"public"."outbox"' AND p.outbox <> '"public"."outbox"'::regclass)
             THEN '0'::xid ELSE pg_current_xact_id()::xid END
-FROM unnest(@shards::int8[]) AS s (shard)
+FROM (SELECT unnest(@shards::int8[])
+      UNION SELECT s.shard FROM generate_series(0::int8, 31) AS s (shard) WHERE (@known::int8[])[s.shard + 1] > 0) AS s (shard)
 WHERE (SELECT n.generation FROM "public"."relayfleet_journal" AS n
         WHERE n.outbox = '"public"."outbox"'::regclass AND n.shard = s.shard
         ORDER BY n.generation DESC LIMIT 1) IS NULL;
