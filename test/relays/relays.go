@@ -15,7 +15,7 @@ import (
 	"runtime"
 	"slices"
 	"strconv"
-	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -68,6 +68,9 @@ type Relay struct {
 	output  string
 	process *os.Process
 
+	// mostFiles is the largest size of the file-backed pages that watchFiles has seen.
+	mostFiles atomic.Int64
+
 	ended chan struct{}
 	// Both are written before ended is closed, and read after.
 	exitCode int
@@ -103,7 +106,11 @@ func Start(o Options) (*Relay, error) {
 		cmd.Env = append(cmd.Env, "GOMEMLIMIT="+strconv.FormatInt(o.MemoryLimit/100*memoryTargetPercent, 10))
 	}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
-	return r, r.start(cmd)
+	err = r.start(cmd)
+	if err == nil && o.MemoryLimit > 0 {
+		go r.watchFiles()
+	}
+	return r, err
 }
 
 func (r *Relay) start(cmd *exec.Cmd) error {
@@ -189,32 +196,6 @@ func (r *Relay) Wait(ctx context.Context) (int, error) {
 
 // ProcessorTime returns the CPU time of the process. Call it after Wait.
 func (r *Relay) ProcessorTime() time.Duration { return r.used }
-
-// MaxResident is the most memory, in bytes, that the running process has had.
-func (r *Relay) MaxResident() (int64, error) { return r.memory("VmHWM:") }
-
-// MaxMemory is MaxResident without file-backed pages, which the kernel reclaims before an OOM kill.
-func (r *Relay) MaxMemory() (int64, error) {
-	peak, err := r.MaxResident()
-	if err != nil {
-		return 0, err
-	}
-	files, err := r.memory("RssFile:")
-	return peak - files, err
-}
-
-func (r *Relay) memory(field string) (int64, error) {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", r.PID()))
-	if err != nil {
-		return 0, err
-	}
-	_, rest, _ := strings.Cut(string(status), field)
-	var kibibytes int64
-	if _, err := fmt.Sscan(rest, &kibibytes); err != nil {
-		return 0, fmt.Errorf("read the memory of relay %s: %w", r.Name, err)
-	}
-	return kibibytes << 10, nil
-}
 
 // Output is everything that the process has printed.
 func (r *Relay) Output() (string, error) {
