@@ -145,20 +145,28 @@ func TestDeletedReplayEndsTheCommand(t *testing.T) {
 }
 
 func TestDryRunOfAnotherTableIsNotExecuted(t *testing.T) {
-	for _, isRecreated := range []bool{false, true} {
+	withTableRef := func(r *v1alpha1.OutboxRelay) {
+		makeFailed(r)
+		r.Spec.Table, r.Spec.TableRef = "", &v1alpha1.TableReference{Schema: "public", Name: "outbox"}
+	}
+	for _, change := range []string{"recreated", "database", "tableRef"} {
 		o := playedOperator{t, plugintest.Namespace(t)}
-		relay := plugintest.Fleet(t, o.namespace, "orders", makeFailed)
+		relay := plugintest.Fleet(t, o.namespace, "orders", withTableRef)
 		c := startLive(t, nil, o.args("--execute", "--timeout=5s")...)
 		o.await(false)
-		if isRecreated {
+		switch change {
+		case "recreated":
 			require.NoError(t, plugintest.Admin.Delete(t.Context(), relay))
-			plugintest.Fleet(t, o.namespace, "orders", makeFailed)
-		} else {
+			plugintest.Fleet(t, o.namespace, "orders", withTableRef)
+		case "database":
 			relay.Spec.Database.URIFrom.SecretKeyRef.Name = "another"
+			require.NoError(t, plugintest.Admin.Update(t.Context(), relay))
+		case "tableRef":
+			relay.Spec.TableRef.Name = "another"
 			require.NoError(t, plugintest.Admin.Update(t.Context(), relay))
 		}
 		o.count(3)
-		require.ErrorContains(t, c.wait(), "since the dry run")
+		require.ErrorContains(t, c.wait(), "since the dry run", change)
 		assert.Empty(t, o.replays())
 	}
 }

@@ -68,7 +68,7 @@ var countedIn = v1alpha1.GroupVersion.Group + "/counted-in"
 var ErrFleetChanged = errors.New("the fleet was recreated, or its database, table or mapping has changed since the dry run: start a new dry run")
 
 func tableIdentity(relay *v1alpha1.OutboxRelay) string {
-	fields, _ := json.Marshal([]any{relay.UID, relay.Spec.Database, relay.Spec.Table, relay.Spec.Mapping}) //nolint:errchkjson // They came from JSON.
+	fields, _ := json.Marshal([]any{relay.UID, relay.Spec.Database, relay.Spec.EffectiveTable(), relay.Spec.Mapping}) //nolint:errchkjson // They came from JSON.
 	return fmt.Sprintf("%.8x", sha256.Sum256(fields))
 }
 
