@@ -1,6 +1,7 @@
 package plugin
 
 import (
+	"crypto/rand"
 	"fmt"
 	"os"
 	"os/signal"
@@ -15,7 +16,7 @@ import (
 func newUI(connect connector) *cobra.Command {
 	options := ui.Options{Connect: connect}
 	var address string
-	var noBrowser bool
+	var noBrowser, noToken bool
 	c := &cobra.Command{
 		Use:   "ui",
 		Short: "Shows the fleets in your browser, until you press Ctrl-C",
@@ -29,6 +30,9 @@ func newUI(connect connector) *cobra.Command {
 			}
 			defer func() { _ = listener.Close() }()
 			options.Flags = connectionFlags(c)
+			if !noToken {
+				options.Token = rand.Text()
+			}
 			server, err := ui.New(ctx, options)
 			if err != nil {
 				return err
@@ -45,6 +49,7 @@ func newUI(connect connector) *cobra.Command {
 	c.Flags().StringVar(&options.BasePath, "base-path", "/", "the path of the page")
 	c.Flags().BoolVar(&options.ReadOnly, "read-only", false, "refuse to suspend, resume and replay")
 	c.Flags().BoolVar(&noBrowser, "no-browser", false, "only print the address")
+	c.Flags().BoolVar(&noToken, "no-token", false, "leave the random token out of the address, so that every user of this computer can use the page")
 	return c
 }
 

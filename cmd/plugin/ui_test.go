@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -39,7 +40,7 @@ func startUI(t *testing.T, args ...string) string {
 
 func TestUIServesWithItsFlags(t *testing.T) {
 	kubeconfig := plugintest.Kubeconfig(t, "admin", "system:masters")
-	address := startUI(t, "--kubeconfig", kubeconfig, "--as=ada", "--as-group=system:masters", "--base-path=tools/fleets/", "--read-only", "--no-browser")
+	address := startUI(t, "--kubeconfig", kubeconfig, "--as=ada", "--as-group=system:masters", "--base-path=tools/fleets/", "--read-only", "--no-browser", "--no-token")
 	require.Regexp(t, `^http://127\.0\.0\.1:\d+/tools/fleets/$`, address)
 	response, err := http.Get(address + "api/stream")
 	require.NoError(t, err)
@@ -51,6 +52,21 @@ func TestUIServesWithItsFlags(t *testing.T) {
 		}
 	}
 	require.Contains(t, lines.Text(), `"flags":["--kubeconfig","`+kubeconfig+`","--as","ada","--as-group","system:masters"],"readOnly":true`)
+}
+
+func TestUIAnswersOnlyWithItsToken(t *testing.T) {
+	args := []string{"--kubeconfig", plugintest.Kubeconfig(t, "admin", "system:masters"), "--no-browser"}
+	split := regexp.MustCompile(`^(http://[^/]+/)(\w{26,}/)$`).FindStringSubmatch
+	own, other := split(startUI(t, args...)), split(startUI(t, args...))
+	require.NotNil(t, own)
+	for token, want := range map[string]int{own[2]: http.StatusOK, other[2]: http.StatusForbidden, "": http.StatusForbidden} {
+		for _, path := range []string{"", "api/stream"} {
+			response, err := http.Get(own[1] + token + path)
+			require.NoError(t, err)
+			require.NoError(t, response.Body.Close())
+			require.Equal(t, want, response.StatusCode, token+path)
+		}
+	}
 }
 
 func TestUIOpensTheBrowser(t *testing.T) {

@@ -197,7 +197,7 @@ func testReplay(t *testing.T, chromium browser) {
 func testReadOnly(t *testing.T, chromium browser) {
 	t.Helper()
 	plugintest.Fleet(t, plugintest.Namespace(t), "orders", func(r *v1alpha1.OutboxRelay) { setFailed(r, 1) })
-	s := startSite(t, Options{BasePath: "/tools/fleets", ReadOnly: true})
+	s := startSite(t, Options{BasePath: "/tools/fleets", Token: "TOKEN", ReadOnly: true})
 	s.failed.Store(new(failures(1, 1, "too large")))
 	b := chromium.open(t, s, "") // Without the last slash.
 	b.click(fleetNames)

@@ -27,6 +27,8 @@ type Options struct {
 	// Connect reads the kubeconfig. It is called again when the login has expired.
 	Connect  func() (*fleet.Cluster, error)
 	BasePath string
+	// Token, if set, is the last part of the page's path. A cookie would also go to other users' servers on localhost.
+	Token    string
 	ReadOnly bool
 	// Flags are added to the kubectl commands that the page shows.
 	Flags []string
@@ -68,8 +70,10 @@ func New(ctx context.Context, options Options) (*Server, error) {
 
 // URL is the address of the page.
 func (s *Server) URL(listener net.Listener) string {
-	return "http://" + listener.Addr().String() + s.options.BasePath + "/"
+	return "http://" + listener.Addr().String() + s.path() + "/"
 }
+
+func (s *Server) path() string { return strings.TrimSuffix(s.options.BasePath+"/"+s.options.Token, "/") }
 
 // Serve watches the fleets and answers requests until ctx ends.
 func (s *Server) Serve(ctx context.Context, listener net.Listener) error {
@@ -97,8 +101,11 @@ func (s *Server) handler() http.Handler {
 	api.Handle("POST /api/replays/{namespace}/{name}/cancel", s.change(deleteDryRun))
 
 	assets, _ := fs.Sub(embedded, "assets") // It fails only for a malformed name.
-	base, site := s.options.BasePath, http.NewServeMux()
+	base, site := s.path(), http.NewServeMux()
 	site.Handle(base+"/api/", http.StripPrefix(base, sameOriginOnly(api)))
 	site.Handle(base+"/", http.StripPrefix(base, http.FileServerFS(assets)))
+	if s.options.Token != "" {
+		site.HandleFunc("/", refuseWithoutToken)
+	}
 	return loopbackOnly(withSecurityHeaders(site))
 }

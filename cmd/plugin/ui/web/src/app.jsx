@@ -16,7 +16,7 @@ function App() {
 function Screen({ address }) {
   const { parts, isConnected } = useStream(address.fleet);
   const { session, cluster } = parts;
-  const error = isConnected ? cluster?.error : "the connection to kubectl relayfleet ui is lost: start it again if it has ended";
+  const error = isConnected ? cluster?.error : "the connection to kubectl relayfleet ui is lost: if it has ended, start it again and open its new address";
   useEffect(() => {
     document.title = `${address.fleet ?? "Fleets"} · Relayfleet`;
   }, []);
