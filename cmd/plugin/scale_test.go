@@ -20,6 +20,9 @@ func TestSuspendScaleAndResume(t *testing.T) {
 		assert.Contains(t, out, sentence)
 		var relay v1alpha1.OutboxRelay
 		require.NoError(t, plugintest.Admin.Get(t.Context(), key, &relay))
+		for _, fields := range relay.ManagedFields {
+			assert.NotRegexp(t, "^kubectl", fields.Manager, "Flux would undo the change")
+		}
 		return relay.Spec
 	}
 	spec := specAfter("mode Manual: its size is 3", "scale", "--replicas=3")

@@ -60,7 +60,7 @@ func Connect(rules *clientcmd.ClientConfigLoadingRules, overrides *clientcmd.Con
 // New makes the clients. It sends no request.
 func New(config *rest.Config) (c *Cluster, err error) {
 	c = &Cluster{Config: rest.CopyConfig(config), Namespace: "default"}
-	c.Config.QPS, c.Config.Burst, c.Config.UserAgent = 50, 100, FieldManager
+	c.Config.QPS, c.Config.Burst, c.Config.UserAgent = 50, 100, "kubectl-relayfleet"
 	c.Config.WarningHandler = rest.NewWarningWriter(os.Stderr, rest.WarningWriterOptions{Deduplicate: true})
 	c.Config.Wrap(func(next http.RoundTripper) http.RoundTripper { return timeoutTransport{next, answerTimeout} })
 	scheme, mapper := runtime.NewScheme(), meta.NewDefaultRESTMapper(nil)
@@ -80,5 +80,6 @@ func New(config *rest.Config) (c *Cluster, err error) {
 	return c, err
 }
 
-// FieldManager is the plugin's name in managed fields and in the API server's audit log.
-const FieldManager = "kubectl-relayfleet"
+// FieldManager is the plugin's name in managed fields. Flux takes over, and then removes, the fields of every manager whose
+// name begins with kubectl.
+const FieldManager = "relayfleet-plugin"
