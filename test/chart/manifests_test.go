@@ -65,6 +65,7 @@ func TestOnlySharedObjectsAreKept(t *testing.T) {
 		}
 		assert.Equal(t, "keep", at(object, "metadata annotations helm.sh/resource-policy"), key)
 		assert.Equal(t, "Prune=false,Delete=false", at(object, "metadata annotations argocd.argoproj.io/sync-options"), key)
+		assert.Equal(t, "disabled", at(object, "metadata annotations kustomize.toolkit.fluxcd.io/prune"), key)
 	}
 }
 
@@ -102,9 +103,13 @@ func assertSame(t *testing.T, want, got objects) {
 // withoutHelm removes the labels and annotations that only a release needs.
 func withoutHelm(all objects) objects {
 	for _, object := range all {
+		annotations := []string{"helm.sh/resource-policy"}
+		if at(object, "kind") != "CustomResourceDefinition" {
+			annotations = append(annotations, "argocd.argoproj.io/sync-options", "kustomize.toolkit.fluxcd.io/prune")
+		}
 		for field, keys := range map[string][]string{
 			"labels":      {"helm.sh/chart", "app.kubernetes.io/instance", "app.kubernetes.io/managed-by"},
-			"annotations": {"helm.sh/resource-policy", "argocd.argoproj.io/sync-options"},
+			"annotations": annotations,
 		} {
 			entries, _ := at(object, "metadata "+field).(map[string]any)
 			maps.DeleteFunc(entries, func(key string, _ any) bool { return slices.Contains(keys, key) })

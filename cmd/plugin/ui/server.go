@@ -73,7 +73,9 @@ func (s *Server) URL(listener net.Listener) string {
 	return "http://" + listener.Addr().String() + s.path() + "/"
 }
 
-func (s *Server) path() string { return strings.TrimSuffix(s.options.BasePath+"/"+s.options.Token, "/") }
+func (s *Server) path() string {
+	return strings.TrimSuffix(s.options.BasePath+"/"+s.options.Token, "/")
+}
 
 // Serve watches the fleets and answers requests until ctx ends.
 func (s *Server) Serve(ctx context.Context, listener net.Listener) error {

@@ -80,6 +80,7 @@ metadata:
 {{- define "relayfleet.keep" -}}
 helm.sh/resource-policy: keep
 argocd.argoproj.io/sync-options: Prune=false,Delete=false
+kustomize.toolkit.fluxcd.io/prune: disabled
 {{- end -}}
 
 {{/* A binding. Takes the arguments of relayfleet.metadata, and roleKind, role and account (name and namespace). */}}
