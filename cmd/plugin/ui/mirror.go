@@ -2,7 +2,10 @@ package ui
 
 import (
 	"context"
+	"errors"
+	"reflect"
 	"sync"
+	"time"
 
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
@@ -87,7 +90,7 @@ func startMirror(ctx context.Context, l *login, kind runtime.Object, from source
 			return list, err
 		},
 		WatchFuncWithContext: func(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
-			watcher, err := from.watch(ctx, options)
+			watcher, err := m.openWatch(ctx, from, options)
 			m.report(true, l.check(err))
 			return watcher, err
 		},
@@ -95,6 +98,29 @@ func startMirror(ctx context.Context, l *login, kind runtime.Object, from source
 	quiet := logr.NewContext(ctx, logr.Discard()) // The page shows the errors.
 	go cache.NewReflector(reporting, kind, m.store, 0).RunWithContext(quiet)
 	return m
+}
+
+// watchPatience is how long a copy counts as live without a watch.
+const watchPatience = 5 * time.Second
+
+var errNoAnswer = errors.New("the cluster cannot be reached: connections to it are closed, or get no answer")
+
+// openWatch reports what client-go hides. That retries a closed or silent connection for minutes, and then returns an empty
+// watch without an error.
+func (m *mirror) openWatch(ctx context.Context, from source, options metav1.ListOptions) (watch.Interface, error) {
+	reported := make(chan struct{})
+	late := time.AfterFunc(watchPatience, func() {
+		m.report(false, errNoAnswer)
+		close(reported)
+	})
+	watcher, err := from.watch(ctx, options)
+	if !late.Stop() {
+		<-reported
+	}
+	if reflect.TypeOf(watcher) == reflect.TypeOf(watch.NewEmptyWatch()) {
+		return nil, errNoAnswer
+	}
+	return watcher, err
 }
 
 func (m *mirror) report(isLoaded bool, err error) {
