@@ -28,6 +28,11 @@ import (
 // The handler gets the requests for a subresource of pods, with the path value "pod".
 func withKubelet(t *testing.T, subresource string, handler http.HandlerFunc) (kubeconfig string) {
 	t.Helper()
+	return kubeconfigFor(t, startWithKubelet(t, subresource, handler).URL)
+}
+
+func startWithKubelet(t *testing.T, subresource string, handler http.HandlerFunc) *httptest.Server {
+	t.Helper()
 	target, err := url.Parse(plugintest.Config.Host)
 	require.NoError(t, err)
 	transport, err := rest.TransportFor(plugintest.Config)
@@ -37,9 +42,14 @@ func withKubelet(t *testing.T, subresource string, handler http.HandlerFunc) (ku
 	mux.Handle("/api/v1/namespaces/{namespace}/pods/{pod}/"+subresource, handler)
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
+	return server
+}
+
+func kubeconfigFor(t *testing.T, server string) (kubeconfig string) {
+	t.Helper()
 	kubeconfig = filepath.Join(t.TempDir(), "kubeconfig")
 	require.NoError(t, os.WriteFile(kubeconfig, fmt.Appendf(nil,
-		"{current-context: c, contexts: [{name: c, context: {cluster: c}}], clusters: [{name: c, cluster: {server: %q}}]}", server.URL), 0o600))
+		"{current-context: c, contexts: [{name: c, context: {cluster: c}}], clusters: [{name: c, cluster: {server: %q}}]}", server), 0o600))
 	return kubeconfig
 }
 

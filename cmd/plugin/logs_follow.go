@@ -28,7 +28,9 @@ type logFollower struct {
 	// changes tells a pod's reader that the pod has changed. It is closed when the pod is deleted.
 	changes map[types.UID]chan struct{}
 	readers sync.WaitGroup
-	writing sync.Mutex
+	// writing guards both outputs, and lastNote.
+	writing  sync.Mutex
+	lastNote string
 }
 
 // follow runs until the user interrupts it.
@@ -47,9 +49,13 @@ func (l *relayLogs) follow(ctx context.Context) error {
 	if len(f.changes) == 0 {
 		fmt.Fprintln(l.notes, "No relay has started. Waiting for one.")
 	}
-	for ctx.Err() == nil {
-		if err := f.watchPods(ctx); err != nil {
+	for isFirst := true; ctx.Err() == nil; isFirst = false {
+		switch err := f.watchPods(ctx); {
+		case err == nil || ctx.Err() != nil:
+		case isFirst:
 			fail(err)
+		default: // An API server that has just started even refuses what it allows.
+			f.noteRetry(err)
 		}
 		select { // The API server ends each watch after a while.
 		case <-ctx.Done():
@@ -103,7 +109,7 @@ func (f *logFollower) notice(ctx context.Context, pod *corev1.Pod, options corev
 // followPod reopens the log whenever it has ended, and continues after the last line that it has printed.
 func (f *logFollower) followPod(ctx context.Context, pod string, options corev1.PodLogOptions, changes <-chan struct{}) {
 	var newest time.Time
-	for {
+	for isFirst := true; ; isFirst = false {
 		printedUntil := newest
 		err := f.read(ctx, pod, options, func(line logLine) {
 			if printedUntil.IsZero() || line.time.After(printedUntil) { // sinceTime has only whole seconds.
@@ -114,12 +120,10 @@ func (f *logFollower) followPod(ctx context.Context, pod string, options corev1.
 		switch {
 		case ctx.Err() != nil || apierrors.IsNotFound(err):
 			return
-		case apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err):
+		case isFirst && (apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err)):
 			f.fail(err)
 		case err != nil:
-			f.writing.Lock()
-			fmt.Fprintln(f.notes, printable(err.Error())+"; trying again")
-			f.writing.Unlock()
+			f.noteRetry(err)
 		}
 		if !newest.IsZero() {
 			options.TailLines, options.SinceSeconds, options.SinceTime = nil, nil, &metav1.Time{Time: newest}
@@ -138,9 +142,20 @@ func (f *logFollower) followPod(ctx context.Context, pod string, options corev1.
 	}
 }
 
+// noteRetry prints an error once for as long as it repeats.
+func (f *logFollower) noteRetry(err error) {
+	f.writing.Lock()
+	defer f.writing.Unlock()
+	if note := printable(err.Error()) + "; trying again"; note != f.lastNote {
+		f.lastNote = note
+		fmt.Fprintln(f.notes, note)
+	}
+}
+
 func (f *logFollower) write(line logLine) {
 	f.writing.Lock()
 	defer f.writing.Unlock()
+	f.lastNote = ""
 	if err := line.writeTo(f.out); err != nil {
 		f.fail(err)
 	}

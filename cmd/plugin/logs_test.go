@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/cmd/plugin/plugintest"
+	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
 func stampedLine(second int, text string) string {
@@ -48,11 +49,11 @@ func TestLogsAreMergedByTime(t *testing.T) {
 	require.Equal(t, "[b] crash\n", stdout)
 }
 
-func TestLogsFollowNewAndRestartedRelays(t *testing.T) {
+func TestLogsFollowNewAndRestartedRelaysOverAnOutage(t *testing.T) {
 	relay := plugintest.Fleet(t, plugintest.Namespace(t), "orders", nil)
 	first := createRelayPod(t, relay, "first", nil)
 	var hasRestarted atomic.Bool
-	kubeconfig := withKubelet(t, "log", func(w http.ResponseWriter, r *http.Request) {
+	server := startWithKubelet(t, "log", func(w http.ResponseWriter, r *http.Request) {
 		if r.PathValue("pod") == "later" {
 			assert.Empty(t, r.FormValue("tailLines"), "a new relay is read from its start")
 			fmt.Fprint(w, stampedLine(3, "joined"))
@@ -63,12 +64,15 @@ func TestLogsFollowNewAndRestartedRelays(t *testing.T) {
 			fmt.Fprint(w, stampedLine(2, "restarted"))
 		}
 	})
+	link := testnet.NewProxy(t, server.Listener.Addr().String())
+	kubeconfig := kubeconfigFor(t, "http://"+link.Address())
 	ctx, interrupt := context.WithTimeout(t.Context(), time.Minute)
 	defer interrupt()
 	reader, writer := io.Pipe()
 	root := New("test")
 	root.SetArgs([]string{"--kubeconfig", kubeconfig, "logs", "orders", "-n", relay.Namespace, "-f", "--tail=1"})
 	root.SetOut(writer)
+	root.SetErr(io.Discard)
 	go func() { writer.CloseWithError(root.ExecuteContext(ctx)) }()
 	lines := bufio.NewScanner(reader)
 	expect := func(want string) {
@@ -81,7 +85,10 @@ func TestLogsFollowNewAndRestartedRelays(t *testing.T) {
 	markPodRestarted(first)
 	require.NoError(t, plugintest.Admin.Status().Update(t.Context(), first))
 	expect("[first] restarted")
+	link.Cut() // The API server restarts.
 	createRelayPod(t, relay, "later", nil)
+	time.Sleep(1500 * time.Millisecond)
+	require.NoError(t, link.Restore())
 	expect("[later] joined")
 	interrupt()
 	require.False(t, lines.Scan(), "no line is repeated")
