@@ -15,6 +15,8 @@ const (
 	floorRows    = 100
 	floorBytes   = 64 << 20
 	floorMillis  = 1000
+	// floorFromIdle is the rate a minute from which a start or an end of traffic shows. A lower one is often zero by chance.
+	floorFromIdle = 10
 )
 
 // shouldWriteStatus writes conditions and decisions at once, large changes of measurements after StepInterval,
@@ -28,8 +30,8 @@ func shouldWriteStatus(before, after v1alpha1.OutboxRelayStatus, sinceWrite time
 		return reconciling.Differ(before, after)
 	default:
 		return sinceWrite >= reconciling.StepInterval &&
-			(replicasChanged || recommendationChanged(before, after) || reconciling.Differ(before.EventsInDoubt, after.EventsInDoubt) ||
-				!slices.EqualFunc(measurements(before), measurements(after), similar))
+			(replicasChanged || recommendationChanged(before, after) || startedOrStopped(before, after) ||
+				reconciling.Differ(before.EventsInDoubt, after.EventsInDoubt) || !slices.EqualFunc(measurements(before), measurements(after), similar))
 	}
 }
 
@@ -56,6 +58,11 @@ func recommendationChanged(before, after v1alpha1.OutboxRelayStatus) bool {
 	return was.Reason != is.Reason ||
 		is.Reason == string(scaling.Manual) && reconciling.Differ(was.RecommendedReplicas, is.RecommendedReplicas) ||
 		valueOf(valueOf(after.Lease).ShortestSafeSeconds) > valueOf(valueOf(before.Lease).ShortestSafeSeconds)
+}
+
+func startedOrStopped(before, after v1alpha1.OutboxRelayStatus) bool {
+	was, is := valueOf(valueOf(before.Backlog).PublishedPerMinute), valueOf(valueOf(after.Backlog).PublishedPerMinute)
+	return min(was, is) == 0 && max(was, is) > floorFromIdle
 }
 
 // measurement is a number of the status, nil if unknown, with its noise floor.

@@ -114,6 +114,15 @@ func TestSmallNumbersCauseNoStatusWrite(t *testing.T) {
 	}
 }
 
+func TestStartAndEndOfLightTrafficAreWritten(t *testing.T) {
+	t.Parallel()
+	for rates, isWritten := range map[[2]int64]bool{{48, 0}: true, {0, 48}: true, {48, 12}: false, {3, 0}: false, {0, 3}: false} {
+		before, after := baseStatus(), baseStatus()
+		before.Backlog.PublishedPerMinute, after.Backlog.PublishedPerMinute = &rates[0], &rates[1]
+		require.Equal(t, isWritten, shouldWriteStatus(before, after, reconciling.StepInterval), rates)
+	}
+}
+
 // A large fleet is sampled, so the number of reports varies.
 func TestNumberOfReportsCausesNoStatusWrite(t *testing.T) {
 	t.Parallel()
