@@ -68,9 +68,10 @@ func (l *relayLogs) follow(ctx context.Context) error {
 	return nil
 }
 
-// watchPods starts with the pods that exist, so no pod is missed between two watches.
+// watchPods starts with the pods that exist, so no pod is missed between two watches. Version 0 takes them from the API server's
+// cache as it is. With an old etcd, a wait for the newest version fails until some pod changes.
 func (f *logFollower) watchPods(ctx context.Context) error {
-	watcher, err := f.cluster.Kubernetes.CoreV1().Pods(f.cluster.Namespace).Watch(ctx, metav1.ListOptions{LabelSelector: f.selector})
+	watcher, err := f.cluster.Kubernetes.CoreV1().Pods(f.cluster.Namespace).Watch(ctx, metav1.ListOptions{LabelSelector: f.selector, ResourceVersion: "0"})
 	if err != nil {
 		return f.cluster.Explain(err)
 	}

@@ -87,6 +87,7 @@ func TestLogsFollowNewAndRestartedRelaysOverAnOutage(t *testing.T) {
 	expect("[first] restarted")
 	link.Cut() // The API server restarts.
 	createRelayPod(t, relay, "later", nil)
+	plugintest.Namespace(t) // Its cache of pods is then behind the newest revision.
 	time.Sleep(1500 * time.Millisecond)
 	require.NoError(t, link.Restore())
 	expect("[later] joined")
