@@ -150,6 +150,12 @@ type BacklogStatus struct {
 	// +optional
 	Failed *int64 `json:"failed,omitempty"`
 
+	// blocked is the number of rows that wait for an earlier event of their key, which is
+	// FAILED or awaits a retry, up to countLimit. They are not eligible. Absent unless the
+	// ordering mode is Key.
+	// +optional
+	Blocked *int64 `json:"blocked,omitempty"`
+
 	// countLimit caps the row counts. A count equal to it is a lower bound.
 	// +optional
 	CountLimit *int64 `json:"countLimit,omitempty"`

@@ -27,6 +27,7 @@ const (
 // +kubebuilder:printcolumn:name="Lag",type=integer,JSONPath=`.status.backlog.oldestEligibleAgeSeconds`,description="seconds that the oldest row has been due for"
 // +kubebuilder:printcolumn:name="Target",type=integer,JSONPath=`.status.scaling.effective.targetBacklogAgeSeconds`,description="the lag in seconds above which the fleet grows"
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
+// +kubebuilder:printcolumn:name="Blocked",type=integer,JSONPath=`.status.backlog.blocked`,description="rows that wait for an earlier event of their key"
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:printcolumn:name="Desired",type=integer,JSONPath=`.status.scaling.desiredReplicas`,priority=1
 // +kubebuilder:printcolumn:name="Min",type=integer,JSONPath=`.status.scaling.effective.minReplicas`,priority=1
@@ -36,6 +37,7 @@ const (
 // +kubebuilder:printcolumn:name="Last-Scale",type=date,JSONPath=`.status.scaling.lastScaleTime`,priority=1
 // +kubebuilder:printcolumn:name="Failed",type=integer,JSONPath=`.status.backlog.failed`,priority=1
 // +kubebuilder:printcolumn:name="Topic",type=string,JSONPath=`.spec.topic`,priority=1
+// +kubebuilder:printcolumn:name="Oldest-Unsent",type=integer,JSONPath=`.status.backlog.oldestUnsentAgeSeconds`,priority=1
 // +kubebuilder:validation:XValidation:rule="size(self.metadata.name) <= 50 && !self.metadata.name.contains('.')",message="metadata.name: use at most 50 characters and '-' in place of '.', because pods and labels are named after it"
 type OutboxRelay struct {
 	metav1.TypeMeta `json:",inline"`

@@ -58,6 +58,11 @@ func (in *BacklogStatus) DeepCopyInto(out *BacklogStatus) {
 		*out = new(int64)
 		**out = **in
 	}
+	if in.Blocked != nil {
+		in, out := &in.Blocked, &out.Blocked
+		*out = new(int64)
+		**out = **in
+	}
 	if in.CountLimit != nil {
 		in, out := &in.CountLimit, &out.CountLimit
 		*out = new(int64)

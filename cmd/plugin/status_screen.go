@@ -45,6 +45,7 @@ func fleetScreen(f fleetStatus, now time.Time, width int, coloured bool) []strin
 		labelled("Oldest event", fmt.Sprintf("%s (target %s)", secondsFigure(f.AgeSeconds), secondsFigure(new(int64(f.TargetSeconds))))),
 		labelled("Waiting", countFigure(f.Waiting, f.CountLimit)),
 		labelled("FAILED", countFigure(f.Failed, f.CountLimit)),
+		labelled("Blocked", blockedLines(f)...),
 		labelled("Events/s", rateFigure(f.EventsPerSecond)),
 		labelled("Measured", sampled),
 		labelled("Delivery", clipText(deliveryLine(f), width)),
@@ -58,6 +59,13 @@ func fleetScreen(f fleetStatus, now time.Time, width int, coloured bool) []strin
 		top[0] = colourState(top[0], f.State)
 	}
 	return append(top, body...)
+}
+
+func blockedLines(f fleetStatus) []string {
+	if f.Blocked == nil || *f.Blocked == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s (oldest unsent %s)", countFigure(f.Blocked, f.CountLimit), secondsFigure(f.OldestUnsentSeconds))}
 }
 
 func deliveryLine(f fleetStatus) string {

@@ -7,14 +7,14 @@ import (
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
-type fleetRow [9]string
+type fleetRow [10]string
 
-var fleetHeader = fleetRow{"NAMESPACE", "NAME", "STATE", "OLDEST/TARGET", "WAITING", "FAILED", "EVENTS/S", "RELAYS", "REASON"}
+var fleetHeader = fleetRow{"NAMESPACE", "NAME", "STATE", "OLDEST/TARGET", "WAITING", "FAILED", "BLOCKED", "EVENTS/S", "RELAYS", "REASON"}
 
 func rowOfFleet(f fleetStatus) fleetRow {
 	return fleetRow{
 		f.Namespace, f.Name, string(f.State), secondsFigure(f.AgeSeconds) + "/" + secondsFigure(new(int64(f.TargetSeconds))),
-		countFigure(f.Waiting, f.CountLimit), countFigure(f.Failed, f.CountLimit), rateFigure(f.EventsPerSecond),
+		countFigure(f.Waiting, f.CountLimit), countFigure(f.Failed, f.CountLimit), countFigure(f.Blocked, f.CountLimit), rateFigure(f.EventsPerSecond),
 		fmt.Sprintf("%d/%s", f.ReadyRelays, desiredFigure(f.DesiredRelays)), printable(f.Reason),
 	}
 }

@@ -48,11 +48,11 @@ func TestStatusListsWorstFirst(t *testing.T) {
 	out, err := run(t, "status", "-n", namespace)
 	require.NoError(t, err)
 	assert.Equal(t, []string{
-		"NAMESPACE NAME STATE OLDEST/TARGET WAITING FAILED EVENTS/S RELAYS REASON",
-		namespace + " d Unknown -/30s - - - 0/- NoStatus",
-		namespace + " c Behind 2m5s/30s 10,000+ 0 10 2/2 BacklogOverTarget",
-		namespace + " b FailedEvents 2s/30s 12 1,234 10 2/2 EventsFailed",
-		namespace + " a Healthy 2s/30s 12 0 10 2/2 RelaysRunning",
+		"NAMESPACE NAME STATE OLDEST/TARGET WAITING FAILED BLOCKED EVENTS/S RELAYS REASON",
+		namespace + " d Unknown -/30s - - - - 0/- NoStatus",
+		namespace + " c Behind 2m5s/30s 10,000+ 0 - 10 2/2 BacklogOverTarget",
+		namespace + " b FailedEvents 2s/30s 12 1,234 - 10 2/2 EventsFailed",
+		namespace + " a Healthy 2s/30s 12 0 - 10 2/2 RelaysRunning",
 	}, squeezedLines(out))
 
 	out, err = run(t, "status")
@@ -107,6 +107,29 @@ Scaling       BacklogOverTarget: 5 relays are needed
 Also          EventsFailed: rows are FAILED
 Next          More relays would help. Allow them with
               `+"`kubectl relayfleet scale orders -n "+namespace+" --max N --kubeconfig "+kubeconfig+"`.\n", out)
+}
+
+func TestStatusShowsBlockedEvents(t *testing.T) {
+	namespace := plugintest.Namespace(t)
+	blockedFor := func(seconds int64) func(*v1alpha1.OutboxRelay) {
+		return func(r *v1alpha1.OutboxRelay) {
+			r.Status.Backlog.Blocked, r.Status.Backlog.OldestUnsentAgeSeconds = new(int64(10_000)), &seconds
+		}
+	}
+	plugintest.Fleet(t, namespace, "brief", blockedFor(3))
+	plugintest.Fleet(t, namespace, "retried", blockedFor(600))
+	plugintest.Fleet(t, namespace, "halted", func(r *v1alpha1.OutboxRelay) { makeFailed(r); blockedFor(600)(r) })
+	out, err := run(t, "status", "-n", namespace)
+	require.NoError(t, err)
+	assert.Equal(t, []string{
+		namespace + " halted FailedEvents 2s/30s 12 1,234 10,000+ 10 2/2 EventsFailed",
+		namespace + " retried Blocked 2s/30s 12 0 10,000+ 10 2/2 BlockedByRetries",
+		namespace + " brief Healthy 2s/30s 12 0 10,000+ 10 2/2 RelaysRunning",
+	}, squeezedLines(out)[1:])
+	out, err = run(t, "status", "halted", "-n", namespace)
+	require.NoError(t, err)
+	assert.Contains(t, out, "\nBlocked       10,000+ (oldest unsent 10m)\n")
+	assert.NotContains(t, out, "BlockedByRetries", "one cause is one problem")
 }
 
 func TestStatusShowsEventsInDoubt(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/resources"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // limitFailed is in a report's limits if the table cannot record FAILED.
@@ -91,6 +92,9 @@ func (s *relayScope) setFailedEvents(status *v1alpha1.OutboxRelayStatus) {
 	switch {
 	case !known:
 		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has sampled the backlog recently")
+	case sample.Backlog.Failed > 0 && sample.Backlog.Blocked > 0 && s.relay.Spec.Ordering.OnFailed != string(settings.Skip):
+		set(metav1.ConditionTrue, conditions.ReasonEventsFailed,
+			"events are FAILED and wait for an OutboxReplay; later events of their keys are blocked")
 	case sample.Backlog.Failed > 0:
 		set(metav1.ConditionTrue, conditions.ReasonEventsFailed,
 			"events are FAILED and wait for an OutboxReplay")
@@ -128,6 +132,9 @@ func (s *relayScope) setBacklog(status *v1alpha1.OutboxRelayStatus) {
 	}
 	if s.relay.Spec.ByShard() { // The table shows no claims, so a zero would be wrong.
 		status.Backlog.InFlight, status.Backlog.ExpiredLeases, status.Backlog.ReclaimedPerMinute = nil, nil, nil
+	}
+	if s.relay.Spec.EffectiveOrderingMode() == v1alpha1.OrderingKey {
+		status.Backlog.Blocked = new(b.Blocked)
 	}
 	if b.Cap > 0 {
 		status.Backlog.CountLimit = new(b.Cap)

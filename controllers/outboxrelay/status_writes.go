@@ -78,7 +78,7 @@ func measurements(s v1alpha1.OutboxRelayStatus) (all []measurement) {
 		}
 	}
 	b, l := valueOf(s.Backlog), valueOf(s.Lease)
-	add(0, b.Failed, b.ExpiredLeases, b.RejectedStalePerMinute, l.ShortestSafeSeconds, l.RecoverySeconds, valueOf(s.Scaling).PerRelayPerMinute)
+	add(0, b.Failed, b.Blocked, b.ExpiredLeases, b.RejectedStalePerMinute, l.ShortestSafeSeconds, l.RecoverySeconds, valueOf(s.Scaling).PerRelayPerMinute)
 	add(floorSeconds, b.OldestEligibleAgeSeconds, b.OldestUnsentAgeSeconds)
 	add(floorRows, b.Eligible, b.InFlight, b.ArrivalsPerMinute, b.PublishedPerMinute, b.ReclaimedPerMinute)
 	add(floorBytes, b.TableBytes)

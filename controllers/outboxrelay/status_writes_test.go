@@ -123,6 +123,23 @@ func TestStartAndEndOfLightTrafficAreWritten(t *testing.T) {
 	}
 }
 
+func TestRowsBlockedByFailedEventsAreWrittenAtOnce(t *testing.T) {
+	t.Parallel()
+	o := outbox()
+	o.Spec.Ordering.Mode = v1alpha1.OrderingKey
+	withBlocked := func(rows int64, before v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRelayStatus {
+		return scopeWith(o, reporting(func(r *report.Report) { r.Backlog = &report.Backlog{Failed: 9, Blocked: rows} })).status(before)
+	}
+	free := withBlocked(0, o.Status)
+	blocked := withBlocked(5000, free)
+	require.Equal(t, []int64{0, 5000}, []int64{*free.Backlog.Blocked, *blocked.Backlog.Blocked})
+	require.True(t, shouldWriteStatus(free, blocked, time.Second))
+	require.True(t, shouldWriteStatus(blocked, withBlocked(0, blocked), time.Second))
+	require.False(t, shouldWriteStatus(blocked, withBlocked(5001, blocked), reconciling.StepInterval))
+	o.Spec.Ordering.Mode = v1alpha1.OrderingNone
+	require.Nil(t, withBlocked(0, blocked).Backlog.Blocked)
+}
+
 // A large fleet is sampled, so the number of reports varies.
 func TestNumberOfReportsCausesNoStatusWrite(t *testing.T) {
 	t.Parallel()

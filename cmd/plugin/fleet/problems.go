@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
@@ -28,6 +29,7 @@ const (
 	Unknown      State = "Unknown"
 	Behind       State = "Behind"
 	FailedEvents State = "FailedEvents"
+	Blocked      State = "Blocked"
 	Warning      State = "Warning"
 	Updating     State = "Updating"
 	Suspended    State = "Suspended"
@@ -35,7 +37,7 @@ const (
 )
 
 // States lists the worst first.
-var States = []State{Stalled, NotReady, Outage, Unknown, Behind, FailedEvents, Warning, Updating, Suspended, Healthy}
+var States = []State{Stalled, NotReady, Outage, Unknown, Behind, FailedEvents, Blocked, Warning, Updating, Suspended, Healthy}
 
 func (s State) compare(other State) int {
 	return cmp.Compare(slices.Index(States, s), slices.Index(States, other))
@@ -86,7 +88,7 @@ func problemsOf(relay *v1alpha1.OutboxRelay, now time.Time) []Problem {
 			})
 		}
 	}
-	problems = append(problems, operatorProblems(relay, now)...)
+	problems = slices.Concat(problems, operatorProblems(relay, now), retryProblems(relay))
 	// Ready names the cause, and Available and Publishing only the effect.
 	rank := map[string]int{v1alpha1.ConditionAvailable: 1, v1alpha1.ConditionPublishing: 1}
 	slices.SortStableFunc(problems, func(a, b Problem) int {
@@ -117,6 +119,18 @@ func isConsequence(relay *v1alpha1.OutboxRelay, c metav1.Condition) bool {
 	default:
 		return false
 	}
+}
+
+// retryProblems names events that have long been blocked by retries, for which there is no condition.
+func retryProblems(relay *v1alpha1.OutboxRelay) []Problem {
+	b, target := relay.Status.Backlog, int64(relay.Spec.Scaling.Effective().TargetBacklogAgeSeconds)
+	if !isSampled(relay.Status) || ptr.Deref(b.Blocked, 0) == 0 || ptr.Deref(b.Failed, 0) > 0 || ptr.Deref(b.OldestUnsentAgeSeconds, 0) <= target {
+		return nil
+	}
+	return []Problem{{
+		State: Blocked, Reason: "BlockedByRetries", Message: "events are blocked by an earlier event of their key that awaits a retry",
+		Next: "Read why it was refused with " + command("logs", relay, "") + ".",
+	}}
 }
 
 // staleAfter is two of the operator's heartbeats.

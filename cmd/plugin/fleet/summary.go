@@ -29,7 +29,10 @@ type Summary struct {
 	TargetSeconds int32  `json:"targetSeconds"`
 	Waiting       *int64 `json:"waiting,omitempty"`
 	Failed        *int64 `json:"failed,omitempty"`
-	// CountLimit caps Waiting and Failed: a count that equals it means "or more".
+	// Blocked events wait for an earlier one of their key. They are not Waiting, and only OldestUnsentSeconds covers them.
+	Blocked             *int64 `json:"blocked,omitempty"`
+	OldestUnsentSeconds *int64 `json:"oldestUnsentSeconds,omitempty"`
+	// CountLimit caps Waiting, Failed and Blocked: a count that equals it means "or more".
 	CountLimit      *int64   `json:"countLimit,omitempty"`
 	EventsPerSecond *float64 `json:"eventsPerSecond,omitempty"`
 	// SampledAt dates the numbers above. The operator writes small changes only every ten minutes.
@@ -56,6 +59,7 @@ func Summarize(relay *v1alpha1.OutboxRelay, now time.Time) Summary {
 		// FAILED events stay until a replay. The other numbers of an old sample say nothing about now.
 		if isSampled(relay.Status) && now.Sub(b.SampledAt.Time) <= staleAfter {
 			s.AgeSeconds, s.Waiting = b.OldestEligibleAgeSeconds, b.Eligible
+			s.Blocked, s.OldestUnsentSeconds = b.Blocked, b.OldestUnsentAgeSeconds
 			if b.PublishedPerMinute != nil {
 				s.EventsPerSecond = new(float64(*b.PublishedPerMinute) / 60)
 			}

@@ -135,11 +135,12 @@ func testReplay(t *testing.T, chromium browser) {
 		r.Status.Backlog.Failed = new(int64(2))
 		plugintest.SetCondition(r, v1alpha1.ConditionFailedEvents, metav1.ConditionTrue, "EventsFailed", hostile)
 		r.Status.Scaling.Recent = []v1alpha1.ScaleChange{{Time: metav1.Now(), From: 1, To: 2, Reason: hostile}}
+		r.Status.Backlog.Blocked, r.Status.Backlog.OldestUnsentAgeSeconds = new(int64(1500)), new(int64(600))
 	})
 	s := startSite(t, Options{})
 	s.failed.Store(new(failures(2, 1, hostile+" 100%")))
 	b := chromium.open(t, s, "/")
-	b.shows("tbody", hostile)
+	b.shows("tbody", hostile, "1,500 blocked")
 	b.has(0, "#injected")
 	b.click(fleetNames)
 	dryRun := func(button string, flags ...string) *v1alpha1.OutboxReplay {
@@ -187,6 +188,7 @@ func testReplay(t *testing.T, chromium browser) {
 	relay.Status.Backlog.Failed = new(int64(maxGroupedEvents + 5))
 	require.NoError(t, plugintest.Admin.Status().Update(t.Context(), relay))
 	b.shows("#failed", "Only the oldest 1,000 events are grouped")
+	b.shows(".tiles", "Blocked\n1,500", "Oldest unsent\n10 min")
 	b.shows("#replays", "admin\t"+hostile+"\tComplete 2 of 2 replayed", hostile+"\tby another user")
 	for _, section := range []string{"#problems", "#scaling", "#failed"} {
 		b.shows(section, hostile)
@@ -204,7 +206,7 @@ func testReadOnly(t *testing.T, chromium browser) {
 	b.shows("#failed", "too large")
 	b.do(chromedp.Reload())
 	b.shows("body", "Read-only", "too large")
-	b.equals("location.pathname", "/tools/fleets/")
+	b.equals("location.pathname", "/tools/fleets/TOKEN/")
 	b.equals(textsOf("button"), "Refresh")
 }
 

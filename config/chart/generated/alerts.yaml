@@ -23,6 +23,20 @@ spec:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: {{ $value }} events are FAILED'
         description: These events are not published until you replay them.
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetfailedevents
+    - alert: RelayfleetEventsBlocked
+      expr: |-
+        max by (namespace, exported_namespace, name) (label_replace(
+          relayfleet_fleet_blocked_rows > 0
+          and relayfleet_fleet_oldest_unsent_age_seconds > 300,
+          "namespace", "$1", "exported_namespace", "(.+)"
+        ))
+      for: 1m
+      labels:
+        severity: warning
+      annotations:
+        summary: '{{ $labels.namespace }}/{{ $labels.name }}: {{ $value }} events are blocked by an earlier event of their key'
+        description: The oldest unsent event is over five minutes old. Counting stops at 10,000.
+        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleeteventsblocked
     - alert: RelayfleetEventsInDoubt
       # The rise within an hour. increase() would miss one during a leader change, and count a restored total as a rise.
       expr: |-

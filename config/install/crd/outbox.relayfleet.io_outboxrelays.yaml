@@ -2,6 +2,9 @@
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
   name: outboxrelays.outbox.relayfleet.io
 spec:
   group: outbox.relayfleet.io
@@ -35,6 +38,10 @@ spec:
     - jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Reason
       type: string
+    - description: rows that wait for an earlier event of their key
+      jsonPath: .status.backlog.blocked
+      name: Blocked
+      type: integer
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
@@ -70,6 +77,10 @@ spec:
       name: Topic
       priority: 1
       type: string
+    - jsonPath: .status.backlog.oldestUnsentAgeSeconds
+      name: Oldest-Unsent
+      priority: 1
+      type: integer
     name: v1alpha1
     schema:
       openAPIV3Schema:
@@ -2286,6 +2297,13 @@ spec:
                     description: |-
                       arrivalsPerMinute is the insert rate between the last two samples, including
                       rolled-back inserts.
+                    format: int64
+                    type: integer
+                  blocked:
+                    description: |-
+                      blocked is the number of rows that wait for an earlier event of their key, which is
+                      FAILED or awaits a retry, up to countLimit. They are not eligible. Absent unless the
+                      ordering mode is Key.
                     format: int64
                     type: integer
                   countLimit:

@@ -10,6 +10,19 @@
   quiet: |
     relayfleet_fleet_failed_rows{namespace="shop", name="orders"} 0x9 3 0x100
 
+- alert: RelayfleetEventsBlocked
+  series: |
+    relayfleet_fleet_blocked_rows{namespace="shop", name="orders"} 0x9 40x100
+    relayfleet_fleet_oldest_unsent_age_seconds{namespace="shop", name="orders"} 0x9 0+60x100
+  fires: 17
+  for: {namespace: shop, name: orders}
+  # Retries that soon succeed, and an event that is scheduled for later.
+  quiet: |
+    relayfleet_fleet_blocked_rows{namespace="shop", name="orders"} 40x110
+    relayfleet_fleet_oldest_unsent_age_seconds{namespace="shop", name="orders"} 20x110
+    relayfleet_fleet_blocked_rows{namespace="shop", name="letters"} 0x110
+    relayfleet_fleet_oldest_unsent_age_seconds{namespace="shop", name="letters"} 0+60x110
+
 - alert: RelayfleetEventsInDoubt
   # The total rises while the leader changes.
   series: |

@@ -40,6 +40,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: arrivalsPerMinute
       type:
         scalar: numeric
+    - name: blocked
+      type:
+        scalar: numeric
     - name: countLimit
       type:
         scalar: numeric

@@ -29,6 +29,10 @@ type BacklogStatusApplyConfiguration struct {
 	ExpiredLeases *int64 `json:"expiredLeases,omitempty"`
 	// failed is the number of FAILED rows, up to countLimit.
 	Failed *int64 `json:"failed,omitempty"`
+	// blocked is the number of rows that wait for an earlier event of their key, which is
+	// FAILED or awaits a retry, up to countLimit. They are not eligible. Absent unless the
+	// ordering mode is Key.
+	Blocked *int64 `json:"blocked,omitempty"`
 	// countLimit caps the row counts. A count equal to it is a lower bound.
 	CountLimit *int64 `json:"countLimit,omitempty"`
 	// arrivalsPerMinute is the insert rate between the last two samples, including
@@ -100,6 +104,14 @@ func (b *BacklogStatusApplyConfiguration) WithExpiredLeases(value int64) *Backlo
 // If called multiple times, the Failed field is set to the value of the last call.
 func (b *BacklogStatusApplyConfiguration) WithFailed(value int64) *BacklogStatusApplyConfiguration {
 	b.Failed = &value
+	return b
+}
+
+// WithBlocked sets the Blocked field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Blocked field is set to the value of the last call.
+func (b *BacklogStatusApplyConfiguration) WithBlocked(value int64) *BacklogStatusApplyConfiguration {
+	b.Blocked = &value
 	return b
 }
 

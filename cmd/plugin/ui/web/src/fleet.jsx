@@ -3,7 +3,7 @@ import { Link } from "./address.jsx";
 import { Chart } from "./chart.jsx";
 import { SuspendDialog } from "./dialog.jsx";
 import { FailedEvents } from "./failed.jsx";
-import { count, epoch, number, sentence, since } from "./format.js";
+import { count, duration, epoch, number, sentence, since } from "./format.js";
 import { age, HOUR, rate, relays, span, steps } from "./history.js";
 import { ReplayDialog, Replays } from "./replay.jsx";
 import { useNow } from "./server.js";
@@ -54,6 +54,7 @@ function Figures({ fleet }) {
     "Age / target": <Age fleet={fleet} />,
     Waiting: count(fleet.waiting, fleet.countLimit),
     FAILED: count(fleet.failed, fleet.countLimit),
+    ...(fleet.blocked > 0 && { Blocked: count(fleet.blocked, fleet.countLimit), "Oldest unsent": duration(fleet.oldestUnsentSeconds) }),
     ...(fleet.delivery === "ExactlyOnce" && { "ExactlyOnce: in doubt": count(fleet.eventsInDoubt) }),
     "Events/s": number(fleet.eventsPerSecond),
     "Relays ready": <RelayCount fleet={fleet} />,

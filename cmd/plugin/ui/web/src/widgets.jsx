@@ -2,7 +2,7 @@ import { duration, number, sentence } from "./format.js";
 
 const TONES = {
   Stalled: "bad", NotReady: "bad", Outage: "bad",
-  Unknown: "warn", Behind: "warn", FailedEvents: "warn", Warning: "warn",
+  Unknown: "warn", Behind: "warn", FailedEvents: "warn", Blocked: "warn", Warning: "warn",
   Healthy: "good",
 };
 const LABELS = { NotReady: "Not ready", FailedEvents: "FAILED events" };
