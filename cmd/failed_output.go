@@ -26,10 +26,11 @@ func writeJSON(w io.Writer, found []sqlstore.FailedRow) error {
 		Failed   *time.Time `json:"failedAt,omitempty"`
 		Error    *string    `json:"error,omitempty"`
 		Size     *int64     `json:"payloadBytes,omitempty"`
+		Blocked  *int64     `json:"blocked,omitempty"`
 	}
 	all := make([]event, 0, len(found))
 	for _, row := range found {
-		all = append(all, event{row.ID, row.Event, row.Topic, row.EventKey, row.Attempts, row.CreatedAt, row.FailedAt, row.Error, row.Size})
+		all = append(all, event{row.ID, row.Event, row.Topic, row.EventKey, row.Attempts, row.CreatedAt, row.FailedAt, row.Error, row.Size, row.Blocked})
 	}
 	encoder := json.NewEncoder(w)
 	encoder.SetIndent("", "  ")
@@ -43,9 +44,10 @@ func writeList(w io.Writer, found []sqlstore.FailedRow) error {
 		return err
 	}
 	table := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)
-	fmt.Fprintln(table, "ID\tEVENT\tKEY\tATTEMPTS\tFAILED\tERROR")
+	fmt.Fprintln(table, "ID\tEVENT\tKEY\tATTEMPTS\tFAILED\tBLOCKS\tERROR")
 	for _, row := range found {
-		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%s\t%s\n", printable(row.ID), formatText(row.Event), formatText(row.EventKey), row.Attempts, formatTime(row.FailedAt), formatText(row.Error))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%s\t%s\t%s\n",
+			printable(row.ID), formatText(row.Event), formatText(row.EventKey), row.Attempts, formatTime(row.FailedAt), formatBlocked(row.Blocked), formatText(row.Error))
 	}
 	return table.Flush()
 }
@@ -61,6 +63,7 @@ func writeOne(w io.Writer, row sqlstore.FailedRow, payload bool) error {
 		{"created", formatTime(row.CreatedAt)},
 		{"failed", formatTime(row.FailedAt)},
 		{"error", formatText(row.Error)},
+		{"blocks", formatBlocked(row.Blocked) + " later events of its key"},
 	} {
 		fmt.Fprintf(table, "%s:\t%s\n", line[0], line[1])
 	}
@@ -89,6 +92,16 @@ func formatPayload(row sqlstore.FailedRow) string {
 		return string(payload)
 	}
 	return base64.StdEncoding.EncodeToString(row.Payload)
+}
+
+func formatBlocked(count *int64) string {
+	switch {
+	case count == nil:
+		return "-"
+	case *count >= sqlstore.BacklogCap:
+		return fmt.Sprint(*count, "+")
+	}
+	return fmt.Sprint(*count)
 }
 
 func formatTime(t *time.Time) string {

@@ -108,6 +108,43 @@ func TestFailedEventsFromATerminal(t *testing.T) {
 	require.ErrorContains(t, err, "`relayfleet schema apply` makes it")
 }
 
+func TestDiscardFromATerminal(t *testing.T) {
+	config, conn := failedEvents(t)
+	exec := func(statement string) {
+		_, err := conn.Exec(t.Context(), statement)
+		require.NoError(t, err)
+	}
+	exec("ALTER TABLE relayfleet_replay DROP COLUMN discarded_row") // As an earlier version has made it.
+	discard := func(flags ...string) (string, error) {
+		before := time.Now().Add(-time.Minute).Format(time.RFC3339)
+		return run(t, append([]string{"failed", "discard", "--config", config, "--failed-before", before, "--reason", "a test event"}, flags...)...)
+	}
+	_, err := discard("--id", "2", "--execute")
+	require.ErrorContains(t, err, "lacks the column discarded_row")
+	owner := conn.Config().ConnString()
+	_, err = run(t, "schema", "apply", "--config", config, "--database-url", owner)
+	require.NoError(t, err)
+	_, err = discard("--id", "2", "--execute")
+	require.ErrorContains(t, err, "grant it DELETE")
+	exec("GRANT DELETE ON outbox TO relay")
+	for flag, refusal := range map[string]string{"--id": "--id is empty", "--reason": "replay.reason"} {
+		_, err = discard(flag, "", "--execute")
+		require.ErrorContains(t, err, refusal)
+	}
+
+	text, err := discard("--id", "2,4")
+	require.NoError(t, err)
+	require.Contains(t, text, "1 events would be discarded, beginning with 2.")
+	require.Equal(t, "FAILED FAILED FAILED SENT", statuses(t, conn))
+	text, err = discard("--id", "2,4", "--execute")
+	require.NoError(t, err)
+	require.Contains(t, text, "1 events are discarded")
+	require.Equal(t, "FAILED FAILED SENT", statuses(t, conn))
+	var kept string
+	require.NoError(t, conn.QueryRow(t.Context(), "SELECT concat_ws(', ', id, reason, discarded_row->>'key') FROM relayfleet_replay").Scan(&kept))
+	require.Equal(t, "2, a test event, key 2", kept)
+}
+
 // The operator runs this command and reads its result file.
 func TestReplayWritesItsResult(t *testing.T) {
 	config, conn := failedEvents(t)

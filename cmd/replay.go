@@ -57,7 +57,7 @@ func runReplay(ctx context.Context, f replayFlags) error {
 		return err
 	}
 	defer stopServing()
-	log.Info("replay starting", "version", version, "table", s.Table.Schema+"."+s.Table.Name, "execute", r.Execute)
+	log.Info("replay starting", "version", version, "table", s.Table.Schema+"."+s.Table.Name, "execute", r.Execute, "discard", r.Discard)
 	err = run.UntilDone(ctx)
 	logResult(log, run.Progress())
 	if problem := writeResult(f.result, run.Progress()); problem != nil {

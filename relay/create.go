@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -53,7 +54,7 @@ func (r *Relay) Create(ctx context.Context) error {
 }
 
 func (r *Relay) createTopic(ctx context.Context) error {
-	created, err := r.producers[r.workers()].EnsureTopic(ctx)
+	created, err := r.producers[r.workers()].EnsureTopic(ctx, publish.NewTopic{})
 	if created {
 		r.observe(TopicCreated{})
 	}
@@ -111,15 +112,20 @@ func blockingFindings(found schema.Report) error {
 
 // refuseHistory leaves another program's table alone: new columns would mark all its rows as unpublished.
 func (r *Relay) refuseHistory(ctx context.Context, db *outbox.DB, checker *schema.Checker) error {
-	found, err := checker.CheckAll(ctx)
-	if err != nil || !slices.ContainsFunc(found.Findings, func(f schema.Finding) bool { return f.Code == report.ColumnsMissing }) {
-		return err
-	}
-	if hasRows, err := db.HasRows(ctx, outbox.Table(r.settings.Table)); err != nil || !hasRows {
+	if found, err := mayHoldHistory(ctx, db, checker, outbox.Table(r.settings.Table)); err != nil || !found {
 		return err
 	}
 	return refusal{fmt.Errorf("%s.%s holds rows and lacks the relay's columns, so they may have been published already. Nothing in it was changed.\n"+
 		"Decide with `relayfleet schema apply --existing-rows publish|skip`, or choose another --table", r.settings.Table.Schema, r.settings.Table.Name)}
+}
+
+// mayHoldHistory is true for a table that has rows and lacks columns of relays.
+func mayHoldHistory(ctx context.Context, db *outbox.DB, checker *schema.Checker, table outbox.Table) (bool, error) {
+	found, err := checker.CheckAll(ctx)
+	if err != nil || !slices.ContainsFunc(found.Findings, func(f schema.Finding) bool { return f.Code == report.ColumnsMissing }) {
+		return false, err
+	}
+	return db.HasRows(ctx, table)
 }
 
 // refusal is an error that no retry ends, whatever its code.

@@ -36,7 +36,7 @@ func OpenReplay(s settings.Settings, r settings.Replay, onRetry func(error)) (ru
 	return replay.New(replay.Config{
 		Store: store,
 		Replay: sqlstore.Replay{
-			Selection: SelectionOf(r), Request: r.Request(s.Fleet), Reason: r.Reason, RequestedBy: r.RequestedBy,
+			Selection: SelectionOf(r), Request: r.Request(s.Fleet), Reason: r.Reason, RequestedBy: r.RequestedBy, Discard: r.Discard,
 		},
 		Limit: r.Selection.EffectiveLimit(), RowsPerSecond: r.EffectiveRate(), Execute: r.Execute, OnRetry: onRetry,
 	}), closeAll, nil
@@ -51,7 +51,7 @@ func openRows(s settings.Settings, timeout time.Duration) (*sqlstore.Table, func
 		return nil, nil, fmt.Errorf("open database: %w", err)
 	}
 	table := outbox.Table(s.Table)
-	_, store, err := newStore(db, sqlstore.Config{Table: table, Mapping: mapping, Lease: s.Lease()})
+	_, store, err := newStore(db, sqlstore.Config{Table: table, Mapping: mapping, Lease: s.Lease(), Order: orderOf(s)})
 	if err != nil {
 		db.Close()
 		return nil, nil, fmt.Errorf("open store: %w", err)

@@ -96,11 +96,16 @@ func OpenChecker(s settings.Settings) (checker *schema.Checker, closeAll func(),
 
 // OpenOwnerChecker is OpenChecker for changes to the table. The URL or the URI file of s is that of the table's owner.
 func OpenOwnerChecker(s settings.Settings) (checker *schema.Checker, closeAll func(), err error) {
+	s = ownersSettings(s)
+	return openChecker(s, schema.AdminConfig(databaseConfig(s, "schema"), s.Database.URIFile))
+}
+
+func ownersSettings(s settings.Settings) settings.Settings {
 	if !s.UsesWakeTrigger() {
 		s.WakeUp = settings.WakeUp{Mode: settings.WakeUpPoll} // The owner's session must not hide the relays' pooler.
 	}
 	s.Database.Pooling = settings.PoolingSession
-	return openChecker(s, schema.AdminConfig(databaseConfig(s, "schema"), s.Database.URIFile))
+	return s
 }
 
 func openChecker(s settings.Settings, config outbox.Config) (*schema.Checker, func(), error) {

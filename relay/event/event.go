@@ -212,6 +212,10 @@ type Backlog struct {
 	Eligible, InFlight, ExpiredLeases, Failed int
 	// Blocked counts due rows that are blocked by an earlier event of their key. They are not Eligible.
 	Blocked int
+	// BlockedBy are the ids of some FAILED rows that block others.
+	BlockedBy []string
+	// EstimatedRows estimates Eligible plus Blocked once their sum reaches Cap; 0: there is no estimate.
+	EstimatedRows int64
 	// ActiveKeys counts the keys that can be published in parallel; counting may stop at 101. It is nil without
 	// ordering, or if counting timed out.
 	ActiveKeys *int

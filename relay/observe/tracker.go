@@ -230,6 +230,8 @@ func (t *Tracker) backlog() *report.Backlog {
 		Failed:                   int64(b.Failed),
 		Cap:                      int64(b.Cap),
 		Blocked:                  int64(b.Blocked),
+		BlockedBy:                b.BlockedBy,
+		EstimatedRows:            b.EstimatedRows,
 		EventsInDoubt:            t.mu.inDoubt,
 		ArrivalsPerMinute:        t.mu.arrivals,
 		Inserted:                 new(b.Inserted),

@@ -14,3 +14,14 @@ func (db *DB) HasRows(ctx context.Context, table Table) (has bool, err error) {
 	}
 	return has, nil
 }
+
+// Identity is what a login is on the server.
+type Identity struct{ Role, Database string }
+
+// Identify connects and asks the server.
+func (db *DB) Identify(ctx context.Context) (id Identity, err error) {
+	if err := db.pool.QueryRow(ctx, templates.Render("create_identity", nil)).Scan(&id.Role, &id.Database); err != nil {
+		return id, db.HandleError(err)
+	}
+	return id, nil
+}

@@ -1,6 +1,7 @@
 package publish
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,16 +16,27 @@ import (
 // createTimeout covers the creation of a topic and the election of its leaders.
 const createTimeout = 10 * time.Second
 
-// EnsureTopic creates the fleet's topic if it is missing, with the broker's default partitions and replicas, and waits
-// some seconds for its leaders. An existing topic needs no permission to create one. The error is a *Problem or a cancellation.
-func (p *Producer) EnsureTopic(ctx context.Context) (created bool, err error) {
+// NewTopic describes a topic that is created. A zero leaves the choice to the brokers.
+type NewTopic struct {
+	Partitions        int32
+	ReplicationFactor int16
+}
+
+// IsCreationRefused is true for an error of EnsureTopic that is the broker's answer to the request to create the topic.
+func IsCreationRefused(err error) bool {
+	return errors.As(err, new(*sarama.TopicError))
+}
+
+// EnsureTopic creates the fleet's topic if it is missing, and waits some seconds for its leaders.
+// An existing topic needs no permission to create one. The error is a *Problem or a cancellation.
+func (p *Producer) EnsureTopic(ctx context.Context, topic NewTopic) (created bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, createTimeout)
 	defer cancel()
 	err = p.Probe(ctx)
 	if problem, ok := errors.AsType[*Problem](err); !ok || problem.Code != report.TopicMissing {
 		return false, err
 	}
-	if created, err = p.createTopic(ctx); err != nil {
+	if created, err = p.createTopic(ctx, topic); err != nil {
 		return false, problemOf(fmt.Sprintf("create topic %q", p.config.Topic), err)
 	}
 	for failed := 1; ; failed++ {
@@ -34,7 +46,7 @@ func (p *Producer) EnsureTopic(ctx context.Context) (created bool, err error) {
 	}
 }
 
-func (p *Producer) createTopic(ctx context.Context) (created bool, err error) {
+func (p *Producer) createTopic(ctx context.Context, topic NewTopic) (created bool, err error) {
 	deadline := event.NewDeadline(time.Now().Add(createTimeout))
 	ctx, release, err := p.acquire(ctx, deadline)
 	if err != nil {
@@ -45,16 +57,19 @@ func (p *Producer) createTopic(ctx context.Context) (created bool, err error) {
 	if err := p.open(ctx, deadline); err != nil {
 		return false, err
 	}
-	return await(ctx, p.session, p.session.createTopic)
+	s := p.session
+	return await(ctx, s, func() (bool, error) { return s.createTopic(topic) })
 }
 
-func (s *session) createTopic() (created bool, err error) {
+func (s *session) createTopic(topic NewTopic) (created bool, err error) {
 	controller, err := s.client.Controller()
 	if err != nil {
 		return false, err
 	}
 	const brokersDefault = -1
-	details := map[string]*sarama.TopicDetail{s.config.Topic: {NumPartitions: brokersDefault, ReplicationFactor: brokersDefault}}
+	details := map[string]*sarama.TopicDetail{s.config.Topic: {
+		NumPartitions: cmp.Or(topic.Partitions, brokersDefault), ReplicationFactor: cmp.Or(topic.ReplicationFactor, brokersDefault),
+	}}
 	response, err := controller.CreateTopics(sarama.NewCreateTopicsRequest(kafkaVersion, details, s.config.RequestTimeout, false))
 	if err != nil {
 		return false, err

@@ -126,7 +126,7 @@ func (r *Run) Once(ctx context.Context) error {
 			return err
 		}
 		if moved == 0 && len(page) > 0 {
-			return errors.New("selected rows cannot be changed: check whether a trigger cancels the update")
+			return errors.New("selected rows cannot be changed: check whether a trigger cancels the change")
 		}
 	}
 	r.recordEnd()

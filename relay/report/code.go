@@ -61,6 +61,8 @@ var (
 
 	// TooEarly: a replay's failedBefore is in the future.
 	TooEarly = health("TooEarly")
+	// DiscardRefused: the role may not delete, or the audit table cannot keep a row.
+	DiscardRefused = health("DiscardRefused")
 
 	// TableOwnedBy: another fleet works on the table; nothing is claimed until it has gone.
 	TableOwnedBy = health("TableOwnedBy")

@@ -1,7 +1,7 @@
 // Package report defines the status that a relay serves to the operator: versioned JSON of at most MaxBytes.
 //
 // A report is untrusted input. Readers clamp its values, treat absent ones as unknown, and check the identity of
-// resource and pod. It carries codes and numbers, never free text or secrets.
+// resource and pod. It carries codes, numbers and ids, never free text or secrets.
 package report
 
 import (
@@ -19,6 +19,8 @@ const (
 	MaxBytes = 4096
 	// MaxFindings bounds Report.Findings.
 	MaxFindings = 10
+	// MaxBlockedBy bounds Backlog.BlockedBy.
+	MaxBlockedBy = 10
 )
 
 // Report is the current status of one relay.
@@ -136,6 +138,10 @@ type Backlog struct {
 	Failed                   int64   `json:"failed"`
 	Blocked                  int64   `json:"heldBack,omitempty"`
 	Cap                      int64   `json:"cap"`
+	// BlockedBy are ids of FAILED rows, and may be incomplete.
+	BlockedBy []string `json:"blockedBy,omitempty"`
+	// EstimatedRows is 0 without an estimate.
+	EstimatedRows int64 `json:"estimatedRows,omitempty"`
 	// EventsInDoubt is the table's total since its journal was created. It is nil without delivery ExactlyOnce.
 	EventsInDoubt *int64 `json:"eventsInDoubt,omitempty"`
 	// ArrivalsPerMinute includes rolled-back inserts. It is nil until there are two samples.
@@ -196,6 +202,11 @@ func Encode(r Report) ([]byte, error) {
 	data, err := json.Marshal(r)
 	if err != nil {
 		return nil, fmt.Errorf("encode report: %w", err)
+	}
+	if len(data) > MaxBytes && r.Backlog != nil && len(r.Backlog.BlockedBy) > 0 { // `failed list` names them too.
+		r.Backlog = new(*r.Backlog)
+		r.Backlog.BlockedBy = r.Backlog.BlockedBy[:len(r.Backlog.BlockedBy)-1]
+		return Encode(r)
 	}
 	if n := len(r.RefusingTopics); len(data) > MaxBytes && n > 0 { // The log names them too.
 		r.RefusingTopics = r.RefusingTopics[:n-1]

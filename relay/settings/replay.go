@@ -24,6 +24,8 @@ type Replay struct {
 	Execute bool `json:"execute,omitempty"`
 	// Republish takes SENT rows in place of FAILED ones.
 	Republish bool `json:"republish,omitempty"`
+	// Discard moves the rows into the audit table instead of queueing them.
+	Discard bool `json:"discard,omitempty"`
 	// Reason and RequestedBy go into the audit table.
 	Reason      string `json:"reason"`
 	RequestedBy string `json:"requestedBy"`
@@ -70,10 +72,12 @@ func (r Replay) EffectiveRate() int {
 func (r Replay) Request(fleet Fleet) []byte {
 	r.Selection.IDs, r.Selection.Keys = sorted(r.Selection.IDs), sorted(r.Selection.Keys)
 	r.Selection.FailedBefore = r.Selection.FailedBefore.UTC()
+	fields := []any{fleet.Namespace, r.Name, fleet.Name, r.Selection, r.Republish, r.Reason, r.RequestedBy}
+	if r.Discard {
+		fields = append(fields, "discard")
+	}
 	// Encoding cannot fail: these are strings, numbers and a time within bounds.
-	data, _ := json.Marshal([]any{
-		fleet.Namespace, r.Name, fleet.Name, r.Selection, r.Republish, r.Reason, r.RequestedBy,
-	})
+	data, _ := json.Marshal(fields) //nolint:errchkjson // See above.
 	sum := sha256.Sum256(data)
 	return sum[:]
 }
@@ -138,6 +142,8 @@ func (r Replay) Validate() error {
 	p.check(!s.FailedBefore.IsZero() && year > 0 && year < 10000, "replay.selection.failedBefore", "is required: a time, such as 2026-12-01T10:00:00Z")
 	between(&p, "replay.selection.limit", s.EffectiveLimit(), 1, 10_000_000)
 	between(&p, "replay.rowsPerSecond", r.EffectiveRate(), 1, 100_000)
+	p.check(!r.Discard || !r.Republish, "replay.discard", "cannot be combined with republish: only FAILED events can be discarded")
+	p.check(!r.Discard || r.Reason == "" || strings.TrimSpace(r.Reason) != "", "replay.reason", "is blank: say why")
 	p.check(r.Reason != "", "replay.reason", "is required: say why")
 	p.check(r.RequestedBy != "", "replay.requestedBy", "is required: say who wants it")
 	for _, text := range slices.Concat(s.IDs, s.Keys, []string{s.ErrorPattern, r.Reason, r.RequestedBy}) {

@@ -16,6 +16,8 @@ var outcomes = []testCase{
 	{"a key is in one batch at a time", oneBatchPerKey},
 	{"a retry waits and blocks only its key", retry},
 	{"a FAILED event halts its key until a replay", failed},
+	{"a discard keeps the event and frees its key", discard},
+	{"a backlog above the cap is estimated", estimate},
 	{"a release costs no attempt", release},
 	{"an outage of a topic costs no attempt", topicOutage},
 	{"a repeated settle changes nothing", repeatedSettle},

@@ -16,22 +16,30 @@ import (
 func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
 	var backlog event.Backlog
 	err := s.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) (err error) {
-		if backlog, err = s.SampleBacklog(ctx, conn, &pgx.Batch{}, stmts, scanBacklog, nil); err != nil || !s.config.Order.ByKey {
-			return err
+		backlog, err = s.SampleBacklog(ctx, conn, &pgx.Batch{}, stmts, scanBacklog, nil)
+		if err == nil && s.config.Order.ByKey {
+			err = s.countBlocked(ctx, conn, stmts, &backlog)
 		}
-		keys, err := sqlstore.QueryOne(ctx, s.Table, conn, pgx.RowToStructByName[orderedBacklog], stmts.Get("backlog_ordered"), nil)
-		switch problem := outbox.Classify(err); {
-		case problem == nil:
-			keys.subtractBlocked(&backlog)
-		case !problem.Overload: // After a timeout the uncorrected backlog is better than none.
-			return err
+		if err == nil {
+			s.ExplainBacklog(ctx, conn, stmts, &backlog, nil)
 		}
-		return nil
+		return err
 	})
 	if err != nil {
 		return event.Backlog{}, s.recordError(ctx, "measure the backlog", err)
 	}
 	return backlog, nil
+}
+
+func (s *Store) countBlocked(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, backlog *event.Backlog) error {
+	keys, err := sqlstore.QueryOne(ctx, s.Table, conn, pgx.RowToStructByName[orderedBacklog], stmts.Get("backlog_ordered"), nil)
+	switch problem := outbox.Classify(err); {
+	case problem == nil:
+		keys.subtractBlocked(backlog)
+	case !problem.Overload: // After a timeout the uncorrected backlog is better than none.
+		return err
+	}
+	return nil
 }
 
 func scanBacklog(row pgx.CollectableRow) (event.Backlog, error) {

@@ -40,7 +40,7 @@ func (r *checkRun) makePlan(ctx context.Context) error {
 		return err
 	}
 	r.plan.statements = distinct(statements)
-	return r.runSteps(ctx, r.planGrants, r.planWakeTrigger)
+	return r.runSteps(ctx, r.planAuditColumn, r.planGrants, r.planWakeTrigger)
 }
 
 // refuse leaves only the statements that the user must run, so that the report does not read as if Apply had run some.

@@ -26,6 +26,9 @@ type ownTableState struct {
 	MayUseSchema, Granted, RowSecurity, Unlogged bool
 	// RecordsAdoption is false for a crash table of an earlier version.
 	RecordsAdoption bool
+	// KeepsRows is false for an audit table of an earlier version.
+	KeepsRows bool
+	MayAlter  bool
 }
 
 func (s ownTableState) isUsable() bool { return s.MayUseSchema && s.Granted }
@@ -186,6 +189,18 @@ func (r *checkRun) checkAuditTable(ctx context.Context) error {
 		})
 	}
 	return err
+}
+
+// planAuditColumn has no finding: only a discard needs the column, and it names the fix itself.
+func (r *checkRun) planAuditColumn(context.Context) error {
+	switch audit := r.audit(); {
+	case !audit.Exists || audit.KeepsRows:
+	case audit.MayAlter:
+		r.plan.statements = append(r.plan.statements, "ALTER TABLE "+audit.SQL()+" ADD COLUMN IF NOT EXISTS discarded_row json;")
+	default:
+		r.note("only its owner can add the column discarded_row to " + audit.SQL() + ": until then no event can be discarded")
+	}
+	return nil
 }
 
 // needsFix leaves a missing USAGE on the outbox's schema to checkColumns.

@@ -26,8 +26,11 @@ func (s *Store) Backlog(ctx context.Context) (found event.Backlog, err error) {
 	}
 	err = s.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) (err error) {
 		var inDoubt int64
-		found, err = s.SampleBacklog(ctx, conn, s.countInDoubt(stmts, &inDoubt), stmts, scanSample, pgx.NamedArgs{"firsts": firsts, "pending_removal": skip})
-		found.InDoubt = inDoubt
+		args := pgx.NamedArgs{"firsts": firsts, "pending_removal": skip}
+		found, err = s.SampleBacklog(ctx, conn, s.countInDoubt(stmts, &inDoubt), stmts, scanSample, args)
+		if found.InDoubt = inDoubt; err == nil {
+			s.ExplainBacklog(ctx, conn, stmts, &found, args)
+		}
 		return err
 	})
 	if err != nil {

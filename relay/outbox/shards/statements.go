@@ -108,6 +108,8 @@ func (c Config) Statements(l sqlstore.Layout, batchSize int) []sqlstore.Statemen
 		use("journal_in_doubt", c.ExactlyOnce),
 		use("unreadable_find", true, "shards", "due"), use("unreadable_convert", true), use("unreadable_fail", true),
 		use("backlog", true, "shards", "due", "failed"), use("backlog_capacity", true), use("search_below", true, "shards"), use("search_recent", true, "shards"),
+		use("backlog_blockers", c.Order.ByKey && c.Order.Halt, "due", "halted", "failed", "delayed"),
+		use("backlog_estimate", true), use("backlog_recount", true, "shards", "due"),
 		use("audit_heads", true, "shards", "due"), use("audit_access", true),
 		use("sequence_source", c.Order.ByKey), use("sequence_position", hasPosition), use("sequence_behind", hasPosition, "shards", "delayed", "halted"),
 		use("retention", purges, "sent", key), use("foreign_keys", purges),

@@ -7,6 +7,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 // BacklogCap is where counting stops: 10,000 rows are counted in milliseconds.
@@ -24,4 +25,42 @@ func (s *Table) SampleBacklog(
 	tx.Queue(stmts.Get("backlog_capacity").SQL).Query(Columns{"table_bytes": &b.TableBytes, "spare_connections": &b.SpareConnections}.ScanOne)
 	err = s.CommitIfSameTable(ctx, conn, tx, stmts)
 	return b, err
+}
+
+// ExplainBacklog adds what only some samples need: an estimate where counting has stopped, and the rows that block others.
+// After an error the sample is still right without them. args are those of SampleBacklog.
+func (s *Table) ExplainBacklog(ctx context.Context, conn *pgxpool.Conn, stmts *Statements, b *event.Backlog, args pgx.NamedArgs) {
+	if counted := b.Eligible + b.Blocked; counted >= b.Cap {
+		if rows, err := s.estimateRows(ctx, conn, stmts, args); err == nil {
+			b.EstimatedRows = max(twoDigits(rows), int64(counted))
+		}
+	}
+	if b.Failed > 0 && b.Blocked > 0 && s.config.Order.Halt {
+		b.BlockedBy, _ = QueryAll(ctx, s, conn, pgx.RowTo[string], stmts.Get("backlog_blockers"), pgx.NamedArgs{"limit": report.MaxBlockedBy})
+	}
+}
+
+// recountLimit rows are counted in tens of milliseconds.
+const recountLimit = 100_000
+
+// estimateRows counts a backlog that the pages make look small: among many kept rows they can miss it altogether.
+func (s *Table) estimateRows(ctx context.Context, conn *pgxpool.Conn, stmts *Statements, args pgx.NamedArgs) (int64, error) {
+	rows, err := QueryOne(ctx, s, conn, pgx.RowTo[int64], stmts.Get("backlog_estimate"), nil)
+	if err != nil || rows > 2*recountLimit {
+		return rows, err
+	}
+	counted, err := QueryOne(ctx, s, conn, pgx.RowTo[int64], stmts.Get("backlog_recount"), args)
+	if counted < recountLimit {
+		return counted, err
+	}
+	return max(counted, rows), err
+}
+
+// twoDigits rounds, so that an estimate does not look exact.
+func twoDigits(n int64) int64 {
+	unit := int64(1)
+	for n/unit >= 100 {
+		unit *= 10
+	}
+	return (n + unit/2) / unit * unit
 }

@@ -34,6 +34,8 @@ type Replay struct {
 	Request []byte
 	// Reason and RequestedBy go into the audit table.
 	Reason, RequestedBy string
+	// Discard moves the rows into the audit table instead of queueing them. It excludes Republish.
+	Discard bool
 }
 
 // RowKey names a row.
@@ -46,8 +48,8 @@ type RowKey struct {
 var ErrNoFailed = errors.New("the table knows no FAILED status, so there is nothing to replay: map statuses.failed to a status of its own")
 
 // Begin says whether a replay can be made, and how many rows it has done already.
-// The error is ErrNoFailed, or an *outbox.Problem with AuditTableMissing or
-// TooEarly, if nothing else is wrong.
+// The error is ErrNoFailed, or an *outbox.Problem with AuditTableMissing,
+// DiscardRefused or TooEarly, if nothing else is wrong.
 func (s *Table) Begin(ctx context.Context, r Replay) (done int64, err error) {
 	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements) (err error) {
 		if err := s.mayBegin(ctx, conn, stmts, r); err != nil {
@@ -60,7 +62,7 @@ func (s *Table) Begin(ctx context.Context, r Replay) (done int64, err error) {
 }
 
 func (s *Table) mayBegin(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements, r Replay) error {
-	type answer struct{ TooEarly, Exists, Usable bool }
+	type answer struct{ TooEarly, Exists, Usable, KeepsRows, MayDelete bool }
 	audit := stmts.Layout.OwnSchemas.Table(s.config.Table, AuditTableName)
 	found, err := QueryAll(ctx, s, conn, pgx.RowToStructByName[answer], stmts.render("replay_begin"), pgx.NamedArgs{"schema": audit.Schema, "before": r.Before})
 	if err != nil {
@@ -74,14 +76,20 @@ func (s *Table) mayBegin(ctx context.Context, conn *pgxpool.Conn, stmts replaySt
 	case !found[0].Usable:
 		return &outbox.Problem{Code: report.AuditTableMissing, Err: fmt.Errorf(
 			"the role lacks SELECT or INSERT on table %s, which records what was replayed: `relayfleet schema apply --role` grants it", audit.SQL())}
+	case r.Discard && !found[0].KeepsRows:
+		return &outbox.Problem{Code: report.DiscardRefused, Err: fmt.Errorf(
+			"table %s lacks the column discarded_row, which keeps a discarded event: `relayfleet schema apply` adds it", audit.SQL())}
+	case r.Discard && !found[0].MayDelete:
+		return &outbox.Problem{Code: report.DiscardRefused, Details: []string{report.DetailDelete}, Err: fmt.Errorf(
+			"a discard deletes the row, and the role lacks that right: grant it DELETE on table %s", s.config.Table.SQL())}
 	case found[0].TooEarly:
 		return &outbox.Problem{Code: report.TooEarly, Err: errors.New("failedBefore is still to come by the database's clock")}
 	}
 	return nil
 }
 
-// Replay makes rows READY again that match the selection, records them, and
-// returns those. They are due at once and have all their attempts again. Rows that
+// Replay makes rows READY again that match the selection, or discards them, records them, and
+// returns those. Replayed rows are due at once and have all their attempts again. Rows that
 // have changed since they were found are left as they are, and so are those that
 // this replay has done before. It is for one batch; the caller says how many at a
 // time.
@@ -95,6 +103,9 @@ func (s *Table) Replay(ctx context.Context, r Replay, rows []RowKey) (replayed [
 	}
 	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements) error {
 		stmt := stmts.render("replay")
+		if r.Discard {
+			stmt = stmts.render("discard")
+		}
 		err := RetryOnConflict(func() (err error) {
 			replayed, err = QueryAll(ctx, s, conn, scanKey, stmt, pgx.NamedArgs{
 				"replay": r.Request, "ids": stmts.keys.array(ids), "partitions": partitions,

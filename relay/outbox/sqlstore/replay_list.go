@@ -18,6 +18,8 @@ type FailedRow struct {
 	Attempts               int64
 	CreatedAt, FailedAt    *time.Time
 	Error                  *string
+	// Blocked counts the later events of its key that wait for it, up to BacklogCap.
+	Blocked *int64
 	// Size is that of the payload, in bytes. Headers and Payload are read only when they are asked for.
 	Size    *int64
 	Headers *string
@@ -29,7 +31,7 @@ type FailedRow struct {
 
 // These are the values that replay_list.sql can omit.
 var (
-	listedValues  = []string{"id", "partition", "event_id", "topic", "key", "error", "size"}
+	listedValues  = []string{"id", "partition", "event_id", "topic", "key", "error", "size", "blocked"}
 	contentValues = []string{"headers", "payload"}
 	allValues     = slices.Concat(listedValues, contentValues)
 )
@@ -104,7 +106,7 @@ func scanFailedRow(row pgx.CollectableRow) (FailedRow, error) {
 	err := Columns{
 		"tableoid": &g.tableOID, "tid": &g.tid, "id": &id, "partition": &partition, "event_id": &g.Event, "topic": &g.Topic, "key": &g.EventKey,
 		"attempts": &g.Attempts, "created_at": &g.CreatedAt, "failed_at": &g.FailedAt, "error": &g.Error,
-		"headers": &g.Headers, "size": &g.Size, "payload": &g.Payload,
+		"headers": &g.Headers, "size": &g.Size, "payload": &g.Payload, "blocked": &g.Blocked,
 	}.Scan(row)
 	g.RowKey = RowKey{id.String, partition.String}
 	return g, err

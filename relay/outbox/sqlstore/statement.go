@@ -114,7 +114,7 @@ func (s *Statements) Get(name string, flags ...string) Query {
 }
 
 // fixedLimits are the rows per execution of statements that do not follow the batch size.
-var fixedLimits = map[string]int{"retention": purgeRows, "fail_poison": 500}
+var fixedLimits = map[string]int{"retention": purgeRows, "fail_poison": 500, "backlog_recount": recountLimit}
 
 // Limited returns a statement that takes at most limit rows. The flags are values of its template that are true.
 func (s *Statements) Limited(name string, limit int, flags ...string) Query {

@@ -61,6 +61,7 @@ func ReplayUsages(hasFailed bool) []Usage {
 		Use("replay_find", hasFailed, "failed"),
 		Use("replay_list", hasFailed, "failed"),
 		Use("replay", hasFailed, PrimaryKey),
+		Use("discard", hasFailed, PrimaryKey),
 		Use("replay_wake", hasFailed),
 	}
 }

@@ -53,3 +53,22 @@ COALESCE({{template "dueAt" .}} > statement_timestamp() AND ({{template "isClaim
 {{define "isReplayable" -}}
 o.{{.Status}} = {{if .Republish}}{{.Sent}}{{else}}{{.Failed}}{{end}}{{template "andInFilter" .}}
 {{- end}}
+
+-- The rows that wait behind number k.number of key k.key.
+{{define "rowsBehindK" -}}
+SELECT FROM {{.Table}} AS o
+        WHERE {{template "isUnresolved" .}}
+          AND {{.OrderKey}} BETWEEN k.key AND k.key AND o.{{.Order}} > k.number
+        ORDER BY {{.OrderKey}}, o.{{.Order}}
+{{- end}}
+
+-- How many rows the FAILED row o blocks.
+{{define "blockedBehind" -}}
+(SELECT count(*) FROM (SELECT {{.OrderKey}} AS key, o.{{.Order}} AS number) AS k CROSS JOIN LATERAL (
+        {{template "rowsBehindK" .}} LIMIT {{.BacklogCap}}) AS b)
+{{- end}}
+
+-- What the backlog counts as eligible or blocked.
+{{define "isEligibleOrBlocked" -}}
+{{template "isUnresolved" .}} AND {{template "dueAt" .}} <= statement_timestamp()
+{{- end}}

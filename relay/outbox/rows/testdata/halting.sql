@@ -21,6 +21,41 @@ LEFT JOIN (
     LIMIT 1
 ) AS h ON true;
 
+/* relayfleet:backlog_blockers */
+WITH sampled AS (
+    SELECT f.id, f.number, k.blocked
+    FROM (
+        SELECT d.key, count(*) AS blocked, max(d.number) AS last FROM (
+            SELECT hashtextextended(o."key"::text, 0) AS key, o."id" AS number FROM ONLY "public"."outbox" AS o
+            WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp()
+            ORDER BY (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END), o."id"
+            LIMIT 10000) AS d
+        GROUP BY d.key ORDER BY blocked DESC, last LIMIT 100
+    ) AS k
+    CROSS JOIN LATERAL (
+        SELECT encode(convert_to(o."id"::text, getdatabaseencoding()), 'escape') AS id, o."id" AS number
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."status" = 'FAILED' AND hashtextextended(o."key"::text, 0) BETWEEN k.key AND k.key
+        ORDER BY hashtextextended(o."key"::text, 0), o."id" LIMIT 1) AS f
+    WHERE f.number < k.last
+), oldest AS (
+    SELECT k.id, k.number, 0 AS blocked
+    FROM (
+        SELECT encode(convert_to(o."id"::text, getdatabaseencoding()), 'escape') AS id, o."id" AS number, hashtextextended(o."key"::text, 0) AS key
+        FROM ONLY "public"."outbox" AS o WHERE o."status" = 'FAILED' ORDER BY o."failed_at", o."id" LIMIT 100
+    ) AS k
+    CROSS JOIN LATERAL (
+        SELECT FROM ONLY "public"."outbox" AS o
+        WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+          AND hashtextextended(o."key"::text, 0) BETWEEN k.key AND k.key AND o."id" > k.number
+        ORDER BY hashtextextended(o."key"::text, 0), o."id" LIMIT 1) AS behind
+)
+SELECT b.id FROM (SELECT * FROM sampled UNION ALL SELECT * FROM oldest) AS b
+GROUP BY b.id ORDER BY max(b.blocked) DESC, min(b.number)
+LIMIT @limit::int8;
+
 /* relayfleet:backlog_ordered */
 WITH RECURSIVE due AS MATERIALIZED (
     SELECT k.since, k.waiting, k.key IS NULL AS keyless,
@@ -348,6 +383,33 @@ WHERE i.indrelid = '"public"."outbox"'::regclass AND i.indisvalid;
 SELECT pg_advisory_xact_lock(
     (1919249775::int8 << 32)
     | '"public"."outbox"'::regclass::oid::int8);
+
+/* relayfleet:replay_list */
+SELECT o.tableoid, o.ctid AS tid,
+       CASE WHEN 'id' <> ALL (@omitted::text[]) THEN o."id"::text
+            ELSE encode(convert_to(o."id"::text, getdatabaseencoding()), 'escape') END AS id,
+       CASE WHEN 'partition' <> ALL (@omitted::text[]) THEN NULL::text END AS partition,
+       CASE WHEN 'event_id' <> ALL (@omitted::text[]) THEN o."event_id"::text END AS event_id,
+       CASE WHEN 'topic' <> ALL (@omitted::text[]) THEN o."topic"::text END AS topic,
+       CASE WHEN 'key' <> ALL (@omitted::text[]) THEN o."key"::text END AS key,
+       CASE WHEN 'error' <> ALL (@omitted::text[]) THEN o."last_error"::text END AS error,
+       CASE WHEN 'size' <> ALL (@omitted::text[]) THEN octet_length(o."payload") END AS size,
+       CASE WHEN 'headers' <> ALL (@omitted::text[]) THEN o."headers"::text END AS headers,
+       CASE WHEN 'payload' <> ALL (@omitted::text[]) THEN o."payload" END AS payload,
+       CASE WHEN 'blocked' <> ALL (@omitted::text[]) THEN (SELECT count(*) FROM (SELECT hashtextextended(o."key"::text, 0) AS key, o."id" AS number) AS k CROSS JOIN LATERAL (
+        SELECT FROM ONLY "public"."outbox" AS o
+        WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+          AND hashtextextended(o."key"::text, 0) BETWEEN k.key AND k.key AND o."id" > k.number
+        ORDER BY hashtextextended(o."key"::text, 0), o."id" LIMIT 10000) AS b) END AS blocked,
+       COALESCE(o."attempts"::int8, 0) AS attempts, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created_at, o."failed_at" AS failed_at
+FROM ONLY "public"."outbox" AS o
+WHERE o."status" = 'FAILED'
+  AND (o."failed_at" < @before::timestamptz) IS NOT FALSE
+  AND o."id" = ANY (@ids::int8[])
+  AND (@keys::text[] IS NULL OR o."key"::text = ANY (@keys::text[]))
+  AND (@error_pattern::text IS NULL OR o."last_error"::text LIKE @error_pattern::text ESCAPE '')
+ORDER BY o."failed_at", o."id"
+LIMIT @limit::int8;
 
 /* relayfleet:sequence_source */
 SELECT q.seqrelid AS oid,

@@ -90,6 +90,26 @@ CROSS JOIN LATERAL (
 ) AS s
 WHERE d.datname = current_database();
 
+/* relayfleet:backlog_estimate */
+WITH sample AS MATERIALIZED (
+    SELECT LEAST(100, 100.0 * 1000 * current_setting('block_size')::int4 / GREATEST(sum(pg_relation_size(t.relid)), 1))::float4 AS percent
+    FROM (SELECT '"public"."outbox_lab"'::regclass AS relid
+          UNION SELECT p.relid FROM pg_partition_tree('"public"."outbox_lab"'::regclass) AS p) AS t
+)
+SELECT (count(*) * 100 / (SELECT percent FROM sample))::int8
+FROM ONLY "public"."outbox_lab" AS o TABLESAMPLE SYSTEM ((SELECT percent FROM sample)) REPEATABLE (0)
+WHERE o."status" = ANY ('{"READY","INPROGRESS"}') AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp();
+
+/* relayfleet:backlog_recount */
+SELECT count(*) FROM (
+    SELECT FROM ONLY "public"."outbox_lab" AS o
+    WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."generation" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp()
+    ORDER BY (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
+    LIMIT 100000
+) AS counted;
+
 /* relayfleet:claim */
 WITH candidate AS MATERIALIZED (
     SELECT o."id" AS id,

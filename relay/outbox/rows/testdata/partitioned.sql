@@ -92,6 +92,27 @@ CROSS JOIN LATERAL (
 ) AS s
 WHERE d.datname = current_database();
 
+/* relayfleet:backlog_estimate */
+WITH sample AS MATERIALIZED (
+    SELECT LEAST(100, 100.0 * 1000 * current_setting('block_size')::int4 / GREATEST(sum(pg_relation_size(t.relid)), 1))::float4 AS percent
+    FROM (SELECT '"public"."outbox"'::regclass AS relid
+          UNION SELECT p.relid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p
+          UNION SELECT i.inhrelid FROM pg_inherits AS i WHERE i.inhparent = '"public"."outbox"'::regclass) AS t
+)
+SELECT (count(*) * 100 / (SELECT percent FROM sample))::int8
+FROM "public"."outbox" AS o TABLESAMPLE SYSTEM ((SELECT percent FROM sample)) REPEATABLE (0)
+WHERE o."status" = ANY ('{"READY","INPROGRESS"}') AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp();
+
+/* relayfleet:backlog_recount */
+SELECT count(*) FROM (
+    SELECT FROM "public"."outbox" AS o
+    WHERE o."status" = ANY ('{"READY","INPROGRESS"}')
+      AND (o."status" <> 'INPROGRESS' OR o."attempts" < 2)
+      AND (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp()
+    ORDER BY (CASE WHEN o."status" = 'INPROGRESS' THEN o."lease_until" ELSE o."next_attempt_at" END)
+    LIMIT 100000
+) AS counted;
+
 /* relayfleet:claim */
 WITH candidate AS MATERIALIZED (
     SELECT o."id" AS id, o."event_id" AS partition_key,
@@ -188,6 +209,34 @@ SELECT statement_timestamp() AS now, GREATEST((
       AND o."lease_until" <= (statement_timestamp() + '1 hour'::interval)
       AND left(o."claim_token"::text, 8) IS DISTINCT FROM @config_hash::text
 )) AS until;
+
+/* relayfleet:discard */
+WITH discarded AS (
+    DELETE FROM "public"."outbox" AS o
+    WHERE o."id" = ANY (@ids::int8[])
+  AND o."event_id" >= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p LIMIT 1)
+  AND o."event_id" <= (SELECT p FROM unnest(@partitions::text[]::uuid[]) AS p ORDER BY p DESC LIMIT 1)
+  AND ((o."id", o."event_id") = ANY (
+          SELECT c.id, c.partition_key
+          FROM unnest(@ids::int8[], @partitions::text[]::uuid[]) AS c (id, partition_key)
+      )) IS TRUE
+      AND (o."status" = 'FAILED') IS TRUE
+      AND (o."failed_at" < @before::timestamptz) IS NOT FALSE
+      AND (
+      SELECT true FROM "public"."relayfleet_replay" AS r
+      WHERE r.replay = @replay::bytea AND r.outbox = '"public"."outbox"'::regclass
+        AND r.event = COALESCE(o."event_id"::text, o."id"::text)
+        AND r.id = o."id"::text) IS NULL
+    RETURNING o."id" AS id, o."event_id"::text AS partition, COALESCE(o."event_id"::text, o."id"::text) AS event,
+              o."last_error"::text AS error, to_json(o.*) AS content
+), recorded AS (
+    INSERT INTO "public"."relayfleet_replay" (replay, event, id, outbox, reason, requested_by, previous_error, discarded_row)
+    SELECT @replay::bytea, d.event, d.id::text, '"public"."outbox"'::regclass, @reason::text, @requested_by::text, min(d.error),
+           CASE WHEN count(*) = 1 THEN (array_agg(d.content))[1] ELSE json_agg(d.content) END
+    FROM discarded AS d
+    GROUP BY d.event, d.id
+)
+SELECT d.id, d.partition FROM discarded AS d;
 
 /* relayfleet:fail_poison */
 WITH candidate AS MATERIALIZED (
@@ -444,7 +493,9 @@ SELECT d.id, d.partition FROM replayed AS d;
 /* relayfleet:replay_begin */
 SELECT @before::timestamptz > statement_timestamp() AS too_early, c.oid IS NOT NULL AS exists,
        COALESCE(has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT')
-           AND has_table_privilege(c.oid, 'INSERT'), false) AS usable
+           AND has_table_privilege(c.oid, 'INSERT'), false) AS usable,
+       EXISTS (SELECT FROM pg_attribute AS a WHERE a.attrelid = c.oid AND a.attname = 'discarded_row') AS keeps_rows,
+       has_table_privilege('"public"."outbox"'::regclass, 'DELETE') AS may_delete
 FROM pg_namespace AS n
 LEFT JOIN pg_class AS c
     ON c.relnamespace = n.oid AND c.relname = 'relayfleet_replay'
@@ -496,6 +547,7 @@ SELECT o.tableoid, o.ctid AS tid,
        CASE WHEN 'size' <> ALL (@omitted::text[]) THEN octet_length(o."payload") END AS size,
        CASE WHEN 'headers' <> ALL (@omitted::text[]) THEN o."headers"::text END AS headers,
        CASE WHEN 'payload' <> ALL (@omitted::text[]) THEN o."payload" END AS payload,
+       0::int8 AS blocked,
        COALESCE(o."attempts"::int8, 0) AS attempts, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created_at, o."failed_at" AS failed_at
 FROM "public"."outbox" AS o
 WHERE o."status" = 'FAILED'

@@ -93,6 +93,26 @@ CROSS JOIN LATERAL (
 ) AS s
 WHERE d.datname = current_database();
 
+/* relayfleet:backlog_estimate */
+WITH sample AS MATERIALIZED (
+    SELECT LEAST(100, 100.0 * 1000 * current_setting('block_size')::int4 / GREATEST(sum(pg_relation_size(t.relid)), 1))::float4 AS percent
+    FROM (SELECT '"public"."delivery_outbox"'::regclass AS relid
+          UNION SELECT p.relid FROM pg_partition_tree('"public"."delivery_outbox"'::regclass) AS p) AS t
+)
+SELECT (count(*) * 100 / (SELECT percent FROM sample))::int8
+FROM ONLY "public"."delivery_outbox" AS o TABLESAMPLE SYSTEM ((SELECT percent FROM sample)) REPEATABLE (0)
+WHERE o."status" = ANY ('{"PENDING"}') AND (CASE WHEN o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp();
+
+/* relayfleet:backlog_recount */
+SELECT count(*) FROM (
+    SELECT FROM ONLY "public"."delivery_outbox" AS o
+    WHERE o."status" = ANY ('{"PENDING"}')
+      AND (o."claim_token" IS NULL OR o."attempts" < 2)
+      AND (CASE WHEN o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END) <= statement_timestamp()
+    ORDER BY (CASE WHEN o."claim_token" IS NOT NULL THEN o."lease_until" ELSE o."next_attempt_at" END)
+    LIMIT 100000
+) AS counted;
+
 /* relayfleet:claim */
 WITH candidate AS MATERIALIZED (
     SELECT o."event_id" AS id,
@@ -187,6 +207,28 @@ SELECT statement_timestamp() AS now, GREATEST((
       AND o."lease_until" <= (statement_timestamp() + '1 hour'::interval)
       AND left(o."claim_token"::text, 8) IS DISTINCT FROM @config_hash::text
 )) AS until;
+
+/* relayfleet:discard */
+WITH discarded AS (
+    DELETE FROM ONLY "public"."delivery_outbox" AS o
+    WHERE o."event_id" = ANY (@ids::text[])
+      AND (o."status" = 'FAILED') IS TRUE
+      AND (o."next_attempt_at" < @before::timestamptz) IS NOT FALSE
+      AND (
+      SELECT true FROM "public"."relayfleet_replay" AS r
+      WHERE r.replay = @replay::bytea AND r.outbox = '"public"."delivery_outbox"'::regclass
+        AND r.event = COALESCE(o."event_id"::text, o."event_id"::text)
+        AND r.id = o."event_id"::text) IS NULL
+    RETURNING o."event_id" AS id, NULL::text AS partition, COALESCE(o."event_id"::text, o."event_id"::text) AS event,
+              o."last_error"::text AS error, to_json(o.*) AS content
+), recorded AS (
+    INSERT INTO "public"."relayfleet_replay" (replay, event, id, outbox, reason, requested_by, previous_error, discarded_row)
+    SELECT @replay::bytea, d.event, d.id::text, '"public"."delivery_outbox"'::regclass, @reason::text, @requested_by::text, min(d.error),
+           CASE WHEN count(*) = 1 THEN (array_agg(d.content))[1] ELSE json_agg(d.content) END
+    FROM discarded AS d
+    GROUP BY d.event, d.id
+)
+SELECT d.id, d.partition FROM discarded AS d;
 
 /* relayfleet:fail_poison */
 WITH candidate AS MATERIALIZED (
@@ -386,7 +428,9 @@ SELECT d.id, d.partition FROM replayed AS d;
 /* relayfleet:replay_begin */
 SELECT @before::timestamptz > statement_timestamp() AS too_early, c.oid IS NOT NULL AS exists,
        COALESCE(has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT')
-           AND has_table_privilege(c.oid, 'INSERT'), false) AS usable
+           AND has_table_privilege(c.oid, 'INSERT'), false) AS usable,
+       EXISTS (SELECT FROM pg_attribute AS a WHERE a.attrelid = c.oid AND a.attname = 'discarded_row') AS keeps_rows,
+       has_table_privilege('"public"."delivery_outbox"'::regclass, 'DELETE') AS may_delete
 FROM pg_namespace AS n
 LEFT JOIN pg_class AS c
     ON c.relnamespace = n.oid AND c.relname = 'relayfleet_replay'
@@ -438,6 +482,7 @@ SELECT o.tableoid, o.ctid AS tid,
        CASE WHEN 'size' <> ALL (@omitted::text[]) THEN octet_length(o."payload"::text) END AS size,
        CASE WHEN 'headers' <> ALL (@omitted::text[]) THEN NULL::text END AS headers,
        CASE WHEN 'payload' <> ALL (@omitted::text[]) THEN o."payload"::text END AS payload,
+       0::int8 AS blocked,
        COALESCE(o."attempts"::int8, 0) AS attempts, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created_at, o."next_attempt_at" AS failed_at
 FROM ONLY "public"."delivery_outbox" AS o
 WHERE o."status" = 'FAILED'

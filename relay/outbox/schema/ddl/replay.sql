@@ -1,4 +1,4 @@
--- The audit table of replays, shared by several outboxes. The statement that requeues a row also writes its entry,
+-- The audit table of replays and discards, shared by several outboxes. The statement that changes a row also writes its entry,
 -- so a restarted replay skips that row.
 CREATE TABLE IF NOT EXISTS {{.Table}} (
     replay          bytea       NOT NULL,                     -- which replay: status.request of the OutboxReplay
@@ -9,5 +9,6 @@ CREATE TABLE IF NOT EXISTS {{.Table}} (
     requested_by    text        NOT NULL,                     -- free text, not verified
     previous_error  text,
     replayed_at     timestamptz NOT NULL DEFAULT statement_timestamp(),
+    discarded_row   json,                                     -- the whole row that a discard has deleted; NULL for a replay
     PRIMARY KEY (replay, outbox, event, id)
 );

@@ -52,6 +52,26 @@ FROM {{.Table}} AS o
         ORDER BY {{.KeyHash}}, o.{{.Order}} LIMIT 1){{else}}NULL::int8{{end}}
 {{- end}}
 
+-- The rows that wait behind number k.number of key k.key_hash.
+{{define "rowsBehindK" -}}
+SELECT FROM {{.Table}} AS o
+        WHERE {{template "isDelayed" .}}
+          AND {{.KeyHash}} BETWEEN k.key_hash AND k.key_hash AND o.{{.Order}} > k.number
+        ORDER BY {{.KeyHash}}, o.{{.Order}}
+{{- end}}
+
+-- How many rows the FAILED row o blocks.
+{{define "blockedBehind" -}}
+(SELECT count(*) FROM (SELECT {{.KeyHash}} AS key_hash, o.{{.Order}} AS number) AS k CROSS JOIN LATERAL (
+        {{template "rowsBehindK" .}} LIMIT {{.BacklogCap}}) AS b)
+{{- end}}
+
+-- What the backlog counts as eligible or blocked.
+{{define "isEligibleOrBlocked" -}}
+o.{{.FailedAt}} IS NULL AND o.{{.IsUnsent}}{{template "andInFilter" .}}
+      AND (o.{{.NextAttemptAt}} > statement_timestamp() AND o.{{.NextAttemptAt}} < 'infinity') IS NOT TRUE
+{{- end}}
+
 -- The first queued row of each given shard, and how long that took. The time is the server's, so that a slow network does not count.
 {{define "firstQueuedRows" -}}
 COALESCE(jsonb_object_agg(s.shard, h.number), '{}') AS first_numbers, clock_timestamp() - statement_timestamp() AS took

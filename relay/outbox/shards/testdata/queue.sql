@@ -762,6 +762,71 @@ CROSS JOIN LATERAL (
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 1
 ) AS h;
 
+-- FAILED rows that block others: first those that block the most of a sample of the blocked rows, then the oldest.
+-- The escape makes every id readable.
+/* relayfleet:backlog_blockers */
+WITH sampled AS (
+    SELECT f.id, f.number, k.blocked
+    FROM (
+        SELECT b.key_hash, count(*) AS blocked FROM (
+            SELECT COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash FROM ONLY "public"."outbox" AS o
+            WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+              AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY(SELECT generate_series(0::int8, 31))) AND o."next_attempt_at" = 'infinity'
+            LIMIT 10000) AS b
+        GROUP BY b.key_hash ORDER BY blocked DESC, b.key_hash LIMIT 100
+    ) AS k
+    CROSS JOIN LATERAL (
+        SELECT encode(convert_to(o."id"::text, getdatabaseencoding()), 'escape') AS id, o."id" AS number
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1) AS f
+), oldest AS (
+    SELECT k.id, k.number, 0 AS blocked
+    FROM (
+        SELECT encode(convert_to(o."id"::text, getdatabaseencoding()), 'escape') AS id, o."id" AS number, COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash
+        FROM ONLY "public"."outbox" AS o WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL ORDER BY o."failed_at", o."id" LIMIT 100
+    ) AS k
+    CROSS JOIN LATERAL (
+        SELECT FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" > k.number
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1) AS behind
+)
+SELECT b.id FROM (SELECT * FROM sampled UNION ALL SELECT * FROM oldest) AS b
+GROUP BY b.id ORDER BY max(b.blocked) DESC, min(b.number)
+LIMIT @limit::int8;
+
+-- Estimates the eligible and blocked rows from about 1,000 pages of the table. It needs no statistics, which are old when a
+-- backlog grows. REPEATABLE picks the same pages each time, so they stay cached and the result is steady.
+/* relayfleet:backlog_estimate */
+WITH sample AS MATERIALIZED (
+    SELECT LEAST(100, 100.0 * 1000 * current_setting('block_size')::int4 / GREATEST(sum(pg_relation_size(t.relid)), 1))::float4 AS percent
+    FROM (SELECT '"public"."outbox"'::regclass AS relid
+          UNION SELECT p.relid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p) AS t
+)
+SELECT (count(*) * 100 / (SELECT percent FROM sample))::int8
+FROM ONLY "public"."outbox" AS o TABLESAMPLE SYSTEM ((SELECT percent FROM sample)) REPEATABLE (0)
+WHERE o."failed_at" IS NULL AND o."sent_at" IS NULL
+      AND (o."next_attempt_at" > statement_timestamp() AND o."next_attempt_at" < 'infinity') IS NOT TRUE;
+
+-- Counts the eligible and blocked rows further than backlog.sql does.
+/* relayfleet:backlog_recount */
+SELECT count(*) FROM (
+    SELECT FROM (SELECT n AS shard, (@firsts::int8[])[n + 1] AS first, 9223372036854775807 AS last FROM generate_series(0::int8, 31) AS n) AS s
+    CROSS JOIN LATERAL (
+        SELECT
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.first)
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, s.last)
+          AND o."id" <> ALL (@pending_removal::int8[])
+        ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 100000) AS q
+    UNION ALL
+    SELECT FROM ONLY "public"."outbox" AS o
+    WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL AND (o."next_attempt_at" <= statement_timestamp() OR o."next_attempt_at" = 'infinity') IS TRUE
+    LIMIT 100000
+) AS counted;
+
 -- Part of the audit of progress: the first queued row and the first due retry of each shard. A scan starts at the beginning
 -- while that is cheap, and otherwise where the previous one ended. After half a second the other shards are left out.
 -- A row that an open transaction locks is passed over, and so are the later rows of its key: relays publish them, and
@@ -904,11 +969,13 @@ FROM (
     ORDER BY c.relname, (has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'INSERT')) DESC, n.nspname = @own_schema::name
 ) AS t;
 
--- Whether the replay's cut-off time is in the future, and whether the audit table exists and may be used.
+-- Whether the replay's cut-off time is in the future, whether the audit table exists and may be used, and what a discard needs.
 /* relayfleet:replay_begin */
 SELECT @before::timestamptz > statement_timestamp() AS too_early, c.oid IS NOT NULL AS exists,
        COALESCE(has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT')
-           AND has_table_privilege(c.oid, 'INSERT'), false) AS usable
+           AND has_table_privilege(c.oid, 'INSERT'), false) AS usable,
+       EXISTS (SELECT FROM pg_attribute AS a WHERE a.attrelid = c.oid AND a.attname = 'discarded_row') AS keeps_rows,
+       has_table_privilege('"public"."outbox"'::regclass, 'DELETE') AS may_delete
 FROM pg_namespace AS n
 LEFT JOIN pg_class AS c
     ON c.relnamespace = n.oid AND c.relname = 'relayfleet_replay'
@@ -975,6 +1042,11 @@ SELECT o.tableoid, o.ctid AS tid,
        CASE WHEN 'size' <> ALL (@omitted::text[]) THEN octet_length(o."payload") END AS size,
        CASE WHEN 'headers' <> ALL (@omitted::text[]) THEN o."headers"::text END AS headers,
        CASE WHEN 'payload' <> ALL (@omitted::text[]) THEN o."payload" END AS payload,
+       CASE WHEN 'blocked' <> ALL (@omitted::text[]) THEN (SELECT count(*) FROM (SELECT COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, o."id" AS number) AS k CROSS JOIN LATERAL (
+        SELECT FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" > k.number
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 10000) AS b) END AS blocked,
        COALESCE(o."attempts"::int8, 0) AS attempts, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created_at, o."failed_at" AS failed_at
 FROM ONLY "public"."outbox" AS o
 WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
@@ -1006,6 +1078,30 @@ WITH replayed AS (
     GROUP BY d.event, d.id
 )
 SELECT d.id, d.partition FROM replayed AS d;
+
+-- Moves FAILED rows into the audit table, in one statement. Type json, unlike jsonb, takes any payload. Rows of several
+-- partitions can share an entry, which then has an array. IS TRUE leaves the planner only the primary key.
+/* relayfleet:discard */
+WITH discarded AS (
+    DELETE FROM ONLY "public"."outbox" AS o
+    WHERE o."id" = ANY (@ids::int8[])
+      AND (o."failed_at" IS NOT NULL AND o."sent_at" IS NULL) IS TRUE
+      AND (o."failed_at" < @before::timestamptz) IS NOT FALSE
+      AND (
+      SELECT true FROM "public"."relayfleet_replay" AS r
+      WHERE r.replay = @replay::bytea AND r.outbox = '"public"."outbox"'::regclass
+        AND r.event = COALESCE(o."event_id"::text, o."id"::text)
+        AND r.id = o."id"::text) IS NULL
+    RETURNING o."id" AS id, NULL::text AS partition, COALESCE(o."event_id"::text, o."id"::text) AS event,
+              o."last_error"::text AS error, to_json(o.*) AS content
+), recorded AS (
+    INSERT INTO "public"."relayfleet_replay" (replay, event, id, outbox, reason, requested_by, previous_error, discarded_row)
+    SELECT @replay::bytea, d.event, d.id::text, '"public"."outbox"'::regclass, @reason::text, @requested_by::text, min(d.error),
+           CASE WHEN count(*) = 1 THEN (array_agg(d.content))[1] ELSE json_agg(d.content) END
+    FROM discarded AS d
+    GROUP BY d.event, d.id
+)
+SELECT d.id, d.partition FROM discarded AS d;
 
 -- Wakes the relays after a batch of a replay, which inserts nothing and so fires no trigger.
 /* relayfleet:replay_wake */

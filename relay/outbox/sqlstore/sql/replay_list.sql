@@ -12,6 +12,7 @@ SELECT o.tableoid, o.ctid AS tid,
        CASE WHEN 'size' <> ALL (@omitted::text[]) THEN octet_length({{.Payload}}) END AS size,
        CASE WHEN 'headers' <> ALL (@omitted::text[]) THEN {{.HeadersText}} END AS headers,
        CASE WHEN 'payload' <> ALL (@omitted::text[]) THEN {{.Payload}} END AS payload,
+       {{if and .ByKey .Halt}}CASE WHEN 'blocked' <> ALL (@omitted::text[]) THEN {{template "blockedBehind" .}} END{{else}}0::int8{{end}} AS blocked,
        COALESCE({{.AttemptsOrZero}}, 0) AS attempts, {{.CreatedOrNull}} AS created_at, o.{{.ReplayTime}} AS failed_at
 FROM {{.Table}} AS o
 {{if .ByAddress -}}

@@ -1,0 +1,99 @@
+package cmd
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/relayfleet/relayfleet/relay"
+	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+type provisionFlags struct {
+	config, ownerURIFile, result string
+	createTable, createTopic     bool
+	changes                      schema.Changes
+	topic                        publish.NewTopic
+	wait                         time.Duration
+}
+
+func newProvision() *cobra.Command {
+	f := provisionFlags{changes: schema.Changes{OwnSchema: true}}
+	c := &cobra.Command{
+		Use:   "provision --config FILE",
+		Short: "Executes spec.provision of an OutboxRelay; the operator runs this command",
+		Long: "Creates what is missing of a fleet's table and topic. For interactive use, see `relayfleet schema apply` and\n" +
+			"`relayfleet relay --create`.",
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error { return f.run(c.Context()) },
+	}
+	c.Flags().StringVar(&f.config, "config", "", "the relays' settings file (required)")
+	c.Flags().BoolVar(&f.createTable, "create-table", false, "run schema apply, with grants to the relays' role")
+	c.Flags().StringVar(&f.ownerURIFile, "owner-uri-file", "", "a file with the connection URI of the table's owner (default: the relays' login)")
+	c.Flags().StringVar(&f.changes.Payload, "payload", "", "as for schema apply")
+	c.Flags().StringVar(&f.changes.ExistingRows, "existing-rows", "", "as for schema apply")
+	c.Flags().BoolVar(&f.createTopic, "create-topic", false, "create the topic")
+	c.Flags().Int32Var(&f.topic.Partitions, "partitions", 0, "of a new topic (default: the broker's)")
+	c.Flags().Int16Var(&f.topic.ReplicationFactor, "replication-factor", 0, "of a new topic (default: the broker's)")
+	c.Flags().DurationVar(&f.wait, "wait", 20*time.Second, "how long to wait for a database or broker that is starting")
+	c.Flags().StringVar(&f.result, "result", "", "a file for the cause of a failure, as JSON (default: none)")
+	_ = c.MarkFlagRequired("config") // Fails only for an unknown flag.
+	return c
+}
+
+func (f *provisionFlags) run(ctx context.Context) error {
+	s, err := settings.Load(f.config)
+	if err != nil {
+		return err
+	}
+	log := newLog(false).With(resourceAttr("fleet", s.Fleet.Namespace, s.Fleet.Name))
+	f.changes.Show = func(statement string) { log.Info("changing the database", "statement", statement) }
+	f.changes.Note = func(sentence string) { log.Info("about the table", "note", sentence) }
+	for deadline := time.Now().Add(f.wait); ; {
+		failure := f.provision(ctx, s, log)
+		switch {
+		case failure == nil:
+			log.Info("nothing is missing")
+			return nil
+		case ctx.Err() != nil:
+			return errInterrupted
+		case !failure.IsOutage() || time.Now().After(deadline):
+			return errors.Join(failure, f.writeResult(failure))
+		}
+		_ = pipeline.Sleep(ctx, 2*time.Second) // The next try sees that ctx has ended.
+	}
+}
+
+// provision makes the table first, so that applications can write events while the broker is down.
+func (f *provisionFlags) provision(ctx context.Context, s settings.Settings, log *slog.Logger) *relay.ProvisionError {
+	if f.createTable {
+		if failure := relay.ProvisionTable(ctx, s, f.ownerURIFile, f.changes); failure != nil {
+			return failure
+		}
+		f.createTable = false
+	}
+	if !f.createTopic {
+		return nil
+	}
+	created, failure := relay.ProvisionTopic(ctx, s, f.topic)
+	if created {
+		log.Info("topic created", "topic", s.Topic)
+	}
+	return failure
+}
+
+func (f *provisionFlags) writeResult(failure *relay.ProvisionError) error {
+	data, err := json.Marshal(failure.ProvisionFailure)
+	if err != nil || f.result == "" {
+		return err
+	}
+	return os.WriteFile(f.result, data, 0o600)
+}

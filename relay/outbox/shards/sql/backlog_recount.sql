@@ -1,0 +1,12 @@
+-- Counts the eligible and blocked rows further than backlog.sql does.
+/* relayfleet:backlog_recount */
+SELECT count(*) FROM (
+    SELECT FROM (SELECT n AS shard, (@firsts::int8[])[n + 1] AS first, 9223372036854775807 AS last FROM generate_series(0::int8, {{.LastShard}}) AS n) AS s
+    CROSS JOIN LATERAL (
+        SELECT
+        {{template "fromQueuedRows" .}} LIMIT {{.Limit}}) AS q
+    UNION ALL
+    SELECT FROM {{.Table}} AS o
+    WHERE {{template "isDelayed" .}} AND (o.{{.NextAttemptAt}} <= statement_timestamp() OR o.{{.NextAttemptAt}} = 'infinity') IS TRUE
+    LIMIT {{.Limit}}
+) AS counted;

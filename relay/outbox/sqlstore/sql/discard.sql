@@ -1,0 +1,19 @@
+-- Moves FAILED rows into the audit table, in one statement. Type json, unlike jsonb, takes any payload. Rows of several
+-- partitions can share an entry, which then has an array. IS TRUE leaves the planner only the primary key.
+/* relayfleet:discard */
+WITH discarded AS (
+    DELETE FROM {{.Table}} AS o
+    WHERE o.{{.ID}} = ANY (@ids::{{.IDType}}[]){{template "andInPartitions" .}}
+      AND ({{template "isReplayable" .}}) IS TRUE
+      AND (o.{{.ReplayTime}} < @before::timestamptz) IS NOT FALSE
+      AND {{template "isNotReplayed" .}}
+    RETURNING o.{{.ID}} AS id, {{.PartitionText}} AS partition, COALESCE(o.{{.EventID}}::text, o.{{.ID}}::text) AS event,
+              {{.ErrorText}} AS error, to_json(o.*) AS content
+), recorded AS (
+    INSERT INTO {{.AuditTable}} (replay, event, id, outbox, reason, requested_by, previous_error, discarded_row)
+    SELECT @replay::bytea, d.event, d.id::text, {{.TableName}}::regclass, @reason::text, @requested_by::text, min(d.error),
+           CASE WHEN count(*) = 1 THEN (array_agg(d.content))[1] ELSE json_agg(d.content) END
+    FROM discarded AS d
+    GROUP BY d.event, d.id
+)
+SELECT d.id, d.partition FROM discarded AS d;
