@@ -12,6 +12,9 @@ const (
 	ConditionReconciling = "Reconciling"
 	// ConditionStalled: the user must fix a problem first. Present only when True.
 	ConditionStalled = "Stalled"
+	// ConditionProvisioned: the Job of spec.provision has created what was missing. Present
+	// only with spec.provision.
+	ConditionProvisioned = "Provisioned"
 	// ConditionDatabaseReachable: the relays can use the database.
 	ConditionDatabaseReachable = "DatabaseReachable"
 	// ConditionSchemaValid: the table exists and passes the schema check.

@@ -17,6 +17,10 @@ type OutboxRelayStatus struct {
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
+	// summary is the fleet at a glance, for kubectl get.
+	// +optional
+	Summary *Summary `json:"summary,omitempty"`
+
 	// replicas is the number of relay pods.
 	// +optional
 	Replicas *int32 `json:"replicas,omitempty"`
@@ -35,6 +39,17 @@ type OutboxRelayStatus struct {
 	// +kubebuilder:validation:MaxLength=500
 	// +optional
 	Image string `json:"image,omitempty"`
+
+	// version is the version that the relays last reported. During an upgrade there are
+	// several, with commas between.
+	// +kubebuilder:validation:MaxLength=200
+	// +optional
+	Version string `json:"version,omitempty"`
+
+	// provisionedFor is a hash of the fields for which spec.provision last succeeded.
+	// +kubebuilder:validation:MaxLength=64
+	// +optional
+	ProvisionedFor string `json:"provisionedFor,omitempty"`
 
 	// limits lists the features that the table cannot support: attempts (attempts are
 	// unlimited), failed (permanent errors are retried at the maximum backoff), age
@@ -77,6 +92,28 @@ type OutboxRelayStatus struct {
 	// +kubebuilder:validation:MaxItems=64
 	// +optional
 	History []HistoryPoint `json:"history,omitempty"`
+}
+
+// Summary has no number that is not current: backlog keeps the last known ones.
+type Summary struct {
+	// state is the worst of the conditions in a word: Stalled, NotReady, Outage, Unknown,
+	// Behind, Blocked, FailedEvents, Warning, Updating, Suspended or Publishing.
+	// +kubebuilder:validation:MaxLength=64
+	// +optional
+	State string `json:"state,omitempty"`
+
+	// lagSeconds is backlog.oldestEligibleAgeSeconds. Absent while the backlog is unknown.
+	// +optional
+	LagSeconds *int64 `json:"lagSeconds,omitempty"`
+
+	// blocked is backlog.blocked. Absent while the backlog is unknown.
+	// +optional
+	Blocked *int64 `json:"blocked,omitempty"`
+
+	// oldestUnsentSeconds is backlog.oldestUnsentAgeSeconds. Absent while the backlog is
+	// unknown.
+	// +optional
+	OldestUnsentSeconds *int64 `json:"oldestUnsentSeconds,omitempty"`
 }
 
 // HistoryPoint is the state of a fleet at one time.
@@ -155,6 +192,20 @@ type BacklogStatus struct {
 	// ordering mode is Key.
 	// +optional
 	Blocked *int64 `json:"blocked,omitempty"`
+
+	// blockedBy lists the primary keys of up to ten FAILED rows that block others. While
+	// blocked is below countLimit, those that block the most come first.
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=10
+	// +kubebuilder:validation:items:MaxLength=200
+	// +optional
+	BlockedBy []string `json:"blockedBy,omitempty"`
+
+	// estimatedRows is eligible plus blocked, rounded: by a count up to 100000, and
+	// beyond that from a sample of the table's pages. Present only while their sum has
+	// reached countLimit.
+	// +optional
+	EstimatedRows *int64 `json:"estimatedRows,omitempty"`
 
 	// countLimit caps the row counts. A count equal to it is a lower bound.
 	// +optional

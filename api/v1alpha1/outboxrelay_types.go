@@ -23,11 +23,14 @@ const (
 // +kubebuilder:metadata:annotations="argocd.argoproj.io/sync-options=Prune=false,Delete=false"
 // +kubebuilder:metadata:annotations="kustomize.toolkit.fluxcd.io/prune=disabled"
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
+// +kubebuilder:printcolumn:name="State",type=string,JSONPath=`.status.summary.state`
 // +kubebuilder:printcolumn:name="Relays",type=integer,JSONPath=`.status.readyReplicas`,description="relays that are ready"
-// +kubebuilder:printcolumn:name="Lag",type=integer,JSONPath=`.status.backlog.oldestEligibleAgeSeconds`,description="seconds that the oldest row has been due for"
+// +kubebuilder:printcolumn:name="Lag",type=integer,JSONPath=`.status.summary.lagSeconds`,description="seconds that the oldest row has been due for"
 // +kubebuilder:printcolumn:name="Target",type=integer,JSONPath=`.status.scaling.effective.targetBacklogAgeSeconds`,description="the lag in seconds above which the fleet grows"
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
-// +kubebuilder:printcolumn:name="Blocked",type=integer,JSONPath=`.status.backlog.blocked`,description="rows that wait for an earlier event of their key"
+// +kubebuilder:printcolumn:name="Blocked",type=integer,JSONPath=`.status.summary.blocked`,description="rows that wait for an earlier event of their key"
+// +kubebuilder:printcolumn:name="Oldest",type=integer,JSONPath=`.status.summary.oldestUnsentSeconds`,description="age in seconds of the oldest unpublished row, also of a blocked one"
+// +kubebuilder:printcolumn:name="Sampled",type=date,JSONPath=`.status.backlog.sampledAt`,description="age of the numbers"
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:printcolumn:name="Desired",type=integer,JSONPath=`.status.scaling.desiredReplicas`,priority=1
 // +kubebuilder:printcolumn:name="Min",type=integer,JSONPath=`.status.scaling.effective.minReplicas`,priority=1
@@ -37,7 +40,7 @@ const (
 // +kubebuilder:printcolumn:name="Last-Scale",type=date,JSONPath=`.status.scaling.lastScaleTime`,priority=1
 // +kubebuilder:printcolumn:name="Failed",type=integer,JSONPath=`.status.backlog.failed`,priority=1
 // +kubebuilder:printcolumn:name="Topic",type=string,JSONPath=`.spec.topic`,priority=1
-// +kubebuilder:printcolumn:name="Oldest-Unsent",type=integer,JSONPath=`.status.backlog.oldestUnsentAgeSeconds`,priority=1
+// +kubebuilder:printcolumn:name="Blocked-By",type=string,JSONPath=`.status.backlog.blockedBy`,priority=1
 // +kubebuilder:validation:XValidation:rule="size(self.metadata.name) <= 50 && !self.metadata.name.contains('.')",message="metadata.name: use at most 50 characters and '-' in place of '.', because pods and labels are named after it"
 type OutboxRelay struct {
 	metav1.TypeMeta `json:",inline"`
@@ -50,9 +53,10 @@ type OutboxRelay struct {
 	// spec is the desired state. The operator never writes it, and every field can be
 	// changed.
 	//
-	// Changes to scaling, replicas, suspend, backlog, podMonitor and networkPolicy restart
-	// no relay. Any other change starts a rolling update, which removes an old relay only
-	// after a new one is ready. After a change to delivery, to ordering, or to the mapping
+	// Changes to scaling, replicas, suspend, backlog, provision, podMonitor and
+	// networkPolicy restart no relay.
+	// Any other change starts a rolling update, which removes an old relay only after a new
+	// one is ready. After a change to delivery, to ordering, or to the mapping
 	// that claims use, the new relays become ready but claim only after the last old relay
 	// has stopped.
 	//
@@ -67,9 +71,9 @@ type OutboxRelay struct {
 	Spec OutboxRelaySpec `json:"spec,omitzero"`
 
 	// status is the observed state. An absent value is unknown, not zero. The operator
-	// writes the status when a condition or the size changes, when a number doubles or
-	// halves (at most every 30 s), and otherwise every ten minutes. Numbers are as old as
-	// the last write.
+	// writes the status when a condition or the size changes, when events become blocked or
+	// are repaired, when a number doubles or halves (at most every 30 s), and otherwise every
+	// ten minutes. Numbers are as old as the last write.
 	// +kubebuilder:default={"observedGeneration":-1}
 	// +optional
 	Status OutboxRelayStatus `json:"status,omitzero"`
@@ -104,6 +108,9 @@ type OutboxRelayList struct {
 // +kubebuilder:validation:XValidation:rule="!(self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status')) == 0) || !self.?retention.?statuses.hasValue()",message="a table without a status column has no status values: leave retention.statuses out",fieldPath=".retention"
 // +kubebuilder:validation:XValidation:rule="!has(self.maxEventsPerSecond) || self.?database.?pooling.orValue('Session') != 'Transaction'",message="relays share the rate limit through session locks, which database.pooling Transaction cannot hold: connect directly or through a pooler in session mode",fieldPath=".maxEventsPerSecond"
 // +kubebuilder:validation:XValidation:rule="self.?delivery.orValue('AtLeastOnce') != 'ExactlyOnce' || self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status')) == 0",message="ExactlyOnce needs claims by shard, because the next owner of a shard repeats its unfinished batch: use a table without a status column, such as preset Queue, or leave delivery out",fieldPath=".delivery"
+// +kubebuilder:validation:XValidation:rule="!self.?provision.?topic.hasValue() || has(self.topic)",message="only the topic of spec.topic can be created: write topic, or leave provision.topic out",fieldPath=".provision"
+// +kubebuilder:validation:XValidation:rule="!self.?provision.?table.hasValue() || has(self.provision.table.ownerURIFrom) || self.?database.?pooling.orValue('Session') != 'Transaction'",message="a table cannot be created through a pooler in transaction mode: write provision.table.ownerURIFrom, with a direct URI",fieldPath=".provision"
+// +kubebuilder:validation:XValidation:rule="self.?provision.?table.?existingRows.orValue('Publish') != 'Skip' || self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status')) == 0",message="existingRows Skip is for claims by shard: with a status column, relays publish the rows that have the status ready",fieldPath=".provision"
 type OutboxRelaySpec struct {
 	// table is the outbox table: "schema.table", or "table" in schema public. Each part
 	// has at most 63 lower-case letters, digits and underscores. Set either table or
@@ -180,6 +187,12 @@ type OutboxRelaySpec struct {
 	// kafka configures the Kafka connection.
 	// +required
 	Kafka Kafka `json:"kafka,omitzero"`
+
+	// provision creates the table and the topic by a Job: before the relays start, before a
+	// change that needs more, and when relays find either missing. Nothing is ever dropped.
+	// Condition Provisioned reports progress and failures. Default: nothing is created.
+	// +optional
+	Provision Provision `json:"provision,omitzero"`
 
 	// mapping describes the table's columns and status values. Default: preset Relayfleet.
 	// +optional

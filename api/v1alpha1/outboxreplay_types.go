@@ -2,7 +2,7 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// OutboxReplay requeues FAILED rows of one outbox and records the requester and reason
+// OutboxReplay requeues or discards FAILED rows of one outbox and records the requester and reason
 // in an audit table. Without spec.execute it is a dry run. The name has at most 50
 // characters and no dot.
 //
@@ -16,6 +16,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
 // +kubebuilder:printcolumn:name="Selected",type=integer,JSONPath=`.status.selected`,description="rows that match the selection"
 // +kubebuilder:printcolumn:name="Replayed",type=integer,JSONPath=`.status.replayed`,description="rows requeued for publication"
+// +kubebuilder:printcolumn:name="Discarded",type=integer,JSONPath=`.status.discarded`,description="rows moved into the audit table"
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:printcolumn:name="Requested-By",type=string,JSONPath=`.spec.requestedBy`,priority=1
@@ -55,6 +56,8 @@ type OutboxReplayList struct {
 //
 // +kubebuilder:validation:XValidation:rule="self.relay == oldSelf.relay && self.selection == oldSelf.selection && self.reason == oldSelf.reason && self.requestedBy == oldSelf.requestedBy && has(self.republish) == has(oldSelf.republish) && (!has(self.republish) || self.republish == oldSelf.republish)",message="relay, selection, republish, reason and requestedBy are immutable: write another OutboxReplay instead"
 // +kubebuilder:validation:XValidation:rule="!(has(oldSelf.execute) && oldSelf.execute) || (has(self.execute) && self.execute)",message="execute cannot be turned off: write suspend: true to stop"
+// +kubebuilder:validation:XValidation:rule="self.?discard.orValue(false) == oldSelf.?discard.orValue(false)",message="discard is immutable: write another OutboxReplay instead"
+// +kubebuilder:validation:XValidation:rule="!(self.?discard.orValue(false) && self.?republish.orValue(false))",message="only FAILED events can be discarded: write one of discard and republish"
 type OutboxReplaySpec struct {
 	// relay names the OutboxRelay, in the same namespace, whose table contains the rows.
 	// +required
@@ -73,6 +76,11 @@ type OutboxReplaySpec struct {
 	// Default: false.
 	// +optional
 	Republish bool `json:"republish,omitempty"`
+
+	// discard gives the rows up instead of requeueing them: they move into the audit table
+	// and are never published, and the later events of their keys follow. Default: false.
+	// +optional
+	Discard bool `json:"discard,omitempty"`
 
 	// reason explains why the replay is needed. It is stored in the audit table.
 	// +kubebuilder:validation:MinLength=1
@@ -175,6 +183,10 @@ type OutboxReplayStatus struct {
 	// replayed is the number of rows that this replay has requeued.
 	// +optional
 	Replayed *int64 `json:"replayed,omitempty"`
+
+	// discarded takes the place of replayed with spec.discard.
+	// +optional
+	Discarded *int64 `json:"discarded,omitempty"`
 
 	// skipped is the number of rows that changed before they could be replayed.
 	// +optional

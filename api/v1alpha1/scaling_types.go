@@ -101,7 +101,8 @@ type Scaling struct {
 
 // BacklogLimits are the thresholds of condition BacklogOverLimit.
 type BacklogLimits struct {
-	// limitRows is the threshold for rows waiting to be claimed. Default: no limit.
+	// limitRows is the threshold for eligible plus blocked rows. From 10000 on, it is
+	// compared with status.backlog.estimatedRows. Default: no limit.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=1000000000000
 	// +optional

@@ -161,6 +161,7 @@ var unhealthyValues = map[string]string{
 	"KeyOrderKept":        "False",
 	"LeaseSafe":           "False",
 	"NotificationsHeard":  "False",
+	"Provisioned":         "False",
 	"Publishing":          "False",
 	"ScalingActive":       "False",
 	"ScalingLimited":      "",

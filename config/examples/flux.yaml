@@ -53,5 +53,6 @@ spec:
   releaseName: shop
   targetNamespace: shop
   storageNamespace: shop
-  install: {remediation: {retries: 3}}
-  upgrade: {remediation: {retries: 3}}
+  # Remediation would uninstall the application, or roll it back, because its fleet is not ready.
+  install: {strategy: {name: RetryOnFailure, retryInterval: 2m}}
+  upgrade: {strategy: {name: RetryOnFailure, retryInterval: 2m}}

@@ -5,6 +5,17 @@ metadata:
   name: payments
   namespace: shop
 spec:
+  provision:
+    table:
+      ownerURIFrom:
+        secretKeyRef:
+          name: payments-db-owner
+          key: uri
+      payload: Bytea
+      existingRows: Publish
+    topic:
+      partitions: 24
+      replicationFactor: 3
   tableRef:
     schema: Payments
     name: Outbox

@@ -28,7 +28,7 @@ var detailName = regexp.MustCompile(`^[a-z0-9][a-zA-Z0-9_]{0,62}$`)
 func clamp(r report.Report) report.Report {
 	r.Database, r.Schema, r.Broker = clampHealth(r.Database), clampHealth(r.Schema), clampHealth(r.Broker)
 	r.Table = clampHealth(r.Table)
-	r.Publishing.Details = clampHealth(report.Health{Details: r.Publishing.Details}).Details // Its codes are only looked up.
+	r.Publishing.Details = ClampDetails(r.Publishing.Details) // Its codes are only looked up.
 	r.Rates = clampRates(r.Rates)
 	r.Limits = clampLimits(r.Limits)
 	r.Findings = clampFindings(r.Findings)
@@ -53,16 +53,22 @@ func clampHealth(h report.Health) report.Health {
 	if !slices.Contains(report.Codes(), h.Code) {
 		h.Code = report.Unchecked
 	}
-	var details []string
-	for _, detail := range h.Details {
+	return report.Health{Code: h.Code, Details: ClampDetails(h.Details), ForSeconds: min(max(0, h.ForSeconds), maxAgeSeconds)}
+}
+
+// ClampDetails keeps the untrusted details that are plain names.
+func ClampDetails(reported []string) (details []string) {
+	for _, detail := range reported {
 		if detailName.MatchString(detail) && len(details) < maxDetails && !slices.Contains(details, detail) {
 			details = append(details, detail)
 		}
 	}
 	// Sorted so that equivalent reports compare equal.
 	slices.Sort(details)
-	return report.Health{Code: h.Code, Details: details, ForSeconds: min(max(0, h.ForSeconds), maxAgeSeconds)}
+	return details
 }
+
+var versionName = regexp.MustCompile(`^[\w.+-]{1,60}$`)
 
 var settingsKey = regexp.MustCompile(`^[a-z][a-zA-Z0-9]{0,40}(\.[a-z][a-zA-Z0-9]{0,40}){0,3}$`)
 
@@ -85,8 +91,9 @@ func clampBacklog(b report.Backlog) *report.Backlog {
 		}
 		*age = min(max(0, *age), maxAgeSeconds)
 	}
+	b.BlockedBy = clampIDs(b.BlockedBy, report.MaxBlockedBy)
 	b.ArrivalsPerMinute = clampArrivals(b.ArrivalsPerMinute)
-	for _, n := range []*int64{&b.Eligible, &b.InFlight, &b.ExpiredLeases, &b.Failed, &b.Blocked, &b.Cap} {
+	for _, n := range []*int64{&b.Eligible, &b.InFlight, &b.ExpiredLeases, &b.Failed, &b.Blocked, &b.Cap, &b.EstimatedRows} {
 		*n = clampCount(*n)
 	}
 	for _, n := range []**int64{&b.Inserted, &b.ActiveKeys, &b.TableBytes, &b.SpareConnections, &b.EventsInDoubt} {
@@ -149,6 +156,15 @@ func clampCount(n int64) int64 { return min(max(0, n), maxCount) }
 // maxIDLength is the maximum length of a primary key in a status.
 const maxIDLength = 200
 
+func clampIDs(reported []string, limit int) (ids []string) {
+	for _, id := range reported[:min(len(reported), limit)] {
+		if len(id) <= maxIDLength && !strings.ContainsFunc(id, func(c rune) bool { return !unicode.IsPrint(c) }) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
 // ClampReplay restricts an untrusted replay report to bounded numbers and printable IDs.
 func ClampReplay(r report.Replay) report.Replay {
 	for _, n := range []**int64{&r.Selected, &r.Replayed, &r.Skipped} {
@@ -156,13 +172,7 @@ func ClampReplay(r report.Replay) report.Replay {
 			*n = new(clampCount(**n))
 		}
 	}
-	var ids []string
-	for _, id := range r.Sample[:min(len(r.Sample), report.MaxSample)] {
-		if len(id) <= maxIDLength && !strings.ContainsFunc(id, func(c rune) bool { return !unicode.IsPrint(c) }) {
-			ids = append(ids, id)
-		}
-	}
-	r.Sample = ids
+	r.Sample = clampIDs(r.Sample, report.MaxSample)
 	if r.Waiting != nil {
 		r.Waiting = new(clampHealth(*r.Waiting))
 	}

@@ -67,6 +67,18 @@ func (o Observation) EventsInDoubt() *int64 {
 	return sample.Backlog.EventsInDoubt
 }
 
+// Versions lists the versions of the relays, at most three.
+func (o Observation) Versions() string {
+	var versions []string
+	for _, a := range o.Responses {
+		if versionName.MatchString(a.Report.Build) {
+			versions = append(versions, a.Report.Build)
+		}
+	}
+	versions = slices.Compact(slices.Sorted(slices.Values(versions)))
+	return strings.Join(versions[:min(len(versions), 3)], ", ")
+}
+
 // Limits returns the table limits reported by any relay, sorted.
 func (o Observation) Limits() []string {
 	var limits []string

@@ -68,7 +68,9 @@ type Poller struct {
 
 // fleet is the poll state of one OutboxRelay, guarded by the poller's mutex.
 type fleet struct {
-	due      time.Time
+	due time.Time
+	// extra is the time of one more poll, or zero.
+	extra    time.Time
 	polling  bool
 	polledAt time.Time
 	// relays holds the pods that were running at the last poll.
@@ -104,6 +106,18 @@ func (p *Poller) Observation(now time.Time, resource types.UID) Observation {
 		return Observation{}
 	}
 	return f.observe(now, p.MaxSampleAge())
+}
+
+// nextSample is a little longer than the time between two samples of a relay.
+const nextSample = 5500 * time.Millisecond
+
+// PollAfterNextSample adds a poll that sees the table as it is from now on.
+func (p *Poller) PollAfterNextSample(resource types.UID) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if f, known := p.mu.fleets[resource]; known {
+		f.extra = time.Now().Add(nextSample)
+	}
 }
 
 // NeedLeaderElection restricts polling to the leader.
@@ -161,8 +175,12 @@ func (p *Poller) due(ctx context.Context, now time.Time) ([]target, error) {
 			f = &fleet{}
 			p.mu.fleets[relay.UID] = f
 		}
-		if f.polling || now.Before(f.due) {
+		isExtra := !f.extra.IsZero() && now.After(f.extra)
+		if f.polling || now.Before(f.due) && !isExtra {
 			continue
+		}
+		if isExtra {
+			f.extra = time.Time{}
 		}
 		next := p.jittered()
 		if !known {

@@ -26,7 +26,8 @@ var Catalog = []Condition{
 	},
 	{
 		Name: v1alpha1.ConditionStalled, Present: "only when True",
-		Summary: "The resource needs a fix; a retry does not help. Running relays continue unchanged.",
+		Summary: "The resource needs a fix, and recovers by itself after it. Running relays continue unchanged. After a minute, Stalled also repeats every other reason of " +
+			"Provisioned, DatabaseReachable, SchemaValid and BrokerReachable that is no outage, such as a missing Secret, table or topic.",
 		Reasons: []Reason{
 			{
 				ReasonForeignObject, "True",
@@ -56,6 +57,7 @@ var Catalog = []Condition{
 				"The relay image does not know a field of the spec. Running relays keep their previous settings.",
 				"Update `spec.image`, remove it to use the operator's image, or remove the field that the message names.",
 			},
+			{ReasonRolloutStuck, "True", "No new relay has become ready for ten minutes, and no outage explains it.", "Check the newest pods' events for problems with the image, nodes or volumes."},
 			{ReasonTooManyFleets, "True", "Older OutboxRelays use up the operator's limit for the namespace.", "Delete another one, or raise `--max-relays-per-namespace`."},
 			{string(report.CredentialsInvalid), "True", "The database credentials are malformed.", "See [DatabaseReachable](#databasereachable)."},
 			{string(report.TLSTooWeak), "True", "The database connection is less secure than required.", "See [DatabaseReachable](#databasereachable)."},
@@ -66,7 +68,7 @@ var Catalog = []Condition{
 	},
 	{
 		Name: v1alpha1.ConditionReconciling, Present: "only when True, never with Stalled",
-		Summary: "A change is in progress.",
+		Summary: "A change is in progress. It can repeat a reason of Provisioned.",
 		Reasons: []Reason{
 			{ReasonRolloutInProgress, "True", "New relays replace the old ones. An old relay stops only after a new one is ready.", "Wait. If it lasts, check why the newest pods do not start."},
 			{ReasonRolloutPaused, "True", "`kubectl rollout pause` delays a change. Scaling and `suspend` still apply.", "Run `kubectl rollout resume` on the Deployment."},
@@ -93,6 +95,7 @@ var Catalog = []Condition{
 			{ReasonWaitingForRelays, "Unknown", "The Deployment does not exist yet.", "See [Stalled](#stalled) and [Reconciling](#reconciling)."},
 		},
 	},
+	provisioned,
 	{
 		Name: v1alpha1.ConditionDatabaseReachable, Healthy: "True", Events: true,
 		Summary: "False as soon as one relay reports a database problem. The message says if only some relays are affected.",
@@ -190,7 +193,7 @@ var Catalog = []Condition{
 			{ReasonBrokerCredentialsInvalid, "False", "The content of a Secret is malformed.", "Use the format that the message gives."},
 			{ReasonBrokerTLSFailed, "False", "The certificate is not accepted, or the port does not offer TLS.", "Set the CA in `kafka.tls.caFrom`, and check the port."},
 			{ReasonBrokerAuthenticationFailed, "False", "The login is refused.", "Correct the Secret or `kafka.authentication`."},
-			{string(report.TopicMissing), "False", "The topic does not exist. Relays never create topics.", "Create it, or correct `spec.topic`."},
+			{string(report.TopicMissing), "False", "The topic does not exist.", "Correct `spec.topic`, create the topic, or set `spec.provision.topic`."},
 			{string(report.TopicForbidden), "False", "The user may not write to the topic.", "Grant Write and Describe on it."},
 			{
 				string(report.BrokerFailed), "False",
@@ -228,9 +231,9 @@ var Catalog = []Condition{
 		Summary: "Once True, the condition recovers when the backlog falls to 90% of the limit.",
 		Reasons: []Reason{
 			{ReasonWithinLimits, "False", "The backlog is within `spec.backlog`.", ""},
-			{ReasonTooManyRows, "True", "More rows wait than `backlog.limitRows`.", "Check the other conditions for the cause."},
+			{ReasonTooManyRows, "True", "More rows are eligible or blocked than `backlog.limitRows`. From 10,000 on, that is an estimate.", "Check the other conditions for the cause."},
 			{ReasonTableTooLarge, "True", "The table is larger than `backlog.limitBytes`.", "Delete SENT rows with `retention`, and check that VACUUM is not blocked."},
-			{ReasonCountingStops, "Unknown", "The row count has reached its cap, which is below `limitRows`.", "Lower `limitRows`, or use `limitBytes`."},
+			{ReasonCountingStops, "Unknown", "The row count has reached its cap, which is below `limitRows`, and the relays give no estimate.", "Update `spec.image`, lower `limitRows`, or use `limitBytes`."},
 			{ReasonNotReported, "Unknown", "There is no recent sample.", "See [BacklogKnown](#backlogknown)."},
 		},
 	},
@@ -243,7 +246,7 @@ var Catalog = []Condition{
 			{
 				ReasonEventsFailed, "True",
 				"Rows are FAILED.",
-				"Read their `last_error`, fix the cause, and create an [OutboxReplay](failed-events.md). See [the alert](alerts.md#relayfleetfailedevents).",
+				"Read their `last_error`, then [replay or discard them](failed-events.md). See [the alert](alerts.md#relayfleetfailedevents).",
 			},
 			{ReasonNotReported, "Unknown", "There is no recent sample.", "See [BacklogKnown](#backlogknown)."},
 		},
@@ -331,6 +334,7 @@ var Catalog = []Condition{
 var ReplayReasons = []Reason{
 	{ReasonDryRun, "True", "The dry run has finished.", "Check `status.selected`, then set `execute: true`."},
 	{ReasonReplayed, "True", "The replay is complete. `status.skipped` counts rows that other writers changed meanwhile.", ""},
+	{ReasonDiscarded, "True", "The discard is complete.", ""},
 	{ReasonRelayMissing, "False", "The OutboxRelay does not exist.", "Create it, or create another replay with the right name."},
 	{ReasonStarting, "False", "The Job's pod has not started.", "Wait. If it lasts, check the events of the Job and its pod."},
 	{ReasonRunning, "False", "The replay is running.", "Wait."},
@@ -341,6 +345,7 @@ var ReplayReasons = []Reason{
 	{ReasonSuspending, "False", "The replay finishes its batch and stops.", "Wait."},
 	{ReasonSuspended, "False", "`spec.suspend` is true.", "Set it to false to continue."},
 	{string(report.AuditTableMissing), "False", "Stalled: the table `relayfleet_replay` or a grant on it is missing.", "Run `relayfleet schema apply` with `--role`. The replay then continues."},
+	{string(report.DiscardRefused), "False", "Stalled: the role lacks DELETE, or `relayfleet_replay` a column.", "Do what the message says. The discard then continues."},
 	{ReasonNotRecorded, "False", "Stalled: the table has no FAILED status.", "Map `statuses.failed` in the OutboxRelay."},
 	{ReasonDeadlineExceeded, "False", "Stalled: the Job ran out of time.", "Raise `activeDeadlineSeconds` to continue."},
 	{ReasonReplayFailed, "False", "Stalled: the Job's pods fail.", "Read the pod's log, then delete the Job to continue."},

@@ -3,6 +3,7 @@ package conditions
 // Reasons that only an OutboxReplay has.
 var (
 	ReasonDeadlineExceeded = declare("DeadlineExceeded")
+	ReasonDiscarded        = declare("Discarded")
 	ReasonDryRun           = declare("DryRun")
 	ReasonRelayMissing     = declare("RelayMissing")
 	ReasonReplayFailed     = declare("ReplayFailed")

@@ -39,7 +39,6 @@ import (
 const installNamespace = "relayfleet-system"
 
 // leaderElectionID names the lease that the leader holds.
-const leaderElectionID = "relayfleet-controller"
 
 // Options configure the operator.
 type Options struct {
@@ -162,7 +161,7 @@ func managerOptions(scheme *runtime.Scheme, o Options) manager.Options {
 		},
 		HealthProbeBindAddress: o.ProbeAddress,
 		LeaderElection:         o.LeaderElection,
-		LeaderElectionID:       leaderElectionID,
+		LeaderElectionID:       namespaces.LeaderLeaseName,
 		// The process ends right after Start, so the lease may be given back.
 		LeaderElectionReleaseOnCancel: true,
 		LeaderElectionNamespace:       o.Pod.Namespace,

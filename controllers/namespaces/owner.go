@@ -35,6 +35,8 @@ import (
 const (
 	// LeaseName is the name of the Lease in each namespace.
 	LeaseName = "relayfleet"
+	// LeaderLeaseName is that of leader election, in the namespace that names an installation as a holder.
+	LeaderLeaseName = "relayfleet-controller"
 	// Duration is how long the Lease outlasts a crashed operator.
 	Duration = 15 * time.Minute
 	// RetryInterval is the interval between attempts to acquire a Lease that another operator holds.
@@ -156,6 +158,11 @@ func expiry(lease *coordinationv1.Lease) time.Time {
 		return time.Time{}
 	}
 	return lease.Spec.RenewTime.Add(time.Duration(ptr.Deref(lease.Spec.LeaseDurationSeconds, 0)) * time.Second)
+}
+
+// IsAbandoned is true if the holder has released the Lease, or has missed its renewal by more than a takeover takes.
+func IsAbandoned(lease *coordinationv1.Lease, now time.Time) bool {
+	return ptr.Deref(lease.Spec.HolderIdentity, "") == "" || now.After(expiry(lease)) || now.Sub(lease.Spec.RenewTime.Time) > renewEvery+2*time.Minute
 }
 
 func (o *Owner) reportHolderChange(name, previous, current string) {

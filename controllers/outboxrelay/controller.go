@@ -74,6 +74,8 @@ type relayScope struct {
 	drain    time.Duration
 	drains   bool
 	settings resources.Settings
+	// provisioning is zero until that step has run.
+	provisioning provisioning
 	// upgrade has no name until applyDeployment has run.
 	upgrade upgrades.Fleet
 	// deployment is nil until it exists. refused is set if the API server rejects its update.
@@ -127,6 +129,7 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		r.decideSize,
 		r.applyServiceAccount,
 		r.applySettings,
+		r.provision,
 		r.applyDeployment,
 		r.removeOldSettings,
 		r.applyDisruptionBudget,
@@ -153,6 +156,7 @@ func (r *reconciler) forget(key types.NamespacedName) {
 	r.metrics.forget(key)
 	relay := &v1alpha1.OutboxRelay{ObjectMeta: metav1.ObjectMeta{Name: key.Name}}
 	r.applier.Forget(key.Namespace, resources.Name(relay))
+	r.applier.Forget(key.Namespace, resources.ProvisionName(relay))
 	r.upgrades.Forget(key)
 }
 
@@ -195,6 +199,9 @@ func (r *reconciler) loadState(ctx context.Context, s *relayScope) error {
 	}
 	if !s.state.restored {
 		s.state.restore(s.relay, s.deployment)
+	}
+	if s.state.specGeneration != s.relay.Generation {
+		s.state.specGeneration, s.state.specChangedAt, s.state.provisionFailure = s.relay.Generation, s.now, nil
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package outboxrelay
 
 import (
+	"slices"
 	"strings"
 	"sync"
 	"unicode"
@@ -69,6 +70,8 @@ var fleetGauges = append([]fleetGauge{
 		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.Failed })),
 	gaugeOf("blocked_rows", "Rows that wait for an earlier event of their key; counting stops at a cap.",
 		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.Blocked })),
+	gaugeOf("estimated_rows", "An estimate of eligible plus blocked rows, while counting has stopped at its cap.",
+		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.EstimatedRows })),
 	gaugeOf("oldest_unsent_age_seconds", "Age of the oldest row that is neither SENT nor FAILED; the last known value while the backlog is unknown.",
 		ofBacklog(func(b *v1alpha1.BacklogStatus) *int64 { return b.OldestUnsentAgeSeconds })),
 	gaugeOf("events_in_doubt", "Events that delivery ExactlyOnce may have published twice since the table's journal was created.",
@@ -87,6 +90,9 @@ var fleetGauges = append([]fleetGauge{
 		return 0, true
 	}),
 }, conditionGauges()...)
+
+// blockedBy has at most ten series for a fleet.
+var blockedBy = prometheus.NewDesc("relayfleet_fleet_blocked_by", "1 for a FAILED row that blocks others.", []string{"namespace", "name", "id"}, nil)
 
 // conditionGauges has a metric for every condition: 1 is True, 0 is False.
 func conditionGauges() (gauges []fleetGauge) {
@@ -150,6 +156,7 @@ func (m *fleetMetrics) Describe(descriptions chan<- *prometheus.Desc) {
 	for _, g := range fleetGauges {
 		descriptions <- g.description
 	}
+	descriptions <- blockedBy
 }
 
 // Collect is for prometheus.Collector.
@@ -161,6 +168,9 @@ func (m *fleetMetrics) Collect(metrics chan<- prometheus.Metric) {
 			if value, known := g.value(state); known {
 				metrics <- prometheus.MustNewConstMetric(g.description, prometheus.GaugeValue, value, fleet.Namespace, fleet.Name)
 			}
+		}
+		for _, id := range slices.Compact(slices.Sorted(slices.Values(valueOf(state.Backlog).BlockedBy))) {
+			metrics <- prometheus.MustNewConstMetric(blockedBy, prometheus.GaugeValue, 1, fleet.Namespace, fleet.Name, id)
 		}
 	}
 }

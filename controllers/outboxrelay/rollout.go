@@ -7,7 +7,9 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/children"
+	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 // isRolledOut ignores the size, because scaling is not a rollout.
@@ -18,6 +20,26 @@ func isRolledOut(deployment *appsv1.Deployment, templateGeneration int64) bool {
 	status := deployment.Status
 	return status.ObservedGeneration >= templateGeneration && status.UpdatedReplicas > 0 &&
 		status.UpdatedReplicas >= status.Replicas
+}
+
+func (s *relayScope) isRolloutStuck() bool {
+	d := s.deployment
+	return d != nil && isStuck(d) && !arePodsRefused(d) && d.Status.ObservedGeneration >= d.Generation && !isRolledOut(d, s.state.templateGeneration)
+}
+
+// previousRelaysNote ends a message about a rollout, which could otherwise read as if nothing were published.
+func (s *relayScope) previousRelaysNote() string {
+	if d := s.deployment; d == nil || d.Status.Replicas <= d.Status.UpdatedReplicas {
+		return ""
+	}
+	return s.runningRelaysNote()
+}
+
+func (s *relayScope) runningRelaysNote() string {
+	if !slices.ContainsFunc(s.observation.Responses, func(r backlog.Response) bool { return r.Report.State == report.Running }) {
+		return ""
+	}
+	return "; the previous relays still publish, as the previous spec says"
 }
 
 func (s *relayScope) isRolloutPaused() bool {

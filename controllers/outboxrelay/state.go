@@ -15,6 +15,11 @@ import (
 type relayState struct {
 	// restored is set once the state has been restored from the status.
 	restored bool
+	// specChangedAt is when the operator first saw specGeneration; zero if that was before its start.
+	specGeneration int64
+	specChangedAt  time.Time
+	// provisionFailure is nil unless the last Job of the current spec has failed.
+	provisionFailure *provisionFailure
 	// desired is the size that was decided last; 0 is none yet.
 	desired int32
 	history scaling.History
@@ -45,7 +50,7 @@ type relayState struct {
 
 // restore takes the larger size if a crash between two writes has left status and Deployment different.
 func (s *relayState) restore(relay *v1alpha1.OutboxRelay, deployment *appsv1.Deployment) {
-	s.restored = true
+	s.restored, s.specGeneration = true, relay.Status.ObservedGeneration
 	s.restoreScaling(relay.Status.Scaling)
 	if deployment != nil && deployment.Spec.Replicas != nil {
 		s.desired = max(s.desired, *deployment.Spec.Replicas)

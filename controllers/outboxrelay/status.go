@@ -1,6 +1,7 @@
 package outboxrelay
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -52,6 +53,7 @@ func (s *relayScope) status(before v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRe
 	s.setScaling(&status)
 	s.setLease(&status)
 	for _, set := range []func(*v1alpha1.OutboxRelayStatus){
+		s.setProvisioned,
 		s.setDatabaseReachable,
 		s.setSchemaValid,
 		s.setTableOwned,
@@ -70,6 +72,7 @@ func (s *relayScope) status(before v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRe
 		s.setStalled,
 		s.setReconciling,
 		s.setReady,
+		s.setSummary,
 	} {
 		set(&status)
 	}
@@ -78,6 +81,7 @@ func (s *relayScope) status(before v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRe
 
 func (s *relayScope) setRelays(status *v1alpha1.OutboxRelayStatus) {
 	status.Selector = resources.Selector(s.relay).String()
+	status.Version = cmp.Or(s.observation.Versions(), status.Version)
 	if s.deployment == nil {
 		status.Replicas, status.ReadyReplicas = nil, nil
 		return

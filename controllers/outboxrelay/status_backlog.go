@@ -63,6 +63,7 @@ func (s *relayScope) setBacklogOverLimit(status *v1alpha1.OutboxRelayStatus) {
 	}
 	sample, known := s.observation.Newest()
 	b := status.Backlog
+	counted := sample.Backlog.Eligible + sample.Backlog.Blocked
 	over := func(n, limit int64) bool {
 		if meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionBacklogOverLimit) {
 			limit -= limit / 10
@@ -72,11 +73,14 @@ func (s *relayScope) setBacklogOverLimit(status *v1alpha1.OutboxRelayStatus) {
 	switch {
 	case !known || limits.LimitBytes > 0 && b.TableBytes == nil && limits.LimitRows == 0:
 		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has sampled the backlog recently")
-	case limits.LimitRows > 0 && over(sample.Backlog.Eligible, limits.LimitRows):
+	case limits.LimitRows > 0 && over(counted, limits.LimitRows):
 		set(metav1.ConditionTrue, conditions.ReasonTooManyRows, fmt.Sprintf("more rows wait than spec.backlog.limitRows, %d, allows; the condition recovers at nine tenths of it", limits.LimitRows))
+	case limits.LimitRows > 0 && over(sample.Backlog.EstimatedRows, limits.LimitRows):
+		set(metav1.ConditionTrue, conditions.ReasonTooManyRows, fmt.Sprintf(
+			"by an estimate, more rows wait than spec.backlog.limitRows, %d, allows; the condition recovers at nine tenths of it", limits.LimitRows))
 	case limits.LimitBytes > 0 && b.TableBytes != nil && over(*b.TableBytes, limits.LimitBytes):
 		set(metav1.ConditionTrue, conditions.ReasonTableTooLarge, fmt.Sprintf("the table is larger than spec.backlog.limitBytes, %d, allows; the condition recovers at nine tenths of it", limits.LimitBytes))
-	case limits.LimitRows > 0 && sample.Backlog.Cap > 0 && sample.Backlog.Eligible >= sample.Backlog.Cap:
+	case limits.LimitRows > 0 && sample.Backlog.Cap > 0 && counted >= sample.Backlog.Cap && sample.Backlog.EstimatedRows == 0:
 		set(metav1.ConditionUnknown, conditions.ReasonCountingStops, fmt.Sprintf(
 			"at least %d rows wait, and counting stops there: spec.backlog.limitRows, %d, cannot be checked; limitBytes can", sample.Backlog.Cap, limits.LimitRows))
 	default:
@@ -134,7 +138,10 @@ func (s *relayScope) setBacklog(status *v1alpha1.OutboxRelayStatus) {
 		status.Backlog.InFlight, status.Backlog.ExpiredLeases, status.Backlog.ReclaimedPerMinute = nil, nil, nil
 	}
 	if s.relay.Spec.EffectiveOrderingMode() == v1alpha1.OrderingKey {
-		status.Backlog.Blocked = new(b.Blocked)
+		status.Backlog.Blocked, status.Backlog.BlockedBy = new(b.Blocked), b.BlockedBy
+	}
+	if b.EstimatedRows > 0 {
+		status.Backlog.EstimatedRows = new(b.EstimatedRows)
 	}
 	if b.Cap > 0 {
 		status.Backlog.CountLimit = new(b.Cap)

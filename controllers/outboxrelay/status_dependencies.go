@@ -1,6 +1,8 @@
 package outboxrelay
 
 import (
+	"time"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
@@ -17,6 +19,8 @@ type fleetHealth struct {
 	details []string
 	// affected counts the relays with a problem, answered those that have checked.
 	affected, answered int
+	// lasted is the longest time for which a relay has had the problem.
+	lasted time.Duration
 }
 
 // message omits the number of affected relays: a large fleet is sampled, so it changes with each poll.
@@ -58,6 +62,7 @@ func combineHealth(o backlog.Observation, pick func(report.Report) report.Health
 			byCode[health.Code] = &fleetHealth{details: health.Details}
 		}
 		byCode[health.Code].affected++
+		byCode[health.Code].lasted = max(byCode[health.Code].lasted, time.Duration(health.ForSeconds)*time.Second)
 	}
 	if found.answered > 0 {
 		found.code = report.OK
@@ -65,7 +70,7 @@ func combineHealth(o backlog.Observation, pick func(report.Report) report.Health
 	most := 0
 	for _, code := range report.Codes() {
 		if t := byCode[code]; t != nil && t.affected > most {
-			found.code, found.details, most = code, t.details, t.affected
+			found.code, found.details, found.lasted, most = code, t.details, t.lasted, t.affected
 		}
 	}
 	return found

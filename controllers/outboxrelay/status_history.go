@@ -4,9 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/meta"
-
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/controllers/conditions"
 )
 
 // maxHistory is the CRD's limit.
@@ -15,7 +14,7 @@ const maxHistory = 64
 // extendedHistory adds the status's own numbers. The last point before the hour stays, because it holds at the hour's start.
 func extendedHistory(status v1alpha1.OutboxRelayStatus, now time.Time) []v1alpha1.HistoryPoint {
 	point := v1alpha1.HistoryPoint{Time: statusTime(now), ReadyReplicas: status.ReadyReplicas}
-	if status.Backlog != nil && meta.IsStatusConditionTrue(status.Conditions, v1alpha1.ConditionBacklogKnown) {
+	if conditions.IsSampled(&status) {
 		point.AgeSeconds, point.PublishedPerMinute = status.Backlog.OldestEligibleAgeSeconds, status.Backlog.PublishedPerMinute
 	}
 	history := slices.DeleteFunc(slices.Clone(status.History), func(p v1alpha1.HistoryPoint) bool { return !p.Time.Before(&point.Time) })

@@ -16,7 +16,7 @@ func TestHistoryCoversAnHourEvenly(t *testing.T) {
 	now := time.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC)
 	for write := range int64(500) {
 		now = now.Add(20 * time.Second)
-		status.Backlog = &v1alpha1.BacklogStatus{OldestEligibleAgeSeconds: &write}
+		status.Backlog = &v1alpha1.BacklogStatus{OldestEligibleAgeSeconds: &write, SampledAt: new(metav1.NewTime(now))}
 		status.History = extendedHistory(status, now)
 		require.LessOrEqual(t, len(status.History), maxHistory)
 		if write < maxHistory {

@@ -3,6 +3,7 @@ package outboxrelay
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -32,13 +33,16 @@ func (s *relayScope) setReady(status *v1alpha1.OutboxRelayStatus) {
 	ready := s.deployment != nil && s.deployment.Status.ReadyReplicas > 0
 	for _, p := range s.dependencyProblems() {
 		if p.remedy.Severity == remedies.Misconfigured || !ready {
-			set(metav1.ConditionFalse, p.remedy.Reason, p.health.message(&s.relay.Spec, p.remedy))
+			set(metav1.ConditionFalse, p.remedy.Reason, p.health.message(&s.relay.Spec, p.remedy)+s.previousRelaysNote())
 			return
 		}
 	}
 	switch {
 	case ready:
 		set(metav1.ConditionTrue, conditions.ReasonRelaysRunning, runningMessage(s.deployment))
+	case meta.IsStatusConditionFalse(status.Conditions, v1alpha1.ConditionProvisioned):
+		job := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionProvisioned)
+		set(metav1.ConditionFalse, job.Reason, job.Message)
 	case s.deployment != nil && arePodsRefused(s.deployment):
 		set(metav1.ConditionFalse, conditions.ReasonPodsRefused, children.PodsRefused(s.deployment))
 	case s.deployment != nil && isStuck(s.deployment):
@@ -73,13 +77,32 @@ func (s *relayScope) setStalled(status *v1alpha1.OutboxRelayStatus) {
 		s.set(status, v1alpha1.ConditionStalled, metav1.ConditionTrue, stalled.Reason, stalled.Message)
 		return
 	}
-	for _, p := range s.dependencyProblems() {
-		if p.remedy.Severity == remedies.NeedsUser && !s.relay.Spec.Suspend {
-			s.set(status, v1alpha1.ConditionStalled, metav1.ConditionTrue, p.remedy.Reason, p.health.message(&s.relay.Spec, p.remedy))
-			return
-		}
+	if reason, message := s.stallOfRelays(); reason != "" && !s.relay.Spec.Suspend {
+		s.set(status, v1alpha1.ConditionStalled, metav1.ConditionTrue, reason, message+s.previousRelaysNote())
+		return
 	}
 	meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionStalled)
+}
+
+// misconfiguredPatience lets a Secret, table or topic that is applied with the fleet appear, before a GitOps tool sees a failure.
+const misconfiguredPatience = time.Minute
+
+func needsUser(severity remedies.Severity, lasted time.Duration) bool {
+	return severity == remedies.NeedsUser || severity == remedies.Misconfigured && lasted >= misconfiguredPatience
+}
+
+// stallOfRelays gives a new spec its own time, because the relays of the previous one report their problem until they are replaced.
+func (s *relayScope) stallOfRelays() (reason, message string) {
+	problems, specAge := s.dependencyProblems(), s.now.Sub(s.state.specChangedAt)
+	for _, p := range problems {
+		if needsUser(p.remedy.Severity, min(p.health.lasted, specAge)) {
+			return p.remedy.Reason, p.health.message(&s.relay.Spec, p.remedy)
+		}
+	}
+	if len(problems) == 0 && s.problem == nil && specAge >= misconfiguredPatience && s.isRolloutStuck() {
+		return conditions.ReasonRolloutStuck, fmt.Sprintf("no new relay becomes ready: look at the pods of Deployment %q", s.deployment.Name)
+	}
+	return "", ""
 }
 
 func (s *relayScope) setReconciling(status *v1alpha1.OutboxRelayStatus) {
@@ -103,9 +126,9 @@ func (s *relayScope) setReconciling(status *v1alpha1.OutboxRelayStatus) {
 	case s.relay.Spec.Suspend || isRolledOut(s.deployment, s.state.templateGeneration):
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionReconciling)
 	case arePodsRefused(s.deployment):
-		set(conditions.ReasonPodsRefused, children.PodsRefused(s.deployment))
+		set(conditions.ReasonPodsRefused, children.PodsRefused(s.deployment)+s.previousRelaysNote())
 	default:
-		set(conditions.ReasonRolloutInProgress, "the relays are being replaced by ones of the current template")
+		set(conditions.ReasonRolloutInProgress, "the relays are being replaced by ones of the current template"+s.previousRelaysNote())
 	}
 }
 

@@ -15,7 +15,7 @@ const (
 	floorRows    = 100
 	floorBytes   = 64 << 20
 	floorMillis  = 1000
-	// floorFromIdle is the rate a minute from which a start or an end of traffic shows. A lower one is often zero by chance.
+	// floorFromIdle is the rate a minute from which a start of traffic shows. A lower one is often zero again by chance.
 	floorFromIdle = 10
 )
 
@@ -24,7 +24,7 @@ const (
 func shouldWriteStatus(before, after v1alpha1.OutboxRelayStatus, sinceWrite time.Duration) bool {
 	replicasChanged := reconciling.Differ(before.Replicas, after.Replicas) || reconciling.Differ(before.ReadyReplicas, after.ReadyReplicas)
 	switch {
-	case reconciling.Differ(withoutMeasurements(before), withoutMeasurements(after)), replicasChanged && allOrNoneReady(after):
+	case reconciling.Differ(withoutMeasurements(before), withoutMeasurements(after)), replicasChanged && allOrNoneReady(after), blockingChanged(before, after):
 		return true
 	case sinceWrite >= reconciling.Heartbeat:
 		return reconciling.Differ(before, after)
@@ -38,6 +38,12 @@ func shouldWriteStatus(before, after v1alpha1.OutboxRelayStatus, sinceWrite time
 func withoutMeasurements(status v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRelayStatus {
 	s := *status.DeepCopy()
 	s.Replicas, s.ReadyReplicas, s.Backlog, s.Lease, s.EventsInDoubt = nil, nil, nil, nil, nil
+	if s.Summary != nil {
+		if s.Summary.LagSeconds != nil {
+			s.Summary.LagSeconds = new(int64(0)) // That the numbers are known is no measurement.
+		}
+		s.Summary.Blocked, s.Summary.OldestUnsentSeconds = nil, nil
+	}
 	if s.Scaling != nil {
 		// Only a new size is a decision. Its explanation can change with every report.
 		s.Scaling.Reason, s.Scaling.Message, s.Scaling.RecommendedReplicas, s.Scaling.HistoryCompleteAt = "", "", nil, nil
@@ -62,7 +68,15 @@ func recommendationChanged(before, after v1alpha1.OutboxRelayStatus) bool {
 
 func startedOrStopped(before, after v1alpha1.OutboxRelayStatus) bool {
 	was, is := valueOf(valueOf(before.Backlog).PublishedPerMinute), valueOf(valueOf(after.Backlog).PublishedPerMinute)
-	return min(was, is) == 0 && max(was, is) > floorFromIdle
+	return was > 0 && is == 0 || was == 0 && is > floorFromIdle
+}
+
+// blockingChanged is true when events become blocked or free, and after a repair. Only a repair lowers the number of FAILED
+// events, or that of the events behind them.
+func blockingChanged(before, after v1alpha1.OutboxRelayStatus) bool {
+	was, is := valueOf(before.Backlog), valueOf(after.Backlog)
+	return (valueOf(was.Blocked) == 0) != (valueOf(is.Blocked) == 0) || valueOf(is.Failed) < valueOf(was.Failed) ||
+		len(was.BlockedBy) > 0 && valueOf(is.Blocked) < valueOf(was.Blocked)
 }
 
 // measurement is a number of the status, nil if unknown, with its noise floor.
@@ -80,7 +94,7 @@ func measurements(s v1alpha1.OutboxRelayStatus) (all []measurement) {
 	b, l := valueOf(s.Backlog), valueOf(s.Lease)
 	add(0, b.Failed, b.Blocked, b.ExpiredLeases, b.RejectedStalePerMinute, l.ShortestSafeSeconds, l.RecoverySeconds, valueOf(s.Scaling).PerRelayPerMinute)
 	add(floorSeconds, b.OldestEligibleAgeSeconds, b.OldestUnsentAgeSeconds)
-	add(floorRows, b.Eligible, b.InFlight, b.ArrivalsPerMinute, b.PublishedPerMinute, b.ReclaimedPerMinute)
+	add(floorRows, b.EstimatedRows, b.Eligible, b.InFlight, b.ArrivalsPerMinute, b.PublishedPerMinute, b.ReclaimedPerMinute)
 	add(floorBytes, b.TableBytes)
 	add(floorMillis, l.ClaimP99Milliseconds, l.SendP99Milliseconds, l.SettleP99Milliseconds, l.PauseMaxMilliseconds)
 	return all

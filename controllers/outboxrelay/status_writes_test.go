@@ -116,7 +116,7 @@ func TestSmallNumbersCauseNoStatusWrite(t *testing.T) {
 
 func TestStartAndEndOfLightTrafficAreWritten(t *testing.T) {
 	t.Parallel()
-	for rates, isWritten := range map[[2]int64]bool{{48, 0}: true, {0, 48}: true, {48, 12}: false, {3, 0}: false, {0, 3}: false} {
+	for rates, isWritten := range map[[2]int64]bool{{48, 0}: true, {0, 48}: true, {48, 12}: false, {3, 0}: true, {0, 3}: false} {
 		before, after := baseStatus(), baseStatus()
 		before.Backlog.PublishedPerMinute, after.Backlog.PublishedPerMinute = &rates[0], &rates[1]
 		require.Equal(t, isWritten, shouldWriteStatus(before, after, reconciling.StepInterval), rates)
@@ -156,7 +156,7 @@ func TestEveryMeasurementCanCauseAStatusWrite(t *testing.T) {
 	for _, part := range []string{"Backlog", "Lease"} {
 		fields := func(s v1alpha1.OutboxRelayStatus) reflect.Value { return reflect.ValueOf(s).FieldByName(part).Elem() }
 		for _, field := range reflect.VisibleFields(fields(baseStatus()).Type()) {
-			if field.Name == "SampledAt" || field.Name == "CountLimit" {
+			if field.Name == "SampledAt" || field.Name == "CountLimit" || field.Name == "BlockedBy" {
 				continue
 			}
 			before, after := baseStatus(), baseStatus()

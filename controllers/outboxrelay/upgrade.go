@@ -83,7 +83,7 @@ func (s *relayScope) changedByUser(before, now string) bool {
 // podRelevantSpec drops the fields that do not affect pods. Missing one here only lets an upgrade skip the queue.
 func podRelevantSpec(spec *v1alpha1.OutboxRelaySpec) v1alpha1.OutboxRelaySpec {
 	part := *spec
-	part.Replicas, part.Suspend = nil, false
+	part.Replicas, part.Suspend, part.Provision = nil, false, v1alpha1.Provision{}
 	part.Scaling, part.Backlog = v1alpha1.Scaling{}, v1alpha1.BacklogLimits{}
 	part.PodMonitor, part.NetworkPolicy = v1alpha1.PodMonitor{}, v1alpha1.NetworkPolicy{}
 	return part

@@ -5,12 +5,16 @@ import (
 	"fmt"
 
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
@@ -30,10 +34,12 @@ func (r *reconciler) watch(m manager.Manager, o Options) error {
 		Named("outboxrelay").
 		For(&v1alpha1.OutboxRelay{}, builder.WithPredicates(reconciling.SpecChanged())).
 		Owns(&appsv1.Deployment{}, builder.WithPredicates(deploymentChanged())).
+		Owns(&batchv1.Job{}).
 		Owns(&corev1.ConfigMap{}).
 		Owns(&corev1.ServiceAccount{}).
 		Owns(&policyv1.PodDisruptionBudget{}, builder.WithPredicates(specOrLabelsChanged())).
 		Owns(&networkingv1.NetworkPolicy{}).
+		Watches(&v1alpha1.OutboxReplay{}, handler.Funcs{UpdateFunc: r.pollAfterReplay}).
 		WatchesRawSource(source.TypedChannel(r.poller.Triggers(), toRequest())).
 		WatchesRawSource(source.TypedChannel(r.upgrades.Triggers(), toRequest())).
 		WithOptions(options).
@@ -42,6 +48,18 @@ func (r *reconciler) watch(m manager.Manager, o Options) error {
 		return fmt.Errorf("set up the controller: %w", err)
 	}
 	return nil
+}
+
+// pollAfterReplay spares the user, who waits for the result, most of a poll interval.
+func (r *reconciler) pollAfterReplay(ctx context.Context, e event.UpdateEvent, _ workqueue.TypedRateLimitingInterface[reconcile.Request]) {
+	isComplete := func(object client.Object) bool {
+		return meta.IsStatusConditionTrue(object.(*v1alpha1.OutboxReplay).Status.Conditions, v1alpha1.ConditionComplete)
+	}
+	var relay v1alpha1.OutboxRelay
+	key := client.ObjectKey{Namespace: e.ObjectNew.GetNamespace(), Name: e.ObjectNew.(*v1alpha1.OutboxReplay).Spec.Relay.Name}
+	if isComplete(e.ObjectNew) && !isComplete(e.ObjectOld) && r.client.Get(ctx, key, &relay) == nil {
+		r.poller.PollAfterNextSample(relay.UID)
+	}
 }
 
 func toRequest() handler.TypedEventHandler[types.NamespacedName, reconcile.Request] {

@@ -28,14 +28,11 @@ import (
 // +kubebuilder:rbac:groups=outbox.relayfleet.io,resources=outboxreplays,verbs=get;list;watch
 // +kubebuilder:rbac:groups=outbox.relayfleet.io,resources=outboxreplays/status,verbs=patch
 // +kubebuilder:rbac:groups=outbox.relayfleet.io,resources=outboxreplays/finalizers,verbs=update
-// +kubebuilder:rbac:groups=batch,resources=jobs,verbs=get;list;watch;create;patch;delete
 
 // reconciler runs a dry-run Job for each OutboxReplay, and the real Job once execute is set. Restarting a
 // Job is always safe: the database ensures that no row is replayed twice.
 type reconciler struct {
-	client client.Client
-	// live bypasses the cache.
-	live    client.Reader
+	client  client.Client
 	applier *children.Applier
 	reader  backlog.Reader
 	// polls is a semaphore with half as many places as workers, so that hanging pods do not block other replays.

@@ -1,21 +1,16 @@
 package outboxreplay
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	applybatchv1 "k8s.io/client-go/applyconfigurations/batch/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/children"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/reconciling"
@@ -71,18 +66,11 @@ func (r *reconciler) updateJob(ctx context.Context, s *replayScope) error {
 
 // restartJob deletes the Job. The next reconcile creates one for the remaining rows.
 func (r *reconciler) restartJob(ctx context.Context, s *replayScope) error {
-	if err := r.deleteJob(ctx, s.job); err != nil {
+	if err := r.applier.DeleteJob(ctx, s.job); err != nil {
 		return err
 	}
 	s.job = nil
 	return reconciling.Waiting(conditions.ReasonStarting, "the previous Job is being deleted; a new Job continues with the remaining rows")
-}
-
-func (r *reconciler) deleteJob(ctx context.Context, job *batchv1.Job) error {
-	if err := r.applier.Delete(ctx, job, client.PropagationPolicy(metav1.DeletePropagationBackground)); err != nil {
-		return children.WriteError(resources.KindOf(job), err)
-	}
-	return nil
 }
 
 func (r *reconciler) createJob(ctx context.Context, s *replayScope) error {
@@ -153,28 +141,17 @@ func (s *replayScope) isProgressing() bool {
 	return s.job.Status.Ready != nil && *s.job.Status.Ready > 0
 }
 
-// pods are those of the Job, the newest first.
-func (r *reconciler) pods(ctx context.Context, replay *v1alpha1.OutboxReplay, job *batchv1.Job) ([]corev1.Pod, error) {
-	var list corev1.PodList
-	err := r.client.List(ctx, &list, client.InNamespace(replay.Namespace), client.MatchingLabels(resources.ChildLabels(replay)))
-	if err != nil {
-		return nil, fmt.Errorf("list pods: %w", err)
+func (r *reconciler) findRefusal(ctx context.Context, s *replayScope) (err error) {
+	if s.job != nil && !s.hasEnded() && !isSuspended(s.job) && s.job.Status.Active == 0 {
+		s.refusal, err = r.applier.JobRefusal(ctx, s.job, s.pod)
 	}
-	pods := slices.DeleteFunc(list.Items, func(p corev1.Pod) bool { return !metav1.IsControlledBy(&p, job) })
-	slices.SortFunc(pods, func(a, b corev1.Pod) int {
-		return cmp.Or(b.CreationTimestamp.Compare(a.CreationTimestamp.Time), strings.Compare(a.Name, b.Name))
-	})
-	return pods, nil
-}
-
-func hasCondition(job *batchv1.Job, condition batchv1.JobConditionType) bool {
-	return slices.ContainsFunc(job.Status.Conditions, func(c batchv1.JobCondition) bool {
-		return c.Type == condition && c.Status == corev1.ConditionTrue
-	})
+	return err
 }
 
 func isSuspended(job *batchv1.Job) bool { return job.Spec.Suspend != nil && *job.Spec.Suspend }
 
-func isComplete(job *batchv1.Job) bool { return hasCondition(job, batchv1.JobComplete) }
+func isComplete(job *batchv1.Job) bool { return children.JobCondition(job, batchv1.JobComplete) != nil }
 
-func isEnded(job *batchv1.Job) bool { return isComplete(job) || hasCondition(job, batchv1.JobFailed) }
+func isEnded(job *batchv1.Job) bool {
+	return isComplete(job) || children.JobCondition(job, batchv1.JobFailed) != nil
+}

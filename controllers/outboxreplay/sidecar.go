@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/controllers/children"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
@@ -21,7 +22,7 @@ func (r *reconciler) findExit(ctx context.Context, s *replayScope) error {
 	if s.job == nil {
 		return nil
 	}
-	pods, err := r.pods(ctx, s.replay, s.job)
+	pods, err := r.applier.PodsOf(ctx, s.job, resources.ChildLabels(s.replay))
 	if err != nil || len(pods) == 0 {
 		return err
 	}
@@ -62,21 +63,16 @@ func (r *reconciler) removeHeldJob(ctx context.Context, replay *v1alpha1.OutboxR
 	if err != nil || !metav1.IsControlledBy(&job, replay) {
 		return client.IgnoreNotFound(err)
 	}
-	pods, err := r.pods(ctx, replay, &job)
+	pods, err := r.applier.PodsOf(ctx, &job, resources.ChildLabels(replay))
 	if err != nil || !slices.ContainsFunc(pods, isHeldBySidecar) {
 		return err
 	}
-	return r.deleteJob(ctx, &job)
+	return r.applier.DeleteJob(ctx, &job)
 }
 
 // exitOf is nil until the replay's container has ended.
 func exitOf(pod corev1.Pod) *corev1.ContainerStateTerminated {
-	for _, c := range pod.Status.ContainerStatuses {
-		if c.Name == resources.ReplayContainer {
-			return c.State.Terminated
-		}
-	}
-	return nil
+	return children.ExitOf(&pod, resources.ReplayContainer)
 }
 
 func hasSucceeded(pod corev1.Pod) bool {

@@ -1,6 +1,7 @@
 package outboxreplay
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -63,17 +64,29 @@ func (s *replayScope) summary() summary {
 		return s.waitingSummary(*s.progress.Waiting)
 	case s.progress == nil && (s.job == nil || s.job.Status.Ready == nil || *s.job.Status.Ready == 0):
 		return summary{phaseProgressing, conditions.ReasonStarting, fmt.Sprintf("the pod of Job %q has not started yet", resources.ReplayName(s.replay))}
+	case s.replay.Spec.Discard:
+		return summary{phaseProgressing, conditions.ReasonRunning, "the discard runs: status.discarded says how far it is"}
 	default:
 		return summary{phaseProgressing, conditions.ReasonRunning, "the replay runs: status.replayed says how far it is"}
 	}
 }
 
+func successSummary(spec v1alpha1.OutboxReplaySpec) summary {
+	switch {
+	case spec.Execute && spec.Discard:
+		return summary{phaseComplete, conditions.ReasonDiscarded, "the discard is complete: status.discarded says how many rows have moved into the table relayfleet_replay"}
+	case spec.Execute:
+		return summary{phaseComplete, conditions.ReasonReplayed, "the replay is complete: status.replayed says how many rows wait for publication again, or have been published"}
+	case spec.Discard:
+		return summary{phaseDryRunDone, conditions.ReasonDryRun, "status.selected says how many rows match: set execute: true to discard them"}
+	default:
+		return summary{phaseDryRunDone, conditions.ReasonDryRun, "status.selected says how many rows match: set execute: true to replay them"}
+	}
+}
+
 func (s *replayScope) finalSummary() summary {
 	if s.hasSucceeded() {
-		if s.replay.Spec.Execute {
-			return summary{phaseComplete, conditions.ReasonReplayed, "the replay is complete: status.replayed says how many rows wait for publication again, or have been published"}
-		}
-		return summary{phaseDryRunDone, conditions.ReasonDryRun, "status.selected says how many rows match: set execute: true to replay them"}
+		return successSummary(s.replay.Spec)
 	}
 	if s.exit != nil {
 		return summary{phaseStalled, conditions.ReasonReplayFailed, fmt.Sprintf(
@@ -146,7 +159,12 @@ func (s *replayScope) status() v1alpha1.OutboxReplayStatus {
 // setNumbers keeps the last known numbers if there is no recent report.
 func (s *replayScope) setNumbers(status *v1alpha1.OutboxReplayStatus) {
 	if p := s.progress; p != nil {
-		status.Selected, status.Replayed, status.Skipped = newer(status.Selected, p.Selected), newer(status.Replayed, p.Replayed), newer(status.Skipped, p.Skipped)
+		status.Selected, status.Skipped = cmp.Or(p.Selected, status.Selected), cmp.Or(p.Skipped, status.Skipped)
+		if s.replay.Spec.Discard {
+			status.Discarded = cmp.Or(p.Replayed, status.Discarded)
+		} else {
+			status.Replayed = cmp.Or(p.Replayed, status.Replayed)
+		}
 		if len(p.Sample) > 0 {
 			status.Sample = p.Sample
 		}
@@ -163,13 +181,6 @@ func (s *replayScope) setNumbers(status *v1alpha1.OutboxReplayStatus) {
 	} else if s.hasEnded() {
 		status.FinishedAt = endOf(s.job, s.now)
 	}
-}
-
-func newer(before, now *int64) *int64 {
-	if now == nil {
-		return before
-	}
-	return now
 }
 
 func endOf(job *batchv1.Job, now time.Time) *metav1.Time {
@@ -228,7 +239,7 @@ func shouldWriteStatus(before, after v1alpha1.OutboxReplayStatus, sinceWrite tim
 		if s.Selected != nil {
 			s.Selected = new(int64(0)) // The first count is written at once.
 		}
-		s.Replayed, s.Skipped = nil, nil
+		s.Replayed, s.Discarded, s.Skipped = nil, nil, nil
 		return s
 	}
 	if reconciling.Differ(withoutCounts(before), withoutCounts(after)) {
@@ -237,7 +248,8 @@ func shouldWriteStatus(before, after v1alpha1.OutboxReplayStatus, sinceWrite tim
 	if sinceWrite >= reconciling.Heartbeat {
 		return reconciling.Differ(before, after)
 	}
-	return sinceWrite >= reconciling.StepInterval && (reconciling.DoubledOrHalved(before.Replayed, after.Replayed, 0) || reconciling.DoubledOrHalved(before.Selected, after.Selected, 0))
+	return sinceWrite >= reconciling.StepInterval && (reconciling.DoubledOrHalved(before.Replayed, after.Replayed, 0) ||
+		reconciling.DoubledOrHalved(before.Discarded, after.Discarded, 0) || reconciling.DoubledOrHalved(before.Selected, after.Selected, 0))
 }
 
 // logStep logs one line for each step of a replay, because all its conditions have the same reason.
@@ -252,6 +264,9 @@ func logStep(ctx context.Context, before, after v1alpha1.OutboxReplayStatus) {
 	}
 	if after.Replayed != nil {
 		log = log.WithValues("replayed", *after.Replayed)
+	}
+	if after.Discarded != nil {
+		log = log.WithValues("discarded", *after.Discarded)
 	}
 	log.Info("replay step", "reason", now.Reason, "message", now.Message)
 }

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
@@ -50,6 +51,9 @@ func WriteStalled(
 	var patch []any
 	if len(current) == 0 { // The status is missing or undecodable.
 		patch = append(patch, set("/status", struct{}{}))
+	}
+	if _, isFleet := object.(*v1alpha1.OutboxRelay); isFleet {
+		patch = append(patch, set("/status/summary", v1alpha1.Summary{State: string(conditions.Stalled)}))
 	}
 	data, err := json.Marshal(append(patch,
 		set("/status/observedGeneration", object.GetGeneration()), set("/status/conditions", StalledConditions(object, problem))))

@@ -14,7 +14,7 @@ type Severity int
 const (
 	// Outage resolves by itself. Ready stays True once relays have started.
 	Outage Severity = iota
-	// Misconfigured makes Ready False without Stalled: the missing object may be about to be created.
+	// Misconfigured makes Ready False at once, but Stalled only after a while: the missing object may be about to be created.
 	Misconfigured
 	// NeedsUser makes Ready False and the resource Stalled.
 	NeedsUser

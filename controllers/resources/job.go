@@ -30,8 +30,8 @@ const (
 	terminationLog = "/dev/termination-log"
 
 	defaultReplayDeadlineSeconds = 86400
-	// replayGraceSeconds is the time to finish the current batch at shutdown.
-	replayGraceSeconds = 30
+	// jobGraceSeconds is the time to finish the current batch at shutdown.
+	jobGraceSeconds = 30
 	// replayRetries is low because a replay waits out database outages without exiting. SIGTERM does not count as a
 	// failure.
 	replayRetries = 4
@@ -103,7 +103,7 @@ func requestOf(replay *v1alpha1.OutboxReplay) settings.Replay {
 			FailedBefore: spec.Selection.FailedBefore.UTC(), IDs: spec.Selection.IDs, Keys: spec.Selection.Keys,
 			ErrorPattern: spec.Selection.ErrorPattern, Limit: spec.Selection.Limit,
 		},
-		Execute: spec.Execute, Republish: spec.Republish, Reason: spec.Reason, RequestedBy: spec.RequestedBy,
+		Execute: spec.Execute, Republish: spec.Republish, Discard: spec.Discard, Reason: spec.Reason, RequestedBy: spec.RequestedBy,
 		RowsPerSecond: int(spec.RowsPerSecond),
 	}
 }
@@ -146,18 +146,29 @@ func ReplayJob(relay *v1alpha1.OutboxRelay, replay *v1alpha1.OutboxReplay, fleet
 				WithSpec(replayPod(relay, fleet))))
 }
 
-// replayPod is a relay pod without Kafka credentials, metrics, probes and topology spread.
+// replayPod has no Kafka credentials.
 func replayPod(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecApplyConfiguration {
-	spec := pod(relay, fleet).WithRestartPolicy(corev1.RestartPolicyNever).WithTerminationGracePeriodSeconds(replayGraceSeconds)
+	spec := jobPod(relay, fleet, ReplayContainer)
+	removeVolume(spec, kafkaVolume)
+	return spec
+}
+
+// jobPod is a relay pod that runs a command once, in a container of that name, without metrics, probes and topology spread.
+func jobPod(relay *v1alpha1.OutboxRelay, fleet Fleet, command string) *applycorev1.PodSpecApplyConfiguration {
+	spec := pod(relay, fleet).WithRestartPolicy(corev1.RestartPolicyNever).WithTerminationGracePeriodSeconds(jobGraceSeconds)
 	spec.TopologySpreadConstraints = nil
-	spec.Volumes = slices.DeleteFunc(spec.Volumes, func(v applycorev1.VolumeApplyConfiguration) bool { return *v.Name == kafkaVolume })
 	c := &spec.Containers[0]
-	c.VolumeMounts = slices.DeleteFunc(c.VolumeMounts, func(m applycorev1.VolumeMountApplyConfiguration) bool { return *m.Name == kafkaVolume })
 	c.Ports = slices.DeleteFunc(c.Ports, func(p applycorev1.ContainerPortApplyConfiguration) bool { return *p.Name != reportPortName })
 	c.LivenessProbe, c.ReadinessProbe = nil, nil
-	c.Args = []string{"replay", "--config=" + settingsDirectory + "/" + SettingsKey, "--result=" + terminationLog}
-	c.WithName(ReplayContainer).WithTerminationMessagePath(terminationLog)
+	c.Args = []string{command, "--config=" + settingsDirectory + "/" + SettingsKey, "--result=" + terminationLog}
+	c.WithName(command).WithTerminationMessagePath(terminationLog)
 	return spec
+}
+
+func removeVolume(spec *applycorev1.PodSpecApplyConfiguration, name string) {
+	spec.Volumes = slices.DeleteFunc(spec.Volumes, func(v applycorev1.VolumeApplyConfiguration) bool { return *v.Name == name })
+	c := &spec.Containers[0]
+	c.VolumeMounts = slices.DeleteFunc(c.VolumeMounts, func(m applycorev1.VolumeMountApplyConfiguration) bool { return *m.Name == name })
 }
 
 // replayLabels differ from relay labels only in the component, so the fleet's NetworkPolicy selects the pod and

@@ -53,6 +53,7 @@ func invalidReplays(t *testing.T) []invalid {
 		{name: "no reason", change: spec(nil, "reason"), want: "spec.reason: Required value"},
 		{name: "an empty reason", change: spec("", "reason"), want: "should be at least 1 chars long"},
 		{name: "no requester", change: spec(nil, "requestedBy"), want: "spec.requestedBy: Required value"},
+		{name: "discard of published events", change: both(spec(true, "discard"), spec(true, "republish")), want: "only FAILED events can be discarded"},
 		{name: "zero rate", change: spec(int64(0), "rowsPerSecond"), want: "greater than or equal to 1"},
 		{name: "deadline too short", change: spec(int64(59), "activeDeadlineSeconds"), want: "greater than or equal to 60"},
 		{name: "execute as a string", change: spec("yes", "execute"), want: "must be of type boolean"},
@@ -72,6 +73,7 @@ func invalidReplayChanges(t *testing.T) []invalid {
 		{name: "another reason", change: spec("b", "reason"), want: "write another OutboxReplay"},
 		{name: "another requester", change: spec("b", "requestedBy"), want: "write another OutboxReplay"},
 		{name: "republish added", change: spec(true, "republish"), want: "write another OutboxReplay"},
+		{name: "discard added", change: spec(true, "discard"), want: "write another OutboxReplay"},
 		{name: "execute reverted", change: spec(false, "execute"), want: "execute cannot be turned off: write suspend: true"},
 		{name: "execute left out", change: spec(nil, "execute"), want: "execute cannot be turned off: write suspend: true"},
 	}

@@ -223,7 +223,8 @@ func (f *fixture) waitForReplicas(replicas int32) {
 func requireInCatalog(t *testing.T, all []metav1.Condition) {
 	t.Helper()
 	for _, c := range all {
-		mayRepeat := (c.Type == v1alpha1.ConditionReady || c.Type == v1alpha1.ConditionPublishing) && c.Status == metav1.ConditionFalse
+		mayRepeat := (c.Type == v1alpha1.ConditionReady || c.Type == v1alpha1.ConditionPublishing) && c.Status == metav1.ConditionFalse ||
+			c.Type == v1alpha1.ConditionStalled || meta.IsStatusConditionFalse(all, v1alpha1.ConditionProvisioned)
 		require.True(t, slices.ContainsFunc(conditions.Catalog, func(info conditions.Condition) bool {
 			return slices.ContainsFunc(info.Reasons, func(r conditions.Reason) bool {
 				return r.Name == c.Reason && (mayRepeat || info.Name == c.Type && r.Status == c.Status)

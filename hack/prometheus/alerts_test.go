@@ -26,6 +26,8 @@ type alertCase struct {
 	// For holds the alert's expected labels.
 	For   map[string]string
 	Quiet string
+	// Describes is a part of its description.
+	Describes string
 }
 
 func alerts(t *testing.T) monitoring.PrometheusRule {
@@ -93,6 +95,7 @@ func requireSummary(t *testing.T, s alertCase) {
 	_, summary, found := strings.Cut(output, "summary=")
 	require.True(t, found, output)
 	require.NotContains(t, summary, "error")
+	require.Contains(t, output, s.Describes)
 }
 
 func ruleTest(series, kind string, test object) object {

@@ -80,6 +80,12 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.PodOverridesApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Priority"):
 		return &apiv1alpha1.PriorityApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("Provision"):
+		return &apiv1alpha1.ProvisionApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("ProvisionTable"):
+		return &apiv1alpha1.ProvisionTableApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("ProvisionTopic"):
+		return &apiv1alpha1.ProvisionTopicApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ReplaySelection"):
 		return &apiv1alpha1.ReplaySelectionApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Resources"):
@@ -100,6 +106,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.SecretSourceApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Statuses"):
 		return &apiv1alpha1.StatusesApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("Summary"):
+		return &apiv1alpha1.SummaryApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("TableReference"):
 		return &apiv1alpha1.TableReferenceApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Toleration"):

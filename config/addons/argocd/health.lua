@@ -57,7 +57,7 @@ local function isTrue(condition)
 end
 
 if isTrue(found.Stalled) then
-  return healthFrom("Degraded", found.Stalled)
+  return health("Degraded", found.Stalled.message) -- The other conditions only show its effects.
 end
 if isTrue(found.Reconciling) then
   return healthFrom("Progressing", found.Reconciling)

@@ -7,6 +7,7 @@ metadata:
   namespace: flux-system
 spec:
   interval: 10m
+  retryInterval: 1m # A fleet that has failed recovers by itself, and Flux sees it at its next try.
   path: ./orders
   prune: true
   wait: true

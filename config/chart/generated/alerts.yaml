@@ -35,7 +35,14 @@ spec:
         severity: warning
       annotations:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: {{ $value }} events are blocked by an earlier event of their key'
-        description: The oldest unsent event is over five minutes old. Counting stops at 10,000.
+        description: >-
+          {{ $own := printf "{name=%q, exported_namespace=%q}" $labels.name $labels.namespace -}}
+          {{ $plain := printf "{name=%q, exported_namespace='', namespace=%q}" $labels.name $labels.namespace -}}
+          The oldest unsent event is
+          {{ with query (printf "max(relayfleet_fleet_oldest_unsent_age_seconds%s or relayfleet_fleet_oldest_unsent_age_seconds%s)" $own $plain) }}{{ . | first | value | humanizeDuration }}{{ end }} old.
+          {{- with query (printf "group by (id) (relayfleet_fleet_blocked_by%s or relayfleet_fleet_blocked_by%s)" $own $plain) }}
+          They wait behind the FAILED rows{{ range sortByLabel "id" . }} {{ .Labels.id }}{{ end }}.{{ end }}
+          Counting stops at 10,000.
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleeteventsblocked
     - alert: RelayfleetEventsInDoubt
       # The rise within an hour. increase() would miss one during a leader change, and count a restored total as a rise.

@@ -1,4 +1,4 @@
-# Every field, with values other than the defaults.
+# Every field but discard, with values other than the defaults.
 apiVersion: outbox.relayfleet.io/v1alpha1
 kind: OutboxReplay
 metadata:

@@ -14,7 +14,9 @@
   series: |
     relayfleet_fleet_blocked_rows{namespace="shop", name="orders"} 0x9 40x100
     relayfleet_fleet_oldest_unsent_age_seconds{namespace="shop", name="orders"} 0x9 0+60x100
+    relayfleet_fleet_blocked_by{namespace="shop", name="orders", id="4711"} _x10 1x100
   fires: 17
+  describes: The oldest unsent event is 7m 0s old. They wait behind the FAILED rows 4711.
   for: {namespace: shop, name: orders}
   # Retries that soon succeed, and an event that is scheduled for later.
   quiet: |

@@ -43,10 +43,19 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: blocked
       type:
         scalar: numeric
+    - name: blockedBy
+      type:
+        list:
+          elementType:
+            scalar: string
+          elementRelationship: atomic
     - name: countLimit
       type:
         scalar: numeric
     - name: eligible
+      type:
+        scalar: numeric
+    - name: estimatedRows
       type:
         scalar: numeric
     - name: expiredLeases
@@ -523,6 +532,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: priority
       type:
         namedType: com.github.relayfleet.relayfleet.api.v1alpha1.Priority
+    - name: provision
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.Provision
     - name: replicas
       type:
         scalar: numeric
@@ -591,6 +603,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: observedGeneration
       type:
         scalar: numeric
+    - name: provisionedFor
+      type:
+        scalar: string
     - name: readyReplicas
       type:
         scalar: numeric
@@ -603,9 +618,15 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: selector
       type:
         scalar: string
+    - name: summary
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.Summary
     - name: topic
       type:
         namedType: com.github.relayfleet.relayfleet.api.v1alpha1.TopicStatus
+    - name: version
+      type:
+        scalar: string
 - name: com.github.relayfleet.relayfleet.api.v1alpha1.OutboxReplay
   map:
     fields:
@@ -632,6 +653,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: activeDeadlineSeconds
       type:
         scalar: numeric
+    - name: discard
+      type:
+        scalar: boolean
     - name: execute
       type:
         scalar: boolean
@@ -667,6 +691,9 @@ var schemaYAML = typed.YAMLObject(`types:
           elementRelationship: associative
           keys:
           - type
+    - name: discarded
+      type:
+        scalar: numeric
     - name: finishedAt
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Time
@@ -754,6 +781,36 @@ var schemaYAML = typed.YAMLObject(`types:
       type:
         scalar: boolean
     - name: oldestPercent
+      type:
+        scalar: numeric
+- name: com.github.relayfleet.relayfleet.api.v1alpha1.Provision
+  map:
+    fields:
+    - name: table
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.ProvisionTable
+    - name: topic
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.ProvisionTopic
+- name: com.github.relayfleet.relayfleet.api.v1alpha1.ProvisionTable
+  map:
+    fields:
+    - name: existingRows
+      type:
+        scalar: string
+    - name: ownerURIFrom
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.SecretSource
+    - name: payload
+      type:
+        scalar: string
+- name: com.github.relayfleet.relayfleet.api.v1alpha1.ProvisionTopic
+  map:
+    fields:
+    - name: partitions
+      type:
+        scalar: numeric
+    - name: replicationFactor
       type:
         scalar: numeric
 - name: com.github.relayfleet.relayfleet.api.v1alpha1.ReplaySelection
@@ -959,6 +1016,21 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: sent
       type:
         namedType: com.github.relayfleet.relayfleet.api.v1alpha1.Name
+- name: com.github.relayfleet.relayfleet.api.v1alpha1.Summary
+  map:
+    fields:
+    - name: blocked
+      type:
+        scalar: numeric
+    - name: lagSeconds
+      type:
+        scalar: numeric
+    - name: oldestUnsentSeconds
+      type:
+        scalar: numeric
+    - name: state
+      type:
+        scalar: string
 - name: com.github.relayfleet.relayfleet.api.v1alpha1.TLSMode
   scalar: string
 - name: com.github.relayfleet.relayfleet.api.v1alpha1.TableReference

@@ -23,12 +23,15 @@ spec:
     - jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
       type: string
+    - jsonPath: .status.summary.state
+      name: State
+      type: string
     - description: relays that are ready
       jsonPath: .status.readyReplicas
       name: Relays
       type: integer
     - description: seconds that the oldest row has been due for
-      jsonPath: .status.backlog.oldestEligibleAgeSeconds
+      jsonPath: .status.summary.lagSeconds
       name: Lag
       type: integer
     - description: the lag in seconds above which the fleet grows
@@ -39,9 +42,18 @@ spec:
       name: Reason
       type: string
     - description: rows that wait for an earlier event of their key
-      jsonPath: .status.backlog.blocked
+      jsonPath: .status.summary.blocked
       name: Blocked
       type: integer
+    - description: age in seconds of the oldest unpublished row, also of a blocked
+        one
+      jsonPath: .status.summary.oldestUnsentSeconds
+      name: Oldest
+      type: integer
+    - description: age of the numbers
+      jsonPath: .status.backlog.sampledAt
+      name: Sampled
+      type: date
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
@@ -77,10 +89,10 @@ spec:
       name: Topic
       priority: 1
       type: string
-    - jsonPath: .status.backlog.oldestUnsentAgeSeconds
-      name: Oldest-Unsent
+    - jsonPath: .status.backlog.blockedBy
+      name: Blocked-By
       priority: 1
-      type: integer
+      type: string
     name: v1alpha1
     schema:
       openAPIV3Schema:
@@ -111,9 +123,10 @@ spec:
               spec is the desired state. The operator never writes it, and every field can be
               changed.
 
-              Changes to scaling, replicas, suspend, backlog, podMonitor and networkPolicy restart
-              no relay. Any other change starts a rolling update, which removes an old relay only
-              after a new one is ready. After a change to delivery, to ordering, or to the mapping
+              Changes to scaling, replicas, suspend, backlog, provision, podMonitor and
+              networkPolicy restart no relay.
+              Any other change starts a rolling update, which removes an old relay only after a new
+              one is ready. After a change to delivery, to ordering, or to the mapping
               that claims use, the new relays become ready but claim only after the last old relay
               has stopped.
 
@@ -139,8 +152,9 @@ spec:
                     minimum: 1048576
                     type: integer
                   limitRows:
-                    description: 'limitRows is the threshold for rows waiting to be
-                      claimed. Default: no limit.'
+                    description: |-
+                      limitRows is the threshold for eligible plus blocked rows. From 10000 on, it is
+                      compared with status.backlog.estimatedRows. Default: no limit.
                     format: int64
                     maximum: 1000000000000
                     minimum: 1
@@ -1843,6 +1857,95 @@ spec:
                 x-kubernetes-validations:
                 - message: 'oldestPercent is only for enabled: true'
                   rule: '!has(self.oldestPercent) || (has(self.enabled) && self.enabled)'
+              provision:
+                description: |-
+                  provision creates the table and the topic by a Job: before the relays start, before a
+                  change that needs more, and when relays find either missing. Nothing is ever dropped.
+                  Condition Provisioned reports progress and failures. Default: nothing is created.
+                properties:
+                  table:
+                    description: |-
+                      table runs "relayfleet schema apply" for this spec: it creates a missing table of a
+                      preset, and adds missing columns, indexes, trigger, journal and the grants of the
+                      relays' role. {} uses the defaults. Default: the table is left alone.
+                    properties:
+                      existingRows:
+                        description: |-
+                          existingRows decides about the rows of a table that relays have never served by
+                          shard: Publish them, or Skip them, which marks them as published. Default: a table
+                          whose rows may have been published is not changed, and the fleet waits.
+                        enum:
+                        - Publish
+                        - Skip
+                        type: string
+                      ownerURIFrom:
+                        description: |-
+                          ownerURIFrom selects the connection URI of the table's owner. Only the Job mounts it,
+                          never a relay. database.tls.mode and caFrom apply to it. Default: the relays' login,
+                          which then owns the table.
+                        properties:
+                          secretKeyRef:
+                            description: secretKeyRef selects a key of a Secret.
+                            properties:
+                              key:
+                                description: key is the key in the object's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the object''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                description: name is the object's name.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of an object in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            required:
+                            - key
+                            - name
+                            type: object
+                        required:
+                        - secretKeyRef
+                        type: object
+                      payload:
+                        description: |-
+                          payload is the type of the payload column in a new table: JSON (keeps a document byte
+                          for byte), JSONB, Text or Bytea. Default: JSON.
+                        enum:
+                        - JSON
+                        - JSONB
+                        - Text
+                        - Bytea
+                        type: string
+                    type: object
+                  topic:
+                    description: |-
+                      topic creates spec.topic with the fleet's own login, which needs the right Create. An
+                      existing topic is never changed. {} uses the defaults. Default: no topic is created.
+                    properties:
+                      partitions:
+                        description: 'partitions is the partition count of a new topic.
+                          Default: the broker''s.'
+                        format: int32
+                        maximum: 10000
+                        minimum: 1
+                        type: integer
+                      replicationFactor:
+                        description: 'replicationFactor is the number of replicas
+                          of a new topic. Default: the broker''s.'
+                        format: int32
+                        maximum: 100
+                        minimum: 1
+                        type: integer
+                    type: object
+                type: object
               replicas:
                 description: |-
                   replicas is the number of relays in scaling mode Manual, where it must be at least
@@ -2279,14 +2382,29 @@ spec:
               rule: self.?delivery.orValue('AtLeastOnce') != 'ExactlyOnce' || self.?mapping.?preset.orValue('Relayfleet')
                 == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
                 == 0
+            - fieldPath: .provision
+              message: 'only the topic of spec.topic can be created: write topic,
+                or leave provision.topic out'
+              rule: '!self.?provision.?topic.hasValue() || has(self.topic)'
+            - fieldPath: .provision
+              message: 'a table cannot be created through a pooler in transaction
+                mode: write provision.table.ownerURIFrom, with a direct URI'
+              rule: '!self.?provision.?table.hasValue() || has(self.provision.table.ownerURIFrom)
+                || self.?database.?pooling.orValue(''Session'') != ''Transaction'''
+            - fieldPath: .provision
+              message: 'existingRows Skip is for claims by shard: with a status column,
+                relays publish the rows that have the status ready'
+              rule: self.?provision.?table.?existingRows.orValue('Publish') != 'Skip'
+                || self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
+                == 0
           status:
             default:
               observedGeneration: -1
             description: |-
               status is the observed state. An absent value is unknown, not zero. The operator
-              writes the status when a condition or the size changes, when a number doubles or
-              halves (at most every 30 s), and otherwise every ten minutes. Numbers are as old as
-              the last write.
+              writes the status when a condition or the size changes, when events become blocked or
+              are repaired, when a number doubles or halves (at most every 30 s), and otherwise every
+              ten minutes. Numbers are as old as the last write.
             properties:
               backlog:
                 description: |-
@@ -2306,6 +2424,16 @@ spec:
                       ordering mode is Key.
                     format: int64
                     type: integer
+                  blockedBy:
+                    description: |-
+                      blockedBy lists the primary keys of up to ten FAILED rows that block others. While
+                      blocked is below countLimit, those that block the most come first.
+                    items:
+                      maxLength: 200
+                      type: string
+                    maxItems: 10
+                    type: array
+                    x-kubernetes-list-type: atomic
                   countLimit:
                     description: countLimit caps the row counts. A count equal to
                       it is a lower bound.
@@ -2316,6 +2444,13 @@ spec:
                       eligible is the number of claimable rows, up to countLimit. In ordering mode Key it
                       excludes rows blocked by an earlier event of their key. With claims by shard it
                       includes the events in flight.
+                    format: int64
+                    type: integer
+                  estimatedRows:
+                    description: |-
+                      estimatedRows is eligible plus blocked, rounded: by a count up to 100000, and
+                      beyond that from a sample of the table's pages. Present only while their sum has
+                      reached countLimit.
                     format: int64
                     type: integer
                   expiredLeases:
@@ -2540,6 +2675,11 @@ spec:
                   reconcile.
                 format: int64
                 type: integer
+              provisionedFor:
+                description: provisionedFor is a hash of the fields for which spec.provision
+                  last succeeded.
+                maxLength: 64
+                type: string
               readyReplicas:
                 description: |-
                   readyReplicas is the number of ready relay pods. A relay becomes ready once it has
@@ -2720,6 +2860,32 @@ spec:
                 description: selector is the label selector of the relay pods.
                 maxLength: 500
                 type: string
+              summary:
+                description: summary is the fleet at a glance, for kubectl get.
+                properties:
+                  blocked:
+                    description: blocked is backlog.blocked. Absent while the backlog
+                      is unknown.
+                    format: int64
+                    type: integer
+                  lagSeconds:
+                    description: lagSeconds is backlog.oldestEligibleAgeSeconds. Absent
+                      while the backlog is unknown.
+                    format: int64
+                    type: integer
+                  oldestUnsentSeconds:
+                    description: |-
+                      oldestUnsentSeconds is backlog.oldestUnsentAgeSeconds. Absent while the backlog is
+                      unknown.
+                    format: int64
+                    type: integer
+                  state:
+                    description: |-
+                      state is the worst of the conditions in a word: Stalled, NotReady, Outage, Unknown,
+                      Behind, Blocked, FailedEvents, Warning, Updating, Suspended or Publishing.
+                    maxLength: 64
+                    type: string
+                type: object
               topic:
                 description: |-
                   topic describes spec.topic. Absent until a relay reports it, or if spec.topic is
@@ -2743,6 +2909,12 @@ spec:
                     format: int32
                     type: integer
                 type: object
+              version:
+                description: |-
+                  version is the version that the relays last reported. During an upgrade there are
+                  several, with commas between.
+                maxLength: 200
+                type: string
             type: object
         required:
         - spec

@@ -37,6 +37,10 @@ spec:
       jsonPath: .status.replayed
       name: Replayed
       type: integer
+    - description: rows moved into the audit table
+      jsonPath: .status.discarded
+      name: Discarded
+      type: integer
     - jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Reason
       type: string
@@ -55,7 +59,7 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          OutboxReplay requeues FAILED rows of one outbox and records the requester and reason
+          OutboxReplay requeues or discards FAILED rows of one outbox and records the requester and reason
           in an audit table. Without spec.execute it is a dry run. The name has at most 50
           characters and no dot.
         properties:
@@ -91,6 +95,11 @@ spec:
                 maximum: 604800
                 minimum: 60
                 type: integer
+              discard:
+                description: |-
+                  discard gives the rows up instead of requeueing them: they move into the audit table
+                  and are never published, and the later events of their keys follow. Default: false.
+                type: boolean
               execute:
                 description: |-
                   execute runs the replay and cannot be turned off again. When false, the status only
@@ -211,6 +220,11 @@ spec:
             - message: 'execute cannot be turned off: write suspend: true to stop'
               rule: '!(has(oldSelf.execute) && oldSelf.execute) || (has(self.execute)
                 && self.execute)'
+            - message: 'discard is immutable: write another OutboxReplay instead'
+              rule: self.?discard.orValue(false) == oldSelf.?discard.orValue(false)
+            - message: 'only FAILED events can be discarded: write one of discard
+                and republish'
+              rule: '!(self.?discard.orValue(false) && self.?republish.orValue(false))'
           status:
             default:
               observedGeneration: -1
@@ -280,6 +294,10 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              discarded:
+                description: discarded takes the place of replayed with spec.discard.
+                format: int64
+                type: integer
               finishedAt:
                 description: finishedAt is when execution ended. A dry run does not
                   set it.

@@ -15,6 +15,11 @@ rules:
 - apiGroups: [outbox.relayfleet.io]
   resources: [outboxrelays/scale]
   verbs: [get, patch, update]
+# Lets the plugin notice that no operator serves the namespace.
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+  resourceNames: [relayfleet, relayfleet-controller]
+  verbs: [get, list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -26,6 +31,11 @@ rules:
 - apiGroups: [outbox.relayfleet.io]
   resources: [outboxrelays, outboxrelays/scale, outboxreplays]
   verbs: [get, list, watch]
+# Lets the plugin notice that no operator serves the namespace.
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+  resourceNames: [relayfleet, relayfleet-controller]
+  verbs: [get, list]
 ---
 # For Prometheus: allows reading the operator's metrics.
 apiVersion: rbac.authorization.k8s.io/v1

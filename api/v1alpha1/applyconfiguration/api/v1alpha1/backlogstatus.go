@@ -33,6 +33,13 @@ type BacklogStatusApplyConfiguration struct {
 	// FAILED or awaits a retry, up to countLimit. They are not eligible. Absent unless the
 	// ordering mode is Key.
 	Blocked *int64 `json:"blocked,omitempty"`
+	// blockedBy lists the primary keys of up to ten FAILED rows that block others. While
+	// blocked is below countLimit, those that block the most come first.
+	BlockedBy []string `json:"blockedBy,omitempty"`
+	// estimatedRows is eligible plus blocked, rounded: by a count up to 100000, and
+	// beyond that from a sample of the table's pages. Present only while their sum has
+	// reached countLimit.
+	EstimatedRows *int64 `json:"estimatedRows,omitempty"`
 	// countLimit caps the row counts. A count equal to it is a lower bound.
 	CountLimit *int64 `json:"countLimit,omitempty"`
 	// arrivalsPerMinute is the insert rate between the last two samples, including
@@ -112,6 +119,24 @@ func (b *BacklogStatusApplyConfiguration) WithFailed(value int64) *BacklogStatus
 // If called multiple times, the Blocked field is set to the value of the last call.
 func (b *BacklogStatusApplyConfiguration) WithBlocked(value int64) *BacklogStatusApplyConfiguration {
 	b.Blocked = &value
+	return b
+}
+
+// WithBlockedBy adds the given value to the BlockedBy field in the declarative configuration
+// and returns the receiver, so that objects can be build by chaining "With" function invocations.
+// If called multiple times, values provided by each call will be appended to the BlockedBy field.
+func (b *BacklogStatusApplyConfiguration) WithBlockedBy(values ...string) *BacklogStatusApplyConfiguration {
+	for i := range values {
+		b.BlockedBy = append(b.BlockedBy, values[i])
+	}
+	return b
+}
+
+// WithEstimatedRows sets the EstimatedRows field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the EstimatedRows field is set to the value of the last call.
+func (b *BacklogStatusApplyConfiguration) WithEstimatedRows(value int64) *BacklogStatusApplyConfiguration {
+	b.EstimatedRows = &value
 	return b
 }
 

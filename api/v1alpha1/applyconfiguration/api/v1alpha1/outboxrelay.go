@@ -25,9 +25,10 @@ type OutboxRelayApplyConfiguration struct {
 	// spec is the desired state. The operator never writes it, and every field can be
 	// changed.
 	//
-	// Changes to scaling, replicas, suspend, backlog, podMonitor and networkPolicy restart
-	// no relay. Any other change starts a rolling update, which removes an old relay only
-	// after a new one is ready. After a change to delivery, to ordering, or to the mapping
+	// Changes to scaling, replicas, suspend, backlog, provision, podMonitor and
+	// networkPolicy restart no relay.
+	// Any other change starts a rolling update, which removes an old relay only after a new
+	// one is ready. After a change to delivery, to ordering, or to the mapping
 	// that claims use, the new relays become ready but claim only after the last old relay
 	// has stopped.
 	//
@@ -40,9 +41,9 @@ type OutboxRelayApplyConfiguration struct {
 	// The length of PostgreSQL names and status values is counted in bytes.
 	Spec *OutboxRelaySpecApplyConfiguration `json:"spec,omitempty"`
 	// status is the observed state. An absent value is unknown, not zero. The operator
-	// writes the status when a condition or the size changes, when a number doubles or
-	// halves (at most every 30 s), and otherwise every ten minutes. Numbers are as old as
-	// the last write.
+	// writes the status when a condition or the size changes, when events become blocked or
+	// are repaired, when a number doubles or halves (at most every 30 s), and otherwise every
+	// ten minutes. Numbers are as old as the last write.
 	Status *OutboxRelayStatusApplyConfiguration `json:"status,omitempty"`
 }
 

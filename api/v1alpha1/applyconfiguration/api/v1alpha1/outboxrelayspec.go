@@ -45,6 +45,10 @@ type OutboxRelaySpecApplyConfiguration struct {
 	Database *DatabaseApplyConfiguration `json:"database,omitempty"`
 	// kafka configures the Kafka connection.
 	Kafka *KafkaApplyConfiguration `json:"kafka,omitempty"`
+	// provision creates the table and the topic by a Job: before the relays start, before a
+	// change that needs more, and when relays find either missing. Nothing is ever dropped.
+	// Condition Provisioned reports progress and failures. Default: nothing is created.
+	Provision *ProvisionApplyConfiguration `json:"provision,omitempty"`
 	// mapping describes the table's columns and status values. Default: preset Relayfleet.
 	Mapping *MappingApplyConfiguration `json:"mapping,omitempty"`
 	// delivery is AtLeastOnce (a crash can cause duplicates) or ExactlyOnce (each event is
@@ -186,6 +190,14 @@ func (b *OutboxRelaySpecApplyConfiguration) WithDatabase(value *DatabaseApplyCon
 // If called multiple times, the Kafka field is set to the value of the last call.
 func (b *OutboxRelaySpecApplyConfiguration) WithKafka(value *KafkaApplyConfiguration) *OutboxRelaySpecApplyConfiguration {
 	b.Kafka = value
+	return b
+}
+
+// WithProvision sets the Provision field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Provision field is set to the value of the last call.
+func (b *OutboxRelaySpecApplyConfiguration) WithProvision(value *ProvisionApplyConfiguration) *OutboxRelaySpecApplyConfiguration {
+	b.Provision = value
 	return b
 }
 

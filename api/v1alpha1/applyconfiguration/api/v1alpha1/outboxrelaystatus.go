@@ -17,6 +17,8 @@ type OutboxRelayStatusApplyConfiguration struct {
 	// observedGeneration is the last reconciled generation, or -1 before the first
 	// reconcile.
 	ObservedGeneration *int64 `json:"observedGeneration,omitempty"`
+	// summary is the fleet at a glance, for kubectl get.
+	Summary *SummaryApplyConfiguration `json:"summary,omitempty"`
 	// replicas is the number of relay pods.
 	Replicas *int32 `json:"replicas,omitempty"`
 	// readyReplicas is the number of ready relay pods. A relay becomes ready once it has
@@ -26,6 +28,11 @@ type OutboxRelayStatusApplyConfiguration struct {
 	Selector *string `json:"selector,omitempty"`
 	// image is the configured relay image.
 	Image *string `json:"image,omitempty"`
+	// version is the version that the relays last reported. During an upgrade there are
+	// several, with commas between.
+	Version *string `json:"version,omitempty"`
+	// provisionedFor is a hash of the fields for which spec.provision last succeeded.
+	ProvisionedFor *string `json:"provisionedFor,omitempty"`
 	// limits lists the features that the table cannot support: attempts (attempts are
 	// unlimited), failed (permanent errors are retried at the maximum backoff), age
 	// (retry.maxAgeSeconds does not apply), token (see mapping.columns.claimToken).
@@ -78,6 +85,14 @@ func (b *OutboxRelayStatusApplyConfiguration) WithObservedGeneration(value int64
 	return b
 }
 
+// WithSummary sets the Summary field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Summary field is set to the value of the last call.
+func (b *OutboxRelayStatusApplyConfiguration) WithSummary(value *SummaryApplyConfiguration) *OutboxRelayStatusApplyConfiguration {
+	b.Summary = value
+	return b
+}
+
 // WithReplicas sets the Replicas field in the declarative configuration to the given value
 // and returns the receiver, so that objects can be built by chaining "With" function invocations.
 // If called multiple times, the Replicas field is set to the value of the last call.
@@ -107,6 +122,22 @@ func (b *OutboxRelayStatusApplyConfiguration) WithSelector(value string) *Outbox
 // If called multiple times, the Image field is set to the value of the last call.
 func (b *OutboxRelayStatusApplyConfiguration) WithImage(value string) *OutboxRelayStatusApplyConfiguration {
 	b.Image = &value
+	return b
+}
+
+// WithVersion sets the Version field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Version field is set to the value of the last call.
+func (b *OutboxRelayStatusApplyConfiguration) WithVersion(value string) *OutboxRelayStatusApplyConfiguration {
+	b.Version = &value
+	return b
+}
+
+// WithProvisionedFor sets the ProvisionedFor field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the ProvisionedFor field is set to the value of the last call.
+func (b *OutboxRelayStatusApplyConfiguration) WithProvisionedFor(value string) *OutboxRelayStatusApplyConfiguration {
+	b.ProvisionedFor = &value
 	return b
 }
 

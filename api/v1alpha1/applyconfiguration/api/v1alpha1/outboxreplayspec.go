@@ -17,6 +17,9 @@ type OutboxReplaySpecApplyConfiguration struct {
 	// republish selects SENT rows instead of FAILED rows, and so publishes them again.
 	// Default: false.
 	Republish *bool `json:"republish,omitempty"`
+	// discard gives the rows up instead of requeueing them: they move into the audit table
+	// and are never published, and the later events of their keys follow. Default: false.
+	Discard *bool `json:"discard,omitempty"`
 	// reason explains why the replay is needed. It is stored in the audit table.
 	Reason *string `json:"reason,omitempty"`
 	// requestedBy names the requester. It is stored in the audit table and is not
@@ -68,6 +71,14 @@ func (b *OutboxReplaySpecApplyConfiguration) WithExecute(value bool) *OutboxRepl
 // If called multiple times, the Republish field is set to the value of the last call.
 func (b *OutboxReplaySpecApplyConfiguration) WithRepublish(value bool) *OutboxReplaySpecApplyConfiguration {
 	b.Republish = &value
+	return b
+}
+
+// WithDiscard sets the Discard field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Discard field is set to the value of the last call.
+func (b *OutboxReplaySpecApplyConfiguration) WithDiscard(value bool) *OutboxReplaySpecApplyConfiguration {
+	b.Discard = &value
 	return b
 }
 

@@ -24,6 +24,8 @@ type OutboxReplayStatusApplyConfiguration struct {
 	Selected *int64 `json:"selected,omitempty"`
 	// replayed is the number of rows that this replay has requeued.
 	Replayed *int64 `json:"replayed,omitempty"`
+	// discarded takes the place of replayed with spec.discard.
+	Discarded *int64 `json:"discarded,omitempty"`
 	// skipped is the number of rows that changed before they could be replayed.
 	Skipped *int64 `json:"skipped,omitempty"`
 	// sample lists the primary keys of the first 20 selected rows, or fewer if the keys
@@ -83,6 +85,14 @@ func (b *OutboxReplayStatusApplyConfiguration) WithSelected(value int64) *Outbox
 // If called multiple times, the Replayed field is set to the value of the last call.
 func (b *OutboxReplayStatusApplyConfiguration) WithReplayed(value int64) *OutboxReplayStatusApplyConfiguration {
 	b.Replayed = &value
+	return b
+}
+
+// WithDiscarded sets the Discarded field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Discarded field is set to the value of the last call.
+func (b *OutboxReplayStatusApplyConfiguration) WithDiscarded(value int64) *OutboxReplayStatusApplyConfiguration {
+	b.Discarded = &value
 	return b
 }
 

@@ -1,0 +1,43 @@
+# One resource beside a CloudNativePG Cluster orders-db, a Strimzi Kafka shop and its SCRAM-SHA-512 KafkaUser orders. It uses
+# their Secrets as they make them, and creates table and topic: see docs/guides/provision.md.
+apiVersion: outbox.relayfleet.io/v1alpha1
+kind: OutboxRelay
+metadata:
+  name: orders-provisioned
+  namespace: shop
+spec:
+  table: public.outbox
+  topic: orders.events
+  mapping:
+    preset: Queue
+  delivery: ExactlyOnce
+  provision:
+    table: {}
+    topic:
+      partitions: 12
+  database:
+    uriFrom:
+      secretKeyRef:
+        name: orders-db-app
+        key: uri
+    tls:
+      caFrom:
+        secretKeyRef:
+          name: orders-db-ca
+          key: ca.crt
+  kafka:
+    bootstrapServers:
+    - shop-kafka-bootstrap:9093
+    compression: None
+    tls:
+      caFrom:
+        secretKeyRef:
+          name: shop-cluster-ca-cert
+          key: ca.crt
+    authentication:
+      type: SCRAM-SHA-512
+      username: orders
+      passwordFrom:
+        secretKeyRef:
+          name: orders
+          key: password

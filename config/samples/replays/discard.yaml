@@ -1,0 +1,17 @@
+# Gives one FAILED event up. It is kept in the table relayfleet_replay, and the later events of its key follow.
+apiVersion: outbox.relayfleet.io/v1alpha1
+kind: OutboxReplay
+metadata:
+  name: order-4711
+  namespace: shop
+spec:
+  relay:
+    name: orders
+  selection:
+    failedBefore: "2026-12-01T10:00:00Z"
+    ids:
+    - "4711"
+  discard: true
+  execute: true
+  reason: a test order that no consumer needs
+  requestedBy: the orders team

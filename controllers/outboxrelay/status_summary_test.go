@@ -1,0 +1,94 @@
+package outboxrelay
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/controllers/conditions"
+	"github.com/relayfleet/relayfleet/relay/report"
+)
+
+// runningScope has one ready relay of the current template.
+func runningScope(change func(*report.Report), more ...report.Report) *relayScope {
+	s := scopeWith(outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.Mapping.Preset = v1alpha1.PresetQueue }), append(more, reporting(change))...)
+	s.policy.TargetBacklogAge = 30 * time.Second
+	s.deployment = &appsv1.Deployment{Status: appsv1.DeploymentStatus{Replicas: 1, UpdatedReplicas: 1, ReadyReplicas: 1}}
+	return s
+}
+
+func blocked(failed, blocked int64) func(*report.Report) {
+	return func(r *report.Report) {
+		if r.Backlog.Failed, r.Backlog.Blocked = failed, blocked; failed > 0 && blocked > 0 {
+			r.Backlog.BlockedBy = []string{"7"}
+		}
+	}
+}
+
+func TestSummaryNamesTheStateAndOnlyCurrentNumbers(t *testing.T) {
+	t.Parallel()
+	for want, change := range map[string]func(*report.Report){
+		"Publishing":   func(*report.Report) {},
+		"Behind":       func(r *report.Report) { r.Backlog.OldestEligibleAgeSeconds = 31 },
+		"Blocked":      blocked(9, 15_009),
+		"FailedEvents": blocked(9, 0),
+		"Outage":       func(r *report.Report) { r.Database.Code, r.Backlog.AgeSeconds = report.Unreachable, 5 },
+		"NotReady":     func(r *report.Report) { r.Schema.Code, r.Backlog.AgeSeconds = report.TableMissing, 5 },
+	} {
+		status := runningScope(change).status(v1alpha1.OutboxRelayStatus{})
+		require.Equal(t, want, status.Summary.State)
+		require.Equal(t, want == "Outage" || want == "NotReady", status.Summary.LagSeconds == nil, want)
+		require.NotNil(t, status.Backlog.OldestEligibleAgeSeconds, "the last known sample stays")
+		require.LessOrEqual(t, len(conditions.Problems(&status)), 1, want)
+	}
+}
+
+func TestRepairsAreWrittenAtOnce(t *testing.T) {
+	t.Parallel()
+	isWritten := func(from, to func(*report.Report)) bool {
+		before := runningScope(from).status(v1alpha1.OutboxRelayStatus{})
+		return shouldWriteStatus(before, runningScope(to).status(before), time.Second)
+	}
+	require.True(t, isWritten(blocked(9, 0), blocked(9, 1)))
+	require.True(t, isWritten(blocked(0, 3), blocked(0, 0)))
+	require.True(t, isWritten(blocked(9, 900), blocked(8, 900)))
+	require.True(t, isWritten(blocked(8, 900), blocked(8, 800)))
+	require.False(t, isWritten(blocked(9, 900), blocked(10, 1000)))
+	require.False(t, isWritten(blocked(0, 9), blocked(0, 8)), "retries come and go")
+}
+
+func TestLargeRowLimitUsesTheEstimate(t *testing.T) {
+	t.Parallel()
+	for estimate, want := range map[int64]string{0: "CountingStops", 49_000: "WithinLimits", 51_000: "TooManyRows"} {
+		s := runningScope(func(r *report.Report) { r.Backlog.Eligible, r.Backlog.EstimatedRows = 10_000, estimate })
+		s.relay.Spec.Backlog.LimitRows = 50_000
+		require.Equal(t, want, meta.FindStatusCondition(s.status(v1alpha1.OutboxRelayStatus{}).Conditions, v1alpha1.ConditionBacklogOverLimit).Reason)
+	}
+}
+
+func TestLastingMistakeStallsAndAnOutageNever(t *testing.T) {
+	t.Parallel()
+	stall := func(code report.Code, seconds int64, specAge time.Duration) string {
+		s := runningScope(func(r *report.Report) {
+			r.State, r.Broker = report.Waiting, report.Health{Code: code, ForSeconds: seconds}
+		}, healthy())
+		s.state.specChangedAt, s.deployment.Status.Replicas = s.now.Add(-specAge), 2
+		s.deployment.Status.Conditions = []appsv1.DeploymentCondition{{Type: appsv1.DeploymentProgressing, Status: corev1.ConditionFalse}}
+		c := meta.FindStatusCondition(s.status(v1alpha1.OutboxRelayStatus{}).Conditions, v1alpha1.ConditionStalled)
+		if c == nil {
+			return ""
+		}
+		require.Contains(t, c.Message, "the previous relays still publish")
+		return c.Reason
+	}
+	require.Equal(t, "TopicMissing", stall(report.TopicMissing, 60, time.Hour))
+	require.Equal(t, "RolloutStuck", stall(report.OK, 3600, time.Hour))
+	require.Empty(t, stall(report.TopicMissing, 59, time.Hour))
+	require.Empty(t, stall(report.TopicMissing, 3600, time.Second), "the spec may just have been corrected")
+	require.Empty(t, stall(report.Unreachable, 3600, time.Hour))
+}

@@ -1,0 +1,84 @@
+package resources
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	batchv1 "k8s.io/api/batch/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	applybatchv1 "k8s.io/client-go/applyconfigurations/batch/v1"
+	applycorev1 "k8s.io/client-go/applyconfigurations/core/v1"
+
+	"github.com/relayfleet/relayfleet/api/v1alpha1"
+)
+
+const (
+	// ProvisionContainer is also the command, and the component of its pod.
+	ProvisionContainer = "provision"
+
+	ownerVolume    = "owner"
+	ownerDirectory = "/etc/relayfleet/owner"
+)
+
+// ProvisionName is the name of the Job of spec.provision.
+func ProvisionName(relay *v1alpha1.OutboxRelay) string { return relay.Name + "-provision" }
+
+// ProvisionLabels are those of the Job's pod, which the Deployment does not select.
+func ProvisionLabels(relay *v1alpha1.OutboxRelay) labels.Set {
+	return labels.Merge(childLabels(relay), labels.Set{labelComponent: ProvisionContainer, LabelResource: string(relay.UID)})
+}
+
+// ProvisionInputs are the fields that decide what must exist. A change of them needs another run of the Job.
+func ProvisionInputs(spec *v1alpha1.OutboxRelaySpec) (inputs []any) {
+	if spec.Provision.Table != nil {
+		inputs = append(inputs, spec.Provision.Table, spec.Database, spec.EffectiveTable(), spec.Mapping, spec.TopicFrom,
+			spec.Delivery, spec.Ordering, spec.Priority, spec.Retention, spec.WakeUp)
+	}
+	if spec.Provision.Topic != nil {
+		inputs = append(inputs, spec.Provision.Topic, spec.Kafka.BootstrapServers, spec.Topic)
+	}
+	return inputs
+}
+
+// ProvisionJob runs once, because the operator decides when to try again.
+func ProvisionJob(relay *v1alpha1.OutboxRelay, fleet Fleet) *applybatchv1.JobApplyConfiguration {
+	return applybatchv1.Job(ProvisionName(relay), relay.Namespace).
+		WithLabels(childLabels(relay)).
+		WithOwnerReferences(ownerReference(relay)).
+		WithSpec(applybatchv1.JobSpec().
+			WithBackoffLimit(0).
+			WithPodReplacementPolicy(batchv1.Failed).
+			WithTemplate(applycorev1.PodTemplateSpec().
+				WithLabels(labels.Merge(stringMap(relay.Spec.Pod.Labels), ProvisionLabels(relay))).
+				WithAnnotations(stringMap(relay.Spec.Pod.Annotations)).
+				WithSpec(provisionPod(relay, fleet))))
+}
+
+func provisionPod(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecApplyConfiguration {
+	spec := jobPod(relay, fleet, ProvisionContainer)
+	spec.Containers[0].Ports = nil
+	if table := relay.Spec.Provision.Table; table != nil {
+		addTableProvision(spec, table)
+	} else {
+		removeVolume(spec, databaseVolume)
+	}
+	if topic := relay.Spec.Provision.Topic; topic != nil {
+		spec.Containers[0].WithArgs("--create-topic", fmt.Sprint("--partitions=", topic.Partitions), fmt.Sprint("--replication-factor=", topic.ReplicationFactor))
+	} else {
+		removeVolume(spec, kafkaVolume)
+	}
+	return spec
+}
+
+func addTableProvision(spec *applycorev1.PodSpecApplyConfiguration, table *v1alpha1.ProvisionTable) {
+	c := spec.Containers[0].WithArgs("--create-table", "--payload="+strings.ToLower(cmp.Or(table.Payload, "JSON")))
+	if table.ExistingRows != "" {
+		c.WithArgs("--existing-rows=" + strings.ToLower(table.ExistingRows))
+	}
+	if table.OwnerURIFrom != nil {
+		c.WithArgs("--owner-uri-file=" + ownerDirectory + "/" + uriFile)
+		c.WithVolumeMounts(applycorev1.VolumeMount().WithName(ownerVolume).WithMountPath(ownerDirectory).WithReadOnly(true))
+		spec.WithVolumes(applycorev1.Volume().WithName(ownerVolume).WithProjected(projectedVolume(secretSourceFile(table.OwnerURIFrom, uriFile))))
+	}
+}

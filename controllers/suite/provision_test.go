@@ -1,0 +1,98 @@
+package suite
+
+import (
+	"encoding/json"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
+
+	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/relay/report"
+)
+
+// endProvision ends the Job's container, as a kubelet reports it. The Job itself stays active, as it does beside a sidecar.
+func (f *fixture) endProvision(job *batchv1.Job, exitCode int32, message string, ago time.Duration) {
+	f.Helper()
+	pod := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: f.namespace, GenerateName: job.Name + "-", Labels: job.Spec.Template.Labels,
+			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(job, batchv1.SchemeGroupVersion.WithKind("Job"))},
+		},
+		Spec: job.Spec.Template.Spec,
+	}
+	f.create(pod)
+	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "provision", State: corev1.ContainerState{
+		Terminated: &corev1.ContainerStateTerminated{ExitCode: exitCode, Message: message, FinishedAt: metav1.NewTime(time.Now().Add(-ago))},
+	}}}
+	require.NoError(f, admin.Status().Update(f.Context(), pod))
+}
+
+func TestProvisionRunsBeforeTheRelaysThatNeedIt(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	jobs, asJSON := replayFixture{f}, func(v any) string {
+		data, err := json.Marshal(v)
+		require.NoError(t, err)
+		return string(data)
+	}
+	o := f.outbox(func(o *v1alpha1.OutboxRelay) {
+		o.Spec.Mapping.Preset = v1alpha1.PresetQueue
+		o.Spec.Provision.Table = &v1alpha1.ProvisionTable{OwnerURIFrom: &v1alpha1.SecretSource{SecretKeyRef: v1alpha1.KeyReference{Name: "the-owner", Key: "uri"}}}
+	})
+	f.create(o)
+	f.startOperator()
+	job := jobs.job("orders-provision", "")
+	jobs.requireRestricted(job)
+	require.Contains(t, asJSON(job), "the-owner")
+	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, "Provisioning")
+
+	f.endProvision(job, 1, `{"step": "Owner", "code": "CredentialsMissing"}`, time.Minute)
+	f.waitForText(v1alpha1.ConditionProvisioned, "CredentialsMissing", `Secret "the-owner" with key "uri" is missing: create it, or correct spec.provision.table.ownerURIFrom`)
+	job = jobs.job(job.Name, job.UID)
+	require.Equal(t, status.InProgressStatus, f.kstatus(), "the Secret may be about to be made")
+	f.endProvision(job, 1, `{"step": "Table", "code": "StatusUnmapped"}`, 0)
+	f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, "ExistingRows")
+	require.False(t, f.child(&appsv1.Deployment{}))
+
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Provision.Table.ExistingRows = "Skip" })
+	job = jobs.job(job.Name, job.UID)
+	require.Contains(t, job.Spec.Template.Spec.Containers[0].Args, "--existing-rows=skip")
+	f.endProvision(job, 0, "", 0)
+	f.waitFor(v1alpha1.ConditionProvisioned, metav1.ConditionTrue, "Provisioned")
+	pod := f.pod(o, noProblem)
+	f.markDeployed(1)
+	first := f.deployment()
+	require.NotContains(t, asJSON(first), "the-owner")
+
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Delivery = v1alpha1.DeliveryExactlyOnce })
+	job = jobs.job(job.Name, job.UID)
+	f.waitForText(v1alpha1.ConditionReconciling, "Provisioning", "the previous relays still publish")
+	require.Equal(t, first.Spec.Template, f.deployment().Spec.Template)
+	f.endProvision(job, 0, "", 0)
+	f.waitFor(v1alpha1.ConditionProvisioned, metav1.ConditionTrue, "Provisioned")
+	require.NotEqual(t, first.Spec.Template, f.deployment().Spec.Template)
+
+	f.setReport(o, pod, schemaProblem(report.TableMissing, report.DetailCrashes))
+	require.NotContains(t, asJSON(jobs.job(job.Name, job.UID)), "--existing-rows", "a repair must not skip a backlog")
+}
+
+func TestResumedFleetWaitsForProvision(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.create(f.outbox(func(o *v1alpha1.OutboxRelay) {
+		o.Spec.Mapping.Preset, o.Spec.Suspend, o.Spec.Provision.Table = v1alpha1.PresetQueue, true, &v1alpha1.ProvisionTable{ExistingRows: "Skip"}
+	}))
+	f.startOperator()
+	f.waitFor(v1alpha1.ConditionProvisioned, metav1.ConditionUnknown, "Suspended")
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Suspend = false })
+	f.waitFor(v1alpha1.ConditionProvisioned, metav1.ConditionFalse, "Provisioning")
+	require.Zero(t, *f.deployment().Spec.Replicas, "a relay would publish the rows that are to be skipped")
+	f.endProvision(replayFixture{f}.job("orders-provision", ""), 0, "", 0)
+	f.waitForReplicas(1)
+}
