@@ -129,7 +129,7 @@ func (b *bundle) collectReplays(ctx context.Context) {
 }
 
 func (b *bundle) collectPods(ctx context.Context) (pods []corev1.Pod) {
-	for _, component := range []string{resources.Selector(b.relay)[componentLabel], resources.ComponentReplay} {
+	for _, component := range []string{resources.Selector(b.relay)[componentLabel], resources.ComponentReplay, resources.ProvisionContainer} {
 		if list, err := b.cluster.Kubernetes.CoreV1().Pods(b.relay.Namespace).List(ctx, b.selecting(component)); b.succeeded(component+" pods", err) {
 			pods = append(pods, list.Items...)
 		}

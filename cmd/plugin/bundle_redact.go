@@ -22,7 +22,7 @@ var (
 var safeVariables = []string{"GOGC", "GOMAXPROCS", "GOMEMLIMIT", "GOTRACEBACK", "TZ"}
 
 func isOwnContainer(name string) bool {
-	return name == resources.ContainerName || name == resources.ReplayContainer || name == managerContainer
+	return name == resources.ContainerName || name == resources.ReplayContainer || name == resources.ProvisionContainer || name == managerContainer
 }
 
 // redact goes by field names, so it treats pods, pod templates and a fleet's spec.pod alike.

@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding/unicode"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
@@ -60,6 +62,22 @@ func TestCheckAcceptsEverySampleAndListsItsKeys(t *testing.T) {
 	require.ErrorContains(t, err, "contains no OutboxRelay")
 }
 
+func TestCheckLooksForKeysIfItMay(t *testing.T) {
+	namespace := plugintest.Namespace(t)
+	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "orders-db-relay"}, StringData: map[string]string{"username": "canary", "pass": "canary"}}
+	require.NoError(t, plugintest.Admin.Create(t.Context(), secret))
+	out, err := checkInput(t, plugintest.Kubeconfig(t, "admin", "system:masters"), ordersSampleIn(t, namespace))
+	require.NoError(t, err)
+	require.Contains(t, out, `  missing   Secret orders-db-relay has no key password, only ["pass" "username"]
+  missing   Secret orders-db-ca does not exist yet
+  unchecked the logins, the table and the topic`)
+	require.NotContains(t, out, "canary")
+	out, err = checkInput(t, plugintest.Kubeconfig(t, "stranger"), ordersSampleIn(t, namespace))
+	require.NoError(t, err)
+	require.Contains(t, out, "unchecked Secret orders-db-relay, which you may not read")
+	require.NotContains(t, out, "missing")
+}
+
 func TestCheckReadsEveryFormAndStoresNothing(t *testing.T) {
 	namespace, kubeconfig := plugintest.Namespace(t), plugintest.Kubeconfig(t, "admin", "system:masters")
 	sample := ordersSampleIn(t, namespace)
@@ -78,13 +96,16 @@ func TestCheckReadsEveryFormAndStoresNothing(t *testing.T) {
 		stdout, err := checkInput(t, kubeconfig, text)
 		require.NoError(t, err, form)
 		require.Equal(t, namespace+`/orders is valid
-  needs    table public.outbox, preset Queue
-  needs    table relayfleet_journal, for delivery ExactlyOnce
-  needs    topic orders.events
-  needs    any topic that a row names in its column topic
-  needs    Secret orders-db-relay, key username (database username)
-  needs    Secret orders-db-relay, key password (database password)
-  needs    Secret orders-db-ca, key ca.crt (database ca.crt)
+  needs     table public.outbox, preset Queue
+  needs     table relayfleet_journal, for delivery ExactlyOnce
+  needs     topic orders.events
+  needs     any topic that a row names in its column topic
+  needs     Secret orders-db-relay, key username (database username)
+  needs     Secret orders-db-relay, key password (database password)
+  needs     Secret orders-db-ca, key ca.crt (database ca.crt)
+  missing   Secret orders-db-relay does not exist yet
+  missing   Secret orders-db-ca does not exist yet
+  unchecked the logins, the table and the topic: only relays reach the database and the brokers
 `, stdout, form)
 	}
 	var stored v1alpha1.OutboxRelayList

@@ -92,14 +92,15 @@ func writeFailedTable(w io.Writer, events []fleet.FailedEvent) error {
 		return err
 	}
 	table := tabwriter.NewWriter(w, 0, 0, 3, ' ', 0)
-	fmt.Fprintln(table, "ID\tEVENT\tKEY\tATTEMPTS\tFAILED\tERROR")
+	fmt.Fprintln(table, "ID\tEVENT\tKEY\tATTEMPTS\tFAILED\tBLOCKS\tERROR")
 	for _, e := range events {
 		failedAt := "-"
 		if e.FailedAt != nil {
 			failedAt = e.FailedAt.UTC().Format(time.RFC3339)
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%s\t%s\n",
-			printable(e.ID), printable(ptr.Deref(e.Event, "-")), printable(ptr.Deref(e.Key, "-")), e.Attempts, failedAt, printable(e.Error))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%s\t%s\t%s\n",
+			printable(e.ID), printable(ptr.Deref(e.Event, "-")), printable(ptr.Deref(e.Key, "-")), e.Attempts, failedAt,
+			countFigure(e.Blocked, new(int64(fleet.CountLimit))), printable(e.Error))
 	}
 	return table.Flush()
 }

@@ -53,7 +53,7 @@ func TestFailedListAsksAReadyRelayOfThisFleet(t *testing.T) {
 
 	stdout, _, err := runWith(t, kubeconfig, "failed", "list", "orders", "-n", relay.Namespace, "--key", `"a,""b"""`, "--key=--config=x", "--error=--help")
 	require.NoError(t, err)
-	require.Regexp(t, "\n7 +- +a\uFFFD\\[2J\uFFFD +3 +- +too large\n$", stdout)
+	require.Regexp(t, "\n7 +- +a\uFFFD\\[2J\uFFFD +3 +- +- +too large\n$", stdout)
 	request := <-requests
 	require.Equal(t, "d-running", request.PathValue("pod"))
 	require.Equal(t, []string{

@@ -13,16 +13,17 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
 // replayRun is one use of the command.
 type replayRun struct {
-	selection      v1alpha1.ReplaySelection
-	before, reason string
-	execute        bool
-	timeout        time.Duration
+	fleet.Repair
+
+	words   repairWords
+	before  string
+	execute bool
+	timeout time.Duration
 
 	in         io.Reader
 	out, notes io.Writer
@@ -32,51 +33,69 @@ type replayRun struct {
 	key client.ObjectKey
 }
 
+// repairWords tell a replay from a discard in the output.
+type repairWords struct{ verb, done, question, running, result string }
+
 func newReplay(connect connector) *cobra.Command {
-	var r replayRun
-	c := &cobra.Command{
+	r := &replayRun{words: repairWords{"replay", "replayed", "Replay these events?", "Replaying", "Queued for publication again"}}
+	return r.command(connect, &cobra.Command{
 		Use:   "replay NAME --reason TEXT",
 		Short: "Queues FAILED events again, after a dry run",
 		Long: "Counts the selected FAILED events in a dry run. Then it asks on a terminal, or goes on with --execute, and\n" +
 			"follows the replay. The reason and your user name are recorded in the OutboxReplay and in the audit table.",
-		Args: needsFleetName,
-		RunE: func(c *cobra.Command, args []string) (err error) {
-			if err := r.readFlags(c); err != nil {
-				return err
-			}
-			var relay client.ObjectKey
-			if r.cluster, relay, err = connect.toFleet(args[0]); err != nil {
-				return err
-			}
-			r.in, r.out, r.notes = c.InOrStdin(), c.OutOrStdout(), c.ErrOrStderr()
-			r.flags = connectionFlags(c, "context")
-			return r.run(c.Context(), relay)
-		},
+	})
+}
+
+func newDiscard(connect connector) *cobra.Command {
+	r := &replayRun{
+		Repair: fleet.Repair{Discard: true},
+		words:  repairWords{"discard", "discarded", "Discard these events, so that they are never published?", "Discarding", "Discarded, and kept in relayfleet_replay"},
 	}
-	c.Flags().StringVar(&r.reason, "reason", "", "the reason, for the audit table (required)")
+	return r.command(connect, &cobra.Command{
+		Use:   "discard NAME --reason TEXT",
+		Short: "Gives FAILED events up, after a dry run, which frees their keys",
+		Long: "Works like replay, but moves the selected FAILED events into the audit table. They are never published, and\n" +
+			"the later events of their keys follow.",
+	})
+}
+
+func (r *replayRun) command(connect connector, c *cobra.Command) *cobra.Command {
+	c.Args, c.RunE = needsFleetName, func(c *cobra.Command, args []string) (err error) {
+		if err := r.readFlags(c); err != nil {
+			return err
+		}
+		var relay client.ObjectKey
+		if r.cluster, relay, err = connect.toFleet(args[0]); err != nil {
+			return err
+		}
+		r.in, r.out, r.notes = c.InOrStdin(), c.OutOrStdout(), c.ErrOrStderr()
+		r.flags = connectionFlags(c, "context")
+		return r.run(c.Context(), relay)
+	}
+	c.Flags().StringVar(&r.Reason, "reason", "", "the reason, for the audit table (required)")
 	c.Flags().StringVar(&r.before, "failed-before", "", "events that failed before then, such as 2026-12-01T10:00:00Z (default: now)")
-	c.Flags().StringSliceVar(&r.selection.IDs, "id", nil, "primary keys of rows (default: all)")
-	c.Flags().StringSliceVar(&r.selection.Keys, "key", nil, "keys of events (default: all)")
-	c.Flags().StringVar(&r.selection.ErrorPattern, "error", "", "a LIKE pattern for the error: % matches any text, _ one character")
-	c.Flags().Int64Var(&r.selection.Limit, "limit", fleet.DefaultReplayLimit, "the maximum number of events, oldest first")
-	c.Flags().BoolVar(&r.execute, "execute", false, "replay after the dry run without asking")
-	c.Flags().DurationVar(&r.timeout, "timeout", 10*time.Minute, "how long to wait for the dry run, and then for the replay")
+	c.Flags().StringSliceVar(&r.Selection.IDs, "id", nil, "primary keys of rows (default: all)")
+	c.Flags().StringSliceVar(&r.Selection.Keys, "key", nil, "keys of events (default: all)")
+	c.Flags().StringVar(&r.Selection.ErrorPattern, "error", "", "a LIKE pattern for the error: % matches any text, _ one character")
+	c.Flags().Int64Var(&r.Selection.Limit, "limit", fleet.DefaultReplayLimit, "the maximum number of events, oldest first")
+	c.Flags().BoolVar(&r.execute, "execute", false, r.words.verb+" after the dry run without asking")
+	c.Flags().DurationVar(&r.timeout, "timeout", 10*time.Minute, "how long to wait for the dry run, and then for the "+r.words.verb)
 	return c
 }
 
 func (r *replayRun) readFlags(c *cobra.Command) error {
 	// An unset shell variable must not widen the selection to all events.
 	for flag, isEmpty := range map[string]bool{
-		"id": len(r.selection.IDs) == 0, "key": len(r.selection.Keys) == 0, "error": r.selection.ErrorPattern == "", "failed-before": r.before == "",
+		"id": len(r.Selection.IDs) == 0, "key": len(r.Selection.Keys) == 0, "error": r.Selection.ErrorPattern == "", "failed-before": r.before == "",
 	} {
 		if isEmpty && c.Flags().Changed(flag) {
 			return fmt.Errorf("--%s is empty: give it a value, or leave it out", flag)
 		}
 	}
 	switch {
-	case strings.TrimSpace(r.reason) == "":
-		return errors.New("add --reason TEXT: the audit table records why events were replayed")
-	case r.selection.Limit < 1:
+	case strings.TrimSpace(r.Reason) == "":
+		return errors.New("add --reason TEXT: the audit table records why events were " + r.words.done)
+	case r.Selection.Limit < 1:
 		return errors.New("--limit must be at least 1")
 	case r.timeout <= 0:
 		return errors.New("--timeout must be positive")
@@ -88,12 +107,12 @@ func (r *replayRun) readFlags(c *cobra.Command) error {
 		return fmt.Errorf("--failed-before %q is not a time such as 2026-12-01T10:00:00Z", r.before)
 	}
 	// The resource has whole seconds. Rounding down would miss events.
-	r.selection.FailedBefore = metav1.NewTime(before.Add(time.Second - 1).Truncate(time.Second))
+	r.Selection.FailedBefore = metav1.NewTime(before.Add(time.Second - 1).Truncate(time.Second))
 	return nil
 }
 
 func (r *replayRun) run(ctx context.Context, relay client.ObjectKey) error {
-	replay, err := r.cluster.StartDryRun(ctx, relay, r.selection, r.reason)
+	replay, err := r.cluster.StartDryRun(ctx, relay, r.Repair)
 	if err != nil {
 		return err
 	}
@@ -103,11 +122,11 @@ func (r *replayRun) run(ctx context.Context, relay client.ObjectKey) error {
 	counted, err := r.follow(ctx)
 	switch {
 	case counted.Stalled: // The user may need the log of its pod.
-		return fmt.Errorf("%w\nNo event was replayed. OutboxReplay %s is kept, so that you can inspect it", err, r.key)
+		return fmt.Errorf("%w\nNo event was %s. OutboxReplay %s is kept, so that you can inspect it", err, r.words.done, r.key)
 	case err != nil:
-		return errors.Join(fmt.Errorf("the dry run has not finished, and no event was replayed: %w", err), r.discard(ctx))
+		return errors.Join(fmt.Errorf("the dry run has not finished, and no event was %s: %w", r.words.done, err), r.deleteDryRun(ctx))
 	case !r.approves(ctx, counted):
-		return r.discard(ctx)
+		return r.deleteDryRun(ctx)
 	default:
 		return r.replay(ctx)
 	}
@@ -123,7 +142,7 @@ func (r *replayRun) approves(ctx context.Context, counted fleet.ReplaySummary) b
 	if len(counted.Sample) > 0 {
 		fmt.Fprintf(r.out, "First ids: %s\n", printable(strings.Join(counted.Sample, ", ")))
 	}
-	if counted.Selected != nil && *counted.Selected == r.selection.Limit {
+	if counted.Selected != nil && *counted.Selected == r.Selection.Limit {
 		fmt.Fprintln(r.out, "That is the --limit, so more events may match.")
 	}
 	_, canAsk := terminalOf(r.in)
@@ -131,15 +150,15 @@ func (r *replayRun) approves(ctx context.Context, counted fleet.ReplaySummary) b
 	case r.execute, canAsk && r.confirms(ctx):
 		return true
 	case canAsk:
-		fmt.Fprintln(r.out, "No event was replayed.")
+		fmt.Fprintf(r.out, "No event was %s.\n", r.words.done)
 	default:
-		fmt.Fprintln(r.out, "No event was replayed. To replay them, add --execute.")
+		fmt.Fprintf(r.out, "No event was %s. To %s them, add --execute.\n", r.words.done, r.words.verb)
 	}
 	return false
 }
 
 func (r *replayRun) confirms(ctx context.Context) bool {
-	fmt.Fprint(r.notes, "Replay these events? [y/N] ")
+	fmt.Fprint(r.notes, r.words.question+" [y/N] ")
 	answers := make(chan string, 1)
 	go func() { // Ctrl-C does not end a read.
 		answer, _ := bufio.NewReader(r.in).ReadString('\n')
@@ -157,7 +176,7 @@ func (r *replayRun) confirms(ctx context.Context) bool {
 // lastRequestTimeout bounds the requests that Ctrl-C must not cancel.
 const lastRequestTimeout = 10 * time.Second
 
-func (r *replayRun) discard(ctx context.Context) error {
+func (r *replayRun) deleteDryRun(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastRequestTimeout)
 	defer cancel()
 	if err := r.cluster.DeleteReplay(ctx, r.key); err != nil {
@@ -171,21 +190,21 @@ func (r *replayRun) replay(ctx context.Context) error {
 	starting, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastRequestTimeout)
 	defer cancel()
 	if err := r.cluster.Execute(starting, r.key); errors.Is(err, fleet.ErrFleetChanged) {
-		return errors.Join(fmt.Errorf("no event was replayed: %w", err), r.discard(ctx))
+		return errors.Join(fmt.Errorf("no event was %s: %w", r.words.done, err), r.deleteDryRun(ctx))
 	} else if err != nil {
 		return fmt.Errorf("OutboxReplay %s may not have started: %w", r.key, err)
 	}
-	fmt.Fprintf(r.out, "Replaying as OutboxReplay %s.\n", r.key)
+	fmt.Fprintf(r.out, "%s as OutboxReplay %s.\n", r.words.running, r.key)
 	result, err := r.follow(ctx)
 	switch {
 	case err == nil:
-		fmt.Fprintf(r.out, "Queued for publication again: %s. Skipped, because they had changed: %s.\n",
-			countFigure(result.Replayed, nil), countFigure(result.Skipped, nil))
+		fmt.Fprintf(r.out, "%s: %s. Skipped, because they had changed: %s.\n",
+			r.words.result, countFigure(result.Replayed, nil), countFigure(result.Skipped, nil))
 		return nil
 	case result.Stalled || errors.Is(err, errReplayDeleted):
 		return err
 	default:
-		return fmt.Errorf("%w\nThe replay continues in the cluster: kubectl get outboxreplay %s -n %s%s",
-			err, r.key.Name, r.key.Namespace, fleet.ShellWords(r.flags))
+		return fmt.Errorf("%w\nThe %s continues in the cluster: kubectl get outboxreplay %s -n %s%s",
+			err, r.words.verb, r.key.Name, r.key.Namespace, fleet.ShellWords(r.flags))
 	}
 }

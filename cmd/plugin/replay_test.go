@@ -12,6 +12,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/plugintest"
+	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
 // playedOperator writes the status of the one replay in a namespace with a fleet named orders.
@@ -52,7 +53,7 @@ func (o playedOperator) report(execute bool, reason string, status v1alpha1.Outb
 	replay := o.await(execute)
 	ready := metav1.Condition{Type: v1alpha1.ConditionReady, Status: "False", Reason: reason, Message: "the operator's\x1b message"}
 	switch reason {
-	case "DryRun", "Replayed":
+	case "DryRun", "Replayed", "Discarded":
 		ready.Status = "True"
 	case "AuditTableMissing":
 		meta.SetStatusCondition(&status.Conditions, metav1.Condition{Type: v1alpha1.ConditionStalled, Status: "True", Reason: reason})
@@ -86,6 +87,24 @@ func TestReplayCountsAndThenExecutes(t *testing.T) {
 	assert.Contains(t, c.text(), "Queued for publication again: 2.")
 	assert.NotContains(t, c.text(), "\x1b")
 	assert.Len(t, o.replays(), 1)
+}
+
+func TestDiscardNeedsAnOperatorThatKnowsIt(t *testing.T) {
+	o := newPlayedOperator(t)
+	args := []string{"discard", "orders", "-n", o.namespace, "--id=7", "--reason", "not needed", "--execute"}
+	c := startLive(t, nil, args...)
+	replay := o.count(1)
+	require.ErrorContains(t, c.wait(), "too old to discard")
+	require.False(t, o.replays()[0].Spec.Execute)
+	require.NoError(t, plugintest.Admin.Delete(t.Context(), replay))
+
+	c = startLive(t, nil, args...)
+	replay = o.await(false)
+	require.True(t, replay.Spec.Discard)
+	o.report(false, "DryRun", v1alpha1.OutboxReplayStatus{Selected: new(int64(1)), Request: resources.ReplayRequest(replay)})
+	o.report(true, "Discarded", v1alpha1.OutboxReplayStatus{Selected: new(int64(1)), Discarded: new(int64(1)), Skipped: new(int64(0))})
+	require.NoError(t, c.wait())
+	assert.Contains(t, c.text(), "Discarded, and kept in relayfleet_replay: 1.")
 }
 
 func TestUnusedDryRunIsDeleted(t *testing.T) {

@@ -16,6 +16,7 @@ func newResume(connect connector) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			warnOfUndo(c, cluster, key, "suspend")
 			if err := cluster.SetSuspended(c.Context(), key, false); err != nil {
 				return err
 			}

@@ -8,6 +8,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
 
@@ -34,7 +35,7 @@ func New(version string) *cobra.Command {
 	connect := func() (*fleet.Cluster, error) { return fleet.Connect(rules, overrides) }
 
 	root.AddCommand(
-		newStatus(connect), newSuspend(connect), newResume(connect), newScale(connect), newReplay(connect),
+		newStatus(connect), newSuspend(connect), newResume(connect), newScale(connect), newReplay(connect), newDiscard(connect),
 		newFailed(connect), newLogs(connect), newBundle(connect, version), newCheck(connect),
 		newUI(connect),
 	)
@@ -56,6 +57,16 @@ func (connect connector) toFleet(name string) (*fleet.Cluster, client.ObjectKey,
 		return nil, client.ObjectKey{}, err
 	}
 	return cluster, client.ObjectKey{Namespace: cluster.Namespace, Name: name}, nil
+}
+
+// warnOfUndo does not fail: an emergency stop must not depend on the right to read the fleet.
+func warnOfUndo(c *cobra.Command, cluster *fleet.Cluster, key client.ObjectKey, fields ...string) {
+	relay := &v1alpha1.OutboxRelay{}
+	if cluster.Client.Get(c.Context(), key, relay) == nil {
+		if warning := fleet.UndoWarning(relay, fields...); warning != "" {
+			fmt.Fprintln(c.ErrOrStderr(), printable(warning))
+		}
+	}
 }
 
 // connectionFlags repeats the flags without which a command that the plugin shows would act elsewhere, or as another user.

@@ -34,6 +34,7 @@ func scaleFleet(c *cobra.Command, connect connector, name string) error {
 	if err != nil {
 		return err
 	}
+	warnOfUndo(c, cluster, key, "scaling", "replicas")
 	var size fleet.Size
 	if replicas != nil {
 		size, err = cluster.SetReplicas(c.Context(), key, *replicas)

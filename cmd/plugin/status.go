@@ -87,7 +87,7 @@ func (v *statusView) run(ctx context.Context, cluster *fleet.Cluster, watch bool
 			relays = append(relays, &all[i])
 		}
 	}
-	return v.print(statusesOf(relays, time.Now(), v.flags...))
+	return v.print(statusesOf(relays, time.Now(), cluster.FindAbsentOperators(ctx, v.scope), v.flags...))
 }
 
 func (v *statusView) print(fleets []fleetStatus) error {
@@ -125,10 +125,10 @@ type fleetStatus struct {
 func (f fleetStatus) key() string { return f.Namespace + "/" + f.Name }
 
 // statusesOf returns the worst first, and never nil, which JSON would show as null.
-func statusesOf(relays []*v1alpha1.OutboxRelay, now time.Time, flags ...string) []fleetStatus {
+func statusesOf(relays []*v1alpha1.OutboxRelay, now time.Time, absent fleet.AbsentOperators, flags ...string) []fleetStatus {
 	fleets := make([]fleetStatus, 0, len(relays))
 	for _, relay := range relays {
-		fleets = append(fleets, fleetStatus{fleet.Summarize(relay, now).WithFlags(flags), relay.Status.Scaling, relay})
+		fleets = append(fleets, fleetStatus{fleet.Summarize(relay, now).WithOperators(absent).WithFlags(flags), relay.Status.Scaling, relay})
 	}
 	slices.SortFunc(fleets, func(a, b fleetStatus) int { return fleet.WorstFirst(a.Summary, b.Summary) })
 	return fleets

@@ -7,8 +7,10 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/clientcmd"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
@@ -53,15 +55,56 @@ func TestOldSampleIsNotShownAsCurrent(t *testing.T) {
 	outdated := fleetWith()
 	outdated.Status.Backlog.SampledAt.Time = time.Now().Add(-time.Hour)
 	for _, relay := range []*v1alpha1.OutboxRelay{outdated, fleetWith("BacklogKnown", "Unknown", "Suspended"), fleetWith("BacklogKnown", "False", "TableNotSampled")} {
-		row := rowOfFleet(statusesOf([]*v1alpha1.OutboxRelay{relay}, time.Now())[0])
-		assert.Equal(t, []string{"-/30s", "-", "0", "-"}, row[3:7])
+		row := rowOfFleet(statusesOf([]*v1alpha1.OutboxRelay{relay}, time.Now(), nil)[0])
+		assert.Equal(t, []string{"-/30s", "-", "-", "-"}, row[3:7])
 	}
 }
 
 func TestOutageIsNoReasonForMoreRelays(t *testing.T) {
 	relay := fleetWith("BrokerReachable", "False", "BrokerUnreachable", "BacklogWithinTarget", "False", "BacklogOverTarget")
 	relay.Spec.Scaling.Mode = v1alpha1.ScalingManual
-	assert.Contains(t, fleet.Summarize(relay, time.Now()).Problems[1].Next, "BrokerReachable first")
+	summary := fleet.Summarize(relay, time.Now())
+	assert.Len(t, summary.Problems, 1)
+	assert.NotContains(t, summary.Next, "scale")
+}
+
+func TestOneCauseIsOneProblemWithItsCommand(t *testing.T) {
+	effects := []string{
+		"Available", "False", "RelaysNotReady", "Reconciling", "True", "RolloutInProgress", "BacklogKnown", "False", "TableNotSampled",
+		"ScalingActive", "False", "DatabaseUnavailable", "Publishing", "False", "CauseUnknown",
+	}
+	for cause, command := range map[[2]string]string{
+		{"SchemaValid", "ColumnsMissing"}:            "`kubectl exec -n shop deploy/orders-relay --context c -- /relayfleet schema check --config /etc/relayfleet/settings/settings.yaml`",
+		{"BrokerReachable", "TopicMissing"}:          "`kafka-topics.sh --bootstrap-server kafka.invalid:9092 --create --topic events`",
+		{"DatabaseReachable", "CredentialsMissing"}:  "`kubectl describe secrets -n shop --context c`",
+		{"DatabaseReachable", "DatabaseUnreachable"}: "`kubectl relayfleet logs orders -n shop --context c`",
+	} {
+		summary := fleet.Summarize(fleetWith(append([]string{cause[0], "False", cause[1], "Ready", "False", cause[1]}, effects...)...), time.Now()).WithFlags([]string{"--context", "c"})
+		assert.Len(t, summary.Problems, 1, cause)
+		assert.Equal(t, cause[1], summary.Reason)
+		assert.Contains(t, summary.Next, command)
+	}
+}
+
+func TestStatusSaysWhenTheOperatorIsGone(t *testing.T) {
+	namespace, operators := plugintest.Namespace(t), plugintest.Namespace(t)
+	plugintest.Fleet(t, namespace, "orders", nil)
+	statusAfter := func(namespaceRenewed, leaderRenewed time.Duration) string {
+		for key, ago := range map[client.ObjectKey]time.Duration{{Namespace: namespace, Name: "relayfleet"}: namespaceRenewed, {Namespace: operators, Name: "relayfleet-controller"}: leaderRenewed} {
+			lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}, Spec: coordinationv1.LeaseSpec{
+				HolderIdentity: &operators, LeaseDurationSeconds: new(int32(900)), RenewTime: new(metav1.NewMicroTime(time.Now().Add(-ago))),
+			}}
+			require.NoError(t, client.IgnoreNotFound(plugintest.Admin.Delete(t.Context(), lease)))
+			require.NoError(t, plugintest.Admin.Create(t.Context(), lease))
+		}
+		out, err := run(t, "status", "-n", namespace)
+		require.NoError(t, err)
+		return out
+	}
+	assert.Contains(t, statusAfter(4*time.Minute, 0), "Healthy")
+	assert.Contains(t, statusAfter(time.Minute, time.Hour), "Healthy", "an operator without leader election")
+	assert.Regexp(t, `Unknown +-/30s +- .*OperatorGone`, statusAfter(4*time.Minute, time.Minute))
+	assert.Contains(t, statusAfter(8*time.Minute, 0), "OperatorGone", "it no longer serves this namespace")
 }
 
 func TestRateLimitIsNoReasonForMoreRelays(t *testing.T) {

@@ -1,6 +1,7 @@
 package plugin
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"regexp"
@@ -42,17 +43,18 @@ func fleetScreen(f fleetStatus, now time.Time, width int, coloured bool) []strin
 	}
 	body := slices.Concat(
 		[]string{""},
+		labelled("Fleet", identityLines(f, width)...),
+		labelled("Delivery", clipText(deliveryLine(f), width)),
 		labelled("Oldest event", fmt.Sprintf("%s (target %s)", secondsFigure(f.AgeSeconds), secondsFigure(new(int64(f.TargetSeconds))))),
-		labelled("Waiting", countFigure(f.Waiting, f.CountLimit)),
+		labelled("Waiting", clipText(waitingLine(f), width)),
 		labelled("FAILED", countFigure(f.Failed, f.CountLimit)),
-		labelled("Blocked", blockedLines(f)...),
+		labelled("Blocked", blockedLines(f, width)...),
 		labelled("Events/s", rateFigure(f.EventsPerSecond)),
 		labelled("Measured", sampled),
-		labelled("Delivery", clipText(deliveryLine(f), width)),
 		labelled("Relays", clipText(relaysLine(f), width)),
 		labelled("Scaling", scalingLines(f.Scaling, now, width)...),
 		labelled("Also", otherProblemLines(f, width)...),
-		labelled("Next", wrapText(f.Next, width-labelWidth, 5*maxScreenWidth/width)...),
+		labelled("Next", wrapText(f.Next, width-labelWidth, 6*maxScreenWidth/width)...),
 	)
 	top := wrapText(fmt.Sprintf("%s: %s (%s): %s", f.key(), f.State, f.Reason, f.Message), width, max(1, screenHeight-len(body)))
 	if coloured {
@@ -61,11 +63,30 @@ func fleetScreen(f fleetStatus, now time.Time, width int, coloured bool) []strin
 	return append(top, body...)
 }
 
-func blockedLines(f fleetStatus) []string {
+func identityLines(f fleetStatus, width int) []string {
+	if f.Table == "" {
+		return nil
+	}
+	return wrapText(fmt.Sprintf("table %s at %s, topic %s, version %s", f.Table, f.Database, f.Topic, cmp.Or(f.Version, unknownFigure)), width-labelWidth, 2)
+}
+
+func waitingLine(f fleetStatus) string {
+	line := countFigure(f.Waiting, f.CountLimit)
+	if f.Estimated != nil {
+		line += fmt.Sprintf(" (an estimated %s, with the blocked ones)", countFigure(f.Estimated, nil))
+	}
+	return line
+}
+
+func blockedLines(f fleetStatus, width int) []string {
 	if f.Blocked == nil || *f.Blocked == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("%s (oldest unsent %s)", countFigure(f.Blocked, f.CountLimit), secondsFigure(f.OldestUnsentSeconds))}
+	line := fmt.Sprintf("%s (oldest unsent %s)", countFigure(f.Blocked, f.CountLimit), secondsFigure(f.OldestUnsentSeconds))
+	if len(f.BlockedBy) > 0 {
+		line += ", behind FAILED " + strings.Join(f.BlockedBy, ", ")
+	}
+	return []string{clipText(line, width)}
 }
 
 func deliveryLine(f fleetStatus) string {
@@ -133,7 +154,7 @@ func wrapText(text string, width, height int) (lines []string) {
 			lines[last] += " " + word
 			continue
 		}
-		if strings.HasPrefix(word, "`kubectl relayfleet ") { // Its first line alone would run without --context.
+		if strings.HasPrefix(word, "`kubectl ") { // Its first line alone would run without --context.
 			lines = append(lines, word)
 			continue
 		}

@@ -117,7 +117,7 @@ func TestOlderAndMissingCRDs(t *testing.T) {
 		waitFor("^There are no fleets")
 	}()
 
-	strip := `[{"op": "remove", "path": "/spec/versions/0/schema/openAPIV3Schema/properties/status/properties/history"}]`
+	strip := `[{"op": "remove", "path": "/spec/versions/0/schema/openAPIV3Schema/properties/status/properties/backlog/properties/blockedBy"}]`
 	require.NoError(t, plugintest.Admin.Patch(ctx, crd, client.RawPatch(types.JSONPatchType, []byte(strip))))
 	waitFor("^The cluster's CRDs are older than this tool.*\nThere are no fleets")
 

@@ -95,12 +95,13 @@ func TestStatusOfOneFleet(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, namespace+`/orders: Behind (BacklogOverTarget): the oldest row is too old
 
+Fleet         table public.outbox at the URI in Secret database, topic events, version -
+Delivery      AtLeastOnce
 Oldest event  2m5s (target 30s)
 Waiting       10,000+
 FAILED        1,234
 Events/s      10
 Measured      11m ago
-Delivery      AtLeastOnce
 Relays        2 ready, 2 desired; mode Auto, 1 to 2; limited by MaxReplicas
 Scaling       BacklogOverTarget: 5 relays are needed
               60m ago: from 1 to 2 (BacklogOverTarget)
@@ -152,13 +153,13 @@ func TestWorstFleetFitsOneScreen(t *testing.T) {
 		plugintest.SetCondition(relay, c.Name, "False", c.Name+"Broken", long)
 	}
 	plugintest.SetCondition(relay, v1alpha1.ConditionStalled, "True", "ChildRejected", strings.Repeat("ü", 5000))
-	lines := fleetScreen(statusesOf([]*v1alpha1.OutboxRelay{relay}, time.Now())[0], time.Now(), 100, false)
+	lines := fleetScreen(statusesOf([]*v1alpha1.OutboxRelay{relay}, time.Now(), nil)[0], time.Now(), 100, false)
 	assert.Len(t, lines, 23)
 	for _, line := range lines {
 		assert.LessOrEqual(t, utf8.RuneCountInString(line), 100, line)
 	}
 	assert.Contains(t, strings.Join(lines, "\n"), "more, which -o yaml shows")
-	for _, line := range fleetScreen(statusesOf([]*v1alpha1.OutboxRelay{relay}, time.Now())[0], time.Now(), 80, false) {
+	for _, line := range fleetScreen(statusesOf([]*v1alpha1.OutboxRelay{relay}, time.Now(), nil)[0], time.Now(), 80, false) {
 		assert.LessOrEqual(t, utf8.RuneCountInString(line), 80, line)
 	}
 }

@@ -39,6 +39,7 @@ func (v *statusView) watch(ctx context.Context, cluster *fleet.Cluster) error {
 		relays: map[string][]*v1alpha1.OutboxRelay{}, lost: map[string]bool{},
 	}
 	snapshots := cluster.WatchFleets(ctx, v.scope.Namespaces, v.name)
+	absent := fleet.FollowOperators(ctx, func() *fleet.Cluster { return cluster }, v.scope)
 	// Time alone changes the output: a status grows old. A tick sends no request.
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -55,7 +56,7 @@ func (v *statusView) watch(ctx context.Context, cluster *fleet.Cluster) error {
 		if len(w.relays) < len(v.scope.Namespaces) {
 			continue
 		}
-		if err := w.show(statusesOf(slices.Concat(slices.Collect(maps.Values(w.relays))...), time.Now(), v.flags...)); err != nil {
+		if err := w.show(statusesOf(slices.Concat(slices.Collect(maps.Values(w.relays))...), time.Now(), absent(), v.flags...)); err != nil {
 			return err
 		}
 	}

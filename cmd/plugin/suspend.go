@@ -16,6 +16,7 @@ func newSuspend(connect connector) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			warnOfUndo(c, cluster, key, "suspend")
 			if err := cluster.SetSuspended(c.Context(), key, true); err != nil {
 				return err
 			}

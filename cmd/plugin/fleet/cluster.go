@@ -1,5 +1,5 @@
 // Package fleet reads and changes fleets with the user's own rights, for the commands and the page of the kubectl plugin.
-// It never reads a Secret. Its errors are sentences for users.
+// It never shows the content of a Secret. Its errors are sentences for users.
 package fleet
 
 import (
@@ -31,6 +31,8 @@ type Cluster struct {
 	NamespaceIsExplicit bool
 	// Context is the name of the kubeconfig's context, or empty inside a pod.
 	Context string
+
+	clock serverClock
 }
 
 var errNoKubeconfig = errors.New("no kubeconfig names a cluster: set KUBECONFIG, or add --kubeconfig FILE")
@@ -62,7 +64,9 @@ func New(config *rest.Config) (c *Cluster, err error) {
 	c = &Cluster{Config: rest.CopyConfig(config), Namespace: "default"}
 	c.Config.QPS, c.Config.Burst, c.Config.UserAgent = 50, 100, "kubectl-relayfleet"
 	c.Config.WarningHandler = rest.NewWarningWriter(os.Stderr, rest.WarningWriterOptions{Deduplicate: true})
-	c.Config.Wrap(func(next http.RoundTripper) http.RoundTripper { return timeoutTransport{next, answerTimeout} })
+	c.Config.Wrap(func(next http.RoundTripper) http.RoundTripper {
+		return timeoutTransport{clockTransport{next, &c.clock}, answerTimeout}
+	})
 	scheme, mapper := runtime.NewScheme(), meta.NewDefaultRESTMapper(nil)
 	if err := v1alpha1.AddToScheme(scheme); err != nil {
 		return nil, err

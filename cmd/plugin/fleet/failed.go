@@ -12,6 +12,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
+// CountLimit is where relays stop counting.
+const CountLimit = 10_000
+
 // FailedEvent is an element of `relayfleet failed list -o json`. It has no payload.
 type FailedEvent struct {
 	ID           string     `json:"id"`
@@ -23,11 +26,13 @@ type FailedEvent struct {
 	FailedAt     *time.Time `json:"failedAt,omitempty"`
 	Error        string     `json:"error,omitempty"`
 	PayloadBytes *int64     `json:"payloadBytes,omitempty"`
+	// Blocked counts the later events of its key, up to CountLimit. An older relay leaves it out.
+	Blocked *int64 `json:"blocked,omitempty"`
 }
 
 // FailedFilter selects FAILED events. ErrorPattern is a pattern of SQL's LIKE.
 type FailedFilter struct {
-	Keys         []string
+	IDs, Keys    []string
 	ErrorPattern string
 	Limit        int
 }
@@ -35,19 +40,18 @@ type FailedFilter struct {
 // arguments joins each value to its flag, so that no value can become a flag.
 func (f FailedFilter) arguments() []string {
 	args := []string{"failed", "list", "--output=json", "--limit=" + strconv.Itoa(f.Limit)}
+	// The relay reads these flags as CSV, and a value may contain commas and quotes.
+	quoted := func(value string) string { return `"` + strings.ReplaceAll(value, `"`, `""`) + `"` }
+	for _, id := range f.IDs {
+		args = append(args, "--id="+quoted(id))
+	}
 	for _, key := range f.Keys {
-		// The relay reads this flag as CSV, and a key may contain commas and quotes.
-		args = append(args, `--key="`+strings.ReplaceAll(key, `"`, `""`)+`"`)
+		args = append(args, "--key="+quoted(key))
 	}
 	if f.ErrorPattern != "" {
 		args = append(args, "--error="+f.ErrorPattern)
 	}
 	return args
-}
-
-// FailedEvents lists a fleet's oldest FAILED events.
-func (c *Cluster) FailedEvents(ctx context.Context, key client.ObjectKey, limit int) ([]FailedEvent, error) {
-	return c.FindFailedEvents(ctx, key, FailedFilter{Limit: limit})
 }
 
 // FindFailedEvents lists the oldest FAILED events that match the filter.

@@ -85,7 +85,7 @@ func (c *Cluster) visibleNamespaces(ctx context.Context) ([]string, error) {
 }
 
 // newestSchemaField is the last field that the plugin has come to rely on, as the API server's OpenAPI document has it.
-const newestSchemaField = `"history":{`
+const newestSchemaField = `"blockedBy":{`
 
 // hasOlderCRDs reads the OpenAPI document, because most users may not read CRDs. Without an answer it is false.
 func (c *Cluster) hasOlderCRDs(ctx context.Context) bool {

@@ -8,31 +8,69 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
+	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
+	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// nextStep is the catalog's action, unless the plugin has a command for the problem or the status has better advice.
+// nextStep is advice for the cause, with a command where one helps.
 func nextStep(relay *v1alpha1.OutboxRelay, c metav1.Condition) string {
 	switch c.Reason {
 	case conditions.ReasonEventsFailed:
-		return fmt.Sprintf("Read their errors with %s. Fix the cause, then run %s.", command("failed list", relay, ""), command("replay", relay, " --reason TEXT"))
-	case conditions.ReasonBacklogOverTarget:
+		return fmt.Sprintf("Read their errors with %s. Fix the cause and run %s, or give one up with %s.",
+			command("failed list", relay, ""), command("replay", relay, " --reason TEXT"), command("discard", relay, " --id ID --reason TEXT"))
+	case conditions.ReasonBacklogOverTarget, conditions.ReasonTooManyRows:
 		return catchUpStep(relay)
 	case conditions.ReasonTableNotSampled, conditions.ReasonFailed:
 		return "Read the relays' errors with " + command("logs", relay, "") + "."
+	}
+	action := plainText(conditions.Action(c.Type, c.Reason))
+	if sentence := commandFor(relay, c.Reason); sentence != "" {
+		return action + " " + sentence
+	}
+	return action
+}
+
+// commandFor goes by the condition that has found the cause, because Ready and Stalled only repeat it.
+func commandFor(relay *v1alpha1.OutboxRelay, reason string) string {
+	foundBy := func(condition string) bool {
+		c := meta.FindStatusCondition(relay.Status.Conditions, condition)
+		return c != nil && c.Reason == reason
+	}
+	in := " -n " + relay.Namespace
+	switch {
+	case reason == conditions.ReasonPodsRefused:
+		return ""
+	case reason == conditions.ReasonPodPending:
+		return "Use `kubectl describe pods" + in + " -l job-name=" + resources.ProvisionName(relay) + "`."
+	case foundBy(v1alpha1.ConditionProvisioned):
+		return "The log is in `kubectl logs" + in + " job/" + resources.ProvisionName(relay) + "`."
+	case reason == string(report.TopicMissing) && relay.Spec.Topic != "":
+		return "This creates it: `kafka-topics.sh" + ShellWords([]string{"--bootstrap-server", strings.Join(relay.Spec.Kafka.BootstrapServers, ","), "--create", "--topic", relay.Spec.Topic}) + "`."
+	case reason == string(report.CredentialsMissing), reason == conditions.ReasonBrokerCredentialsMissing:
+		return "`kubectl describe secrets" + in + "` lists the Secrets and their keys."
+	case reason == conditions.ReasonRelaysNotReady, reason == conditions.ReasonRolloutStuck, reason == conditions.ReasonRolloutInProgress:
+		return "Use `kubectl describe pods" + in + " -l " + PodSelector(relay).String() + "`."
+	case foundBy(v1alpha1.ConditionSchemaValid) && ptr.Deref(relay.Status.Replicas, 0) <= ptr.Deref(desiredRelays(relay), 0): // In a rollout, kubectl would pick a previous relay.
+		return "This prints the fix: `kubectl exec" + in + " deploy/" + resources.Name(relay) + " -- " + relayProgram + " schema check --config " + relaySettings + "`."
+	case foundBy(v1alpha1.ConditionSchemaValid), foundBy(v1alpha1.ConditionDatabaseReachable), foundBy(v1alpha1.ConditionBrokerReachable), foundBy(v1alpha1.ConditionPublishing):
+		return "The relays' errors are in " + command("logs", relay, "") + "."
 	default:
-		return plainText(conditions.Action(c.Type, c.Reason))
+		return ""
 	}
 }
 
+func desiredRelays(relay *v1alpha1.OutboxRelay) *int32 {
+	return ptr.Deref(relay.Status.Scaling, v1alpha1.ScalingStatus{}).DesiredReplicas
+}
+
 func catchUpStep(relay *v1alpha1.OutboxRelay) string {
-	for _, dependency := range []string{v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaValid, v1alpha1.ConditionBrokerReachable, v1alpha1.ConditionPublishing} {
-		if meta.IsStatusConditionFalse(relay.Status.Conditions, dependency) {
-			return "Fix the problem of " + dependency + " first."
-		}
+	if meta.IsStatusConditionFalse(relay.Status.Conditions, v1alpha1.ConditionPublishing) {
+		return "Fix the problem of " + v1alpha1.ConditionPublishing + " first."
 	}
 	limit := ""
 	if status := relay.Status.Scaling; status != nil {
@@ -55,14 +93,20 @@ func command(verb string, relay *v1alpha1.OutboxRelay, flags string) string {
 }
 
 var (
-	adviceCommand = regexp.MustCompile("`kubectl relayfleet [^`]*")
+	adviceCommand = regexp.MustCompile("`kubectl (relayfleet|logs|describe|get|exec) [^`]*")
 	plainWord     = regexp.MustCompile(`^[\w@%+:,./-]+$`)
 )
 
 // WithFlags adds flags such as --context to the commands of the advice, which would otherwise act on another cluster.
 func (s Summary) WithFlags(flags []string) Summary {
 	extend := func(advice string) string {
-		return adviceCommand.ReplaceAllStringFunc(advice, func(command string) string { return command + ShellWords(flags) })
+		return adviceCommand.ReplaceAllStringFunc(advice, func(command string) string {
+			own, inPod, runsInPod := strings.Cut(command, " -- ")
+			if runsInPod {
+				inPod = " -- " + inPod
+			}
+			return own + ShellWords(flags) + inPod
+		})
 	}
 	s.Next, s.Problems = extend(s.Next), slices.Clone(s.Problems)
 	for i := range s.Problems {

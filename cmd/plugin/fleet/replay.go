@@ -18,11 +18,19 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
+	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
+// Repair is a replay or a discard.
+type Repair struct {
+	Selection v1alpha1.ReplaySelection
+	Reason    string
+	Discard   bool
+}
+
 // StartDryRun creates an OutboxReplay that only counts. Its requester is the user, as the API server knows them.
-// Without selection.FailedBefore, it selects what has failed until now.
-func (c *Cluster) StartDryRun(ctx context.Context, key client.ObjectKey, selection v1alpha1.ReplaySelection, reason string) (*v1alpha1.OutboxReplay, error) {
+// Without Selection.FailedBefore, it selects what has failed until now.
+func (c *Cluster) StartDryRun(ctx context.Context, key client.ObjectKey, repair Repair) (*v1alpha1.OutboxReplay, error) {
 	relay, err := c.Get(ctx, key)
 	if err != nil {
 		return nil, err
@@ -35,16 +43,18 @@ func (c *Cluster) StartDryRun(ctx context.Context, key client.ObjectKey, selecti
 	replay := &v1alpha1.OutboxReplay{
 		ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, GenerateName: strings.TrimRight(key.Name[:min(len(key.Name), maxPrefix)], "-") + "-"},
 		Spec: v1alpha1.OutboxReplaySpec{
-			Relay: v1alpha1.ObjectReference{Name: key.Name}, Selection: selection, Reason: reason, RequestedBy: self.Status.UserInfo.Username,
+			Relay: v1alpha1.ObjectReference{Name: key.Name}, Selection: repair.Selection, Reason: repair.Reason, Discard: repair.Discard,
+			RequestedBy: self.Status.UserInfo.Username,
 		},
 	}
 	replay.Annotations = map[string]string{countedIn: tableIdentity(relay)}
-	if selection.FailedBefore.IsZero() {
+	if repair.Selection.FailedBefore.IsZero() {
 		if replay.Spec.Selection.FailedBefore, err = c.nextSecond(ctx, replay.DeepCopy()); err != nil {
 			return nil, err
 		}
 	}
-	return replay, c.Explain(c.Client.Create(ctx, replay))
+	// Strict, because an older CRD would drop the field discard, and so turn a discard into a replay.
+	return replay, c.Explain(c.Client.Create(ctx, replay, client.FieldValidation(metav1.FieldValidationStrict)))
 }
 
 // nextSecond reads the API server's clock, which is closer to the database's than a laptop's is. It rounds up, because
@@ -85,6 +95,9 @@ func (c *Cluster) Execute(ctx context.Context, key client.ObjectKey) error {
 	if replay.Annotations[countedIn] != tableIdentity(relay) {
 		return ErrFleetChanged
 	}
+	if replay.Spec.Discard && replay.Status.Request != resources.ReplayRequest(replay) {
+		return errors.New("the operator is too old to discard events, and would replay them: upgrade it")
+	}
 	return c.Explain(c.Client.Patch(ctx, replay, client.RawPatch(types.MergePatchType, []byte(`{"spec": {"execute": true}}`))))
 }
 
@@ -98,6 +111,7 @@ type ReplaySummary struct {
 	Why          string      `json:"why"`
 	CreatedAt    metav1.Time `json:"createdAt"`
 	Execute      bool        `json:"execute"`
+	Discard      bool        `json:"discard"`
 	FailedBefore metav1.Time `json:"failedBefore"`
 	Limit        int64       `json:"limit,omitempty"`
 	// Done: the dry run has counted or, with Execute, the replay is complete. Stalled: it needs a fix.
@@ -107,7 +121,8 @@ type ReplaySummary struct {
 	Message string `json:"message"`
 	Next    string `json:"next,omitempty"`
 
-	Selected *int64   `json:"selected,omitempty"`
+	Selected *int64 `json:"selected,omitempty"`
+	// Replayed counts the discarded events of a discard.
 	Replayed *int64   `json:"replayed,omitempty"`
 	Skipped  *int64   `json:"skipped,omitempty"`
 	Sample   []string `json:"sample,omitempty"`
@@ -117,8 +132,8 @@ type ReplaySummary struct {
 func SummarizeReplay(replay *v1alpha1.OutboxReplay) ReplaySummary {
 	spec, status := replay.Spec, replay.Status
 	s := ReplaySummary{
-		Name: replay.Name, RequestedBy: spec.RequestedBy, Why: spec.Reason, CreatedAt: replay.CreationTimestamp, Execute: spec.Execute,
-		Selected: status.Selected, Replayed: status.Replayed, Skipped: status.Skipped, Sample: status.Sample,
+		Name: replay.Name, RequestedBy: spec.RequestedBy, Why: spec.Reason, CreatedAt: replay.CreationTimestamp, Execute: spec.Execute, Discard: spec.Discard,
+		Selected: status.Selected, Replayed: cmp.Or(status.Replayed, status.Discarded), Skipped: status.Skipped, Sample: status.Sample,
 		FailedBefore: spec.Selection.FailedBefore, Limit: cmp.Or(spec.Selection.Limit, DefaultReplayLimit),
 		Reason: "Waiting", Message: "waiting for the operator",
 	}

@@ -17,7 +17,10 @@ import (
 type Summary struct {
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
-	State     State  `json:"state"`
+	// Identity says what the fleet is.
+	Identity `json:",inline"`
+
+	State State `json:"state"`
 	// Reason and Message explain the state, and Next says what to do about it.
 	Reason  string `json:"reason"`
 	Message string `json:"message"`
@@ -32,6 +35,10 @@ type Summary struct {
 	// Blocked events wait for an earlier one of their key. They are not Waiting, and only OldestUnsentSeconds covers them.
 	Blocked             *int64 `json:"blocked,omitempty"`
 	OldestUnsentSeconds *int64 `json:"oldestUnsentSeconds,omitempty"`
+	// BlockedBy are the ids of up to ten FAILED events that block others.
+	BlockedBy []string `json:"blockedBy,omitempty"`
+	// Estimated is an estimate of Waiting plus Blocked, once counting has stopped.
+	Estimated *int64 `json:"estimated,omitempty"`
 	// CountLimit caps Waiting, Failed and Blocked: a count that equals it means "or more".
 	CountLimit      *int64   `json:"countLimit,omitempty"`
 	EventsPerSecond *float64 `json:"eventsPerSecond,omitempty"`
@@ -50,29 +57,36 @@ type Summary struct {
 // Summarize reads a fleet's status.
 func Summarize(relay *v1alpha1.OutboxRelay, now time.Time) Summary {
 	s := Summary{
-		Namespace: relay.Namespace, Name: relay.Name, Problems: problemsOf(relay, now), Suspended: relay.Spec.Suspend,
+		Namespace: relay.Namespace, Name: relay.Name, Identity: identityOf(relay), Problems: problemsOf(relay, now), Suspended: relay.Spec.Suspend,
 		TargetSeconds: relay.Spec.Scaling.Effective().TargetBacklogAgeSeconds,
 		Delivery:      relay.Spec.EffectiveDelivery(), EventsInDoubt: relay.Status.EventsInDoubt,
 	}
 	if b := relay.Status.Backlog; b != nil {
 		s.Failed, s.CountLimit, s.SampledAt = b.Failed, b.CountLimit, b.SampledAt
-		// FAILED events stay until a replay. The other numbers of an old sample say nothing about now.
-		if isSampled(relay.Status) && now.Sub(b.SampledAt.Time) <= staleAfter {
-			s.AgeSeconds, s.Waiting = b.OldestEligibleAgeSeconds, b.Eligible
-			s.Blocked, s.OldestUnsentSeconds = b.Blocked, b.OldestUnsentAgeSeconds
-			if b.PublishedPerMinute != nil {
-				s.EventsPerSecond = new(float64(*b.PublishedPerMinute) / 60)
-			}
+		s.AgeSeconds, s.Waiting = b.OldestEligibleAgeSeconds, b.Eligible
+		s.Blocked, s.BlockedBy, s.OldestUnsentSeconds, s.Estimated = b.Blocked, b.BlockedBy, b.OldestUnsentAgeSeconds, b.EstimatedRows
+		if b.PublishedPerMinute != nil {
+			s.EventsPerSecond = new(float64(*b.PublishedPerMinute) / 60)
+		}
+		if !conditions.IsSampled(&relay.Status) || now.Sub(b.SampledAt.Time) > staleAfter {
+			s = s.withoutOldNumbers()
 		}
 	}
 	if ready := relay.Status.ReadyReplicas; ready != nil {
 		s.ReadyRelays = *ready
 	}
-	if scaling := relay.Status.Scaling; scaling != nil {
-		s.DesiredRelays = scaling.DesiredReplicas
-	}
+	s.DesiredRelays = desiredRelays(relay)
 	worst := headline(relay, s.Problems)
 	s.State, s.Reason, s.Message, s.Next = worst.State, worst.Reason, worst.Message, worst.Next
+	return s
+}
+
+// withoutOldNumbers keeps only FAILED events, which stay until a repair. The rest of an old sample says nothing about now.
+func (s Summary) withoutOldNumbers() Summary {
+	s.AgeSeconds, s.Waiting, s.Blocked, s.BlockedBy, s.OldestUnsentSeconds, s.Estimated, s.EventsPerSecond = nil, nil, nil, nil, nil, nil, nil
+	if s.Failed != nil && *s.Failed == 0 {
+		s.Failed = nil
+	}
 	return s
 }
 
@@ -98,8 +112,7 @@ func headline(relay *v1alpha1.OutboxRelay, problems []Problem) Problem {
 
 // mayDefeatSuspension is true for a problem with which relays may still publish.
 func mayDefeatSuspension(p Problem) bool {
-	reasons := []string{reasonChangeNotSeen, conditions.ReasonSuspending, conditions.ReasonRetrying, conditions.ReasonUnmanagedRelays}
-	return p.State == Stalled || p.State == Unknown || slices.Contains(reasons, p.Reason)
+	return p.Reason == reasonChangeNotSeen || conditions.MayDefeatSuspension(p.State, p.Reason)
 }
 
 // SortWorstFirst orders by state, and the fleets that are behind by how far.
@@ -107,7 +120,7 @@ func SortWorstFirst(fleets []Summary) { slices.SortFunc(fleets, WorstFirst) }
 
 // WorstFirst is the comparison of SortWorstFirst.
 func WorstFirst(a, b Summary) int {
-	return cmp.Or(a.State.compare(b.State), cmp.Compare(b.overTarget(), a.overTarget()),
+	return cmp.Or(a.State.Compare(b.State), cmp.Compare(b.overTarget(), a.overTarget()),
 		strings.Compare(a.Namespace, b.Namespace), strings.Compare(a.Name, b.Name))
 }
 

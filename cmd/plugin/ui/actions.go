@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"net/url"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -19,11 +20,14 @@ import (
 type request struct {
 	cluster *fleet.Cluster
 	key     client.ObjectKey
+	query   url.Values
 	body    struct {
 		// UID is that of the fleet that the tab shows.
 		UID     types.UID `json:"uid"`
 		Reason  string    `json:"reason"`
 		Pattern string    `json:"pattern"`
+		ID      string    `json:"id"`
+		Discard bool      `json:"discard"`
 	}
 }
 
@@ -34,7 +38,7 @@ const actionTimeout = time.Minute
 // answer sends an action's result as JSON, or its error as a plain sentence.
 func (s *Server) answer(act action) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		asked := request{cluster: s.login.cluster(), key: client.ObjectKey{Namespace: r.PathValue("namespace"), Name: r.PathValue("name")}}
+		asked := request{cluster: s.login.cluster(), key: client.ObjectKey{Namespace: r.PathValue("namespace"), Name: r.PathValue("name")}, query: r.URL.Query()}
 		if r.Method == http.MethodPost {
 			if err := json.NewDecoder(r.Body).Decode(&asked.body); err != nil {
 				http.Error(w, "the request cannot be read: "+err.Error(), http.StatusBadRequest)
@@ -76,7 +80,11 @@ func setSuspended(suspended bool) action {
 }
 
 func startDryRun(ctx context.Context, r request) (any, error) {
-	replay, err := r.cluster.StartDryRun(ctx, r.key, v1alpha1.ReplaySelection{ErrorPattern: r.body.Pattern}, r.body.Reason)
+	repair := fleet.Repair{Selection: v1alpha1.ReplaySelection{ErrorPattern: r.body.Pattern}, Reason: r.body.Reason, Discard: r.body.Discard}
+	if r.body.ID != "" {
+		repair.Selection.IDs = []string{r.body.ID}
+	}
+	replay, err := r.cluster.StartDryRun(ctx, r.key, repair)
 	if err != nil {
 		return nil, err
 	}

@@ -169,7 +169,7 @@ func testReplay(t *testing.T, chromium browser) {
 	b.do(chromedp.Reload())
 	require.Eventually(t, isDeleted, patience, 20*time.Millisecond)
 
-	replay := dryRun("#failed tbody button", "--error", hostile+" 100_")
+	replay := dryRun("#failed tbody button:not(.link)", "--error", hostile+" 100_")
 	require.Equal(t, hostile+" 100_", replay.Spec.Selection.ErrorPattern)
 	finishReplay(t, replay, 100_000)
 	b.shows("dialog", "more events may match")
@@ -180,9 +180,10 @@ func testReplay(t *testing.T, chromium browser) {
 	b.has(0, "dialog")
 	replay = &replaysOf(t, relay)[0]
 	require.True(t, replay.Spec.Execute)
-	finishReplay(t, replay, 2)
-	createReplay(t, relay, hostile, "by another user")
 	require.EqualValues(t, 2, s.execs.Load(), "once for each load of the page")
+	finishReplay(t, replay, 2)
+	require.Eventually(t, func() bool { return s.execs.Load() == 3 }, patience, 20*time.Millisecond, "and once after a replay")
+	createReplay(t, relay, hostile, "by another user")
 
 	s.failed.Store(new(failures(maxGroupedEvents+5, 1, hostile)))
 	relay.Status.Backlog.Failed = new(int64(maxGroupedEvents + 5))
@@ -193,6 +194,18 @@ func testReplay(t *testing.T, chromium browser) {
 	for _, section := range []string{"#problems", "#scaling", "#failed"} {
 		b.shows(section, hostile)
 	}
+	b.has(0, "#injected")
+
+	b.typeIn("[name=event]", "8\r")
+	b.shows("dialog", "FAILED event 8", hostile, "Attempts")
+	b.click("#discard-event")
+	b.typeIn("[name=reason]", "not needed")
+	b.showsCommand("kubectl", "relayfleet", "discard", "orders", "--reason", "not needed", "--id", "8", "--namespace", relay.Namespace, "--context", "production")
+	b.click("#confirm")
+	b.shows("dialog", "The dry run is counting")
+	require.True(t, slices.ContainsFunc(replaysOf(t, relay), func(r v1alpha1.OutboxReplay) bool {
+		return r.Spec.Discard && slices.Equal(r.Spec.Selection.IDs, []string{"8"})
+	}))
 	b.has(0, "#injected")
 }
 
@@ -207,7 +220,10 @@ func testReadOnly(t *testing.T, chromium browser) {
 	b.do(chromedp.Reload())
 	b.shows("body", "Read-only", "too large")
 	b.equals("location.pathname", "/tools/fleets/TOKEN/")
-	b.equals(textsOf("button"), "Refresh")
+	b.equals(textsOf("button"), "Open|Refresh|1")
+	b.click("#failed .link")
+	b.shows("dialog", "FAILED event 1", "too large")
+	b.equals(textsOf("dialog button"), "Close")
 }
 
 // testFewRights is a user who may only read the fleets of the context's namespace.
@@ -303,5 +319,5 @@ func testManyFleets(t *testing.T, chromium browser) {
 	b.equals(textsOf("#not-ready .figure"), changed)
 	b.equals(textsOf("tbody tr:first-child a"), fleets[len(fleets)-changed].Name)
 	chromium.open(t, s, "/?state=NotReady").has(changed, fleetNames)
-	require.EqualValues(t, 4, s.cluster.requests.Load(), "two checks at the start, one list and one watch")
+	require.EqualValues(t, 4, s.cluster.requests.Load(), "two checks at the start, one list and one watch, apart from the Leases")
 }

@@ -33,10 +33,10 @@ func (s *Server) watchFleet(ctx context.Context, key client.ObjectKey) func(time
 		if pods == nil {
 			pods, replays = mirrorPods(ctx, s.login, key), mirrorReplays(ctx, s.login, key.Namespace)
 		}
-		summary := fleet.Summarize(relays[i], now).WithFlags(s.adviceFlags)
+		summary := fleet.Summarize(relays[i], now).WithOperators(s.absentOperators()).WithFlags(s.adviceFlags)
 		return parts{
 			"cluster": cluster, "fleet": newRow(relays[i], summary), "scaling": relays[i].Status.Scaling,
-			"relays": relaySection(pods), "replays": replaySection(replays, key.Name),
+			"relays": relaySection(pods), "replays": replaySection(replays, key.Name), "undoWarning": fleet.UndoWarning(relays[i], "suspend"),
 		}
 	}
 }

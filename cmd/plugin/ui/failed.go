@@ -3,9 +3,12 @@ package ui
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
+
+	"k8s.io/utils/ptr"
 
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 )
@@ -24,16 +27,28 @@ type failedEvents struct {
 }
 
 type failedGroup struct {
-	Error    string    `json:"error"`
-	Pattern  string    `json:"pattern"`
-	Count    int       `json:"count"`
-	Newest   time.Time `json:"newest,omitzero"`
-	Examples []string  `json:"examples"`
+	Error   string    `json:"error"`
+	Pattern string    `json:"pattern"`
+	Count   int       `json:"count"`
+	Newest  time.Time `json:"newest,omitzero"`
+	// Blocked counts the events behind those of the group. Examples are the ids of those that block the most.
+	Blocked  int64    `json:"blocked"`
+	Examples []string `json:"examples"`
 }
 
 func (s *Server) failedGroups(ctx context.Context, r request) (any, error) {
-	events, err := s.failedEvents(r.cluster, ctx, r.key, maxGroupedEvents+1)
+	events, err := s.failedEvents(r.cluster, ctx, r.key, fleet.FailedFilter{Limit: maxGroupedEvents + 1})
 	return groupByError(events), err
+}
+
+var errNotFailed = errors.New("no FAILED event has this id: it may have been replayed or discarded")
+
+func (s *Server) failedEvent(ctx context.Context, r request) (any, error) {
+	events, err := s.failedEvents(r.cluster, ctx, r.key, fleet.FailedFilter{IDs: []string{r.query.Get("id")}, Limit: 1})
+	if err != nil || len(events) == 0 {
+		return nil, cmp.Or(err, errNotFailed)
+	}
+	return events[0], nil
 }
 
 // groupByError lists the largest group first.
@@ -41,6 +56,7 @@ func groupByError(events []fleet.FailedEvent) (all failedEvents) {
 	if len(events) > maxGroupedEvents {
 		events, all.OnlyOldest = events[:maxGroupedEvents], maxGroupedEvents
 	}
+	slices.SortStableFunc(events, func(a, b fleet.FailedEvent) int { return cmp.Compare(ptr.Deref(b.Blocked, 0), ptr.Deref(a.Blocked, 0)) })
 	byError := map[string]*failedGroup{}
 	for _, event := range events {
 		group := byError[event.Error]
@@ -48,6 +64,7 @@ func groupByError(events []fleet.FailedEvent) (all failedEvents) {
 			group = &failedGroup{Error: event.Error, Pattern: likePattern(event.Error)}
 			byError[event.Error], all.Groups = group, append(all.Groups, group)
 		}
+		group.Blocked += ptr.Deref(event.Blocked, 0)
 		if group.Count++; group.Count <= maxExamples {
 			group.Examples = append(group.Examples, event.ID)
 		}

@@ -42,7 +42,7 @@ func (s *Server) overview(now time.Time) parts {
 	all := parts{"cluster": cluster, "states": fleet.States}
 	summaries := make([]fleet.Summary, len(relays))
 	for i, relay := range relays {
-		summaries[i] = fleet.Summarize(relay, now).WithFlags(s.adviceFlags)
+		summaries[i] = fleet.Summarize(relay, now).WithOperators(s.absentOperators()).WithFlags(s.adviceFlags)
 		all[relay.Namespace+"/"+relay.Name] = newRow(relay, summaries[i])
 	}
 	fleet.SortWorstFirst(summaries)

@@ -42,9 +42,10 @@ type Server struct {
 	// adviceFlags name the context too, because the user's terminal may have moved on to another.
 	adviceFlags []string
 	// fleets has one mirror for each namespace of the scope. All tabs share them.
-	fleets []*mirror
+	fleets          []*mirror
+	absentOperators func() fleet.AbsentOperators
 	// failedEvents is a field because the API server of the tests has no kubelet to run a command in a pod.
-	failedEvents func(*fleet.Cluster, context.Context, client.ObjectKey, int) ([]fleet.FailedEvent, error)
+	failedEvents func(*fleet.Cluster, context.Context, client.ObjectKey, fleet.FailedFilter) ([]fleet.FailedEvent, error)
 }
 
 var plainPath = regexp.MustCompile(`^[\w./~-]+$`)
@@ -60,7 +61,7 @@ func New(ctx context.Context, options Options) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{options: options, login: login, adviceFlags: options.Flags, failedEvents: (*fleet.Cluster).FailedEvents}
+	s := &Server{options: options, login: login, adviceFlags: options.Flags, failedEvents: (*fleet.Cluster).FindFailedEvents}
 	if name := login.cluster().Context; name != "" {
 		s.adviceFlags = append([]string{"--context", name}, options.Flags...)
 	}
@@ -84,6 +85,7 @@ func (s *Server) Serve(ctx context.Context, listener net.Listener) error {
 	for _, namespace := range s.scope.Namespaces {
 		s.fleets = append(s.fleets, mirrorFleets(ctx, s.login, namespace))
 	}
+	s.absentOperators = fleet.FollowOperators(ctx, s.login.cluster, s.scope)
 	server := &http.Server{Handler: s.handler(), ReadHeaderTimeout: 10 * time.Second}
 	context.AfterFunc(ctx, func() { _ = server.Close() })
 	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
@@ -96,6 +98,7 @@ func (s *Server) handler() http.Handler {
 	api := http.NewServeMux()
 	api.HandleFunc("GET /api/stream", s.stream)
 	api.Handle("GET /api/fleets/{namespace}/{name}/failed", s.answer(s.failedGroups))
+	api.Handle("GET /api/fleets/{namespace}/{name}/event", s.answer(s.failedEvent))
 	api.Handle("POST /api/fleets/{namespace}/{name}/suspend", s.change(onShownFleet(setSuspended(true))))
 	api.Handle("POST /api/fleets/{namespace}/{name}/resume", s.change(onShownFleet(setSuspended(false))))
 	api.Handle("POST /api/fleets/{namespace}/{name}/dry-run", s.change(onShownFleet(startDryRun)))

@@ -10,6 +10,8 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -47,7 +49,9 @@ func startProxy(t *testing.T, config *rest.Config) *proxy {
 	p := &proxy{kubeconfig: filepath.Join(t.TempDir(), "kubeconfig")}
 	p.token.Store("first")
 	p.Server = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		p.requests.Add(1)
+		if !strings.HasSuffix(r.URL.Path, "/leases") {
+			p.requests.Add(1)
+		}
 		if r.Header.Get("Authorization") != "Bearer "+p.token.Load().(string) {
 			w.WriteHeader(http.StatusUnauthorized)
 			return
@@ -103,12 +107,13 @@ func (s *site) serve(t *testing.T, options Options) {
 	options.Connect = s.cluster.connect
 	server, err := New(t.Context(), options)
 	require.NoError(t, err)
-	server.failedEvents = func(cluster *fleet.Cluster, ctx context.Context, key client.ObjectKey, limit int) ([]fleet.FailedEvent, error) {
+	server.failedEvents = func(cluster *fleet.Cluster, ctx context.Context, key client.ObjectKey, filter fleet.FailedFilter) ([]fleet.FailedEvent, error) {
 		s.execs.Add(1)
 		if events := s.failed.Load(); events != nil {
-			return (*events)[:min(limit, len(*events))], nil
+			selected := slices.DeleteFunc(slices.Clone(*events), func(e fleet.FailedEvent) bool { return filter.IDs != nil && e.ID != filter.IDs[0] })
+			return selected[:min(filter.Limit, len(selected))], nil
 		}
-		return cluster.FailedEvents(ctx, key, limit)
+		return cluster.FindFailedEvents(ctx, key, filter)
 	}
 	listener, err := Listen(t.Context(), s.address)
 	require.NoError(t, err)

@@ -1,10 +1,11 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { command } from "./format.js";
 import { post } from "./server.js";
-import { Failure } from "./widgets.jsx";
+import { Failure, WithCode } from "./widgets.jsx";
 
 // Dialog asks before an action, and shows its error. The browser traps the focus and closes it on Escape.
-export function Dialog({ title, equivalent, confirm, canConfirm = true, onConfirm, onClose, children }) {
+// Without confirm it only informs.
+export function Dialog({ title, equivalent, confirm, canConfirm = true, actions, onConfirm, onClose, children }) {
   const dialog = useRef();
   const [{ isBusy, error }, setRequest] = useState({});
   useLayoutEffect(() => dialog.current.showModal(), []);
@@ -22,8 +23,9 @@ export function Dialog({ title, equivalent, confirm, canConfirm = true, onConfir
         <div><small>The same in a terminal</small><pre>{equivalent}</pre></div>
         <Failure error={error} />
         <div class="buttons">
-          <button id="cancel" type="button" disabled={isBusy} onClick={close}>Cancel</button>
-          <button id="confirm" class="primary" disabled={isBusy || !canConfirm}>{confirm}</button>
+          <button id="cancel" type="button" disabled={isBusy} onClick={close}>{confirm ? "Cancel" : "Close"}</button>
+          {actions}
+          {confirm && <button id="confirm" class="primary" disabled={isBusy || !canConfirm}>{confirm}</button>}
         </div>
       </form>
     </dialog>
@@ -35,12 +37,13 @@ const TEXTS = {
   resume: { label: "Resume", effect: "Its relays start, and publish the events that have waited." },
 };
 
-export function SuspendDialog({ session, fleet, verb, onClose }) {
+export function SuspendDialog({ session, fleet, verb, undoWarning, onClose }) {
   const { label, effect } = TEXTS[verb];
   return (
     <Dialog title={`${label} ${fleet.name}?`} equivalent={command(session, fleet, verb)} confirm={label} onClose={onClose}
       onConfirm={(close) => post(`fleets/${fleet.namespace}/${fleet.name}/${verb}`, { uid: fleet.uid }).then(close)}>
       <p>{effect}</p>
+      {undoWarning && <p id="undo-warning" class="note" role="status"><WithCode text={undoWarning} /></p>}
     </Dialog>
   );
 }

@@ -2,12 +2,13 @@ import { useState } from "preact/hooks";
 import { Link } from "./address.jsx";
 import { Chart } from "./chart.jsx";
 import { SuspendDialog } from "./dialog.jsx";
+import { EventDialog, EventLinks } from "./event.jsx";
 import { FailedEvents } from "./failed.jsx";
-import { count, duration, epoch, number, sentence, since } from "./format.js";
+import { count, duration, epoch, number, sentence, since, UNKNOWN } from "./format.js";
 import { age, HOUR, rate, relays, span, steps } from "./history.js";
 import { ReplayDialog, Replays } from "./replay.jsx";
 import { useNow } from "./server.js";
-import { Advice, Age, Card, RelayCount, State, Table, Watched } from "./widgets.jsx";
+import { Advice, Age, Card, Facts, RelayCount, State, Table, Watched } from "./widgets.jsx";
 
 export const Fleet = ({ name, parts }) => (
   <>
@@ -21,10 +22,12 @@ export const Fleet = ({ name, parts }) => (
   </>
 );
 
-function Details({ session, fleet, scaling, relays, replays }) {
+function Details({ session, fleet, scaling, relays, replays, undoWarning }) {
   const now = useNow();
   const [dialog, setDialog] = useState();
   const shared = { session, fleet, onClose: () => setDialog() };
+  const onOpen = (id) => setDialog({ verb: "open", id });
+  const onRepair = !session.readOnly && ((selection) => setDialog({ verb: "replay", selection }));
   const verb = fleet.suspended ? "resume" : "suspend";
   return (
     <>
@@ -32,19 +35,21 @@ function Details({ session, fleet, scaling, relays, replays }) {
         <h1><span class="muted">{fleet.namespace} / </span>{fleet.name} <State state={fleet.state} /></h1>
         {!session.readOnly && <button id={verb} onClick={() => setDialog({ verb })}>{fleet.suspended ? "Resume…" : "Suspend…"}</button>}
       </div>
+      {fleet.table && <Facts id="identity" facts={{ Table: fleet.table, Database: fleet.database, Topic: fleet.topic, Delivery: fleet.delivery, Version: fleet.version ?? UNKNOWN }} />}
       <p class="muted">{sentence(fleet.message)} {fleet.sampledAt && `Sampled ${since(fleet.sampledAt, now)} ago.`}</p>
       <Figures fleet={fleet} />
+      {fleet.blockedBy && <p id="blocked-by" class="note">The blocked events wait behind FAILED <EventLinks ids={fleet.blockedBy} onOpen={onOpen} />.</p>}
       {fleet.problems && <Problems problems={fleet.problems} now={now} />}
       <LastHour fleet={fleet} decisions={scaling?.recent ?? []} now={now} />
       <div class="pair">
         <Scaling scaling={scaling} now={now} />
         <Relays section={relays} now={now} />
       </div>
-      <FailedEvents fleet={fleet} now={now} onReplay={!session.readOnly && ((pattern) => setDialog({ verb: "replay", pattern }))} />
+      <FailedEvents fleet={fleet} replays={replays} now={now} onOpen={onOpen} onReplay={onRepair && ((pattern) => onRepair({ pattern }))} />
       <Replays section={replays} now={now} />
-      {dialog && (dialog.verb === "replay"
-        ? <ReplayDialog {...shared} pattern={dialog.pattern} replays={replays} />
-        : <SuspendDialog {...shared} verb={dialog.verb} />)}
+      {dialog && (dialog.verb === "replay" ? <ReplayDialog {...shared} {...dialog.selection} replays={replays} />
+        : dialog.verb === "open" ? <EventDialog {...shared} id={dialog.id} now={now} onRepair={onRepair} />
+        : <SuspendDialog {...shared} verb={dialog.verb} undoWarning={undoWarning} />)}
     </>
   );
 }
@@ -55,6 +60,7 @@ function Figures({ fleet }) {
     Waiting: count(fleet.waiting, fleet.countLimit),
     FAILED: count(fleet.failed, fleet.countLimit),
     ...(fleet.blocked > 0 && { Blocked: count(fleet.blocked, fleet.countLimit), "Oldest unsent": duration(fleet.oldestUnsentSeconds) }),
+    ...(fleet.estimated && { "Waiting and blocked, estimated": `≈ ${number(fleet.estimated)}` }),
     ...(fleet.delivery === "ExactlyOnce" && { "ExactlyOnce: in doubt": count(fleet.eventsInDoubt) }),
     "Events/s": number(fleet.eventsPerSecond),
     "Relays ready": <RelayCount fleet={fleet} />,

@@ -31,5 +31,5 @@ const quote = (word) => (/^[\w@%+:,./-]+$/.test(word) ? word : `'${word.replaceA
 // command is for a POSIX shell.
 export function command(session, fleet, verb, ...flags) {
   const context = session.context ? ["--context", session.context] : [];
-  return ["kubectl", "relayfleet", verb, fleet.name, ...flags, "--namespace", fleet.namespace, ...context, ...(session.flags ?? [])].map(quote).join(" ");
+  return ["kubectl", "relayfleet", ...verb.split(" "), fleet.name, ...flags, "--namespace", fleet.namespace, ...context, ...(session.flags ?? [])].map(quote).join(" ");
 }

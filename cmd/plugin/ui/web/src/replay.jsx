@@ -11,15 +11,15 @@ export function Replays({ section, now }) {
     { title: "Why", class: "lead", cell: (replay) => replay.why },
     { title: "Progress", class: "lead", cell: (replay) => <Progress {...replay} /> },
   ];
-  return <Card id="replays" title="Replays"><Watched label="Replays" section={section} columns={columns} empty="This fleet has no replay." /></Card>;
+  return <Card id="replays" title="Replays and discards"><Watched label="Replays" section={section} columns={columns} empty="This fleet has no replay." /></Card>;
 }
 
-function Progress({ execute, done, stalled, reason, message, next, selected, replayed = 0, skipped }) {
+function Progress({ execute, discard, done, stalled, reason, message, next, selected, replayed = 0, skipped }) {
   const [tone, label] = stalled ? ["bad", "Stalled"] : !execute ? ["", "Dry run"] : done ? ["good", "Complete"] : ["", reason];
   return (
     <>
       <span class={`badge ${tone}`}>{label}</span>{" "}
-      {selected != null && (execute ? `${number(replayed)} of ${number(selected)} replayed` : `${number(selected)} selected`)}
+      {selected != null && (execute ? `${number(replayed)} of ${number(selected)} ${discard ? "discarded" : "replayed"}` : `${number(selected)} selected`)}
       {skipped > 0 && `, ${number(skipped)} skipped`}
       {!done && <small>{message}</small>}
       <Advice text={next} />
@@ -32,21 +32,21 @@ function useDryRun(fleet) {
   const [name, setName] = useState();
   const life = useRef({}).current;
   const act = (verb) => post(`replays/${fleet.namespace}/${life.pending}/${verb}`);
-  function discard() {
+  function cancel() {
     life.isClosed = true;
     if (life.pending) act("cancel").catch(() => {}); // A dry run that remains is harmless, and stays in the list.
     life.pending = null;
   }
   useLayoutEffect(() => {
-    addEventListener("pagehide", discard);
+    addEventListener("pagehide", cancel);
     return () => {
-      removeEventListener("pagehide", discard);
-      discard();
+      removeEventListener("pagehide", cancel);
+      cancel();
     };
   }, []);
   async function start(request) {
     life.pending = await post(`fleets/${fleet.namespace}/${fleet.name}/dry-run`, { ...request, uid: fleet.uid });
-    if (life.isClosed) discard();
+    if (life.isClosed) cancel();
     else setName(life.pending);
   }
   async function execute() {
@@ -56,16 +56,25 @@ function useDryRun(fleet) {
   return { name, start, execute };
 }
 
-export function ReplayDialog({ session, fleet, pattern, replays, onClose }) {
+// The plugin reads --id as CSV.
+const csv = (value) => (/[",]/.test(value) ? `"${value.replaceAll('"', '""')}"` : value);
+
+export function ReplayDialog({ session, fleet, pattern, id, discard, replays, onClose }) {
   const [reason, setReason] = useState("");
   const dryRun = useDryRun(fleet);
-  const flags = ["--reason", reason || "REASON", ...(pattern ? ["--error", pattern] : [])];
-  const shared = { title: `Replay FAILED events of ${fleet.name}?`, onClose };
-  const selection = <p>{pattern ? <>Selects the events whose error is like <code>{pattern}</code></> : "Selects all FAILED events."}</p>;
+  const flags = ["--reason", reason || "REASON", ...(pattern ? ["--error", pattern] : []), ...(id ? ["--id", csv(id)] : [])];
+  const [verb, label] = discard ? ["discard", "Discard"] : ["replay", "Replay"];
+  const shared = { title: `${label} FAILED events of ${fleet.name}?`, onClose };
+  const selection = (
+    <p>
+      {id ? <>Selects event <code>{id}</code></> : pattern ? <>Selects the events whose error is like <code>{pattern}</code></> : "Selects all FAILED events."}
+      {discard && <small>A discarded event is never published, and the later events of its key follow. It is kept in the table relayfleet_replay.</small>}
+    </p>
+  );
   if (!dryRun.name) {
     return (
-      <Dialog {...shared} equivalent={command(session, fleet, "replay", ...flags)} confirm="Start dry run" canConfirm={reason.trim() !== ""}
-        onConfirm={() => dryRun.start({ reason, pattern })}>
+      <Dialog {...shared} equivalent={command(session, fleet, verb, ...flags)} confirm="Start dry run" canConfirm={reason.trim() !== ""}
+        onConfirm={() => dryRun.start({ reason, pattern, id, discard })}>
         {selection}
         <label>Reason, for the audit table<input name="reason" maxLength={500} autocomplete="off" value={reason} onInput={(event) => setReason(event.target.value)} /></label>
         <p class="muted">A dry run counts the events first, and changes none.</p>
@@ -77,8 +86,8 @@ export function ReplayDialog({ session, fleet, pattern, replays, onClose }) {
   const counted = replay ? ["--failed-before", replay.failedBefore, "--execute"] : [];
   const hasEvents = Boolean(replay?.done && replay.selected > 0);
   return (
-    <Dialog {...shared} equivalent={command(session, fleet, "replay", ...flags, ...counted)} canConfirm={hasEvents}
-      confirm={hasEvents ? `Replay ${plural(replay.selected, "event")}` : "Replay"} onConfirm={(close) => dryRun.execute().then(close)}>
+    <Dialog {...shared} equivalent={command(session, fleet, verb, ...flags, ...counted)} canConfirm={hasEvents}
+      confirm={hasEvents ? `${label} ${plural(replay.selected, "event")}` : label} onConfirm={(close) => dryRun.execute().then(close)}>
       {selection}
       <div class="note" role="status"><DryRunResult {...replay} /></div>
       <Failure error={replays.error} />

@@ -22,8 +22,14 @@ export const RelayCount = ({ fleet }) => <>{fleet.readyRelays}<span class="muted
 
 export const Failure = ({ error }) => error && <p class="failure" role="alert">{sentence(error)}</p>;
 
-// Advice shows `code` as code. Everything stays text.
-export const Advice = ({ text }) => text && <p class="advice"><b>What to do: </b>{text.split("`").map((part, i) => (i % 2 ? <code>{part}</code> : part))}</p>;
+// WithCode shows `code` as code. Everything stays text.
+export const WithCode = ({ text }) => text.split("`").map((part, i) => (i % 2 ? <code>{part}</code> : part));
+
+export const Advice = ({ text }) => text && <p class="advice"><b>What to do: </b><WithCode text={text} /></p>;
+
+export const Facts = ({ facts, ...rest }) => (
+  <dl class="facts" {...rest}>{Object.entries(facts).map(([label, value]) => <div><dt class="muted">{label}</dt><dd>{value}</dd></div>)}</dl>
+);
 
 export const Card = ({ id, title, action, children }) => (
   <section id={id} class="card" aria-labelledby={`${id}-title`}>

@@ -1,0 +1,107 @@
+package fleet
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	coordinationv1 "k8s.io/api/coordination/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/utils/ptr"
+
+	"github.com/relayfleet/relayfleet/controllers/namespaces"
+)
+
+const (
+	// leaderPatience is longer than another manager needs to take over.
+	leaderPatience = 45 * time.Second
+	operatorsEvery = 20 * time.Second
+)
+
+// AbsentOperators has the namespaces that no operator serves, with the time of its last sign of life.
+type AbsentOperators map[string]metav1.Time
+
+// FindAbsentOperators reads the operator's Leases. Without the right to, an outdated status is the only sign.
+func (c *Cluster) FindAbsentOperators(ctx context.Context, scope Scope) AbsentOperators {
+	absent, leaders := AbsentOperators{}, map[string]*coordinationv1.Lease{}
+	for _, lease := range c.namespaceLeases(ctx, scope) {
+		holder := ptr.Deref(lease.Spec.HolderIdentity, "")
+		if _, isRead := leaders[holder]; !isRead {
+			leaders[holder] = c.leaderLease(ctx, holder)
+		}
+		leader, now := leaders[holder], c.clock.now()
+		switch {
+		case hasLostLeader(leader, &lease, now):
+			absent[lease.Namespace] = metav1.NewTime(leader.Spec.RenewTime.Time)
+		case namespaces.IsAbandoned(&lease, now):
+			absent[lease.Namespace] = metav1.NewTime(lease.Spec.RenewTime.Time)
+		}
+	}
+	return absent
+}
+
+// hasLostLeader is false if the namespace was renewed long after the last leader: that operator runs without an election.
+func hasLostLeader(leader, namespace *coordinationv1.Lease, now time.Time) bool {
+	if leader == nil || leader.Spec.RenewTime == nil {
+		return false
+	}
+	overdue := leader.Spec.RenewTime.Add(leaderPatience)
+	return now.After(overdue) && namespace.Spec.RenewTime.Time.Before(overdue)
+}
+
+func (c *Cluster) namespaceLeases(ctx context.Context, scope Scope) (leases []coordinationv1.Lease) {
+	for _, namespace := range scope.Namespaces {
+		list, err := c.Kubernetes.CoordinationV1().Leases(namespace).List(ctx, metav1.ListOptions{FieldSelector: metav1.ObjectNameField + "=" + namespaces.LeaseName})
+		if err == nil {
+			leases = append(leases, list.Items...)
+		}
+	}
+	return slices.DeleteFunc(leases, func(l coordinationv1.Lease) bool { return l.Spec.RenewTime == nil })
+}
+
+// leaderLease is nil unless the holder is an installation, which is named by its namespace.
+func (c *Cluster) leaderLease(ctx context.Context, holder string) *coordinationv1.Lease {
+	if len(validation.IsDNS1123Label(holder)) > 0 {
+		return nil
+	}
+	lease, err := c.Kubernetes.CoordinationV1().Leases(holder).Get(ctx, namespaces.LeaderLeaseName, metav1.GetOptions{})
+	if err != nil {
+		return nil
+	}
+	return lease
+}
+
+// FollowOperators asks again and again, until ctx ends. A watch would deliver a renewal every two seconds.
+func FollowOperators(ctx context.Context, cluster func() *Cluster, scope Scope) (latest func() AbsentOperators) {
+	var absent atomic.Pointer[AbsentOperators]
+	absent.Store(&AbsentOperators{})
+	go func() {
+		for {
+			absent.Store(new(cluster().FindAbsentOperators(ctx, scope)))
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(operatorsEvery):
+			}
+		}
+	}()
+	return func() AbsentOperators { return *absent.Load() }
+}
+
+// WithOperators keeps the fleet of an absent operator from showing its last status as current.
+func (s Summary) WithOperators(absent AbsentOperators) Summary {
+	since, isAbsent := absent[s.Namespace]
+	if !isAbsent {
+		return s
+	}
+	gone := Problem{
+		State: Unknown, Reason: "OperatorGone", Since: since,
+		Message: "no operator serves this namespace, so the status is not current; relays that run keep publishing, but are neither scaled nor changed",
+		Next:    "Look for its pods with `kubectl get pods -A -l app.kubernetes.io/name=relayfleet,app.kubernetes.io/component=manager`.",
+	}
+	s.Problems = append([]Problem{gone}, slices.DeleteFunc(slices.Clone(s.Problems), func(p Problem) bool { return p.Condition == "" && p.State != Stalled })...)
+	s.State, s.Reason, s.Message, s.Next = gone.State, gone.Reason, gone.Message, gone.Next
+	return s.withoutOldNumbers()
+}

@@ -1,0 +1,41 @@
+import { useEffect, useState } from "preact/hooks";
+import { Dialog } from "./dialog.jsx";
+import { command, count, number, since, UNKNOWN } from "./format.js";
+import { get } from "./server.js";
+import { Facts, Failure } from "./widgets.jsx";
+
+// EventLinks open FAILED events by their ids.
+export const EventLinks = ({ ids, onOpen }) =>
+  ids.map((id, i) => <>{i > 0 && ", "}<button class="link" aria-label={`Open event ${id}`} onClick={() => onOpen(id)}>{id}</button></>);
+
+// EventDialog shows one FAILED event without its payload. onRepair is absent on a read-only page.
+export function EventDialog({ session, fleet, id, now, onRepair, onClose }) {
+  const [{ event, error }, setAnswer] = useState({});
+  useEffect(() => {
+    get(`fleets/${fleet.namespace}/${fleet.name}/event?${new URLSearchParams({ id })}`)
+      .then((event) => setAnswer({ event }), (failure) => setAnswer({ error: failure.message }));
+  }, [id]);
+  const actions = onRepair && event && (
+    <>
+      <button id="discard-event" type="button" onClick={() => onRepair({ id, discard: true })}>Discard…</button>
+      <button id="replay-event" type="button" class="primary" onClick={() => onRepair({ id })}>Replay…</button>
+    </>
+  );
+  return (
+    <Dialog title={`FAILED event ${id}`} equivalent={command(session, fleet, "failed show", id)} actions={actions} onClose={onClose}>
+      {event ? <Facts facts={factsOf(event, fleet, now)} /> : !error && <p class="empty">Asking a relay…</p>}
+      <Failure error={error} />
+    </Dialog>
+  );
+}
+
+const factsOf = (event, fleet, now) => ({
+  Error: <code>{event.error || "No error is recorded"}</code>,
+  "Events waiting behind it": count(event.blocked, fleet.countLimit),
+  Attempts: number(event.attempts),
+  Failed: event.failedAt ? `${since(event.failedAt, now)} ago` : UNKNOWN,
+  Key: event.key ?? UNKNOWN,
+  Topic: event.topic ?? fleet.topic,
+  "Event id": event.event ?? UNKNOWN,
+  "Payload bytes": number(event.payloadBytes),
+});
