@@ -123,6 +123,7 @@ func (s *docsShell) checkReplay() {
 	require.Contains(s.t, s.run("failed/list"), eventID)
 	require.Contains(s.t, s.run("failed/plugin-show"), eventID)
 	require.Contains(s.t, s.run("failed/plugin-replay"), "4711")
+	require.Contains(s.t, s.run("failed/plugin-discard"), "To discard them, add --execute")
 	require.Contains(s.t, s.run("failed/query"), "larger than the limit|1|")
 	require.Contains(s.t, s.run("failed/replay-command"), "4711")
 

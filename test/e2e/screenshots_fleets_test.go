@@ -73,9 +73,8 @@ func startExampleFleet(t *testing.T, namespace, name string) *exampleFleet {
 	f.pool, err = pgxpool.New(t.Context(), database.URL)
 	require.NoError(t, err)
 	t.Cleanup(f.pool.Close)
-	ddl, err := schema.Print("Queue", outbox.Table{Schema: "public", Name: "outbox"}, name, schema.Use{})
-	require.NoError(t, err)
-	f.exec(t, ddl)
+	createQueue(t, f.pool, name)
+	_ = testStack.Admin().DeleteTopic(t.Context(), name+".events") // It may be there from an earlier run.
 	require.NoError(t, testStack.Admin().CreateTopic(t.Context(), admin.Topic{Name: name + ".events", Partitions: 3, Replicas: 1}))
 	require.NoError(t, testStack.Kubectl.Apply(t.Context(),
 		fmt.Sprintf(exampleManifests, namespace, name, database.PodURL, database.CA, strings.Join(testStack.PodBrokers, ", "))))
@@ -86,10 +85,21 @@ func startExampleFleet(t *testing.T, namespace, name string) *exampleFleet {
 	return f
 }
 
+func createQueue(t *testing.T, pool *pgxpool.Pool, role string) {
+	t.Helper()
+	ddl, err := schema.Print("Queue", outbox.Table{Schema: "public", Name: "outbox"}, role, schema.Use{})
+	require.NoError(t, err)
+	_, err = pool.Exec(t.Context(), ddl)
+	require.NoError(t, err)
+}
+
 func (f *exampleFleet) write(ctx context.Context, t *testing.T) {
 	t.Helper()
 	const insert = "INSERT INTO outbox (key, payload) SELECT gen_random_uuid(), '{}' FROM generate_series(1, $1::int)"
 	for service.Sleep(ctx, time.Second) == nil {
+		if f.perSecond.Load() == 0 {
+			continue
+		}
 		if _, err := f.pool.Exec(ctx, insert, f.perSecond.Load()); ctx.Err() == nil {
 			assert.NoError(t, err)
 		}

@@ -4,17 +4,13 @@ package e2e
 
 import (
 	"bufio"
-	"context"
 	"flag"
-	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
@@ -86,22 +82,9 @@ func servePage(t *testing.T) string {
 // takeScreenshot waits until the page shows all texts.
 func takeScreenshot(t *testing.T, address, name string, texts ...string) {
 	t.Helper()
-	allocator, stopAllocator := chromedp.NewExecAllocator(t.Context(), append(chromedp.DefaultExecAllocatorOptions[:],
-		chromedp.DisableGPU, chromedp.WSURLReadTimeout(time.Minute), chromedp.Flag("no-sandbox", os.Geteuid() == 0),
-		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"))...)
-	defer stopAllocator()
-	tab, closeTab := chromedp.NewContext(allocator)
-	defer closeTab()
-	require.NoError(t, chromedp.Do(tab, chromedp.EmulateViewport(1200, 560), chromedp.Navigate(address)))
-	for _, text := range texts {
-		require.NoError(t, stack.Await(tab, time.Minute, fmt.Sprintf("%s shows %q", name, text), func(ctx context.Context) (bool, string, error) {
-			shown, err := chromedp.Run(ctx, chromedp.Evaluate[string]("document.body.innerText"))
-			return strings.Contains(shown, text), shown, err
-		}))
-	}
-	image, err := chromedp.Run(tab, chromedp.FullScreenshot(100))
-	require.NoError(t, err)
+	page := openPage(t, address)
+	page.await(time.Minute, texts...)
 	if *rewriteScreenshots {
-		require.NoError(t, os.WriteFile(filepath.Join(stack.Root(), "docs", "images", name), image, 0o644))
+		page.save(filepath.Join(stack.Root(), "docs", "images", name))
 	}
 }

@@ -1,0 +1,121 @@
+//go:build verify
+
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/hack/demo/stack"
+	"github.com/relayfleet/relayfleet/test/authority"
+	"github.com/relayfleet/relayfleet/test/broker/kafka"
+	"github.com/relayfleet/relayfleet/test/load"
+	"github.com/relayfleet/relayfleet/test/secrecy"
+	"github.com/relayfleet/relayfleet/test/testnet"
+)
+
+// operatorsSecrets have the names and keys that CloudNativePG and Strimzi give theirs.
+const operatorsSecrets = `
+apiVersion: v1
+kind: List
+items:
+- {apiVersion: v1, kind: Secret, type: kubernetes.io/basic-auth, metadata: {name: orders-db-app, namespace: shop}, stringData: {username: app, password: unused, uri: %q}}
+- {apiVersion: v1, kind: Secret, metadata: {name: orders-db-ca, namespace: shop}, stringData: {ca.crt: %q, ca.key: unused}}
+- {apiVersion: v1, kind: Secret, metadata: {name: shop-cluster-ca-cert, namespace: shop}, stringData: {ca.crt: %q, ca.password: unused}}
+- {apiVersion: v1, kind: Secret, metadata: {name: orders, namespace: shop}, stringData: {password: %q, sasl.jaas.config: unused}}
+- {apiVersion: v1, kind: Secret, metadata: {name: orders-db-relay, namespace: shop}, stringData: {uri: %q}}
+`
+
+// TestDocsOfProvision goes from an empty cluster to the first event. The fleet is applied before its Secrets exist.
+func TestDocsOfProvision(t *testing.T) {
+	s := newReleaseShell(t)
+	defer s.removeEverything()
+	s.run("install/helm")
+	s.awaitManagers(releasedImage(t))
+	s.bash("kubectl delete --ignore-not-found namespace shop && kubectl create namespace shop", "")
+	broker, address, ca := startBrokerWithLogin(t)
+	app := newShop(t, "app", load.NewQueueTables)
+	sample, err := os.ReadFile(filepath.Join(stack.Root(), "config/samples/provision.yaml"))
+	require.NoError(t, err)
+	s.write("config/samples/provision.yaml", strings.ReplaceAll(string(sample), "shop-kafka-bootstrap:9093", address))
+	status := func(path string) string {
+		return kubectlOutput(t, "get", "outboxrelay/orders-provisioned", "-n", "shop", "-o", "jsonpath={.status."+path+"}")
+	}
+	await := func(path, want string) {
+		require.NoError(t, stack.Await(t.Context(), 3*time.Minute, want, func(context.Context) (bool, string, error) {
+			return strings.Contains(status(path), want), status("conditions"), nil
+		}))
+	}
+	patch := func(spec string) {
+		kubectlOutput(t, "patch", "outboxrelay/orders-provisioned", "-n", "shop", "--type=merge", "-p", spec)
+		s.bash("kubectl -n shop wait outboxrelay/orders-provisioned --timeout=1m --for=jsonpath={.status.observedGeneration}=$(kubectl -n shop get outboxrelay/orders-provisioned -o jsonpath={.metadata.generation})", "")
+	}
+	requirePublishes := func(topic string, records int64) {
+		await("summary.state", "Publishing")
+		app.exec(t, `INSERT INTO outbox (key, payload) VALUES ('order-7', '{"paid": true}')`)
+		require.Eventually(t, func() bool { n, _ := broker.Admin().Records(topic); return n == records }, time.Minute, 200*time.Millisecond)
+	}
+
+	s.bash("kubectl apply -f config/samples/provision.yaml", "")
+	await(`conditions[?(@.type=="Provisioned")].message`, `Secret "orders-db-app" with key "uri"`)
+	relayURL := testStack.Database().PodURL(app.name, app.relayRole())
+	require.NoError(t, testStack.Kubectl.Apply(t.Context(), fmt.Sprintf(operatorsSecrets, app.database.PodURL, app.database.CA, ca, brokerPassword, relayURL)))
+	s.run("provision/apply")
+	requirePublishes("orders.events", 1)
+	partitions, err := broker.Admin().DescribeTopic("orders.events")
+	require.NoError(t, err)
+	require.Len(t, partitions, 12)
+	require.Contains(t, s.run("provision/log"), "CREATE TABLE")
+
+	s.write("owner.yaml", s.code("provision/owner"))
+	s.bash(`{ echo spec:; sed 's/^/  /' owner.yaml; } | kubectl -n shop patch outboxrelay/orders-provisioned --type=merge --patch-file=/dev/stdin`, "")
+	require.Eventually(t, func() bool {
+		return app.query(t, "SELECT count(*) = 0 FROM pg_stat_activity WHERE usename = 'app' AND application_name LIKE 'relayfleet%'") == "true"
+	}, 3*time.Minute, time.Second, "the relays change to their own role")
+	requirePublishes("orders.events", 2)
+	require.NotContains(t, kubectlOutput(t, "get", "deployment", "-n", "shop", "-o", "yaml"), "orders-db-app")
+
+	patch(`{"spec": {"topic": "orders.next", "provision": {"topic": {"replicationFactor": 3}}}}`)
+	await(`conditions[?(@.type=="Stalled")].message`, "no more replicas than there are brokers")
+	require.Contains(t, status(`conditions[?(@.type=="Stalled")].message`), "the previous relays still publish")
+	patch(`{"spec": {"provision": {"topic": {"replicationFactor": 1}}}}`)
+	requirePublishes("orders.next", 1)
+
+	app.exec(t, "DROP TABLE outbox")
+	require.Eventually(t, func() bool { return app.query(t, "to_regclass('outbox') IS NOT NULL") == "true" }, 3*time.Minute, time.Second)
+	await(`conditions[?(@.type=="Provisioned")].status`, "True")
+	requirePublishes("orders.next", 2)
+	require.Empty(t, secrecy.Found(visibleOutput(t, "shop")+s.run("provision/log"), password(t, app.database.PodURL), password(t, relayURL), brokerPassword))
+}
+
+const brokerPassword = "the-password-of-the-kafka-user"
+
+// startBrokerWithLogin starts Kafka with SCRAM over TLS, behind an address that pods reach.
+func startBrokerWithLogin(t *testing.T) (broker *kafka.Cluster, address, ca string) {
+	t.Helper()
+	host, _, err := net.SplitHostPort(testStack.PodBrokers[0])
+	require.NoError(t, err)
+	_, port, err := net.SplitHostPort(testnet.UnusedAddress(t))
+	require.NoError(t, err)
+	address = net.JoinHostPort(host, port)
+	issuer, err := authority.New("shop-cluster-ca")
+	require.NoError(t, err)
+	certificate, err := issuer.Issue(authority.Request{Hosts: []string{host}})
+	require.NoError(t, err)
+	broker, err = kafka.Start(t.Context(), kafka.Options{DieWithCaller: true, Listeners: []kafka.Listener{
+		{Name: "TLS", Server: certificate, Mechanisms: []string{"SCRAM-SHA-512"}, Advertised: []string{address}},
+	}})
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, broker.Remove(context.WithoutCancel(t.Context()))) })
+	require.NoError(t, broker.Admin().SetScramUser("SCRAM-SHA-512", "orders", brokerPassword))
+	testnet.NewProxyAt(t, address, broker.ListenerAddresses("TLS")[0])
+	return broker, address, string(issuer.PEM())
+}
