@@ -104,6 +104,8 @@ func replayNow(c *cobra.Command, s settings.Settings, r settings.Replay) error {
 		return errInterrupted
 	case err != nil:
 		return withMissingTable(err, s.Table)
+	case r.Discard && *p.Selected == 0:
+		fmt.Fprintf(c.OutOrStdout(), "Nothing to discard: no selected event was FAILED before %s.\n", r.Selection.FailedBefore.Format(time.RFC3339))
 	case r.Discard && !r.Execute:
 		fmt.Fprintf(c.OutOrStdout(), "%d events would be discarded%s\nNothing is done without --execute.\n", *p.Selected-*p.Replayed, examples(p.Sample))
 	case r.Discard:

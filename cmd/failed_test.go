@@ -132,7 +132,10 @@ func TestDiscardFromATerminal(t *testing.T) {
 		require.ErrorContains(t, err, refusal)
 	}
 
-	text, err := discard("--id", "2,4")
+	text, err := discard("--id", "2", "--failed-before", "2001-01-01T00:00:00Z", "--execute")
+	require.NoError(t, err)
+	require.Equal(t, "Nothing to discard: no selected event was FAILED before 2001-01-01T00:00:00Z.\n", text)
+	text, err = discard("--id", "2,4")
 	require.NoError(t, err)
 	require.Contains(t, text, "1 events would be discarded, beginning with 2.")
 	require.Equal(t, "FAILED FAILED FAILED SENT", statuses(t, conn))

@@ -126,6 +126,7 @@ func (s *docsShell) checkReplay() {
 	require.Contains(s.t, s.run("failed/plugin-discard"), "To discard them, add --execute")
 	require.Contains(s.t, s.run("failed/query"), "larger than the limit|1|")
 	require.Contains(s.t, s.run("failed/replay-command"), "4711")
+	require.Contains(s.t, s.run("failed/discard-command"), "would be discarded, beginning with 4711")
 
 	s.write("replay.yaml", s.code("failed/replay"))
 	s.bash("kubectl apply -f replay.yaml", "")
