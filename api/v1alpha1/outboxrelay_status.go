@@ -201,9 +201,9 @@ type BacklogStatus struct {
 	// +optional
 	BlockedBy []string `json:"blockedBy,omitempty"`
 
-	// estimatedRows is eligible plus blocked, rounded: by a count up to 100000, and
-	// beyond that from a sample of the table's pages. Present only while their sum has
-	// reached countLimit.
+	// estimatedRows is eligible plus blocked, rounded. It comes from a sample of the
+	// table's pages, or from a count if those hold little of a backlog below 100000.
+	// Present only while their sum has reached countLimit.
 	// +optional
 	EstimatedRows *int64 `json:"estimatedRows,omitempty"`
 

@@ -2448,9 +2448,9 @@ spec:
                     type: integer
                   estimatedRows:
                     description: |-
-                      estimatedRows is eligible plus blocked, rounded: by a count up to 100000, and
-                      beyond that from a sample of the table's pages. Present only while their sum has
-                      reached countLimit.
+                      estimatedRows is eligible plus blocked, rounded. It comes from a sample of the
+                      table's pages, or from a count if those hold little of a backlog below 100000.
+                      Present only while their sum has reached countLimit.
                     format: int64
                     type: integer
                   expiredLeases:

@@ -2,6 +2,7 @@ package outboxtest
 
 import (
 	"crypto/rand"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -55,4 +56,10 @@ func estimate(t *testing.T, f fixture) {
 	backlog := r.Backlog()
 	require.Equal(t, sqlstore.BacklogCap, backlog.Eligible)
 	require.InEpsilon(t, rows, backlog.EstimatedRows, effort.Pick(0.001, 0.15))
+}
+
+func recount(t *testing.T, f fixture) {
+	const rows = 21_000 // Four fill a page.
+	f.Exec("INSERT INTO outbox (key, payload) SELECT n, '"+strings.Repeat("x", 1700)+"' FROM generate_series(1, $1::int) AS n", rows)
+	require.EqualValues(t, rows, f.relay().Backlog().EstimatedRows)
 }

@@ -18,6 +18,7 @@ var outcomes = []testCase{
 	{"a FAILED event halts its key until a replay", failed},
 	{"a discard keeps the event and frees its key", discard},
 	{"a backlog above the cap is estimated", estimate},
+	{"a backlog that the sampled pages hold little of is counted", recount},
 	{"a release costs no attempt", release},
 	{"an outage of a topic costs no attempt", topicOutage},
 	{"a repeated settle changes nothing", repeatedSettle},

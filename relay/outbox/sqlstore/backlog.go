@@ -43,17 +43,20 @@ func (s *Table) ExplainBacklog(ctx context.Context, conn *pgxpool.Conn, stmts *S
 // recountLimit rows are counted in tens of milliseconds.
 const recountLimit = 100_000
 
-// estimateRows counts a backlog that the pages make look small: among many kept rows they can miss it altogether.
+// pageSample is what backlog_estimate.sql returns.
+type pageSample struct{ Found, Estimate int64 }
+
+// estimateRows counts if the pages hold little of a small backlog: among many kept rows they can miss it altogether.
 func (s *Table) estimateRows(ctx context.Context, conn *pgxpool.Conn, stmts *Statements, args pgx.NamedArgs) (int64, error) {
-	rows, err := QueryOne(ctx, s, conn, pgx.RowTo[int64], stmts.Get("backlog_estimate"), nil)
-	if err != nil || rows > 2*recountLimit {
-		return rows, err
+	sample, err := QueryOne(ctx, s, conn, pgx.RowToStructByName[pageSample], stmts.Get("backlog_estimate"), nil)
+	if err != nil || sample.Found >= BacklogCap || sample.Estimate > 2*recountLimit {
+		return sample.Estimate, err
 	}
 	counted, err := QueryOne(ctx, s, conn, pgx.RowTo[int64], stmts.Get("backlog_recount"), args)
 	if counted < recountLimit {
 		return counted, err
 	}
-	return max(counted, rows), err
+	return max(counted, sample.Estimate), err
 }
 
 // twoDigits rounds, so that an estimate does not look exact.

@@ -804,7 +804,7 @@ WITH sample AS MATERIALIZED (
     FROM (SELECT '"public"."outbox"'::regclass AS relid
           UNION SELECT p.relid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p) AS t
 )
-SELECT (count(*) * 100 / (SELECT percent FROM sample))::int8
+SELECT count(*) AS found, (count(*) * 100 / (SELECT percent FROM sample))::int8 AS estimate
 FROM ONLY "public"."outbox" AS o TABLESAMPLE SYSTEM ((SELECT percent FROM sample)) REPEATABLE (0)
 WHERE o."failed_at" IS NULL AND o."sent_at" IS NULL
       AND (o."next_attempt_at" > statement_timestamp() AND o."next_attempt_at" < 'infinity') IS NOT TRUE;

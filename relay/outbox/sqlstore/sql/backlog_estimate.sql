@@ -7,6 +7,6 @@ WITH sample AS MATERIALIZED (
           UNION SELECT p.relid FROM pg_partition_tree({{.TableName}}::regclass) AS p{{if .PartitionKey}}
           UNION SELECT i.inhrelid FROM pg_inherits AS i WHERE i.inhparent = {{.TableName}}::regclass{{end}}) AS t
 )
-SELECT (count(*) * 100 / (SELECT percent FROM sample))::int8
+SELECT count(*) AS found, (count(*) * 100 / (SELECT percent FROM sample))::int8 AS estimate
 FROM {{.Table}} AS o TABLESAMPLE SYSTEM ((SELECT percent FROM sample)) REPEATABLE (0)
 WHERE {{template "isEligibleOrBlocked" .}};

@@ -36,9 +36,9 @@ type BacklogStatusApplyConfiguration struct {
 	// blockedBy lists the primary keys of up to ten FAILED rows that block others. While
 	// blocked is below countLimit, those that block the most come first.
 	BlockedBy []string `json:"blockedBy,omitempty"`
-	// estimatedRows is eligible plus blocked, rounded: by a count up to 100000, and
-	// beyond that from a sample of the table's pages. Present only while their sum has
-	// reached countLimit.
+	// estimatedRows is eligible plus blocked, rounded. It comes from a sample of the
+	// table's pages, or from a count if those hold little of a backlog below 100000.
+	// Present only while their sum has reached countLimit.
 	EstimatedRows *int64 `json:"estimatedRows,omitempty"`
 	// countLimit caps the row counts. A count equal to it is a lower bound.
 	CountLimit *int64 `json:"countLimit,omitempty"`
