@@ -54,7 +54,7 @@ func (s *Stack) startCluster(ctx context.Context) error {
 		key, value, _ := strings.Cut(line, "=")
 		status[key] = value
 	}
-	s.Kubectl = Kubectl{Program: status["KUBECTL"], Kubeconfig: status["KUBECONFIG"], noProxy: status["NO_PROXY"]}
+	s.Kubectl = Kubectl{Program: status["KUBECTL"], Kubeconfig: status["KUBECONFIG"], noProxy: status["NO_PROXY"], cache: status["KUBECACHEDIR"]}
 	s.pods = service.PodAccess{Listen: status["LISTEN"], Host: status["POD_HOST"]}
 	return err
 }

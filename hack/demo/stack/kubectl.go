@@ -18,6 +18,8 @@ import (
 type Kubectl struct {
 	Program, Kubeconfig string
 	noProxy             string
+	// cache is the cluster's own, because the user's may list the kinds of an earlier cluster at the same address.
+	cache string
 }
 
 // Run returns kubectl's standard output. An error includes its standard error.
@@ -50,7 +52,7 @@ func (k Kubectl) stream(ctx context.Context, handle func(line string), args ...s
 
 // Environ returns the environment in which kubectl reaches this cluster.
 func (k Kubectl) Environ() []string {
-	return append(os.Environ(), "KUBECONFIG="+k.Kubeconfig, "NO_PROXY="+k.noProxy)
+	return append(os.Environ(), "KUBECONFIG="+k.Kubeconfig, "KUBECACHEDIR="+k.cache, "NO_PROXY="+k.noProxy)
 }
 
 func (k Kubectl) run(ctx context.Context, stdin string, stdout io.Writer, args []string) error {
