@@ -27,6 +27,7 @@ func checkChartDocs(t *testing.T, helm string) {
 	s.awaitManagers(releasedImage(t))
 
 	application := newShop(t, "application", load.NewQueueTables)
+	application.checker.Tables = application.checker.Tables.WithJSONPayload() // As the chart makes it.
 	s.bash("kubectl delete --ignore-not-found namespace shop", "")
 	application.createChartSecrets(t, "shop")
 	s.env = append(s.env, "IMAGE="+testStack.Image)
