@@ -62,6 +62,14 @@ linters:
           deny:
             - pkg: github.com/IBM/sarama
               desc: Kafka is used only in relay/publish
+        aws:
+          list-mode: lax
+          files: ["**/*.go"]
+          deny:
+            - pkg: github.com/aws/aws-sdk-go-v2/config
+              desc: the default chain falls back to the node's role at the metadata address
+            - pkg: github.com/aws/aws-sdk-go-v2/feature/ec2/imds
+              desc: relays never use the node's role
         relay:
           list-mode: lax
           files: ["**/relay/**/*.go"]
@@ -116,6 +124,7 @@ linters:
             - github.com/google/uuid
             - github.com/jackc/pgx
             - github.com/relayfleet/relayfleet/relay/event
+            - github.com/relayfleet/relayfleet/relay/identity
             - github.com/relayfleet/relayfleet/relay/journal
             - github.com/relayfleet/relayfleet/relay/outbox
             - github.com/relayfleet/relayfleet/relay/report
@@ -145,6 +154,7 @@ linters:
             - github.com/rcrowley/go-metrics
             - github.com/xdg-go/scram
             - github.com/relayfleet/relayfleet/relay/event
+            - github.com/relayfleet/relayfleet/relay/identity
             - github.com/relayfleet/relayfleet/relay/report
             - github.com/relayfleet/relayfleet/relay/settings
         controllers:

@@ -58,7 +58,11 @@ func checkHealth(ctx context.Context, address string) error {
 		return fmt.Errorf("no relay reports at %s: %w", address, err)
 	}
 	if r.State != report.Running {
-		return fmt.Errorf("the relay is %s: database %s, schema %s, table %s, broker %s", r.State, r.Database.Code, r.Schema.Code, r.Table.Code, r.Broker.Code)
+		err := fmt.Errorf("the relay is %s: database %s, schema %s, table %s, broker %s", r.State, r.Database.Code, r.Schema.Code, r.Table.Code, r.Broker.Code)
+		if r.SchemaRegistry != nil {
+			return fmt.Errorf("%w, schema registry %s", err, r.SchemaRegistry.Code)
+		}
+		return err
 	}
 	for _, probe := range []string{"/readyz", "/livez"} {
 		if _, err := askRelay(ctx, address, probe); err != nil {

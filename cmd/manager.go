@@ -49,6 +49,7 @@ func newManager() *cobra.Command {
 	c.Flags().StringSliceVar(&o.Namespaces, "namespaces", nil, "the namespaces to work in (default: all)")
 	c.Flags().IntVar(&o.Limits.Fleets, "max-relays-per-namespace", 0, "how many OutboxRelays of one namespace get relays, the oldest first; 0: all")
 	c.Flags().Int32Var(&o.Limits.Replicas, "max-replicas", 0, "how many relays a fleet has at most, whatever its resource says; 0: no limit")
+	c.Flags().BoolVar(&o.Limits.ForbidCloudRoles, "forbid-cloud-roles", false, "refuse spec.serviceAccount, so that no resource binds its service account to a cloud role")
 	c.Flags().IntVar(&o.Upgrades, "max-upgrades", 5, "how many fleets are replaced at once after an upgrade of the operator; at least 1")
 	c.Flags().IntVar(&o.Workers, "workers", 8, "how many resources are reconciled at once")
 	c.Flags().StringVar(&o.ProbeAddress, "health-probe-bind-address", ":8081", "where the probes are served; 0 serves none")

@@ -11,9 +11,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// Diagnose translates an error of PostgreSQL or Kafka for the pipeline.
+// Diagnose translates an error of a dependency for the pipeline.
 func Diagnose(d pipeline.Dependency, err error) pipeline.Cause {
-	if d != pipeline.Broker {
+	if d != pipeline.Broker && d != pipeline.SchemaRegistry {
 		problem := outbox.Classify(err)
 		return pipeline.Cause{Code: problem.Code, Details: problem.Details, Overload: problem.Overload, Splittable: sqlstore.SmallerBatchMayWork(err)}
 	}

@@ -17,6 +17,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/relay/shape/registry"
+	"github.com/relayfleet/relayfleet/relay/tracing"
 )
 
 const (
@@ -57,6 +59,9 @@ type Relay struct {
 	// producers has one entry per worker, and a last one so that health checks never wait for a send.
 	producers []*publish.Producer
 	limits    *publish.Limits
+	// registry and exporter are nil unless the settings ask for them.
+	registry *registry.Registry
+	exporter *tracing.Exporter
 	// tableChanged requests an early schema check.
 	tableChanged chan struct{}
 }
@@ -77,6 +82,11 @@ func Open(s settings.Settings, options Options) (*Relay, error) {
 		r.Close()
 		return nil, fmt.Errorf("open broker: %w", err)
 	}
+	if err := r.openRegistry(); err != nil {
+		r.Close()
+		return nil, fmt.Errorf("open schema registry: %w", err)
+	}
+	r.openExporter(options.Name)
 	if s.WakeUp.Mode == settings.WakeUpNotify {
 		r.listener = r.db.Listen(s.WakeUp.Channel, listenerHeartbeat, r.listenerChanged)
 	}
@@ -130,7 +140,10 @@ func (r *Relay) pipelineConfig(grace time.Duration) pipeline.Config {
 		Observer: r.observe,
 	}
 	for _, p := range r.producers[:r.workers()] {
-		c.Publishers = append(c.Publishers, p)
+		c.Publishers = append(c.Publishers, r.withShaping(p))
+	}
+	if r.registry != nil {
+		c.CheckRegistry = r.registry.Check
 	}
 	if s.MaxEventsPerSecond > 0 {
 		c.RateLimit = ratelimit.New(r.db, outbox.Table(s.Table), s.MaxEventsPerSecond)
@@ -149,10 +162,10 @@ func (r *Relay) pipelineConfig(grace time.Duration) pipeline.Config {
 // Run runs the pipeline and the background tasks until ctx ends.
 func (r *Relay) Run(ctx context.Context) {
 	var background sync.WaitGroup
-	for _, task := range []func(context.Context){r.reloadCredentials, r.checkSchema, r.watchStalls, r.watchPartitions, r.watchBrokerLimits, r.listen, r.auditProgress} {
+	for _, task := range []func(context.Context){r.reloadCredentials, r.checkSchema, r.watchStalls, r.watchPartitions, r.watchBrokerLimits, r.watchRegistry, r.listen, r.auditProgress} {
 		background.Go(func() { task(ctx) })
 	}
-	stop := r.keepSessions(ctx)
+	stop := r.runBeyondLastSettle(ctx)
 	r.Pipeline.Run(ctx)
 	stop()
 	r.ownership.End(ctx)

@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/observe"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -83,10 +85,15 @@ func unmodifiedPreset(s settings.Settings, m outbox.Mapping) string {
 func checkDatabase(ctx context.Context, db *outbox.DB, checker *schema.Checker) error {
 	refused := db.Refresh(ctx)
 	err := checker.Check(ctx)
-	if err != nil && refused != nil {
+	if err != nil && refused != nil && !isAboutRenewal(refused) {
 		return refused
 	}
 	return err
+}
+
+// isAboutRenewal: the previous cloud credentials may still serve. If they do not, the check has the same error.
+func isAboutRenewal(err error) bool {
+	return slices.Contains(outbox.Classify(err).Details, report.DetailIdentity)
 }
 
 // OpenChecker returns the schema checker of the configured table, with a relay's time limits. It does not connect yet.

@@ -69,12 +69,15 @@ func newStore(db *outbox.DB, config sqlstore.Config) (store, *sqlstore.Table, er
 	return store, store.Table, nil
 }
 
-// keepSessions runs the tasks that hold locks until stop is called, which is after the last settle.
-func (r *Relay) keepSessions(ctx context.Context) (stop func()) {
+// runBeyondLastSettle runs the tasks that hold locks or export spans, until stop is called.
+func (r *Relay) runBeyondLastSettle(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var keeping sync.WaitGroup
 	if r.waker != nil {
 		keeping.Go(func() { r.waker.Run(ctx, r.ownership.WithSession) })
+	}
+	if r.exporter != nil {
+		keeping.Go(func() { r.exporter.Run(ctx) })
 	}
 	if store, ok := r.store.(*shards.Store); ok {
 		keeping.Go(func() { r.countShards(ctx, store) })

@@ -24,6 +24,9 @@ const (
 	ConditionTableOwned = "TableOwned"
 	// ConditionBrokerReachable: the relays can publish to the topic.
 	ConditionBrokerReachable = "BrokerReachable"
+	// ConditionSchemaRegistryReachable: the relays can read the schemas that they need. While
+	// it is False, cached schemas stay in use. Present only with spec.schemaRegistry.
+	ConditionSchemaRegistryReachable = "SchemaRegistryReachable"
 	// ConditionPublishing: the relays' probes of the table find no stall. False, with the
 	// best known cause, when eligible rows are not served, rows are hidden from the role, or
 	// a shard has no working owner. Unknown while the fleet is suspended.

@@ -67,11 +67,11 @@ type KafkaTLS struct {
 
 // KafkaAuthentication configures SASL.
 //
-// +kubebuilder:validation:XValidation:rule="self.type == 'OAUTHBEARER' ? has(self.oauth) != has(self.tokenFrom) : !has(self.oauth) && !has(self.tokenFrom)",message="write oauth with type OAUTHBEARER, or tokenFrom instead of oauth; other types take neither"
+// +kubebuilder:validation:XValidation:rule="self.type == 'OAUTHBEARER' ? [has(self.oauth), has(self.tokenFrom), has(self.identity)].exists_one(isSet, isSet) : !has(self.oauth) && !has(self.tokenFrom) && !has(self.identity)",message="write oauth with type OAUTHBEARER, or tokenFrom or identity instead of oauth; other types take none of them"
 // +kubebuilder:validation:XValidation:rule="self.type == 'OAUTHBEARER' || !has(self.extensions)",message="extensions are only for type OAUTHBEARER"
 // +kubebuilder:validation:XValidation:rule="self.type == 'OAUTHBEARER' || has(self.username) != has(self.usernameFrom)",message="write exactly one of username and usernameFrom"
 // +kubebuilder:validation:XValidation:rule="self.type == 'OAUTHBEARER' || has(self.passwordFrom)",message="write passwordFrom: PLAIN and SCRAM need a password"
-// +kubebuilder:validation:XValidation:rule="self.type != 'OAUTHBEARER' || !(has(self.username) || has(self.usernameFrom) || has(self.passwordFrom))",message="OAUTHBEARER takes no username and no password: write oauth alone, or tokenFrom"
+// +kubebuilder:validation:XValidation:rule="self.type != 'OAUTHBEARER' || !(has(self.username) || has(self.usernameFrom) || has(self.passwordFrom))",message="OAUTHBEARER takes no username and no password: write oauth alone, or tokenFrom, or identity"
 type KafkaAuthentication struct {
 	// type is the SASL mechanism.
 	// +kubebuilder:validation:Enum=PLAIN;SCRAM-SHA-256;SCRAM-SHA-512;OAUTHBEARER
@@ -96,15 +96,19 @@ type KafkaAuthentication struct {
 	PasswordFrom *SecretSource `json:"passwordFrom,omitempty"`
 
 	// oauth fetches tokens with the client credentials grant. Only for OAUTHBEARER, which
-	// requires either oauth or tokenFrom.
+	// requires one of oauth, tokenFrom and identity.
 	// +optional
 	OAuth *OAuth `json:"oauth,omitempty"`
 
-	// tokenFrom selects a bearer token that another program renews, such as one for Amazon
-	// MSK with IAM. Only for OAUTHBEARER, as an alternative to oauth. Reloaded without a
-	// restart.
+	// tokenFrom selects a bearer token that another program renews. Only for OAUTHBEARER,
+	// as an alternative to oauth. Reloaded without a restart.
 	// +optional
 	TokenFrom *SecretSource `json:"tokenFrom,omitempty"`
+
+	// identity logs in without a stored secret, to Amazon MSK. Only for OAUTHBEARER, as an
+	// alternative to oauth.
+	// +optional
+	Identity *Identity `json:"identity,omitempty"`
 
 	// extensions are SASL extensions for OAUTHBEARER, such as Confluent Cloud's
 	// logicalCluster and identityPoolId. Names consist of letters, values of at most 500

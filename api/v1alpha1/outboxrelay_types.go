@@ -198,6 +198,21 @@ type OutboxRelaySpec struct {
 	// +optional
 	Mapping Mapping `json:"mapping,omitzero"`
 
+	// schemaRegistry sends values in Confluent's wire format, with their registered schema.
+	// Relays encode JSON as Avro, validate JSON against a JSON Schema, and frame Protobuf.
+	// They never register a schema. Default: payloads are sent unchanged.
+	// +optional
+	SchemaRegistry *SchemaRegistry `json:"schemaRegistry,omitempty"`
+
+	// cloudEvents adds the headers of CloudEvents in binary mode. Default: none.
+	// +optional
+	CloudEvents *CloudEvents `json:"cloudEvents,omitempty"`
+
+	// tracing takes trace contexts from a column, and exports OpenTelemetry spans. Default:
+	// neither.
+	// +optional
+	Tracing *Tracing `json:"tracing,omitempty"`
+
 	// delivery is AtLeastOnce (a crash can cause duplicates) or ExactlyOnce (each event is
 	// appended to its topic once, or counted in status.eventsInDoubt). ExactlyOnce requires
 	// claims by shard and the table relayfleet_journal, which "relayfleet schema apply
@@ -277,6 +292,11 @@ type OutboxRelaySpec struct {
 	// +optional
 	Image string `json:"image,omitempty"`
 
+	// serviceAccount binds the fleet's own service account, NAME-relay, to a cloud role. The
+	// operator's flag --forbid-cloud-roles forbids it. Default: no role.
+	// +optional
+	ServiceAccount *ServiceAccount `json:"serviceAccount,omitempty"`
+
 	// pod overrides parts of the relays' pods.
 	// +optional
 	Pod PodOverrides `json:"pod,omitzero"`
@@ -297,7 +317,8 @@ type TableReference struct {
 
 // Database configures the PostgreSQL connection.
 //
-// +kubebuilder:validation:XValidation:rule="has(self.uriFrom) ? !(has(self.host) || has(self.port) || has(self.name) || has(self.usernameFrom) || has(self.passwordFrom)) : has(self.host) && has(self.name) && has(self.usernameFrom) && has(self.passwordFrom)",message="write either uriFrom, or host, name, usernameFrom and passwordFrom with an optional port"
+// +kubebuilder:validation:XValidation:rule="has(self.uriFrom) ? !(has(self.host) || has(self.port) || has(self.name) || has(self.username) || has(self.usernameFrom) || has(self.passwordFrom)) : has(self.host) && has(self.name) && has(self.username) != has(self.usernameFrom) && has(self.passwordFrom) != has(self.identity)",message="write either uriFrom, or host, name, usernameFrom and passwordFrom with an optional port; username can replace usernameFrom, and identity can replace passwordFrom"
+// +kubebuilder:validation:XValidation:rule="!has(self.identity) || self.?tls.?mode.orValue('VerifyFull') != 'Disable'",message="identity would send its token in clear text: write another tls.mode"
 type Database struct {
 	// uriFrom selects a connection URI of the form
 	// `postgresql://user:password@host:port/database`. Set either uriFrom or host.
@@ -306,7 +327,7 @@ type Database struct {
 	URIFrom SecretSource `json:"uriFrom,omitzero"`
 
 	// host is the server's name or IP address, as an alternative to uriFrom. Requires
-	// name, usernameFrom and passwordFrom.
+	// name, one of username and usernameFrom, and one of passwordFrom and identity.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([a-zA-Z0-9][a-zA-Z0-9._-]*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$')",message="write a host name or an IP address, without scheme, port or brackets"
@@ -325,6 +346,11 @@ type Database struct {
 	// +optional
 	Name Name `json:"name,omitempty"`
 
+	// username is the role name, as an alternative to usernameFrom. Requires host.
+	// +kubebuilder:validation:MinLength=1
+	// +optional
+	Username Name `json:"username,omitempty"`
+
 	// usernameFrom selects the role name. Requires host. Reloaded without a restart.
 	// +optional
 	UsernameFrom *SecretSource `json:"usernameFrom,omitempty"`
@@ -332,6 +358,11 @@ type Database struct {
 	// passwordFrom selects the role's password. Requires host. Reloaded without a restart.
 	// +optional
 	PasswordFrom *SecretSource `json:"passwordFrom,omitempty"`
+
+	// identity logs in without a stored password, to Amazon RDS or Aurora. It replaces
+	// passwordFrom, or the password of the URI. Requires TLS.
+	// +optional
+	Identity *Identity `json:"identity,omitempty"`
 
 	// tls configures TLS to the server. Default: VerifyFull with the image's CA bundle.
 	// +optional

@@ -84,6 +84,11 @@ func tablesAndTopics(provision v1alpha1.Provision, s settings.Settings) []string
 	} else if mapping.Topic != "" {
 		needs = append(needs, "any topic that a row names in its column "+mapping.Topic)
 	}
+	if r := s.SchemaRegistry; r != nil {
+		for _, subject := range r.RequiredSubjects(s.Topic) {
+			needs = append(needs, "subject "+subject+" in the schema registry")
+		}
+	}
 	return needs
 }
 

@@ -28,6 +28,9 @@ var detailName = regexp.MustCompile(`^[a-z0-9][a-zA-Z0-9_]{0,62}$`)
 func clamp(r report.Report) report.Report {
 	r.Database, r.Schema, r.Broker = clampHealth(r.Database), clampHealth(r.Schema), clampHealth(r.Broker)
 	r.Table = clampHealth(r.Table)
+	if r.SchemaRegistry != nil {
+		r.SchemaRegistry = new(clampHealth(*r.SchemaRegistry))
+	}
 	r.Publishing.Details = ClampDetails(r.Publishing.Details) // Its codes are only looked up.
 	r.Rates = clampRates(r.Rates)
 	r.Limits = clampLimits(r.Limits)

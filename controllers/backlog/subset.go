@@ -56,5 +56,6 @@ func (r relay) isUnhealthy() bool {
 
 func isHealthy(r report.Report) bool {
 	return r.State == report.Running &&
-		r.Database.Code == report.OK && r.Schema.Code == report.OK && r.Broker.Code == report.OK
+		r.Database.Code == report.OK && r.Schema.Code == report.OK && r.Broker.Code == report.OK &&
+		(r.SchemaRegistry == nil || r.SchemaRegistry.Code == report.OK)
 }

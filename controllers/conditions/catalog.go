@@ -16,7 +16,7 @@ var Catalog = []Condition{
 		Name: v1alpha1.ConditionReady, Healthy: "True",
 		Summary: "The resource is configured, its credentials work, and a relay runs. Once relays have started, a backlog or an outage of the " +
 			"database or broker leaves Ready True. When False, Ready can also repeat a reason of Stalled, Reconciling, DatabaseReachable, " +
-			"SchemaValid, TableOwned or BrokerReachable.",
+			"SchemaValid, TableOwned, BrokerReachable or SchemaRegistryReachable.",
 		Reasons: []Reason{
 			{ReasonRelaysRunning, "True", "At least one relay is ready.", "Check whether the message names refused pods or a paused rollout."},
 			{ReasonSuspended, "True", "`spec.suspend` is true.", "Set it to false to publish again."},
@@ -27,7 +27,7 @@ var Catalog = []Condition{
 	{
 		Name: v1alpha1.ConditionStalled, Present: "only when True",
 		Summary: "The resource needs a fix, and recovers by itself after it. Running relays continue unchanged. After a minute, Stalled also repeats every other reason of " +
-			"Provisioned, DatabaseReachable, SchemaValid and BrokerReachable that is no outage, such as a missing Secret, table or topic.",
+			"Provisioned, DatabaseReachable, SchemaValid, BrokerReachable and SchemaRegistryReachable that is no outage, such as a missing Secret, table or topic.",
 		Reasons: []Reason{
 			{
 				ReasonForeignObject, "True",
@@ -59,10 +59,12 @@ var Catalog = []Condition{
 			},
 			{ReasonRolloutStuck, "True", "No new relay has become ready for ten minutes, and no outage explains it.", "Check the newest pods' events for problems with the image, nodes or volumes."},
 			{ReasonTooManyFleets, "True", "Older OutboxRelays use up the operator's limit for the namespace.", "Delete another one, or raise `--max-relays-per-namespace`."},
+			{ReasonCloudRoleForbidden, "True", "The operator runs with `--forbid-cloud-roles`.", "Remove `spec.serviceAccount`, and let an administrator [bind the role](../guides/aws-iam.md#give-the-pods-a-role)."},
 			{string(report.CredentialsInvalid), "True", "The database credentials are malformed.", "See [DatabaseReachable](#databasereachable)."},
 			{string(report.TLSTooWeak), "True", "The database connection is less secure than required.", "See [DatabaseReachable](#databasereachable)."},
 			{string(report.PoolingMismatch), "True", "The spec does not declare the pooler.", "See [DatabaseReachable](#databasereachable)."},
 			{ReasonBrokerCredentialsInvalid, "True", "The broker credentials are malformed.", "See [BrokerReachable](#brokerreachable)."},
+			{ReasonRegistryMisconfigured, "True", "The schema registry's credentials are malformed.", "See [SchemaRegistryReachable](#schemaregistryreachable)."},
 			{string(report.TableOwnedBy), "True", "Another fleet owns the table.", "See [TableOwned](#tableowned)."},
 		},
 	},
@@ -204,6 +206,7 @@ var Catalog = []Condition{
 			unknownProblem,
 		},
 	},
+	schemaRegistryReachable,
 	publishing,
 	{
 		Name: v1alpha1.ConditionBacklogKnown, Healthy: "True", Events: true,
@@ -259,7 +262,7 @@ var Catalog = []Condition{
 			{ReasonManual, "True", "`spec.replicas` sets the size.", ""},
 			{ReasonSuspended, "False", "`spec.suspend` is true.", ""},
 			{string(scaling.DatabaseUnavailable), "False", "No relay can use the database, so more would not help.", "See [DatabaseReachable](#databasereachable)."},
-			{string(scaling.BrokerUnavailable), "False", "No relay can publish, so more would not help.", "See [BrokerReachable](#brokerreachable)."},
+			{string(scaling.BrokerUnavailable), "False", "No relay can use the broker or the schema registry, so more would not help.", "See [BrokerReachable](#brokerreachable) and [SchemaRegistryReachable](#schemaregistryreachable)."},
 			{string(scaling.TableOwnedBy), "False", "One standby relay waits for another fleet's table.", "See [TableOwned](#tableowned)."},
 			{string(scaling.RelaysOfBefore), "False", "All relays wait for those of the previous configuration.", "See [Reconciling](#reconciling)."},
 			{

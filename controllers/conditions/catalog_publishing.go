@@ -8,7 +8,7 @@ import (
 var publishing = Condition{
 	Name: v1alpha1.ConditionPublishing, Healthy: "True", Events: true,
 	Summary: "Each relay probes the table every 10 s, apart from its claims. A stall shows within a minute. If a dependency explains it, " +
-		"Publishing repeats the reason of DatabaseReachable, SchemaValid, TableOwned or BrokerReachable.",
+		"Publishing repeats the reason of DatabaseReachable, SchemaValid, TableOwned, BrokerReachable or SchemaRegistryReachable.",
 	Reasons: []Reason{
 		{ReasonProgressing, "True", "No eligible row waits, or a backlog drains.", ""},
 		{ReasonNotReported, "Unknown", "No relay has a verdict yet, or their version has no audit.", "See [BacklogKnown](#backlogknown)."},

@@ -46,20 +46,21 @@ func (s State) rank() int {
 
 // stateOf is what a condition means when it is not healthy. All others mean Warning.
 var stateOf = map[string]State{
-	v1alpha1.ConditionStalled:             Stalled,
-	v1alpha1.ConditionReady:               NotReady,
-	v1alpha1.ConditionAvailable:           NotReady,
-	v1alpha1.ConditionDatabaseReachable:   Outage,
-	v1alpha1.ConditionSchemaValid:         Outage,
-	v1alpha1.ConditionTableOwned:          Outage,
-	v1alpha1.ConditionBrokerReachable:     Outage,
-	v1alpha1.ConditionPublishing:          Outage,
-	v1alpha1.ConditionBacklogKnown:        Unknown,
-	v1alpha1.ConditionBacklogWithinTarget: Behind,
-	v1alpha1.ConditionBacklogOverLimit:    Behind,
-	v1alpha1.ConditionFailedEvents:        FailedEvents,
-	v1alpha1.ConditionReconciling:         Updating,
-	v1alpha1.ConditionProvisioned:         Updating,
+	v1alpha1.ConditionStalled:                 Stalled,
+	v1alpha1.ConditionReady:                   NotReady,
+	v1alpha1.ConditionAvailable:               NotReady,
+	v1alpha1.ConditionDatabaseReachable:       Outage,
+	v1alpha1.ConditionSchemaValid:             Outage,
+	v1alpha1.ConditionTableOwned:              Outage,
+	v1alpha1.ConditionBrokerReachable:         Outage,
+	v1alpha1.ConditionSchemaRegistryReachable: Outage,
+	v1alpha1.ConditionPublishing:              Outage,
+	v1alpha1.ConditionBacklogKnown:            Unknown,
+	v1alpha1.ConditionBacklogWithinTarget:     Behind,
+	v1alpha1.ConditionBacklogOverLimit:        Behind,
+	v1alpha1.ConditionFailedEvents:            FailedEvents,
+	v1alpha1.ConditionReconciling:             Updating,
+	v1alpha1.ConditionProvisioned:             Updating,
 }
 
 // Problem is a condition that is not healthy.
@@ -95,7 +96,10 @@ func isProblem(c metav1.Condition) bool {
 }
 
 // dependencies are the conditions that name a cause outside the fleet.
-var dependencies = []string{v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaValid, v1alpha1.ConditionTableOwned, v1alpha1.ConditionBrokerReachable}
+var dependencies = []string{
+	v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaValid, v1alpha1.ConditionTableOwned, v1alpha1.ConditionBrokerReachable,
+	v1alpha1.ConditionSchemaRegistryReachable,
+}
 
 // effectsOfDependencies end when the dependency works again.
 var effectsOfDependencies = []string{

@@ -21,8 +21,18 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
+// applyServiceAccount also takes a role away that was bound before the operator forbade it.
 func (r *reconciler) applyServiceAccount(ctx context.Context, s *relayScope) error {
-	return r.applier.Apply(ctx, s.relay, resources.ServiceAccount(s.relay), &corev1.ServiceAccount{})
+	account := resources.ServiceAccount(s.relay)
+	isForbidden := r.limits.ForbidCloudRoles && s.relay.Spec.ServiceAccount != nil
+	if isForbidden {
+		account.Annotations = nil
+	}
+	if err := r.applier.Apply(ctx, s.relay, account, &corev1.ServiceAccount{}); err != nil || !isForbidden {
+		return err
+	}
+	return reconciling.Stalled(conditions.ReasonCloudRoleForbidden,
+		"the operator runs with --forbid-cloud-roles: remove spec.serviceAccount, and ask an administrator to bind the role to the service account "+resources.Name(s.relay))
 }
 
 // applySettings does not roll out settings that relays would refuse. The CRD cannot express all their rules.

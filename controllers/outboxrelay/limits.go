@@ -18,6 +18,8 @@ type Limits struct {
 	Fleets int
 	// Replicas is how many relays a fleet has at most.
 	Replicas int32
+	// ForbidCloudRoles refuses spec.serviceAccount.
+	ForbidCloudRoles bool
 }
 
 // check refuses negative values: other tools read them as no limit, but here no relay would run.

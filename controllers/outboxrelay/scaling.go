@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -72,7 +73,7 @@ func sampleOf(s *relayScope) scaling.Sample {
 	sample := scaling.Sample{
 		Current:     s.state.desired,
 		Database:    availability(databaseHealth(s.observation)),
-		Broker:      availability(brokerHealth(s.observation)),
+		Broker:      publishAvailability(s.observation),
 		Overloads:   rates.Overloads,
 		RateLimited: s.isRateLimited(),
 		Throttled:   s.observation.Throttled(),
@@ -118,6 +119,15 @@ const maxKeys = 100
 
 // credentialCodes would affect additional relays too, because all have the same credentials.
 var credentialCodes = []report.Code{report.CredentialsMissing, report.CredentialsInvalid, report.AuthenticationFailed, report.TLSTooWeak}
+
+// publishAvailability is that of the broker, unless no relay can use the schema registry. A new relay has no cache, and would not start.
+func publishAvailability(o backlog.Observation) scaling.Availability {
+	broker, registry := availability(brokerHealth(o)), registryHealth(o)
+	if broker == scaling.Available && registry.affected > 0 && registry.affected == registry.answered && registry.code != report.SubjectUnavailable {
+		return scaling.Unavailable
+	}
+	return broker
+}
 
 // availability is Available while one relay gets through, because an additional relay could too.
 func availability(h fleetHealth) scaling.Availability {

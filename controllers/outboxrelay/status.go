@@ -58,6 +58,7 @@ func (s *relayScope) status(before v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRe
 		s.setSchemaValid,
 		s.setTableOwned,
 		s.setBrokerReachable,
+		s.setSchemaRegistryReachable,
 		s.setPublishing,
 		s.setBacklogKnown,
 		s.setBacklogWithinTarget,

@@ -3,7 +3,9 @@ package outboxrelay
 import (
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
@@ -42,6 +44,12 @@ func schemaHealth(o backlog.Observation) fleetHealth {
 
 func brokerHealth(o backlog.Observation) fleetHealth {
 	return combineHealth(o, func(r report.Report) report.Health { return r.Broker })
+}
+
+func registryHealth(o backlog.Observation) fleetHealth {
+	return combineHealth(o, func(r report.Report) report.Health {
+		return ptr.Deref(r.SchemaRegistry, report.Health{Code: report.Unchecked})
+	})
 }
 
 // combineHealth picks the most frequent problem. A healthy relay does not hide the problem of another one.
@@ -96,6 +104,15 @@ func (s *relayScope) setBrokerReachable(status *v1alpha1.OutboxRelayStatus) {
 		conditions.ReasonReachable, "the relays can publish to "+remedies.TopicName(&s.relay.Spec))
 }
 
+func (s *relayScope) setSchemaRegistryReachable(status *v1alpha1.OutboxRelayStatus) {
+	if s.relay.Spec.SchemaRegistry == nil {
+		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionSchemaRegistryReachable)
+		return
+	}
+	s.setHealth(status, v1alpha1.ConditionSchemaRegistryReachable, registryHealth(s.observation), remedies.Registry,
+		conditions.ReasonReachable, "the relays can read "+remedies.RegistryName(&s.relay.Spec))
+}
+
 func (s *relayScope) setHealth(
 	status *v1alpha1.OutboxRelayStatus, condition string, h fleetHealth, table remedies.Table, reason, message string,
 ) {
@@ -126,6 +143,7 @@ func (s *relayScope) dependencyProblems() []dependencyProblem {
 		{schemaHealth(s.observation), remedies.Schema},
 		{s.ownershipHealth(), remedies.Ownership},
 		{brokerHealth(s.observation), remedies.Broker},
+		{registryHealth(s.observation), remedies.Registry},
 	} {
 		if dependency.health.affected > 0 {
 			list = append(list, dependencyProblem{dependency.health, dependency.remedies.For(dependency.health.code)})

@@ -28,7 +28,7 @@ var Broker = Table{
 	report.BrokerFailed: {sameAsCode, Outage, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 		return brokerList(spec) + " rejects requests: see the logs of the relays and of the broker"
 	}},
-}
+}.withIdentity()
 
 func brokerCredentialsMissing(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	objects, fields := lookupSources(brokerSources(spec), details)
@@ -58,6 +58,9 @@ func brokerRefusesLogin(spec *v1alpha1.OutboxRelaySpec, details []string) string
 	}
 	if spec.Kafka.Authentication == nil {
 		return "the broker refuses the connection's user: let " + brokerList(spec) + " allow it, or write spec.kafka.authentication"
+	}
+	if spec.Kafka.Authentication.Identity != nil {
+		return brokerList(spec) + " refuses the IAM token: check the region in spec.kafka.authentication.identity, and that the role may kafka-cluster:Connect"
 	}
 	if token, ok := brokerSources(spec)[report.DetailToken]; ok {
 		return brokerList(spec) + " refuses the token in " + token.object + ": check that it is renewed before it expires, and its permissions"

@@ -45,6 +45,10 @@ func databaseCredentialsInvalid(spec *v1alpha1.OutboxRelaySpec, details []string
 }
 
 func databaseRefusesLogin(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+	if spec.Database.Identity != nil {
+		return "the database refuses the IAM token: check the region in spec.database.identity, that the host is the server's own endpoint, " +
+			"that the user has rds_iam, and that the role may rds-db:connect as that user"
+	}
 	objects, _ := lookupSources(databaseSources(spec), []string{report.DetailURI, report.DetailUsername, report.DetailPassword})
 	return "the database refuses user or password: correct them in " + strings.Join(objects, " and ")
 }
@@ -88,11 +92,11 @@ var Database = Table{
 		}
 		return "the connection uses a pooler in transaction mode: set spec.database.pooling to Transaction, or bypass the pooler in " + uriSource(spec)
 	}},
-}
+}.withIdentity()
 
 func databaseCredentialsMissing(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 	all := databaseSources(spec)
-	if len(all) == 1 {
+	if len(all) == 1 && spec.Database.Host == "" {
 		details = []string{report.DetailURI}
 	}
 	objects, fields := lookupSources(all, details)

@@ -14,7 +14,7 @@ var symptoms = map[report.Code]string{
 }
 
 // tablesOf has the remedies for the codes of each circuit breaker.
-var tablesOf = map[string][]Table{"database": {Database, Schema}, "table": {Ownership, Database, Schema}, "broker": {Broker}}
+var tablesOf = map[string][]Table{"database": {Database, Schema}, "table": {Ownership, Database, Schema}, "broker": {Broker}, "registry": {Registry}}
 
 func remedyOfStall(p report.Publishing) (remedy Remedy, known bool) {
 	for _, table := range tablesOf[p.Dependency] {

@@ -18,10 +18,12 @@ import (
 )
 
 const (
-	settingsVolume = "settings"
-	databaseVolume = "database"
-	kafkaVolume    = "kafka"
-	reportPortName = "report"
+	settingsVolume  = "settings"
+	databaseVolume  = "database"
+	kafkaVolume     = "kafka"
+	registryVolume  = "registry"
+	collectorVolume = "collector"
+	reportPortName  = "report"
 
 	metricsPortName = "metrics"
 

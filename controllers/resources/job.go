@@ -153,10 +153,13 @@ func replayPod(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecApp
 	return spec
 }
 
-// jobPod is a relay pod that runs a command once, in a container of that name, without metrics, probes and topology spread.
+// jobPod is a relay pod that runs a command once, in a container of that name, without metrics, probes, topology spread
+// and the credentials that only shaping needs.
 func jobPod(relay *v1alpha1.OutboxRelay, fleet Fleet, command string) *applycorev1.PodSpecApplyConfiguration {
 	spec := pod(relay, fleet).WithRestartPolicy(corev1.RestartPolicyNever).WithTerminationGracePeriodSeconds(jobGraceSeconds)
 	spec.TopologySpreadConstraints = nil
+	removeVolume(spec, registryVolume)
+	removeVolume(spec, collectorVolume)
 	c := &spec.Containers[0]
 	c.Ports = slices.DeleteFunc(c.Ports, func(p applycorev1.ContainerPortApplyConfiguration) bool { return *p.Name != reportPortName })
 	c.LivenessProbe, c.ReadinessProbe = nil, nil

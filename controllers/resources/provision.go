@@ -38,6 +38,9 @@ func ProvisionInputs(spec *v1alpha1.OutboxRelaySpec) (inputs []any) {
 	if spec.Provision.Topic != nil {
 		inputs = append(inputs, spec.Provision.Topic, spec.Kafka.BootstrapServers, spec.Topic)
 	}
+	if len(inputs) > 0 && spec.ServiceAccount != nil {
+		inputs = append(inputs, spec.ServiceAccount)
+	}
 	return inputs
 }
 

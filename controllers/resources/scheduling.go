@@ -21,6 +21,9 @@ func revision(relay *v1alpha1.OutboxRelay, fleet Fleet) string {
 	if relay.Spec.LogLevel == v1alpha1.LogDebug { // The default adds nothing, or an upgrade would replace all relays.
 		parts = append(parts, relay.Spec.LogLevel)
 	}
+	if relay.Spec.ServiceAccount != nil { // Only a new pod gets a changed role.
+		parts = append(parts, relay.Spec.ServiceAccount)
+	}
 	data, _ := json.Marshal(parts) // API types always encode.
 	return settings.Hash(data)
 }

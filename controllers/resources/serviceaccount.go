@@ -6,11 +6,19 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
-// ServiceAccount is the identity of the relays. It has no rights, and its token
-// is mounted nowhere: a relay does not talk to the Kubernetes API.
+// ServiceAccount is the identity of the relays. It has no rights, and no token for the Kubernetes API is mounted.
 func ServiceAccount(relay *v1alpha1.OutboxRelay) *applycorev1.ServiceAccountApplyConfiguration {
 	return applycorev1.ServiceAccount(Name(relay), relay.Namespace).
 		WithLabels(childLabels(relay)).
+		WithAnnotations(roleAnnotations(relay)).
 		WithOwnerReferences(ownerReference(relay)).
 		WithAutomountServiceAccountToken(false)
+}
+
+// roleAnnotations make the cloud provider's webhook give new pods the role.
+func roleAnnotations(relay *v1alpha1.OutboxRelay) map[string]string {
+	if account := relay.Spec.ServiceAccount; account != nil && account.AWS != nil {
+		return map[string]string{"eks.amazonaws.com/role-arn": account.AWS.RoleARN}
+	}
+	return nil
 }

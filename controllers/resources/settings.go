@@ -16,9 +16,10 @@ const (
 	// SettingsKey is the file in the ConfigMap.
 	SettingsKey = "settings.yaml"
 
-	settingsDirectory = "/etc/relayfleet/settings"
-	databaseDirectory = "/etc/relayfleet/database"
-	kafkaDirectory    = "/etc/relayfleet/kafka"
+	mountRoot         = "/etc/relayfleet/"
+	settingsDirectory = mountRoot + settingsVolume
+	databaseDirectory = mountRoot + databaseVolume
+	kafkaDirectory    = mountRoot + kafkaVolume
 	uriFile           = "uri"
 	caFile            = "ca.crt"
 	certificateFile   = "tls.crt"
@@ -100,13 +101,42 @@ func settingsOf(relay *v1alpha1.OutboxRelay) (s settings.Settings, err error) {
 	}
 	setDatabaseFiles(&s.Database, spec.Database)
 	setKafkaFiles(&s.Kafka, spec.Kafka)
+	if from, to := spec.SchemaRegistry, s.SchemaRegistry; from != nil {
+		setHTTPFiles(mountRoot+registryVolume, to.TLS, to.Authentication, from.TLS, from.Authentication)
+	}
+	if spec.Tracing != nil && spec.Tracing.Collector != nil {
+		from, to := spec.Tracing.Collector, s.Tracing.Collector
+		setHTTPFiles(mountRoot+collectorVolume, to.TLS, to.Authentication, from.TLS, from.Authentication)
+	}
 	return s, nil
+}
+
+// RequiredSubjects are the subjects without which the relays do not start.
+func RequiredSubjects(spec *v1alpha1.OutboxRelaySpec) []string {
+	s, err := settingsOf(&v1alpha1.OutboxRelay{Spec: *spec})
+	if err != nil || s.SchemaRegistry == nil {
+		return nil
+	}
+	return s.SchemaRegistry.RequiredSubjects(s.Topic)
+}
+
+func setHTTPFiles(directory string, t *settings.HTTPTLS, a *settings.HTTPAuthentication, tls *v1alpha1.HTTPTLS, login *v1alpha1.HTTPAuthentication) {
+	if tls != nil {
+		var files settings.TLS
+		setTLSFiles(&files, directory, tls.CAFrom, tls.ClientCertificateFrom)
+		t.CAFile, t.CertificateFile, t.PrivateKeyFile = files.CAFile, files.CertificateFile, files.PrivateKeyFile
+	}
+	if login != nil {
+		a.UsernameFile = pathIf(login.UsernameFrom != nil, directory, usernameFile)
+		a.PasswordFile = pathIf(login.PasswordFrom != nil, directory, passwordFile)
+		a.TokenFile = pathIf(login.TokenFrom != nil, directory, tokenFile)
+	}
 }
 
 func setDatabaseFiles(d *settings.Database, spec v1alpha1.Database) {
 	d.URIFile = pathIf(spec.Host == "", databaseDirectory, uriFile)
-	d.UsernameFile = pathIf(spec.Host != "", databaseDirectory, usernameFile)
-	d.PasswordFile = pathIf(spec.Host != "", databaseDirectory, passwordFile)
+	d.UsernameFile = pathIf(spec.UsernameFrom != nil, databaseDirectory, usernameFile)
+	d.PasswordFile = pathIf(spec.PasswordFrom != nil, databaseDirectory, passwordFile)
 	setTLSFiles(&d.TLS, databaseDirectory, spec.TLS.CAFrom, spec.TLS.ClientCertificateFrom)
 }
 

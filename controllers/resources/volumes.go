@@ -2,6 +2,7 @@ package resources
 
 import (
 	"cmp"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	applycorev1 "k8s.io/client-go/applyconfigurations/core/v1"
@@ -9,25 +10,41 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 )
 
+// credentialVolume is mounted as a directory of its name.
+type credentialVolume struct {
+	name  string
+	files *applycorev1.ProjectedVolumeSourceApplyConfiguration
+}
+
+// credentialVolumes are those that have files.
+func credentialVolumes(spec *v1alpha1.OutboxRelaySpec) []credentialVolume {
+	all := []credentialVolume{{databaseVolume, databaseFiles(spec.Database)}, {kafkaVolume, kafkaFiles(spec.Kafka)}}
+	if r := spec.SchemaRegistry; r != nil {
+		all = append(all, credentialVolume{registryVolume, httpFiles(r.TLS, r.Authentication)})
+	}
+	if t := spec.Tracing; t != nil && t.Collector != nil {
+		all = append(all, credentialVolume{collectorVolume, httpFiles(t.Collector.TLS, t.Collector.Authentication)})
+	}
+	return slices.DeleteFunc(all, func(v credentialVolume) bool { return len(v.files.Sources) == 0 })
+}
+
 func volumes(relay *v1alpha1.OutboxRelay, fleet Fleet) []*applycorev1.VolumeApplyConfiguration {
 	all := []*applycorev1.VolumeApplyConfiguration{
-		applycorev1.Volume().WithName(settingsVolume).WithConfigMap(
-			applycorev1.ConfigMapVolumeSource().WithName(fleet.Settings)),
-		applycorev1.Volume().WithName(databaseVolume).WithProjected(databaseFiles(relay.Spec.Database)),
+		applycorev1.Volume().WithName(settingsVolume).WithConfigMap(applycorev1.ConfigMapVolumeSource().WithName(fleet.Settings)),
 	}
-	if files := kafkaFiles(relay.Spec.Kafka); len(files.Sources) > 0 {
-		all = append(all, applycorev1.Volume().WithName(kafkaVolume).WithProjected(files))
+	for _, v := range credentialVolumes(&relay.Spec) {
+		all = append(all, applycorev1.Volume().WithName(v.name).WithProjected(v.files))
 	}
 	return all
 }
 
 func mounts(relay *v1alpha1.OutboxRelay) []*applycorev1.VolumeMountApplyConfiguration {
-	mount := func(name, directory string) *applycorev1.VolumeMountApplyConfiguration {
-		return applycorev1.VolumeMount().WithName(name).WithMountPath(directory).WithReadOnly(true)
+	mount := func(name string) *applycorev1.VolumeMountApplyConfiguration {
+		return applycorev1.VolumeMount().WithName(name).WithMountPath(mountRoot + name).WithReadOnly(true)
 	}
-	all := []*applycorev1.VolumeMountApplyConfiguration{mount(settingsVolume, settingsDirectory), mount(databaseVolume, databaseDirectory)}
-	if len(kafkaFiles(relay.Spec.Kafka).Sources) > 0 {
-		all = append(all, mount(kafkaVolume, kafkaDirectory))
+	all := []*applycorev1.VolumeMountApplyConfiguration{mount(settingsVolume)}
+	for _, v := range credentialVolumes(&relay.Spec) {
+		all = append(all, mount(v.name))
 	}
 	return all
 }
@@ -46,7 +63,7 @@ func databaseFiles(database v1alpha1.Database) *applycorev1.ProjectedVolumeSourc
 	)
 }
 
-// kafkaFiles is like databaseFiles. It may have no sources.
+// kafkaFiles is like databaseFiles.
 func kafkaFiles(kafka v1alpha1.Kafka) *applycorev1.ProjectedVolumeSourceApplyConfiguration {
 	var all []*applycorev1.VolumeProjectionApplyConfiguration
 	if t := kafka.TLS; t != nil {
@@ -57,6 +74,17 @@ func kafkaFiles(kafka v1alpha1.Kafka) *applycorev1.ProjectedVolumeSourceApplyCon
 		if a.OAuth != nil {
 			all = append(all, secretSourceFile(&a.OAuth.ClientSecretFrom, clientSecretFile), certificates(a.OAuth.CAFrom, tokenCAFile))
 		}
+	}
+	return projectedVolume(all...)
+}
+
+func httpFiles(t *v1alpha1.HTTPTLS, a *v1alpha1.HTTPAuthentication) *applycorev1.ProjectedVolumeSourceApplyConfiguration {
+	var all []*applycorev1.VolumeProjectionApplyConfiguration
+	if t != nil {
+		all = append(all, certificates(t.CAFrom, caFile), clientCertificate(t.ClientCertificateFrom))
+	}
+	if a != nil {
+		all = append(all, secretSourceFile(a.UsernameFrom, usernameFile), secretSourceFile(a.PasswordFrom, passwordFile), secretSourceFile(a.TokenFrom, tokenFile))
 	}
 	return projectedVolume(all...)
 }

@@ -19,6 +19,7 @@ type causes struct {
 	hasClaimed bool
 	// unsettled is why the last settle has failed. Its rows stay, although the breaker is reset.
 	unsettled pipeline.Cause
+	registry  pipeline.Cause
 }
 
 // breaker outlasts a reset, because a dependency may pass each health check and fail each use.
@@ -50,6 +51,8 @@ func (c *causes) observe(notice any) {
 	switch n := notice.(type) {
 	case pipeline.BreakerTripped:
 		c.breakers[n.Dependency] = breaker{cause: n.Cause}
+	case observe.RegistryChanged: // It can stall a repeat or a backlog without a tripped breaker.
+		c.registry = n.Cause()
 	case pipeline.BreakerReset:
 		c.breakers[n.Dependency] = breaker{cause: c.breakers[n.Dependency].cause, resetAt: time.Now()}
 	case pipeline.Claimed:
@@ -86,7 +89,7 @@ func (c *causes) takeHasClaimed() (hasClaimed bool) {
 	return hasClaimed
 }
 
-// explain prefers a tripped breaker to one that was reset, both to a failed settle, and that to a finding.
+// explain prefers a tripped breaker to one that was reset, and both to the schema registry, a failed settle and a finding.
 func (c *causes) explain(symptom report.Code) report.Publishing {
 	if symptom == report.RowsHidden {
 		return report.Publishing{Code: symptom, Cause: report.RowSecurity}
@@ -99,6 +102,9 @@ func (c *causes) explain(symptom report.Code) report.Publishing {
 				return report.Publishing{Code: symptom, Cause: b.cause.Code, Dependency: string(d), Details: b.cause.Details}
 			}
 		}
+	}
+	if code := c.registry.Code; code != "" && code != report.OK {
+		return report.Publishing{Code: symptom, Cause: code, Dependency: string(pipeline.SchemaRegistry), Details: c.registry.Details}
 	}
 	if symptom == report.RowsNotServed && c.unsettled.Code != "" {
 		return report.Publishing{Code: symptom, Cause: c.unsettled.Code, Dependency: string(pipeline.Database), Details: c.unsettled.Details}

@@ -2,7 +2,10 @@
 // result for each (Outcome), and the change to record in the table (Settlement).
 package event
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Event is one row of an outbox, as the publisher needs it.
 type Event struct {
@@ -18,6 +21,8 @@ type Event struct {
 	Payload []byte
 	// Headers are the row's own, in the order in which they are sent.
 	Headers []Header
+	// ShapingValues are those of the mapping's ShapingColumns, with "" for NULL.
+	ShapingValues []string
 	// ContentType is the payload's media type, or empty if unknown.
 	ContentType string
 	// Generation counts the claims of this row, this one included; 0 where the
@@ -30,6 +35,8 @@ type Event struct {
 	Attempts int
 	// Invalid says why this row cannot be published as it is; empty for all others.
 	Invalid string
+	// Refusal is set if the event could not be shaped. It is the outcome of the event, which is not sent.
+	Refusal *Outcome
 	// TooSlow marks an Invalid event whose read has timed out. Another read may work.
 	TooSlow bool
 	// Reclaimed: an earlier claim in rows has held the event until its lease ended.
@@ -37,6 +44,16 @@ type Event struct {
 	// Age is how long the row had existed when it was claimed, on the database's
 	// clock; 0 where the table does not say.
 	Age time.Duration
+}
+
+// HeaderValue returns the value of the last header of that name, which is the one that Kafka's clients read, or nil.
+func (e *Event) HeaderValue(name string) []byte {
+	for _, h := range slices.Backward(e.Headers) {
+		if h.Key == name {
+			return h.Value
+		}
+	}
+	return nil
 }
 
 // Header is one header of a record.
@@ -102,6 +119,9 @@ type Batch struct {
 	Claim any
 }
 
+// IsRepeat says whether the batch repeats an entry of the journal.
+func (b Batch) IsRepeat() bool { return b.Journal != nil && b.Journal.Repeat() != nil }
+
 // UnclaimableRow is a row that makes every claim of it fail.
 type UnclaimableRow struct {
 	// Row is the row's id, with unreadable bytes escaped. Reason quotes no data.
@@ -132,7 +152,7 @@ type Outcome struct {
 	// Reason says in one short, stable, secret-free sentence why an event was
 	// refused or rejected; it is kept in the row.
 	Reason string
-	// RetryAfter is set for a RetriableError that an outage of the event's topic has caused. It costs no attempt.
+	// RetryAfter is set for a RetriableError that an outage of the event's topic or schema has caused. It costs no attempt.
 	RetryAfter time.Duration
 	// IsEarlier marks a Published event that was not sent again: only its settle was missing.
 	IsEarlier bool

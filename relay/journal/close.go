@@ -86,7 +86,7 @@ func (b *Batch) Finish() {
 		}
 	case !b.IsClosed(): // The write may still commit.
 		j.shards[b.shards[0].id] = shard{}
-	case isLeft:
+	case isLeft || b.progress == nil: // Without progress nothing was sent, as while a schema cannot be read.
 		j.nextRead = time.Now().Add(repeatPause)
 	default:
 		j.nextRead = time.Time{}

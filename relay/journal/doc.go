@@ -41,7 +41,8 @@
 //  3. Only a success makes a row published. OUT_OF_ORDER_SEQUENCE_NUMBER, and any refusal of a part that may have been sent
 //     before, put its events in doubt.
 //  4. An entry has one part per partition, and a producer id is in one entry: a broker may remember only the last batch.
-//  5. A part is repeated whole, with the same row versions, to the same cluster id and topic id, or not at all.
+//  5. A part is repeated whole, with the same row versions, to the same cluster id and topic id, or not at all. Its bytes may
+//     differ, since a broker compares only the numbers.
 //  6. No row of an entry is removed or marked before the entry is closed. The close may be asynchronous if every part was
 //     acknowledged: a crash then brings back entry and rows together, and the next durable write of that producer id flushes it.
 //  7. A shard gets no claim while an entry names it, and its generation is raised before the entries are read. So a late write

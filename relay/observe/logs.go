@@ -18,7 +18,7 @@ const minLoggedStall = 2 * time.Second
 // Logs returns an observer that logs problems and recoveries. It never logs a payload, key or credential.
 func Logs(log *slog.Logger, defaultTopic string) pipeline.Observer {
 	return pipeline.Observers(logEachBatch(log), logBatches(log), logEvents(log, defaultTopic), logHealth(log), logBrokerLimits(log), logFindings(log), logAudit(log),
-		logInDoubt(log), logUnpublished(log))
+		logInDoubt(log), logRegistry(log), logUnpublished(log))
 }
 
 func logBatches(log *slog.Logger) pipeline.Observer {

@@ -24,10 +24,10 @@ type Metrics struct {
 	published, abandoned, reclaimed, unrecorded prometheus.Counter
 	emptyClaims, suspected, purged, wakeUps     prometheus.Counter
 	stalled, rateLimited, throttled             prometheus.Counter
-	unpublished, recorded, refused              *prometheus.CounterVec
+	unpublished, recorded, refused, spans       *prometheus.CounterVec
 	claim, send, settle                         prometheus.Histogram
 	events, bytes, shards, refusingTopics       prometheus.Gauge
-	publishing, inDoubt                         prometheus.Gauge
+	publishing, inDoubt, registryUp             prometheus.Gauge
 	table                                       tableGauges
 	findings                                    *prometheus.GaugeVec
 	breakers                                    map[pipeline.Dependency]*breakerMetrics
@@ -80,6 +80,9 @@ func NewMetrics() *Metrics {
 	m.publishing.Set(math.NaN())
 	m.inDoubt = m.gauge("events_in_doubt", "Events of the whole table that may have been published twice since its journal was created; NaN without delivery ExactlyOnce.")
 	m.inDoubt.Set(math.NaN())
+	m.registryUp = m.gauge("schema_registry_up", "1 if the relay can read the schemas that it needs, 0 if not; NaN without a schema registry.")
+	m.registryUp.Set(math.NaN())
+	m.spans = m.counters("spans_total", "Spans of sampled events, by whether the collector has them.", "result", "exported", "dropped")
 	m.table = m.tableGauges()
 	m.findings = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: metricsPrefix + "table_findings", Help: "1 if the latest schema check has this finding; see docs/reference/findings.md.",
@@ -134,9 +137,18 @@ func (m *Metrics) Observe(notice any) {
 		m.events.Set(float64(n.Events))
 		m.bytes.Set(float64(n.Bytes))
 	case pipeline.BreakerTripped:
-		m.breakers[n.Dependency].begin()
+		if b := m.breakers[n.Dependency]; b != nil { // The schema registry has registryUp.
+			b.begin()
+		}
 	case pipeline.BreakerReset:
-		m.breakers[n.Dependency].end()
+		if b := m.breakers[n.Dependency]; b != nil {
+			b.end()
+		}
+	case RegistryChanged:
+		m.registryUp.Set(n.gaugeValue())
+	case SpansCounted:
+		m.spans.WithLabelValues("exported").Add(float64(n.Exported))
+		m.spans.WithLabelValues("dropped").Add(float64(n.Dropped))
 	case pipeline.BacklogSampled:
 		m.onSampled(n.Backlog)
 	case InDoubtCounted:

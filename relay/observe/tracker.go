@@ -19,9 +19,12 @@ type Tracker struct {
 	mu struct {
 		sync.Mutex
 		database, schema, table, broker health
-		backlog                         *event.Backlog
-		sampled                         time.Time
-		inDoubt                         *int64
+		// registry is nil until its first check. waitsForRegistry follows its circuit breaker.
+		registry         *health
+		waitsForRegistry bool
+		backlog          *event.Backlog
+		sampled          time.Time
+		inDoubt          *int64
 		// arrivals is per minute, between the last two samples; nil if unknown.
 		arrivals   *float64
 		findings   []report.Code
@@ -82,6 +85,8 @@ func (t *Tracker) updateState(notice any) {
 	case pipeline.BacklogSampled:
 		t.mu.arrivals = arrivals(t.mu.backlog, n.Backlog)
 		t.mu.backlog, t.mu.sampled = &n.Backlog, time.Now()
+	case RegistryChanged:
+		t.mu.registry = &health{n.Cause(), time.Now()}
 	case InDoubtCounted:
 		t.mu.inDoubt = &n.Total
 	case pipeline.NotifyTriggerChanged:
@@ -135,6 +140,8 @@ func (t *Tracker) setHealth(d pipeline.Dependency, c pipeline.Cause) {
 	switch {
 	case d == pipeline.Broker:
 		t.mu.broker.set(c)
+	case d == pipeline.SchemaRegistry:
+		t.mu.waitsForRegistry = c.Code != report.OK
 	case d == pipeline.TableOwnership:
 		t.mu.table.set(c)
 	case c.Code == report.OK || isSchemaProblem(c.Code):
@@ -172,6 +179,9 @@ func (t *Tracker) Report() report.Report {
 	r := t.identity
 	r.Database, r.Schema, r.Broker = t.mu.database.report(), t.mu.schema.report(), t.mu.broker.report()
 	r.Table = t.mu.table.report()
+	if t.mu.registry != nil {
+		r.SchemaRegistry = new(t.mu.registry.report())
+	}
 	copyOwnershipError(&r)
 	r.State = t.state()
 	r.Backlog = t.backlog()
@@ -207,6 +217,8 @@ func (t *Tracker) state() report.State {
 	switch {
 	case t.mu.stopping:
 		return report.Stopping
+	case t.mu.waitsForRegistry:
+		return report.Waiting
 	case t.mu.database.cause.Code == report.OK && t.mu.schema.cause.Code == report.OK && t.mu.table.cause.Code == report.OK && t.mu.broker.cause.Code == report.OK:
 		return report.Running
 	default:

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/relayfleet/relayfleet/relay/identity"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -25,6 +26,8 @@ type Config struct {
 
 	// distance is shared by the connections of one DB.
 	distance *distance
+	// cloud is nil unless Identity is set.
+	cloud *identity.Source
 }
 
 // connectTimeout applies to each address of a host.
@@ -37,7 +40,7 @@ func (c Config) withDefaults() Config {
 	c.StatementTimeout = cmp.Or(c.StatementTimeout, 5*time.Second)
 	c.LockTimeout = cmp.Or(c.LockTimeout, 2*time.Second)
 	c.MaxAnswerBytes = cmp.Or(c.MaxAnswerBytes, 128<<20)
-	c.distance = &distance{}
+	c.distance, c.cloud = &distance{}, identity.New(c.Identity)
 	return c
 }
 

@@ -72,6 +72,9 @@ func (c Config) connection(found credentials) (*pgx.ConnConfig, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := c.restrictForIdentity(parsed); err != nil {
+		return nil, err
+	}
 	c.setSession(parsed)
 	c.limitMemory(parsed)
 	return parsed, nil

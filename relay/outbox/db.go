@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -98,11 +99,11 @@ func (db *DB) ConnectToListen(ctx context.Context, onNotification pgconn.Notific
 	return conn, nil
 }
 
-// Refresh reloads the credential files; call it every few seconds. If changed credentials work, existing
+// Refresh reloads the credential files and renews cloud credentials; call it every few seconds. If changed credentials work, existing
 // connections are closed as they become idle. Otherwise it returns the error and keeps the current credentials.
 // Unchanged files cause no connection, so nil does not mean that the database is reachable.
 func (db *DB) Refresh(ctx context.Context) error {
-	err := db.reloadCredentials(ctx)
+	err := cmp.Or(identityProblem(db.config.cloud.Renew(ctx)), db.reloadCredentials(ctx))
 	if db.takeReplaced() {
 		db.pool.Reset()
 	}
@@ -123,7 +124,7 @@ func (db *DB) beforeConnect(ctx context.Context, connection *pgx.ConnConfig) err
 		return err
 	}
 	*connection = *use
-	return nil
+	return db.config.signLogin(ctx, &connection.Config)
 }
 
 func (db *DB) inUse() *pgx.ConnConfig {
@@ -178,7 +179,11 @@ func (db *DB) takeReplaced() bool {
 }
 
 func (db *DB) testConnection(ctx context.Context, connection *pgx.ConnConfig) error {
-	conn, err := pgx.ConnectConfig(ctx, connection.Copy())
+	connection = connection.Copy()
+	if err := db.config.signLogin(ctx, &connection.Config); err != nil {
+		return err
+	}
+	conn, err := pgx.ConnectConfig(ctx, connection)
 	if err != nil {
 		return db.Classify(err)
 	}

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 // farAway is the round-trip time from which distance is a likely cause of timeouts: a start takes dozens of round trips.
@@ -56,6 +58,9 @@ func (e farError) Error() string {
 // Classify is the function Classify, but a timeout names the round-trip time if that is long.
 func (db *DB) Classify(err error) *Problem {
 	problem, roundTrip := Classify(err), db.config.distance.roundTrip()
+	if problem != nil && problem.Code == report.AuthenticationFailed {
+		db.config.cloud.Refused()
+	}
 	if problem == nil || roundTrip < farAway {
 		return problem
 	}

@@ -39,6 +39,7 @@ const (
 // poolerProbe tests the connections that are made with one configuration.
 type poolerProbe struct {
 	config    *pgconn.Config
+	signLogin func(context.Context, *pgconn.Config) error
 	distance  *distance
 	errShared error
 	// passed: an earlier test has found session mode, so the last session of a full pool is trusted.
@@ -70,6 +71,9 @@ func (p *poolerProbe) connectSecond(ctx context.Context) (*pgconn.PgConn, error)
 	defer cancel()
 	config := p.config.Copy()
 	config.ValidateConnect, config.AfterConnect = requireWritable, nil
+	if err := p.signLogin(ctx, config); err != nil {
+		return nil, err
+	}
 	return pgconn.ConnectConfig(ctx, config)
 }
 

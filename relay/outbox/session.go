@@ -33,7 +33,7 @@ func (c Config) setSession(parsed *pgx.ConnConfig) {
 		delete(parsed.RuntimeParams, "search_path")
 	}
 	parsed.ValidateConnect = func(ctx context.Context, conn *pgconn.PgConn) error { return c.startSession(ctx, conn, parameters) }
-	probe := &poolerProbe{config: &parsed.Config, distance: c.distance, errShared: c.sharedSessionError()}
+	probe := &poolerProbe{config: &parsed.Config, signLogin: c.signLogin, distance: c.distance, errShared: c.sharedSessionError()}
 	parsed.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
 		pid, _ := conn.CustomData()[sessionPIDKey].(string)
 		if pid == announcedPID(conn) {

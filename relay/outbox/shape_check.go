@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // The types that statements treat specially, as Column.Type names them.
@@ -35,6 +36,7 @@ var (
 		// These types can be sorted and named in a cast.
 		"partition_key": slices.Concat(keys, timestamps, []string{"smallint", "numeric", typeBoolean, "date"}),
 		"header":        printable, "topic_part": printable, "filter": labels,
+		settings.RoleRecordName: labels, settings.RoleEventType: labels, settings.RoleTraceContext: slices.Concat(texts, []string{"jsonb", "json"}),
 	}
 	// writtenRoles need UPDATE as well as SELECT.
 	writtenRoles = []string{

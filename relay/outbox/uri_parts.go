@@ -24,19 +24,29 @@ func (c Config) loadURI() (string, error) {
 	if c.URIFile != "" {
 		return readTrimmed(report.DetailURI, "connection URI", c.URIFile, unwrapURI)
 	}
-	username, err := readPart(report.DetailUsername, c.UsernameFile)
-	if err != nil {
-		return "", err
-	}
-	password, err := readPart(report.DetailPassword, c.PasswordFile)
+	user, err := c.loadUser()
 	if err != nil {
 		return "", err
 	}
 	uri := url.URL{
-		Scheme: "postgres", User: url.UserPassword(username, password), Path: "/" + c.Name,
+		Scheme: "postgres", User: user, Path: "/" + c.Name,
 		Host: net.JoinHostPort(c.Host, strconv.Itoa(cmp.Or(c.Port, defaultPort))),
 	}
 	return uri.String(), nil
+}
+
+func (c Config) loadUser() (_ *url.Userinfo, err error) {
+	username := c.Username
+	if username == "" {
+		if username, err = readPart(report.DetailUsername, c.UsernameFile); err != nil {
+			return nil, err
+		}
+	}
+	if c.Identity != nil {
+		return url.User(username), nil
+	}
+	password, err := readPart(report.DetailPassword, c.PasswordFile)
+	return url.UserPassword(username, password), err
 }
 
 // unwrapURI removes what editors, PowerShell and .env files put around a URI: a byte order mark, spaces and quotes.

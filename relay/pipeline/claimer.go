@@ -54,7 +54,7 @@ func (c *claimer) batchBytes() int64 { return c.config.MaxBytes / int64(c.mode.m
 
 func (c *claimer) waitAllHealthy(ctx context.Context) error {
 	for {
-		for _, b := range []*breaker{c.database, c.ownership, c.broker} {
+		for _, b := range []*breaker{c.database, c.ownership, c.broker, c.registry} {
 			if err := b.waitHealthy(ctx); err != nil {
 				return err
 			}

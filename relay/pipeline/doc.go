@@ -37,7 +37,7 @@
 //
 // # Circuit breakers
 //
-// The database, the broker and the ownership of the table (ownership.go, I11) each have a circuit breaker
+// The database, the broker, a schema registry and the ownership of the table (ownership.go, I11) each have a circuit breaker
 // (breaker.go). Claiming stops while any of them is tripped.
 //
 // # Shutdown

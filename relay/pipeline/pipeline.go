@@ -20,6 +20,8 @@ type Config struct {
 	CheckDatabase, CheckBroker Check
 	// CheckOwnership acquires or confirms the fleet's ownership of the table. nil skips ownership.
 	CheckOwnership Check
+	// CheckRegistry is nil without a schema registry.
+	CheckRegistry Check
 	// Diagnose explains an error of the store, a publisher or a check.
 	Diagnose func(Dependency, error) Cause
 	// BatchSize is how many rows a claim takes at most.
@@ -64,12 +66,13 @@ type Pipeline struct {
 	broker   *breaker
 	// ownership is healthy while this fleet owns the table.
 	ownership *breaker
+	registry  *breaker
 	// claimed carries batches to the workers. It is unbuffered, because a waiting batch uses up its lease.
 	claimed  chan *leasedBatch
 	inFlight *inFlight
 	// These flags are never cleared; see Ready.
-	claimedOnce, awaitedHandover, reachedBroker atomic.Bool
-	stopping                                    atomic.Bool
+	claimedOnce, awaitedHandover, reachedBroker, reachedRegistry atomic.Bool
+	stopping                                                     atomic.Bool
 
 	outageDetector outageDetector
 	watchdogs      []*watchdog
@@ -91,8 +94,10 @@ func New(c Config) *Pipeline {
 	p := &Pipeline{
 		config: c, observe: c.Observer,
 		database: newBreaker(Database, c), broker: newBreaker(Broker, c), ownership: newBreaker(TableOwnership, c),
-		claimed: make(chan *leasedBatch), inFlight: &inFlight{observe: c.Observer},
+		registry: newBreaker(SchemaRegistry, c), claimed: make(chan *leasedBatch), inFlight: &inFlight{observe: c.Observer},
 	}
+	p.registry.mu.healthy = c.CheckRegistry == nil
+	p.reachedRegistry.Store(c.CheckRegistry == nil)
 	p.mode = newClaimMode(p)
 	p.claiming = p.newWatchdog()
 	for range c.Publishers {
@@ -101,11 +106,11 @@ func New(c Config) *Pipeline {
 	return p
 }
 
-// Ready reports whether the relay has ever claimed and reached the broker. It stays true during an outage, but
+// Ready reports whether the relay has ever claimed and reached broker and registry. It stays true during an outage, but
 // stops a rollout of broken settings. A relay that waits for the previous configuration's relays is ready too,
 // because the rollout removes them only then.
 func (p *Pipeline) Ready() bool {
-	return (p.claimedOnce.Load() || p.awaitedHandover.Load()) && p.reachedBroker.Load()
+	return (p.claimedOnce.Load() || p.awaitedHandover.Load()) && p.reachedBroker.Load() && p.reachedRegistry.Load()
 }
 
 // WaitForDatabase blocks until the database is healthy or ctx ends.
@@ -113,6 +118,12 @@ func (p *Pipeline) WaitForDatabase(ctx context.Context) error { return p.databas
 
 // DatabaseFailed stops claims until Config.CheckDatabase passes.
 func (p *Pipeline) DatabaseFailed(err error) { p.database.trip(err) }
+
+// WaitForRegistry blocks until the schema registry allows claims or ctx ends.
+func (p *Pipeline) WaitForRegistry(ctx context.Context) error { return p.registry.waitHealthy(ctx) }
+
+// RegistryFailed stops claims until Config.CheckRegistry passes.
+func (p *Pipeline) RegistryFailed(err error) { p.registry.trip(err) }
 
 // BrokerAvailable reports whether the broker's circuit breaker allows claims.
 func (p *Pipeline) BrokerAvailable() bool { return p.broker.isHealthy() }
@@ -124,7 +135,8 @@ func (p *Pipeline) Run(ctx context.Context) {
 
 	var background, stages sync.WaitGroup
 	background.Go(func() { p.database.probeWhileTripped(ctx, p.config.CheckDatabase) })
-	background.Go(func() { p.broker.probeWhileTripped(ctx, p.checkBroker) })
+	background.Go(func() { p.broker.probeWhileTripped(ctx, notingSuccess(p.config.CheckBroker, &p.reachedBroker)) })
+	background.Go(func() { p.registry.probeWhileTripped(ctx, notingSuccess(p.config.CheckRegistry, &p.reachedRegistry)) })
 	background.Go(func() { p.sampleBacklog(ctx) })
 	background.Go(func() { p.runRetention(ctx) })
 	owning, endOwnership := context.WithCancel(context.WithoutCancel(ctx))
@@ -152,12 +164,14 @@ func (p *Pipeline) workContext(ctx context.Context) (context.Context, context.Ca
 	return workCtx, func() { stop(); cancel() }
 }
 
-func (p *Pipeline) checkBroker(ctx context.Context) error {
-	err := p.config.CheckBroker(ctx)
-	if err == nil {
-		p.reachedBroker.Store(true)
+func notingSuccess(check Check, hasPassed *atomic.Bool) Check {
+	return func(ctx context.Context) error {
+		err := check(ctx)
+		if err == nil {
+			hasPassed.Store(true)
+		}
+		return err
 	}
-	return err
 }
 
 func (p *Pipeline) sampleBacklog(ctx context.Context) {
@@ -176,5 +190,5 @@ func (p *Pipeline) sampleBacklog(ctx context.Context) {
 }
 
 func (p *Pipeline) allHealthy() bool {
-	return p.database.isHealthy() && p.ownership.isHealthy() && p.broker.isHealthy()
+	return p.database.isHealthy() && p.ownership.isHealthy() && p.broker.isHealthy() && p.registry.isHealthy()
 }

@@ -1,6 +1,7 @@
 package publish
 
 import (
+	"context"
 	"errors"
 
 	"github.com/IBM/sarama"
@@ -11,6 +12,10 @@ import (
 
 // Token implements sarama.AccessTokenProvider.
 func (l *login) Token() (*sarama.AccessToken, error) {
+	if l.identity != nil {
+		token, err := l.cloud.KafkaToken(context.Background())
+		return &sarama.AccessToken{Token: token, Extensions: l.extensions}, err
+	}
 	if l.tokens == nil {
 		return &sarama.AccessToken{Token: l.fileToken, Extensions: l.extensions}, nil
 	}
@@ -24,6 +29,9 @@ func (l *login) Token() (*sarama.AccessToken, error) {
 
 func (l *login) setBearer(a *settings.Authentication, m fileContents) (err error) {
 	l.extensions = a.Extensions
+	if a.Identity != nil {
+		return nil
+	}
 	if a.OAuth != nil {
 		l.tokens, err = newTokenSource(*a.OAuth, m)
 		return err

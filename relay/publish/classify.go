@@ -135,7 +135,7 @@ func classify(err error) classification {
 	var code sarama.KError
 	switch {
 	case errors.As(err, &credentials):
-		return credentials.classification()
+		return classificationOf(credentials)
 	case isRefusedLogin(err):
 		return errorCodes[sarama.ErrSASLAuthenticationFailed]
 	case errors.As(err, &code):
@@ -178,8 +178,8 @@ func isRefusedLogin(err error) bool {
 // maxErrorCode is an upper bound of Kafka's error codes.
 const maxErrorCode sarama.KError = 200
 
-// classification treats the problem as a failure to connect.
-func (p *Problem) classification() classification {
+// classificationOf treats the problem as a failure to connect.
+func classificationOf(p *Problem) classification {
 	if p.Code == report.Unreachable {
 		return classification{class: ClassBroker, code: p.Code}
 	}

@@ -1,12 +1,14 @@
 package publish
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/identity"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -16,6 +18,8 @@ import (
 // replaces the current credentials only if it works, so a missing or wrong file causes no outage.
 type Credentials struct {
 	config Config
+	// identity is nil unless the login is that of a cloud provider.
+	identity *identity.Source
 	// lock serializes reloads. It is a channel so that a context can end the wait.
 	lock       chan struct{}
 	background sync.WaitGroup
@@ -43,10 +47,14 @@ func NewCredentials(c Config) (*Credentials, error) {
 	if err != nil {
 		return nil, fmt.Errorf("configure the credentials: %w", err)
 	}
-	return &Credentials{config: c, lock: make(chan struct{}, 1)}, nil
+	credentials := &Credentials{config: c, lock: make(chan struct{}, 1)}
+	if c.Authentication != nil {
+		credentials.identity = identity.New(c.Authentication.Identity)
+	}
+	return credentials, nil
 }
 
-// Refresh tests and adopts changed files and renews the OAuth token when due. Call it every few seconds. After a
+// Refresh tests and adopts changed files and renews tokens and cloud credentials when due. Call it every few seconds. After a
 // change, each producer reconnects before its next batch.
 //
 // The error is a *Problem or the cause of ctx, and the current credentials stay in use. A nil error does not mean
@@ -55,7 +63,7 @@ func (c *Credentials) Refresh(ctx context.Context) error {
 	if !c.config.needsCredentials() {
 		return nil
 	}
-	err := c.reload(ctx, 0)
+	err := cmp.Or(c.identity.Renew(ctx), c.reload(ctx, 0))
 	if current := c.inUse(); err == nil && current != nil && current.tokens != nil {
 		err = current.tokens.renew(ctx)
 	}
@@ -77,7 +85,7 @@ func (c *Credentials) login(ctx context.Context) (*login, error) {
 	}
 	err := c.reload(ctx, retestInterval)
 	current := c.inUse()
-	if current == nil {
+	if current == nil || err != nil && current.cloud.HasExpired() {
 		return nil, err
 	}
 	return current, current.prepare(ctx)
@@ -105,6 +113,9 @@ func (c *Credentials) reload(ctx context.Context, interval time.Duration) error 
 		return fmt.Errorf("test credentials: %w", context.Cause(ctx))
 	}
 	found, err := c.config.readFiles()
+	if err == nil && c.identity != nil {
+		found.cloud, err = c.identity.Credentials(ctx)
+	}
 	if err != nil {
 		return err
 	}
@@ -116,6 +127,7 @@ func (c *Credentials) reload(ctx context.Context, interval time.Duration) error 
 		if next.login, err = newLogin(c.config, found); err != nil {
 			return err
 		}
+		next.login.identity = c.identity
 	}
 	err = c.test(ctx, next.login)
 	c.recordTest(next, err)

@@ -58,6 +58,8 @@ func newDelivery(c Config, events []event.Event) *delivery {
 		d.outcomes[i].Kind = event.Unsent
 		if why := events[i].Invalid; why != "" {
 			d.outcomes[i] = event.Outcome{Kind: event.PermanentError, Reason: why}
+		} else if refusal := events[i].Refusal; refusal != nil {
+			d.outcomes[i] = *refusal
 		}
 	}
 	return d

@@ -14,6 +14,7 @@ import (
 
 const (
 	causeRefused   = "the broker refused a batch that may have been sent before"
+	causeUnshaped  = "an event of a batch that may have been sent before no longer fits its schema or the settings"
 	causeRebuilt   = "the cluster or the topic was made anew"
 	causeWithdrawn = "the topic was deleted, or the relay may no longer use it"
 )
@@ -25,6 +26,10 @@ func (d *delivery) inherit() {
 	}
 	for _, part := range d.journal.Repeat().Parts {
 		if len(part.Events) == 0 {
+			continue
+		}
+		if slices.ContainsFunc(part.Events, func(i int) bool { return !d.isUnsent(i) }) { // It cannot be repeated whole (invariant 5).
+			d.doubts = append(d.doubts, event.Doubt{Cause: causeUnshaped, Events: part.Events})
 			continue
 		}
 		c := d.rechunk(part.Events)

@@ -14,6 +14,7 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/xdg-go/scram"
 
+	"github.com/relayfleet/relayfleet/relay/identity"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -23,6 +24,9 @@ type fileContents struct {
 	ca, certificate, key           string
 	username, password, token      string
 	clientSecret, tokenCertificate string
+	// cloud are the credentials of an identity. Their renewal is a rotation, which replaces all connections: MSK refuses
+	// a reauthentication with another role session.
+	cloud identity.Credentials
 }
 
 // readFiles reads all files that are configured. The error is a *Problem that
@@ -83,12 +87,14 @@ type login struct {
 	scram              *scram.Client
 	tokens             *tokenSource
 	fileToken          string
+	identity           *identity.Source
+	cloud              identity.Credentials
 	extensions         map[string]string
 }
 
 // newLogin parses the files' content. The error is a *Problem.
 func newLogin(c Config, m fileContents) (*login, error) {
-	l := &login{username: m.username, password: m.password}
+	l := &login{username: m.username, password: m.password, cloud: m.cloud}
 	var err error
 	if c.TLS != nil {
 		if l.tls, err = newTLSConfig(c.TLS, m); err != nil {
@@ -176,6 +182,7 @@ func (l *login) prepare(ctx context.Context) error {
 }
 
 func (l *login) refused() {
+	l.identity.Refused()
 	if l.tokens != nil {
 		l.tokens.refused()
 	}

@@ -10,19 +10,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// Problem says that the broker, or every topic in use, cannot be used. It is
-// never about one record, and its text holds no secret.
-type Problem struct {
-	Code report.Code
-	// Details name the affected credentials, if known.
-	Details []string
-	// Err is the cause.
-	Err error
-}
-
-func (p *Problem) Error() string { return fmt.Sprintf("%s: %v", p.Code, p.Err) }
-
-func (p *Problem) Unwrap() error { return p.Err }
+// Problem says that the broker, or every topic in use, cannot be used. It is never about one record.
+type Problem = report.Problem
 
 func problemOf(operation string, err error) *Problem {
 	if inner, ok := errors.AsType[*Problem](err); ok {

@@ -62,7 +62,7 @@ func (p *Producer) Credentials() *Credentials { return p.config.Credentials }
 func (p *Producer) Publish(ctx context.Context, b event.Batch, deadline *event.Deadline) ([]event.Outcome, error) {
 	d := newDelivery(p.config, b.Events)
 	d.journal = b.Journal
-	if d.isDone() || deadline.Passed() {
+	if d.isDone() && !b.IsRepeat() || deadline.Passed() { // A repeat must end its entry.
 		return d.outcomes, nil
 	}
 	bounded, release, err := p.acquire(ctx, deadline)

@@ -77,6 +77,15 @@ var (
 	TopicForbidden = health("TopicForbidden")
 	// BrokerFailed: the broker answers and refuses for another reason.
 	BrokerFailed = health("BrokerFailed")
+
+	// NotARegistry: the server at the schema registry's address does not speak its API.
+	NotARegistry = health("NotARegistry")
+	// SubjectMissing: the registry lacks a subject or version that the settings name.
+	SubjectMissing = health("SubjectMissing")
+	// SchemaUnusable: the schema of such a subject cannot be compiled.
+	SchemaUnusable = health("SchemaUnusable")
+	// SubjectUnavailable: a subject that only rows name cannot be used. Other events continue.
+	SubjectUnavailable = health("SubjectUnavailable")
 )
 
 // The codes of Findings, most severe first: warnings of the schema check, which do not stop a relay.

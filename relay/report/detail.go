@@ -12,6 +12,8 @@ const (
 	DetailToken         = "token"
 	DetailTokenCA       = "tokenCA"
 	DetailTokenEndpoint = "tokenEndpoint"
+	// DetailIdentity: the problem is with getting the credentials of a cloud identity.
+	DetailIdentity = "identity"
 )
 
 // The values of Health.Details that name a cause. The operator chooses its message by them.

@@ -45,6 +45,9 @@ type Report struct {
 	// Table is the state of the fleet's ownership. With TableOwnedBy, Details has the owner's tag in hexadecimal.
 	Table Health `json:"table"`
 
+	// SchemaRegistry is nil for a relay without one.
+	SchemaRegistry *Health `json:"schemaRegistry,omitempty"`
+
 	// Publishing is absent in reports of earlier versions.
 	Publishing Publishing `json:"publishing,omitzero"`
 

@@ -10,10 +10,14 @@ type Database struct {
 	Port int `json:"port,omitempty"`
 	// Name is the name of the database.
 	Name string `json:"name,omitempty"`
-	// UsernameFile holds the role's name.
+	// Username is the role's name.
+	Username string `json:"username,omitempty"`
+	// UsernameFile holds the role's name, in place of that key.
 	UsernameFile string `json:"usernameFile,omitempty"`
 	// PasswordFile holds the role's password.
 	PasswordFile string `json:"passwordFile,omitempty"`
+	// Identity logs in without a stored password, in place of passwordFile or the URI's password. It needs TLS.
+	Identity *Identity `json:"identity,omitempty"`
 
 	// TLS secures the connection. With `--database-url` and without this key, the sslmode of the URL decides.
 	TLS TLS `json:"tls,omitzero"`
@@ -110,6 +114,8 @@ type Authentication struct {
 	OAuth *OAuth `json:"oauth,omitempty"`
 	// TokenFile holds a token for OAUTHBEARER that another program renews, in place of oauth.
 	TokenFile string `json:"tokenFile,omitempty"`
+	// Identity signs a token for OAUTHBEARER, in place of oauth.
+	Identity *Identity `json:"identity,omitempty"`
 	// Extensions are the SASL extensions of an OAUTHBEARER login.
 	Extensions map[string]string `json:"extensions,omitempty"`
 }
@@ -128,4 +134,38 @@ type OAuth struct {
 	Audience string `json:"audience,omitempty"`
 	// CAFile holds the certificates to trust for the endpoint. Default: the system's.
 	CAFile string `json:"caFile,omitempty"`
+}
+
+// Identity is a login with the process's identity at a cloud provider. It has one field per provider.
+type Identity struct {
+	// AWS signs each login with the IAM credentials of IRSA, of EKS Pod Identity, or of AWS_ACCESS_KEY_ID.
+	AWS *AWSIdentity `json:"aws,omitempty"`
+}
+
+// AWSIdentity is a login with IAM.
+type AWSIdentity struct {
+	// Region is the server's region, such as eu-central-1. Default: required.
+	Region string `json:"region"`
+}
+
+// HTTPTLS configures TLS to an HTTP service. Certificate and host name are always verified.
+type HTTPTLS struct {
+	// CAFile holds the certificates to trust, in PEM. Default: the system's.
+	CAFile string `json:"caFile,omitempty"`
+	// CertificateFile holds the relay's client certificate, in PEM.
+	CertificateFile string `json:"certificateFile,omitempty"`
+	// PrivateKeyFile holds the key of that certificate. Write both or neither.
+	PrivateKeyFile string `json:"privateKeyFile,omitempty"`
+}
+
+// HTTPAuthentication is a basic or a bearer login. Its files are read for each request.
+type HTTPAuthentication struct {
+	// Username is for a basic login.
+	Username string `json:"username,omitempty"`
+	// UsernameFile holds the username, in place of that key.
+	UsernameFile string `json:"usernameFile,omitempty"`
+	// PasswordFile holds the password of a basic login.
+	PasswordFile string `json:"passwordFile,omitempty"`
+	// TokenFile holds a bearer token, in place of a basic login.
+	TokenFile string `json:"tokenFile,omitempty"`
 }

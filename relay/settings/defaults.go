@@ -42,6 +42,11 @@ func (s Settings) withDefaults() Settings {
 	if s.Retention.Policy == RetentionDelete && !s.Mapping.ByShard() {
 		setDefault(&s.Retention.SentSeconds, defaultSentSeconds)
 	}
+	if s.SchemaRegistry != nil {
+		s.SchemaRegistry = new(*s.SchemaRegistry)
+		setDefault(&s.SchemaRegistry.SubjectStrategy, SubjectByTopic)
+		setDefault(&s.SchemaRegistry.AvroInput, AvroFromJSON)
+	}
 	setDefault(&s.WakeUp.Mode, WakeUpAuto)
 	setDefault(&s.Retry.MaxAttempts, defaultMaxAttempts)
 	setDefault(&s.Retry.BackoffSeconds, defaultBackoffSeconds)

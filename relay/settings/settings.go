@@ -47,6 +47,12 @@ type Settings struct {
 	Kafka Kafka `json:"kafka"`
 	// Mapping describes the table: a preset, and what differs from it.
 	Mapping Mapping `json:"mapping,omitzero"`
+	// SchemaRegistry sends values in Confluent's wire format, with their registered schema. Default: payloads are sent unchanged.
+	SchemaRegistry *SchemaRegistry `json:"schemaRegistry,omitempty"`
+	// CloudEvents adds the headers of CloudEvents in binary mode. Default: none.
+	CloudEvents *CloudEvents `json:"cloudEvents,omitempty"`
+	// Tracing takes trace contexts from a column, and exports spans. Default: neither.
+	Tracing *Tracing `json:"tracing,omitempty"`
 	// Delivery is ExactlyOnce to keep a journal, so that a crash causes no duplicates. Only by shard. Default: AtLeastOnce.
 	Delivery Delivery `json:"delivery,omitempty"`
 	// Ordering says in which order events are published.

@@ -43,6 +43,8 @@ type TableMapping struct {
 
 	// HeaderColumns are further columns that become headers. ConstantHeaders follow them.
 	HeaderColumns, ConstantHeaders []HeaderColumn
+	// ShapingColumns are the further columns that package shape needs.
+	ShapingColumns []MappedColumn
 	// Filter selects the rows that relays serve. Without a column it selects all.
 	Filter Filter
 	// TopicTemplate, when it is set, is a topic in which {column} stands for a
@@ -74,7 +76,7 @@ func (s Settings) TableMapping() TableMapping {
 			m.HeaderColumns = append(m.HeaderColumns, h)
 		}
 	}
-	m.Filter = s.Mapping.Filter
+	m.Filter, m.ShapingColumns = s.Mapping.Filter, s.shapingColumns()
 	if !s.Priority.Enabled {
 		m.Priority = "" // The table need not have an unused column.
 	}
@@ -184,7 +186,7 @@ func (m TableMapping) MappedColumns() (mapped []MappedColumn) {
 			mapped = append(mapped, MappedColumn{"topic_part", part.Column})
 		}
 	}
-	return mapped
+	return append(mapped, m.ShapingColumns...)
 }
 
 // TopicPart is a piece of a topic: text, or the value of a column.

@@ -37,6 +37,7 @@ func (s Settings) validate() error {
 	p.mapping(s.Mapping, table)
 	p.behaviour(s, table)
 	p.retry(s.Retry)
+	p.records(s)
 	return errors.Join(p...)
 }
 

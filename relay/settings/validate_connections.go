@@ -43,13 +43,17 @@ func (p *problems) unusedCA(path string, t TLS) {
 func (p *problems) database(d Database) {
 	switch {
 	case d.url != nil: // It has replaced the other forms, and is checked at the first connection.
-	case d.Host+d.Name+d.UsernameFile+d.PasswordFile == "" && d.Port == 0:
+	case d.Host+d.Name+d.Username+d.UsernameFile+d.PasswordFile == "" && d.Port == 0:
 		p.check(d.URIFile != "", "database.uriFile",
 			"is required: the path of a file with a connection URI; or write host, name, usernameFile and passwordFile; or give --database-url")
 	case d.URIFile != "":
 		p.check(false, "database.uriFile", "excludes host, port, name, usernameFile and passwordFile: write one form")
 	default:
 		p.databaseParts(d)
+	}
+	if d.Identity != nil {
+		p.identity("database.identity", *d.Identity)
+		p.check(d.TLS.Mode != TLSDisable, "database.identity", "would send its token in cleartext: write another tls.mode")
 	}
 	p.fileName("database.uriFile", d.URIFile)
 	p.fileName("database.usernameFile", d.UsernameFile)
@@ -64,6 +68,7 @@ func (p *problems) database(d Database) {
 // These patterns are the same as in the CRD.
 var (
 	databaseHost   = regexp.MustCompile(`^([a-zA-Z0-9][a-zA-Z0-9._-]*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$`)
+	awsRegion      = regexp.MustCompile(`^[a-z]+(-[a-z]+)+-[0-9]+$`)
 	extensionName  = regexp.MustCompile(`^[A-Za-z]+$`)
 	extensionValue = regexp.MustCompile(`^[ -~]+$`)
 )
@@ -75,8 +80,15 @@ func (p *problems) databaseParts(d Database) {
 	}
 	p.identifier("database.name", d.Name)
 	p.check(!strings.ContainsAny(d.Name, "@/"), "database.name", "must not contain '@' or '/'")
-	p.check(d.UsernameFile != "", "database.usernameFile", "is required without uriFile")
-	p.check(d.PasswordFile != "", "database.passwordFile", "is required without uriFile")
+	p.name("database.username", d.Username)
+	p.check(d.UsernameFile != "" || d.Username != "", "database.usernameFile", "is required without uriFile, unless username is set")
+	p.check(d.UsernameFile == "" || d.Username == "", "database", "write only one of username and usernameFile")
+	p.check(d.PasswordFile != "" || d.Identity != nil, "database.passwordFile", "is required without uriFile, unless identity is set")
+	p.check(d.PasswordFile == "" || d.Identity == nil, "database", "write only one of passwordFile and identity")
+}
+
+func (p *problems) identity(path string, i Identity) {
+	p.check(i.AWS != nil && awsRegion.MatchString(i.AWS.Region), path+".aws.region", "must be a region, such as eu-central-1")
 }
 
 func (p *problems) kafka(k Kafka) {
@@ -112,17 +124,22 @@ func (p *problems) authentication(a *Authentication) {
 	}
 	p.check(a.OAuth == nil, path+".oauth", "is only for OAUTHBEARER")
 	p.check(a.TokenFile == "", path+".tokenFile", "is only for OAUTHBEARER")
+	p.check(a.Identity == nil, path+".identity", "is only for OAUTHBEARER")
 	p.check(len(a.Extensions) == 0, path+".extensions", "is only for OAUTHBEARER")
 	p.check((a.Username == "") != (a.UsernameFile == ""), path, "write exactly one of username and usernameFile")
 	p.check(a.PasswordFile != "", path+".passwordFile", "is required with %s", a.Type)
 }
 
 func (p *problems) bearer(path string, a *Authentication) {
-	p.check(a.OAuth != nil || a.TokenFile != "", path+".oauth", "is required with OAUTHBEARER, unless tokenFile is set")
+	p.check(a.OAuth != nil || a.TokenFile != "" || a.Identity != nil, path+".oauth", "is required with OAUTHBEARER, unless tokenFile or identity is set")
 	p.check(a.Username == "" && a.UsernameFile == "" && a.PasswordFile == "", path, "OAUTHBEARER takes no username and no passwordFile")
 	if a.OAuth != nil {
 		p.check(a.TokenFile == "", path, "write only one of oauth and tokenFile")
 		p.oauth(path+".oauth", *a.OAuth)
+	}
+	if a.Identity != nil {
+		p.check(a.OAuth == nil && a.TokenFile == "", path, "write only one of identity, oauth and tokenFile")
+		p.identity(path+".identity", *a.Identity)
 	}
 	for _, name := range slices.Sorted(maps.Keys(a.Extensions)) {
 		p.check(extensionName.MatchString(name) && name != "auth", path+".extensions", "the name %q must have only letters and must not be auth", name)

@@ -57,6 +57,8 @@ type fleet struct {
 	memory int64
 	// metricsAddress is empty unless a test reads metrics.
 	metricsAddress string
+	// environment has the relays' only further variables.
+	environment []string
 }
 
 var fleets atomic.Int64

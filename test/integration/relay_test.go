@@ -26,7 +26,7 @@ func (f *fleet) start() *relay {
 	f.relays++
 	name := f.name + "-" + strconv.Itoa(f.relays)
 	started, err := relays.Start(relays.Options{
-		Binary: f.binary, Dir: f.dir, Name: name, Settings: f.settings, MemoryLimit: f.memory, MetricsAddress: f.metricsAddress,
+		Binary: f.binary, Dir: f.dir, Name: name, Settings: f.settings, MemoryLimit: f.memory, MetricsAddress: f.metricsAddress, Environment: f.environment,
 	})
 	require.NoError(f.t, err)
 	r := &relay{started, f}

@@ -5,6 +5,7 @@
 //   - KafkaProxy and PostgresProxy extend it to replace single protocol messages.
 //   - FakeServer runs a handler for each connection and records the received bytes.
 //   - TokenEndpoint is an HTTPS server for OAuth clients.
+//   - AWS gives out IAM credentials, and has fronts for PostgreSQL and Kafka that verify their tokens.
 //
 // The fake Kafka broker is franz-go's kfake. Certificates come from test/authority.
 package testnet

@@ -14,13 +14,15 @@ import (
 // maxFrameBytes is more than a relay or a broker sends.
 const maxFrameBytes = 64 << 20
 
+var decodedKeys = []kmsg.Key{kmsg.Produce, kmsg.Metadata, kmsg.SASLHandshake, kmsg.SASLAuthenticate}
+
 var errMalformed = errors.New("malformed Kafka message")
 
 // KafkaRequest is a client's request.
 type KafkaRequest struct {
 	// Raw is the encoded request without its length prefix.
 	Raw []byte
-	// Body is decoded for produce and metadata requests only.
+	// Body is decoded only for the decodedKeys.
 	Body kmsg.Request
 	key  kmsg.Key
 }
@@ -43,7 +45,7 @@ func readKafkaRequest(client io.Reader) (r KafkaRequest, err error) {
 		return r, err
 	}
 	reader := kbin.Reader{Src: r.Raw}
-	if r.key = kmsg.Key(reader.Int16()); r.key != kmsg.Produce && r.key != kmsg.Metadata {
+	if r.key = kmsg.Key(reader.Int16()); !slices.Contains(decodedKeys, r.key) {
 		return r, nil
 	}
 	r.Body = r.key.Request()

@@ -16,6 +16,10 @@ import (
 func ForKind(kind schema.GroupVersionKind) interface{} {
 	switch kind {
 	// Group=outbox.relayfleet.io, Version=v1alpha1
+	case v1alpha1.SchemeGroupVersion.WithKind("AWSIdentity"):
+		return &apiv1alpha1.AWSIdentityApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("AWSRole"):
+		return &apiv1alpha1.AWSRoleApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("BacklogLimits"):
 		return &apiv1alpha1.BacklogLimitsApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("BacklogStatus"):
@@ -26,6 +30,10 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.ClientCertificateReferenceApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ClientCertificateSource"):
 		return &apiv1alpha1.ClientCertificateSourceApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("CloudEvents"):
+		return &apiv1alpha1.CloudEventsApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("Collector"):
+		return &apiv1alpha1.CollectorApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Columns"):
 		return &apiv1alpha1.ColumnsApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Database"):
@@ -42,6 +50,12 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.HeaderColumnApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("HistoryPoint"):
 		return &apiv1alpha1.HistoryPointApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("HTTPAuthentication"):
+		return &apiv1alpha1.HTTPAuthenticationApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("HTTPTLS"):
+		return &apiv1alpha1.HTTPTLSApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("Identity"):
+		return &apiv1alpha1.IdentityApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Kafka"):
 		return &apiv1alpha1.KafkaApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("KafkaAuthentication"):
@@ -102,8 +116,12 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.ScalingStatusApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Scheduling"):
 		return &apiv1alpha1.SchedulingApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("SchemaRegistry"):
+		return &apiv1alpha1.SchemaRegistryApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("SecretSource"):
 		return &apiv1alpha1.SecretSourceApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("ServiceAccount"):
+		return &apiv1alpha1.ServiceAccountApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Statuses"):
 		return &apiv1alpha1.StatusesApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Summary"):
@@ -116,6 +134,10 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.TopicFromApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("TopicStatus"):
 		return &apiv1alpha1.TopicStatusApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("Tracing"):
+		return &apiv1alpha1.TracingApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("ValueSource"):
+		return &apiv1alpha1.ValueSourceApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("WakeUp"):
 		return &apiv1alpha1.WakeUpApplyConfiguration{}
 

@@ -57,7 +57,8 @@ func commandFor(relay *v1alpha1.OutboxRelay, reason string) string {
 		return "Use `kubectl describe pods" + in + " -l " + PodSelector(relay).String() + "`."
 	case foundBy(v1alpha1.ConditionSchemaValid) && ptr.Deref(relay.Status.Replicas, 0) <= ptr.Deref(desiredRelays(relay), 0): // In a rollout, kubectl would pick a previous relay.
 		return "This prints the fix: `kubectl exec" + in + " deploy/" + resources.Name(relay) + " -- " + relayProgram + " schema check --config " + relaySettings + "`."
-	case foundBy(v1alpha1.ConditionSchemaValid), foundBy(v1alpha1.ConditionDatabaseReachable), foundBy(v1alpha1.ConditionBrokerReachable), foundBy(v1alpha1.ConditionPublishing):
+	case foundBy(v1alpha1.ConditionSchemaValid), foundBy(v1alpha1.ConditionDatabaseReachable), foundBy(v1alpha1.ConditionBrokerReachable),
+		foundBy(v1alpha1.ConditionSchemaRegistryReachable), foundBy(v1alpha1.ConditionPublishing):
 		return "The relays' errors are in " + command("logs", relay, "") + "."
 	default:
 		return ""

@@ -31,8 +31,8 @@ func newRow(relay *v1alpha1.OutboxRelay, summary fleet.Summary) row {
 		"not-ready": isFalse(v1alpha1.ConditionReady, v1alpha1.ConditionAvailable) || summary.State == fleet.Stalled || summary.State == fleet.NotReady,
 		"behind":    isFalse(v1alpha1.ConditionBacklogWithinTarget) || summary.State == fleet.Behind,
 		"failed":    summary.Failed != nil && *summary.Failed > 0,
-		"outage": isFalse(v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaValid, v1alpha1.ConditionBrokerReachable, v1alpha1.ConditionPublishing) ||
-			summary.State == fleet.Outage,
+		"outage": isFalse(v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaValid, v1alpha1.ConditionBrokerReachable,
+			v1alpha1.ConditionSchemaRegistryReachable, v1alpha1.ConditionPublishing) || summary.State == fleet.Outage,
 	}}
 }
 

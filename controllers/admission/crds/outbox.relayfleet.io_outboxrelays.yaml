@@ -168,13 +168,64 @@ spec:
                 maximum: 10000
                 minimum: 1
                 type: integer
+              cloudEvents:
+                description: 'cloudEvents adds the headers of CloudEvents in binary
+                  mode. Default: none.'
+                properties:
+                  source:
+                    description: 'source is the attribute source: a URI or a relative
+                      reference, such as /shop/orders.'
+                    maxLength: 500
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write a URI or a relative reference, such as /shop/orders,
+                        with %20 for a space
+                      rule: self.matches('^([a-zA-Z][a-zA-Z0-9+.-]*:|[-a-zA-Z0-9._~!$&()*+,;=@]*(/|$))([-a-zA-Z0-9._~!$&()*+,;=@:/?#]|%[0-9a-fA-F]{2})*$')
+                  typeFrom:
+                    description: typeFrom provides the attribute type. An event without
+                      a type is FAILED.
+                    properties:
+                      column:
+                        description: 'column contains the text: text, uuid, a number
+                          or an enum.'
+                        maxLength: 63
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      header:
+                        description: header is the name of the event's header that
+                          contains the text.
+                        maxLength: 249
+                        minLength: 1
+                        type: string
+                      value:
+                        description: value is a text that is the same for every event.
+                        maxLength: 249
+                        minLength: 1
+                        type: string
+                    type: object
+                    x-kubernetes-validations:
+                    - message: write exactly one of column, header and value
+                      rule: '[has(self.column), has(self.header), has(self.value)].exists_one(isSet,
+                        isSet)'
+                required:
+                - source
+                - typeFrom
+                type: object
               database:
                 description: database configures the PostgreSQL connection.
                 properties:
                   host:
                     description: |-
                       host is the server's name or IP address, as an alternative to uriFrom. Requires
-                      name, usernameFrom and passwordFrom.
+                      name, one of username and usernameFrom, and one of passwordFrom and identity.
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -182,6 +233,30 @@ spec:
                     - message: write a host name or an IP address, without scheme,
                         port or brackets
                       rule: self.matches('^([a-zA-Z0-9][a-zA-Z0-9._-]*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$')
+                  identity:
+                    description: |-
+                      identity logs in without a stored password, to Amazon RDS or Aurora. It replaces
+                      passwordFrom, or the password of the URI. Requires TLS.
+                    maxProperties: 1
+                    minProperties: 1
+                    properties:
+                      aws:
+                        description: |-
+                          aws signs each login with the IAM role that IRSA or EKS Pod Identity gives to the
+                          pod. Relays never use the node's role.
+                        properties:
+                          region:
+                            description: region is the server's region, such as eu-central-1.
+                            maxLength: 40
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: write a region, such as eu-central-1
+                              rule: self.matches('^[a-z]+(-[a-z]+)+-[0-9]+$')
+                        required:
+                        - region
+                        type: object
+                    type: object
                   name:
                     description: name is the database name. Requires host.
                     maxLength: 63
@@ -421,6 +496,19 @@ spec:
                     required:
                     - secretKeyRef
                     type: object
+                  username:
+                    description: username is the role name, as an alternative to usernameFrom.
+                      Requires host.
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                        names, and non-ASCII characters take several bytes'
+                      rule: size(bytes(self)) <= 63
+                    - message: 'write a name without NUL: PostgreSQL does not allow
+                        it'
+                      rule: '!self.contains(''\u0000'')'
                   usernameFrom:
                     description: usernameFrom selects the role name. Requires host.
                       Reloaded without a restart.
@@ -458,11 +546,17 @@ spec:
                 type: object
                 x-kubernetes-validations:
                 - message: write either uriFrom, or host, name, usernameFrom and passwordFrom
-                    with an optional port
+                    with an optional port; username can replace usernameFrom, and
+                    identity can replace passwordFrom
                   rule: 'has(self.uriFrom) ? !(has(self.host) || has(self.port) ||
-                    has(self.name) || has(self.usernameFrom) || has(self.passwordFrom))
-                    : has(self.host) && has(self.name) && has(self.usernameFrom) &&
-                    has(self.passwordFrom)'
+                    has(self.name) || has(self.username) || has(self.usernameFrom)
+                    || has(self.passwordFrom)) : has(self.host) && has(self.name)
+                    && has(self.username) != has(self.usernameFrom) && has(self.passwordFrom)
+                    != has(self.identity)'
+                - message: 'identity would send its token in clear text: write another
+                    tls.mode'
+                  rule: '!has(self.identity) || self.?tls.?mode.orValue(''VerifyFull'')
+                    != ''Disable'''
               delivery:
                 description: |-
                   delivery is AtLeastOnce (a crash can cause duplicates) or ExactlyOnce (each event is
@@ -511,10 +605,35 @@ spec:
                         - message: write extension names in letters only, such as
                             logicalCluster; auth is reserved
                           rule: self.all(k, k.matches('^[A-Za-z]+$') && k != 'auth')
+                      identity:
+                        description: |-
+                          identity logs in without a stored secret, to Amazon MSK. Only for OAUTHBEARER, as an
+                          alternative to oauth.
+                        maxProperties: 1
+                        minProperties: 1
+                        properties:
+                          aws:
+                            description: |-
+                              aws signs each login with the IAM role that IRSA or EKS Pod Identity gives to the
+                              pod. Relays never use the node's role.
+                            properties:
+                              region:
+                                description: region is the server's region, such as
+                                  eu-central-1.
+                                maxLength: 40
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: write a region, such as eu-central-1
+                                  rule: self.matches('^[a-z]+(-[a-z]+)+-[0-9]+$')
+                            required:
+                            - region
+                            type: object
+                        type: object
                       oauth:
                         description: |-
                           oauth fetches tokens with the client credentials grant. Only for OAUTHBEARER, which
-                          requires either oauth or tokenFrom.
+                          requires one of oauth, tokenFrom and identity.
                         properties:
                           audience:
                             description: audience is the audience to request.
@@ -688,9 +807,8 @@ spec:
                         type: object
                       tokenFrom:
                         description: |-
-                          tokenFrom selects a bearer token that another program renews, such as one for Amazon
-                          MSK with IAM. Only for OAUTHBEARER, as an alternative to oauth. Reloaded without a
-                          restart.
+                          tokenFrom selects a bearer token that another program renews. Only for OAUTHBEARER,
+                          as an alternative to oauth. Reloaded without a restart.
                         properties:
                           secretKeyRef:
                             description: secretKeyRef selects a key of a Secret.
@@ -776,10 +894,11 @@ spec:
                     - type
                     type: object
                     x-kubernetes-validations:
-                    - message: write oauth with type OAUTHBEARER, or tokenFrom instead
-                        of oauth; other types take neither
-                      rule: 'self.type == ''OAUTHBEARER'' ? has(self.oauth) != has(self.tokenFrom)
-                        : !has(self.oauth) && !has(self.tokenFrom)'
+                    - message: write oauth with type OAUTHBEARER, or tokenFrom or
+                        identity instead of oauth; other types take none of them
+                      rule: 'self.type == ''OAUTHBEARER'' ? [has(self.oauth), has(self.tokenFrom),
+                        has(self.identity)].exists_one(isSet, isSet) : !has(self.oauth)
+                        && !has(self.tokenFrom) && !has(self.identity)'
                     - message: extensions are only for type OAUTHBEARER
                       rule: self.type == 'OAUTHBEARER' || !has(self.extensions)
                     - message: write exactly one of username and usernameFrom
@@ -787,7 +906,7 @@ spec:
                     - message: 'write passwordFrom: PLAIN and SCRAM need a password'
                       rule: self.type == 'OAUTHBEARER' || has(self.passwordFrom)
                     - message: 'OAUTHBEARER takes no username and no password: write
-                        oauth alone, or tokenFrom'
+                        oauth alone, or tokenFrom, or identity'
                       rule: self.type != 'OAUTHBEARER' || !(has(self.username) ||
                         has(self.usernameFrom) || has(self.passwordFrom))
                   bootstrapServers:
@@ -2141,6 +2260,366 @@ spec:
                     (1 when unset): write both'
                   rule: '(has(self.minReplicas) ? self.minReplicas : 1) <= (has(self.maxReplicas)
                     ? self.maxReplicas : 10)'
+              schemaRegistry:
+                description: |-
+                  schemaRegistry sends values in Confluent's wire format, with their registered schema.
+                  Relays encode JSON as Avro, validate JSON against a JSON Schema, and frame Protobuf.
+                  They never register a schema. Default: payloads are sent unchanged.
+                properties:
+                  authentication:
+                    description: |-
+                      authentication is a basic or bearer login. Requires https, except on loopback.
+                      Default: no login.
+                    properties:
+                      passwordFrom:
+                        description: passwordFrom selects the password of a basic
+                          login. Reloaded without a restart.
+                        properties:
+                          secretKeyRef:
+                            description: secretKeyRef selects a key of a Secret.
+                            properties:
+                              key:
+                                description: key is the key in the object's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the object''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                description: name is the object's name.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of an object in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            required:
+                            - key
+                            - name
+                            type: object
+                        required:
+                        - secretKeyRef
+                        type: object
+                      tokenFrom:
+                        description: |-
+                          tokenFrom selects a bearer token, as an alternative to a basic login. Reloaded
+                          without a restart.
+                        properties:
+                          secretKeyRef:
+                            description: secretKeyRef selects a key of a Secret.
+                            properties:
+                              key:
+                                description: key is the key in the object's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the object''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                description: name is the object's name.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of an object in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            required:
+                            - key
+                            - name
+                            type: object
+                        required:
+                        - secretKeyRef
+                        type: object
+                      username:
+                        description: username is the user name of a basic login, such
+                          as an API key.
+                        maxLength: 253
+                        minLength: 1
+                        type: string
+                      usernameFrom:
+                        description: |-
+                          usernameFrom selects the user name, as an alternative to username. Reloaded without
+                          a restart.
+                        properties:
+                          secretKeyRef:
+                            description: secretKeyRef selects a key of a Secret.
+                            properties:
+                              key:
+                                description: key is the key in the object's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the object''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                description: name is the object's name.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of an object in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            required:
+                            - key
+                            - name
+                            type: object
+                        required:
+                        - secretKeyRef
+                        type: object
+                    type: object
+                    x-kubernetes-validations:
+                    - message: write either tokenFrom, or passwordFrom with one of
+                        username and usernameFrom
+                      rule: 'has(self.tokenFrom) ? !(has(self.username) || has(self.usernameFrom)
+                        || has(self.passwordFrom)) : has(self.passwordFrom) && has(self.username)
+                        != has(self.usernameFrom)'
+                  avroInput:
+                    description: |-
+                      avroInput is what the application writes for an Avro subject: JSON, which relays
+                      encode, or Binary, which they check and frame. Default: JSON.
+                    enum:
+                    - JSON
+                    - Binary
+                    type: string
+                  recordNameFrom:
+                    description: |-
+                      recordNameFrom provides the record's name. It also selects the branch of a top-level
+                      Avro union, and the message of a Protobuf file. Required with the strategies Record
+                      and TopicRecord.
+                    properties:
+                      column:
+                        description: 'column contains the text: text, uuid, a number
+                          or an enum.'
+                        maxLength: 63
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      header:
+                        description: header is the name of the event's header that
+                          contains the text.
+                        maxLength: 249
+                        minLength: 1
+                        type: string
+                      value:
+                        description: value is a text that is the same for every event.
+                        maxLength: 249
+                        minLength: 1
+                        type: string
+                    type: object
+                    x-kubernetes-validations:
+                    - message: write exactly one of column, header and value
+                      rule: '[has(self.column), has(self.header), has(self.value)].exists_one(isSet,
+                        isSet)'
+                  subjectStrategy:
+                    description: |-
+                      subjectStrategy names an event's subject: Topic is TOPIC-value, Record is the
+                      record's name, and TopicRecord is TOPIC-NAME. Default: Topic.
+                    enum:
+                    - Topic
+                    - Record
+                    - TopicRecord
+                    type: string
+                  tls:
+                    description: |-
+                      tls configures an https url. Default: the image's CA bundle, and no client
+                      certificate.
+                    properties:
+                      caFrom:
+                        description: |-
+                          caFrom selects the trusted CA certificates, in PEM format. Default: the image's CA
+                          bundle.
+                        properties:
+                          configMapKeyRef:
+                            description: |-
+                              configMapKeyRef selects a key of a ConfigMap. Set either secretKeyRef or
+                              configMapKeyRef.
+                            properties:
+                              key:
+                                description: key is the key in the object's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the object''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                description: name is the object's name.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of an object in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            required:
+                            - key
+                            - name
+                            type: object
+                          secretKeyRef:
+                            description: secretKeyRef selects a key of a Secret. Set
+                              either secretKeyRef or configMapKeyRef.
+                            properties:
+                              key:
+                                description: key is the key in the object's data.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the object''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                description: name is the object's name.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of an object in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            required:
+                            - key
+                            - name
+                            type: object
+                        type: object
+                        x-kubernetes-validations:
+                        - message: write exactly one of secretKeyRef and configMapKeyRef
+                          rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
+                      clientCertificateFrom:
+                        description: |-
+                          clientCertificateFrom selects the client certificate for mutual TLS. Reloaded without
+                          a restart.
+                        properties:
+                          secretRef:
+                            description: secretRef selects the Secret with the certificate
+                              and private key.
+                            properties:
+                              certificateKey:
+                                description: 'certificateKey is the Secret key of
+                                  the PEM certificate. Default: tls.crt.'
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the Secret''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                description: name is the Secret's name.
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of a Secret in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                              privateKeyKey:
+                                description: 'privateKeyKey is the Secret key of the
+                                  PEM private key. Default: tls.key.'
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the Secret''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                            required:
+                            - name
+                            type: object
+                        required:
+                        - secretRef
+                        type: object
+                    type: object
+                  url:
+                    description: |-
+                      url is the registry's address. It may have a path, such as Apicurio's
+                      /apis/ccompat/v7.
+                    maxLength: 500
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write one http or https address without user, query
+                        and fragment, such as https://service.example.com:8443/path
+                      rule: isURL(self) && self.matches('^https?://[^/@#?, ]+(/[^#?,
+                        ]*)?$')
+                  versions:
+                    additionalProperties:
+                      format: int32
+                      type: integer
+                    description: |-
+                      versions pins subjects to versions, each 1 or more. Default: the latest version of
+                      each subject.
+                    maxProperties: 50
+                    type: object
+                    x-kubernetes-validations:
+                    - message: write versions of 1 or more; leave a subject out for
+                        its latest version
+                      rule: self.all(subject, self[subject] >= 1)
+                required:
+                - url
+                type: object
+                x-kubernetes-validations:
+                - message: 'write recordNameFrom: the subject strategies Record and
+                    TopicRecord need the record''s name'
+                  rule: self.?subjectStrategy.orValue('Topic') == 'Topic' || has(self.recordNameFrom)
+                - message: 'tls is not used with http: write an https url, or leave
+                    tls out'
+                  rule: '!has(self.tls) || self.url.startsWith(''https://'')'
+                - message: 'authentication would send its secret in clear text: write
+                    an https url'
+                  rule: '!has(self.authentication) || self.url.matches(''^(https://|http://(localhost|127([.][0-9]{1,3}){3}|[[]::1[]])(:[0-9]+)?(/|$))'')'
+              serviceAccount:
+                description: |-
+                  serviceAccount binds the fleet's own service account, NAME-relay, to a cloud role. The
+                  operator's flag --forbid-cloud-roles forbids it. Default: no role.
+                minProperties: 1
+                properties:
+                  aws:
+                    description: aws annotates the account for IRSA. EKS Pod Identity
+                      does not need it.
+                    properties:
+                      roleARN:
+                        description: roleARN names the role, such as arn:aws:iam::111122223333:role/orders-relay.
+                        maxLength: 2048
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: write the ARN of a role, such as arn:aws:iam::111122223333:role/orders-relay
+                          rule: self.matches('^arn:aws[a-z-]*:iam::[0-9]{12}:role/[!-~]+$')
+                    required:
+                    - roleARN
+                    type: object
+                type: object
               suspend:
                 description: |-
                   suspend stops all relays. They release their claims, and no event is published until
@@ -2240,6 +2719,305 @@ spec:
                 x-kubernetes-validations:
                 - message: write exactly one of column and template
                   rule: has(self.column) != has(self.template)
+              tracing:
+                description: |-
+                  tracing takes trace contexts from a column, and exports OpenTelemetry spans. Default:
+                  neither.
+                properties:
+                  collector:
+                    description: |-
+                      collector receives a span for each event with a sampled context, from its insert to
+                      the broker's acknowledgement. Default: no spans.
+                    properties:
+                      authentication:
+                        description: |-
+                          authentication is a basic or bearer login. Requires https, except on loopback.
+                          Default: no login.
+                        properties:
+                          passwordFrom:
+                            description: passwordFrom selects the password of a basic
+                              login. Reloaded without a restart.
+                            properties:
+                              secretKeyRef:
+                                description: secretKeyRef selects a key of a Secret.
+                                properties:
+                                  key:
+                                    description: key is the key in the object's data.
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write a key of the object''s data:
+                                        letters, digits, ''-'', ''_'' and ''.'', not
+                                        starting with two dots'
+                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                        && self != '.'
+                                  name:
+                                    description: name is the object's name.
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write the name of an object in this
+                                        namespace: lower case letters, digits, ''-''
+                                        and ''.'''
+                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                required:
+                                - key
+                                - name
+                                type: object
+                            required:
+                            - secretKeyRef
+                            type: object
+                          tokenFrom:
+                            description: |-
+                              tokenFrom selects a bearer token, as an alternative to a basic login. Reloaded
+                              without a restart.
+                            properties:
+                              secretKeyRef:
+                                description: secretKeyRef selects a key of a Secret.
+                                properties:
+                                  key:
+                                    description: key is the key in the object's data.
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write a key of the object''s data:
+                                        letters, digits, ''-'', ''_'' and ''.'', not
+                                        starting with two dots'
+                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                        && self != '.'
+                                  name:
+                                    description: name is the object's name.
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write the name of an object in this
+                                        namespace: lower case letters, digits, ''-''
+                                        and ''.'''
+                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                required:
+                                - key
+                                - name
+                                type: object
+                            required:
+                            - secretKeyRef
+                            type: object
+                          username:
+                            description: username is the user name of a basic login,
+                              such as an API key.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          usernameFrom:
+                            description: |-
+                              usernameFrom selects the user name, as an alternative to username. Reloaded without
+                              a restart.
+                            properties:
+                              secretKeyRef:
+                                description: secretKeyRef selects a key of a Secret.
+                                properties:
+                                  key:
+                                    description: key is the key in the object's data.
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write a key of the object''s data:
+                                        letters, digits, ''-'', ''_'' and ''.'', not
+                                        starting with two dots'
+                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                        && self != '.'
+                                  name:
+                                    description: name is the object's name.
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write the name of an object in this
+                                        namespace: lower case letters, digits, ''-''
+                                        and ''.'''
+                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                required:
+                                - key
+                                - name
+                                type: object
+                            required:
+                            - secretKeyRef
+                            type: object
+                        type: object
+                        x-kubernetes-validations:
+                        - message: write either tokenFrom, or passwordFrom with one
+                            of username and usernameFrom
+                          rule: 'has(self.tokenFrom) ? !(has(self.username) || has(self.usernameFrom)
+                            || has(self.passwordFrom)) : has(self.passwordFrom) &&
+                            has(self.username) != has(self.usernameFrom)'
+                      tls:
+                        description: |-
+                          tls configures an https url. Default: the image's CA bundle, and no client
+                          certificate.
+                        properties:
+                          caFrom:
+                            description: |-
+                              caFrom selects the trusted CA certificates, in PEM format. Default: the image's CA
+                              bundle.
+                            properties:
+                              configMapKeyRef:
+                                description: |-
+                                  configMapKeyRef selects a key of a ConfigMap. Set either secretKeyRef or
+                                  configMapKeyRef.
+                                properties:
+                                  key:
+                                    description: key is the key in the object's data.
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write a key of the object''s data:
+                                        letters, digits, ''-'', ''_'' and ''.'', not
+                                        starting with two dots'
+                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                        && self != '.'
+                                  name:
+                                    description: name is the object's name.
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write the name of an object in this
+                                        namespace: lower case letters, digits, ''-''
+                                        and ''.'''
+                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                required:
+                                - key
+                                - name
+                                type: object
+                              secretKeyRef:
+                                description: secretKeyRef selects a key of a Secret.
+                                  Set either secretKeyRef or configMapKeyRef.
+                                properties:
+                                  key:
+                                    description: key is the key in the object's data.
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write a key of the object''s data:
+                                        letters, digits, ''-'', ''_'' and ''.'', not
+                                        starting with two dots'
+                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                        && self != '.'
+                                  name:
+                                    description: name is the object's name.
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write the name of an object in this
+                                        namespace: lower case letters, digits, ''-''
+                                        and ''.'''
+                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                required:
+                                - key
+                                - name
+                                type: object
+                            type: object
+                            x-kubernetes-validations:
+                            - message: write exactly one of secretKeyRef and configMapKeyRef
+                              rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
+                          clientCertificateFrom:
+                            description: |-
+                              clientCertificateFrom selects the client certificate for mutual TLS. Reloaded without
+                              a restart.
+                            properties:
+                              secretRef:
+                                description: secretRef selects the Secret with the
+                                  certificate and private key.
+                                properties:
+                                  certificateKey:
+                                    description: 'certificateKey is the Secret key
+                                      of the PEM certificate. Default: tls.crt.'
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write a key of the Secret''s data:
+                                        letters, digits, ''-'', ''_'' and ''.'', not
+                                        starting with two dots'
+                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                        && self != '.'
+                                  name:
+                                    description: name is the Secret's name.
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write the name of a Secret in this
+                                        namespace: lower case letters, digits, ''-''
+                                        and ''.'''
+                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                  privateKeyKey:
+                                    description: 'privateKeyKey is the Secret key
+                                      of the PEM private key. Default: tls.key.'
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write a key of the Secret''s data:
+                                        letters, digits, ''-'', ''_'' and ''.'', not
+                                        starting with two dots'
+                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                        && self != '.'
+                                required:
+                                - name
+                                type: object
+                            required:
+                            - secretRef
+                            type: object
+                        type: object
+                      url:
+                        description: |-
+                          url is the address of OTLP over HTTP, usually on port 4318. Relays append /v1/traces
+                          unless it ends so.
+                        maxLength: 500
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: write one http or https address without user, query
+                            and fragment, such as https://service.example.com:8443/path
+                          rule: isURL(self) && self.matches('^https?://[^/@#?, ]+(/[^#?,
+                            ]*)?$')
+                    required:
+                    - url
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'tls is not used with http: write an https url, or
+                        leave tls out'
+                      rule: '!has(self.tls) || self.url.startsWith(''https://'')'
+                    - message: 'authentication would send its secret in clear text:
+                        write an https url'
+                      rule: '!has(self.authentication) || self.url.matches(''^(https://|http://(localhost|127([.][0-9]{1,3}){3}|[[]::1[]])(:[0-9]+)?(/|$))'')'
+                  contextColumn:
+                    description: |-
+                      contextColumn contains the trace context, which relays send as headers: a W3C
+                      traceparent, a JSON object, or Java properties as in Debezium's tracingspancontext.
+                      Its type is text, json or jsonb. Default: only the event's own headers have a context.
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                        names, and non-ASCII characters take several bytes'
+                      rule: size(bytes(self)) <= 63
+                    - message: 'write a name without NUL: PostgreSQL does not allow
+                        it'
+                      rule: '!self.contains(''\u0000'')'
+                type: object
+                x-kubernetes-validations:
+                - message: write contextColumn, collector or both
+                  rule: has(self.contextColumn) || has(self.collector)
               wakeUp:
                 description: 'wakeUp configures how relays detect new rows. Default:
                   mode Auto.'

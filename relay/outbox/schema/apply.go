@@ -167,8 +167,8 @@ func firstLine(statement string) string {
 func AdminConfig(c outbox.Config, uriFile string) outbox.Config {
 	const aDay = 24 * time.Hour
 	c.URIFile, c.StatementTimeout, c.LockTimeout = uriFile, aDay, ddlLockTimeout
-	c.Host, c.Port, c.Name, c.UsernameFile, c.PasswordFile = "", 0, "", "", "" // The URI replaces them.
-	c.TLS.CertificateFile, c.TLS.PrivateKeyFile = "", ""                       // They identify the relay's role.
+	c.Host, c.Port, c.Name, c.Username, c.UsernameFile, c.PasswordFile = "", 0, "", "", "", "" // The URI replaces them.
+	c.TLS.CertificateFile, c.TLS.PrivateKeyFile, c.Identity = "", "", nil                      // They identify the relay's role.
 	c.ApplicationName, c.Pooling, c.MaxConnections = "relayfleet schema", settings.PoolingSession, 4
 	return c
 }

@@ -126,6 +126,7 @@ func (r *checkRun) isOptional(role string) bool {
 func settingOf(role string) string {
 	if key, ok := map[string]string{
 		"event_id": "columns.eventID", "header": "mapping.headers", "topic_part": "topicFrom.template", "filter": "mapping.filter",
+		settings.RoleRecordName: "schemaRegistry.recordNameFrom", settings.RoleEventType: "cloudEvents.typeFrom", settings.RoleTraceContext: "tracing.contextColumn",
 	}[role]; ok {
 		return key
 	}

@@ -111,7 +111,7 @@ func topicValue(m outbox.Mapping) string {
 	return valueOr(m.Topic, "::text", "NULL::text")
 }
 
-// extraColumns are those of headers, then those of the topic.
+// extraColumns are those of headers, then those of the topic, then those that shape records.
 func extraColumns(m outbox.Mapping) (columns []string) {
 	for _, h := range m.HeaderColumns {
 		columns = append(columns, h.Column)
@@ -120,6 +120,9 @@ func extraColumns(m outbox.Mapping) (columns []string) {
 		if part.Column != "" {
 			columns = append(columns, part.Column)
 		}
+	}
+	for _, mapped := range m.ShapingColumns {
+		columns = append(columns, mapped.Column)
 	}
 	return columns
 }

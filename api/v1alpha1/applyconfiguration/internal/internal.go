@@ -23,6 +23,18 @@ func Parser() *typed.Parser {
 var parserOnce sync.Once
 var parser *typed.Parser
 var schemaYAML = typed.YAMLObject(`types:
+- name: com.github.relayfleet.relayfleet.api.v1alpha1.AWSIdentity
+  map:
+    fields:
+    - name: region
+      type:
+        scalar: string
+- name: com.github.relayfleet.relayfleet.api.v1alpha1.AWSRole
+  map:
+    fields:
+    - name: roleARN
+      type:
+        scalar: string
 - name: com.github.relayfleet.relayfleet.api.v1alpha1.AnnotationValue
   scalar: string
 - name: com.github.relayfleet.relayfleet.api.v1alpha1.BacklogLimits
@@ -115,6 +127,27 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: secretRef
       type:
         namedType: com.github.relayfleet.relayfleet.api.v1alpha1.ClientCertificateReference
+- name: com.github.relayfleet.relayfleet.api.v1alpha1.CloudEvents
+  map:
+    fields:
+    - name: source
+      type:
+        scalar: string
+    - name: typeFrom
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.ValueSource
+- name: com.github.relayfleet.relayfleet.api.v1alpha1.Collector
+  map:
+    fields:
+    - name: authentication
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.HTTPAuthentication
+    - name: tls
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.HTTPTLS
+    - name: url
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.HTTPURL
 - name: com.github.relayfleet.relayfleet.api.v1alpha1.Columns
   map:
     fields:
@@ -184,6 +217,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: host
       type:
         scalar: string
+    - name: identity
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.Identity
     - name: name
       type:
         namedType: com.github.relayfleet.relayfleet.api.v1alpha1.Name
@@ -202,6 +238,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: uriFrom
       type:
         namedType: com.github.relayfleet.relayfleet.api.v1alpha1.SecretSource
+    - name: username
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.Name
     - name: usernameFrom
       type:
         namedType: com.github.relayfleet.relayfleet.api.v1alpha1.SecretSource
@@ -273,6 +312,32 @@ var schemaYAML = typed.YAMLObject(`types:
           elementType:
             scalar: string
           elementRelationship: atomic
+- name: com.github.relayfleet.relayfleet.api.v1alpha1.HTTPAuthentication
+  map:
+    fields:
+    - name: passwordFrom
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.SecretSource
+    - name: tokenFrom
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.SecretSource
+    - name: username
+      type:
+        scalar: string
+    - name: usernameFrom
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.SecretSource
+- name: com.github.relayfleet.relayfleet.api.v1alpha1.HTTPTLS
+  map:
+    fields:
+    - name: caFrom
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.CertificateSource
+    - name: clientCertificateFrom
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.ClientCertificateSource
+- name: com.github.relayfleet.relayfleet.api.v1alpha1.HTTPURL
+  scalar: string
 - name: com.github.relayfleet.relayfleet.api.v1alpha1.HeaderColumn
   map:
     fields:
@@ -300,6 +365,12 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: time
       type:
         namedType: io.k8s.apimachinery.pkg.apis.meta.v1.Time
+- name: com.github.relayfleet.relayfleet.api.v1alpha1.Identity
+  map:
+    fields:
+    - name: aws
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.AWSIdentity
 - name: com.github.relayfleet.relayfleet.api.v1alpha1.Kafka
   map:
     fields:
@@ -326,6 +397,9 @@ var schemaYAML = typed.YAMLObject(`types:
         map:
           elementType:
             namedType: com.github.relayfleet.relayfleet.api.v1alpha1.ExtensionValue
+    - name: identity
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.Identity
     - name: oauth
       type:
         namedType: com.github.relayfleet.relayfleet.api.v1alpha1.OAuth
@@ -487,6 +561,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: batchSize
       type:
         scalar: numeric
+    - name: cloudEvents
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.CloudEvents
     - name: database
       type:
         namedType: com.github.relayfleet.relayfleet.api.v1alpha1.Database
@@ -547,6 +624,12 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: scaling
       type:
         namedType: com.github.relayfleet.relayfleet.api.v1alpha1.Scaling
+    - name: schemaRegistry
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.SchemaRegistry
+    - name: serviceAccount
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.ServiceAccount
     - name: suspend
       type:
         scalar: boolean
@@ -562,6 +645,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: topicFrom
       type:
         namedType: com.github.relayfleet.relayfleet.api.v1alpha1.TopicFrom
+    - name: tracing
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.Tracing
     - name: wakeUp
       type:
         namedType: com.github.relayfleet.relayfleet.api.v1alpha1.WakeUp
@@ -995,12 +1081,44 @@ var schemaYAML = typed.YAMLObject(`types:
           elementType:
             namedType: com.github.relayfleet.relayfleet.api.v1alpha1.Toleration
           elementRelationship: atomic
+- name: com.github.relayfleet.relayfleet.api.v1alpha1.SchemaRegistry
+  map:
+    fields:
+    - name: authentication
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.HTTPAuthentication
+    - name: avroInput
+      type:
+        scalar: string
+    - name: recordNameFrom
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.ValueSource
+    - name: subjectStrategy
+      type:
+        scalar: string
+    - name: tls
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.HTTPTLS
+    - name: url
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.HTTPURL
+    - name: versions
+      type:
+        map:
+          elementType:
+            scalar: numeric
 - name: com.github.relayfleet.relayfleet.api.v1alpha1.SecretSource
   map:
     fields:
     - name: secretKeyRef
       type:
         namedType: com.github.relayfleet.relayfleet.api.v1alpha1.KeyReference
+- name: com.github.relayfleet.relayfleet.api.v1alpha1.ServiceAccount
+  map:
+    fields:
+    - name: aws
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.AWSRole
 - name: com.github.relayfleet.relayfleet.api.v1alpha1.Statuses
   map:
     fields:
@@ -1084,6 +1202,27 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: partitionsBefore
       type:
         scalar: numeric
+- name: com.github.relayfleet.relayfleet.api.v1alpha1.Tracing
+  map:
+    fields:
+    - name: collector
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.Collector
+    - name: contextColumn
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.Name
+- name: com.github.relayfleet.relayfleet.api.v1alpha1.ValueSource
+  map:
+    fields:
+    - name: column
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.Name
+    - name: header
+      type:
+        scalar: string
+    - name: value
+      type:
+        scalar: string
 - name: com.github.relayfleet.relayfleet.api.v1alpha1.WakeUp
   map:
     fields:

@@ -16,16 +16,21 @@ type DatabaseApplyConfiguration struct {
 	// Reloaded without a restart.
 	URIFrom *SecretSourceApplyConfiguration `json:"uriFrom,omitempty"`
 	// host is the server's name or IP address, as an alternative to uriFrom. Requires
-	// name, usernameFrom and passwordFrom.
+	// name, one of username and usernameFrom, and one of passwordFrom and identity.
 	Host *string `json:"host,omitempty"`
 	// port is the server's port. Requires host. Default: 5432.
 	Port *int32 `json:"port,omitempty"`
 	// name is the database name. Requires host.
 	Name *string `json:"name,omitempty"`
+	// username is the role name, as an alternative to usernameFrom. Requires host.
+	Username *string `json:"username,omitempty"`
 	// usernameFrom selects the role name. Requires host. Reloaded without a restart.
 	UsernameFrom *SecretSourceApplyConfiguration `json:"usernameFrom,omitempty"`
 	// passwordFrom selects the role's password. Requires host. Reloaded without a restart.
 	PasswordFrom *SecretSourceApplyConfiguration `json:"passwordFrom,omitempty"`
+	// identity logs in without a stored password, to Amazon RDS or Aurora. It replaces
+	// passwordFrom, or the password of the URI. Requires TLS.
+	Identity *IdentityApplyConfiguration `json:"identity,omitempty"`
 	// tls configures TLS to the server. Default: VerifyFull with the image's CA bundle.
 	TLS *DatabaseTLSApplyConfiguration `json:"tls,omitempty"`
 	// pooling is Session if a connection keeps its server session, or Transaction behind a
@@ -72,6 +77,14 @@ func (b *DatabaseApplyConfiguration) WithName(value string) *DatabaseApplyConfig
 	return b
 }
 
+// WithUsername sets the Username field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Username field is set to the value of the last call.
+func (b *DatabaseApplyConfiguration) WithUsername(value string) *DatabaseApplyConfiguration {
+	b.Username = &value
+	return b
+}
+
 // WithUsernameFrom sets the UsernameFrom field in the declarative configuration to the given value
 // and returns the receiver, so that objects can be built by chaining "With" function invocations.
 // If called multiple times, the UsernameFrom field is set to the value of the last call.
@@ -85,6 +98,14 @@ func (b *DatabaseApplyConfiguration) WithUsernameFrom(value *SecretSourceApplyCo
 // If called multiple times, the PasswordFrom field is set to the value of the last call.
 func (b *DatabaseApplyConfiguration) WithPasswordFrom(value *SecretSourceApplyConfiguration) *DatabaseApplyConfiguration {
 	b.PasswordFrom = value
+	return b
+}
+
+// WithIdentity sets the Identity field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Identity field is set to the value of the last call.
+func (b *DatabaseApplyConfiguration) WithIdentity(value *IdentityApplyConfiguration) *DatabaseApplyConfiguration {
+	b.Identity = value
 	return b
 }
 

@@ -23,12 +23,14 @@ type KafkaAuthenticationApplyConfiguration struct {
 	// OAUTHBEARER. Reloaded without a restart.
 	PasswordFrom *SecretSourceApplyConfiguration `json:"passwordFrom,omitempty"`
 	// oauth fetches tokens with the client credentials grant. Only for OAUTHBEARER, which
-	// requires either oauth or tokenFrom.
+	// requires one of oauth, tokenFrom and identity.
 	OAuth *OAuthApplyConfiguration `json:"oauth,omitempty"`
-	// tokenFrom selects a bearer token that another program renews, such as one for Amazon
-	// MSK with IAM. Only for OAUTHBEARER, as an alternative to oauth. Reloaded without a
-	// restart.
+	// tokenFrom selects a bearer token that another program renews. Only for OAUTHBEARER,
+	// as an alternative to oauth. Reloaded without a restart.
 	TokenFrom *SecretSourceApplyConfiguration `json:"tokenFrom,omitempty"`
+	// identity logs in without a stored secret, to Amazon MSK. Only for OAUTHBEARER, as an
+	// alternative to oauth.
+	Identity *IdentityApplyConfiguration `json:"identity,omitempty"`
 	// extensions are SASL extensions for OAUTHBEARER, such as Confluent Cloud's
 	// logicalCluster and identityPoolId. Names consist of letters, values of at most 500
 	// printable ASCII characters.
@@ -86,6 +88,14 @@ func (b *KafkaAuthenticationApplyConfiguration) WithOAuth(value *OAuthApplyConfi
 // If called multiple times, the TokenFrom field is set to the value of the last call.
 func (b *KafkaAuthenticationApplyConfiguration) WithTokenFrom(value *SecretSourceApplyConfiguration) *KafkaAuthenticationApplyConfiguration {
 	b.TokenFrom = value
+	return b
+}
+
+// WithIdentity sets the Identity field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Identity field is set to the value of the last call.
+func (b *KafkaAuthenticationApplyConfiguration) WithIdentity(value *IdentityApplyConfiguration) *KafkaAuthenticationApplyConfiguration {
+	b.Identity = value
 	return b
 }
 

@@ -51,6 +51,15 @@ type OutboxRelaySpecApplyConfiguration struct {
 	Provision *ProvisionApplyConfiguration `json:"provision,omitempty"`
 	// mapping describes the table's columns and status values. Default: preset Relayfleet.
 	Mapping *MappingApplyConfiguration `json:"mapping,omitempty"`
+	// schemaRegistry sends values in Confluent's wire format, with their registered schema.
+	// Relays encode JSON as Avro, validate JSON against a JSON Schema, and frame Protobuf.
+	// They never register a schema. Default: payloads are sent unchanged.
+	SchemaRegistry *SchemaRegistryApplyConfiguration `json:"schemaRegistry,omitempty"`
+	// cloudEvents adds the headers of CloudEvents in binary mode. Default: none.
+	CloudEvents *CloudEventsApplyConfiguration `json:"cloudEvents,omitempty"`
+	// tracing takes trace contexts from a column, and exports OpenTelemetry spans. Default:
+	// neither.
+	Tracing *TracingApplyConfiguration `json:"tracing,omitempty"`
 	// delivery is AtLeastOnce (a crash can cause duplicates) or ExactlyOnce (each event is
 	// appended to its topic once, or counted in status.eventsInDoubt). ExactlyOnce requires
 	// claims by shard and the table relayfleet_journal, which "relayfleet schema apply
@@ -95,6 +104,9 @@ type OutboxRelaySpecApplyConfiguration struct {
 	// reported as ImageTooOld. Default: the operator's image, which follows operator
 	// upgrades.
 	Image *string `json:"image,omitempty"`
+	// serviceAccount binds the fleet's own service account, NAME-relay, to a cloud role. The
+	// operator's flag --forbid-cloud-roles forbids it. Default: no role.
+	ServiceAccount *ServiceAccountApplyConfiguration `json:"serviceAccount,omitempty"`
 	// pod overrides parts of the relays' pods.
 	Pod *PodOverridesApplyConfiguration `json:"pod,omitempty"`
 }
@@ -209,6 +221,30 @@ func (b *OutboxRelaySpecApplyConfiguration) WithMapping(value *MappingApplyConfi
 	return b
 }
 
+// WithSchemaRegistry sets the SchemaRegistry field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the SchemaRegistry field is set to the value of the last call.
+func (b *OutboxRelaySpecApplyConfiguration) WithSchemaRegistry(value *SchemaRegistryApplyConfiguration) *OutboxRelaySpecApplyConfiguration {
+	b.SchemaRegistry = value
+	return b
+}
+
+// WithCloudEvents sets the CloudEvents field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the CloudEvents field is set to the value of the last call.
+func (b *OutboxRelaySpecApplyConfiguration) WithCloudEvents(value *CloudEventsApplyConfiguration) *OutboxRelaySpecApplyConfiguration {
+	b.CloudEvents = value
+	return b
+}
+
+// WithTracing sets the Tracing field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Tracing field is set to the value of the last call.
+func (b *OutboxRelaySpecApplyConfiguration) WithTracing(value *TracingApplyConfiguration) *OutboxRelaySpecApplyConfiguration {
+	b.Tracing = value
+	return b
+}
+
 // WithDelivery sets the Delivery field in the declarative configuration to the given value
 // and returns the receiver, so that objects can be built by chaining "With" function invocations.
 // If called multiple times, the Delivery field is set to the value of the last call.
@@ -318,6 +354,14 @@ func (b *OutboxRelaySpecApplyConfiguration) WithNetworkPolicy(value *NetworkPoli
 // If called multiple times, the Image field is set to the value of the last call.
 func (b *OutboxRelaySpecApplyConfiguration) WithImage(value string) *OutboxRelaySpecApplyConfiguration {
 	b.Image = &value
+	return b
+}
+
+// WithServiceAccount sets the ServiceAccount field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the ServiceAccount field is set to the value of the last call.
+func (b *OutboxRelaySpecApplyConfiguration) WithServiceAccount(value *ServiceAccountApplyConfiguration) *OutboxRelaySpecApplyConfiguration {
+	b.ServiceAccount = value
 	return b
 }
 

@@ -1,0 +1,46 @@
+package v1alpha1
+
+// HTTPURL is the address of a service.
+//
+// +kubebuilder:validation:MinLength=1
+// +kubebuilder:validation:MaxLength=500
+// +kubebuilder:validation:XValidation:rule="isURL(self) && self.matches('^https?://[^/@#?, ]+(/[^#?, ]*)?$')",message="write one http or https address without user, query and fragment, such as https://service.example.com:8443/path"
+type HTTPURL string
+
+// HTTPTLS configures TLS to an HTTP service. Certificate and host name are always verified.
+type HTTPTLS struct {
+	// caFrom selects the trusted CA certificates, in PEM format. Default: the image's CA
+	// bundle.
+	// +optional
+	CAFrom *CertificateSource `json:"caFrom,omitempty"`
+
+	// clientCertificateFrom selects the client certificate for mutual TLS. Reloaded without
+	// a restart.
+	// +optional
+	ClientCertificateFrom *ClientCertificateSource `json:"clientCertificateFrom,omitempty"`
+}
+
+// HTTPAuthentication is a basic or a bearer login.
+//
+// +kubebuilder:validation:XValidation:rule="has(self.tokenFrom) ? !(has(self.username) || has(self.usernameFrom) || has(self.passwordFrom)) : has(self.passwordFrom) && has(self.username) != has(self.usernameFrom)",message="write either tokenFrom, or passwordFrom with one of username and usernameFrom"
+type HTTPAuthentication struct {
+	// username is the user name of a basic login, such as an API key.
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=253
+	// +optional
+	Username string `json:"username,omitempty"`
+
+	// usernameFrom selects the user name, as an alternative to username. Reloaded without
+	// a restart.
+	// +optional
+	UsernameFrom *SecretSource `json:"usernameFrom,omitempty"`
+
+	// passwordFrom selects the password of a basic login. Reloaded without a restart.
+	// +optional
+	PasswordFrom *SecretSource `json:"passwordFrom,omitempty"`
+
+	// tokenFrom selects a bearer token, as an alternative to a basic login. Reloaded
+	// without a restart.
+	// +optional
+	TokenFrom *SecretSource `json:"tokenFrom,omitempty"`
+}

@@ -1,0 +1,122 @@
+package v1alpha1
+
+// SchemaRegistry configures a registry with Confluent's API.
+//
+// +kubebuilder:validation:XValidation:rule="self.?subjectStrategy.orValue('Topic') == 'Topic' || has(self.recordNameFrom)",message="write recordNameFrom: the subject strategies Record and TopicRecord need the record's name"
+// +kubebuilder:validation:XValidation:rule="!has(self.tls) || self.url.startsWith('https://')",message="tls is not used with http: write an https url, or leave tls out"
+// +kubebuilder:validation:XValidation:rule="!has(self.authentication) || self.url.matches('^(https://|http://(localhost|127([.][0-9]{1,3}){3}|[[]::1[]])(:[0-9]+)?(/|$))')",message="authentication would send its secret in clear text: write an https url"
+type SchemaRegistry struct {
+	// url is the registry's address. It may have a path, such as Apicurio's
+	// /apis/ccompat/v7.
+	// +required
+	URL HTTPURL `json:"url,omitempty"`
+
+	// tls configures an https url. Default: the image's CA bundle, and no client
+	// certificate.
+	// +optional
+	TLS *HTTPTLS `json:"tls,omitempty"`
+
+	// authentication is a basic or bearer login. Requires https, except on loopback.
+	// Default: no login.
+	// +optional
+	Authentication *HTTPAuthentication `json:"authentication,omitempty"`
+
+	// subjectStrategy names an event's subject: Topic is TOPIC-value, Record is the
+	// record's name, and TopicRecord is TOPIC-NAME. Default: Topic.
+	// +kubebuilder:validation:Enum=Topic;Record;TopicRecord
+	// +optional
+	SubjectStrategy string `json:"subjectStrategy,omitempty"`
+
+	// recordNameFrom provides the record's name. It also selects the branch of a top-level
+	// Avro union, and the message of a Protobuf file. Required with the strategies Record
+	// and TopicRecord.
+	// +optional
+	RecordNameFrom *ValueSource `json:"recordNameFrom,omitempty"`
+
+	// versions pins subjects to versions, each 1 or more. Default: the latest version of
+	// each subject.
+	// +kubebuilder:validation:MaxProperties=50
+	// +kubebuilder:validation:XValidation:rule="self.all(subject, self[subject] >= 1)",message="write versions of 1 or more; leave a subject out for its latest version"
+	// +optional
+	Versions map[string]int32 `json:"versions,omitempty"`
+
+	// avroInput is what the application writes for an Avro subject: JSON, which relays
+	// encode, or Binary, which they check and frame. Default: JSON.
+	// +kubebuilder:validation:Enum=JSON;Binary
+	// +optional
+	AvroInput string `json:"avroInput,omitempty"`
+}
+
+// CloudEvents configures the attributes of CloudEvents 1.0.
+type CloudEvents struct {
+	// source is the attribute source: a URI or a relative reference, such as /shop/orders.
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=500
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([a-zA-Z][a-zA-Z0-9+.-]*:|[-a-zA-Z0-9._~!$&()*+,;=@]*(/|$))([-a-zA-Z0-9._~!$&()*+,;=@:/?#]|%[0-9a-fA-F]{2})*$')",message="write a URI or a relative reference, such as /shop/orders, with %20 for a space"
+	// +required
+	Source string `json:"source,omitempty"`
+
+	// typeFrom provides the attribute type. An event without a type is FAILED.
+	// +required
+	TypeFrom ValueSource `json:"typeFrom,omitzero"`
+}
+
+// ValueSource provides a text for each event.
+//
+// +kubebuilder:validation:XValidation:rule="[has(self.column), has(self.header), has(self.value)].exists_one(isSet, isSet)",message="write exactly one of column, header and value"
+type ValueSource struct {
+	// column contains the text: text, uuid, a number or an enum.
+	// +kubebuilder:validation:MinLength=1
+	// +optional
+	Column Name `json:"column,omitempty"`
+
+	// header is the name of the event's header that contains the text.
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=249
+	// +optional
+	Header string `json:"header,omitempty"`
+
+	// value is a text that is the same for every event.
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=249
+	// +optional
+	Value string `json:"value,omitempty"`
+}
+
+// Tracing configures trace contexts and spans.
+//
+// +kubebuilder:validation:XValidation:rule="has(self.contextColumn) || has(self.collector)",message="write contextColumn, collector or both"
+type Tracing struct {
+	// contextColumn contains the trace context, which relays send as headers: a W3C
+	// traceparent, a JSON object, or Java properties as in Debezium's tracingspancontext.
+	// Its type is text, json or jsonb. Default: only the event's own headers have a context.
+	// +kubebuilder:validation:MinLength=1
+	// +optional
+	ContextColumn Name `json:"contextColumn,omitempty"`
+
+	// collector receives a span for each event with a sampled context, from its insert to
+	// the broker's acknowledgement. Default: no spans.
+	// +optional
+	Collector *Collector `json:"collector,omitempty"`
+}
+
+// Collector is a receiver of OTLP over HTTP.
+//
+// +kubebuilder:validation:XValidation:rule="!has(self.tls) || self.url.startsWith('https://')",message="tls is not used with http: write an https url, or leave tls out"
+// +kubebuilder:validation:XValidation:rule="!has(self.authentication) || self.url.matches('^(https://|http://(localhost|127([.][0-9]{1,3}){3}|[[]::1[]])(:[0-9]+)?(/|$))')",message="authentication would send its secret in clear text: write an https url"
+type Collector struct {
+	// url is the address of OTLP over HTTP, usually on port 4318. Relays append /v1/traces
+	// unless it ends so.
+	// +required
+	URL HTTPURL `json:"url,omitempty"`
+
+	// tls configures an https url. Default: the image's CA bundle, and no client
+	// certificate.
+	// +optional
+	TLS *HTTPTLS `json:"tls,omitempty"`
+
+	// authentication is a basic or bearer login. Requires https, except on loopback.
+	// Default: no login.
+	// +optional
+	Authentication *HTTPAuthentication `json:"authentication,omitempty"`
+}

@@ -1,0 +1,125 @@
+package httpclient
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/authority"
+	"github.com/relayfleet/relayfleet/test/testnet"
+)
+
+func write(t *testing.T, path, content string) string {
+	t.Helper()
+	require.NoError(t, os.WriteFile(path, []byte(content), 0o600))
+	return path
+}
+
+func post(t *testing.T, client *http.Client, url string) (status int, err error) {
+	t.Helper()
+	response, err := client.Post(url, "text/plain", strings.NewReader("body"))
+	if err != nil {
+		return 0, err
+	}
+	return response.StatusCode, response.Body.Close()
+}
+
+func TestRotationKeepsWhatWorks(t *testing.T) {
+	var accepted atomic.Value
+	server := testnet.NewTokenEndpoint(t, func(w http.ResponseWriter, r *http.Request) {
+		user, password, _ := r.BasicAuth()
+		if body, _ := io.ReadAll(r.Body); user != "relay" || password != accepted.Load() || string(body) != "body" {
+			w.WriteHeader(http.StatusUnauthorized)
+		}
+	})
+	dir, failures := t.TempDir(), 0
+	password := filepath.Join(dir, "password")
+	client := New(Config{
+		TLS:            &settings.HTTPTLS{CAFile: write(t, filepath.Join(dir, "ca"), string(server.CA()))},
+		Authentication: &settings.HTTPAuthentication{Username: "relay", PasswordFile: password},
+		Timeout:        time.Minute, ReloadFailed: func(error) { failures++ },
+	})
+	requireStatus := func(wanted int, why string) {
+		t.Helper()
+		status, err := post(t, client, server.URL)
+		require.NoError(t, err, why)
+		require.Equal(t, wanted, status, why)
+	}
+	_, err := post(t, client, server.URL)
+	require.Equal(t, report.CredentialsMissing, Problem(err).Code)
+	require.Equal(t, []string{report.DetailPassword}, Problem(err).Details)
+
+	accepted.Store("first")
+	write(t, password, "\uFEFFfirst\r\n")
+	requireStatus(http.StatusOK, "the file appears, as an editor saves it")
+	require.NoError(t, os.Remove(password))
+	requireStatus(http.StatusOK, "the file is deleted")
+	write(t, password, "second")
+	requireStatus(http.StatusOK, "the file is ahead of the server")
+	before := server.Requests()
+	requireStatus(http.StatusOK, "again")
+	require.Equal(t, before+1, server.Requests(), "the wrong password is not tried for each request")
+	require.Equal(t, 2, failures)
+	accepted.Store("second")
+	requireStatus(http.StatusOK, "the server follows")
+	accepted.Store("third")
+	requireStatus(http.StatusUnauthorized, "the server is ahead of the file")
+	write(t, password, "third")
+	requireStatus(http.StatusOK, "the file follows")
+}
+
+func TestBearerTokenAndClientCertificate(t *testing.T) {
+	ca, err := authority.New("test")
+	require.NoError(t, err)
+	own, err := ca.Issue(authority.Request{CommonName: "relay"})
+	require.NoError(t, err)
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Authorization") != "Bearer a.b-c" {
+			w.WriteHeader(http.StatusUnauthorized)
+		}
+	}))
+	server.Config.ErrorLog = log.New(io.Discard, "", 0)
+	server.TLS = testnet.ServerTLS(t, ca, authority.Request{Hosts: []string{"127.0.0.1"}})
+	server.TLS.ClientAuth, server.TLS.ClientCAs = tls.RequireAndVerifyClientCert, x509.NewCertPool()
+	server.TLS.ClientCAs.AppendCertsFromPEM(ca.PEM())
+	server.StartTLS()
+	defer server.Close()
+	file := func(content string) string { return write(t, filepath.Join(t.TempDir(), "file"), content) }
+	right := settings.HTTPTLS{CAFile: file(string(ca.PEM())), CertificateFile: file(string(own.Certificate)), PrivateKeyFile: file(string(own.Key))}
+	try := func(files settings.HTTPTLS, token string) (int, error) {
+		return post(t, New(Config{TLS: &files, Authentication: &settings.HTTPAuthentication{TokenFile: file(token)}, Timeout: time.Minute}), server.URL)
+	}
+	status, err := try(right, "a.b-c\n")
+	require.NoError(t, err)
+	require.Equal(t, http.StatusOK, status)
+	_, err = try(settings.HTTPTLS{CertificateFile: right.CertificateFile, PrivateKeyFile: right.PrivateKeyFile}, "a.b-c")
+	require.Equal(t, report.TLSFailed, Problem(err).Code, "unknown authority")
+	_, err = try(settings.HTTPTLS{CAFile: file("text")}, "a.b-c")
+	require.Equal(t, report.CredentialsInvalid, Problem(err).Code)
+	_, err = try(right, "Bearer a.b-c")
+	require.Equal(t, report.CredentialsInvalid, Problem(err).Code)
+	require.NotContains(t, err.Error(), "a.b-c")
+}
+
+func TestRedirectIsNotFollowed(t *testing.T) {
+	other := testnet.NewFakeServer(t)
+	server := httptest.NewServer(http.RedirectHandler("http://"+other.Address(), http.StatusTemporaryRedirect))
+	defer server.Close()
+	status, err := post(t, New(Config{Timeout: time.Second}), server.URL)
+	require.NoError(t, err)
+	require.Equal(t, http.StatusTemporaryRedirect, status)
+	require.Zero(t, other.Accepted())
+}

@@ -1,0 +1,125 @@
+package settings
+
+import (
+	"maps"
+	"slices"
+)
+
+// SchemaRegistry is a registry with Confluent's API.
+type SchemaRegistry struct {
+	// URL is an http or https address. It may have a path. Default: required.
+	URL string `json:"url"`
+	// TLS configures an https address.
+	TLS *HTTPTLS `json:"tls,omitempty"`
+	// Authentication is a basic or bearer login. It needs https, except on loopback. Default: no login.
+	Authentication *HTTPAuthentication `json:"authentication,omitempty"`
+	// SubjectStrategy names an event's subject: TOPIC-value, the record's name, or TOPIC-NAME. Default: Topic.
+	SubjectStrategy SubjectStrategy `json:"subjectStrategy,omitempty"`
+	// RecordNameFrom provides the record's name. It also selects the branch of a top-level Avro union, and a Protobuf message. Write one of its keys.
+	RecordNameFrom *ValueSource `json:"recordNameFrom,omitempty"`
+	// Versions pins at most 50 subjects to versions. Default: the latest version of each subject.
+	Versions map[string]int `json:"versions,omitempty"`
+	// AvroInput is what the application writes for an Avro subject. Default: JSON.
+	AvroInput AvroInput `json:"avroInput,omitempty"`
+}
+
+// SubjectStrategy corresponds to the subject name strategies of Confluent's serializers.
+type SubjectStrategy string
+
+// The subject strategies.
+const (
+	SubjectByTopic       SubjectStrategy = "Topic"
+	SubjectByRecord      SubjectStrategy = "Record"
+	SubjectByTopicRecord SubjectStrategy = "TopicRecord"
+)
+
+// Subject names the subject of a record's value.
+func (s SubjectStrategy) Subject(topic, recordName string) string {
+	switch s {
+	case SubjectByRecord:
+		return recordName
+	case SubjectByTopicRecord:
+		return topic + "-" + recordName
+	default:
+		return topic + "-value"
+	}
+}
+
+// AvroInput is the form of payloads whose subject has an Avro schema.
+type AvroInput string
+
+// The forms.
+const (
+	AvroFromJSON   AvroInput = "JSON"
+	AvroFromBinary AvroInput = "Binary"
+)
+
+// RequiredSubjects are those that the settings name. A relay does not start without them.
+func (r SchemaRegistry) RequiredSubjects(fleetTopic string) []string {
+	subjects := slices.Collect(maps.Keys(r.Versions))
+	hasName := r.RecordNameFrom != nil && r.RecordNameFrom.Value != ""
+	switch {
+	case r.SubjectStrategy == SubjectByRecord && hasName, r.SubjectStrategy == SubjectByTopicRecord && hasName && fleetTopic != "":
+		subjects = append(subjects, r.SubjectStrategy.Subject(fleetTopic, r.RecordNameFrom.Value))
+	case r.SubjectStrategy != SubjectByRecord && r.SubjectStrategy != SubjectByTopicRecord && fleetTopic != "":
+		subjects = append(subjects, r.SubjectStrategy.Subject(fleetTopic, ""))
+	}
+	slices.Sort(subjects)
+	return slices.Compact(subjects)
+}
+
+// CloudEvents has the attributes that a relay cannot take from a row by itself.
+type CloudEvents struct {
+	// Source is a URI or a relative reference, such as /shop/orders. Default: required.
+	Source string `json:"source"`
+	// TypeFrom provides the attribute type. Write one of its keys. Default: required.
+	TypeFrom ValueSource `json:"typeFrom"`
+}
+
+// ValueSource provides a text for each event: one of its fields.
+type ValueSource struct {
+	// Column holds the text.
+	Column string `json:"column,omitempty"`
+	// Header is the name of the event's header that holds the text.
+	Header string `json:"header,omitempty"`
+	// Value is the same for every event.
+	Value string `json:"value,omitempty"`
+}
+
+// Tracing says where trace contexts are, and where spans go.
+type Tracing struct {
+	// ContextColumn holds a W3C traceparent, a JSON object, or Java properties. Relays send it as headers.
+	ContextColumn string `json:"contextColumn,omitempty"`
+	// Collector receives a span for each event with a sampled context. Default: no spans.
+	Collector *Collector `json:"collector,omitempty"`
+}
+
+// Collector is a receiver of OTLP over HTTP.
+type Collector struct {
+	// URL is an http or https address. Relays append /v1/traces unless it ends so. Default: required.
+	URL string `json:"url"`
+	// TLS configures an https address.
+	TLS *HTTPTLS `json:"tls,omitempty"`
+	// Authentication is a basic or bearer login. It needs https, except on loopback. Default: no login.
+	Authentication *HTTPAuthentication `json:"authentication,omitempty"`
+}
+
+// The roles of the columns that shape records.
+const (
+	RoleRecordName   = "record_name"
+	RoleEventType    = "event_type"
+	RoleTraceContext = "trace_context"
+)
+
+func (s Settings) shapingColumns() (columns []MappedColumn) {
+	if r := s.SchemaRegistry; r != nil && r.RecordNameFrom != nil {
+		columns = append(columns, MappedColumn{RoleRecordName, r.RecordNameFrom.Column})
+	}
+	if s.CloudEvents != nil {
+		columns = append(columns, MappedColumn{RoleEventType, s.CloudEvents.TypeFrom.Column})
+	}
+	if s.Tracing != nil {
+		columns = append(columns, MappedColumn{RoleTraceContext, s.Tracing.ContextColumn})
+	}
+	return slices.DeleteFunc(columns, func(c MappedColumn) bool { return c.Column == "" })
+}

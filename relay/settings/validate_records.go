@@ -1,0 +1,82 @@
+package settings
+
+import (
+	"maps"
+	"net/url"
+	"regexp"
+	"slices"
+)
+
+const maxPinnedSubjects = 50
+
+// These patterns are the same as in the CRD.
+var (
+	httpAddress = regexp.MustCompile(`^https?://[^/@#?, ]+(/[^#?, ]*)?$`)
+	eventSource = regexp.MustCompile(`^([a-zA-Z][a-zA-Z0-9+.-]*:|[-a-zA-Z0-9._~!$&()*+,;=@]*(/|$))([-a-zA-Z0-9._~!$&()*+,;=@:/?#]|%[0-9a-fA-F]{2})*$`)
+)
+
+func (p *problems) records(s Settings) {
+	if s.SchemaRegistry != nil {
+		p.schemaRegistry(*s.SchemaRegistry)
+	}
+	if c := s.CloudEvents; c != nil {
+		p.check(c.Source != "" && eventSource.MatchString(c.Source), "cloudEvents.source", "must be a URI or a relative reference, such as /shop/orders, with %%20 for a space")
+		p.valueSource("cloudEvents.typeFrom", c.TypeFrom)
+	}
+	if t := s.Tracing; t != nil {
+		p.check(*t != Tracing{}, "tracing", "write contextColumn, collector or both")
+		p.name("tracing.contextColumn", t.ContextColumn)
+		if t.Collector != nil {
+			p.httpService("tracing.collector", t.Collector.URL, t.Collector.TLS, t.Collector.Authentication)
+		}
+	}
+}
+
+func (p *problems) schemaRegistry(r SchemaRegistry) {
+	const path = "schemaRegistry"
+	p.httpService(path, r.URL, r.TLS, r.Authentication)
+	oneOf(p, path+".subjectStrategy", r.SubjectStrategy, SubjectByTopic, SubjectByRecord, SubjectByTopicRecord)
+	oneOf(p, path+".avroInput", r.AvroInput, AvroFromJSON, AvroFromBinary)
+	if r.RecordNameFrom != nil {
+		p.valueSource(path+".recordNameFrom", *r.RecordNameFrom)
+	} else {
+		p.check(r.SubjectStrategy != SubjectByRecord && r.SubjectStrategy != SubjectByTopicRecord, path+".recordNameFrom",
+			"is required with subjectStrategy %s", r.SubjectStrategy)
+	}
+	p.check(len(r.Versions) <= maxPinnedSubjects, path+".versions", "must have at most %d entries", maxPinnedSubjects)
+	for _, subject := range slices.Sorted(maps.Keys(r.Versions)) {
+		p.check(r.Versions[subject] >= 1, path+".versions", "the version of %q must be 1 or more; leave it out for the latest", subject)
+	}
+}
+
+func (p *problems) valueSource(path string, v ValueSource) {
+	set := slices.DeleteFunc([]string{v.Column, v.Header, v.Value}, func(text string) bool { return text == "" })
+	p.check(len(set) == 1, path, "write exactly one of column, header and value")
+	p.name(path+".column", v.Column)
+}
+
+// httpService never quotes the address, which may contain a password.
+func (p *problems) httpService(path, address string, t *HTTPTLS, a *HTTPAuthentication) {
+	u, err := url.Parse(address)
+	if err != nil || !httpAddress.MatchString(address) {
+		p.check(false, path+".url", "must be one http or https address without user, query and fragment")
+		return
+	}
+	if t != nil {
+		p.check(u.Scheme == "https", path+".tls", "is not used with http: write an https url, or leave it out")
+		p.certificate(path+".tls", TLS{CAFile: t.CAFile, CertificateFile: t.CertificateFile, PrivateKeyFile: t.PrivateKeyFile})
+	}
+	if a != nil {
+		p.check(u.Scheme == "https" || isLoopback(u.Hostname()), path+".authentication", "would send its secret in cleartext: write an https url")
+		p.httpAuthentication(path+".authentication", *a)
+	}
+}
+
+func (p *problems) httpAuthentication(path string, a HTTPAuthentication) {
+	isBasic := a.TokenFile == "" && a.PasswordFile != "" && (a.Username == "") != (a.UsernameFile == "")
+	isBearer := a.TokenFile != "" && a == HTTPAuthentication{TokenFile: a.TokenFile}
+	p.check(isBasic || isBearer, path, "write either tokenFile, or passwordFile with one of username and usernameFile")
+	p.fileName(path+".usernameFile", a.UsernameFile)
+	p.fileName(path+".passwordFile", a.PasswordFile)
+	p.fileName(path+".tokenFile", a.TokenFile)
+}

@@ -1,0 +1,125 @@
+package avro
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/hex"
+	"fmt"
+	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
+	"github.com/google/uuid"
+)
+
+// takes says whether a JSON value of that kind can fit.
+func (n *node) takes(kind jsontext.Kind) bool {
+	switch n.kind {
+	case "null":
+		return kind == 'n'
+	case "boolean":
+		return kind == 't' || kind == 'f'
+	case "record", "map":
+		return kind == '{'
+	case "array":
+		return kind == '['
+	case "int":
+		return kind == '0' || kind == '"' && n.isTime()
+	case "long": // JavaScript can write large integers only as strings.
+		return kind == '0' || kind == '"'
+	case "float", "double":
+		return kind == '0'
+	default:
+		return kind == '"' || kind == '0' && n.isDecimal()
+	}
+}
+
+var kindNames = map[jsontext.Kind]string{
+	'n': "null", 't': "a boolean", 'f': "a boolean", '"': "a string", '0': "a number", '{': "an object", '[': "an array",
+}
+
+func (n *node) wrongType(kind jsontext.Kind) *misfit {
+	names := []string{n.name}
+	if n.kind == "union" {
+		names = nil
+		for _, branch := range n.branches {
+			names = append(names, branch.name)
+		}
+	}
+	return refuse(fmt.Sprintf("is %s, but the schema has %.200s", kindNames[kind], strings.Join(names, " or ")))
+}
+
+func (n *node) isUUID() bool {
+	return n.logicalType == "uuid" && (n.kind == "string" || n.kind == "fixed" && n.size == len(uuid.UUID{}))
+}
+
+func (e *encoder) encodeScalar(n *node, at int) (failure *misfit) {
+	kind, text, out := e.values[at].kind, e.scalar(at), e.out
+	switch {
+	case kind == 'n':
+	case kind == 'f':
+		out = append(out, 0)
+	case kind == 't':
+		out = append(out, 1)
+	case n.isUUID():
+		out, failure = appendUUID(out, n, text)
+	case n.kind == "string":
+		out = appendBytes(out, text)
+	case n.kind == "enum":
+		out, failure = appendSymbol(out, n, text)
+	case kind == '"' && n.isTime():
+		out, failure = appendTime(out, n, string(text))
+	case n.kind == "int" || n.kind == "long":
+		out, failure = appendInteger(out, n, text)
+	case n.kind == "float" || n.kind == "double":
+		out, failure = appendFloat(out, n, text)
+	case n.isDecimal():
+		out, failure = appendDecimal(out, n, text)
+	default:
+		out, failure = appendBinary(out, n, text)
+	}
+	if failure == nil {
+		e.out = out
+	}
+	return failure
+}
+
+func appendUUID(out []byte, n *node, text []byte) ([]byte, *misfit) {
+	const usualLength = 36 // The library takes other forms too, which consumers do not.
+	id, err := uuid.ParseBytes(text)
+	switch {
+	case err != nil || len(text) != usualLength:
+		return nil, refuse("is not a UUID with hyphens")
+	case n.kind == "string":
+		return appendBytes(out, text), nil
+	default:
+		return append(out, id[:]...), nil
+	}
+}
+
+// appendSymbol ignores the enum's default, which is for readers.
+func appendSymbol(out []byte, n *node, text []byte) ([]byte, *misfit) {
+	index, isKnown := n.indexes[string(text)]
+	if !isKnown {
+		return nil, refuse("is not a symbol of " + n.name)
+	}
+	return appendLong(out, int64(index)), nil
+}
+
+// appendBinary takes what JSON libraries make of bytes, and what PostgreSQL makes of bytea.
+func appendBinary(out []byte, n *node, text []byte) ([]byte, *misfit) {
+	decode := base64.StdEncoding.Strict().AppendDecode
+	if digits, isHex := bytes.CutPrefix(text, []byte(`\x`)); isHex {
+		decode, text = hex.AppendDecode, digits
+	}
+	content, err := decode(nil, text)
+	switch {
+	case err != nil:
+		return nil, refuse(`is neither Base64 nor \x with hexadecimal digits`)
+	case n.kind == "bytes":
+		return appendBytes(out, content), nil
+	case len(content) != n.size:
+		return nil, refuse(fmt.Sprintf("does not have the %d bytes of %s", n.size, n.name))
+	default:
+		return append(out, content...), nil
+	}
+}

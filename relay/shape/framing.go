@@ -1,0 +1,176 @@
+package shape
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/relay/shape/registry"
+)
+
+const (
+	// readTime is how long a batch starts reads of schemas. Events that need more wait, so that the others are published.
+	readTime = 2 * time.Second
+	// Events wait for a quarter of their age during an outage, within these bounds.
+	minRetryAfter, maxRetryAfter = 2 * time.Second, 30 * time.Second
+)
+
+// framer frames the payloads of one batch.
+type framer struct {
+	*step
+
+	deadline *event.Deadline
+	began    time.Time
+	// firstRead is when the batch first needed a schema that was not cached.
+	firstRead time.Time
+	// lookups has the batch's answer for each schema, so that it asks at most twice.
+	lookups map[lookupKey]*lookup
+	values  []byte
+}
+
+// lookupKey has an id, or the parts of a subject.
+type lookupKey struct {
+	topic, recordName string
+	id                int
+}
+
+type lookup struct {
+	key     registry.Key
+	schema  *registry.Schema
+	failure *registry.Failure
+	// isFresh: the answer is from after the claim.
+	isFresh bool
+}
+
+func (s *step) newFramer(deadline *event.Deadline) *framer {
+	f := &framer{step: s, deadline: deadline, began: time.Now(), values: s.values}
+	if s.registry != nil {
+		size := 0
+		for i := range s.events {
+			size += registry.FrameBytes + len(s.events[i].Payload)
+		}
+		f.lookups, f.values = map[lookupKey]*lookup{}, slices.Grow(f.values, size)
+	}
+	return f
+}
+
+// frame replaces the payload, or returns why the event is not sent.
+func (f *framer) frame(ctx context.Context, e *event.Event, recordName string) *event.Outcome {
+	if e.Payload == nil {
+		return nil
+	}
+	id, looksFramed := registry.FramedID(e.Payload)
+	var refusal *event.Outcome
+	if !looksFramed || f.settings.SchemaRegistry.AvroInput == settings.AvroFromBinary { // Unframed Avro can begin with a zero too.
+		if refusal = f.encode(ctx, e, recordName); refusal == nil || !looksFramed {
+			return refusal
+		}
+	}
+	known := f.lookUp(ctx, lookupKey{id: id}, registry.Key{ID: id})
+	if known.failure != nil {
+		f.refresh(ctx, known)
+	}
+	switch {
+	case known.failure == nil:
+		return nil
+	case known.failure.IsOutage:
+		return wait(e, known.failure)
+	default:
+		return cmp.Or(refusal, reject("the payload begins with a zero byte, but not with the id of a registered schema; for unframed Avro, set schemaRegistry.avroInput to Binary"))
+	}
+}
+
+// subjectName is stricter than registries, whose servers and proxies differ in how they treat other characters in a path.
+var subjectName = regexp.MustCompile(`^\.*[\w$-][\w$.-]{0,500}$`)
+
+func (f *framer) encode(ctx context.Context, e *event.Event, recordName string) *event.Outcome {
+	config, at := f.settings.SchemaRegistry, lookupKey{topic: cmp.Or(e.Topic, f.settings.Topic), recordName: recordName}
+	found := f.lookups[at]
+	if found == nil {
+		subject := config.SubjectStrategy.Subject(at.topic, recordName)
+		if recordName == "" && config.SubjectStrategy != settings.SubjectByTopic {
+			return reject("the event has no record name: the column or header of schemaRegistry.recordNameFrom is missing or empty")
+		}
+		if !subjectName.MatchString(subject) {
+			return reject("the event's topic or record name makes no subject: use letters, digits, '.', '_', '$' and '-'")
+		}
+		found = f.lookUp(ctx, at, registry.Key{Subject: subject})
+	}
+	err := f.tryEncode(e, found, recordName)
+	if err != nil && !found.isFresh {
+		f.refresh(ctx, found)
+		err = f.tryEncode(e, found, recordName)
+	}
+	switch {
+	case err == nil && found.schema != nil:
+		return nil
+	case found.failure != nil:
+		return wait(e, found.failure)
+	default:
+		return reject(fmt.Sprintf("the payload does not fit schema %d of subject %q: %v", found.schema.ID, found.key.Subject, err))
+	}
+}
+
+// tryEncode does nothing without a schema.
+func (f *framer) tryEncode(e *event.Event, found *lookup, recordName string) error {
+	if found.schema == nil || found.schema.IsFramed(e.Payload) {
+		return nil
+	}
+	values, err := found.schema.Append(f.values, e.Payload, recordName)
+	if err != nil {
+		return err
+	}
+	e.Payload, e.ContentType, f.values = slices.Clip(values[len(f.values):]), found.schema.ContentType, values
+	if e.HeaderValue(contentTypeHeader) != nil {
+		setHeader(e, contentTypeHeader, e.ContentType)
+	}
+	return nil
+}
+
+func (f *framer) lookUp(ctx context.Context, at lookupKey, key registry.Key) *lookup {
+	if f.lookups[at] == nil {
+		found := &lookup{key: key}
+		found.schema, found.failure = f.read(ctx, key, time.Time{})
+		f.lookups[at] = found
+	}
+	return f.lookups[at]
+}
+
+// refresh keeps the cached schema during an outage, for the other events of the batch.
+func (f *framer) refresh(ctx context.Context, found *lookup) {
+	if found.isFresh {
+		return
+	}
+	schema, failure := f.read(ctx, found.key, f.began)
+	if found.isFresh, found.failure = true, failure; failure == nil || !failure.IsOutage {
+		found.schema = schema
+	}
+}
+
+// read gives a cached answer without the cost of a context.
+func (f *framer) read(ctx context.Context, key registry.Key, notBefore time.Time) (*registry.Schema, *registry.Failure) {
+	schema, failure := f.registry.Cached(key, notBefore)
+	if schema != nil || failure != nil {
+		return schema, failure
+	}
+	if f.firstRead = cmp.Or(f.firstRead, time.Now()); time.Since(f.firstRead) > readTime {
+		return nil, registry.NoTime
+	}
+	ctx, cancel := f.deadline.Context(ctx)
+	defer cancel()
+	return f.registry.Read(ctx, key, notBefore)
+}
+
+// wait retries the event. That counts as an attempt unless the cause is an outage.
+func wait(e *event.Event, failure *registry.Failure) *event.Outcome {
+	outcome := &event.Outcome{Kind: event.RetriableError, Reason: failure.Err.Error()}
+	if failure.IsOutage {
+		outcome.Reason, outcome.RetryAfter = "the event's schema cannot be read now: "+outcome.Reason, min(max(e.Age/4, minRetryAfter), maxRetryAfter)
+	}
+	return outcome
+}

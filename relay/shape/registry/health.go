@@ -1,0 +1,137 @@
+package registry
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/report"
+)
+
+const (
+	// A new version of a subject is used after refreshAfter, or as soon as a payload needs it.
+	refreshAfter = time.Minute
+	// readsPerRefresh keeps a relay with many subjects within the request quotas of hosted registries.
+	readsPerRefresh = 25
+	// retryMargin is how late a retry may be before its subject counts as no longer used.
+	retryMargin = 45 * time.Second
+)
+
+// Check asks the registry whether it works, and reads the subjects that the settings name. It fails only if no cached schema can
+// serve, or before the first success. Config.Changed gets every problem.
+func (r *Registry) Check(ctx context.Context) error {
+	outage := r.probe(ctx)
+	if ctx.Err() != nil {
+		return &report.Problem{Code: report.Unreachable, Err: context.Cause(ctx)}
+	}
+	r.mu.Lock()
+	r.outage = outage
+	r.mu.Unlock()
+	for _, subject := range r.required {
+		if key := (Key{Subject: subject}); r.isDue(key) {
+			r.read(ctx, key)
+		}
+	}
+	if ctx.Err() != nil {
+		return &report.Problem{Code: report.Unreachable, Err: context.Cause(ctx)}
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.reportHealth()
+	problem := r.problemOfFleet()
+	if r.hasWorked = r.hasWorked || problem == nil; problem == nil || r.hasWorked && r.hasSchema() {
+		return nil
+	}
+	return problem
+}
+
+// Refresh reads some of the subjects that are old or have failed; call it after Check.
+func (r *Registry) Refresh(ctx context.Context) {
+	r.mu.Lock()
+	r.forgetFailures(r.config.MaxBackoff + retryMargin)
+	keys := slices.SortedFunc(maps.Keys(r.entries), func(a, b Key) int { return r.entries[a].readAt.Compare(r.entries[b].readAt) })
+	r.mu.Unlock()
+	keys = slices.DeleteFunc(keys, func(key Key) bool { return !r.isDue(key) || slices.Contains(r.required, key.Subject) })
+	for _, key := range keys[:min(len(keys), readsPerRefresh)] {
+		if r.isDue(key) { // An outage may have begun.
+			r.read(ctx, key)
+		}
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.reportHealth()
+}
+
+func (r *Registry) isDue(key Key) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	e := r.entries[key]
+	return r.outage == nil && (e == nil || e.problem != nil || key.Subject != "" && time.Since(e.readAt) >= refreshAfter)
+}
+
+// The following methods need mu.
+
+func (r *Registry) hasSchema() bool {
+	for _, e := range r.entries {
+		if e.schema != nil {
+			return true
+		}
+	}
+	return false
+}
+
+func (r *Registry) forgetFailures(unusedFor time.Duration) {
+	maps.DeleteFunc(r.entries, func(key Key, e *entry) bool {
+		return e.schema == nil && time.Since(e.refusedAt) >= unusedFor && !slices.Contains(r.required, key.Subject)
+	})
+}
+
+func (r *Registry) problemOfFleet() *report.Problem {
+	if r.outage != nil {
+		return r.outage
+	}
+	for _, subject := range r.required {
+		if e := r.entries[Key{Subject: subject}]; e != nil && e.problem != nil {
+			return e.problem
+		}
+	}
+	return nil
+}
+
+func (r *Registry) reportHealth() {
+	if problem := r.problemOfFleet(); problem != nil {
+		r.report(problem)
+		return
+	}
+	for _, e := range r.entries {
+		if e.problem != nil && time.Since(e.refusedAt) < r.config.MaxBackoff+retryMargin {
+			r.report(subjectUnavailable(e.problem))
+			return
+		}
+	}
+	r.report(nil)
+}
+
+// reportWaitingEvents is reportHealth without a look at all entries, since each refused batch calls it.
+func (r *Registry) reportWaitingEvents(cause *report.Problem) {
+	if problem := r.problemOfFleet(); problem != nil {
+		r.report(problem)
+	} else {
+		r.report(subjectUnavailable(cause))
+	}
+}
+
+func subjectUnavailable(cause *report.Problem) *report.Problem {
+	return &report.Problem{Code: report.SubjectUnavailable, Err: fmt.Errorf("some events wait: %w", cause.Err)}
+}
+
+func (r *Registry) report(problem *report.Problem) {
+	last := r.reported
+	isSame := problem == last || problem != nil && last != nil && problem.Code == last.Code && slices.Equal(problem.Details, last.Details)
+	if !isSame || !r.isReported {
+		r.reported, r.isReported = problem, true
+		r.config.Changed(problem)
+	}
+}

@@ -1,0 +1,162 @@
+package registry
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/relayfleet/relayfleet/relay/httpclient"
+	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+const (
+	requestTimeout = 4 * time.Second
+	// failureServesFor is how long a failed read answers for further events.
+	failureServesFor = 2 * time.Second
+	// maxFailures bounds the memory if rows keep naming new subjects.
+	maxFailures = 10_000
+)
+
+// Config requires all but Topic.
+type Config struct {
+	settings.SchemaRegistry
+
+	// Topic is the fleet's.
+	Topic string
+	// MaxBackoff is the longest time between two attempts of an event.
+	MaxBackoff time.Duration
+	// Changed gets the registry's problem, or nil, at the first check and after each change. It must not call the Registry.
+	Changed func(*report.Problem)
+	// ReloadFailed is told why changed credential files are not used.
+	ReloadFailed func(error)
+}
+
+// Key names a schema: by its subject, or else by its id.
+type Key struct {
+	Subject string
+	ID      int
+}
+
+// Registry is a cache of schemas. It is safe for concurrent use.
+type Registry struct {
+	config   Config
+	client   *sr.Client
+	required []string
+
+	mu      sync.Mutex
+	entries map[Key]*entry
+	// outage is the problem of the registry as a whole.
+	outage *report.Problem
+	// hasWorked: a Check has found no problem.
+	hasWorked bool
+	// reported is the last argument of Changed, once isReported.
+	reported   *report.Problem
+	isReported bool
+}
+
+// entry is the result of the reads of one key.
+type entry struct {
+	// schema is nil unless the registry has given a usable one.
+	schema *Schema
+	// readAt is when the last read began, and problem its failure.
+	readAt  time.Time
+	problem *report.Problem
+	// failedAt is when that read ended, and refusedAt when the problem last kept an event back.
+	failedAt, refusedAt time.Time
+}
+
+// New sends no request.
+func New(c Config) (*Registry, error) {
+	web := httpclient.New(httpclient.Config{TLS: c.TLS, Authentication: c.Authentication, Timeout: requestTimeout, ReloadFailed: c.ReloadFailed})
+	client, err := sr.NewClient(sr.URLs(c.URL), sr.HTTPClient(web), sr.UserAgent("relayfleet"))
+	if err != nil {
+		return nil, err
+	}
+	return &Registry{config: c, client: client, required: c.RequiredSubjects(c.Topic), entries: map[Key]*entry{}}, nil
+}
+
+// Failure says why there is no schema.
+type Failure struct {
+	*report.Problem
+
+	// IsOutage is false if the events are at fault (invariant 3).
+	IsOutage bool
+}
+
+// NoTime is the Failure of a read that its batch cannot wait for.
+var NoTime = &Failure{&report.Problem{Code: report.Unreachable, Err: errors.New("the batch has used up its time for reading schemas")}, true}
+
+// Read is Cached after a request, and returns a schema or a failure.
+func (r *Registry) Read(ctx context.Context, key Key, notBefore time.Time) (*Schema, *Failure) {
+	r.read(ctx, key)
+	if schema, failure := r.Cached(key, notBefore); schema != nil || failure != nil {
+		return schema, failure
+	}
+	return nil, NoTime
+}
+
+// Cached returns the result of a read that began at or after notBefore, which may be zero. It returns neither if a Read is due.
+func (r *Registry) Cached(key Key, notBefore time.Time) (*Schema, *Failure) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch e := r.entries[key]; {
+	case e != nil && e.schema != nil && (notBefore.IsZero() || e.problem == nil && !e.readAt.Before(notBefore)):
+		return e.schema, nil
+	case r.outage != nil:
+		return nil, &Failure{r.outage, true}
+	case e != nil && e.problem != nil && time.Since(e.failedAt) < failureServesFor && (!isFinal(e.problem) || !e.readAt.Before(notBefore)):
+		if key.Subject != "" || !isFinal(e.problem) { // An event with an unknown id is FAILED, and does not wait.
+			e.refusedAt = time.Now()
+			r.reportWaitingEvents(e.problem)
+		}
+		return nil, &Failure{e.problem, !isFinal(e.problem) || slices.Contains(r.required, key.Subject)}
+	default:
+		return nil, nil
+	}
+}
+
+// isFinal is true for what the registry has said about a schema, as opposed to a failure to ask it.
+func isFinal(p *report.Problem) bool {
+	return p.Code == report.SubjectMissing || p.Code == report.SchemaUnusable
+}
+
+func (r *Registry) read(ctx context.Context, key Key) {
+	r.mu.Lock()
+	var known *Schema
+	if e := r.entries[key]; e != nil {
+		known = e.schema
+	}
+	r.mu.Unlock()
+	began := time.Now()
+	schema, err := r.fetch(ctx, key, known)
+	if ctx.Err() == nil {
+		r.store(key, began, schema, err)
+	}
+}
+
+func (r *Registry) store(key Key, began time.Time, schema *Schema, err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if problem := httpclient.Problem(err); problem != nil {
+		r.outage = problem
+		r.reportHealth()
+		return
+	}
+	if len(r.entries) >= maxFailures {
+		r.forgetFailures(0)
+	}
+	if r.entries[key] == nil {
+		r.entries[key] = &entry{}
+	}
+	if e := r.entries[key]; began.After(e.readAt) {
+		e.readAt, e.problem, e.failedAt = began, r.explain(key, err), time.Now()
+		if e.problem == nil || isFinal(e.problem) {
+			e.schema = schema
+		}
+	}
+}

@@ -1,0 +1,167 @@
+package tracing
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	collectorpb "go.opentelemetry.io/proto/slim/otlp/collector/trace/v1"
+	commonpb "go.opentelemetry.io/proto/slim/otlp/common/v1"
+	resourcepb "go.opentelemetry.io/proto/slim/otlp/resource/v1"
+	tracepb "go.opentelemetry.io/proto/slim/otlp/trace/v1"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/relayfleet/relayfleet/relay/httpclient"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+const (
+	// queueSize spans take about 4 MB.
+	queueSize       = 16_384
+	spansPerRequest = 1000
+	// linger is how long a span waits for others.
+	linger                 = time.Second
+	requestTimeout         = 10 * time.Second
+	minBackoff, maxBackoff = time.Second, 30 * time.Second
+	// flushTimeout is all that a collector can add to a shutdown.
+	flushTimeout = time.Second
+	tracesPath   = "/v1/traces"
+)
+
+// Config requires all but Fleet, Instance and Topic.
+type Config struct {
+	settings.Collector
+
+	// Fleet and Instance name the service and its process.
+	Fleet    settings.Fleet
+	Instance string
+	// Topic is that of events that name none.
+	Topic string
+	// Counted gets the number of spans that the collector has accepted, and of those that are lost. Failed gets the causes.
+	Counted func(exported, dropped int)
+	Failed  func(error)
+}
+
+// Exporter sends spans by OTLP over HTTP.
+type Exporter struct {
+	config Config
+	client *http.Client
+	queue  chan span
+	// pending are the spans of the next request. Only Run uses them.
+	pending []*tracepb.Span
+}
+
+// New returns an exporter that starts with Run.
+func New(c Config) *Exporter {
+	c.URL = strings.TrimSuffix(strings.TrimRight(c.URL, "/"), tracesPath) + tracesPath
+	client := httpclient.New(httpclient.Config{TLS: c.TLS, Authentication: c.Authentication, Timeout: requestTimeout, ReloadFailed: c.Failed})
+	return &Exporter{config: c, client: client, queue: make(chan span, queueSize)}
+}
+
+// Run exports until ctx ends, and then tries briefly to export the rest.
+func (e *Exporter) Run(ctx context.Context) {
+	for backoff := minBackoff; ctx.Err() == nil; {
+		e.gather(ctx)
+		if err := e.export(ctx); err == nil {
+			backoff = minBackoff
+		} else if ctx.Err() == nil {
+			e.config.Failed(err)
+			_ = pipeline.Sleep(ctx, backoff) // The loop sees that ctx has ended.
+			backoff = min(2*backoff, maxBackoff)
+		}
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), flushTimeout)
+	defer cancel()
+	for e.takeQueued(); len(e.pending) > 0 && e.export(ctx) == nil; {
+		e.takeQueued()
+	}
+}
+
+// gather waits for a first span, and then for a full request or the end of linger.
+func (e *Exporter) gather(ctx context.Context) {
+	var due <-chan time.Time
+	for len(e.pending) < spansPerRequest {
+		if due == nil && len(e.pending) > 0 {
+			due = time.After(linger)
+		}
+		select {
+		case s := <-e.queue:
+			e.pending = append(e.pending, s.message())
+		case <-due:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (e *Exporter) takeQueued() {
+	for len(e.queue) > 0 && len(e.pending) < spansPerRequest {
+		s := <-e.queue
+		e.pending = append(e.pending, s.message())
+	}
+}
+
+// retriable are the statuses after which OTLP allows another try.
+var retriable = []int{http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}
+
+// export keeps the pending spans if another try may succeed. Its error never quotes the response.
+func (e *Exporter) export(ctx context.Context) error {
+	status, body, err := e.post(ctx)
+	if problem := httpclient.Problem(err); problem != nil {
+		return fmt.Errorf("%w (tracing.collector.url is for OTLP over HTTP, usually on port 4318, not gRPC)", problem)
+	} else if err != nil {
+		return err
+	}
+	accepted := 0
+	if status/100 == 2 {
+		var response collectorpb.ExportTraceServiceResponse
+		_ = proto.Unmarshal(body, &response) // Without a valid body, no span is named as rejected.
+		accepted = len(e.pending) - int(min(max(response.GetPartialSuccess().GetRejectedSpans(), 0), int64(len(e.pending))))
+	} else {
+		err = fmt.Errorf("the collector answers %d", status)
+	}
+	if !slices.Contains(retriable, status) {
+		e.config.Counted(accepted, len(e.pending)-accepted)
+		e.pending = nil
+	}
+	return err
+}
+
+func (e *Exporter) post(ctx context.Context) (status int, body []byte, err error) {
+	if body, err = proto.Marshal(e.request()); err != nil {
+		return 0, nil, err
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, e.config.URL, bytes.NewReader(body))
+	if err != nil {
+		return 0, nil, err
+	}
+	request.Header.Set("Content-Type", "application/x-protobuf")
+	response, err := e.client.Do(request)
+	if err != nil {
+		return 0, nil, err
+	}
+	defer func() { _ = response.Body.Close() }()
+	body, _ = io.ReadAll(response.Body) // The status decides.
+	return response.StatusCode, body, nil
+}
+
+func (e *Exporter) request() *collectorpb.ExportTraceServiceRequest {
+	service := "relayfleet"
+	if e.config.Fleet.Name != "" {
+		service = e.config.Fleet.Name + "-relay"
+	}
+	attributes := slices.DeleteFunc([]*commonpb.KeyValue{
+		attribute("service.name", service), attribute("service.namespace", e.config.Fleet.Namespace), attribute("service.instance.id", e.config.Instance),
+	}, func(a *commonpb.KeyValue) bool { return a.GetValue().GetStringValue() == "" })
+	return &collectorpb.ExportTraceServiceRequest{ResourceSpans: []*tracepb.ResourceSpans{{
+		Resource:   &resourcepb.Resource{Attributes: attributes},
+		ScopeSpans: []*tracepb.ScopeSpans{{Scope: &commonpb.InstrumentationScope{Name: "relayfleet"}, SchemaUrl: schemaURL, Spans: e.pending}},
+	}}}
+}

@@ -1,0 +1,113 @@
+// Package tracing exports an OpenTelemetry span for each event with a sampled trace context, so that the time in the outbox
+// shows in the application's trace. The span is a child of that context, and the record keeps the context unchanged.
+//
+// Publishing never waits for the collector: spans that do not fit the queue are dropped and counted.
+//
+// The package uses OpenTelemetry's propagator and message types, but not its exporter, which links gRPC into every relay.
+package tracing
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"strings"
+	"time"
+
+	"go.opentelemetry.io/otel/propagation"
+	"go.opentelemetry.io/otel/trace"
+	commonpb "go.opentelemetry.io/proto/slim/otlp/common/v1"
+	tracepb "go.opentelemetry.io/proto/slim/otlp/trace/v1"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
+)
+
+// span has no reference to a payload or header, so a queue of them is small.
+type span struct {
+	parent         trace.SpanContext
+	topic, eventID string
+	start, end     time.Time
+	// failure is empty for a published event.
+	failure string
+}
+
+// Observing returns a publisher that queues the spans of next.
+func (e *Exporter) Observing(next pipeline.Publisher) pipeline.Publisher { return publisher{e, next} }
+
+type publisher struct {
+	exporter *Exporter
+	next     pipeline.Publisher
+}
+
+func (p publisher) Publish(ctx context.Context, b event.Batch, deadline *event.Deadline) ([]event.Outcome, error) {
+	sentAt := time.Now()
+	outcomes, err := p.next.Publish(ctx, b, deadline)
+	end, dropped := time.Now(), 0
+	for i, outcome := range outcomes {
+		if outcome.Kind != event.Published && outcome.Kind != event.PermanentError {
+			continue
+		}
+		e := &b.Events[i]
+		parent := trace.SpanContextFromContext(propagation.TraceContext{}.Extract(ctx, carrier{e}))
+		if !parent.IsSampled() {
+			continue
+		}
+		s := span{parent: parent, topic: cmp.Or(e.Topic, p.exporter.config.Topic), eventID: e.ID, start: sentAt, end: end, failure: outcome.Reason}
+		if !e.CreatedAt.IsZero() && e.CreatedAt.Before(sentAt) { // The database's clock may be ahead.
+			s.start = e.CreatedAt
+		}
+		select {
+		case p.exporter.queue <- s:
+		default:
+			dropped++
+		}
+	}
+	if dropped > 0 {
+		p.exporter.config.Counted(0, dropped)
+	}
+	return outcomes, err
+}
+
+// carrier lets the propagator read an event's headers.
+type carrier struct{ event *event.Event }
+
+func (c carrier) Get(name string) string { return string(c.event.HeaderValue(name)) }
+func (carrier) Set(string, string)       {}
+func (carrier) Keys() []string           { return nil }
+
+// schemaURL is the version of the semantic conventions that names the attributes. Later ones rename some.
+const schemaURL = "https://opentelemetry.io/schemas/1.37.0"
+
+// The attributes that all spans share.
+var (
+	system        = attribute("messaging.system", "kafka")
+	operationName = attribute("messaging.operation.name", "send")
+	operationType = attribute("messaging.operation.type", "send")
+)
+
+// message has the kind CLIENT, because PRODUCER would say that the record carries this span's context.
+func (s *span) message() *tracepb.Span {
+	traceID, parentID, id := s.parent.TraceID(), s.parent.SpanID(), make([]byte, len(trace.SpanID{}))
+	_, _ = rand.Read(id) // It never fails.
+	m := &tracepb.Span{
+		TraceId: traceID[:], ParentSpanId: parentID[:], SpanId: id, TraceState: s.parent.TraceState().String(),
+		Flags: uint32(s.parent.TraceFlags()) | uint32(tracepb.SpanFlags_SPAN_FLAGS_CONTEXT_HAS_IS_REMOTE_MASK|tracepb.SpanFlags_SPAN_FLAGS_CONTEXT_IS_REMOTE_MASK),
+		Name:  validText("send " + s.topic), Kind: tracepb.Span_SPAN_KIND_CLIENT,
+		StartTimeUnixNano: uint64(s.start.UnixNano()), EndTimeUnixNano: uint64(s.end.UnixNano()), //nolint:gosec // Both are after 1970.
+		Attributes: []*commonpb.KeyValue{
+			system, operationName, operationType, attribute("messaging.destination.name", s.topic), attribute("messaging.message.id", s.eventID),
+		},
+	}
+	if s.failure != "" {
+		m.Status = &tracepb.Status{Code: tracepb.Status_STATUS_CODE_ERROR, Message: validText(s.failure)}
+		m.Attributes = append(m.Attributes, attribute("error.type", "rejected"))
+	}
+	return m
+}
+
+func attribute(key, value string) *commonpb.KeyValue {
+	return &commonpb.KeyValue{Key: key, Value: &commonpb.AnyValue{Value: &commonpb.AnyValue_StringValue{StringValue: validText(value)}}}
+}
+
+// validText keeps one row from making a whole request invalid or too large.
+func validText(text string) string { return strings.ToValidUTF8(text[:min(len(text), 1000)], "?") }

@@ -1,0 +1,67 @@
+package tracing
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/testnet"
+)
+
+type acknowledging struct{}
+
+func (acknowledging) Publish(_ context.Context, b event.Batch, _ *event.Deadline) ([]event.Outcome, error) {
+	return slices.Repeat([]event.Outcome{{Kind: event.Published}}, len(b.Events)), nil
+}
+
+type counts struct{ exported, dropped atomic.Int64 }
+
+// run publishes sampled events. stop returns when the exporter has ended.
+func run(t *testing.T, url string, events int) (c *counts, stop func()) {
+	t.Helper()
+	c = new(counts)
+	e := New(Config{Collector: settings.Collector{URL: url}, Failed: func(error) {}, Counted: func(exported, dropped int) {
+		c.exported.Add(int64(exported))
+		c.dropped.Add(int64(dropped))
+	}})
+	ctx, cancel := context.WithCancel(t.Context())
+	ended := make(chan struct{})
+	go func() { defer close(ended); e.Run(ctx) }()
+	sampled := event.Event{Headers: []event.Header{{Key: "traceparent", Value: []byte("00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01")}}}
+	_, err := e.Observing(acknowledging{}).Publish(t.Context(), event.Batch{Events: slices.Repeat([]event.Event{sampled}, events)}, nil)
+	require.NoError(t, err)
+	return c, func() { cancel(); <-ended }
+}
+
+func TestSilentCollectorDelaysNeitherEventsNorShutdown(t *testing.T) {
+	t.Parallel()
+	began := time.Now()
+	c, stop := run(t, "http://"+testnet.NewFakeServer(t).Address(), 2*queueSize)
+	require.GreaterOrEqual(t, c.dropped.Load(), int64(queueSize-spansPerRequest))
+	stop()
+	require.Less(t, time.Since(began), requestTimeout)
+}
+
+func TestSpansOutlastABusyCollectorAndAShutdown(t *testing.T) {
+	t.Parallel()
+	var requests atomic.Int64
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if requests.Add(1) == 1 || r.URL.Path != "/otlp/v1/traces" {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+	}))
+	defer server.Close()
+	c, stop := run(t, server.URL+"/otlp/", spansPerRequest+5)
+	require.Eventually(t, func() bool { return c.exported.Load() >= spansPerRequest }, time.Minute, 10*time.Millisecond)
+	stop()
+	require.EqualValues(t, spansPerRequest+5, c.exported.Load())
+	require.Zero(t, c.dropped.Load())
+}

@@ -1,0 +1,147 @@
+package testnet
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/base64"
+	"errors"
+	"net"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgproto3"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// RDS starts a front that takes IAM tokens as RDS does, as cleartext passwords in TLS. It passes each accepted client to a
+// session of the real server at uri.
+func (a *AWS) RDS(t testing.TB, config *tls.Config, uri string) *FakeServer {
+	t.Helper()
+	upstream, err := pgconn.ParseConfig(uri)
+	require.NoError(t, err)
+	front := NewFakeServer(t)
+	front.Handle(func(conn net.Conn) {
+		first, err := pgproto3.NewBackend(conn, conn).ReceiveStartupMessage()
+		if _, asksForTLS := first.(*pgproto3.SSLRequest); err != nil || !asksForTLS {
+			return
+		}
+		_, _ = conn.Write([]byte("S"))
+		client := tls.Server(conn, config)
+		backend := pgproto3.NewBackend(client, client)
+		if parameters := a.acceptDatabaseLogin(backend, front.Address(), upstream.User); parameters != nil {
+			own := upstream.Copy()
+			own.RuntimeParams = parameters
+			joinSession(backend, client, own)
+		}
+	})
+	return front
+}
+
+// acceptDatabaseLogin returns the client's run-time parameters, or nil after a refusal.
+func (a *AWS) acceptDatabaseLogin(backend *pgproto3.Backend, address, user string) map[string]string {
+	message, _ := backend.ReceiveStartupMessage()
+	startup, ok := message.(*pgproto3.StartupMessage)
+	if !ok {
+		return nil
+	}
+	backend.Send(&pgproto3.AuthenticationCleartextPassword{})
+	_ = errors.Join(backend.Flush(), backend.SetAuthType(pgproto3.AuthTypeCleartextPassword)) // Receive fails too.
+	message, _ = backend.Receive()
+	password, ok := message.(*pgproto3.PasswordMessage)
+	if !ok {
+		return nil
+	}
+	login, _ := a.verify("https://"+password.Password, address, "rds-db", url.Values{"Action": {"connect"}, "DBUser": {user}})
+	if login.Err != nil || startup.Parameters["user"] != user {
+		backend.Send(&pgproto3.ErrorResponse{Severity: "FATAL", Code: "28P01", Message: "PAM authentication failed"})
+		_ = backend.Flush()
+		return nil
+	}
+	delete(startup.Parameters, "user")
+	delete(startup.Parameters, "database")
+	return startup.Parameters
+}
+
+func joinSession(backend *pgproto3.Backend, client net.Conn, upstream *pgconn.Config) {
+	conn, err := pgconn.ConnectConfig(context.Background(), upstream)
+	if err != nil {
+		return
+	}
+	session, err := conn.Hijack()
+	if err != nil {
+		return
+	}
+	backend.Send(&pgproto3.AuthenticationOk{})
+	for name, value := range session.ParameterStatuses {
+		backend.Send(&pgproto3.ParameterStatus{Name: name, Value: value})
+	}
+	backend.Send(&pgproto3.BackendKeyData{ProcessID: session.PID, SecretKey: session.SecretKey})
+	backend.Send(&pgproto3.ReadyForQuery{TxStatus: session.TxStatus})
+	_ = backend.Flush() // The pipe ends too.
+	pipe(client, session.Conn)
+}
+
+// mskSessionLife makes clients log in again on their connections.
+const mskSessionLife = 2 * time.Second
+
+// MSK starts a front that takes IAM tokens as MSK does, by OAUTHBEARER in TLS, for the plaintext broker at upstream. Like MSK it
+// refuses a reauthentication with another role session.
+func (a *AWS) MSK(t testing.TB, config *tls.Config, upstream string) *KafkaProxy {
+	t.Helper()
+	p := &KafkaProxy{}
+	p.startProxy(t, anyPort, upstream, func(conn, server net.Conn) {
+		client := tls.Server(conn, config)
+		var session mskSession
+		for {
+			request, err := readKafkaRequest(client)
+			if err != nil {
+				return
+			}
+			var response []byte
+			switch body := request.Body.(type) {
+			case *kmsg.SASLHandshakeRequest:
+				response = request.EncodeResponse(&kmsg.SASLHandshakeResponse{Version: body.Version, SupportedMechanisms: []string{"OAUTHBEARER"}})
+			case *kmsg.SASLAuthenticateRequest:
+				response = request.EncodeResponse(a.acceptBrokerLogin(&session, body))
+			default:
+				if request.key != kmsg.ApiVersions && time.Now().After(session.ends) {
+					return
+				}
+				response, err = p.respond(server, request)
+			}
+			if err != nil || WriteFrame(client, response) != nil {
+				return
+			}
+		}
+	})
+	return p
+}
+
+type mskSession struct {
+	accessKeyID string
+	ends        time.Time
+}
+
+func (a *AWS) acceptBrokerLogin(session *mskSession, request *kmsg.SASLAuthenticateRequest) kmsg.Response {
+	_, token, _ := strings.Cut(string(request.SASLAuthBytes), "\x01auth=Bearer ")
+	token, _, _ = strings.Cut(token, "\x01")
+	address, _ := base64.RawURLEncoding.DecodeString(token)
+	login, _ := a.verify(string(address), "kafka."+AWSRegion+".amazonaws.com", "kafka-cluster", url.Values{"Action": {"kafka-cluster:Connect"}})
+	if login.Err == nil && session.accessKeyID != "" && session.accessKeyID != login.AccessKeyID {
+		login.Err = errors.New("the principal has changed during a reauthentication")
+		a.mu.Lock()
+		a.logins = append(a.logins, login)
+		a.mu.Unlock()
+	}
+	if login.Err != nil {
+		return &kmsg.SASLAuthenticateResponse{Version: request.Version, ErrorCode: kerr.SaslAuthenticationFailed.Code, ErrorMessage: new("access denied: " + string(address))}
+	}
+	const slack = 2 * time.Second // for a busy machine
+	*session = mskSession{login.AccessKeyID, time.Now().Add(mskSessionLife + slack)}
+	return &kmsg.SASLAuthenticateResponse{Version: request.Version, SessionLifetimeMillis: mskSessionLife.Milliseconds()}
+}
