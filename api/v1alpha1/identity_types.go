@@ -3,8 +3,7 @@ package v1alpha1
 // Identity is a login with the pod's identity at a cloud provider. It has one field per
 // provider.
 //
-// +kubebuilder:validation:MinProperties=1
-// +kubebuilder:validation:MaxProperties=1
+// +kubebuilder:validation:XValidation:rule="has(self.aws)",message="write a provider: aws"
 type Identity struct {
 	// aws signs each login with the IAM role that IRSA or EKS Pod Identity gives to the
 	// pod. Relays never use the node's role.
@@ -25,7 +24,7 @@ type AWSIdentity struct {
 // ServiceAccount binds the fleet's own service account to a role of a cloud provider. It has
 // one field per provider.
 //
-// +kubebuilder:validation:MinProperties=1
+// +kubebuilder:validation:XValidation:rule="has(self.aws)",message="write a provider: aws"
 type ServiceAccount struct {
 	// aws annotates the account for IRSA. EKS Pod Identity does not need it.
 	// +optional

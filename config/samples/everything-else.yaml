@@ -49,3 +49,22 @@ spec:
   scaling:
     mode: Manual
   replicas: 3
+  schemaRegistry:
+    url: https://registry.example.com
+    tls:
+      caFrom:
+        secretKeyRef: {name: alarms-registry, key: ca.crt}
+    authentication:
+      tokenFrom:
+        secretKeyRef: {name: alarms-registry, key: token}
+    subjectStrategy: Record
+    recordNameFrom: {header: record}
+  tracing:
+    collector:
+      url: https://otel-collector:4318
+      tls:
+        caFrom:
+          secretKeyRef: {name: alarms-otlp, key: ca.crt}
+      authentication:
+        tokenFrom:
+          secretKeyRef: {name: alarms-otlp, key: token}

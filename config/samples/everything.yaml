@@ -179,3 +179,36 @@ spec:
         effect: NoExecute
         tolerationSeconds: 300
       priorityClassName: business-critical
+  schemaRegistry:
+    url: https://registry.example.com/apis/ccompat/v7
+    tls:
+      caFrom:
+        configMapKeyRef: {name: ca-bundle, key: root.pem}
+      clientCertificateFrom:
+        secretRef: {name: payments-registry-client, certificateKey: client.crt, privateKeyKey: client.key}
+    authentication:
+      usernameFrom:
+        secretKeyRef: {name: payments-registry, key: username}
+      passwordFrom:
+        secretKeyRef: {name: payments-registry, key: password}
+    subjectStrategy: TopicRecord
+    recordNameFrom: {column: kind}
+    versions: {payments.events-shop.Paid: 3}
+    avroInput: Binary
+  cloudEvents:
+    source: /shop/payments
+    typeFrom: {column: kind}
+  tracing:
+    contextColumn: trace
+    collector:
+      url: https://otel-collector:4318
+      tls:
+        caFrom:
+          configMapKeyRef: {name: ca-bundle, key: root.pem}
+        clientCertificateFrom:
+          secretRef: {name: payments-otlp-client, certificateKey: client.crt, privateKeyKey: client.key}
+      authentication:
+        usernameFrom:
+          secretKeyRef: {name: payments-otlp, key: username}
+        passwordFrom:
+          secretKeyRef: {name: payments-otlp, key: password}

@@ -1,5 +1,4 @@
-# Amazon MSK with IAM. A CronJob renews the token in the Secret msk-token: see
-# docs/guides/brokers.md.
+# Amazon RDS and MSK with IAM, without a Secret: see docs/guides/aws-iam.md.
 apiVersion: outbox.relayfleet.io/v1alpha1
 kind: OutboxRelay
 metadata:
@@ -11,20 +10,25 @@ spec:
   mapping:
     preset: Queue
   delivery: ExactlyOnce
+  serviceAccount:
+    aws:
+      roleARN: arn:aws:iam::111122223333:role/orders-relay
   database:
-    uriFrom:
-      secretKeyRef:
-        name: orders-db-relay
-        key: uri
+    host: shop.cluster-abc123.eu-central-1.rds.amazonaws.com
+    name: shop
+    username: relay
+    identity:
+      aws: {region: eu-central-1}
+    tls:
+      caFrom:
+        configMapKeyRef: {name: rds-ca, key: global-bundle.pem}
   kafka:
     bootstrapServers:
-    - b-1.msk.example.com:9098
+    - b-1.shop.abc123.kafka.eu-central-1.amazonaws.com:9098
     compression: None
     tls:
       mode: VerifyFull
     authentication:
       type: OAUTHBEARER
-      tokenFrom:
-        secretKeyRef:
-          name: msk-token
-          key: token
+      identity:
+        aws: {region: eu-central-1}

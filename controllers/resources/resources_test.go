@@ -191,7 +191,7 @@ func TestRenderedSettingsParse(t *testing.T) {
 func TestEverySettingComesFromASpec(t *testing.T) {
 	t.Parallel()
 	set := map[string]bool{}
-	for _, name := range []string{"everything", "everything-else", "cloudnativepg", "oauth", "msk"} {
+	for _, name := range []string{"everything", "everything-else", "everything-more", "cloudnativepg", "oauth", "msk", "schema-registry", "cloudevents-traces"} {
 		s, err := RenderSettings(relay(sample(t, name)))
 		require.NoError(t, err)
 		var content map[string]any

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -28,7 +29,8 @@ func TestCloudRoleIsBoundToTheFleetsOwnAccountUnlessForbidden(t *testing.T) {
 	}
 	stop := f.startOperator()
 	awaitRole(role)
-	first := f.deployment()
+	var first appsv1.Deployment
+	require.Eventually(t, func() bool { return f.child(&first) }, waitTimeout, waitInterval)
 	require.Equal(t, account.Name, first.Spec.Template.Spec.ServiceAccountName)
 	require.False(t, *account.AutomountServiceAccountToken)
 

@@ -45,6 +45,8 @@ func invalidRelays(t *testing.T) []invalid {
 	uri := []string{"database", "uriFrom", "secretKeyRef"}
 	password := object("secretKeyRef", object("name", "orders", "key", "password"))
 	oauth := object("tokenEndpoint", "https://login.example.com/t", "clientID", "c", "clientSecretFrom", password)
+	aws := object("aws", object("region", "eu-central-1"))
+	registry := func(fields ...any) func(map[string]any) { return spec(object(fields...), "schemaRegistry") }
 	queue, noStatus := spec("Queue", "mapping", "preset"), spec("", "mapping", "columns", "status")
 	return []invalid{
 		{name: "name too long", change: set(t, strings.Repeat("a", 51), "metadata", "name"), want: "use at most 50 characters"},
@@ -147,6 +149,19 @@ func invalidRelays(t *testing.T) []invalid {
 		{name: "token over plain http", change: both(spec(object(), "kafka", "tls"), spec(object("type", "OAUTHBEARER", "oauth", object("tokenEndpoint", "http://login.example.com/t", "clientID", "c", "clientSecretFrom", password)), "kafka", "authentication")), want: "write an https address"},
 		{name: "token with a user", change: both(spec(object(), "kafka", "tls"), spec(object("type", "OAUTHBEARER", "oauth", object("tokenEndpoint", "https://me:secret@login.example.com/t", "clientID", "c", "clientSecretFrom", password)), "kafka", "authentication")), want: "write an https address"},
 		{name: "uri and host", change: spec("db", "database", "host"), want: "write either uriFrom, or host"},
+		{name: "identity without a provider", change: spec(object(), "database", "identity"), want: "write a provider"},
+		{name: "identity without TLS", change: both(spec(aws, "database", "identity"), spec(object("mode", "Disable"), "database", "tls")), want: "identity would send its token"},
+		{name: "region by its name", change: spec("Frankfurt", "database", "identity", "aws", "region"), want: "write a region"},
+		{name: "role by its name", change: spec("orders", "serviceAccount", "aws", "roleARN"), want: "write the ARN of a role"},
+		{name: "registry with a password", change: registry("url", "https://u:p@registry"), want: "write one http or https address"},
+		{name: "registry with unused TLS", change: registry("url", "http://registry", "tls", object()), want: "tls is not used with http"},
+		{name: "registry login without TLS", change: registry("url", "http://registry", "authentication", object("tokenFrom", password)), want: "authentication would send its secret"},
+		{name: "registry user alone", change: registry("url", "https://registry", "authentication", object("username", "u")), want: "write either tokenFrom, or passwordFrom"},
+		{name: "records without a name", change: registry("url", "https://registry", "subjectStrategy", "Record"), want: "write recordNameFrom"},
+		{name: "version 0", change: registry("url", "https://registry", "versions", object("a", int64(0))), want: "write versions of 1 or more"},
+		{name: "source with a space", change: spec(object("source", "my shop", "typeFrom", object("value", "t")), "cloudEvents"), want: "write a URI or a relative reference"},
+		{name: "type from nothing", change: spec(object("source", "/shop", "typeFrom", object()), "cloudEvents"), want: "write exactly one of column, header and value"},
+		{name: "empty tracing", change: spec(object(), "tracing"), want: "write contextColumn, collector or both"},
 		{name: "host alone", change: spec(object("host", "db"), "database"), want: "write either uriFrom, or host"},
 		{name: "host with a port", change: spec("db:5432", "database", "host"), want: "without scheme, port or brackets"},
 		{name: "database name with a slash", change: spec("a/b", "database", "name"), want: "write a database name without"},

@@ -151,6 +151,18 @@ var choices = []struct {
 		[]any{"10.0.0.1:1"},
 		[]any{"a,b:1"},
 	}},
+	{"database.identity", []any{object("aws", object("region", "us-gov-west-1")), object("aws", object("region", "Frankfurt")), object()}},
+	{"schemaRegistry", []any{
+		object("url", "http://registry:8081/a/b"), object("url", "registry:8081"), object("url", "https://u:p@registry"), object("url", "http://a,http://b"),
+		object("url", "http://registry", "tls", object()), object("url", "https://registry", "subjectStrategy", "Record"),
+		object("url", "https://registry", "versions", object("a", int64(0))), object("url", "https://registry", "authentication", object("username", "u")),
+		object("url", "http://registry", "authentication", object("tokenFrom", caReference)), object("url", "http://[::1]:1", "authentication", object("tokenFrom", caReference)),
+	}},
+	{"cloudEvents", []any{
+		object("source", "urn:shop:orders", "typeFrom", object("column", "type")), object("source", "a b", "typeFrom", object("value", "t")),
+		object("source", "/shop", "typeFrom", object("column", "type", "header", "type")),
+	}},
+	{"tracing", []any{object(), object("contextColumn", "trace"), object("collector", object("url", "grpc://collector:4317"))}},
 	{"database.pooling", []any{"Session", "Transaction"}},
 	{"wakeUp", []any{object("mode", "Auto"), object("mode", "Auto", "channel", "c"), object("mode", "Poll"), object("mode", "Notify"), object("channel", "c"), object("mode", "Notify", "channel", "c")}},
 }

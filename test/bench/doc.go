@@ -49,7 +49,7 @@
 //	locks     the same at 20 and 200 a second, while another session holds 20,000 advisory locks
 //	idle      20 s without events, after 25 s in which the relay closes spare connections; it runs once
 //	writers   commits/s of 32 writers for 3 s: with the trigger and without, and beside each contender and alone
-//	drain     rate and memory with a backlog of BENCH_EVENTS
+//	drain     rate and memory with a backlog of BENCH_EVENTS; 'relay, Avro' encodes orders of the same size, with 20 values each
 //	takeover  the longest wait of an event after one of two relays gets SIGKILL, at 200 commits/s
 //	snapshot  two relays with exactly once at 200 commits/s while a REPEATABLE READ transaction is held: 10 s at its start,
 //	          10 s after three times as long, and then a takeover; it runs once

@@ -8,6 +8,11 @@ import (
 
 func (d *ordinaryDay) drains(ctx context.Context) error {
 	all := d.entrants()
+	if d.wants(avroName) {
+		avro, stop := d.withAvro()
+		defer stop()
+		all = append(all, avro)
+	}
 	runs, err := survivorsInTurn(ctx, d.bench, all, func(e entrant, _ int) (result, error) { return e.drainTurn(ctx, d.events) })
 	table := newSheet(fmt.Sprintf("Drain of %d events", d.events),
 		"contender", "events/s", "per process CPU-second", "per database CPU-second", "peak MB", "private MB")
@@ -36,6 +41,8 @@ func (t *targets) judgeDrain(byName map[string]result) {
 	if relay, isMeasured := byName[relayName]; isMeasured {
 		t.atMost("peak memory, MB", 50, relay.ResidentMB)
 	}
+	compare("drain, times the other program's", 0.97, relayName, otherName)
+	compare("Avro: drain, times Debezium's without", 1, avroName, debeziumName)
 	compare("exactly once: drain, times that without", 0.85, onceName, relayName)
 	compare("exactly once: drain, times Debezium's without", 3, onceName, debeziumName)
 }

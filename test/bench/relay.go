@@ -53,6 +53,8 @@ type relayProcess struct {
 	// batchSize is 0 for the default, and brokers is nil for the cluster's own addresses.
 	batchSize int
 	brokers   []string
+	// registryURL makes the relay encode orders as Avro.
+	registryURL string
 	// profiles is the directory for CPU profiles, or "".
 	profiles string
 	relay    *relays.Relay
@@ -75,6 +77,9 @@ func (o *relayProcess) name() string                    { return o.title }
 func (*relayProcess) serverSettings() map[string]string { return nil }
 
 func (o *relayProcess) insert() string {
+	if o.registryURL != "" {
+		return insertOrders
+	}
 	return strings.Replace(insertEvents, outboxTable.Name, o.table.SQL(), 1)
 }
 
@@ -124,7 +129,12 @@ func (o *relayProcess) start(_ context.Context, s *services) (err error) {
 	if brokers == nil {
 		brokers = s.cluster.Addresses()
 	}
+	var registry *settings.SchemaRegistry
+	if o.registryURL != "" {
+		registry = &settings.SchemaRegistry{URL: o.registryURL}
+	}
 	return o.launch(s.dir, settings.Settings{
+		SchemaRegistry:       registry,
 		Fleet:                settings.Fleet{Namespace: "bench", Name: o.table.Name},
 		Table:                settings.Table(o.table),
 		Mapping:              o.mapping,

@@ -26,7 +26,7 @@ func TestDocs(t *testing.T) {
 	require.NotEmpty(t, s.run("scaling/message"))
 	require.Contains(t, s.run("alerts/pods"), "orders-relay-")
 	require.Contains(t, s.run("alerts/restarts"), "orders-relay-")
-	s.run("alerts/snapshots", "alerts/operator", "security/grants", "brokers/msk-account")
+	s.run("alerts/snapshots", "alerts/operator", "security/grants")
 	s.run("tables/print", "tables/check", "tables/check-in-pod", "tables/autovacuum", "tables/notify")
 	s.checkManifests()
 	s.checkFailedEventExercise()
@@ -84,9 +84,9 @@ func (s *docsShell) finishQuickstart() {
 
 // checkManifests uses a dry run, because these manifests name hosted services or need other controllers.
 func (s *docsShell) checkManifests() {
-	manifests := []string{s.code("scaling/hpa"), s.code("brokers/msk-signer")}
+	manifests := []string{s.code("scaling/hpa")}
 	for _, name := range []string{
-		"connections/uri", "connections/parts", "brokers/event-hubs", "brokers/confluent", "brokers/msk",
+		"connections/uri", "connections/parts", "brokers/event-hubs", "brokers/confluent",
 		"ordering/spec", "scaling/spec", "monitoring/spec",
 	} {
 		var fleet, fields map[string]any

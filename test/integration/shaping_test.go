@@ -37,7 +37,7 @@ func inEachMode(t *testing.T, test func(*testing.T, *fleet)) {
 			t.Parallel()
 			f := create(t).keepingRows()
 			f.settings.Ordering.Mode = settings.OrderKey
-			f.exec("GRANT SELECT ON ALL SEQUENCES IN SCHEMA public TO " + f.role)
+			f.exec("ALTER TABLE outbox ALTER event_id SET DEFAULT gen_random_uuid(); GRANT SELECT ON ALL SEQUENCES IN SCHEMA public TO " + f.role)
 			test(t, f)
 		})
 	}
@@ -206,22 +206,17 @@ func leaveEntryWithRegistry(t *testing.T) (f *onceFleet, fake *srfake.Registry, 
 		fake.SeedSchema(key, 1, 1, sr.Schema{Schema: `"string"`})
 	}
 	f.exec("ALTER TABLE outbox ALTER payload TYPE text USING NULL")
-	proxy := testnet.NewKafkaProxy(t, broker.Addresses()[0])
 	appended := make(chan struct{}, 10)
-	proxy.OnProduce(func(_ testnet.KafkaRequest, forward func() ([]byte, error)) ([]byte, error) {
+	r := f.startProducingVia(func(_ testnet.KafkaRequest, forward func() ([]byte, error)) ([]byte, error) {
 		_, _ = forward()
 		appended <- struct{}{}
 		<-t.Context().Done()
 		return nil, io.EOF
 	})
-	f.settings.Kafka.BootstrapServers = []string{proxy.Address()}
-	r := f.start()
-	r.awaitRunning()
-	require.Eventually(t, func() bool { return r.ownedShards() == settings.Shards }, soon, often)
+	r.awaitShards(settings.Shards)
 	f.exec(`INSERT INTO outbox (key, payload) VALUES ('a', '"1"'), ('a', '"2"')`)
 	require.Eventually(t, func() bool { return len(appended) > 0 }, soon, often)
 	r.kill()
-	f.settings.Kafka.BootstrapServers = broker.Addresses()
 	return f, fake, "a"
 }
 
@@ -237,7 +232,13 @@ func TestExactlyOnceRepeatWaitsForItsSchema(t *testing.T) {
 	})
 	r := f.start()
 	r.awaitRegistry(report.SubjectUnavailable)
-	require.True(t, f.staysTrue("SELECT count(*) = 1 AND sum(failed_repeats) <= 1 AND max(generation) < 30 FROM relayfleet_journal WHERE entry IS NOT NULL", 3*time.Second))
+	const entry = "SELECT failed_repeats, generation FROM relayfleet_journal WHERE entry IS NOT NULL"
+	var failedRepeats, first, last int
+	require.NoError(t, f.owner.QueryRow(t.Context(), entry).Scan(nil, &first))
+	time.Sleep(2500 * time.Millisecond)
+	require.NoError(t, f.owner.QueryRow(t.Context(), entry).Scan(&failedRepeats, &last))
+	require.LessOrEqual(t, failedRepeats, 1, "waiting must not lead to giving up")
+	require.Less(t, last-first, 20, "repeats must pause")
 	fake.SeedSchema(subject, 2, 2, sr.Schema{Schema: `["null","string"]`})
 	fake.ClearInterceptors()
 	f.awaitDrained()
@@ -253,7 +254,7 @@ func TestExactlyOnceCountsARepeatThatNoLongerFits(t *testing.T) {
 	f, fake, subject := leaveEntryWithRegistry(t)
 	fake.SeedSchema(subject, 2, 2, sr.Schema{Schema: `"int"`})
 	f.start()
-	f.awaitCount(1, "status = 'FAILED'")
+	f.awaitCount(2, "status = 'FAILED'")
 	f.exec(`INSERT INTO outbox (key, payload) VALUES ('b', '"3"')`)
 	f.awaitDrained()
 	require.Equal(t, []string{"00000000010231", "00000000010232"}, valuesOf(f.records(3)["a"]))

@@ -45,7 +45,7 @@ var shapes = []shape{
 		edit: "  headers: [{name: _uuid, column: uuid}]", records: []string{`{"n":1} a=b _uuid=u1`},
 	},
 	{
-		file: "debezium", table: "outboxevent", preset: "Debezium", ownTopic: "outbox.event.order", statements: 1,
+		file: "debezium", table: "outboxevent", preset: "Debezium", ownTopic: "outbox.event.order",
 		records: []string{`k {"n":1} id=00000000-0000-4000-8000-000000000001 traceparent=00-aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa-bbbbbbbbbbbbbbbb-01`},
 	},
 	{file: "status_with_default", table: "outbox_messages", preset: "Relayfleet", ownTopic: "orders", records: []string{`k {"n":1} a=b`, `k {"n":2}`}},

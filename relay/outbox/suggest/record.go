@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // guessRecord maps what is sent. It reports whether records have a key that several events can share.
@@ -113,9 +115,9 @@ func (g *guesser) guessHeaderColumns() {
 		Key: "mapping.headers", Value: "[" + strings.Join(items, ", ") + "]",
 		Why: "Further headers: {name: N, column: C}, or a constant {name: N, value: V}. Use the names that consumers expect, also for the event's id.",
 	}
-	if traces := g.candidates(traceNames, (*Column).isText); len(traces) > 0 && g.own("traceparent") == nil {
-		e.Why += " To send the traceparent within " + scalar(traces[0].Name) + ", run this and suggest again; it rewrites the table."
-		e.SQL = []string{g.generatedSQL("traceparent", "text", "substring("+traces[0].sql()+" FROM 'traceparent[^0-9a-f]+([0-9a-f-]{55})')")}
-	}
 	g.add(e)
+	if traces := g.candidates(traceNames, serves(settings.RoleTraceContext)); len(traces) > 0 && g.own("traceparent") == nil {
+		g.taken[traces[0]] = true
+		g.add(Entry{Key: "tracing.contextColumn", Value: scalar(traces[0].Name), Why: "Relays send its trace context as headers."})
+	}
 }

@@ -237,8 +237,6 @@ spec:
                     description: |-
                       identity logs in without a stored password, to Amazon RDS or Aurora. It replaces
                       passwordFrom, or the password of the URI. Requires TLS.
-                    maxProperties: 1
-                    minProperties: 1
                     properties:
                       aws:
                         description: |-
@@ -257,6 +255,9 @@ spec:
                         - region
                         type: object
                     type: object
+                    x-kubernetes-validations:
+                    - message: 'write a provider: aws'
+                      rule: has(self.aws)
                   name:
                     description: name is the database name. Requires host.
                     maxLength: 63
@@ -609,8 +610,6 @@ spec:
                         description: |-
                           identity logs in without a stored secret, to Amazon MSK. Only for OAUTHBEARER, as an
                           alternative to oauth.
-                        maxProperties: 1
-                        minProperties: 1
                         properties:
                           aws:
                             description: |-
@@ -630,6 +629,9 @@ spec:
                             - region
                             type: object
                         type: object
+                        x-kubernetes-validations:
+                        - message: 'write a provider: aws'
+                          rule: has(self.aws)
                       oauth:
                         description: |-
                           oauth fetches tokens with the client credentials grant. Only for OAUTHBEARER, which
@@ -2602,7 +2604,6 @@ spec:
                 description: |-
                   serviceAccount binds the fleet's own service account, NAME-relay, to a cloud role. The
                   operator's flag --forbid-cloud-roles forbids it. Default: no role.
-                minProperties: 1
                 properties:
                   aws:
                     description: aws annotates the account for IRSA. EKS Pod Identity
@@ -2620,6 +2621,9 @@ spec:
                     - roleARN
                     type: object
                 type: object
+                x-kubernetes-validations:
+                - message: 'write a provider: aws'
+                  rule: has(self.aws)
               suspend:
                 description: |-
                   suspend stops all relays. They release their claims, and no event is published until

@@ -1,0 +1,24 @@
+# CloudEvents in binary mode, and a span for each sampled event: see docs/guides/cloudevents-and-traces.md.
+apiVersion: outbox.relayfleet.io/v1alpha1
+kind: OutboxRelay
+metadata:
+  name: orders-cloudevents
+  namespace: shop
+spec:
+  table: public.outbox
+  topic: orders.events
+  mapping:
+    preset: Queue
+  delivery: ExactlyOnce
+  database:
+    uriFrom:
+      secretKeyRef: {name: orders-db-relay, key: uri}
+  kafka:
+    bootstrapServers: ["kafka-bootstrap:9092"]
+    compression: None
+  cloudEvents:
+    source: /shop/orders
+    typeFrom: {header: event-type}
+  tracing:
+    collector:
+      url: http://otel-collector:4318

@@ -1,0 +1,29 @@
+# The fields that cannot be combined with those in everything.yaml or in everything-else.yaml.
+apiVersion: outbox.relayfleet.io/v1alpha1
+kind: OutboxRelay
+metadata:
+  name: audits
+  namespace: shop
+spec:
+  table: audits.outbox
+  topic: audits.events
+  database:
+    uriFrom:
+      secretKeyRef: {name: audits-db, key: uri}
+  kafka:
+    bootstrapServers: ["kafka-bootstrap:9093"]
+    tls: {}
+    authentication:
+      type: OAUTHBEARER
+      tokenFrom:
+        secretKeyRef: {name: audits-kafka, key: token}
+  cloudEvents:
+    source: /shop/audits
+    typeFrom: {value: shop.Audited}
+  tracing:
+    collector:
+      url: https://otlp.example.com/otlp
+      authentication:
+        username: audits
+        passwordFrom:
+          secretKeyRef: {name: audits-otlp, key: password}

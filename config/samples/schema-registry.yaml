@@ -1,0 +1,25 @@
+# The application writes JSON, and consumers get Avro: see docs/guides/schema-registry.md.
+apiVersion: outbox.relayfleet.io/v1alpha1
+kind: OutboxRelay
+metadata:
+  name: orders-avro
+  namespace: shop
+spec:
+  table: public.outbox
+  topic: orders.events
+  mapping:
+    preset: Queue
+  delivery: ExactlyOnce
+  database:
+    uriFrom:
+      secretKeyRef: {name: orders-db-relay, key: uri}
+  kafka:
+    bootstrapServers: ["kafka-bootstrap:9092"]
+    compression: None
+  schemaRegistry:
+    url: https://registry.example.com
+    authentication:
+      username: orders
+      passwordFrom:
+        secretKeyRef: {name: registry, key: password}
+    recordNameFrom: {value: shop.OrderPlaced}

@@ -1,0 +1,31 @@
+package suite
+
+import (
+	"maps"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"sigs.k8s.io/yaml"
+
+	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/controllers/resources"
+	"github.com/relayfleet/relayfleet/test/docs"
+)
+
+func TestSpecsOfTheGuidesAreAdmitted(t *testing.T) {
+	t.Parallel()
+	blocks, err := docs.NamedBlocks("../..")
+	require.NoError(t, err)
+	plain := unstructuredOf(t, newFixture(t).outbox())
+	for _, name := range []string{"registry/spec", "registry/record-names", "cloudevents/spec", "traces/spec", "aws/spec"} {
+		written, fields := plain.DeepCopy(), map[string]any{}
+		require.NoError(t, yaml.UnmarshalStrict([]byte(blocks[name].Code), &fields))
+		require.NotEmpty(t, fields, name)
+		maps.Copy(written.Object["spec"].(map[string]any), fields)
+		var relay v1alpha1.OutboxRelay
+		require.NoError(t, yaml.UnmarshalStrict(must(yaml.Marshal(written)), &relay), name)
+		require.NoError(t, admit(t.Context(), t, written), name)
+		_, err := resources.RenderSettings(&relay)
+		require.NoError(t, err, name)
+	}
+}
