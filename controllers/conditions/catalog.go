@@ -64,7 +64,6 @@ var Catalog = []Condition{
 			{string(report.TLSTooWeak), "True", "The database connection is less secure than required.", "See [DatabaseReachable](#databasereachable)."},
 			{string(report.PoolingMismatch), "True", "The spec does not declare the pooler.", "See [DatabaseReachable](#databasereachable)."},
 			{ReasonBrokerCredentialsInvalid, "True", "The broker credentials are malformed.", "See [BrokerReachable](#brokerreachable)."},
-			{ReasonRegistryMisconfigured, "True", "The schema registry's credentials are malformed.", "See [SchemaRegistryReachable](#schemaregistryreachable)."},
 			{string(report.TableOwnedBy), "True", "Another fleet owns the table.", "See [TableOwned](#tableowned)."},
 		},
 	},

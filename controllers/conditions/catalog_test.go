@@ -77,6 +77,7 @@ func TestEveryCodeHasARemedyAndAdvice(t *testing.T) {
 	for condition, table := range map[string]remedies.Table{
 		v1alpha1.ConditionDatabaseReachable: remedies.Database, v1alpha1.ConditionSchemaValid: remedies.Schema,
 		v1alpha1.ConditionTableOwned: remedies.Ownership, v1alpha1.ConditionBrokerReachable: remedies.Broker,
+		v1alpha1.ConditionSchemaRegistryReachable: remedies.Registry,
 	} {
 		for code := range table {
 			covered = append(covered, code)

@@ -31,7 +31,7 @@ var Registry = Table{
 	report.CredentialsMissing: {conditions.ReasonRegistryMisconfigured, Misconfigured, func(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 		return registryObjects(spec, details) + " is missing: create it, or correct spec.schemaRegistry"
 	}},
-	report.CredentialsInvalid: {conditions.ReasonRegistryMisconfigured, NeedsUser, func(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+	report.CredentialsInvalid: {conditions.ReasonRegistryMisconfigured, Misconfigured, func(spec *v1alpha1.OutboxRelaySpec, details []string) string {
 		return registryObjects(spec, details) + ` cannot be read: certificates and keys are PEM and belong together, and a token stands alone, without "Bearer"`
 	}},
 	report.SubjectMissing: {conditions.ReasonSubjectUnusable, Misconfigured, func(spec *v1alpha1.OutboxRelaySpec, _ []string) string {

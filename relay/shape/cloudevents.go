@@ -32,7 +32,11 @@ func addCloudEvent(e *event.Event, source, eventType string) *event.Outcome {
 		createdAt = e.CreatedAt.UTC().Format(time.RFC3339Nano)
 	}
 	attributes := [...][2]string{
-		{"ce_specversion", "1.0"}, {"ce_id", e.ID}, {"ce_source", source}, {"ce_type", eventType}, {"ce_time", createdAt},
+		{"ce_specversion", "1.0"},
+		{"ce_id", e.ID},
+		{"ce_source", source},
+		{"ce_type", eventType},
+		{"ce_time", createdAt},
 		{contentTypeHeader, e.ContentType}, // Preset Debezium sends none by itself.
 	}
 	e.Headers = slices.Grow(e.Headers, len(attributes))

@@ -7,6 +7,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -32,8 +33,10 @@ type fixture struct {
 	step     pipeline.Publisher
 	// status replaces the registry's answers unless it is 0.
 	status, requests atomic.Int64
-	health           report.Code
-	sent             []event.Event
+	// abortedPath is a part of the paths that get no response.
+	abortedPath string
+	health      report.Code
+	sent        []event.Event
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -49,6 +52,9 @@ func newFixture(t *testing.T) *fixture {
 		if status := f.status.Load(); status != 0 {
 			http.Error(w, "the page of a proxy", int(status))
 			return
+		}
+		if f.abortedPath != "" && strings.Contains(r.URL.Path, f.abortedPath) {
+			panic(http.ErrAbortHandler)
 		}
 		proxy.ServeHTTP(w, r)
 	}))

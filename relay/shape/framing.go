@@ -65,24 +65,45 @@ func (f *framer) frame(ctx context.Context, e *event.Event, recordName string) *
 		return nil
 	}
 	id, looksFramed := registry.FramedID(e.Payload)
-	var refusal *event.Outcome
-	if !looksFramed || f.settings.SchemaRegistry.AvroInput == settings.AvroFromBinary { // Unframed Avro can begin with a zero too.
-		if refusal = f.encode(ctx, e, recordName); refusal == nil || !looksFramed {
-			return refusal
+	switch {
+	case !looksFramed:
+		return f.encode(ctx, e, recordName)
+	case f.settings.SchemaRegistry.AvroInput == settings.AvroFromBinary:
+		return f.frameUnlessFramed(ctx, e, recordName, id)
+	}
+	isFramed, waiting := f.isFramed(ctx, e, id)
+	if isFramed || waiting != nil {
+		return waiting
+	}
+	return reject("the payload begins with a zero byte, but not with the id of a registered schema; for unframed Avro, set schemaRegistry.avroInput to Binary")
+}
+
+// frameUnlessFramed tries both readings, because unframed Avro can begin with a zero too.
+func (f *framer) frameUnlessFramed(ctx context.Context, e *event.Event, recordName string, id int) *event.Outcome {
+	framed := *e
+	refusal := f.encode(ctx, &framed, recordName)
+	// Earlier versions have lower ids. Asking for higher ones would cost a request for each unframed payload.
+	if ownID, _ := registry.FramedID(framed.Payload); refusal != nil || id <= ownID {
+		switch isFramed, waiting := f.isFramed(ctx, e, id); {
+		case isFramed && refusal == nil:
+			return reject("the payload is valid both as framed and as unframed Avro; if the application frames it, remove schemaRegistry.avroInput")
+		case isFramed || waiting != nil:
+			return waiting
 		}
 	}
+	*e = framed
+	return refusal
+}
+
+func (f *framer) isFramed(ctx context.Context, e *event.Event, id int) (_ bool, waiting *event.Outcome) {
 	known := f.lookUp(ctx, lookupKey{id: id}, registry.Key{ID: id})
 	if known.failure != nil {
 		f.refresh(ctx, known)
 	}
-	switch {
-	case known.failure == nil:
-		return nil
-	case known.failure.IsOutage:
-		return wait(e, known.failure)
-	default:
-		return cmp.Or(refusal, reject("the payload begins with a zero byte, but not with the id of a registered schema; for unframed Avro, set schemaRegistry.avroInput to Binary"))
+	if known.failure != nil && known.failure.IsOutage {
+		return false, wait(e, known.failure)
 	}
+	return known.failure == nil && known.schema.Frames(e.Payload), nil
 }
 
 // subjectName is stricter than registries, whose servers and proxies differ in how they treat other characters in a path.
@@ -118,7 +139,7 @@ func (f *framer) encode(ctx context.Context, e *event.Event, recordName string) 
 
 // tryEncode does nothing without a schema.
 func (f *framer) tryEncode(e *event.Event, found *lookup, recordName string) error {
-	if found.schema == nil || found.schema.IsFramed(e.Payload) {
+	if found.schema == nil {
 		return nil
 	}
 	values, err := found.schema.Append(f.values, e.Payload, recordName)

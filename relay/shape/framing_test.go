@@ -1,7 +1,9 @@
 package shape
 
 import (
+	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -136,6 +138,7 @@ func TestEncodedAndFramedAvro(t *testing.T) {
 	before := f.requests.Load()
 	f.requireValue(payload(unframed), prefix+"\x01"+unframed)
 	require.Equal(t, before, f.requests.Load(), "a leading zero is no reason to ask for an id")
+	f.requireFailed(payload(prefix+"\x02\x02\x02\x02"), "not in Avro's binary encoding")
 	f.requireFailed(payload(unframed+"77"), "not in Avro's binary encoding")
 	f.requireFailed(payload(`{"b":"77"}`), "not in Avro's binary encoding")
 }
@@ -143,14 +146,15 @@ func TestEncodedAndFramedAvro(t *testing.T) {
 func TestJSONSchema(t *testing.T) {
 	f := newFixture(t)
 	f.seed("line", 1, 1, sr.TypeJSON, `{"type":"object","properties":{"n":{"type":"integer","maximum":9007199254740992}},"required":["n"]}`)
-	f.seed("orders-value", 1, 2, sr.TypeJSON, `{"$id":"https://example.com/order.json","type":"object","additionalProperties":false,
-		"properties":{"lines":{"type":"array","items":{"$ref":"line.json"}},"id":{"type":"string","pattern":"^(?!x)a"}}}`, sr.SchemaReference{Name: "line.json", Subject: "line", Version: 1})
+	f.seed("orders-value", 1, 2, sr.TypeJSON, `{"$id":"urn:shop:order","type":"object","additionalProperties":false,
+		"properties":{"m":{"additionalProperties":{"type":"integer"}},"lines":{"type":"array","items":{"$ref":"line.json"}},"id":{"type":"string","pattern":"^(?!x)a"}}}`, sr.SchemaReference{Name: "line.json", Subject: "line", Version: 1})
 	require.NoError(t, f.start())
 	const fitting = `{"lines": [{"n": 9007199254740992}], "id": "a"}`
 	f.requireValue(payload(fitting), prefix+"\x02"+fitting)
 	for text, reason := range map[string]string{
 		`{"lines":[{"n":9007199254740993}]}`: `field "lines.0.n" violates the keyword "maximum"`, `{"lines":[{}]}`: `field "lines.0.n" is missing`,
-		`{"other":77}`: `field "other" is not in the schema`, `{"id":"77"}`: `field "id" violates the keyword "pattern"`,
+		`{"m":{"k77":"x"}}`: `field "m.*" violates the keyword "type"`,
+		`{"other":77}`:      `field "other" is not in the schema`, `{"id":"77"}`: `field "id" violates the keyword "pattern"`,
 		`{"id":"a","id":"77"}`: "same name", `{"lines":[{"n":77e999999999}]}`: "exponent", `77 x`: "not JSON",
 	} {
 		f.requireFailed(payload(text), reason)
@@ -158,6 +162,54 @@ func TestJSONSchema(t *testing.T) {
 
 	f.seed("orders-value", 2, 3, sr.TypeJSON, `{"$ref":"file:///dev/null"}`)
 	require.ErrorContains(t, f.start(), "no such reference")
+}
+
+func TestBinaryAvroWithTwoReadingsIsRefused(t *testing.T) {
+	f := newFixture(t)
+	f.settings.SchemaRegistry.AvroInput = settings.AvroFromBinary
+	f.seed("orders-value", 1, 1, sr.TypeAvro, `"long"`)
+	f.seed("orders-value", 2, 2, sr.TypeAvro, `{"type":"fixed","name":"Six","size":6}`)
+	require.NoError(t, f.start())
+	f.requireFailed(payload(prefix+"\x01\x54"), "valid both as framed and as unframed")
+	f.requireValue(payload(prefix+"\x01\xff"), prefix+"\x02"+prefix+"\x01\xff")
+}
+
+func TestSchemaWithEncryptionRuleIsUnusable(t *testing.T) {
+	f := newFixture(t)
+	f.fake.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		if strings.HasPrefix(r.URL.Path, "/subjects/") {
+			fmt.Fprint(w, `{"id":1,"schema":"\"string\"","ruleSet":{"domainRules":[{"name":"pii","kind":"TRANSFORM","mode":"WRITEREAD","type":"ENCRYPT"}]}}`)
+			return true
+		}
+		return false
+	})
+	require.ErrorContains(t, f.start(), "domain rules")
+}
+
+func TestSubjectThatGetsNoAnswerIsReportedAlthoughTheProbePasses(t *testing.T) {
+	f := newFixture(t)
+	f.settings.Topic = ""
+	f.abortedPath = "/subjects/other-value/"
+	require.NoError(t, f.start())
+	requireWaits(t, f.publish(event.Event{Topic: "other", Payload: []byte("1")})[0], false)
+	require.NoError(t, f.registry.Check(t.Context()))
+	require.Equal(t, report.SubjectUnavailable, f.health)
+}
+
+func TestRecursiveJSONSchemaCannotHangARelay(t *testing.T) {
+	f := newFixture(t)
+	branch := func(op string) string {
+		return `{"properties":{"op":{"const":"` + op + `"},"args":{"items":{"$ref":"#"}}}}`
+	}
+	nested := func(depth int) string {
+		return strings.Repeat(`{"op":"not","args":[`, depth) + strings.Repeat("]}", depth)
+	}
+	for version, draft := range []string{"", `"$schema":"https://json-schema.org/draft/2020-12/schema",`} {
+		f.seed("orders-value", version+1, version+1, sr.TypeJSON, `{`+draft+`"oneOf":[`+branch("and")+","+branch("or")+","+branch("not")+`]}`)
+		require.NoError(t, f.start())
+		f.requireFailed(payload(nested(40)), "too many steps")
+		require.Equal(t, event.Published, f.publish(payload(nested(7)))[0].Kind)
+	}
 }
 
 func TestProtobuf(t *testing.T) {
@@ -175,5 +227,6 @@ func TestProtobuf(t *testing.T) {
 	f.requireFailed(named("Placed", "\x0a\x0277"), `field "n" has another type`)
 	f.requireFailed(named("Placed", "\x20\x01"), "field number 4 is not in message Placed")
 	f.requireFailed(named("Placed", `{"n":77}`), "do not convert JSON")
+	f.requireFailed(named("shop.Placed.Nested", ""), "no top-level message")
 	f.requireFailed(named("Other", ""), `no top-level message "Other"`)
 }

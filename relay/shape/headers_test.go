@@ -47,7 +47,8 @@ func TestTraceContextFromAColumn(t *testing.T) {
 	for column, wanted := range map[string][]event.Header{
 		parent: both[:1], `"` + parent + `"`: both[:1], `{"tracestate": "a=b:c", "n": 1, "traceparent": "` + parent + `"}`: both,
 		"#Sun Dec 27 10:00:00 UTC 2026\r\n#a=b\r\ntraceparent=" + parent + "\r\ntracestate=a\\=b\\:c\r\n": both,
-		"": nil, "null": nil, "{broken": nil, "00-short-01": nil,
+		"": nil, "null": nil, "{broken": nil, "00-short-01": nil, "user=bob": nil, `{"traceparent": "junk", "tracestate": "a=b"}`: nil,
+		`{"traceparent": "` + parent + `", "ce_id": "1"}`: both[:1],
 	} {
 		require.Equal(t, event.Published, f.publish(named(column, "{}"))[0].Kind)
 		require.Equal(t, wanted, f.sent[0].Headers, column)

@@ -19,8 +19,11 @@ func addTraceContext(e *event.Event, column string) {
 		return
 	}
 	fields := parseTraceContext(strings.TrimSpace(column))
+	if parent, has := fields[traceParentHeader]; has && !traceParent.MatchString(parent) {
+		return
+	}
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		if fields[name] != "" && headerName.MatchString(name) && len(e.HeaderValue(name)) == 0 {
+		if fields[name] != "" && propagationHeader.MatchString(name) && len(e.HeaderValue(name)) == 0 {
 			setHeader(e, name, fields[name])
 		}
 	}
@@ -28,7 +31,8 @@ func addTraceContext(e *event.Event, column string) {
 
 var (
 	traceParent = regexp.MustCompile(`^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$`)
-	headerName  = regexp.MustCompile(`^[A-Za-z][\w.-]*$`)
+	// propagationHeader has those of W3C, Zipkin, Jaeger, Datadog and X-Ray.
+	propagationHeader = regexp.MustCompile(`(?i)^(traceparent|tracestate|baggage|b3|uber-trace-id|x-amzn-trace-id|(x-b3|uberctx|x-datadog)-[\w-]+)$`)
 )
 
 func parseTraceContext(text string) (fields map[string]string) {

@@ -48,11 +48,27 @@ data:
     priority:
       enabled: true
       oldestPercent: 25
+    schemaRegistry:
+      authentication:
+        tokenFile: /etc/relayfleet/registry/token
+      recordNameFrom:
+        header: record
+      subjectStrategy: Record
+      tls:
+        caFile: /etc/relayfleet/registry/ca.crt
+      url: https://registry.example.com
     table:
       name: outbox
       schema: alarms
     topicFrom:
       template: alarms.{kind}
+    tracing:
+      collector:
+        authentication:
+          tokenFile: /etc/relayfleet/collector/token
+        tls:
+          caFile: /etc/relayfleet/collector/ca.crt
+        url: https://otel-collector:4318
     version: 1
 immutable: true
 kind: ConfigMap
@@ -63,7 +79,7 @@ metadata:
     app.kubernetes.io/managed-by: relayfleet-controller
     app.kubernetes.io/name: relayfleet
     app.kubernetes.io/part-of: relayfleet
-  name: orders-relay-6df872b1b5
+  name: orders-relay-444bdbf94d
   namespace: shop
   ownerReferences:
   - apiVersion: outbox.relayfleet.io/v1alpha1
@@ -113,7 +129,7 @@ spec:
         app.kubernetes.io/name: relayfleet
         app.kubernetes.io/part-of: relayfleet
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
-        outbox.relayfleet.io/revision: 583fcaf6f5
+        outbox.relayfleet.io/revision: "3975958033"
     spec:
       automountServiceAccountToken: false
       containers:
@@ -179,6 +195,12 @@ spec:
         - mountPath: /etc/relayfleet/kafka
           name: kafka
           readOnly: true
+        - mountPath: /etc/relayfleet/registry
+          name: registry
+          readOnly: true
+        - mountPath: /etc/relayfleet/collector
+          name: collector
+          readOnly: true
       enableServiceLinks: false
       nodeSelector:
         kubernetes.io/os: linux
@@ -194,7 +216,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 583fcaf6f5
+            outbox.relayfleet.io/revision: "3975958033"
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -203,13 +225,13 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 583fcaf6f5
+            outbox.relayfleet.io/revision: "3975958033"
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
-          name: orders-relay-6df872b1b5
+          name: orders-relay-444bdbf94d
         name: settings
       - name: database
         projected:
@@ -246,6 +268,36 @@ spec:
               - key: password
                 path: password
               name: alarms-kafka
+              optional: true
+      - name: registry
+        projected:
+          sources:
+          - secret:
+              items:
+              - key: ca.crt
+                path: ca.crt
+              name: alarms-registry
+              optional: true
+          - secret:
+              items:
+              - key: token
+                path: token
+              name: alarms-registry
+              optional: true
+      - name: collector
+        projected:
+          sources:
+          - secret:
+              items:
+              - key: ca.crt
+                path: ca.crt
+              name: alarms-otlp
+              optional: true
+          - secret:
+              items:
+              - key: token
+                path: token
+              name: alarms-otlp
               optional: true
 ---
 apiVersion: policy/v1

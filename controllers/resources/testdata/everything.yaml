@@ -22,6 +22,10 @@ apiVersion: v1
 data:
   settings.yaml: |
     batchSize: 200
+    cloudEvents:
+      source: /shop/payments
+      typeFrom:
+        column: kind
     database:
       pooling: Session
       tls:
@@ -106,12 +110,38 @@ data:
       maxAgeSeconds: 0
       maxAttempts: 20
       maxBackoffSeconds: 60
+    schemaRegistry:
+      authentication:
+        passwordFile: /etc/relayfleet/registry/password
+        usernameFile: /etc/relayfleet/registry/username
+      avroInput: Binary
+      recordNameFrom:
+        column: kind
+      subjectStrategy: TopicRecord
+      tls:
+        caFile: /etc/relayfleet/registry/ca.crt
+        certificateFile: /etc/relayfleet/registry/tls.crt
+        privateKeyFile: /etc/relayfleet/registry/tls.key
+      url: https://registry.example.com/apis/ccompat/v7
+      versions:
+        payments.events-shop.Paid: 3
     table:
       name: Outbox
       schema: Payments
     topic: payments.events
     topicFrom:
       column: destination
+    tracing:
+      collector:
+        authentication:
+          passwordFile: /etc/relayfleet/collector/password
+          usernameFile: /etc/relayfleet/collector/username
+        tls:
+          caFile: /etc/relayfleet/collector/ca.crt
+          certificateFile: /etc/relayfleet/collector/tls.crt
+          privateKeyFile: /etc/relayfleet/collector/tls.key
+        url: https://otel-collector:4318
+      contextColumn: trace
     version: 1
     wakeUp:
       channel: payments_outbox
@@ -125,7 +155,7 @@ metadata:
     app.kubernetes.io/managed-by: relayfleet-controller
     app.kubernetes.io/name: relayfleet
     app.kubernetes.io/part-of: relayfleet
-  name: orders-relay-12702a1e12
+  name: orders-relay-057ae8f3ce
   namespace: shop
   ownerReferences:
   - apiVersion: outbox.relayfleet.io/v1alpha1
@@ -178,7 +208,7 @@ spec:
         app.kubernetes.io/part-of: relayfleet
         example.com/team: payments
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
-        outbox.relayfleet.io/revision: 3cbe5428bc
+        outbox.relayfleet.io/revision: 3c918dde7e
     spec:
       automountServiceAccountToken: false
       containers:
@@ -247,6 +277,12 @@ spec:
         - mountPath: /etc/relayfleet/kafka
           name: kafka
           readOnly: true
+        - mountPath: /etc/relayfleet/registry
+          name: registry
+          readOnly: true
+        - mountPath: /etc/relayfleet/collector
+          name: collector
+          readOnly: true
       enableServiceLinks: false
       imagePullSecrets:
       - name: registry
@@ -272,7 +308,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 3cbe5428bc
+            outbox.relayfleet.io/revision: 3c918dde7e
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -281,13 +317,13 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 3cbe5428bc
+            outbox.relayfleet.io/revision: 3c918dde7e
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
-          name: orders-relay-12702a1e12
+          name: orders-relay-057ae8f3ce
         name: settings
       - name: database
         projected:
@@ -340,6 +376,64 @@ spec:
               - key: login.pem
                 path: token-ca.crt
               name: ca-bundle
+              optional: true
+      - name: registry
+        projected:
+          sources:
+          - configMap:
+              items:
+              - key: root.pem
+                path: ca.crt
+              name: ca-bundle
+              optional: true
+          - secret:
+              items:
+              - key: client.crt
+                path: tls.crt
+              - key: client.key
+                path: tls.key
+              name: payments-registry-client
+              optional: true
+          - secret:
+              items:
+              - key: username
+                path: username
+              name: payments-registry
+              optional: true
+          - secret:
+              items:
+              - key: password
+                path: password
+              name: payments-registry
+              optional: true
+      - name: collector
+        projected:
+          sources:
+          - configMap:
+              items:
+              - key: root.pem
+                path: ca.crt
+              name: ca-bundle
+              optional: true
+          - secret:
+              items:
+              - key: client.crt
+                path: tls.crt
+              - key: client.key
+                path: tls.key
+              name: payments-otlp-client
+              optional: true
+          - secret:
+              items:
+              - key: username
+                path: username
+              name: payments-otlp
+              optional: true
+          - secret:
+              items:
+              - key: password
+                path: password
+              name: payments-otlp
               optional: true
 ---
 apiVersion: policy/v1

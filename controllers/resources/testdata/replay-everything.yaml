@@ -2,6 +2,10 @@ apiVersion: v1
 data:
   settings.yaml: |
     batchSize: 200
+    cloudEvents:
+      source: /shop/payments
+      typeFrom:
+        column: kind
     database:
       pooling: Session
       tls:
@@ -103,12 +107,38 @@ data:
       maxAgeSeconds: 0
       maxAttempts: 20
       maxBackoffSeconds: 60
+    schemaRegistry:
+      authentication:
+        passwordFile: /etc/relayfleet/registry/password
+        usernameFile: /etc/relayfleet/registry/username
+      avroInput: Binary
+      recordNameFrom:
+        column: kind
+      subjectStrategy: TopicRecord
+      tls:
+        caFile: /etc/relayfleet/registry/ca.crt
+        certificateFile: /etc/relayfleet/registry/tls.crt
+        privateKeyFile: /etc/relayfleet/registry/tls.key
+      url: https://registry.example.com/apis/ccompat/v7
+      versions:
+        payments.events-shop.Paid: 3
     table:
       name: Outbox
       schema: Payments
     topic: payments.events
     topicFrom:
       column: destination
+    tracing:
+      collector:
+        authentication:
+          passwordFile: /etc/relayfleet/collector/password
+          usernameFile: /etc/relayfleet/collector/username
+        tls:
+          caFile: /etc/relayfleet/collector/ca.crt
+          certificateFile: /etc/relayfleet/collector/tls.crt
+          privateKeyFile: /etc/relayfleet/collector/tls.key
+        url: https://otel-collector:4318
+      contextColumn: trace
     version: 1
     wakeUp:
       channel: payments_outbox
@@ -122,7 +152,7 @@ metadata:
     app.kubernetes.io/managed-by: relayfleet-controller
     app.kubernetes.io/name: relayfleet
     app.kubernetes.io/part-of: relayfleet
-  name: payments-twice-replay-e87ce3aa44
+  name: payments-twice-replay-892f8b53c3
   namespace: shop
   ownerReferences:
   - apiVersion: outbox.relayfleet.io/v1alpha1
@@ -257,7 +287,7 @@ spec:
         value: relays
       volumes:
       - configMap:
-          name: payments-twice-replay-e87ce3aa44
+          name: payments-twice-replay-892f8b53c3
         name: settings
       - name: database
         projected:

@@ -23,7 +23,7 @@ type Output struct {
 // keyOrder puts what is sent before what relays write.
 var keyOrder = strings.Fields(`topic template preset id eventID partitionKey sequence mapping.columns.topic key payload mapping.columns.headers
 	contentType createdAt status sentAt attempts nextAttemptAt failedAt lastError leaseUntil claimToken generation
-	statuses headers filter mode policy sentSeconds`)
+	statuses headers filter contextColumn mode policy sentSeconds`)
 
 func position(e Entry) int {
 	if i := slices.Index(keyOrder, e.Key); i >= 0 {

@@ -8,6 +8,7 @@ import (
 	"math/big"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
 )
@@ -76,6 +77,9 @@ func appendInteger(out []byte, n *node, text []byte) ([]byte, *misfit) {
 	}
 	if err != nil || n.kind == "int" && (value < math.MinInt32 || value > math.MaxInt32) {
 		return nil, refuse("is out of the range of " + n.kind)
+	}
+	if n.isTimeOfDay() && (value < 0 || value >= int64(24*time.Hour/timeTypes[n.logicalType].unit)) {
+		return nil, refuse("is out of the range of " + n.logicalType)
 	}
 	return appendLong(out, value), nil
 }

@@ -40,6 +40,8 @@ var timeTypes = map[string]timeType{
 
 func (n *node) isTime() bool { return n.logicalType != "" && timeTypes[n.logicalType].kind == n.kind }
 
+func (n *node) isTimeOfDay() bool { return strings.HasPrefix(n.logicalType, "time-") && n.isTime() }
+
 func appendTime(out []byte, n *node, text string) ([]byte, *misfit) {
 	as := timeTypes[n.logicalType]
 	t, isTime := as.parse(text)
@@ -50,7 +52,7 @@ func appendTime(out []byte, n *node, text string) ([]byte, *misfit) {
 		return nil, refuse("is more precise than " + n.logicalType + ": truncate it, or use a finer type")
 	}
 	seconds := t.Unix()
-	if strings.HasPrefix(n.logicalType, "time-") {
+	if n.isTimeOfDay() {
 		seconds = int64(t.Hour()*3600 + t.Minute()*60 + t.Second())
 	}
 	if as.unit > time.Second {

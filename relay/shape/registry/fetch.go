@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"reflect"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/relayfleet/relayfleet/relay/httpclient"
 	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 const (
@@ -47,17 +49,10 @@ func statusOf(err error) int {
 	return 0
 }
 
-// fetch returns known if the registry still has the same schema. A schema by id is not compiled: it only has to exist.
+// fetch returns known if the registry still has the same schema.
 func (r *Registry) fetch(ctx context.Context, key Key, known *Schema) (*Schema, error) {
 	if key.Subject == "" {
-		found, err := r.client.SchemaByID(ctx, key.ID)
-		if err == nil && found.Schema == "" {
-			err = errNotASchema
-		}
-		if err != nil {
-			return nil, err
-		}
-		return &Schema{ID: key.ID}, nil
+		return r.fetchByID(ctx, key.ID)
 	}
 	version, isPinned := r.config.Versions[key.Subject]
 	if !isPinned {
@@ -67,14 +62,34 @@ func (r *Registry) fetch(ctx context.Context, key Key, known *Schema) (*Schema, 
 	if err != nil {
 		return nil, err
 	}
-	if known != nil && known.ID == found.ID && known.source.Schema == found.Schema.Schema && slices.Equal(known.source.References, found.References) {
+	if known != nil && known.ID == found.ID && reflect.DeepEqual(known.source, found.Schema) {
 		return known, nil
 	}
+	return r.compile(ctx, found)
+}
+
+// fetchByID compiles only what Schema.Frames needs.
+func (r *Registry) fetchByID(ctx context.Context, id int) (*Schema, error) {
+	found, err := r.client.SchemaByID(ctx, id)
+	switch {
+	case err != nil:
+		return nil, err
+	case found.Schema == "":
+		return nil, errNotASchema
+	case found.Type != sr.TypeAvro || r.config.AvroInput != settings.AvroFromBinary:
+		return &Schema{ID: id}, nil
+	default:
+		found.SchemaRuleSet = nil // The application has applied the rules.
+		return r.compile(ctx, sr.SubjectSchema{ID: id, Schema: found})
+	}
+}
+
+func (r *Registry) compile(ctx context.Context, found sr.SubjectSchema) (*Schema, error) {
 	var references []reference
 	if err := r.fetchReferences(ctx, found.References, &references, 0); err != nil {
 		return nil, err
 	}
-	schema, err := compile(found, references, r.config.AvroInput)
+	schema, err := newSchema(found, references, r.config.AvroInput)
 	if err != nil {
 		return nil, unusableError{err}
 	}

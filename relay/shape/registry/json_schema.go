@@ -3,41 +3,118 @@ package registry
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"path"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/dlclark/regexp2"
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/santhosh-tekuri/jsonschema/v6"
-	"github.com/santhosh-tekuri/jsonschema/v6/kind"
 )
 
-// rootURL gives relative references a base. Nothing is ever loaded from it.
-const rootURL = "https://registry.invalid/schemas/root"
+// baseURL names the documents for the library. Nothing is ever loaded from it.
+const baseURL = "https://registry.invalid/schemas/"
+
+// jsonSchema validates one payload at a time, because the library can only count steps for a whole schema.
+type jsonSchema struct {
+	references []reference
+	// declared are the names of properties in the schema. Other names in a payload are data, which no error may quote.
+	declared map[string]bool
+
+	mu        sync.Mutex
+	compiled  *jsonschema.Schema
+	stepsLeft int
+}
 
 func compileJSONSchema(text string, references []reference) (func(dst, payload []byte, _ string) ([]byte, error), error) {
-	root, err := jsonschema.UnmarshalJSON(strings.NewReader(text))
+	s := &jsonSchema{references: references, declared: map[string]bool{}}
+	root, err := s.parse(text)
 	if err != nil {
 		return nil, err
 	}
 	compiler := jsonschema.NewCompiler()
 	compiler.DefaultDraft(jsonschema.Draft7) // As in Confluent's registry.
 	compiler.UseRegexpEngine(compilePattern)
-	compiler.UseLoader(referenceLoader(references))
-	if err := compiler.AddResource(rootURL, root); err != nil {
+	compiler.UseLoader(s) // The library's own would read files.
+	compiler.AssertVocabs()
+	compiler.RegisterVocabulary(&jsonschema.Vocabulary{
+		URL: baseURL + "steps", Compile: func(*jsonschema.CompilerContext, map[string]any) (jsonschema.SchemaExt, error) { return s, nil },
+	})
+	if err := compiler.AddResource(baseURL+"root", root); err != nil {
 		return nil, err
 	}
-	schema, err := compiler.Compile(rootURL)
-	if err != nil {
+	if s.compiled, err = compiler.Compile(baseURL + "root"); err != nil {
 		return nil, err
 	}
-	return func(dst, payload []byte, _ string) ([]byte, error) {
-		return append(dst, payload...), validateJSON(schema, payload)
-	}, nil
+	return func(dst, payload []byte, _ string) ([]byte, error) { return append(dst, payload...), s.check(payload) }, nil
+}
+
+func (s *jsonSchema) parse(text string) (any, error) {
+	document, err := jsonschema.UnmarshalJSON(strings.NewReader(text))
+	s.prepare(document)
+	return document, err
+}
+
+// prepare notes the declared properties, and makes each $ref that is a reference's name absolute. Under an $id that is a
+// URN, the library would resolve it to the schema itself.
+func (s *jsonSchema) prepare(value any) {
+	switch v := value.(type) {
+	case []any:
+		for _, item := range v {
+			s.prepare(item)
+		}
+	case map[string]any:
+		properties, _ := v["properties"].(map[string]any)
+		for name := range properties {
+			s.declared[name] = true
+		}
+		target, _ := v["$ref"].(string)
+		name, fragment, _ := strings.Cut(target, "#")
+		if at := slices.IndexFunc(s.references, func(r reference) bool { return name != "" && strings.TrimSuffix(r.Name, "#") == name }); at >= 0 {
+			v["$ref"] = baseURL + strconv.Itoa(at) + "#" + fragment
+		}
+		for _, member := range v {
+			s.prepare(member)
+		}
+	}
+}
+
+// Load implements jsonschema.URLLoader. It takes the reference that prepare has numbered, or one in whose name the URL ends.
+func (s *jsonSchema) Load(url string) (any, error) {
+	for at, r := range s.references {
+		if url == baseURL+strconv.Itoa(at) || url == r.Name || strings.HasSuffix(url, path.Clean("/"+r.Name)) {
+			return s.parse(r.text)
+		}
+	}
+	return nil, errors.New("the subject has no such reference")
+}
+
+var errTooManySteps = errors.New("its validation takes too many steps: a recursive oneOf or anyOf multiplies them with each level, and if and then do not")
+
+// Validate implements jsonschema.SchemaExt, which the library calls for each schema and value. Only a panic stops it.
+func (s *jsonSchema) Validate(*jsonschema.ValidatorContext, any) {
+	if s.stepsLeft--; s.stepsLeft < 0 {
+		panic(errTooManySteps)
+	}
+}
+
+func (s *jsonSchema) validate(document any, steps int) (err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	defer func() {
+		if s.stepsLeft < 0 {
+			err, _ = recover().(error)
+		}
+	}()
+	s.stepsLeft = steps
+	if failure, ok := errors.AsType[*jsonschema.ValidationError](s.compiled.Validate(document)); ok {
+		return s.describe(failure, document)
+	}
+	return nil
 }
 
 // compilePattern prefers Go's engine, whose time is linear. It lacks the lookahead of JSON Schema's dialect.
@@ -61,28 +138,10 @@ func (b backtracking) MatchString(text string) bool {
 	return matches && err == nil
 }
 
-// referenceLoader replaces the library's loader, which would read files.
-type referenceLoader []reference
-
-// Load takes the reference with the longest name in which the URL ends.
-func (references referenceLoader) Load(url string) (any, error) {
-	var best *reference
-	for i, r := range references {
-		name := strings.TrimSuffix(r.Name, "#")
-		if (url == name || strings.HasSuffix(url, path.Clean("/"+name))) && (best == nil || len(r.Name) > len(best.Name)) {
-			best = &references[i]
-		}
-	}
-	if best == nil {
-		return nil, errors.New("the subject has no such reference")
-	}
-	return jsonschema.UnmarshalJSON(strings.NewReader(best.text))
-}
-
 // hugeExponent finds a number that the library would expand to millions of digits.
 var hugeExponent = regexp.MustCompile(`[eE][-+]?0*[1-9][0-9]{3}`)
 
-func validateJSON(schema *jsonschema.Schema, payload []byte) error {
+func (s *jsonSchema) check(payload []byte) error {
 	if !jsontext.Value(payload).IsValid() {
 		return errors.New("it is not JSON in UTF-8, or an object has two members of the same name")
 	}
@@ -93,10 +152,7 @@ func validateJSON(schema *jsonschema.Schema, payload []byte) error {
 	if err != nil {
 		return errors.New("it is not JSON")
 	}
-	if failure, ok := errors.AsType[*jsonschema.ValidationError](schema.Validate(document)); ok {
-		return describeViolation(failure)
-	}
-	return nil
+	return s.validate(document, 200_000+4*len(payload))
 }
 
 func hasHugeNumber(payload []byte) bool {
@@ -110,34 +166,4 @@ func hasHugeNumber(payload []byte) bool {
 			return true
 		}
 	}
-}
-
-// describeViolation names field and keyword. The library's own messages quote values.
-func describeViolation(failure *jsonschema.ValidationError) error {
-	failure = deepestCause(failure)
-	location, problem := failure.InstanceLocation, "violates the schema"
-	switch cause := failure.ErrorKind.(type) {
-	case *kind.Required:
-		location, problem = append(location, slices.Min(cause.Missing)), "is missing"
-	case *kind.AdditionalProperties:
-		location, problem = append(location, slices.Min(cause.Properties)), "is not in the schema"
-	default:
-		if keywords := cause.KeywordPath(); len(keywords) > 0 {
-			problem = fmt.Sprintf("violates the keyword %q", keywords[0])
-		}
-	}
-	if len(location) == 0 {
-		return errors.New("it " + problem)
-	}
-	return fmt.Errorf("field %.200q %s", strings.Join(location, "."), problem)
-}
-
-func deepestCause(failure *jsonschema.ValidationError) *jsonschema.ValidationError {
-	deepest := failure
-	for _, cause := range failure.Causes {
-		if cause = deepestCause(cause); deepest == failure || len(cause.InstanceLocation) > len(deepest.InstanceLocation) {
-			deepest = cause
-		}
-	}
-	return deepest
 }

@@ -95,7 +95,7 @@ func wireTypesOf(typeName string) []protowire.Type {
 // appendBody puts the path of the message in its file before the payload.
 func (f protoFile) appendBody(dst, payload []byte, recordName string) ([]byte, error) {
 	index := 0
-	if recordName != "" && len(f.messages) > 1 {
+	if recordName != "" {
 		name := strings.TrimPrefix(recordName, f.packageName+".")
 		if index = slices.IndexFunc(f.messages, func(m protoMessage) bool { return m.name == name }); index < 0 {
 			return nil, fmt.Errorf("the schema has no top-level message %.100q", recordName)

@@ -108,6 +108,9 @@ func (r *Registry) Cached(key Key, notBefore time.Time) (*Schema, *Failure) {
 	case e != nil && e.schema != nil && (notBefore.IsZero() || e.problem == nil && !e.readAt.Before(notBefore)):
 		return e.schema, nil
 	case r.outage != nil:
+		if e != nil && e.problem != nil {
+			e.refusedAt = time.Now()
+		}
 		return nil, &Failure{r.outage, true}
 	case e != nil && e.problem != nil && time.Since(e.failedAt) < failureServesFor && (!isFinal(e.problem) || !e.readAt.Before(notBefore)):
 		if key.Subject != "" || !isFinal(e.problem) { // An event with an unknown id is FAILED, and does not wait.
@@ -145,7 +148,6 @@ func (r *Registry) store(key Key, began time.Time, schema *Schema, err error) {
 	if problem := httpclient.Problem(err); problem != nil {
 		r.outage = problem
 		r.reportHealth()
-		return
 	}
 	if len(r.entries) >= maxFailures {
 		r.forgetFailures(0)

@@ -2,7 +2,9 @@ package registry
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/sr"
 
@@ -19,7 +21,7 @@ type Schema struct {
 	source sr.Schema
 	// appendBody appends what follows the id. Its error says why the payload does not fit.
 	appendBody func(dst, payload []byte, recordName string) ([]byte, error)
-	// binaryAvro is set if payloads are Avro already.
+	// binaryAvro is nil unless the schema is Avro, and payloads are encoded already.
 	binaryAvro *avro.Schema
 }
 
@@ -37,14 +39,19 @@ func (s *Schema) Append(dst, payload []byte, recordName string) ([]byte, error) 
 	return s.appendBody(binary.BigEndian.AppendUint32(append(dst, 0), uint32(s.ID)), payload, recordName) //nolint:gosec // Ids have 32 bits.
 }
 
-// IsFramed is true for binary Avro with this schema's own prefix. The whole of it may be valid Avro too.
-func (s *Schema) IsFramed(payload []byte) bool {
-	id, isFramed := FramedID(payload)
-	return s.binaryAvro != nil && isFramed && id == s.ID && s.binaryAvro.CheckBinary(payload[FrameBytes:]) == nil
+// Frames says whether a payload that begins with this schema's id is in the wire format. Only with binary Avro is the id not enough.
+func (s *Schema) Frames(payload []byte) bool {
+	return s.binaryAvro == nil || s.binaryAvro.CheckBinary(payload[FrameBytes:]) == nil
 }
 
-func compile(found sr.SubjectSchema, references []reference, input settings.AvroInput) (s *Schema, err error) {
+// errRules: a rule may encrypt a field, which a relay would send in cleartext.
+var errRules = errors.New("it has domain rules, such as field encryption, which relays cannot apply")
+
+func newSchema(found sr.SubjectSchema, references []reference, input settings.AvroInput) (s *Schema, err error) {
 	s = &Schema{ID: found.ID, source: found.Schema}
+	if rules := found.SchemaRuleSet; rules != nil && slices.ContainsFunc(rules.DomainRules, func(r sr.SchemaRule) bool { return !r.Disabled }) {
+		return nil, errRules
+	}
 	switch found.Type {
 	case sr.TypeAvro:
 		s.ContentType = "application/avro"
