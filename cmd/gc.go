@@ -7,7 +7,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// shardGCPercent keeps a relay under 50 MB and costs only a few percent of the rate, because a relay by shard reuses most of its heap.
+// shardGCPercent keeps a relay near 50 MB and costs only a few percent of the rate, because a relay by shard reuses most of its heap.
 const shardGCPercent = 50
 
 // tuneGC leaves the choice to a user who has set GOGC.

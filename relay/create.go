@@ -94,7 +94,7 @@ func (r *Relay) applySchema(ctx context.Context, db *outbox.DB) error {
 		return nil // The table serves, and its owner may add the rest. The relay logs it as findings.
 	}
 	if err != nil && outbox.Classify(err).Code != report.Unreachable {
-		return refusal{fmt.Errorf("%w\n`relayfleet schema check` shows the statements, and `relayfleet schema apply` prepares the table as its owner", err)}
+		return refusal{fmt.Errorf("%w\n`relayfleet schema check` shows what is missing, and `relayfleet schema apply` prepares the table as its owner", err)}
 	}
 	return err
 }

@@ -67,7 +67,7 @@ type KafkaTLS struct {
 
 // KafkaAuthentication configures SASL.
 //
-// +kubebuilder:validation:XValidation:rule="self.type == 'OAUTHBEARER' ? [has(self.oauth), has(self.tokenFrom), has(self.identity)].exists_one(isSet, isSet) : !has(self.oauth) && !has(self.tokenFrom) && !has(self.identity)",message="write oauth with type OAUTHBEARER, or tokenFrom or identity instead of oauth; other types take none of them"
+// +kubebuilder:validation:XValidation:rule="self.type == 'OAUTHBEARER' ? [has(self.oauth), has(self.tokenFrom), has(self.identity)].exists_one(isSet, isSet) : !has(self.oauth) && !has(self.tokenFrom) && !has(self.identity)",message="write oauth with type OAUTHBEARER, or tokenFrom instead of oauth, or identity; other types take none of them"
 // +kubebuilder:validation:XValidation:rule="self.type == 'OAUTHBEARER' || !has(self.extensions)",message="extensions are only for type OAUTHBEARER"
 // +kubebuilder:validation:XValidation:rule="self.type == 'OAUTHBEARER' || has(self.username) != has(self.usernameFrom)",message="write exactly one of username and usernameFrom"
 // +kubebuilder:validation:XValidation:rule="self.type == 'OAUTHBEARER' || has(self.passwordFrom)",message="write passwordFrom: PLAIN and SCRAM need a password"

@@ -121,7 +121,7 @@ func newHTTPClient() *http.Client {
 	}
 }
 
-var errorCode = regexp.MustCompile(`^[A-Za-z]{1,50}$`)
+var errorCode = regexp.MustCompile(`^[A-Za-z]+$`)
 
 // classify never passes on the server's message, which may quote the token.
 func classify(err error) error {
@@ -142,7 +142,7 @@ func classify(err error) error {
 		}
 	}
 	if refusal, ok := errors.AsType[smithy.APIError](err); ok && errorCode.MatchString(refusal.ErrorCode()) {
-		text += ", " + refusal.ErrorCode()
+		text += fmt.Sprintf(", %.50s", refusal.ErrorCode())
 		if refusal.ErrorFault() == smithy.FaultServer || slices.Contains([]string{"Throttling", "IDPCommunicationError"}, refusal.ErrorCode()) {
 			code = report.Unreachable
 		}

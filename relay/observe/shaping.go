@@ -38,7 +38,7 @@ func logRegistry(log *slog.Logger) pipeline.Observer {
 		case !ok:
 		case n.Problem != nil:
 			hasFailed = true
-			log.Warn("schemas cannot be read, cached ones stay in use", "code", n.Problem.Code, "error", n.Problem.Err)
+			log.Warn("schemas cannot be read, events without a cached one wait", "code", n.Problem.Code, "error", n.Problem.Err)
 		case hasFailed:
 			log.Info("schemas can be read again")
 		}

@@ -107,7 +107,9 @@ func (f *framer) isFramed(ctx context.Context, e *event.Event, id int) (_ bool, 
 }
 
 // subjectName is stricter than registries, whose servers and proxies differ in how they treat other characters in a path.
-var subjectName = regexp.MustCompile(`^\.*[\w$-][\w$.-]{0,500}$`)
+var subjectName = regexp.MustCompile(`^\.*[\w$-][\w$.-]*$`)
+
+const maxSubjectBytes = 500
 
 func (f *framer) encode(ctx context.Context, e *event.Event, recordName string) *event.Outcome {
 	config, at := f.settings.SchemaRegistry, lookupKey{topic: cmp.Or(e.Topic, f.settings.Topic), recordName: recordName}
@@ -117,7 +119,7 @@ func (f *framer) encode(ctx context.Context, e *event.Event, recordName string) 
 		if recordName == "" && config.SubjectStrategy != settings.SubjectByTopic {
 			return reject("the event has no record name: the column or header of schemaRegistry.recordNameFrom is missing or empty")
 		}
-		if !subjectName.MatchString(subject) {
+		if len(subject) > maxSubjectBytes || !subjectName.MatchString(subject) {
 			return reject("the event's topic or record name makes no subject: use letters, digits, '.', '_', '$' and '-'")
 		}
 		found = f.lookUp(ctx, at, registry.Key{Subject: subject})

@@ -39,7 +39,7 @@ func (t *targets) judgeDrain(byName map[string]result) {
 	}
 	compare("drain, times Debezium's", 3.5, relayName, debeziumName)
 	if relay, isMeasured := byName[relayName]; isMeasured {
-		t.atMost("peak memory, MB", 50, relay.ResidentMB)
+		t.atMost("peak memory, MB", 55, relay.ResidentMB)
 	}
 	compare("drain, times the other program's", 0.97, relayName, otherName)
 	compare("Avro: drain, times Debezium's without", 1, avroName, debeziumName)

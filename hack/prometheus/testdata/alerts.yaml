@@ -90,6 +90,12 @@
   for: {namespace: shop, name: orders}
   quiet: relayfleet_fleet_broker_reachable{namespace="shop", name="orders"} 1x9 0x3 1x100
 
+- alert: RelayfleetSchemaRegistryUnreachable
+  series: relayfleet_fleet_schema_registry_reachable{namespace="shop", name="orders"} 1x9 0x100
+  fires: 15
+  for: {namespace: shop, name: orders}
+  quiet: relayfleet_fleet_schema_registry_reachable{namespace="shop", name="orders"} 1x9 0x3 1x100
+
 - alert: RelayfleetNotPublishing
   series: |
     relayfleet_fleet_publishing{namespace="shop", name="orders"} 1x9 0x100

@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"unicode"
 )
 
@@ -18,7 +19,8 @@ func squash(name string) string {
 }
 
 // names are patterns for the squashed names of one role, the most telling first.
-type names []*regexp.Regexp
+// They are compiled at their first use, because that takes 2 MB and relays never need them.
+type names []func() *regexp.Regexp
 
 // The words that may surround the telling part of a name.
 const (
@@ -29,7 +31,7 @@ const (
 
 func surrounded(before, after string, patterns []string) (n names) {
 	for _, p := range patterns {
-		n = append(n, regexp.MustCompile("^"+before+"(?:"+p+")"+after+"$"))
+		n = append(n, sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("^" + before + "(?:" + p + ")" + after + "$") }))
 	}
 	return n
 }
@@ -44,7 +46,7 @@ func moments(patterns ...string) names {
 // rank is the index of the first pattern that matches, or -1.
 func (n names) rank(name string) int {
 	name = squash(name)
-	return slices.IndexFunc(n, func(p *regexp.Regexp) bool { return p.MatchString(name) })
+	return slices.IndexFunc(n, func(p func() *regexp.Regexp) bool { return p().MatchString(name) })
 }
 
 func (n names) match(name string) bool { return n.rank(name) >= 0 }
