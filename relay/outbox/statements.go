@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"text/template"
 
 	"github.com/jackc/pgx/v5"
@@ -16,15 +17,18 @@ import (
 type Statement struct{ Name, SQL string }
 
 // Templates are the files sql/*.sql of one package. Values are inserted as they are, so callers quote them.
-type Templates struct{ files *template.Template }
+type Templates struct{ files func() *template.Template }
 
-// ParseTemplates parses embedded files. Like rendering, it panics on an error, which only a bug can cause.
+// ParseTemplates parses embedded files at their first use, since a relay needs those of only one store. Rendering panics on an
+// error, which only a bug can cause.
 func ParseTemplates(folders ...fs.FS) Templates {
-	all := template.New("").Option("missingkey=error")
-	for _, files := range folders {
-		template.Must(all.ParseFS(files, "sql/*.sql"))
-	}
-	return Templates{all}
+	return Templates{sync.OnceValue(func() *template.Template {
+		all := template.New("").Option("missingkey=error")
+		for _, files := range folders {
+			template.Must(all.ParseFS(files, "sql/*.sql"))
+		}
+		return all
+	})}
 }
 
 // Render returns the text to send. It starts at the tag, because pg_stat_activity keeps only 1,024 bytes.
@@ -42,7 +46,7 @@ var taggedQuery = regexp.MustCompile(`^(/\* relayfleet:\w+ \*/)\n(SELECT|WITH|IN
 // All renders every file, sorted by name.
 func (t Templates) All(data any) []Statement {
 	var all []Statement
-	for _, file := range t.files.Templates() {
+	for _, file := range t.files().Templates() {
 		if name, isFile := strings.CutSuffix(file.Name(), ".sql"); isFile {
 			all = append(all, t.Statement(name, data))
 		}
@@ -54,7 +58,7 @@ func (t Templates) All(data any) []Statement {
 // Statement renders one file with its comment.
 func (t Templates) Statement(name string, data any) Statement {
 	var sql strings.Builder
-	if err := t.files.ExecuteTemplate(&sql, name+".sql", data); err != nil {
+	if err := t.files().ExecuteTemplate(&sql, name+".sql", data); err != nil {
 		panic(err)
 	}
 	return Statement{Name: name, SQL: strings.TrimSpace(sql.String())}

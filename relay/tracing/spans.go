@@ -93,7 +93,7 @@ func (s *span) message() *tracepb.Span {
 		TraceId: traceID[:], ParentSpanId: parentID[:], SpanId: id, TraceState: s.parent.TraceState().String(),
 		Flags: uint32(s.parent.TraceFlags()) | uint32(tracepb.SpanFlags_SPAN_FLAGS_CONTEXT_HAS_IS_REMOTE_MASK|tracepb.SpanFlags_SPAN_FLAGS_CONTEXT_IS_REMOTE_MASK),
 		Name:  validText("send " + s.topic), Kind: tracepb.Span_SPAN_KIND_CLIENT,
-		StartTimeUnixNano: uint64(s.start.UnixNano()), EndTimeUnixNano: uint64(s.end.UnixNano()), //nolint:gosec // Both are after 1970.
+		StartTimeUnixNano: uint64(s.start.UnixNano()), EndTimeUnixNano: uint64(s.end.UnixNano()),
 		Attributes: []*commonpb.KeyValue{
 			system, operationName, operationType, attribute("messaging.destination.name", s.topic), attribute("messaging.message.id", s.eventID),
 		},

@@ -138,8 +138,8 @@ func (a *AWS) serve(w http.ResponseWriter, r *http.Request) {
 // maxTokenAge is far below AWS's 15 minutes, so that a token which is kept for a later connection is refused.
 const maxTokenAge = 4 * time.Second
 
-// verify checks a presigned URL for the host, the service and the query parameters, and returns when its credentials expire.
-func (a *AWS) verify(address, host, service string, wanted url.Values) (AWSLogin, time.Time) {
+// verify checks a presigned URL for the host, the service and the query parameters.
+func (a *AWS) verify(address, host, service string, wanted url.Values) AWSLogin {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	u, err := url.Parse(address)
@@ -175,7 +175,7 @@ func (a *AWS) verify(address, host, service string, wanted url.Values) (AWSLogin
 	if a.logins = append(a.logins, login); signature != "" {
 		a.secrets = append(a.secrets, signature)
 	}
-	return login, session.expires
+	return login
 }
 
 func signatureOf(secretKey, scope, host string, query url.Values) string {

@@ -56,7 +56,7 @@ func (a *AWS) acceptDatabaseLogin(backend *pgproto3.Backend, address, user strin
 	if !ok {
 		return nil
 	}
-	login, _ := a.verify("https://"+password.Password, address, "rds-db", url.Values{"Action": {"connect"}, "DBUser": {user}})
+	login := a.verify("https://"+password.Password, address, "rds-db", url.Values{"Action": {"connect"}, "DBUser": {user}})
 	if login.Err != nil || startup.Parameters["user"] != user {
 		backend.Send(&pgproto3.ErrorResponse{Severity: "FATAL", Code: "28P01", Message: "PAM authentication failed"})
 		_ = backend.Flush()
@@ -131,7 +131,7 @@ func (a *AWS) acceptBrokerLogin(session *mskSession, request *kmsg.SASLAuthentic
 	_, token, _ := strings.Cut(string(request.SASLAuthBytes), "\x01auth=Bearer ")
 	token, _, _ = strings.Cut(token, "\x01")
 	address, _ := base64.RawURLEncoding.DecodeString(token)
-	login, _ := a.verify(string(address), "kafka."+AWSRegion+".amazonaws.com", "kafka-cluster", url.Values{"Action": {"kafka-cluster:Connect"}})
+	login := a.verify(string(address), "kafka."+AWSRegion+".amazonaws.com", "kafka-cluster", url.Values{"Action": {"kafka-cluster:Connect"}})
 	if login.Err == nil && session.accessKeyID != "" && session.accessKeyID != login.AccessKeyID {
 		login.Err = errors.New("the principal has changed during a reauthentication")
 		a.mu.Lock()

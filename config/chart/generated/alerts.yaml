@@ -126,6 +126,19 @@ spec:
         summary: '{{ $labels.namespace }}/{{ $labels.name }}: relays cannot publish to the broker'
         description: 'Nothing is lost: events wait in the outbox.'
         runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetbrokerunreachable
+    - alert: RelayfleetSchemaRegistryUnreachable
+      expr: |-
+        max by (namespace, exported_namespace, name) (label_replace(
+          relayfleet_fleet_schema_registry_reachable,
+          "namespace", "$1", "exported_namespace", "(.+)"
+        )) == 0
+      for: 5m
+      labels:
+        severity: warning
+      annotations:
+        summary: '{{ $labels.namespace }}/{{ $labels.name }}: relays cannot read schemas'
+        description: 'Cached schemas serve. Other events wait in the outbox, and new relays do not start.'
+        runbook_url: https://github.com/relayfleet/relayfleet/blob/main/docs/operations/alerts.md#relayfleetschemaregistryunreachable
     - alert: RelayfleetNotPublishing
       expr: |-
         max by (namespace, exported_namespace, name) (label_replace(

@@ -896,8 +896,8 @@ spec:
                     - type
                     type: object
                     x-kubernetes-validations:
-                    - message: write oauth with type OAUTHBEARER, or tokenFrom or
-                        identity instead of oauth; other types take none of them
+                    - message: write oauth with type OAUTHBEARER, or tokenFrom instead
+                        of oauth, or identity; other types take none of them
                       rule: 'self.type == ''OAUTHBEARER'' ? [has(self.oauth), has(self.tokenFrom),
                         has(self.identity)].exists_one(isSet, isSet) : !has(self.oauth)
                         && !has(self.tokenFrom) && !has(self.identity)'

@@ -156,7 +156,7 @@ func (r *Registry) explain(key Key, err error) *report.Problem {
 		return &report.Problem{Code: report.SubjectMissing, Err: fmt.Errorf("the schema registry does not have %s", name)}
 	}
 	if unusable, ok := errors.AsType[unusableError](err); ok {
-		return &report.Problem{Code: report.SchemaUnusable, Err: fmt.Errorf("the schema of %s cannot be used: %.300v", name, unusable.error)}
+		return &report.Problem{Code: report.SchemaUnusable, Err: fmt.Errorf("the schema of %s cannot be used: %.300s", name, unusable.Error())}
 	}
 	problem := explainRequest(err)
 	return &report.Problem{Code: problem.Code, Details: problem.Details, Err: fmt.Errorf("read %s: %w", name, problem.Err)}
