@@ -196,7 +196,7 @@ func TestCloudEventsAndSpans(t *testing.T) {
 	})
 }
 
-// leaveEntryWithRegistry kills a relay whose batch the broker has. Each subject takes the payloads until the test changes it.
+// leaveEntryWithRegistry kills a relay whose batch the broker has, and returns the subject of that batch.
 func leaveEntryWithRegistry(t *testing.T) (f *onceFleet, fake *srfake.Registry, subject string) {
 	t.Helper()
 	f = newOnceFleet(t)
@@ -239,12 +239,12 @@ func TestExactlyOnceRepeatWaitsForItsSchema(t *testing.T) {
 	require.NoError(t, f.owner.QueryRow(t.Context(), entry).Scan(&failedRepeats, &last))
 	require.LessOrEqual(t, failedRepeats, 1, "waiting must not lead to giving up")
 	require.Less(t, last-first, 20, "repeats must pause")
-	fake.SeedSchema(subject, 2, 2, sr.Schema{Schema: `["null","string"]`})
+	fake.SeedSchema(subject, 2, 2, sr.Schema{Schema: `{"type": "string", "doc": "another id"}`})
 	fake.ClearInterceptors()
 	f.awaitDrained()
 	f.exec(`INSERT INTO outbox (key, payload) VALUES ('a', '"3"')`)
 	f.awaitDrained()
-	require.Equal(t, []string{"00000000010231", "00000000010232", "0000000002020233"}, valuesOf(f.records(3)["a"]))
+	require.Equal(t, []string{"00000000010231", "00000000010232", "00000000020233"}, valuesOf(f.records(3)["a"]))
 	_, inDoubt := f.loggedInDoubt()
 	require.Zero(t, inDoubt)
 }

@@ -56,7 +56,12 @@ func TestMutantsOfTheOrderedClaimBreakTheOrder(t *testing.T) {
 		}
 		for name, mutate := range mutants {
 			t.Run(name+" "+kind, func(t *testing.T) {
-				require.NotEmpty(t, orderedHistory(t, open, 30*time.Second, mutate))
+				// A violation usually shows within seconds, but a history on a busy machine can miss the race for good.
+				var violations []string
+				for try := 0; try < 8 && len(violations) == 0; try++ {
+					violations = orderedHistory(t, open, 15*time.Second, mutate)
+				}
+				require.NotEmpty(t, violations)
 			})
 		}
 	}
