@@ -72,7 +72,7 @@ func (c Config) connection(found credentials) (*pgx.ConnConfig, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := c.restrictForIdentity(parsed); err != nil {
+	if err := c.requireOneHostForIdentity(parsed); err != nil {
 		return nil, err
 	}
 	c.setSession(parsed)

@@ -12,8 +12,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// restrictForIdentity refuses several hosts: a token is for one, and the driver has one password for all.
-func (c Config) restrictForIdentity(parsed *pgx.ConnConfig) error {
+// requireOneHostForIdentity is needed because a token is for one host, and the driver has one password for all.
+func (c Config) requireOneHostForIdentity(parsed *pgx.ConnConfig) error {
 	if c.Identity != nil && len(hosts(parsed)) > 1 {
 		return &Problem{Code: report.CredentialsInvalid, Details: []string{report.DetailIdentity}, Err: errors.New(
 			"database.identity needs a URI with one host: use the cluster's writer endpoint")}
