@@ -48,7 +48,7 @@ linters:
   settings:
     depguard:
       rules:
-        # cmd -> all; controllers -> api, relay/settings, relay/report;
+        # cmd -> all; controllers -> api, relay/settings, relay/report, relay/problem;
         # relay -> its subpackages; observe -> pipeline; pipeline, outbox, publish -> event, report, settings.
         pgx:
           list-mode: lax
@@ -92,8 +92,8 @@ linters:
           allow: ["$gostd"]
         reports:
           list-mode: strict
-          files: ["**/relay/report/*.go", "!$test"]
-          allow: ["$gostd"]
+          files: ["**/relay/report/*.go", "**/relay/problem/*.go", "!$test"]
+          allow: ["$gostd", "github.com/relayfleet/relayfleet/relay/problem"]
         settings:
           list-mode: strict
           files: ["**/relay/settings/*.go", "!$test"]
@@ -104,6 +104,7 @@ linters:
           allow:
             - $gostd
             - github.com/relayfleet/relayfleet/relay/event
+            - github.com/relayfleet/relayfleet/relay/problem
             - github.com/relayfleet/relayfleet/relay/report
             - github.com/relayfleet/relayfleet/relay/settings
         observe:
@@ -115,6 +116,7 @@ linters:
             - github.com/relayfleet/relayfleet/relay/event
             - github.com/relayfleet/relayfleet/relay/outbox/schema
             - github.com/relayfleet/relayfleet/relay/pipeline
+            - github.com/relayfleet/relayfleet/relay/problem
             - github.com/relayfleet/relayfleet/relay/report
         outbox: # the store knows no broker, pipeline or operator
           list-mode: strict
@@ -126,6 +128,7 @@ linters:
             - github.com/relayfleet/relayfleet/relay/event
             - github.com/relayfleet/relayfleet/relay/journal
             - github.com/relayfleet/relayfleet/relay/outbox
+            - github.com/relayfleet/relayfleet/relay/problem
             - github.com/relayfleet/relayfleet/relay/report
             - github.com/relayfleet/relayfleet/relay/secret
             - github.com/relayfleet/relayfleet/relay/settings
@@ -154,6 +157,7 @@ linters:
             - github.com/rcrowley/go-metrics
             - github.com/xdg-go/scram
             - github.com/relayfleet/relayfleet/relay/event
+            - github.com/relayfleet/relayfleet/relay/problem
             - github.com/relayfleet/relayfleet/relay/report
             - github.com/relayfleet/relayfleet/relay/secret
             - github.com/relayfleet/relayfleet/relay/settings

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -30,7 +31,7 @@ var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
 func clampTopics(topics []report.RefusingTopic) []report.RefusingTopic {
 	var known []report.RefusingTopic
 	for _, t := range topics {
-		if topicName.MatchString(t.Name) && slices.Contains(report.Codes(), t.Code) {
+		if topicName.MatchString(t.Name) && slices.Contains(problem.HealthCodes(), t.Code) {
 			known = append(known, t)
 		}
 	}

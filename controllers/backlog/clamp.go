@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -37,7 +38,7 @@ func clamp(r report.Report) report.Report {
 	r.Findings = clampFindings(r.Findings)
 	r.Refused = clampKeys(r.Refused)
 	r.Partitions = min(max(0, r.Partitions), maxPartitions)
-	if !slices.Contains([]report.Code{report.OK, report.NotHeard, report.NotAnnounced}, r.Notifications) {
+	if !slices.Contains([]problem.Code{problem.OK, problem.NotHeard, problem.NotAnnounced}, r.Notifications) {
 		r.Notifications = ""
 	}
 	for _, l := range []**report.Latency{&r.Latencies.ClaimMillis, &r.Latencies.SendMillis, &r.Latencies.SettleMillis} {
@@ -53,8 +54,8 @@ func clamp(r report.Report) report.Report {
 }
 
 func clampHealth(h report.Health) report.Health {
-	if !slices.Contains(report.Codes(), h.Code) {
-		h.Code = report.Unchecked
+	if !slices.Contains(problem.HealthCodes(), h.Code) {
+		h.Code = problem.Unchecked
 	}
 	return report.Health{Code: h.Code, Details: ClampDetails(h.Details), ForSeconds: min(max(0, h.ForSeconds), maxAgeSeconds)}
 }
@@ -134,9 +135,9 @@ func clampLimits(limits []string) []string {
 	return known
 }
 
-func clampFindings(codes []report.Code) []report.Code {
-	var known []report.Code
-	for _, code := range report.FindingCodes() {
+func clampFindings(codes []problem.Code) []problem.Code {
+	var known []problem.Code
+	for _, code := range problem.WarningCodes() {
 		if slices.Contains(codes, code) {
 			known = append(known, code)
 		}

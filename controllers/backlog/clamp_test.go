@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -28,7 +29,7 @@ func FuzzClamp(f *testing.F) {
 		}
 		r := clamp(reported)
 		for _, h := range []report.Health{r.Database, r.Schema, r.Broker, r.Table} {
-			require.Contains(t, report.Codes(), h.Code)
+			require.Contains(t, problem.HealthCodes(), h.Code)
 			require.LessOrEqual(t, len(h.Details), maxDetails)
 			for _, detail := range h.Details {
 				require.Regexp(t, `^[a-zA-Z0-9_]+$`, detail)
@@ -64,7 +65,7 @@ func TestClampBoundsUntrustedValues(t *testing.T) {
 		Database: report.Health{Code: "Pwned", Details: []string{"b", "a", "a", "rm -rf", strings.Repeat("x", 64), "<b>"}, ForSeconds: -1},
 		Rates:    report.Rates{Published: -5, Stale: math.MaxInt64, Overloads: -1},
 		Limits:   []string{"token", "<b>", "age", "token"},
-		Findings: []report.Code{"<b>", report.IndexMissing, report.OK, report.RowsVanish, report.IndexMissing},
+		Findings: []problem.Code{"<b>", problem.IndexMissing, problem.OK, problem.RowsVanish, problem.IndexMissing},
 		Backlog:  &report.Backlog{AgeSeconds: -3, OldestEligibleAgeSeconds: 1e300, Eligible: math.MaxInt64, Failed: -1, Inserted: new(int64(math.MaxInt64)), ActiveKeys: new(int64(-1)), EventsInDoubt: new(int64(-1))},
 		Latencies: report.Latencies{
 			ClaimMillis: &report.Latency{P50: -1, P99: math.MaxInt64, Max: 7}, SendMillis: &report.Latency{P99: -1, Max: 5},
@@ -73,10 +74,10 @@ func TestClampBoundsUntrustedValues(t *testing.T) {
 	})
 	require.Equal(t, report.Latencies{ClaimMillis: &report.Latency{P99: maxMillis, Max: 7}}, got.Latencies)
 	require.EqualValues(t, maxMillis, got.StallMillis)
-	require.Equal(t, report.Health{Code: report.Unchecked, Details: []string{"a", "b"}}, got.Database)
+	require.Equal(t, report.Health{Code: problem.Unchecked, Details: []string{"a", "b"}}, got.Database)
 	require.Equal(t, report.Rates{Stale: maxCount}, got.Rates)
 	require.Equal(t, []string{"age", "token"}, got.Limits)
-	require.Equal(t, []report.Code{report.RowsVanish, report.IndexMissing}, got.Findings)
+	require.Equal(t, []problem.Code{problem.RowsVanish, problem.IndexMissing}, got.Findings)
 	require.Equal(t, &report.Backlog{
 		OldestEligibleAgeSeconds: maxAgeSeconds, Eligible: maxCount, Inserted: new(int64(maxTotal)), ActiveKeys: new(int64(0)), EventsInDoubt: new(int64(0)),
 	}, got.Backlog)

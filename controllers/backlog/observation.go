@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -90,9 +91,9 @@ func (o Observation) Limits() []string {
 }
 
 // Findings returns the schema check findings of all relays, most severe first.
-func (o Observation) Findings() []report.Code {
-	var found []report.Code
-	for _, code := range report.FindingCodes() {
+func (o Observation) Findings() []problem.Code {
+	var found []problem.Code
+	for _, code := range problem.WarningCodes() {
 		if slices.ContainsFunc(o.Responses, func(a Response) bool { return slices.Contains(a.Report.Findings, code) }) {
 			found = append(found, code)
 		}

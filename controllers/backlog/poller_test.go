@@ -19,6 +19,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -76,7 +77,7 @@ func (c *fakeCluster) fleet(namespace, name string, size int, do func(context.Co
 			Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}},
 		}
 		c.pods[uid] = append(c.pods[uid], pod)
-		ok := report.Health{Code: report.OK}
+		ok := report.Health{Code: problem.OK}
 		own := report.Report{
 			Version: report.Version, Namespace: namespace, Resource: string(uid), Pod: string(pod.UID),
 			State: report.Running, Database: ok, Schema: ok, Broker: ok, Backlog: &report.Backlog{},
@@ -222,7 +223,7 @@ func TestLargeFleetIsPolledInSubsets(t *testing.T) {
 			requests++
 			r.Rates.Published = 600
 			if broken && strings.HasSuffix(r.Pod, "-077") {
-				r.Rates.Published, r.Broker.Code = 0, report.Unreachable
+				r.Rates.Published, r.Broker.Code = 0, problem.Unreachable
 			}
 			return r, nil
 		})
@@ -231,7 +232,7 @@ func TestLargeFleetIsPolledInSubsets(t *testing.T) {
 		countUnhealthy := func() int {
 			n := 0
 			for _, a := range p.Observation(time.Now(), uid).Responses {
-				if a.Report.Broker.Code == report.Unreachable {
+				if a.Report.Broker.Code == problem.Unreachable {
 					n++
 				}
 			}

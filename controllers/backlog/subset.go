@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -56,6 +57,6 @@ func (r relay) isUnhealthy() bool {
 
 func isHealthy(r report.Report) bool {
 	return r.State == report.Running &&
-		r.Database.Code == report.OK && r.Schema.Code == report.OK && r.Broker.Code == report.OK &&
-		(r.SchemaRegistry == nil || r.SchemaRegistry.Code == report.OK)
+		r.Database.Code == problem.OK && r.Schema.Code == problem.OK && r.Broker.Code == problem.OK &&
+		(r.SchemaRegistry == nil || r.SchemaRegistry.Code == problem.OK)
 }

@@ -1,14 +1,19 @@
 package conditions
 
 import (
+	"fmt"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
-var unknownProblem = Reason{ReasonFailed, "False", "A pod reports a problem that this operator version does not know.", "Read the pod's log, and upgrade the operator."}
-
-// Catalog drives the conditions' metrics and events, and docs/operations/troubleshooting.md. After a change, run
+// Catalog drives the conditions' metrics and events, and docs/operations/troubleshooting.md. It spells out the operator's own
+// reasons, and takes those of the relays' problems from package problem. After a change, run
 //
 //	go test ./controllers/conditions -run TestTroubleshootingPageIsCurrent -rewrite
 var Catalog = []Condition{
@@ -28,7 +33,7 @@ var Catalog = []Condition{
 		Name: v1alpha1.ConditionStalled, Present: "only when True",
 		Summary: "The resource needs a fix, and recovers by itself after it. Running relays continue unchanged. After a minute, Stalled also repeats every other reason of " +
 			"Provisioned, DatabaseReachable, SchemaValid, BrokerReachable and SchemaRegistryReachable that is no outage, such as a missing Secret, table or topic.",
-		Reasons: []Reason{
+		Reasons: append([]Reason{
 			{
 				ReasonForeignObject, "True",
 				"An object with a child's name has another controller or lacks the operator's labels, so it is not [adopted](restore.md).",
@@ -60,12 +65,7 @@ var Catalog = []Condition{
 			{ReasonRolloutStuck, "True", "No new relay has become ready for ten minutes, and no outage explains it.", "Check the newest pods' events for problems with the image, nodes or volumes."},
 			{ReasonTooManyFleets, "True", "Older OutboxRelays use up the operator's limit for the namespace.", "Delete another one, or raise `--max-relays-per-namespace`."},
 			{ReasonCloudRoleForbidden, "True", "The operator runs with `--forbid-cloud-roles`.", "Remove `spec.serviceAccount`, and let an administrator [bind the role](../guides/aws-iam.md#give-the-pods-a-role)."},
-			{string(report.CredentialsInvalid), "True", "The database credentials are malformed.", "See [DatabaseReachable](#databasereachable)."},
-			{string(report.TLSTooWeak), "True", "The database connection is less secure than required.", "See [DatabaseReachable](#databasereachable)."},
-			{string(report.PoolingMismatch), "True", "The spec does not declare the pooler.", "See [DatabaseReachable](#databasereachable)."},
-			{ReasonBrokerCredentialsInvalid, "True", "The broker credentials are malformed.", "See [BrokerReachable](#brokerreachable)."},
-			{string(report.TableOwnedBy), "True", "Another fleet owns the table.", "See [TableOwned](#tableowned)."},
-		},
+		}, reasonsThatNeedAUser()...),
 	},
 	{
 		Name: v1alpha1.ConditionReconciling, Present: "only when True, never with Stalled",
@@ -73,12 +73,7 @@ var Catalog = []Condition{
 		Reasons: []Reason{
 			{ReasonRolloutInProgress, "True", "New relays replace the old ones. An old relay stops only after a new one is ready.", "Wait. If it lasts, check why the newest pods do not start."},
 			{ReasonRolloutPaused, "True", "`kubectl rollout pause` delays a change. Scaling and `suspend` still apply.", "Run `kubectl rollout resume` on the Deployment."},
-			{
-				string(report.RelaysOfBefore), "True",
-				"After a change of mapping, ordering or delivery, or a [restore](restore.md), new relays wait until the previous ones have stopped and their claims have expired." +
-					" The previous relays publish until they stop.",
-				"Wait. If it lasts, look for old pods on unreachable nodes.",
-			},
+			reasonOf(problem.Ownership.Row(problem.RelaysOfBefore), "True"),
 			{ReasonPodsRefused, "True", "The cluster refuses to create new pods. The previous relays continue.", "See [Ready](#ready)."},
 			{ReasonSuspending, "True", "The relays release their claims and stop.", "Wait, at most one lease plus 15 s."},
 			{ReasonChildTerminating, "True", "The namespace, or a child of an earlier resource of this name, is being deleted.", "Wait. If it lasts, look for a finalizer on that object."},
@@ -96,75 +91,35 @@ var Catalog = []Condition{
 			{ReasonWaitingForRelays, "Unknown", "The Deployment does not exist yet.", "See [Stalled](#stalled) and [Reconciling](#reconciling)."},
 		},
 	},
-	provisioned,
+	{
+		Name: v1alpha1.ConditionProvisioned, Healthy: "True", Present: "with `spec.provision`",
+		Summary: "The result of the Job `NAME-provision`, which [creates the table and the topic](../guides/provision.md). Until it has succeeded, the previous relays continue " +
+			"and no new one starts. A failed Job is repeated within two minutes. The condition can repeat a reason of DatabaseReachable, SchemaValid or BrokerReachable.",
+		Reasons: []Reason{
+			{ReasonProvisioned, "True", "Nothing was missing, or it was created.", ""},
+			{ReasonProvisioning, "False", "The Job runs. An index on a large table takes time.", "Wait. If it lasts, read the Job's log."},
+			{ReasonExistingRows, "False", "Rows of the table may have been published already.", "Set `provision.table.existingRows`; see [existing rows](../guides/tables.md#existing-rows)."},
+			{ReasonProvisionFailed, "False", "The database or the broker refuses a change.", "Follow the message, and read the Job's log."},
+			{ReasonPodPending, "False", "The Job's pod does not start.", "Check its events for problems with the image, nodes or volumes."},
+			{ReasonPodsRefused, "False", "The cluster refuses to create the Job's pod.", "See [Ready](#ready)."},
+			{ReasonSuspended, "Unknown", "`spec.suspend` is true, so no Job starts.", ""},
+		},
+	},
 	{
 		Name: v1alpha1.ConditionDatabaseReachable, Healthy: "True", Events: true,
 		Summary: "False as soon as one relay reports a database problem. The message says if only some relays are affected.",
-		Reasons: []Reason{
+		Reasons: append([]Reason{
 			{ReasonReachable, "True", "The relays can use the database.", ""},
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [BacklogKnown](#backlogknown)."},
-			{string(report.CredentialsMissing), "False", "A Secret, a ConfigMap or one of their keys is missing.", "Create the object that the message names. Relays recover within two minutes."},
-			{
-				string(report.CredentialsInvalid), "False",
-				"The Secret holds no valid URI or PEM, or the URI has a [refused parameter](../guides/connections.md#uri-parameters).",
-				"Use the format that the message gives.",
-			},
-			{
-				string(report.TLSTooWeak), "False",
-				"TLS is required, but the URI has `sslmode=disable` or a Unix socket. Or `database.tls.mode` is Disable, and the server asks for a cleartext password.",
-				"Make the URI and `database.tls.mode` agree. `require_auth=password` in the URI allows a cleartext password.",
-			},
-			{
-				ReasonDatabaseTLSFailed, "False",
-				"The certificate is not accepted, or the server does not offer TLS.",
-				"Set the CA in `database.tls.caFrom`. Check that the server's certificate covers the URI's host.",
-			},
-			{ReasonDatabaseAuthenticationFailed, "False", "The user or password is refused.", "Correct the Secret. No restart is needed."},
-			{ReasonDatabaseUnreachable, "False", "Relays cannot connect.", "Check that the database runs, then the host, port, network policies and [distance](../guides/connections.md#distance)."},
-			{string(report.DatabaseMissing), "False", "The server has no database of that name.", "Create it, or correct the URI."},
-			{ReasonDatabaseReadOnly, "False", "The server is a standby or is set read-only.", "Point the URI to the primary. After a failover, relays recover once the host name resolves to it."},
-			{
-				string(report.StandbyMissing), "False", "A commit of a relay waits for a synchronous standby that is gone or does not answer.",
-				"Bring the standby back, or remove it from `synchronous_standby_names`. Do not cancel the [waiting sessions](../reference/findings.md#a-missing-standby). Relays continue by themselves.",
-			},
-			{string(report.PoolingMismatch), "False", "The connection uses a pooler in transaction mode.", "Bypass it or use session mode. Claims in rows also work with `database.pooling: Transaction`."},
-			{string(report.DatabaseFailed), "False", "The database refuses statements.", "Check the logs of relays and database for exhausted connections, a full disk or recovery."},
-			unknownProblem,
-		},
+		}, reasonsOf(append(problem.Database.Rows(), problem.Unknown))...),
 	},
 	{
 		Name: v1alpha1.ConditionSchemaValid, Healthy: "True", Events: true,
 		Summary: "The result of the schema check. The message can list [warnings](../reference/findings.md) even when the condition is True.",
-		Reasons: []Reason{
+		Reasons: append([]Reason{
 			{ReasonValid, "True", "The table can serve as an outbox.", "For warnings, `relayfleet schema check` prints the fix and `relayfleet schema apply` applies it."},
 			{ReasonNotReported, "Unknown", "No relay has checked the table yet.", "See [DatabaseReachable](#databasereachable)."},
-			{
-				string(report.TableMissing), "False",
-				"The table does not exist, or the user cannot see it. Claims by shard also need `relayfleet_crashes`, and ExactlyOnce `relayfleet_journal`.",
-				"[Create it](../guides/tables.md), correct `spec.table`, or grant USAGE on the schema. Keep [migrations](../guides/tables.md#orm-migrations) from dropping it.",
-			},
-			{string(report.ColumnsMissing), "False", "The table lacks columns.", "Run `relayfleet schema apply`, or correct `spec.mapping`: `\"\"` leaves an optional column out."},
-			{string(report.ColumnsMistyped), "False", "Columns have an unsupported [type](../reference/presets.md#types), or it refuses a value of the filter.", "Change the type, or correct `spec.mapping`."},
-			{string(report.ColumnsUnwritable), "False", "Columns that a claim writes are generated or refuse NULL. With claims by shard, a default is refused too.", "Change the table, or map other columns."},
-			{string(report.PermissionDenied), "False", "The user lacks a grant, or CONNECT on the database.", "[Grant it](security.md#database-role)."},
-			{string(report.IDNotUnique), "False", "Two rows can have the same id or, by shard, none.", "Make the id the primary key, or map the key's second column as `partitionKey`. By shard, both must be NOT NULL."},
-			{string(report.StatusNotAllowed), "False", "The status column's type or CHECK refuses a mapped status. With claims by shard, a CHECK or rule refuses a write.", "Allow the value, or correct `mapping.statuses`."},
-			{
-				string(report.SequenceBehind), "False",
-				"With ordering by key, new rows get lower numbers than unpublished ones.",
-				"Run the [repair](../guides/ordering.md#repair-a-sequence-that-is-behind) that `relayfleet schema check` prints.",
-			},
-			{
-				string(report.StatusUnmapped), "False",
-				"Claims by shard would publish rows again that an unmapped column may mark as published.",
-				"Map the column, or [decide about the existing rows](../guides/tables.md#existing-rows).",
-			},
-			{string(report.ReplicaIdentityMissing), "False", "A publication refuses updates or deletes.", "Run `relayfleet schema check`."},
-			{string(report.StatementRefused), "False", "PostgreSQL refuses a claim or settle.", "Run `relayfleet schema check`."},
-			{string(report.Unlogged), "False", "`relayfleet_journal` is UNLOGGED.", "Set it LOGGED."},
-			{string(report.RowSecurity), "False", "Row security policies could hide events from the relays.", "Give the role a policy `USING (true)`, or BYPASSRLS."},
-			unknownProblem,
-		},
+		}, reasonsOf(append(problem.Schema.Rows(), problem.Unknown))...),
 	},
 	{
 		Name: v1alpha1.ConditionTableOwned, Healthy: "True", Events: true,
@@ -173,12 +128,8 @@ var Catalog = []Condition{
 			"one standby relay, which takes over 30 s after the owner's last relay has stopped. That also happens when the owner is suspended.",
 		Reasons: []Reason{
 			{ReasonOwned, "True", "No other fleet works on the table.", ""},
-			{string(report.TableOwnedBy), "False", "Another fleet owns the table. The message names it if it is in the same namespace.", "Delete or suspend one of the two, or correct `spec.table`."},
-			{
-				string(report.TableNotOwned), "Unknown",
-				"Relays cannot keep the session that holds the ownership lock, so they claim nothing.",
-				"If DatabaseReachable is True, allow the user one more connection per relay.",
-			},
+			reasonOf(problem.Ownership.Row(problem.TableOwnedBy), "False"),
+			reasonOf(problem.Ownership.Row(problem.TableNotOwned), "Unknown"),
 			{ReasonNotProven, "Unknown", "`database.pooling` is Transaction, so no session can hold the lock.", "Make sure that no other fleet uses the table."},
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [DatabaseReachable](#databasereachable)."},
 		},
@@ -186,31 +137,32 @@ var Catalog = []Condition{
 	{
 		Name: v1alpha1.ConditionBrokerReachable, Healthy: "True", Events: true,
 		Summary: "False as soon as one relay reports a problem with the broker or the topic.",
-		Reasons: []Reason{
+		Reasons: append([]Reason{
 			{ReasonReachable, "True", "The relays can publish.", ""},
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [BacklogKnown](#backlogknown)."},
-			{
-				ReasonBrokerUnreachable, "False",
-				"Relays cannot connect. No event is lost or uses up an attempt.",
-				"Check that the broker runs, then `bootstrapServers`, its advertised addresses and network policies.",
-			},
-			{ReasonBrokerCredentialsMissing, "False", "A Secret, a ConfigMap or one of their keys is missing.", "Create the object that the message names."},
-			{ReasonBrokerCredentialsInvalid, "False", "The content of a Secret is malformed.", "Use the format that the message gives."},
-			{ReasonBrokerTLSFailed, "False", "The certificate is not accepted, or the port does not offer TLS.", "Set the CA in `kafka.tls.caFrom`, and check the port."},
-			{ReasonBrokerAuthenticationFailed, "False", "The login is refused.", "Correct the Secret or `kafka.authentication`."},
-			{string(report.TopicMissing), "False", "The topic does not exist.", "Correct `spec.topic`, create the topic, or set `spec.provision.topic`."},
-			{string(report.TopicForbidden), "False", "The user may not write to the topic.", "Grant Write and Describe on it."},
-			{
-				string(report.BrokerFailed), "False",
-				"The broker rejects requests for every topic in use.",
-				"Check the logs of relays and broker for too few in-sync replicas, a full disk or a missing leader.",
-			},
 			{ReasonTopicUnavailable, "False", "The named topics take no records. Other topics continue.", "Create, allow or repair them, or correct their rows."},
-			unknownProblem,
-		},
+		}, reasonsOf(append(problem.Broker.Rows(), problem.Unknown))...),
 	},
-	schemaRegistryReachable,
-	publishing,
+	{
+		Name: v1alpha1.ConditionSchemaRegistryReachable, Healthy: "True", Events: true, Present: "with `spec.schemaRegistry`",
+		Summary: "False as soon as one relay cannot read a schema. Running relays go on with the [schemas in their cache](../guides/schema-registry.md#outages). " +
+			"Other events wait, and new relays do not become ready.",
+		Reasons: append([]Reason{
+			{ReasonReachable, "True", "The relays can read schemas.", ""},
+			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [BacklogKnown](#backlogknown)."},
+		}, reasonsOf(append(problem.Registry.Rows(), problem.Unknown))...),
+	},
+	{
+		Name: v1alpha1.ConditionPublishing, Healthy: "True", Events: true,
+		Summary: "Each relay probes the table every 10 s, apart from its claims. A stall shows within a minute. If a dependency explains it, " +
+			"Publishing repeats the reason of DatabaseReachable, SchemaValid, TableOwned, BrokerReachable or SchemaRegistryReachable.",
+		Reasons: append([]Reason{
+			{ReasonProgressing, "True", "No eligible row waits, or a backlog drains.", ""},
+			{ReasonNotReported, "Unknown", "No relay has a verdict yet, or their version has no audit.", "See [BacklogKnown](#backlogknown)."},
+			{ReasonSuspended, "Unknown", "`spec.suspend` is true.", ""},
+			{ReasonCauseUnknown, "False", "An eligible row has waited for 30 s, and nothing explains it.", "Look for locked rows, a slow broker and errors in the relays' logs."},
+		}, reasonsOf(problem.Publishing.Rows())...),
+	},
 	{
 		Name: v1alpha1.ConditionBacklogKnown, Healthy: "True", Events: true,
 		Summary: "Unless this is True, the fleet keeps its size and `status.backlog` keeps the last sample, whose ages are lower bounds.",
@@ -315,11 +267,7 @@ var Catalog = []Condition{
 			{ReasonPartitionsUnchanged, "True", "The topic has gained no partition in the last hour.", ""},
 			{ReasonPartitionsAdded, "False", "The topic has gained partitions, so keys may have moved.", "Let consumers catch up before you rely on ordering again."},
 			{ReasonSequenceNotRising, "False", "The numbers that order events [may not rise](../guides/ordering.md#the-ordering-column), so relays claim nothing.", "See [SchemaValid](#schemavalid)."},
-			{
-				string(report.SequenceUnverified), "Unknown",
-				"Relays cannot verify that the numbers rise, usually for lack of SELECT on the sequence.",
-				"`relayfleet schema apply --role` grants it. `schema check` names other causes.",
-			},
+			reasonOfWarning(problem.SequenceUnverified, "Unknown"),
 			{ReasonTopicsOfRows, "Unknown", "Rows name their topics, whose partition counts are not monitored.", "Let consumers catch up when you add partitions."},
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [BrokerReachable](#brokerreachable)."},
 		},
@@ -327,31 +275,26 @@ var Catalog = []Condition{
 	{
 		Name: v1alpha1.ConditionNotificationsHeard, Healthy: "True", Events: true, Present: "with `wakeUp.mode: Notify`",
 		Summary: "Affects latency only: without notifications, relays poll the table.",
-		Reasons: []Reason{
+		Reasons: append([]Reason{
 			{ReasonHeard, "True", "New rows cause a notification.", ""},
-			{string(report.NotHeard), "False", "Notifications do not reach the relays.", "Connect to the primary directly, without a pooler."},
-			{string(report.NotAnnounced), "False", "New rows cause no notification.", "Create the [trigger](../guides/tables.md#your-own-trigger), or correct `wakeUp.channel`."},
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [DatabaseReachable](#databasereachable)."},
-		},
+		}, reasonsOf(problem.Notifications.Rows())...),
 	},
 }
 
 // ReplayReasons are the reasons of an OutboxReplay, with the status of its condition Ready.
-var ReplayReasons = []Reason{
+var ReplayReasons = append([]Reason{
 	{ReasonDryRun, "True", "The dry run has finished.", "Check `status.selected`, then set `execute: true`."},
 	{ReasonReplayed, "True", "The replay is complete. `status.skipped` counts rows that other writers changed meanwhile.", ""},
 	{ReasonDiscarded, "True", "The discard is complete.", ""},
 	{ReasonRelayMissing, "False", "The OutboxRelay does not exist.", "Create it, or create another replay with the right name."},
 	{ReasonStarting, "False", "The Job's pod has not started.", "Wait. If it lasts, check the events of the Job and its pod."},
 	{ReasonRunning, "False", "The replay is running.", "Wait."},
-	{string(report.TooEarly), "False", "`failedBefore` is in the future by the database's clock.", "Wait until then."},
 	{ReasonChildTerminating, "False", "An earlier Job or the namespace is being deleted.", "See [Reconciling](#reconciling)."},
 	{ReasonPodsRefused, "False", "The cluster refuses to create the pod.", "See [Ready](#ready)."},
 	{ReasonRetrying, "False", "A request to the API server failed.", "See [Reconciling](#reconciling)."},
 	{ReasonSuspending, "False", "The replay finishes its batch and stops.", "Wait."},
 	{ReasonSuspended, "False", "`spec.suspend` is true.", "Set it to false to continue."},
-	{string(report.AuditTableMissing), "False", "Stalled: the table `relayfleet_replay` or a grant on it is missing.", "Run `relayfleet schema apply` with `--role`. The replay then continues."},
-	{string(report.DiscardRefused), "False", "Stalled: the role lacks DELETE, or `relayfleet_replay` a column.", "Do what the message says. The discard then continues."},
 	{ReasonNotRecorded, "False", "Stalled: the table has no FAILED status.", "Map `statuses.failed` in the OutboxRelay."},
 	{ReasonDeadlineExceeded, "False", "Stalled: the Job ran out of time.", "Raise `activeDeadlineSeconds` to continue."},
 	{ReasonReplayFailed, "False", "Stalled: the Job's pods fail.", "Read the pod's log, then delete the Job to continue."},
@@ -359,5 +302,43 @@ var ReplayReasons = []Reason{
 	{ReasonChildRejected, "False", "Stalled: the API server refuses a child.", "See [Stalled](#stalled)."},
 	{ReasonSettingsInvalid, "False", "Stalled: the spec results in invalid settings.", "See [Stalled](#stalled)."},
 	{ReasonUndecodable, "False", "Stalled: the replay or its OutboxRelay cannot be decoded.", "See [Stalled](#stalled)."},
-	unknownProblem,
+}, reasonsOf(append(problem.Replay.Rows(), problem.Unknown))...)
+
+func reasonOf(row problem.Row, status metav1.ConditionStatus) Reason {
+	return Reason{row.Reason, status, row.Meaning, row.Action}
+}
+
+func reasonOfWarning(code problem.Code, status metav1.ConditionStatus) Reason {
+	row, _ := code.Warning()
+	return reasonOf(row, status)
+}
+
+// reasonsOf lists the reasons with which the rows make a condition False. Several rows can share a reason, and a row without
+// an action is never a reason itself.
+func reasonsOf(rows []problem.Row) (reasons []Reason) {
+	for _, row := range rows {
+		if reason := reasonOf(row, "False"); row.Action != "" && !slices.Contains(reasons, reason) {
+			reasons = append(reasons, reason)
+		}
+	}
+	return reasons
+}
+
+// conditionOf names the condition that shows the problems of a dependency.
+var conditionOf = map[problem.Dependency]string{
+	problem.Database:  v1alpha1.ConditionDatabaseReachable,
+	problem.Schema:    v1alpha1.ConditionSchemaValid,
+	problem.Ownership: v1alpha1.ConditionTableOwned,
+	problem.Broker:    v1alpha1.ConditionBrokerReachable,
+	problem.Registry:  v1alpha1.ConditionSchemaRegistryReachable,
+}
+
+// reasonsThatNeedAUser lists the problems that Stalled repeats at once.
+func reasonsThatNeedAUser() (reasons []Reason) {
+	for _, row := range problem.Rows() {
+		if condition := conditionOf[row.Dependency]; condition != "" && row.Recovery == problem.NeedsUser {
+			reasons = append(reasons, Reason{row.Reason, "True", row.Meaning, fmt.Sprintf("See [%s](#%s).", condition, strings.ToLower(condition))})
+		}
+	}
+	return reasons
 }

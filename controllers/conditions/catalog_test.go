@@ -13,9 +13,8 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
-	"github.com/relayfleet/relayfleet/controllers/remedies"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 var rewritePage = flag.Bool("rewrite", false, "write the troubleshooting page instead of comparing with it")
@@ -26,7 +25,7 @@ func TestTroubleshootingPageIsCurrent(t *testing.T) {
 	if *rewritePage {
 		require.NoError(t, os.WriteFile(path, []byte(troubleshootingPage()), 0o644))
 	}
-	require.Equal(t, troubleshootingPage(), string(must(os.ReadFile(path))), "edit conditions/catalog.go, then run this test with -rewrite")
+	require.Equal(t, troubleshootingPage(), string(must(os.ReadFile(path))), "edit conditions/catalog.go or the row in relay/problem, then run this test with -rewrite")
 }
 
 func troubleshootingPage() string {
@@ -73,30 +72,29 @@ func TestCatalogHasEveryDeclaredReason(t *testing.T) {
 
 func TestEveryCodeHasARemedyAndAdvice(t *testing.T) {
 	t.Parallel()
-	covered := []report.Code{report.OK, report.Unchecked}
-	for condition, table := range map[string]remedies.Table{
-		v1alpha1.ConditionDatabaseReachable: remedies.Database, v1alpha1.ConditionSchemaValid: remedies.Schema,
-		v1alpha1.ConditionTableOwned: remedies.Ownership, v1alpha1.ConditionBrokerReachable: remedies.Broker,
-		v1alpha1.ConditionSchemaRegistryReachable: remedies.Registry,
+	covered := []problem.Code{problem.OK, problem.Unchecked}
+	for condition, dependency := range map[string]problem.Dependency{
+		v1alpha1.ConditionDatabaseReachable: problem.Database, v1alpha1.ConditionSchemaValid: problem.Schema,
+		v1alpha1.ConditionTableOwned: problem.Ownership, v1alpha1.ConditionBrokerReachable: problem.Broker,
+		v1alpha1.ConditionSchemaRegistryReachable: problem.Registry,
 	} {
-		for code := range table {
-			covered = append(covered, code)
-			remedy, shownIn := table.For(code), condition
-			if code == report.RelaysOfBefore { // The fleet owns the table meanwhile.
+		for _, row := range dependency.Rows() {
+			covered = append(covered, row.Code)
+			shownIn := condition
+			if row.Code == problem.RelaysOfBefore { // The fleet owns the table meanwhile.
 				shownIn = v1alpha1.ConditionReconciling
 			}
-			require.Contains(t, reasonsOf(shownIn), remedy.Reason)
-			require.NotEmpty(t, conditions.Action(shownIn, remedy.Reason), remedy.Reason)
-			require.Equal(t, remedy.Severity == remedies.NeedsUser, slices.Contains(reasonsOf(v1alpha1.ConditionStalled), remedy.Reason), remedy.Reason)
+			require.Contains(t, reasonsOf(shownIn), row.Reason)
+			require.NotEmpty(t, conditions.Action(shownIn, row.Reason), row.Reason)
+			require.Equal(t, row.Recovery == problem.NeedsUser, slices.Contains(reasonsOf(v1alpha1.ConditionStalled), row.Reason), row.Reason)
 		}
 	}
-	for code := range remedies.Replay {
-		covered = append(covered, code)
-		reason := remedies.Replay.For(code).Reason
-		require.Contains(t, namesOf(conditions.ReplayReasons), reason)
-		require.NotEmpty(t, conditions.ReplayAction(reason), reason)
+	for _, row := range problem.Replay.Rows() {
+		covered = append(covered, row.Code)
+		require.Contains(t, namesOf(conditions.ReplayReasons), row.Reason)
+		require.NotEmpty(t, conditions.ReplayAction(row.Reason), row.Reason)
 	}
-	require.ElementsMatch(t, report.Codes(), slices.Compact(slices.Sorted(slices.Values(covered))))
+	require.ElementsMatch(t, problem.HealthCodes(), slices.Compact(slices.Sorted(slices.Values(covered))))
 }
 
 func TestCatalogHasEveryLimit(t *testing.T) {

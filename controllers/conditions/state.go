@@ -2,6 +2,7 @@ package conditions
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -9,7 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // State is a fleet's health in one word. docs/reference/plugin.md explains each.
@@ -92,19 +93,13 @@ func Problems(status *v1alpha1.OutboxRelayStatus) (problems []Problem) {
 
 // isProblem includes two reasons of status Unknown: relays that claim nothing, and relays that the operator cannot stop.
 func isProblem(c metav1.Condition) bool {
-	return IsUnhealthy(&c) && c.Reason != ReasonSuspended || c.Reason == string(report.TableNotOwned) || c.Reason == ReasonUnmanagedRelays
-}
-
-// dependencies are the conditions that name a cause outside the fleet.
-var dependencies = []string{
-	v1alpha1.ConditionDatabaseReachable, v1alpha1.ConditionSchemaValid, v1alpha1.ConditionTableOwned, v1alpha1.ConditionBrokerReachable,
-	v1alpha1.ConditionSchemaRegistryReachable,
+	return IsUnhealthy(&c) && c.Reason != ReasonSuspended || c.Reason == string(problem.TableNotOwned) || c.Reason == ReasonUnmanagedRelays
 }
 
 // effectsOfDependencies end when the dependency works again.
 var effectsOfDependencies = []string{
 	ReasonRelaysNotReady, ReasonRolloutInProgress, ReasonTableNotSampled, ReasonBacklogOverTarget, ReasonTooManyRows, ReasonSequenceNotRising,
-	ReasonCauseUnknown, string(report.RowsNotServed), string(report.RowsHidden), string(report.ShardWithoutOwner), string(report.TableNotOwned), string(report.NotHeard),
+	ReasonCauseUnknown, string(problem.RowsNotServed), string(problem.RowsHidden), string(problem.ShardWithoutOwner), string(problem.TableNotOwned), string(problem.NotHeard),
 }
 
 // isEffect is true for a condition whose cause another condition states better.
@@ -112,7 +107,7 @@ func isEffect(status *v1alpha1.OutboxRelayStatus, c metav1.Condition) bool {
 	all, b := status.Conditions, ptr.Deref(status.Backlog, v1alpha1.BacklogStatus{})
 	isFalse := func(condition string) bool { return meta.IsStatusConditionFalse(all, condition) }
 	switch {
-	case slices.Contains(effectsOfDependencies, c.Reason) && slices.ContainsFunc(dependencies, isFalse):
+	case slices.Contains(effectsOfDependencies, c.Reason) && slices.ContainsFunc(slices.Collect(maps.Values(conditionOf)), isFalse):
 		return true
 	case c.Reason == ReasonTooManyRows:
 		return isFalse(v1alpha1.ConditionBacklogWithinTarget) || len(b.BlockedBy) > 0 && ptr.Deref(b.Blocked, 0) > ptr.Deref(b.Eligible, 0)

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -15,7 +16,7 @@ func TestStatusNamesARefusingTopic(t *testing.T) {
 	t.Parallel()
 	o := outbox()
 	s := scopeWith(o, reporting(func(r *report.Report) {
-		r.RefusingTopics = []report.RefusingTopic{{Name: "strict", Code: report.BrokerFailed}, {Name: "<not a name>", Code: report.TopicMissing}}
+		r.RefusingTopics = []report.RefusingTopic{{Name: "strict", Code: problem.BrokerFailed}, {Name: "<not a name>", Code: problem.TopicMissing}}
 	}))
 	c := meta.FindStatusCondition(s.status(o.Status).Conditions, v1alpha1.ConditionBrokerReachable)
 	require.Equal(t, "False TopicUnavailable", string(c.Status)+" "+c.Reason)

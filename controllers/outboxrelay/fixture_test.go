@@ -8,6 +8,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -21,7 +22,7 @@ func scopeWith(o *v1alpha1.OutboxRelay, reports ...report.Report) *relayScope {
 }
 
 func healthy() report.Report {
-	ok := report.Health{Code: report.OK}
+	ok := report.Health{Code: problem.OK}
 	return report.Report{
 		Version: report.Version, State: report.Running, Database: ok, Schema: ok, Table: ok, Broker: ok,
 		Backlog: &report.Backlog{OldestEligibleAgeSeconds: 1, OldestUnsentAgeSeconds: 2, Eligible: 3, Cap: 10000},

@@ -15,9 +15,8 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/children"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/reconciling"
-	"github.com/relayfleet/relayfleet/controllers/remedies"
 	"github.com/relayfleet/relayfleet/controllers/resources"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // provisioning is the condition Provisioned of one reconcile.
@@ -31,7 +30,7 @@ type provisioning struct {
 // provisionFailure outlasts its Job, so that the conditions do not change while the next one runs.
 type provisionFailure struct {
 	reason, message string
-	severity        remedies.Severity
+	recovery        problem.Recovery
 	// since is when the first of the Jobs failed.
 	since time.Time
 }
@@ -70,9 +69,9 @@ func provisioned(inputs string) provisioning {
 
 // lacksProvisioned is true if relays miss what another run would make, as in a new database.
 func (s *relayScope) lacksProvisioned() bool {
-	p, creatable := s.relay.Spec.Provision, []report.Code{report.TableMissing, report.ColumnsMissing, report.PermissionDenied}
+	p, creatable := s.relay.Spec.Provision, []problem.Code{problem.TableMissing, problem.ColumnsMissing, problem.PermissionDenied}
 	return p.Table != nil && slices.Contains(creatable, schemaHealth(s.observation).code) ||
-		p.Topic != nil && brokerHealth(s.observation).code == report.TopicMissing
+		p.Topic != nil && brokerHealth(s.observation).code == problem.TopicMissing
 }
 
 // provisionProblem is nil once the Job has succeeded.
@@ -81,7 +80,7 @@ func (s *relayScope) provisionProblem() error {
 	switch {
 	case p.status == metav1.ConditionTrue:
 		return nil
-	case failure != nil && needsUser(failure.severity, s.now.Sub(failure.since)):
+	case failure != nil && needsUser(failure.recovery, s.now.Sub(failure.since)):
 		return reconciling.Stalled(p.reason, p.message+s.runningRelaysNote())
 	default:
 		return reconciling.Waiting(p.reason, p.message+s.runningRelaysNote())
@@ -89,12 +88,12 @@ func (s *relayScope) provisionProblem() error {
 }
 
 // recordProvisionFailure keeps the time of the first failure.
-func (s *relayScope) recordProvisionFailure(reason, message string, severity remedies.Severity) {
+func (s *relayScope) recordProvisionFailure(reason, message string, recovery problem.Recovery) {
 	since := s.now
 	if last := s.state.provisionFailure; last != nil && last.reason == reason {
 		since = last.since
 	}
-	s.state.provisionFailure = &provisionFailure{reason, message, severity, since}
+	s.state.provisionFailure = &provisionFailure{reason, message, recovery, since}
 }
 
 // unfinishedProvisioning names the last failure, if there was one.

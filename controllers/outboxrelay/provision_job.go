@@ -16,6 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/remedies"
 	"github.com/relayfleet/relayfleet/controllers/resources"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -85,9 +86,10 @@ func (r *reconciler) followProvisionJob(ctx context.Context, s *relayScope, job 
 	}
 	var failure report.ProvisionFailure
 	_ = json.Unmarshal([]byte(exit.Message), &failure) // A pod that was killed has no message, and gets the general remedy.
+	failure.Details = backlog.ClampDetails(failure.Details)
 	remedy := remedies.Provision(&s.relay.Spec, failure)
-	message := fmt.Sprintf("Job %q has failed and will be repeated: %s", job.Name, remedy.Message(&s.relay.Spec, backlog.ClampDetails(failure.Details)))
-	s.recordProvisionFailure(remedy.Reason, message, remedy.Severity)
+	message := fmt.Sprintf("Job %q has failed and will be repeated: %s", job.Name, remedy.Message)
+	s.recordProvisionFailure(remedy.Reason, message, remedy.Recovery)
 	s.provisioning = s.unfinishedProvisioning()
 	delay := min(max(s.now.Sub(s.state.provisionFailure.since)/4, shortestProvisionDelay), longestProvisionDelay)
 	return r.repeatAfter(ctx, s, job, exit.FinishedAt.Add(delay))
@@ -113,7 +115,7 @@ func provisionExit(job *batchv1.Job, pods []corev1.Pod) *corev1.ContainerStateTe
 func (s *relayScope) followProvisionPod(pod *corev1.Pod) {
 	switch last := valueOf(s.state.provisionFailure).reason; {
 	case pod.Status.Phase == corev1.PodPending && s.now.Sub(pod.CreationTimestamp.Time) > podPatience:
-		s.recordProvisionFailure(conditions.ReasonPodPending, fmt.Sprintf("pod %q does not start: see its events", pod.Name), remedies.Misconfigured)
+		s.recordProvisionFailure(conditions.ReasonPodPending, fmt.Sprintf("pod %q does not start: see its events", pod.Name), problem.Misconfigured)
 	case last == conditions.ReasonPodPending || last == conditions.ReasonPodsRefused:
 		s.state.provisionFailure = nil
 	}
@@ -123,7 +125,7 @@ func (s *relayScope) followProvisionPod(pod *corev1.Pod) {
 func (r *reconciler) findProvisionRefusal(ctx context.Context, s *relayScope, job *batchv1.Job) error {
 	refusal, err := r.applier.JobRefusal(ctx, job, nil)
 	if refusal != "" {
-		s.recordProvisionFailure(conditions.ReasonPodsRefused, refusal, remedies.Misconfigured)
+		s.recordProvisionFailure(conditions.ReasonPodsRefused, refusal, problem.Misconfigured)
 		s.provisioning = s.unfinishedProvisioning()
 	}
 	return err

@@ -8,7 +8,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // maxRecent is the length of status.scaling.recent.
@@ -118,12 +118,12 @@ func (s *relayScope) isRateLimited() bool {
 const maxKeys = 100
 
 // credentialCodes would affect additional relays too, because all have the same credentials.
-var credentialCodes = []report.Code{report.CredentialsMissing, report.CredentialsInvalid, report.AuthenticationFailed, report.TLSTooWeak}
+var credentialCodes = []problem.Code{problem.CredentialsMissing, problem.CredentialsInvalid, problem.AuthenticationFailed, problem.TLSTooWeak}
 
 // publishAvailability is that of the broker, unless no relay can use the schema registry. A new relay has no cache, and would not start.
 func publishAvailability(o backlog.Observation) scaling.Availability {
 	broker, registry := availability(brokerHealth(o)), registryHealth(o)
-	if broker == scaling.Available && registry.affected > 0 && registry.affected == registry.answered && registry.code != report.SubjectUnavailable {
+	if broker == scaling.Available && registry.affected > 0 && registry.affected == registry.answered && registry.code != problem.SubjectUnavailable {
 		return scaling.Unavailable
 	}
 	return broker

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -33,14 +34,14 @@ func TestBacklogConditionNamesTheRateLimit(t *testing.T) {
 		limit        int32
 		age          float64
 		waitedMillis int64
-		broker       report.Code
+		broker       problem.Code
 		want         string
 	}{
-		"events wait for the limit": {100, 90, 50_000, report.OK, "False RateLimited"},
-		"within the target":         {100, 9, 50_000, report.OK, "True WithinTarget"},
-		"a short burst has waited":  {100, 90, 900, report.OK, "False BacklogOverTarget"},
-		"an outage has begun":       {100, 90, 50_000, report.Unreachable, "False BacklogOverTarget"},
-		"the limit was removed":     {0, 90, 50_000, report.OK, "False BacklogOverTarget"},
+		"events wait for the limit": {100, 90, 50_000, problem.OK, "False RateLimited"},
+		"within the target":         {100, 9, 50_000, problem.OK, "True WithinTarget"},
+		"a short burst has waited":  {100, 90, 900, problem.OK, "False BacklogOverTarget"},
+		"an outage has begun":       {100, 90, 50_000, problem.Unreachable, "False BacklogOverTarget"},
+		"the limit was removed":     {0, 90, 50_000, problem.OK, "False BacklogOverTarget"},
 	} {
 		o := outbox(func(o *v1alpha1.OutboxRelay) { o.Spec.MaxEventsPerSecond = tc.limit })
 		after := func(seconds int64, before v1alpha1.OutboxRelayStatus) v1alpha1.OutboxRelayStatus {

@@ -11,13 +11,14 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/remedies"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 // fleetHealth combines the relays' reports about one dependency.
 type fleetHealth struct {
 	// code is OK, the most frequent problem, or Unchecked if no relay has reported.
-	code    report.Code
+	code    problem.Code
 	details []string
 	// affected counts the relays with a problem, answered those that have checked.
 	affected, answered int
@@ -26,8 +27,8 @@ type fleetHealth struct {
 }
 
 // message omits the number of affected relays: a large fleet is sampled, so it changes with each poll.
-func (h fleetHealth) message(spec *v1alpha1.OutboxRelaySpec, r remedies.Remedy) string {
-	text := r.Message(spec, h.details)
+func (h fleetHealth) message(spec *v1alpha1.OutboxRelaySpec, row problem.Row) string {
+	text := remedies.Message(row, spec, h.details)
 	if h.affected < h.answered {
 		text = "some of the relays: " + text
 	}
@@ -48,21 +49,21 @@ func brokerHealth(o backlog.Observation) fleetHealth {
 
 func registryHealth(o backlog.Observation) fleetHealth {
 	return combineHealth(o, func(r report.Report) report.Health {
-		return ptr.Deref(r.SchemaRegistry, report.Health{Code: report.Unchecked})
+		return ptr.Deref(r.SchemaRegistry, report.Health{Code: problem.Unchecked})
 	})
 }
 
 // combineHealth picks the most frequent problem. A healthy relay does not hide the problem of another one.
 func combineHealth(o backlog.Observation, pick func(report.Report) report.Health) fleetHealth {
-	found := fleetHealth{code: report.Unchecked}
-	byCode := map[report.Code]*fleetHealth{}
+	found := fleetHealth{code: problem.Unchecked}
+	byCode := map[problem.Code]*fleetHealth{}
 	for _, answer := range o.Responses {
 		health := pick(answer.Report)
-		if health.Code == report.Unchecked {
+		if health.Code == problem.Unchecked {
 			continue
 		}
 		found.answered++
-		if health.Code == report.OK {
+		if health.Code == problem.OK {
 			continue
 		}
 		found.affected++
@@ -73,10 +74,10 @@ func combineHealth(o backlog.Observation, pick func(report.Report) report.Health
 		byCode[health.Code].lasted = max(byCode[health.Code].lasted, time.Duration(health.ForSeconds)*time.Second)
 	}
 	if found.answered > 0 {
-		found.code = report.OK
+		found.code = problem.OK
 	}
 	most := 0
-	for _, code := range report.Codes() {
+	for _, code := range problem.HealthCodes() {
 		if t := byCode[code]; t != nil && t.affected > most {
 			found.code, found.details, found.lasted, most = code, t.details, t.lasted, t.affected
 		}
@@ -85,22 +86,22 @@ func combineHealth(o backlog.Observation, pick func(report.Report) report.Health
 }
 
 func (s *relayScope) setDatabaseReachable(status *v1alpha1.OutboxRelayStatus) {
-	s.setHealth(status, v1alpha1.ConditionDatabaseReachable, databaseHealth(s.observation), remedies.Database,
+	s.setHealth(status, v1alpha1.ConditionDatabaseReachable, databaseHealth(s.observation), problem.Database,
 		conditions.ReasonReachable, "the relays can use the database")
 }
 
 func (s *relayScope) setSchemaValid(status *v1alpha1.OutboxRelayStatus) {
-	s.setHealth(status, v1alpha1.ConditionSchemaValid, schemaHealth(s.observation), remedies.Schema,
+	s.setHealth(status, v1alpha1.ConditionSchemaValid, schemaHealth(s.observation), problem.Schema,
 		conditions.ReasonValid, "table "+remedies.TableName(&s.relay.Spec)+" can serve as an outbox"+remedies.WarningsNote(s.observation.Findings()))
 }
 
 func (s *relayScope) setBrokerReachable(status *v1alpha1.OutboxRelayStatus) {
 	health := brokerHealth(s.observation)
-	if topics := s.observation.RefusingTopics(); len(topics) > 0 && health.code == report.OK {
+	if topics := s.observation.RefusingTopics(); len(topics) > 0 && health.code == problem.OK {
 		s.set(status, v1alpha1.ConditionBrokerReachable, metav1.ConditionFalse, conditions.ReasonTopicUnavailable, remedies.RefusingTopics(topics))
 		return
 	}
-	s.setHealth(status, v1alpha1.ConditionBrokerReachable, health, remedies.Broker,
+	s.setHealth(status, v1alpha1.ConditionBrokerReachable, health, problem.Broker,
 		conditions.ReasonReachable, "the relays can publish to "+remedies.TopicName(&s.relay.Spec))
 }
 
@@ -109,44 +110,44 @@ func (s *relayScope) setSchemaRegistryReachable(status *v1alpha1.OutboxRelayStat
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionSchemaRegistryReachable)
 		return
 	}
-	s.setHealth(status, v1alpha1.ConditionSchemaRegistryReachable, registryHealth(s.observation), remedies.Registry,
+	s.setHealth(status, v1alpha1.ConditionSchemaRegistryReachable, registryHealth(s.observation), problem.Registry,
 		conditions.ReasonReachable, "the relays can read "+remedies.RegistryName(&s.relay.Spec))
 }
 
 func (s *relayScope) setHealth(
-	status *v1alpha1.OutboxRelayStatus, condition string, h fleetHealth, table remedies.Table, reason, message string,
+	status *v1alpha1.OutboxRelayStatus, condition string, h fleetHealth, d problem.Dependency, reason, message string,
 ) {
 	switch h.code {
-	case report.OK:
+	case problem.OK:
 		s.set(status, condition, metav1.ConditionTrue, reason, message)
-	case report.Unchecked:
+	case problem.Unchecked:
 		s.set(status, condition, metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has reported a check yet")
 	default:
-		r := table.For(h.code)
-		s.set(status, condition, metav1.ConditionFalse, r.Reason, h.message(&s.relay.Spec, r))
+		row := d.Row(h.code)
+		s.set(status, condition, metav1.ConditionFalse, row.Reason, h.message(&s.relay.Spec, row))
 	}
 }
 
 type dependencyProblem struct {
 	health fleetHealth
-	remedy remedies.Remedy
+	row    problem.Row
 }
 
 // dependencyProblems are in the order in which they must be fixed.
 func (s *relayScope) dependencyProblems() []dependencyProblem {
 	var list []dependencyProblem
 	for _, dependency := range []struct {
-		health   fleetHealth
-		remedies remedies.Table
+		health fleetHealth
+		name   problem.Dependency
 	}{
-		{databaseHealth(s.observation), remedies.Database},
-		{schemaHealth(s.observation), remedies.Schema},
-		{s.ownershipHealth(), remedies.Ownership},
-		{brokerHealth(s.observation), remedies.Broker},
-		{registryHealth(s.observation), remedies.Registry},
+		{databaseHealth(s.observation), problem.Database},
+		{schemaHealth(s.observation), problem.Schema},
+		{s.ownershipHealth(), problem.Ownership},
+		{brokerHealth(s.observation), problem.Broker},
+		{registryHealth(s.observation), problem.Registry},
 	} {
 		if dependency.health.affected > 0 {
-			list = append(list, dependencyProblem{dependency.health, dependency.remedies.For(dependency.health.code)})
+			list = append(list, dependencyProblem{dependency.health, dependency.name.Row(dependency.health.code)})
 		}
 	}
 	return list

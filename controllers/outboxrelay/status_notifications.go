@@ -1,14 +1,13 @@
 package outboxrelay
 
 import (
-	"fmt"
-
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/controllers/remedies"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // setNotificationsHeard concerns latency only: without notifications, relays poll the table.
@@ -20,21 +19,20 @@ func (s *relayScope) setNotificationsHeard(status *v1alpha1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
 		s.set(status, v1alpha1.ConditionNotificationsHeard, value, reason, message)
 	}
-	answers := map[report.Code]int{}
+	answers := map[problem.Code]int{}
 	for _, a := range s.observation.Responses {
 		answers[a.Report.Notifications]++
 	}
-	channel := fmt.Sprintf("channel %q", s.relay.Spec.WakeUp.Channel)
-	switch {
-	case answers[report.NotHeard] > 0:
-		set(metav1.ConditionFalse, string(report.NotHeard), "relays do not receive notifications on "+channel+
-			" and poll the table instead: check that the connection goes to a primary and bypasses poolers; the relays' logs say more")
-	case answers[report.NotAnnounced] > 0:
-		set(metav1.ConditionFalse, string(report.NotAnnounced), "new rows come without a notification of "+channel+
-			", so relays poll the table instead: create the trigger that notifies it, or correct spec.wakeUp.channel")
-	case answers[report.OK] > 0:
+	for _, row := range problem.Notifications.Rows() {
+		if answers[row.Code] > 0 {
+			set(metav1.ConditionFalse, row.Reason, remedies.Message(row, &s.relay.Spec, nil))
+			return
+		}
+	}
+	channel := remedies.ChannelName(&s.relay.Spec)
+	if answers[problem.OK] > 0 {
 		set(metav1.ConditionTrue, conditions.ReasonHeard, "relays receive notifications on "+channel)
-	default:
+	} else {
 		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has reported yet whether it receives notifications on "+channel)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/remedies"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // repartitionWindow is how long consumers are assumed to read events from before partitions were added.
@@ -50,7 +50,7 @@ func (s *relayScope) setKeyOrderKept(status *v1alpha1.OutboxRelayStatus) {
 	}
 	t, schema := status.Topic, schemaHealth(s.observation)
 	switch {
-	case schema.code == report.SequenceBehind || schema.code == report.ColumnsMistyped && remedies.IsAboutSequence(&s.relay.Spec, schema.details):
+	case schema.code == problem.SequenceBehind || schema.code == problem.ColumnsMistyped && remedies.IsAboutSequence(&s.relay.Spec, schema.details):
 		set(metav1.ConditionFalse, conditions.ReasonSequenceNotRising, "the numbers that order the events of table "+remedies.TableName(&s.relay.Spec)+
 			" may not rise, so relays claim nothing: see the condition SchemaValid")
 	case s.relay.Spec.Topic == "":
@@ -63,8 +63,8 @@ func (s *relayScope) setKeyOrderKept(status *v1alpha1.OutboxRelayStatus) {
 			"%s has grown from %d to %d partitions, so keys may have moved to other ones: a consumer that lags may read a newer event of "+
 				"a key before an older one; let consumers catch up (the condition recovers after an hour)",
 			remedies.TopicName(&s.relay.Spec), valueOf(t.PartitionsBefore), valueOf(t.Partitions)))
-	case slices.Contains(s.observation.Findings(), report.SequenceUnverified):
-		set(metav1.ConditionUnknown, string(report.SequenceUnverified), "relays cannot verify that the numbers of table "+remedies.TableName(&s.relay.Spec)+
+	case slices.Contains(s.observation.Findings(), problem.SequenceUnverified):
+		set(metav1.ConditionUnknown, string(problem.SequenceUnverified), "relays cannot verify that the numbers of table "+remedies.TableName(&s.relay.Spec)+
 			" rise: grant SELECT on its sequence, and see relayfleet schema check")
 	default:
 		set(metav1.ConditionTrue, conditions.ReasonPartitionsUnchanged, fmt.Sprintf(

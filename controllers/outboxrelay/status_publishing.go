@@ -10,6 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/remedies"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -21,9 +22,9 @@ func (s *relayScope) setPublishing(status *v1alpha1.OutboxRelayStatus) {
 	case s.relay.Spec.Suspend:
 		set(metav1.ConditionUnknown, conditions.ReasonSuspended, "the fleet is suspended")
 	case verdict.IsStalled():
-		reason, message := remedies.Stall(&s.relay.Spec, verdict)
+		reason, message := remedies.NotPublishing(&s.relay.Spec, verdict)
 		set(metav1.ConditionFalse, reason, message)
-	case verdict.Code == report.OK:
+	case verdict.Code == problem.OK:
 		set(metav1.ConditionTrue, conditions.ReasonProgressing, "the relays' probes find no stall")
 	default:
 		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has reported an audit of its progress")
@@ -31,7 +32,7 @@ func (s *relayScope) setPublishing(status *v1alpha1.OutboxRelayStatus) {
 }
 
 // verdictOrder puts a relay that cannot use the table behind one that sees the others publish.
-var verdictOrder = []report.Code{report.RowsHidden, report.ShardWithoutOwner, report.RowsNotServed, report.OK, report.TableUnusable}
+var verdictOrder = []problem.Code{problem.RowsHidden, problem.ShardWithoutOwner, problem.RowsNotServed, problem.OK, problem.TableUnusable}
 
 // fleetVerdict picks the most telling verdict, whatever the order of the relays. Each one is about the whole table.
 func fleetVerdict(o backlog.Observation) report.Publishing {
@@ -42,7 +43,7 @@ func fleetVerdict(o backlog.Observation) report.Publishing {
 		}
 	}
 	if len(verdicts) == 0 {
-		return report.Publishing{Code: report.Unchecked}
+		return report.Publishing{Code: problem.Unchecked}
 	}
 	return slices.MinFunc(verdicts, func(a, b report.Publishing) int {
 		return cmp.Or(
@@ -53,10 +54,10 @@ func fleetVerdict(o backlog.Observation) report.Publishing {
 }
 
 func vagueness(p report.Publishing) int {
-	switch {
-	case remedies.ExplainsStall(p):
+	switch _, isKnown := remedies.CauseOf(p); {
+	case isKnown:
 		return 0
-	case p.Cause != report.CauseUnknown:
+	case p.Cause != problem.CauseUnknown:
 		return 1
 	}
 	return 2

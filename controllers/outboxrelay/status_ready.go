@@ -13,8 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/children"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/reconciling"
-	"github.com/relayfleet/relayfleet/controllers/remedies"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // setReady runs last, because it summarizes the other conditions.
@@ -32,8 +31,8 @@ func (s *relayScope) setReady(status *v1alpha1.OutboxRelayStatus) {
 	}
 	ready := s.deployment != nil && s.deployment.Status.ReadyReplicas > 0
 	for _, p := range s.dependencyProblems() {
-		if p.remedy.Severity == remedies.Misconfigured || !ready {
-			set(metav1.ConditionFalse, p.remedy.Reason, p.health.message(&s.relay.Spec, p.remedy)+s.previousRelaysNote())
+		if p.row.Recovery == problem.Misconfigured || !ready {
+			set(metav1.ConditionFalse, p.row.Reason, p.health.message(&s.relay.Spec, p.row)+s.previousRelaysNote())
 			return
 		}
 	}
@@ -87,16 +86,16 @@ func (s *relayScope) setStalled(status *v1alpha1.OutboxRelayStatus) {
 // misconfiguredPatience lets a Secret, table or topic that is applied with the fleet appear, before a GitOps tool sees a failure.
 const misconfiguredPatience = time.Minute
 
-func needsUser(severity remedies.Severity, lasted time.Duration) bool {
-	return severity == remedies.NeedsUser || severity == remedies.Misconfigured && lasted >= misconfiguredPatience
+func needsUser(recovery problem.Recovery, lasted time.Duration) bool {
+	return recovery == problem.NeedsUser || recovery == problem.Misconfigured && lasted >= misconfiguredPatience
 }
 
 // stallOfRelays gives a new spec its own time, because the relays of the previous one report their problem until they are replaced.
 func (s *relayScope) stallOfRelays() (reason, message string) {
 	problems, specAge := s.dependencyProblems(), s.now.Sub(s.state.specChangedAt)
 	for _, p := range problems {
-		if needsUser(p.remedy.Severity, min(p.health.lasted, specAge)) {
-			return p.remedy.Reason, p.health.message(&s.relay.Spec, p.remedy)
+		if needsUser(p.row.Recovery, min(p.health.lasted, specAge)) {
+			return p.row.Reason, p.health.message(&s.relay.Spec, p.row)
 		}
 	}
 	if len(problems) == 0 && s.problem == nil && specAge >= misconfiguredPatience && s.isRolloutStuck() {
@@ -122,7 +121,7 @@ func (s *relayScope) setReconciling(status *v1alpha1.OutboxRelayStatus) {
 	case s.isRolloutPaused():
 		set(conditions.ReasonRolloutPaused, rolloutPausedMessage(s.deployment))
 	case s.waitsForPreviousRelays():
-		set(string(report.RelaysOfBefore), ownershipMessage(&s.relay.Spec, fleetHealth{code: report.RelaysOfBefore}))
+		set(string(problem.RelaysOfBefore), ownershipMessage(&s.relay.Spec, fleetHealth{code: problem.RelaysOfBefore}))
 	case s.relay.Spec.Suspend || isRolledOut(s.deployment, s.state.templateGeneration):
 		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionReconciling)
 	case arePodsRefused(s.deployment):

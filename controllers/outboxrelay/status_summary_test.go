@@ -11,6 +11,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -37,8 +38,8 @@ func TestSummaryNamesTheStateAndOnlyCurrentNumbers(t *testing.T) {
 		"Behind":       func(r *report.Report) { r.Backlog.OldestEligibleAgeSeconds = 31 },
 		"Blocked":      blocked(9, 15_009),
 		"FailedEvents": blocked(9, 0),
-		"Outage":       func(r *report.Report) { r.Database.Code, r.Backlog.AgeSeconds = report.Unreachable, 5 },
-		"NotReady":     func(r *report.Report) { r.Schema.Code, r.Backlog.AgeSeconds = report.TableMissing, 5 },
+		"Outage":       func(r *report.Report) { r.Database.Code, r.Backlog.AgeSeconds = problem.Unreachable, 5 },
+		"NotReady":     func(r *report.Report) { r.Schema.Code, r.Backlog.AgeSeconds = problem.TableMissing, 5 },
 	} {
 		status := runningScope(change).status(v1alpha1.OutboxRelayStatus{})
 		require.Equal(t, want, status.Summary.State)
@@ -73,7 +74,7 @@ func TestLargeRowLimitUsesTheEstimate(t *testing.T) {
 
 func TestLastingMistakeStallsAndAnOutageNever(t *testing.T) {
 	t.Parallel()
-	stall := func(code report.Code, seconds int64, specAge time.Duration) string {
+	stall := func(code problem.Code, seconds int64, specAge time.Duration) string {
 		s := runningScope(func(r *report.Report) {
 			r.State, r.Broker = report.Waiting, report.Health{Code: code, ForSeconds: seconds}
 		}, healthy())
@@ -86,9 +87,9 @@ func TestLastingMistakeStallsAndAnOutageNever(t *testing.T) {
 		require.Contains(t, c.Message, "the previous relays still publish")
 		return c.Reason
 	}
-	require.Equal(t, "TopicMissing", stall(report.TopicMissing, 60, time.Hour))
-	require.Equal(t, "RolloutStuck", stall(report.OK, 3600, time.Hour))
-	require.Empty(t, stall(report.TopicMissing, 59, time.Hour))
-	require.Empty(t, stall(report.TopicMissing, 3600, time.Second), "the spec may just have been corrected")
-	require.Empty(t, stall(report.Unreachable, 3600, time.Hour))
+	require.Equal(t, "TopicMissing", stall(problem.TopicMissing, 60, time.Hour))
+	require.Equal(t, "RolloutStuck", stall(problem.OK, 3600, time.Hour))
+	require.Empty(t, stall(problem.TopicMissing, 59, time.Hour))
+	require.Empty(t, stall(problem.TopicMissing, 3600, time.Second), "the spec may just have been corrected")
+	require.Empty(t, stall(problem.Unreachable, 3600, time.Hour))
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/reconciling"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -143,7 +144,7 @@ func TestRowsBlockedByFailedEventsAreWrittenAtOnce(t *testing.T) {
 // A large fleet is sampled, so the number of reports varies.
 func TestNumberOfReportsCausesNoStatusWrite(t *testing.T) {
 	t.Parallel()
-	failing := reporting(func(r *report.Report) { r.Broker.Code = report.Unreachable })
+	failing := reporting(func(r *report.Report) { r.Broker.Code = problem.Unreachable })
 	o := outbox()
 	before := scopeWith(o, failing, healthy(), healthy()).status(o.Status)
 	after := scopeWith(o, healthy(), failing, failing, healthy(), healthy()).status(before)

@@ -12,6 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/remedies"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -22,16 +23,16 @@ import (
 func (s *relayScope) ownershipHealth() fleetHealth {
 	h := combineHealth(s.observation, func(r report.Report) report.Health { return r.Table })
 	switch h.code {
-	case report.OK, report.Unchecked, report.RelaysOfBefore:
-	case report.TableOwnedBy:
+	case problem.OK, problem.Unchecked, problem.RelaysOfBefore:
+	case problem.TableOwnedBy:
 		h.details = nil
 		if s.owner != "" {
 			h.details = []string{s.owner}
 		} else if s.isInHandover() {
-			h.code = report.RelaysOfBefore
+			h.code = problem.RelaysOfBefore
 		}
 	default: // Database problems have their own conditions.
-		h.code, h.details = report.TableNotOwned, nil
+		h.code, h.details = problem.TableNotOwned, nil
 	}
 	return h
 }
@@ -40,7 +41,7 @@ func (s *relayScope) ownershipHealth() fleetHealth {
 func (r *reconciler) findTableOwner(ctx context.Context, s *relayScope) error {
 	var tags []string
 	for _, a := range s.observation.Responses {
-		if a.Report.Table.Code == report.TableOwnedBy {
+		if a.Report.Table.Code == problem.TableOwnedBy {
 			tags = append(tags, a.Report.Table.Details...)
 		}
 	}
@@ -63,11 +64,11 @@ func (r *reconciler) findTableOwner(ctx context.Context, s *relayScope) error {
 
 func (s *relayScope) tableState() scaling.TableState {
 	switch h := s.ownershipHealth(); {
-	case h.code == report.Unchecked || h.code == report.TableNotOwned:
+	case h.code == problem.Unchecked || h.code == problem.TableNotOwned:
 		return scaling.TableUnchecked
 	case h.affected == 0 || h.affected < h.answered:
 		return scaling.TableUsable
-	case h.code == report.TableOwnedBy:
+	case h.code == problem.TableOwnedBy:
 		return scaling.TableOfOtherFleet
 	default:
 		return scaling.TableOfPreviousRelays
@@ -75,7 +76,7 @@ func (s *relayScope) tableState() scaling.TableState {
 }
 
 func ownershipMessage(spec *v1alpha1.OutboxRelaySpec, h fleetHealth) string {
-	return h.message(spec, remedies.Ownership.For(h.code))
+	return h.message(spec, problem.Ownership.Row(h.code))
 }
 
 func (s *relayScope) setTableOwned(status *v1alpha1.OutboxRelayStatus) {
@@ -87,12 +88,12 @@ func (s *relayScope) setTableOwned(status *v1alpha1.OutboxRelayStatus) {
 	case spec.Database.Pooling == v1alpha1.PoolingTransaction:
 		set(metav1.ConditionUnknown, conditions.ReasonNotProven, "behind a pooler in transaction mode no relay can lock table "+remedies.TableName(spec)+
 			" for its fleet: make sure yourself that no other one works on it")
-	case h.code == report.Unchecked:
+	case h.code == problem.Unchecked:
 		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has reported a check yet")
-	case h.code == report.TableOwnedBy:
-		set(metav1.ConditionFalse, string(report.TableOwnedBy), ownershipMessage(spec, h))
-	case h.code == report.TableNotOwned:
-		set(metav1.ConditionUnknown, string(report.TableNotOwned), ownershipMessage(spec, h))
+	case h.code == problem.TableOwnedBy:
+		set(metav1.ConditionFalse, string(problem.TableOwnedBy), ownershipMessage(spec, h))
+	case h.code == problem.TableNotOwned:
+		set(metav1.ConditionUnknown, string(problem.TableNotOwned), ownershipMessage(spec, h))
 	default:
 		set(metav1.ConditionTrue, conditions.ReasonOwned, "no other fleet works on table "+remedies.TableName(spec))
 	}
@@ -100,5 +101,5 @@ func (s *relayScope) setTableOwned(status *v1alpha1.OutboxRelayStatus) {
 
 // waitsForPreviousRelays is part of a rollout, not an outage: the previous relays still publish.
 func (s *relayScope) waitsForPreviousRelays() bool {
-	return !s.relay.Spec.Suspend && s.ownershipHealth().code == report.RelaysOfBefore
+	return !s.relay.Spec.Suspend && s.ownershipHealth().code == problem.RelaysOfBefore
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -15,15 +16,15 @@ func TestStandbySizeSurvivesMissingReports(t *testing.T) {
 	t.Parallel()
 	o := outbox()
 	three := scaling.Decision{Desired: 3, Recommended: 3, Reason: scaling.WithinBounds}
-	withTable := func(code report.Code) report.Report {
+	withTable := func(code problem.Code) report.Report {
 		return reporting(func(r *report.Report) { r.Table.Code = code })
 	}
 	require.EqualValues(t, 3, scopeWith(o).caps(Limits{}).Apply(three).Desired, "a new fleet")
-	d := scopeWith(o, withTable(report.TableOwnedBy)).caps(Limits{}).Apply(three)
+	d := scopeWith(o, withTable(problem.TableOwnedBy)).caps(Limits{}).Apply(three)
 	require.EqualValues(t, 1, d.Desired)
 	o.Status.Scaling = &v1alpha1.ScalingStatus{LimitedBy: string(d.LimitedBy)}
 	require.EqualValues(t, 1, scopeWith(o).caps(Limits{}).Apply(three).Desired, "no answer")
-	require.EqualValues(t, 1, scopeWith(o, withTable(report.Unchecked)).caps(Limits{}).Apply(three).Desired)
-	require.EqualValues(t, 1, scopeWith(o, withTable(report.Unreachable)).caps(Limits{}).Apply(three).Desired)
-	require.EqualValues(t, 3, scopeWith(o, withTable(report.OK)).caps(Limits{}).Apply(three).Desired, "the other fleet has gone")
+	require.EqualValues(t, 1, scopeWith(o, withTable(problem.Unchecked)).caps(Limits{}).Apply(three).Desired)
+	require.EqualValues(t, 1, scopeWith(o, withTable(problem.Unreachable)).caps(Limits{}).Apply(three).Desired)
+	require.EqualValues(t, 3, scopeWith(o, withTable(problem.OK)).caps(Limits{}).Apply(three).Desired, "the other fleet has gone")
 }

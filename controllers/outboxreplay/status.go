@@ -21,6 +21,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/reconciling"
 	"github.com/relayfleet/relayfleet/controllers/remedies"
 	"github.com/relayfleet/relayfleet/controllers/resources"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -103,17 +104,15 @@ func (s *replayScope) finalSummary() summary {
 
 // waitingSummary explains why a running replay makes no progress.
 func (s *replayScope) waitingSummary(health report.Health) summary {
-	for _, table := range []remedies.Table{remedies.Replay, remedies.Database, remedies.Schema} {
-		if _, known := table[health.Code]; known && s.relay != nil {
-			a := table.For(health.Code)
-			v := summary{phaseProgressing, a.Reason, a.Message(&s.relay.Spec, health.Details)}
-			if a.Severity == remedies.NeedsUser {
-				v.phase = phaseStalled
-			}
-			return v
-		}
+	row, isKnown := health.Code.RowIn(problem.Replay, problem.Database, problem.Schema)
+	if !isKnown || s.relay == nil {
+		return summary{phaseProgressing, problem.Unknown.Reason, "the replay is waiting for an unknown reason: see the log of its pod"}
 	}
-	return summary{phaseProgressing, remedies.Fallback.Reason, "the replay is waiting for an unknown reason: see the log of its pod"}
+	v := summary{phaseProgressing, row.Reason, remedies.Message(row, &s.relay.Spec, health.Details)}
+	if row.Recovery == problem.NeedsUser {
+		v.phase = phaseStalled
+	}
+	return v
 }
 
 func (r *reconciler) writeStatus(ctx context.Context, s *replayScope) error {

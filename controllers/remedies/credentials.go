@@ -3,28 +3,30 @@ package remedies
 import (
 	"cmp"
 	"fmt"
+	"strings"
+
+	"k8s.io/utils/ptr"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
-// credentialFile is where a file of credentials comes from: the object and the key in
-// it, and the field of the spec that names them.
+// credentialFile is the origin of a file of credentials: the object with its key, and the field of the spec that names them.
 type credentialFile struct{ object, field string }
 
-// databaseSources is keyed by a report's detail.
+// databaseSources returns the origin of each credential file, by the detail that names the file in a report.
 func databaseSources(spec *v1alpha1.OutboxRelaySpec) map[string]credentialFile {
 	all := map[string]credentialFile{}
 	if spec.Database.Host == "" {
-		addSecret(all, report.DetailURI, &spec.Database.URIFrom, "spec.database.uriFrom")
+		addSecret(all, problem.DetailURI, &spec.Database.URIFrom, "spec.database.uriFrom")
 	}
-	addSecret(all, report.DetailUsername, spec.Database.UsernameFrom, "spec.database.usernameFrom")
-	addSecret(all, report.DetailPassword, spec.Database.PasswordFrom, "spec.database.passwordFrom")
+	addSecret(all, problem.DetailUsername, spec.Database.UsernameFrom, "spec.database.usernameFrom")
+	addSecret(all, problem.DetailPassword, spec.Database.PasswordFrom, "spec.database.passwordFrom")
 	addCertificates(all, spec.Database.TLS.CAFrom, spec.Database.TLS.ClientCertificateFrom, "spec.database.tls")
 	return all
 }
 
-// brokerSources is keyed by a report's detail.
+// brokerSources returns the origin of each credential file, by the detail that names the file in a report.
 func brokerSources(spec *v1alpha1.OutboxRelaySpec) map[string]credentialFile {
 	all := map[string]credentialFile{}
 	if t := spec.Kafka.TLS; t != nil {
@@ -35,16 +37,46 @@ func brokerSources(spec *v1alpha1.OutboxRelaySpec) map[string]credentialFile {
 		return all
 	}
 	const field = "spec.kafka.authentication"
-	addSecret(all, report.DetailUsername, a.UsernameFrom, field+".usernameFrom")
-	addSecret(all, report.DetailPassword, a.PasswordFrom, field+".passwordFrom")
-	addSecret(all, report.DetailToken, a.TokenFrom, field+".tokenFrom")
+	addSecret(all, problem.DetailUsername, a.UsernameFrom, field+".usernameFrom")
+	addSecret(all, problem.DetailPassword, a.PasswordFrom, field+".passwordFrom")
+	addSecret(all, problem.DetailToken, a.TokenFrom, field+".tokenFrom")
 	if a.OAuth != nil {
-		addSecret(all, report.DetailClientSecret, &a.OAuth.ClientSecretFrom, field+".oauth.clientSecretFrom")
+		addSecret(all, problem.DetailClientSecret, &a.OAuth.ClientSecretFrom, field+".oauth.clientSecretFrom")
 		if object := certificateObject(a.OAuth.CAFrom); object != "" {
-			all[report.DetailTokenCA] = credentialFile{object, field + ".oauth.caFrom"}
+			all[problem.DetailTokenCA] = credentialFile{object, field + ".oauth.caFrom"}
 		}
 	}
 	return all
+}
+
+// registryObjects names the objects that the details point to.
+func registryObjects(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+	const field = "spec.schemaRegistry"
+	registry, all := ptr.Deref(spec.SchemaRegistry, v1alpha1.SchemaRegistry{}), map[string]credentialFile{}
+	if t := registry.TLS; t != nil {
+		addCertificates(all, t.CAFrom, t.ClientCertificateFrom, field)
+	}
+	if a := registry.Authentication; a != nil {
+		addSecret(all, problem.DetailUsername, a.UsernameFrom, field)
+		addSecret(all, problem.DetailPassword, a.PasswordFrom, field)
+		addSecret(all, problem.DetailToken, a.TokenFrom, field)
+	}
+	objects, _ := lookupSources(all, details)
+	return cmp.Or(strings.Join(objects, " and "), "an object that "+field+" names")
+}
+
+func uriSource(spec *v1alpha1.OutboxRelaySpec) string {
+	if spec.Database.Host != "" {
+		return "spec.database"
+	}
+	return objectKey("Secret", spec.Database.URIFrom.SecretKeyRef)
+}
+
+func uriOrCASource(spec *v1alpha1.OutboxRelaySpec) string {
+	if ca := certificateObject(spec.Database.TLS.CAFrom); ca != "" {
+		return uriSource(spec) + " or " + ca
+	}
+	return uriSource(spec)
 }
 
 func addSecret(all map[string]credentialFile, detail string, from *v1alpha1.SecretSource, field string) {
@@ -55,15 +87,15 @@ func addSecret(all map[string]credentialFile, detail string, from *v1alpha1.Secr
 
 func addCertificates(all map[string]credentialFile, ca *v1alpha1.CertificateSource, client *v1alpha1.ClientCertificateSource, field string) {
 	if object := certificateObject(ca); object != "" {
-		all[report.DetailCA] = credentialFile{object, field + ".caFrom"}
+		all[problem.DetailCA] = credentialFile{object, field + ".caFrom"}
 	}
 	if client != nil {
 		ref := client.SecretRef
 		key := func(key, unset string) string {
 			return objectKey("Secret", v1alpha1.KeyReference{Name: ref.Name, Key: cmp.Or(key, unset)})
 		}
-		all[report.DetailCertificate] = credentialFile{key(ref.CertificateKey, "tls.crt"), field + ".clientCertificateFrom"}
-		all[report.DetailKey] = credentialFile{key(ref.PrivateKeyKey, "tls.key"), field + ".clientCertificateFrom"}
+		all[problem.DetailCertificate] = credentialFile{key(ref.CertificateKey, "tls.crt"), field + ".clientCertificateFrom"}
+		all[problem.DetailKey] = credentialFile{key(ref.PrivateKeyKey, "tls.key"), field + ".clientCertificateFrom"}
 	}
 }
 

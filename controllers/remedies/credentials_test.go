@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 func TestRemediesNameCredentialSources(t *testing.T) {
@@ -42,35 +42,35 @@ func TestRemediesNameCredentialSources(t *testing.T) {
 	token.Kafka.Authentication = &v1alpha1.KafkaAuthentication{TokenFrom: &v1alpha1.SecretSource{SecretKeyRef: secret("msk", "token")}}
 	for _, tc := range []struct {
 		spec    v1alpha1.OutboxRelaySpec
-		table   Table
-		code    report.Code
+		of      problem.Dependency
+		code    problem.Code
 		details []string
 		want    string
 	}{
-		{scram, Database, report.CredentialsMissing, []string{"uri"}, `Secret "db" with key "uri" is missing: create it, or correct spec.database.uriFrom`},
-		{scram, Database, report.CredentialsMissing, []string{"key"}, `Secret "client" with key "tls.key" is missing: create it, or correct spec.database.tls.clientCertificateFrom`},
-		{scram, Broker, report.CredentialsMissing, []string{"ca"}, `ConfigMap "ca" with key "root.pem" is missing: create it, or correct spec.kafka.tls.caFrom`},
-		{scram, Broker, report.CredentialsMissing, []string{"certificate"}, `Secret "client" with key "user.crt" is missing: create it, or correct spec.kafka.tls.clientCertificateFrom`},
-		{scram, Broker, report.CredentialsMissing, []string{"username", "password"}, `Secret "user" with key "name" and Secret "user" with key "password" is missing`},
-		{scram, Broker, report.CredentialsInvalid, []string{"password"}, `Secret "user" with key "password" cannot be read`},
-		{scram, Broker, report.AuthenticationFailed, nil, `kafka:9092 refuses user or password`},
-		{oauth, Broker, report.AuthenticationFailed, []string{"clientSecret"}, `correct Secret "oauth" with key "secret"`},
-		{oauth, Broker, report.AuthenticationFailed, []string{"tokenEndpoint"}, "the token endpoint does not give out a token"},
-		{oauth, Broker, report.CredentialsMissing, []string{"tokenCA"}, `ConfigMap "ca" with key "root.pem" is missing: create it, or correct spec.kafka.authentication.oauth.caFrom`},
-		{oauth, Broker, report.CredentialsMissing, []string{"nonsense"}, "create the objects that spec.kafka names"},
-		{scram, Database, report.CredentialsInvalid, []string{"parameter_pgbouncer"}, `parameter pgbouncer of the URI in Secret "db" with key "uri" cannot be used: set spec.database.pooling`},
-		{scram, Database, report.TLSFailed, []string{"noSubjectAltName"}, "no subject alternative name"},
-		{scram, Broker, report.TLSFailed, []string{"noSubjectAltName"}, "no subject alternative name"},
-		{lax, Database, report.TLSFailed, nil, "sslmode in the URI overrides mode Require"},
-		{parts, Database, report.CredentialsMissing, []string{"password"}, `Secret "user" with key "password" is missing: create it, or correct spec.database.passwordFrom`},
-		{parts, Database, report.CredentialsInvalid, []string{"username"}, `Secret "user" with key "name" cannot be read: write username`},
-		{parts, Database, report.AuthenticationFailed, nil, `in Secret "user" with key "name" and Secret "user" with key "password"`},
-		{parts, Database, report.Unreachable, nil, "host and port in spec.database,"},
-		{token, Broker, report.CredentialsMissing, []string{"token"}, "spec.kafka.authentication.tokenFrom"},
-		{token, Broker, report.CredentialsInvalid, []string{"token"}, "holds no bearer token"},
-		{token, Broker, report.AuthenticationFailed, nil, `refuses the token in Secret "msk"`},
+		{scram, problem.Database, problem.CredentialsMissing, []string{"uri"}, `Secret "db" with key "uri" is missing: create it, or correct spec.database.uriFrom`},
+		{scram, problem.Database, problem.CredentialsMissing, []string{"key"}, `Secret "client" with key "tls.key" is missing: create it, or correct spec.database.tls.clientCertificateFrom`},
+		{scram, problem.Broker, problem.CredentialsMissing, []string{"ca"}, `ConfigMap "ca" with key "root.pem" is missing: create it, or correct spec.kafka.tls.caFrom`},
+		{scram, problem.Broker, problem.CredentialsMissing, []string{"certificate"}, `Secret "client" with key "user.crt" is missing: create it, or correct spec.kafka.tls.clientCertificateFrom`},
+		{scram, problem.Broker, problem.CredentialsMissing, []string{"username", "password"}, `Secret "user" with key "name" and Secret "user" with key "password" is missing`},
+		{scram, problem.Broker, problem.CredentialsInvalid, []string{"password"}, `Secret "user" with key "password" cannot be read`},
+		{scram, problem.Broker, problem.AuthenticationFailed, nil, `kafka:9092 refuses user or password`},
+		{oauth, problem.Broker, problem.AuthenticationFailed, []string{"clientSecret"}, `correct Secret "oauth" with key "secret"`},
+		{oauth, problem.Broker, problem.AuthenticationFailed, []string{"tokenEndpoint"}, "the token endpoint does not give out a token"},
+		{oauth, problem.Broker, problem.CredentialsMissing, []string{"tokenCA"}, `ConfigMap "ca" with key "root.pem" is missing: create it, or correct spec.kafka.authentication.oauth.caFrom`},
+		{oauth, problem.Broker, problem.CredentialsMissing, []string{"nonsense"}, "create the objects that spec.kafka names"},
+		{scram, problem.Database, problem.CredentialsInvalid, []string{"parameter_pgbouncer"}, `parameter pgbouncer of the URI in Secret "db" with key "uri" cannot be used: set spec.database.pooling`},
+		{scram, problem.Database, problem.TLSFailed, []string{"noSubjectAltName"}, "no subject alternative name"},
+		{scram, problem.Broker, problem.TLSFailed, []string{"noSubjectAltName"}, "no subject alternative name"},
+		{lax, problem.Database, problem.TLSFailed, nil, "sslmode in the URI overrides mode Require"},
+		{parts, problem.Database, problem.CredentialsMissing, []string{"password"}, `Secret "user" with key "password" is missing: create it, or correct spec.database.passwordFrom`},
+		{parts, problem.Database, problem.CredentialsInvalid, []string{"username"}, `Secret "user" with key "name" cannot be read: write username`},
+		{parts, problem.Database, problem.AuthenticationFailed, nil, `in Secret "user" with key "name" and Secret "user" with key "password"`},
+		{parts, problem.Database, problem.Unreachable, nil, "host and port in spec.database,"},
+		{token, problem.Broker, problem.CredentialsMissing, []string{"token"}, "spec.kafka.authentication.tokenFrom"},
+		{token, problem.Broker, problem.CredentialsInvalid, []string{"token"}, "holds no bearer token"},
+		{token, problem.Broker, problem.AuthenticationFailed, nil, `refuses the token in Secret "msk"`},
 	} {
-		got := tc.table.For(tc.code).Message(&tc.spec, tc.details)
+		got := Message(tc.of.Row(tc.code), &tc.spec, tc.details)
 		require.Contains(t, got, tc.want)
 	}
 }

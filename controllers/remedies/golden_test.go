@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/remedies"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -23,15 +24,15 @@ func TestReasonsAndMessagesAreKept(t *testing.T) {
 	t.Parallel()
 	const path = "testdata/messages.golden"
 	if *rewrite {
-		all := slices.Concat(report.Codes(), report.FindingCodes(), report.StallCodes(), []report.Code{report.NotHeard, report.NotAnnounced, "OfALaterVersion"})
+		all := slices.Concat(problem.HealthCodes(), problem.WarningCodes(), problem.NotPublishingCodes(), []problem.Code{problem.NotHeard, problem.NotAnnounced, "OfALaterVersion"})
 		require.NoError(t, os.WriteFile(path, []byte(describe(slices.Compact(slices.Sorted(slices.Values(all))))), 0o644))
 	}
 	golden, err := os.ReadFile(path)
 	require.NoError(t, err)
 	firstLine, _, _ := strings.Cut(string(golden), "\n")
-	var codes []report.Code
+	var codes []problem.Code
 	for code := range strings.FieldsSeq(firstLine) {
-		codes = append(codes, report.Code(code))
+		codes = append(codes, problem.Code(code))
 	}
 	require.Equal(t, string(golden), describe(codes))
 }
@@ -55,26 +56,26 @@ func (t *transcript) add(input, result string) {
 	}
 }
 
-func describe(codes []report.Code) string {
+func describe(codes []problem.Code) string {
 	var t transcript
 	fmt.Fprintln(&t, strings.Trim(fmt.Sprint(codes), "[]"))
 	describeLists(&t, codes)
 	describeDependencies(&t, codes)
-	describeStalls(&t, codes)
+	describeNotPublishing(&t, codes)
 	describeProvisioning(&t, codes)
 	return t.String()
 }
 
-func describeLists(t *transcript, codes []report.Code) {
-	pinned := func(list []report.Code) []report.Code {
-		return slices.DeleteFunc(list, func(code report.Code) bool { return !slices.Contains(codes, code) })
+func describeLists(t *transcript, codes []problem.Code) {
+	pinned := func(list []problem.Code) []problem.Code {
+		return slices.DeleteFunc(list, func(code problem.Code) bool { return !slices.Contains(codes, code) })
 	}
 	t.section("order")
-	t.add("health", fmt.Sprint(pinned(report.Codes())))
-	t.add("stalls", fmt.Sprint(pinned(report.StallCodes())))
+	t.add("health", fmt.Sprint(pinned(problem.HealthCodes())))
+	t.add("stalls", fmt.Sprint(pinned(problem.NotPublishingCodes())))
 	t.section("warnings, most severe first")
-	for _, code := range pinned(report.FindingCodes()) {
-		t.add(string(code), remedies.WarningsNote([]report.Code{code}))
+	for _, code := range pinned(problem.WarningCodes()) {
+		t.add(string(code), remedies.WarningsNote([]problem.Code{code}))
 	}
 	t.section("refusing topics")
 	for _, code := range codes {
@@ -90,57 +91,53 @@ func describeLists(t *transcript, codes []report.Code) {
 	}
 }
 
-var severities = map[remedies.Severity]string{remedies.Outage: "Outage", remedies.Misconfigured: "Misconfigured", remedies.NeedsUser: "NeedsUser"}
-
-func describeDependencies(t *transcript, codes []report.Code) {
-	for _, dependency := range []struct {
-		name  string
-		table remedies.Table
-	}{
-		{"database", remedies.Database}, {"schema", remedies.Schema}, {"table", remedies.Ownership},
-		{"broker", remedies.Broker}, {"registry", remedies.Registry}, {"replay", remedies.Replay},
-	} {
+func describeDependencies(t *transcript, codes []problem.Code) {
+	for _, dependency := range []problem.Dependency{problem.Database, problem.Schema, problem.Ownership, problem.Broker, problem.Registry, problem.Replay} {
 		for _, code := range codes {
-			if _, known := dependency.table[code]; !known && code != "OfALaterVersion" {
+			if !dependency.Has(code) && code != "OfALaterVersion" {
 				continue
 			}
-			remedy := dependency.table.For(code)
-			t.section("%s %s: reason %s, %s", dependency.name, code, remedy.Reason, severities[remedy.Severity])
-			t.add("action", conditions.ReplayAction(remedy.Reason))
+			row := dependency.Row(code)
+			t.section("%s %s: reason %s, %s", dependency, code, row.Reason, row.Recovery)
+			t.add("action", conditions.ReplayAction(row.Reason))
 			for _, s := range sampleSpecs() {
 				for _, details := range sampleDetails {
-					t.add(fmt.Sprint(s.name, " ", details), remedy.Message(&s.spec, details))
+					t.add(fmt.Sprint(s.name, " ", details), remedies.Message(row, &s.spec, details))
 				}
 			}
 		}
 	}
 }
 
-func describeStalls(t *transcript, codes []report.Code) {
+func describeNotPublishing(t *transcript, codes []problem.Code) {
 	spec := &sampleSpecs()[0].spec
-	add := func(p report.Publishing) {
-		reason, message := remedies.Stall(spec, p)
-		t.add(fmt.Sprintf("%s %s %v", p.Dependency, p.Cause, p.Details), fmt.Sprintf("%s, explained %t, %s", reason, remedies.ExplainsStall(p), message))
+	isExplained := func(p report.Publishing) bool {
+		_, isKnown := remedies.CauseOf(p)
+		return isKnown
 	}
-	for _, symptom := range []report.Code{report.RowsHidden, report.ShardWithoutOwner, report.RowsNotServed, report.TableUnusable} {
+	add := func(p report.Publishing) {
+		reason, message := remedies.NotPublishing(spec, p)
+		t.add(fmt.Sprintf("%s %s %v", p.Dependency, p.Cause, p.Details), fmt.Sprintf("%s, explained %t, %s", reason, isExplained(p), message))
+	}
+	for _, symptom := range []problem.Code{problem.RowsHidden, problem.ShardWithoutOwner, problem.RowsNotServed, problem.TableUnusable} {
 		t.section("stall %s", symptom)
-		add(report.Publishing{Code: symptom, Cause: report.CauseUnknown})
-		add(report.Publishing{Code: symptom, Cause: report.IndexMissing})
-		add(report.Publishing{Code: symptom, Cause: report.ShardsLocked, Details: []string{"journal", "pid_7_role_admin"}})
-		add(report.Publishing{Code: symptom, Cause: report.TableOwnedBy, Dependency: "table", Details: []string{"0000002a"}})
+		add(report.Publishing{Code: symptom, Cause: problem.CauseUnknown})
+		add(report.Publishing{Code: symptom, Cause: problem.IndexMissing})
+		add(report.Publishing{Code: symptom, Cause: problem.ShardsLocked, Details: []string{"journal", "pid_7_role_admin"}})
+		add(report.Publishing{Code: symptom, Cause: problem.TableOwnedBy, Dependency: "table", Details: []string{"0000002a"}})
 	}
 	for _, dependency := range []string{"database", "table", "broker", "registry"} {
 		t.section("reasons of stalls by %s", dependency)
 		for _, code := range codes {
-			if p := (report.Publishing{Code: report.TableUnusable, Cause: code, Dependency: dependency}); remedies.ExplainsStall(p) {
-				reason, _ := remedies.Stall(spec, p)
+			if p := (report.Publishing{Code: problem.TableUnusable, Cause: code, Dependency: dependency}); isExplained(p) {
+				reason, _ := remedies.NotPublishing(spec, p)
 				t.add(string(code), reason)
 			}
 		}
 	}
 }
 
-func describeProvisioning(t *transcript, codes []report.Code) {
+func describeProvisioning(t *transcript, codes []problem.Code) {
 	for _, step := range []report.ProvisionStep{
 		"", report.StepDatabase, report.StepOwner, report.StepSameDatabase, report.StepTable, report.StepBroker, report.StepTopic,
 	} {
@@ -149,7 +146,7 @@ func describeProvisioning(t *transcript, codes []report.Code) {
 			for _, code := range codes {
 				for _, details := range [][]string{nil, {"crashes"}} {
 					remedy := remedies.Provision(&s.spec, report.ProvisionFailure{Step: step, Code: code, Details: details})
-					t.add(fmt.Sprint(s.name, " ", code, " ", details), fmt.Sprintf("%s, %s, %s", remedy.Reason, severities[remedy.Severity], remedy.Message(&s.spec, details)))
+					t.add(fmt.Sprint(s.name, " ", code, " ", details), fmt.Sprintf("%s, %s, %s", remedy.Reason, remedy.Recovery, remedy.Message))
 				}
 			}
 		}

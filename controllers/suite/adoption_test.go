@@ -21,6 +21,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/reconciling"
 	"github.com/relayfleet/relayfleet/controllers/resources"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -104,10 +105,10 @@ func TestRestoredFleetIsAdopted(t *testing.T) {
 	adopted := f.podOf(restored.Spec.Template, metav1.OwnerReference{
 		APIVersion: "apps/v1", Kind: "ReplicaSet", Name: "orders-relay-abc", UID: "rs", Controller: new(true),
 	})
-	f.pod(o, func(r *report.Report) { r.Table.Code = report.TableOwnedBy })
+	f.pod(o, func(r *report.Report) { r.Table.Code = problem.TableOwnedBy })
 
 	f.startOperator()
-	f.waitFor(v1alpha1.ConditionReconciling, metav1.ConditionTrue, string(report.RelaysOfBefore))
+	f.waitFor(v1alpha1.ConditionReconciling, metav1.ConditionTrue, string(problem.RelaysOfBefore))
 	require.Len(t, f.children(), 6, "one of each kind, and the settings of both uids")
 	for _, object := range f.children() {
 		require.True(t, metav1.IsControlledBy(object, o), "%T %s", object, object.GetName())

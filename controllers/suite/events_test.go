@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -22,7 +23,7 @@ func TestLongEventMessageIsTruncated(t *testing.T) {
 		o.Spec.Database.TLS.CAFrom = &v1alpha1.CertificateSource{SecretKeyRef: new(long("b"))}
 	})
 	f.create(o)
-	f.pod(o, func(r *report.Report) { r.Database = report.Health{Code: report.CredentialsMissing} })
+	f.pod(o, func(r *report.Report) { r.Database = report.Health{Code: problem.CredentialsMissing} })
 	f.startOperator()
 	condition := f.waitFor(v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, "CredentialsMissing")
 	require.Greater(t, len(condition.Message), 1024, "the longest event text that the API server accepts")

@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/backlog"
 	"github.com/relayfleet/relayfleet/controllers/resources"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -85,7 +86,7 @@ func (f *fixture) waitForPolls(n int) {
 }
 
 func healthy() report.Report {
-	ok := report.Health{Code: report.OK}
+	ok := report.Health{Code: problem.OK}
 	return report.Report{
 		Version: report.Version, State: report.Running, Database: ok, Schema: ok, Table: ok, Broker: ok,
 		Backlog: &report.Backlog{OldestEligibleAgeSeconds: 1, OldestUnsentAgeSeconds: 2, Eligible: 3, Cap: 10000},
@@ -99,19 +100,19 @@ func backlogAge(seconds float64) func(*report.Report) {
 }
 
 // databaseProblem leaves schema and broker unchecked, as a real relay does.
-func databaseProblem(code report.Code) func(*report.Report) {
+func databaseProblem(code problem.Code) func(*report.Report) {
 	return func(r *report.Report) {
-		unchecked := report.Health{Code: report.Unchecked}
+		unchecked := report.Health{Code: problem.Unchecked}
 		r.State, r.Backlog = report.Waiting, nil
 		r.Database, r.Schema, r.Broker = report.Health{Code: code}, unchecked, unchecked
 	}
 }
 
-func brokerProblem(code report.Code) func(*report.Report) {
+func brokerProblem(code problem.Code) func(*report.Report) {
 	return func(r *report.Report) { r.State, r.Broker = report.Waiting, report.Health{Code: code} }
 }
 
-func schemaProblem(code report.Code, details ...string) func(*report.Report) {
+func schemaProblem(code problem.Code, details ...string) func(*report.Report) {
 	return func(r *report.Report) {
 		r.State, r.Backlog = report.Waiting, nil
 		r.Schema = report.Health{Code: code, Details: details}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // The test checks every stored version of the resource, including intermediate ones.
@@ -32,14 +32,14 @@ func TestKstatusThroughoutLifecycle(t *testing.T) {
 	f.markDeployed(1)
 	history.expect(status.CurrentStatus)
 
-	f.setReport(o, pod, brokerProblem(report.Unreachable))
+	f.setReport(o, pod, brokerProblem(problem.Unreachable))
 	f.waitFor(v1alpha1.ConditionBrokerReachable, metav1.ConditionFalse, "BrokerUnreachable")
-	f.setReport(o, pod, databaseProblem(report.Unreachable))
+	f.setReport(o, pod, databaseProblem(problem.Unreachable))
 	f.waitFor(v1alpha1.ConditionDatabaseReachable, metav1.ConditionFalse, "DatabaseUnreachable")
 	f.setReport(o, pod, noProblem)
 	f.waitFor(v1alpha1.ConditionDatabaseReachable, metav1.ConditionTrue, conditions.ReasonReachable)
 
-	f.setReport(o, pod, databaseProblem(report.PoolingMismatch))
+	f.setReport(o, pod, databaseProblem(problem.PoolingMismatch))
 	history.expect(status.FailedStatus)
 	f.setReport(o, pod, noProblem)
 	history.expect(status.CurrentStatus)

@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // endProvision ends the Job's container, as a kubelet reports it. The Job itself stays active, as it does beside a sidecar.
@@ -78,7 +78,7 @@ func TestProvisionRunsBeforeTheRelaysThatNeedIt(t *testing.T) {
 	f.waitFor(v1alpha1.ConditionProvisioned, metav1.ConditionTrue, "Provisioned")
 	require.NotEqual(t, first.Spec.Template, f.deployment().Spec.Template)
 
-	f.setReport(o, pod, schemaProblem(report.TableMissing, report.DetailCrashes))
+	f.setReport(o, pod, schemaProblem(problem.TableMissing, problem.DetailCrashes))
 	require.NotContains(t, asJSON(jobs.job(job.Name, job.UID)), "--existing-rows", "a repair must not skip a backlog")
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/resources"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -151,10 +152,10 @@ func TestWaitingReplayPicksUpRelayChanges(t *testing.T) {
 	require.Eventually(t, func() bool { return f.relays.polled.Load() >= polled+3 }, waitTimeout, waitInterval)
 	require.Equal(t, job.UID, f.job(job.Name, "").UID, "it is at work")
 
-	f.setProgress(pod, report.Replay{Waiting: &report.Health{Code: report.CredentialsMissing}})
+	f.setProgress(pod, report.Replay{Waiting: &report.Health{Code: problem.CredentialsMissing}})
 	next := f.job(job.Name, job.UID)
 	require.Contains(t, string(must(json.Marshal(next.Spec.Template.Spec.Volumes))), `"another"`)
-	f.startJob(next, report.Replay{Waiting: &report.Health{Code: report.CredentialsMissing}})
+	f.startJob(next, report.Replay{Waiting: &report.Health{Code: problem.CredentialsMissing}})
 	f.waitFor("CredentialsMissing")
 	require.Equal(t, next.UID, f.job(job.Name, "").UID, "nothing has changed since")
 }
@@ -191,11 +192,11 @@ func TestReplayReportsWhyItWaits(t *testing.T) {
 	f := newReplayFixture(t, executed)
 	f.create(f.outbox())
 	f.startOperator()
-	pod := f.startJob(f.job("again-replay", ""), report.Replay{Waiting: &report.Health{Code: report.AuditTableMissing}})
+	pod := f.startJob(f.job("again-replay", ""), report.Replay{Waiting: &report.Health{Code: problem.AuditTableMissing}})
 	r := f.waitFor("AuditTableMissing")
 	require.Equal(t, status.FailedStatus, f.kstatus())
 	require.Contains(t, meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionStalled).Message, "relayfleet schema apply")
-	f.setProgress(pod, report.Replay{Waiting: &report.Health{Code: report.CredentialsMissing}})
+	f.setProgress(pod, report.Replay{Waiting: &report.Health{Code: problem.CredentialsMissing}})
 	r = f.waitFor("CredentialsMissing")
 	require.Contains(t, meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReady).Message, `Secret "orders-db-app" with key "uri" is missing`)
 

@@ -11,6 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -19,7 +20,7 @@ func TestARestartChangesNoStatus(t *testing.T) {
 	f := newFixture(t)
 	o := f.outbox()
 	f.create(o)
-	pod := f.pod(o, brokerProblem(report.Unreachable))
+	pod := f.pod(o, brokerProblem(problem.Unreachable))
 	stop := f.startOperator()
 	f.markDeployed(1)
 	f.waitFor(v1alpha1.ConditionBrokerReachable, "False", "BrokerUnreachable")

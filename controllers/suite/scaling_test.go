@@ -14,6 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -52,7 +53,7 @@ func TestABrokerOutageHoldsTheSize(t *testing.T) {
 	f := newFixture(t)
 	o := f.outbox(fastScaling)
 	f.create(o)
-	f.pod(o, func(r *report.Report) { backlogAge(600)(r); brokerProblem(report.Unreachable)(r) })
+	f.pod(o, func(r *report.Report) { backlogAge(600)(r); brokerProblem(problem.Unreachable)(r) })
 	f.startOperator()
 	f.markDeployed(1)
 	f.wait("held", func(o *v1alpha1.OutboxRelay) bool {
@@ -110,7 +111,7 @@ func TestReportedLimitsPreventScaleUp(t *testing.T) {
 	f.waitForDecision(scaling.DatabaseSaturated, 1)
 	f.setReport(o, pod, func(r *report.Report) { backlogAge(0)(r); r.Backlog.Blocked = 5 })
 	f.waitForDecision(scaling.HeadOfLineBlocked, 1)
-	f.setReport(o, pod, brokerProblem(report.AuthenticationFailed))
+	f.setReport(o, pod, brokerProblem(problem.AuthenticationFailed))
 	f.waitFor(v1alpha1.ConditionScalingActive, metav1.ConditionFalse, string(scaling.CredentialsInvalid))
 	f.setReport(o, pod, backlogAge(90))
 	f.waitForDesired(2)
@@ -121,7 +122,7 @@ func TestScalingIsNotActiveInAnOutage(t *testing.T) {
 	f := newFixture(t)
 	o := f.outbox(fastScaling)
 	f.create(o)
-	pod := f.pod(o, brokerProblem(report.Unreachable))
+	pod := f.pod(o, brokerProblem(problem.Unreachable))
 	f.startOperator()
 	f.markDeployed(1)
 	f.waitFor(v1alpha1.ConditionScalingActive, metav1.ConditionFalse, string(scaling.BrokerUnavailable))

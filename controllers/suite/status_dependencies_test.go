@@ -10,6 +10,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -27,87 +28,87 @@ func TestReportedProblemsSetConditions(t *testing.T) {
 		state status.Status
 	}{
 		"Secret or key is missing": {
-			databaseProblem(report.CredentialsMissing), v1alpha1.ConditionDatabaseReachable,
+			databaseProblem(problem.CredentialsMissing), v1alpha1.ConditionDatabaseReachable,
 			"CredentialsMissing", missing, "CredentialsMissing", status.InProgressStatus,
 		},
 		"unreadable URI": {
-			databaseProblem(report.CredentialsInvalid), v1alpha1.ConditionDatabaseReachable,
+			databaseProblem(problem.CredentialsInvalid), v1alpha1.ConditionDatabaseReachable,
 			"CredentialsInvalid",
 			`Secret "orders-db-app" with key "uri" cannot be read: write a URI as postgresql://user:password@host:port/database, with %40 for an @ in the password, and certificates as PEM`,
 			"CredentialsInvalid", status.FailedStatus,
 		},
 		"wrong password": {
-			databaseProblem(report.AuthenticationFailed), v1alpha1.ConditionDatabaseReachable,
+			databaseProblem(problem.AuthenticationFailed), v1alpha1.ConditionDatabaseReachable,
 			"DatabaseAuthenticationFailed",
 			`the database refuses user or password: correct them in Secret "orders-db-app" with key "uri"`,
 			"DatabaseAuthenticationFailed", status.InProgressStatus,
 		},
 		"unreachable database": {
-			databaseProblem(report.Unreachable), v1alpha1.ConditionDatabaseReachable,
+			databaseProblem(problem.Unreachable), v1alpha1.ConditionDatabaseReachable,
 			"DatabaseUnreachable",
 			`no connection to the database: check that it runs, host and port in Secret "orders-db-app" with key "uri", and network policies`,
 			conditions.ReasonRelaysRunning, status.CurrentStatus,
 		},
 		"weaker TLS than asked for": {
-			databaseProblem(report.TLSTooWeak), v1alpha1.ConditionDatabaseReachable,
+			databaseProblem(problem.TLSTooWeak), v1alpha1.ConditionDatabaseReachable,
 			"TLSTooWeak",
 			`Secret "orders-db-app" with key "uri" asks for a weaker sslmode than spec.database.tls.mode: raise the one or lower the other`,
 			"TLSTooWeak", status.FailedStatus,
 		},
 		"certificate not accepted": {
-			databaseProblem(report.TLSFailed), v1alpha1.ConditionDatabaseReachable,
+			databaseProblem(problem.TLSFailed), v1alpha1.ConditionDatabaseReachable,
 			"DatabaseTLSFailed",
 			"the database's certificate is not accepted, or the server does not offer TLS: check spec.database.tls and name its CA in spec.database.tls.caFrom",
 			"DatabaseTLSFailed", status.InProgressStatus,
 		},
 		"missing database": {
-			databaseProblem(report.DatabaseMissing), v1alpha1.ConditionDatabaseReachable,
+			databaseProblem(problem.DatabaseMissing), v1alpha1.ConditionDatabaseReachable,
 			"DatabaseMissing",
 			`the server has no database of the name in Secret "orders-db-app" with key "uri": create it, or correct the name`,
 			"DatabaseMissing", status.InProgressStatus,
 		},
 		"missing table": {
-			schemaProblem(report.TableMissing), v1alpha1.ConditionSchemaValid,
+			schemaProblem(problem.TableMissing), v1alpha1.ConditionSchemaValid,
 			"TableMissing",
 			`table "public.outbox" does not exist: create it, correct spec.table (views are not supported), or grant USAGE on its schema`,
 			"TableMissing", status.InProgressStatus,
 		},
 		"missing columns": {
-			schemaProblem(report.ColumnsMissing, "lease_until", "generation"), v1alpha1.ConditionSchemaValid,
+			schemaProblem(problem.ColumnsMissing, "lease_until", "generation"), v1alpha1.ConditionSchemaValid,
 			"ColumnsMissing", `table "public.outbox" lacks columns generation, lease_until: relayfleet schema check says which to add, and which spec.mapping can leave out`,
 			"ColumnsMissing", status.InProgressStatus,
 		},
 		"missing grant": {
-			schemaProblem(report.PermissionDenied), v1alpha1.ConditionSchemaValid,
+			schemaProblem(problem.PermissionDenied), v1alpha1.ConditionSchemaValid,
 			"PermissionDenied",
 			`the database user may not use table "public.outbox": grant SELECT and UPDATE on it, USAGE on its schema, and CONNECT on the database`,
 			"PermissionDenied", status.InProgressStatus,
 		},
 		"row security": {
-			schemaProblem(report.RowSecurity), v1alpha1.ConditionSchemaValid,
+			schemaProblem(problem.RowSecurity), v1alpha1.ConditionSchemaValid,
 			"RowSecurity",
 			`row security decides which rows of table "public.outbox" the database user sees: give the user a policy USING (true), or BYPASSRLS`,
 			"RowSecurity", status.InProgressStatus,
 		},
 		"undeclared pooler": {
-			databaseProblem(report.PoolingMismatch), v1alpha1.ConditionDatabaseReachable,
+			databaseProblem(problem.PoolingMismatch), v1alpha1.ConditionDatabaseReachable,
 			"PoolingMismatch",
 			`the connection uses a pooler in transaction mode: set spec.database.pooling to Transaction, or bypass the pooler in Secret "orders-db-app" with key "uri"`,
 			"PoolingMismatch", status.FailedStatus,
 		},
 		"unreachable broker": {
-			brokerProblem(report.Unreachable), v1alpha1.ConditionBrokerReachable,
+			brokerProblem(problem.Unreachable), v1alpha1.ConditionBrokerReachable,
 			"BrokerUnreachable",
 			"no connection to kafka:9092: check that the broker runs, spec.kafka.bootstrapServers, its advertised addresses, and network policies",
 			conditions.ReasonRelaysRunning, status.CurrentStatus,
 		},
 		"missing topic": {
-			brokerProblem(report.TopicMissing), v1alpha1.ConditionBrokerReachable,
+			brokerProblem(problem.TopicMissing), v1alpha1.ConditionBrokerReachable,
 			"TopicMissing", `the broker does not have topic "orders.events": create it, or correct spec.topic`,
 			"TopicMissing", status.InProgressStatus,
 		},
 		"forbidden topic": {
-			brokerProblem(report.TopicForbidden), v1alpha1.ConditionBrokerReachable,
+			brokerProblem(problem.TopicForbidden), v1alpha1.ConditionBrokerReachable,
 			"TopicForbidden", `the broker does not allow writing to topic "orders.events": grant Write and Describe on it`,
 			"TopicForbidden", status.InProgressStatus,
 		},
@@ -158,7 +159,7 @@ func TestReadyNamesOutageAtStartup(t *testing.T) {
 	f := newFixture(t)
 	o := f.outbox()
 	f.create(o)
-	f.pod(o, databaseProblem(report.Unreachable))
+	f.pod(o, databaseProblem(problem.Unreachable))
 	f.startOperator()
 	f.markDeployed(0)
 	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, "DatabaseUnreachable")

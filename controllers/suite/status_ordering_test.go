@@ -14,6 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/resources"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -27,15 +28,15 @@ func TestSequenceThatDoesNotRiseIsInBothConditions(t *testing.T) {
 	pod := f.pod(o, noProblem)
 	f.startOperator()
 	f.markDeployed(1)
-	for code, text := range map[report.Code]string{report.SequenceBehind: "below the numbers", report.ColumnsMistyped: "NO CYCLE"} {
+	for code, text := range map[problem.Code]string{problem.SequenceBehind: "below the numbers", problem.ColumnsMistyped: "NO CYCLE"} {
 		f.setReport(o, pod, schemaProblem(code, "sequence"))
 		require.Contains(t, f.waitFor(v1alpha1.ConditionSchemaValid, metav1.ConditionFalse, string(code)).Message, text)
 		require.Contains(t, f.waitFor(v1alpha1.ConditionKeyOrderKept, metav1.ConditionFalse, conditions.ReasonSequenceNotRising).Message, "claim nothing")
 	}
 	f.setReport(o, pod, func(r *report.Report) {
-		r.Settings, r.Partitions, r.Findings = settings.Hash, 4, []report.Code{report.SequenceUnverified}
+		r.Settings, r.Partitions, r.Findings = settings.Hash, 4, []problem.Code{problem.SequenceUnverified}
 	})
-	require.Contains(t, f.waitFor(v1alpha1.ConditionKeyOrderKept, metav1.ConditionUnknown, string(report.SequenceUnverified)).Message, "grant SELECT")
+	require.Contains(t, f.waitFor(v1alpha1.ConditionKeyOrderKept, metav1.ConditionUnknown, string(problem.SequenceUnverified)).Message, "grant SELECT")
 }
 
 // Only relays with the current settings count, and Ready is not affected.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -24,21 +25,21 @@ func TestPublishingFollowsTheAudits(t *testing.T) {
 	f.waitFor(v1alpha1.ConditionBacklogKnown, metav1.ConditionTrue, conditions.ReasonSampled)
 	f.waitFor(v1alpha1.ConditionPublishing, metav1.ConditionUnknown, conditions.ReasonNotReported)
 
-	f.setReport(o, first, finds(report.Publishing{Code: report.TableUnusable, Cause: report.Unreachable, Dependency: "database"}))
-	f.waitFor(v1alpha1.ConditionPublishing, metav1.ConditionFalse, conditions.ReasonDatabaseUnreachable)
-	f.setReport(o, second, finds(report.Publishing{Code: report.OK}))
+	f.setReport(o, first, finds(report.Publishing{Code: problem.TableUnusable, Cause: problem.Unreachable, Dependency: "database"}))
+	f.waitFor(v1alpha1.ConditionPublishing, metav1.ConditionFalse, "DatabaseUnreachable")
+	f.setReport(o, second, finds(report.Publishing{Code: problem.OK}))
 	f.waitFor(v1alpha1.ConditionPublishing, metav1.ConditionTrue, conditions.ReasonProgressing)
 
-	f.setReport(o, first, finds(report.Publishing{Code: report.RowsNotServed, Cause: "<script>", Dependency: "<script>"}))
+	f.setReport(o, first, finds(report.Publishing{Code: problem.RowsNotServed, Cause: "<script>", Dependency: "<script>"}))
 	c := f.waitFor(v1alpha1.ConditionPublishing, metav1.ConditionFalse, conditions.ReasonCauseUnknown)
 	require.Equal(t, "eligible events wait and are not published, and the cause is unknown: see the relays' logs", c.Message)
-	f.setReport(o, second, finds(report.Publishing{Code: report.RowsNotServed, Cause: report.Unreachable, Dependency: "broker"}))
-	f.waitFor(v1alpha1.ConditionPublishing, metav1.ConditionFalse, conditions.ReasonBrokerUnreachable)
-	f.setReport(o, first, finds(report.Publishing{Code: report.ShardWithoutOwner, Cause: report.ShardsLocked}))
-	c = f.waitFor(v1alpha1.ConditionPublishing, metav1.ConditionFalse, string(report.ShardWithoutOwner))
+	f.setReport(o, second, finds(report.Publishing{Code: problem.RowsNotServed, Cause: problem.Unreachable, Dependency: "broker"}))
+	f.waitFor(v1alpha1.ConditionPublishing, metav1.ConditionFalse, "BrokerUnreachable")
+	f.setReport(o, first, finds(report.Publishing{Code: problem.ShardWithoutOwner, Cause: problem.ShardsLocked}))
+	c = f.waitFor(v1alpha1.ConditionPublishing, metav1.ConditionFalse, string(problem.ShardWithoutOwner))
 	require.Contains(t, c.Message, "ShardsLocked")
-	f.setReport(o, second, finds(report.Publishing{Code: report.RowsHidden, Cause: report.RowSecurity}))
-	f.waitFor(v1alpha1.ConditionPublishing, metav1.ConditionFalse, string(report.RowsHidden))
+	f.setReport(o, second, finds(report.Publishing{Code: problem.RowsHidden, Cause: problem.RowSecurity}))
+	f.waitFor(v1alpha1.ConditionPublishing, metav1.ConditionFalse, string(problem.RowsHidden))
 
 	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Suspend = true })
 	f.waitFor(v1alpha1.ConditionPublishing, metav1.ConditionUnknown, conditions.ReasonSuspended)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -20,21 +21,21 @@ func TestSchemaRegistryProblemsSetCondition(t *testing.T) {
 		o.Spec.SchemaRegistry = &v1alpha1.SchemaRegistry{URL: "http://registry:8081", Versions: map[string]int32{o.Spec.Topic + "-value": 3}}
 	})
 	f.create(o)
-	has := func(code report.Code) func(*report.Report) {
+	has := func(code problem.Code) func(*report.Report) {
 		return func(r *report.Report) { r.SchemaRegistry = &report.Health{Code: code} }
 	}
-	pod := f.pod(o, has(report.OK))
+	pod := f.pod(o, has(problem.OK))
 	f.startOperator()
 	f.markDeployed(1)
 	f.waitFor(condition, metav1.ConditionTrue, conditions.ReasonReachable)
 
-	f.setReport(o, pod, has(report.Unreachable))
-	require.Contains(t, f.waitFor(condition, metav1.ConditionFalse, conditions.ReasonRegistryUnreachable).Message, "http://registry:8081 does not answer")
+	f.setReport(o, pod, has(problem.Unreachable))
+	require.Contains(t, f.waitFor(condition, metav1.ConditionFalse, "RegistryUnreachable").Message, "http://registry:8081 does not answer")
 	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
 	require.Equal(t, "Outage", f.get().Status.Summary.State)
 
-	f.setReport(o, pod, has(report.SubjectMissing))
-	require.Contains(t, f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, conditions.ReasonSubjectUnusable).Message, `version 3 of subject "`+o.Spec.Topic+`-value"`)
+	f.setReport(o, pod, has(problem.SubjectMissing))
+	require.Contains(t, f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, "SubjectUnusable").Message, `version 3 of subject "`+o.Spec.Topic+`-value"`)
 	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.SchemaRegistry = nil })
 	f.wait("no condition without a registry", func(o *v1alpha1.OutboxRelay) bool {
 		return meta.FindStatusCondition(o.Status.Conditions, condition) == nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -17,7 +18,7 @@ func TestSchemaValidListsWarnings(t *testing.T) {
 	o := f.outbox()
 	f.create(o)
 	f.pod(o, func(r *report.Report) {
-		r.Findings = []report.Code{report.IndexMissing, "<b>", report.RowsWithoutLease}
+		r.Findings = []problem.Code{problem.IndexMissing, "<b>", problem.RowsWithoutLease}
 	})
 	f.startOperator()
 	f.markDeployed(1)

@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -21,12 +22,12 @@ import (
 func tableOwnedBy(uid types.UID) func(*report.Report) {
 	return func(r *report.Report) {
 		r.State = report.Waiting
-		r.Table = report.Health{Code: report.TableOwnedBy, Details: []string{fmt.Sprintf("%08x", settings.Fleet{UID: string(uid)}.Tag())}}
+		r.Table = report.Health{Code: problem.TableOwnedBy, Details: []string{fmt.Sprintf("%08x", settings.Fleet{UID: string(uid)}.Tag())}}
 	}
 }
 
 func waitingForPreviousRelays(r *report.Report) {
-	r.State, r.Table = report.Waiting, report.Health{Code: report.RelaysOfBefore}
+	r.State, r.Table = report.Waiting, report.Health{Code: problem.RelaysOfBefore}
 }
 
 func TestSecondFleetKeepsOneStandbyRelay(t *testing.T) {
@@ -39,16 +40,16 @@ func TestSecondFleetKeepsOneStandbyRelay(t *testing.T) {
 	pod := f.pod(o, tableOwnedBy(first.UID))
 	f.startOperator()
 	f.markDeployed(0)
-	c := f.waitFor(v1alpha1.ConditionTableOwned, metav1.ConditionFalse, string(report.TableOwnedBy))
+	c := f.waitFor(v1alpha1.ConditionTableOwned, metav1.ConditionFalse, string(problem.TableOwnedBy))
 	require.Contains(t, c.Message, `OutboxRelay "first" works on table "public.outbox"`)
 	require.Contains(t, c.Message, "delete or suspend one of the two, or correct spec.table")
-	f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, string(report.TableOwnedBy))
-	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, string(report.TableOwnedBy))
+	f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, string(problem.TableOwnedBy))
+	f.waitFor(v1alpha1.ConditionReady, metav1.ConditionFalse, string(problem.TableOwnedBy))
 	f.waitFor(v1alpha1.ConditionScalingLimited, metav1.ConditionTrue, string(scaling.LimitTableOwner))
 	require.Equal(t, status.FailedStatus, f.kstatus())
 	f.waitForDecision(scaling.TableOwnedBy, 1)
 	f.waitForReplicas(1)
-	require.Equal(t, 1, f.countEvents(string(report.TableOwnedBy)))
+	require.Equal(t, 1, f.countEvents(string(problem.TableOwnedBy)))
 
 	// A name from another namespace is not disclosed.
 	other := newFixture(t)
@@ -84,7 +85,7 @@ func TestWaitingForPreviousRelaysIsNotAnOutage(t *testing.T) {
 	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Ordering.Mode = v1alpha1.OrderingKey })
 	f.pod(o, waitingForPreviousRelays)
 	require.Eventually(t, func() bool { return f.deployment().Generation > d.Generation }, waitTimeout, waitInterval)
-	c := f.waitFor(v1alpha1.ConditionReconciling, metav1.ConditionTrue, string(report.RelaysOfBefore))
+	c := f.waitFor(v1alpha1.ConditionReconciling, metav1.ConditionTrue, string(problem.RelaysOfBefore))
 	require.Contains(t, c.Message, "look for pods on nodes that are lost")
 	f.markDeployed(1) // The new one is ready, and the old one is lost with its node.
 	require.NoError(t, admin.Delete(t.Context(), old))

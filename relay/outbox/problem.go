@@ -12,33 +12,22 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
-// Problem is a database error with a code for its cause. Its text contains no secret.
-type Problem struct {
-	Code report.Code
-	// Details name the affected credential files or columns. Columns have their names in the Relayfleet preset.
-	Details []string
-	// Overload means that a statement timed out or the server ran out of resources.
-	Overload bool
-	// Err is the underlying error, never nil.
-	Err error
-}
-
-func (p *Problem) Error() string { return p.Err.Error() }
-func (p *Problem) Unwrap() error { return p.Err }
+// Problem is problem.Problem.
+type Problem = problem.Problem
 
 // Classify returns the Problem for an error of this package or its subpackages, and nil for nil.
 func Classify(err error) *Problem {
 	if err == nil {
 		return nil
 	}
-	if problem, ok := errors.AsType[*Problem](err); ok {
-		return &Problem{Code: problem.Code, Details: problem.Details, Overload: problem.Overload, Err: withExplanation(withoutConfig(err))}
+	if p, ok := errors.AsType[*Problem](err); ok {
+		return &Problem{Code: p.Code, Details: p.Details, Overload: p.Overload, Err: withExplanation(withoutConfig(err))}
 	}
 	err = withExplanation(withoutConfig(err))
-	if code(err) == report.TLSFailed {
+	if code(err) == problem.TLSFailed {
 		return tlsProblem(err)
 	}
 	return &Problem{Code: code(err), Overload: isOverload(err), Err: err}
@@ -46,9 +35,9 @@ func Classify(err error) *Problem {
 
 func tlsProblem(err error) *Problem {
 	if lacksSubjectAltName(err) {
-		return &Problem{Code: report.TLSFailed, Details: []string{report.DetailNoSubjectAltName}, Err: noSubjectAltNameError{err}}
+		return &Problem{Code: problem.TLSFailed, Details: []string{problem.DetailNoSubjectAltName}, Err: noSubjectAltNameError{err}}
 	}
-	return &Problem{Code: report.TLSFailed, Err: fmt.Errorf("%w (the stricter of database.tls.mode and a URI's sslmode applies)", err)}
+	return &Problem{Code: problem.TLSFailed, Err: fmt.Errorf("%w (the stricter of database.tls.mode and a URI's sslmode applies)", err)}
 }
 
 // noSubjectAltNameError replaces Go's message, which reads as if the host were wrong.
@@ -75,49 +64,49 @@ func withoutConfig(err error) error {
 }
 
 // code prefers a server error to a network error: with several hosts, the host that responded tells more.
-func code(err error) report.Code {
+func code(err error) problem.Code {
 	var server *pgconn.PgError
 	switch {
 	case errors.As(err, &server) && server.Code == protocolViolation && strings.Contains(server.Message, "startup parameter"):
-		return report.CredentialsInvalid // A pooler, in any mode, refuses a parameter of the URI and names it.
+		return problem.CredentialsInvalid // A pooler, in any mode, refuses a parameter of the URI and names it.
 	case errors.As(err, &server) && strings.HasPrefix(server.Code, accessRuleViolation) && strings.Contains(server.Where, "PL/"):
-		return report.StatementRefused // The missing grant, table or column is one that a trigger needs, not the outbox's.
+		return problem.StatementRefused // The missing grant, table or column is one that a trigger needs, not the outbox's.
 	case errors.As(err, &server):
 		return codeOfState(server.Code)
 	case errors.Is(err, pgconn.ErrReadOnlyConnection):
-		return report.ReadOnly
+		return problem.ReadOnly
 	case strings.Contains(err.Error(), refusedPassword):
-		return report.TLSTooWeak
+		return problem.TLSTooWeak
 	case isTLS(err):
-		return report.TLSFailed
+		return problem.TLSFailed
 	case isNetwork(err):
-		return report.Unreachable
+		return problem.Unreachable
 	}
-	return report.DatabaseFailed
+	return problem.DatabaseFailed
 }
 
 const protocolViolation, accessRuleViolation = "08P01", "42"
 
 // codesBySQLState maps an SQLSTATE, or its two-character class, to a code. The full SQLSTATE takes precedence.
-var codesBySQLState = map[string]report.Code{
-	"08":    report.Unreachable,          // connection exception
-	"26000": report.PoolingMismatch,      // no such prepared statement: it was made in another session
-	"42P05": report.PoolingMismatch,      // there is such a prepared statement: another connection made it in this session
-	"28":    report.AuthenticationFailed, // 28P01 wrong password, 28000 no entry in pg_hba.conf
-	"3D000": report.DatabaseMissing,
-	"25006": report.ReadOnly, // read_only_sql_transaction
-	"57P01": report.Unreachable,
-	"57P02": report.Unreachable,
-	"57P03": report.Unreachable, // the server is shutting down, has crashed, or is starting up
-	"57P05": report.Unreachable, // idle_session_timeout
-	"3F000": report.TableMissing,
-	"42P01": report.TableMissing,
-	"42703": report.ColumnsMissing,
-	"42804": report.ColumnsMistyped, // datatype_mismatch
-	"42846": report.ColumnsMistyped, // cannot_coerce
-	"42883": report.ColumnsMistyped, // no such operator or function for these types
-	"22P02": report.ColumnsMistyped, // a value that the type cannot take, such as a status of an enum
-	"42501": report.PermissionDenied,
+var codesBySQLState = map[string]problem.Code{
+	"08":    problem.Unreachable,          // connection exception
+	"26000": problem.PoolingMismatch,      // no such prepared statement: it was made in another session
+	"42P05": problem.PoolingMismatch,      // there is such a prepared statement: another connection made it in this session
+	"28":    problem.AuthenticationFailed, // 28P01 wrong password, 28000 no entry in pg_hba.conf
+	"3D000": problem.DatabaseMissing,
+	"25006": problem.ReadOnly, // read_only_sql_transaction
+	"57P01": problem.Unreachable,
+	"57P02": problem.Unreachable,
+	"57P03": problem.Unreachable, // the server is shutting down, has crashed, or is starting up
+	"57P05": problem.Unreachable, // idle_session_timeout
+	"3F000": problem.TableMissing,
+	"42P01": problem.TableMissing,
+	"42703": problem.ColumnsMissing,
+	"42804": problem.ColumnsMistyped, // datatype_mismatch
+	"42846": problem.ColumnsMistyped, // cannot_coerce
+	"42883": problem.ColumnsMistyped, // no such operator or function for these types
+	"22P02": problem.ColumnsMistyped, // a value that the type cannot take, such as a status of an enum
+	"42501": problem.PermissionDenied,
 }
 
 func isOverload(err error) bool {
@@ -126,14 +115,14 @@ func isOverload(err error) bool {
 	return ok && (server.Code == canceled || strings.HasPrefix(server.Code, insufficientResources))
 }
 
-func codeOfState(state string) report.Code {
+func codeOfState(state string) problem.Code {
 	if code, ok := codesBySQLState[state]; ok {
 		return code
 	}
 	if code, ok := codesBySQLState[state[:min(2, len(state))]]; ok {
 		return code
 	}
-	return report.DatabaseFailed
+	return problem.DatabaseFailed
 }
 
 // refusedTLS is the driver's message for a server without TLS. The error has no type; a test pins the text.

@@ -1,10 +1,6 @@
 package pipeline
 
-import (
-	"slices"
-
-	"github.com/relayfleet/relayfleet/relay/report"
-)
+import "github.com/relayfleet/relayfleet/relay/problem"
 
 // Dependency is something that claiming needs. Each has a circuit breaker.
 type Dependency string
@@ -18,20 +14,5 @@ const (
 	TableOwnership Dependency = "table"
 )
 
-// Cause describes the error of a dependency without the types of its driver.
-type Cause struct {
-	// Code and Details are those of report.Health.
-	Code    report.Code
-	Details []string
-	// Overload is set if the database ran out of time or resources.
-	Overload bool
-	// Outage is set if the broker itself says that it cannot replicate, whatever its health check finds.
-	Outage bool
-	// Splittable is set if the statement may succeed with fewer rows.
-	Splittable bool
-}
-
-// Same reports whether both causes look the same in a report.
-func (c Cause) Same(other Cause) bool {
-	return c.Code == other.Code && slices.Equal(c.Details, other.Details)
-}
+// Cause is problem.Problem.
+type Cause = problem.Problem

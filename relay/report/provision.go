@@ -1,9 +1,11 @@
 package report
 
+import "github.com/relayfleet/relayfleet/relay/problem"
+
 // ProvisionFailure is the termination message of a Job that could not create the table or the topic.
 type ProvisionFailure struct {
 	Step ProvisionStep `json:"step"`
-	Code Code          `json:"code"`
+	Code problem.Code  `json:"code"`
 	// Details are those of Health.
 	Details []string `json:"details,omitempty"`
 }

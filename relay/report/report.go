@@ -7,7 +7,10 @@ package report
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
+
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 const (
@@ -59,10 +62,10 @@ type Report struct {
 	// Limits names the capabilities that the table lacks.
 	Limits []string `json:"limits,omitempty"`
 	// Findings has at most MaxFindings warnings of the latest schema check.
-	Findings []Code `json:"findings,omitempty"`
+	Findings []problem.Code `json:"findings,omitempty"`
 	// Notifications is OK, NotHeard or NotAnnounced; empty: not asked for, or not
 	// known yet.
-	Notifications Code `json:"notifications,omitempty"`
+	Notifications problem.Code `json:"notifications,omitempty"`
 	// Replay is for the pods of an OutboxReplay alone, whose reports have nothing but
 	// identity and state beside it.
 	Replay *Replay `json:"replay,omitempty"`
@@ -122,11 +125,39 @@ const (
 
 // Health is the state of one dependency.
 type Health struct {
-	Code Code `json:"code"`
+	Code problem.Code `json:"code"`
 	// Details names the affected mapped columns or credential files, such as "uri" and "ca".
 	Details []string `json:"slots,omitempty"`
 	// ForSeconds is how long the code has been the same.
 	ForSeconds int64 `json:"forSeconds"`
+}
+
+// Publishing is the result of a relay's audit of its fleet's progress.
+type Publishing struct {
+	// Code is OK, Unchecked or one of problem.NotPublishingCodes.
+	Code problem.Code `json:"code"`
+	// Cause is the best known reason why the fleet does not publish: the Health code of Dependency, a finding, or CauseUnknown.
+	Cause problem.Code `json:"cause,omitempty"`
+	// Dependency is database, broker, table or registry if that is the cause. Details are those of its Health, or
+	// name the sessions of the finding ShardsLocked.
+	Dependency string   `json:"dependency,omitempty"`
+	Details    []string `json:"details,omitempty"`
+}
+
+// IsStalled is false for OK, Unchecked and the codes of later versions.
+func (p Publishing) IsStalled() bool { return slices.Contains(problem.NotPublishingCodes(), p.Code) }
+
+// Report.RefusingTopics has at most MaxRefusingTopics entries, whose names have at most MaxTopicBytes together.
+const (
+	MaxRefusingTopics = 3
+	MaxTopicBytes     = 249
+)
+
+// RefusingTopic is a topic that takes no records while others do.
+type RefusingTopic struct {
+	Name string `json:"name"`
+	// Code is TopicMissing, TopicForbidden, Unreachable or BrokerFailed.
+	Code problem.Code `json:"code"`
 }
 
 // Backlog is the latest sample of the table; see event.Backlog.

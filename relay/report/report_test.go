@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 func TestTheLargestReportFits(t *testing.T) {
@@ -18,13 +20,13 @@ func TestTheLargestReportFits(t *testing.T) {
 	for range 20 {
 		details = append(details, "nextAttemptAt")
 	}
-	worst := Health{Code: ColumnsMissing, Details: details, ForSeconds: 1 << 40}
+	worst := Health{Code: problem.ColumnsMissing, Details: details, ForSeconds: 1 << 40}
 	big, most := int64(1)<<40, int64(math.MaxInt64)
 	slow := &Latency{P50: big, P99: big, Max: big}
 	data, err := Encode(Report{
 		Version: Version, Namespace: long, Resource: long, Pod: long, Settings: long, Build: long, State: Stopping,
 		Database: worst, Schema: worst, Broker: worst, Limits: []string{"attempts", "failed", "age", "token"},
-		Findings: FindingCodes()[:MaxFindings], Partitions: big, Notifications: NotAnnounced,
+		Findings: problem.WarningCodes()[:MaxFindings], Partitions: big, Notifications: problem.NotAnnounced,
 		Backlog: &Backlog{
 			AgeSeconds: 1 / 3.0, OldestEligibleAgeSeconds: 1e7 / 3.0, OldestUnsentAgeSeconds: 1e7 / 3.0, SampledAt: time.Now(),
 			Eligible: big, InFlight: big, ExpiredLeases: big, Failed: big, Cap: big, ArrivalsPerMinute: new(1e7 / 3.0),
@@ -35,7 +37,7 @@ func TestTheLargestReportFits(t *testing.T) {
 			AlreadyMine: big, PoisonFailed: big, Suspected: big, Batches: big, FullBatches: big, Hinted: big, Overloads: big,
 		},
 		Latencies: Latencies{ClaimMillis: slow, SendMillis: slow, SettleMillis: slow}, StallMillis: big,
-		ThrottledMillis: big, RefusingTopics: slices.Repeat([]RefusingTopic{{long[:MaxTopicBytes/MaxRefusingTopics], TopicForbidden}}, MaxRefusingTopics),
+		ThrottledMillis: big, RefusingTopics: slices.Repeat([]RefusingTopic{{long[:MaxTopicBytes/MaxRefusingTopics], problem.TopicForbidden}}, MaxRefusingTopics),
 	})
 	require.NoError(t, err)
 	require.LessOrEqual(t, len(data), MaxBytes)
@@ -48,7 +50,7 @@ func TestTheLargestReportOfAReplayFits(t *testing.T) {
 		ids := slices.Repeat([]string{id}, 100)
 		progress := Replay{
 			Selected: &big, Replayed: &big, Skipped: &big, Sample: Sampled(ids), Done: true,
-			Waiting: &Health{Code: AuditTableMissing, Details: slices.Repeat([]string{"nextAttemptAt"}, 20), ForSeconds: big},
+			Waiting: &Health{Code: problem.AuditTableMissing, Details: slices.Repeat([]string{"nextAttemptAt"}, 20), ForSeconds: big},
 		}
 		require.NotEmpty(t, progress.Sample)
 		require.LessOrEqual(t, len(progress.Sample), MaxSample)

@@ -14,7 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/conditions"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // nextStep is advice for the cause, with a command where one helps.
@@ -25,7 +25,7 @@ func nextStep(relay *v1alpha1.OutboxRelay, c metav1.Condition) string {
 			command("failed list", relay, ""), command("replay", relay, " --reason TEXT"), command("discard", relay, " --id ID --reason TEXT"))
 	case conditions.ReasonBacklogOverTarget, conditions.ReasonTooManyRows:
 		return catchUpStep(relay)
-	case conditions.ReasonTableNotSampled, conditions.ReasonFailed:
+	case conditions.ReasonTableNotSampled, problem.Unknown.Reason:
 		return "Read the relays' errors with " + command("logs", relay, "") + "."
 	}
 	action := plainText(conditions.Action(c.Type, c.Reason))
@@ -49,9 +49,9 @@ func commandFor(relay *v1alpha1.OutboxRelay, reason string) string {
 		return "Use `kubectl describe pods" + in + " -l job-name=" + resources.ProvisionName(relay) + "`."
 	case foundBy(v1alpha1.ConditionProvisioned):
 		return "The log is in `kubectl logs" + in + " job/" + resources.ProvisionName(relay) + "`."
-	case reason == string(report.TopicMissing) && relay.Spec.Topic != "":
+	case reason == string(problem.TopicMissing) && relay.Spec.Topic != "":
 		return "This creates it: `kafka-topics.sh" + ShellWords([]string{"--bootstrap-server", strings.Join(relay.Spec.Kafka.BootstrapServers, ","), "--create", "--topic", relay.Spec.Topic}) + "`."
-	case reason == string(report.CredentialsMissing), reason == conditions.ReasonBrokerCredentialsMissing:
+	case reason == string(problem.CredentialsMissing), reason == problem.Broker.Row(problem.CredentialsMissing).Reason:
 		return "`kubectl describe secrets" + in + "` lists the Secrets and their keys."
 	case reason == conditions.ReasonRelaysNotReady, reason == conditions.ReasonRolloutStuck, reason == conditions.ReasonRolloutInProgress:
 		return "Use `kubectl describe pods" + in + " -l " + PodSelector(relay).String() + "`."

@@ -1,0 +1,173 @@
+package remedies
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/relay/problem"
+)
+
+// adviceBySpec has the messages whose advice depends on the spec, for example on the kind of login. A function returns "" where
+// the row's own message applies.
+var adviceBySpec = map[problem.Dependency]map[problem.Code]func(spec *v1alpha1.OutboxRelaySpec, details []string) string{
+	problem.Database: {
+		problem.CredentialsMissing:   databaseCredentialsMissing,
+		problem.CredentialsInvalid:   databaseCredentialsInvalid,
+		problem.TLSTooWeak:           cleartextPasswordWithoutTLS,
+		problem.TLSFailed:            databaseTLSFailed,
+		problem.AuthenticationFailed: databaseRefusesLogin,
+		problem.PoolingMismatch:      shardsNeedSession,
+	},
+	problem.Schema: {
+		problem.ColumnsMistyped:  mistypedSequenceOrFilter,
+		problem.PermissionDenied: unreadableSequence,
+	},
+	problem.Broker: {
+		problem.CredentialsMissing:   brokerCredentialsMissing,
+		problem.CredentialsInvalid:   brokerCredentialsInvalid,
+		problem.AuthenticationFailed: brokerRefusesLogin,
+	},
+}
+
+func databaseCredentialsMissing(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+	all := databaseSources(spec)
+	if len(all) == 1 && spec.Database.Host == "" {
+		details = []string{problem.DetailURI}
+	}
+	objects, fields := lookupSources(all, details)
+	if len(objects) == 0 {
+		return uriOrCASource(spec) + " is missing: create it, or correct spec.database"
+	}
+	return fmt.Sprintf("%s is missing: create it, or correct %s", strings.Join(objects, " and "), strings.Join(fields, " and "))
+}
+
+func databaseCredentialsInvalid(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+	for _, detail := range details {
+		if name, ok := strings.CutPrefix(detail, problem.DetailParameterPrefix); ok {
+			return "parameter " + name + " of the URI in " + uriSource(spec) + " cannot be used: " + parameterRemedy(spec, name)
+		}
+	}
+	if spec.Database.Host == "" {
+		return uriOrCASource(spec) + " cannot be read: write a URI as postgresql://user:password@host:port/database, with %40 for an @ in the password, and certificates as PEM"
+	}
+	objects, _ := lookupSources(databaseSources(spec), details)
+	return cmp.Or(strings.Join(objects, " and "), uriOrCASource(spec)) + " cannot be read: write username and password as text, and certificates as PEM"
+}
+
+// parameterRemedies says what to write instead of a refused URI parameter.
+var parameterRemedies = map[string]string{
+	"sslrootcert": "provide the certificates in spec.database.tls.caFrom, with mode VerifyCA or VerifyFull",
+	"sslcert":     "provide the pair in spec.database.tls.clientCertificateFrom",
+	"sslkey":      "provide the pair in spec.database.tls.clientCertificateFrom",
+	"gssencmode":  "write gssencmode=disable",
+	"pgbouncer":   "set spec.database.pooling to Transaction, or remove the parameter if the pooler is in session mode",
+	"password":    "move it to postgresql://user:password@host",
+}
+
+// sessionRemedy replaces the advice to set pooling Transaction, which admission refuses with claims by shard.
+const sessionRemedy = "claims by shard need a session: connect directly or through a pooler in session mode, or use a preset with a status column"
+
+func parameterRemedy(spec *v1alpha1.OutboxRelaySpec, name string) string {
+	if name == "pgbouncer" && spec.ByShard() {
+		return "remove it; " + sessionRemedy
+	}
+	return cmp.Or(parameterRemedies[name], "correct or remove it")
+}
+
+func cleartextPasswordWithoutTLS(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+	if spec.Database.TLS.Mode != v1alpha1.TLSDisable {
+		return ""
+	}
+	return "the database asks for a cleartext password: set spec.database.tls.mode to VerifyFull, or let the database ask for scram-sha-256"
+}
+
+func databaseTLSFailed(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+	text := "the database's certificate is not accepted, or the server does not offer TLS: check spec.database.tls and " +
+		cmp.Or(certificateObject(spec.Database.TLS.CAFrom), "name its CA in spec.database.tls.caFrom")
+	if mode := spec.Database.TLS.Mode; spec.Database.Host == "" && mode != "" && mode != v1alpha1.TLSVerifyFull {
+		text += "; a stricter sslmode in the URI overrides mode " + string(mode)
+	}
+	return text
+}
+
+func databaseRefusesLogin(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+	if spec.Database.Identity != nil {
+		return "the database refuses the IAM token: check the region in spec.database.identity, that the host is the server's own endpoint, " +
+			"that the user has rds_iam, and that the role may rds-db:connect as that user"
+	}
+	objects, _ := lookupSources(databaseSources(spec), []string{problem.DetailURI, problem.DetailUsername, problem.DetailPassword})
+	return "the database refuses user or password: correct them in " + strings.Join(objects, " and ")
+}
+
+func shardsNeedSession(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
+	if !spec.ByShard() {
+		return ""
+	}
+	return uriSource(spec) + " points to a pooler in transaction mode, but " + sessionRemedy
+}
+
+func mistypedSequenceOrFilter(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+	switch {
+	case IsAboutSequence(spec, details) && spec.EffectiveOrderingMode() == v1alpha1.OrderingNone:
+		return "claims by shard need a NOT NULL integer in table " + TableName(spec) + " that rises: relayfleet schema check says what to change"
+	case IsAboutSequence(spec, details):
+		return "ordering by key needs a NOT NULL integer in table " + TableName(spec) +
+			" that one rising sequence fills, with CACHE 1 and NO CYCLE: relayfleet schema check says what to change"
+	case slices.Equal(details, []string{"filter"}):
+		return "the type of the column of spec.mapping.filter in table " + TableName(spec) + " is unsupported, or refuses a value: relayfleet schema check names it"
+	}
+	return ""
+}
+
+func unreadableSequence(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+	if !IsAboutSequence(spec, details) {
+		return ""
+	}
+	return "the database user may not read the sequence that orders table " + TableName(spec) + ": grant SELECT on it"
+}
+
+// IsAboutSequence reports whether the details name the column that orders the events of a key or shard.
+func IsAboutSequence(spec *v1alpha1.OutboxRelaySpec, details []string) bool {
+	return (spec.ByShard() || spec.Ordering.Mode == v1alpha1.OrderingKey) && slices.Equal(details, []string{"sequence"})
+}
+
+func brokerCredentialsMissing(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+	objects, fields := lookupSources(brokerSources(spec), details)
+	if len(objects) == 0 {
+		return "the broker's credentials are missing: create the objects that spec.kafka names"
+	}
+	return fmt.Sprintf("%s is missing: create it, or correct %s", strings.Join(objects, " and "), strings.Join(fields, " and "))
+}
+
+func brokerCredentialsInvalid(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+	objects, _ := lookupSources(brokerSources(spec), details)
+	if len(objects) == 0 {
+		return "the broker's credentials cannot be read: correct the objects that spec.kafka names"
+	}
+	if slices.Contains(details, problem.DetailToken) {
+		return objects[0] + ` holds no bearer token: write the token alone, without "Bearer", quotes or JSON`
+	}
+	return strings.Join(objects, " and ") + " cannot be read: certificates and keys are PEM and belong together, passwords are text"
+}
+
+func brokerRefusesLogin(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+	if objects, _ := lookupSources(brokerSources(spec), details); len(objects) > 0 {
+		return "the token endpoint refuses the client: correct " + strings.Join(objects, " and ")
+	}
+	if slices.Contains(details, problem.DetailTokenEndpoint) {
+		return "the token endpoint does not give out a token: check spec.kafka.authentication.oauth"
+	}
+	if spec.Kafka.Authentication == nil {
+		return "the broker refuses the connection's user: let " + brokerList(spec) + " allow it, or write spec.kafka.authentication"
+	}
+	if spec.Kafka.Authentication.Identity != nil {
+		return brokerList(spec) + " refuses the IAM token: check the region in spec.kafka.authentication.identity, and that the role may kafka-cluster:Connect"
+	}
+	if token, ok := brokerSources(spec)[problem.DetailToken]; ok {
+		return brokerList(spec) + " refuses the token in " + token.object + ": check that it is renewed before it expires, and its permissions"
+	}
+	return brokerList(spec) + " refuses user or password: correct the objects that spec.kafka.authentication names"
+}

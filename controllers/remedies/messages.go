@@ -1,0 +1,149 @@
+// Package remedies words the problems that relays report, in messages that name the fix.
+//
+// The texts are in the rows of package problem. This package fills in the names from the spec, because reports are not
+// trusted, and has the few messages whose advice depends on the spec.
+package remedies
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/controllers/resources"
+	"github.com/relayfleet/relayfleet/relay/problem"
+)
+
+// Message returns the message of a problem. A variant that matches the details comes first, then advice that depends on the
+// spec, and then the row's own message.
+func Message(row problem.Row, spec *v1alpha1.OutboxRelaySpec, details []string) string {
+	if i := slices.IndexFunc(row.Variants, func(v problem.Variant) bool { return slices.Contains(details, v.Detail) }); i >= 0 {
+		return fill(row.Variants[i].Message, spec, details)
+	}
+	if advise := adviceBySpec[row.Dependency][row.Code]; advise != nil {
+		if advice := advise(spec, details); advice != "" {
+			return advice
+		}
+	}
+	return fill(row.Message, spec, details)
+}
+
+var placeholder = regexp.MustCompile(`\{\w+\}`)
+
+// fill replaces the placeholders of a row's message.
+func fill(message string, spec *v1alpha1.OutboxRelaySpec, details []string) string {
+	return placeholder.ReplaceAllStringFunc(message, func(name string) string {
+		switch name {
+		case "{table}":
+			return TableName(spec)
+		case "{affectedTable}":
+			return affectedTable(spec, details)
+		case "{schema}":
+			return fmt.Sprintf("%q", spec.EffectiveTable().Schema)
+		case "{columns}":
+			return columnList(details)
+		case "{uri}":
+			return uriSource(spec)
+		case "{ofSessions}":
+			return sessionList(" of ", details)
+		case "{owner}":
+			return ownerName(details)
+		case "{channel}":
+			return ChannelName(spec)
+		case "{brokers}":
+			return brokerList(spec)
+		case "{topic}":
+			return TopicName(spec)
+		case "{registry}":
+			return RegistryName(spec)
+		case "{registryObjects}":
+			return registryObjects(spec, details)
+		case "{subjects}":
+			return requiredSubjects(spec)
+		}
+		return name
+	})
+}
+
+// TableName names the spec's table in a message.
+func TableName(spec *v1alpha1.OutboxRelaySpec) string {
+	t := spec.EffectiveTable()
+	return fmt.Sprintf("%q", t.Schema+"."+t.Name)
+}
+
+// affectedTable is the outbox, unless the details name one of the relays' own tables.
+func affectedTable(spec *v1alpha1.OutboxRelaySpec, details []string) string {
+	switch {
+	case slices.Contains(details, problem.DetailCrashes):
+		return "relayfleet_crashes"
+	case slices.Contains(details, problem.DetailJournal):
+		return "relayfleet_journal"
+	}
+	return TableName(spec)
+}
+
+// columnList starts with a space, unless it is empty.
+func columnList(details []string) string {
+	if len(details) == 0 {
+		return ""
+	}
+	return " " + strings.Join(details, ", ")
+}
+
+// sessionList is empty unless the details name database sessions.
+func sessionList(preposition string, details []string) string {
+	sessions := problem.Sessions(details)
+	if len(sessions) == 0 {
+		return ""
+	}
+	return preposition + strings.Join(sessions, " and ")
+}
+
+// ownerName takes the name of the fleet that owns the table as the only detail. The operator never discloses a name from another namespace.
+func ownerName(details []string) string {
+	if len(details) == 0 {
+		return "another fleet, of another namespace or cluster or without an operator,"
+	}
+	return fmt.Sprintf("OutboxRelay %q", details[0])
+}
+
+// ChannelName names the spec's channel of notifications in a message.
+func ChannelName(spec *v1alpha1.OutboxRelaySpec) string {
+	return fmt.Sprintf("channel %q", spec.WakeUp.Channel)
+}
+
+func brokerList(spec *v1alpha1.OutboxRelaySpec) string {
+	list := spec.Kafka.BootstrapServers
+	if len(list) > 3 {
+		return strings.Join(list[:3], ", ") + ", ..."
+	}
+	return strings.Join(list, ", ")
+}
+
+// TopicName names the spec's topic in a message.
+func TopicName(spec *v1alpha1.OutboxRelaySpec) string {
+	if spec.Topic == "" {
+		return "the topics that rows name"
+	}
+	return fmt.Sprintf("topic %q", spec.Topic)
+}
+
+// RegistryName names the spec's schema registry in a message. Its URL cannot have a password.
+func RegistryName(spec *v1alpha1.OutboxRelaySpec) string {
+	if spec.SchemaRegistry == nil { // Relays of the previous spec may report it.
+		return "the schema registry"
+	}
+	return "the schema registry at " + string(spec.SchemaRegistry.URL)
+}
+
+func requiredSubjects(spec *v1alpha1.OutboxRelaySpec) string {
+	subjects := resources.RequiredSubjects(spec)
+	if len(subjects) != 1 {
+		return "one of the subjects of spec.topic and spec.schemaRegistry.versions, which the relays' logs name"
+	}
+	if version, isPinned := spec.SchemaRegistry.Versions[subjects[0]]; isPinned {
+		return fmt.Sprintf("version %d of subject %.300q", version, subjects[0])
+	}
+	return fmt.Sprintf("subject %.300q", subjects[0])
+}

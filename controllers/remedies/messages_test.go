@@ -1,0 +1,70 @@
+package remedies
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/relay/problem"
+)
+
+func TestEveryRowGivesAMessage(t *testing.T) {
+	t.Parallel()
+	for _, row := range problem.Rows() {
+		if row.Severity == problem.Info {
+			continue
+		}
+		if row.Severity == problem.Warning {
+			require.NotRegexp(t, placeholder, row.Message, "the message of the warning %s is not filled in", row.Code)
+			continue
+		}
+		for _, variant := range append([]problem.Variant{{}}, row.Variants...) {
+			message := Message(row, &v1alpha1.OutboxRelaySpec{}, []string{variant.Detail})
+			require.NotEmpty(t, message, row.Code)
+			require.NotRegexp(t, placeholder, message, "%s has a placeholder that fill does not know", row.Code)
+		}
+	}
+}
+
+func TestSchemaWarningsAreTruncated(t *testing.T) {
+	t.Parallel()
+	require.Empty(t, WarningsNote(nil))
+	require.Equal(t, "; warnings: an index is missing, which an ORM's migrations drop unless its model declares it (IndexMissing); relayfleet schema check prints the fix", WarningsNote([]problem.Code{problem.IndexMissing}))
+	require.Contains(t, WarningsNote(problem.WarningCodes()), fmt.Sprintf("and %d more", len(problem.WarningCodes())-4))
+}
+
+func TestSchemaRemediesOfClaimsByShardNameTheObject(t *testing.T) {
+	t.Parallel()
+	message := func(code problem.Code, detail string) string {
+		return Message(problem.Schema.Row(code), &v1alpha1.OutboxRelaySpec{}, []string{detail})
+	}
+	require.Contains(t, message(problem.TableMissing, "crashes"), "relayfleet_crashes")
+	require.Regexp(t, "an ORM's migration .* --own-schema", message(problem.TableMissing, "crashes"))
+	require.Contains(t, message(problem.PermissionDenied, "crashes"), "relayfleet_crashes")
+	require.Contains(t, message(problem.TableMissing, "journal"), "schema apply --delivery ExactlyOnce")
+	for _, code := range []problem.Code{
+		problem.TableMissing, problem.PermissionDenied, problem.RowSecurity, problem.Unlogged, problem.ReplicaIdentityMissing, problem.StatementRefused,
+	} {
+		require.Contains(t, message(code, "journal"), "relayfleet_journal", code)
+	}
+	require.Contains(t, message(problem.PermissionDenied, "delete"), "grant DELETE")
+	require.Contains(t, message(problem.StatusNotAllowed, "constraint"), "a CHECK or a rule")
+}
+
+func TestRemediesByShard(t *testing.T) {
+	t.Parallel()
+	o := &v1alpha1.OutboxRelay{}
+	byShard(o)
+	message := func(d problem.Dependency, code problem.Code, details ...string) string {
+		return Message(d.Row(code), &o.Spec, details)
+	}
+	require.Contains(t, message(problem.Database, problem.PoolingMismatch), "connect directly")
+	require.Contains(t, message(problem.Database, problem.CredentialsInvalid, "parameter_pgbouncer"), "connect directly")
+	require.Contains(t, message(problem.Schema, problem.ColumnsMistyped, "sequence"), "ordering by key needs")
+	o.Spec.Ordering.Mode = v1alpha1.OrderingNone
+	require.Contains(t, message(problem.Schema, problem.ColumnsMistyped, "sequence"), "claims by shard need")
+}
+
+func byShard(o *v1alpha1.OutboxRelay) { o.Spec.Mapping.Preset = v1alpha1.PresetQueue }

@@ -1,0 +1,84 @@
+package remedies
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/controllers/conditions"
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/report"
+)
+
+// maxWarnings is how many warnings a message spells out.
+const maxWarnings = 4
+
+// WarningsNote ends the message of SchemaValid; it is empty without warnings.
+func WarningsNote(codes []problem.Code) string {
+	var parts []string
+	for _, code := range codes[:min(len(codes), maxWarnings)] {
+		row, _ := code.Warning()
+		parts = append(parts, fmt.Sprintf("%s (%s)", row.Message, code))
+	}
+	if more := len(codes) - len(parts); more > 0 {
+		parts = append(parts, fmt.Sprintf("and %d more", more))
+	}
+	if len(parts) == 0 {
+		return ""
+	}
+	return "; warnings: " + strings.Join(parts, ", ") + "; relayfleet schema check prints the fix"
+}
+
+var topicCauses = map[problem.Code]string{
+	problem.TopicMissing:   "does not exist",
+	problem.TopicForbidden: "does not allow Write and Describe",
+	problem.Unreachable:    "has a leader that relays cannot reach",
+}
+
+// RefusingTopics names topics that take no records while others do.
+func RefusingTopics(topics []report.RefusingTopic) string {
+	var causes []string
+	for _, t := range topics {
+		causes = append(causes, fmt.Sprintf("topic %q %s", t.Name, cmp.Or(topicCauses[t.Code], "refuses records")))
+	}
+	return strings.Join(causes, ", ") + ": those events wait and other topics continue; the relays' logs name every such topic and the broker's error"
+}
+
+// behindBreaker lists the dependencies whose problems can trip a circuit breaker. The session that owns the table also meets
+// the problems of database and schema.
+var behindBreaker = map[problem.Dependency][]problem.Dependency{
+	problem.Database:  {problem.Database, problem.Schema},
+	problem.Ownership: {problem.Ownership, problem.Database, problem.Schema},
+	problem.Broker:    {problem.Broker},
+	problem.Registry:  {problem.Registry},
+}
+
+// CauseOf returns the problem of a dependency that keeps a fleet from publishing, if there is one that this version knows.
+func CauseOf(p report.Publishing) (row problem.Row, isKnown bool) {
+	return p.Cause.RowIn(behindBreaker[problem.Dependency(p.Dependency)]...)
+}
+
+// NotPublishing returns the reason and the message of the condition Publishing for a fleet that does not publish.
+func NotPublishing(spec *v1alpha1.OutboxRelaySpec, p report.Publishing) (reason, message string) {
+	symptom := problem.Publishing.Row(p.Code).Message
+	if p.Cause == problem.TableOwnedBy {
+		p.Details = nil // The report has the owner's tag, and the message needs its name.
+	}
+	_, isCausedByWarning := p.Cause.Warning()
+	switch cause, isKnown := CauseOf(p); {
+	case isKnown:
+		return cause.Reason, symptom + ": " + Message(cause, spec, p.Details)
+	case p.Code == problem.RowsHidden:
+		return string(p.Code), Message(problem.Schema.Row(problem.RowSecurity), spec, nil)
+	case p.Cause == problem.ShardsLocked && slices.Contains(p.Details, problem.DetailJournal):
+		return string(problem.RowsNotServed), symptom + ": the table relayfleet_journal is locked" + sessionList(" by ", p.Details) +
+			" (ShardsLocked); end the transaction, unless its commit waits for a synchronous standby"
+	case isCausedByWarning:
+		return string(p.Code), symptom + WarningsNote([]problem.Code{p.Cause})
+	case p.Code == problem.ShardWithoutOwner:
+		return string(p.Code), symptom + ": look for a session that keeps its advisory lock, as behind a pooler that does not run DISCARD ALL"
+	}
+	return conditions.ReasonCauseUnknown, symptom + ", and the cause is unknown: see the relays' logs"
+}

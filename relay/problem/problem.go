@@ -1,0 +1,58 @@
+// Package problem has the table of all problems that a relay can report, and the error that carries one of them.
+//
+// A problem is one Row. The rows are in dependencies.go (a dependency cannot be used), warnings.go (the schema check warns) and
+// publishing.go (events wait). The lists of codes, the operator's reasons and messages, the labels of relayfleet_table_findings
+// and the tables of docs/reference/findings.md and docs/operations/troubleshooting.md derive from them.
+//
+// To add a problem, write its row, and return its code from the check that finds it. Then update the docs:
+//
+//	go test ./relay/problem ./controllers/conditions -rewrite
+package problem
+
+import (
+	"fmt"
+	"slices"
+)
+
+// Problem is an error of a dependency, from the place that finds it to the report. Its text holds no secret.
+type Problem struct {
+	Code Code
+	// Details name the affected credential files, columns or sessions. Columns have their names in the Relayfleet preset.
+	Details []string
+	// Err is the cause. It is set in every Problem that is returned as an error.
+	Err error
+
+	// Overload is set if the database ran out of time or resources.
+	Overload bool
+	// Splittable is set if the statement may succeed with fewer rows.
+	Splittable bool
+	// Outage is set if the broker itself says that it cannot replicate, whatever its health check finds.
+	Outage bool
+	// ShowsCode puts the code in front of the text. The errors of broker, registry and collector are logged like that.
+	ShowsCode bool
+}
+
+func (p *Problem) Error() string {
+	if p.ShowsCode {
+		return fmt.Sprintf("%s: %v", p.Code, p.Err)
+	}
+	return p.Err.Error()
+}
+
+func (p *Problem) Unwrap() error { return p.Err }
+
+// Same reports whether both problems look the same in a report.
+func (p *Problem) Same(other Problem) bool {
+	return p.Code == other.Code && slices.Equal(p.Details, other.Details)
+}
+
+// WithCode returns a copy of a *Problem that has ShowsCode set, and any other error unchanged.
+func WithCode(err error) error {
+	p, ok := err.(*Problem) //nolint:errorlint // The text of a wrapped problem is already part of its wrapper's.
+	if !ok {
+		return err
+	}
+	shown := *p
+	shown.ShowsCode = true
+	return &shown
+}

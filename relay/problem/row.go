@@ -1,0 +1,183 @@
+package problem
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Code names a problem in reports, logs and metrics. A code is public, so it is never renamed or removed.
+type Code string
+
+// These codes name no problem, and have no row.
+var (
+	// OK says that a dependency is usable.
+	OK Code = "OK"
+	// Unchecked says that no check has finished yet.
+	Unchecked Code = "Unchecked"
+	// CauseUnknown says that nothing explains why a fleet does not publish.
+	CauseUnknown Code = "unknown"
+)
+
+// Row describes one problem. A code such as Unreachable has one row for each dependency that can have it.
+type Row struct {
+	Code       Code
+	Dependency Dependency
+	// Severity is set if the schema check can find the problem. Such a row is listed in docs/reference/findings.md.
+	Severity Severity
+	// Recovery says whether the problem ends by itself. Warnings have none.
+	Recovery Recovery
+	// IsAwaited marks a problem that needs a user or another program, which often acts within seconds: a database that starts beside
+	// the relay is still to be created, or another fleet is stopping. Commands wait for its end as they do in an outage.
+	IsAwaited bool
+
+	// Reason is the reason of the operator's condition. It is the code unless the row sets another.
+	Reason string
+	// Message is the message of that condition, or the part of it that names a warning or a symptom. The operator replaces
+	// placeholders such as {table} with names from the spec. controllers/remedies/messages.go lists the placeholders.
+	// Message is empty if the advice always depends on the spec; controllers/remedies/advice.go words those.
+	Message string
+	// Variants replace Message for a problem with a certain detail. The first that matches applies.
+	Variants []Variant
+
+	// Meaning and Action are Markdown for the docs. The plugin prints Action too. A link in Meaning starts with "../" and
+	// the page's folder, because pages of two folders show it. A warning needs no Action: the schema check prints the fix.
+	Meaning, Action string
+}
+
+// Variant is the message for a problem whose details include Detail.
+type Variant struct{ Detail, Message string }
+
+// Dependency is the part of a report that carries a problem. Each has its own condition.
+type Dependency string
+
+const (
+	// Database is the connection to PostgreSQL, and Schema the table in it.
+	Database Dependency = "database"
+	Schema   Dependency = "schema"
+	// Ownership is the fleet's ownership of the table.
+	Ownership Dependency = "table"
+	Broker    Dependency = "broker"
+	Registry  Dependency = "registry"
+	// Replay is what a replay needs beyond Database and Schema.
+	Replay Dependency = "replay"
+	// Publishing is the fleet's progress, and Notifications the channel that wakes relays. Their problems do not stop claims.
+	Publishing    Dependency = "publishing"
+	Notifications Dependency = "notifications"
+)
+
+// Severity is the effect that a finding of the schema check has on relays.
+type Severity string
+
+const (
+	// Blocking means that events would be lost, missed or never settled. Relays claim nothing until it is fixed.
+	Blocking Severity = "blocking"
+	// Warning means that relays keep working.
+	Warning Severity = "warning"
+	// Info means that nothing is wrong. It reaches no report, condition or metric.
+	Info Severity = "info"
+)
+
+// Recovery says what ends a problem, and so how the problem affects the conditions Ready and Stalled.
+type Recovery string
+
+const (
+	// Outage ends by itself. Ready stays True once relays have started.
+	Outage Recovery = "Outage"
+	// Misconfigured makes Ready False at once, but Stalled only after a while: the missing object may be about to be created.
+	Misconfigured Recovery = "Misconfigured"
+	// NeedsUser makes the resource Stalled at once.
+	NeedsUser Recovery = "NeedsUser"
+)
+
+// Unknown stands in for a code that this version does not know, such as one from a newer relay.
+var Unknown = Row{
+	Reason: "Failed", Recovery: Outage,
+	Message: "the relays report a problem that this version of the operator does not know: see their logs",
+	Meaning: "A pod reports a problem that this operator version does not know.",
+	Action:  "Read the pod's log, and upgrade the operator.",
+}
+
+// table has the rows in the order of their declarations. Go initializes the files of a package in the order of their names, but
+// delays a row until the variables that it uses are set. So declare such a variable above the row.
+var table []Row
+
+// define adds the rows of a code to the table. A code is declared with its rows, so that no list can lack it.
+func define(code Code, rows ...Row) Code {
+	for _, row := range rows {
+		row.Code, row.Reason = code, cmp.Or(row.Reason, string(code))
+		table = append(table, row)
+	}
+	return code
+}
+
+// Rows returns the whole table.
+func Rows() []Row { return slices.Clone(table) }
+
+// isAdvice is true for the findings with which relays keep working.
+func (r Row) isAdvice() bool { return r.Severity == Warning || r.Severity == Info }
+
+// Rows returns the problems of the dependency, without warnings and infos.
+func (d Dependency) Rows() []Row {
+	return slices.DeleteFunc(Rows(), func(r Row) bool { return r.Dependency != d || r.isAdvice() })
+}
+
+// Has reports whether the code is that of one of the dependency's Rows.
+func (d Dependency) Has(code Code) bool {
+	_, isKnown := code.RowIn(d)
+	return isKnown
+}
+
+// Row returns the one of the dependency's Rows that has the code, or else Unknown.
+func (d Dependency) Row(code Code) Row {
+	row, _ := code.RowIn(d)
+	return row
+}
+
+// RowIn returns the code's row in the first of the dependencies that has one among its Rows, or else Unknown.
+func (c Code) RowIn(dependencies ...Dependency) (_ Row, isKnown bool) {
+	for _, d := range dependencies {
+		for _, r := range table {
+			if r.Code == c && r.Dependency == d && !r.isAdvice() {
+				return r, true
+			}
+		}
+	}
+	return Unknown, false
+}
+
+// Warning returns the row that the code has as a warning.
+func (c Code) Warning() (_ Row, isWarning bool) {
+	for _, r := range table {
+		if r.Code == c && r.Severity == Warning {
+			return r, true
+		}
+	}
+	return Row{}, false
+}
+
+// MayEndByItself tells an outage, or a service that is still starting, from a mistake that is not worth waiting for.
+func (c Code) MayEndByItself() bool {
+	return slices.ContainsFunc(table, func(r Row) bool { return r.Code == c && (r.Recovery == Outage || r.IsAwaited) })
+}
+
+// HealthCodes lists the codes that a report can give as the state of a dependency. A reader takes another one for Unchecked.
+func HealthCodes() []Code {
+	return append([]Code{OK, Unchecked}, codes(func(r Row) bool { return r.Recovery != "" })...)
+}
+
+// WarningCodes lists the warnings of the schema check, the most severe first. Readers of a report ignore other codes.
+func WarningCodes() []Code { return codes(func(r Row) bool { return r.Severity == Warning }) }
+
+// NotPublishingCodes lists the codes with which a relay reports that its fleet does not publish, the most telling first.
+func NotPublishingCodes() []Code {
+	return codes(func(r Row) bool { return r.Dependency == Publishing })
+}
+
+func codes(include func(Row) bool) (list []Code) {
+	for _, r := range table {
+		if include(r) {
+			list = append(list, r.Code)
+		}
+	}
+	return slices.Compact(list)
+}
