@@ -88,7 +88,7 @@ linters:
               desc: hack has development commands; what tests share is under test
         event:
           list-mode: strict
-          files: ["**/relay/event/*.go", "!$test"]
+          files: ["**/relay/event/*.go", "**/relay/job/*.go", "!$test"]
           allow: ["$gostd"]
         reports:
           list-mode: strict
@@ -104,6 +104,7 @@ linters:
           allow:
             - $gostd
             - github.com/relayfleet/relayfleet/relay/event
+            - github.com/relayfleet/relayfleet/relay/job
             - github.com/relayfleet/relayfleet/relay/problem
             - github.com/relayfleet/relayfleet/relay/report
             - github.com/relayfleet/relayfleet/relay/settings
@@ -126,6 +127,7 @@ linters:
             - github.com/google/uuid
             - github.com/jackc/pgx
             - github.com/relayfleet/relayfleet/relay/event
+            - github.com/relayfleet/relayfleet/relay/job
             - github.com/relayfleet/relayfleet/relay/journal
             - github.com/relayfleet/relayfleet/relay/outbox
             - github.com/relayfleet/relayfleet/relay/problem

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/relayfleet/relayfleet/relay"
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
-	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -68,7 +68,7 @@ func (f *provisionFlags) run(ctx context.Context) error {
 		case !failure.IsOutage() || time.Now().After(deadline):
 			return errors.Join(failure, f.writeResult(failure))
 		}
-		_ = pipeline.Sleep(ctx, 2*time.Second) // The next try sees that ctx has ended.
+		_ = job.Sleep(ctx, 2*time.Second) // The next try sees that ctx has ended.
 	}
 }
 

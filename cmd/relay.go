@@ -60,14 +60,11 @@ func runRelay(ctx context.Context, f *relayFlags) error {
 	log := newLog(f.verbose).With(resourceAttr("fleet", s.Fleet.Namespace, s.Fleet.Name))
 	tracker, metrics, drain := observe.NewTracker(identity(s), s.BatchSize), observe.NewMetrics(), relay.NewDrain()
 	observer := pipeline.Observers(tracker.Observe, metrics.Observe, observe.Logs(log, s.Topic), logStart(log, s))
-	if f.verbose {
-		observer = pipeline.Observers(observer)
-	}
 	if f.drain {
 		observer = pipeline.Observers(observer, drain.Observe)
 	}
 	opened, err := relay.Open(s, relay.Options{ //nolint:contextcheck // Opening connects nowhere; Run has the context.
-		Name: os.Getenv("POD_NAME"), Grace: f.grace, Observer: observer,
+		Name: os.Getenv("POD_NAME"), Grace: f.grace, Observer: observer, Log: log,
 	})
 	if err != nil {
 		return err
@@ -123,18 +120,11 @@ func drainResult(ctx context.Context, log *slog.Logger, delivery settings.Delive
 	return nil
 }
 
-// logStart logs what --create has made, and the first claim: the relay makes it only when all its dependencies work.
+// logStart points to --create, and logs the first claim: the relay makes that claim only when all its dependencies work.
 func logStart(log *slog.Logger, s settings.Settings) pipeline.Observer {
 	var ready sync.Once
-	return func(notice any) {
+	return func(notice pipeline.Notice) {
 		switch n := notice.(type) {
-		case relay.TableCreating:
-			log.Info("changing the database", "statement", n.Summary())
-			log.Debug("running a statement", "sql", n.Statement)
-		case relay.TableNoted:
-			log.Info("about the table", "note", n.Sentence)
-		case relay.TopicCreated:
-			log.Info("topic created", "topic", s.Topic)
 		case pipeline.BreakerTripped:
 			if s.Fleet.UID == "" && (n.Cause.Code == report.TableMissing || n.Cause.Code == report.TopicMissing) {
 				log.Info("--create makes a missing table or topic, if this login may")
@@ -174,6 +164,6 @@ func serveRefusal(ctx context.Context, f *relayFlags, err error) error {
 func identity(s settings.Settings) report.Report {
 	return report.Report{
 		Namespace: s.Fleet.Namespace, Resource: s.Fleet.UID, Pod: os.Getenv("POD_UID"),
-		Settings: s.Hash(), Build: version, Limits: relay.Limits(s),
+		Settings: s.Hash(), Build: version, Limits: relay.MissingFeatures(s),
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -56,4 +57,25 @@ func storeConfig(s settings.Settings, m outbox.Mapping) sqlstore.Config {
 		Table: outbox.Table(s.Table), Mapping: m, Lease: s.Lease(), Order: orderOf(s), Retention: retentionOf(s.Retention),
 		ExactlyOnce: s.Delivery == settings.ExactlyOnce,
 	}
+}
+
+// MissingFeatures returns the capabilities that the table lacks, for the report.
+func MissingFeatures(s settings.Settings) []string {
+	m := s.TableMapping()
+	var missing []string
+	table := outbox.Capabilities(m)
+	for _, capability := range []struct {
+		name    string
+		present bool
+	}{
+		{report.LimitAttempts, table.HasAttempts},
+		{report.LimitFailed, table.HasFailedStatus},
+		{report.LimitAge, table.HasCreatedAt},
+		{report.LimitToken, table.HasClaimToken || m.ByShard()},
+	} {
+		if !capability.present {
+			missing = append(missing, capability.name)
+		}
+	}
+	return missing
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/observe"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
@@ -112,10 +111,10 @@ func TestDeliveryChangesTheConfigHash(t *testing.T) {
 }
 
 func TestOnlyExactlyOnceCountsEventsInDoubt(t *testing.T) {
-	for delivery, want := range map[string][]any{"AtLeastOnce": nil, "ExactlyOnce": {observe.InDoubtCounted{Total: 3}}} {
-		var notices []any
-		r, err := Open(parse(t, "mapping: {preset: Queue}\ndelivery: "+delivery), Options{Observer: func(notice any) {
-			if _, ok := notice.(observe.InDoubtCounted); ok {
+	for delivery, want := range map[string][]pipeline.Notice{"AtLeastOnce": nil, "ExactlyOnce": {pipeline.InDoubtCounted{Total: 3}}} {
+		var notices []pipeline.Notice
+		r, err := Open(parse(t, "mapping: {preset: Queue}\ndelivery: "+delivery), Options{Observer: func(notice pipeline.Notice) {
+			if _, ok := notice.(pipeline.InDoubtCounted); ok {
 				notices = append(notices, notice)
 			}
 		}})
@@ -124,4 +123,20 @@ func TestOnlyExactlyOnceCountsEventsInDoubt(t *testing.T) {
 		r.Close()
 		require.Equal(t, want, notices, delivery)
 	}
+}
+
+func TestLimitsNameMissingCapabilities(t *testing.T) {
+	for preset, want := range map[settings.Preset][]string{
+		settings.PresetRelayfleet:  nil,
+		settings.PresetLab:         {"attempts", "failed", "age", "token"},
+		settings.PresetStatusCodes: nil,
+		settings.PresetToken:       nil,
+		settings.PresetDebezium:    {"age"},
+	} {
+		got := MissingFeatures(settings.Settings{Mapping: settings.Mapping{Preset: preset}})
+		require.Equal(t, want, got, preset)
+	}
+	without := settings.Mapping{Preset: settings.PresetRelayfleet, Columns: settings.Columns{Attempts: new("")}}
+	got := MissingFeatures(settings.Settings{Mapping: without})
+	require.Equal(t, []string{"attempts"}, got)
 }

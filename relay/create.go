@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
@@ -20,19 +21,14 @@ import (
 
 const createRetryWait = 500 * time.Millisecond
 
-// Notices of Create.
-type (
-	// TableCreating precedes each statement.
-	TableCreating struct{ Statement string }
-	// TableNoted carries a remark of the schema check, such as which rows will be published.
-	TableNoted struct{ Sentence string }
-	// TopicCreated follows the creation of the fleet's topic by this relay.
-	TopicCreated struct{}
-)
+func (r *Relay) logStatement(statement string) {
+	r.log.Info("changing the database", "statement", summaryOf(statement))
+	r.log.Debug("running a statement", "sql", statement)
+}
 
-// Summary is the first line of the statement that is not a comment.
-func (n TableCreating) Summary() string {
-	for line := range strings.Lines(n.Statement) {
+// summaryOf returns the first line of the statement that is not a comment.
+func summaryOf(statement string) string {
+	for line := range strings.Lines(statement) {
 		if line = strings.Trim(line, " (\n"); line != "" && !strings.HasPrefix(line, "--") {
 			return line
 		}
@@ -56,7 +52,7 @@ func (r *Relay) Create(ctx context.Context) error {
 func (r *Relay) createTopic(ctx context.Context) error {
 	created, err := r.producers[r.workers()].EnsureTopic(ctx, publish.NewTopic{})
 	if created {
-		r.observe(TopicCreated{})
+		r.log.Info("topic created", "topic", r.settings.Topic)
 	}
 	return err
 }
@@ -84,8 +80,8 @@ func (r *Relay) applySchema(ctx context.Context, db *outbox.DB) error {
 	left, err := checker.Apply(ctx, schema.Changes{
 		Payload: "json", OwnSchema: true,
 		KeepTriggers: true, // A start must not wait for a lock on a table that serves.
-		Show:         func(statement string) { r.observe(TableCreating{statement}) },
-		Note:         func(sentence string) { r.observe(TableNoted{sentence}) },
+		Show:         r.logStatement,
+		Note:         func(sentence string) { r.log.Info("about the table", "note", sentence) },
 	})
 	switch {
 	case err == nil:
@@ -150,6 +146,6 @@ func (r *Relay) retryOutages(ctx context.Context, d pipeline.Dependency, step fu
 			reported = cause.Code
 			r.observe(pipeline.BreakerTripped{Dependency: d, Cause: cause, Err: err})
 		}
-		_ = pipeline.Sleep(ctx, createRetryWait) // The next step sees that ctx has ended.
+		_ = job.Sleep(ctx, createRetryWait) // The next step sees that ctx has ended.
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -61,7 +62,7 @@ func NewDrain() *Drain {
 }
 
 // Observe is a pipeline.Observer.
-func (d *Drain) Observe(notice any) {
+func (d *Drain) Observe(notice pipeline.Notice) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch n := notice.(type) {
@@ -145,7 +146,7 @@ type drainedTable struct {
 
 func (d *Drain) wait(ctx context.Context, table drainedTable, stallLimit time.Duration) (event.Backlog, error) {
 	var sampleErr error
-	for pipeline.Sleep(ctx, drainEvery) == nil {
+	for job.Sleep(ctx, drainEvery) == nil {
 		if d.takeIdle() {
 			var left event.Backlog
 			if left, sampleErr = table.sample(ctx); sampleErr == nil && d.isDrained(left, table.capabilities) {

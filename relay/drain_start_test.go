@@ -84,7 +84,7 @@ func TestDrainBesideAWriter(t *testing.T) {
 
 func TestDrainWaitsForTheRowsBehindARetryThatSucceedsDuringAListing(t *testing.T) {
 	d := NewDrain()
-	outcome := func(kind event.OutcomeKind) any {
+	outcome := func(kind event.OutcomeKind) pipeline.Notice {
 		return pipeline.Published{Batch: event.Batch{Events: []event.Event{{Row: "7"}}}, Outcomes: []event.Outcome{{Kind: kind}}}
 	}
 	d.Observe(pipeline.Claimed{})

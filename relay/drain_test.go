@@ -25,7 +25,7 @@ func sampledOnly(sample func(context.Context) (event.Backlog, error)) drainedTab
 func TestDrainGivesUp(t *testing.T) {
 	const stallLimit = 150 * time.Second
 	idle, down := pipeline.Claimed{}, errors.New("connection refused")
-	tripped := func(code report.Code) any {
+	tripped := func(code report.Code) pipeline.Notice {
 		return pipeline.BreakerTripped{Dependency: pipeline.Broker, Cause: pipeline.Cause{Code: code}, Err: down}
 	}
 	refused := pipeline.Published{
@@ -33,18 +33,18 @@ func TestDrainGivesUp(t *testing.T) {
 	}
 	failed := pipeline.Settled{Batch: refused.Batch, Settlements: []event.Settlement{{Action: event.Fail}}}
 	for name, c := range map[string]struct {
-		notices []any
+		notices []pipeline.Notice
 		table   event.Backlog
 		after   time.Duration
 		want    string
 	}{
-		"outage":                    {[]any{tripped(report.Unreachable)}, event.Backlog{}, outagePatience, "broker: connection refused"},
-		"mistake":                   {[]any{tripped(report.Unreachable), tripped(report.TopicForbidden)}, event.Backlog{}, mistakePatience, "broker"},
-		"refused event":             {[]any{refused, idle}, event.Backlog{OldestUnsent: time.Second}, outagePatience, "row 7: no such topic"},
-		"locked row":                {[]any{idle}, event.Backlog{Eligible: 1}, stallLimit, "no event was published"},
-		"claim of another relay":    {[]any{idle}, event.Backlog{InFlight: 1}, stallLimit, "no event was published"},
-		"outage that has ended":     {[]any{tripped(report.Unreachable), pipeline.BreakerReset{Dependency: pipeline.Broker}, idle}, event.Backlog{Eligible: 1}, stallLimit, "no event"},
-		"refused event that failed": {[]any{refused, failed, idle}, event.Backlog{OldestUnsent: time.Second, Failed: 10, Cap: 10}, 0, "FAILED (10 or more"},
+		"outage":                    {[]pipeline.Notice{tripped(report.Unreachable)}, event.Backlog{}, outagePatience, "broker: connection refused"},
+		"mistake":                   {[]pipeline.Notice{tripped(report.Unreachable), tripped(report.TopicForbidden)}, event.Backlog{}, mistakePatience, "broker"},
+		"refused event":             {[]pipeline.Notice{refused, idle}, event.Backlog{OldestUnsent: time.Second}, outagePatience, "row 7: no such topic"},
+		"locked row":                {[]pipeline.Notice{idle}, event.Backlog{Eligible: 1}, stallLimit, "no event was published"},
+		"claim of another relay":    {[]pipeline.Notice{idle}, event.Backlog{InFlight: 1}, stallLimit, "no event was published"},
+		"outage that has ended":     {[]pipeline.Notice{tripped(report.Unreachable), pipeline.BreakerReset{Dependency: pipeline.Broker}, idle}, event.Backlog{Eligible: 1}, stallLimit, "no event"},
+		"refused event that failed": {[]pipeline.Notice{refused, failed, idle}, event.Backlog{OldestUnsent: time.Second, Failed: 10, Cap: 10}, 0, "FAILED (10 or more"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -1,12 +1,14 @@
 package relay
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"sync"
+	"log/slog"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/audit"
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/observe"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
@@ -16,7 +18,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/wakeup"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/relay/shape"
 	"github.com/relayfleet/relayfleet/relay/shape/registry"
 	"github.com/relayfleet/relayfleet/relay/tracing"
 )
@@ -39,14 +43,17 @@ type Options struct {
 	// Grace is how long sends may continue during a shutdown.
 	Grace    time.Duration
 	Observer pipeline.Observer
+	// Log gets the lines that belong to no notice; unset: they are dropped. observe.Logs writes the others.
+	Log *slog.Logger
 }
 
-// Relay is a pipeline with its connections and background tasks.
+// Relay is a pipeline with its connections and background jobs.
 type Relay struct {
 	*pipeline.Pipeline
 
 	settings  settings.Settings
 	observe   pipeline.Observer
+	log       *slog.Logger
 	db        *outbox.DB
 	store     store
 	table     *sqlstore.Table
@@ -64,12 +71,14 @@ type Relay struct {
 	exporter *tracing.Exporter
 	// tableChanged requests an early schema check.
 	tableChanged chan struct{}
+	findingsLog  observe.FindingsLog
 }
 
 // Open assembles a relay. It does not connect or read credentials; Run waits for them.
 func Open(s settings.Settings, options Options) (*Relay, error) {
-	r := &Relay{settings: s, auditor: audit.New(s.Lease()), tableChanged: make(chan struct{}, 1)}
-	r.observe = pipeline.Observers(options.Observer, r.auditor.Observe, r.countInDoubt)
+	log := cmp.Or(options.Log, slog.New(slog.DiscardHandler))
+	r := &Relay{settings: s, log: log, auditor: audit.New(s.Lease(), log), tableChanged: make(chan struct{}, 1)}
+	r.observe = pipeline.Observers(options.Observer, r.auditor.Observe, r.countInDoubt, r.checkSchemaAfterAudit)
 	var err error
 	if r.db, err = outbox.Open(databaseConfig(s, options.Name)); err != nil {
 		return nil, fmt.Errorf("open database: %w", err)
@@ -103,7 +112,7 @@ func (r *Relay) workers() int {
 
 func (r *Relay) openProducers(c publish.Config) (err error) {
 	c.Partitions = publish.NewPartitions(func(count, previous int) {
-		r.observe(observe.PartitionsChanged{Count: count, Previous: previous})
+		r.observe(pipeline.PartitionsChanged{Count: count, Previous: previous})
 	})
 	r.limits = publish.NewLimits(c.Topic, r.settings.Retry.MaxBackoff())
 	c.Limits = r.limits
@@ -118,6 +127,33 @@ func (r *Relay) openProducers(c publish.Config) (err error) {
 		r.producers = append(r.producers, producer)
 	}
 	return nil
+}
+
+func (r *Relay) openRegistry() (err error) {
+	s := r.settings
+	if s.SchemaRegistry == nil {
+		return nil
+	}
+	r.registry, err = registry.New(registry.Config{
+		SchemaRegistry: *s.SchemaRegistry, Topic: s.Topic, MaxBackoff: s.Retry.MaxBackoff(),
+		Changed: func(problem *report.Problem) { r.observe(pipeline.RegistryChanged{Problem: problem}) },
+		ReloadFailed: func(err error) {
+			job.LogFailure(r.log, "reload credentials of the schema registry", err)
+		},
+	})
+	return err
+}
+
+func (r *Relay) openExporter(name string) {
+	s := r.settings
+	if s.Tracing == nil || s.Tracing.Collector == nil {
+		return
+	}
+	r.exporter = tracing.New(tracing.Config{
+		Collector: *s.Tracing.Collector, Fleet: s.Fleet, Instance: name, Topic: s.Topic,
+		Counted: func(exported, dropped int) { r.observe(pipeline.SpansCounted{Exported: exported, Dropped: dropped}) },
+		Failed:  func(err error) { job.LogFailure(r.log, "export spans", err) },
+	})
 }
 
 func (r *Relay) pipelineConfig(grace time.Duration) pipeline.Config {
@@ -139,9 +175,16 @@ func (r *Relay) pipelineConfig(grace time.Duration) pipeline.Config {
 		},
 		Grace:    grace,
 		Observer: r.observe,
+		Log:      r.log,
 	}
 	for _, p := range r.producers[:r.workers()] {
-		c.Publishers = append(c.Publishers, r.withShaping(p))
+		c.Publishers = append(c.Publishers, p)
+	}
+	if shape.IsNeeded(s) {
+		c.NewEncoder = func() pipeline.Encoder { return shape.New(s, r.registry) }
+	}
+	if r.exporter != nil {
+		c.QueueSpans = r.exporter.QueueSpans
 	}
 	if r.registry != nil {
 		c.CheckRegistry = r.registry.Check
@@ -160,18 +203,18 @@ func (r *Relay) pipelineConfig(grace time.Duration) pipeline.Config {
 	return c
 }
 
-// Run runs the pipeline and the background tasks until ctx ends.
+// Run runs the pipeline and the background jobs until ctx ends.
 func (r *Relay) Run(ctx context.Context) {
-	var background sync.WaitGroup
-	for _, task := range []func(context.Context){r.reloadCredentials, r.checkSchema, r.watchStalls, r.watchPartitions, r.watchBrokerLimits, r.watchRegistry, r.listen, r.auditProgress} {
-		background.Go(func() { task(ctx) })
-	}
-	stop := r.runBeyondLastSettle(ctx)
+	stopJobs := job.Start(ctx, r.jobs()...)
+	defer stopJobs()
+	stopAfterLastSettle := job.Start(context.WithoutCancel(ctx), r.jobsUntilLastSettle()...)
 	r.Pipeline.Run(ctx)
-	stop()
+	stopAfterLastSettle()
 	r.ownership.End(ctx)
-	background.Wait()
 }
+
+// Ready also stops a rollout whose topic is wrong, although the relay publishes to the topics that rows name.
+func (r *Relay) Ready() bool { return r.Pipeline.Ready() && r.limits.FleetTopicHasWorked() }
 
 // Close ends the connections.
 func (r *Relay) Close() {

@@ -7,10 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/relayfleet/relayfleet/relay/observe"
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
-	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -28,11 +27,11 @@ func (r *Relay) checkSchema(ctx context.Context) {
 		found, err := r.checker.Monitor(ctx)
 		switch {
 		case err == nil:
-			r.observe(observe.SchemaChecked{Findings: found.Findings})
+			r.schemaChecked(found.Findings)
 		case ctx.Err() == nil:
-			r.observe(pipeline.TaskFailed{Task: "check the schema", Err: err})
+			job.LogFailure(r.log, "check the schema", err)
 		}
-		wait := pipeline.Jittered(schemaCheckEvery)
+		wait := job.Jittered(schemaCheckEvery)
 		if problem := schema.Blocks(found.Findings); problem != nil {
 			r.DatabaseFailed(problem)
 			wait = blockedCheckEvery

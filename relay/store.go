@@ -1,10 +1,6 @@
 package relay
 
 import (
-	"context"
-	"sync"
-	"time"
-
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/observe"
 	"github.com/relayfleet/relayfleet/relay/outbox"
@@ -40,7 +36,7 @@ func (r *Relay) openStore() error {
 	r.ownership, r.checker = ownership.New(r.db, owner), newChecker(r.settings, r.db, mapping)
 	config.QueueOwnershipCheck, config.Check = r.ownership.QueueCheck, checkAndSignal(r.checker, r.tableChanged)
 	config.InDoubt = func(cause string, eventIDs []string) {
-		r.observe(observe.EventsInDoubt{Cause: cause, EventIDs: eventIDs})
+		observe.LogInDoubt(r.log, cause, eventIDs)
 	}
 	var err error
 	r.store, r.table, err = newStore(r.db, config)
@@ -50,7 +46,7 @@ func (r *Relay) openStore() error {
 func (r *Relay) newWaker(config sqlstore.Config) *wakeup.Waker {
 	return wakeup.New(wakeup.Config{
 		Table: config.Table, IdleTimeout: settings.MinLease,
-		Listening: func(err error) { r.observe(observe.ListenerChanged{Err: err}) },
+		Listening: func(err error) { r.observe(pipeline.ListenerChanged{Err: err}) },
 	})
 }
 
@@ -69,41 +65,9 @@ func newStore(db *outbox.DB, config sqlstore.Config) (store, *sqlstore.Table, er
 	return store, store.Table, nil
 }
 
-// runBeyondLastSettle runs the tasks that hold locks or export spans, until stop is called.
-func (r *Relay) runBeyondLastSettle(ctx context.Context) (stop func()) {
-	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	var keeping sync.WaitGroup
-	if r.waker != nil {
-		keeping.Go(func() { r.waker.Run(ctx, r.ownership.WithSession) })
-	}
-	if r.exporter != nil {
-		keeping.Go(func() { r.exporter.Run(ctx) })
-	}
-	if store, ok := r.store.(*shards.Store); ok {
-		keeping.Go(func() { r.countShards(ctx, store) })
-		keeping.Go(func() {
-			store.Run(ctx, func(task string, err error) { r.observe(pipeline.TaskFailed{Task: task, Err: err}) })
-		})
-	}
-	return func() {
-		cancel()
-		keeping.Wait()
-	}
-}
-
-func (r *Relay) countShards(ctx context.Context, store *shards.Store) {
-	for ctx.Err() == nil {
-		r.observe(observe.ShardsCounted{Owned: len(store.Owned())})
-		select {
-		case <-time.After(time.Second):
-		case <-ctx.Done():
-		}
-	}
-}
-
 // countInDoubt passes on a sample's total only with a journal. Without one, a zero would promise that there are no duplicates.
-func (r *Relay) countInDoubt(notice any) {
+func (r *Relay) countInDoubt(notice pipeline.Notice) {
 	if n, ok := notice.(pipeline.BacklogSampled); ok && r.settings.Delivery == settings.ExactlyOnce {
-		r.observe(observe.InDoubtCounted{Total: n.Backlog.InDoubt})
+		r.observe(pipeline.InDoubtCounted{Total: n.Backlog.InDoubt})
 	}
 }

@@ -174,17 +174,17 @@ var rowMutations = []mutation{
 	},
 	{
 		"a settle that is given up after one try",
-		overlay.Change{File: pipeline + "/settler.go", Old: `if Sleep(ctx, wait) != nil {`, New: `if Sleep(ctx, wait) == nil {`},
+		overlay.Change{File: pipeline + "/settle.go", Old: `if job.Sleep(ctx, wait) != nil {`, New: `if job.Sleep(ctx, wait) == nil {`},
 		test{pipeline, "TestSettleIsRetried"},
 	},
 	{
 		"a locked row that keeps its whole batch from being recorded",
-		overlay.Change{File: pipeline + "/settler.go", Old: `settleParts = 8`, New: `settleParts = 1`},
+		overlay.Change{File: pipeline + "/settle.go", Old: `settleParts = 8`, New: `settleParts = 1`},
 		test{pipeline, "TestLockedRowDoesNotBlockOthers"},
 	},
 	{
 		"a later event of a key that is recorded before an earlier one",
-		overlay.Change{File: pipeline + "/settler.go", Old: `bytes.Equal(events[i].Key, events[failed].Key)`, New: `bytes.Equal(nil, events[failed].Key)`},
+		overlay.Change{File: pipeline + "/settle.go", Old: `bytes.Equal(events[i].Key, events[failed].Key)`, New: `bytes.Equal(nil, events[failed].Key)`},
 		test{pipeline, "TestLockedRowBlocksLaterEventsOfItsKey"},
 	},
 	{
@@ -254,7 +254,7 @@ var rowMutations = []mutation{
 	},
 	{
 		"a release that moves the due time of an ordered event",
-		overlay.Change{File: pipeline + "/settler.go", Old: `mode == event.DueNow && p.config.Ordered`, New: `false`},
+		overlay.Change{File: pipeline + "/mode_rows.go", Old: `mode == event.DueNow && m.config.Ordered`, New: `false`},
 		test{pipeline, "TestReleaseKeepsDueTimeWithOrdering"},
 	},
 
@@ -283,7 +283,7 @@ var rowMutations = []mutation{
 	// The deadline: the end of the lease, and its renewal.
 	{
 		"a deadline without a margin for the settle",
-		overlay.Change{File: pipeline + "/retry.go", Old: `b.Lease - settings.Margin(b.Lease)`, New: `b.Lease - 0*settings.Margin(b.Lease)`},
+		overlay.Change{File: pipeline + "/lease.go", Old: `b.Lease - settings.Margin(b.Lease)`, New: `b.Lease - 0*settings.Margin(b.Lease)`},
 		test{pipeline, "TestTheDeadlineLeavesTimeForTheSettle"},
 	},
 	{
@@ -298,22 +298,22 @@ var rowMutations = []mutation{
 	},
 	{
 		"a renewed lease that is counted from the answer",
-		overlay.Change{File: pipeline + "/renewal.go", Old: `leased.extend(begun.Add(leased.batch.Lease))`, New: `leased.extend(begun.Add(time.Since(begun) + leased.batch.Lease))`},
+		overlay.Change{File: pipeline + "/lease.go", Old: `leased.extend(begun.Add(leased.batch.Lease))`, New: `leased.extend(begun.Add(time.Since(begun) + leased.batch.Lease))`},
 		test{pipeline, "TestRenewedLeaseCountsFromRequest"},
 	},
 	{
 		"a lost claim that goes on sending",
-		overlay.Change{File: pipeline + "/renewal.go", Old: `leased.deadline.Expire()`},
+		overlay.Change{File: pipeline + "/lease.go", Old: `leased.deadline.Expire()`},
 		test{pipeline, "TestLostClaimEndsSendWithoutTrippingBreaker"},
 	},
 	{
 		"a claim that is renewed for ever",
-		overlay.Change{File: pipeline + "/renewal.go", Old: ` && !time.Now().After(last)`, New: ` && !last.IsZero()`},
+		overlay.Change{File: pipeline + "/lease.go", Old: ` && !time.Now().After(last)`, New: ` && !last.IsZero()`},
 		test{pipeline, "TestNoClaimOutlivesMaxClaim"},
 	},
 	{
 		"a settle that does not wait for the last renewal",
-		overlay.Change{File: pipeline + "/renewal.go", Old: `leased.renewing.Wait()`},
+		overlay.Change{File: pipeline + "/lease.go", Old: `leased.renewing.Wait()`},
 		test{pipeline, "TestHangingRenewalDoesNotDelaySettle"},
 	},
 	{

@@ -31,7 +31,7 @@ var settleMutations = []mutation{
 	},
 	{
 		"an unsettled event that hides its replay",
-		overlay.Change{File: "relay/pipeline/unsettled.go", Old: ` && e.Reclaimed`},
+		overlay.Change{File: "relay/pipeline/mode_rows.go", Old: ` && e.Reclaimed`},
 		test{"relay/pipeline", "TestUnsettledEventsAreSentAgainOnlyWhereOrderOrAReplayNeedsIt"},
 	},
 }

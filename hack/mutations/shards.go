@@ -23,7 +23,7 @@ var shardMutations = []mutation{
 	},
 	{
 		"a shard worker that claims past the rate limit",
-		overlay.Change{File: pipeline + "/mode_shards.go", Old: `m.config.RateLimit != nil`, New: `false`},
+		overlay.Change{File: pipeline + "/batch.go", Old: `m.config.RateLimit != nil`, New: `false`},
 		test{pipeline, "TestRateLimitPacesABacklog"},
 	},
 	{
@@ -198,7 +198,7 @@ var shardMutations = []mutation{
 	},
 	{
 		"a shard worker that settles refused events as sent",
-		overlay.Change{File: pipeline + "/mode_shards.go", Old: `o.Kind != event.Published`, New: `o.Kind == event.Unknown`},
+		overlay.Change{File: pipeline + "/batch.go", Old: `o.Kind != event.Published`, New: `o.Kind == event.Unknown`},
 		test{pipeline, "TestShardWorkerSettlesAnUnpublishedEventSeparately"},
 	},
 }

@@ -6,12 +6,13 @@ package audit
 
 import (
 	"context"
+	"log/slog"
 	"reflect"
 	"slices"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/observe"
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -27,9 +28,10 @@ const (
 	takeoverTime = 3 * time.Second
 )
 
-// Auditor audits one table. Only Observe may be called while it runs.
+// Auditor audits one table. Only Observe and WatchJournal may be called while it runs.
 type Auditor struct {
 	lease  time.Duration
+	log    *slog.Logger
 	causes causes
 
 	// sight is the latest successful probe. Before the first, seenAt is the start of the relay.
@@ -41,26 +43,26 @@ type Auditor struct {
 }
 
 // New returns an auditor that starts with Run.
-func New(lease time.Duration) *Auditor {
-	return &Auditor{lease: lease, verdict: report.Publishing{Code: report.Unchecked}}
+func New(lease time.Duration, log *slog.Logger) *Auditor {
+	return &Auditor{lease: lease, log: log, verdict: report.Publishing{Code: report.Unchecked}}
 }
 
 // Observe is the auditor's pipeline.Observer.
-func (a *Auditor) Observe(notice any) { a.causes.observe(notice) }
+func (a *Auditor) Observe(notice pipeline.Notice) { a.causes.observe(notice) }
 
-// Run probes until ctx ends, and sends observe.Audited whenever the verdict changes.
+// Run probes until ctx ends, and sends pipeline.Audited whenever the verdict changes.
 func (a *Auditor) Run(ctx context.Context, probe event.Probe, notify pipeline.Observer) {
 	a.seenAt = time.Now()
-	for wait := firstProbeAfter; pipeline.Sleep(ctx, wait) == nil; wait = probeEvery {
+	for wait := firstProbeAfter; job.Sleep(ctx, wait) == nil; wait = probeEvery {
 		err := a.look(ctx, probe)
 		if ctx.Err() != nil {
 			return
 		}
 		if err != nil {
-			notify(pipeline.TaskFailed{Task: "audit the progress", Err: err})
+			job.LogFailure(a.log, "audit the progress", err)
 		}
 		if verdict := a.judge(); !reflect.DeepEqual(verdict, a.verdict) {
-			notify(observe.Audited{Publishing: verdict, WasStalled: a.verdict.IsStalled()})
+			notify(pipeline.Audited{Publishing: verdict, WasStalled: a.verdict.IsStalled()})
 			a.verdict = verdict
 		}
 	}

@@ -3,6 +3,7 @@ package audit_test
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -28,10 +29,10 @@ func verdicts(t *testing.T, period time.Duration, look table) (all []report.Publ
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), period)
 		defer cancel()
-		a, n := audit.New(lease), int64(0)
+		a, n := audit.New(lease, slog.New(slog.DiscardHandler)), int64(0)
 		a.Observe(pipeline.BreakerReset{Dependency: pipeline.Database})
-		a.Run(ctx, func(context.Context) (event.Sight, error) { n++; return look(n, a.Observe) }, func(notice any) {
-			if audited, ok := notice.(observe.Audited); ok {
+		a.Run(ctx, func(context.Context) (event.Sight, error) { n++; return look(n, a.Observe) }, func(notice pipeline.Notice) {
+			if audited, ok := notice.(pipeline.Audited); ok {
 				all = append(all, audited.Publishing)
 			}
 		})
@@ -139,7 +140,7 @@ func TestStallIsReportedWithItsCause(t *testing.T) {
 			return event.Sight{HasHeads: true, FreeShards: []int64{7}}, nil
 		}, report.Publishing{Code: report.ShardWithoutOwner, Cause: report.CauseUnknown}},
 		"a locked shard": {func(_ int64, notify pipeline.Observer) (event.Sight, error) {
-			notify(observe.SchemaChecked{Findings: []schema.Finding{{Code: report.AutovacuumSlow}, {Code: report.ShardsLocked}}})
+			notify(observe.NoticeOfFindings([]schema.Finding{{Code: report.AutovacuumSlow}, {Code: report.ShardsLocked}}))
 			return event.Sight{HasHeads: true, LacksShardsFor: 2 * lease}, nil
 		}, report.Publishing{Code: report.ShardWithoutOwner, Cause: report.ShardsLocked}},
 	} {

@@ -5,8 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/relayfleet/relayfleet/relay/observe"
-	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -15,7 +13,7 @@ import (
 type causes struct {
 	mu         sync.Mutex
 	breakers   map[pipeline.Dependency]breaker
-	findings   []schema.Finding
+	findings   []pipeline.Cause
 	hasClaimed bool
 	// unsettled is why the last settle has failed. Its rows stay, although the breaker is reset.
 	unsettled pipeline.Cause
@@ -43,7 +41,7 @@ var stallingFindings = map[report.Code][]report.Code{
 	},
 }
 
-func (c *causes) observe(notice any) {
+func (c *causes) observe(notice pipeline.Notice) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.breakers == nil {
@@ -53,7 +51,7 @@ func (c *causes) observe(notice any) {
 	switch n := notice.(type) {
 	case pipeline.BreakerTripped:
 		c.breakers[n.Dependency] = breaker{cause: n.Cause}
-	case observe.RegistryChanged: // It can stall a repeat or a backlog without a tripped breaker.
+	case pipeline.RegistryChanged: // It can stall a repeat or a backlog without a tripped breaker.
 		c.registry = n.Cause()
 	case pipeline.BreakerReset:
 		c.breakers[n.Dependency] = breaker{cause: c.breakers[n.Dependency].cause, resetAt: time.Now()}
@@ -63,7 +61,7 @@ func (c *causes) observe(notice any) {
 		c.unsettled = c.breakers[pipeline.Database].cause
 	case pipeline.Settled:
 		c.unsettled = pipeline.Cause{}
-	case observe.SchemaChecked:
+	case pipeline.SchemaChecked:
 		c.findings = n.Findings
 	}
 }
@@ -115,7 +113,7 @@ func (c *causes) explain(symptom report.Code) report.Publishing {
 		return report.Publishing{Code: symptom, Cause: c.unsettled.Code, Dependency: string(pipeline.Database), Details: c.unsettled.Details}
 	}
 	for _, code := range stallingFindings[symptom] {
-		if slices.ContainsFunc(c.findings, func(f schema.Finding) bool { return f.Code == code && !isAboutJournal(f) }) {
+		if slices.ContainsFunc(c.findings, func(f pipeline.Cause) bool { return f.Code == code && !isAboutJournal(f) }) {
 			return report.Publishing{Code: symptom, Cause: code}
 		}
 	}
@@ -132,4 +130,4 @@ func (c *causes) blameBreaker(symptom report.Code, isTripped bool) (verdict repo
 }
 
 // isAboutJournal is true for a finding of locks that WatchJournal follows more closely than the schema check does.
-func isAboutJournal(f schema.Finding) bool { return slices.Contains(f.Details, report.DetailJournal) }
+func isAboutJournal(f pipeline.Cause) bool { return slices.Contains(f.Details, report.DetailJournal) }

@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"time"
 
-	"github.com/relayfleet/relayfleet/relay/observe"
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/report"
@@ -20,11 +20,10 @@ const (
 	lockPatience = 15 * time.Second
 )
 
-// WatchJournal searches for locks on the journal while rows may be waiting, and sends observe.JournalLocked whenever the result
-// changes. It runs beside Run until ctx ends, and notify must pass the notices on to Observe.
-func (a *Auditor) WatchJournal(ctx context.Context, findLocks func(context.Context) (*schema.Finding, error), notify pipeline.Observer) {
+// WatchJournal searches for locks on the journal while rows may be waiting. It runs beside Run until ctx ends.
+func (a *Auditor) WatchJournal(ctx context.Context, findLocks func(context.Context) (*schema.Finding, error)) {
 	var known *schema.Finding
-	for pipeline.Sleep(ctx, probeEvery) == nil {
+	for job.Sleep(ctx, probeEvery) == nil {
 		var found *schema.Finding
 		var err error
 		if a.causes.mayBeLocked() {
@@ -33,10 +32,13 @@ func (a *Auditor) WatchJournal(ctx context.Context, findLocks func(context.Conte
 		switch {
 		case ctx.Err() != nil:
 		case err != nil:
-			notify(pipeline.TaskFailed{Task: "look for locks on the journal", Err: err})
+			job.LogFailure(a.log, "look for locks on the journal", err)
 		case !reflect.DeepEqual(found, known):
 			known = found
-			notify(observe.JournalLocked{Finding: found})
+			if found != nil {
+				a.log.Warn("journal locked, rows wait", "code", found.Code, "finding", found.Message, "advice", found.Advice)
+			}
+			a.causes.setJournalLock(found)
 		}
 	}
 }
@@ -51,19 +53,24 @@ type journalLocks struct {
 	isStalled          bool
 }
 
-func (l *journalLocks) observe(notice any) {
+func (l *journalLocks) observe(notice pipeline.Notice) {
 	switch n := notice.(type) {
 	case pipeline.BacklogSampled:
 		l.rowsWait = n.Backlog.OldestEligible >= suspectAfter
 		l.lacksAge = n.Backlog.Eligible > 0 && n.Backlog.OldestEligible == 0
-	case observe.Audited:
+	case pipeline.Audited:
 		l.isStalled = n.IsStalled()
-	case observe.JournalLocked:
-		if l.finding == nil {
-			l.since = time.Now()
-		}
-		l.finding = n.Finding
 	}
+}
+
+// setJournalLock takes the finding that names the sessions with a lock, or nil once they have gone.
+func (c *causes) setJournalLock(finding *schema.Finding) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.journal.finding == nil {
+		c.journal.since = time.Now()
+	}
+	c.journal.finding = finding
 }
 
 // mayBeLocked also follows DatabaseFailed, the code of a lock timeout. A lock on the whole journal stops the samples too.

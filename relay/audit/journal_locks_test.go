@@ -2,6 +2,7 @@ package audit_test
 
 import (
 	"context"
+	"log/slog"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -31,7 +32,7 @@ func watchedVerdicts(t *testing.T, period time.Duration, isLocked func(n int) bo
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), period)
 		defer cancel()
-		a, n := audit.New(lease), int64(0)
+		a, n := audit.New(lease, slog.New(slog.DiscardHandler)), int64(0)
 		a.Observe(pipeline.BreakerReset{Dependency: pipeline.Database})
 		var watching sync.WaitGroup
 		defer watching.Wait()
@@ -41,10 +42,10 @@ func watchedVerdicts(t *testing.T, period time.Duration, isLocked func(n int) bo
 					found = &lockedJournal
 				}
 				return found, nil
-			}, a.Observe)
+			})
 		})
-		a.Run(ctx, func(context.Context) (event.Sight, error) { n++; return look(n, a.Observe) }, func(notice any) {
-			if audited, ok := notice.(observe.Audited); ok {
+		a.Run(ctx, func(context.Context) (event.Sight, error) { n++; return look(n, a.Observe) }, func(notice pipeline.Notice) {
+			if audited, ok := notice.(pipeline.Audited); ok {
 				a.Observe(audited)
 				all = append(all, audited.Publishing)
 			}
@@ -55,20 +56,20 @@ func watchedVerdicts(t *testing.T, period time.Duration, isLocked func(n int) bo
 
 func TestStallNamesTheSessionThatLocksTheJournal(t *testing.T) {
 	for name, test := range map[string]struct {
-		notices []any
+		notices []pipeline.Notice
 		want    report.Publishing
 	}{
-		"a locked record":     {[]any{rowsWait}, namesTheSession},
-		"rows of unknown age": {[]any{pipeline.BacklogSampled{Backlog: event.Backlog{Eligible: 1}}}, namesTheSession},
+		"a locked record":     {[]pipeline.Notice{rowsWait}, namesTheSession},
+		"rows of unknown age": {[]pipeline.Notice{pipeline.BacklogSampled{Backlog: event.Backlog{Eligible: 1}}}, namesTheSession},
 		"lock timeouts": {
-			[]any{tripped(pipeline.Database, report.DatabaseFailed), pipeline.BreakerReset{Dependency: pipeline.Database}}, namesTheSession,
+			[]pipeline.Notice{tripped(pipeline.Database, report.DatabaseFailed), pipeline.BreakerReset{Dependency: pipeline.Database}}, namesTheSession,
 		},
 		"a lock that fails the health checks": {
-			[]any{tripped(pipeline.Database, report.DatabaseFailed)},
+			[]pipeline.Notice{tripped(pipeline.Database, report.DatabaseFailed)},
 			report.Publishing{Code: report.TableUnusable, Cause: report.ShardsLocked, Details: lockedJournal.Details},
 		},
 		"a missing standby comes first": {
-			[]any{rowsWait, tripped(pipeline.Database, report.StandbyMissing)},
+			[]pipeline.Notice{rowsWait, tripped(pipeline.Database, report.StandbyMissing)},
 			report.Publishing{Code: report.TableUnusable, Cause: report.StandbyMissing, Dependency: "database"},
 		},
 	} {
@@ -87,7 +88,7 @@ func TestStallNamesTheSessionThatLocksTheJournal(t *testing.T) {
 // Without samples of the backlog, the stall itself starts the search.
 func TestSessionThatHasLeftTheJournalIsNotBlamed(t *testing.T) {
 	all, _ := watchedVerdicts(t, time.Hour, func(n int) bool { return n < 10 }, func(_ int64, notify pipeline.Observer) (event.Sight, error) {
-		notify(observe.SchemaChecked{Findings: []schema.Finding{lockedJournal}})
+		notify(observe.NoticeOfFindings([]schema.Finding{lockedJournal}))
 		return heads(stuck)
 	})
 	require.Equal(t, []report.Publishing{unknown, namesTheSession, unknown}, all)
@@ -100,4 +101,13 @@ func TestLocksAreNotSearchedWhileNoRowWaits(t *testing.T) {
 	})
 	require.Equal(t, []report.Publishing{ok}, all)
 	require.Zero(t, searches)
+}
+
+// A settle that never ends also locks its rows, and probes pass over them and over the later rows of their keys.
+func TestLockedJournalIsAStallThatProbesNeedNotSee(t *testing.T) {
+	all, _ := watchedVerdicts(t, 50*time.Second, alwaysLocked, func(_ int64, notify pipeline.Observer) (event.Sight, error) {
+		notify(rowsWait)
+		return heads()
+	})
+	require.Equal(t, namesTheSession, all[len(all)-1])
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"log/slog"
+	"sync"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
@@ -29,7 +30,7 @@ func logEvents(log *slog.Logger, defaultTopic string) pipeline.Observer {
 	l.omitted.write = func(counts []int) {
 		log.Warn("too many events to name each, lines left out", "lines", counts[0], "limitPerMinute", eventLinesPerMinute)
 	}
-	return func(notice any) {
+	return func(notice pipeline.Notice) {
 		switch n := notice.(type) {
 		case pipeline.Claimed:
 			l.poisonFailed(n.Batch.PoisonFailed)
@@ -110,3 +111,92 @@ func (l *eventLog) about(e event.Event) *slog.Logger {
 
 // shortened bounds a value from a row. Every legal topic name fits.
 func shortened(text string) string { return fmt.Sprintf("%.256s", text) }
+
+// maxIDBytesPerLine keeps a line below the 16 KiB at which container runtimes split it.
+const maxIDBytesPerLine = 4096
+
+// LogInDoubt names events that exactly-once delivery publishes again, although the broker may have them. It logs every ID and has
+// no rate limit, because only the log says which events to look for.
+func LogInDoubt(log *slog.Logger, cause string, eventIDs []string) {
+	for rest := eventIDs; len(rest) > 0; {
+		count := idsInLine(rest)
+		log.Warn("events may be published twice", "cause", cause, "count", count, "eventIds", rest[:count])
+		rest = rest[count:]
+	}
+}
+
+// idsInLine says how many of the first IDs fit into a line: at least one.
+func idsInLine(ids []string) int {
+	size := 0
+	for i, id := range ids {
+		if size += len(id) + len(`"",`); size > maxIDBytesPerLine {
+			return max(i, 1)
+		}
+	}
+	return len(ids)
+}
+
+// lineLimit allows eventLinesPerMinute lines in the minute that begins with the first.
+type lineLimit struct {
+	mu      sync.Mutex
+	since   time.Time
+	lines   int
+	byCause map[lineCause]int
+}
+
+type lineCause struct{ topic, reason string }
+
+func (l *lineLimit) allow() bool { return l.allowFor(lineCause{}, eventLinesPerMinute) }
+
+// allowFor also limits the lines of one cause, so that it cannot hide other causes.
+func (l *lineLimit) allowFor(cause lineCause, perMinute int) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if time.Since(l.since) >= time.Minute {
+		l.since, l.lines, l.byCause = time.Now(), 0, map[lineCause]int{}
+	}
+	if l.lines == eventLinesPerMinute || l.byCause[cause] == perMinute {
+		return false
+	}
+	l.lines++
+	l.byCause[cause]++
+	return true
+}
+
+// repeatedLine writes a line at once, and then the sums of its repeats once a minute. The sums of a relay's last minute are
+// only in its metrics.
+type repeatedLine struct {
+	write func(counts []int)
+
+	mu        sync.Mutex
+	isWaiting bool
+	sums      []int
+}
+
+func (r *repeatedLine) add(counts ...int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.sums == nil {
+		r.sums = make([]int, len(counts))
+	}
+	for i, count := range counts {
+		r.sums[i] += count
+	}
+	if !r.isWaiting {
+		r.flush()
+	}
+}
+
+// flush needs mu.
+func (r *repeatedLine) flush() {
+	if r.isWaiting = r.sums != nil; !r.isWaiting {
+		return
+	}
+	r.write(r.sums)
+	r.sums = nil
+	time.AfterFunc(time.Minute, func() {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.flush()
+	})
+}

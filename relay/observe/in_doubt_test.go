@@ -16,7 +16,7 @@ import (
 
 func TestEveryEventInDoubtIsLoggedInBoundedLines(t *testing.T) {
 	var output bytes.Buffer
-	observe := Logs(slog.New(slog.NewJSONHandler(&output, nil)), "orders")
+	log := slog.New(slog.NewJSONHandler(&output, nil))
 	var want, got []string
 	for batch, size := range []int{1, 10000, 0, 3, 3, 3} {
 		var ids []string
@@ -26,7 +26,7 @@ func TestEveryEventInDoubtIsLoggedInBoundedLines(t *testing.T) {
 		if size == 3 {
 			ids[1] = strings.Repeat("x", maxIDBytesPerLine)
 		}
-		observe(EventsInDoubt{Cause: "the topic is new", EventIDs: ids})
+		LogInDoubt(log, "the topic is new", ids)
 		want = append(want, ids...)
 	}
 	for text := range bytes.Lines(output.Bytes()) {
@@ -51,7 +51,7 @@ func TestEventsInDoubtAreUnknownUntilCounted(t *testing.T) {
 	require.Nil(t, tracker.Report().Backlog.EventsInDoubt)
 	require.Contains(t, served(metrics), "\nrelayfleet_events_in_doubt NaN\n")
 	for _, total := range []int64{0, 7, 7} {
-		observe(InDoubtCounted{Total: total})
+		observe(pipeline.InDoubtCounted{Total: total})
 		data, err := report.Encode(tracker.Report())
 		require.NoError(t, err)
 		require.Contains(t, string(data), fmt.Sprintf(`"eventsInDoubt":%d,`, total))

@@ -1,15 +1,15 @@
+// Package observe turns the notices of a relay into logs, Prometheus metrics and the report for the operator.
 package observe
 
 import (
 	"log/slog"
-	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 // minLoggedStall is above the stalls that ordinary CPU throttling causes.
@@ -17,12 +17,29 @@ const minLoggedStall = 2 * time.Second
 
 // Logs returns an observer that logs problems and recoveries. It never logs a payload, key or credential.
 func Logs(log *slog.Logger, defaultTopic string) pipeline.Observer {
-	return pipeline.Observers(logEachBatch(log), logBatches(log), logEvents(log, defaultTopic), logHealth(log), logBrokerLimits(log), logFindings(log), logAudit(log),
-		logInDoubt(log), logRegistry(log), logUnpublished(log))
+	return pipeline.Observers(logEachBatch(log), logBatches(log), logEvents(log, defaultTopic), logHealth(log), logBrokerLimits(log), logAudit(log),
+		logRegistry(log), logUnpublished(log))
+}
+
+// logEachBatch logs the size and duration of each step of a batch, but no key or payload. An idle relay logs nothing.
+func logEachBatch(log *slog.Logger) pipeline.Observer {
+	return func(notice pipeline.Notice) {
+		switch n := notice.(type) {
+		case pipeline.Claimed:
+			if len(n.Batch.Events) > 0 {
+				log.Debug("batch claimed", "events", len(n.Batch.Events), "reclaimed", n.Batch.Reclaimed, "took", n.Took.String())
+			}
+		case pipeline.Published:
+			log.Debug("batch sent to the broker", "events", len(n.Batch.Events), "took", n.Took.String())
+		case pipeline.Settled:
+			log.Debug("batch settled", "sent", n.Rows.Sent, "retried", n.Rows.Retried, "failed", n.Rows.Failed,
+				"released", n.Rows.Released, "took", n.Took.String())
+		}
+	}
 }
 
 func logBatches(log *slog.Logger) pipeline.Observer {
-	return func(notice any) {
+	return func(notice pipeline.Notice) {
 		switch n := notice.(type) {
 		case pipeline.Claimed:
 			if len(n.Batch.PoisonFailed) > 0 {
@@ -58,7 +75,7 @@ func logUnpublished(log *slog.Logger) pipeline.Observer {
 		log.Warn("batch not fully published", append(attributes, more...)...)
 	}
 	refusals := &repeatedLine{write: func(counts []int) { write(counts) }}
-	return func(notice any) {
+	return func(notice pipeline.Notice) {
 		n, ok := notice.(pipeline.Published)
 		if !ok {
 			return
@@ -78,9 +95,17 @@ func logUnpublished(log *slog.Logger) pipeline.Observer {
 	}
 }
 
+func countKinds(outcomes []event.Outcome) map[event.OutcomeKind]int {
+	kinds := map[event.OutcomeKind]int{}
+	for _, o := range outcomes {
+		kinds[o.Kind]++
+	}
+	return kinds
+}
+
 func logHealth(log *slog.Logger) pipeline.Observer {
 	var hasFailed sync.Map // by dependency; a circuit breaker also resets after its first check
-	return func(notice any) {
+	return func(notice pipeline.Notice) {
 		switch n := notice.(type) {
 		case pipeline.BreakerTripped:
 			hasFailed.Store(n.Dependency, true)
@@ -91,13 +116,11 @@ func logHealth(log *slog.Logger) pipeline.Observer {
 				return
 			}
 			log.Info("dependency recovered", "dependency", n.Dependency, "downtime", n.Downtime.Round(time.Millisecond).String())
-		case pipeline.TaskFailed:
-			log.Warn("background task failed, will retry", "task", n.Task, "error", n.Err)
-		case PartitionsChanged:
+		case pipeline.PartitionsChanged:
 			if n.Previous > 0 {
 				log.Warn("partition count changed, keys may move to other partitions", "partitions", n.Count, "previous", n.Previous)
 			}
-		case ListenerChanged:
+		case pipeline.ListenerChanged:
 			if n.Err != nil {
 				log.Warn("notifications unavailable, polling instead", "error", n.Err)
 			} else {
@@ -109,7 +132,7 @@ func logHealth(log *slog.Logger) pipeline.Observer {
 			} else {
 				log.Warn("new rows arrive without a notification, polling instead", "remedy", "insert through the table itself, with its trigger enabled and no lock_timeout; with wakeUp.mode Notify, add a trigger that notifies wakeUp.channel")
 			}
-		case ProcessStalled:
+		case pipeline.ProcessStalled:
 			if n.Duration >= minLoggedStall {
 				log.Warn("process stalled", "duration", n.Duration.Round(time.Millisecond).String())
 			}
@@ -117,31 +140,76 @@ func logHealth(log *slog.Logger) pipeline.Observer {
 	}
 }
 
-// logFindings logs a finding only if the previous schema check did not have it.
-func logFindings(log *slog.Logger) pipeline.Observer {
-	var previous []schema.Finding // Only one goroutine checks the schema.
-	return func(notice any) {
-		n, ok := notice.(SchemaChecked)
-		if !ok {
-			return
-		}
-		for _, f := range n.Findings {
-			if !slices.ContainsFunc(previous, func(p schema.Finding) bool { return p.Message == f.Message }) {
-				write, message := log.Warn, "schema check found a problem"
-				if f.Severity == schema.Info {
-					write, message = log.Info, "schema check has a suggestion"
-				}
-				write(message, "code", f.Code, "finding", f.Message, "advice", f.Advice, "statements", strings.Join(f.Statements, " "))
+// logBrokerLimits gets its notices from one goroutine.
+func logBrokerLimits(log *slog.Logger) pipeline.Observer {
+	var (
+		refusing       map[string]pipeline.RefusingTopic
+		topicLines     lineLimit
+		throttleLogged time.Time
+	)
+	return func(notice pipeline.Notice) {
+		switch n := notice.(type) {
+		case pipeline.TopicsRefusing:
+			refusing = logRefusals(log, &topicLines, refusing, n.Topics)
+		case pipeline.Throttled:
+			if time.Since(throttleLogged) >= time.Minute {
+				throttleLogged = time.Now()
+				log.Warn("broker throttles the relay, quota exceeded", "remedy", "raise producer_byte_rate or request_percentage for the relays' user or client id")
 			}
 		}
-		previous = n.Findings
 	}
 }
 
-func countKinds(outcomes []event.Outcome) map[event.OutcomeKind]int {
-	kinds := map[event.OutcomeKind]int{}
-	for _, o := range outcomes {
-		kinds[o.Kind]++
+func logRefusals(log *slog.Logger, limit *lineLimit, before map[string]pipeline.RefusingTopic, topics []pipeline.RefusingTopic) map[string]pipeline.RefusingTopic {
+	now := make(map[string]pipeline.RefusingTopic, len(topics))
+	for _, t := range topics {
+		if now[t.Topic] = t; before[t.Topic] != t && limit.allow() {
+			log.Warn("topic refuses records, other topics continue", "topic", t.Topic, "code", t.Code, "cause", t.Cause)
+		}
 	}
-	return kinds
+	for name := range before {
+		if _, stillRefuses := now[name]; !stillRefuses && limit.allow() {
+			log.Info("topic has no more refusals", "topic", name)
+		}
+	}
+	return now
+}
+
+// logRegistry gets its notices one at a time.
+func logRegistry(log *slog.Logger) pipeline.Observer {
+	hasFailed := false
+	return func(notice pipeline.Notice) {
+		switch n, ok := notice.(pipeline.RegistryChanged); {
+		case !ok:
+		case n.Problem != nil:
+			hasFailed = true
+			log.Warn("schemas cannot be read, events without a cached one wait", "code", n.Problem.Code, "error", n.Problem.Err)
+		case hasFailed:
+			log.Info("schemas can be read again")
+		}
+	}
+}
+
+// stallRemedies serve a stall that no circuit breaker explains.
+var stallRemedies = map[report.Code]string{
+	report.RowsHidden: "give the role BYPASSRLS, or disable row security for the table",
+	report.ShardWithoutOwner: "end the session that holds the shard's advisory lock and does not work; " +
+		"behind a pooler in session mode, set server_reset_query to DISCARD ALL",
+	report.RowsNotServed: "run `relayfleet schema check`, and look for locked rows, a slow broker and errors in the logs of all relays",
+}
+
+func logAudit(log *slog.Logger) pipeline.Observer {
+	return func(notice pipeline.Notice) {
+		switch n, ok := notice.(pipeline.Audited); {
+		case !ok:
+		case n.IsStalled() && len(report.Sessions(n.Details)) > 0:
+			log.Error("publishing has stalled", "symptom", n.Code, "cause", n.Cause, "sessions", strings.Join(report.Sessions(n.Details), ", "))
+		case n.IsStalled() && n.Dependency != "":
+			log.Error("publishing has stalled", "symptom", n.Code, "cause", n.Cause, "dependency", n.Dependency)
+		case n.IsStalled():
+			log.Error("publishing has stalled", "symptom", n.Code, "cause", n.Cause, "remedy", stallRemedies[n.Code])
+		case n.WasStalled && n.Code == report.OK:
+			log.Info("publishing has resumed")
+		}
+	}
 }

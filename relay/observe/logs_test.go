@@ -5,23 +5,26 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 func TestFindingIsLoggedOnce(t *testing.T) {
 	var text bytes.Buffer
-	observe := Logs(slog.New(slog.NewTextHandler(&text, nil)), "orders")
+	var findings FindingsLog
+	log := slog.New(slog.NewTextHandler(&text, nil))
 	for range 3 {
-		observe(SchemaChecked{Findings: warnings(report.IndexMissing)})
+		findings.LogNew(log, warnings(report.IndexMissing))
 	}
 	require.Equal(t, 1, strings.Count(text.String(), "message of IndexMissing"))
 	require.Contains(t, text.String(), "VACUUM;")
-	observe(SchemaChecked{})
-	observe(SchemaChecked{Findings: warnings(report.IndexMissing)})
+	findings.LogNew(log, nil)
+	findings.LogNew(log, warnings(report.IndexMissing))
 	require.Equal(t, 2, strings.Count(text.String(), "message of IndexMissing"))
 }
 
@@ -34,4 +37,20 @@ func TestRecoveryIsLoggedOnlyAfterFailure(t *testing.T) {
 	require.NotContains(t, text.String(), "recovered")
 	observe(pipeline.BreakerReset{Dependency: pipeline.Broker})
 	require.Contains(t, text.String(), `"dependency recovered" dependency=broker`)
+}
+
+func TestDebugLogFollowsABatchWithoutItsContent(t *testing.T) {
+	var out strings.Builder
+	observe := logEachBatch(slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelDebug})))
+	observe(pipeline.Claimed{})
+	require.Empty(t, out.String(), "an idle relay")
+
+	batch := event.Batch{Events: []event.Event{{Payload: []byte("private")}, {}}}
+	observe(pipeline.Claimed{Batch: batch, Took: time.Millisecond})
+	observe(pipeline.Published{Batch: batch, Took: 2 * time.Millisecond})
+	observe(pipeline.Settled{Batch: batch, Rows: event.RowCounts{Sent: 1, Retried: 1}, Took: 3 * time.Millisecond})
+	require.Contains(t, out.String(), `"batch claimed" events=2 reclaimed=0 took=1ms`)
+	require.Contains(t, out.String(), `"batch sent to the broker" events=2 took=2ms`)
+	require.Contains(t, out.String(), `"batch settled" sent=1 retried=1 failed=0 released=0 took=3ms`)
+	require.NotContains(t, out.String(), "private")
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -118,7 +117,7 @@ func (m *Metrics) Handler() http.Handler {
 }
 
 // Observe is the metrics' pipeline.Observer.
-func (m *Metrics) Observe(notice any) {
+func (m *Metrics) Observe(notice pipeline.Notice) {
 	switch n := notice.(type) {
 	case pipeline.Claimed:
 		m.onClaimed(n.Batch, n.Took)
@@ -144,34 +143,51 @@ func (m *Metrics) Observe(notice any) {
 		if b := m.breakers[n.Dependency]; b != nil {
 			b.end()
 		}
-	case RegistryChanged:
-		m.registryUp.Set(n.gaugeValue())
-	case SpansCounted:
+	case pipeline.RegistryChanged:
+		m.registryUp.Set(registryValue(n))
+	case pipeline.SpansCounted:
 		m.spans.WithLabelValues("exported").Add(float64(n.Exported))
 		m.spans.WithLabelValues("dropped").Add(float64(n.Dropped))
 	case pipeline.BacklogSampled:
 		m.onSampled(n.Backlog)
-	case InDoubtCounted:
+	case pipeline.InDoubtCounted:
 		m.inDoubt.Set(float64(n.Total))
 	case pipeline.WokenUp:
 		m.wakeUps.Inc()
 	case pipeline.Purged:
 		m.purged.Add(float64(n.Rows))
-	case SchemaChecked:
+	case pipeline.SchemaChecked:
 		m.onSchemaChecked(n.Findings)
-	case Audited:
-		m.publishing.Set(n.gaugeValue())
-	case ShardsCounted:
+	case pipeline.Audited:
+		m.publishing.Set(publishingValue(n))
+	case pipeline.ShardsCounted:
 		m.shards.Set(float64(n.Owned))
-	case ProcessStalled:
+	case pipeline.ProcessStalled:
 		m.stalled.Add(n.Duration.Seconds())
 	case pipeline.RateLimited:
 		m.rateLimited.Add(n.Waited.Seconds())
-	case Throttled:
+	case pipeline.Throttled:
 		m.throttled.Add(n.Duration.Seconds())
-	case TopicsRefusing:
+	case pipeline.TopicsRefusing:
 		m.refusingTopics.Set(float64(len(n.Topics)))
 	}
+}
+
+func publishingValue(n pipeline.Audited) float64 {
+	switch {
+	case n.IsStalled():
+		return 0
+	case n.Code == report.OK:
+		return 1
+	}
+	return math.NaN()
+}
+
+func registryValue(n pipeline.RegistryChanged) float64 {
+	if n.Problem == nil {
+		return 1
+	}
+	return 0
 }
 
 func (m *Metrics) onClaimed(b event.Batch, took time.Duration) {
@@ -223,9 +239,9 @@ func (m *Metrics) onSampled(b event.Backlog) {
 	t.failed.Set(float64(b.Failed))
 }
 
-func (m *Metrics) onSchemaChecked(findings []schema.Finding) {
+func (m *Metrics) onSchemaChecked(findings []pipeline.Cause) {
 	m.setFindings(func(code report.Code) float64 {
-		if slices.ContainsFunc(findings, func(f schema.Finding) bool { return f.Code == code }) {
+		if slices.ContainsFunc(findings, func(f pipeline.Cause) bool { return f.Code == code }) {
 			return 1
 		}
 		return 0

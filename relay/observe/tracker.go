@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -69,14 +68,14 @@ func NewTracker(r report.Report, batchSize int) *Tracker {
 }
 
 // Observe is the tracker's pipeline.Observer.
-func (t *Tracker) Observe(notice any) {
+func (t *Tracker) Observe(notice pipeline.Notice) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.updateState(notice)
 	t.mu.minute.add(time.Now(), new(t.countsOf(notice)))
 }
 
-func (t *Tracker) updateState(notice any) {
+func (t *Tracker) updateState(notice pipeline.Notice) {
 	switch n := notice.(type) {
 	case pipeline.BreakerTripped:
 		t.setHealth(n.Dependency, n.Cause)
@@ -85,26 +84,38 @@ func (t *Tracker) updateState(notice any) {
 	case pipeline.BacklogSampled:
 		t.mu.arrivals = arrivals(t.mu.backlog, n.Backlog)
 		t.mu.backlog, t.mu.sampled = &n.Backlog, time.Now()
-	case RegistryChanged:
+	case pipeline.RegistryChanged:
 		t.mu.registry = &health{n.Cause(), time.Now()}
-	case InDoubtCounted:
+	case pipeline.InDoubtCounted:
 		t.mu.inDoubt = &n.Total
 	case pipeline.NotifyTriggerChanged:
 		t.mu.notifyMissing = !n.Working
-	case ListenerChanged:
+	case pipeline.ListenerChanged:
 		t.mu.listens, t.mu.listenErr = true, n.Err
-	case Audited:
+	case pipeline.Audited:
 		t.mu.publishing = n.Publishing
-	case PartitionsChanged:
+	case pipeline.PartitionsChanged:
 		t.mu.partitions = n.Count
-	case TopicsRefusing:
-		t.mu.refusingTopics = n.report()
-	case SchemaChecked:
-		t.mu.findings = schema.Codes(n.Findings, schema.Warning)
+	case pipeline.TopicsRefusing:
+		t.mu.refusingTopics = reportedTopics(n.Topics)
+	case pipeline.SchemaChecked:
+		t.mu.findings = n.Warnings
 	}
 }
 
-func (t *Tracker) countsOf(notice any) (c counts) {
+// reportedTopics keeps as many topics as fit into a report.
+func reportedTopics(all []pipeline.RefusingTopic) (topics []report.RefusingTopic) {
+	bytesLeft := report.MaxTopicBytes
+	for _, t := range all {
+		if bytesLeft -= len(t.Topic); bytesLeft < 0 || len(topics) == report.MaxRefusingTopics {
+			break
+		}
+		topics = append(topics, report.RefusingTopic{Name: t.Topic, Code: t.Code})
+	}
+	return topics
+}
+
+func (t *Tracker) countsOf(notice pipeline.Notice) (c counts) {
 	switch n := notice.(type) {
 	case pipeline.Claimed:
 		c = t.claimed(n.Batch, n.Took)
@@ -125,11 +136,11 @@ func (t *Tracker) countsOf(notice any) (c counts) {
 		}
 	case pipeline.WokenUp:
 		c.rates.Hinted = 1
-	case ProcessStalled:
+	case pipeline.ProcessStalled:
 		c.longestStall = n.Duration
 	case pipeline.RateLimited:
 		c.rateLimited = n.Waited
-	case Throttled:
+	case pipeline.Throttled:
 		c.throttled = n.Duration
 	}
 	return c

@@ -43,8 +43,8 @@ func TestReportCountsLastMinute(t *testing.T) {
 			observe(pipeline.Claimed{Batch: event.Batch{Events: make([]event.Event, 2), Reclaimed: 1}, Took: 3 * time.Millisecond})
 			observe(pipeline.Published{Took: 80 * time.Millisecond})
 			observe(pipeline.Published{Took: time.Minute, Err: errors.New("no answer")})
-			observe(ProcessStalled{Duration: 2999500 * time.Microsecond})
-			observe(ProcessStalled{Duration: time.Millisecond})
+			observe(pipeline.ProcessStalled{Duration: 2999500 * time.Microsecond})
+			observe(pipeline.ProcessStalled{Duration: time.Millisecond})
 			observe(pipeline.PoisonSuspected{Took: 80 * time.Millisecond})
 			observe(pipeline.Renewed{Rows: event.RowCounts{Renewed: 9, Stale: 1}})
 			observe(pipeline.Settled{Rows: event.RowCounts{
@@ -120,11 +120,11 @@ func TestEveryWarningCanBeReported(t *testing.T) {
 
 	tracker := NewTracker(report.Report{}, 10)
 	require.Nil(t, tracker.Report().Findings)
-	tracker.Observe(SchemaChecked{Findings: append(warnings(report.FindingCodes()...), schema.Finding{Code: report.TableMissing, Severity: schema.Blocking})})
+	tracker.Observe(NoticeOfFindings(append(warnings(report.FindingCodes()...), schema.Finding{Code: report.TableMissing, Severity: schema.Blocking})))
 	require.Len(t, tracker.Report().Findings, report.MaxFindings)
-	tracker.Observe(SchemaChecked{Findings: warnings(report.IndexMissing, report.IndexMissing)})
+	tracker.Observe(NoticeOfFindings(warnings(report.IndexMissing, report.IndexMissing)))
 	require.Equal(t, []report.Code{report.IndexMissing}, tracker.Report().Findings)
-	tracker.Observe(SchemaChecked{})
+	tracker.Observe(pipeline.SchemaChecked{})
 	require.Empty(t, tracker.Report().Findings)
 }
 

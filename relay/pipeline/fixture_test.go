@@ -56,8 +56,8 @@ func (f *fixture) withWorkers(n int, change func(*Config)) {
 }
 
 // on adds an observer for notices of one type.
-func on[N any](c *Config, observe func(N)) {
-	c.Observer = Observers(c.Observer, func(notice any) {
+func on[N Notice](c *Config, observe func(N)) {
+	c.Observer = Observers(c.Observer, func(notice Notice) {
 		if n, ok := notice.(N); ok {
 			observe(n)
 		}

@@ -47,10 +47,20 @@ type ShardStore interface {
 	Changed() <-chan struct{}
 }
 
+// Encoder turns the events of rows into the records that consumers expect, one batch at a time. Each worker has its own.
+type Encoder interface {
+	// Encode returns b with encoded copies of its events, in the same order. An event that cannot be encoded gets a Refusal.
+	// mayPublish is false if the batch must wait as a whole.
+	Encode(ctx context.Context, b event.Batch, deadline *event.Deadline) (encoded event.Batch, mayPublish bool)
+	// Release follows each Encode, once the copies have their outcomes. The next Encode may reuse their memory.
+	Release(outcomes []event.Outcome)
+}
+
 // Publisher sends one batch at a time to the broker. Each worker has its own.
 type Publisher interface {
 	// Publish returns one outcome per event of b by the deadline, which may move. An error concerns the broker or
-	// every topic, never a record, and leaves the outcomes valid.
+	// every topic, never a record, and leaves the outcomes valid. If b has a Journal, Publish writes to the
+	// database through it before it sends.
 	Publish(ctx context.Context, b event.Batch, deadline *event.Deadline) ([]event.Outcome, error)
 }
 

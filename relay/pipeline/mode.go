@@ -8,10 +8,10 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// claimMode is all that differs between claims in rows and claims by shard.
+// claimMode is all that differs between claims by shard (below) and claims in rows (mode_rows.go).
 type claimMode interface {
-	// runWorker publishes and settles claimed batches until there are no more.
-	runWorker(workCtx context.Context, publisher Publisher, watch workerWatchdogs)
+	// runWorker sends and settles claimed batches until there are no more.
+	runWorker(workCtx context.Context, w *worker)
 	// release returns some events of b without an attempt.
 	release(ctx context.Context, b event.Batch, events []int, mode event.ReleaseMode) (event.RowCounts, error)
 	// finish follows the last settle or release of a batch.
@@ -41,7 +41,43 @@ func newClaimMode(p *Pipeline) claimMode {
 	case ShardStore:
 		return shardMode{p, store}
 	case RowStore:
-		return &rowMode{Pipeline: p, store: store, changed: make(chan struct{}, 1), unsettled: &unsettled{isOrdered: p.config.Ordered}}
+		return newRowMode(p, store)
 	}
 	panic(fmt.Sprintf("pipeline: %T is neither a ShardStore nor a RowStore", p.config.Store))
+}
+
+// shardMode lets each worker settle its own batches. Its runWorker is in batch.go.
+type shardMode struct {
+	*Pipeline
+	store ShardStore
+}
+
+// release writes nothing: events without an outcome are claimed again after finish.
+func (shardMode) release(_ context.Context, _ event.Batch, events []int, _ event.ReleaseMode) (event.RowCounts, error) {
+	return event.RowCounts{Released: len(events)}, nil
+}
+
+func (m shardMode) finish(workCtx context.Context, leased *leasedBatch, unackedByHealthyBroker bool) {
+	ctx, cancel := settleContext(workCtx, leased.leaseEnd())
+	defer cancel()
+	m.store.Finish(ctx, leased.batch, unackedByHealthyBroker)
+}
+
+// waitToClaim keeps the claimer from reserving shards for a batch that no worker may ever come for.
+func (m shardMode) waitToClaim(ctx context.Context) error {
+	return m.inFlight.waitBelow(ctx, m.maxBatches())
+}
+
+func (shardMode) limitRows(rows int) int { return rows }
+
+func (m shardMode) maxBatches() int { return len(m.config.Publishers) }
+
+// outageLooksLikePoison is true, because in an outage the first batch of every shard fails repeatedly.
+func (shardMode) outageLooksLikePoison() bool { return true }
+
+// minShardWait is shorter than minIdleWait, because a small batch costs no durable commit.
+const minShardWait = time.Millisecond
+
+func (m shardMode) polling() polling {
+	return polling{shortest: minShardWait, changed: m.store.Changed()}
 }

@@ -2,11 +2,14 @@ package pipeline
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
 )
+
+// This file has all that only claims in rows need.
 
 // rowMode overlaps claim, send and settle of consecutive batches, since each of the three waits for a server.
 type rowMode struct {
@@ -19,30 +22,61 @@ type rowMode struct {
 	retriesUntil time.Time
 }
 
-// runWorker sends the next batch while its settler records the last one.
-func (m *rowMode) runWorker(workCtx context.Context, publisher Publisher, watch workerWatchdogs) {
+func newRowMode(p *Pipeline, store RowStore) *rowMode {
+	return &rowMode{Pipeline: p, store: store, changed: make(chan struct{}, 1), unsettled: &unsettled{isOrdered: p.config.Ordered}}
+}
+
+// runWorker takes the steps of batch.go. The worker sends the next batch while a second goroutine settles the last one.
+func (m *rowMode) runWorker(workCtx context.Context, w *worker) {
 	done := make(chan attemptedBatch)
 	var settler sync.WaitGroup
 	settler.Go(func() {
 		for sent := range done {
-			watch.settling.begin(sent.settleEnd())
+			w.settling.begin(sent.settleEnd())
 			m.refundTopicOutages(workCtx, sent)
-			settlements, failed := m.settleOne(workCtx, sent)
+			settlements, failed := m.settle(workCtx, sent)
 			m.unsettled.settled(sent.batch, settlements, failed)
 			m.survived(workCtx, sent.batch, settlements)
 			m.expectRows(settlements)
-			watch.settling.end()
+			w.settling.end()
 		}
 	})
+	sendOnce := func(ctx context.Context, b event.Batch, deadline *event.Deadline) ([]event.Outcome, error) {
+		return m.unsettled.sendOthers(ctx, b, deadline, w.send)
+	}
 	for leased := range m.claimed {
-		done <- m.send(workCtx, publishOnlyOnce{publisher, m.unsettled}, watch.sending, leased)
+		done <- w.attempt(workCtx, leased, sendOnce)
 	}
 	close(done)
 	settler.Wait()
 }
 
-// expectRows follows a settle. It can make rows claimable, which no trigger notifies: the next events of its keys, and
-// the events that were not published.
+// refundTopicOutages gives back the attempt that the claim has counted for events whose topic is out. It must precede the
+// settle, which ends the claim.
+func (m *rowMode) refundTopicOutages(workCtx context.Context, sent attemptedBatch) {
+	var events []int
+	for i, o := range sent.outcomes {
+		if o.RetryAfter > 0 {
+			events = append(events, i)
+		}
+	}
+	if len(events) > 0 {
+		sent.stopRenewal()
+		m.releaseEvents(workCtx, sent.leasedBatch, events, event.RefundOnly)
+	}
+}
+
+// survived keeps the lease of an isolated event from counting as a crash (guarantee I3). An event that was to be FAILED stays so.
+func (m *rowMode) survived(workCtx context.Context, b event.Batch, settled []event.Settlement) {
+	if b.Isolated && settled[0].Action != event.Fail {
+		ctx, cancel := settleContext(workCtx, time.Now())
+		defer cancel()
+		m.store.Survived(ctx, b)
+	}
+}
+
+// expectRows wakes the claimer for the rows that a settle has made claimable, because no trigger notifies them: the next events
+// of the settled keys, and the events that were not published.
 func (m *rowMode) expectRows(settled []event.Settlement) {
 	isChanged := m.config.Ordered
 	m.mu.Lock()
@@ -62,6 +96,9 @@ func (m *rowMode) expectRows(settled []event.Settlement) {
 }
 
 func (m *rowMode) release(ctx context.Context, b event.Batch, events []int, mode event.ReleaseMode) (event.RowCounts, error) {
+	if mode == event.DueNow && m.config.Ordered {
+		mode = event.KeepDueTime // A new due time would change the order of the key.
+	}
 	return m.store.Release(ctx, b, events, mode)
 }
 
@@ -84,4 +121,135 @@ func (m *rowMode) polling() polling {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return polling{shortest: minIdleWait, changed: m.changed, retriesUntil: m.retriesUntil}
+}
+
+// unsettled remembers the events of a RowStore that are published, but whose settle has failed until the lease ended.
+// When the relay claims them again, it only settles them. A ShardStore keeps such a list itself.
+type unsettled struct {
+	isOrdered bool
+
+	mu sync.Mutex
+	// byKey has the events of each key in order. An event without an order is a key of its own.
+	byKey map[string][]unsettledEvent
+	// isStuck is set if the last settle has recorded nothing.
+	isStuck bool
+}
+
+type unsettledEvent struct {
+	id, row  string
+	attempts int
+}
+
+// maxUnsettledKeys is several times the events in flight. Other relays may have settled old entries.
+const maxUnsettledKeys = 50_000
+
+func (u *unsettled) keyOf(e *event.Event) string {
+	if u.isOrdered && e.Key != nil {
+		return "key " + string(e.Key)
+	}
+	return "row " + e.Row
+}
+
+// settled takes the events of a batch whose settle has failed, by index.
+func (u *unsettled) settled(b event.Batch, settlements []event.Settlement, failed []int) {
+	published := indexes(settlements, event.Sent)
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if len(failed)+len(u.byKey) == 0 || len(published) == 0 {
+		u.isStuck = u.isStuck && len(published) == 0
+		return
+	}
+	if u.byKey == nil || len(u.byKey) > maxUnsettledKeys {
+		u.byKey = map[string][]unsettledEvent{}
+	}
+	u.isStuck = true
+	for _, i := range published {
+		e, isFailed := &b.Events[i], slices.Contains(failed, i)
+		u.isStuck = u.isStuck && isFailed
+		u.update(u.keyOf(e), unsettledEvent{e.ID, e.Row, e.Attempts}, isFailed)
+	}
+}
+
+func (u *unsettled) update(key string, e unsettledEvent, isFailed bool) {
+	known := u.byKey[key]
+	switch at := slices.IndexFunc(known, e.isSame); {
+	case at >= 0 && isFailed:
+		known[at] = e
+	case at >= 0:
+		known = slices.Delete(known, at, at+1)
+	case isFailed:
+		known = append(known, e)
+	}
+	if u.byKey[key] = known; len(known) == 0 {
+		delete(u.byKey, key)
+	}
+}
+
+func (e unsettledEvent) isSame(other unsettledEvent) bool {
+	return e.id == other.id && e.row == other.row
+}
+
+// limit lets single events probe whether settles work again.
+func (u *unsettled) limit(rows int) int {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.isStuck {
+		return min(rows, 1)
+	}
+	return rows
+}
+
+// alreadyPublished marks the events of b that need no send, or returns nil. Once anyone may have repeated an event, the later
+// ones of its key are repeated too, so that the key ends with its newest.
+func (u *unsettled) alreadyPublished(b event.Batch) (skip []bool) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if len(u.byKey) == 0 {
+		return nil
+	}
+	skip = make([]bool, len(b.Events))
+	skipped := map[string]int{}
+	for i := range b.Events {
+		e := &b.Events[i]
+		key := u.keyOf(e)
+		known, nth := u.byKey[key], skipped[key]
+		if nth >= len(known) {
+			continue
+		}
+		// A replayed event must be published, and is not reclaimed. An outage may have refunded the attempt.
+		claims := e.Attempts - known[nth].attempts
+		if skip[i] = known[nth].isSame(unsettledEvent{id: e.ID, row: e.Row}) && e.Reclaimed && claims >= 0; skip[i] {
+			skipped[key]++
+		}
+		if !skip[i] || claims > 1 {
+			u.byKey[key] = known[:skipped[key]]
+		}
+	}
+	return skip
+}
+
+// sendOthers passes to send only the events of b that are not published yet.
+func (u *unsettled) sendOthers(ctx context.Context, b event.Batch, deadline *event.Deadline, send sendFunc) ([]event.Outcome, error) {
+	skip := u.alreadyPublished(b)
+	if !slices.Contains(skip, true) {
+		return send(ctx, b, deadline)
+	}
+	outcomes, all := make([]event.Outcome, len(skip)), b.Events
+	var sent []int
+	b.Events = nil
+	for i := range all {
+		if skip[i] {
+			outcomes[i] = event.Outcome{Kind: event.Published, IsEarlier: true}
+		} else {
+			sent, b.Events = append(sent, i), append(b.Events, all[i])
+		}
+	}
+	if len(sent) == 0 {
+		return outcomes, nil
+	}
+	some, err := send(ctx, b, deadline)
+	for nth := range min(len(some), len(sent)) {
+		outcomes[sent[nth]] = some[nth]
+	}
+	return outcomes, err
 }

@@ -4,15 +4,19 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// Observer receives notices: values of the types below. The pipeline itself neither logs nor counts.
-// An observer is called from several goroutines, must return quickly, and ignores types that it does not need.
-type Observer func(notice any)
+// Notice is something that has happened in a relay, and that the metrics, the report, the audit or a drain must know. Only the
+// types of this file are notices. Something that only becomes a log line is no notice: its source logs it.
+type Notice interface{ isNotice() }
+
+// Observer receives notices. It is called from several goroutines, must return quickly, and ignores types that it does not need.
+type Observer func(notice Notice)
 
 // Observers returns an observer that calls each of all in turn, skipping nil.
 func Observers(all ...Observer) Observer {
-	return func(notice any) {
+	return func(notice Notice) {
 		for _, observe := range all {
 			if observe != nil {
 				observe(notice)
@@ -21,6 +25,7 @@ func Observers(all ...Observer) Observer {
 	}
 }
 
+// These notices come from the pipeline.
 type (
 	// Claimed follows each committed claim, including an empty one.
 	Claimed struct {
@@ -83,9 +88,81 @@ type (
 		Rows int
 		Took time.Duration
 	}
-	// TaskFailed reports an error of a background task, which will be retried.
-	TaskFailed struct {
-		Task string
-		Err  error
-	}
+	// RateLimited reports one wait for the rate limit.
+	RateLimited struct{ Waited time.Duration }
 )
+
+// These notices come from the background jobs of package relay.
+type (
+	// Audited reports that the audit of the fleet's progress has a new verdict.
+	Audited struct {
+		report.Publishing
+		WasStalled bool
+	}
+	// SchemaChecked carries the result of a full schema check.
+	SchemaChecked struct {
+		// Findings are those of every severity.
+		Findings []Cause
+		// Warnings are the codes that the report lists.
+		Warnings []report.Code
+	}
+	// InDoubtCounted carries the table's total of events in doubt. It follows each backlog sample of exactly-once delivery.
+	InDoubtCounted struct{ Total int64 }
+	// ListenerChanged reports that LISTEN has started to work, or has failed with Err.
+	ListenerChanged struct{ Err error }
+	// ShardsCounted carries the number of shards that the relay owns.
+	ShardsCounted struct{ Owned int }
+	// PartitionsChanged carries the partition count of the fleet's topic. Previous is 0 the first time.
+	PartitionsChanged struct{ Count, Previous int }
+	// TopicsRefusing lists the topics whose events wait while others continue. It follows each change.
+	TopicsRefusing struct{ Topics []RefusingTopic }
+	// Throttled carries the time since the last such notice in which a broker has throttled the relay.
+	Throttled struct{ Duration time.Duration }
+	// RegistryChanged carries the schema registry's problem, or nil. Claims go on unless its circuit breaker trips too.
+	RegistryChanged struct{ Problem *report.Problem }
+	// SpansCounted counts the spans that the collector has accepted, and those that are lost.
+	SpansCounted struct{ Exported, Dropped int }
+	// ProcessStalled carries the longest stall of the last second, normally close to 0.
+	ProcessStalled struct{ Duration time.Duration }
+)
+
+// RefusingTopic is a topic that takes no records.
+type RefusingTopic struct {
+	Topic string
+	Code  report.Code
+	Cause string
+}
+
+// Cause has the code OK if there is no problem.
+func (n RegistryChanged) Cause() Cause {
+	if n.Problem == nil {
+		return Cause{Code: report.OK}
+	}
+	return Cause{Code: n.Problem.Code, Details: n.Problem.Details}
+}
+
+func (Claimed) isNotice()              {}
+func (Published) isNotice()            {}
+func (PoisonSuspected) isNotice()      {}
+func (Renewed) isNotice()              {}
+func (Settled) isNotice()              {}
+func (SettleFailed) isNotice()         {}
+func (InFlightChanged) isNotice()      {}
+func (BreakerTripped) isNotice()       {}
+func (BreakerReset) isNotice()         {}
+func (BacklogSampled) isNotice()       {}
+func (NotifyTriggerChanged) isNotice() {}
+func (WokenUp) isNotice()              {}
+func (Purged) isNotice()               {}
+func (RateLimited) isNotice()          {}
+func (Audited) isNotice()              {}
+func (SchemaChecked) isNotice()        {}
+func (InDoubtCounted) isNotice()       {}
+func (ListenerChanged) isNotice()      {}
+func (ShardsCounted) isNotice()        {}
+func (PartitionsChanged) isNotice()    {}
+func (TopicsRefusing) isNotice()       {}
+func (Throttled) isNotice()            {}
+func (RegistryChanged) isNotice()      {}
+func (SpansCounted) isNotice()         {}
+func (ProcessStalled) isNotice()       {}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -37,10 +38,10 @@ func (p *Pipeline) keepOwnership(ctx context.Context) {
 			_ = p.ownership.waitTripped(confirmed) // A timeout also calls for the next check.
 			cancel()
 			if !p.ownership.isHealthy() {
-				_ = Sleep(ctx, p.ownership.probeWait()) // The loop sees that ctx has ended.
+				_ = job.Sleep(ctx, p.ownership.probeWait()) // The loop sees that ctx has ended.
 			}
 		default:
-			_ = Sleep(ctx, p.ownershipFailed(err)) // The loop sees that ctx has ended.
+			_ = job.Sleep(ctx, p.ownershipFailed(err)) // The loop sees that ctx has ended.
 		}
 	}
 }

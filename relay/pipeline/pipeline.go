@@ -2,11 +2,13 @@ package pipeline
 
 import (
 	"context"
+	"log/slog"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/job"
 )
 
 // Config requires Store, Capabilities, Publishers, both checks, Diagnose, BatchSize and Retry.
@@ -16,6 +18,10 @@ type Config struct {
 	Capabilities event.Capabilities
 	// Publishers has one entry per worker.
 	Publishers []Publisher
+	// NewEncoder is called once per worker. It is nil if events are published as they are stored.
+	NewEncoder func() Encoder
+	// QueueSpans gets the encoded events of each batch with their outcomes, and must not wait. It is nil without a collector of traces.
+	QueueSpans func(ctx context.Context, events []event.Event, outcomes []event.Outcome, sentAt time.Time)
 	// CheckDatabase and CheckBroker reset the circuit breakers.
 	CheckDatabase, CheckBroker Check
 	// CheckOwnership acquires or confirms the fleet's ownership of the table. nil skips ownership.
@@ -47,6 +53,8 @@ type Config struct {
 	// SettleGrace more.
 	Grace    time.Duration
 	Observer Observer
+	// Log gets the failures of background jobs; unset: they are not logged.
+	Log *slog.Logger
 }
 
 const (
@@ -56,7 +64,6 @@ const (
 	SettleGrace = 5 * time.Second
 	// claimTimeout is a last resort. The store times out much earlier, and can tell whether the claim committed.
 	claimTimeout = 45 * time.Second
-	sampleEvery  = 5 * time.Second
 )
 
 // Pipeline claims, publishes and settles the events of one table.
@@ -79,10 +86,8 @@ type Pipeline struct {
 	outageDetector outageDetector
 	watchdogs      []*watchdog
 	claiming       *watchdog
-	workers        []workerWatchdogs
+	workers        []*worker
 }
-
-type workerWatchdogs struct{ sending, settling *watchdog }
 
 // New returns a pipeline that starts with Run.
 func New(c Config) *Pipeline {
@@ -91,6 +96,9 @@ func New(c Config) *Pipeline {
 	}
 	if c.MaxBytes == 0 {
 		c.MaxBytes = defaultMaxBytes
+	}
+	if c.Log == nil {
+		c.Log = slog.New(slog.DiscardHandler)
 	}
 	c.Observer = Observers(c.Observer)
 	p := &Pipeline{
@@ -102,8 +110,12 @@ func New(c Config) *Pipeline {
 	p.reachedRegistry.Store(c.CheckRegistry == nil)
 	p.mode = newClaimMode(p)
 	p.claiming = p.newWatchdog()
-	for range c.Publishers {
-		p.workers = append(p.workers, workerWatchdogs{p.newWatchdog(), p.newWatchdog()})
+	for _, publisher := range c.Publishers {
+		w := &worker{Pipeline: p, publisher: publisher, sending: p.newWatchdog(), settling: p.newWatchdog()}
+		if c.NewEncoder != nil {
+			w.encoder = c.NewEncoder()
+		}
+		p.workers = append(p.workers, w)
 	}
 	return p
 }
@@ -127,6 +139,9 @@ func (p *Pipeline) WaitForRegistry(ctx context.Context) error { return p.registr
 // RegistryFailed stops claims until Config.CheckRegistry passes.
 func (p *Pipeline) RegistryFailed(err error) { p.registry.trip(err) }
 
+// RecheckBroker ends the wait before the next health check of a tripped broker.
+func (p *Pipeline) RecheckBroker() { p.broker.hurry() }
+
 // BrokerAvailable reports whether the broker's circuit breaker allows claims.
 func (p *Pipeline) BrokerAvailable() bool { return p.broker.isHealthy() }
 
@@ -134,25 +149,18 @@ func (p *Pipeline) BrokerAvailable() bool { return p.broker.isHealthy() }
 func (p *Pipeline) Run(ctx context.Context) {
 	workCtx, endWork := p.workContext(ctx)
 	defer endWork()
+	stopJobs := job.Start(ctx, p.jobs()...)
+	defer stopJobs()
+	stopOwning := job.Start(context.WithoutCancel(ctx), p.keepOwnership)
+	defer stopOwning()
 
-	var background, stages sync.WaitGroup
-	background.Go(func() { p.database.probeWhileTripped(ctx, p.config.CheckDatabase) })
-	background.Go(func() { p.broker.probeWhileTripped(ctx, notingSuccess(p.config.CheckBroker, &p.reachedBroker)) })
-	background.Go(func() { p.registry.probeWhileTripped(ctx, notingSuccess(p.config.CheckRegistry, &p.reachedRegistry)) })
-	background.Go(func() { p.sampleBacklog(ctx) })
-	background.Go(func() { p.runRetention(ctx) })
-	owning, endOwnership := context.WithCancel(context.WithoutCancel(ctx))
-	defer endOwnership()
-	background.Go(func() { p.keepOwnership(owning) })
-
-	claimer := &claimer{Pipeline: p, releaseBatch: func(leased *leasedBatch) { p.releaseBatch(workCtx, leased) }}
-	stages.Go(func() { claimer.run(ctx) })
-	for i, publisher := range p.config.Publishers {
-		stages.Go(func() { p.mode.runWorker(workCtx, publisher, p.workers[i]) })
+	var path sync.WaitGroup
+	claimer := &claimer{Pipeline: p, waiter: waiter{Pipeline: p}, release: func(leased *leasedBatch) { p.releaseBatch(workCtx, leased) }}
+	path.Go(func() { claimer.run(ctx) })
+	for _, w := range p.workers {
+		path.Go(func() { p.mode.runWorker(workCtx, w) })
 	}
-	stages.Wait()
-	endOwnership()
-	background.Wait()
+	path.Wait()
 }
 
 // workContext outlives ctx by the grace period.
@@ -166,31 +174,53 @@ func (p *Pipeline) workContext(ctx context.Context) (context.Context, context.Ca
 	return workCtx, func() { stop(); cancel() }
 }
 
-func notingSuccess(check Check, hasPassed *atomic.Bool) Check {
-	return func(ctx context.Context) error {
-		err := check(ctx)
-		if err == nil {
-			hasPassed.Store(true)
-		}
-		return err
-	}
-}
-
-func (p *Pipeline) sampleBacklog(ctx context.Context) {
-	for p.database.waitHealthy(ctx) == nil {
-		b, err := p.config.Store.Backlog(ctx)
-		switch {
-		case err == nil:
-			p.observe(BacklogSampled{Backlog: b})
-		case ctx.Err() == nil:
-			p.observe(TaskFailed{Task: "sample the backlog", Err: err})
-		}
-		if Sleep(ctx, sampleEvery) != nil {
-			return
-		}
-	}
-}
-
 func (p *Pipeline) allHealthy() bool {
 	return p.database.isHealthy() && p.ownership.isHealthy() && p.broker.isHealthy() && p.registry.isHealthy()
+}
+
+func (p *Pipeline) waitAllHealthy(ctx context.Context) error {
+	for {
+		for _, b := range []*breaker{p.database, p.ownership, p.broker, p.registry} {
+			if err := b.waitHealthy(ctx); err != nil {
+				return err
+			}
+		}
+		if p.allHealthy() {
+			return nil
+		}
+	}
+}
+
+// stuckAfter is how far a step may overrun its deadline before the liveness probe fails.
+const stuckAfter = 30 * time.Second
+
+// watchdog holds the deadline of a goroutine's current step.
+type watchdog struct {
+	// bound is nil while idle. A time.Time keeps the monotonic reading, so a clock change has no effect.
+	bound atomic.Pointer[time.Time]
+}
+
+func (s *watchdog) begin(bound time.Time) { s.bound.Store(&bound) }
+
+func (s *watchdog) end() { s.bound.Store(nil) }
+
+func (s *watchdog) isStuck() bool {
+	bound := s.bound.Load()
+	return bound != nil && time.Since(*bound) > stuckAfter
+}
+
+// Live reports whether no claim, send or settle is stuck. Waiting for an outage to end counts as idle.
+func (p *Pipeline) Live() bool {
+	for _, s := range p.watchdogs {
+		if s.isStuck() {
+			return false
+		}
+	}
+	return true
+}
+
+func (p *Pipeline) newWatchdog() *watchdog {
+	s := &watchdog{}
+	p.watchdogs = append(p.watchdogs, s)
+	return s
 }

@@ -2,9 +2,11 @@ package pipeline
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // A claim for suspected poison events drains the pipeline first, so one that fails or finds nothing backs off.
@@ -31,11 +33,53 @@ func (c *claimer) claimPoison(ctx context.Context) int {
 	return len(b.Events)
 }
 
-// survived keeps the lease of an isolated event from counting as a crash (guarantee I3). An event that was to be FAILED stays so.
-func (m *rowMode) survived(workCtx context.Context, b event.Batch, settled []event.Settlement) {
-	if b.Isolated && settled[0].Action != event.Fail {
-		ctx, cancel := settleContext(workCtx, time.Now())
-		defer cancel()
-		m.store.Survived(ctx, b)
+// outageDetector tells a broker outage from a poison event that is never acknowledged (guarantee I10). Another
+// worker's success proves nothing: the broker may have failed right after it, or only for some partitions.
+type outageDetector struct {
+	mu sync.Mutex
+	// unacknowledged has the event IDs of the last batch with unknown outcomes, until an event is published.
+	unacknowledged map[string]bool
+	// confirmed is set once unrelated batches have had unknown outcomes since then.
+	confirmed bool
+}
+
+func (d *outageDetector) sawPublished() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.unacknowledged, d.confirmed = nil, false
+}
+
+// sawUnknown records b and reports whether the previous batch with unknown outcomes had no event in common with
+// it.
+func (d *outageDetector) sawUnknown(b event.Batch) (unrelated bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	unrelated = d.unacknowledged != nil
+	ids := make(map[string]bool, len(b.Events))
+	for i := range b.Events {
+		ids[b.Events[i].ID] = true
+		unrelated = unrelated && !d.unacknowledged[b.Events[i].ID]
 	}
+	d.unacknowledged, d.confirmed = ids, d.confirmed || unrelated
+	return unrelated
+}
+
+func (d *outageDetector) isConfirmed() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.confirmed
+}
+
+// brokerIsHealthy is called after unknown outcomes. Two unrelated batches in a row mean an outage, unless this one
+// consists of suspected poison events. Otherwise the health check decides.
+func (p *Pipeline) brokerIsHealthy(workCtx context.Context, leased *leasedBatch) bool {
+	if p.outageDetector.sawUnknown(leased.batch) && !leased.claimedAsPoison {
+		return false
+	}
+	if p.mode.outageLooksLikePoison() && leased.claimedAsPoison && p.outageDetector.isConfirmed() {
+		return false
+	}
+	ctx, cancel := context.WithDeadline(workCtx, leased.leaseEnd().Add(-settings.MinMargin))
+	defer cancel()
+	return runCheck(ctx, p.config.CheckBroker) == nil
 }

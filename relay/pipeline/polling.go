@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/job"
 )
 
 const (
@@ -73,7 +74,7 @@ func (w *waiter) wait(ctx context.Context, foundRows bool) (why wakeUp, err erro
 		changed = true
 	case <-ctx.Done():
 	}
-	err = Sleep(ctx, polling.shortest-time.Since(begin))
+	err = job.Sleep(ctx, polling.shortest-time.Since(begin))
 	// The claim that follows answers every signal that has arrived so far.
 	if received(w.config.Notifications) {
 		notified = true

@@ -4,6 +4,8 @@ import (
 	"context"
 	"math/rand/v2"
 	"time"
+
+	"github.com/relayfleet/relayfleet/relay/job"
 )
 
 // RateLimit is a token bucket that all relays of a fleet share. A token allows one event.
@@ -13,9 +15,6 @@ type RateLimit interface {
 	// Smallest is the most tokens that Take returns if one is wanted.
 	Smallest() int
 }
-
-// RateLimited is the notice of one wait for the rate limit.
-type RateLimited struct{ Waited time.Duration }
 
 const (
 	// takeEvery is the mean wait at an empty bucket.
@@ -123,7 +122,7 @@ func (c *claimer) waitForTokens(ctx context.Context) error {
 			return err
 		}
 	}
-	return Sleep(ctx, time.Until(c.tokens.nextTake))
+	return job.Sleep(ctx, time.Until(c.tokens.nextTake))
 }
 
 func (c *claimer) takeTokens(ctx context.Context) error {

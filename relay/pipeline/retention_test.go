@@ -3,6 +3,8 @@ package pipeline
 import (
 	"context"
 	"errors"
+	"log/slog"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -40,9 +42,10 @@ func TestRetentionDrainsAndRepeats(t *testing.T) {
 
 func TestRetentionFailureIsReportedAndRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var tries, reported atomic.Int64
+		var tries atomic.Int64
+		var log strings.Builder
 		c := Config{Store: newFakeStore(), Purge: func(context.Context) (int, bool, error) { tries.Add(1); return 0, true, errors.New("no grant") }}
-		on(&c, func(TaskFailed) { reported.Add(1) })
+		c.Log = slog.New(slog.NewTextHandler(&log, nil))
 		p := New(c)
 		p.database.reset()
 		p.ownership.reset()
@@ -50,8 +53,8 @@ func TestRetentionFailureIsReportedAndRetried(t *testing.T) {
 		go p.runRetention(ctx)
 		time.Sleep(10 * purgeEvery)
 		require.InDelta(t, 10, tries.Load(), 2, "once per interval")
-		require.Equal(t, tries.Load(), reported.Load())
 		cancel()
 		synctest.Wait()
+		require.EqualValues(t, tries.Load(), strings.Count(log.String(), `level=WARN msg="background task failed, will retry" task="delete published rows" error="no grant"`))
 	})
 }

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // RetryPolicy applies to events that the broker refuses individually.
@@ -68,6 +67,14 @@ func (p RetryPolicy) afterRetriableError(table event.Capabilities, e event.Event
 	return event.Settlement{Action: event.Retry, Delay: p.delay(e.Attempts, jitter), Reason: reason}
 }
 
+// afterTopicOutage lets an event wait as a retry while its topic is out, so that claims reach the events of other topics. Like any
+// outage, that costs no attempt and fails no event (guarantee I3). The retries are spread over half of their wait, so that they do
+// not crowd out new events.
+func afterTopicOutage(o event.Outcome, jitter float64) event.Settlement {
+	delay := o.RetryAfter - time.Duration(float64(o.RetryAfter)/2*jitter)
+	return event.Settlement{Action: event.Retry, Delay: delay, Reason: o.Reason, Uncounted: true}
+}
+
 // age is at least the time between the attempts so far, which is all that is known of a row whose createdAt was left unset.
 func (p RetryPolicy) age(e event.Event) (age time.Duration) {
 	if e.Age > 0 || !e.CreatedAt.IsZero() {
@@ -102,11 +109,3 @@ func (p RetryPolicy) delay(attempts int, jitter float64) time.Duration {
 	d = min(d, p.MaxBackoff)
 	return d - time.Duration(float64(d)/10*jitter)
 }
-
-// deadline ends the sending of b early enough to settle it within the lease.
-func deadline(b event.Batch) time.Time {
-	return b.Started.Add(b.Lease - settings.Margin(b.Lease))
-}
-
-// leaseEnd is on the local clock, and never later than the lease's end in the database.
-func leaseEnd(b event.Batch) time.Time { return b.Started.Add(b.Lease) }

@@ -1,7 +1,6 @@
 package shape
 
 import (
-	"context"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -18,19 +17,18 @@ import (
 	"github.com/twmb/franz-go/pkg/sr/srfake"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/relay/shape/registry"
 )
 
-// fixture is a step with a fake registry under a path. It is its own publisher.
+// fixture is an encoder with a fake registry under a path. It is its own publisher.
 type fixture struct {
 	t        *testing.T
 	fake     *srfake.Registry
 	settings settings.Settings
 	registry *registry.Registry
-	step     pipeline.Publisher
+	encoder  *Encoder
 	// status replaces the registry's answers unless it is 0.
 	status, requests atomic.Int64
 	// abortedPath is a part of the paths that get no response.
@@ -77,7 +75,7 @@ func (f *fixture) start() (err error) {
 		},
 	})
 	require.NoError(f.t, err)
-	f.step = Before(f, f.settings, f.registry)
+	f.encoder = New(f.settings, f.registry)
 	return f.registry.Check(f.t.Context())
 }
 
@@ -85,7 +83,13 @@ func (f *fixture) seed(subject string, version, id int, kind sr.SchemaType, text
 	f.fake.SeedSchema(subject, version, id, sr.Schema{Schema: text, Type: kind, References: references})
 }
 
-func (f *fixture) Publish(_ context.Context, b event.Batch, _ *event.Deadline) (outcomes []event.Outcome, _ error) {
+// send uses the encoder as a worker of the pipeline does.
+func (f *fixture) send(b event.Batch) (outcomes []event.Outcome) {
+	defer func() { f.encoder.Release(outcomes) }()
+	b, mayPublish := f.encoder.Encode(f.t.Context(), b, event.NewDeadline(time.Now().Add(time.Minute)))
+	if !mayPublish {
+		return slices.Repeat([]event.Outcome{{Kind: event.Unsent}}, len(b.Events))
+	}
 	f.sent = slices.Clone(b.Events)
 	for i := range f.sent {
 		f.sent[i].Payload = slices.Clone(f.sent[i].Payload)
@@ -93,14 +97,13 @@ func (f *fixture) Publish(_ context.Context, b event.Batch, _ *event.Deadline) (
 			outcomes[i] = *f.sent[i].Refusal
 		}
 	}
-	return outcomes, nil
+	return outcomes
 }
 
 func (f *fixture) publish(events ...event.Event) []event.Outcome {
 	f.t.Helper()
 	before := slices.Clone(events)
-	outcomes, err := f.step.Publish(f.t.Context(), event.Batch{Events: events}, event.NewDeadline(time.Now().Add(time.Minute)))
-	require.NoError(f.t, err)
+	outcomes := f.send(event.Batch{Events: events})
 	require.Equal(f.t, before, events, "the store's events have changed")
 	return outcomes
 }

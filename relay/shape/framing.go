@@ -22,7 +22,7 @@ const (
 
 // framer frames the payloads of one batch.
 type framer struct {
-	*step
+	*Encoder
 
 	deadline *event.Deadline
 	began    time.Time
@@ -47,12 +47,12 @@ type lookup struct {
 	isFresh bool
 }
 
-func (s *step) newFramer(deadline *event.Deadline) *framer {
-	f := &framer{step: s, deadline: deadline, began: time.Now(), values: s.values}
-	if s.registry != nil {
+func (enc *Encoder) newFramer(deadline *event.Deadline) *framer {
+	f := &framer{Encoder: enc, deadline: deadline, began: time.Now(), values: enc.values}
+	if enc.registry != nil {
 		size := 0
-		for i := range s.events {
-			size += registry.FrameBytes + len(s.events[i].Payload)
+		for i := range enc.events {
+			size += registry.FrameBytes + len(enc.events[i].Payload)
 		}
 		f.lookups, f.values = map[lookupKey]*lookup{}, slices.Grow(f.values, size)
 	}

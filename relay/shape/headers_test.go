@@ -18,13 +18,15 @@ func headers(pairs ...string) (all []event.Header) {
 }
 
 func TestRelayWithoutShapingHasNoStep(t *testing.T) {
-	f := &fixture{t: t}
-	require.Same(t, f, Before(f, settings.Settings{Tracing: &settings.Tracing{Collector: &settings.Collector{}}}, nil))
+	require.False(t, IsNeeded(settings.Settings{Tracing: &settings.Tracing{Collector: &settings.Collector{}}}))
+	require.True(t, IsNeeded(settings.Settings{Tracing: &settings.Tracing{ContextColumn: "context"}}))
+	require.True(t, IsNeeded(settings.Settings{CloudEvents: &settings.CloudEvents{}}))
+	require.True(t, IsNeeded(settings.Settings{SchemaRegistry: &settings.SchemaRegistry{}}))
 }
 
 func TestCloudEventsHeaders(t *testing.T) {
 	f := &fixture{t: t}
-	f.step = Before(f, settings.Settings{CloudEvents: &settings.CloudEvents{Source: "/shop", TypeFrom: settings.ValueSource{Header: "type"}}}, nil)
+	f.encoder = New(settings.Settings{CloudEvents: &settings.CloudEvents{Source: "/shop", TypeFrom: settings.ValueSource{Header: "type"}}}, nil)
 	outcomes := f.publish(
 		event.Event{ID: "a", Headers: headers("type", "Placed"), ContentType: "application/json", CreatedAt: time.Unix(1, 1000)},
 		event.Event{ID: "b", Headers: headers("ce_source", "/own", "ce_type", "Own", "ce_id", "")},
@@ -42,7 +44,7 @@ func TestCloudEventsHeaders(t *testing.T) {
 func TestTraceContextFromAColumn(t *testing.T) {
 	const parent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
 	f := &fixture{t: t}
-	f.step = Before(f, settings.Settings{Tracing: &settings.Tracing{ContextColumn: "context"}}, nil)
+	f.encoder = New(settings.Settings{Tracing: &settings.Tracing{ContextColumn: "context"}}, nil)
 	both := headers("traceparent", parent, "tracestate", "a=b:c")
 	for column, wanted := range map[string][]event.Header{
 		parent: both[:1], `"` + parent + `"`: both[:1], `{"tracestate": "a=b:c", "n": 1, "traceparent": "` + parent + `"}`: both,

@@ -16,7 +16,7 @@ import (
 	tracepb "go.opentelemetry.io/proto/slim/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/secret"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -72,7 +72,7 @@ func (e *Exporter) Run(ctx context.Context) {
 			backoff = minBackoff
 		} else if ctx.Err() == nil {
 			e.config.Failed(err)
-			_ = pipeline.Sleep(ctx, backoff) // The loop sees that ctx has ended.
+			_ = job.Sleep(ctx, backoff) // The loop sees that ctx has ended.
 			backoff = min(2*backoff, maxBackoff)
 		}
 	}

@@ -19,7 +19,6 @@ import (
 	tracepb "go.opentelemetry.io/proto/slim/otlp/trace/v1"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/pipeline"
 )
 
 // span has no reference to a payload or header, so a queue of them is small.
@@ -31,41 +30,31 @@ type span struct {
 	failure string
 }
 
-// Observing returns a publisher that queues the spans of next.
-func (e *Exporter) Observing(next pipeline.Publisher) pipeline.Publisher { return publisher{e, next} }
-
-type publisher struct {
-	exporter *Exporter
-	next     pipeline.Publisher
-}
-
-func (p publisher) Publish(ctx context.Context, b event.Batch, deadline *event.Deadline) ([]event.Outcome, error) {
-	sentAt := time.Now()
-	outcomes, err := p.next.Publish(ctx, b, deadline)
+// QueueSpans queues a span for each sampled event that has a final outcome. It follows the send that began at sentAt.
+func (e *Exporter) QueueSpans(ctx context.Context, events []event.Event, outcomes []event.Outcome, sentAt time.Time) {
 	end, dropped := time.Now(), 0
 	for i, outcome := range outcomes {
 		if outcome.Kind != event.Published && outcome.Kind != event.PermanentError {
 			continue
 		}
-		e := &b.Events[i]
-		parent := trace.SpanContextFromContext(propagation.TraceContext{}.Extract(ctx, carrier{e}))
+		sent := &events[i]
+		parent := trace.SpanContextFromContext(propagation.TraceContext{}.Extract(ctx, carrier{sent}))
 		if !parent.IsSampled() {
 			continue
 		}
-		s := span{parent: parent, topic: cmp.Or(e.Topic, p.exporter.config.Topic), eventID: e.ID, start: sentAt, end: end, failure: outcome.Reason}
-		if !e.CreatedAt.IsZero() && e.CreatedAt.Before(sentAt) { // The database's clock may be ahead.
-			s.start = e.CreatedAt
+		s := span{parent: parent, topic: cmp.Or(sent.Topic, e.config.Topic), eventID: sent.ID, start: sentAt, end: end, failure: outcome.Reason}
+		if !sent.CreatedAt.IsZero() && sent.CreatedAt.Before(sentAt) { // The database's clock may be ahead.
+			s.start = sent.CreatedAt
 		}
 		select {
-		case p.exporter.queue <- s:
+		case e.queue <- s:
 		default:
 			dropped++
 		}
 	}
 	if dropped > 0 {
-		p.exporter.config.Counted(0, dropped)
+		e.config.Counted(0, dropped)
 	}
-	return outcomes, err
 }
 
 // carrier lets the propagator read an event's headers.

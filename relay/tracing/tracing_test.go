@@ -16,12 +16,6 @@ import (
 	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
-type acknowledging struct{}
-
-func (acknowledging) Publish(_ context.Context, b event.Batch, _ *event.Deadline) ([]event.Outcome, error) {
-	return slices.Repeat([]event.Outcome{{Kind: event.Published}}, len(b.Events)), nil
-}
-
 type counts struct{ exported, dropped atomic.Int64 }
 
 // run publishes sampled events. stop returns when the exporter has ended.
@@ -36,8 +30,7 @@ func run(t *testing.T, url string, events int) (c *counts, stop func()) {
 	ended := make(chan struct{})
 	go func() { defer close(ended); e.Run(ctx) }()
 	sampled := event.Event{Headers: []event.Header{{Key: "traceparent", Value: []byte("00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01")}}}
-	_, err := e.Observing(acknowledging{}).Publish(t.Context(), event.Batch{Events: slices.Repeat([]event.Event{sampled}, events)}, nil)
-	require.NoError(t, err)
+	e.QueueSpans(t.Context(), slices.Repeat([]event.Event{sampled}, events), slices.Repeat([]event.Outcome{{Kind: event.Published}}, events), time.Now())
 	return c, func() { cancel(); <-ended }
 }
 

@@ -50,7 +50,7 @@ func (t *timings) take() (claims, settles, ages []time.Duration) {
 
 // events notes claims of at least that many rows, and settles.
 func (t *timings) events(atLeast int) pipeline.Observer {
-	return func(notice any) {
+	return func(notice pipeline.Notice) {
 		switch n := notice.(type) {
 		case pipeline.Claimed:
 			if len(n.Batch.Events) < atLeast {

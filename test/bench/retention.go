@@ -90,7 +90,7 @@ func (b *bench) aroundDelete(ctx context.Context, s *services) error {
 	}
 
 	var deleted, batches atomic.Int64
-	events := pipeline.Observers(t.events(1), func(notice any) {
+	events := pipeline.Observers(t.events(1), func(notice pipeline.Notice) {
 		if n, ok := notice.(pipeline.Purged); ok {
 			deleted.Add(int64(n.Rows))
 			batches.Add(1)

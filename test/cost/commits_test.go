@@ -40,7 +40,7 @@ func TestSingleCommitsKeepTheirBudgets(t *testing.T) {
 			f := newFixture(t, server, b)
 			takeTraffic := f.recordTraffic()
 			settled := make(chan struct{}, commits)
-			f.start(func(notice any) {
+			f.start(func(notice pipeline.Notice) {
 				if n, ok := notice.(pipeline.Settled); ok && n.Rows.Sent > 0 {
 					settled <- struct{}{}
 				}

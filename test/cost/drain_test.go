@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/observe"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 )
@@ -112,8 +111,8 @@ func newGate(t *testing.T) *gate {
 	return &gate{opened: make(chan struct{}), ended: t.Context().Done()}
 }
 
-func (g *gate) observe(notice any) {
-	if _, ok := notice.(observe.SchemaChecked); ok {
+func (g *gate) observe(notice pipeline.Notice) {
+	if _, ok := notice.(pipeline.SchemaChecked); ok {
 		g.isChecked.Store(true)
 	}
 	n, ok := notice.(pipeline.Published)

@@ -2,6 +2,7 @@ package cost
 
 import (
 	"context"
+	"log/slog"
 	"regexp"
 	"strings"
 	"sync"
@@ -77,7 +78,7 @@ func (f *fixture) start(observer pipeline.Observer) {
 	require.NoError(f.t, err)
 	withDefaults, err := settings.Parse(file)
 	require.NoError(f.t, err)
-	r, err := relay.Open(withDefaults, relay.Options{Observer: pipeline.Observers(observer, f.logFailure)})
+	r, err := relay.Open(withDefaults, relay.Options{Observer: pipeline.Observers(observer, f.logFailure), Log: slog.New(slog.NewTextHandler(f.t.Output(), nil))})
 	require.NoError(f.t, err)
 	ctx, cancel := context.WithCancel(f.t.Context())
 	var running sync.WaitGroup
@@ -85,9 +86,8 @@ func (f *fixture) start(observer pipeline.Observer) {
 	f.t.Cleanup(func() { cancel(); running.Wait(); r.Close() })
 }
 
-func (f *fixture) logFailure(notice any) {
-	switch notice.(type) {
-	case pipeline.BreakerTripped, pipeline.TaskFailed:
+func (f *fixture) logFailure(notice pipeline.Notice) {
+	if _, ok := notice.(pipeline.BreakerTripped); ok {
 		f.t.Logf("%T%+[1]v", notice)
 	}
 }

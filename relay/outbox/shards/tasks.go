@@ -3,10 +3,10 @@ package shards
 import (
 	"context"
 	"errors"
-	"sync"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/job"
 )
 
 const (
@@ -19,7 +19,7 @@ const (
 // Run repeats the background tasks until ctx ends, and then frees the shards. Errors go to failed.
 func (s *Store) Run(ctx context.Context, failed func(task string, err error)) {
 	context.AfterFunc(ctx, s.End) // It interrupts a heartbeat too.
-	var running sync.WaitGroup    // A slow table must not delay the heartbeat.
+	var jobs []job.Job            // Each task is a job of its own, because a slow table must not delay the heartbeat.
 	for _, task := range []struct {
 		name  string
 		every time.Duration
@@ -30,9 +30,13 @@ func (s *Store) Run(ctx context.Context, failed func(task string, err error)) {
 		{"take back crashes", tick, s.TakeBackCrashes},
 		{"find low rows", searchEvery, s.FindLowRows},
 	} {
-		running.Go(func() { repeat(ctx, task.every, task.run, func(err error) { failed(task.name, err) }) })
+		jobs = append(jobs, func(ctx context.Context) {
+			repeat(ctx, task.every, task.run, func(err error) { failed(task.name, err) })
+		})
 	}
-	running.Wait()
+	stop := job.Start(ctx, jobs...)
+	<-ctx.Done()
+	stop()
 	s.End()
 }
 

@@ -7,8 +7,12 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
+
+// Both kinds of store renew, because a send can take longer than a lease. A RowStore moves the lease in the rows of the batch,
+// and a ShardStore confirms that its session still holds the shards.
 
 const (
 	// renewalsPerLease leaves time to retry a failed renewal.
@@ -35,6 +39,14 @@ type leasedBatch struct {
 	renewing      sync.WaitGroup
 }
 
+// leaseEnd is on the local clock, and never later than the lease's end in the database.
+func leaseEnd(b event.Batch) time.Time { return b.Started.Add(b.Lease) }
+
+// deadline ends the sending of b early enough to settle it within the lease.
+func deadline(b event.Batch) time.Time {
+	return b.Started.Add(b.Lease - settings.Margin(b.Lease))
+}
+
 // startRenewal renews the lease of b until stopRenewal, also during a shutdown's grace period.
 func (p *Pipeline) startRenewal(ctx context.Context, b event.Batch, claimedAsPoison bool) *leasedBatch {
 	leased := &leasedBatch{batch: b, claimedAsPoison: claimedAsPoison, deadline: event.NewDeadline(deadline(b)), end: leaseEnd(b)}
@@ -59,12 +71,17 @@ func (leased *leasedBatch) leaseEnd() time.Time {
 	return leased.end
 }
 
+// settleEnd is the latest end of a settle, for the watchdog.
+func (leased *leasedBatch) settleEnd() time.Time {
+	return leased.leaseEnd().Add(minSettleTime + SettleGrace)
+}
+
 // renew restarts the lease at each third of it, up to MaxClaimDuration. The first third counts from the start of the
 // claim, so a slow claim is renewed at once. One lost row ends the sending of the whole batch.
 func (p *Pipeline) renew(ctx context.Context, leased *leasedBatch) {
 	last := leased.batch.Started.Add(p.config.MaxClaimDuration - leased.batch.Lease)
 	wait := time.Until(leased.batch.Started.Add(leased.batch.Lease / renewalsPerLease))
-	for Sleep(ctx, wait) == nil && !leased.deadline.Passed() && !time.Now().After(last) {
+	for job.Sleep(ctx, wait) == nil && !leased.deadline.Passed() && !time.Now().After(last) {
 		renewed, err := p.renewOnce(ctx, leased)
 		switch {
 		case renewed.Stale > 0:

@@ -45,7 +45,7 @@ func TestUnsettledEventsAreSentAgainOnlyWhereOrderOrAReplayNeedsIt(t *testing.T)
 		u := &unsettled{isOrdered: true}
 		u.settled(claimedBatch("a1 b1 a2", 1), slices.Repeat([]event.Settlement{{Action: event.Sent}}, 3), []int{0, 1, 2})
 		var sent []string
-		outcomes, err := publishOnlyOnce{recordingPublisher{&sent}, u}.Publish(t.Context(), test.next, nil)
+		outcomes, err := u.sendOthers(t.Context(), test.next, nil, recordingPublisher{&sent}.Publish)
 		require.NoError(t, err)
 		require.Equal(t, test.want, strings.Join(sent, " "), name)
 		require.Len(t, outcomes, len(test.next.Events), name)

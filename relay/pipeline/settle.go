@@ -3,12 +3,14 @@ package pipeline
 import (
 	"bytes"
 	"context"
-	"math/rand/v2"
 	"slices"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/job"
 )
+
+// This file has the writes of step 6 in batch.go, and what follows when they fail.
 
 const (
 	firstSettleWait = 20 * time.Millisecond
@@ -17,23 +19,6 @@ const (
 	// the rows.
 	minSettleTime = time.Second
 )
-
-// settleEnd is the latest end of a settle, for the watchdog.
-func (leased *leasedBatch) settleEnd() time.Time {
-	return leased.leaseEnd().Add(minSettleTime + SettleGrace)
-}
-
-// settleOne records the outcomes of a batch and ends it. It returns what it has asked the store to record, and the indexes of
-// the events for which that has failed.
-func (p *Pipeline) settleOne(workCtx context.Context, sent attemptedBatch) (asked []event.Settlement, failed []int) {
-	defer p.endBatch(workCtx, sent.leasedBatch, sent.unackedByHealthyBroker)
-	sent.stopRenewal()
-	todo := p.config.Retry.plan(p.config.Capabilities, sent.batch, sent.outcomes, sent.unackedByHealthyBroker, rand.Float64)
-	failed = p.settlePlanned(workCtx, sent.leasedBatch, todo.settlements)
-	p.releaseEvents(workCtx, sent.leasedBatch, todo.unsent, p.unsentMode())
-	p.releaseEvents(workCtx, sent.leasedBatch, todo.unknown, event.RefundOnly)
-	return todo.settlements, failed
-}
 
 // releaseBatch releases a batch that no worker has started.
 func (p *Pipeline) releaseBatch(workCtx context.Context, leased *leasedBatch) {
@@ -46,12 +31,6 @@ func (p *Pipeline) releaseBatch(workCtx context.Context, leased *leasedBatch) {
 	p.releaseEvents(workCtx, leased, all, event.DueNow)
 }
 
-// endBatch follows every batch, whatever has been recorded of it.
-func (p *Pipeline) endBatch(workCtx context.Context, leased *leasedBatch, unackedByHealthyBroker bool) {
-	p.mode.finish(workCtx, leased, unackedByHealthyBroker)
-	p.inFlight.end(leased.batch)
-}
-
 func (p *Pipeline) unsentMode() event.ReleaseMode {
 	if p.stopping.Load() {
 		return event.DueNow
@@ -59,8 +38,8 @@ func (p *Pipeline) unsentMode() event.ReleaseMode {
 	return event.KeepDueTime
 }
 
-// settlePlanned records each action separately, so that an error leaves no recorded outcome uncounted.
-func (p *Pipeline) settlePlanned(workCtx context.Context, leased *leasedBatch, s []event.Settlement) (failed []int) {
+// writeSettlements records each action separately, so that an error leaves no recorded outcome uncounted.
+func (p *Pipeline) writeSettlements(workCtx context.Context, leased *leasedBatch, s []event.Settlement) (failed []int) {
 	var parts [][]int
 	for _, action := range []event.Action{event.Sent, event.Retry, event.Fail} {
 		if some := indexes(s, action); len(some) > 0 {
@@ -100,9 +79,6 @@ func (p *Pipeline) releaseEvents(workCtx context.Context, leased *leasedBatch, e
 	if len(events) == 0 {
 		return
 	}
-	if mode == event.DueNow && p.config.Ordered {
-		mode = event.KeepDueTime // A new due time would change the order of the key.
-	}
 	p.writeWithRetry(workCtx, leased, [][]int{events}, func(ctx context.Context, events []int) (Settled, error) {
 		rows, err := p.mode.release(ctx, leased.batch, events, mode)
 		return Settled{Rows: rows}, err
@@ -130,7 +106,7 @@ func (p *Pipeline) writeWithRetry(
 		if ctx.Err() == nil {
 			p.database.trip(err)
 		}
-		if Sleep(ctx, wait) != nil {
+		if job.Sleep(ctx, wait) != nil {
 			failed = slices.Concat(parts...)
 			p.observe(SettleFailed{Rows: len(failed), Err: err})
 			return failed

@@ -1,0 +1,201 @@
+package relay
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/job"
+	"github.com/relayfleet/relayfleet/relay/observe"
+	"github.com/relayfleet/relayfleet/relay/observe/stall"
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+// jobs are the background jobs that end as soon as the relay is told to stop. The pipeline has a few of its own.
+func (r *Relay) jobs() []job.Job {
+	return []job.Job{
+		r.reloadCredentials, r.listen, r.checkSchema, r.auditProgress, r.watchJournal,
+		r.watchPartitions, r.watchBrokerLimits, r.watchRegistry, r.watchStalls,
+	}
+}
+
+// jobsUntilLastSettle hold locks or export spans, so the batches in flight need them during a shutdown.
+func (r *Relay) jobsUntilLastSettle() []job.Job {
+	return []job.Job{r.keepShards, r.countShards, r.keepWakeUpLock, r.exportSpans}
+}
+
+const reloadCredentialsEvery = 5 * time.Second
+
+// reloadCredentials follows rotations. If new credentials fail, the old ones stay in use.
+func (r *Relay) reloadCredentials(ctx context.Context) {
+	for job.Sleep(ctx, reloadCredentialsEvery) == nil {
+		if err := r.db.Refresh(ctx); err != nil && ctx.Err() == nil {
+			job.LogFailure(r.log, "reload credentials of the database", err)
+		}
+		if err := r.producers[0].Credentials().Refresh(ctx); err != nil && ctx.Err() == nil {
+			job.LogFailure(r.log, "reload credentials of the broker", err)
+		}
+	}
+}
+
+func (r *Relay) listen(ctx context.Context) {
+	if r.listener != nil && r.WaitForDatabase(ctx) == nil {
+		r.listener.Run(ctx)
+	}
+}
+
+func (r *Relay) listenerChanged(working bool, err error) {
+	if working {
+		err = nil
+	}
+	r.observe(pipeline.ListenerChanged{Err: err})
+}
+
+// schemaChecked takes the result of each run of the job checkSchema.
+func (r *Relay) schemaChecked(findings []schema.Finding) {
+	r.findingsLog.LogNew(r.log, findings)
+	r.observe(observe.NoticeOfFindings(findings))
+}
+
+func (r *Relay) auditProgress(ctx context.Context) { r.auditor.Run(ctx, r.store.NewProbe(), r.observe) }
+
+// checkSchemaAfterAudit asks for a schema check when the fleet stops publishing for no known cause, because a finding may explain it.
+func (r *Relay) checkSchemaAfterAudit(notice pipeline.Notice) {
+	if n, ok := notice.(pipeline.Audited); ok && n.IsStalled() && !n.WasStalled && n.Dependency == "" {
+		select {
+		case r.tableChanged <- struct{}{}:
+		default: // A check is pending.
+		}
+	}
+}
+
+func (r *Relay) watchJournal(ctx context.Context) {
+	if r.settings.Delivery == settings.ExactlyOnce {
+		r.auditor.WatchJournal(ctx, r.checker.FindJournalLocks)
+	}
+}
+
+const watchPartitionsEvery = 15 * time.Second
+
+// watchPartitions notices added partitions while the relay is idle. They matter only for ordering.
+func (r *Relay) watchPartitions(ctx context.Context) {
+	if r.settings.Ordering.Mode != settings.OrderKey || r.settings.Topic == "" {
+		return
+	}
+	for job.Sleep(ctx, watchPartitionsEvery) == nil {
+		if r.BrokerAvailable() {
+			_ = r.producers[r.workers()].Probe(ctx) // The next send reports a failure.
+		}
+	}
+}
+
+const (
+	// watchLimitsEvery bounds how long an event waits because all earlier events were for a failing topic.
+	watchLimitsEvery = 500 * time.Millisecond
+	// lookTimeout keeps a slow server from delaying the notices.
+	lookTimeout = 3 * time.Second
+)
+
+// watchBrokerLimits turns what the producers learn into notices. It sleeps while they meet no limit.
+func (r *Relay) watchBrokerLimits(ctx context.Context) {
+	last := publish.LimitsState{IsSettled: true}
+	for ctx.Err() == nil {
+		if last.IsSettled {
+			select {
+			case <-r.limits.Changed():
+			case <-ctx.Done():
+			}
+		}
+		state := r.limits.State()
+		r.noticeLimits(last, state)
+		r.lookForWorkingTopics(ctx, state)
+		last = state
+		_ = job.Sleep(ctx, watchLimitsEvery) // The loop notices the end of ctx.
+	}
+	r.noticeLimits(last, r.limits.State())
+}
+
+func (r *Relay) noticeLimits(last, state publish.LimitsState) {
+	if !slices.Equal(last.Refusals, state.Refusals) {
+		notice := pipeline.TopicsRefusing{}
+		for _, refusal := range state.Refusals {
+			notice.Topics = append(notice.Topics, pipeline.RefusingTopic(refusal))
+		}
+		r.observe(notice)
+	}
+	if state.RequestSize != last.RequestSize {
+		r.log.Warn("broker closes the connection on large requests, request size lowered",
+			"acceptedBytes", state.RequestSize.Accepted, "refusedBytes", state.RequestSize.Refused,
+			"remedy", "none is needed unless a single record is larger; then raise socket.request.max.bytes, or the limit of a proxy")
+	}
+	if state.Throttled > last.Throttled {
+		r.observe(pipeline.Throttled{Duration: state.Throttled - last.Throttled})
+	}
+}
+
+// lookForWorkingTopics asks the table, because a tripped circuit breaker stops the claims that would find other topics.
+// Errors are left to the circuit breakers.
+func (r *Relay) lookForWorkingTopics(ctx context.Context, state publish.LimitsState) {
+	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+	defer cancel()
+	switch {
+	case state.NoTopicWorks:
+		topics, _ := r.db.RecentTopics(ctx, outbox.Table(r.settings.Table), r.settings.TableMapping())
+		if r.limits.AddTopics(topics); !r.limits.State().NoTopicWorks {
+			r.RecheckBroker()
+		}
+	case !r.limits.FleetTopicHasWorked() && r.BrokerAvailable():
+		_ = r.producers[r.workers()].Probe(ctx)
+	}
+}
+
+// checkRegistryEvery bounds how late an outage of the schema registry, and its end, are noticed.
+const checkRegistryEvery = 5 * time.Second
+
+// watchRegistry leaves a tripped circuit breaker to its own checks.
+func (r *Relay) watchRegistry(ctx context.Context) {
+	for r.registry != nil && r.WaitForRegistry(ctx) == nil && job.Sleep(ctx, checkRegistryEvery) == nil {
+		if err := r.registry.Check(ctx); err != nil && ctx.Err() == nil {
+			r.RegistryFailed(err)
+		}
+		r.registry.Refresh(ctx)
+	}
+}
+
+func (r *Relay) watchStalls(ctx context.Context) {
+	stall.Watch(ctx, func(d time.Duration) { r.observe(pipeline.ProcessStalled{Duration: d}) })
+}
+
+func (r *Relay) keepShards(ctx context.Context) {
+	if store, ok := r.store.(*shards.Store); ok {
+		store.Run(ctx, func(task string, err error) { job.LogFailure(r.log, task, err) })
+	}
+}
+
+func (r *Relay) countShards(ctx context.Context) {
+	store, ok := r.store.(*shards.Store)
+	for ok && ctx.Err() == nil {
+		r.observe(pipeline.ShardsCounted{Owned: len(store.Owned())})
+		select {
+		case <-time.After(time.Second):
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (r *Relay) keepWakeUpLock(ctx context.Context) {
+	if r.waker != nil {
+		r.waker.Run(ctx, r.ownership.WithSession)
+	}
+}
+
+func (r *Relay) exportSpans(ctx context.Context) {
+	if r.exporter != nil {
+		r.exporter.Run(ctx)
+	}
+}

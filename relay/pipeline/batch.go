@@ -1,0 +1,319 @@
+package pipeline
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+)
+
+// This file is the path of a batch, from top to bottom. The claimer takes the first two steps, and a worker the others.
+//
+//	1. wake     wait for a notification or a poll
+//	2. claim    read due rows from PostgreSQL, under a lease
+//	3. encode   turn the rows' events into records; may ask a schema registry
+//	4. journal  write to PostgreSQL what is about to be sent; only with delivery exactly once
+//	5. publish  send the records to Kafka
+//	6. settle   write the outcomes to PostgreSQL
+
+// claimer is the one goroutine that waits for events. With claims in rows, several claimers were slower, because they contend
+// for the same index pages.
+type claimer struct {
+	*Pipeline
+	waiter waiter
+	tokens tokens
+	// release returns the events of a batch that no worker has started.
+	release func(*leasedBatch)
+
+	nextPoisonClaim time.Time
+	poisonBackoff   time.Duration
+}
+
+// run passes batches to the workers until ctx ends.
+func (c *claimer) run(ctx context.Context) {
+	defer close(c.claimed)
+	for last := noResult; ; {
+		why, err := c.wake(ctx, last)
+		if err != nil {
+			return
+		}
+		b, ok := c.claim(ctx, event.ClaimRequest{Bytes: c.batchBytes(), Idle: why == idlePoll})
+		if why == unnotifiedPoll {
+			c.waiter.detectMissingNotify(b)
+		}
+		c.dispatch(ctx, b, false)
+		if b.PoisonWaiting {
+			if c.claimPoison(ctx) > 0 {
+				b.More = true // No notification announces the next suspected events.
+			}
+			c.waiter.pollUntil = c.nextPoisonClaim.Add(longestPoll)
+		}
+		last = resultOf(b, ok)
+	}
+}
+
+// claimResult is what a claim has found. It decides how long the claimer waits before the next claim.
+type claimResult int
+
+const (
+	// noResult stands for a claim that has failed, and for the start of the relay.
+	noResult claimResult = iota
+	foundNothing
+	tookAllRows
+	leftRowsBehind
+)
+
+func resultOf(b event.Batch, ok bool) claimResult {
+	switch {
+	case !ok:
+		return noResult
+	case b.More:
+		return leftRowsBehind
+	case len(b.Events) > 0:
+		return tookAllRows
+	default:
+		return foundNothing
+	}
+}
+
+// wake is step 1. It blocks until the table may have due rows (polling.go), the workers can use another batch, and no circuit
+// breaker is tripped (breaker.go). It fails only when ctx ends.
+func (c *claimer) wake(ctx context.Context, last claimResult) (why wakeUp, err error) {
+	switch last {
+	case foundNothing, tookAllRows:
+		if why, err = c.waiter.wait(ctx, last == tookAllRows); err != nil {
+			return why, err
+		}
+	case leftRowsBehind:
+		c.waiter.foundBacklog()
+	case noResult: // After a failure, the circuit breaker decides when to try again.
+	}
+	if err := c.mode.waitToClaim(ctx); err != nil {
+		return why, err
+	}
+	return why, c.waitAllHealthy(ctx)
+}
+
+// claim is step 2. It takes as many rows as the batch size and the rate limit allow, and returns an empty batch and false if it
+// could not claim. A shutdown does not cancel the statement, because the statement may already have committed.
+func (c *claimer) claim(ctx context.Context, request event.ClaimRequest) (event.Batch, bool) {
+	if request.Rows = c.mode.limitRows(c.allowedRows(ctx)); request.Rows == 0 {
+		return event.Batch{}, false
+	}
+	request.InTurn = c.config.RateLimit != nil
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), claimTimeout)
+	defer cancel()
+	begin := time.Now()
+	c.claiming.begin(begin.Add(claimTimeout))
+	defer c.claiming.end()
+	b, err := c.config.Store.Claim(ctx, request)
+	if err != nil {
+		c.storeFailed(err)
+		return event.Batch{}, false
+	}
+	c.database.recordSuccess()
+	c.ownership.recordSuccess()
+	c.claimedOnce.Store(true)
+	c.observe(Claimed{Batch: b, Took: time.Since(begin)})
+	c.spendTokens(len(b.Events), request.Rows)
+	b.More = b.More || len(b.Events) >= request.Rows
+	return b, true
+}
+
+func (c *claimer) batchBytes() int64 { return c.config.MaxBytes / int64(c.mode.maxBatches()) }
+
+// dispatch passes b to the next free worker, or releases it if ctx ends first. The lease of b is renewed from here on, until
+// b is settled (lease.go).
+func (c *claimer) dispatch(ctx context.Context, b event.Batch, claimedAsPoison bool) {
+	if len(b.Events) == 0 {
+		return
+	}
+	leased := c.startRenewal(ctx, b, claimedAsPoison)
+	if ctx.Err() == nil {
+		select {
+		case c.claimed <- leased:
+			return
+		case <-ctx.Done():
+		}
+	}
+	c.release(leased)
+}
+
+// worker takes one batch at a time through steps 3 to 6. A relay has several workers, because each waits for the broker.
+type worker struct {
+	*Pipeline
+	// encoder is nil if events are published as they are stored.
+	encoder   Encoder
+	publisher Publisher
+
+	sending, settling *watchdog
+}
+
+// runWorker is the loop of a worker with claims by shard. Under a backlog, the worker claims its next batch in the round trip
+// that settles the last one, and so skips step 1. Claims in rows take the same steps in a loop of their own (mode_rows.go).
+func (m shardMode) runWorker(workCtx context.Context, w *worker) {
+	for leased := range m.claimed {
+		for leased != nil {
+			sent := w.attempt(workCtx, leased, w.send)
+			w.settling.begin(sent.settleEnd())
+			var settled bool
+			if leased, settled = m.settleAndClaim(workCtx, sent); !settled {
+				m.settle(workCtx, sent)
+			}
+			w.settling.end()
+		}
+	}
+}
+
+// sendFunc returns one outcome per event of b, like Publisher.Publish.
+type sendFunc func(ctx context.Context, b event.Batch, deadline *event.Deadline) ([]event.Outcome, error)
+
+// attemptedBatch is a batch with its outcomes, whatever they are.
+type attemptedBatch struct {
+	*leasedBatch
+	outcomes []event.Outcome
+	// unackedByHealthyBroker is set if outcomes are unknown although the broker is healthy.
+	unackedByHealthyBroker bool
+}
+
+// attempt calls send once, and decides whether an error of it means an outage of the broker or a poison event (poison.go).
+func (w *worker) attempt(workCtx context.Context, leased *leasedBatch, send sendFunc) attemptedBatch {
+	b := leased.batch
+	defer w.inFlight.dropPayloads(b)
+	if !w.broker.isHealthy() { // Sending during a known outage would only use up the lease.
+		return attemptedBatch{leasedBatch: leased, outcomes: allUnsent(b)}
+	}
+	w.sending.begin(b.Started.Add(max(w.config.MaxClaimDuration, b.Lease)))
+	defer w.sending.end()
+
+	begin := time.Now()
+	outcomes, err := send(workCtx, b, leased.deadline)
+	if len(outcomes) != len(b.Events) {
+		err = fmt.Errorf("publish: %d outcomes for %d events: %w", len(outcomes), len(b.Events), err)
+		outcomes = make([]event.Outcome, len(b.Events))
+	}
+	took := time.Since(begin)
+	w.observe(Published{Batch: b, Outcomes: outcomes, Took: took, Err: err})
+
+	sent := attemptedBatch{leasedBatch: leased, outcomes: outcomes}
+	switch {
+	case err == nil:
+		w.broker.recordSuccess()
+		if hasKind(outcomes, event.Published) {
+			w.outageDetector.sawPublished()
+		}
+	case workCtx.Err() != nil || leased.leaseLost.Load():
+		// A shutdown or a lost claim ended the send; the broker did not fail.
+	case hasKind(outcomes, event.Unknown) && !w.config.Diagnose(Broker, err).Outage && w.brokerIsHealthy(workCtx, leased):
+		sent.unackedByHealthyBroker = true
+		w.observe(PoisonSuspected{Batch: b, Took: took, Err: err})
+	default:
+		w.broker.trip(err)
+	}
+	return sent
+}
+
+// send takes steps 3 to 5. It changes only its own copy of b, so the store settles the batch as it has claimed it.
+func (w *worker) send(ctx context.Context, b event.Batch, deadline *event.Deadline) (outcomes []event.Outcome, err error) {
+	b, mayPublish := w.encode(ctx, b, deadline)
+	if mayPublish {
+		outcomes, err = w.journalAndPublish(ctx, b, deadline)
+	} else {
+		outcomes = allUnsent(b)
+	}
+	if w.encoder != nil {
+		w.encoder.Release(outcomes)
+	}
+	return outcomes, err
+}
+
+// encode is step 3. It adds trace contexts, the wire format of a schema registry and the attributes of CloudEvents, as far as
+// the settings ask for them.
+func (w *worker) encode(ctx context.Context, b event.Batch, deadline *event.Deadline) (encoded event.Batch, mayPublish bool) {
+	if w.encoder == nil {
+		return b, true
+	}
+	return w.encoder.Encode(ctx, b, deadline)
+}
+
+// journalAndPublish is steps 4 and 5. They are one call, because they alternate.
+//
+// Step 4, the journal, exists only with delivery exactly once, where the claim has set b.Journal. The journal holds Kafka's
+// sequence numbers for the records, so that another relay can repeat a request after a crash and the broker recognises the
+// repeat. The publisher decides these numbers, and may need several rounds of requests for a batch. So the publisher calls
+// b.Journal.Write before each round that has new numbers, and that call commits to PostgreSQL. After an error of it the publisher
+// sends nothing more, and the store's next claim reports the error. Package journal has the protocol.
+//
+// Step 5 sends the records and waits for the acknowledgements. No transaction is open meanwhile (guarantee I4).
+func (w *worker) journalAndPublish(ctx context.Context, b event.Batch, deadline *event.Deadline) ([]event.Outcome, error) {
+	sentAt := time.Now()
+	outcomes, err := w.publisher.Publish(ctx, b, deadline)
+	if w.config.QueueSpans != nil {
+		w.config.QueueSpans(ctx, b.Events, outcomes, sentAt)
+	}
+	return outcomes, err
+}
+
+// settle is step 6. The retry policy turns each outcome into SENT, a retry, FAILED or a release (retry.go), and the store records
+// that (settle.go). The store also closes the journal's entry, before it changes a row or in the same transaction. An event whose
+// outcome is not recorded within the lease stays in the table, and is claimed again.
+//
+// settle returns what it has asked the store to record, and the indexes of the events for which that has failed.
+func (p *Pipeline) settle(workCtx context.Context, sent attemptedBatch) (asked []event.Settlement, failed []int) {
+	defer p.endBatch(workCtx, sent.leasedBatch, sent.unackedByHealthyBroker)
+	sent.stopRenewal()
+	todo := p.config.Retry.plan(p.config.Capabilities, sent.batch, sent.outcomes, sent.unackedByHealthyBroker, rand.Float64)
+	failed = p.writeSettlements(workCtx, sent.leasedBatch, todo.settlements)
+	p.releaseEvents(workCtx, sent.leasedBatch, todo.unsent, p.unsentMode())
+	p.releaseEvents(workCtx, sent.leasedBatch, todo.unknown, event.RefundOnly)
+	return todo.settlements, failed
+}
+
+// settleAndClaim is step 6 of one batch and step 2 of the next, in one round trip. It serves only a batch whose events are all
+// published while more rows wait. If it reports false, the batch still needs settle.
+func (m shardMode) settleAndClaim(workCtx context.Context, sent attemptedBatch) (next *leasedBatch, settled bool) {
+	if m.config.RateLimit != nil { // Only the claimer has tokens.
+		return nil, false
+	}
+	isUnpublished := func(o event.Outcome) bool { return o.Kind != event.Published }
+	if !sent.batch.More || m.stopping.Load() || !m.allHealthy() || slices.ContainsFunc(sent.outcomes, isUnpublished) {
+		return nil, false
+	}
+	sent.stopRenewal()
+	ctx, cancel := settleContext(workCtx, sent.leaseEnd())
+	defer cancel()
+	begin := time.Now()
+	b, settled := m.store.SettleAndClaim(ctx, sent.batch)
+	if !settled {
+		return nil, false
+	}
+	defer m.inFlight.end(sent.batch)
+	half := time.Since(begin) / 2 // One round trip does not tell the two apart.
+	m.observe(Settled{Batch: sent.batch, Rows: event.RowCounts{Sent: len(sent.outcomes)}, Took: half})
+	m.observe(Claimed{Batch: b, Took: half})
+	if len(b.Events) == 0 {
+		return nil, true
+	}
+	return m.startRenewal(workCtx, b, false), true
+}
+
+// endBatch follows every batch, whatever has been recorded of it.
+func (p *Pipeline) endBatch(workCtx context.Context, leased *leasedBatch, unackedByHealthyBroker bool) {
+	p.mode.finish(workCtx, leased, unackedByHealthyBroker)
+	p.inFlight.end(leased.batch)
+}
+
+func hasKind(outcomes []event.Outcome, kind event.OutcomeKind) bool {
+	return slices.ContainsFunc(outcomes, func(o event.Outcome) bool { return o.Kind == kind })
+}
+
+func allUnsent(b event.Batch) []event.Outcome {
+	outcomes := make([]event.Outcome, len(b.Events))
+	for i := range outcomes {
+		outcomes[i].Kind = event.Unsent
+	}
+	return outcomes
+}
