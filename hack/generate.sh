@@ -28,7 +28,6 @@ replace_quantity_schema() {
 		paths=./cmd/... output:rbac:dir=config/install/rbac
 }
 replace_quantity_schema config/install/crd/outbox.relayfleet.io_outboxrelays.yaml
-cp config/install/crd/outbox.*.yaml controllers/admission/crds
 go run ./hack/fields config/install/crd/outbox.*.yaml >docs/reference/fields.md
 go run ./hack/fields/settings relay/settings/*.go >docs/reference/settings.md
 cmd/plugin/ui/web/generate.sh

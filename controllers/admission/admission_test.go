@@ -1,7 +1,6 @@
 package admission
 
 import (
-	"os"
 	"strings"
 	"testing"
 
@@ -28,16 +27,6 @@ spec:
 )
 
 func changed(oldAndNew ...string) string { return strings.NewReplacer(oldAndNew...).Replace(fleet) }
-
-func TestEmbeddedCRDsAreTheInstalledOnes(t *testing.T) {
-	for name, embedded := range map[string]string{"outboxrelays": relayCRD, "outboxreplays": replayCRD} {
-		installed, err := os.ReadFile("../../config/install/crd/outbox.relayfleet.io_" + name + ".yaml")
-		require.NoError(t, err)
-		if string(installed) != embedded {
-			t.Errorf("the copy of %s is out of date: run make generated", name)
-		}
-	}
-}
 
 func TestFleetsAreFoundInEveryFormOfFile(t *testing.T) {
 	data, err := yaml.YAMLToJSON([]byte(fleet))

@@ -3,7 +3,6 @@ package admission
 import (
 	"cmp"
 	"context"
-	_ "embed"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -28,14 +27,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	celconfig "k8s.io/apiserver/pkg/apis/cel"
 	"sigs.k8s.io/yaml"
-)
 
-// hack/generate.sh copies the CRDs here.
-var (
-	//go:embed crds/outbox.relayfleet.io_outboxrelays.yaml
-	relayCRD string
-	//go:embed crds/outbox.relayfleet.io_outboxreplays.yaml
-	replayCRD string
+	"github.com/relayfleet/relayfleet/config/install/crd"
 )
 
 // kind is a compiled CRD.
@@ -47,8 +40,8 @@ type kind struct {
 }
 
 var loadKinds = sync.OnceValues(func() (kinds []kind, err error) {
-	for _, crd := range []string{relayCRD, replayCRD} {
-		k, err := compile(crd)
+	for _, text := range []string{crd.OutboxRelays, crd.OutboxReplays} {
+		k, err := compile(text)
 		if err != nil {
 			return nil, fmt.Errorf("compile the embedded CRD: %w", err)
 		}
@@ -58,18 +51,18 @@ var loadKinds = sync.OnceValues(func() (kinds []kind, err error) {
 })
 
 func compile(text string) (k kind, err error) {
-	var crd apiextensionsv1.CustomResourceDefinition
-	if err := yaml.Unmarshal([]byte(text), &crd); err != nil {
+	var definition apiextensionsv1.CustomResourceDefinition
+	if err := yaml.Unmarshal([]byte(text), &definition); err != nil {
 		return k, err
 	}
 	var props apiextensions.JSONSchemaProps
-	if err := apiextensionsv1.Convert_v1_JSONSchemaProps_To_apiextensions_JSONSchemaProps(crd.Spec.Versions[0].Schema.OpenAPIV3Schema, &props, nil); err != nil {
+	if err := apiextensionsv1.Convert_v1_JSONSchemaProps_To_apiextensions_JSONSchemaProps(definition.Spec.Versions[0].Schema.OpenAPIV3Schema, &props, nil); err != nil {
 		return k, err
 	}
 	if k.structure, err = schema.NewStructural(&props); err != nil {
 		return k, err
 	}
-	k.name, k.rules = crd.Spec.Names.Kind, cel.NewValidator(k.structure, true, celconfig.PerCallLimit)
+	k.name, k.rules = definition.Spec.Names.Kind, cel.NewValidator(k.structure, true, celconfig.PerCallLimit)
 	k.values, _, err = validation.NewSchemaValidator(&props)
 	return k, err
 }
