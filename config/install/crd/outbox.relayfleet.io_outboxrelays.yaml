@@ -1522,17 +1522,16 @@ spec:
                 - message: 'map columns.generation or columns.claimToken: one of them
                     is needed to reject writes from expired claims'
                   rule: 'self.?preset.orValue(''Relayfleet'') == ''Queue'' || size(self.?columns.?status.orValue(''status''))
-                    == 0 || [self.?preset.orValue(''Relayfleet'')].all(preset, (self.?columns.?generation.hasValue()
-                    ? size(self.columns.generation) > 0 : preset != ''Token'') ||
-                    (self.?columns.?claimToken.hasValue() ? size(self.columns.claimToken)
-                    > 0 : preset != ''Lab''))'
+                    == 0 || [self.?preset.orValue(''Relayfleet'')].all(preset, size(self.?columns.?generation.orValue({''Token'':
+                    ""}[?preset].orValue(''generation''))) > 0 || size(self.?columns.?claimToken.orValue({''Lab'':
+                    ""}[?preset].orValue(''claim_token''))) > 0)'
                 - message: 'map columns.claimToken where statuses.inProgress is empty:
                     no other column marks a row as claimed'
                   rule: 'self.?preset.orValue(''Relayfleet'') == ''Queue'' || size(self.?columns.?status.orValue(''status''))
-                    == 0 || [self.?preset.orValue(''Relayfleet'')].all(preset, (self.?statuses.?inProgress.hasValue()
-                    ? size(self.statuses.inProgress) > 0 : preset != ''Token'') ||
-                    (self.?columns.?claimToken.hasValue() ? size(self.columns.claimToken)
-                    > 0 : preset != ''Lab''))'
+                    == 0 || [self.?preset.orValue(''Relayfleet'')].all(preset, size(self.?statuses.?inProgress.orValue({''StatusCodes'':
+                    ''1'', ''Token'': ""}[?preset].orValue(''INPROGRESS''))) > 0 ||
+                    size(self.?columns.?claimToken.orValue({''Lab'': ""}[?preset].orValue(''claim_token'')))
+                    > 0)'
                 - message: 'write four different statuses: ready, inProgress, sent
                     and failed must not share a value (unset fields come from the
                     preset)'
@@ -1540,8 +1539,8 @@ spec:
                     == 0 || [self.?preset.orValue(''Relayfleet'')].all(preset, [[self.?statuses.?ready.orValue({''StatusCodes'':
                     ''0'', ''Token'': ''PENDING''}[?preset].orValue(''READY'')), self.?statuses.?inProgress.orValue({''StatusCodes'':
                     ''1'', ''Token'': ""}[?preset].orValue(''INPROGRESS'')), self.?statuses.?sent.orValue({''StatusCodes'':
-                    ''2''}[?preset].orValue(''SENT'')), self.?statuses.?failed.orValue({''StatusCodes'':
-                    ''3'', ''Lab'': ""}[?preset].orValue(''FAILED''))].filter(value,
+                    ''2''}[?preset].orValue(''SENT'')), self.?statuses.?failed.orValue({''Lab'':
+                    "", ''StatusCodes'': ''3''}[?preset].orValue(''FAILED''))].filter(value,
                     size(value) > 0)].all(values, values.all(value, values.exists_one(other,
                     other == value))))'
                 - message: 'columns that relays write must be distinct: give status,
@@ -1554,28 +1553,28 @@ spec:
                     == 0 ? ''Queue'' : preset].all(claims, [[self.?columns.?status.orValue({''Queue'':
                     "", ''StatusCodes'': ''send_status''}[?claims].orValue(''status'')),
                     self.?columns.?generation.orValue({''Queue'': "", ''Token'': ""}[?claims].orValue(''generation'')),
-                    self.?columns.?claimToken.orValue({''Queue'': "", ''Lab'': ""}[?claims].orValue(''claim_token'')),
+                    self.?columns.?claimToken.orValue({''Lab'': "", ''Queue'': ""}[?claims].orValue(''claim_token'')),
                     self.?columns.?attempts.orValue({''Lab'': ""}[?claims].orValue(''attempts'')),
                     self.?columns.?leaseUntil.orValue({''Queue'': ""}[?claims].orValue(''lease_until'')),
                     self.?columns.?nextAttemptAt.orValue(''next_attempt_at''), self.?columns.?sentAt.orValue({''Queue'':
                     ''sent_at'', ''Relayfleet'': ''sent_at''}[?claims].orValue("")),
-                    self.?columns.?failedAt.orValue({''Queue'': ''failed_at'', ''Relayfleet'':
-                    ''failed_at'', ''Debezium'': ''failed_at''}[?claims].orValue("")),
-                    self.?columns.?lastError.orValue({''Lab'': ""}[?claims].orValue(''last_error''))].filter(name,
-                    size(name) > 0)].all(written, written.all(name, written.exists_one(other,
+                    self.?columns.?failedAt.orValue({''Lab'': "", ''StatusCodes'':
+                    "", ''Token'': ""}[?claims].orValue(''failed_at'')), self.?columns.?lastError.orValue({''Lab'':
+                    ""}[?claims].orValue(''last_error''))].filter(name, size(name)
+                    > 0)].all(written, written.all(name, written.exists_one(other,
                     other == name)) && ![self.?columns.?id.orValue({''Token'': ''event_id''}[?preset].orValue(''id'')),
                     self.?columns.?eventID.orValue({''Debezium'': ''id''}[?preset].orValue(''event_id'')),
                     self.?columns.?sequence.orValue({''Debezium'': ''seq''}[?preset].orValue("")),
-                    self.?columns.?partitionKey.orValue(""), self.?columns.?key.orValue({''Queue'':
-                    ''key'', ''Relayfleet'': ''key'', ''Debezium'': ''aggregateid''}[?preset].orValue(''aggregate_key'')),
+                    self.?columns.?partitionKey.orValue(""), self.?columns.?key.orValue({''Debezium'':
+                    ''aggregateid'', ''Queue'': ''key'', ''Relayfleet'': ''key''}[?preset].orValue(''aggregate_key'')),
                     self.?columns.?payload.orValue(''payload''), self.?filter.?column.orValue(""),
-                    self.?columns.?createdAt.orValue({''Lab'': "", ''Debezium'': ""}[?claims].orValue(''created_at''))].exists(name,
+                    self.?columns.?createdAt.orValue({''Debezium'': "", ''Lab'': ""}[?claims].orValue(''created_at''))].exists(name,
                     size(name) > 0 && name in written))))'
                 - message: 'map columns.leaseUntil: a table with a status column needs
                     it'
                   rule: self.?preset.orValue('Relayfleet') == 'Queue' || size(self.?columns.?status.orValue('status'))
-                    == 0 || size(self.?columns.?leaseUntil.orValue('lease_until'))
-                    > 0
+                    == 0 || [self.?preset.orValue('Relayfleet')].all(preset, size(self.?columns.?leaseUntil.orValue('lease_until'))
+                    > 0)
                 - message: 'columns status, generation, claimToken and leaseUntil
                     are not used with claims by shard: leave them out, or use a preset
                     with a status column, such as Relayfleet'
@@ -1599,9 +1598,10 @@ spec:
                     > 0)'
                 - message: 'claims by shard need a number that rises with every insert:
                     map columns.sequence'
-                  rule: 'size(self.?columns.?status.orValue(''status'')) > 0 || !(self.?preset.orValue(''Relayfleet'')
-                    in [''Token'', ''Debezium'']) || (self.?columns.?sequence.hasValue()
-                    ? size(self.columns.sequence) > 0 : self.preset == ''Debezium'')'
+                  rule: '!(size(self.?columns.?status.orValue(''status'')) == 0) ||
+                    [self.?preset.orValue(''Relayfleet'')].all(preset, !(preset in
+                    [''Token'', ''Debezium'']) || size(self.?columns.?sequence.orValue({''Debezium'':
+                    ''seq''}[?preset].orValue(""))) > 0)'
               maxBytesInFlight:
                 description: |-
                   maxBytesInFlight limits the payload bytes that a relay holds. Each of its four
