@@ -2,7 +2,7 @@ module github.com/relayfleet/relayfleet
 
 go 1.26.0
 
-toolchain go1.26.10
+toolchain go1.26.12
 
 require (
 	github.com/IBM/sarama v1.61.1

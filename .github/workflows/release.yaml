@@ -15,6 +15,11 @@ defaults:
     shell: bash
 
 jobs:
+  ci:
+    uses: ./.github/workflows/ci.yaml
+    permissions:
+      contents: read
+
   # A job of its own: it runs the newest version of a tool, which must not get the right to publish.
   vulnerabilities:
     runs-on: ubuntu-24.04
@@ -32,7 +37,7 @@ jobs:
     - run: make vulnerabilities
 
   release:
-    needs: vulnerabilities
+    needs: [ci, vulnerabilities]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     permissions:
@@ -47,7 +52,7 @@ jobs:
     - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
       with:
         go-version-file: go.mod
-        cache: false
+        cache: false # What is released is compiled from source alone.
     # hack/fetch takes the release's tools from conda-forge.
     - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
       with:
@@ -73,12 +78,15 @@ jobs:
         PUBLISH=1 make release VERSION="$VERSION"
         echo "digest=$(cut -d @ -f 2 dist/release/image.txt)" >>"$GITHUB_OUTPUT"
 
+    # GitHub stores the attestations of a private repository only with its Enterprise plan.
     - name: Attest the provenance of the files
+      if: ${{ !github.event.repository.private }}
       uses: actions/attest-build-provenance@96278af6caaf10aea03fd8d33a09a777ca52d62f # v3.2.0
       with:
         subject-checksums: dist/release/checksums.txt
 
     - name: Attest the provenance of the image
+      if: ${{ !github.event.repository.private }}
       uses: actions/attest-build-provenance@96278af6caaf10aea03fd8d33a09a777ca52d62f # v3.2.0
       with:
         subject-name: ${{ env.REGISTRY }}/relayfleet
@@ -88,13 +96,20 @@ jobs:
       env:
         GH_TOKEN: ${{ github.token }}
       run: |
-        cd "$(mktemp -d)"
+        mkdir "$RUNNER_TEMP/draft" && cd "$RUNNER_TEMP/draft"
         gh release download "$VERSION" --repo "$REPOSITORY"
         identity=(--certificate-identity "$SIGNER@refs/tags/$VERSION" --certificate-oidc-issuer https://token.actions.githubusercontent.com)
         cosign verify "${identity[@]}" "$REGISTRY/relayfleet:$VERSION"
         cosign verify "${identity[@]}" "$REGISTRY/charts/relayfleet:${VERSION#v}"
         cosign verify-blob "${identity[@]}" --bundle checksums.txt.sigstore.json checksums.txt
         sha256sum --check --ignore-missing checksums.txt
+
+    - name: Verify the attestations
+      if: ${{ !github.event.repository.private }}
+      env:
+        GH_TOKEN: ${{ github.token }}
+      working-directory: ${{ runner.temp }}/draft
+      run: |
         gh attestation verify relayfleet_linux_amd64.tar.gz --repo "${REPOSITORY#https://*/}"
         gh attestation verify "oci://$REGISTRY/relayfleet:$VERSION" --repo "${REPOSITORY#https://*/}"
 
