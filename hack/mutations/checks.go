@@ -18,7 +18,7 @@ var checkMutations = []mutation{
 	},
 	{
 		"a check that tries no statement",
-		overlay.Change{File: schemaCheck + "/trial.go", Old: `len(trials) > 0;`, New: `false;`},
+		overlay.Change{File: schemaCheck + "/facts/trials.go", Old: `len(trials) > 0;`, New: `false;`},
 		test{schemaCheck, "TestRefusedStatementsBlockBothWaysOfClaiming"},
 	},
 	{
@@ -28,12 +28,12 @@ var checkMutations = []mutation{
 	},
 	{
 		"a refusal that stops no relay after it has met it",
-		overlay.Change{File: schemaCheck + "/trial_findings.go", Old: `, r.db.HasMet(refusal)`},
+		overlay.Change{File: schemaCheck + "/rules/statements.go", Old: `, r.IsMet`},
 		test{schemaCheck, "TestStatementForSomeEventsStopsAFleetOnlyOnceItHasFailed"},
 	},
 	{
 		"a health check that overlooks what the periodic check has found",
-		overlay.Change{File: schemaCheck + "/check.go", Old: `c.monitorBlocks.Store(r.blocked())`},
+		overlay.Change{File: schemaCheck + "/check.go", Old: `c.monitorBlocks.Store(Blocks(found.Findings) != nil)`},
 		test{schemaCheck, "TestCheckKeepsTheBlockingFindingOfMonitor"},
 	},
 	{

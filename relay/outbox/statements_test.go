@@ -61,6 +61,11 @@ func TestStatementsAreComplete(t *testing.T) {
 		}
 		files, err := filepath.Glob(filepath.Join(folder, "*.go"))
 		require.NoError(t, err)
+		if folder == "schema" { // It lists the statements of the packages below it.
+			below, err := filepath.Glob(filepath.Join(folder, "*", "*.go"))
+			require.NoError(t, err)
+			files = append(files, below...)
+		}
 		for _, file := range files {
 			if !strings.HasSuffix(file, "_test.go") {
 				used = append(used, statementArguments(t, file)...)
@@ -71,7 +76,7 @@ func TestStatementsAreComplete(t *testing.T) {
 	}
 }
 
-var takesStatement = regexp.MustCompile(`(^|\.)(Exec|Queue|[Qq]uery\w*|[Rr]ender|search)($|\[)`)
+var takesStatement = regexp.MustCompile(`(^|\.)(Exec|Queue|[Qq]uery\w*|[Rr]ender|Search)($|\[)`)
 
 // statementArguments returns the string literals in calls that render or send a statement.
 func statementArguments(t *testing.T, path string) (literals []string) {

@@ -1,8 +1,10 @@
 package schema
 
+import "github.com/relayfleet/relayfleet/relay/outbox/schema/rules"
+
 // LowerSnapshotThreshold reports snapshots from an age of two transactions, until undo is called.
 func LowerSnapshotThreshold() (undo func()) {
-	transactions, seconds := oldTransactions, oldSeconds
-	oldTransactions, oldSeconds = 2, 3600
-	return func() { oldTransactions, oldSeconds = transactions, seconds }
+	usual := oldSnapshotAge
+	oldSnapshotAge = rules.SnapshotAge{Transactions: 2, Seconds: 3600}
+	return func() { oldSnapshotAge = usual }
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"sync"
 	"unicode"
+
+	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
 )
 
 // squash removes what differs between spellings: processed_on_utc, ProcessedOnUtc and processedonutc become the same.
@@ -79,9 +81,7 @@ var (
 // The names of a row's state.
 var (
 	statusNames = nouns(`(?:send|sending|publish|publishing|publication|delivery|dispatch|processing|process)?(?:status|state)(?:name|code|id)?`)
-	markNames   = moments(`sent|published|dispatched|relayed|forwarded|produced|emitted|transmitted|exported`,
-		`processed|delivered|completed?|completion|handled|done|finished|synced|acked|acknowledged|consumed|succeeded`,
-		`publication|(?:dispatch|processing)(?:date|time)`)
+	markNames   = moments(facts.SentWords+`|transmitted`, facts.DoneWords+`|complete|succeeded`, `publication|(?:dispatch|processing)(?:date|time)`)
 	// waitingFlagNames are booleans that are true until the row is published.
 	waitingFlagNames = moments(`pending|new|(?:un|not)(?:sent|published|processed|dispatched)|(?:needs|to)(?:send|sending|publish|publishing)`)
 	createdNames     = moments(`created?|creation|inserted|insert|enqueued|queued|added|stored`, `occur{1,2}ed|occurrence|raised|recorded|logged|happened`, ``)

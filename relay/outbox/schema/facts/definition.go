@@ -1,0 +1,300 @@
+package facts
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+// Definition describes the table as it will be when Apply has added the missing columns. One check therefore shows all findings,
+// and Apply knows all its statements before it changes anything.
+type Definition struct {
+	// Layout and Columns include the planned columns. ReadOwnTables has read Layout.OwnTables.
+	Layout  sqlstore.Layout
+	Columns []Column
+	// Planned are the missing columns that Apply would add, by name.
+	Planned map[string]NewColumn
+	// Problems are the mismatches between the mapping and the table without the planned columns.
+	Problems    []*outbox.Problem
+	Indexes     []Index
+	Constraints []Constraint
+	// InvalidFilterValues are the values of the mapping's filter that the column's type refuses.
+	InvalidFilterValues []string
+
+	// WithoutReplicaIdentity, UpdateRules and Adoption are read only for claims by shard.
+	WithoutReplicaIdentity []PublishedTable
+	UpdateRules            []string
+	Adoption               Adoption
+}
+
+// Column is a row of check_columns.sql.
+type Column struct {
+	Name, Type          string
+	Generated, Identity bool
+	// Default is the expression of the default or of a generated column, or empty.
+	Default string `db:"default_value"`
+}
+
+// Constraint is a row of check_constraints.sql.
+type Constraint struct {
+	Name, Expression string
+	Validated        bool
+	Columns          []string
+	DefinedOn        string
+}
+
+// PublishedTable is a row of check_replica_identity.sql: a table or a partition in a publication of logical replication.
+type PublishedTable struct {
+	Name, Publication string
+	HasPrimaryKey     bool
+}
+
+func definitionReads(f Facts) []outbox.Read {
+	reads := readsByOID(f, "check_storage", "check_columns", "check_indexes", "check_constraints", "check_partition_keys")
+	if f.Mapping.ByShard() {
+		reads = append(reads, readsByOID(f, "check_replica_identity", "check_update_rules")...)
+	}
+	if f.Crashes().IsUsable() {
+		reads = append(reads, readsByOID(f, "check_adoption")...)
+	}
+	return append(reads, sqlstore.Config(f.Store()).LayoutReads()...)
+}
+
+// ReadDefinition reads the definition of a table that exists.
+func ReadDefinition(ctx context.Context, db *Session, f Facts) (_ Facts, err error) {
+	if f.Layout.Shape, err = outbox.ReadShape(ctx, db.reader, f.Table); err != nil {
+		return f, err
+	}
+	if f.Columns, err = QueryRows[Column](ctx, db, f.Render("check_columns", nil), f.TableOID()); err != nil {
+		return f, err
+	}
+	if f.Indexes, err = QueryRows[Index](ctx, db, f.Render("check_indexes", nil), f.TableOID()); err != nil {
+		return f, err
+	}
+	if f.Constraints, err = QueryRows[Constraint](ctx, db, f.Render("check_constraints", nil), f.TableOID()); err != nil {
+		return f, err
+	}
+	f.Problems = f.Layout.Shape.Problems(f.Mapping)
+	if f.Layout.Sequence, f.Layout.PlainKeys, err = readOrder(ctx, db, f); err != nil {
+		return f, err
+	}
+	if f.Layout.Partitions, err = sqlstore.Config(f.Store()).ReadPartitions(ctx, db.reader, f.Layout.Shape); err != nil {
+		return f, err
+	}
+	f = WithPlannedColumns(f)
+	if f.InvalidFilterValues, err = invalidFilterValues(ctx, db, f); err != nil || !f.Mapping.ByShard() {
+		return f, err
+	}
+	if f.WithoutReplicaIdentity, err = WithoutReplicaIdentity(ctx, db, f.Relation.OID); err != nil {
+		return f, err
+	}
+	if f.UpdateRules, err = db.QueryNames(ctx, f.Render("check_update_rules", nil), f.TableOID()); err != nil || !f.Crashes().IsUsable() {
+		return f, err
+	}
+	f.Adoption, err = QueryRow[Adoption](ctx, db, f.Render("check_adoption", nil), f.TableOID())
+	return f, err
+}
+
+// StoreLayout reads the table as the store of a relay does. Unlike ReadDefinition, it fails if the mapping does not fit.
+func StoreLayout(ctx context.Context, db *Session, o Outbox) (sqlstore.Layout, error) {
+	return sqlstore.Config(o.Store()).ReadLayout(ctx, db.reader)
+}
+
+// readOrder asks the store about the sequence and the indexes by key, with a mapping of only the columns that fit.
+func readOrder(ctx context.Context, db *Session, f Facts) (_ sqlstore.Sequence, plainKeys bool, _ error) {
+	config, m := sqlstore.Config(f.Store()), f.Mapping
+	if len(f.Problems) > 0 {
+		config.Mapping = outbox.Mapping{Sequence: m.Order(), Failed: m.Failed}
+		if byKey := (outbox.Mapping{Status: m.Status, Key: m.Key}); f.Layout.Shape.Check(byKey) == nil {
+			config.Mapping.Status, config.Mapping.Key = m.Status, m.Key
+		}
+	}
+	layout, err := config.ReadLayout(ctx, db.reader)
+	if _, isUnfit := errors.AsType[*outbox.Problem](err); isUnfit && layout.Shape != nil {
+		return sqlstore.Sequence{}, false, nil
+	}
+	return layout.Sequence, layout.PlainKeys, err
+}
+
+// WithoutReplicaIdentity covers the outbox or an own table, and its partitions.
+func WithoutReplicaIdentity(ctx context.Context, db *Session, table uint32) ([]PublishedTable, error) {
+	return QueryRows[PublishedTable](ctx, db, templates.Render("check_replica_identity", nil), pgx.StrictNamedArgs{"table_oid": table})
+}
+
+func invalidFilterValues(ctx context.Context, db *Session, f Facts) (invalid []string, err error) {
+	filter := f.Mapping.Filter
+	if filter.Column == "" || !f.Usable(filter.Column) {
+		return nil, nil
+	}
+	for _, value := range filter.Values {
+		_, err := typeKeeps(ctx, db, f.Layout.Shape[filter.Column].Base, value)
+		if isRefusedValue(err) {
+			invalid = append(invalid, value)
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	return invalid, nil
+}
+
+// ReadStatuses tests the mapped statuses against the column's type, in one round trip each.
+func ReadStatuses(ctx context.Context, db *Session, f Facts) (Facts, error) {
+	if !f.Usable(f.Mapping.Status) {
+		return f, nil
+	}
+	for _, value := range f.Statuses() {
+		switch fits, err := typeKeeps(ctx, db, f.Column(f.Mapping.Status).Type, value); {
+		case err != nil && !isRefusedValue(err):
+			return f, err
+		case fits:
+			f.ValidStatuses = append(f.ValidStatuses, value)
+		default:
+			f.InvalidStatuses = append(f.InvalidStatuses, value)
+		}
+	}
+	return f, nil
+}
+
+// typeKeeps says whether a cast leaves the value unchanged.
+func typeKeeps(ctx context.Context, db *Session, typeName, value string) (bool, error) {
+	return db.QueryBool(ctx, templates.Render("check_status_type", Fragments{"Value": literal(value), "Type": typeName}))
+}
+
+// isRefusedValue excludes a missing privilege, whose error names the type's schema.
+func isRefusedValue(err error) bool {
+	return IsExpressionError(err) && outbox.Classify(err).Code != report.PermissionDenied
+}
+
+// NewColumn is a column that can be added to a populated table, because its default is right for existing rows.
+type NewColumn struct {
+	// kind is the type as outbox.Column names it, and value the default of a NOT NULL column.
+	kind, value string
+}
+
+const timestamptz = "timestamp with time zone"
+
+// AddableColumns are the columns that Apply can add, by their role in the mapping.
+var AddableColumns = map[string]NewColumn{
+	"sequence": {kind: "bigint"}, "topic": {kind: "text"}, "key": {kind: "text"}, "headers": {"jsonb", "'{}'"}, "content_type": {kind: "text"},
+	"priority": {"smallint", "0"}, "generation": {"bigint", "0"}, "claim_token": {kind: "uuid"}, "attempts": {"integer", "0"},
+	"lease_until": {kind: timestamptz}, "next_attempt_at": {timestamptz, "statement_timestamp()"}, "created_at": {timestamptz, "statement_timestamp()"},
+	"sent_at": {kind: timestamptz}, "failed_at": {kind: timestamptz}, "last_error": {kind: "text"},
+}
+
+// Definition returns what follows the column's name in ADD COLUMN.
+func (c NewColumn) Definition() string {
+	kind := strings.Replace(c.kind, timestamptz, "timestamptz", 1)
+	if c.value == "" {
+		return kind
+	}
+	return kind + " NOT NULL DEFAULT " + c.value
+}
+
+// WithPlannedColumns adds the mapped columns that the table lacks and that Apply can add.
+func WithPlannedColumns(f Facts) Facts {
+	m := f.Mapping
+	planned := map[string]NewColumn{}
+	var needsContent []string
+	for _, mapped := range m.MappedColumns() {
+		c, isAddable := AddableColumns[mapped.Role]
+		switch {
+		case f.HasColumn(mapped.Column):
+		case !isAddable || mapped.Role == "sequence" && !f.CanAddNumber():
+			needsContent = append(needsContent, mapped.Column)
+		case m.ByShard() && slices.Contains(outbox.WrittenColumns(m), mapped.Column): // A new row must have NULL in a state column.
+			planned[mapped.Column] = NewColumn{kind: c.kind}
+		default:
+			planned[mapped.Column] = c
+		}
+	}
+	maps.DeleteFunc(planned, func(name string, _ NewColumn) bool { return slices.Contains(needsContent, name) })
+	f.Planned, f.Layout.Shape, f.Columns = planned, maps.Clone(f.Layout.Shape), slices.Clone(f.Columns)
+	for _, name := range slices.Sorted(maps.Keys(planned)) {
+		c := planned[name]
+		f.Layout.Shape[name] = outbox.Column{Type: c.kind, Base: c.kind, NotNull: c.value != "" || name == m.Sequence, Readable: true, Writable: true}
+		f.Columns = append(f.Columns, Column{Name: name, Type: c.kind, Default: c.value})
+	}
+	return f
+}
+
+// IsPlanned says whether the column is missing, and Apply would add it.
+func (f Facts) IsPlanned(name string) bool {
+	_, planned := f.Planned[name]
+	return planned
+}
+
+// HasColumn is false for a planned column.
+func (f Facts) HasColumn(name string) bool {
+	_, exists := f.Layout.Shape[name]
+	return exists && !f.IsPlanned(name)
+}
+
+// Column returns an existing or a planned column, or the zero value.
+func (f Facts) Column(name string) Column {
+	for _, c := range f.Columns {
+		if c.Name == name {
+			return c
+		}
+	}
+	return Column{}
+}
+
+// Usable says whether a check can use the columns: they exist or are planned, are readable and have a type that serves.
+// An empty name passes.
+func (f Facts) Usable(names ...string) bool {
+	for _, name := range names {
+		if name != "" && (!f.Layout.Shape[name].Readable || name == f.Mapping.Filter.Column && len(f.InvalidFilterValues) > 0) {
+			return false
+		}
+	}
+	for _, mapped := range f.Mapping.MappedColumns() {
+		if slices.Contains(names, mapped.Column) && !slices.Contains(outbox.SupportedTypes(mapped.Role), f.Layout.Shape[mapped.Column].Type) {
+			return false
+		}
+	}
+	return true
+}
+
+// AllUsable is Usable for all mapped columns.
+func (f Facts) AllUsable() bool {
+	for _, mapped := range f.Mapping.MappedColumns() {
+		if !f.Usable(mapped.Column) {
+			return false
+		}
+	}
+	return true
+}
+
+// UnmappedColumns returns the readable columns that the mapping does not name.
+func (f Facts) UnmappedColumns() []Column {
+	return slices.DeleteFunc(slices.Clone(f.Columns), func(c Column) bool {
+		return !f.Usable(c.Name) || slices.ContainsFunc(f.Mapping.MappedColumns(), func(m settings.MappedColumn) bool { return m.Column == c.Name })
+	})
+}
+
+// CanAddNumber says whether the column that orders events can be added. A partition cannot have a column of its own.
+func (f Facts) CanAddNumber() bool {
+	return f.Mapping.Order() != f.Mapping.ID && !f.Relation.IsPartition
+}
+
+// OrderProblem says why the existing column that orders events does not rise with every insert, or is nil.
+func (f Facts) OrderProblem() *outbox.Problem {
+	if number := f.Mapping.Order(); !f.HasColumn(number) || !f.Usable(number) {
+		return nil
+	}
+	return f.Use.Order.Problem(f.Mapping, f.Layout)
+}
+
+// IsUnnumbered says whether the column that orders events has yet to be filled or repaired, so that its present values say nothing.
+func (f Facts) IsUnnumbered() bool {
+	return f.IsPlanned(f.Mapping.Sequence) || f.OrderProblem() != nil
+}

@@ -1,0 +1,168 @@
+// Package facts reads what the schema check knows of a table: its definition, the role's privileges, and how PostgreSQL answers
+// the statements of relays. It judges nothing, and commits nothing.
+//
+// A check reads in stages, because a relay stops at its first blocking finding, and because some reads need a table that works.
+// Each stage is a function that takes Facts and returns a copy with further fields. No field changes once it has been read.
+//
+// Constraints and index definitions are evaluated over synthetic rows instead of being parsed, so the result does not depend on
+// how PostgreSQL prints an expression.
+package facts
+
+import (
+	"context"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+// Facts describe one table at one time. The fields are grouped by the function that reads them, in the order of a check.
+// Copies share their maps and slices, so no code may write to those.
+type Facts struct {
+	Outbox
+	Caller Caller
+
+	// Server is read by ReadServer.
+	Server Server
+	// Standbys are read by ReadStandbys.
+	Standbys outbox.Standbys
+
+	// Own is read by ReadOwnTables. It has the tables of OwnTableNames, by name.
+	Own map[string]OwnTable
+	// PlacementNotes tell the table's owner why an own table is not created where it would be expected.
+	PlacementNotes []string
+
+	// Relation, Leaves and Restrictions are read by ReadTable.
+	Relation     Relation
+	Leaves       []Leaf
+	Restrictions []Restriction
+
+	// Definition is read by ReadDefinition.
+	Definition
+
+	// ValidStatuses and InvalidStatuses are read by ReadStatuses: the mapped statuses that the column's type accepts, and the others.
+	ValidStatuses, InvalidStatuses []string
+
+	// Refusals are read by TryStatements. Contention is the error of a lock, or of load, that has ended the trials early.
+	Refusals   []Refusal
+	Contention error
+
+	// Related is read by ReadRelated.
+	Related Related
+
+	// MissingIndexes are read by CompareIndexes: those that relays need, and that have no valid equivalent.
+	MissingIndexes []sqlstore.Index
+	// UsesPlainKeys says that relays use indexes on the key itself instead of its hash.
+	UsesPlainKeys bool
+
+	// Queue is read by ReadQueue.
+	Queue Queue
+
+	// WakeTrigger and DeniedFunctions are read by ReadWakeTrigger.
+	WakeTrigger     WakeTrigger
+	DeniedFunctions []DeniedFunction
+}
+
+// Caller says whose session reads the facts. The zero value is a user who checks the table with the relays' role.
+type Caller struct {
+	// IsRelay is true in a running relay, which is itself evidence that a fleet may have served the table.
+	IsRelay bool
+	// IsWaiting is true for a relay that claims nothing until the check has passed. It needs only the first blocking finding.
+	IsWaiting bool
+	// IsOwner is true for the table's owner, who is about to create what is missing. The session's privileges then decide where
+	// an own table is created, and say nothing of the relays' role.
+	IsOwner bool
+	// PrefersOwnSchema says that the owner wants missing own tables in a schema of their own.
+	PrefersOwnSchema bool
+}
+
+// IsUser says whether a user checks the table, who wants to see every finding before a relay meets it.
+func (c Caller) IsUser() bool { return !c.IsRelay && !c.IsOwner }
+
+// Stage reads further facts, and returns a copy of f that has them.
+type Stage func(ctx context.Context, db *Session, f Facts) (Facts, error)
+
+// Outbox is a table as the settings describe it. Its methods need no database.
+type Outbox struct {
+	Table   outbox.Table
+	Mapping outbox.Mapping
+	Use     Use
+}
+
+// Use lists the features that the table must support.
+type Use struct {
+	// Order is how claims are ordered.
+	Order sqlstore.Order
+	// Retention is nil if published rows are kept.
+	Retention *sqlstore.Retention
+	// Pooling is how the database is reached; unset: settings.PoolingSession.
+	Pooling settings.Pooling
+	// Preset is set if the mapping is an unchanged preset. A missing table can then be created.
+	Preset string
+	// WakeTrigger says that relays use the trigger relayfleet_wake if the table has it.
+	WakeTrigger bool
+	// ExactlyOnce says that relays keep a journal. Only claims by shard can.
+	ExactlyOnce bool
+}
+
+// Store returns the configuration of the table's store.
+func (o Outbox) Store() rows.Config {
+	return rows.Config{Table: o.Table, Mapping: o.Mapping, Order: o.Use.Order, Retention: o.Use.Retention, ExactlyOnce: o.Use.ExactlyOnce}
+}
+
+// StoreSQL is what the checks need to know of either store.
+type StoreSQL interface {
+	Indexes(sqlstore.Layout) []sqlstore.Index
+	Probes(sqlstore.Layout) []sqlstore.Probe
+	Statements(l sqlstore.Layout, batchSize int) []sqlstore.Statement
+	SequenceQueries(sqlstore.Layout) (position, behind string)
+}
+
+// StoreSQL returns the statements and indexes of the store that serves the mapping.
+func (o Outbox) StoreSQL() StoreSQL {
+	if o.Mapping.ByShard() {
+		return shards.Config(o.Store())
+	}
+	return o.Store()
+}
+
+// DeletesAtOnce says whether a settle deletes the published rows instead of marking them.
+func (o Outbox) DeletesAtOnce() bool {
+	return o.Mapping.ByShard() && o.Use.Retention != nil && o.Use.Retention.Window == 0
+}
+
+// OwnTableNames names the tables that relays need for the mapping and the use. No check or statement touches another.
+func (o Outbox) OwnTableNames() (names []string) {
+	if o.Mapping.ByShard() {
+		names = append(names, sqlstore.CrashTableName)
+	}
+	if o.Mapping.RecordsFailed() {
+		names = append(names, sqlstore.AuditTableName)
+	}
+	if o.Mapping.ByShard() && o.Use.ExactlyOnce {
+		names = append(names, sqlstore.JournalTableName)
+	}
+	return names
+}
+
+// Statuses returns the statuses that the mapping names.
+func (o Outbox) Statuses() []string {
+	var values []string
+	for _, v := range []string{o.Mapping.Ready, o.Mapping.InProgress, o.Mapping.Sent, o.Mapping.Failed} {
+		if v != "" {
+			values = append(values, v)
+		}
+	}
+	return values
+}
+
+// UniqueKey lists the quoted columns that identify a row.
+func (o Outbox) UniqueKey() string {
+	m := o.Mapping
+	if m.PartitionKey == "" || m.PartitionKey == m.ID {
+		return quoted(m.ID)
+	}
+	return quoted(m.ID) + ", " + quoted(m.PartitionKey)
+}

@@ -1,0 +1,189 @@
+package facts
+
+import (
+	"context"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+)
+
+// OwnTable is a table that relays keep for themselves: where it is, or where Apply creates it.
+type OwnTable struct {
+	outbox.Table
+	OwnTableState
+	// InsteadOf says which table of that name exists, and why the role cannot use it. It is set only for the owner.
+	InsteadOf string
+	// LacksSchema says that the table's schema must be created first.
+	LacksSchema bool
+}
+
+// OwnTableState is a row of check_own_table.sql.
+type OwnTableState struct {
+	Exists                                       bool `db:"-"`
+	OID                                          uint32
+	MayUseSchema, Granted, RowSecurity, Unlogged bool
+	// RecordsAdoption is false for a crash table of an earlier version.
+	RecordsAdoption bool
+	// KeepsRows is false for an audit table of an earlier version.
+	KeepsRows bool
+	MayAlter  bool
+}
+
+// IsUsable says whether the table exists and the role has all privileges that relays need on it.
+func (s OwnTableState) IsUsable() bool { return s.MayUseSchema && s.Granted }
+
+// OwnPrivileges are the privileges that relays need, by the name of the own table.
+var OwnPrivileges = map[string][]string{
+	sqlstore.AuditTableName:   {"SELECT", "INSERT"},
+	sqlstore.CrashTableName:   {"SELECT", "INSERT", "UPDATE"},
+	sqlstore.JournalTableName: {"SELECT", "INSERT", "UPDATE"},
+}
+
+// Audit returns the table that records replays, or the zero value if relays do not need it.
+func (f Facts) Audit() OwnTable { return f.Own[sqlstore.AuditTableName] }
+
+// Crashes returns the table that records crashes and the adoption, or the zero value if relays do not need it.
+func (f Facts) Crashes() OwnTable { return f.Own[sqlstore.CrashTableName] }
+
+// Journal returns the journal of delivery ExactlyOnce, or the zero value if relays do not need it.
+func (f Facts) Journal() OwnTable { return f.Own[sqlstore.JournalTableName] }
+
+// DescribeMissingGrants names the privileges that the role lacks for an existing table.
+func (t OwnTable) DescribeMissingGrants() string {
+	var missing []string
+	if !t.MayUseSchema {
+		missing = append(missing, "USAGE on schema "+quoted(t.Schema))
+	}
+	if !t.Granted {
+		missing = append(missing, list(OwnPrivileges[t.Name])+" on it")
+	}
+	return "without " + strings.Join(missing, " and ") + " the role may not use table " + t.SQL()
+}
+
+// ReadOwnTables finds the own tables that relays need, and chooses a place for those that are missing.
+func ReadOwnTables(ctx context.Context, db *Session, f Facts) (Facts, error) {
+	f.Layout.OwnSchemas, f.Own = sqlstore.OwnSchemas{}, map[string]OwnTable{}
+	if len(f.OwnTableNames()) == 0 {
+		return f, nil
+	}
+	chosen, err := sqlstore.ReadOwnTables(ctx, db.reader, f.Table) // Relays choose by the same function.
+	if err != nil {
+		return f, err
+	}
+	f.Layout.SecondJournal, f.Layout.AuditHasName = chosen.SecondJournal, chosen.AuditHasName
+	for _, name := range f.OwnTableNames() {
+		table, err := findOwnTable(ctx, db, f, chosen.OwnSchemas.Table(f.Table, name))
+		if err != nil {
+			return f, err
+		}
+		if table.InsteadOf != "" {
+			f.PlacementNotes = append(f.PlacementNotes, table.InsteadOf+", so "+table.SQL()+" is created")
+		}
+		table, note, err := placeOwnTable(ctx, db, f, table)
+		if err != nil {
+			return f, err
+		}
+		if note != "" {
+			f.PlacementNotes = append(f.PlacementNotes, note)
+		}
+		f.Layout.OwnSchemas[name], f.Own[name] = table.Schema, table
+	}
+	return f, nil
+}
+
+// findOwnTable returns a missing table beside the outbox if the given one does not exist, or if the owner should replace it.
+func findOwnTable(ctx context.Context, db *Session, f Facts, table outbox.Table) (OwnTable, error) {
+	existing, err := readOwnTable(ctx, db, table)
+	beside := OwnTable{Table: outbox.Table{Schema: f.Table.Schema, Name: table.Name}}
+	if !existing.Exists {
+		return beside, err
+	}
+	if existing.IsUsable() || table == beside.Table || !f.Caller.IsOwner {
+		return existing, nil
+	}
+	// The shared schema may belong to the owner of another outbox.
+	if schema, err := lookUpSchema(ctx, db, beside.Schema); err != nil || schema.Exists && !schema.MayCreate {
+		return existing, err
+	}
+	beside.InsteadOf = existing.DescribeMissingGrants()
+	return beside, nil
+}
+
+func readOwnTable(ctx context.Context, db *Session, table outbox.Table) (OwnTable, error) {
+	read := ownTableRead(table)
+	found, err := QueryRows[OwnTableState](ctx, db, read.SQL, read.Args...)
+	if len(found) == 0 {
+		return OwnTable{}, err
+	}
+	found[0].Exists = true
+	return OwnTable{Table: table, OwnTableState: found[0]}, nil
+}
+
+func ownTableRead(table outbox.Table) outbox.Read {
+	return outbox.NewRead(templates.Render("check_own_table", nil),
+		pgx.StrictNamedArgs{"schema": table.Schema, "table": table.Name, "privileges": OwnPrivileges[table.Name]})
+}
+
+// placeOwnTable lets a table that is added later join the crash table in the own schema, without the option.
+func placeOwnTable(ctx context.Context, db *Session, f Facts, table OwnTable) (_ OwnTable, note string, _ error) {
+	joins := !table.Exists && table.InsteadOf == "" && f.Crashes().Exists && f.Crashes().Schema == outbox.OwnSchema
+	switch {
+	case joins && !f.Caller.IsOwner: // The owner runs the fix, so this role's privileges say nothing.
+		table.Schema = outbox.OwnSchema
+	case joins, f.Caller.PrefersOwnSchema:
+		return preferOwnSchema(ctx, db, f, table)
+	}
+	return table, "", nil
+}
+
+func preferOwnSchema(ctx context.Context, db *Session, f Facts, table OwnTable) (_ OwnTable, note string, _ error) {
+	own := outbox.Table{Schema: outbox.OwnSchema, Name: table.Name}
+	if table.Table == own {
+		return table, "", nil
+	}
+	if table.Exists {
+		return table, table.SQL() + " exists beside the outbox and is not moved: keep an ORM's migrations from dropping it", nil
+	}
+	schema, err := lookUpSchema(ctx, db, own.Schema)
+	if err != nil {
+		return table, "", err
+	}
+	holder, err := LookUpName(ctx, db, own)
+	if !schema.MayCreate || holder.Kind != "" {
+		return table, "role " + quoted(f.Server.Role) + " may not create " + own.SQL() + ", or has the name of that schema, so the table is created beside the outbox: " +
+			"keep an ORM's migrations from dropping it", err
+	}
+	table.Table, table.LacksSchema = own, !schema.Exists
+	return table, "", err
+}
+
+// schemaState is a row of apply_own_schema.sql.
+type schemaState struct{ Exists, MayCreate bool }
+
+func lookUpSchema(ctx context.Context, db *Session, name string) (schemaState, error) {
+	return QueryRow[schemaState](ctx, db, templates.Render("apply_own_schema", nil), pgx.StrictNamedArgs{"schema": name})
+}
+
+// readSecondJournal looks in the other of the two places that a journal can have.
+func readSecondJournal(ctx context.Context, db *Session, f Facts) (OwnTable, error) {
+	used := f.Journal()
+	if !used.Exists || f.Table.Schema == outbox.OwnSchema {
+		return OwnTable{}, nil
+	}
+	second := outbox.Table{Schema: f.Table.Schema, Name: used.Name}
+	if used.Table == second {
+		second.Schema = outbox.OwnSchema
+	}
+	return readOwnTable(ctx, db, second)
+}
+
+// OwnRestrictions reads the restrictions of an own table. It needs no query for a table without row security.
+func OwnRestrictions(ctx context.Context, db *Session, table OwnTable) ([]Restriction, error) {
+	if !table.RowSecurity {
+		return nil, nil
+	}
+	return readRestrictions(ctx, db, table.OID)
+}

@@ -1,0 +1,153 @@
+package facts
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+)
+
+// Related are the objects and privileges around the table that only cause warnings. A relay does not wait for them.
+type Related struct {
+	// SearchPathGrants and DefaultGrants are also read for a table that is missing.
+	SearchPathGrants []CreateGrant
+	DefaultGrants    []DefaultGrant
+	// ForeignKeys reference the table, and DeleteObstacles are the triggers and rules that can prevent a DELETE. Both are read
+	// only if published rows are deleted.
+	ForeignKeys, DeleteObstacles []string
+	// UpdateTriggers are the row triggers of the UPDATEs for an event without failures.
+	UpdateTriggers []string
+	// Subscriptions fill the table by logical replication.
+	Subscriptions []string
+	// AuditRestrictions are those of the table that records replays.
+	AuditRestrictions []Restriction
+	// SecondJournal is a journal that relays do not use, or the zero value.
+	SecondJournal OwnTable
+}
+
+// CreateGrant is a row of check_search_path.sql: a role that may create objects in a schema on the search path.
+type CreateGrant struct {
+	// Role is empty for PUBLIC.
+	Schema, Role string
+	Grantable    bool
+	// Owns says that the role owns the schema, so a REVOKE would not restrict it.
+	Owns bool
+	// Database is set if the schema does not exist and the grant, on this database, allows creating it.
+	Database string
+}
+
+// DefaultGrant is a row of check_default_grants.sql.
+type DefaultGrant struct {
+	// Role is empty for PUBLIC.
+	Role               string
+	Privileges, Tables []string
+	// OnOutbox are the role's privileges on the outbox, whatever gave them.
+	OnOutbox        []string
+	HasOtherWriters bool
+	// Logins can log in and have the role's privileges, without being the table's owner.
+	Logins []string
+}
+
+// WebRoles are the roles of requests from the internet in Supabase and PostgREST.
+var WebRoles = []string{"anon", "authenticated", "web_anon"}
+
+// ReadRelated usually takes one round trip.
+func ReadRelated(ctx context.Context, db *Session, f Facts) (_ Facts, err error) {
+	defaultGrants := outbox.NewRead(f.Render("check_default_grants", nil), pgx.StrictNamedArgs{
+		"table_oid": f.Relation.OID, "own_tables": []uint32{f.Crashes().OID, f.Audit().OID, f.Journal().OID}, "web_roles": WebRoles,
+	})
+	reads := append(readsByOID(f, "check_search_path", "check_foreign_keys", "check_kept_rows"), defaultGrants, triggersRead(f, OnUpdate))
+	// The query of subscriptions comes last, because a hardened database refuses it.
+	if err := db.readAhead(ctx, append(reads, readsByOID(f, "check_subscriptions")...)...); err != nil {
+		return f, err
+	}
+	if f.Exists() {
+		if f.Related, err = relatedToTable(ctx, db, f); err != nil {
+			return f, err
+		}
+	}
+	if f.Related.SearchPathGrants, err = QueryRows[CreateGrant](ctx, db, f.Render("check_search_path", nil), f.TableOID()); err != nil {
+		return f, err
+	}
+	f.Related.DefaultGrants, err = QueryRows[DefaultGrant](ctx, db, defaultGrants.SQL, defaultGrants.Args...)
+	return f, err
+}
+
+func relatedToTable(ctx context.Context, db *Session, f Facts) (r Related, err error) {
+	if f.Use.Retention != nil {
+		if r.ForeignKeys, err = ForeignKeys(ctx, db, f); err != nil {
+			return r, err
+		}
+		if r.DeleteObstacles, err = db.QueryNames(ctx, f.Render("check_kept_rows", nil), f.TableOID()); err != nil {
+			return r, err
+		}
+	}
+	if r.UpdateTriggers, err = Triggers(ctx, db, f, OnUpdate); err != nil {
+		return r, err
+	}
+	if r.Subscriptions, err = db.QueryNames(ctx, f.Render("check_subscriptions", nil), f.TableOID()); UnlessDenied(err) != nil {
+		return r, err
+	}
+	if r.AuditRestrictions, err = OwnRestrictions(ctx, db, f.Audit()); err != nil {
+		return r, err
+	}
+	r.SecondJournal, err = readSecondJournal(ctx, db, f)
+	return r, err
+}
+
+// ForeignKeys names the foreign keys that reference the table.
+func ForeignKeys(ctx context.Context, db *Session, f Facts) ([]string, error) {
+	return db.QueryNames(ctx, f.Render("check_foreign_keys", nil), f.TableOID())
+}
+
+// OnDelete and OnUpdate are the bits of commands in pg_trigger.tgtype.
+const OnDelete, OnUpdate = 8, 16
+
+// Triggers names the row triggers of a DELETE, or of the UPDATEs for an event without failures.
+func Triggers(ctx context.Context, db *Session, f Facts, command int) ([]string, error) {
+	read := triggersRead(f, command)
+	return db.QueryNames(ctx, read.SQL, read.Args...)
+}
+
+func triggersRead(f Facts, command int) outbox.Read {
+	columns := outbox.WrittenColumns(f.Mapping)
+	if f.Mapping.ByShard() {
+		columns = []string{f.Mapping.SentAt}
+	}
+	return outbox.NewRead(f.Render("check_triggers", nil), pgx.StrictNamedArgs{"table_oid": f.Relation.OID, "command": command, "columns": columns})
+}
+
+// WakeTrigger is the row of check_wake_trigger.sql.
+type WakeTrigger struct {
+	Exists, Enabled, Outdated, MayCreate                               bool
+	PreparedTransactions, SynchronousStandby, QueueFillsUp, UnixSocket bool
+	WithLockTimeout                                                    []string
+}
+
+// DeniedFunction is a row of check_wake_writers.sql: a function of the wake-up trigger, and the writers that may not call it.
+type DeniedFunction struct {
+	Function string
+	Roles    []string
+}
+
+// ReadWakeTrigger also works for a missing table, and then says whether a new table could have the trigger.
+func ReadWakeTrigger(ctx context.Context, db *Session, f Facts) (_ Facts, err error) {
+	if f.WakeTrigger, err = QueryRow[WakeTrigger](ctx, db, f.Render("check_wake_trigger", nil), f.TableOID()); err != nil {
+		return f, err
+	}
+	denied, err := QueryRows[DeniedFunction](ctx, db, f.Render("check_wake_writers", nil), f.TableOID())
+	f.DeniedFunctions = slices.DeleteFunc(denied, func(d DeniedFunction) bool { return len(d.Roles) == 0 })
+	return f, err
+}
+
+// DescribeDenied says which writer may not call which function.
+func DescribeDenied(denied []DeniedFunction) string {
+	var parts []string
+	for _, d := range denied {
+		parts = append(parts, fmt.Sprintf("EXECUTE on %s is not granted to %s", d.Function, list(d.Roles)))
+	}
+	return list(parts)
+}

@@ -1,0 +1,136 @@
+package facts
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/report"
+)
+
+// Session is the connection of one check. Its queries run in read-only transactions.
+type Session struct {
+	pool   *outbox.DB
+	conn   *pgxpool.Conn
+	reader *outbox.Reader
+}
+
+// Open takes a connection from the pool, until Close is called.
+func Open(ctx context.Context, pool *outbox.DB) (*Session, error) {
+	conn, err := pool.Pool().Acquire(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return &Session{pool: pool, conn: conn, reader: pool.Reader(conn.Conn(), outbox.NewRead(templates.Render("check_read_only", nil)))}, nil
+}
+
+// Close returns the connection to the pool.
+func (db *Session) Close() { db.conn.Release() }
+
+// Pool returns the pool that the session belongs to.
+func (db *Session) Pool() *outbox.DB { return db.pool }
+
+// readAhead sends, in one round trip, queries that are then asked for one by one. A query that is missing in reads, or that
+// differs, only costs a round trip of its own.
+func (db *Session) readAhead(ctx context.Context, reads ...outbox.Read) error {
+	return db.reader.ReadAhead(ctx, reads...)
+}
+
+// Query returns the rows of a query as scan converts them.
+func Query[T any](ctx context.Context, db *Session, scan pgx.RowToFunc[T], sql string, args ...any) ([]T, error) {
+	result, err := db.reader.Query(ctx, sql, args...)
+	if err != nil {
+		return nil, err
+	}
+	return pgx.CollectRows(result, scan)
+}
+
+// QueryRows returns the rows of a query as structs whose fields are named after the columns.
+func QueryRows[T any](ctx context.Context, db *Session, sql string, args ...any) ([]T, error) {
+	return Query(ctx, db, pgx.RowToStructByName[T], sql, args...)
+}
+
+// QueryRow is QueryRows for a query that has exactly one row while the table exists.
+func QueryRow[T any](ctx context.Context, db *Session, sql string, args ...any) (row T, err error) {
+	found, err := QueryRows[T](ctx, db, sql, args...)
+	if err != nil {
+		return row, err
+	}
+	if len(found) != 1 {
+		return row, errors.New("the table was dropped or recreated during the check")
+	}
+	return found[0], nil
+}
+
+// QueryNames returns the rows of a query of one text column.
+func (db *Session) QueryNames(ctx context.Context, sql string, args ...any) ([]string, error) {
+	return Query(ctx, db, pgx.RowTo[string], sql, args...)
+}
+
+// QueryBool returns false for a query without a row.
+func (db *Session) QueryBool(ctx context.Context, sql string, args ...any) (bool, error) {
+	found, err := Query(ctx, db, pgx.RowTo[bool], sql, args...)
+	return len(found) == 1 && found[0], err
+}
+
+// Search is QueryBool for a search that may time out, which counts as nothing found.
+func (db *Session) Search(ctx context.Context, sql string) (bool, error) {
+	found, err := db.QueryBool(ctx, sql)
+	if err != nil && outbox.Classify(err).Overload {
+		return false, nil
+	}
+	return found, err
+}
+
+// HasRow says whether a row meets the condition, in the partitions that relays read.
+func HasRow(ctx context.Context, db *Session, f Facts, condition string) (bool, error) {
+	if inRead := f.Layout.Partitions.Condition(quoted(f.Mapping.PartitionKey)); inRead != "" {
+		condition = And("("+condition+")", inRead)
+	}
+	return db.QueryBool(ctx, f.Render("check_rows_exist", Fragments{"Condition": condition}))
+}
+
+// Try runs statements in a transaction that is rolled back, and returns how many have passed.
+func (db *Session) Try(ctx context.Context, reads ...outbox.Read) (passed int, err error) {
+	passed, err = db.reader.Try(ctx, append([]outbox.Read{outbox.NewRead(templates.Render("check_trial_timeout", nil))}, reads...)...)
+	return max(passed-1, 0), err
+}
+
+// Flush sends a batch as a relay would, and so not in a read-only transaction.
+func (db *Session) Flush(ctx context.Context, batch *pgx.Batch) error {
+	return db.pool.Flush(ctx, db.conn, batch)
+}
+
+// IsExpressionError tells a rejected expression from a broken connection, a timeout or a server fault.
+func IsExpressionError(err error) bool {
+	var server *pgconn.PgError
+	return errors.As(err, &server) && !slices.Contains([]string{"57", "08", "53", "58", "XX"}, server.Code[:2])
+}
+
+// IsRefusal says whether the server would give the same error again.
+func IsRefusal(err error) bool {
+	_, isFromServer := errors.AsType[*pgconn.PgError](err)
+	outages := []report.Code{report.Unreachable, report.ReadOnly, report.PoolingMismatch}
+	return isFromServer && !IsContention(err) && !slices.Contains(outages, outbox.Classify(err).Code)
+}
+
+// IsContention says whether locks or load have ended a statement.
+func IsContention(err error) bool {
+	const rolledBack = "40"
+	server, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && (outbox.IsLockTimeout(err) || strings.HasPrefix(server.Code, rolledBack) || outbox.Classify(err).Overload)
+}
+
+// UnlessDenied drops the error of a view that a hardened database revokes, and that relays can do without.
+func UnlessDenied(err error) error {
+	if err != nil && outbox.Classify(err).Code == report.PermissionDenied {
+		return nil
+	}
+	return err
+}

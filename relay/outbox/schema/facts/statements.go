@@ -1,0 +1,159 @@
+package facts
+
+import (
+	"embed"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+)
+
+//go:embed sql/*.sql
+var sqlFiles embed.FS
+
+var templates = outbox.ParseTemplates(sqlFiles)
+
+// Fragments are the pieces of SQL that a template inserts, already quoted.
+type Fragments map[string]any
+
+// Statements returns the queries of checks for a table, with <placeholders> for the parts known only during a check.
+func Statements(f Facts) []outbox.Statement {
+	all := templates.All(f.withTable(Fragments{
+		"Column": "<column>", "Value": "<status value>", "Type": "<status type>", "Constraint": "<CHECK expression>",
+		"Journal": "<journal>", "Position": "<sequence_position>", "Statement": "<statement>",
+		"SyntheticRows": "<SELECT from VALUES lists>", "Condition": "<condition>", "Limit": "<limit>", "State": "<state>",
+		"Unpublished": "<condition>", "Published": "<condition>", "Created": "<column>", "Assignments": "<assignments>",
+		"Predicate": expressionPair{"<existing predicate>", "<wanted predicate>"},
+		"Keys":      []expressionPair{{"<existing key>", "<wanted key>"}},
+	}))
+	unused := sentOnlyByShard
+	if f.Mapping.ByShard() {
+		unused = sentOnlyInRows
+	}
+	return slices.DeleteFunc(all, func(s outbox.Statement) bool { return slices.Contains(unused, s.Name) })
+}
+
+// These files in sql/ are sent for only one way of claiming.
+var (
+	sentOnlyInRows  = []string{"check_allowed_states"}
+	sentOnlyByShard = []string{
+		"apply_count", "check_adoption", "check_column_values", "check_journal_lockers", "check_journal_locks", "check_replica_identity",
+		"check_shard_locks", "check_unset_sent_times", "check_update_rules",
+	}
+)
+
+// Render returns the query of the file sql/NAME.sql for the table.
+func (f Facts) Render(name string, extra Fragments) string {
+	return templates.Render(name, f.withTable(extra))
+}
+
+func (f Facts) withTable(extra Fragments) Fragments {
+	m := f.Mapping
+	all := Fragments{
+		"Table": f.Source(), "TableName": literal(f.Table.SQL()), "UniqueKey": f.UniqueKey(), "Sequence": quoted(m.Order()),
+		"Status": f.Status(), "Waiting": f.Waiting(), "LeaseUntil": quoted(m.LeaseUntil), "FailedAt": "",
+		"DeletesFromPartitions": m.ByShard(), "CrashTable": f.Layout.OwnSchemas.Table(f.Table, sqlstore.CrashTableName).SQL(),
+	}
+	if m.FailedAt != "" {
+		all["FailedAt"] = quoted(m.FailedAt)
+	}
+	maps.Copy(all, extra)
+	return all
+}
+
+// TableOID returns the argument of a query about the table.
+func (f Facts) TableOID() pgx.StrictNamedArgs {
+	return pgx.StrictNamedArgs{"table_oid": f.Relation.OID}
+}
+
+// readsByOID returns queries whose only argument is the table, for readAhead.
+func readsByOID(f Facts, names ...string) (reads []outbox.Read) {
+	for _, name := range names {
+		reads = append(reads, outbox.NewRead(f.Render(name, nil), f.TableOID()))
+	}
+	return reads
+}
+
+// Target is the table as the statements of relays name it.
+func (f Facts) Target() string { return sqlstore.Target(f.Table, f.Mapping, f.Layout.Shape) }
+
+// Status is the status column as the statements of relays compare it.
+func (f Facts) Status() string { return f.Layout.Shape.Comparable(f.Mapping.Status) }
+
+// Source is the table for a FROM clause, with the planned columns at their defaults.
+func (f Facts) Source() string {
+	if len(f.Planned) == 0 {
+		return f.Target()
+	}
+	var values []string
+	for _, c := range f.Columns {
+		planned, isPlanned := f.Planned[c.Name]
+		switch {
+		case isPlanned && planned.value == "":
+			values = append(values, fmt.Sprintf("NULL::%s AS %s", c.Type, quoted(c.Name)))
+		case isPlanned:
+			values = append(values, fmt.Sprintf("%s::%s AS %s", planned.value, c.Type, quoted(c.Name)))
+		case f.Layout.Shape[c.Name].Readable:
+			values = append(values, quoted(c.Name))
+		}
+	}
+	return "(SELECT " + list(values) + " FROM " + f.Target() + ") AS planned"
+}
+
+// Filter is the condition of the rows that relays serve, or "" for all.
+func (f Facts) Filter() string { return f.Layout.Shape.InFilter(f.Mapping) }
+
+// Waiting is the condition of the rows of the filter that wait for their first claim. In rows, it includes those that wait for a retry.
+func (f Facts) Waiting() string {
+	if f.Mapping.ByShard() {
+		return And(quoted(f.Mapping.NextAttemptAt)+" IS NULL", f.Unmarked())
+	}
+	return And(f.Status()+" = "+literal(f.Mapping.Ready), f.Filter())
+}
+
+// Unmarked is the condition of the rows that claims by shard would publish.
+func (f Facts) Unmarked() string {
+	m, shape := f.Mapping, f.Layout.Shape
+	return And(shape.IsUnset(m.FailedAt), shape.IsUnset(m.SentAt), f.Filter())
+}
+
+// Unpublished is the condition of the rows that are not published. It ignores the filter, and begins with a column's name.
+func (f Facts) Unpublished() string {
+	if f.Mapping.ByShard() {
+		return f.Layout.Shape.IsUnset(f.Mapping.SentAt)
+	}
+	statuses := slices.DeleteFunc(f.Statuses(), func(status string) bool { return status == f.Mapping.Sent })
+	return fmt.Sprintf("%s IN (%s)", f.Status(), list(Literals(statuses)))
+}
+
+// SequencePosition is a subquery for the position of the table's sequence.
+func (f Facts) SequencePosition() string {
+	position, _ := f.StoreSQL().SequenceQueries(f.Layout)
+	return "(" + strings.TrimRight(position, ";\n") + ")"
+}
+
+// And joins the conditions that are not empty.
+func And(conditions ...string) string {
+	conditions = slices.DeleteFunc(conditions, func(c string) bool { return c == "" })
+	if len(conditions) == 0 {
+		return "true"
+	}
+	return strings.Join(conditions, " AND ")
+}
+
+// Literals returns each value as an untyped SQL constant.
+func Literals(values []string) (all []string) {
+	for _, value := range values {
+		all = append(all, literal(value))
+	}
+	return all
+}
+
+var quoted, literal = sqlstore.Quoted, outbox.Literal
+
+func list(names []string) string { return strings.Join(names, ", ") }

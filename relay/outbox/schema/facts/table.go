@@ -1,0 +1,173 @@
+package facts
+
+import (
+	"context"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+)
+
+// Server holds the settings in effect for the relay's statements.
+type Server struct {
+	Role              string `json:"role"`
+	Version           string `json:"version"`
+	ReadOnly          bool   `json:"readOnly"`
+	SynchronousCommit string `json:"synchronousCommit"`
+	Isolation         string `json:"isolation"`
+	StatementTimeout  string `json:"statementTimeout"`
+}
+
+// ReadServer is the first read of a check. It also reads ahead all else that needs only the table's name.
+func ReadServer(ctx context.Context, db *Session, f Facts) (_ Facts, err error) {
+	server := outbox.NewRead(f.Render("check_server", nil))
+	reads := []outbox.Read{server, sqlstore.OwnTablesRead(f.Table), relationRead(f)}
+	for _, name := range f.OwnTableNames() {
+		reads = append(reads, ownTableRead(outbox.Table{Schema: f.Table.Schema, Name: name}), ownTableRead(outbox.Table{Schema: outbox.OwnSchema, Name: name}))
+	}
+	if err := db.readAhead(ctx, append(reads, outbox.StandbysRead())...); err != nil {
+		return f, err
+	}
+	f.Server, err = QueryRow[Server](ctx, db, server.SQL)
+	return f, err
+}
+
+// ReadStandbys reads the state of synchronous replication, if the role may see it.
+func ReadStandbys(ctx context.Context, db *Session, f Facts) (_ Facts, err error) {
+	f.Standbys, err = outbox.ReadStandbys(ctx, db.reader)
+	return f, UnlessDenied(err)
+}
+
+// Relation is the row of check_table.sql.
+type Relation struct {
+	OID                                                         uint32
+	Partitioned, IsPartition, RowSecurity, MaySelect, MayDelete bool
+	// Root is the table whose columns can be altered: not a partition.
+	Root     string
+	Children []string
+}
+
+// Leaf is a row of check_storage.sql: the table, or a partition that holds rows.
+type Leaf struct {
+	Schema, Name                 string
+	Level                        int32
+	Vacuumed                     bool
+	Scale, Threshold             float64
+	Inserted, Updated, Deleted   int64
+	Unlogged, ReferencesUnlogged bool
+}
+
+// Table returns the leaf's name.
+func (l Leaf) Table() outbox.Table { return outbox.Table{Schema: l.Schema, Name: l.Name} }
+
+// Exists says whether ReadTable has found the table.
+func (f Facts) Exists() bool { return f.Relation.OID != 0 }
+
+// ReadTable looks for the table, and reads ahead for ReadDefinition. A missing table is no error.
+func ReadTable(ctx context.Context, db *Session, f Facts) (Facts, error) {
+	read := relationRead(f)
+	found, err := QueryRows[Relation](ctx, db, read.SQL, read.Args...)
+	if len(found) == 0 {
+		return f, err
+	}
+	f.Relation = found[0]
+	if err := db.readAhead(ctx, definitionReads(f)...); err != nil {
+		return f, err
+	}
+	if f.Leaves, err = QueryRows[Leaf](ctx, db, f.Render("check_storage", nil), f.TableOID()); err != nil || !f.Relation.RowSecurity {
+		return f, err
+	}
+	f.Restrictions, err = readRestrictions(ctx, db, f.Relation.OID)
+	return f, err
+}
+
+func relationRead(f Facts) outbox.Read {
+	return outbox.NewRead(f.Render("check_table", nil), pgx.StrictNamedArgs{"schema": f.Table.Schema, "table": f.Table.Name})
+}
+
+// Counters are the table's cumulative statistics of rows.
+type Counters struct{ Inserted, Updated, Deleted int64 }
+
+// Counters returns the sums over all partitions.
+func (f Facts) Counters() (sum Counters) {
+	for _, l := range f.Leaves {
+		sum = Counters{sum.Inserted + l.Inserted, sum.Updated + l.Updated, sum.Deleted + l.Deleted}
+	}
+	return sum
+}
+
+// Restriction is a row of check_policies.sql: a command that row security may keep from some rows.
+type Restriction struct {
+	Command string
+	// ByRestrictive says that no further policy can lift the restriction.
+	ByRestrictive bool
+}
+
+func readRestrictions(ctx context.Context, db *Session, table uint32) ([]Restriction, error) {
+	return QueryRows[Restriction](ctx, db, templates.Render("check_policies", nil), pgx.StrictNamedArgs{"table_oid": table})
+}
+
+// NameHolder is a row of check_name.sql.
+type NameHolder struct {
+	SchemaExists bool
+	// Kind is empty if the name is free.
+	Kind string
+	// Reads are the tables behind a view.
+	Reads []string
+}
+
+// LookUpName says what has a name in the catalog.
+func LookUpName(ctx context.Context, db *Session, name outbox.Table) (NameHolder, error) {
+	return QueryRow[NameHolder](ctx, db, templates.Render("check_name", nil), pgx.StrictNamedArgs{"schema": name.Schema, "name": name.Name})
+}
+
+// Queue is what the rows of a working table show. It is the zero value if an index for that search is missing.
+type Queue struct {
+	// IsEmpty says that no waiting or claimed row was found.
+	IsEmpty bool
+	// NeverPublished says that no relay has sent an event of this table. Only claims by shard can tell.
+	NeverPublished bool
+	// WithoutLease, WithoutDueTime and StrayLeases count the rows whose status, lease and due time do not match, for claims in rows.
+	WithoutLease, WithoutDueTime, StrayLeases int64
+}
+
+// ReadQueue needs CompareIndexes, because it would read the whole table without the indexes for claims.
+func ReadQueue(ctx context.Context, db *Session, f Facts) (_ Facts, err error) {
+	if f.Mapping.ByShard() {
+		f.Queue, err = queueByShard(ctx, db, f)
+	} else {
+		f.Queue, err = queueInRows(ctx, db, f)
+	}
+	return f, err
+}
+
+func queueByShard(ctx context.Context, db *Session, f Facts) (Queue, error) {
+	if len(f.MissingIndexes) > 0 {
+		return Queue{}, nil
+	}
+	claims, err := FindEquivalentIndex(ctx, db, f, f.StoreSQL().Indexes(f.Layout)[0])
+	if err != nil {
+		return Queue{}, err
+	}
+	// A relay records no batch of a shard that it took while it was empty. But a row that is deleted in the inserting
+	// transaction is never fetched through the index for claims.
+	neverPublished := !f.Adoption.HasBatches && f.Index(claims).Fetched == 0
+	queued, err := HasRow(ctx, db, f, f.Waiting())
+	return Queue{IsEmpty: !queued, NeverPublished: neverPublished}, err
+}
+
+func queueInRows(ctx context.Context, db *Session, f Facts) (Queue, error) {
+	for _, index := range f.MissingIndexes {
+		if strings.HasSuffix(index.Name, "_queue") || strings.HasSuffix(index.Name, "_suspects") {
+			return Queue{}, nil
+		}
+	}
+	type counts struct {
+		WithoutLease, WithoutDueTime, StrayLeases int64
+		QueueEmpty                                bool
+	}
+	c, err := QueryRow[counts](ctx, db, f.Store().UnclaimableSQL(f.Layout))
+	return Queue{IsEmpty: c.QueueEmpty, WithoutLease: c.WithoutLease, WithoutDueTime: c.WithoutDueTime, StrayLeases: c.StrayLeases}, err
+}

@@ -1,0 +1,192 @@
+package facts
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+// Trial is a statement of the store that the check sends as a relay would. PostgreSQL applies rules, and checks privileges
+// and publications, before it reads a row, even for EXPLAIN. So a trial finds causes that no other check knows.
+type Trial struct {
+	// Name is that of the statement's file. A trial of a statement that the store does not send is left out.
+	Name string
+	Need Need
+	// MayMarkInstead says that relays mark the rows if a trigger refuses this DELETE.
+	MayMarkInstead bool
+	// OwnTable names the table of the statement, unless that is the outbox.
+	OwnTable string
+	// runs says that the statement is run, so that statement triggers fire too. Otherwise it is only explained.
+	runs bool
+	// args are NULL unless they are given. A statement that runs must then address no row.
+	args pgx.NamedArgs
+	sql  string
+}
+
+// Need says which events cannot be published without a statement.
+type Need int
+
+// The values of Need.
+const (
+	ForEveryEvent Need = iota
+	ForSomeEvents
+	ForNoEvent
+)
+
+// Refusal is a trial that PostgreSQL has refused.
+type Refusal struct {
+	Trial
+	Err error
+	// IsMet says that a statement of this relay has had the same error.
+	IsMet bool
+}
+
+// IsRefused says whether the statement of that name has failed its trial.
+func (f Facts) IsRefused(name string) bool {
+	return slices.ContainsFunc(f.Refusals, func(r Refusal) bool { return r.Name == name })
+}
+
+// TryStatements needs a table without a blocking finding. It takes one round trip, and one more for each statement that is refused.
+func TryStatements(ctx context.Context, db *Session, f Facts) (Facts, error) {
+	for trials := renderTrials(f); len(trials) > 0; {
+		reads := make([]outbox.Read, len(trials))
+		for i, t := range trials {
+			reads[i] = trialRead(f, t)
+		}
+		passed, err := db.Try(ctx, reads...)
+		if IsContention(err) {
+			f.Contention, err = err, nil
+		}
+		if !IsRefusal(err) || passed == len(trials) {
+			return f, err
+		}
+		refused := trials[passed]
+		f.Refusals = append(f.Refusals, Refusal{Trial: refused, Err: err, IsMet: db.pool.HasMet(err)})
+		// The trials of an own table build on each other's rows, which the refusal has rolled back.
+		trials = slices.DeleteFunc(trials[passed+1:], func(t Trial) bool { return t.OwnTable != "" && t.OwnTable == refused.OwnTable })
+	}
+	return f, nil
+}
+
+func renderTrials(f Facts) []Trial {
+	sent := f.StoreSQL().Statements(f.Layout, 1)
+	if f.Use.Pooling != settings.PoolingTransaction {
+		for _, s := range ownership.Statements() {
+			sent = append(sent, sqlstore.Statement{Statement: s})
+		}
+	}
+	trials := trialsInRows
+	if f.Mapping.ByShard() {
+		trials = slices.Concat(trialsByShard(f), journalTrials())
+	}
+	trials = withSQL(slices.DeleteFunc(slices.Concat(trials, sharedTrials), func(t Trial) bool { return skipsTrial(f, t) }), sent)
+	if whole := f.Layout; len(whole.Partitions.Skipped) > 0 { // Relays skip empty partitions only until they get rows.
+		whole.Partitions = sqlstore.Partitions{}
+		settle := Trial{Name: "settle_sent", Need: ForSomeEvents}
+		trials = append(withSQL([]Trial{settle}, f.StoreSQL().Statements(whole, 1)), trials...)
+	}
+	return trials
+}
+
+// skipsTrial is true if another finding names the missing grant, or if the result could not stop the relay that waits for it.
+func skipsTrial(f Facts, t Trial) bool {
+	return t.Name == "retention" && !f.Relation.MayDelete || t.Name == "replay" && !f.Audit().IsUsable() ||
+		t.Need == ForNoEvent && f.Caller.IsWaiting
+}
+
+func withSQL(trials []Trial, sent []sqlstore.Statement) (found []Trial) {
+	for _, t := range trials {
+		if i := slices.IndexFunc(sent, func(s sqlstore.Statement) bool { return s.Name == t.Name }); i >= 0 {
+			t.sql = sent[i].SQL[strings.Index(sent[i].SQL, "/* relayfleet:"):]
+			found = append(found, t)
+		}
+	}
+	return found
+}
+
+func trialRead(f Facts, t Trial) outbox.Read {
+	statement := Fragments{"Statement": t.sql}
+	if t.runs {
+		return outbox.NewRead(f.Render("check_trial", statement), t.args)
+	}
+	return outbox.NewRead(f.Render("check_plan", statement), t.args)
+}
+
+// lockArgs keep the calls of lock functions in a plan. With NULL the planner would drop them, and check no privilege.
+var lockArgs = pgx.NamedArgs{
+	"key": 0, "fleet_key": 0, "fleet": 0, "config_hash_key": 0, "config_hash": 0, "session_key": 0, "session_id": 0, "claim_key": 0,
+}
+
+// sharedTrials need views and functions of the catalog, which a hardened database revokes.
+var sharedTrials = []Trial{
+	{Name: "ownership_mutex", args: lockArgs},
+	{Name: "ownership_locks"},
+	{Name: "ownership_acquire", args: lockArgs},
+	{Name: "ownership_guard", args: lockArgs},
+	{Name: "backlog", Need: ForNoEvent},
+	{Name: "backlog_capacity", Need: ForNoEvent},
+	{Name: "audit_access", Need: ForNoEvent},
+}
+
+var trialsInRows = []Trial{
+	{Name: "claim_begin"},
+	{Name: "claim"},
+	{Name: "claim_ordered"},
+	{Name: "claim_priority"},
+	{Name: "read"},
+	{Name: "settle_sent", runs: true},
+	{Name: "settle_retry", runs: true, Need: ForSomeEvents},
+	{Name: "settle_failed", runs: true, Need: ForSomeEvents},
+	{Name: "retention", Need: ForNoEvent},
+	{Name: "replay", Need: ForNoEvent},
+}
+
+// trialsByShard write a real record of a crash, since policies and triggers judge only rows. The second write updates it.
+func trialsByShard(f Facts) []Trial {
+	record := Trial{Name: "crashes_write", runs: true, Need: ForSomeEvents, OwnTable: sqlstore.CrashTableName, args: pgx.NamedArgs{
+		"shards": []int64{shards.Count - 1}, "crashes": []int64{0}, "isolated_rows": []string{""}, "retries": true, "sending": false,
+	}}
+	return []Trial{
+		{Name: "shards_lock", args: lockArgs},
+		{Name: "guard", args: lockArgs},
+		{Name: "claim", args: pgx.NamedArgs{"max_bytes": 1}}, // With NULL the planner would drop the payload.
+		{Name: "claim_state"},
+		{Name: "settle_sent", runs: true, MayMarkInstead: f.DeletesAtOnce()},
+		{Name: "settle_mark", runs: true, Need: ForSomeEvents},
+		{Name: "settle_refused", runs: true, Need: ForSomeEvents},
+		{Name: "retention", Need: ForNoEvent},
+		{Name: "replay", Need: ForNoEvent},
+		{Name: "crashes_read", Need: ForSomeEvents, OwnTable: sqlstore.CrashTableName},
+		record,
+		record,
+	}
+}
+
+// journalTrials write a real record, since policies and triggers judge only rows. No relay has its shard, so none waits for it.
+// journal_write fails unless it has changed that record.
+func journalTrials() []Trial {
+	const noShard = int64(-1)
+	const journal = sqlstore.JournalTableName
+	shards := pgx.NamedArgs{"shards": []int64{noShard}}
+	return []Trial{
+		{Name: "journal_rows"},
+		{Name: "journal_rewound", OwnTable: journal},
+		{Name: "journal_create", OwnTable: journal, runs: true, args: shards},
+		{Name: "journal_take", OwnTable: journal, runs: true, args: shards},
+		{Name: "journal_write", OwnTable: journal, runs: true, args: pgx.NamedArgs{
+			"shards": []int64{noShard}, "generations": []int64{0}, "published": [][]byte{{0}}, "given_up": []bool{false}, "home": noShard,
+			"entry": []byte{0}, "entry_shards": 0, "entered_at": time.Now(), "failed_repeats": 0, "in_doubt": 0, "durable": true,
+		}},
+		{Name: "journal_read", OwnTable: journal},
+		{Name: "journal_in_doubt", OwnTable: journal},
+	}
+}
