@@ -16,7 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/rules"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -84,7 +84,7 @@ func (c *Checker) plan(ctx context.Context, changes Changes) (Report, ddl.Plan, 
 // dropAdditiveStatements leaves only the statements that the user must run, so that a refusal does not read as if Apply had run some.
 func dropAdditiveStatements(findings []Finding) {
 	for i, f := range findings {
-		if f.IsAdditive() || f.Code == report.ColumnsMissing {
+		if f.IsAdditive() || f.Code == problem.ColumnsMissing {
 			findings[i].Statements = nil
 		}
 	}
@@ -162,7 +162,7 @@ func (p *planner) planExistingRows(ctx context.Context, hasFixes bool) ([]string
 			p.note("--existing-rows has no effect: relays already serve the table, or the choice has been made")
 		}
 		// The user hears again what relays will publish if the indexes were made for other rows, as after a change of the filter.
-		if slices.ContainsFunc(p.findings, func(found Finding) bool { return found.Code == report.IndexDifferent }) {
+		if slices.ContainsFunc(p.findings, func(found Finding) bool { return found.Code == problem.IndexDifferent }) {
 			return nil, p.noteRows(ctx, "")
 		}
 		return nil, nil

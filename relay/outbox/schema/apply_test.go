@@ -13,7 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -43,7 +43,7 @@ func TestApplyCreatesTableAndIsIdempotent(t *testing.T) {
 			checker := ownerChecker(t, d, use)
 			shown, _ := apply(t, checker, true, d.Role)
 			require.NotEmpty(t, shown)
-			requireProblem(t, checker.Check(t.Context()), report.TableMissing)
+			requireProblem(t, checker.Check(t.Context()), problem.TableMissing)
 
 			shown, checked := apply(t, checker, false, d.Role)
 			require.Empty(t, checked.Findings)
@@ -73,7 +73,7 @@ func TestApplyDoesNotAddStatusColumn(t *testing.T) {
 	database.Exec(t, d.Owner, "ALTER TABLE outbox DROP COLUMN status")
 	shown, checked := apply(t, ownerChecker(t, d, schema.Use{}), false, "")
 	require.Empty(t, shown)
-	require.Equal(t, report.ColumnsMissing, checked.Findings[0].Code)
+	require.Equal(t, problem.ColumnsMissing, checked.Findings[0].Code)
 	require.Contains(t, checked.Findings[0].Advice, "the application must fill")
 }
 
@@ -132,8 +132,8 @@ func TestBlockedTableStillReportsWarnings(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Owner, "ALTER TABLE outbox DROP COLUMN attempts, RESET (autovacuum_vacuum_scale_factor)")
 	checked := checkAll(t, newChecker(d, d.Open(t)))
-	require.Equal(t, report.ColumnsMissing, checked.Findings[0].Code)
-	require.Equal(t, []report.Code{report.IndexMissing, report.AutovacuumSlow}, schema.Codes(checked.Findings, schema.Warning))
+	require.Equal(t, problem.ColumnsMissing, checked.Findings[0].Code)
+	require.Equal(t, []problem.Code{problem.IndexMissing, problem.AutovacuumSlow}, schema.Codes(checked.Findings, schema.Warning))
 }
 
 func TestCanceledCheckReportsUnreachable(t *testing.T) {
@@ -142,7 +142,7 @@ func TestCanceledCheckReportsUnreachable(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	_, err := newChecker(d, db).CheckAll(ctx)
-	require.Equal(t, report.Unreachable, outbox.Classify(err).Code)
+	require.Equal(t, problem.Unreachable, outbox.Classify(err).Code)
 }
 
 // The poller being replaced sets no leases and must keep working.
@@ -155,8 +155,8 @@ func TestApplyWithoutConstraintsAllowsLegacyPoller(t *testing.T) {
 	database.Exec(t, d.Owner, "UPDATE outbox SET status = 'INPROGRESS'")
 	shown, checked := apply(t, checker, false, "")
 	require.Empty(t, shown, "such a row shows that the constraint would stop the poller")
-	require.Equal(t, []report.Code{report.LeaseUnchecked, report.RowsWithoutLease}, schema.Codes(checked.Findings, schema.Warning))
-	database.Exec(t, d.Owner, find(checked, report.RowsWithoutLease).Statements[0])
+	require.Equal(t, []problem.Code{problem.LeaseUnchecked, problem.RowsWithoutLease}, schema.Codes(checked.Findings, schema.Warning))
+	database.Exec(t, d.Owner, find(checked, problem.RowsWithoutLease).Statements[0])
 	_, checked = apply(t, checker, false, "")
 	require.Empty(t, checked.Findings)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/rules"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // checkTimeout limits one run of all checks.
@@ -40,7 +40,7 @@ func New(db *outbox.DB, table outbox.Table, m outbox.Mapping, use Use) *Checker 
 }
 
 // Check is the check of a relay: it stops at the first blocking finding and returns it, or a database error, as an
-// *outbox.Problem. With claims by shard it records that the table is served.
+// *problem.Problem. With claims by shard it records that the table is served.
 func (c *Checker) Check(ctx context.Context) error {
 	needsAll := c.monitorBlocks.Load()
 	found, err := c.run(ctx, facts.Caller{IsRelay: true, IsWaiting: true}, func(ctx context.Context, r *run) {
@@ -310,7 +310,7 @@ func (r *run) isBlocked() bool { return Blocks(r.findings) != nil }
 
 // hasFinalColumns is false while the fix of a finding would change the definitions of the indexes.
 func (r *run) hasFinalColumns() bool {
-	changesColumns := []report.Code{report.ColumnsMistyped, report.ColumnsUnwritable, report.StatusNotAllowed, report.IDNotUnique}
+	changesColumns := []problem.Code{problem.ColumnsMistyped, problem.ColumnsUnwritable, problem.StatusNotAllowed, problem.IDNotUnique}
 	return r.facts.AllUsable() && !slices.ContainsFunc(r.findings, func(f Finding) bool {
 		return !f.IsAdditive() && slices.Contains(changesColumns, f.Code)
 	})

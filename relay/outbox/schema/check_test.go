@@ -9,7 +9,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 func TestMain(m *testing.M) { database.Main(m) }
@@ -31,7 +31,7 @@ func TestCheckKeepsTheBlockingFindingOfMonitor(t *testing.T) {
 	found, err := checker.Monitor(t.Context())
 	require.NoError(t, err)
 	require.Error(t, schema.Blocks(found.Findings))
-	requireProblem(t, checker.Check(t.Context()), report.StatusNotAllowed, report.DetailConstraint)
+	requireProblem(t, checker.Check(t.Context()), problem.StatusNotAllowed, problem.DetailConstraint)
 	database.Exec(t, d.Owner, "ALTER TABLE outbox DROP CONSTRAINT named")
 	require.NoError(t, checker.Check(t.Context()))
 }
@@ -41,52 +41,52 @@ func TestNamesAreTakenVerbatim(t *testing.T) {
 	db := d.Open(t)
 	require.NoError(t, newChecker(d, db).Check(t.Context()))
 	d.Table.Schema = `shop "1"`
-	requireProblem(t, newChecker(d, db).Check(t.Context()), report.TableMissing)
+	requireProblem(t, newChecker(d, db).Check(t.Context()), problem.TableMissing)
 }
 
-func requireProblem(t *testing.T, err error, code report.Code, details ...string) {
+func requireProblem(t *testing.T, err error, code problem.Code, details ...string) {
 	t.Helper()
 	require.Error(t, err)
-	problem := outbox.Classify(err)
-	require.Equal(t, code, problem.Code, err)
-	require.Equal(t, details, problem.Details)
+	p := outbox.Classify(err)
+	require.Equal(t, code, p.Code, err)
+	require.Equal(t, details, p.Details)
 }
 
 // Each finding names all affected columns, and clears after the fix without a reconnect.
 func TestFindings(t *testing.T) {
 	for name, test := range map[string]struct {
 		setup, fix string
-		code       report.Code
+		code       problem.Code
 		details    []string
 	}{
 		"no table": {
-			"ALTER TABLE outbox RENAME TO another", "ALTER TABLE another RENAME TO outbox", report.TableMissing, nil,
+			"ALTER TABLE outbox RENAME TO another", "ALTER TABLE another RENAME TO outbox", problem.TableMissing, nil,
 		},
 		"a view is no table": {
 			"ALTER TABLE outbox RENAME TO another; CREATE VIEW outbox AS SELECT * FROM another",
-			"DROP VIEW outbox; ALTER TABLE another RENAME TO outbox", report.TableMissing, nil,
+			"DROP VIEW outbox; ALTER TABLE another RENAME TO outbox", problem.TableMissing, nil,
 		},
 		"columns missing": {
 			"ALTER TABLE outbox DROP COLUMN last_error, DROP COLUMN claim_token",
 			"ALTER TABLE outbox ADD COLUMN last_error text, ADD COLUMN claim_token uuid; " +
 				"GRANT UPDATE (last_error, claim_token) ON outbox TO PUBLIC",
-			report.ColumnsMissing,
+			problem.ColumnsMissing,
 			[]string{"claim_token", "last_error"},
 		},
 		"columns mistyped": {
 			"ALTER TABLE outbox ALTER attempts TYPE numeric, ALTER sent_at TYPE date",
 			"ALTER TABLE outbox ALTER attempts TYPE integer, ALTER sent_at TYPE timestamptz",
-			report.ColumnsMistyped,
+			problem.ColumnsMistyped,
 			[]string{"attempts", "sent_at"},
 		},
 		"no grant to write": {
 			"REVOKE UPDATE (status, lease_until) ON outbox FROM %role", "GRANT UPDATE ON outbox TO %role",
-			report.PermissionDenied,
+			problem.PermissionDenied,
 			[]string{"status", "lease_until"},
 		},
 		"no grant on the schema": {
 			"REVOKE USAGE ON SCHEMA public FROM %role, PUBLIC", "GRANT USAGE ON SCHEMA public TO %role",
-			report.PermissionDenied,
+			problem.PermissionDenied,
 			[]string{
 				"id", "event_id", "topic", "key", "payload", "headers", "priority", "status", "generation", "claim_token", "attempts",
 				"lease_until", "next_attempt_at", "created_at", "sent_at", "failed_at", "last_error",
@@ -111,6 +111,6 @@ func TestStatusTypeInASchemaWithoutUsageNamesTheSchema(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Owner, "CREATE SCHEMA types; CREATE DOMAIN types.state AS text; ALTER TABLE outbox ALTER status TYPE types.state")
 	err := newChecker(d, d.Open(t)).Check(t.Context())
-	requireProblem(t, err, report.PermissionDenied)
+	requireProblem(t, err, problem.PermissionDenied)
 	require.ErrorContains(t, err, "schema types")
 }

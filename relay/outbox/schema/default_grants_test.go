@@ -8,7 +8,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -27,16 +27,16 @@ func TestDefaultGrantsNameRolesOtherThanTheApplication(t *testing.T) {
 	database.Exec(t, d.Owner, ddl)
 	checker := schema.New(d.Open(t), d.Table, d.Mapping, byShard)
 
-	found := find(checkAll(t, checker), report.DefaultGrants)
+	found := find(checkAll(t, checker), problem.DefaultGrants)
 	require.Equal(t, schema.Warning, found.Severity)
 	require.Contains(t, found.Message, `: "anon" (DELETE, INSERT, SELECT, TRUNCATE, UPDATE), "`+d.Role+`_reports" (SELECT).`)
 	require.Equal(t, `REVOKE ALL ON TABLE public.outbox, public.relayfleet_crashes, public.relayfleet_replay FROM "anon";`, found.Statements[0])
 
 	database.Exec(t, d.Owner, "ALTER DEFAULT PRIVILEGES IN SCHEMA public REVOKE ALL ON TABLES FROM anon")
-	require.Equal(t, found, find(checkAll(t, checker), report.DefaultGrants), "the table keeps its grants")
+	require.Equal(t, found, find(checkAll(t, checker), problem.DefaultGrants), "the table keeps its grants")
 
 	database.Exec(t, d.Owner, rowSecurity+"CREATE POLICY relays ON outbox TO "+d.Role+" USING (true)")
-	require.NotContains(t, find(checkAll(t, checker), report.DefaultGrants).Statements[0], "outbox")
+	require.NotContains(t, find(checkAll(t, checker), problem.DefaultGrants).Statements[0], "outbox")
 
 	database.Exec(t, d.Owner, strings.Join(found.Statements, "")+"GRANT UPDATE, DELETE ON outbox TO "+d.Role+"_app")
 	require.Empty(t, checkAll(t, checker).Findings, "the only writer is the application")

@@ -12,7 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -61,7 +61,7 @@ type findingCase struct {
 	name       string
 	setup, fix string
 	use        schema.Use
-	code       report.Code
+	code       problem.Code
 	severity   schema.Severity
 	details    []string
 	message    string
@@ -69,111 +69,111 @@ type findingCase struct {
 
 var findingCases = []findingCase{
 	{
-		name: "ordering with a cached sequence", code: report.ColumnsMistyped, severity: schema.Blocking, details: []string{"sequence"}, message: "CACHE 1",
+		name: "ordering with a cached sequence", code: problem.ColumnsMistyped, severity: schema.Blocking, details: []string{"sequence"}, message: "CACHE 1",
 		use: schema.Use{Order: sqlstore.Order{ByKey: true}}, setup: "CREATE INDEX ON outbox (key, id) WHERE status IN ('READY', 'INPROGRESS'); ALTER TABLE outbox ALTER id SET CACHE 50",
 		fix: "ALTER TABLE outbox ALTER id SET CACHE 1",
 	}, {
-		name: "an unlogged table", code: report.Unlogged, severity: schema.Warning, setup: "ALTER TABLE outbox SET UNLOGGED", message: "crash",
+		name: "an unlogged table", code: problem.Unlogged, severity: schema.Warning, setup: "ALTER TABLE outbox SET UNLOGGED", message: "crash",
 	}, {
-		name: "no grant on the sequence", code: report.SequenceUnverified, severity: schema.Warning, details: []string{"sequence"},
+		name: "no grant on the sequence", code: problem.SequenceUnverified, severity: schema.Warning, details: []string{"sequence"},
 		use: schema.Use{Order: sqlstore.Order{ByKey: true}}, message: "public.outbox_id_seq",
 	}, {
-		name: "a sequence below published rows", code: report.SequenceReused, severity: schema.Warning, details: []string{"sequence"},
+		name: "a sequence below published rows", code: problem.SequenceReused, severity: schema.Warning, details: []string{"sequence"},
 		use:   schema.Use{Order: sqlstore.Order{ByKey: true}},
 		setup: "GRANT SELECT ON outbox_id_seq TO %role; INSERT INTO outbox (event_id, status) VALUES (gen_random_uuid(), 'SENT'); ALTER TABLE outbox ALTER id RESTART",
 	}, {
-		name: "no grant", code: report.PermissionDenied, severity: schema.Blocking, details: []string{"status", "lease_until"},
+		name: "no grant", code: problem.PermissionDenied, severity: schema.Blocking, details: []string{"status", "lease_until"},
 		setup: "REVOKE UPDATE (status, lease_until) ON outbox FROM %role",
 	}, {
-		name: "a column is missing", code: report.ColumnsMissing, severity: schema.Blocking, details: []string{"last_error"},
+		name: "a column is missing", code: problem.ColumnsMissing, severity: schema.Blocking, details: []string{"last_error"},
 		setup: "ALTER TABLE outbox DROP COLUMN last_error", fix: "ALTER TABLE outbox ADD COLUMN last_error text; GRANT UPDATE (last_error) ON outbox TO %role",
 	}, {
-		name: "a column of the claim is generated", code: report.ColumnsUnwritable, severity: schema.Blocking, details: []string{"last_error"},
+		name: "a column of the claim is generated", code: problem.ColumnsUnwritable, severity: schema.Blocking, details: []string{"last_error"},
 		setup: "ALTER TABLE outbox DROP COLUMN last_error, ADD COLUMN last_error text GENERATED ALWAYS AS ('nothing ' || status) STORED; GRANT UPDATE (last_error) ON outbox TO %role",
 	}, {
 		name: "the key is not unique", setup: "ALTER TABLE outbox DROP CONSTRAINT outbox_pkey",
-		code: report.IDNotUnique, severity: schema.Blocking, details: []string{"id"}, message: `the values of "id"`,
+		code: problem.IDNotUnique, severity: schema.Blocking, details: []string{"id"}, message: `the values of "id"`,
 	}, {
-		name: "the key is unique in part of the table", code: report.IDNotUnique, severity: schema.Blocking, details: []string{"id"},
+		name: "the key is unique in part of the table", code: problem.IDNotUnique, severity: schema.Blocking, details: []string{"id"},
 		setup: "ALTER TABLE outbox DROP CONSTRAINT outbox_pkey; CREATE UNIQUE INDEX part ON outbox (id) WHERE status = 'READY'",
 	}, {
-		name: "the lease refuses NULL", code: report.ColumnsUnwritable, severity: schema.Blocking, details: []string{"claim_token"},
+		name: "the lease refuses NULL", code: problem.ColumnsUnwritable, severity: schema.Blocking, details: []string{"claim_token"},
 		setup: "ALTER TABLE outbox ALTER claim_token SET NOT NULL",
 	}, {
-		name: "a CHECK refuses FAILED", code: report.StatusNotAllowed, severity: schema.Blocking, details: []string{"status"},
+		name: "a CHECK refuses FAILED", code: problem.StatusNotAllowed, severity: schema.Blocking, details: []string{"status"},
 		setup: "ALTER TABLE outbox ADD CONSTRAINT own CHECK (status IN ('READY', 'INPROGRESS', 'SENT'))", message: `"own"`,
 	}, {
-		name: "a CHECK refuses INPROGRESS, whatever it is written like", code: report.StatusNotAllowed, severity: schema.Blocking, details: []string{"status"},
+		name: "a CHECK refuses INPROGRESS, whatever it is written like", code: problem.StatusNotAllowed, severity: schema.Blocking, details: []string{"status"},
 		setup: "ALTER TABLE outbox ADD CONSTRAINT own CHECK (length(status) < 8) NOT VALID", message: "INPROGRESS",
 	}, {
-		name: "an enum lacks FAILED", code: report.StatusNotAllowed, severity: schema.Blocking, details: []string{"status"},
+		name: "an enum lacks FAILED", code: problem.StatusNotAllowed, severity: schema.Blocking, details: []string{"status"},
 		setup: `ALTER TABLE outbox DROP CONSTRAINT outbox_status_check, DROP CONSTRAINT outbox_check, DROP CONSTRAINT outbox_check1;
 			DROP INDEX outbox_queue, outbox_suspects, outbox_failed;
 			CREATE TYPE state AS ENUM ('READY', 'INPROGRESS', 'SENT');
 			ALTER TABLE outbox ALTER status DROP DEFAULT, ALTER status TYPE state USING status::state`,
 		fix: `ALTER TYPE state ADD VALUE 'FAILED'`, message: "FAILED",
 	}, {
-		name: "row security", code: report.RowSecurity, severity: schema.Blocking, setup: "ALTER TABLE outbox ENABLE ROW LEVEL SECURITY",
+		name: "row security", code: problem.RowSecurity, severity: schema.Blocking, setup: "ALTER TABLE outbox ENABLE ROW LEVEL SECURITY",
 	}, {
-		name: "columns may be NULL", code: report.ColumnsNullable, severity: schema.Warning,
+		name: "columns may be NULL", code: problem.ColumnsNullable, severity: schema.Warning,
 		setup:   "ALTER TABLE outbox ALTER status DROP NOT NULL, ALTER next_attempt_at DROP NOT NULL, ALTER attempts DROP NOT NULL",
 		details: []string{"status", "attempts", "next_attempt_at"},
 	}, {
-		name: "no CHECK of the lease", code: report.LeaseUnchecked, severity: schema.Warning, details: []string{"status", "lease_until"},
+		name: "no CHECK of the lease", code: problem.LeaseUnchecked, severity: schema.Warning, details: []string{"status", "lease_until"},
 		setup: "ALTER TABLE outbox DROP CONSTRAINT outbox_check",
 	}, {
-		name: "the wrong half of a CHECK of the lease", code: report.LeaseUnchecked, severity: schema.Warning, details: []string{"status", "lease_until"},
+		name: "the wrong half of a CHECK of the lease", code: problem.LeaseUnchecked, severity: schema.Warning, details: []string{"status", "lease_until"},
 		setup: "ALTER TABLE outbox DROP CONSTRAINT outbox_check, ADD CHECK (status = 'INPROGRESS' OR lease_until IS NULL)",
 	}, {
-		name: "a CHECK of the lease that was never validated", code: report.LeaseUnchecked, severity: schema.Warning, details: []string{"status", "lease_until"},
+		name: "a CHECK of the lease that was never validated", code: problem.LeaseUnchecked, severity: schema.Warning, details: []string{"status", "lease_until"},
 		setup: "ALTER TABLE outbox DROP CONSTRAINT outbox_check, ADD CHECK ((status = 'INPROGRESS') = (lease_until IS NOT NULL)) NOT VALID",
 	}, {
-		name: "no CHECK of the failures", code: report.FailedUnchecked, severity: schema.Warning, details: []string{"status", "failed_at"},
+		name: "no CHECK of the failures", code: problem.FailedUnchecked, severity: schema.Warning, details: []string{"status", "failed_at"},
 		setup: "ALTER TABLE outbox DROP CONSTRAINT outbox_check1",
 	}, {
-		name: "no index for claims", code: report.IndexMissing, severity: schema.Warning, setup: "DROP INDEX outbox_queue", message: "claims and the backlog",
+		name: "no index for claims", code: problem.IndexMissing, severity: schema.Warning, setup: "DROP INDEX outbox_queue", message: "claims and the backlog",
 	}, {
-		name: "no index for suspected poison events", code: report.IndexMissing, severity: schema.Warning, setup: "DROP INDEX outbox_suspects", message: "suspected poison events",
+		name: "no index for suspected poison events", code: problem.IndexMissing, severity: schema.Warning, setup: "DROP INDEX outbox_suspects", message: "suspected poison events",
 	}, {
-		name: "an index in another order", code: report.IndexDifferent, severity: schema.Warning, message: `"outbox_failed"`,
+		name: "an index in another order", code: problem.IndexDifferent, severity: schema.Warning, message: `"outbox_failed"`,
 		setup: "DROP INDEX outbox_failed; CREATE INDEX outbox_failed ON outbox (failed_at DESC, id) WHERE status = 'FAILED'",
 	}, {
-		name: "an index with another predicate", code: report.IndexDifferent, severity: schema.Warning, message: `"outbox_queue"`,
+		name: "an index with another predicate", code: problem.IndexDifferent, severity: schema.Warning, message: `"outbox_queue"`,
 		setup: `DROP INDEX outbox_queue; CREATE INDEX outbox_queue ON outbox
 			((CASE WHEN status = 'INPROGRESS' THEN lease_until ELSE next_attempt_at END), id) WHERE status <> 'SENT'`,
 	}, {
-		name: "an index with another key", code: report.IndexDifferent, severity: schema.Warning, message: `"outbox_queue"`,
+		name: "an index with another key", code: problem.IndexDifferent, severity: schema.Warning, message: `"outbox_queue"`,
 		setup: `DROP INDEX outbox_queue; CREATE INDEX outbox_queue ON outbox (next_attempt_at, id)
 			WHERE status = ANY ('{READY,INPROGRESS}') AND (status <> 'INPROGRESS' OR attempts < 2)`,
 	}, {
-		name: "an index that is not valid", code: report.IndexInvalid, severity: schema.Warning, message: `"outbox_failed"`,
+		name: "an index that is not valid", code: problem.IndexInvalid, severity: schema.Warning, message: `"outbox_failed"`,
 		setup: "UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'outbox_failed'::regclass",
 	}, {
-		name: "no index for claims in the order of keys", code: report.IndexMissing, severity: schema.Warning, message: "order of keys",
+		name: "no index for claims in the order of keys", code: problem.IndexMissing, severity: schema.Warning, message: "order of keys",
 		use: schema.Use{Order: sqlstore.Order{ByKey: true}}, setup: "CREATE INDEX ON outbox (payload, id) WHERE status IN ('READY', 'INPROGRESS')",
 	}, {
-		name: "no index for halted keys", code: report.IndexMissing, severity: schema.Warning, message: "halts",
+		name: "no index for halted keys", code: problem.IndexMissing, severity: schema.Warning, message: "halts",
 		use:   schema.Use{Order: sqlstore.Order{ByKey: true, Halt: true}},
 		setup: "CREATE INDEX ON outbox (hashtextextended(key, 0), id) WHERE status IN ('READY', 'INPROGRESS')",
 	}, {
-		name: "no index for claims by priority", code: report.IndexMissing, severity: schema.Warning, message: "priority",
+		name: "no index for claims by priority", code: problem.IndexMissing, severity: schema.Warning, message: "priority",
 		use: schema.Use{Order: sqlstore.Order{ByPriority: true, OldestPercent: 10}},
 	}, {
-		name: "the planner uses no index", code: report.PlanUnsuitable, severity: schema.Warning, message: "claim",
+		name: "the planner uses no index", code: problem.PlanUnsuitable, severity: schema.Warning, message: "claim",
 		setup: "ALTER ROLE %role SET enable_indexscan = off; ALTER ROLE %role SET enable_indexonlyscan = off", fix: "ALTER ROLE %role RESET ALL",
 	}, {
-		name: "retention without a grant", code: report.DeleteDenied, severity: schema.Warning, use: schema.Use{Retention: &sqlstore.Retention{}},
+		name: "retention without a grant", code: problem.DeleteDenied, severity: schema.Warning, use: schema.Use{Retention: &sqlstore.Retention{}},
 		setup: "CREATE INDEX ON outbox (sent_at, id) WHERE status = 'SENT'",
 	}, {
-		name: "retention without an index", code: report.IndexMissing, severity: schema.Warning, use: schema.Use{Retention: &sqlstore.Retention{}},
+		name: "retention without an index", code: problem.IndexMissing, severity: schema.Warning, use: schema.Use{Retention: &sqlstore.Retention{}},
 		setup: "GRANT DELETE ON outbox TO %role", message: "deletion",
 	}, {
-		name: "retention and foreign keys", code: report.ForeignKeys, severity: schema.Warning, use: schema.Use{Retention: &sqlstore.Retention{}},
+		name: "retention and foreign keys", code: problem.ForeignKeys, severity: schema.Warning, use: schema.Use{Retention: &sqlstore.Retention{}},
 		setup: `CREATE INDEX ON outbox (sent_at, id) WHERE status = 'SENT'; GRANT DELETE ON outbox TO %role;
 			CREATE TABLE receipt (outbox bigint REFERENCES outbox)`,
 		fix: "DROP TABLE receipt", message: "public.receipt.receipt_outbox_fkey",
 	}, {
-		name: "triggers", code: report.UpdateTriggers, severity: schema.Warning, message: "settle: audit, touch",
+		name: "triggers", code: problem.UpdateTriggers, severity: schema.Warning, message: "settle: audit, touch",
 		setup: `CREATE FUNCTION nothing() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
 			CREATE TRIGGER audit AFTER INSERT OR UPDATE ON outbox FOR EACH ROW EXECUTE FUNCTION nothing();
 			CREATE TRIGGER touch BEFORE UPDATE OF status ON outbox FOR EACH ROW EXECUTE FUNCTION nothing();
@@ -184,32 +184,32 @@ var findingCases = []findingCase{
 			ALTER TABLE outbox DISABLE TRIGGER disabled`,
 		fix: "DROP TRIGGER audit ON outbox; DROP TRIGGER touch ON outbox",
 	}, {
-		name: "autovacuum by a share of the table", code: report.AutovacuumSlow, severity: schema.Warning,
+		name: "autovacuum by a share of the table", code: problem.AutovacuumSlow, severity: schema.Warning,
 		setup: "ALTER TABLE outbox RESET (autovacuum_vacuum_scale_factor, autovacuum_vacuum_threshold)",
 	}, {
-		name: "autovacuum is off", code: report.AutovacuumSlow, severity: schema.Warning,
+		name: "autovacuum is off", code: problem.AutovacuumSlow, severity: schema.Warning,
 		setup: "ALTER TABLE outbox SET (autovacuum_enabled = false)", fix: "ALTER TABLE outbox RESET (autovacuum_enabled)",
 	}, {
-		name: "no table for replays", code: report.AuditTableMissing, severity: schema.Warning, setup: "DROP TABLE relayfleet_replay",
+		name: "no table for replays", code: problem.AuditTableMissing, severity: schema.Warning, setup: "DROP TABLE relayfleet_replay",
 		fix: schema.AuditTable(outbox.Table{Schema: "public"}, settings.PresetRelayfleet.Mapping()) + "GRANT SELECT, INSERT ON relayfleet_replay TO %role", message: "there is no table",
 	}, {
-		name: "a table for replays that is not granted", code: report.AuditTableMissing, severity: schema.Warning,
+		name: "a table for replays that is not granted", code: problem.AuditTableMissing, severity: schema.Warning,
 		setup: "REVOKE INSERT ON relayfleet_replay FROM %role", message: "may not use",
 	}, {
-		name: "asynchronous commits", code: report.AsynchronousCommit, severity: schema.Warning,
+		name: "asynchronous commits", code: problem.AsynchronousCommit, severity: schema.Warning,
 		setup: "ALTER ROLE %role SET synchronous_commit = off", fix: "ALTER ROLE %role RESET synchronous_commit",
 	}, {
-		name: "claimed rows without a lease", code: report.RowsWithoutLease, severity: schema.Warning, details: []string{"status", "lease_until"},
+		name: "claimed rows without a lease", code: problem.RowsWithoutLease, severity: schema.Warning, details: []string{"status", "lease_until"},
 		setup: `ALTER TABLE outbox DROP CONSTRAINT outbox_check;
 			INSERT INTO outbox (event_id, status, attempts) SELECT gen_random_uuid(), 'INPROGRESS', n FROM generate_series(0, 4) AS n`,
 		message: "5 claimed rows",
 	}, {
-		name: "waiting rows without a due time", code: report.RowsWithoutDueTime, severity: schema.Warning, details: []string{"next_attempt_at"},
+		name: "waiting rows without a due time", code: problem.RowsWithoutDueTime, severity: schema.Warning, details: []string{"next_attempt_at"},
 		setup: `ALTER TABLE outbox ALTER next_attempt_at DROP NOT NULL;
 			INSERT INTO outbox (event_id, next_attempt_at) SELECT gen_random_uuid(), NULL FROM generate_series(1, 1200) AS n`,
 		message: "at least 1000 waiting rows",
 	}, {
-		name: "waiting rows with a lease", code: report.StrayLeases, severity: schema.Warning, details: []string{"lease_until"},
+		name: "waiting rows with a lease", code: problem.StrayLeases, severity: schema.Warning, details: []string{"lease_until"},
 		setup: `ALTER TABLE outbox DROP CONSTRAINT outbox_check;
 			INSERT INTO outbox (event_id, lease_until) VALUES (gen_random_uuid(), now()), (gen_random_uuid(), now())`,
 		message: "2 waiting rows",
@@ -271,10 +271,10 @@ func TestCheckReadsFewRowsOfLargeTable(t *testing.T) {
 	}
 	db := d.Open(t)
 	checked := checkAll(t, newChecker(d, db))
-	for _, code := range []report.Code{report.RowsWithoutLease, report.RowsWithoutDueTime} {
+	for _, code := range []problem.Code{problem.RowsWithoutLease, problem.RowsWithoutDueTime} {
 		require.Contains(t, find(checked, code).Message, "at least 1000")
 	}
-	require.Nil(t, find(checked, report.PlanUnsuitable))
+	require.Nil(t, find(checked, problem.PlanUnsuitable))
 	db.Close() // A session hands its statistics in when it ends.
 	require.Eventually(t, func() bool {
 		return database.Query[int64](t, d.Owner, "SELECT sum(idx_scan)::bigint FROM pg_stat_user_indexes WHERE relname = 'outbox'") > 0
@@ -294,7 +294,7 @@ func TestCheckWritesNothing(t *testing.T) {
 	require.Zero(t, database.Query[int64](t, d.Owner, "SELECT count(*) FROM trace"))
 }
 
-func find(r schema.Report, code report.Code) *schema.Finding {
+func find(r schema.Report, code problem.Code) *schema.Finding {
 	for _, f := range r.Findings {
 		if f.Code == code {
 			return &f

@@ -12,7 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -65,7 +65,7 @@ func TestEachMissingGrantIsReported(t *testing.T) {
 func requireMissingGrant(t *testing.T, m outbox.Mapping, grant string, checked schema.Report, err error) {
 	t.Helper()
 	if strings.HasPrefix(grant, "CONNECT") {
-		requireProblem(t, err, report.PermissionDenied)
+		requireProblem(t, err, problem.PermissionDenied)
 		return
 	}
 	require.NoError(t, err, grant)
@@ -73,13 +73,13 @@ func requireMissingGrant(t *testing.T, m outbox.Mapping, grant string, checked s
 	found := checked.Findings[0]
 	switch {
 	case strings.HasSuffix(grant, "relayfleet_replay"):
-		require.Equal(t, report.AuditTableMissing, found.Code, grant)
+		require.Equal(t, problem.AuditTableMissing, found.Code, grant)
 	case strings.HasSuffix(grant, "_seq"):
-		require.Equal(t, report.SequenceUnverified, found.Code, grant)
+		require.Equal(t, problem.SequenceUnverified, found.Code, grant)
 	case strings.HasPrefix(grant, "DELETE"):
-		require.Equal(t, report.DeleteDenied, found.Code, grant)
+		require.Equal(t, problem.DeleteDenied, found.Code, grant)
 	default:
-		require.Equal(t, report.PermissionDenied, found.Code, grant)
+		require.Equal(t, problem.PermissionDenied, found.Code, grant)
 	}
 	if column, ok := strings.CutPrefix(grant, "UPDATE ("); ok {
 		column, _, _ = strings.Cut(column, ")")

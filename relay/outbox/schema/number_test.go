@@ -14,7 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -122,7 +122,7 @@ func TestInterruptedBackfillResumes(t *testing.T) {
 		}})
 		cancel()
 		require.ErrorContains(t, err, step)
-		requireProblem(t, checker.Check(t.Context()), report.ColumnsMistyped, "sequence")
+		requireProblem(t, checker.Check(t.Context()), problem.ColumnsMistyped, "sequence")
 		database.Exec(t, d.Owner, insertRange(d), 1201+i, 1201+i)
 	}
 	apply(t, checker, false, d.Role)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -75,7 +75,7 @@ func TestDroppedObjectsNameTheLikelyCause(t *testing.T) {
 	relay := schema.New(d.Open(t), d.Table, d.Mapping, byShard)
 	require.ErrorContains(t, relay.Check(t.Context()), "an ORM's migration has probably dropped it: schema apply --own-schema")
 	checked := checkAll(t, relay)
-	for _, code := range []report.Code{report.TableMissing, report.IndexMissing, report.AuditTableMissing} {
+	for _, code := range []problem.Code{problem.TableMissing, problem.IndexMissing, problem.AuditTableMissing} {
 		require.Contains(t, find(checked, code).Message, "an ORM's migration")
 	}
 	requireApplied(t, ownerChecker(t, d, byShard), schema.Changes{Role: d.Role, OwnSchema: true})
@@ -83,7 +83,7 @@ func TestDroppedObjectsNameTheLikelyCause(t *testing.T) {
 	require.Equal(t, "relayfleet relayfleet", database.Query[string](t, d.Owner, ownSchemas))
 
 	database.Exec(t, d.Owner, "REVOKE USAGE ON SCHEMA relayfleet FROM "+d.Role)
-	requireProblem(t, relay.Check(t.Context()), report.PermissionDenied, "crashes")
+	requireProblem(t, relay.Check(t.Context()), problem.PermissionDenied, "crashes")
 	require.Empty(t, runPrintedFixes(t, d, byShard))
 }
 
@@ -108,7 +108,7 @@ func TestMissingUsageOnOwnSchemaIsNamed(t *testing.T) {
 	// A role that may create tables gets its own, and learns why.
 	database.Exec(t, d.Owner, "GRANT CREATE ON SCHEMA public TO "+d.Role)
 	_, checked = apply(t, checker, true, "")
-	require.Contains(t, find(checked, report.TableMissing).Message, cause)
+	require.Contains(t, find(checked, problem.TableMissing).Message, cause)
 	for _, f := range checked.Findings {
 		require.NotContains(t, f.Message, "ORM")
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -28,7 +28,7 @@ const (
 // found, if set, is the code of a finding before they ran.
 type unusualTable struct {
 	ddl, partitionKey, remains string
-	found                      report.Code
+	found                      problem.Code
 }
 
 var unusualTables = map[string]unusualTable{
@@ -89,8 +89,8 @@ var unusualQueues = map[string]unusualTable{
 	"a virtual key":                   unusualTables["a virtual key"],
 	"a constraint with an index name": {ddl: "DROP INDEX outbox_shards; ALTER TABLE outbox ADD CONSTRAINT outbox_shards UNIQUE (event_id)"},
 	"a virtual last_error":            {ddl: "ALTER TABLE outbox DROP last_error, ADD last_error text GENERATED ALWAYS AS (topic) VIRTUAL", remains: "ordinary nullable columns"},
-	"unlogged":                        {ddl: "ALTER TABLE outbox SET UNLOGGED", found: report.Unlogged},
-	"a sequence that cycles":          {ddl: "ALTER TABLE outbox ALTER id SET CYCLE", found: report.ColumnsMistyped},
+	"unlogged":                        {ddl: "ALTER TABLE outbox SET UNLOGGED", found: problem.Unlogged},
+	"a sequence that cycles":          {ddl: "ALTER TABLE outbox ALTER id SET CYCLE", found: problem.ColumnsMistyped},
 	"no sequence":                     {ddl: "ALTER TABLE outbox ALTER id DROP IDENTITY", remains: "is not drawn from a sequence"},
 }
 

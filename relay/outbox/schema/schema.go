@@ -25,6 +25,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/rules"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/outbox/wakeup"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -60,7 +61,7 @@ type Report struct {
 	Findings []Finding `json:"findings"`
 }
 
-// Refusal returns the first blocking finding that Apply cannot fix, as an *outbox.Problem; nil without one.
+// Refusal returns the first blocking finding that Apply cannot fix, as an *problem.Problem; nil without one.
 func (r Report) Refusal() error {
 	if i := slices.IndexFunc(r.Findings, Finding.NeedsUser); i >= 0 {
 		return Blocks(r.Findings[i:])
@@ -68,19 +69,19 @@ func (r Report) Refusal() error {
 	return nil
 }
 
-// Blocks is the first blocking finding as an *outbox.Problem; nil without one.
+// Blocks is the first blocking finding as an *problem.Problem; nil without one.
 func Blocks(findings []Finding) error {
 	for _, f := range findings {
 		if f.Severity == Blocking {
-			return &outbox.Problem{Code: f.Code, Details: f.Details, Err: errors.New(f.Message + "; " + f.Advice)}
+			return &problem.Problem{Code: f.Code, Details: f.Details, Err: errors.New(f.Message + "; " + f.Advice)}
 		}
 	}
 	return nil
 }
 
 // Codes returns the distinct codes of one severity, as many as a relay's report takes.
-func Codes(findings []Finding, severity Severity) []report.Code {
-	var codes []report.Code
+func Codes(findings []Finding, severity Severity) []problem.Code {
+	var codes []problem.Code
 	for _, f := range findings {
 		if f.Severity == severity && !slices.Contains(codes, f.Code) && len(codes) < report.MaxFindings {
 			codes = append(codes, f.Code)

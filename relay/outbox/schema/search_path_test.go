@@ -8,7 +8,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 func TestWritableSearchPathWarnsWithRevoke(t *testing.T) {
@@ -33,7 +33,7 @@ func TestWritableSearchPathWarnsWithRevoke(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			database.Exec(t, admin, expand("GRANT CREATE ON SCHEMA "+test.grant))
 			require.NoError(t, checker.Check(t.Context()), "the finding must not stop relays")
-			found := find(checkAll(t, checker), report.SearchPathWritable)
+			found := find(checkAll(t, checker), problem.SearchPathWritable)
 			require.NotNil(t, found)
 			require.Equal(t, schema.Warning, found.Severity)
 			require.Contains(t, found.Statements, expand("REVOKE CREATE ON SCHEMA "+test.revoke))
@@ -50,7 +50,7 @@ func TestSchemaOfAnotherRoleOnSearchPathWarns(t *testing.T) {
 	// The default search path begins with the schema of the role's own name.
 	database.Exec(t, d.Connect(t, "postgres"), strings.ReplaceAll(
 		"CREATE ROLE other_%role; CREATE SCHEMA %role AUTHORIZATION other_%role; GRANT USAGE ON SCHEMA %role TO PUBLIC", "%role", d.Role))
-	found := find(checkAll(t, newChecker(d, d.Open(t))), report.SearchPathWritable)
+	found := find(checkAll(t, newChecker(d, d.Open(t))), problem.SearchPathWritable)
 	require.NotNil(t, found)
 	require.Contains(t, found.Message, "other_"+d.Role)
 	require.Empty(t, found.Statements)
@@ -68,7 +68,7 @@ func TestCreateOnDatabaseWarnsIfSchemaOnPathIsMissing(t *testing.T) {
 	expand := strings.NewReplacer("%role", d.Role, "%database", database.Query[string](t, admin, "SELECT current_database()::text")).Replace
 	findAfter := func(statements string) *schema.Finding {
 		database.Exec(t, admin, expand(statements))
-		return find(checkAll(t, newChecker(d, d.Open(t))), report.SearchPathWritable)
+		return find(checkAll(t, newChecker(d, d.Open(t))), problem.SearchPathWritable)
 	}
 	require.Nil(t, findAfter(`GRANT CREATE ON DATABASE "%database" TO %role, `+database.Owner))
 

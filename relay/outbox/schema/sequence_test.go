@@ -9,7 +9,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 var byKey = schema.Use{Order: sqlstore.Order{ByKey: true}}
@@ -32,7 +32,7 @@ func TestSequenceThatCatchesUpStillBlocks(t *testing.T) {
 	check := schema.New(d.Open(t), d.Table, d.Mapping, byKey)
 	for range 3 {
 		database.Exec(t, d.Owner, three)
-		requireProblem(t, check.Check(t.Context()), report.SequenceBehind, "sequence")
+		requireProblem(t, check.Check(t.Context()), problem.SequenceBehind, "sequence")
 		require.Empty(t, checkAll(t, check).Findings[0].Statements, "without created_at a repair would guess")
 	}
 }
@@ -44,7 +44,7 @@ func TestReplacedTableWaitsForTheGrantOnItsSequence(t *testing.T) {
 	check := schema.New(d.Open(t), d.Table, d.Mapping, byKey)
 	require.NoError(t, check.Check(t.Context()))
 	database.Exec(t, d.Owner, renamed+"CREATE TABLE outbox (LIKE old INCLUDING ALL); GRANT ALL ON outbox TO PUBLIC")
-	requireProblem(t, check.Check(t.Context()), report.PermissionDenied, "sequence")
+	requireProblem(t, check.Check(t.Context()), problem.PermissionDenied, "sequence")
 	database.Exec(t, d.Owner, grant)
 	require.NoError(t, check.Check(t.Context()))
 }

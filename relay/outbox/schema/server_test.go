@@ -17,7 +17,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/database/pgbouncer"
 	"github.com/relayfleet/relayfleet/test/database/postgres"
@@ -30,7 +30,7 @@ func TestTransactionPoolerIsDetected(t *testing.T) {
 			o := pgbouncer.Options{Roles: []string{d.Role}, PoolSize: poolSize}
 			d.WriteURI(t, pgbouncer.StartForTest(t, database.Server, o).URI(d.Name, d.Role))
 			err := newChecker(d, d.Open(t)).Check(t.Context())
-			requireProblem(t, err, report.PoolingMismatch)
+			requireProblem(t, err, problem.PoolingMismatch)
 			require.ErrorContains(t, err, "does not keep its session")
 
 			config := d.Config()
@@ -85,14 +85,14 @@ func TestConnectionLimitBelowTheNeedOfARelayBlocks(t *testing.T) {
 func TestCheckReportsReadOnlyServer(t *testing.T) {
 	d := database.New(t)
 	database.Exec(t, d.Connect(t, "postgres"), "ALTER ROLE "+d.Role+" SET default_transaction_read_only = on")
-	requireProblem(t, newChecker(d, d.Open(t)).Check(t.Context()), report.ReadOnly)
+	requireProblem(t, newChecker(d, d.Open(t)).Check(t.Context()), problem.ReadOnly)
 }
 
 func TestOldSnapshotNamesSession(t *testing.T) {
 	defer schema.LowerSnapshotThreshold()()
 	d := database.New(t)
 	checker := newChecker(d, d.Open(t))
-	require.Nil(t, find(checkAll(t, checker), report.OldSnapshot))
+	require.Nil(t, find(checkAll(t, checker), problem.OldSnapshot))
 
 	uri := database.Server.URL(d.Name, database.Owner) + "&application_name=monthly%20report"
 	holder, err := pgx.Connect(t.Context(), uri)
@@ -103,13 +103,13 @@ func TestOldSnapshotNamesSession(t *testing.T) {
 	for range 5 {
 		database.Exec(t, d.Owner, "SELECT pg_current_xact_id()")
 	}
-	found := find(checkAll(t, checker), report.OldSnapshot)
+	found := find(checkAll(t, checker), problem.OldSnapshot)
 	require.NotNil(t, found)
 	require.Contains(t, found.Message, "(monthly report)")
 	require.Contains(t, found.Message, "session pid ")
 	require.NotContains(t, found.Message, "business")
 	database.Exec(t, holder, "ROLLBACK")
-	require.Nil(t, find(checkAll(t, checker), report.OldSnapshot))
+	require.Nil(t, find(checkAll(t, checker), problem.OldSnapshot))
 }
 
 // The slot of a removed standby keeps the xmin of its last feedback.
@@ -120,16 +120,16 @@ func TestOldSnapshotNamesReplicationSlot(t *testing.T) {
 	admin := d.Connect(t, "postgres")
 	database.Exec(t, admin, "SELECT pg_create_physical_replication_slot('forgotten', true)")
 	defer func() { _, _ = admin.Exec(t.Context(), "SELECT pg_drop_replication_slot('forgotten')") }()
-	require.Nil(t, find(checkAll(t, checker), report.OldSnapshot), "a slot without xmin holds nothing")
+	require.Nil(t, find(checkAll(t, checker), problem.OldSnapshot), "a slot without xmin holds nothing")
 	sendStandbyFeedback(t, admin, "forgotten")
 	for range 5 {
 		database.Exec(t, d.Owner, "SELECT pg_current_xact_id()")
 	}
-	found := find(checkAll(t, checker), report.OldSnapshot)
+	found := find(checkAll(t, checker), problem.OldSnapshot)
 	require.NotNil(t, found)
 	require.Contains(t, found.Message, "replication slot forgotten")
 	database.Exec(t, admin, "SELECT pg_drop_replication_slot('forgotten')")
-	require.Nil(t, find(checkAll(t, checker), report.OldSnapshot))
+	require.Nil(t, find(checkAll(t, checker), problem.OldSnapshot))
 }
 
 // sendStandbyFeedback connects as a standby, reports its xmin once and disconnects.
@@ -179,7 +179,7 @@ func TestOldSnapshotNamesPreparedTransaction(t *testing.T) {
 	uri, _, _ := strings.Cut(server.URL("postgres", "postgres"), "?")
 	require.NoError(t, os.WriteFile(file, []byte(uri), 0o600))
 	db := database.Open(t, outbox.Config{Database: settings.Database{URIFile: file, TLS: settings.TLS{CAFile: server.CAFile()}}})
-	found := find(checkAll(t, schema.New(db, table, settings.PresetRelayfleet.Mapping(), schema.Use{})), report.OldSnapshot)
+	found := find(checkAll(t, schema.New(db, table, settings.PresetRelayfleet.Mapping(), schema.Use{})), problem.OldSnapshot)
 	require.NotNil(t, found)
 	require.Contains(t, found.Message, "prepared transaction lost and found")
 }
@@ -196,10 +196,10 @@ func TestRowsDeletedBeforeClaimAreReported(t *testing.T) {
 		database.Exec(t, d.Owner, "SELECT pg_stat_force_next_flush()")
 	}
 	vanish()
-	require.Nil(t, find(checkAll(t, checker), report.RowsVanish), "the first check has no baseline")
-	require.Nil(t, find(checkAll(t, checker), report.RowsVanish), "nothing has happened since")
+	require.Nil(t, find(checkAll(t, checker), problem.RowsVanish), "the first check has no baseline")
+	require.Nil(t, find(checkAll(t, checker), problem.RowsVanish), "nothing has happened since")
 	vanish()
-	found := find(checkAll(t, checker), report.RowsVanish)
+	found := find(checkAll(t, checker), problem.RowsVanish)
 	require.NotNil(t, found)
 	require.Contains(t, found.Message, "20 rows were inserted and 20 deleted")
 
@@ -209,5 +209,5 @@ func TestRowsDeletedBeforeClaimAreReported(t *testing.T) {
 	database.Exec(t, d.Owner, settle)
 	database.Exec(t, d.Owner, "DELETE FROM outbox")
 	database.Exec(t, d.Owner, "SELECT pg_stat_force_next_flush()")
-	require.Nil(t, find(checkAll(t, checker), report.RowsVanish))
+	require.Nil(t, find(checkAll(t, checker), problem.RowsVanish))
 }

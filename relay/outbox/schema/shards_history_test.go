@@ -11,7 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -30,11 +30,11 @@ func TestMarkersAreFoundByTypeAndData(t *testing.T) {
 	} {
 		name := strings.Fields(column)[0]
 		database.Exec(t, d.Owner, "ALTER TABLE outbox ADD "+column)
-		found := find(checkAll(t, checker), report.StatusUnmapped)
+		found := find(checkAll(t, checker), problem.StatusUnmapped)
 		require.Equal(t, isMarker, found != nil, column)
 		if isMarker {
 			require.Contains(t, found.Message, name)
-			requireProblem(t, checker.Check(t.Context()), report.StatusUnmapped, "status")
+			requireProblem(t, checker.Check(t.Context()), problem.StatusUnmapped, "status")
 		}
 		database.Exec(t, d.Owner, "ALTER TABLE outbox DROP "+name)
 	}
@@ -66,7 +66,7 @@ func TestExistingRowsNeedAChoiceThatLasts(t *testing.T) {
 			d := newPolled(t)
 			checker := ownerChecker(t, d, byShard)
 			refused := requireRefusal(t, d, byShard)
-			require.Contains(t, find(refused, report.StatusUnmapped).Message, rows+" and then delete them")
+			require.Contains(t, find(refused, problem.StatusUnmapped).Message, rows+" and then delete them")
 
 			changes := schema.Changes{Role: d.Role, ExistingRows: choice}
 			require.Contains(t, requireApplied(t, checker, changes), want.note)
@@ -125,7 +125,7 @@ func TestHistoryThatGrowsAfterApplyIsNotPublished(t *testing.T) {
 	database.Exec(t, d.Owner, "UPDATE outbox SET lane = 'fast'")
 	require.Empty(t, checkAll(t, relay).Findings, "a backlog with ordinary values")
 	database.Exec(t, d.Owner, thirdEvent)
-	requireProblem(t, relay.Check(t.Context()), report.StatusUnmapped, "status")
+	requireProblem(t, relay.Check(t.Context()), problem.StatusUnmapped, "status")
 }
 
 func TestServedTableGoesOnWithExtraColumnsAndABacklog(t *testing.T) {

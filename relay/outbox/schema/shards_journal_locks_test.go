@@ -10,7 +10,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 const (
@@ -62,11 +62,11 @@ func TestSessionsThatLockTheJournalAreNamed(t *testing.T) {
 			for _, sql := range statements {
 				holders = append(holders, inOpenTransaction(t, d, sql))
 			}
-			found := find(checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, exactlyOnce)), report.ShardsLocked)
+			found := find(checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, exactlyOnce)), problem.ShardsLocked)
 			require.NotNil(t, found)
 			require.Equal(t, schema.Warning, found.Severity)
 			require.NotContains(t, found.Message, "SELECT")
-			details := []string{report.DetailJournal}
+			details := []string{problem.DetailJournal}
 			for _, holder := range holders {
 				details = append(details, fmt.Sprintf("pid_%d_role_shop", holder.PgConn().PID()))
 				require.Contains(t, found.Message, fmt.Sprintf(`pid %d (role shop, application "billing")`, holder.PgConn().PID()))
@@ -87,7 +87,7 @@ func TestPreparedTransactionThatLocksTheJournalIsNamed(t *testing.T) {
 	id := database.Query[string](t, d.Owner, "SELECT transaction::text FROM pg_prepared_xacts WHERE gid = 'journal'")
 	found := findJournalLocks(t, checker)
 	require.NotNil(t, found)
-	require.Equal(t, []string{"prepared transaction " + id + " (role shop)"}, report.Sessions(found.Details))
+	require.Equal(t, []string{"prepared transaction " + id + " (role shop)"}, problem.Sessions(found.Details))
 	require.Contains(t, found.Message, `name "journal"`)
 	database.Exec(t, bystander, "ROLLBACK")
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 const journalSecurity = "ALTER TABLE relayfleet_journal ENABLE ROW LEVEL SECURITY;"
@@ -28,28 +28,28 @@ func TestEachJournalFindingBlocksOnlyExactlyOnce(t *testing.T) {
 	d := newQueueWithJournal(t)
 	with, without := schema.New(d.Open(t), d.Table, d.Mapping, exactlyOnce), schema.New(d.Open(t), d.Table, d.Mapping, byShard)
 	for _, tc := range []findingCase{
-		{name: "no table", code: report.TableMissing, message: "schema apply --delivery ExactlyOnce", setup: "DROP TABLE relayfleet_journal"},
-		{name: "no grant", code: report.PermissionDenied, setup: "REVOKE INSERT ON relayfleet_journal FROM %role"},
-		{name: "unlogged", code: report.Unlogged, setup: "ALTER TABLE relayfleet_journal SET UNLOGGED"},
-		{name: "row security", code: report.RowSecurity, setup: journalSecurity},
+		{name: "no table", code: problem.TableMissing, message: "schema apply --delivery ExactlyOnce", setup: "DROP TABLE relayfleet_journal"},
+		{name: "no grant", code: problem.PermissionDenied, setup: "REVOKE INSERT ON relayfleet_journal FROM %role"},
+		{name: "unlogged", code: problem.Unlogged, setup: "ALTER TABLE relayfleet_journal SET UNLOGGED"},
+		{name: "row security", code: problem.RowSecurity, setup: journalSecurity},
 		{
-			name: "a policy hides rows from updates", code: report.RowSecurity, message: "has no effect",
+			name: "a policy hides rows from updates", code: problem.RowSecurity, message: "has no effect",
 			setup: "CREATE POLICY frozen ON relayfleet_journal AS RESTRICTIVE FOR UPDATE USING (false)",
 		},
 		{
-			name: "no replica identity", code: report.ReplicaIdentityMissing, message: "Publications of the table: everything",
+			name: "no replica identity", code: problem.ReplicaIdentityMissing, message: "Publications of the table: everything",
 			setup: "CREATE PUBLICATION everything FOR ALL TABLES; ALTER TABLE relayfleet_journal REPLICA IDENTITY NOTHING",
 		},
 		{
-			name: "a row filter", code: report.ReplicaIdentityMissing, message: "cdc", fix: dropCDC,
+			name: "a row filter", code: problem.ReplicaIdentityMissing, message: "cdc", fix: dropCDC,
 			setup: "CREATE PUBLICATION cdc FOR TABLE relayfleet_journal WHERE (given_up)",
 		},
 		{
-			name: "a trigger drops updates", code: report.StatementRefused, message: "has no effect", fix: "DROP TRIGGER skip ON relayfleet_journal",
+			name: "a trigger drops updates", code: problem.StatementRefused, message: "has no effect", fix: "DROP TRIGGER skip ON relayfleet_journal",
 			setup: skipFunction + "CREATE TRIGGER skip BEFORE UPDATE ON relayfleet_journal FOR EACH ROW EXECUTE FUNCTION skip()",
 		},
 		{
-			name: "a missing column", code: report.StatementRefused, message: "in_doubt",
+			name: "a missing column", code: problem.StatementRefused, message: "in_doubt",
 			setup: "ALTER TABLE relayfleet_journal RENAME in_doubt TO other", fix: "ALTER TABLE relayfleet_journal RENAME other TO in_doubt",
 		},
 	} {
@@ -57,7 +57,7 @@ func TestEachJournalFindingBlocksOnlyExactlyOnce(t *testing.T) {
 			execAsSuperuser(t, d, tc.setup)
 			require.Empty(t, checkAll(t, without).Findings)
 			require.Len(t, checkAll(t, with).Findings, 1)
-			tc.setup, tc.use, tc.severity, tc.details = "", exactlyOnce, schema.Blocking, []string{report.DetailJournal}
+			tc.setup, tc.use, tc.severity, tc.details = "", exactlyOnce, schema.Blocking, []string{problem.DetailJournal}
 			tc.test(t, d)
 			require.Empty(t, checkAll(t, with).Findings)
 		})
@@ -72,7 +72,7 @@ func TestJournalTrialsNeitherChangeRecordsNorWaitForRelays(t *testing.T) {
 	database.Exec(t, d.Owner, "BEGIN; SELECT FROM relayfleet_journal FOR UPDATE")
 	found := checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, exactlyOnce)).Findings
 	require.Len(t, found, 1)
-	require.Equal(t, report.ShardsLocked, found[0].Code)
+	require.Equal(t, problem.ShardsLocked, found[0].Code)
 	require.Equal(t, []int64{32, 1}, database.Query[[]int64](t, d.Owner, "SELECT ARRAY[count(*), max(generation)] FROM relayfleet_journal"))
 }
 

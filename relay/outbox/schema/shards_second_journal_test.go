@@ -9,7 +9,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 func journalRecord(schemaName, age string) string {
@@ -53,7 +53,7 @@ func TestSecondJournalIsAWarningAndStopsNoFleet(t *testing.T) {
 				require.NoError(t, checker.Check(t.Context()), step.name)
 				found := checkAll(t, checker).Findings
 				require.Len(t, found, 1, step.name)
-				require.Equal(t, report.SecondJournal, found[0].Code, step.name)
+				require.Equal(t, problem.SecondJournal, found[0].Code, step.name)
 				require.Equal(t, schema.Warning, found[0].Severity, step.name)
 				require.Contains(t, found[0].Message, `relays use the journal "`+used+`"`, step.name)
 				require.Contains(t, found[0].Message, step.message, step.name)
@@ -72,7 +72,7 @@ func TestAdviceRemovesTheSecondJournal(t *testing.T) {
 	t.Parallel()
 	d, checker := newWithTablesOfAnotherOutbox(t, false)
 	database.Exec(t, d.Owner, journalRecord("public", "1 min")+"REVOKE ALL ON relayfleet.relayfleet_journal FROM "+d.Role)
-	require.Contains(t, find(checkAll(t, checker), report.SecondJournal).Advice, `keep only "relayfleet"."relayfleet_journal"`)
+	require.Contains(t, find(checkAll(t, checker), problem.SecondJournal).Advice, `keep only "relayfleet"."relayfleet_journal"`)
 	database.Exec(t, d.Owner, "DROP TABLE public.relayfleet_journal")
 	requireApplied(t, ownerChecker(t, d, exactlyOnce), schema.Changes{Role: d.Role})
 	require.Empty(t, checkAll(t, checker).Findings)

@@ -13,7 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/database/pgbouncer"
 )
@@ -93,7 +93,7 @@ func TestPublishedRowsOfStatusTableAreNotPublishedAgain(t *testing.T) {
 			}
 			shown, checked := apply(t, ownerChecker(t, d, byShard), false, d.Role)
 			require.Empty(t, shown)
-			requireProblem(t, schema.Blocks(checked.Findings), report.StatusUnmapped, "status")
+			requireProblem(t, schema.Blocks(checked.Findings), problem.StatusUnmapped, "status")
 
 			require.Empty(t, runPrintedFixes(t, d, byShard))
 			database.Exec(t, d.Owner, insert, 3)
@@ -105,15 +105,15 @@ func TestPublishedRowsOfStatusTableAreNotPublishedAgain(t *testing.T) {
 
 func TestKeptRowsAreReportedAndMarked(t *testing.T) {
 	for name, test := range map[string]struct {
-		code report.Code
+		code problem.Code
 		ddl  string
 	}{
-		"receipt_id_fkey": {report.ForeignKeys, "CREATE TABLE receipt (id bigint REFERENCES outbox)"},
-		"trigger keep":    {report.RowsKept, skipFunction + "CREATE TRIGGER keep BEFORE DELETE ON outbox FOR EACH ROW EXECUTE FUNCTION skip()"},
-		"rule keep":       {report.RowsKept, "CREATE RULE keep AS ON DELETE TO outbox DO INSTEAD NOTHING"},
-		"rule note": {report.RowsKept, `CREATE TABLE notes (id bigint);
+		"receipt_id_fkey": {problem.ForeignKeys, "CREATE TABLE receipt (id bigint REFERENCES outbox)"},
+		"trigger keep":    {problem.RowsKept, skipFunction + "CREATE TRIGGER keep BEFORE DELETE ON outbox FOR EACH ROW EXECUTE FUNCTION skip()"},
+		"rule keep":       {problem.RowsKept, "CREATE RULE keep AS ON DELETE TO outbox DO INSTEAD NOTHING"},
+		"rule note": {problem.RowsKept, `CREATE TABLE notes (id bigint);
 			CREATE RULE note AS ON DELETE TO outbox WHERE old.key = 'k' DO INSTEAD INSERT INTO notes VALUES (old.id)`},
-		"row security": {report.RowsKept, rowSecurity + "CREATE POLICY r ON outbox FOR SELECT USING (true); CREATE POLICY w ON outbox FOR UPDATE USING (true)"},
+		"row security": {problem.RowsKept, rowSecurity + "CREATE POLICY r ON outbox FOR SELECT USING (true); CREATE POLICY w ON outbox FOR UPDATE USING (true)"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := newQueue(t)
@@ -121,7 +121,7 @@ func TestKeptRowsAreReportedAndMarked(t *testing.T) {
 			database.Exec(t, d.Owner, threeEvents+test.ddl)
 			findings := checkAll(t, schema.New(db, d.Table, d.Mapping, byShard)).Findings
 			require.Len(t, findings, 1)
-			require.Equal(t, []report.Code{test.code}, schema.Codes(findings, schema.Warning))
+			require.Equal(t, []problem.Code{test.code}, schema.Codes(findings, schema.Warning))
 			require.Contains(t, findings[0].Message, name)
 			require.Empty(t, checkAll(t, schema.New(db, d.Table, d.Mapping, byKey)).Findings, "with retention Keep")
 			require.Equal(t, []string{"1", "2", "3"}, drain(t, d)["k"])
@@ -133,7 +133,7 @@ func TestKeptRowsAreReportedAndMarked(t *testing.T) {
 func TestOnlyDeletesOfTheApplicationAreReportedByShard(t *testing.T) {
 	d := newQueue(t)
 	checker := schema.New(d.Open(t), d.Table, d.Mapping, byShard)
-	warningsAfter := func(deleted int) []report.Code {
+	warningsAfter := func(deleted int) []problem.Code {
 		require.Eventually(t, func() bool {
 			database.Exec(t, d.Owner, "SELECT pg_stat_force_next_flush()")
 			return database.Query[int](t, d.Owner, "SELECT n_tup_del FROM pg_stat_user_tables WHERE relname = 'outbox'") == deleted
@@ -142,7 +142,7 @@ func TestOnlyDeletesOfTheApplicationAreReportedByShard(t *testing.T) {
 	}
 	require.Empty(t, warningsAfter(0))
 	database.Exec(t, d.Owner, threeEvents+"DELETE FROM outbox")
-	require.Equal(t, []report.Code{report.RowsVanish}, warningsAfter(3))
+	require.Equal(t, []problem.Code{problem.RowsVanish}, warningsAfter(3))
 	database.Exec(t, d.Owner, threeEvents)
 	drain(t, d)
 	require.Empty(t, warningsAfter(6), "neither the relay's deletes nor its locks are a finding")
@@ -153,7 +153,7 @@ func TestForeignHolderOfShardLocksIsNamed(t *testing.T) {
 	key, _ := shards.LockKeys(d.Table)
 	database.Exec(t, d.Owner, "SET application_name = 'billing'")
 	database.Exec(t, d.Owner, "SELECT pg_advisory_lock($1::int, n) FROM unnest(ARRAY[0, 31, 32, -1]) AS n", key)
-	found := find(checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, byShard)), report.ShardsLocked)
+	found := find(checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, byShard)), problem.ShardsLocked)
 	require.NotNil(t, found)
 	require.Equal(t, schema.Warning, found.Severity)
 	require.Contains(t, found.Message, database.Query[string](t, d.Owner, "SELECT 'pid ' || pg_backend_pid()")+` (role shop, application "billing") holds 2`)
@@ -165,7 +165,7 @@ func TestTransactionPoolingIsNotAdvisedByShard(t *testing.T) {
 	config := d.Config()
 	config.ByShard = true
 	err := schema.New(database.Open(t, config), d.Table, d.Mapping, byShard).Check(t.Context())
-	requireProblem(t, err, report.PoolingMismatch)
+	requireProblem(t, err, problem.PoolingMismatch)
 	require.ErrorContains(t, err, "session mode")
 	require.NotContains(t, err.Error(), "Transaction")
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -24,7 +24,7 @@ func TestMissingStandbyBlocksOnlyRelaysThatWaitForIt(t *testing.T) {
 	once, atLeastOnce := schema.New(db, d.Table, d.Mapping, exactlyOnce), schema.New(db, d.Table, d.Mapping, byShard)
 	database.RequireStandbys(t, d.Server, "gone")
 
-	found := find(checkAll(t, once), report.StandbyMissing)
+	found := find(checkAll(t, once), problem.StandbyMissing)
 	require.NotNil(t, found)
 	require.Equal(t, schema.Warning, found.Severity)
 	require.Contains(t, found.Message, "not connected (synchronous_standby_names is 'gone')")
@@ -36,7 +36,7 @@ func TestMissingStandbyBlocksOnlyRelaysThatWaitForIt(t *testing.T) {
 		committed <- err
 	}()
 	require.Eventually(t, func() bool { return once.Check(t.Context()) != nil }, time.Minute, 500*time.Millisecond)
-	requireProblem(t, once.Check(t.Context()), report.StandbyMissing,
+	requireProblem(t, once.Check(t.Context()), problem.StandbyMissing,
 		database.Query[string](t, d.Connect(t, d.Role), "SELECT 'pid_' || pid FROM pg_stat_activity WHERE wait_event = 'SyncRep'"))
 	require.ErrorContains(t, schema.Blocks(checkAll(t, once).Findings), "waiting pids")
 	require.NoError(t, atLeastOnce.Check(t.Context()))

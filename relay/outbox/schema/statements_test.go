@@ -8,7 +8,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -22,5 +22,5 @@ func TestNamesThatLookLikeParametersOrTemplatesStayText(t *testing.T) {
 	require.Empty(t, runPrintedFixes(t, d, byKey))
 
 	database.Exec(t, d.Owner, "ALTER TABLE "+d.Table.SQL()+" ADD CHECK ("+status+" <> "+outbox.Literal(odd)+")")
-	requireProblem(t, newChecker(d, d.Open(t)).Check(t.Context()), report.StatusNotAllowed, "status")
+	requireProblem(t, newChecker(d, d.Open(t)).Check(t.Context()), problem.StatusNotAllowed, "status")
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // subscribe makes a disabled subscription to a table of that name in another database. It needs no slot.
@@ -32,7 +32,7 @@ func TestSubscriptionThatFillsTheOutboxIsNamed(t *testing.T) {
 		drop()
 
 		drop = subscribe(t, d, "outbox")
-		found := find(checkAll(t, checker), report.TableSubscribed)
+		found := find(checkAll(t, checker), problem.TableSubscribed)
 		require.NotNil(t, found, preset)
 		require.Equal(t, schema.Warning, found.Severity)
 		require.Contains(t, found.Message, "subscription upgrade")
@@ -53,7 +53,7 @@ func TestSubscriptionOfAParentOrPartitionIsNamed(t *testing.T) {
 	checker := schema.New(d.Open(t), d.Table, d.Mapping, byShard)
 	for table, fillsOutbox := range map[string]bool{"parent": true, "outbox": true, "leaf": true, "sibling": false} {
 		drop := subscribe(t, d, table)
-		require.Equal(t, fillsOutbox, find(checkAll(t, checker), report.TableSubscribed) != nil, table)
+		require.Equal(t, fillsOutbox, find(checkAll(t, checker), problem.TableSubscribed) != nil, table)
 		drop()
 	}
 }

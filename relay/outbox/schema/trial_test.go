@@ -11,7 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 const (
@@ -31,25 +31,25 @@ func TestRefusedStatementsBlockBothWaysOfClaiming(t *testing.T) {
 	for preset, use := range map[string]schema.Use{"Queue": byShard, "Relayfleet": {}} {
 		d := database.NewPreset(t, preset, publicOutbox)
 		for _, tc := range []findingCase{
-			{name: "a row filter", code: report.ReplicaIdentityMissing, message: "Publications of the table: cdc", setup: rowFilter, fix: dropCDC},
+			{name: "a row filter", code: problem.ReplicaIdentityMissing, message: "Publications of the table: cdc", setup: rowFilter, fix: dropCDC},
 			{
-				name: "a column list", code: report.ReplicaIdentityMissing, message: "DETAIL: Column list",
+				name: "a column list", code: problem.ReplicaIdentityMissing, message: "DETAIL: Column list",
 				setup: "ALTER TABLE outbox REPLICA IDENTITY FULL; CREATE PUBLICATION cdc FOR TABLE outbox (id, key)", fix: dropCDC,
 			},
 			{
-				name: "a statement trigger", code: report.StatementRefused, message: "append only", fix: "DROP TRIGGER keep ON outbox",
+				name: "a statement trigger", code: problem.StatementRefused, message: "append only", fix: "DROP TRIGGER keep ON outbox",
 				setup: refuseFunction + "CREATE TRIGGER keep BEFORE UPDATE OR DELETE ON outbox EXECUTE FUNCTION refuse()",
 			},
 			{
-				name: "a revoked function", code: report.StatementRefused, message: "octet_length",
+				name: "a revoked function", code: problem.StatementRefused, message: "octet_length",
 				setup: "REVOKE ALL ON FUNCTION octet_length(bytea) FROM PUBLIC", fix: "GRANT ALL ON FUNCTION octet_length(bytea) TO PUBLIC",
 			},
 			{
-				name: "a revoked view of the catalog", code: report.StatementRefused, message: "pg_locks",
+				name: "a revoked view of the catalog", code: problem.StatementRefused, message: "pg_locks",
 				setup: "REVOKE ALL ON pg_locks FROM PUBLIC", fix: "GRANT SELECT ON pg_locks TO PUBLIC",
 			},
 			{
-				name: "a revoked lock function", code: report.StatementRefused, message: "pg_try_advisory_lock",
+				name: "a revoked lock function", code: problem.StatementRefused, message: "pg_try_advisory_lock",
 				setup: "REVOKE ALL ON FUNCTION pg_try_advisory_lock(int, int) FROM PUBLIC", fix: "GRANT ALL ON FUNCTION pg_try_advisory_lock(int, int) TO PUBLIC",
 			},
 		} {
@@ -62,7 +62,7 @@ func TestRefusedStatementsBlockBothWaysOfClaiming(t *testing.T) {
 func TestRuleOnUpdateBlocksClaimsInRows(t *testing.T) {
 	t.Parallel()
 	findingCase{
-		code: report.StatementRefused, severity: schema.Blocking, message: "rule",
+		code: problem.StatementRefused, severity: schema.Blocking, message: "rule",
 		setup: "CREATE RULE frozen AS ON UPDATE TO outbox DO INSTEAD NOTHING", fix: "DROP RULE frozen ON outbox",
 	}.test(t, database.New(t))
 }
@@ -72,24 +72,24 @@ func TestRefusalsThatLetAFleetPublishOnlyWarn(t *testing.T) {
 	queue, inRows := newQueue(t), database.New(t)
 	for _, tc := range []findingCase{
 		{
-			name: "a trigger refuses deletes", code: report.StatementRefused, message: "append only", fix: "DROP TRIGGER keep ON outbox",
+			name: "a trigger refuses deletes", code: problem.StatementRefused, message: "append only", fix: "DROP TRIGGER keep ON outbox",
 			setup: refuseFunction + "CREATE TRIGGER keep BEFORE DELETE ON outbox EXECUTE FUNCTION refuse()",
 		},
 		{
-			name: "row triggers without a row", code: report.UpdateTriggers, message: "no row waits", fix: "DROP TRIGGER audit ON outbox",
+			name: "row triggers without a row", code: problem.UpdateTriggers, message: "no row waits", fix: "DROP TRIGGER audit ON outbox",
 			setup: "CREATE TRIGGER audit AFTER UPDATE OR DELETE ON outbox FOR EACH ROW EXECUTE FUNCTION refuse()",
 		},
 		{
-			name: "row triggers that refuse a row", code: report.StatementRefused, message: "append only", fix: "DROP TRIGGER audit ON outbox",
+			name: "row triggers that refuse a row", code: problem.StatementRefused, message: "append only", fix: "DROP TRIGGER audit ON outbox",
 			setup: threeEvents + "CREATE TRIGGER audit AFTER UPDATE OR DELETE ON outbox FOR EACH ROW EXECUTE FUNCTION refuse()",
 		},
-		{name: "row security on the audit table", code: report.AuditTableMissing, setup: "ALTER TABLE relayfleet_replay ENABLE ROW LEVEL SECURITY"},
+		{name: "row security on the audit table", code: problem.AuditTableMissing, setup: "ALTER TABLE relayfleet_replay ENABLE ROW LEVEL SECURITY"},
 	} {
 		tc.use, tc.severity = byShard, schema.Warning
 		t.Run(tc.name, func(t *testing.T) { tc.test(t, queue) })
 	}
 	findingCase{
-		use: schema.Use{Retention: byShard.Retention}, code: report.StatementRefused, severity: schema.Warning, message: "retention", fix: dropCDC,
+		use: schema.Use{Retention: byShard.Retention}, code: problem.StatementRefused, severity: schema.Warning, message: "retention", fix: dropCDC,
 		setup: "GRANT DELETE ON outbox TO %role; CREATE INDEX ON outbox (sent_at, id) WHERE status = 'SENT';" + rowFilter + " WITH (publish = 'delete')",
 	}.test(t, inRows)
 }
@@ -109,7 +109,7 @@ func TestRowTriggersAreTriedOnAWaitingRow(t *testing.T) {
 		} {
 			execAsSuperuser(t, d, "DROP FUNCTION IF EXISTS f CASCADE; CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN "+
 				tc.body+"; END$$;"+tc.trigger+"EXECUTE FUNCTION f()")
-			found := find(checkAll(t, checker), report.StatementRefused)
+			found := find(checkAll(t, checker), problem.StatementRefused)
 			if tc.want == "" {
 				require.Nil(t, found, preset)
 				continue
@@ -129,8 +129,8 @@ func TestStatementForSomeEventsStopsAFleetOnlyOnceItHasFailed(t *testing.T) {
 	require.NoError(t, checker.Check(t.Context()))
 	monitored, err := checker.Monitor(t.Context())
 	require.NoError(t, err)
-	require.Equal(t, []report.Code{report.StatementRefused}, schema.Codes(monitored.Findings, schema.Warning))
-	found := find(checkAll(t, checker), report.RowSecurity)
+	require.Equal(t, []problem.Code{problem.StatementRefused}, schema.Codes(monitored.Findings, schema.Warning))
+	found := find(checkAll(t, checker), problem.RowSecurity)
 	require.Equal(t, schema.Blocking, found.Severity)
 
 	store, err := shards.New(db, shards.Config{Table: d.Table, Mapping: d.Mapping, Lease: time.Minute, Order: byShard.Order, Retention: byShard.Retention})
@@ -138,7 +138,7 @@ func TestStatementForSomeEventsStopsAFleetOnlyOnceItHasFailed(t *testing.T) {
 	defer store.End()
 	_, err = store.Claim(t.Context(), event.ClaimRequest{Rows: 10})
 	require.Error(t, err)
-	requireProblem(t, checker.Check(t.Context()), report.RowSecurity, report.DetailCrashes)
+	requireProblem(t, checker.Check(t.Context()), problem.RowSecurity, problem.DetailCrashes)
 	execAsSuperuser(t, d, found.Statements[0])
 	require.NoError(t, checker.Check(t.Context()))
 }
@@ -154,7 +154,7 @@ func TestEmptyPartitionsAreTriedToo(t *testing.T) {
 		CREATE TABLE future PARTITION OF outbox FOR VALUES FROM ('3000-01-01') TO (MAXVALUE);
 		GRANT ALL ON outbox TO %role; CREATE PUBLICATION cdc FOR TABLE future WHERE (topic = 'billing');`+threeEvents)
 	checker := schema.New(d.Open(t), d.Table, d.Mapping, byShard)
-	require.Contains(t, find(checkAll(t, checker), report.ReplicaIdentityMissing).Message, `"future"`)
+	require.Contains(t, find(checkAll(t, checker), problem.ReplicaIdentityMissing).Message, `"future"`)
 }
 
 func TestTrialsLeaveNothingBehind(t *testing.T) {
@@ -175,7 +175,7 @@ func TestLockedTableIsNotReportedAsWorking(t *testing.T) {
 	t.Parallel()
 	d := newQueue(t)
 	database.Exec(t, d.Owner, "BEGIN; LOCK outbox IN SHARE MODE")
-	found := find(checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, byShard)), report.StatementRefused)
+	found := find(checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, byShard)), problem.StatementRefused)
 	require.Equal(t, schema.Warning, found.Severity)
 	require.Contains(t, found.Message, "lock timeout")
 }

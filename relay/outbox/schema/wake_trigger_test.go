@@ -12,7 +12,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/database/postgres"
 	"github.com/relayfleet/relayfleet/test/service"
@@ -38,7 +38,7 @@ func requireRelaysPoll(t *testing.T, d wakeDatabase, cause string) string {
 	t.Helper()
 	found := d.findings(t, woken)
 	require.Len(t, found, 1)
-	require.Equal(t, report.RelaysPoll, found[0].Code)
+	require.Equal(t, problem.RelaysPoll, found[0].Code)
 	require.Equal(t, schema.Info, found[0].Severity)
 	require.Contains(t, found[0].Message, cause)
 	return strings.Join(found[0].Statements, "")
@@ -93,7 +93,7 @@ func testFindingNamesThePooler(t *testing.T, d wakeDatabase) {
 	pooled := woken
 	pooled.Pooling = settings.PoolingTransaction
 	found := d.findings(t, pooled)
-	i := slices.IndexFunc(found, func(f schema.Finding) bool { return f.Code == report.RelaysPoll })
+	i := slices.IndexFunc(found, func(f schema.Finding) bool { return f.Code == problem.RelaysPoll })
 	require.GreaterOrEqual(t, i, 0)
 	require.Contains(t, found[i].Message, "database.pooling is Transaction")
 }
@@ -125,7 +125,7 @@ func TestFindingNamesAUnixSocketAndASynchronousStandby(t *testing.T) {
 		config.TLS = settings.TLS{Mode: settings.TLSDisable}
 		var messages []string
 		for _, f := range checkAll(t, schema.New(database.Open(t, config), d.Table, d.Mapping, woken)).Findings {
-			if f.Code == report.RelaysPoll {
+			if f.Code == problem.RelaysPoll {
 				messages = append(messages, f.Message)
 			}
 		}
@@ -177,7 +177,7 @@ func testWriterWithoutExecute(t *testing.T, d wakeDatabase) {
 		require.ErrorContains(t, err, "permission denied for function")
 		cause := function + " is not granted to " + d.appRole
 		found := d.findings(t, schema.Use{})
-		require.Equal(t, []report.Code{report.WakeUpDenied}, schema.Codes(found, schema.Warning))
+		require.Equal(t, []problem.Code{problem.WakeUpDenied}, schema.Codes(found, schema.Warning))
 		require.Contains(t, found[0].Message, cause)
 
 		database.Exec(t, d.Owner, dropTrigger)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -24,7 +24,7 @@ type Definition struct {
 	// Planned are the missing columns that Apply would add, by name.
 	Planned map[string]NewColumn
 	// Problems are the mismatches between the mapping and the table without the planned columns.
-	Problems    []*outbox.Problem
+	Problems    []*problem.Problem
 	Indexes     []Index
 	Constraints []Constraint
 	// InvalidFilterValues are the values of the mapping's filter that the column's type refuses.
@@ -119,7 +119,7 @@ func readOrder(ctx context.Context, db *Session, f Facts) (_ sqlstore.Sequence, 
 		}
 	}
 	layout, err := config.ReadLayout(ctx, db.reader)
-	if _, isUnfit := errors.AsType[*outbox.Problem](err); isUnfit && layout.Shape != nil {
+	if _, isUnfit := errors.AsType[*problem.Problem](err); isUnfit && layout.Shape != nil {
 		return sqlstore.Sequence{}, false, nil
 	}
 	return layout.Sequence, layout.PlainKeys, err
@@ -171,7 +171,7 @@ func typeKeeps(ctx context.Context, db *Session, typeName, value string) (bool, 
 
 // isRefusedValue excludes a missing privilege, whose error names the type's schema.
 func isRefusedValue(err error) bool {
-	return IsExpressionError(err) && outbox.Classify(err).Code != report.PermissionDenied
+	return IsExpressionError(err) && outbox.Classify(err).Code != problem.PermissionDenied
 }
 
 // NewColumn is a column that can be added to a populated table, because its default is right for existing rows.
@@ -287,7 +287,7 @@ func (f Facts) CanAddNumber() bool {
 }
 
 // OrderProblem says why the existing column that orders events does not rise with every insert, or is nil.
-func (f Facts) OrderProblem() *outbox.Problem {
+func (f Facts) OrderProblem() *problem.Problem {
 	if number := f.Mapping.Order(); !f.HasColumn(number) || !f.Usable(number) {
 		return nil
 	}

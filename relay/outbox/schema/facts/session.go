@@ -11,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // Session is the connection of one check. Its queries run in read-only transactions.
@@ -116,7 +116,7 @@ func IsExpressionError(err error) bool {
 // IsRefusal says whether the server would give the same error again.
 func IsRefusal(err error) bool {
 	_, isFromServer := errors.AsType[*pgconn.PgError](err)
-	outages := []report.Code{report.Unreachable, report.ReadOnly, report.PoolingMismatch}
+	outages := []problem.Code{problem.Unreachable, problem.ReadOnly, problem.PoolingMismatch}
 	return isFromServer && !IsContention(err) && !slices.Contains(outages, outbox.Classify(err).Code)
 }
 
@@ -129,7 +129,7 @@ func IsContention(err error) bool {
 
 // UnlessDenied drops the error of a view that a hardened database revokes, and that relays can do without.
 func UnlessDenied(err error) error {
-	if err != nil && outbox.Classify(err).Code == report.PermissionDenied {
+	if err != nil && outbox.Classify(err).Code == problem.PermissionDenied {
 		return nil
 	}
 	return err

@@ -9,7 +9,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -18,13 +18,13 @@ func Columns(ctx context.Context, db *facts.Session, f facts.Facts) (all []Findi
 	for _, mismatch := range f.Problems {
 		found := Finding{Code: mismatch.Code, Severity: Blocking, Details: mismatch.Details, Message: mismatch.Error()}
 		switch mismatch.Code {
-		case report.ColumnsMissing:
+		case problem.ColumnsMissing:
 			if found, err = withNumber(ctx, db, f, adviseMissing(f, found)); err != nil {
 				return nil, err
 			}
-		case report.ColumnsMistyped:
+		case problem.ColumnsMistyped:
 			found = adviseMistyped(f, found)
-		case report.PermissionDenied:
+		case problem.PermissionDenied:
 			found = adviseGrants(f, found)
 		}
 		all = append(all, found)
@@ -163,7 +163,7 @@ func FilterValues(f facts.Facts) []Finding {
 	}
 	column := f.Column(f.Mapping.Filter.Column)
 	return []Finding{{
-		Code: report.ColumnsMistyped, Severity: Blocking, Details: []string{"filter"}, Advice: "correct mapping.filter.values",
+		Code: problem.ColumnsMistyped, Severity: Blocking, Details: []string{"filter"}, Advice: "correct mapping.filter.values",
 		Message: fmt.Sprintf("%s is %s, which cannot hold %s of the filter", quoted(column.Name), column.Type, list(facts.Literals(f.InvalidFilterValues))),
 	}}
 }
@@ -192,7 +192,7 @@ func StateColumns(f facts.Facts) []Finding {
 		return nil
 	}
 	return []Finding{{
-		Code: report.ColumnsUnwritable, Severity: Blocking, Details: roles, Statements: statements,
+		Code: problem.ColumnsUnwritable, Severity: Blocking, Details: roles, Statements: statements,
 		Message: "claims by shard need NULL in the state columns of a new row, but these are generated, refuse NULL or have a default: " + list(columns),
 		Advice: "map them to new names, which schema apply adds, or make them ordinary nullable columns without a default. Check the existing rows first: " +
 			"relays publish those, and only those, in which neither " + quoted(f.Mapping.SentAt) + " nor " + quoted(f.Mapping.FailedAt) + " is set",
@@ -250,7 +250,7 @@ func ClaimColumns(f facts.Facts) []Finding {
 		return nil
 	}
 	return []Finding{{
-		Code: report.ColumnsUnwritable, Severity: Blocking, Details: roles, Statements: statements,
+		Code: problem.ColumnsUnwritable, Severity: Blocking, Details: roles, Statements: statements,
 		Message: "columns that a claim and a settle write are generated, or refuse NULL: " + list(columns),
 		Advice:  "make them writable: replace a virtual column by an ordinary one, and a domain that refuses NULL by its base type",
 	}}
@@ -274,7 +274,7 @@ func NullableColumns(ctx context.Context, db *facts.Session, f facts.Facts) ([]F
 		advice = "correct such rows of the filter, and let the application fill the columns"
 	}
 	return []Finding{{
-		Code: report.ColumnsNullable, Severity: Warning, Details: roles, Statements: statements,
+		Code: problem.ColumnsNullable, Severity: Warning, Details: roles, Statements: statements,
 		Message: "columns may be NULL: " + list(columns) + ". " + effect, Advice: advice,
 	}}, nil
 }

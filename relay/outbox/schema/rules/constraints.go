@@ -9,7 +9,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -24,7 +24,7 @@ func StateConstraints(ctx context.Context, db *facts.Session, f facts.Facts) (fo
 		}
 		if state != "" {
 			found = append(found, Finding{
-				Code: report.StatusNotAllowed, Severity: Blocking, Details: []string{report.DetailConstraint},
+				Code: problem.StatusNotAllowed, Severity: Blocking, Details: []string{problem.DetailConstraint},
 				Message:    fmt.Sprintf("the constraint %s refuses the values of %s", quoted(c.Name), state),
 				Advice:     "change or drop it",
 				Statements: []string{dropConstraint(c)},
@@ -105,7 +105,7 @@ func StatusConstraints(ctx context.Context, db *facts.Session, f facts.Facts) (f
 
 func statusRefused(f facts.Facts, values []string, by string, statements ...string) Finding {
 	found := Finding{
-		Code: report.StatusNotAllowed, Severity: Blocking, Details: []string{"status"}, Statements: statements,
+		Code: problem.StatusNotAllowed, Severity: Blocking, Details: []string{"status"}, Statements: statements,
 		Message: fmt.Sprintf("%s of column %s refuses %s, which the mapping names", by, quoted(f.Mapping.Status), list(values)),
 		Advice:  "allow the value, or correct the statuses of the mapping",
 	}
@@ -196,7 +196,7 @@ func ownsStatuses(m outbox.Mapping) bool {
 // wantedConstraint says that the rows of a status need a value in a column. It is an implication, not an equivalence: a fast
 // consumer may advance a claimed row and leave its lease set.
 type wantedConstraint struct {
-	code     report.Code
+	code     problem.Code
 	status   string
 	required settings.MappedColumn
 	message  string
@@ -204,14 +204,14 @@ type wantedConstraint struct {
 
 func wantedConstraints(m outbox.Mapping) []wantedConstraint {
 	wanted := []wantedConstraint{{
-		report.LeaseUnchecked, m.InProgress, settings.MappedColumn{Role: "lease_until", Column: m.LeaseUntil},
+		problem.LeaseUnchecked, m.InProgress, settings.MappedColumn{Role: "lease_until", Column: m.LeaseUntil},
 		"no constraint requires a lease on claimed rows; relays never reclaim a row without one",
 	}}
 	if m.FailedAt == "" {
 		return wanted
 	}
 	return append(wanted, wantedConstraint{
-		report.FailedUnchecked, m.Failed, settings.MappedColumn{Role: "failed_at", Column: m.FailedAt},
+		problem.FailedUnchecked, m.Failed, settings.MappedColumn{Role: "failed_at", Column: m.FailedAt},
 		"no constraint requires a failure time on failed rows; replays select rows by that time",
 	})
 }
@@ -257,7 +257,7 @@ func PublishedRow(earlier []Finding) Query {
 			}
 			if severity != "" {
 				found = append(found, Finding{
-					Code: report.StatusNotAllowed, Severity: severity, Details: []string{report.DetailConstraint},
+					Code: problem.StatusNotAllowed, Severity: severity, Details: []string{problem.DetailConstraint},
 					Message:    fmt.Sprintf("the constraint %s refuses a published row because of %s, which relays do not write", quoted(c.Name), list(others)),
 					Advice:     "change or drop it, or set the columns by a trigger",
 					Statements: []string{dropConstraint(c)},
@@ -332,7 +332,7 @@ func ViolatingRows(earlier []Finding) Query {
 			}
 			if exist {
 				found = append(found, Finding{
-					Code: report.StatementRefused, Severity: Warning,
+					Code: problem.StatementRefused, Severity: Warning,
 					Message: fmt.Sprintf("waiting rows violate the constraint %s, which is NOT VALID. Relays cannot update them, and later events of their keys can wait behind them", quoted(c.Name)),
 					Advice:  fmt.Sprintf("correct the rows, or drop the constraint; this finds them: SELECT %s FROM %s WHERE %s", quoted(f.Mapping.ID), f.Target(), violating),
 				})

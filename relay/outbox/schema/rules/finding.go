@@ -13,7 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // Rule returns its findings, or nil if the table passes.
@@ -36,8 +36,8 @@ const (
 
 // Finding is a problem with the table or its server.
 type Finding struct {
-	Code     report.Code `json:"code"`
-	Severity Severity    `json:"severity"`
+	Code     problem.Code `json:"code"`
+	Severity Severity     `json:"severity"`
 	// Details name the columns, under their names in the Relayfleet table.
 	Details []string `json:"slots,omitempty"`
 	// Message says what was found, Advice what to do about it.

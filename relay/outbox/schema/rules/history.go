@@ -10,7 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // History keeps claims by shard from publishing rows that an unmapped column may mark as published.
@@ -51,7 +51,7 @@ func historyFinding(f facts.Facts, markers []marker) Finding {
 		advice += ". If relays have served the table until " + f.Crashes().Name + " was dropped, choose publish"
 	}
 	return Finding{
-		Code: report.StatusUnmapped, Severity: Blocking, Details: []string{"status"}, Statements: statements, Advice: advice,
+		Code: problem.StatusUnmapped, Severity: Blocking, Details: []string{"status"}, Statements: statements, Advice: advice,
 		Message: "unmapped columns may mark rows as published: " + list(columns) + ". Claims by shard ignore them, so relays would publish those rows again",
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // The rules of this file examine the two numbers of a row: the id, by which a settle finds it, and the number that orders events.
@@ -23,7 +23,7 @@ func UniqueID(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding,
 	}
 	advice, statements, err := uniqueIDRemedy(ctx, db, f)
 	return []Finding{{
-		Code: report.IDNotUnique, Severity: Blocking, Details: []string{"id"}, Advice: advice, Statements: statements,
+		Code: problem.IDNotUnique, Severity: Blocking, Details: []string{"id"}, Advice: advice, Statements: statements,
 		Message: fmt.Sprintf("no primary key or unique index covers the values of %s, so a settle could change the wrong rows and would read the whole table", quoted(f.Mapping.ID)),
 	}}, err
 }
@@ -91,7 +91,7 @@ func NullableID(ctx context.Context, db *facts.Session, f facts.Facts) ([]Findin
 		return nil, err
 	}
 	return []Finding{{
-		Code: report.IDNotUnique, Severity: Blocking, Details: roles, Statements: statements,
+		Code: problem.IDNotUnique, Severity: Blocking, Details: roles, Statements: statements,
 		Message: "columns that identify a row may be NULL, and a settle would not find such a row: " + list(columns),
 		Advice:  forbidNullAdvice,
 	}}, nil
@@ -136,7 +136,7 @@ func SequenceOrder(wasReadable bool) Query {
 		}
 		if s := f.Layout.Sequence; wasReadable && !s.HasPosition() && !s.Computed && s.Name != "" {
 			return []Finding{{
-				Code: report.PermissionDenied, Severity: Blocking, Details: []string{"sequence"},
+				Code: problem.PermissionDenied, Severity: Blocking, Details: []string{"sequence"},
 				Message: "the role lacks SELECT on sequence " + s.Name + ", by which the relay verifies the order of keys",
 				Advice:  "grant it", Statements: []string{ddl.GrantSequence(f.Table, s, f.Server.Role)},
 			}}, nil
@@ -202,7 +202,7 @@ func repeatedNumbers(ctx context.Context, db *facts.Session, f facts.Facts) ([]F
 		return nil, err
 	}
 	found := Finding{
-		Code: report.SequenceBehind, Severity: Blocking, Details: []string{"sequence"}, Advice: renumberByHand,
+		Code: problem.SequenceBehind, Severity: Blocking, Details: []string{"sequence"}, Advice: renumberByHand,
 		Message: fmt.Sprintf("unpublished rows have the same number in column %s: its sequence was restarted or not restored", quoted(f.Mapping.Order())),
 	}
 	possible, err := canRenumber(ctx, db, f)
@@ -238,7 +238,7 @@ func canRenumber(ctx context.Context, db *facts.Session, f facts.Facts) (bool, e
 // UnverifiedSequence says where relays cannot tell whether the numbers rise.
 func UnverifiedSequence(f facts.Facts) []Finding {
 	found := Finding{
-		Code: report.SequenceUnverified, Severity: Warning, Details: []string{"sequence"},
+		Code: problem.SequenceUnverified, Severity: Warning, Details: []string{"sequence"},
 		Advice: "unless the numbers rise with every insert, map columns.sequence to a new name: schema apply adds that column",
 	}
 	switch sequence := f.Layout.Sequence; {
@@ -268,7 +268,7 @@ func ReusedSequence(ctx context.Context, db *facts.Session, f facts.Facts) ([]Fi
 	}
 	highest := fmt.Sprintf("(SELECT max(%s) FROM %s)", quoted(f.Mapping.ID), f.Target())
 	return []Finding{{
-		Code: report.SequenceReused, Severity: Warning, Details: []string{"sequence"},
+		Code: problem.SequenceReused, Severity: Warning, Details: []string{"sequence"},
 		Message:    "sequence " + sequence.Name + " is below the ids of published rows: inserts fail when it reaches them",
 		Advice:     "move it above the highest id",
 		Statements: []string{fmt.Sprintf("SELECT setval(%s, GREATEST(nextval(%[1]s), %s));", literal(sequence.Name), highest)},

@@ -12,7 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // Indexes reports each index that relays need and the table lacks. It asks the database only for free names.
@@ -31,16 +31,16 @@ func indexFinding(f facts.Facts, wanted sqlstore.Index, statements []string) Fin
 	found := Finding{Severity: Warning, Statements: statements, additive: true}
 	switch existing, name := f.Index(wanted.Name), quoted(wanted.Name); {
 	case existing.Name == "":
-		found.Code = report.IndexMissing
+		found.Code = problem.IndexMissing
 		found.Message = fmt.Sprintf("there is no index for %s: these statements scan far more rows than they need", wanted.Serves) +
 			droppedByORM(f, "declare the index in the model, or exclude the outbox from generated migrations")
 		found.Advice = "create it; writers are not blocked"
 	case !existing.Valid:
-		found.Code = report.IndexInvalid
+		found.Code = problem.IndexInvalid
 		found.Message = fmt.Sprintf("index %s, for %s, is not valid: a CREATE INDEX CONCURRENTLY that made it has failed, or is under way", name, wanted.Serves)
 		found.Advice = "drop and recreate it; writers are not blocked"
 	default:
-		found.Code = report.IndexDifferent
+		found.Code = problem.IndexDifferent
 		found.Message = fmt.Sprintf("index %s, for %s, has other keys or another predicate than the statements rely on", name, wanted.Serves)
 		found.Advice = "create the right one, and drop the other unless something else uses it; writers are not blocked"
 		found.additive = len(f.Planned) > 0 || f.IsUnnumbered() // Unless the mapping has changed, the difference may be deliberate.
@@ -56,7 +56,7 @@ func KeyLength(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding
 		return nil, err
 	}
 	drop := Finding{
-		Code: report.IndexLimitsKeys, Severity: Warning, Details: []string{"key"},
+		Code: problem.IndexLimitsKeys, Severity: Warning, Details: []string{"key"},
 		Message: "indexes on the key itself reject the application's INSERT of a key beyond about 2,700 bytes: " + list(limiting),
 		Advice:  "drop them once the indexes on the hash are built and all relays run this version",
 	}
@@ -108,7 +108,7 @@ func VirtualKey(f facts.Facts) []Finding {
 		return nil
 	}
 	return []Finding{{
-		Code: report.VirtualKey, Severity: Warning, Details: []string{"key"},
+		Code: problem.VirtualKey, Severity: Warning, Details: []string{"key"},
 		Message: fmt.Sprintf("the key %s is a virtual column: each claim computes it several times per row, and the indexes are on its expression", quoted(f.Mapping.Key)),
 		Advice:  "prefer a STORED column; after a change of the expression, drop the indexes by key and run schema apply",
 	}}
@@ -134,7 +134,7 @@ func Plans(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, er
 		return nil, nil
 	}
 	return []Finding{{
-		Code: report.PlanUnsuitable, Severity: Warning,
+		Code: problem.PlanUnsuitable, Severity: Warning,
 		Message:    "the planner does not use the existing indexes: " + list(unsuitable),
 		Advice:     "bring the table's statistics up to date; if that does not help, look for planner settings of the role or the server",
 		Statements: []string{"ANALYZE " + f.Table.SQL() + ";"},

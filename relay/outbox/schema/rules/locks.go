@@ -10,7 +10,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // ShardLocks only warns of a foreign holder of shards, because relays still work on the other shards.
@@ -22,7 +22,7 @@ func ShardLocks(ctx context.Context, db *facts.Session, f facts.Facts) ([]Findin
 		return nil, err
 	}
 	return []Finding{{
-		Code: report.ShardsLocked, Severity: Warning,
+		Code: problem.ShardsLocked, Severity: Warning,
 		Message: "the events of some shards are not published, because a session that is not a relay holds their locks: " + list(holders),
 		Advice:  fmt.Sprintf("end the session by pg_terminate_backend, and keep its program from taking advisory locks with the first key %d", shard),
 	}}, nil
@@ -38,12 +38,12 @@ func JournalLocks(ctx context.Context, db *facts.Session, f facts.Facts) ([]Find
 		return nil, facts.UnlessDenied(err)
 	}
 	var descriptions []string
-	details := []string{report.DetailJournal}
-	for _, lock := range locks[:min(len(locks), report.MaxSessions)] {
+	details := []string{problem.DetailJournal}
+	for _, lock := range locks[:min(len(locks), problem.MaxSessions)] {
 		descriptions, details = append(descriptions, lock.describe()), append(details, lock.detail())
 	}
 	return []Finding{{
-		Code: report.ShardsLocked, Severity: Warning, Details: details,
+		Code: problem.ShardsLocked, Severity: Warning, Details: details,
 		Message: "the events of some shards are not published, because table " + f.Journal().SQL() + " is locked: " + list(descriptions),
 		Advice: "commit or roll back the transaction: a session by pg_terminate_backend, a prepared transaction by COMMIT PREPARED or ROLLBACK PREPARED. " +
 			"Leave a session alone that waits for a synchronous standby, and bring the standby back",
@@ -120,7 +120,7 @@ func (l journalLock) describe() string {
 
 func (l journalLock) detail() string {
 	if l.PID == 0 {
-		return report.PreparedDetail(l.PreparedID, l.Role)
+		return problem.PreparedDetail(l.PreparedID, l.Role)
 	}
-	return report.SessionDetail(l.PID, l.Role)
+	return problem.SessionDetail(l.PID, l.Role)
 }

@@ -5,13 +5,13 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // ownDetails tell the operator which table a blocking finding is about.
 var ownDetails = map[string][]string{
-	sqlstore.CrashTableName:   {report.DetailCrashes},
-	sqlstore.JournalTableName: {report.DetailJournal},
+	sqlstore.CrashTableName:   {problem.DetailCrashes},
+	sqlstore.JournalTableName: {problem.DetailJournal},
 }
 
 const useOwnSchema = "schema apply --own-schema --role ROLE creates it in a schema that ORMs leave alone"
@@ -31,7 +31,7 @@ func Journal(f facts.Facts) []Finding {
 		": schema apply --delivery ExactlyOnce --role ROLE creates it, with --own-schema in a schema that ORMs leave alone")
 	if journal.Unlogged {
 		found = append(found, Finding{
-			Code: report.Unlogged, Severity: Blocking, Details: ownDetails[journal.Name],
+			Code: problem.Unlogged, Severity: Blocking, Details: ownDetails[journal.Name],
 			Message: "table " + journal.SQL() + " is UNLOGGED: a crash or a fail-over of the server empties it, which causes duplicates that are not counted",
 			Advice:  "make it logged", Statements: []string{"ALTER TABLE " + journal.SQL() + " SET LOGGED;"},
 		})
@@ -55,7 +55,7 @@ func SecondJournal(f facts.Facts) []Finding {
 	}
 	beside, shared := outbox.Table{Schema: f.Table.Schema, Name: second.Name}, outbox.Table{Schema: outbox.OwnSchema, Name: second.Name}
 	return []Finding{{
-		Code: report.SecondJournal, Severity: Warning,
+		Code: problem.SecondJournal, Severity: Warning,
 		Message: "relays use the journal " + f.Journal().SQL() + ", and there is a second one, " + second.SQL() + ". " + content,
 		Advice: "keep only " + shared.SQL() + ", which can serve every outbox: let the outboxes that use " + beside.SQL() +
 			" drain, stop their relays, drop that table, and run schema apply --delivery ExactlyOnce --role ROLE for each. " +
@@ -68,12 +68,12 @@ func AuditTable(f facts.Facts) (all []Finding) {
 	audit := f.Audit()
 	if f.Mapping.RecordsFailed() && needsFix(f, audit) {
 		found := ownTableFinding(f, audit, ", which records replays: FAILED events cannot be replayed", droppedByORM(f, useOwnSchema))
-		found.Code, found.Severity = report.AuditTableMissing, Warning
+		found.Code, found.Severity = problem.AuditTableMissing, Warning
 		all = append(all, found)
 	}
 	if fix := liftRestrictions(f.Server.Role, audit.Table, f.Related.AuditRestrictions, facts.OwnPrivileges[audit.Name]...); fix != nil {
 		all = append(all, Finding{
-			Code: report.AuditTableMissing, Severity: Warning, Advice: rowSecurityAdvice, Statements: fix,
+			Code: problem.AuditTableMissing, Severity: Warning, Advice: rowSecurityAdvice, Statements: fix,
 			Message: "row security applies to the role on table " + audit.SQL() + ", which records replays: a replay may fail, or requeue an event twice",
 		})
 	}
@@ -86,9 +86,9 @@ func requireOwnTable(f facts.Facts, table facts.OwnTable, purpose, ifMissing str
 		return nil
 	}
 	found := ownTableFinding(f, table, purpose, ifMissing)
-	found.Code, found.Severity, found.Details = report.TableMissing, Blocking, ownDetails[table.Name]
+	found.Code, found.Severity, found.Details = problem.TableMissing, Blocking, ownDetails[table.Name]
 	if table.Exists {
-		found.Code = report.PermissionDenied
+		found.Code = problem.PermissionDenied
 	}
 	return []Finding{found}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // SelectGrant blocks claims by shard for a role that may read only single columns.
@@ -16,7 +16,7 @@ func SelectGrant(f facts.Facts) []Finding {
 		return nil
 	}
 	return []Finding{{
-		Code: report.PermissionDenied, Severity: Blocking,
+		Code: problem.PermissionDenied, Severity: Blocking,
 		Message:    "the role has SELECT only on single columns, but claims by shard also read the system columns ctid and xmin",
 		Advice:     "grant SELECT on the table",
 		Statements: []string{ddl.GrantTable(f.Outbox, f.Server.Role)},
@@ -29,7 +29,7 @@ func DeleteGrant(f facts.Facts) []Finding {
 		return nil
 	}
 	return []Finding{{
-		Code: report.PermissionDenied, Severity: Blocking, Details: []string{report.DetailDelete},
+		Code: problem.PermissionDenied, Severity: Blocking, Details: []string{problem.DetailDelete},
 		Message:    "the role lacks DELETE on the table, so relays cannot remove published rows",
 		Advice:     "grant it, or set retention.policy to Keep",
 		Statements: []string{ddl.GrantDelete(f.Table, f.Server.Role)},
@@ -46,7 +46,7 @@ func RowSecurity(f facts.Facts) []Finding {
 		return nil
 	}
 	return []Finding{{
-		Code: report.RowSecurity, Severity: Blocking, Advice: rowSecurityAdvice, Statements: fix,
+		Code: problem.RowSecurity, Severity: Blocking, Advice: rowSecurityAdvice, Statements: fix,
 		Message: "row security applies to the role: policies decide which events it sees, and those that it does not see are never published",
 	}}
 }
@@ -80,7 +80,7 @@ func SearchPath(f facts.Facts) []Finding {
 		return nil
 	}
 	return []Finding{{
-		Code: report.SearchPathWritable, Severity: Warning, Statements: statements,
+		Code: problem.SearchPathWritable, Severity: Warning, Statements: statements,
 		Message: "roles other than the owner may create objects in a schema on the search path: " + list(descriptions) +
 			". Their functions and operators could replace built-in ones and run as " + quoted(f.Server.Role),
 		Advice: "revoke CREATE as the role that granted it, usually the owner of the schema or database; " +
@@ -127,7 +127,7 @@ func DefaultGrants(f facts.Facts) []Finding {
 		return nil
 	}
 	return []Finding{{
-		Code: report.DefaultGrants, Severity: Warning, Statements: statements,
+		Code: problem.DefaultGrants, Severity: Warning, Statements: statements,
 		Message: "default privileges let other roles read or write the outbox or the relays' own tables: " + list(roles) +
 			". A role that may insert into the outbox can publish any event",
 		Advice: "revoke the privileges of each role that neither the application nor the relays use; a role of the application needs only INSERT and SELECT",

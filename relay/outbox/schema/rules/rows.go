@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // The rules of this file find events that relays never see.
@@ -17,7 +17,7 @@ func UnclaimableRows(f facts.Facts) (found []Finding) {
 	lease, due := quoted(m.LeaseUntil), quoted(m.NextAttemptAt)
 	if n := f.Queue.WithoutLease; n > 0 {
 		found = append(found, Finding{
-			Code: report.RowsWithoutLease, Severity: Warning, Details: []string{"status", "lease_until"},
+			Code: problem.RowsWithoutLease, Severity: Warning, Details: []string{"status", "lease_until"},
 			Message: fmt.Sprintf("%s claimed rows have no lease. Relays skip them: they are abandoned, or a poller without leases is sending them", formatCount(n)),
 			Advice:  "stop other pollers of this table, then give the rows a lease; relays claim them when it expires",
 			Statements: []string{
@@ -27,7 +27,7 @@ func UnclaimableRows(f facts.Facts) (found []Finding) {
 	}
 	if n := f.Queue.WithoutDueTime; n > 0 {
 		found = append(found, Finding{
-			Code: report.RowsWithoutDueTime, Severity: Warning, Details: []string{"next_attempt_at"},
+			Code: problem.RowsWithoutDueTime, Severity: Warning, Details: []string{"next_attempt_at"},
 			Message:    formatCount(n) + " waiting rows have no due time, and so are never claimed",
 			Advice:     "make them due, and let the application write the time or leave it to the column's default",
 			Statements: []string{fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s AND %s IS NULL;", table, due, f.Layout.Shape.Stamp(m.NextAttemptAt), waiting, due)},
@@ -35,7 +35,7 @@ func UnclaimableRows(f facts.Facts) (found []Finding) {
 	}
 	if n := f.Queue.StrayLeases; n > 0 {
 		found = append(found, Finding{
-			Code: report.StrayLeases, Severity: Warning, Details: []string{"lease_until"},
+			Code: problem.StrayLeases, Severity: Warning, Details: []string{"lease_until"},
 			Message:    formatCount(n) + " waiting rows have a lease, which relays ignore: they are claimed when they are due",
 			Advice:     "clear the lease, and find the program that writes it",
 			Statements: []string{fmt.Sprintf("UPDATE %s SET %s = NULL WHERE %s AND %s IS NOT NULL;", table, lease, waiting, lease)},
@@ -80,7 +80,7 @@ func ZeroSentTimes(ctx context.Context, db *facts.Session, f facts.Facts) ([]Fin
 		return nil, err
 	}
 	return []Finding{{
-		Code: report.RowsWithoutDueTime, Severity: Warning,
+		Code: problem.RowsWithoutDueTime, Severity: Warning,
 		Message: "new rows have a zero time, such as the year 1, in " + quoted(m.SentAt) + ". Relays take them for published, and never claim them",
 		Advice:  "let the application write NULL or leave the column out; then set it to NULL in the rows that were never published",
 	}}, nil
@@ -100,7 +100,7 @@ func VanishingRows(last *facts.Counters) Rule {
 			return nil
 		}
 		return []Finding{{
-			Code: report.RowsVanish, Severity: Warning,
+			Code: problem.RowsVanish, Severity: Warning,
 			Message: fmt.Sprintf("since the last check %d rows were inserted and %d deleted, none was ever claimed, and none waits: the application deletes the rows that it inserts", inserted, deleted),
 			Advice:  "configure the application to keep its rows; outbox libraries for CDC delete them in the inserting transaction",
 		}}

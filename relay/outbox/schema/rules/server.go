@@ -9,7 +9,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -19,7 +19,7 @@ func ReadOnlyServer(f facts.Facts) []Finding {
 		return nil
 	}
 	return []Finding{{
-		Code: report.ReadOnly, Severity: Blocking,
+		Code: problem.ReadOnly, Severity: Blocking,
 		Message: "the server accepts no writes: it is a standby, or the role or the database is set to read-only",
 		Advice:  "point the connection URI at the primary, or turn off default_transaction_read_only",
 	}}
@@ -32,13 +32,13 @@ func AsynchronousCommit(f facts.Facts) []Finding {
 	}
 	if f.Mapping.ByShard() { // There is no statement for the role, because these relays choose the setting of their own commits.
 		return []Finding{{
-			Code: report.AsynchronousCommit, Severity: Warning,
+			Code: problem.AsynchronousCommit, Severity: Warning,
 			Message: "synchronous_commit is off: if the application commits so too, relays can publish an event whose transaction a server crash loses",
 			Advice:  "set it on for the server, or for the roles of the application and the relays",
 		}}
 	}
 	return []Finding{{
-		Code: report.AsynchronousCommit, Severity: Warning,
+		Code: problem.AsynchronousCommit, Severity: Warning,
 		Message:    "synchronous_commit is off: a server crash loses the latest outcomes, and those events are published again. Claims stay durable",
 		Advice:     "set it on for the relay's role, as that role or as an administrator",
 		Statements: []string{"ALTER ROLE " + quoted(f.Server.Role) + " SET synchronous_commit = on;"},
@@ -77,7 +77,7 @@ func MissingStandby(f facts.Facts) []Finding {
 	if len(f.Standbys.WaitingRelays) > 0 && commitsSynchronously {
 		severity = Blocking
 	}
-	return []Finding{{Code: report.StandbyMissing, Severity: severity, Details: f.Standbys.Details(), Message: f.Standbys.Describe(), Advice: outbox.StandbyAdvice}}
+	return []Finding{{Code: problem.StandbyMissing, Severity: severity, Details: f.Standbys.Details(), Message: f.Standbys.Describe(), Advice: outbox.StandbyAdvice}}
 }
 
 // ConnectionLimit is for the user, whose check needs only one connection. A relay meets the limit by itself.
@@ -94,7 +94,7 @@ func ConnectionLimit(ctx context.Context, db *facts.Session, f facts.Facts) ([]F
 		return nil, err
 	}
 	return []Finding{{
-		Code: report.DatabaseFailed, Severity: Blocking,
+		Code: problem.DatabaseFailed, Severity: Blocking,
 		Message: fmt.Sprintf("the role or the database has CONNECTION LIMIT %d, and a relay cannot work with fewer than %d connections", limits[0], needed),
 		Advice:  "raise the limit: each relay uses up to eight connections under load",
 	}}, nil
@@ -130,7 +130,7 @@ func OldSnapshots(old SnapshotAge) Query {
 			descriptions = append(descriptions, fmt.Sprintf("%s %s (for %s)", h.Kind, h.Name, age))
 		}
 		return []Finding{{
-			Code: report.OldSnapshot, Severity: Warning,
+			Code: problem.OldSnapshot, Severity: Warning,
 			Message: "VACUUM cannot remove dead rows, because of " + list(descriptions),
 			Advice:  "release the snapshot: a session by its pid, a prepared transaction by ROLLBACK PREPARED, an abandoned slot by pg_drop_replication_slot; a standby by hot_standby_feedback",
 		}}, nil

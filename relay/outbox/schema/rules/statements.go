@@ -12,7 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // RefusedStatements gives one finding for each cause for which PostgreSQL refuses statements of relays. The finding names the first
@@ -34,7 +34,7 @@ func RefusedStatements(ctx context.Context, db *facts.Session, f facts.Facts) (a
 			return nil, err
 		}
 		if found.Severity != Blocking { // The codes of causes are no warnings.
-			found.Code = report.StatementRefused
+			found.Code = problem.StatementRefused
 		}
 		all = append(all, found)
 	}
@@ -64,7 +64,7 @@ func severityOf(f facts.Facts, r facts.Refusal) Severity {
 // explainRefusal returns a finding with the code of the cause, and with what the server's error does not say.
 func explainRefusal(ctx context.Context, db *facts.Session, f facts.Facts, r facts.Refusal) (Finding, error) {
 	found := Finding{
-		Code: report.StatementRefused, Severity: severityOf(f, r),
+		Code: problem.StatementRefused, Severity: severityOf(f, r),
 		Message: "PostgreSQL refuses the statement " + r.Name + " of relays: " + causeOf(f, r),
 		Advice:  "remove the cause, such as a trigger, a rule or a missing grant; schema statements prints the statement",
 	}
@@ -77,7 +77,7 @@ func explainRefusal(ctx context.Context, db *facts.Session, f facts.Facts, r fac
 	}
 	restrictions, err := facts.OwnRestrictions(ctx, db, own)
 	if fix := liftRestrictions(f.Server.Role, own.Table, restrictions, facts.OwnPrivileges[own.Name]...); fix != nil {
-		found.Code, found.Advice, found.Statements = report.RowSecurity, rowSecurityAdvice, fix
+		found.Code, found.Advice, found.Statements = problem.RowSecurity, rowSecurityAdvice, fix
 	}
 	return found, err
 }
@@ -88,7 +88,7 @@ func explainPublications(ctx context.Context, db *facts.Session, f facts.Facts, 
 		return found, err
 	}
 	lacking, err := facts.WithoutReplicaIdentity(ctx, db, table)
-	found.Code, found.Statements = report.ReplicaIdentityMissing, setReplicaIdentities(lacking)
+	found.Code, found.Statements = problem.ReplicaIdentityMissing, setReplicaIdentities(lacking)
 	found.Message += " Publications of the table: " + list(publications)
 	found.Advice = "let the publication publish only inserts, or change the replica identity: a row filter may use only its columns, and a column list must have them all"
 	return found, err
@@ -104,7 +104,7 @@ func UntriedStatements(f facts.Facts) []Finding {
 
 func untried(contention error) []Finding {
 	return []Finding{{
-		Code: report.StatementRefused, Severity: Warning,
+		Code: problem.StatementRefused, Severity: Warning,
 		Message: "the statements of relays could not be tried: " + outbox.Classify(contention).Error(),
 		Advice:  "check again when no migration locks the table; CREATE INDEX without CONCURRENTLY keeps relays from writing",
 	}}
@@ -114,7 +114,7 @@ func untried(contention error) []Finding {
 func UpdateRules(f facts.Facts) (found []Finding) {
 	for _, name := range f.UpdateRules {
 		found = append(found, Finding{
-			Code: report.StatusNotAllowed, Severity: Blocking, Details: []string{report.DetailConstraint},
+			Code: problem.StatusNotAllowed, Severity: Blocking, Details: []string{problem.DetailConstraint},
 			Message:    "the rule " + quoted(name) + " rewrites the UPDATE by which relays record a refused event",
 			Advice:     "drop it, or replace it by a trigger",
 			Statements: []string{fmt.Sprintf("DROP RULE %s ON %s;", quoted(name), f.Table.SQL())},

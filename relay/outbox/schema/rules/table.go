@@ -7,7 +7,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // MissingTable says what has the table's name instead, or how to create the table. payload is the type of a new table's payload,
@@ -21,7 +21,7 @@ func MissingTable(payload string) Query {
 		if err != nil {
 			return nil, err
 		}
-		found := Finding{Code: report.TableMissing, Severity: Blocking, Message: "there is no table " + f.Table.SQL(), Advice: "create it, or name another"}
+		found := Finding{Code: problem.TableMissing, Severity: Blocking, Message: "there is no table " + f.Table.SQL(), Advice: "create it, or name another"}
 		switch {
 		case holder.Kind != "":
 			found.Message, found.Advice = fmt.Sprintf("%s is %s, and relays need a table", f.Table.SQL(), holder.Kind), "name a table"
@@ -61,7 +61,7 @@ func Unlogged(f facts.Facts) []Finding {
 		return nil
 	}
 	return []Finding{{
-		Code: report.Unlogged, Severity: Warning, Statements: statements,
+		Code: problem.Unlogged, Severity: Warning, Statements: statements,
 		Message: "a crash or a fail-over of the server empties an UNLOGGED table, and its unpublished events are lost: " + list(names),
 		Advice:  "make it logged, after the tables that it references; that rewrites the table under a lock",
 	}}
@@ -73,7 +73,7 @@ func ChildTables(f facts.Facts) []Finding {
 		return nil
 	}
 	found := Finding{
-		Code: report.ChildTables, Severity: Warning,
+		Code: problem.ChildTables, Severity: Warning,
 		Message: "rows of tables that inherit from the table are not published: " + list(f.Relation.Children),
 		Advice:  "nothing is to be done if they hold copies; if they are partitions that receive the events, map columns.partitionKey",
 	}
@@ -99,7 +99,7 @@ func ManyPartitions(f facts.Facts) []Finding {
 			"after its last row is deleted, if the table is partitioned on one level by adjacent ranges of a time, number or UUID in columns.partitionKey"
 	}
 	return []Finding{{
-		Code: report.ManyPartitions, Severity: Warning, Advice: advice,
+		Code: problem.ManyPartitions, Severity: Warning, Advice: advice,
 		Message: fmt.Sprintf("each claim plans, locks and searches %d of the table's %d partitions, which costs processor time and can fill the server's lock table",
 			read, len(f.Leaves)),
 	}}
@@ -118,7 +118,7 @@ func Autovacuum(f facts.Facts) []Finding {
 		return nil
 	}
 	return []Finding{{
-		Code: report.AutovacuumSlow, Severity: Warning, Statements: statements, additive: true,
+		Code: problem.AutovacuumSlow, Severity: Warning, Statements: statements, additive: true,
 		Message: "autovacuum is off for the table, or its threshold is too high: every event leaves dead rows behind, and claims slow down with them",
 		Advice:  "set a fixed threshold and no cost delay; the server's autovacuum_naptime limits how often it runs",
 	}}
@@ -134,7 +134,7 @@ func ReplicaIdentity(f facts.Facts) []Finding {
 		return nil
 	}
 	return []Finding{{
-		Code: report.ReplicaIdentityMissing, Severity: Blocking, Statements: setReplicaIdentities(f.WithoutReplicaIdentity),
+		Code: problem.ReplicaIdentityMissing, Severity: Blocking, Statements: setReplicaIdentities(f.WithoutReplicaIdentity),
 		Message: "PostgreSQL refuses to update or delete rows of a published table without a replica identity: " + list(names),
 		Advice:  "set a replica identity, or let the publication publish only inserts",
 	}}
@@ -157,7 +157,7 @@ func Subscriptions(f facts.Facts) []Finding {
 		return nil
 	}
 	return []Finding{{
-		Code: report.TableSubscribed, Severity: Warning,
+		Code: problem.TableSubscribed, Severity: Warning,
 		Message: "logical replication fills the table, by subscription " + list(f.Related.Subscriptions) +
 			": if relays also serve the publisher's table, events are published twice, and the count of events in doubt misses that",
 		Advice: "run relays on one side only. For an upgrade, stop the publisher's relays, let the subscription catch up, and drop it before relays start here",
@@ -174,7 +174,7 @@ func KeptRows(f facts.Facts) []Finding {
 		return nil
 	}
 	return []Finding{{
-		Code: report.RowsKept, Severity: Warning,
+		Code: problem.RowsKept, Severity: Warning,
 		Message: "published rows stay in the table, marked as sent, if one of these prevents their deletion: " + list(causes),
 		Advice:  "remove the cause, or set retention.policy to Keep; to archive rows, use an AFTER DELETE trigger",
 	}}
@@ -191,14 +191,14 @@ func Retention(f facts.Facts) (found []Finding) {
 	}
 	if len(f.Related.ForeignKeys) > 0 {
 		found = append(found, Finding{
-			Code: report.ForeignKeys, Severity: Warning,
+			Code: problem.ForeignKeys, Severity: Warning,
 			Message: "foreign keys reference the table, so " + effect + ": " + list(f.Related.ForeignKeys),
 			Advice:  "drop them, or set retention.policy to Keep",
 		})
 	}
 	if !f.Relation.MayDelete && !f.DeletesAtOnce() { // Otherwise DeleteGrant blocks.
 		found = append(found, Finding{
-			Code: report.DeleteDenied, Severity: Warning,
+			Code: problem.DeleteDenied, Severity: Warning,
 			Message:    "the role may not delete, so retention deletes nothing",
 			Advice:     "grant it",
 			Statements: []string{ddl.GrantDelete(f.Table, f.Server.Role)},

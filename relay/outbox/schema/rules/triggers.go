@@ -10,7 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -24,7 +24,7 @@ func UpdateTriggers(f facts.Facts) []Finding {
 		when = "every settle"
 	}
 	return []Finding{{
-		Code: report.UpdateTriggers, Severity: Warning,
+		Code: problem.UpdateTriggers, Severity: Warning,
 		Message: "row triggers run at " + when + ": " + list(f.Related.UpdateTriggers),
 		Advice:  "restrict them to INSERT, or to UPDATE OF columns that relays do not write",
 	}}
@@ -47,7 +47,7 @@ func RefusingTriggers(ctx context.Context, db *facts.Session, f facts.Facts) ([]
 		return nil, err
 	}
 	return []Finding{{
-		Code: report.StatementRefused, Severity: Warning,
+		Code: problem.StatementRefused, Severity: Warning,
 		Message: "a waiting row cannot be marked as published: " + cmp.Or(outbox.GuardReason(err), outbox.Classify(err).Error()) +
 			". Triggers on that UPDATE: " + list(f.Related.UpdateTriggers),
 		Advice: "let the triggers accept the writes of relays and return NEW; a function that writes to another table needs a grant there, or SECURITY DEFINER",
@@ -64,7 +64,7 @@ func untriedTriggers(ctx context.Context, db *facts.Session, f facts.Facts) ([]F
 		return nil, err
 	}
 	return []Finding{{
-		Code: report.UpdateTriggers, Severity: Warning,
+		Code: problem.UpdateTriggers, Severity: Warning,
 		Message: "row triggers run when relays delete a row and when they mark it, and no row waits on which to try them: " +
 			list(ddl.Distinct(slices.Concat(onDelete, f.Related.UpdateTriggers))),
 		Advice: "check again while an event waits, or restrict the UPDATE triggers to columns that relays do not write",
@@ -118,7 +118,7 @@ func WakeTriggerDenied(f facts.Facts) []Finding {
 		return nil
 	}
 	return []Finding{{
-		Code: report.WakeUpDenied, Severity: Warning, Statements: grantExecute(f.DeniedFunctions),
+		Code: problem.WakeUpDenied, Severity: Warning, Statements: grantExecute(f.DeniedFunctions),
 		Message: "the trigger relayfleet_wake fails inserts: " + facts.DescribeDenied(f.DeniedFunctions),
 		Advice:  "grant it as a superuser, or drop the trigger",
 	}}
@@ -128,7 +128,7 @@ func WakeTriggerDenied(f facts.Facts) []Finding {
 func RelaysPoll(f facts.Facts) []Finding {
 	const pollingIsSafe = "nothing needs to be done: an event waits up to 125 ms longer"
 	var cause string
-	found := Finding{Code: report.RelaysPoll, Severity: Info}
+	found := Finding{Code: problem.RelaysPoll, Severity: Info}
 	switch trigger, denied := f.WakeTrigger, f.DeniedFunctions; {
 	case !f.Use.WakeTrigger:
 		return nil
