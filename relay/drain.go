@@ -32,7 +32,7 @@ const (
 // its start (drain_start.go). Its Observe must be among the relay's observers.
 type Drain struct {
 	mu sync.Mutex
-	// idle: a claim has found nothing since the last sample.
+	// idle is set if a claim has found nothing since the last sample.
 	idle     bool
 	inFlight int
 	// progressAt is when events were last resolved, by this relay or another. It starts at the first claim, because
@@ -144,7 +144,7 @@ type drainedTable struct {
 	isOrdered    bool
 }
 
-func (d *Drain) wait(ctx context.Context, table drainedTable, stallLimit time.Duration) (event.Backlog, error) {
+func (d *Drain) wait(ctx context.Context, table drainedTable, idleLimit time.Duration) (event.Backlog, error) {
 	var sampleErr error
 	for job.Sleep(ctx, drainEvery) == nil {
 		if d.takeIdle() {
@@ -162,7 +162,7 @@ func (d *Drain) wait(ctx context.Context, table drainedTable, stallLimit time.Du
 				return d.withoutNewRows(left), failedError(left)
 			}
 		}
-		if err := d.reasonToGiveUp(stallLimit); err != nil {
+		if err := d.reasonToGiveUp(idleLimit); err != nil {
 			return event.Backlog{}, fmt.Errorf("the outbox is not drained: %w", errors.Join(err, sampleErr))
 		}
 	}
@@ -207,7 +207,7 @@ func (d *Drain) isDrained(b event.Backlog, table event.Capabilities) bool {
 
 func unresolved(b event.Backlog) int { return b.Eligible + b.InFlight + b.Blocked }
 
-func (d *Drain) reasonToGiveUp(stallLimit time.Duration) error {
+func (d *Drain) reasonToGiveUp(idleLimit time.Duration) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, o := range d.outages {
@@ -227,8 +227,8 @@ func (d *Drain) reasonToGiveUp(stallLimit time.Duration) error {
 	case len(refused) > 0 && !hasDue:
 		row := slices.Min(slices.Collect(maps.Keys(refused)))
 		return fmt.Errorf("events are refused and wait for a retry (%d), such as row %s: %s", len(refused), row, refused[row])
-	case waited > stallLimit:
-		return fmt.Errorf("no event was published for %s, apart from any that arrived during the drain: the log or `relayfleet schema check` names the cause", stallLimit)
+	case waited > idleLimit:
+		return fmt.Errorf("no event was published for %s, apart from any that arrived during the drain: the log or `relayfleet schema check` names the cause", idleLimit)
 	default:
 		return nil
 	}

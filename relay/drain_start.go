@@ -43,7 +43,7 @@ func (r *Relay) listerOfRowsLeft() lister {
 type rowsLeft struct {
 	// isDue has an entry for each row, by id.
 	isDue map[string]bool
-	// isComplete: no row that is due is missing.
+	// isComplete is set if no row that is due is missing.
 	isComplete bool
 }
 

@@ -16,7 +16,7 @@ import (
 
 // The relay of these cases is never idle, and publishes new events all the time.
 func TestDrainBesideAWriter(t *testing.T) {
-	const stallLimit = 45 * time.Second
+	const idleLimit = 45 * time.Second
 	type rows = []sqlstore.WaitingRow
 	due := func(id int) sqlstore.WaitingRow { return sqlstore.WaitingRow{ID: strconv.Itoa(id), IsDue: true} }
 	many := make(rows, sqlstore.BacklogCap)
@@ -48,7 +48,7 @@ func TestDrainBesideAWriter(t *testing.T) {
 		"a new row is refused":        {list: func(int) rows { return nil }, refused: "8"},
 		"FAILED rows":                 {list: func(int) rows { return nil }, failed: 2, want: "events are FAILED (2, and 3 blocked)"},
 		"a refused row":               {list: func(int) rows { return rows{{ID: "7"}} }, refused: "7", after: outagePatience, want: "row 7: no such topic"},
-		"a locked row":                {list: func(int) rows { return rows{due(7)} }, refused: "8", after: stallLimit, want: "no event was published"},
+		"a locked row":                {list: func(int) rows { return rows{due(7)} }, refused: "8", after: idleLimit, want: "no event was published"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -69,7 +69,7 @@ func TestDrainBesideAWriter(t *testing.T) {
 						return c.list(int(time.Since(began).Seconds())), nil
 					},
 					isOrdered: c.isOrdered,
-				}, stallLimit)
+				}, idleLimit)
 				require.WithinDuration(t, began.Add(c.after), time.Now(), minListingPause+4*drainEvery)
 				if c.want != "" {
 					require.ErrorContains(t, err, c.want)

@@ -23,7 +23,7 @@ func sampledOnly(sample func(context.Context) (event.Backlog, error)) drainedTab
 
 // test/integration drains real tables. These cases take too long on a real clock.
 func TestDrainGivesUp(t *testing.T) {
-	const stallLimit = 150 * time.Second
+	const idleLimit = 150 * time.Second
 	idle, down := pipeline.Claimed{}, errors.New("connection refused")
 	tripped := func(code report.Code) pipeline.Notice {
 		return pipeline.BreakerTripped{Dependency: pipeline.Broker, Cause: pipeline.Cause{Code: code}, Err: down}
@@ -41,9 +41,9 @@ func TestDrainGivesUp(t *testing.T) {
 		"outage":                    {[]pipeline.Notice{tripped(report.Unreachable)}, event.Backlog{}, outagePatience, "broker: connection refused"},
 		"mistake":                   {[]pipeline.Notice{tripped(report.Unreachable), tripped(report.TopicForbidden)}, event.Backlog{}, mistakePatience, "broker"},
 		"refused event":             {[]pipeline.Notice{refused, idle}, event.Backlog{OldestUnsent: time.Second}, outagePatience, "row 7: no such topic"},
-		"locked row":                {[]pipeline.Notice{idle}, event.Backlog{Eligible: 1}, stallLimit, "no event was published"},
-		"claim of another relay":    {[]pipeline.Notice{idle}, event.Backlog{InFlight: 1}, stallLimit, "no event was published"},
-		"outage that has ended":     {[]pipeline.Notice{tripped(report.Unreachable), pipeline.BreakerReset{Dependency: pipeline.Broker}, idle}, event.Backlog{Eligible: 1}, stallLimit, "no event"},
+		"locked row":                {[]pipeline.Notice{idle}, event.Backlog{Eligible: 1}, idleLimit, "no event was published"},
+		"claim of another relay":    {[]pipeline.Notice{idle}, event.Backlog{InFlight: 1}, idleLimit, "no event was published"},
+		"outage that has ended":     {[]pipeline.Notice{tripped(report.Unreachable), pipeline.BreakerReset{Dependency: pipeline.Broker}, idle}, event.Backlog{Eligible: 1}, idleLimit, "no event"},
 		"refused event that failed": {[]pipeline.Notice{refused, failed, idle}, event.Backlog{OldestUnsent: time.Second, Failed: 10, Cap: 10}, 0, "FAILED (10 or more"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -53,7 +53,7 @@ func TestDrainGivesUp(t *testing.T) {
 					d.Observe(notice)
 				}
 				sample := func(context.Context) (event.Backlog, error) { d.Observe(idle); return c.table, nil }
-				_, err := d.wait(t.Context(), sampledOnly(sample), stallLimit)
+				_, err := d.wait(t.Context(), sampledOnly(sample), idleLimit)
 				require.ErrorContains(t, err, c.want)
 				require.WithinDuration(t, began.Add(c.after), time.Now(), 2*drainEvery)
 			})

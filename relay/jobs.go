@@ -7,7 +7,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/observe"
-	"github.com/relayfleet/relayfleet/relay/observe/stall"
+	"github.com/relayfleet/relayfleet/relay/observe/pause"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
@@ -20,7 +20,7 @@ import (
 func (r *Relay) jobs() []job.Job {
 	return []job.Job{
 		r.reloadCredentials, r.listen, r.checkSchema, r.auditProgress, r.watchJournal,
-		r.watchPartitions, r.watchBrokerLimits, r.watchRegistry, r.watchStalls,
+		r.watchPartitions, r.watchBrokerLimits, r.watchRegistry, r.watchPauses,
 	}
 }
 
@@ -167,8 +167,8 @@ func (r *Relay) watchRegistry(ctx context.Context) {
 	}
 }
 
-func (r *Relay) watchStalls(ctx context.Context) {
-	stall.Watch(ctx, func(d time.Duration) { r.observe(pipeline.ProcessStalled{Duration: d}) })
+func (r *Relay) watchPauses(ctx context.Context) {
+	pause.Watch(ctx, func(d time.Duration) { r.observe(pipeline.ProcessPaused{Duration: d}) })
 }
 
 func (r *Relay) keepShards(ctx context.Context) {

@@ -1,5 +1,5 @@
 // Package audit tells whether a fleet publishes. It judges by a probe of the table, not by what claims report, so it also
-// notices a stall that has no error. Errors and findings only explain a stall (causes.go).
+// notices a fleet that stops publishing without an error. Errors and findings only explain why it has stopped (causes.go).
 //
 // Each relay audits the whole table. The audit changes nothing: it stops no claim and restarts no relay.
 package audit
@@ -18,7 +18,8 @@ import (
 )
 
 const (
-	// A stall is reported after patience and at most one more probe, which leaves the operator 20 s of a minute.
+	// A fleet that does not publish is reported after patience and at most one more probe. That leaves the operator 20 s
+	// to show it within a minute.
 	probeEvery = 10 * time.Second
 	patience   = 30 * time.Second
 	// firstProbeAfter lets a starting relay take its shards.
@@ -34,10 +35,10 @@ type Auditor struct {
 	log    *slog.Logger
 	causes causes
 
-	// sight is the latest successful probe. Before the first, seenAt is the start of the relay.
-	sight               event.Sight
+	// snapshot is the latest successful probe. Before the first, seenAt is the start of the relay.
+	snapshot            event.QueueSnapshot
 	seenAt, firstSeenAt time.Time
-	heads               heads
+	oldestRows          oldestRows
 	freeSince           map[int64]time.Time
 	verdict             report.Publishing
 }
@@ -75,19 +76,19 @@ func (a *Auditor) look(ctx context.Context, probe event.Probe) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	sight, err := probe(ctx)
+	snapshot, err := probe(ctx)
 	if err != nil {
 		return err
 	}
-	a.sight, a.seenAt = sight, time.Now()
+	a.snapshot, a.seenAt = snapshot, time.Now()
 	if a.firstSeenAt.IsZero() {
 		a.firstSeenAt = a.seenAt
 	}
-	if sight.HasHeads {
-		a.heads.update(a.seenAt, sight, a.causes.takeHasClaimed() && sight.IsCongested)
+	if snapshot.HasOldestRows {
+		a.oldestRows.update(a.seenAt, snapshot, a.causes.takeHasClaimed() && snapshot.HasBlockedRowsFirst)
 	}
 	free := map[int64]time.Time{}
-	for _, shard := range sight.FreeShards {
+	for _, shard := range snapshot.FreeShards {
 		if free[shard] = a.freeSince[shard]; free[shard].IsZero() {
 			free[shard] = a.seenAt
 		}
@@ -116,15 +117,15 @@ func (a *Auditor) symptom() report.Code {
 		return report.TableUnusable
 	case isBlind || a.firstSeenAt.IsZero():
 		return report.Unchecked
-	case a.sight.RowsHidden:
+	case a.snapshot.RowsHidden:
 		return report.RowsHidden
 	case table == report.TableOwnedBy: // The probe sees the progress of the other fleet.
 		return report.TableUnusable
-	case max(a.longestFree(), a.sight.LacksShardsFor) > a.lease+takeoverTime+handover:
+	case max(a.longestFree(), a.snapshot.LacksShardsFor) > a.lease+takeoverTime+handover:
 		return report.ShardWithoutOwner
-	case a.heads.longestWait() >= patience+handover, a.causes.isJournalLocked():
+	case a.oldestRows.longestWait() >= patience+handover, a.causes.isJournalLocked():
 		return report.RowsNotServed
-	case a.verdict.Code == report.Unchecked && a.hasDoubtsFromTheStart():
+	case a.verdict.Code == report.Unchecked && a.wasStuckAtFirstProbe():
 		return report.Unchecked
 	}
 	return report.OK
@@ -137,10 +138,11 @@ func (a *Auditor) longestFree() (longest time.Duration) {
 	return longest
 }
 
-// hasDoubtsFromTheStart keeps a relay that starts during a stall from reporting progress for half a minute.
-func (a *Auditor) hasDoubtsFromTheStart() bool {
+// wasStuckAtFirstProbe says whether a row or a shard has been waiting since the first probe. Without this check, a relay
+// that starts while the fleet does not publish would report progress for half a minute.
+func (a *Auditor) wasStuckAtFirstProbe() bool {
 	sinceFirst := a.seenAt.Sub(a.firstSeenAt)
-	return a.sight.LacksShardsFor > sinceFirst ||
+	return a.snapshot.LacksShardsFor > sinceFirst ||
 		len(a.freeSince) > 0 && a.longestFree() == sinceFirst ||
-		slices.ContainsFunc(a.heads.waiting, func(w waiting) bool { return w.since.Equal(a.firstSeenAt) })
+		slices.ContainsFunc(a.oldestRows.waiting, func(w waiting) bool { return w.since.Equal(a.firstSeenAt) })
 }

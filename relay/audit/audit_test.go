@@ -21,7 +21,7 @@ import (
 const lease = 30 * time.Second
 
 // table gives the result of the nth probe, and may send notices.
-type table func(n int64, notify pipeline.Observer) (event.Sight, error)
+type table func(n int64, notify pipeline.Observer) (event.QueueSnapshot, error)
 
 // verdicts returns each change of the verdict within a period.
 func verdicts(t *testing.T, period time.Duration, look table) (all []report.Publishing) {
@@ -31,7 +31,7 @@ func verdicts(t *testing.T, period time.Duration, look table) (all []report.Publ
 		defer cancel()
 		a, n := audit.New(lease, slog.New(slog.DiscardHandler)), int64(0)
 		a.Observe(pipeline.BreakerReset{Dependency: pipeline.Database})
-		a.Run(ctx, func(context.Context) (event.Sight, error) { n++; return look(n, a.Observe) }, func(notice pipeline.Notice) {
+		a.Run(ctx, func(context.Context) (event.QueueSnapshot, error) { n++; return look(n, a.Observe) }, func(notice pipeline.Notice) {
 			if audited, ok := notice.(pipeline.Audited); ok {
 				all = append(all, audited.Publishing)
 			}
@@ -40,8 +40,8 @@ func verdicts(t *testing.T, period time.Duration, look table) (all []report.Publ
 	return all
 }
 
-func heads(all ...event.Head) (event.Sight, error) {
-	return event.Sight{HasHeads: true, Heads: all}, nil
+func heads(all ...event.OldestRow) (event.QueueSnapshot, error) {
+	return event.QueueSnapshot{HasOldestRows: true, OldestRows: all}, nil
 }
 
 func tripped(d pipeline.Dependency, code report.Code) pipeline.BreakerTripped {
@@ -49,7 +49,7 @@ func tripped(d pipeline.Dependency, code report.Code) pipeline.BreakerTripped {
 }
 
 var (
-	stuck   = event.Head{Shard: 7, Number: 1000}
+	stuck   = event.OldestRow{Shard: 7, Number: 1000}
 	claimed = pipeline.Claimed{Batch: event.Batch{Events: make([]event.Event, 1)}}
 	ok      = report.Publishing{Code: report.OK}
 	unknown = report.Publishing{Code: report.RowsNotServed, Cause: report.CauseUnknown}
@@ -57,36 +57,38 @@ var (
 
 func TestProgressIsNoStall(t *testing.T) {
 	for name, look := range map[string]table{
-		"an idle table":  func(int64, pipeline.Observer) (event.Sight, error) { return heads() },
-		"steady traffic": func(n int64, _ pipeline.Observer) (event.Sight, error) { return heads(event.Head{Number: n}) },
-		"a shard behind an older backlog": func(n int64, _ pipeline.Observer) (event.Sight, error) {
-			return heads(event.Head{Number: n}, stuck)
+		"an idle table": func(int64, pipeline.Observer) (event.QueueSnapshot, error) { return heads() },
+		"steady traffic": func(n int64, _ pipeline.Observer) (event.QueueSnapshot, error) {
+			return heads(event.OldestRow{Number: n})
 		},
-		"shards in turn under a rate limit": func(n int64, _ pipeline.Observer) (event.Sight, error) {
-			return heads(event.Head{Shard: 1, Number: 2000 + n/2}, event.Head{Shard: 2, Number: 3000 + (n+1)/2}, stuck)
+		"a shard behind an older backlog": func(n int64, _ pipeline.Observer) (event.QueueSnapshot, error) {
+			return heads(event.OldestRow{Number: n}, stuck)
 		},
-		"keys in turn behind blocked rows": func(_ int64, notify pipeline.Observer) (event.Sight, error) {
+		"shards in turn under a rate limit": func(n int64, _ pipeline.Observer) (event.QueueSnapshot, error) {
+			return heads(event.OldestRow{Shard: 1, Number: 2000 + n/2}, event.OldestRow{Shard: 2, Number: 3000 + (n+1)/2}, stuck)
+		},
+		"keys in turn behind blocked rows": func(_ int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
 			notify(claimed)
-			return event.Sight{HasHeads: true, Heads: []event.Head{stuck}, IsCongested: true}, nil
+			return event.QueueSnapshot{HasOldestRows: true, OldestRows: []event.OldestRow{stuck}, HasBlockedRowsFirst: true}, nil
 		},
-		"shards that move in a rollout": func(n int64, _ pipeline.Observer) (event.Sight, error) {
-			return event.Sight{FreeShards: []int64{n % 32}, LacksShardsFor: time.Second}, nil
+		"shards that move in a rollout": func(n int64, _ pipeline.Observer) (event.QueueSnapshot, error) {
+			return event.QueueSnapshot{FreeShards: []int64{n % 32}, LacksShardsFor: time.Second}, nil
 		},
-		"a handover that takes a lease": func(n int64, notify pipeline.Observer) (event.Sight, error) {
+		"a handover that takes a lease": func(n int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
 			if notify(tripped(pipeline.TableOwnership, report.RelaysOfBefore)); n <= 5 {
-				return event.Sight{HasHeads: true, Heads: []event.Head{stuck}, FreeShards: []int64{7}}, nil
+				return event.QueueSnapshot{HasOldestRows: true, OldestRows: []event.OldestRow{stuck}, FreeShards: []int64{7}}, nil
 			}
 			return heads()
 		},
-		"heads that dead rows hide": func(int64, pipeline.Observer) (event.Sight, error) {
-			return event.Sight{Heads: []event.Head{stuck}}, nil
+		"heads that dead rows hide": func(int64, pipeline.Observer) (event.QueueSnapshot, error) {
+			return event.QueueSnapshot{OldestRows: []event.OldestRow{stuck}}, nil
 		},
-		"a shard of another relay, whose other shards are unread": func(int64, pipeline.Observer) (event.Sight, error) {
-			return event.Sight{HasHeads: true, Heads: []event.Head{stuck}, LeftToOwners: []int64{6, 7}}, nil
+		"a shard of another relay, whose other shards are unread": func(int64, pipeline.Observer) (event.QueueSnapshot, error) {
+			return event.QueueSnapshot{HasOldestRows: true, OldestRows: []event.OldestRow{stuck}, LeftToOwners: []int64{6, 7}}, nil
 		},
-		"a broker that only this relay cannot reach": func(n int64, notify pipeline.Observer) (event.Sight, error) {
+		"a broker that only this relay cannot reach": func(n int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
 			notify(tripped(pipeline.Broker, report.Unreachable))
-			return heads(event.Head{Number: n})
+			return heads(event.OldestRow{Number: n})
 		},
 	} {
 		t.Run(name, func(t *testing.T) { require.Equal(t, []report.Publishing{ok}, verdicts(t, time.Hour, look)) })
@@ -98,26 +100,26 @@ func TestStallIsReportedWithItsCause(t *testing.T) {
 		look table
 		want report.Publishing
 	}{
-		"nothing moves": {func(int64, pipeline.Observer) (event.Sight, error) { return heads(stuck) }, unknown},
-		"newer rows overtake": {func(n int64, notify pipeline.Observer) (event.Sight, error) {
+		"nothing moves": {func(int64, pipeline.Observer) (event.QueueSnapshot, error) { return heads(stuck) }, unknown},
+		"newer rows overtake": {func(n int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
 			notify(claimed)
-			return heads(stuck, event.Head{Number: 2000 + n})
+			return heads(stuck, event.OldestRow{Number: 2000 + n})
 		}, unknown},
-		"shards of other relays are unread": {func(int64, pipeline.Observer) (event.Sight, error) {
-			return event.Sight{HasHeads: true, Heads: []event.Head{stuck}, LeftToOwners: []int64{6, 8}}, nil
+		"shards of other relays are unread": {func(int64, pipeline.Observer) (event.QueueSnapshot, error) {
+			return event.QueueSnapshot{HasOldestRows: true, OldestRows: []event.OldestRow{stuck}, LeftToOwners: []int64{6, 8}}, nil
 		}, unknown},
-		"only retries move": {func(n int64, _ pipeline.Observer) (event.Sight, error) {
-			return heads(stuck, event.Head{IsRetry: true, Number: n})
+		"only retries move": {func(n int64, _ pipeline.Observer) (event.QueueSnapshot, error) {
+			return heads(stuck, event.OldestRow{IsRetry: true, Number: n})
 		}, unknown},
-		"nothing is claimed behind blocked rows": {func(int64, pipeline.Observer) (event.Sight, error) {
-			return event.Sight{HasHeads: true, Heads: []event.Head{stuck}, IsCongested: true}, nil
+		"nothing is claimed behind blocked rows": {func(int64, pipeline.Observer) (event.QueueSnapshot, error) {
+			return event.QueueSnapshot{HasOldestRows: true, OldestRows: []event.OldestRow{stuck}, HasBlockedRowsFirst: true}, nil
 		}, unknown},
-		"a breaker that each check resets": {func(_ int64, notify pipeline.Observer) (event.Sight, error) {
+		"a breaker that each check resets": {func(_ int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
 			notify(tripped(pipeline.Broker, report.BrokerFailed))
 			notify(pipeline.BreakerReset{Dependency: pipeline.Broker})
 			return heads(stuck)
 		}, report.Publishing{Code: report.RowsNotServed, Cause: report.BrokerFailed, Dependency: "broker"}},
-		"a settle that has failed long ago": {func(n int64, notify pipeline.Observer) (event.Sight, error) {
+		"a settle that has failed long ago": {func(n int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
 			if n == 1 {
 				notify(tripped(pipeline.Database, report.StatementRefused))
 				notify(pipeline.SettleFailed{Rows: 1})
@@ -125,23 +127,23 @@ func TestStallIsReportedWithItsCause(t *testing.T) {
 			}
 			return heads(stuck)
 		}, report.Publishing{Code: report.RowsNotServed, Cause: report.StatementRefused, Dependency: "database"}},
-		"a database outage": {func(_ int64, notify pipeline.Observer) (event.Sight, error) {
+		"a database outage": {func(_ int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
 			notify(tripped(pipeline.Database, report.Unreachable))
-			return event.Sight{}, errors.New("no connection")
+			return event.QueueSnapshot{}, errors.New("no connection")
 		}, report.Publishing{Code: report.TableUnusable, Cause: report.Unreachable, Dependency: "database"}},
-		"another fleet": {func(_ int64, notify pipeline.Observer) (event.Sight, error) {
+		"another fleet": {func(_ int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
 			notify(tripped(pipeline.TableOwnership, report.TableOwnedBy))
 			return heads()
 		}, report.Publishing{Code: report.TableUnusable, Cause: report.TableOwnedBy, Dependency: "table"}},
-		"hidden rows": {func(int64, pipeline.Observer) (event.Sight, error) {
-			return event.Sight{HasHeads: true, RowsHidden: true}, nil
+		"hidden rows": {func(int64, pipeline.Observer) (event.QueueSnapshot, error) {
+			return event.QueueSnapshot{HasOldestRows: true, RowsHidden: true}, nil
 		}, report.Publishing{Code: report.RowsHidden, Cause: report.RowSecurity}},
-		"a free shard": {func(int64, pipeline.Observer) (event.Sight, error) {
-			return event.Sight{HasHeads: true, FreeShards: []int64{7}}, nil
+		"a free shard": {func(int64, pipeline.Observer) (event.QueueSnapshot, error) {
+			return event.QueueSnapshot{HasOldestRows: true, FreeShards: []int64{7}}, nil
 		}, report.Publishing{Code: report.ShardWithoutOwner, Cause: report.CauseUnknown}},
-		"a locked shard": {func(_ int64, notify pipeline.Observer) (event.Sight, error) {
+		"a locked shard": {func(_ int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
 			notify(observe.NoticeOfFindings([]schema.Finding{{Code: report.AutovacuumSlow}, {Code: report.ShardsLocked}}))
-			return event.Sight{HasHeads: true, LacksShardsFor: 2 * lease}, nil
+			return event.QueueSnapshot{HasOldestRows: true, LacksShardsFor: 2 * lease}, nil
 		}, report.Publishing{Code: report.ShardWithoutOwner, Cause: report.ShardsLocked}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -153,7 +155,7 @@ func TestStallIsReportedWithItsCause(t *testing.T) {
 }
 
 func TestStallEndsWhenTheRowIsServed(t *testing.T) {
-	require.Equal(t, []report.Publishing{ok, unknown, ok}, verdicts(t, time.Hour, func(n int64, _ pipeline.Observer) (event.Sight, error) {
+	require.Equal(t, []report.Publishing{ok, unknown, ok}, verdicts(t, time.Hour, func(n int64, _ pipeline.Observer) (event.QueueSnapshot, error) {
 		if n > 5 && n < 20 {
 			return heads(stuck)
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// causes collects the notices that may explain a stall. It is safe for concurrent use.
+// causes collects the notices that may explain why the fleet does not publish. It is safe for concurrent use.
 type causes struct {
 	mu         sync.Mutex
 	breakers   map[pipeline.Dependency]breaker
@@ -32,8 +32,8 @@ func (b breaker) hasFailedLately() bool {
 	return b.cause.Code != "" && (b.resetAt.IsZero() || time.Since(b.resetAt) < patience)
 }
 
-// stallingFindings are the warnings that can explain a stall, the most likely first.
-var stallingFindings = map[report.Code][]report.Code{
+// explainingFindings are the warnings that can explain why the fleet does not publish, the most likely first.
+var explainingFindings = map[report.Code][]report.Code{
 	report.ShardWithoutOwner: {report.ShardsLocked},
 	report.RowsNotServed: {
 		report.ShardsLocked, report.RowsKept, report.IndexMissing, report.IndexInvalid, report.PlanUnsuitable, report.OldSnapshot,
@@ -51,7 +51,7 @@ func (c *causes) observe(notice pipeline.Notice) {
 	switch n := notice.(type) {
 	case pipeline.BreakerTripped:
 		c.breakers[n.Dependency] = breaker{cause: n.Cause}
-	case pipeline.RegistryChanged: // It can stall a repeat or a backlog without a tripped breaker.
+	case pipeline.RegistryChanged: // The registry can hold up a repeat or a backlog without a tripped breaker.
 		c.registry = n.Cause()
 	case pipeline.BreakerReset:
 		c.breakers[n.Dependency] = breaker{cause: c.breakers[n.Dependency].cause, resetAt: time.Now()}
@@ -112,7 +112,7 @@ func (c *causes) explain(symptom report.Code) report.Publishing {
 	if symptom == report.RowsNotServed && c.unsettled.Code != "" {
 		return report.Publishing{Code: symptom, Cause: c.unsettled.Code, Dependency: string(pipeline.Database), Details: c.unsettled.Details}
 	}
-	for _, code := range stallingFindings[symptom] {
+	for _, code := range explainingFindings[symptom] {
 		if slices.ContainsFunc(c.findings, func(f pipeline.Cause) bool { return f.Code == code && !isAboutJournal(f) }) {
 			return report.Publishing{Code: symptom, Cause: code}
 		}

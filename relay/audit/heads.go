@@ -7,32 +7,32 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 )
 
-// heads follows the first eligible row of each queue from probe to probe.
-type heads struct {
+// oldestRows follows the first eligible row of each queue from probe to probe.
+type oldestRows struct {
 	waiting []waiting
 	readAt  time.Time
 }
 
 type waiting struct {
-	event.Head
+	event.OldestRow
 	// since is when the row was first seen, or when it last had a reason to wait.
 	since time.Time
-	// isSlow: more than one probe has seen the row.
+	// isSlow is set if more than one probe has seen the row.
 	isSlow bool
 }
 
-// update takes the heads of a probe. With mayWait, all of them have a reason to wait.
-func (h *heads) update(now time.Time, sight event.Sight, mayWait bool) {
-	found := sight.Heads
-	served := slices.DeleteFunc(slices.Clone(h.waiting), func(w waiting) bool { return slices.Contains(found, w.Head) })
+// update takes the oldest rows that a probe has found. With mayWait, all of them have a reason to wait.
+func (h *oldestRows) update(now time.Time, snapshot event.QueueSnapshot, mayWait bool) {
+	found := snapshot.OldestRows
+	served := slices.DeleteFunc(slices.Clone(h.waiting), func(w waiting) bool { return slices.Contains(found, w.OldestRow) })
 	next := make([]waiting, len(found))
-	for i, head := range found {
-		next[i] = waiting{Head: head, since: now}
-		known := slices.IndexFunc(h.waiting, func(w waiting) bool { return w.Head == head })
+	for i, row := range found {
+		next[i] = waiting{OldestRow: row, since: now}
+		known := slices.IndexFunc(h.waiting, func(w waiting) bool { return w.OldestRow == row })
 		if next[i].isSlow = known >= 0; !next[i].isSlow {
 			continue
 		}
-		if !mayWait && !slices.Contains(sight.LeftToOwners, head.Shard) && !slices.ContainsFunc(served, next[i].waitsFor) {
+		if !mayWait && !slices.Contains(snapshot.LeftToOwners, row.Shard) && !slices.ContainsFunc(served, next[i].waitsFor) {
 			next[i].since = h.waiting[known].since
 		}
 	}
@@ -45,8 +45,8 @@ func (w waiting) waitsFor(served waiting) bool {
 	return served.isSlow || !served.IsRetry && served.Number <= w.Number
 }
 
-// longestWait is 0 if probes have not read the heads lately, as behind the dead rows of an old snapshot.
-func (h *heads) longestWait() (longest time.Duration) {
+// longestWait is 0 if probes have not read the oldest rows lately, as behind the dead rows of an old snapshot.
+func (h *oldestRows) longestWait() (longest time.Duration) {
 	if time.Since(h.readAt) > 2*patience {
 		return 0
 	}

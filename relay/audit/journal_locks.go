@@ -16,7 +16,7 @@ import (
 const (
 	// suspectAfter is the age of a waiting row from which the search for locks is worth reading pg_locks.
 	suspectAfter = 5 * time.Second
-	// lockPatience leaves time for a sample of the backlog, a search and a probe, so that the stall is reported within 50 s.
+	// lockPatience leaves time for a sample of the backlog, a search and a probe, so that the lock is reported within 50 s.
 	lockPatience = 15 * time.Second
 )
 

@@ -44,7 +44,7 @@ func watchedVerdicts(t *testing.T, period time.Duration, isLocked func(n int) bo
 				return found, nil
 			})
 		})
-		a.Run(ctx, func(context.Context) (event.Sight, error) { n++; return look(n, a.Observe) }, func(notice pipeline.Notice) {
+		a.Run(ctx, func(context.Context) (event.QueueSnapshot, error) { n++; return look(n, a.Observe) }, func(notice pipeline.Notice) {
 			if audited, ok := notice.(pipeline.Audited); ok {
 				a.Observe(audited)
 				all = append(all, audited.Publishing)
@@ -74,7 +74,7 @@ func TestStallNamesTheSessionThatLocksTheJournal(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			all, _ := watchedVerdicts(t, 50*time.Second, alwaysLocked, func(_ int64, notify pipeline.Observer) (event.Sight, error) {
+			all, _ := watchedVerdicts(t, 50*time.Second, alwaysLocked, func(_ int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
 				for _, notice := range test.notices {
 					notify(notice)
 				}
@@ -87,7 +87,7 @@ func TestStallNamesTheSessionThatLocksTheJournal(t *testing.T) {
 
 // Without samples of the backlog, the stall itself starts the search.
 func TestSessionThatHasLeftTheJournalIsNotBlamed(t *testing.T) {
-	all, _ := watchedVerdicts(t, time.Hour, func(n int) bool { return n < 10 }, func(_ int64, notify pipeline.Observer) (event.Sight, error) {
+	all, _ := watchedVerdicts(t, time.Hour, func(n int) bool { return n < 10 }, func(_ int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
 		notify(observe.NoticeOfFindings([]schema.Finding{lockedJournal}))
 		return heads(stuck)
 	})
@@ -95,9 +95,9 @@ func TestSessionThatHasLeftTheJournalIsNotBlamed(t *testing.T) {
 }
 
 func TestLocksAreNotSearchedWhileNoRowWaits(t *testing.T) {
-	all, searches := watchedVerdicts(t, time.Hour, alwaysLocked, func(n int64, notify pipeline.Observer) (event.Sight, error) {
+	all, searches := watchedVerdicts(t, time.Hour, alwaysLocked, func(n int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
 		notify(pipeline.BacklogSampled{Backlog: event.Backlog{Eligible: 100, OldestEligible: time.Second}})
-		return heads(event.Head{Number: n})
+		return heads(event.OldestRow{Number: n})
 	})
 	require.Equal(t, []report.Publishing{ok}, all)
 	require.Zero(t, searches)
@@ -105,7 +105,7 @@ func TestLocksAreNotSearchedWhileNoRowWaits(t *testing.T) {
 
 // A settle that never ends also locks its rows, and probes pass over them and over the later rows of their keys.
 func TestLockedJournalIsAStallThatProbesNeedNotSee(t *testing.T) {
-	all, _ := watchedVerdicts(t, 50*time.Second, alwaysLocked, func(_ int64, notify pipeline.Observer) (event.Sight, error) {
+	all, _ := watchedVerdicts(t, 50*time.Second, alwaysLocked, func(_ int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
 		notify(rowsWait)
 		return heads()
 	})

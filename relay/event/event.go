@@ -35,11 +35,11 @@ type Event struct {
 	Attempts int
 	// Invalid says why this row cannot be published as it is; empty for all others.
 	Invalid string
-	// Refusal is set if the event could not be shaped. It is the outcome of the event, which is not sent.
+	// Refusal is set if the event could not be encoded. It is the outcome of the event, which is not sent.
 	Refusal *Outcome
 	// TooSlow marks an Invalid event whose read has timed out. Another read may work.
 	TooSlow bool
-	// Reclaimed: an earlier claim in rows has held the event until its lease ended.
+	// Reclaimed is set if an earlier claim in rows has held the event until its lease ended.
 	Reclaimed bool
 	// Age is how long the row had existed when it was claimed, on the database's
 	// clock; 0 where the table does not say.
@@ -133,16 +133,16 @@ type UnclaimableRow struct {
 type OutcomeKind int
 
 const (
-	// Unknown: sent without a reliable acknowledgement. The event will be claimed again. It is the zero
+	// Unknown means that the record was sent without a reliable acknowledgement. The event will be claimed again. Unknown is the zero
 	// value because it is the only safe assumption.
 	Unknown OutcomeKind = iota
-	// Published: the broker has acknowledged the record.
+	// Published means that the broker has acknowledged the record.
 	Published
-	// RetriableError: a retriable error of this record.
+	// RetriableError means that this record was refused, and that a later attempt may succeed.
 	RetriableError
-	// PermanentError: a permanent error of this record, found by the broker or the relay.
+	// PermanentError means that the broker or the relay has refused this record for good.
 	PermanentError
-	// Unsent: never sent to the broker.
+	// Unsent means that the record was never sent to the broker.
 	Unsent
 )
 
@@ -199,11 +199,11 @@ const (
 // RowCounts counts the rows of a settle, release or renewal. The last three fields count unchanged rows.
 type RowCounts struct {
 	Sent, Retried, Failed, Released, Renewed int
-	// AlreadyRecorded: an earlier try of the statement succeeded, but its response was lost.
+	// AlreadyRecorded counts the rows that an earlier try of the statement has changed, whose response was lost.
 	AlreadyRecorded int
-	// MovedByConsumer: a consumer has moved the row on from INPROGRESS or SENT.
+	// MovedByConsumer counts the rows that a consumer has moved on from INPROGRESS or SENT.
 	MovedByConsumer int
-	// Stale: the lease has expired, or another relay has claimed the row.
+	// Stale counts the rows whose lease has expired, or that another relay has claimed.
 	Stale int
 }
 

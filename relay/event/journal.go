@@ -51,7 +51,7 @@ type Progress struct {
 	Published []int
 	// Doubts are all that the send has had.
 	Doubts []Doubt
-	// IsUnanswered: the parts are left although the cluster may work, so their records or their topic may be the cause.
+	// IsUnanswered is set if the parts are left although the cluster may work, so their records or their topic may be the cause.
 	IsUnanswered bool
 }
 

@@ -6,20 +6,20 @@ import (
 )
 
 // Probe looks at the table in one round trip. It is not safe for concurrent use.
-type Probe func(context.Context) (Sight, error)
+type Probe func(context.Context) (QueueSnapshot, error)
 
-// Sight is the result of one probe of the table.
-type Sight struct {
-	// HasHeads is false if the probe had no time to read all queues. Heads says nothing then.
-	HasHeads bool
-	// Heads has the first eligible row of each queue that has one.
-	Heads []Head
-	// IsCongested: with claims in rows, blocked rows precede the head. Claims then visit the keys in turn, not oldest first.
-	IsCongested bool
-	// LeftToOwners are the shards of other relays, if the probe could not read all of them. Their heads may wait for older rows
-	// that it has not seen. The probes of their owners see those.
+// QueueSnapshot is the result of one probe of the table.
+type QueueSnapshot struct {
+	// HasOldestRows is false if the probe had no time to read all queues. OldestRows says nothing then.
+	HasOldestRows bool
+	// OldestRows has the first eligible row of each queue that has one.
+	OldestRows []OldestRow
+	// HasBlockedRowsFirst is set if blocked rows precede the oldest eligible row. Claims in rows then visit the keys in turn, not oldest first.
+	HasBlockedRowsFirst bool
+	// LeftToOwners are the shards of other relays, if the probe could not read all of them. The first rows of these shards may wait
+	// for older rows that the probe has not seen. The probes of their owners see those.
 	LeftToOwners []int64
-	// RowsHidden: the catalog says that row security may hide rows from the role.
+	// RowsHidden is set if the catalog says that row security may hide rows from the role.
 	RowsHidden bool
 	// FreeShards have no owner.
 	FreeShards []int64
@@ -27,9 +27,9 @@ type Sight struct {
 	LacksShardsFor time.Duration
 }
 
-// Head is the first eligible row of a queue. Claims in rows have one queue, and each shard has two: new rows and retries.
-// A head that is served is not equal to any later one.
-type Head struct {
+// OldestRow is the first eligible row of a queue. Claims in rows have one queue, and each shard has two: new rows and retries.
+// Once the row is served, no later probe returns an equal value.
+type OldestRow struct {
 	Shard   int64
 	IsRetry bool
 	// Number orders the rows of all shards. Claims serve the lowest first.

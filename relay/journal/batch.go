@@ -36,7 +36,7 @@ type Claim struct {
 	Rows []ClaimedRow
 	// Now is the database's time, from just before.
 	Now time.Time
-	// IsRetry: the rows were delayed. That includes replays, which are new publications.
+	// IsRetry is set if the rows were delayed. That includes replays, which are new publications.
 	IsRetry bool
 	Commit  Commit
 }
@@ -55,7 +55,7 @@ type Shard struct {
 	ID int64
 	// Pending are the published rows that could not be removed yet.
 	Pending []Row
-	// MayHavePoison: the rows of a crash, or of a takeover, have not all passed.
+	// MayHavePoison is set if some rows that were in flight when the last owner stopped are not published yet.
 	MayHavePoison bool
 }
 
@@ -76,7 +76,7 @@ type Batch struct {
 	// isDoubted is by index, and uncounted the number of events in doubt that no write has counted.
 	isDoubted []bool
 	uncounted int
-	// mayBeEntered: the table may have the entry. isClosed: it has the last progress.
+	// mayBeEntered is set if the table may have the entry, and isClosed once the table has the last progress.
 	mayBeEntered, isClosed bool
 	// returned are the events that the process has published before.
 	returned []int

@@ -66,7 +66,7 @@ func (b *Batch) isAcknowledged(parts []event.Part) bool {
 	})
 }
 
-// hasFailed: a repeat has left parts, and not because of an outage. An old entry is in doubt anyway.
+// hasFailed says whether a repeat has left parts, and not because of an outage. An old entry is in doubt anyway.
 func (b *Batch) hasFailed() bool { return b.progress != nil && (b.progress.IsUnanswered || b.isOld()) }
 
 // OpenEvents are those whose outcome only a repeat can tell. Their rows must not change.

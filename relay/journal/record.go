@@ -16,7 +16,8 @@ type Record struct {
 	// EnteredAt is the database's time before the entry was first sent.
 	EnteredAt     time.Time
 	FailedRepeats int
-	// GivenUp: an entry of the shard was given up, and the shard may still have its poison event. Its entries are not repeated.
+	// GivenUp is set if an entry of the shard was given up, and the shard may still have its poison event. The shard's entries
+	// are then not repeated.
 	GivenUp   bool
 	Published []byte
 	// RestoredUpTo is the highest number of the outbox when it was restored, or nil.

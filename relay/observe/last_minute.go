@@ -62,7 +62,7 @@ func (s *histogram) latency() *report.Latency {
 type counts struct {
 	rates               report.Rates
 	claim, send, settle histogram
-	longestStall        time.Duration
+	longestPause        time.Duration
 	rateLimited         time.Duration
 	throttled           time.Duration
 }
@@ -72,7 +72,7 @@ func (c *counts) add(o *counts) {
 	c.claim.add(&o.claim)
 	c.send.add(&o.send)
 	c.settle.add(&o.settle)
-	c.longestStall = max(c.longestStall, o.longestStall)
+	c.longestPause = max(c.longestPause, o.longestPause)
 	c.rateLimited += o.rateLimited
 	c.throttled += o.throttled
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
-// minLoggedStall is above the stalls that ordinary CPU throttling causes.
-const minLoggedStall = 2 * time.Second
+// minLoggedPause is above the pauses that ordinary CPU throttling causes.
+const minLoggedPause = 2 * time.Second
 
 // Logs returns an observer that logs problems and recoveries. It never logs a payload, key or credential.
 func Logs(log *slog.Logger, defaultTopic string) pipeline.Observer {
@@ -132,8 +132,8 @@ func logHealth(log *slog.Logger) pipeline.Observer {
 			} else {
 				log.Warn("new rows arrive without a notification, polling instead", "remedy", "insert through the table itself, with its trigger enabled and no lock_timeout; with wakeUp.mode Notify, add a trigger that notifies wakeUp.channel")
 			}
-		case pipeline.ProcessStalled:
-			if n.Duration >= minLoggedStall {
+		case pipeline.ProcessPaused:
+			if n.Duration >= minLoggedPause {
 				log.Warn("process stalled", "duration", n.Duration.Round(time.Millisecond).String())
 			}
 		}
@@ -190,8 +190,8 @@ func logRegistry(log *slog.Logger) pipeline.Observer {
 	}
 }
 
-// stallRemedies serve a stall that no circuit breaker explains.
-var stallRemedies = map[report.Code]string{
+// notPublishingRemedies are logged if the fleet does not publish and no circuit breaker explains why.
+var notPublishingRemedies = map[report.Code]string{
 	report.RowsHidden: "give the role BYPASSRLS, or disable row security for the table",
 	report.ShardWithoutOwner: "end the session that holds the shard's advisory lock and does not work; " +
 		"behind a pooler in session mode, set server_reset_query to DISCARD ALL",
@@ -207,7 +207,7 @@ func logAudit(log *slog.Logger) pipeline.Observer {
 		case n.IsStalled() && n.Dependency != "":
 			log.Error("publishing has stalled", "symptom", n.Code, "cause", n.Cause, "dependency", n.Dependency)
 		case n.IsStalled():
-			log.Error("publishing has stalled", "symptom", n.Code, "cause", n.Cause, "remedy", stallRemedies[n.Code])
+			log.Error("publishing has stalled", "symptom", n.Code, "cause", n.Cause, "remedy", notPublishingRemedies[n.Code])
 		case n.WasStalled && n.Code == report.OK:
 			log.Info("publishing has resumed")
 		}

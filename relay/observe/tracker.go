@@ -136,8 +136,8 @@ func (t *Tracker) countsOf(notice pipeline.Notice) (c counts) {
 		}
 	case pipeline.WokenUp:
 		c.rates.Hinted = 1
-	case pipeline.ProcessStalled:
-		c.longestStall = n.Duration
+	case pipeline.ProcessPaused:
+		c.longestPause = n.Duration
 	case pipeline.RateLimited:
 		c.rateLimited = n.Waited
 	case pipeline.Throttled:
@@ -204,7 +204,7 @@ func (t *Tracker) Report() report.Report {
 	r.Latencies = report.Latencies{
 		ClaimMillis: minute.claim.latency(), SendMillis: minute.send.latency(), SettleMillis: minute.settle.latency(),
 	}
-	r.StallMillis = milliseconds(minute.longestStall)
+	r.StallMillis = milliseconds(minute.longestPause)
 	r.RateLimitedMillis = milliseconds(minute.rateLimited)
 	r.ThrottledMillis, r.RefusingTopics = milliseconds(minute.throttled), t.mu.refusingTopics
 	return r

@@ -122,8 +122,8 @@ type (
 	RegistryChanged struct{ Problem *report.Problem }
 	// SpansCounted counts the spans that the collector has accepted, and those that are lost.
 	SpansCounted struct{ Exported, Dropped int }
-	// ProcessStalled carries the longest stall of the last second, normally close to 0.
-	ProcessStalled struct{ Duration time.Duration }
+	// ProcessPaused carries the longest pause of the process in the last second, normally close to 0.
+	ProcessPaused struct{ Duration time.Duration }
 )
 
 // RefusingTopic is a topic that takes no records.
@@ -165,4 +165,4 @@ func (TopicsRefusing) isNotice()       {}
 func (Throttled) isNotice()            {}
 func (RegistryChanged) isNotice()      {}
 func (SpansCounted) isNotice()         {}
-func (ProcessStalled) isNotice()       {}
+func (ProcessPaused) isNotice()        {}

@@ -30,9 +30,9 @@ type waiter struct {
 	interval time.Duration
 	// pollUntil is when the claimer's own plans for poison events end. No notification announces them.
 	pollUntil time.Time
-	// wasNotified: a notification has arrived since the last poll.
+	// wasNotified is set if a notification has arrived since the last poll.
 	wasNotified bool
-	// polledForSilentWriters: the last wait has ended in a poll that only silent writers make necessary.
+	// polledForSilentWriters is set if the last wait has ended in a poll that only silent writers make necessary.
 	polledForSilentWriters bool
 	silentWriters          silentWriters
 	// notificationDue is set while rows that a poll has found lack their notification.
@@ -47,11 +47,11 @@ type waiter struct {
 type wakeUp int
 
 const (
-	// expectingRows: a notification, a change in the store, or a recent event.
+	// expectingRows follows a notification, a change in the store, or a recent event.
 	expectingRows wakeUp = iota
-	// idlePoll: the last polls were empty.
+	// idlePoll means that the last polls were empty.
 	idlePoll
-	// unnotifiedPoll: commits are notified, but no notification has arrived.
+	// unnotifiedPoll means that commits are notified, but no notification has arrived.
 	unnotifiedPoll
 )
 

@@ -40,7 +40,7 @@ type Config struct {
 	// Limit is how many rows at most, those of earlier runs included.
 	Limit         int64
 	RowsPerSecond int
-	// Execute: without it, rows are only counted.
+	// Execute makes the replay change rows. Without it, the replay only counts them.
 	Execute bool
 	// OnRetry, if set, receives each error that UntilDone retries.
 	OnRetry func(error)

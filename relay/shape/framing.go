@@ -43,7 +43,7 @@ type lookup struct {
 	key     registry.Key
 	schema  *registry.Schema
 	failure *registry.Failure
-	// isFresh: the answer is from after the claim.
+	// isFresh is set if the answer is from after the claim.
 	isFresh bool
 }
 

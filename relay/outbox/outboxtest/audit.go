@@ -19,32 +19,32 @@ var audits = []testCase{
 }
 
 // look repeats a probe that a busy machine has cut short.
-func (r *Relay) look() (sight event.Sight) {
+func (r *Relay) look() (snapshot event.QueueSnapshot) {
 	Eventually(r.t, "a probe reads all heads", func() bool {
 		var err error
-		sight, err = r.store.NewProbe()(r.t.Context())
+		snapshot, err = r.store.NewProbe()(r.t.Context())
 		require.NoError(r.t, err)
-		return sight.HasHeads
+		return snapshot.HasOldestRows
 	})
-	return sight
+	return snapshot
 }
 
 func probeSeesWaitingRow(t *testing.T, f fixture) {
 	r := f.relay()
 	r.Request.Rows = 1
 	f.Begin(InsertSQL("b1") + "; ROLLBACK")
-	require.Empty(t, r.look().Heads)
+	require.Empty(t, r.look().OldestRows)
 	f.Insert("a1 a2")
-	first := r.look().Heads
+	first := r.look().OldestRows
 	require.Len(t, first, 1)
-	require.Equal(t, first, r.look().Heads)
+	require.Equal(t, first, r.look().OldestRows)
 	r.Publish(r.Claim())
 	second := r.look()
-	require.Len(t, second.Heads, 1)
-	require.NotEqual(t, first, second.Heads)
+	require.Len(t, second.OldestRows, 1)
+	require.NotEqual(t, first, second.OldestRows)
 	require.Empty(t, second.FreeShards)
 	require.Equal(t, "a2", r.Drain())
-	require.Empty(t, r.look().Heads)
+	require.Empty(t, r.look().OldestRows)
 }
 
 func probeSkipsIneligibleRows(t *testing.T, f fixture) {
@@ -52,9 +52,9 @@ func probeSkipsIneligibleRows(t *testing.T, f fixture) {
 	r.Refuse["a1"], r.Refuse["b1"] = RetryLater, Fail
 	f.Insert("a1 a2 b1 b2")
 	require.Empty(t, r.Drain())
-	require.Empty(t, r.look().Heads)
+	require.Empty(t, r.look().OldestRows)
 	f.Exec("UPDATE outbox SET next_attempt_at = now() WHERE payload = 'a1'")
-	require.Len(t, r.look().Heads, 1, "a due retry is eligible")
+	require.Len(t, r.look().OldestRows, 1, "a due retry is eligible")
 }
 
 func probeSeesLowRow(t *testing.T, f fixture) {
@@ -66,9 +66,9 @@ func probeSeesLowRow(t *testing.T, f fixture) {
 	require.NoError(t, err)
 	f.Exec(InsertWithIDSQL(5, "b1") + "; UPDATE outbox SET next_attempt_at = next_attempt_at - interval '1 year' WHERE payload = 'b1'")
 	Eventually(t, "the probe finds the row", func() bool {
-		sight, err := probe(t.Context())
+		snapshot, err := probe(t.Context())
 		require.NoError(t, err)
-		return len(sight.Heads) == 1
+		return len(snapshot.OldestRows) == 1
 	})
 }
 

@@ -17,9 +17,9 @@ type probe struct {
 	prober sqlstore.Prober
 	// position is where a scan starts that has no time for all dead rows.
 	position pgtype.Timestamptz
-	// isAmongBlocked: the last scan ended among blocked rows, so the next one continues there.
+	// isAmongBlocked is set if the last scan ended among blocked rows, so the next one continues there.
 	isAmongBlocked bool
-	// sawBlocked: a scan has passed blocked rows since the last one from the beginning.
+	// sawBlocked is set if a scan has passed blocked rows since the last one from the beginning.
 	sawBlocked bool
 }
 
@@ -38,10 +38,10 @@ type queueHead struct {
 	Nth        int64
 }
 
-func (p *probe) look(ctx context.Context) (event.Sight, error) {
+func (p *probe) look(ctx context.Context) (event.QueueSnapshot, error) {
 	var head queueHead
 	var isRescan bool
-	sight, err := p.prober.Look(ctx, func(tx *pgx.Batch, stmts *sqlstore.Statements, rescan bool) {
+	snapshot, err := p.prober.Look(ctx, func(tx *pgx.Batch, stmts *sqlstore.Statements, rescan bool) {
 		stmt, from := stmts.Get("audit_head"), p.position
 		if isRescan = rescan && !p.isAmongBlocked; isRescan {
 			from = orNegativeInfinity(time.Time{})
@@ -51,8 +51,8 @@ func (p *probe) look(ctx context.Context) (event.Sight, error) {
 			return err
 		})
 	})
-	if !sight.HasHeads {
-		return sight, err
+	if !snapshot.HasOldestRows {
+		return snapshot, err
 	}
 	if isRescan {
 		p.sawBlocked = false
@@ -64,10 +64,10 @@ func (p *probe) look(ctx context.Context) (event.Sight, error) {
 	case head.Nth == 0: // The next rescan finds a later commit below this position.
 		p.position = orNegativeInfinity(head.Now.Add(-minLookback))
 	case head.IsEligible:
-		sight.Heads = []event.Head{{Version: fmt.Sprint(head.ID.String, " ", head.Since.Time.UnixMicro())}}
-		sight.IsCongested = p.sawBlocked
+		snapshot.OldestRows = []event.OldestRow{{Version: fmt.Sprint(head.ID.String, " ", head.Since.Time.UnixMicro())}}
+		snapshot.HasBlockedRowsFirst = p.sawBlocked
 	default:
-		sight.HasHeads, p.isAmongBlocked = false, isRescan || head.Since != wasAt
+		snapshot.HasOldestRows, p.isAmongBlocked = false, isRescan || head.Since != wasAt
 	}
-	return sight, nil
+	return snapshot, nil
 }

@@ -136,16 +136,16 @@ type pendingClaim struct {
 	poisonFailed  []event.Event
 	taken         []claimedRow
 	unclaimable   []event.UnclaimableRow
-	// more: the search for refusing rows, or their review, is not done.
+	// more is set if the search for refusing rows, or their review, is not done.
 	more bool
 	// nextKey is where the next key scan starts; nil means the first key. A key scan reads the first row of one key after
 	// another, when blocked rows hide the due ones.
 	nextKey *string
-	// congested: the oldest due rows are blocked or locked, and hide the newer ones.
+	// congested is set if the oldest due rows are blocked or locked, and hide the newer ones.
 	congested bool
-	// scanIncomplete: an ordered claim that did not cover all due rows or all keys.
+	// scanIncomplete is set for an ordered claim that did not cover all due rows or all keys.
 	scanIncomplete bool
-	// mayScanKeys: an ordered claim with a lower bound that may fall back to a key scan.
+	// mayScanKeys is set for an ordered claim with a lower bound that may fall back to a key scan.
 	mayScanKeys bool
 	// sequencePosition is that of the table's sequence after the claim; see sequence_position.sql.
 	sequencePosition int64

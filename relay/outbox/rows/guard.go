@@ -21,9 +21,9 @@ type guardedUpdate struct {
 	count func(n int) event.RowCounts
 	// isAlreadyApplied tells whether a row looks as this statement leaves it.
 	isAlreadyApplied func(rowAfterUpdate) bool
-	// isRenewal: it makes claims last longer, which only the owner of the table may.
+	// isRenewal is set if the statement makes claims last longer, which only the owner of the table may do.
 	isRenewal bool
-	// isSettle: the guard holds for no row that the statement has changed.
+	// isSettle is set if the guard holds for no row that the statement has changed.
 	isSettle bool
 }
 
@@ -67,12 +67,12 @@ type rowAfterUpdate struct {
 	token string
 }
 
-// isOurs: no other claim has come after ours.
+// isOurs says whether this relay's claim is still the row's latest.
 func (r rowAfterUpdate) isOurs() bool {
 	return r.current.Generation == r.generation && (r.token == "" || r.current.Token.Valid && r.current.Token.String == r.token)
 }
 
-// isReleased: only the claim's owner makes a row READY without a new generation.
+// isReleased relies on the rule that only the claim's owner makes a row READY without a new generation.
 func (s *Store) isReleased(r rowAfterUpdate) bool {
 	if r.current.Status.String != s.config.Mapping.Ready || r.current.Token.Valid {
 		return false
@@ -120,7 +120,7 @@ func (s *Store) countUnchanged(ctx context.Context, c *claim, rows []int, change
 	return event.RowCounts{Stale: stale, MovedByConsumer: moved, AlreadyRecorded: refused - stale - moved}, nil
 }
 
-// isMovedByConsumer: a consumer moved a row that was still ours to a status of its own.
+// isMovedByConsumer says whether a consumer moved a row that was still ours to a status of its own.
 func (s *Store) isMovedByConsumer(r rowAfterUpdate) bool {
 	m := s.config.Mapping
 	switch r.current.Status.String {

@@ -13,7 +13,7 @@ import (
 type outages struct {
 	// lastClaimAt is the database's time of the last claim; zero: none yet.
 	lastClaimAt time.Time
-	// ongoing: the database has been unreachable since then.
+	// ongoing is set if the database has been unreachable since then.
 	ongoing bool
 	past    []period
 }

@@ -28,7 +28,7 @@ type listedRow struct{ TID, Version, ID string }
 type refusingRow struct {
 	listedRow
 	err error
-	// isBlamed: the fault is known to be the row's and not the table's.
+	// isBlamed is set if the fault is known to be the row's and not the table's.
 	isBlamed bool
 	isLogged bool
 }

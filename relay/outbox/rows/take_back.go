@@ -12,8 +12,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
-// To other relays, an expired lease looks like a crash. Only its own relay knows better, so it takes back the one kind of
-// claim that can make an event FAILED: that of an isolated event (guarantee I3).
+// To other relays, an expired lease looks like a crash. Only the relay that held the lease knows that it has survived,
+// so it takes back the one kind of claim that can make an event FAILED: that of an isolated event (guarantee I3).
 
 // survival is an isolated claim that has ended, perhaps without a recorded outcome.
 type survival struct {

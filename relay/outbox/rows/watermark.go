@@ -44,7 +44,7 @@ type watermark struct {
 	// The last scan of each kind, by the local clock.
 	lookbackScanAt, fullScanAt, keyScanFailedAt time.Time
 	lookbackScanCost, fullScanCost              time.Duration
-	// congested: in the last full scan of an ordered claim, blocked rows hid the others.
+	// congested is set if blocked rows hid the others in the last full scan of an ordered claim.
 	congested bool
 	// skippedAhead: failures have moved dueTime past rows that were never scanned.
 	lastFailed, fullScanFailed, skippedAhead bool

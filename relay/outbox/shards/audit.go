@@ -44,10 +44,10 @@ type shardHeads struct {
 	Due                                            *string
 }
 
-func (p *probe) look(ctx context.Context) (event.Sight, error) {
+func (p *probe) look(ctx context.Context) (event.QueueSnapshot, error) {
 	var found []shardHeads
 	turn, claimsAt := &p.next, p.claimPositions()
-	sight, err := p.prober.Look(ctx, func(tx *pgx.Batch, stmts *sqlstore.Statements, rescan bool) {
+	snapshot, err := p.prober.Look(ctx, func(tx *pgx.Batch, stmts *sqlstore.Statements, rescan bool) {
 		if rescan {
 			turn = &p.nextRescan
 		}
@@ -61,11 +61,11 @@ func (p *probe) look(ctx context.Context) (event.Sight, error) {
 		})
 	})
 	if session := p.store.liveSession(); session != nil {
-		sight.LacksShardsFor = session.owner.LacksShardsFor()
+		snapshot.LacksShardsFor = session.owner.LacksShardsFor()
 	}
-	if !sight.HasHeads {
+	if !snapshot.HasOldestRows {
 		*turn = (*turn + 1) % Count // The first shard may have timed out.
-		return sight, err
+		return snapshot, err
 	}
 	isRead := func(s shardHeads) bool {
 		return s.First != nil && (s.IsInBudget || s.Oldest != nil || claimsAt[shardOf(s.Shard)] != nil)
@@ -78,18 +78,18 @@ func (p *probe) look(ctx context.Context) (event.Sight, error) {
 	}
 	hasUnread := slices.ContainsFunc(found, func(s shardHeads) bool { return !isRead(s) })
 	for _, s := range found {
-		sight.HasHeads = sight.HasHeads && s.First != nil
+		snapshot.HasOldestRows = snapshot.HasOldestRows && s.First != nil
 		if s.Queued != nil {
-			sight.Heads = append(sight.Heads, event.Head{Shard: s.Shard, Number: *s.Queued})
+			snapshot.OldestRows = append(snapshot.OldestRows, event.OldestRow{Shard: s.Shard, Number: *s.Queued})
 		}
 		if s.Retry != nil && s.Due != nil {
-			sight.Heads = append(sight.Heads, event.Head{Shard: s.Shard, IsRetry: true, Number: *s.Retry, Version: *s.Due})
+			snapshot.OldestRows = append(snapshot.OldestRows, event.OldestRow{Shard: s.Shard, IsRetry: true, Number: *s.Retry, Version: *s.Due})
 		}
 		if hasUnread && claimsAt[shardOf(s.Shard)] == nil {
-			sight.LeftToOwners = append(sight.LeftToOwners, s.Shard)
+			snapshot.LeftToOwners = append(snapshot.LeftToOwners, s.Shard)
 		}
 	}
-	return sight, nil
+	return snapshot, nil
 }
 
 func rotated[T any](all []T, first int64) []T { return slices.Concat(all[first:], all[:first]) }

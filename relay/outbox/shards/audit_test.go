@@ -12,10 +12,10 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 )
 
-func look(t *testing.T, probe event.Probe) event.Sight {
-	sight, err := probe(t.Context())
+func look(t *testing.T, probe event.Probe) event.QueueSnapshot {
+	snapshot, err := probe(t.Context())
 	require.NoError(t, err)
-	return sight
+	return snapshot
 }
 
 func TestProbeFindsShardsWithoutAWorkingOwner(t *testing.T) {
@@ -27,9 +27,9 @@ func TestProbeFindsShardsWithoutAWorkingOwner(t *testing.T) {
 	key, _ := shards.LockKeys(q.Table)
 	q.Exec("SELECT pg_advisory_lock($1, 7)", key)
 	r.Drain()
-	sight := look(t, probe)
-	require.Empty(t, sight.FreeShards)
-	require.Positive(t, sight.LacksShardsFor)
+	snapshot := look(t, probe)
+	require.Empty(t, snapshot.FreeShards)
+	require.Positive(t, snapshot.LacksShardsFor)
 	q.Exec("SELECT pg_advisory_unlock_all()")
 	require.NoError(t, r.store.Balance(t.Context()))
 	require.Zero(t, look(t, probe).LacksShardsFor)
@@ -54,14 +54,14 @@ func TestProbePassesAPublishedRowThatIsLocked(t *testing.T) {
 		}
 		q.Exec("SELECT pg_current_xact_id()") // Snapshots list only transactions that are older than one that has ended.
 		for _, conn := range open {
-			require.Empty(t, look(t, r.store.NewProbe()).Heads, lockers)
+			require.Empty(t, look(t, r.store.NewProbe()).OldestRows, lockers)
 			database.Exec(t, conn, "COMMIT")
 		}
-		require.Len(t, look(t, r.store.NewProbe()).Heads, 1, lockers)
+		require.Len(t, look(t, r.store.NewProbe()).OldestRows, 1, lockers)
 	}
 	q.Begin("SAVEPOINT a; " + share + "; ROLLBACK TO a")
 	q.Exec("SELECT pg_current_xact_id()")
-	require.Len(t, look(t, r.store.NewProbe()).Heads, 1)
+	require.Len(t, look(t, r.store.NewProbe()).OldestRows, 1)
 }
 
 func TestProbePassesTheRowsThatStayBehindALockedOne(t *testing.T) {
@@ -73,9 +73,9 @@ func TestProbePassesTheRowsThatStayBehindALockedOne(t *testing.T) {
 	require.Equal(t, "a1 a2 a3", r.Drain())
 	require.Equal(t, "a1 a2 a3", q.Unsent())
 	probe := r.store.NewProbe()
-	require.Empty(t, look(t, probe).Heads)
+	require.Empty(t, look(t, probe).OldestRows)
 	q.insertNeighbour("n1")
-	require.Len(t, look(t, probe).Heads, 1, "another key of the shard")
+	require.Len(t, look(t, probe).OldestRows, 1, "another key of the shard")
 }
 
 func TestProbesDoNotReadDeadRowsOfAHeldSnapshotAgain(t *testing.T) {
@@ -83,9 +83,9 @@ func TestProbesDoNotReadDeadRowsOfAHeldSnapshotAgain(t *testing.T) {
 	r := q.relay()
 	q.leaveDeadRows(r)
 	probe := r.store.NewProbe()
-	outboxtest.Eventually(t, "a probe reads all heads", func() bool { return look(t, probe).HasHeads })
+	outboxtest.Eventually(t, "a probe reads all heads", func() bool { return look(t, probe).HasOldestRows })
 	q.Insert("a1")
-	w := q.measure(func() { require.Len(t, look(t, probe).Heads, 1) })
+	w := q.measure(func() { require.Len(t, look(t, probe).OldestRows, 1) })
 	require.Less(t, w.Tuples, 1000)
 }
 
@@ -95,7 +95,7 @@ func TestProbeThatTimesOutReadsOnlyTheCatalogForAWhile(t *testing.T) {
 	probe := q.relay().store.NewProbe()
 	q.Insert("a1")
 	repair := q.timeOut("audit_heads")
-	require.False(t, look(t, probe).HasHeads)
+	require.False(t, look(t, probe).HasOldestRows)
 	repair()
-	require.False(t, look(t, probe).HasHeads)
+	require.False(t, look(t, probe).HasOldestRows)
 }

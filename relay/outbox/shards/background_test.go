@@ -37,9 +37,9 @@ func (q *queue) leaveCostlyRows(relays ...relay) {
 const rowPerShard = "INSERT INTO outbox (payload) SELECT 'n' FROM generate_series(1, 32)"
 
 // lookAtAll repeats a probe that a busy machine has cut short.
-func lookAtAll(t *testing.T, probe event.Probe) (sight event.Sight) {
-	outboxtest.Eventually(t, "a probe reads all heads", func() bool { sight = look(t, probe); return sight.HasHeads })
-	return sight
+func lookAtAll(t *testing.T, probe event.Probe) (snapshot event.QueueSnapshot) {
+	outboxtest.Eventually(t, "a probe reads all heads", func() bool { snapshot = look(t, probe); return snapshot.HasOldestRows })
+	return snapshot
 }
 
 func TestProbeReadsFewRowsBehindASettleInFlight(t *testing.T) {
@@ -55,14 +55,14 @@ func TestProbeReadsFewRowsBehindASettleInFlight(t *testing.T) {
 			q.Exec("INSERT INTO outbox (id, key, payload) OVERRIDING SYSTEM VALUE SELECT 32 * n, " + test.key + ", 'x' FROM generate_series(1, 10000) AS n")
 			q.Begin("DELETE FROM outbox WHERE id <= 32 * 500")
 			r := q.relay()
-			var sight event.Sight
+			var snapshot event.QueueSnapshot
 			outboxtest.Eventually(t, "a probe reads all heads", func() bool {
-				w := q.measure(func() { sight = look(t, r.store.NewProbe()) })
+				w := q.measure(func() { snapshot = look(t, r.store.NewProbe()) })
 				require.Less(t, w.Tuples, shards.MaxPassedRows+100)
-				return sight.HasHeads
+				return snapshot.HasOldestRows
 			})
-			require.Len(t, sight.Heads, 1)
-			require.Equal(t, 32*test.wantHead, sight.Heads[0].Number)
+			require.Len(t, snapshot.OldestRows, 1)
+			require.Equal(t, 32*test.wantHead, snapshot.OldestRows[0].Number)
 		})
 	}
 }
@@ -90,14 +90,14 @@ func TestProbeBeyondItsBudgetSeesTheHeadsOfItsOwnShards(t *testing.T) {
 	probe := r.store.NewRescanningProbe()
 	for range 4 {
 		q.Exec(rowPerShard)
-		var sight event.Sight
+		var snapshot event.QueueSnapshot
 		outboxtest.Eventually(t, "a probe reads all heads", func() bool {
-			require.Less(t, q.measure(func() { sight = look(t, probe) }).Buffers, pagesOfOneTurn)
-			return sight.HasHeads
+			require.Less(t, q.measure(func() { snapshot = look(t, probe) }).Buffers, pagesOfOneTurn)
+			return snapshot.HasOldestRows
 		})
-		require.Len(t, sight.Heads, shards.Count)
-		require.Empty(t, sight.LeftToOwners)
-		require.ElementsMatch(t, sight.Heads, lookAtAll(t, probe).Heads, "rows that are not served stay the heads")
+		require.Len(t, snapshot.OldestRows, shards.Count)
+		require.Empty(t, snapshot.LeftToOwners)
+		require.ElementsMatch(t, snapshot.OldestRows, lookAtAll(t, probe).OldestRows, "rows that are not served stay the heads")
 		r.Drain()
 	}
 }
@@ -109,12 +109,12 @@ func TestProbeBeyondItsBudgetFindsAndKeepsRowsThatClaimsHavePassed(t *testing.T)
 	probe := r.store.NewRescanningProbe()
 	lookAtAll(t, probe)
 	q.Exec("INSERT INTO outbox (id, payload) OVERRIDING SYSTEM VALUE SELECT $1 + n, 'low' FROM generate_series(-31, 0) AS n", costlyRows)
-	var seen []event.Head
+	var seen []event.OldestRow
 	for probes := 0; len(seen) < shards.Count; probes++ {
 		require.Less(t, probes, shards.Count, "each probe rescans another shard")
 		q.Exec(rowPerShard)
 		require.NotContains(t, r.Drain(), "low")
-		heads := lookAtAll(t, probe).Heads
+		heads := lookAtAll(t, probe).OldestRows
 		require.Subset(t, heads, seen)
 		seen = heads
 	}
@@ -127,18 +127,18 @@ func TestProbeBeyondItsBudgetReadsTheShardsOfOthersInTurn(t *testing.T) {
 	q.leaveCostlyRows(relays...)
 	q.Exec(rowPerShard)
 	probe := relays[0].store.NewRescanningProbe()
-	sight := lookAtAll(t, probe)
-	if len(sight.Heads) < shards.Count { // A busy machine may have repeated the probe until it had read all.
-		require.ElementsMatch(t, relays[1].store.Owned(), sight.LeftToOwners)
+	snapshot := lookAtAll(t, probe)
+	if len(snapshot.OldestRows) < shards.Count { // A busy machine may have repeated the probe until it had read all.
+		require.ElementsMatch(t, relays[1].store.Owned(), snapshot.LeftToOwners)
 	}
-	for probes := 0; len(sight.Heads) < shards.Count; probes++ {
+	for probes := 0; len(snapshot.OldestRows) < shards.Count; probes++ {
 		require.Less(t, probes, shards.Count)
 		for _, shard := range relays[0].store.Owned() {
-			require.True(t, slices.ContainsFunc(sight.Heads, func(h event.Head) bool { return h.Shard == shard }), "shard %d", shard)
+			require.True(t, slices.ContainsFunc(snapshot.OldestRows, func(h event.OldestRow) bool { return h.Shard == shard }), "shard %d", shard)
 		}
-		sight = lookAtAll(t, probe)
+		snapshot = lookAtAll(t, probe)
 	}
-	require.Empty(t, sight.LeftToOwners)
+	require.Empty(t, snapshot.LeftToOwners)
 }
 
 func TestGoodSampleOfPagesSparesTheCountOfALargeBacklog(t *testing.T) {

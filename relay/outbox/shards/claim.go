@@ -24,7 +24,7 @@ type claim struct {
 
 	// stmts listed the rows. They are replaced when the table changes or is rewritten.
 	stmts *sqlstore.Statements
-	// isListing: the guards have passed. isListed: the scans have run to their end, and table is known.
+	// isListing is set once the guards have passed. isListed is set once the scans have run to their end, and table is known.
 	isListing, isListed bool
 	table               tableState
 	// rows and events belong together by index.
@@ -63,9 +63,10 @@ type row struct {
 	xmin            uint32
 	attempts, bytes int64
 	hasContent      bool
-	// published: the broker has the event. recorded: the table has its outcome, or says that it is blocked.
+	// published is set once the broker has the event. recorded is set once the table has the event's outcome, or says that
+	// the row is blocked.
 	published, recorded bool
-	// isStuck: the database has refused to remove the published row.
+	// isStuck is set if the database has refused to remove the published row.
 	isStuck bool
 }
 

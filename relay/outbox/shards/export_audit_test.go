@@ -16,7 +16,7 @@ const (
 // NewRescanningProbe returns to the beginning each time, as a probe does that is called every ten seconds.
 func (s *Store) NewRescanningProbe() event.Probe {
 	p := s.newProbe()
-	return func(ctx context.Context) (event.Sight, error) {
+	return func(ctx context.Context) (event.QueueSnapshot, error) {
 		p.prober = sqlstore.Prober{Table: p.prober.Table, ShardKey: p.prober.ShardKey}
 		return p.look(ctx)
 	}

@@ -76,7 +76,7 @@ func (s *Store) journalCommit(session *session) journal.Commit {
 	}
 }
 
-// isStale: the transaction has changed nothing, because the batch's shards may have other owners.
+// isStale says whether the transaction has changed nothing, because the batch's shards may have other owners.
 func isStale(err error) bool {
 	return errors.Is(err, errSessionEnded) || errors.Is(err, journal.ErrOvertaken)
 }

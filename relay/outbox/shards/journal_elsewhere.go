@@ -8,7 +8,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/journal"
 )
 
-// A shard waits for the entries that name it, and remembers the published rows of its own record. This file counts the rows
+// A shard waits for the entries that name it, and remembers the published rows of its own record. The functions below count the rows
 // that those two rules miss, although a record says that they may be in their topic.
 
 // doubtRowsNamedElsewhere counts the rows of newly taken shards that a second journal names, or a record of the shard that the

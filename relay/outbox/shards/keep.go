@@ -2,7 +2,8 @@ package shards
 
 import "context"
 
-// KeepShards stands in for a Claim that has to wait: a relay that calls neither gives up its shards.
+// KeepShards must be called while claims wait for the rate limit, because a relay that calls neither Claim nor KeepShards
+// gives up its shards.
 func (s *Store) KeepShards(ctx context.Context) error {
 	_, err := s.join(ctx)
 	return s.HandleError("take shards", err)

@@ -35,11 +35,12 @@ type planner struct {
 type schedule struct {
 	queued, retries lane
 	retriesDue      bool
-	// retriesInUse: a batch has the shard's delayed rows, or findRetries is unblocking them. They exclude each other.
+	// retriesInUse is set while a batch has the shard's delayed rows, or findRetries is unblocking them. Only one of the two
+	// may work on these rows at a time.
 	retriesInUse bool
 	// keysToUnblock are the keys that findRetries has left to the end of that batch.
 	keysToUnblock map[int64]bool
-	// skipped: the last plan left the shard out because it was reserved. Finish then wakes the claimer.
+	// skipped is set if the last plan left the shard out because it was reserved. Finish then wakes the claimer.
 	skipped bool
 }
 
@@ -82,13 +83,14 @@ type plan struct {
 	// scans are those of the shards that the claim still has reserved.
 	scans []*scan
 	limit int
-	// isRetry: the rows are delayed ones of one shard.
+	// isRetry is set if the rows are delayed ones of one shard.
 	isRetry bool
-	// leavesShardsUnscanned: the claim leaves out shards that no batch has reserved.
+	// leavesShardsUnscanned is set if the claim leaves out shards that no batch has reserved.
 	leavesShardsUnscanned bool
-	// needsCrashEntry: the claim is entered in the crash table before its content is read.
+	// needsCrashEntry is set if the claim is entered in the crash table before its content is read.
 	needsCrashEntry bool
-	// onlyBlocks: the claim marks blocked rows, and leaves all others to the next. It lists them as if it needed a crash entry.
+	// onlyBlocks is set if the claim marks blocked rows, and leaves all other rows to the next claim. Such a claim lists
+	// its rows without their content, like one that needs a crash entry.
 	onlyBlocks bool
 }
 
@@ -101,7 +103,7 @@ type scan struct {
 	crashes poison.Record
 	// waitingSince is the lane's claimedAt from before this claim.
 	waitingSince time.Time
-	// hasBlocked: the claim has marked queued rows of the shard as blocked.
+	// hasBlocked is set if the claim has marked queued rows of the shard as blocked.
 	hasBlocked bool
 }
 

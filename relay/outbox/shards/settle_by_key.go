@@ -65,7 +65,7 @@ func rejectsWrite(err error) bool {
 	return sqlstore.IsCausedByRow(err) || sqlstore.IsCausedByTrigger(err)
 }
 
-// errOutOfOrder: the transaction was rolled back, because it would have removed later events of the remaining rows' keys.
+// errOutOfOrder means that the transaction was rolled back, because it would have removed later events of the remaining rows' keys.
 var errOutOfOrder = errors.New("a published row that stays has later events")
 
 func (c *connection) deleteOrMark(ctx context.Context, some []*row, statements ...string) (changed int, remaining []*row, err error) {

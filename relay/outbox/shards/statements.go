@@ -23,7 +23,7 @@ func (c Config) dialect() sqlstore.Dialect {
 
 func (c Config) keepsRows() bool { return c.Retention == nil || c.Retention.Window > 0 }
 
-// hasReusableEventIDs: integers come again after a TRUNCATE or a restore.
+// hasReusableEventIDs is true for integers, because they are given out again after a TRUNCATE or a restore.
 func (c Config) hasReusableEventIDs(l sqlstore.Layout) bool {
 	return slices.Contains([]string{"bigint", "integer"}, l.Shape[c.Mapping.EventID].Type)
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // To the next owner of a shard, a relay that froze or lost its session looks like one that crashed. Only the relay itself
-// knows better, so it takes its entries back (guarantee I3).
+// knows that it has survived, so it takes back its entries in the crash table (guarantee I3).
 
 // crashEntries are what a batch has entered in the crash table.
 type crashEntries struct {

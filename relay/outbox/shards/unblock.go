@@ -18,7 +18,8 @@ import (
 //   - it is in no batch, or the entry of its batch is closed and has no part with it;
 //   - it is not in pendingRemoval, and its shard's record names no other rows that are still in the outbox.
 //
-// A claim has most of this from its plan, and the rest from restateRecords. Unblocking runs outside claims, so this file checks it.
+// A claim has most of this from its plan, and the rest from restateRecords. Unblocking runs outside claims, so the planner
+// checks these conditions for it (mayUnblock).
 
 // restateRecords precedes a claim that may update rows which were published, and then replayed or changed by the user. The next
 // owner would take a blocked replay for an event in doubt, and a delayed event in doubt for a replay.

@@ -31,11 +31,11 @@ type Prober struct {
 }
 
 // HeadsQuery queues a store's statement for the heads. With rescan it starts at the beginning, otherwise at the positions of
-// the previous probe. Its result counts only if Look sets HasHeads.
+// the previous probe. Its result counts only if Look sets HasOldestRows.
 type HeadsQuery func(tx *pgx.Batch, stmts *Statements, rescan bool)
 
 // Look probes the table in one round trip.
-func (p *Prober) Look(ctx context.Context, queueHeads HeadsQuery) (sight event.Sight, err error) {
+func (p *Prober) Look(ctx context.Context, queueHeads HeadsQuery) (snapshot event.QueueSnapshot, err error) {
 	began := time.Now()
 	read, rescan := !began.Before(p.readAt), !began.Before(p.rescanAt)
 	err = p.Table.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *Statements) error {
@@ -44,7 +44,7 @@ func (p *Prober) Look(ctx context.Context, queueHeads HeadsQuery) (sight event.S
 			queueHeads(tx, stmts, rescan)
 		}
 		tx.Queue(access.SQL, access.Args(pgx.NamedArgs{"shard_key": p.ShardKey})...).
-			Query(Columns{"rows_hidden": &sight.RowsHidden, "free_shards": &sight.FreeShards}.ScanOne)
+			Query(Columns{"rows_hidden": &snapshot.RowsHidden, "free_shards": &snapshot.FreeShards}.ScanOne)
 		return p.Table.CommitIfSameTable(ctx, conn, tx, stmts)
 	})
 	timedOut := read && isStatementTimeout(err)
@@ -57,11 +57,11 @@ func (p *Prober) Look(ctx context.Context, queueHeads HeadsQuery) (sight event.S
 		p.readAt = time.Now().Add(p.timeoutPause)
 		return p.Look(ctx, queueHeads)
 	case err != nil:
-		return event.Sight{}, p.Table.HandleError("probe the table", err)
+		return event.QueueSnapshot{}, p.Table.HandleError("probe the table", err)
 	case read:
-		sight.HasHeads, p.timeoutPause = true, p.timeoutPause/2
+		snapshot.HasOldestRows, p.timeoutPause = true, p.timeoutPause/2
 	}
-	return sight, nil
+	return snapshot, nil
 }
 
 func isStatementTimeout(err error) bool {

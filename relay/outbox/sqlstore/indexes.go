@@ -58,7 +58,7 @@ type Probe struct {
 	// Indexes are the names of those that it relies on, as Indexes and the others
 	// name them; none: the key's.
 	Indexes []string
-	// Ordered: without a sort, because that would read all that is due. Some
-	// statements sort what they have taken.
+	// Ordered is set if the statement must find its rows without a sort, because a sort would read all due rows. Some
+	// statements sort the rows that they have taken afterwards.
 	Ordered bool
 }

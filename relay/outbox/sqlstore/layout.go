@@ -15,7 +15,7 @@ type Layout struct {
 	Shape outbox.Shape
 	// Sequence fills the column that orders the events of a key. It is read only for ordering by key.
 	Sequence Sequence
-	// PlainKeys: the table has indexes on the key itself and lacks those on its hash.
+	// PlainKeys is set if the table has indexes on the key itself and lacks those on its hash.
 	PlainKeys bool
 	// Partitions change with the rows, so ReadLayout leaves them to ReadPartitions.
 	Partitions Partitions

@@ -10,11 +10,11 @@ import (
 
 // Order says which rows a claim takes first.
 type Order struct {
-	// ByKey: an event is never taken before an earlier unresolved one of its key;
-	// Halt: nor behind one that has FAILED.
+	// With ByKey, an event is never claimed before an earlier unresolved event of its key. With Halt, an earlier event
+	// that has FAILED blocks it too.
 	ByKey, Halt bool
-	// ByPriority: the larger priority first, but for OldestPercent of each claim,
-	// which goes to the rows that have been due longest. Not with ByKey.
+	// ByPriority claims the larger priority first. OldestPercent of each claim still goes to the rows that have been due
+	// longest. ByPriority cannot be combined with ByKey.
 	ByPriority    bool
 	OldestPercent int
 }

@@ -38,7 +38,8 @@ type partition struct {
 }
 
 const (
-	// minSkipped: fewer empty partitions cost less than the failed transaction when one gets its first row.
+	// minSkipped is how many partitions must be empty before statements skip them. Scanning fewer costs less than the
+	// transaction that fails when a skipped partition gets its first row.
 	minSkipped = 8
 	// maxRanges bounds the condition, which each row that is read must pass.
 	maxRanges = 16

@@ -28,7 +28,7 @@ type ClaimedRow struct {
 	// Event is valid if IsRead. The event of an unreadable row has no content, and is Invalid.
 	Event  event.Event
 	IsRead bool
-	// isGone: the row has changed, or belongs to another claim.
+	// isGone is set if the row has changed, or belongs to another claim.
 	isGone bool
 }
 
@@ -49,7 +49,7 @@ type RowQuery struct {
 	Rows     []int
 	MaxBytes int64
 	Scan     func(pgx.Rows) error
-	// MayOverlap: the query may run during another one, so it needs its own connection.
+	// MayOverlap is set if the query may run during another one, so it needs its own connection.
 	MayOverlap bool
 }
 

@@ -13,13 +13,13 @@ type Sequence struct {
 	OID uint32
 	// Name and Schema are quoted; Name includes the schema.
 	Name, Schema string
-	// Readable: the role may read its position.
+	// Readable is set if the role may read the sequence's position.
 	Readable bool
-	// OfRoot: it belongs to the table itself, not to a partition.
+	// OfRoot is set if the sequence belongs to the table itself, not to a partition.
 	OfRoot bool
-	// Automatic: it is the column's identity or default.
+	// Automatic is set if the sequence is the column's identity or default.
 	Automatic bool
-	// Computed: the default is an expression over the sequence, so its position says nothing of the rows.
+	// Computed is set if the default is an expression over the sequence, so its position says nothing of the rows.
 	Computed         bool
 	Cache, Increment int64
 	Cycles           bool

@@ -123,7 +123,7 @@ func isOutdated(ctx context.Context, conn *pgxpool.Conn, v version, err error) b
 	return err == nil && current != v.value
 }
 
-// isAboutLayout: the cause may be a change that the version does not cover, such as a renamed type.
+// isAboutLayout says whether the cause may be a change that the version does not cover, such as a renamed type.
 func isAboutLayout(err error) bool {
 	if IsCausedByTrigger(err) {
 		return false

@@ -129,7 +129,7 @@ type Progress struct {
 	Shard int64
 	// ResumeAt is the first row that is still queued, or else the end of the scan's range.
 	ResumeAt int64
-	// FoundRows: the batch had any row.
+	// FoundRows is set if the batch had any row.
 	FoundRows bool
 }
 

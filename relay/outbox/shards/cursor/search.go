@@ -28,7 +28,7 @@ type Search struct {
 	Shard int64
 	// First is the row's number, or End. Without a lower row, the next search starts at Next.
 	First, Next int64
-	// NumbersFromRows: the sequence cannot be read, so the watermark may have followed one number that was far too high.
+	// NumbersFromRows is set if the sequence cannot be read, so the watermark may have followed one number that was far too high.
 	NumbersFromRows bool
 }
 

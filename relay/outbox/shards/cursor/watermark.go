@@ -21,7 +21,7 @@ type watermark struct {
 	// longWriters are open transactions that value has passed, each with a number below its rows. Waiting for them would
 	// make every claim step over all rows deleted since. Each claim checks instead that they are still open.
 	longWriters map[uint32]int64
-	// accepted: a scan has been accepted since Forget.
+	// accepted is set if a scan has been accepted since Forget.
 	accepted bool
 	resets   int
 }

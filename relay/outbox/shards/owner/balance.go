@@ -25,7 +25,7 @@ type division struct {
 	// readAt is zero if the share is unknown.
 	readAt    time.Time
 	freeSince [Count]time.Time
-	// isAsking: the session holds the asking lock. One holder is enough for all relays that lack shards.
+	// isAsking is set if the session holds the asking lock. One holder is enough for all relays that lack shards.
 	isAsking bool
 }
 

@@ -43,10 +43,10 @@ type Session struct {
 	// started is the database's time.
 	started time.Time
 	socket  net.Conn
-	// isPooled: the server session outlives the socket.
+	// isPooled is set if the server session outlives the socket.
 	isPooled bool
 	ended    atomic.Bool
-	// isMember: the session holds the lock by which relays ask for a share.
+	// isMember is set if the session holds the lock by which relays ask for a share.
 	isMember atomic.Bool
 
 	// talking guards conn and division.
@@ -75,7 +75,7 @@ type Shard struct {
 	Owned, Usable bool
 	// Reservations is 2 while a settle and the next claim share a transaction.
 	Reservations int
-	// isKept: the shard stays usable beyond the relay's share; see Keep.
+	// isKept is set if the shard stays usable beyond the relay's share; see Keep.
 	isKept bool
 }
 

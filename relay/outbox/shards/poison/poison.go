@@ -40,8 +40,8 @@ type Record struct {
 	// State follows from the other fields. Only this package sets it.
 	State State
 	entry Entry
-	// crashedRow is the row that was alone in the last crash, or empty. It outlives the entry's row, which each batch
-	// replaces: a locked row that could not be removed goes first after every crash.
+	// crashedRow is the row that was alone in the last crash, or empty. It is kept apart from entry.IsolatedRow, which each
+	// batch replaces, because a locked row that could not be removed goes first after every crash.
 	crashedRow string
 	// probationLeft is how many more events must pass: no crashed batch had more.
 	probationLeft int
@@ -51,7 +51,7 @@ type Record struct {
 	failures, failedRows int
 	// failuresInARow have had no passed row between them, so each had the row that is first now.
 	failuresInARow int
-	// isEntered: the crash table may have a count or an unfinished batch.
+	// isEntered is set if the crash table may have a count or an unfinished batch.
 	isEntered bool
 }
 
@@ -111,7 +111,7 @@ func (r *Record) CrashedAlone(row string) bool { return r.crashedRow == row }
 // CrashedAt identifies the batch of the last crash.
 func (r *Record) CrashedAt() time.Time { return r.entry.RecordedAt }
 
-// TakenBack follows the news that one of the crashes was none.
+// TakenBack is called when the previous owner has reported that it survived one of the counted crashes.
 func (r *Record) TakenBack() {
 	r.entry.Crashes, r.crashedRow = r.entry.Crashes-1, ""
 	r.updateState()
@@ -150,7 +150,7 @@ func (r *Record) Distrust(batchSize int) {
 type Batch struct {
 	// Passed counts the events with a recorded outcome.
 	Passed int
-	// IsLast: the shard has no further row.
+	// IsLast is set if the shard has no further row.
 	IsLast bool
 	// ResumeAt is the first row that is left, and SequencePosition the last number that was drawn, or nil if that is unknown.
 	ResumeAt         int64
