@@ -8,12 +8,12 @@ const audit = "relay/audit"
 var auditMutations = []mutation{
 	{
 		"an audit that takes any progress for a draining backlog",
-		overlay.Change{File: audit + "/heads.go", Old: `served.Number <= w.Number`, New: `true`},
+		overlay.Change{File: audit + "/audit.go", Old: `served.Number <= w.Number`, New: `true`},
 		test{audit, "TestStallIsReportedWithItsCause"},
 	},
 	{
 		"an audit that does not let shards wait their turn",
-		overlay.Change{File: audit + "/heads.go", Old: `served.isSlow || `},
+		overlay.Change{File: audit + "/audit.go", Old: `served.isSlow || `},
 		test{audit, "TestProgressIsNoStall"},
 	},
 	{
@@ -54,7 +54,7 @@ var auditMutations = []mutation{
 	},
 	{
 		"a creation time of 1970 that counts",
-		overlay.Change{File: sqlstore + "/sql_expressions.go", Old: `'1970-01-02 00:00+00'`, New: `'1969-01-02 00:00+00'`},
+		overlay.Change{File: sqlstore + "/sql_values.go", Old: `'1970-01-02 00:00+00'`, New: `'1969-01-02 00:00+00'`},
 		test{shards, "TestConformance/plain table/times that were left unset distort no age"},
 	},
 	{

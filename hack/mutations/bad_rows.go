@@ -18,22 +18,22 @@ var badRowMutations = []mutation{
 	},
 	{
 		"an unreadable id that stops its shard",
-		overlay.Change{File: sqlstore + "/unreadable_ids.go", Old: `!IsEncodingError(claimErr)`, New: `true`},
+		overlay.Change{File: sqlstore + "/unreadable.go", Old: `!IsEncodingError(claimErr)`, New: `true`},
 		test{shards, "TestConformance/unreadable ids/invalid event id"},
 	},
 	{
 		"a row that refuses its update and stops all claims",
-		overlay.Change{File: store + "/refusing_search.go", Old: `!mayBeRefusal(err) ||`, New: `true ||`},
+		overlay.Change{File: store + "/refusing.go", Old: `!mayBeRefusal(err) ||`, New: `true ||`},
 		test{store, "TestConformance/refusing rows/constraint"},
 	},
 	{
 		"healthy rows that are FAILED for a trigger that refuses all",
-		overlay.Change{File: store + "/refusing_review.go", Old: `isCertain := othersWork ||`, New: `isCertain := true ||`},
+		overlay.Change{File: store + "/refusing.go", Old: `isCertain := othersWork ||`, New: `isCertain := true ||`},
 		test{store, "TestRefusingRowIsFailedOnlyIfOthersCanBeClaimed"},
 	},
 	{
 		"a list of FAILED rows that ends at an unreadable one",
-		overlay.Change{File: sqlstore + "/replay_list.go", Old: `if mayBeValue(err) {`, New: `if false {`},
+		overlay.Change{File: sqlstore + "/replay.go", Old: `if mayBeValue(err) {`, New: `if false {`},
 		test{shards, "TestConformance/bad rows/damaged jsonb"},
 	},
 	{
@@ -43,7 +43,7 @@ var badRowMutations = []mutation{
 	},
 	{
 		"a shard that lists an unreadable row with its content again",
-		overlay.Change{File: shards + "/abandon.go", Old: `scan.crashes.Distrust(claim.request.Rows)`},
+		overlay.Change{File: shards + "/claim.go", Old: `scan.crashes.Distrust(claim.request.Rows)`},
 		test{shards, "TestConformance/bad rows/invalid text"},
 	},
 	{
@@ -73,7 +73,7 @@ var badRowMutations = []mutation{
 	},
 	{
 		"an isolated claim that counts as a crash although its relay lives",
-		overlay.Change{File: store + "/take_back.go", Old: `withVersion(c.token, ordinaryVersion)`, New: `c.token`},
+		overlay.Change{File: store + "/recovery.go", Old: `withVersion(c.token, ordinaryVersion)`, New: `c.token`},
 		test{store, "TestConformance/survivors/relays that survive a freeze fail no event"},
 	},
 }

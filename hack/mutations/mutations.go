@@ -214,7 +214,7 @@ var rowMutations = []mutation{
 	},
 	{
 		"statements that reach into child tables",
-		overlay.Change{File: sqlstore + "/sql_expressions.go", Old: `return "ONLY " + table.SQL()`, New: `return table.SQL()`},
+		overlay.Change{File: sqlstore + "/sql_values.go", Old: `return "ONLY " + table.SQL()`, New: `return table.SQL()`},
 		test{store, "TestRowsOfChildTablesAreLeftAlone"},
 	},
 	{
@@ -288,12 +288,12 @@ var rowMutations = []mutation{
 	},
 	{
 		"a deadline that comes back",
-		overlay.Change{File: relay + "/event/deadline.go", Old: `if !d.passed() {`, New: `if !d.expired {`},
+		overlay.Change{File: relay + "/event/clock.go", Old: `if !d.passed() {`, New: `if !d.expired {`},
 		test{relay + "/event", "TestExtendDelaysDeadlineContext"},
 	},
 	{
 		"a deadline that a suspended machine does not notice",
-		overlay.Change{File: relay + "/event/deadline.go", Old: ` || !now.Round(0).Before(d.at.Round(0))`},
+		overlay.Change{File: relay + "/event/clock.go", Old: ` || !now.Round(0).Before(d.at.Round(0))`},
 		test{relay + "/event", "TestEitherClockAloneEndsADeadline"},
 	},
 	{

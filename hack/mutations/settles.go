@@ -16,7 +16,7 @@ var settleMutations = []mutation{
 	},
 	{
 		"unsettled rows that are forgotten with the session",
-		overlay.Change{File: shards + "/pending.go", Old: ` || r.isStuck`},
+		overlay.Change{File: shards + "/removal.go", Old: ` || r.isStuck`},
 		test{shards, "TestRowsThatCannotBeSettledStopClaimsAndArePublishedOnce/the session ends"},
 	},
 	{

@@ -68,32 +68,32 @@ var shardMutations = []mutation{
 	},
 	{
 		"a shard sample that reads all dead rows each time",
-		overlay.Change{File: shards + "/search.go", Old: `cursor.End, v.SearchLimit()}`, New: `cursor.End, v.SampleFrom(shard)}`},
+		overlay.Change{File: shards + "/positions.go", Old: `cursor.End, v.SearchLimit()}`, New: `cursor.End, v.SampleFrom(shard)}`},
 		test{shards, "TestSamplesDoNotReadDeadRowsOfAHeldSnapshotAgain"},
 	},
 	{
 		"a shard sample that passes an open writer",
-		overlay.Change{File: shards + "/cursor/search.go", Old: `limit := v.watermark.value`, New: `limit := v.watermark.highest`},
+		overlay.Change{File: shards + "/cursor/cursor.go", Old: `limit := v.watermark.value`, New: `limit := v.watermark.highest`},
 		test{shards, "TestSamplePositionPassesNoRowThatWaits"},
 	},
 	{
 		"a shard sample that passes a long writer",
-		overlay.Change{File: shards + "/cursor/search.go", Old: `min(limit, below)`, New: `max(limit, below)`},
+		overlay.Change{File: shards + "/cursor/cursor.go", Old: `min(limit, below)`, New: `max(limit, below)`},
 		test{shards, "TestSampleCountsALongWriterThatNoClaimHasSeenEnd"},
 	},
 	{
 		"a shard sample that repeats a scan that has timed out",
-		overlay.Change{File: shards + "/cursor/search.go", Old: `max(s.searchFrom, min(s.position, v.SearchLimit()))`, New: `s.searchFrom`},
+		overlay.Change{File: shards + "/cursor/cursor.go", Old: `max(s.searchFrom, min(s.position, v.SearchLimit()))`, New: `s.searchFrom`},
 		test{shards, "TestSampleThatTimesOutContinuesWhereClaimsAre"},
 	},
 	{
 		"a shard claim that repeats a scan that has timed out after some rows",
-		overlay.Change{File: shards + "/abandon.go", Old: `if timedOut && !claim.isListed`, New: `if timedOut && len(claim.rows) == 0`},
+		overlay.Change{File: shards + "/claim.go", Old: `if timedOut && !claim.isListed`, New: `if timedOut && len(claim.rows) == 0`},
 		test{shards, "TestClaimThatTimesOutAfterSomeRowsScansLessNextTime"},
 	},
 	{
 		"a shard search for low rows that always starts with the same shard",
-		overlay.Change{File: shards + "/search.go", Old: `rotated(owner.All(), l.next)`, New: `owner.All()`},
+		overlay.Change{File: shards + "/positions.go", Old: `rotated(owner.All(), l.next)`, New: `owner.All()`},
 		test{shards, "TestShardsTakeTurnsInTheSearchForLowRows"},
 	},
 	{
@@ -123,7 +123,7 @@ var shardMutations = []mutation{
 	},
 	{
 		"a shard batch whose payloads overlap",
-		overlay.Change{File: "relay/outbox/sqlstore/payload_buffer.go", Old: `append(b.space, payload...)`, New: `append(b.space, payload...)[:start]`},
+		overlay.Change{File: "relay/outbox/sqlstore/content.go", Old: `append(b.space, payload...)`, New: `append(b.space, payload...)[:start]`},
 		test{shards, "TestSettleAndClaimKeepsEachPayload"},
 	},
 	{
@@ -138,7 +138,7 @@ var shardMutations = []mutation{
 	},
 	{
 		"a shard that forgets a published row that is locked",
-		overlay.Change{File: shards + "/settle_by_key.go", Old: `setRecorded(remaining, false)`},
+		overlay.Change{File: shards + "/removal.go", Old: `setRecorded(remaining, false)`},
 		test{shards, "TestLockedRowIsPublishedOnceAndDeletedLater"},
 	},
 	{

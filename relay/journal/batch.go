@@ -263,3 +263,181 @@ func (b *Batch) committed(w Write) {
 		s.uncounted = 0
 	}
 }
+
+// IsClosed says whether rows of the batch may be settled (invariant 6).
+func (b *Batch) IsClosed() bool { return b == nil || !b.mayBeEntered || b.isClosed }
+
+// Closing returns the write that closes the entry, for a transaction that also settles. closed must follow its commit.
+func (b *Batch) Closing() (w Write, closed func()) {
+	w = b.write()
+	if !b.hasFailed() {
+		w.FailedRepeats = b.stored.FailedRepeats
+	}
+	if w.Entry == nil {
+		w.FailedRepeats, w.EntryShards = 0, 0
+	} else if b.progress != nil { // Shards without a part need not wait for the next repeat.
+		w.EntryShards = b.shardsOf(b.progress.Parts)
+	}
+	// If a crash brought back a part that was refused, its repeat would be in doubt.
+	w.IsDurable = w.InDoubt > 0 || b.IsRepeat() || !b.isAcknowledged(b.written)
+	return w, func() {
+		b.committed(w)
+		b.isClosed = true
+		b.rememberPublished()
+	}
+}
+
+func (b *Batch) rememberPublished() {
+	if b.progress == nil {
+		return
+	}
+	b.journal.mu.Lock()
+	defer b.journal.mu.Unlock()
+	for _, i := range b.progress.Published {
+		b.journal.history.setPublished(&b.claim.Rows[i])
+		delete(b.journal.counted, b.claim.Rows[i].EventID)
+	}
+}
+
+// Close closes the entry in a transaction of its own. It is safe to repeat.
+func (b *Batch) Close(ctx context.Context, commit Commit) error {
+	if b.IsClosed() {
+		return nil
+	}
+	w, closed := b.Closing()
+	err := commit(ctx, w)
+	if err == nil {
+		closed()
+	}
+	return err
+}
+
+func (b *Batch) isAcknowledged(parts []event.Part) bool {
+	isPublished := make([]bool, len(b.claim.Rows))
+	for _, i := range b.progress.Published {
+		isPublished[i] = true
+	}
+	return !slices.ContainsFunc(parts, func(p event.Part) bool {
+		return slices.ContainsFunc(p.Events, func(i int) bool { return !isPublished[i] })
+	})
+}
+
+// hasFailed says whether a repeat has left parts, and not because of an outage. An old entry is in doubt anyway.
+func (b *Batch) hasFailed() bool { return b.progress != nil && (b.progress.IsUnanswered || b.isOld()) }
+
+// OpenEvents are those whose outcome only a repeat can tell. Their rows must not change.
+func (b *Batch) OpenEvents() (events []int) {
+	if b == nil || b.progress == nil {
+		return nil
+	}
+	for _, part := range b.progress.Parts {
+		events = append(events, part.Events...)
+	}
+	return events
+}
+
+// Finish follows the last try to close. Shards whose entry may still have parts get no claim until it is repeated.
+func (b *Batch) Finish() {
+	isLeft := !b.IsClosed() || len(b.OpenEvents()) > 0
+	if !isLeft && !b.IsRepeat() {
+		return
+	}
+	j := b.journal
+	if isLeft {
+		j.endTerm()
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	switch {
+	case !b.IsRepeat():
+		for _, s := range b.shards {
+			j.shards[s.id] = shard{}
+		}
+	case !b.IsClosed(): // The write may still commit.
+		j.shards[b.shards[0].id] = shard{}
+	case isLeft || b.progress == nil: // Without progress nothing was sent, as while a schema cannot be read.
+		j.nextRead = time.Now().Add(repeatPause)
+	default:
+		j.nextRead = time.Time{}
+	}
+}
+
+// An entry is given up after both. Three relays can be killed in a row while a broker restarts, but not for a minute.
+const (
+	maxFailedRepeats = 3
+	giveUpAfter      = time.Minute
+)
+
+// Adopt returns the batch that repeats the entry of home, and counts the repeat as failed until it ends. Its rows may
+// crash the relay, so they are read afterwards, and passed to SetRows.
+func (j *Journal) Adopt(ctx context.Context, table []Record, home *Record, claim Claim, commit Commit) (*Batch, error) {
+	b := j.newBatch(claim, *home)
+	isHopeless := home.FailedRepeats >= maxFailedRepeats && b.age() > giveUpAfter
+	for i := range table {
+		if r := &table[i]; home.names(r.Shard) {
+			kept, err := DecodeRows(r.Published)
+			if err != nil {
+				return nil, err
+			}
+			b.shards = append(b.shards, batchShard{shard{givenUp: r.GivenUp || isHopeless, restoredUpTo: r.RestoredUpTo}, r.Shard, kept})
+		}
+	}
+	b.shards[0].generation, b.mayBeEntered = home.Generation, true
+	w := b.write()
+	if err := commit(ctx, w); err != nil {
+		if errors.Is(err, ErrOvertaken) {
+			j.postpone(home.Shard)
+		}
+		return nil, err
+	}
+	b.committed(w)
+	return b, nil
+}
+
+// postpone lets other entries and claims go first, while a record of the entry is locked.
+func (j *Journal) postpone(home int64) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.shards[home] = shard{takeAt: time.Now().Add(repeatPause)}
+}
+
+// IsRepeat says whether the batch repeats an entry. It then settles nothing.
+func (b *Batch) IsRepeat() bool { return b != nil && b.stored.Entry != nil }
+
+// MayRepeat is false for an entry that is given up.
+func (b *Batch) MayRepeat() bool { return !b.isGivenUp() }
+
+// SetRows takes the rows of e that can be sent, and the event ids of the others that are still in the outbox. A part that
+// lacks a version of its rows is in doubt (invariant 5).
+func (b *Batch) SetRows(e *Entry, rows []ClaimedRow, others []string) {
+	b.claim.Rows, b.isDoubted = rows, make([]bool, len(rows))
+	indexes := make(map[Row]int, len(rows))
+	for i := range rows {
+		indexes[rows[i].Row] = i
+	}
+	b.repeat = &event.Entry{ClusterID: e.ClusterID, Producer: e.Producer, ProducerSince: b.claimedAt.Add(e.ProducerSince.Sub(b.claim.Now))}
+	isRepeated := make([]bool, len(rows))
+	for at, part := range e.Parts {
+		if !slices.ContainsFunc(e.Rows[at], func(r Row) bool { _, has := indexes[r]; return !has }) {
+			for _, r := range e.Rows[at] {
+				part.Events, isRepeated[indexes[r]] = append(part.Events, indexes[r]), true
+			}
+		}
+		b.repeat.Parts = append(b.repeat.Parts, part)
+	}
+	var changed []int
+	for i := range rows {
+		if !isRepeated[i] {
+			changed = append(changed, i)
+		}
+	}
+	b.doubt(causeChanged, changed)
+	if b.isGivenUp() {
+		b.doubtIDs(causeGivenUp, others)
+	} else {
+		b.doubtIDs(causeChanged, others)
+	}
+	if len(rows) == 0 {
+		b.End(event.Progress{})
+	}
+}

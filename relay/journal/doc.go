@@ -65,7 +65,7 @@
 //     rows in doubt: the database was restored from a copy of its disk, has failed over with a loss, or the table was emptied.
 //     Rows that another process has published meanwhile stay uncounted.
 //  12. A row that may be in its topic is counted, also if no record of its shard names it. When a shard is taken, that covers the
-//     rows of a second journal, and rows that were in another shard under another key (shards/journal_elsewhere.go). When a batch
+//     rows of a second journal, and rows that were in another shard under another key (shards/journal_takeover.go). When a batch
 //     begins, it covers the rows that History knows to be published.
-//  13. No relay updates a row that an entry or a list of published rows names (shards/unblock.go).
+//  13. No relay updates a row that an entry or a list of published rows names (shards/blocked.go).
 package journal

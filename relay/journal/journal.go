@@ -1,11 +1,14 @@
 package journal
 
 import (
+	"context"
+	"hash/maphash"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -176,4 +179,67 @@ func (j *Journal) Failure() (err error) {
 	defer j.mu.Unlock()
 	err, j.failure = j.failure, nil
 	return err
+}
+
+// HasUncounted says whether a shard has events in doubt that only the published rows of its record stand for.
+func (j *Journal) HasUncounted(shard int64) bool {
+	if j == nil {
+		return false
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.shards[shard].uncounted > 0
+}
+
+// Restate makes the records of ready shards name only their pending rows, and counts their events in doubt. Until then a
+// record also names rows that the user has replayed or changed, and the next owner tells the two apart by their due time.
+// The caller has reserved the shards. After an error they are untaken.
+func (j *Journal) Restate(ctx context.Context, shards []Shard, commit Commit) error {
+	b := j.Begin(Claim{Commit: commit}, shards)
+	defer b.Finish()
+	b.mayBeEntered = true
+	b.End(event.Progress{})
+	return b.Close(ctx, commit)
+}
+
+// History is what a process knows to have happened. It outlives sessions, and so shows that the journal or the outbox has gone
+// back in time, which the tables themselves cannot show (invariants 11 and 12). The zero value knows nothing.
+type History struct {
+	// generations are those that are durable, by shard.
+	generations [settings.Shards]atomic.Int64
+	// published has the fingerprints of the newest published rows, each at its number modulo the length.
+	published [rememberedRows]atomic.Uint64
+}
+
+// rememberedRows take half a megabyte.
+const rememberedRows = 1 << 16
+
+// Generations are by shard. 0 stands for a record that was never seen.
+func (h *History) Generations() []int64 {
+	generations := make([]int64, len(h.generations))
+	for shard := range generations {
+		generations[shard] = h.generations[shard].Load()
+	}
+	return generations
+}
+
+func (h *History) setDurable(shard, generation int64) { h.generations[shard].Store(generation) }
+
+func (h *History) setPublished(r *ClaimedRow) {
+	h.published[r.Number&(rememberedRows-1)].Store(r.Fingerprint)
+}
+
+func (h *History) hasPublished(r *ClaimedRow) bool {
+	return r.Fingerprint != 0 && h.published[r.Number&(rememberedRows-1)].Load() == r.Fingerprint
+}
+
+var fingerprintSeed = maphash.MakeSeed()
+
+// Fingerprint is that of a ClaimedRow. It only ever raises a doubt, and never proves that a row was published.
+func Fingerprint(eventID string, number int64, createdAt time.Time) uint64 {
+	type identity struct {
+		eventID           string
+		number, createdAt int64
+	}
+	return maphash.Comparable(fingerprintSeed, identity{eventID, number, createdAt.UnixMicro()})
 }

@@ -1,6 +1,8 @@
 package journal
 
 import (
+	"encoding/binary"
+	"errors"
 	"hash/crc32"
 	"time"
 
@@ -75,4 +77,153 @@ type Entry struct {
 	event.Entry
 	// Rows are those of each part.
 	Rows [][]Row
+}
+
+// A drain writes each row twice, so the lists are binary: about 17 bytes a row. Numbers are varints, and texts and lists
+// begin with their length.
+//
+//	published  format, rows
+//	entry      format, cluster id, producer, microseconds of ProducerSince, parts
+//	part       topic, topic id, partition, producer, first sequence, compressed, rows
+//	producer   id, epoch
+//	row        id, partition, version and digest in four bytes each
+const format = 1
+
+var errFormat = errors.New("the journal has a format that this version cannot read: run the version that wrote it")
+
+// EncodeRows returns nil for no rows.
+func EncodeRows(rows []Row) []byte {
+	if len(rows) == 0 {
+		return nil
+	}
+	return appendRows([]byte{format}, rows)
+}
+
+// DecodeRows reads Record.Published.
+func DecodeRows(stored []byte) ([]Row, error) {
+	if stored == nil {
+		return nil, nil
+	}
+	d := newDecoder(stored)
+	return d.rows(), d.end()
+}
+
+// Encode returns nil for an entry without parts.
+func (e *Entry) Encode() []byte {
+	if len(e.Parts) == 0 {
+		return nil
+	}
+	b := appendProducer(appendText([]byte{format}, e.ClusterID), e.Producer)
+	b = appendNumbers(b, e.ProducerSince.UnixMicro(), int64(len(e.Parts)))
+	for i, p := range e.Parts {
+		b = appendText(appendText(b, p.Topic), string(p.TopicID[:]))
+		b = appendProducer(appendNumbers(b, int64(p.Partition)), p.Producer)
+		var compressed int64
+		if p.IsCompressed {
+			compressed = 1
+		}
+		b = appendRows(appendNumbers(b, int64(p.FirstSequence), compressed), e.Rows[i])
+	}
+	return b
+}
+
+// DecodeEntry reads Record.Entry.
+func DecodeEntry(stored []byte) (*Entry, error) {
+	d, e := newDecoder(stored), &Entry{}
+	e.ClusterID, e.Producer, e.ProducerSince = d.text(), d.producer(), time.UnixMicro(d.number())
+	for range d.length() {
+		p := event.Part{Topic: d.text()}
+		copy(p.TopicID[:], d.text())
+		p.Partition, p.Producer, p.FirstSequence = int32(d.number()), d.producer(), int32(d.number()) //nolint:gosec // They were written as such.
+		p.IsCompressed = d.number() == 1
+		e.Parts, e.Rows = append(e.Parts, p), append(e.Rows, d.rows())
+	}
+	return e, d.end()
+}
+
+func appendNumbers(b []byte, numbers ...int64) []byte {
+	for _, n := range numbers {
+		b = binary.AppendVarint(b, n)
+	}
+	return b
+}
+
+func appendText(b []byte, text string) []byte {
+	return append(appendNumbers(b, int64(len(text))), text...)
+}
+
+func appendProducer(b []byte, p event.Producer) []byte {
+	return appendNumbers(b, p.ID, int64(p.Epoch))
+}
+
+func appendRows(b []byte, rows []Row) []byte {
+	b = appendNumbers(b, int64(len(rows)))
+	for _, r := range rows {
+		b = appendText(appendText(b, r.ID), r.Partition)
+		b = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(b, r.Version), r.Digest)
+	}
+	return b
+}
+
+// decoder returns zeros after its first error.
+type decoder struct {
+	rest     []byte
+	isBroken bool
+}
+
+func newDecoder(stored []byte) *decoder {
+	d := &decoder{rest: stored}
+	d.require(d.bytes(1)[0] == format)
+	return d
+}
+
+func (d *decoder) require(ok bool) bool {
+	if !ok {
+		d.rest, d.isBroken = nil, true
+	}
+	return ok
+}
+
+func (d *decoder) end() error {
+	if d.isBroken || len(d.rest) > 0 {
+		return errFormat
+	}
+	return nil
+}
+
+func (d *decoder) bytes(n int) (b []byte) {
+	if !d.require(n <= len(d.rest)) {
+		return make([]byte, n)
+	}
+	b, d.rest = d.rest[:n], d.rest[n:]
+	return b
+}
+
+func (d *decoder) number() int64 {
+	n, size := binary.Varint(d.rest)
+	if d.require(size > 0) {
+		d.rest = d.rest[size:]
+	}
+	return n
+}
+
+func (d *decoder) length() int {
+	if n := d.number(); d.require(n >= 0 && n <= int64(len(d.rest))) {
+		return int(n)
+	}
+	return 0
+}
+
+func (d *decoder) text() string { return string(d.bytes(d.length())) }
+
+func (d *decoder) producer() event.Producer {
+	return event.Producer{ID: d.number(), Epoch: int16(d.number())} //nolint:gosec // It was written as such.
+}
+
+func (d *decoder) rows() []Row {
+	rows := make([]Row, d.length())
+	for i := range rows {
+		rows[i] = Row{d.text(), d.text(), binary.BigEndian.Uint32(d.bytes(4)), binary.BigEndian.Uint32(d.bytes(4))}
+	}
+	return rows
 }

@@ -44,8 +44,8 @@
 // period costs its row no attempt and never fails it. A relay that did not see the outage counts the attempt as usual.
 //
 // Refusing rows. A constraint, a trigger or an unreadable id can make every claim fail that reaches one row. The store
-// finds that row by bisection and passes it over (refusing_search.go). It marks the row FAILED if it can, or else tries it
-// again from time to time (refusing_review.go).
+// finds that row by bisection and passes it over (refusing.go). It marks the row FAILED if it can, or else tries it
+// again from time to time.
 //
 // Replay. A replay makes FAILED rows (or SENT rows, on request) from before a cutoff time READY and due, with reset
 // attempts and a new generation. The same statement writes the audit table, so repeating a replay does not repeat its
@@ -84,6 +84,6 @@
 //
 // # Statements
 //
-// Each statement is a file in sql/, a text/template that sql_values.go fills from the mapping; sql/shared_*.sql hold
+// Each statement is a file in sql/, a text/template that statements.go fills from the mapping; sql/shared_*.sql hold
 // the parts that several statements use. testdata has the statements of each preset as plain SQL.
 package rows

@@ -1,6 +1,7 @@
 package rows
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -8,8 +9,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
@@ -138,4 +143,141 @@ func (row refusingRow) reason() (reason, message string) {
 		cause = "its id or partition key cannot be converted to the encoding UTF-8"
 	}
 	return fmt.Sprintf("the row cannot be claimed: %s (SQLSTATE %s)", cause, server.Code), message
+}
+
+// searchTime is how long one Claim searches on after its first find. The next one continues.
+const searchTime = time.Second
+
+var errSearchEnded = errors.New("the search for refusing rows has ended early")
+
+// mayBeRefusal says whether one row can cause the error of a claim.
+func mayBeRefusal(err error) bool {
+	return (sqlstore.IsCausedByRow(err) || sqlstore.IsCausedByTrigger(err)) && outbox.GuardReason(err) == ""
+}
+
+// claimPastRefusing repeats a claim for as long as it finds rows that have made it fail.
+func (s *Store) claimPastRefusing(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, request event.ClaimRequest) (*pendingClaim, error) {
+	for end := time.Now().Add(searchTime); ; {
+		pending := s.newPendingClaim(request)
+		err := s.commitClaim(ctx, conn, stmts, pending)
+		switch {
+		case err == nil:
+			return pending, nil
+		case !mayBeRefusal(err) || maybeCommitted(err) || !s.findRefusing(ctx, conn, stmts, pending, end):
+			s.recordFailedScan(pending, pending.plan.scanRange, err)
+			return pending, err
+		case time.Now().After(end):
+			unsent := s.newPendingClaim(request)
+			unsent.more = true
+			return unsent, nil
+		}
+	}
+}
+
+// findRefusing reports whether claims pass over more rows than the failed one did.
+func (s *Store) findRefusing(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, failed *pendingClaim, end time.Time) (found bool) {
+	if s.tryClaim(ctx, conn, stmts, failed, nil) != nil { // The statement fails without any row.
+		return false
+	}
+	var list sqlstore.Query
+	if failed.request.SuspectedPoison {
+		list = stmts.Get("refusing_suspects", failed.flags...)
+	} else {
+		list = stmts.Limited(claimStatement(s.config.Order, failed.plan.scanRange), failed.request.Rows, append([]string{listsOnly}, failed.flags...)...)
+	}
+	listed, err := sqlstore.QueryAll(ctx, s.Table, conn, pgx.RowToStructByName[listedRow], list, s.claimArgs(failed))
+	if err != nil {
+		return false
+	}
+	candidates := make([]refusingRow, len(listed))
+	for i, row := range listed {
+		candidates[i].listedRow = row
+	}
+	_ = s.bisect(ctx, conn, stmts, failed, candidates, func(row refusingRow) bool { // What it has found counts after an error too.
+		isAdded := s.refusing.add(row)
+		found = found || isAdded
+		return isAdded && time.Now().Before(end)
+	})
+	return found
+}
+
+// bisect yields the rows that cannot be claimed alone, each with its error, until yield returns false.
+func (s *Store) bisect(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, like *pendingClaim, rows []refusingRow, yield func(refusingRow) bool) error {
+	_, err := sqlstore.NarrowDown(rows, mayBeRefusal, func(some []refusingRow) error {
+		err := s.tryClaim(ctx, conn, stmts, like, some)
+		if len(some) == 1 && mayBeRefusal(err) {
+			if some[0].err = err; !yield(some[0]) {
+				return errSearchEnded
+			}
+		}
+		return err
+	})
+	return err
+}
+
+// tryClaim claims the rows and rolls back.
+func (s *Store) tryClaim(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, like *pendingClaim, rows []refusingRow) error {
+	trial := stmts.Get("refusing_trial")
+	_, err := s.DB().Reader(conn.Conn()).Try(ctx,
+		outbox.NewRead(stmts.Get("refusing_constraints").SQL), outbox.NewRead(trial.SQL, trial.Args(withListed(s.claimArgs(like), rows...))...))
+	return err
+}
+
+// withListed adds the arguments of "listedRows".
+func withListed(args pgx.NamedArgs, rows ...refusingRow) pgx.NamedArgs {
+	tids, versions := make([]string, len(rows)), make([]string, len(rows))
+	for i, row := range rows {
+		tids[i], versions[i] = row.TID, row.Version
+	}
+	args["tids"], args["versions"] = tids, versions
+	return args
+}
+
+// reviewRefusing follows a claim, and tries some refusing rows again. A constraint or trigger may refuse every row, so a row is
+// FAILED only if it refuses right after other rows were claimed. If several refuse and none works, the claim fails.
+func (s *Store) reviewRefusing(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, pending *pendingClaim) error {
+	if pending.more { // No claim has run.
+		return nil
+	}
+	othersWork := len(pending.taken) > 0
+	due := s.refusing.due(othersWork)
+	if len(due) == 0 {
+		return nil
+	}
+	var left []refusingRow
+	err := s.bisect(ctx, conn, stmts, pending, due, func(row refusingRow) bool {
+		isCertain := othersWork || sqlstore.IsEncodingError(row.err) && !sqlstore.IsCausedByTrigger(row.err)
+		isFailed := isCertain && s.failRefusing(ctx, conn, stmts, row)
+		if reason, _ := row.reason(); isFailed || !row.isLogged || isCertain && !row.isBlamed {
+			pending.unclaimable = append(pending.unclaimable, event.UnclaimableRow{Row: row.ID, Reason: reason, IsFailed: isFailed})
+		}
+		if row.isBlamed, row.isLogged = row.isBlamed || isCertain, true; !isFailed {
+			left = append(left, row)
+		}
+		return true
+	})
+	if err != nil {
+		return nil //nolint:nilerr // The claim has committed, and must go on. The rows stay passed over.
+	}
+	s.refusing.reviewed(due, left)
+	if len(left) < len(due) { // These rows, or later ones of their keys, lie below the watermark.
+		pending.more = true
+		s.rescanFrom(time.Time{})
+	}
+	if othersWork || pending.more || len(pending.poisonFailed) > 0 {
+		return nil
+	}
+	return s.refusing.tableError()
+}
+
+// failRefusing reports whether the row has become FAILED.
+func (s *Store) failRefusing(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, row refusingRow) bool {
+	if !s.config.Mapping.RecordsFailed() {
+		return false
+	}
+	reason, message := row.reason()
+	tx := &pgx.Batch{}
+	s.QueueOwnershipCheck(tx)
+	tag, err := s.RunIn(ctx, conn, tx, stmts.Get("refusing_fail"), withListed(pgx.NamedArgs{"reason": sqlstore.PrintableASCII(reason + message)}, row))
+	return err == nil && tag.RowsAffected() > 0
 }

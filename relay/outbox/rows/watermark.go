@@ -4,7 +4,75 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgtype"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
+
+// scanPlan is the part of the queue index that a claim scans, with the outages that it must not charge for.
+type scanPlan struct {
+	scanRange   scanRange
+	lowerBound  time.Time
+	outages     string
+	mayScanKeys bool
+	nextKey     *string
+}
+
+func (s *Store) planScan(started time.Time) scanPlan {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	plan := scanPlan{outages: s.mu.outages.text(), nextKey: s.mu.nextKey}
+	w := &s.mu.watermark
+	w.rewindToReleased()
+	switch {
+	case s.config.Order.ByKey:
+		plan.scanRange, plan.mayScanKeys = w.byKey(started)
+	case s.config.Order.ByPriority:
+		plan.scanRange = w.byPriority(started)
+	default:
+		plan.scanRange = w.next(started)
+	}
+	plan.lowerBound = w.lowerBound(plan.scanRange)
+	return plan
+}
+
+func (s *Store) recordScan(pending *pendingClaim, r scanRange) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.mu.outages.recordClaim(pending.now)
+	if !pending.request.SuspectedPoison {
+		s.mu.watermark.advance(pending, r)
+		s.mu.nextKey = pending.nextKey
+	}
+	// Ordered claims find overdue rows by their keys, so they need no lookback.
+	if !pending.request.SuspectedPoison && !s.config.Order.ByKey {
+		s.mu.watermark.lookback.finished(r, pending.started, time.Since(pending.started))
+	}
+}
+
+func (s *Store) recordFailedScan(pending *pendingClaim, r scanRange, err error) {
+	overload := outbox.Classify(err).Overload
+	if pending.now.IsZero() || pending.request.SuspectedPoison || !overload && !sqlstore.IsCausedByRow(err) {
+		return
+	}
+	if overload {
+		s.shrinkNextClaim(pending.request.Rows)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.mu.watermark.scanFailed(pending, r, s.config.Order.ByKey)
+}
+
+// claimStatement names the claim's file. Priorities need a full scan; without one the oldest rows go first.
+func claimStatement(o sqlstore.Order, r scanRange) string {
+	switch {
+	case o.ByKey:
+		return "claim_ordered"
+	case o.ByPriority && r == fullScan:
+		return "claim_priority"
+	}
+	return "claim"
+}
 
 // scanRange is how far below the low watermark a claim scans the queue index.
 type scanRange int
@@ -173,4 +241,58 @@ func (s *Store) rescanFrom(oldest time.Time) {
 	case w.releasedSince.IsZero() || oldest.Before(w.releasedSince):
 		w.releasedSince = oldest
 	}
+}
+
+const (
+	// lookbackBudget is how much longer than a recent scan a lookback scan may take.
+	lookbackBudget = 100 * time.Millisecond
+	// unlimited is the depth from which a lookback scan has no lower end.
+	unlimited = 1024 * minLookback
+)
+
+// lookback is how far below the watermark a lookback scan begins. Such a scan finds rows that were
+// overdue when they were committed. It has no lower end while that is cheap. A held snapshot
+// keeps dead index entries, and then the depth follows lookbackBudget.
+type lookback struct {
+	depth time.Duration
+	// recentScanCost is the time of the fastest recent scan since the last wider one; 0: there was none.
+	recentScanCost time.Duration
+	// growAt keeps the depth from running into the same dead entries again and again.
+	growAt time.Time
+}
+
+// below is where a lookback scan begins; zero: at the oldest row.
+func (l *lookback) below(watermark time.Time) time.Time {
+	if l.depth >= unlimited {
+		return time.Time{}
+	}
+	return watermark.Add(-max(l.depth, minLookback))
+}
+
+// finished adapts the depth to what a claim has cost.
+func (l *lookback) finished(r scanRange, started time.Time, cost time.Duration) {
+	if r == recentScan {
+		if l.recentScanCost == 0 || cost < l.recentScanCost {
+			l.recentScanCost = cost
+		}
+		return
+	}
+	extra := cost - l.recentScanCost
+	l.recentScanCost = 0
+	switch {
+	case r == fullScan:
+		if extra <= lookbackBudget {
+			l.depth = unlimited
+		}
+	case extra > lookbackBudget:
+		l.depth /= 1 + extra/lookbackBudget // At least by half.
+		l.growAt = started.Add(pauseFactor * extra)
+	case extra <= lookbackBudget/2 && !started.Before(l.growAt):
+		l.depth = min(2*max(l.depth, minLookback), unlimited)
+	}
+}
+
+// failed returns to the least depth: the server has ended a scan, or refused a row in it.
+func (l *lookback) failed(started time.Time, cost time.Duration) {
+	*l = lookback{growAt: started.Add(pauseFactor * max(cost, expensiveScan))}
 }

@@ -4,13 +4,17 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/relayfleet/relayfleet/relay/journal"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
+
+// This file marks the rows that must wait for an earlier event of their key, and makes them due again once that event has gone.
 
 // MarkBlocked continues where a claim has met blocked rows: it reads that many rows of one shard, marks the blocked ones, and
 // hands out none. It reports whether there was such a shard, and sends no statement if there is none.
@@ -82,4 +86,138 @@ func (c *claim) keys() []int64 {
 	}
 	slices.Sort(keys)
 	return slices.Compact(keys)
+}
+
+// An update gives a row a new version. The journal and pendingRemoval name rows by their version, so the event of a row that
+// they name would be published again (guarantees I13 and I15). A relay therefore delays, blocks or fails a row only if
+//
+//   - its shard is ready, so that no entry of an earlier batch or owner names it;
+//   - it is in no batch, or the entry of its batch is closed and has no part with it;
+//   - it is not in pendingRemoval, and its shard's record names no other rows that are still in the outbox.
+//
+// A claim has most of this from its plan, and the rest from restateRecords. Unblocking runs outside claims, so the planner
+// checks these conditions for it (mayUnblock).
+
+// restateRecords precedes a claim that may update rows which were published, and then replayed or changed by the user. The next
+// owner would take a blocked replay for an event in doubt, and a delayed event in doubt for a replay.
+func (c *connection) restateRecords(ctx context.Context, claim *claim) error {
+	if c.journal == nil || !claim.isRetry && !slices.ContainsFunc(claim.scans, func(s *scan) bool { return c.journal.HasUncounted(s.shard) }) {
+		return nil
+	}
+	var shards []journal.Shard
+	pending := c.planner.pendingRows()
+	for _, id := range slices.Sorted(slices.Values(claim.shards())) {
+		shard := journal.Shard{ID: id, MayHavePoison: true} // Only a batch can show that the poison event has passed.
+		for _, r := range rowsWhere(pending, func(i int) bool { return shardOf(pending[i].keyHash) == id }) {
+			shard.Pending = append(shard.Pending, r.inJournal())
+		}
+		shards = append(shards, shard)
+	}
+	if len(shards) == 0 {
+		return nil
+	}
+	err := c.journal.Restate(ctx, shards, c.tryJournalWrite)
+	if errors.Is(err, journal.ErrOvertaken) {
+		return errRescan
+	}
+	return err
+}
+
+// mayUnblock requires mu.
+func (p *planner) mayUnblock(shard int64) bool {
+	return p.isReady(shard) && !p.journal.HasUncounted(shard)
+}
+
+// unblocking is one run of unblock.sql.
+type unblocking struct {
+	keys []int64
+	// pending are the numbers of pendingRemoval, of any epoch: a row that is left out in error only waits longer,
+	// because block_retries.sql blocks a later row again.
+	pending []int64
+}
+
+// newUnblocking requires mu.
+func (p *planner) newUnblocking(keys []int64) unblocking {
+	u := unblocking{keys: keys, pending: make([]int64, len(p.pending.rows))}
+	for i := range p.pending.rows {
+		u.pending[i] = p.pending.rows[i].number
+	}
+	return u
+}
+
+func (tx *transaction) queueUnblock(u unblocking, unblocked *int) {
+	if len(u.keys) > 0 {
+		tx.queueExec("unblock", pgx.NamedArgs{"keys": u.keys, "pending_removal": u.pending}, unblocked)
+	}
+}
+
+// beginUnblocking returns those of the keys that may be unblocked now. Their shards get no claim of retries until
+// endUnblocking. Batches of queued rows go on, because they have no delayed row. The caller holds the shards.
+func (p *planner) beginUnblocking(keys []int64) unblocking {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	var free []int64
+	shards := p.owner.Shards()
+	for _, key := range keys {
+		id := shardOf(key)
+		switch s := &p.shards[id]; {
+		case !shards[id].Owned || !p.mayUnblock(id):
+		case !s.retriesInUse:
+			free = append(free, key)
+		case s.keysToUnblock == nil:
+			s.keysToUnblock = map[int64]bool{key: true}
+		default:
+			s.keysToUnblock[key] = true
+		}
+	}
+	for _, key := range free {
+		p.shards[shardOf(key)].retriesInUse = true
+	}
+	return p.newUnblocking(free)
+}
+
+// endUnblocking reports whether retries may have waited for it.
+func (p *planner) endUnblocking(u unblocking) (retriesDue bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, key := range u.keys {
+		s := &p.shards[shardOf(key)]
+		s.retriesInUse, retriesDue = false, retriesDue || s.retriesDue
+	}
+	return retriesDue
+}
+
+// unblockingAfter returns the keys of a batch of retries, and the other keys of its shard that have waited for its end.
+func (p *planner) unblockingAfter(claim *claim) (own, others unblocking) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	id := claim.scans[0].shard
+	waiting := p.shards[id].keysToUnblock
+	if p.shards[id].keysToUnblock = nil; !p.mayUnblock(id) {
+		return own, others
+	}
+	own = p.newUnblocking(claim.keys())
+	for _, key := range own.keys {
+		delete(waiting, key)
+	}
+	return own, unblocking{slices.Collect(maps.Keys(waiting)), own.pending}
+}
+
+// unblock makes the next blocked row of each key due, after a batch of retries.
+func (c *connection) unblock(ctx context.Context, claim *claim) error {
+	if !claim.isRetry {
+		return nil
+	}
+	own, others := c.planner.unblockingAfter(claim)
+	if len(own.keys) == 0 {
+		return nil
+	}
+	tx, unblocked := c.begin(), 0
+	tx.queueUnblock(own, new(int))
+	tx.queueUnblock(others, &unblocked)
+	err := tx.commit(ctx)
+	if unblocked > 0 { // The user may have queued the blocking row again by clearing its columns.
+		c.cursor.Rescan(claim.scans[0].shard)
+	}
+	return err
 }

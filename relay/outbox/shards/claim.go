@@ -2,6 +2,7 @@ package shards
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"maps"
 	"slices"
@@ -304,4 +305,97 @@ func byOrdinal(some []*row) pgx.RowToFunc[*row] {
 		}
 		return some[ordinal-1], nil
 	}
+}
+
+// read fetches the content that the claim has left out. A row that has changed meanwhile is left to the next claim,
+// together with the later rows of its key.
+func (c *connection) read(ctx context.Context, claim *claim) error {
+	reader := sqlstore.Reader{
+		Table: c.store.Table, Rows: make([]sqlstore.ClaimedRow, len(claim.rows)), MaxBytes: claim.request.Bytes,
+		Query: func(ctx context.Context, q sqlstore.RowQuery) error { return c.queryRows(ctx, claim, q) },
+	}
+	for i := range claim.rows {
+		r := &claim.rows[i]
+		reader.Rows[i] = sqlstore.ClaimedRow{Key: r.key, Bytes: r.bytes, Event: claim.events[i], IsRead: r.hasContent}
+		r.hasContent = false
+	}
+	if err := reader.Read(ctx); err != nil {
+		return err
+	}
+	for i := range reader.Rows {
+		claim.events[i], claim.rows[i].hasContent = reader.Rows[i].Event, reader.Rows[i].IsRead
+		claim.events[i].ID = cmp.Or(claim.events[i].ID, claim.rows[i].eventID)
+	}
+	if len(reader.Rows) < len(claim.rows) {
+		c.planner.resize(len(claim.rows), len(reader.Rows), claim.request.Rows)
+	}
+	changed := map[int64]bool{}
+	claim.remove(func(r *row) bool {
+		changed[r.keyHash] = changed[r.keyHash] || !r.hasContent
+		return changed[r.keyHash]
+	})
+	return nil
+}
+
+// queryRows uses the claim's connection, unless an unreadable row has closed it or used up its time.
+func (c *connection) queryRows(ctx context.Context, claim *claim, q sqlstore.RowQuery) error {
+	some := make([]*row, len(q.Rows))
+	for place, i := range q.Rows {
+		some[place] = &claim.rows[i]
+	}
+	query := func(ctx context.Context, c *connection) error {
+		args, tx := c.rowArgs(some), c.begin()
+		args["max_bytes"] = q.MaxBytes
+		tx.queue(q.Statement, args).Query(q.Scan)
+		return tx.commit(ctx)
+	}
+	if end, _ := ctx.Deadline(); !q.MayOverlap && !c.conn.Conn().IsClosed() && time.Until(end) > c.store.DB().StatementTimeout() {
+		return query(ctx, c)
+	}
+	return c.store.withConnection(context.WithoutCancel(ctx), c.session, query)
+}
+
+// abandon ends a claim that has failed, and makes the next one avoid the cause. It returns the error to report.
+func (c *connection) abandon(ctx context.Context, claim *claim, err error) error {
+	if claim.needsCrashEntry && !claim.isListed && c.failUnreadableIDs(ctx, claim, err) {
+		err = errRescan
+	}
+	timedOut, mayBeRow := sqlstore.IsTimeout(err), sqlstore.MayBeUnreadable(err)
+	// claim.sql cannot tell which row it has failed on. Shards on probation are listed without content, and read.sql can.
+	mayBeContent := !claim.needsCrashEntry && !claim.isListed && (timedOut || mayBeRow)
+	for _, scan := range claim.scans {
+		if timedOut && !claim.isListed { // The server may have sent some rows before it met too many dead ones.
+			c.cursor.TimedOut(scan.shard)
+		}
+		switch {
+		case mayBeContent:
+			scan.crashes.Distrust(claim.request.Rows)
+		case mayBeRow: // Suspected shards are claimed one by one, so the others go on.
+			scan.crashes.Failed(claim.passed(scan), claim.limit)
+		default:
+			scan.crashes.Abandoned(claim.passed(scan))
+		}
+	}
+	if timedOut {
+		c.planner.timedOut(claim.limit, c.stmts.Layout.Sequence.HasPosition())
+	}
+	_ = c.clearEntries(ctx, claim) // The next claim of these shards writes them again.
+	c.store.survived(claim)
+	claim.free(claim.scans)
+	// A response that is too large also hides the results of the guards.
+	if mayBeContent && mayBeRow && (claim.isListing || errors.Is(err, outbox.ErrResponseTooLarge)) {
+		return errRescan
+	}
+	return err
+}
+
+// failUnreadableIDs reports whether it has removed the cause of err. If it fails, the next claim leads here again.
+func (c *connection) failUnreadableIDs(ctx context.Context, claim *claim, err error) bool {
+	rows := c.store.FindUnreadableIDs(ctx, c.conn, c.stmts, err, claim.listArgs())
+	if rows == nil {
+		return false
+	}
+	tx, failed := c.begin(), 0
+	tx.queueExec("unreadable_fail", rows, &failed)
+	return tx.commit(ctx) == nil && failed > 0
 }

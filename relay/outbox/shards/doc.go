@@ -29,8 +29,8 @@
 // With delivery exactly once, each batch has an entry in the journal, which the publisher writes and the settle closes
 // (journal.go). A shard gets no claim before its entries are repeated (journal_takeover.go). Package journal has the protocol.
 //
-// Four tasks run beside the batches (tasks.go): Balance keeps the shards, FollowTable finds due retries and, by need, raises
-// the low watermark (writers.go), FindLowRows searches below the positions, and TakeBackCrashes corrects the crash table.
+// Four jobs run beside the batches (Store.Run): Balance keeps the shards, FollowTable finds due retries and, by need, raises
+// the low watermark (positions.go), FindLowRows searches below the positions, and TakeBackCrashes corrects the crash table.
 //
 // On a partitioned table the statements skip the empty partitions. sqlstore.Partitions says why that hides no row.
 //
@@ -43,18 +43,18 @@
 // # Invariants
 //
 //  1. No relay makes a row queued again. That is why a position may rise; package cursor says how far. A row that the user
-//     queues again by hand is found like a low row (search.go).
+//     queues again by hand is found like a low row (positions.go).
 //  2. A row leaves the queue only by a write that has committed. A row without one keeps its shard's position below it
 //     (claim.keepForNextScan), or is in pendingRemoval. So no event is skipped (I1).
 //  3. A shard has one owner, and is in one batch at a time. Its rows are listed by number, and a row behind a delayed or
 //     halting row of its key is marked instead of sent (blocked.go). So the events of a key keep their order (I6).
 //  4. Each transaction that writes for a shard begins with guard.sql, which fails if the session has ended (I2). Replays,
-//     retention and take_back.go need no shard, and have no guard.
+//     retention and TakeBackCrashes need no shard, and have no guard.
 //  5. A settle changes only the row that was claimed: the same version at the same address, or the same id and event id.
 //  6. Guarded commits are asynchronous, except those of the journal. Losing one repeats events, and loses none.
 //  7. The published rows of a key leave the table in their order, so a repetition ends with the key's newest event.
 //  8. A relay delays, blocks or fails a row only in a ready shard, and never a row that the journal or pendingRemoval names.
-//     The update would give the row another version, and its event would be published again (unblock.go).
+//     The update would give the row another version, and its event would be published again (blocked.go).
 //
 // # When a relay freezes
 //
@@ -75,7 +75,7 @@
 //
 // # Fields that prevent one failure
 //
-//	planner.pending              A published row that is locked would be published with every claim (pending.go).
+//	planner.pending              A published row that is locked would be published with every claim (removal.go).
 //	planner.readSequenceFirst    A new session behind many dead rows would repeat the same scan that times out.
 //	planner.rowsFit              Large payloads would be listed by the thousand, and then cut off.
 //	planner.tookRetries          A stream of retries would starve queued rows, or the reverse.

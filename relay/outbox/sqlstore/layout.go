@@ -3,10 +3,13 @@ package sqlstore
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 // Layout is what the statements of a table depend on beside the configuration.
@@ -86,4 +89,99 @@ func queryCatalog[T any](ctx context.Context, q outbox.Querier, read outbox.Read
 		return nil, err
 	}
 	return pgx.CollectRows(found, pgx.RowToStructByName[T])
+}
+
+// Sequence is a row of sequence_source.sql. The zero value stands for no sequence, or several.
+type Sequence struct {
+	OID uint32
+	// Name and Schema are quoted; Name includes the schema.
+	Name, Schema string
+	// Readable is set if the role may read the sequence's position.
+	Readable bool
+	// OfRoot is set if the sequence belongs to the table itself, not to a partition.
+	OfRoot bool
+	// Automatic is set if the sequence is the column's identity or default.
+	Automatic bool
+	// Computed is set if the default is an expression over the sequence, so its position says nothing of the rows.
+	Computed         bool
+	Cache, Increment int64
+	Cycles           bool
+}
+
+// HasPosition says whether relays can compare its position with the numbers of the rows.
+func (s Sequence) HasPosition() bool { return s.Readable && !s.Computed }
+
+// onlySequence is the one sequence that the table and all its partitions draw from.
+func onlySequence(found []Sequence) Sequence {
+	if slices.ContainsFunc(found, func(s Sequence) bool { return s.Automatic }) {
+		found = slices.DeleteFunc(found, func(s Sequence) bool { return !s.Automatic })
+	}
+	root := slices.IndexFunc(found, func(s Sequence) bool { return s.OfRoot })
+	if root < 0 || slices.ContainsFunc(found, func(s Sequence) bool { return s.OID != found[root].OID }) {
+		return Sequence{}
+	}
+	return found[root]
+}
+
+// SequenceBehind is the problem that sequence_behind.sql finds.
+func (c Config) SequenceBehind() *outbox.Problem {
+	return &outbox.Problem{Code: report.SequenceBehind, Details: []string{"sequence"}, Err: fmt.Errorf(
+		"the sequence of column %q is below the numbers of unpublished rows, so new events would overtake older ones of their key: "+
+			"it was restarted or not restored, or rows were inserted with numbers of their own", c.Mapping.Order())}
+}
+
+// Index is an index that a statement relies on.
+type Index struct {
+	// Name is its name, not quoted; Create the statement that makes it.
+	Name, Create string
+	// Serves says which statements need it, in one phrase.
+	Serves string
+}
+
+// MayOverflowIndex says whether a value of the column can be too long for an index entry. Such an id
+// stays out of our indexes: beside their other columns it would overflow before the primary key does.
+func MayOverflowIndex(column outbox.Column) bool {
+	const alwaysFit = 650 // characters of four bytes
+	isText := column.Type == "text" || column.Type == "character varying"
+	return isText && (column.Length <= 0 || column.Length > alwaysFit)
+}
+
+// Indexable is a column, or the expression that the planner puts in the place of a virtual
+// one, which PostgreSQL cannot index.
+func Indexable(shape outbox.Shape, name string) string {
+	column := shape[name]
+	if column.Virtual == "" {
+		return Quoted(name)
+	}
+	expression := fmt.Sprintf("((%s)::%s)", column.Virtual, column.Base)
+	if column.Length > 0 {
+		// The implicit cast to varchar(n); the planner does not take an explicit one for the same.
+		return fmt.Sprintf(`"varchar"(%s, %d, false)`, expression, column.Length+4)
+	}
+	return expression
+}
+
+// IndexName keeps within PostgreSQL's limit for names.
+func IndexName(table outbox.Table, suffix string) string {
+	const longest = 63 - len("_suspects")
+	name := table.Name
+	if len(name) > longest {
+		name = strings.ToValidUTF8(name[:longest], "")
+	}
+	return name + "_" + suffix
+}
+
+// Probe is a statement as a relay sends it, with arguments that match no row:
+// something to have a plan explained of, never to be run.
+type Probe struct {
+	// Name is that of its file.
+	Name string
+	SQL  string
+	Args []any
+	// Indexes are the names of those that it relies on, as Indexes and the others
+	// name them; none: the key's.
+	Indexes []string
+	// Ordered is set if the statement must find its rows without a sort, because a sort would read all due rows. Some
+	// statements sort the rows that they have taken afterwards.
+	Ordered bool
 }

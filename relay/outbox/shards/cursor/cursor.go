@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -191,4 +192,137 @@ func (v *View) rewindAll(to int64) {
 func (s *shard) rewind(to int64) {
 	s.position, s.searchFrom, s.priority = min(s.position, to), min(s.searchFrom, to), min(s.priority, to)
 	s.rewinds++
+}
+
+// longWriterAfter is how long a transaction may delay the watermark.
+const longWriterAfter = time.Second
+
+// watermark tells how far positions may rise. A transaction can commit a low number late, and a claim that started
+// above that number would publish later events of its key first.
+type watermark struct {
+	// value is the low watermark: all rows up to it are committed or never will be, except those of longWriters.
+	value int64
+	// highest is the last number that the sequence has allocated. candidate is an earlier highest, which becomes value
+	// when the transactions in awaited have ended.
+	highest, candidate int64
+	awaited            []Writer
+	awaitedSince       time.Time
+	// longWriters are open transactions that value has passed, each with a number below its rows. Waiting for them would
+	// make every claim step over all rows deleted since. Each claim checks instead that they are still open.
+	longWriters map[uint32]int64
+	// accepted is set if a scan has been accepted since Forget.
+	accepted bool
+	resets   int
+}
+
+// Writer is an open transaction that may have drawn a number.
+type Writer struct {
+	Name     string
+	Prepared bool
+	// XID is 0 until the transaction shows in snapshots.
+	XID uint32
+}
+
+// WatermarkIsBehind says whether AdvanceWatermark has anything to do.
+func (v *View) WatermarkIsBehind() bool { return v.watermark.highest > v.watermark.value }
+
+// WatermarkLag is how many numbers have been drawn above the watermark: the dead rows that scans may have to step over.
+func (v *View) WatermarkLag() uint64 {
+	return uint64(v.watermark.highest) - uint64(v.watermark.value) //nolint:gosec // The difference fits, also from Start.
+}
+
+// AdvanceWatermark takes the writers that were open at some time after before was taken.
+func (c *Cursor) AdvanceWatermark(before *View, open []Writer, now time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	w := &c.state.watermark
+	if w.resets != before.watermark.resets {
+		return
+	}
+	if len(w.awaited) > 0 {
+		w.await(stillOpen(w.awaited, open), now)
+	}
+	if len(w.awaited) == 0 {
+		w.candidate, w.awaitedSince = before.watermark.highest, now
+		w.await(open, now)
+	}
+}
+
+func (w *watermark) await(open []Writer, now time.Time) {
+	w.awaited = nil
+	for _, tx := range open {
+		switch _, isLong := w.longWriters[tx.XID]; {
+		case isLong:
+		case tx.XID != 0 && now.Sub(w.awaitedSince) >= longWriterAfter:
+			w.longWriters[tx.XID] = w.value
+		default:
+			w.awaited = append(w.awaited, tx)
+		}
+	}
+	if len(w.awaited) == 0 {
+		w.value = w.candidate
+	}
+}
+
+// stillOpen allows for a transaction that has got another name by being prepared.
+func stillOpen(awaited, open []Writer) []Writer {
+	return slices.DeleteFunc(slices.Clone(open), func(now Writer) bool {
+		return !slices.ContainsFunc(awaited, func(then Writer) bool { return now.Name == then.Name || now.Prepared && !then.Prepared })
+	})
+}
+
+// lower discards what the watermark has learnt above a number.
+func (w *watermark) lower(to int64) {
+	w.value, w.highest, w.awaited, w.resets = min(w.value, to), min(w.highest, to), nil, w.resets+1
+}
+
+// An old snapshot keeps every deleted row, and a statement has to step over them. So that searches for low rows and samples
+// of the backlog do not step over the same ones until they time out, each shard has a second position for them.
+
+// Lookback is how many numbers below the watermark are searched each time. An application that draws its numbers in
+// blocks inserts rows there.
+const Lookback = 10_000
+
+// SearchLimit is the highest value of SampleFrom. It stays below long writers, because only a claim notices their end.
+func (v *View) SearchLimit() int64 {
+	limit := v.watermark.value
+	for _, below := range v.watermark.longWriters {
+		limit = min(limit, below)
+	}
+	return max(limit, Start+Lookback) - Lookback
+}
+
+// SampleFrom is where a sample of the backlog and a search of recent numbers start: as far as searches or scans have come.
+// A low row counts once a search has found it.
+func (v *View) SampleFrom(shard int64) int64 {
+	s := &v.shards[shard]
+	return max(s.searchFrom, min(s.position, v.SearchLimit()))
+}
+
+// Search is the result of a search for the first queued row of one shard.
+type Search struct {
+	Shard int64
+	// First is the row's number, or End. Without a lower row, the next search starts at Next.
+	First, Next int64
+	// NumbersFromRows is set if the sequence cannot be read, so the watermark may have followed one number that was far too high.
+	NumbersFromRows bool
+}
+
+// Searched notes a search that was planned from before, and rewinds the shard if scans have passed the row.
+func (c *Cursor) Searched(before *View, found Search) (rewound bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s, then := &c.state.shards[found.Shard], &before.shards[found.Shard]
+	if s.rewinds == then.rewinds {
+		s.searchFrom = found.Next
+	}
+	s.searchFrom = min(s.searchFrom, found.First)
+	if found.First >= then.position {
+		return false
+	}
+	s.rewind(found.First)
+	if found.NumbersFromRows {
+		c.state.watermark.lower(found.First)
+	}
+	return true
 }

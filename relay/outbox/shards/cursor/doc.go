@@ -10,7 +10,7 @@
 // # Invariants
 //
 //  1. No queued row is below its shard's position, except the rows of long writers and low rows (both below).
-//  2. Every number up to the low watermark belongs to a transaction that has ended, or to a long writer (watermark.go).
+//  2. Every number up to the low watermark belongs to a transaction that has ended, or to a long writer.
 //  3. Only Advance raises a position: to the first row that the scan has left, and at most to the low watermark of the View,
 //     which was taken before the scan's snapshot. The scan has therefore seen every row that it passes.
 //  4. Only rewind lowers a position. A scan that was planned before a rewind does not raise the position again.
@@ -20,7 +20,7 @@
 // that it is still open. When it has ended, RewindForEndedWriters sends all shards back for its rows before any later row is used.
 //
 // A low row has a number that its transaction has not drawn from the sequence, such as an explicit id. It has no place in
-// the order of its key. A periodic search finds it and rewinds its shard (search.go). If the sequence cannot be read, the
+// the order of its key. A periodic search finds it and rewinds its shard (Searched). If the sequence cannot be read, the
 // search lowers the watermark too; the positions of other shards can then be above it until their own low rows are found.
 //
 // # Three counters

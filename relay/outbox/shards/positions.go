@@ -3,7 +3,9 @@ package shards
 import (
 	"cmp"
 	"context"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -14,6 +16,84 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/owner"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
+
+// This file reads from PostgreSQL what package cursor needs to keep the scan positions right: which writers are open, whether the
+// sequence has been set back, and which rows lie below the positions.
+
+// advanceWatermark reads from pg_locks which writers are open.
+func (s *Store) advanceWatermark(ctx context.Context, session *session) error {
+	before := session.cursor.View()
+	if !before.WatermarkIsBehind() {
+		return nil
+	}
+	return s.withConnection(ctx, session, func(ctx context.Context, c *connection) error {
+		begun := time.Now()
+		open, err := commitWith(ctx, c.begin(), pgx.RowToStructByName[cursor.Writer], "writers", nil)
+		if err == nil {
+			c.cursor.AdvanceWatermark(before, open, time.Now())
+			c.lagCost.read(time.Since(begun))
+		}
+		return err
+	})
+}
+
+// lagCost decides when pg_locks is worth a read, which takes 60 ms beside 50,000 locks of other sessions: once the lag of the
+// watermark has cost the claims as much.
+type lagCost struct{ wasted, lastRead atomic.Int64 }
+
+// Estimates of the database's time.
+const (
+	deadRowCost = 30 * time.Nanosecond
+	// idleScanCost is what isStillEmpty saves, which needs a watermark without lag.
+	idleScanCost = 200 * time.Microsecond
+	minReadCost  = time.Millisecond
+	// maxReadCost keeps one stall of the database from stopping the watermark for long.
+	maxReadCost = 100 * time.Millisecond
+)
+
+// scanned notes a claim whose scans may have stepped over lag dead rows.
+func (l *lagCost) scanned(lag uint64, isIdle bool) {
+	if lag > 0 && isIdle {
+		l.wasted.Add(int64(idleScanCost))
+	}
+	l.wasted.Add(int64(min(lag, uint64(maxReadCost/deadRowCost)+1)) * int64(deadRowCost)) //nolint:gosec // It is small.
+}
+
+func (l *lagCost) read(took time.Duration) {
+	l.wasted.Store(0)
+	l.lastRead.Store(int64(min(took, maxReadCost)))
+}
+
+func (l *lagCost) exceedsRead() bool {
+	return l.wasted.Load() >= max(l.lastRead.Load(), int64(minReadCost))
+}
+
+// compareSequence fails if new events would overtake an unpublished row. Such a row may be in no claim for a long time:
+// it can be delayed, FAILED or behind a backlog. The comparison is therefore repeated without a sign of trouble, by one
+// claim only, so that the other workers go on during a slow one.
+func (c *connection) compareSequence(ctx context.Context) error {
+	started := time.Now()
+	behind, err := commitWith(ctx, c.begin(), pgx.RowTo[bool], "sequence_behind", nil)
+	c.nextComparison.reset(comparisonWait(time.Since(started)))
+	switch {
+	case slices.Contains(behind, true):
+		return sqlstore.Config(c.store.config).SequenceBehind()
+	case err != nil && !outbox.Classify(err).Overload: // A search that times out must not stop a large backlog.
+		return err
+	}
+	return nil
+}
+
+const (
+	minComparisonWait = 15 * time.Second
+	// maxComparisonWait keeps one stall of the database from suspending comparisons for hours.
+	maxComparisonWait = 5 * time.Minute
+)
+
+// comparisonWait limits comparisons to 0.5 % of the time. One can read all delayed and FAILED rows; see sequence_behind.sql.
+func comparisonWait(took time.Duration) time.Duration {
+	return min(max(200*took, minComparisonWait), maxComparisonWait)
+}
 
 // FindLowRows sends claims back for rows below the scan positions: those with an explicit id, or with a number that an earlier
 // transaction has drawn. It searches the recent numbers of all shards, and the older ones of as many as its budget allows.

@@ -1,0 +1,212 @@
+package rows
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/report"
+)
+
+const (
+	// searchInterval spaces the searches for a lost claim, which the server may still be running.
+	searchInterval = time.Second
+	// clockSlack widens the window in which a lost claim's leases end, against
+	// the time between the relay's clock reading and the server's.
+	clockSlack = 2 * time.Second
+)
+
+// lostClaim is a claim that may hold rows of which the relay knows nothing.
+type lostClaim struct {
+	token    string
+	started  time.Time
+	searchAt time.Time
+}
+
+// rememberForRelease notes the tokens that the rows of a claim may have. Without a token
+// they cannot be found, and their lease must end.
+func (s *Store) rememberForRelease(pending *pendingClaim) {
+	if s.config.Mapping.ClaimToken == "" {
+		return
+	}
+	if pending.request.SuspectedPoison { // The lease may end before the rows can be released.
+		s.rememberSurvival(survival{pending.isolatedToken(), pending.started})
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.mu.lost = append(s.mu.lost, lostClaim{token: pending.token.String(), started: pending.started})
+	if pending.request.SuspectedPoison {
+		s.mu.lost = append(s.mu.lost, lostClaim{token: pending.isolatedToken().String(), started: pending.started})
+	}
+}
+
+// recoverLost releases the rows of claims whose response was lost.
+func (s *Store) recoverLost(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) error {
+	for _, lost := range s.lostClaimsDue() {
+		found, err := s.recoverClaim(ctx, conn, stmts, lost)
+		if err != nil {
+			return err
+		}
+		s.recordSearch(lost, found)
+		if found {
+			s.rescanFrom(time.Time{})
+		}
+	}
+	return nil
+}
+
+// lostClaimsDue forgets the claims that are over and returns those to be looked for.
+func (s *Store) lostClaimsDue() []lostClaim {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := time.Now()
+	s.mu.lost = slices.DeleteFunc(s.mu.lost, func(l lostClaim) bool {
+		return now.Sub(l.started) > s.config.Lease+s.ResponseTimeout()
+	})
+	return slices.DeleteFunc(slices.Clone(s.mu.lost), func(l lostClaim) bool { return now.Before(l.searchAt) })
+}
+
+func (s *Store) recoverClaim(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, lost lostClaim) (found bool, err error) {
+	earliest := s.config.Lease - time.Since(lost.started) - clockSlack
+	args := pgx.NamedArgs{"token": lost.token, "earliest": max(0, earliest), "latest": s.config.Lease + clockSlack}
+	names := []string{"release_lost_claim"}
+	if s.config.Mapping.Counter() != "" {
+		names = append(names, "release_lost_poison_claim")
+	}
+	for _, name := range names {
+		err = sqlstore.RetryOnConflict(func() error {
+			tag, err := s.Run(ctx, conn, stmts.Get(name), args)
+			found = found || tag.RowsAffected() > 0
+			return err
+		})
+		if err != nil {
+			return found, err
+		}
+	}
+	return found, nil
+}
+
+func (s *Store) recordSearch(lost lostClaim, found bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	i := slices.IndexFunc(s.mu.lost, func(l lostClaim) bool { return l.token == lost.token })
+	switch {
+	case i < 0:
+	case found:
+		s.mu.lost = slices.Delete(s.mu.lost, i, i+1)
+	default:
+		s.mu.lost[i].searchAt = time.Now().Add(searchInterval)
+	}
+}
+
+// To other relays, an expired lease looks like a crash. Only the relay that held the lease knows that it has survived,
+// so it takes back the one kind of claim that can make an event FAILED: that of an isolated event (guarantee I3).
+
+// survival is an isolated claim that has ended, perhaps without a recorded outcome.
+type survival struct {
+	token   uuid.UUID
+	started time.Time
+}
+
+// Survived follows the last write for an isolated batch, unless that was to mark its event FAILED. After an error, the next
+// claim tries again.
+func (s *Store) Survived(ctx context.Context, b event.Batch) {
+	s.rememberSurvival(survival{b.Token, b.Started})
+	_ = s.WithConnection(ctx, s.takeBack)
+}
+
+func (s *Store) rememberSurvival(claims ...survival) {
+	if canFailPoison(s.config.Mapping) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.mu.survived = append(s.mu.survived, claims...)
+	}
+}
+
+func (s *Store) takeSurvivals() (claims []survival) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	claims, s.mu.survived = s.mu.survived, nil
+	return claims
+}
+
+// takeBackSlack covers a step of either clock. It only bounds the search among FAILED rows.
+const takeBackSlack = time.Hour
+
+func (s *Store) takeBack(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) error {
+	claims := s.takeSurvivals()
+	for i, c := range claims {
+		args := pgx.NamedArgs{
+			"isolated_token": c.token.String(), "token": withVersion(c.token, ordinaryVersion).String(), "age": time.Since(c.started) + takeBackSlack,
+		}
+		tx, first := &pgx.Batch{}, stmts.Get("take_back")
+		tx.Queue(first.SQL, first.Args(args)...)
+		// A row that rejects updates cannot become FAILED either.
+		if _, err := s.RunIn(ctx, conn, tx, stmts.Get("unfail_poison"), args); err != nil && !sqlstore.IsCausedByRow(err) {
+			s.rememberSurvival(claims[i:]...)
+			return err
+		}
+	}
+	return nil
+}
+
+// outages are the periods, on the database's clock, in which this relay could not reach it. A lease that expired
+// then costs its events no attempt. A relay that did not see an outage charges the attempt.
+type outages struct {
+	// lastClaimAt is the database's time of the last claim; zero: none yet.
+	lastClaimAt time.Time
+	// ongoing is set if the database has been unreachable since then.
+	ongoing bool
+	past    []period
+}
+
+// period is later than from, and not later than to.
+type period struct{ from, to time.Time }
+
+// maxPeriods bounds what is remembered: what expired in an outage is claimed
+// soon after it.
+const maxPeriods = 16
+
+// isOutage excludes errors of a statement, because a row may be their cause.
+func isOutage(code report.Code) bool {
+	switch code {
+	case report.Unreachable, report.StandbyMissing, report.ReadOnly, report.TLSFailed, report.AuthenticationFailed, report.DatabaseMissing:
+		return true
+	}
+	return false
+}
+
+const claiming = "claim"
+
+// recordClaim notes that the database has answered a claim at that time of its own.
+func (o *outages) recordClaim(now time.Time) {
+	if o.ongoing && !o.lastClaimAt.IsZero() && now.After(o.lastClaimAt) {
+		o.past = append(o.past, period{o.lastClaimAt, now})
+		o.past = slices.Delete(o.past, 0, max(0, len(o.past)-maxPeriods))
+	}
+	o.lastClaimAt, o.ongoing = now, false
+}
+
+// text formats the outages as a tstzmultirange.
+func (o *outages) text() string {
+	known := slices.Clone(o.past)
+	if o.ongoing && !o.lastClaimAt.IsZero() {
+		known = append(known, period{from: o.lastClaimAt})
+	}
+	var texts []string
+	for _, p := range known {
+		to := ""
+		if !p.to.IsZero() {
+			to = p.to.UTC().Format(time.RFC3339Nano)
+		}
+		texts = append(texts, "("+p.from.UTC().Format(time.RFC3339Nano)+","+to+"]")
+	}
+	return "{" + strings.Join(texts, ",") + "}"
+}
