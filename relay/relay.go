@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/audit"
+	"github.com/relayfleet/relayfleet/relay/encode"
+	"github.com/relayfleet/relayfleet/relay/encode/registry"
 	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/observe"
 	"github.com/relayfleet/relayfleet/relay/outbox"
@@ -20,8 +22,6 @@ import (
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/relay/shape"
-	"github.com/relayfleet/relayfleet/relay/shape/registry"
 	"github.com/relayfleet/relayfleet/relay/tracing"
 )
 
@@ -180,8 +180,8 @@ func (r *Relay) pipelineConfig(grace time.Duration) pipeline.Config {
 	for _, p := range r.producers[:r.workers()] {
 		c.Publishers = append(c.Publishers, p)
 	}
-	if shape.IsNeeded(s) {
-		c.NewEncoder = func() pipeline.Encoder { return shape.New(s, r.registry) }
+	if encode.IsNeeded(s) {
+		c.NewEncoder = func() pipeline.Encoder { return encode.New(s, r.registry) }
 	}
 	if r.exporter != nil {
 		c.QueueSpans = r.exporter.QueueSpans

@@ -43,7 +43,7 @@ type TableMapping struct {
 
 	// HeaderColumns are further columns that become headers. ConstantHeaders follow them.
 	HeaderColumns, ConstantHeaders []HeaderColumn
-	// ShapingColumns are the further columns that package shape needs.
+	// ShapingColumns are the further columns that package encode needs.
 	ShapingColumns []MappedColumn
 	// Filter selects the rows that relays serve. Without a column it selects all.
 	Filter Filter

@@ -1,12 +1,12 @@
-package shape
+package encode
 
 import (
 	"context"
 	"slices"
 
+	"github.com/relayfleet/relayfleet/relay/encode/registry"
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/relay/shape/registry"
 )
 
 // Encoder is the pipeline.Encoder of one worker.

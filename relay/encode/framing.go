@@ -1,4 +1,4 @@
-package shape
+package encode
 
 import (
 	"cmp"
@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/relayfleet/relayfleet/relay/encode/registry"
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/relay/shape/registry"
 )
 
 const (

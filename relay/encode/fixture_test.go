@@ -1,4 +1,4 @@
-package shape
+package encode
 
 import (
 	"net/http"
@@ -16,10 +16,10 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 	"github.com/twmb/franz-go/pkg/sr/srfake"
 
+	"github.com/relayfleet/relayfleet/relay/encode/registry"
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/relay/shape/registry"
 )
 
 // fixture is an encoder with a fake registry under a path. It is its own publisher.

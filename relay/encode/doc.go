@@ -1,4 +1,4 @@
-// Package shape is the step between store and publisher. It turns the event of a row into the record that consumers expect:
+// Package encode is step 3 of a batch (relay/pipeline/batch.go). It turns the event of a row into the record that consumers expect:
 //
 //  1. The trace context of a column becomes headers (trace_context.go).
 //  2. The payload is encoded and framed for a schema registry (framing.go; packages registry and avro).
@@ -9,9 +9,9 @@
 // # Invariants
 //
 //  1. The store's events stay unchanged. The publisher gets copies, in the same order.
-//  2. An event that cannot be shaped gets a Refusal. The publisher treats it like one of the broker, so it blocks the later events
-//     of its key, and no other.
+//  2. An event that cannot be encoded gets a Refusal. The publisher treats that like a refusal by the broker, so the event
+//     blocks the later events of its key, and no other.
 //  3. A payload is FAILED only by a schema that was read after its batch was claimed. While that read fails, the event waits and
 //     uses no attempt.
 //  4. The repeat of a journal's entry waits as a whole for such a read: a part that lacks an event could not be deduplicated.
-package shape
+package encode

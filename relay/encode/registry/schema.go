@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/sr"
 
+	"github.com/relayfleet/relayfleet/relay/encode/avro"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/relay/shape/avro"
 )
 
 // Schema is one version of a subject. It is safe for concurrent use.
