@@ -159,6 +159,7 @@ linters:
             - github.com/rcrowley/go-metrics
             - github.com/xdg-go/scram
             - github.com/relayfleet/relayfleet/relay/event
+            - github.com/relayfleet/relayfleet/relay/publish/wire
             - github.com/relayfleet/relayfleet/relay/problem
             - github.com/relayfleet/relayfleet/relay/report
             - github.com/relayfleet/relayfleet/relay/secret

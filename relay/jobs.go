@@ -103,7 +103,7 @@ const (
 
 // watchBrokerLimits turns what the producers learn into notices. It sleeps while they meet no limit.
 func (r *Relay) watchBrokerLimits(ctx context.Context) {
-	last := publish.LimitsState{IsSettled: true}
+	last := publish.ClusterSnapshot{IsSettled: true}
 	for ctx.Err() == nil {
 		if last.IsSettled {
 			select {
@@ -111,19 +111,19 @@ func (r *Relay) watchBrokerLimits(ctx context.Context) {
 			case <-ctx.Done():
 			}
 		}
-		state := r.limits.State()
+		state := r.limits.Snapshot()
 		r.noticeLimits(last, state)
 		r.lookForWorkingTopics(ctx, state)
 		last = state
 		_ = job.Sleep(ctx, watchLimitsEvery) // The loop notices the end of ctx.
 	}
-	r.noticeLimits(last, r.limits.State())
+	r.noticeLimits(last, r.limits.Snapshot())
 }
 
-func (r *Relay) noticeLimits(last, state publish.LimitsState) {
-	if !slices.Equal(last.Refusals, state.Refusals) {
+func (r *Relay) noticeLimits(last, state publish.ClusterSnapshot) {
+	if !slices.Equal(last.FailingTopics, state.FailingTopics) {
 		notice := pipeline.TopicsRefusing{}
-		for _, refusal := range state.Refusals {
+		for _, refusal := range state.FailingTopics {
 			notice.Topics = append(notice.Topics, pipeline.RefusingTopic(refusal))
 		}
 		r.observe(notice)
@@ -140,13 +140,13 @@ func (r *Relay) noticeLimits(last, state publish.LimitsState) {
 
 // lookForWorkingTopics asks the table, because a tripped circuit breaker stops the claims that would find other topics.
 // Errors are left to the circuit breakers.
-func (r *Relay) lookForWorkingTopics(ctx context.Context, state publish.LimitsState) {
+func (r *Relay) lookForWorkingTopics(ctx context.Context, state publish.ClusterSnapshot) {
 	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
 	defer cancel()
 	switch {
 	case state.NoTopicWorks:
 		topics, _ := r.db.RecentTopics(ctx, outbox.Table(r.settings.Table), r.settings.TableMapping())
-		if r.limits.AddTopics(topics); !r.limits.State().NoTopicWorks {
+		if r.limits.AddTopics(topics); !r.limits.Snapshot().NoTopicWorks {
 			r.RecheckBroker()
 		}
 	case !r.limits.FleetTopicHasWorked() && r.BrokerAvailable():

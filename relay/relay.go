@@ -65,7 +65,7 @@ type Relay struct {
 	waker    *wakeup.Waker
 	// producers has one entry per worker, and a last one so that health checks never wait for a send.
 	producers []*publish.Producer
-	limits    *publish.Limits
+	limits    *publish.ClusterState
 	// registry and exporter are nil unless the settings ask for them.
 	registry *registry.Registry
 	exporter *tracing.Exporter
@@ -114,8 +114,8 @@ func (r *Relay) openProducers(c publish.Config) (err error) {
 	c.Partitions = publish.NewPartitions(func(count, previous int) {
 		r.observe(pipeline.PartitionsChanged{Count: count, Previous: previous})
 	})
-	r.limits = publish.NewLimits(c.Topic, r.settings.Retry.MaxBackoff())
-	c.Limits = r.limits
+	r.limits = publish.NewClusterState(c.Topic, r.settings.Retry.MaxBackoff())
+	c.Cluster = r.limits
 	if c.Credentials, err = publish.NewCredentials(c); err != nil {
 		return err
 	}

@@ -8,7 +8,7 @@ const publish = "relay/publish"
 var brokerMutations = []mutation{
 	{
 		"requests that stay above the broker's limit",
-		overlay.Change{File: publish + "/request.go", Old: `r.hungUpOn = got.written`, New: `r.hungUpOn = 0`},
+		overlay.Change{File: publish + "/request.go", Old: `r.hungUpOn = got.Written`, New: `r.hungUpOn = 0`},
 		test{publish, "TestRequestsShrinkToTheBrokersLimit"},
 	},
 	{
@@ -18,12 +18,12 @@ var brokerMutations = []mutation{
 	},
 	{
 		"a TLS error after the write that is taken as not appended",
-		overlay.Change{File: publish + "/request.go", Old: `got.err = unansweredError{got.err}`},
+		overlay.Change{File: publish + "/wire/produce.go", Old: `got.Err = unansweredError{got.Err}`},
 		test{publish, "TestDamagedResponseIsRetriedWithTheSameNumbers"},
 	},
 	{
 		"a producer id that goes into a cluster without a common topic",
-		overlay.Change{File: publish + "/cluster.go", Old: `return isSame`, New: `return true`},
+		overlay.Change{File: publish + "/producer_id.go", Old: `return isSame`, New: `return true`},
 		test{publish, "TestIdleProducerIDStaysInItsCluster"},
 	},
 	{
@@ -33,12 +33,12 @@ var brokerMutations = []mutation{
 	},
 	{
 		"a copy of the database that uses the epochs of its original",
-		overlay.Change{File: publish + "/epoch.go", Old: `!= s.isInherited {`, New: `{`},
+		overlay.Change{File: publish + "/journal.go", Old: `!= s.isInherited {`, New: `{`},
 		test{publish, "TestCopyAndOriginalNeverShareAnEpoch"},
 	},
 	{
 		"an outage of one topic that stops all",
-		overlay.Change{File: publish + "/topic_health.go", Old: `case h.hasWorkingTopicBeside(to.topic):`, New: `case false:`},
+		overlay.Change{File: publish + "/topic_health.go", Old: `case h.hasWorkingTopicBeside(to.Topic):`, New: `case false:`},
 		test{publish, "TestOutageOfOneTopicPostponesItsEvents"},
 	},
 	{
@@ -48,7 +48,7 @@ var brokerMutations = []mutation{
 	},
 	{
 		"throttling that goes unnoticed",
-		overlay.Change{File: publish + "/throttle.go", Old: `t.total+added, end`, New: `t.total, end`},
+		overlay.Change{File: publish + "/cluster_state.go", Old: `t.total+added, end`, New: `t.total, end`},
 		test{publish, "TestThrottlingOfSeveralProducersCountsOnce"},
 	},
 	{

@@ -28,13 +28,13 @@ var journalMutations = []mutation{
 	},
 	{
 		"a journal's sequence numbers that are kept after a refusal",
-		overlay.Change{File: publish + "/epoch.go", Old: `other != nil && other != c`, New: `other != nil && false`},
+		overlay.Change{File: publish + "/journal.go", Old: `other != nil && other != c`, New: `other != nil && false`},
 		test{publish, "TestRefusedNumbersGoToNoOtherEvent"},
 	},
 	{
 		"a journal's repeat that takes \"out of order\" as success",
 		overlay.Change{
-			File: publish + "/result.go", Old: `errors.Is(b.Err, sarama.ErrDuplicateSequenceNumber):`,
+			File: publish + "/request.go", Old: `errors.Is(b.Err, sarama.ErrDuplicateSequenceNumber):`,
 			New: `errors.Is(b.Err, sarama.ErrDuplicateSequenceNumber), errors.Is(b.Err, sarama.ErrOutOfOrderSequenceNumber):`,
 		},
 		test{publish, "TestRepeatOutOfOrderIsInDoubtAndPublishedAgain"},
@@ -46,7 +46,7 @@ var journalMutations = []mutation{
 	},
 	{
 		"a journal entry that is replaced without the fence",
-		overlay.Change{File: publish + "/epoch.go", Old: `return s.nextEpoch(ctx)`, New: `return s.initProducerID(ctx)`},
+		overlay.Change{File: publish + "/journal.go", Old: `return s.nextEpoch(ctx)`, New: `return s.initProducerID(ctx)`},
 		test{publish, "TestReplacementFencesALateRequest"},
 	},
 	{

@@ -16,7 +16,7 @@ var roundTripMutations = []mutation{
 	},
 	{
 		"a TLS alert that counts as a refusal",
-		overlay.Change{File: publish + "/request.go", Old: `got.err = unansweredError{got.err}`},
+		overlay.Change{File: publish + "/wire/produce.go", Old: `got.Err = unansweredError{got.Err}`},
 		sampled("Produce/alert"),
 	},
 }

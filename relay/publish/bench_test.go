@@ -83,9 +83,11 @@ func BenchmarkRecordEncoding(b *testing.B) {
 		requirePublished(b, p, batches[i])
 	}
 	for range 5 {
-		for _, way := range [][2]string{{"private", "compressedRecords"}, {"public", "renamed"}} {
-			b.Run(way[0], func(b *testing.B) {
-				publish.RenameRecordsField(b, way[1])
+		for _, way := range []string{"private", "public"} {
+			b.Run(way, func(b *testing.B) {
+				if way == "public" {
+					publish.RenameRecordsField(b)
+				}
 				b.ReportAllocs()
 				used := processorTime(b)
 				for i := range b.N {

@@ -4,16 +4,16 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"net"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/IBM/sarama"
-	"github.com/rcrowley/go-metrics"
 
+	"github.com/relayfleet/relayfleet/relay/publish/wire"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
-
-// Nothing reads sarama's own metrics, whose samples take 2 MB. This is its only switch for them.
-func init() { metrics.UseNilMetrics = true }
 
 // Config is the user's Kafka settings plus the values that the relay derives for its producers.
 type Config struct {
@@ -33,21 +33,14 @@ type Config struct {
 	Ordered bool
 	// Headers selects the headers that every record gets.
 	Headers HeaderStyle
-	// Credentials, Partitions and Limits are shared by the producers of a relay. With nil, the producer has its own.
-	Credentials *Credentials
+	// Credentials, Partitions and Cluster are shared by the producers of a relay. With nil, the producer has its own.
+	Credentials *wire.Credentials
 	Partitions  *Partitions
-	Limits      *Limits
+	Cluster     *ClusterState
 
 	// maxRequestBytes limits the batches of one produce request, before compression.
 	maxRequestBytes int
 }
-
-const (
-	// defaultMessageBytes is Kafka's default, assumed for a topic whose limit cannot be read.
-	defaultMessageBytes = 1 << 20
-	// responseMargin is added to read timeouts, so that the broker's own timeout error arrives first.
-	responseMargin = 2 * time.Second
-)
 
 func (c Config) withDefaults() (Config, error) {
 	c.Kafka = c.WithDefaults()
@@ -65,14 +58,31 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Partitions == nil {
 		c.Partitions = NewPartitions(nil)
 	}
-	if c.Limits == nil {
-		c.Limits = NewLimits(c.Topic, 0)
+	if c.Cluster == nil {
+		c.Cluster = NewClusterState(c.Topic, 0)
 	}
 	c.maxRequestBytes = math.MaxInt32
 	if c.isEventHubs() {
 		c = c.withEventHubsLimits()
 	}
 	return c, nil
+}
+
+func (c Config) forWire() wire.Config {
+	return wire.Config{
+		Kafka: c.Kafka, Topic: c.Topic, ClientID: c.ClientID, RequestTimeout: c.RequestTimeout, ReplicationTimeout: c.ReplicationTimeout,
+		OnThrottle: c.Cluster.noteThrottling,
+	}
+}
+
+// NewCredentials validates c without reading files or connecting. Producers that share the result must have the
+// same servers, topic, TLS and authentication.
+func NewCredentials(c Config) (*wire.Credentials, error) {
+	c, err := c.withDefaults()
+	if err != nil {
+		return nil, fmt.Errorf("configure the credentials: %w", err)
+	}
+	return wire.NewCredentials(c.forWire()), nil
 }
 
 var codecs = map[settings.Compression]sarama.CompressionCodec{
@@ -82,26 +92,36 @@ var codecs = map[settings.Compression]sarama.CompressionCodec{
 	settings.CompressionNone: sarama.CompressionNone,
 }
 
-// kafkaVersion is the oldest supported Apache Kafka. Lower request versions are negotiated.
-var kafkaVersion = sarama.V3_9_0_0
+// Azure Event Hubs has limits that its Kafka endpoint does not announce:
+// https://learn.microsoft.com/azure/event-hubs/apache-kafka-configurations
+const (
+	// The service closes the connection above 1,046,528 bytes. The difference is
+	// left for the request header and for gzip's growth on incompressible data.
+	eventHubsRequestBytes = 1_040_000
+	// The service asks for more than 20 s and recommends at least 30 s.
+	eventHubsTimeout = 30 * time.Second
+	// eventHubsUsername identifies the service behind a proxy or a custom DNS name.
+	eventHubsUsername = "$ConnectionString"
+)
 
-// sarama disables the library's retries and background work: only this package knows the deadline.
-func (c Config) sarama(d *dialer, l *login) *sarama.Config {
-	s := sarama.NewConfig()
-	s.ClientID = c.ClientID
-	s.Version = kafkaVersion
-	s.Net.Proxy.Enable = true
-	s.Net.Proxy.Dialer = d
-	s.Net.MaxOpenRequests = 1
-	s.Net.DialTimeout = c.RequestTimeout
-	s.Net.ReadTimeout = c.RequestTimeout + responseMargin
-	s.Net.WriteTimeout = c.RequestTimeout + responseMargin
-	l.configure(s)
-	s.Metadata.Full = false
-	s.Metadata.AllowAutoTopicCreation = false
-	s.Metadata.SingleFlight = false
-	s.Metadata.RefreshFrequency = 0
-	s.Metadata.Retry.Max = 0
-	s.Metadata.Timeout = c.RequestTimeout + responseMargin
-	return s
+var eventHubsDomains = []string{
+	".servicebus.windows.net", ".servicebus.usgovcloudapi.net", ".servicebus.chinacloudapi.cn", ".servicebus.cloudapi.de",
+}
+
+func (c Config) isEventHubs() bool {
+	return slices.ContainsFunc(c.BootstrapServers, isEventHubsAddress) || c.Authentication != nil && c.Authentication.Username == eventHubsUsername
+}
+
+func isEventHubsAddress(address string) bool {
+	host, _, _ := net.SplitHostPort(strings.ToLower(address))
+	return slices.ContainsFunc(eventHubsDomains, func(domain string) bool { return strings.HasSuffix(host, domain) })
+}
+
+func (c Config) withEventHubsLimits() Config {
+	c.maxRequestBytes = eventHubsRequestBytes
+	c.ReplicationTimeout = max(c.ReplicationTimeout, eventHubsTimeout)
+	if c.Compression != settings.Gzip {
+		c.Compression = settings.CompressionNone
+	}
+	return c
 }

@@ -1,6 +1,9 @@
 package publish
 
 import (
+	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -37,8 +40,20 @@ func TestSecurityThatCannotBeConfigured(t *testing.T) {
 	}
 }
 
-func TestPasswordWithNUL(t *testing.T) {
-	_, err := newLogin(Config{Kafka: settings.Kafka{Authentication: &settings.Authentication{Type: settings.Plain}}}, nil, fileContents{username: "u", password: "\x00" + secretWord})
-	require.Equal(t, report.CredentialsInvalid, problemOf("log in", err).Code)
-	require.NotContains(t, err.Error(), secretWord)
+// Read as a length prefix, "HTTP" is more than a gigabyte.
+func TestNonKafkaPortIsDetected(t *testing.T) {
+	server := httptest.NewServer(nil)
+	defer server.Close()
+	file := filepath.Join(t.TempDir(), "password")
+	require.NoError(t, os.WriteFile(file, []byte(secretWord), 0o600))
+	for _, login := range []*settings.Authentication{nil, {Type: settings.Plain, Username: "u", PasswordFile: file}} {
+		p, err := New(Config{Kafka: settings.Kafka{BootstrapServers: []string{server.Listener.Addr().String()}, Authentication: login}, Topic: "t"})
+		require.NoError(t, err)
+		err = p.Probe(t.Context())
+		var problem *Problem
+		require.ErrorAs(t, err, &problem)
+		require.Equal(t, report.Unreachable, problem.Code)
+		require.ErrorContains(t, err, "the port does not use the Kafka protocol")
+		p.Close()
+	}
 }

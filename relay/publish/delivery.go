@@ -10,6 +10,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/publish/wire"
 )
 
 // delivery is the state of one Publish call. It sends in rounds of at most one chunk per partition.
@@ -41,7 +42,7 @@ type delivery struct {
 
 // queue holds the remaining chunks of one partition, in order.
 type queue struct {
-	target topicPartition
+	target wire.TopicPartition
 	// limit is the topic's maximum batch size in bytes.
 	limit  int
 	chunks []*chunk
@@ -80,13 +81,13 @@ func (d *delivery) isDone() bool {
 func (d *delivery) recordProblem(operation string, err error) {
 	d.discardSession = true
 	if d.problem == nil {
-		d.problem = problemOf(operation, err)
+		d.problem = wire.ProblemOf(operation, err)
 	}
 }
 
 // run sends until every queue is empty or the deadline passes.
 func (d *delivery) run(ctx context.Context, s *session) {
-	for d.dropEmpty(); len(d.queues) > 0 && ctx.Err() == nil && s.dialer.isOpen(); d.dropEmpty() {
+	for d.dropEmpty(); len(d.queues) > 0 && ctx.Err() == nil && s.client.IsOpen(); d.dropEmpty() {
 		if failed := d.round(ctx, s); len(failed) > 0 {
 			d.prepareRetries(ctx, s, failed)
 		}
@@ -113,7 +114,7 @@ func (d *delivery) dropEmpty() {
 // chunks, so blocked events are removed only after all results are applied.
 func (d *delivery) round(ctx context.Context, s *session) []failure {
 	requests, failed := d.requests(ctx, s)
-	if d.enter(ctx, s, requests) != nil { // The store reports it.
+	if d.writeJournal(ctx, s, requests) != nil { // The store reports it.
 		d.drainAll()
 		return nil
 	}
@@ -139,7 +140,7 @@ func (d *delivery) round(ctx context.Context, s *session) []failure {
 
 // causeOf prefers what the broker has answered to a retry that the deadline has cut short.
 func (q *queue) causeOf(err error) error {
-	if errors.Is(err, errTimeout) && LacksReplicas(q.err) {
+	if errors.Is(err, wire.ErrTimeout) && wire.LacksReplicas(q.err) {
 		return q.err
 	}
 	return err
@@ -164,7 +165,7 @@ func (d *delivery) prepareRetries(ctx context.Context, s *session, failed []fail
 			continue
 		}
 		retries = append(retries, f.queue)
-		renew = renew || classify(f.err).newProducerID
+		renew = renew || wire.Classify(f.err).NewProducerID
 		maxFailures = max(maxFailures, f.queue.failures)
 	}
 	if len(retries) == 0 || sleep(ctx, backoff(maxFailures)) != nil {
@@ -182,15 +183,15 @@ func (d *delivery) prepareRetries(ctx context.Context, s *session, failed []fail
 func (d *delivery) refreshTopics(ctx context.Context, s *session, queues []*queue) {
 	names := map[string]bool{}
 	for _, q := range queues {
-		names[q.target.topic] = true
+		names[q.target.Topic] = true
 	}
 	failed := s.refresh(ctx, slices.Sorted(maps.Keys(names)))
 	for _, q := range queues {
-		switch err := failed[q.target.topic]; {
+		switch err := failed[q.target.Topic]; {
 		case err == nil:
-		case !isBrokerError(err):
+		case !wire.IsBrokerError(err):
 			d.isClusterUnreachable = true
-		case d.config.Limits.topics.rowsAreAtFault(q.target.topic, err):
+		case d.config.Cluster.topics.rowsAreAtFault(q.target.Topic, err):
 			d.giveUp(failure{q, err})
 		}
 	}
@@ -202,19 +203,19 @@ func (d *delivery) shouldRetry(f failure) bool {
 	if q.failures++; q.failures == 1 {
 		q.firstFailure = time.Now()
 	}
-	v := classify(f.err)
+	v := wire.Classify(f.err)
 	// A broker brings hundreds of partitions online one by one, for longer than RetryFor. Giving up meanwhile would
 	// leave outcomes unknown and cost those rows a whole lease.
 	stalled := min(time.Since(q.firstFailure), time.Since(d.recovered))
-	return (v.class != ClassConfig || v.retry) && v.class != ClassEvent && stalled < d.retryFor(q)
+	return (v.Class != wire.ClassConfig || v.Retry) && v.Class != wire.ClassEvent && stalled < d.retryFor(q)
 }
 
 // giveUp empties a queue. Its unsent events stay Unsent, unless the failure is that of their topic alone.
 func (d *delivery) giveUp(f failure) {
 	unknown, unsent := d.drain(f.queue)
 	switch {
-	case errors.Is(f.err, errThrottled): // The broker works, and the next batch waits for it.
-	case d.mayIsolate(f.queue.target.topic, f.err):
+	case errors.Is(f.err, wire.ErrThrottled): // The broker works, and the next batch waits for it.
+	case d.mayIsolate(f.queue.target.Topic, f.err):
 		d.refuse(topicFailure{f.queue.target, unknown, unsent, f.err})
 	default:
 		d.recordProblem("send", f.err)
@@ -250,5 +251,26 @@ func (d *delivery) drain(q *queue) (unknown, unsent []int) {
 func (d *delivery) setOutcome(events []int, o event.Outcome) {
 	for _, i := range events {
 		d.outcomes[i] = o
+	}
+}
+
+const (
+	minBackoff = 50 * time.Millisecond
+	maxBackoff = time.Second
+)
+
+func backoff(failed int) time.Duration {
+	return min(minBackoff<<min(max(failed-1, 0), 10), maxBackoff)
+}
+
+// sleep waits for d, or until ctx ends.
+func sleep(ctx context.Context, d time.Duration) error {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return ctx.Err()
+	case <-ctx.Done():
+		return ctx.Err()
 	}
 }

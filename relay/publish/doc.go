@@ -1,65 +1,59 @@
-// Package publish sends claimed batches to Kafka and returns an outcome for each event. It contains all calls to
-// sarama.
+// Package publish sends claimed batches to Kafka and returns an outcome for each event. It decides what is sent and
+// when. Package wire, below it, has the connections, the logins and every request that sarama sends.
 //
 // # One Publish call
 //
 // Each worker has a Producer (producer.go) with a session: connections, a producer id and the next sequence number
 // of each partition (session.go). Publish looks up the topics, assigns the partitions and splits each partition's
 // events into chunks below the topic's size limit (plan.go). It then sends in rounds (delivery.go). A round sends
-// one chunk per partition, in one request per leader (request.go), and applies the results (result.go):
+// one chunk per partition, in one request per leader (request.go), and applies the results:
 //
 //   - Appended: the events are Published.
 //   - Refused because of a record: the broker names the record, or the chunk is bisected to find it. That event is
 //     a PermanentError or RetriableError, and the others are sent again.
 //   - Any other error: the chunk is retried with fresh metadata until RetryFor or the deadline ends.
 //
-// A chunk is encoded (record.go) and compressed (compress.go) when it is first sent. sarama adds the header of the batch.
+// A chunk is encoded and compressed when it is first sent (record.go). sarama adds the header of the batch.
 // Retries keep their partitions, even if the topic has grown.
 //
 // # Unknown outcomes
 //
 // Events are Unsent until the write of their request begins. From then on they are Unknown until a response shows whether
-// they were appended (classify.go). No error of TLS or of the network shows that, whatever its type (request.go). A chunk that
+// they were appended (wire.Classify). No error of TLS or of the network shows that, whatever its type. A chunk that
 // may have been appended is retried with the same producer id and sequence number, which the broker deduplicates.
 //
 // Those sequence numbers must never be used for other records, which the broker would drop as duplicates. So if an
 // outcome stays Unknown, the session is discarded. The events may be published again, with the same event id.
 //
-// At the deadline all connections are reset and Publish returns (dialer.go).
+// At the deadline all connections are reset and Publish returns.
 //
 // # Producer ids and clusters
 //
 // Another cluster has given the same producer id to another producer, and would drop records as that one's duplicates. So an id
-// is bound to its cluster when it is issued, and each connection must lead to that cluster before it gets a record (cluster.go).
+// is bound to its cluster when it is issued, and each connection must lead to that cluster before it gets a record (producer_id.go).
 //
 // # Exactly once
 //
 // A batch with a journal has each round written down before it is sent (journal.go), because another relay may repeat it.
-// Its sequence numbers are never given out again (epoch.go). A part is repeated only if the settings still name its topic for each
+// Its sequence numbers are never given out again. A part is repeated only if the settings still name its topic for each
 // of its events. The entry may come from a copy of the database, so a repeat never uses an epoch of the session that got the id.
 //
 // # Event failures and broker failures
 //
 // Outcomes describe events. The error, a Problem, describes the broker, or a failure of every topic in use. A broker failure
 // never makes an event fail. While another topic works, only the events of a failing topic get a RetriableError, with a
-// RetryAfter that costs no attempt (event_topics.go, topic_health.go). An event topic is a topic that a row names instead of the
+// RetryAfter that costs no attempt (topic_health.go). An event topic is a topic that a row names instead of the
 // fleet's. If it is missing or forbidden, the row is at fault and its attempts count. Topics are never created.
 //
-// # Limits
+// # What producers share
 //
-// The producers of a relay share what they learn (limits.go): failing topics, the size above which a broker closes the
-// connection (request_size.go), and throttling (throttle.go).
+// The producers of a relay share what they learn (cluster_state.go): failing topics, the size above which a broker closes the
+// connection (request_size.go), and throttling.
 //
 // # Memory
 //
 // A round sends at most 4 MiB, or one larger record. With the default budget of 32 MiB of payloads in flight, four
 // workers use less than 80 MiB, or 96 MiB with zstd. See TestRealKafka/memory.
-//
-// # Credentials
-//
-// Changed credential files are tested before they are used (credentials.go). If a broker limits the lifetime of a
-// login (KIP-368), sarama reauthenticates with the session's login or the newest token. Errors never
-// quote a login response, because it may echo the secret.
 //
 // # Why not sarama's AsyncProducer
 //

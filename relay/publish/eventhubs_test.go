@@ -4,7 +4,6 @@ import (
 	"net"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -69,7 +68,7 @@ func TestEventHubsLimitsAreKept(t *testing.T) {
 		t.Run(host, func(t *testing.T) {
 			cluster := newEventHubs(t)
 			p := newProducer(t, []string{host + ":9093"}, defaultTimeouts, func(c *publish.Config) { c.Compression = compression })
-			require.NoError(t, p.Redirect(t.Context(), cluster.ListenAddrs(), event.NewDeadline(time.Now().Add(timeout))))
+			require.NoError(t, p.Redirect(cluster.ListenAddrs()))
 			outcomes, err := publishBatch(t, p, batch)
 			require.NoError(t, err)
 			require.Equal(t, event.PermanentError, outcomes[0].Kind)

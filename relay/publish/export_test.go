@@ -1,34 +1,24 @@
 package publish
 
 import (
-	"context"
 	"testing"
 
-	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/publish/wire"
 )
 
-// Redirect opens a session that is configured for Config.Servers but connects to servers. The configured names are
-// never resolved: they are replaced before the dialer gets a deadline, and it does not dial without one.
-func (p *Producer) Redirect(ctx context.Context, servers []string, deadline *event.Deadline) error {
-	s, err := newSession(p.config, &login{}, &p.throttles, &p.background)
-	if err != nil {
-		return err
-	}
-	p.session, p.config.BootstrapServers, s.config.BootstrapServers = s, servers, servers
-	if err := s.client.RefreshBrokers(servers); err != nil {
-		return err
-	}
-	s.dialer.setDeadline(deadline)
-	if err := s.bootstrap(ctx); err != nil {
-		return err
-	}
-	return s.initProducerID(ctx)
+// Redirect makes a producer that is configured for other servers connect to these, without TLS or a login. It must precede the
+// first use of the producer, so that the configured names are never resolved.
+func (p *Producer) Redirect(servers []string) (err error) {
+	c := p.config.forWire()
+	c.BootstrapServers, c.TLS, c.Authentication = servers, nil, nil
+	p.connector, err = wire.NewConnector(c, wire.NewCredentials(c))
+	return err
 }
 
-// RenameRecordsField makes all producers look for sarama's private field under another name, until the test ends.
-func RenameRecordsField(tb testing.TB, name string) {
+// RenameRecordsField makes all producers work as if sarama had renamed its private field, until the test ends.
+func RenameRecordsField(tb testing.TB) {
 	tb.Helper()
-	original, setter := encodedRecordsSetter, findSetter(name)
-	encodedRecordsSetter = func() recordsSetter { return setter }
+	original := encodedRecordsSetter
+	encodedRecordsSetter = func() wire.RecordsSetter { return nil }
 	tb.Cleanup(func() { encodedRecordsSetter = original })
 }

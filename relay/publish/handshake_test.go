@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/publish/wire"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/authority"
@@ -26,7 +27,7 @@ func TestCertificateWithoutSubjectAltNameIsExplained(t *testing.T) {
 
 func TestUntrustedCertificate(t *testing.T) {
 	server := testnet.NewTokenEndpoint(t, nil)
-	require.Equal(t, publish.ClassConfig, publish.Classify(dialTLS(server.Listener.Addr().String())))
+	require.Equal(t, wire.ClassConfig, wire.Classify(dialTLS(server.Listener.Addr().String())).Class)
 }
 
 func dialTLS(address string) error {

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/IBM/sarama"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/publish/wire"
 )
 
 // plan gives every event its partition, and makes the chunks.
@@ -17,13 +19,13 @@ func (d *delivery) plan(ctx context.Context, s *session, p *partitioner) {
 	if s.uncompressed {
 		d.codec = sarama.CompressionNone
 	}
-	if !d.inherit(s) {
+	if !d.resumeFromJournal(s) {
 		return
 	}
 	d.rejectOversize()
 	topics := d.topics(ctx, s)
-	indexes := map[topicPartition][]int{}
-	var order []topicPartition
+	indexes := map[wire.TopicPartition][]int{}
+	var order []wire.TopicPartition
 	for i := range d.events {
 		name := d.topicOf(i)
 		t := topics[name]
@@ -35,7 +37,7 @@ func (d *delivery) plan(ctx context.Context, s *session, p *partitioner) {
 			d.recordProblem("choose a partition", err)
 			continue
 		}
-		to := topicPartition{name, partition}
+		to := wire.TopicPartition{Topic: name, Partition: partition}
 		if indexes[to] == nil {
 			order = append(order, to)
 		}
@@ -43,17 +45,17 @@ func (d *delivery) plan(ctx context.Context, s *session, p *partitioner) {
 	}
 	inherited := len(d.queues)
 	for _, to := range order {
-		if outcome, refused := d.config.Limits.topics.cached(to); refused {
+		if outcome, refused := d.config.Cluster.topics.cached(to); refused {
 			d.setOutcome(indexes[to], outcome)
 			continue
 		}
-		d.enqueue(to, topics[to.topic].limit, indexes[to], d.queues[:inherited])
+		d.enqueue(to, topics[to.Topic].Limit, indexes[to], d.queues[:inherited])
 	}
 	d.removeBlocked()
 }
 
 // enqueue keeps one queue per partition: a request has one batch for each.
-func (d *delivery) enqueue(to topicPartition, limit int, events []int, inherited []*queue) {
+func (d *delivery) enqueue(to wire.TopicPartition, limit int, events []int, inherited []*queue) {
 	chunks := d.makeChunks(events, limit)
 	if at := slices.IndexFunc(inherited, func(q *queue) bool { return q.target == to }); at >= 0 {
 		inherited[at].chunks = append(inherited[at].chunks, chunks...)
@@ -80,7 +82,7 @@ func (d *delivery) topicOf(i int) string {
 }
 
 // topics returns the usable topics of the batch. For the others it records outcomes or a problem.
-func (d *delivery) topics(ctx context.Context, s *session) map[string]*topic {
+func (d *delivery) topics(ctx context.Context, s *session) map[string]*wire.Topic {
 	events := map[string][]int{}
 	for i := range d.events {
 		if d.isUnsent(i) {
@@ -96,14 +98,143 @@ func (d *delivery) topics(ctx context.Context, s *session) map[string]*topic {
 			names = append(names, name)
 		}
 	}
-	d.config.Limits.topics.use(names)
+	d.config.Cluster.topics.use(names)
 	found, failed := s.topicsNamed(ctx, names)
 	for _, name := range slices.Sorted(maps.Keys(failed)) {
-		if err := failed[name]; isBrokerError(err) && d.mayIsolate(name, err) {
-			d.refuse(topicFailure{target: topicPartition{name, wholeTopic}, unsent: events[name], err: err})
+		if err := failed[name]; wire.IsBrokerError(err) && d.mayIsolate(name, err) {
+			d.refuse(topicFailure{target: allPartitions(name), unsent: events[name], err: err})
 		} else {
 			d.recordProblem("find the topic", err)
 		}
 	}
 	return found
+}
+
+// stickyBytes of keyless events go to one partition before the next is chosen, which gives medium-sized batches.
+const stickyBytes = 64 << 10
+
+// partitioner matches the Java producer: murmur2 over all partitions for keys, and sticky round robin over
+// writable partitions for keyless events. Its state spans batches, so small batches are spread too.
+type partitioner struct {
+	murmur2  sarama.Partitioner
+	message  sarama.ProducerMessage
+	index    int
+	runBytes int
+}
+
+func newPartitioner() *partitioner {
+	return &partitioner{murmur2: sarama.NewMurmur2Partitioner("")}
+}
+
+func (p *partitioner) choose(key []byte, size int, t *wire.Topic) (int32, error) {
+	if key == nil {
+		return p.spread(size, t), nil
+	}
+	p.message.Key = sarama.ByteEncoder(key)
+	at, err := p.murmur2.Partition(&p.message, int32(len(t.Partitions))) //nolint:gosec // Partition counts are int32 in Kafka.
+	if err != nil {
+		return 0, err
+	}
+	return t.Partitions[at], nil
+}
+
+func (p *partitioner) spread(size int, t *wire.Topic) int32 {
+	if p.runBytes += size; p.runBytes > stickyBytes {
+		p.nextRun(size)
+	}
+	choice := t.Writable
+	if len(choice) == 0 {
+		choice = t.Partitions
+	}
+	return choice[p.index%len(choice)]
+}
+
+func (p *partitioner) nextRun(size int) {
+	p.runBytes = size
+	p.index = (p.index + 1) & 0xffff
+}
+
+const (
+	// batchOverhead is the size of a record batch without records.
+	batchOverhead = 61
+	// partitionOverhead covers the topic name, the partition number and the compression frame.
+	partitionOverhead = 320
+)
+
+// chunk is a run of records of one partition that is sent as one record batch.
+type chunk struct {
+	// events are indexes into delivery.events.
+	events []int
+	// batch gets its records when it is first sent.
+	batch *sarama.RecordBatch
+	// size is an upper bound of the batch before compression.
+	size int
+	// skippedLZ4: the batch is compressed only if the broker finds it too large.
+	skippedLZ4 bool
+	// The next four fields are set with the sequence numbers.
+	target    wire.TopicPartition
+	producer  event.Producer
+	clusterID string
+	topicID   [16]byte
+	// mayBeAppended is set by an attempt with an unknown outcome. Retries then keep the producer id and sequence
+	// number, so that the broker can deduplicate them.
+	mayBeAppended bool
+}
+
+func (c *chunk) number(target wire.TopicPartition, in cluster, p event.Producer, firstSequence int32) {
+	c.target, c.producer, c.clusterID, c.topicID = target, p, in.ID, in.TopicIDs[target.Topic]
+	c.batch.ProducerID, c.batch.ProducerEpoch, c.batch.FirstSequence = p.ID, p.Epoch, firstSequence
+}
+
+// makeChunks splits events, in order, into chunks of at most limit bytes. An oversize record gets its own chunk:
+// it may fit once compressed, and otherwise it fails alone.
+func (d *delivery) makeChunks(events []int, limit int) []*chunk {
+	limit = min(limit, roundBytes, d.requestBytes)
+	var chunks []*chunk
+	first, size := 0, batchOverhead
+	for i, at := range events {
+		record := d.records[at].size()
+		if i > first && size+record > limit {
+			chunks = append(chunks, d.newChunk(events[first:i], size))
+			first, size = i, batchOverhead
+		}
+		size += record
+	}
+	return append(chunks, d.newChunk(events[first:], size).plainIfSmall())
+}
+
+// minLZ4Bytes is the smallest batch that LZ4 compresses. Below it, setting up the codec's buffers costs relay, broker
+// and consumer more than the few bytes save.
+const minLZ4Bytes = 2 << 10
+
+func (c *chunk) plainIfSmall() *chunk {
+	if c.batch.Codec == sarama.CompressionLZ4 && c.size < minLZ4Bytes {
+		c.batch.Codec, c.skippedLZ4 = sarama.CompressionNone, true
+	}
+	return c
+}
+
+// newChunk stamps the records with the send time. With the row's time, topic retention would delete events that
+// are published late.
+func (d *delivery) newChunk(events []int, size int) *chunk {
+	now := time.Now()
+	if now.Unix() < 0 {
+		now = time.Unix(0, 0) // A clock before 1970 cannot be encoded.
+	}
+	return &chunk{
+		events: events, size: size,
+		batch: &sarama.RecordBatch{
+			Version: 2, PartitionLeaderEpoch: -1, Codec: d.codec,
+			FirstTimestamp: now, MaxTimestamp: now,
+			LastOffsetDelta: int32(len(events) - 1), //nolint:gosec // A batch has far fewer events.
+		},
+	}
+}
+
+func (d *delivery) rechunk(events []int) *chunk {
+	size := batchOverhead
+	for _, at := range events {
+		size += d.records[at].size()
+	}
+	return d.newChunk(events, size)
 }

@@ -7,7 +7,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/IBM/sarama"
+
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/publish/wire"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -18,11 +21,10 @@ var errClosed = errors.New("the producer is closed")
 type Producer struct {
 	config      Config
 	partitioner *partitioner
-	throttles   throttles
+	connector   *wire.Connector
 	// lock guards session. It is a channel so that a context can end the wait.
 	lock            chan struct{}
 	session         *session
-	background      sync.WaitGroup
 	ownsCredentials bool
 
 	mu     sync.Mutex
@@ -34,25 +36,25 @@ type Producer struct {
 // New checks the configuration. It needs no broker and starts nothing.
 func New(c Config) (*Producer, error) {
 	c, err := c.withDefaults()
-	if err == nil {
-		// Report sarama's configuration errors at startup instead of at the first batch.
-		err = c.sarama(newDialer(c.RequestTimeout, nil, nil), &login{}).Validate()
+	if err != nil {
+		return nil, fmt.Errorf("configure the producer: %w", err)
 	}
 	ownsCredentials := c.Credentials == nil
-	if err == nil && ownsCredentials {
-		c.Credentials, err = NewCredentials(c)
+	if ownsCredentials {
+		c.Credentials = wire.NewCredentials(c.forWire())
 	}
+	connector, err := wire.NewConnector(c.forWire(), c.Credentials)
 	if err != nil {
 		return nil, fmt.Errorf("configure the producer: %w", err)
 	}
 	return &Producer{
-		config: c, partitioner: newPartitioner(),
+		config: c, partitioner: newPartitioner(), connector: connector,
 		lock: make(chan struct{}, 1), ownsCredentials: ownsCredentials,
 	}, nil
 }
 
 // Credentials returns the credentials in use. The caller must call their Refresh periodically.
-func (p *Producer) Credentials() *Credentials { return p.config.Credentials }
+func (p *Producer) Credentials() *wire.Credentials { return p.config.Credentials }
 
 // Publish sends the events and returns one outcome for each, in order. It returns by the deadline and writes
 // nothing after it. Cancelling ctx has the same effect as the deadline.
@@ -106,7 +108,7 @@ func (p *Producer) deliver(ctx context.Context, d *delivery, deadline *event.Dea
 	d.run(ctx, p.session)
 	d.endJournal(p.session)
 	p.noteRefusedLogin(d.problem)
-	if d.discardSession || !p.session.dialer.isOpen() {
+	if d.discardSession || !p.session.client.IsOpen() {
 		p.discard()
 	}
 }
@@ -116,18 +118,18 @@ func (p *Producer) deliver(ctx context.Context, d *delivery, deadline *event.Dea
 func (p *Producer) Probe(ctx context.Context) error {
 	at, ok := ctx.Deadline()
 	if !ok {
-		at = time.Now().Add(p.config.RequestTimeout + responseMargin)
+		at = time.Now().Add(p.config.RequestTimeout + wire.ResponseMargin)
 	}
 	deadline := event.NewDeadline(at)
 	bounded, release, err := p.acquire(ctx, deadline)
 	if err != nil {
-		return problemOf("probe", err)
+		return wire.ProblemOf("probe", err)
 	}
 	defer release()
 
 	used := p.session != nil
 	err = p.probe(bounded, deadline)
-	if err != nil && used && !isBrokerError(err) && bounded.Err() == nil {
+	if err != nil && used && !wire.IsBrokerError(err) && bounded.Err() == nil {
 		// The connections may predate a broker restart.
 		p.discard()
 		err = p.probe(bounded, deadline)
@@ -135,7 +137,7 @@ func (p *Producer) Probe(ctx context.Context) error {
 	if err == nil {
 		return nil
 	}
-	problem := problemOf("probe", err)
+	problem := wire.ProblemOf("probe", err)
 	p.noteRefusedLogin(problem)
 	p.discard()
 	if cause := context.Cause(bounded); cause != nil && !errors.Is(cause, context.DeadlineExceeded) {
@@ -152,39 +154,63 @@ func (p *Producer) probe(ctx context.Context, deadline *event.Deadline) error {
 	if p.config.Topic == "" {
 		return err
 	}
-	limits, target := p.config.Limits, topicPartition{p.config.Topic, wholeTopic}
+	state, target := p.config.Cluster, allPartitions(p.config.Topic)
 	if err == nil {
-		limits.topics.accepted(target)
-	} else if p.config.concernsTopic(target.topic, err) {
-		defer limits.signal()
-		if limits.topics.isolateAfterProbe(target, err) {
+		state.topics.accepted(target)
+	} else if p.config.concernsTopic(target.Topic, err) {
+		defer state.signal()
+		if state.topics.isolateAfterProbe(target, err) {
 			return nil
 		}
 	}
 	return err
 }
 
-func (p *Producer) noteRefusedLogin(problem *Problem) {
-	if p.session != nil && problem != nil && problem.Code == report.AuthenticationFailed {
-		p.session.login.refused()
+// createTimeout covers the creation of a topic and the election of its leaders.
+const createTimeout = 10 * time.Second
+
+// NewTopic describes a topic that is created. A zero leaves the choice to the brokers.
+type NewTopic struct {
+	Partitions        int32
+	ReplicationFactor int16
+}
+
+// IsCreationRefused is true for an error of EnsureTopic that is the broker's answer to the request to create the topic.
+func IsCreationRefused(err error) bool {
+	return errors.As(err, new(*sarama.TopicError))
+}
+
+// EnsureTopic creates the fleet's topic if it is missing, and waits some seconds for its leaders.
+// An existing topic needs no permission to create one. The error is a *Problem or a cancellation.
+func (p *Producer) EnsureTopic(ctx context.Context, topic NewTopic) (created bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, createTimeout)
+	defer cancel()
+	err = p.Probe(ctx)
+	if problem, ok := errors.AsType[*Problem](err); !ok || problem.Code != report.TopicMissing {
+		return false, err
+	}
+	if created, err = p.createTopic(ctx, topic); err != nil {
+		return false, wire.ProblemOf(fmt.Sprintf("create topic %q", p.config.Topic), err)
+	}
+	for failed := 1; ; failed++ {
+		if p.Probe(ctx) == nil || sleep(ctx, backoff(failed)) != nil {
+			return created, nil // The topic exists; a slow election is left to the circuit breaker.
+		}
 	}
 }
 
-// Close interrupts a running Publish or Probe and closes the connections.
-func (p *Producer) Close() {
-	p.mu.Lock()
-	p.closed = true
-	if p.interrupt != nil {
-		p.interrupt(errClosed)
+func (p *Producer) createTopic(ctx context.Context, topic NewTopic) (created bool, err error) {
+	deadline := event.NewDeadline(time.Now().Add(createTimeout))
+	ctx, release, err := p.acquire(ctx, deadline)
+	if err != nil {
+		return false, err
 	}
-	p.mu.Unlock()
-	p.lock <- struct{}{}
-	p.discard()
-	<-p.lock
-	waitAtMost(p.config.RequestTimeout, &p.background)
-	if p.ownsCredentials {
-		p.config.Credentials.Close()
+	defer release()
+	defer p.discard()
+	if err := p.open(ctx, deadline); err != nil {
+		return false, err
 	}
+	return p.session.client.CreateTopic(ctx, p.config.Topic, topic.Partitions, topic.ReplicationFactor)
 }
 
 // acquire takes the lock and returns a function that releases it. The context ends at the deadline or on Close.
@@ -212,30 +238,25 @@ func (p *Producer) acquire(ctx context.Context, deadline *event.Deadline) (conte
 
 // open ensures a session with a producer id, usable until the deadline.
 func (p *Producer) open(ctx context.Context, deadline *event.Deadline) error {
-	if p.session != nil && (p.config.Credentials.isStale(p.session.login) || p.session.dialer.hasClosedConnection()) {
+	if p.session != nil && !p.connector.CanReuse(p.session.client) {
 		p.discard()
 	}
 	if p.session != nil {
-		p.session.dialer.setDeadline(deadline)
+		p.session.client.SetDeadline(deadline)
 		return nil
 	}
-	l, err := p.config.Credentials.login(ctx)
+	client, err := p.connector.Open(ctx, deadline)
 	if err != nil {
 		return err
 	}
-	s, err := newSession(p.config, l, &p.throttles, &p.background)
-	if err != nil {
+	p.session = &session{config: p.config, client: client, topics: map[string]*wire.Topic{}}
+	if err := p.session.bootstrap(ctx); err != nil {
 		return err
 	}
-	p.session = s
-	s.dialer.setDeadline(deadline)
-	if err := s.bootstrap(ctx); err != nil {
+	if err := p.session.initProducerID(ctx); err != nil {
 		return err
 	}
-	if err := s.initProducerID(ctx); err != nil {
-		return err
-	}
-	l.accepted()
+	client.LoginAccepted()
 	return nil
 }
 
@@ -243,7 +264,30 @@ func (p *Producer) open(ctx context.Context, deadline *event.Deadline) error {
 // requests that are still in flight.
 func (p *Producer) discard() {
 	if p.session != nil {
-		p.session.close()
+		p.session.client.Close()
 		p.session = nil
+	}
+}
+
+func (p *Producer) noteRefusedLogin(problem *Problem) {
+	if p.session != nil && problem != nil && problem.Code == report.AuthenticationFailed {
+		p.session.client.LoginRefused()
+	}
+}
+
+// Close interrupts a running Publish or Probe and closes the connections.
+func (p *Producer) Close() {
+	p.mu.Lock()
+	p.closed = true
+	if p.interrupt != nil {
+		p.interrupt(errClosed)
+	}
+	p.mu.Unlock()
+	p.lock <- struct{}{}
+	p.discard()
+	<-p.lock
+	p.connector.Close()
+	if p.ownsCredentials {
+		p.config.Credentials.Close()
 	}
 }

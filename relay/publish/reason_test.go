@@ -31,25 +31,25 @@ func TestBrokerErrorsRejectNoEvent(t *testing.T) {
 }
 
 func TestBrokerReasonReachesTheOutcome(t *testing.T) {
-	type refusal = kmsg.ProduceResponseTopicPartition
+	type block = kmsg.ProduceResponseTopicPartition
 	named := []kmsg.ProduceResponseTopicPartitionErrorRecord{{ErrorMessage: new("unknown schema")}}
 	unprintable := "a\x00\n\xff " + secretWord + string(filler(5000))
 	for _, test := range []struct {
-		refusal refusal
-		kind    event.OutcomeKind
-		want    string
+		block block
+		kind  event.OutcomeKind
+		want  string
 	}{
-		{refusal{ErrorCode: kerr.InvalidRecord.Code, ErrorRecords: named, ErrorMessage: new("batch")}, event.PermanentError, ": unknown schema"},
-		{refusal{ErrorCode: kerr.InvalidRecord.Code, ErrorMessage: &unprintable}, event.PermanentError, ": a ? [redacted]xx"},
-		{refusal{ErrorCode: kerr.InvalidRecord.Code}, event.PermanentError, "it has no key"},
-		{refusal{ErrorCode: kerr.MessageTooLarge.Code}, event.PermanentError, `header "baggage" has 1007 bytes`},
-		{refusal{ErrorCode: kerr.PolicyViolation.Code, ErrorRecords: named}, event.RetriableError, ": unknown schema"},
-		{refusal{ErrorCode: kerr.InvalidTopicException.Code, ErrorMessage: new("migrating")}, event.RetriableError, ": migrating"},
+		{block{ErrorCode: kerr.InvalidRecord.Code, ErrorRecords: named, ErrorMessage: new("batch")}, event.PermanentError, ": unknown schema"},
+		{block{ErrorCode: kerr.InvalidRecord.Code, ErrorMessage: &unprintable}, event.PermanentError, ": a ? [redacted]xx"},
+		{block{ErrorCode: kerr.InvalidRecord.Code}, event.PermanentError, "it has no key"},
+		{block{ErrorCode: kerr.MessageTooLarge.Code}, event.PermanentError, `header "baggage" has 1007 bytes`},
+		{block{ErrorCode: kerr.PolicyViolation.Code, ErrorRecords: named}, event.RetriableError, ": unknown schema"},
+		{block{ErrorCode: kerr.InvalidTopicException.Code, ErrorMessage: new("migrating")}, event.RetriableError, ": migrating"},
 	} {
 		cluster := newCluster(t, kfake.SeedTopics(1, "own"), kfake.EnableSASL(), kfake.Superuser("PLAIN", "relay", secretWord))
 		cluster.ControlKey(kmsg.Produce.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
 			response := r.ResponseKind().(*kmsg.ProduceResponse)
-			response.Topics = []kmsg.ProduceResponseTopic{{Topic: "own", Partitions: []refusal{test.refusal}}}
+			response.Topics = []kmsg.ProduceResponseTopic{{Topic: "own", Partitions: []block{test.block}}}
 			return response, nil, true
 		})
 		p := newProducer(t, cluster.ListenAddrs(), uncompressed, func(c *publish.Config) {

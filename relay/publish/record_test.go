@@ -46,7 +46,7 @@ func realRecordFormat(t *testing.T, c *kafka.Cluster) {
 
 func realChangedSaramaField(t *testing.T, c *kafka.Cluster) {
 	t.Helper()
-	publish.RenameRecordsField(t, "renamed")
+	publish.RenameRecordsField(t)
 	checkRecordFormat(t, c, "fallback.")
 }
 
@@ -97,6 +97,6 @@ func TestFallbackKeepsHeadersAndCompression(t *testing.T) {
 		return headers
 	}
 	usual := send()
-	publish.RenameRecordsField(t, "renamed")
+	publish.RenameRecordsField(t)
 	require.Equal(t, usual, send())
 }

@@ -3,10 +3,15 @@ package publish
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/IBM/sarama"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/publish/wire"
 )
 
 // roundBytes limits one round across all leaders, because encoding needs up to four times the bytes sent. A single
@@ -15,12 +20,11 @@ const roundBytes = 4 << 20
 
 // request is one produce request, to the leader of all its queues.
 type request struct {
-	leader *sarama.Broker
+	wire.Request
 	queues []*queue
 	// chunks are the first of each queue, and records are those of the whole delivery.
 	chunks  []*chunk
 	records []record
-	produce *sarama.ProduceRequest
 	// size is an upper bound of the batches before compression.
 	size int
 	// hungUpOn is the size as it was written, if the broker has closed the connection instead of responding.
@@ -31,23 +35,23 @@ type request struct {
 
 // requests groups the first chunks by leader, as many as fit into a round.
 func (d *delivery) requests(ctx context.Context, s *session) ([]*request, []failure) {
-	targets := make([]topicPartition, len(d.queues))
+	targets := make([]wire.TopicPartition, len(d.queues))
 	for i, q := range d.queues {
 		targets[i] = q.target
 	}
-	leaders, errs, err := s.leaders(ctx, targets)
+	leaders, errs, err := s.client.Leaders(ctx, targets)
 	if err == nil && d.sequenceWouldOverflow(s) {
 		err = s.initProducerID(ctx)
 	}
 	if err == nil {
 		d.checkLeaders(ctx, s, leaders, errs)
-		err = d.leaveSpentNumbers(ctx, s)
+		err = d.bumpEpochIfSequenceUsed(ctx, s)
 	}
 	if err != nil {
 		d.abandon("find the leaders", err)
 		return nil, nil
 	}
-	d.dropOutdated(s, s.cluster, nil) // A new producer id may be from another cluster.
+	d.dropOutdated(s, s.cluster.ClusterIDs, nil) // A new producer id may be from another cluster.
 	var failed []failure
 	var requests []*request
 	byLeader := map[*sarama.Broker]*request{}
@@ -56,8 +60,8 @@ func (d *delivery) requests(ctx context.Context, s *session) ([]*request, []fail
 		if len(q.chunks) == 0 { // Its topic was made anew.
 			continue
 		}
-		if errs[i] == nil && !s.isChecked(leaders[i], q.target.topic) { // The producer id has changed since its check.
-			errs[i] = unsentError{errOtherCluster}
+		if errs[i] == nil && !s.isChecked(leaders[i], q.target.Topic) { // The producer id has changed since its check.
+			errs[i] = wire.Unsent(errOtherCluster)
 		}
 		if errs[i] != nil {
 			failed = append(failed, failure{q, q.causeOf(errs[i])})
@@ -68,7 +72,8 @@ func (d *delivery) requests(ctx context.Context, s *session) ([]*request, []fail
 		}
 		r := byLeader[leaders[i]]
 		if r == nil {
-			r = d.newRequest(leaders[i])
+			r = &request{Request: s.client.NewRequest(leaders[i]), records: d.records}
+			r.Prepare = r.encode
 			byLeader[leaders[i]] = r
 			requests = append(requests, r)
 		} else if r.size+q.chunks[0].size > d.requestBytes {
@@ -89,13 +94,6 @@ func (d *delivery) sequenceWouldOverflow(s *session) bool {
 	return false
 }
 
-func (d *delivery) newRequest(leader *sarama.Broker) *request {
-	return &request{leader: leader, records: d.records, produce: &sarama.ProduceRequest{
-		Version: produceVersion, RequiredAcks: sarama.WaitForAll,
-		Timeout: int32(min(d.config.ReplicationTimeout.Milliseconds(), math.MaxInt32)), //nolint:gosec // Bounded right here.
-	}}
-}
-
 // add appends the queue's first chunk with the partition's next sequence number.
 func (r *request) add(s *session, q *queue) {
 	c := q.chunks[0]
@@ -104,7 +102,7 @@ func (r *request) add(s *session, q *queue) {
 	}
 	r.queues, r.chunks = append(r.queues, q), append(r.chunks, c)
 	r.size += c.size + partitionOverhead
-	r.produce.AddBatch(q.target.topic, q.target.partition, c.batch)
+	r.AddBatch(q.target, c.batch)
 }
 
 func (r *request) encode() error {
@@ -118,93 +116,203 @@ func (r *request) encode() error {
 
 // sendAll sends the requests concurrently and returns one result per chunk.
 func (s *session) sendAll(ctx context.Context, requests []*request) []chunkResult {
-	s.dialer.setReadTimeout(s.config.ReplicationTimeout + responseMargin)
-	defer s.dialer.setReadTimeout(0)
-	replies := make([]chan reply, len(requests))
+	toSend := make([]*wire.Request, len(requests))
 	for i, r := range requests {
-		replies[i] = make(chan reply, 1)
-		throttledUntil := s.dialer.throttles.end(r.leader.Addr())
-		s.background.Go(func() { replies[i] <- s.send(ctx, r, throttledUntil) })
+		toSend[i] = &r.Request
 	}
 	var results []chunkResult
-	for i, r := range requests {
-		got := <-replies[i]
-		results = append(results, r.results(got, s.login)...)
-		if isHangUp(got.err) {
-			r.hungUpOn = got.written
+	s.client.Produce(ctx, toSend, func(i int, got wire.Reply) {
+		r := requests[i]
+		results = append(results, r.results(got, s.client)...)
+		if got.IsHangUp() {
+			r.hungUpOn = got.Written
 		}
-		s.closeAfterFailure(ctx, r.leader, got)
+	})
+	return results
+}
+
+// chunkResult is the result for the first chunk of a queue. err is nil if the chunk was appended.
+type chunkResult struct {
+	queue   *queue
+	request *request
+	block   *sarama.ProduceResponseBlock
+	err     error
+}
+
+func (r *request) results(got wire.Reply, client *wire.Client) []chunkResult {
+	results := make([]chunkResult, len(r.queues))
+	for i, q := range r.queues {
+		result := chunkResult{queue: q, request: r, err: got.Err}
+		if got.Err == nil {
+			result.block = got.Response.GetBlock(q.target.Topic, q.target.Partition)
+			result.err = blockError(result.block, client)
+		}
+		results[i] = result
 	}
 	return results
 }
 
-// closeAfterFailure keeps a late response from being matched to the next request.
-func (s *session) closeAfterFailure(ctx context.Context, leader *sarama.Broker, got reply) {
-	if got.err != nil && ctx.Err() == nil {
-		_, _ = await(ctx, s, func() (struct{}, error) { return struct{}{}, leader.Close() })
-	}
-}
-
-var errThrottled = errors.New("throttled by the broker")
-
-type reply struct {
-	response *sarama.ProduceResponse
-	err      error
-	// written is the size of the request on the wire, or 0 without a connection.
-	written int
-}
-
-// send writes one request and waits for its response. Its error is an unansweredError if any byte of the request may have been
-// written, and otherwise an unsentError.
-func (s *session) send(ctx context.Context, r *request, throttledUntil time.Time) reply {
-	// A throttling broker would not read the request, which would leave its outcome unknown.
-	if wait := time.Until(throttledUntil); wait > 0 && sleep(ctx, wait) != nil {
-		return reply{err: unsentError{errThrottled}}
-	}
-	before := s.dialer.producesTo(r.leader.Addr())
-	got := s.exchange(ctx, r)
+func blockError(b *sarama.ProduceResponseBlock, client *wire.Client) error {
 	switch {
-	case got.err == nil:
-	case s.dialer.producesTo(r.leader.Addr()) == before:
-		got.err = unsentError{got.err}
+	case b == nil:
+		return sarama.ErrIncompleteResponse
+	case errors.Is(b.Err, sarama.ErrNoError), errors.Is(b.Err, sarama.ErrDuplicateSequenceNumber):
+		// Sequence numbers are never reused, so a duplicate is this batch, appended by an earlier attempt.
+		return nil
 	default:
-		got.err = unansweredError{got.err}
+		return client.BatchError(b)
 	}
-	return got
 }
 
-// exchange returns only when the write of the request can no longer begin.
-func (s *session) exchange(ctx context.Context, r *request) reply {
-	done := make(chan reply, 1)
-	address := r.leader.Addr()
-	s.background.Go(func() {
-		err := connected(r.leader)
-		if err == nil {
-			err = r.encode()
+// applyResult returns an error if the chunk failed and has to be retried or given up.
+func (d *delivery) applyResult(s *session, result chunkResult) error {
+	q, c := result.queue, result.queue.chunks[0]
+	if result.err == nil {
+		d.setOutcome(c.events, event.Outcome{Kind: event.Published})
+		if c.mayBeAppended = false; c.producer == s.producer {
+			delete(s.unacknowledged, q.target)
+			s.nextSequence[q.target] = c.batch.FirstSequence + int32(len(c.events)) //nolint:gosec // sequenceWouldOverflow prevents an overflow.
 		}
-		if err != nil {
-			done <- reply{err: err}
-			return
+		if q.failures > 0 {
+			d.recovered = time.Now()
 		}
-		err = r.leader.AsyncProduce(r.produce, func(response *sarama.ProduceResponse, err error) {
-			if err != nil {
-				s.dialer.throttles.forget(address)
-			} else if s.config.Limits.throttling.extend(s.dialer.throttles.end(address)) {
-				s.config.Limits.signal()
-			}
-			done <- reply{response, err, s.dialer.lastWritten(address)}
-		})
-		if err != nil {
-			done <- reply{err: err, written: s.dialer.lastWritten(address)}
-		}
-	})
-	select {
-	case got := <-done:
-		if s.dialer.isOpen() { // Responses after the deadline are ignored.
-			return got
-		}
-	case <-ctx.Done():
+		d.config.Cluster.topics.accepted(q.target)
+		q.advance()
+		return nil
 	}
-	s.dialer.close()
-	return reply{err: errTimeout}
+	switch v := wire.Classify(result.err); {
+	case d.endsRepeats(result):
+		if v.NewProducerID { // The broker refuses a late send too, so a higher epoch could only fence the original of a copy.
+			s.retireProducer()
+		}
+		d.doubt(c, causeRefused)
+		q.chunks[0] = d.rechunk(c.events)
+		return nil
+	case result.request.isTooLarge && !c.mayBeAppended:
+		d.applyTooLarge(q, result.request)
+		return nil
+	case v.Class == wire.ClassMaybeAppended:
+		if !c.mayBeAppended {
+			d.setUnknown(c)
+		}
+	case c.mayBeAppended: // The batch must not change, or the broker could not deduplicate it.
+	case errors.Is(result.err, sarama.ErrUnsupportedForMessageFormat) && c.batch.Codec != sarama.CompressionNone:
+		s.uncompressed, d.codec = true, sarama.CompressionNone
+		q.chunks[0] = d.rechunk(c.events)
+		return nil
+	case errors.Is(result.err, sarama.ErrMessageSizeTooLarge) && c.skippedLZ4:
+		q.chunks[0] = d.rechunk(c.events)
+		return nil
+	case errors.Is(result.err, sarama.ErrPolicyViolation) && len(namedRecords(result.block, len(c.events))) > 0:
+		d.isolate(q, result, event.Outcome{Kind: event.RetriableError, Reason: "the record violates a policy of the broker"})
+		return nil
+	case v.Class == wire.ClassEvent:
+		d.isolate(q, result, event.Outcome{Kind: v.Kind, Reason: v.Reason})
+		return nil
+	}
+	return result.err
+}
+
+func (d *delivery) setUnknown(c *chunk) {
+	c.mayBeAppended, d.unknown = true, append(d.unknownChunks(), c)
+	d.setOutcome(c.events, event.Outcome{Kind: event.Unknown})
+}
+
+func (q *queue) advance() {
+	q.chunks[0] = nil // Frees the encoded batch.
+	q.chunks = q.chunks[1:]
+	q.failures, q.err = 0, nil
+}
+
+// isolate gives the records that the broker names the outcome refusal. If it names none, the chunk is split and
+// sent again. Nothing was appended, so the sequence numbers can be reused.
+func (d *delivery) isolate(q *queue, result chunkResult, refusal event.Outcome) {
+	c := q.chunks[0]
+	q.advance()
+	if q.mayFitUncompressed(c) && errors.Is(result.err, sarama.ErrMessageSizeTooLarge) {
+		plain := d.rechunk(c.events)
+		plain.batch.Codec = sarama.CompressionNone
+		q.chunks = append([]*chunk{plain}, q.chunks...)
+		return
+	}
+	named := namedRecords(result.block, len(c.events))
+	if len(c.events) == 1 {
+		named = map[int]bool{0: true}
+	}
+	if len(named) == 0 {
+		var parts []*chunk
+		for _, events := range d.split(c) {
+			parts = append(parts, d.rechunk(events))
+		}
+		q.chunks = append(parts, q.chunks...)
+		return
+	}
+	var others []int
+	for i, at := range c.events {
+		if named[i] {
+			d.outcomes[at] = event.Outcome{Kind: refusal.Kind, Reason: refusal.Reason + recordDetail(result.err, i, &d.records[at])}
+		} else {
+			others = append(others, at)
+		}
+	}
+	if len(others) > 0 {
+		q.chunks = append([]*chunk{d.rechunk(others)}, q.chunks...)
+	}
+	d.newlyRefused = true
+}
+
+// mayFitUncompressed detects a single incompressible record that exceeds the limit only by compression overhead.
+func (q *queue) mayFitUncompressed(c *chunk) bool {
+	return len(c.events) == 1 && c.batch.Codec != sarama.CompressionNone && c.size <= q.limit+batchOverhead+recordOverhead
+}
+
+// split halves a chunk. A record larger than all others together is the likely cause and is separated instead.
+func (d *delivery) split(c *chunk) [][]int {
+	for i, at := range c.events {
+		if 2*d.records[at].size() > c.size {
+			return slices.DeleteFunc([][]int{c.events[:i], {at}, c.events[i+1:]}, func(part []int) bool { return len(part) == 0 })
+		}
+	}
+	middle := len(c.events) / 2
+	return [][]int{c.events[:middle], c.events[middle:]}
+}
+
+// namedRecords returns the valid batch indexes that the broker reports errors for (KIP-467).
+func namedRecords(b *sarama.ProduceResponseBlock, count int) map[int]bool {
+	if b == nil {
+		return nil
+	}
+	named := map[int]bool{}
+	for _, e := range b.RecordErrors {
+		if at := int(e.BatchIndex); at >= 0 && at < count {
+			named[at] = true
+		}
+	}
+	return named
+}
+
+// recordDetail returns a suffix for the reason of the refused record at index.
+func recordDetail(err error, index int, r *record) string {
+	var detail string
+	if message := wire.RecordMessage(err, index); message != "" {
+		detail = ": " + message
+	}
+	switch {
+	case errors.Is(err, sarama.ErrMessageSizeTooLarge), errors.Is(err, sarama.ErrMessageSetSizeTooLarge):
+		return largeHeaderHint(r) + detail
+	case detail == "" && errors.Is(err, sarama.ErrInvalidRecord) && r.key == nil:
+		return ": it has no key, which a compacted topic requires"
+	default:
+		return detail
+	}
+}
+
+// largeHeaderHint names the row's header that makes up most of a record, if there is one.
+func largeHeaderHint(r *record) string {
+	for _, h := range r.rowHeaders {
+		if size := len(h.Key) + len(h.Value); size > r.size()/2 {
+			return fmt.Sprintf(" (header %.64q has %d bytes)", h.Key, size)
+		}
+	}
+	return ""
 }

@@ -2,15 +2,14 @@ package publish
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"os"
 	"sync"
 	"time"
 
 	"github.com/IBM/sarama"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/publish/wire"
 )
 
 // A broker closes the connection on a request above socket.request.max.bytes, and so do some proxies. That looks like any other
@@ -54,15 +53,11 @@ func (l *requestLimit) accepted() (bytes int, isKnown bool) {
 
 // batchBytesPerRequest leaves space for the request's header, and for what compression adds to random data.
 func (c Config) batchBytesPerRequest() int {
-	accepted, isKnown := c.Limits.requests.accepted()
+	accepted, isKnown := c.Cluster.requests.accepted()
 	if !isKnown {
 		return c.maxRequestBytes
 	}
 	return min(c.maxRequestBytes, accepted-accepted/64-2*partitionOverhead-len(c.ClientID))
-}
-
-func isHangUp(err error) bool {
-	return err != nil && isClosedByPeer(err) && !errors.Is(err, os.ErrDeadlineExceeded)
 }
 
 // checkSize sets isTooLarge if the broker has hung up on r because of its size, and then measures the limit.
@@ -70,19 +65,19 @@ func (d *delivery) checkSize(ctx context.Context, s *session, r *request) {
 	if r.hungUpOn <= minRequestLimit {
 		return
 	}
-	test := &sizeTest{delivery: d, session: s, leader: r.leader}
+	test := &sizeTest{client: s.client, leader: r.Leader}
 	if r.isTooLarge = test.isRefused(ctx, r.hungUpOn); !r.isTooLarge {
 		return
 	}
-	limits := d.config.Limits
+	state := d.config.Cluster
 	// A known limit explains the refusal if another worker has just measured it, or if a single record exceeds it.
-	if accepted, isKnown := limits.requests.accepted(); isKnown && accepted < r.hungUpOn && r.size > d.config.batchBytesPerRequest() {
+	if accepted, isKnown := state.requests.accepted(); isKnown && accepted < r.hungUpOn && r.size > d.config.batchBytesPerRequest() {
 		return
 	}
 	size, err := test.measure(ctx, r.hungUpOn)
 	if r.isTooLarge = err == nil; r.isTooLarge {
-		limits.requests.set(size)
-		limits.signal()
+		state.requests.set(size)
+		state.signal()
 	}
 }
 
@@ -120,25 +115,24 @@ func (d *delivery) shrinkRequests(ctx context.Context, s *session) {
 
 // sizeTest sends requests of chosen sizes to one broker.
 type sizeTest struct {
-	delivery *delivery
-	session  *session
-	leader   *sarama.Broker
+	client *wire.Client
+	leader *sarama.Broker
 	// emptyBytes is the size of a request without padding.
 	emptyBytes int
 }
 
 func (t *sizeTest) isRefused(ctx context.Context, size int) bool {
 	for range sizeProofs {
-		empty := t.send(ctx, 0)
-		if empty.err != nil {
+		empty := t.client.SendPadding(ctx, t.leader, 0)
+		if empty.Err != nil {
 			return false
 		}
-		t.emptyBytes = empty.written
+		t.emptyBytes = empty.Written
 		if hangsUp, err := t.hangsUp(ctx, size); err != nil || !hangsUp {
 			return false
 		}
 	}
-	return t.send(ctx, 0).err == nil
+	return t.client.SendPadding(ctx, t.leader, 0).Err == nil
 }
 
 // measure bisects to within a sixteenth.
@@ -163,22 +157,9 @@ func (t *sizeTest) measure(ctx context.Context, refused int) (RequestSize, error
 func (t *sizeTest) hangsUp(ctx context.Context, size int) (bool, error) {
 	padding := max(0, size-t.emptyBytes)
 	padding -= 2 * (varintSize(padding) - 1) // The lengths of value and record grow with it.
-	got := t.send(ctx, padding)
-	if isHangUp(got.err) && got.written > padding {
+	got := t.client.SendPadding(ctx, t.leader, padding)
+	if got.IsHangUp() && got.Written > padding {
 		return true, nil
 	}
-	return false, got.err
-}
-
-func (t *sizeTest) send(ctx context.Context, padding int) reply {
-	s, r := t.session, t.delivery.newRequest(t.leader)
-	r.produce.AddBatch(noTopic, 0, &sarama.RecordBatch{
-		Version: 2, PartitionLeaderEpoch: -1, ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1,
-		Records: []*sarama.Record{{Value: make([]byte, padding)}},
-	})
-	// An error means that the connection is open, or shows in the send.
-	_, _ = await(ctx, s, func() (struct{}, error) { return struct{}{}, t.leader.Open(s.client.Config()) })
-	got := s.send(ctx, r, s.dialer.throttles.end(t.leader.Addr()))
-	s.closeAfterFailure(ctx, t.leader, got)
-	return got
+	return false, got.Err
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
-func sharing(limits *publish.Limits) func(*publish.Config) {
-	return func(c *publish.Config) { c.Limits = limits }
+func sharing(limits *publish.ClusterState) func(*publish.Config) {
+	return func(c *publish.Config) { c.Cluster = limits }
 }
 
 func ordered(c *publish.Config) { c.Ordered = true }
@@ -41,14 +41,14 @@ func ofOneKey(n, payloadBytes int) event.Batch {
 
 func TestRequestsShrinkToTheBrokersLimit(t *testing.T) {
 	const limit = 100_000
-	limits := publish.NewLimits(fleetTopic, 0)
+	limits := publish.NewClusterState(fleetTopic, 0)
 	proxy, p := newProxiedProducer(t, uncompressed, ordered, sharing(limits))
 	hangUps := hangUpIf(proxy, func(size int) bool { return size > limit })
 	batch := ofOneKey(300, 4000)
 	batch.Events[100].Payload = noise(limit - 1000)
 	requirePublished(t, p, batch)
 	require.Equal(t, eventIDs(batch), ids(consume(t, []string{proxy.Address()}, fleetTopic)))
-	size := limits.State().RequestSize
+	size := limits.Snapshot().RequestSize
 	require.InEpsilon(t, limit, size.Accepted, 0.07)
 	require.Greater(t, size.Refused, limit)
 
@@ -85,13 +85,13 @@ func TestOutageSetsNoRequestLimit(t *testing.T) {
 		"ever more often":  func(request int64) bool { return request%2 == 1 || request > 6 },
 	} {
 		t.Run(name, func(t *testing.T) {
-			limits := publish.NewLimits(fleetTopic, 0)
+			limits := publish.NewClusterState(fleetTopic, 0)
 			proxy, p := newProxiedProducer(t, uncompressed, shortRetries, sharing(limits))
 			var requests atomic.Int64
 			hangUpIf(proxy, func(int) bool { return hangsUp(requests.Add(1)) })
 			outcomes, _ := publishBatch(t, p, ofOneKey(1, 50_000))
 			require.Contains(t, []event.OutcomeKind{event.Published, event.Unknown}, outcomes[0].Kind)
-			require.Zero(t, limits.State().RequestSize)
+			require.Zero(t, limits.Snapshot().RequestSize)
 		})
 	}
 }

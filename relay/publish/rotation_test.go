@@ -10,6 +10,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/publish/wire"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/authority"
@@ -53,7 +54,7 @@ func sessionID(t *testing.T, s *secureCluster, p *publish.Producer, topic string
 }
 
 // sharingProducer has no session yet, so it shows whether the shared credentials still allow a login.
-func sharingProducer(t *testing.T, s *secureCluster, listener, topic string, c *publish.Credentials) *publish.Producer {
+func sharingProducer(t *testing.T, s *secureCluster, listener, topic string, c *wire.Credentials) *publish.Producer {
 	t.Helper()
 	return newProducer(t, s.servers(listener), to(topic), func(config *publish.Config) {
 		config.Credentials = c

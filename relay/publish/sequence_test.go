@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/publish/wire"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -28,7 +29,7 @@ func TestSequenceNumbersRunOut(t *testing.T) {
 		require.Equal(t, []event.Outcome{{Kind: event.Published}, {Kind: event.Published}}, outcomes)
 	}
 	send()
-	first, to := p.session.producer, topicPartition{"t", 0}
+	first, to := p.session.producer, wire.TopicPartition{Topic: "t", Partition: 0}
 	require.EqualValues(t, 2, p.session.nextSequence[to])
 	send()
 	require.EqualValues(t, 4, p.session.nextSequence[to])

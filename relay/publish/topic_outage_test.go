@@ -36,7 +36,7 @@ func TestOutageOfOneTopicPostponesItsEvents(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			cluster, limits := newCluster(t, kfake.SeedTopics(2, own)), publish.NewLimits(fleetTopic, 0)
+			cluster, limits := newCluster(t, kfake.SeedTopics(2, own)), publish.NewClusterState(fleetTopic, 0)
 			p := newProducer(t, cluster.ListenAddrs(), sharing(limits), func(c *publish.Config) { c.RetryFor = time.Hour })
 			requirePublished(t, p, forTopic(tc.working))
 			fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Topic: tc.out, Err: tc.code, Count: -1})
@@ -49,38 +49,38 @@ func TestOutageOfOneTopicPostponesItsEvents(t *testing.T) {
 				require.Positive(t, outcomes[0].RetryAfter, "an outage costs no attempt")
 			}
 			requirePublished(t, p, forTopic(tc.working))
-			require.Len(t, limits.State().Refusals, 1)
-			require.Equal(t, tc.out, limits.State().Refusals[0].Topic)
+			require.Len(t, limits.Snapshot().FailingTopics, 1)
+			require.Equal(t, tc.out, limits.Snapshot().FailingTopics[0].Topic)
 
 			fault.Remove()
 			time.Sleep(time.Second)
 			requirePublished(t, p, forTopic(tc.out))
-			require.Equal(t, publish.LimitsState{IsSettled: true}, limits.State())
+			require.Equal(t, publish.ClusterSnapshot{IsSettled: true}, limits.Snapshot())
 		})
 	}
 }
 
 func TestMissingFleetTopicPassesTheProbeOnlyBesideAnother(t *testing.T) {
-	limits := publish.NewLimits("absent", 0)
+	limits := publish.NewClusterState("absent", 0)
 	p := newProducer(t, newCluster(t).ListenAddrs(), to("absent"), sharing(limits))
 	requireProblem(t, report.TopicMissing, p.Probe(t.Context()))
 	limits.AddTopics([]string{"", "absent", "not/a/name"})
-	require.True(t, limits.State().NoTopicWorks)
+	require.True(t, limits.Snapshot().NoTopicWorks)
 
 	limits.AddTopics([]string{fleetTopic})
 	require.NoError(t, p.Probe(t.Context()))
 	require.False(t, limits.FleetTopicHasWorked())
-	require.Equal(t, report.TopicMissing, limits.State().Refusals[0].Code)
+	require.Equal(t, report.TopicMissing, limits.Snapshot().FailingTopics[0].Code)
 }
 
 func TestThrottlingOfSeveralProducersCountsOnce(t *testing.T) {
 	t.Parallel()
 	const throttleTime = 500 * time.Millisecond
-	cluster, limits := newCluster(t), publish.NewLimits(fleetTopic, 0)
+	cluster, limits := newCluster(t), publish.NewClusterState(fleetTopic, 0)
 	first, second := newProducer(t, cluster.ListenAddrs(), sharing(limits)), newProducer(t, cluster.ListenAddrs(), sharing(limits))
 	requirePublished(t, first, numbered(1))
 	requirePublished(t, second, numbered(1))
-	require.Zero(t, limits.State().Throttled)
+	require.Zero(t, limits.Snapshot().Throttled)
 	throttle(cluster, throttleTime)
 	throttle(cluster, throttleTime)
 	begin, done := time.Now(), make(chan struct{})
@@ -90,6 +90,6 @@ func TestThrottlingOfSeveralProducersCountsOnce(t *testing.T) {
 	}()
 	requirePublished(t, second, numbered(1))
 	<-done
-	require.Greater(t, limits.State().Throttled, throttleTime/2)
-	require.LessOrEqual(t, limits.State().Throttled, time.Since(begin))
+	require.Greater(t, limits.Snapshot().Throttled, throttleTime/2)
+	require.LessOrEqual(t, limits.Snapshot().Throttled, time.Since(begin))
 }

@@ -1,4 +1,4 @@
-package publish
+package wire
 
 import (
 	"encoding/binary"
@@ -8,7 +8,7 @@ import (
 
 // A broker over its quota responds with a throttle time, during which it reads no requests (KIP-219). sarama would
 // sleep for that time, up to 24 days, even after its session has ended. So connections zero the field before
-// sarama sees it. The producer itself waits out the throttle time of produce responses. Throttling of other
+// sarama sees it. The client itself waits out the throttle time of produce responses. Throttling of other
 // requests is rare and only delays the next response.
 
 // maxThrottle caps the throttle time. Kafka asks for more only if the quota was exceeded many times over.
@@ -43,35 +43,6 @@ func (t *throttles) end(address string) time.Time {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.ends[address]
-}
-
-// throttling adds up the time in which any producer of a relay is throttled.
-type throttling struct {
-	mu sync.Mutex
-	// total includes the time from now to end.
-	total time.Duration
-	end   time.Time
-}
-
-// extend reports whether throttling now ends later.
-func (t *throttling) extend(end time.Time) bool {
-	if end.IsZero() {
-		return false
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	added := min(time.Until(end), end.Sub(t.end))
-	if added > 0 {
-		t.total, t.end = t.total+added, end
-	}
-	return added > 0
-}
-
-func (t *throttling) elapsed() (total time.Duration, isThrottled bool) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	left := max(0, time.Until(t.end))
-	return t.total - left, left > 0
 }
 
 // requestType determines the layout of the response.

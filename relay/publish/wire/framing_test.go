@@ -1,39 +1,15 @@
-package publish
+package wire
 
 import (
 	"bytes"
 	"encoding/binary"
 	"io"
 	"net"
-	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"testing"
 	"testing/iotest"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/relayfleet/relayfleet/relay/report"
-	"github.com/relayfleet/relayfleet/relay/settings"
 )
-
-// Read as a length prefix, "HTTP" is more than a gigabyte.
-func TestNonKafkaPortIsDetected(t *testing.T) {
-	server := httptest.NewServer(nil)
-	defer server.Close()
-	file := filepath.Join(t.TempDir(), "password")
-	require.NoError(t, os.WriteFile(file, []byte(secretWord), 0o600))
-	for _, login := range []*settings.Authentication{nil, {Type: settings.Plain, Username: "u", PasswordFile: file}} {
-		p, err := New(Config{Kafka: settings.Kafka{BootstrapServers: []string{server.Listener.Addr().String()}, Authentication: login}, Topic: "t"})
-		require.NoError(t, err)
-		err = p.Probe(t.Context())
-		var problem *Problem
-		require.ErrorAs(t, err, &problem)
-		require.Equal(t, report.Unreachable, problem.Code)
-		require.ErrorIs(t, err, errNotKafka)
-		p.Close()
-	}
-}
 
 // readerConn is a connection that reads from a Reader.
 type readerConn struct {

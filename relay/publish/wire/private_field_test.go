@@ -1,4 +1,4 @@
-package publish
+package wire
 
 import (
 	"testing"
@@ -8,7 +8,7 @@ import (
 )
 
 func TestSaramaTakesEncodedRecords(t *testing.T) {
-	require.NotNil(t, encodedRecordsSetter(), "this version of sarama makes relays slower: see decision 0016")
+	require.NotNil(t, EncodedRecordsSetter(), "this version of sarama makes relays slower: see decision 0016")
 }
 
 func TestChangedFieldIsNotUsed(t *testing.T) {

@@ -1,11 +1,14 @@
-package publish
+package wire
 
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
+
+	"github.com/IBM/sarama"
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/report"
@@ -14,7 +17,7 @@ import (
 
 // Credentials hold the TLS settings and login that all producers of a relay share.
 //
-// The files are read for every new session and by Refresh. New content is tested on a separate connection and
+// The files are read for every new client and by Refresh. New content is tested on a separate connection and
 // replaces the current credentials only if it works, so a missing or wrong file causes no outage.
 type Credentials struct {
 	config Config
@@ -26,24 +29,19 @@ type Credentials struct {
 	rotation   secret.Rotation[fileContents, login]
 }
 
-// NewCredentials validates c without reading files or connecting. Producers that share the result must have the
-// same servers, topic, TLS and authentication.
-func NewCredentials(c Config) (*Credentials, error) {
-	c, err := c.withDefaults()
-	if err != nil {
-		return nil, fmt.Errorf("configure the credentials: %w", err)
-	}
+// NewCredentials neither reads files nor connects.
+func NewCredentials(c Config) *Credentials {
 	credentials := &Credentials{config: c, lock: make(chan struct{}, 1)}
 	if c.Authentication != nil {
 		credentials.identity = secret.NewIdentity(c.Authentication.Identity)
 	}
-	return credentials, nil
+	return credentials
 }
 
 // Refresh tests and adopts changed files and renews tokens and cloud credentials when due. Call it every few seconds. After a
 // change, each producer reconnects before its next batch.
 //
-// The error is a *Problem or the cause of ctx, and the current credentials stay in use. A nil error does not mean
+// The error is a problem or the cause of ctx, and the current credentials stay in use. A nil error does not mean
 // that the broker is reachable.
 func (c *Credentials) Refresh(ctx context.Context) error {
 	if !c.config.needsCredentials() {
@@ -61,10 +59,10 @@ func (c *Credentials) Close() { waitAtMost(c.config.RequestTimeout, &c.backgroun
 
 func (c Config) needsCredentials() bool { return c.TLS != nil || c.Authentication != nil }
 
-// retestInterval limits how often new sessions test failed files while working credentials exist.
+// retestInterval limits how often new clients test failed files while working credentials exist.
 const retestInterval = 5 * time.Second
 
-// login returns the login for a new session.
+// login returns the login for a new client.
 func (c *Credentials) login(ctx context.Context) (*login, error) {
 	if !c.config.needsCredentials() {
 		return &login{}, nil
@@ -113,40 +111,55 @@ func (c *Credentials) reload(ctx context.Context, interval time.Duration) error 
 
 // test requests metadata on a separate connection. Any response proves that the login works.
 func (c *Credentials) test(ctx context.Context, l *login) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*(c.config.RequestTimeout+responseMargin))
+	ctx, cancel := context.WithTimeout(ctx, 2*(c.config.RequestTimeout+ResponseMargin))
 	defer cancel()
 	if err := l.prepare(ctx); err != nil {
 		return err
 	}
-	s, err := newSession(c.config, l, new(throttles), &c.background)
+	client, err := newClient(c.config, l, new(throttles), &c.background)
 	if err != nil {
-		return problemOf("test credentials", err)
+		return ProblemOf("test credentials", err)
 	}
-	defer s.close()
+	defer client.Close()
 	at, _ := ctx.Deadline()
-	s.dialer.setDeadline(event.NewDeadline(at))
-	_, err = await(ctx, s, func() (struct{}, error) { return struct{}{}, s.probeServers() })
+	client.SetDeadline(event.NewDeadline(at))
+	_, err = await(ctx, client, func() (struct{}, error) { return struct{}{}, client.probeServers() })
 	if err == nil {
 		l.accepted()
 		return nil
 	}
-	problem := problemOf("test credentials", err)
+	problem := ProblemOf("test credentials", err)
 	if problem.Code == report.AuthenticationFailed {
 		l.refused()
 	}
 	return problem
 }
 
-// waitAtMost abandons goroutines that are stuck, for example on a token endpoint. They have no broker connection
-// left and end by themselves.
-func waitAtMost(d time.Duration, background *sync.WaitGroup) {
-	ended := make(chan struct{})
-	go func() {
-		background.Wait()
-		close(ended)
-	}()
-	select {
-	case <-ended:
-	case <-time.After(d):
+// probeServers logs in to each bootstrap server until one succeeds. sarama's client would hide why they failed.
+func (c *Client) probeServers() error {
+	var failures []error
+	for _, address := range c.config.BootstrapServers {
+		err := c.probeServer(address)
+		if err == nil {
+			return nil
+		}
+		failures = append(failures, err)
 	}
+	return errors.Join(failures...)
+}
+
+func (c *Client) probeServer(address string) error {
+	broker := sarama.NewBroker(address)
+	if err := broker.Open(c.sarama.Config()); err != nil {
+		return err
+	}
+	defer broker.Close() //nolint:errcheck // The probe's result is already known.
+	if err := connected(broker); err != nil {
+		return err
+	}
+	// A broker may refuse the client certificate only at the first request.
+	if _, err := broker.GetMetadata(sarama.NewMetadataRequest(c.sarama.Config().Version, []string{cmp.Or(c.config.Topic, NoTopic)})); err != nil {
+		return fmt.Errorf("request metadata from %s: %w", address, err)
+	}
+	return nil
 }

@@ -1,4 +1,4 @@
-package publish
+package wire
 
 import (
 	"cmp"
@@ -8,7 +8,20 @@ import (
 	"unicode"
 
 	"github.com/IBM/sarama"
+
+	"github.com/relayfleet/relayfleet/relay/report"
 )
+
+// ProblemOf names the operation that has failed, and gives the error its code.
+func ProblemOf(operation string, err error) *report.Problem {
+	if inner, ok := errors.AsType[*report.Problem](err); ok {
+		return &report.Problem{Code: inner.Code, Details: inner.Details, Err: fmt.Errorf("%s: %w", operation, inner.Err)}
+	}
+	if isRefusedLogin(err) {
+		err = sarama.ErrSASLAuthenticationFailed // The broker's message could echo the credentials.
+	}
+	return &report.Problem{Code: cmp.Or(Classify(err).Code, report.BrokerFailed), Err: fmt.Errorf("%s: %w", operation, err)}
+}
 
 // maxMessageLength bounds a broker's message in last_error, in characters.
 const maxMessageLength = 300
@@ -23,12 +36,14 @@ type batchError struct {
 }
 
 func (e *batchError) Error() string { return e.code.Error() }
+
 func (e *batchError) Unwrap() error { return e.code }
 
-func newBatchError(b *sarama.ProduceResponseBlock, l *login) *batchError {
-	e := &batchError{code: b.Err, message: sanitize(b.ErrorMessage, l), records: map[int]string{}}
+// BatchError returns the error for a batch that the broker has refused.
+func (c *Client) BatchError(b *sarama.ProduceResponseBlock) error {
+	e := &batchError{code: b.Err, message: sanitize(b.ErrorMessage, c.login), records: map[int]string{}}
 	for _, r := range b.RecordErrors {
-		e.records[int(r.BatchIndex)] = sanitize(r.BatchIndexErrorMessage, l)
+		e.records[int(r.BatchIndex)] = sanitize(r.BatchIndexErrorMessage, c.login)
 	}
 	return e
 }
@@ -46,46 +61,26 @@ func sanitize(message *string, l *login) string {
 	return strings.ToValidUTF8(strings.Join(words, " "), "?")
 }
 
-// brokerReason is the broker's message, or the meaning of its error code.
-func brokerReason(err error) string {
+// BrokerReason is the broker's message, or the meaning of its error code.
+func BrokerReason(err error) string {
 	if refused, ok := errors.AsType[*batchError](err); ok && refused.message != "" {
 		return refused.message
 	}
-	return meaningOf(err)
+	return MeaningOf(err)
 }
 
-// meaningOf describes the failure of a topic without the broker's own message.
-func meaningOf(err error) string {
+// MeaningOf describes the failure of a topic without the broker's own message.
+func MeaningOf(err error) string {
 	if code, ok := errors.AsType[sarama.KError](err); ok {
 		return code.Error()
 	}
 	return "the leader of a partition is unreachable"
 }
 
-// recordDetail returns a suffix for the reason of the refused record at index.
-func recordDetail(err error, index int, r *record) string {
-	var detail string
+// RecordMessage is the broker's message about the record at an index of a refused batch, or about the batch. It may be empty.
+func RecordMessage(err error, index int) string {
 	if refused, ok := errors.AsType[*batchError](err); ok {
-		if message := cmp.Or(refused.records[index], refused.message); message != "" {
-			detail = ": " + message
-		}
-	}
-	switch {
-	case errors.Is(err, sarama.ErrMessageSizeTooLarge), errors.Is(err, sarama.ErrMessageSetSizeTooLarge):
-		return largeHeaderHint(r) + detail
-	case detail == "" && errors.Is(err, sarama.ErrInvalidRecord) && r.key == nil:
-		return ": it has no key, which a compacted topic requires"
-	default:
-		return detail
-	}
-}
-
-// largeHeaderHint names the row's header that makes up most of a record, if there is one.
-func largeHeaderHint(r *record) string {
-	for _, h := range r.rowHeaders {
-		if size := len(h.Key) + len(h.Value); size > r.size()/2 {
-			return fmt.Sprintf(" (header %.64q has %d bytes)", h.Key, size)
-		}
+		return cmp.Or(refused.records[index], refused.message)
 	}
 	return ""
 }

@@ -1,4 +1,4 @@
-package publish
+package wire
 
 import (
 	"strings"
@@ -9,6 +9,14 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
+
+const secretWord = "hunter2"
+
+func TestPasswordWithNUL(t *testing.T) {
+	_, err := newLogin(Config{Kafka: settings.Kafka{Authentication: &settings.Authentication{Type: settings.Plain}}}, nil, fileContents{username: "u", password: "\x00" + secretWord})
+	require.Equal(t, report.CredentialsInvalid, ProblemOf("log in", err).Code)
+	require.NotContains(t, err.Error(), secretWord)
+}
 
 func TestInvalidSCRAMChallengeIsRefused(t *testing.T) {
 	client, err := newScramClient(settings.ScramSHA512, fileContents{username: "u", password: secretWord})
@@ -22,7 +30,7 @@ func TestInvalidSCRAMChallengeIsRefused(t *testing.T) {
 		_, err = c.Step(strings.ReplaceAll(challenge, "%s", nonce+"x"))
 		require.ErrorIs(t, err, errInvalidScram)
 		require.NotContains(t, err.Error(), secretWord)
-		require.Equal(t, report.AuthenticationFailed, classify(err).code)
+		require.Equal(t, report.AuthenticationFailed, Classify(err).Code)
 	}
 }
 

@@ -1,4 +1,4 @@
-package publish
+package wire
 
 import (
 	"context"
@@ -48,7 +48,7 @@ func TestClassify(t *testing.T) {
 		{io.EOF, ClassMaybeAppended, report.Unreachable},
 		{reset, ClassMaybeAppended, report.Unreachable},
 		{context.DeadlineExceeded, ClassMaybeAppended, report.Unreachable},
-		{errTimeout, ClassMaybeAppended, report.Unreachable},
+		{ErrTimeout, ClassMaybeAppended, report.Unreachable},
 		{errors.New("never heard of"), ClassMaybeAppended, report.Unreachable},
 
 		{sarama.ErrNotEnoughReplicas, ClassBroker, report.BrokerFailed},
@@ -95,30 +95,30 @@ func TestClassify(t *testing.T) {
 		{unsentError{tls.RecordHeaderError{Msg: "no TLS"}}, ClassConfig, report.TLSFailed},
 	} {
 		wrapped := fmt.Errorf("around: %w", errors.Join(errors.New("beside"), row.err))
-		require.Equal(t, row.class, Classify(wrapped), "%v", row.err)
-		require.Equal(t, row.code, classify(wrapped).code, "%v", row.err)
+		require.Equal(t, row.class, Classify(wrapped).Class, "%v", row.err)
+		require.Equal(t, row.code, Classify(wrapped).Code, "%v", row.err)
 	}
 }
 
-// Who repairs FAILED events finds them by these words.
+// The page tells users to find FAILED events by these words.
 func TestThePageOfFailedEventsKnowsTheWords(t *testing.T) {
-	page, err := os.ReadFile("../../docs/operations/failed-events.md")
+	page, err := os.ReadFile("../../../docs/operations/failed-events.md")
 	require.NoError(t, err)
 	patterns := regexp.MustCompile(`['"]%(.+?)%['"]`).FindAllStringSubmatch(string(page), -1)
 	require.NotEmpty(t, patterns)
 	for _, pattern := range patterns {
-		require.Contains(t, errorCodes[sarama.ErrMessageSizeTooLarge].reason, pattern[1])
+		require.Contains(t, errorCodes[sarama.ErrMessageSizeTooLarge].Reason, pattern[1])
 	}
 }
 
 func TestClassificationsAreComplete(t *testing.T) {
 	for code, v := range errorCodes {
-		if v.class == ClassEvent {
-			require.Contains(t, []event.OutcomeKind{event.RetriableError, event.PermanentError}, v.kind, "%v", code)
-			require.NotEmpty(t, v.reason, "%v", code)
+		if v.Class == ClassEvent {
+			require.Contains(t, []event.OutcomeKind{event.RetriableError, event.PermanentError}, v.Kind, "%v", code)
+			require.NotEmpty(t, v.Reason, "%v", code)
 		} else {
-			require.NotEmpty(t, v.code, "%v", code)
+			require.NotEmpty(t, v.Code, "%v", code)
 		}
-		require.True(t, !v.newProducerID || v.class == ClassBroker, "%v", code)
+		require.True(t, !v.NewProducerID || v.Class == ClassBroker, "%v", code)
 	}
 }

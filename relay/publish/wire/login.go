@@ -1,4 +1,4 @@
-package publish
+package wire
 
 import (
 	"cmp"
@@ -92,7 +92,7 @@ func newLogin(c Config, identity *secret.Identity, files fileContents) (*login, 
 }
 
 func invalidCredentials(text string, details ...string) error {
-	return &Problem{Code: report.CredentialsInvalid, Details: details, Err: errors.New(text)}
+	return &report.Problem{Code: report.CredentialsInvalid, Details: details, Err: errors.New(text)}
 }
 
 // configure sets up SASL. The dialer handles TLS.
@@ -195,4 +195,4 @@ func (c *conversation) Step(challenge string) (string, error) {
 	return response, nil
 }
 
-var errInvalidScram = &Problem{Code: report.AuthenticationFailed, Err: errors.New("invalid SCRAM message from the broker")}
+var errInvalidScram = &report.Problem{Code: report.AuthenticationFailed, Err: errors.New("invalid SCRAM message from the broker")}

@@ -1,4 +1,4 @@
-package publish
+package wire
 
 import (
 	"bytes"
@@ -10,22 +10,22 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// recordsSetter gives a batch its records, already encoded and compressed.
-type recordsSetter func(batch *sarama.RecordBatch, encoded []byte)
+// RecordsSetter gives a batch its records, already encoded and compressed.
+type RecordsSetter func(batch *sarama.RecordBatch, encoded []byte)
 
-// encodedRecordsSetter writes the private field in which sarama caches a batch's encoded records. It returns nil if this
+// EncodedRecordsSetter writes the private field in which sarama caches a batch's encoded records. It returns nil if this
 // version of sarama has no such field, or does not send it.
 //
-// Question: does the public way, setRecordStructs, cost under 5 % of the drain rate? A drain by shard takes 13.5 µs of CPU
+// Question: does the public way, a struct for each record, cost under 5 % of the drain rate? A drain by shard takes 13.5 µs of CPU
 // per event in relay, database and broker together (docs/benchmarks.md), so the limit is 0.7 µs.
 //
 // Result: BenchmarkRecordEncoding gave 7.0 µs per event against 4.7 µs, as medians of five turns with LZ4, and twice
 // the allocated bytes. The machine was busy, which inflates both; half of the difference would still cost 8 %.
 //
 // Decision: the private field stays, and the public way is the fallback. See also decision 0016.
-var encodedRecordsSetter = sync.OnceValue(func() recordsSetter { return findSetter("compressedRecords") })
+var EncodedRecordsSetter = sync.OnceValue(func() RecordsSetter { return findSetter("compressedRecords") })
 
-func findSetter(fieldName string) recordsSetter {
+func findSetter(fieldName string) RecordsSetter {
 	field, found := reflect.TypeFor[sarama.RecordBatch]().FieldByName(fieldName)
 	if !found || field.Type != reflect.TypeFor[[]byte]() || len(field.Index) != 1 {
 		return nil
@@ -41,7 +41,7 @@ func findSetter(fieldName string) recordsSetter {
 
 // isSent has sarama write a request into memory, and looks for the bytes that were set. Like every batch with encoded
 // records, this one has nil in Records, so a version of sarama that reads them panics here and not in a delivery.
-func isSent(set recordsSetter) (sent bool) {
+func isSent(set RecordsSetter) (sent bool) {
 	defer func() { _ = recover() }()
 	marker := []byte("encoded by the relay")
 	batch := &sarama.RecordBatch{Version: 2, Codec: sarama.CompressionLZ4, Records: []*sarama.Record{nil}}

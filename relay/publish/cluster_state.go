@@ -1,0 +1,100 @@
+package publish
+
+import (
+	"sync"
+	"time"
+)
+
+// ClusterState is what the producers of a relay have learned about the cluster: which topics refuse records, how large a request may
+// be, and how long brokers have throttled them.
+type ClusterState struct {
+	topics     topicHealth
+	requests   requestLimit
+	throttling throttling
+	changed    chan struct{}
+}
+
+// NewClusterState returns the state for the producers of one Config. maxBackoff is the longest wait of the retry policy.
+func NewClusterState(fleetTopic string, maxBackoff time.Duration) *ClusterState {
+	return &ClusterState{
+		topics:  topicHealth{fleetTopic: fleetTopic, maxBackoff: maxBackoff, byName: map[string]*topicState{}},
+		changed: make(chan struct{}, 1),
+	}
+}
+
+// Changed signals that a producer has met a limit.
+func (c *ClusterState) Changed() <-chan struct{} { return c.changed }
+
+func (c *ClusterState) signal() {
+	select {
+	case c.changed <- struct{}{}:
+	default: // A signal is pending.
+	}
+}
+
+// ClusterSnapshot is a ClusterState at one moment.
+type ClusterSnapshot struct {
+	// FailingTopics are the topics whose events wait while others continue, sorted by name.
+	FailingTopics []FailingTopic
+	// NoTopicWorks: a topic fails, and the producers know no other. AddTopics may change that.
+	NoTopicWorks bool
+	// RequestSize is the last limit that was measured, or zero.
+	RequestSize RequestSize
+	// Throttled is the total time so far in which any broker has throttled any producer.
+	Throttled time.Duration
+	// IsSettled: the state does not change before the next signal.
+	IsSettled bool
+}
+
+// Snapshot returns the current state.
+func (c *ClusterState) Snapshot() ClusterSnapshot {
+	var s ClusterSnapshot
+	var hasFailures, isThrottled bool
+	s.FailingTopics, s.NoTopicWorks, hasFailures = c.topics.state()
+	s.Throttled, isThrottled = c.throttling.elapsed()
+	s.RequestSize, s.IsSettled = c.requests.measured(), !hasFailures && !isThrottled
+	return s
+}
+
+// AddTopics names topics that have events in the table.
+func (c *ClusterState) AddTopics(names []string) { c.topics.use(names) }
+
+// FleetTopicHasWorked reports whether the fleet's topic has ever passed a probe or accepted records. It is true without one.
+func (c *ClusterState) FleetTopicHasWorked() bool {
+	return c.topics.fleetTopic == "" || c.topics.fleetTopicHasWorked.Load()
+}
+
+func (c *ClusterState) noteThrottling(end time.Time) {
+	if c.throttling.extend(end) {
+		c.signal()
+	}
+}
+
+// throttling adds up the time in which any producer of a relay is throttled.
+type throttling struct {
+	mu sync.Mutex
+	// total includes the time from now to end.
+	total time.Duration
+	end   time.Time
+}
+
+// extend reports whether throttling now ends later.
+func (t *throttling) extend(end time.Time) bool {
+	if end.IsZero() {
+		return false
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	added := min(time.Until(end), end.Sub(t.end))
+	if added > 0 {
+		t.total, t.end = t.total+added, end
+	}
+	return added > 0
+}
+
+func (t *throttling) elapsed() (total time.Duration, isThrottled bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	left := max(0, time.Until(t.end))
+	return t.total - left, left > 0
+}

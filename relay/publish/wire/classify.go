@@ -1,0 +1,262 @@
+package wire
+
+import (
+	"cmp"
+	"errors"
+	"net"
+	"slices"
+
+	"github.com/IBM/sarama"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/secret"
+)
+
+// Class groups broker errors by their effect on the records and by how the relay reacts.
+type Class int
+
+const (
+	// ClassMaybeAppended: the records may have been appended. The batch is retried with the same sequence number. If the
+	// outcome stays unknown, the rows keep their lease. Unlisted errors have this class.
+	ClassMaybeAppended Class = iota
+	// ClassEvent: a bad record prevented the append. Only that record's event uses up an attempt.
+	ClassEvent
+	// ClassBroker: the cluster could not append. The batch is retried for RetryFor. Then the rows are released without
+	// using up an attempt, and the relay's circuit breaker opens.
+	ClassBroker
+	// ClassConfig: appends fail until the configuration is fixed. For the fleet's topic this is ClassBroker without
+	// retries. For an event topic only the events of that topic are refused.
+	ClassConfig
+)
+
+// Classification is the meaning of an error.
+type Classification struct {
+	Class Class
+	// Code is that of the problem which the relay reports.
+	Code report.Code
+	// Kind and Reason are the bad record's outcome in ClassEvent.
+	Kind   event.OutcomeKind
+	Reason string
+	// NewProducerID is set if the broker no longer accepts the current producer id.
+	NewProducerID bool
+	// Retry overrides ClassConfig where stale broker metadata can cause the error.
+	Retry bool
+}
+
+// errorCodes classifies Kafka's error codes. A code that can also follow an append must be ClassMaybeAppended: otherwise
+// its sequence numbers would be reused, and the broker would drop new records as duplicates.
+var errorCodes = map[sarama.KError]Classification{
+	// Caused by a record.
+	sarama.ErrMessageSizeTooLarge: {
+		Class: ClassEvent, Kind: event.PermanentError, Reason: "the record is larger than the topic allows",
+	},
+	sarama.ErrMessageSetSizeTooLarge: {
+		Class: ClassEvent, Kind: event.PermanentError, Reason: "the record is larger than a segment of the topic",
+	},
+	sarama.ErrInvalidRecord: {
+		Class: ClassEvent, Kind: event.PermanentError, Reason: "the broker finds the record invalid",
+	},
+	// Retried later, because upgrading the topic's format fixes it.
+	sarama.ErrUnsupportedForMessageFormat: {
+		Class: ClassEvent, Kind: event.RetriableError, Reason: "the topic's message format does not allow the record",
+	},
+
+	// Unknown outcome. A leader also returns the first three if it appended and then lost its leadership, its log or
+	// its followers.
+	sarama.ErrNotLeaderForPartition:        {Class: ClassMaybeAppended, Code: report.BrokerFailed},
+	sarama.ErrKafkaStorageError:            {Class: ClassMaybeAppended, Code: report.BrokerFailed},
+	sarama.ErrNotEnoughReplicasAfterAppend: {Class: ClassMaybeAppended, Code: report.BrokerFailed},
+	sarama.ErrRequestTimedOut:              {Class: ClassMaybeAppended, Code: report.BrokerFailed},
+	sarama.ErrUnknown:                      {Class: ClassMaybeAppended, Code: report.BrokerFailed},
+	sarama.ErrNetworkException:             {Class: ClassMaybeAppended, Code: report.Unreachable},
+
+	// Not appended: the cluster is unavailable.
+	sarama.ErrNotEnoughReplicas:               {Class: ClassBroker, Code: report.BrokerFailed},
+	sarama.ErrLeaderNotAvailable:              {Class: ClassBroker, Code: report.BrokerFailed},
+	sarama.ErrReplicaNotAvailable:             {Class: ClassBroker, Code: report.BrokerFailed},
+	sarama.ErrBrokerNotAvailable:              {Class: ClassBroker, Code: report.BrokerFailed},
+	sarama.ErrNotController:                   {Class: ClassBroker, Code: report.BrokerFailed},
+	sarama.ErrFencedLeaderEpoch:               {Class: ClassBroker, Code: report.BrokerFailed},
+	sarama.ErrUnknownLeaderEpoch:              {Class: ClassBroker, Code: report.BrokerFailed},
+	sarama.ErrThrottlingQuotaExceeded:         {Class: ClassBroker, Code: report.BrokerFailed},
+	sarama.ErrInvalidMessage:                  {Class: ClassBroker, Code: report.BrokerFailed},
+	sarama.ErrOffsetsLoadInProgress:           {Class: ClassBroker, Code: report.BrokerFailed},
+	sarama.ErrConsumerCoordinatorNotAvailable: {Class: ClassBroker, Code: report.BrokerFailed},
+	sarama.ErrNotCoordinatorForConsumer:       {Class: ClassBroker, Code: report.BrokerFailed},
+	// Hosted brokers report throttling and quotas this way.
+	sarama.ErrPolicyViolation: {Class: ClassBroker, Code: report.BrokerFailed},
+
+	// Not appended: the broker has forgotten or fenced the producer id.
+	sarama.ErrOutOfOrderSequenceNumber: {Class: ClassBroker, Code: report.BrokerFailed, NewProducerID: true},
+	sarama.ErrUnknownProducerID:        {Class: ClassBroker, Code: report.BrokerFailed, NewProducerID: true},
+	sarama.ErrInvalidProducerEpoch:     {Class: ClassBroker, Code: report.BrokerFailed, NewProducerID: true},
+	sarama.ErrProducerFenced:           {Class: ClassBroker, Code: report.BrokerFailed, NewProducerID: true},
+
+	// Not appended: the configuration needs a fix.
+	sarama.ErrUnknownTopicOrPartition:    {Class: ClassConfig, Code: report.TopicMissing, Retry: true},
+	sarama.ErrTopicAuthorizationFailed:   {Class: ClassConfig, Code: report.TopicForbidden},
+	sarama.ErrClusterAuthorizationFailed: {Class: ClassConfig, Code: report.TopicForbidden},
+	sarama.ErrSASLAuthenticationFailed:   {Class: ClassConfig, Code: report.AuthenticationFailed},
+	sarama.ErrUnsupportedSASLMechanism:   {Class: ClassConfig, Code: report.AuthenticationFailed},
+	sarama.ErrIllegalSASLState:           {Class: ClassConfig, Code: report.AuthenticationFailed},
+	sarama.ErrSecurityDisabled:           {Class: ClassConfig, Code: report.AuthenticationFailed},
+	sarama.ErrUnsupportedVersion:         {Class: ClassConfig, Code: report.BrokerFailed},
+	sarama.ErrUnsupportedCompressionType: {Class: ClassConfig, Code: report.BrokerFailed},
+	sarama.ErrInvalidRequiredAcks:        {Class: ClassConfig, Code: report.BrokerFailed},
+	sarama.ErrInvalidRequest:             {Class: ClassConfig, Code: report.BrokerFailed},
+	// Only legal names are sent, so this is about the state of the topic, such as a migration.
+	sarama.ErrInvalidTopic: {Class: ClassConfig, Code: report.BrokerFailed},
+	// Timestamps come from the relay's clock, so no single event is at fault.
+	sarama.ErrInvalidTimestamp: {Class: ClassConfig, Code: report.BrokerFailed},
+}
+
+var (
+	// ErrTimeout says that the context or the deadline has ended during a call.
+	ErrTimeout = errors.New("timed out waiting for the broker")
+	// ErrThrottled says that the broker's throttling has outlasted the context, so the request was not sent.
+	ErrThrottled = errors.New("throttled by the broker")
+)
+
+// Unsent marks err as a failure before any record was written.
+func Unsent(err error) error { return unsentError{err} }
+
+// unsentError marks a failure before the first byte of a produce request was written.
+type unsentError struct{ error }
+
+func (e unsentError) Unwrap() error { return e.error }
+
+// unansweredError marks a failure after the write of a produce request has begun. Only a response can show that the broker
+// has appended nothing, so the cause decides how the problem is reported, and never its class.
+type unansweredError struct{ error }
+
+func (e unansweredError) Unwrap() error { return e.error }
+
+// Classify returns the meaning of a broker or network error. It is not meant for context errors.
+func Classify(err error) Classification {
+	if unanswered, ok := errors.AsType[unansweredError](err); ok {
+		return Classification{Class: ClassMaybeAppended, Code: cmp.Or(Classify(unanswered.error).Code, report.BrokerFailed)}
+	}
+	var unsent unsentError
+	var encoding sarama.PacketEncodingError
+	var credentials *report.Problem
+	var code sarama.KError
+	switch {
+	case errors.As(err, &credentials):
+		return classificationOf(credentials)
+	case isRefusedLogin(err):
+		return errorCodes[sarama.ErrSASLAuthenticationFailed]
+	case errors.As(err, &code):
+		if v, ok := errorCodes[code]; ok {
+			return v
+		}
+		return Classification{Class: ClassMaybeAppended, Code: report.BrokerFailed}
+	case secret.IsTLSError(err):
+		return Classification{Class: ClassConfig, Code: report.TLSFailed}
+	case errors.As(err, new(handshakeError)):
+		return Classification{Class: ClassBroker, Code: report.TLSFailed}
+	case errors.As(err, &encoding):
+		return Classification{Class: ClassEvent, Kind: event.PermanentError, Reason: "the record does not fit into a request"}
+	case errors.As(err, &unsent), isConnectError(err):
+		return Classification{Class: ClassBroker, Code: report.Unreachable}
+	case errors.Is(err, sarama.ErrIncompleteResponse):
+		return Classification{Class: ClassMaybeAppended, Code: report.BrokerFailed}
+	default:
+		return Classification{Class: ClassMaybeAppended, Code: report.Unreachable}
+	}
+}
+
+// isRefusedLogin relies on how sarama wraps the error code of a login response, and of no other response:
+// errors.Is finds the code, but errors.As does not.
+func isRefusedLogin(err error) bool {
+	if errors.Is(err, sarama.ErrSASLAuthenticationFailed) {
+		return true
+	}
+	if _, visible := errors.AsType[sarama.KError](err); visible {
+		return false
+	}
+	for code := sarama.ErrUnknown; code <= maxErrorCode; code++ {
+		if code != sarama.ErrNoError && errors.Is(err, code) {
+			return true
+		}
+	}
+	return false
+}
+
+// maxErrorCode is an upper bound of Kafka's error codes.
+const maxErrorCode sarama.KError = 200
+
+// classificationOf treats the problem as a failure to connect.
+func classificationOf(p *report.Problem) Classification {
+	if p.Code == report.Unreachable {
+		return Classification{Class: ClassBroker, Code: p.Code}
+	}
+	return Classification{Class: ClassConfig, Code: p.Code}
+}
+
+func isConnectError(err error) bool {
+	if IsDialError(err) {
+		return true
+	}
+	for _, before := range []error{
+		errDialerClosed, sarama.ErrOutOfBrokers, sarama.ErrNotConnected, sarama.ErrBrokerNotFound, sarama.ErrClosedClient,
+	} {
+		if errors.Is(err, before) {
+			return true
+		}
+	}
+	return false
+}
+
+// IsDialError reports whether a broker could not be reached at all.
+func IsDialError(err error) bool {
+	op, ok := errors.AsType[*net.OpError](err)
+	return ok && op.Op == "dial"
+}
+
+// IsBrokerError reports whether err is a Kafka error code, as opposed to a connection or login failure.
+func IsBrokerError(err error) bool {
+	var code sarama.KError
+	return errors.As(err, &code) && Classify(err).Code != report.AuthenticationFailed
+}
+
+// IsTopicError reports whether the broker says that a topic is missing or forbidden.
+func IsTopicError(err error) bool {
+	if errors.Is(err, sarama.ErrInvalidTopic) {
+		return true // Kafka returns this for its internal topics. Rows that name one must not stop the fleet.
+	}
+	code := Classify(err).Code
+	return IsBrokerError(err) && (code == report.TopicMissing || code == report.TopicForbidden) && !errors.Is(err, sarama.ErrClusterAuthorizationFailed)
+}
+
+// MaySpareOtherTopics reports whether err is an error code of a partition or topic, and not of a record, the producer id or the cluster.
+func MaySpareOtherTopics(err error) bool {
+	if !IsBrokerError(err) || errors.Is(err, sarama.ErrClusterAuthorizationFailed) {
+		return false
+	}
+	code, _ := errors.AsType[sarama.KError](err)
+	v, isListed := errorCodes[code]
+	// One poison record can cause an unknown error. It is found only if the outcome stays unknown.
+	return isListed && code != sarama.ErrUnknown && v.Class != ClassEvent && !v.NewProducerID
+}
+
+// LacksReplicas reports whether a broker has named its partition's replicas or leader as the cause, which no record can be.
+// REQUEST_TIMED_OUT comes from a leader that has appended the batch and waited for its followers.
+func LacksReplicas(err error) bool {
+	code, _ := errors.AsType[sarama.KError](err)
+	return slices.Contains([]sarama.KError{
+		sarama.ErrNotEnoughReplicas, sarama.ErrNotEnoughReplicasAfterAppend, sarama.ErrNotLeaderForPartition,
+		sarama.ErrLeaderNotAvailable, sarama.ErrKafkaStorageError, sarama.ErrRequestTimedOut,
+	}, code)
+}
+
+// IsTemporary reports whether a broker that has refused a producer id may issue one soon.
+func IsTemporary(err error) bool {
+	switch code, _ := errors.AsType[sarama.KError](err); code {
+	case sarama.ErrOffsetsLoadInProgress, sarama.ErrConsumerCoordinatorNotAvailable, sarama.ErrNotCoordinatorForConsumer,
+		sarama.ErrRequestTimedOut, sarama.ErrBrokerNotAvailable, sarama.ErrNotController:
+		return true
+	default:
+		return false
+	}
+}

@@ -1,0 +1,302 @@
+package wire
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/IBM/sarama"
+)
+
+// NoTopic is a name that no topic can have.
+const NoTopic = "."
+
+// legalName is Kafka's rule for topic names. Other names can have any length and are never sent to a broker.
+var legalName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
+
+// IsLegalName reports whether Kafka allows a topic of that name.
+func IsLegalName(topic string) bool {
+	return legalName.MatchString(topic) && topic != "." && topic != ".."
+}
+
+// DiscoverBrokers requests metadata for an invalid topic name, which returns only the brokers. Without a name
+// sarama would fetch all topics.
+func (c *Client) DiscoverBrokers(ctx context.Context) error {
+	_, err := await(ctx, c, func() (struct{}, error) { return struct{}{}, c.sarama.RefreshMetadata(NoTopic) })
+	if err != nil && !IsBrokerError(err) {
+		return fmt.Errorf("find the brokers: %w", err)
+	}
+	return nil
+}
+
+// AskAnyBroker tries the brokers in random order, until one answers with success or with an error code.
+func (c *Client) AskAnyBroker(ctx context.Context, ask func(*sarama.Broker) error) error {
+	brokers := c.sarama.Brokers()
+	rand.Shuffle(len(brokers), func(i, j int) { brokers[i], brokers[j] = brokers[j], brokers[i] })
+	failures := []error{sarama.ErrOutOfBrokers}
+	for _, known := range brokers {
+		broker, err := await(ctx, c, func() (*sarama.Broker, error) { return c.sarama.Broker(known.ID()) })
+		if err == nil {
+			err = ask(broker)
+		}
+		if err == nil || IsBrokerError(err) || ctx.Err() != nil {
+			return err
+		}
+		failures = append(failures, err)
+	}
+	return errors.Join(failures...)
+}
+
+// DefaultMessageBytes is Kafka's default, assumed for a topic whose limit cannot be read.
+const DefaultMessageBytes = 1 << 20
+
+// Topic is the metadata of a topic.
+type Topic struct {
+	// Partitions lists all partitions in ascending order, for hashing keys.
+	Partitions []int32
+	// Writable lists the partitions with a leader.
+	Writable []int32
+	// Limit is the maximum batch size in bytes.
+	Limit     int
+	FetchedAt time.Time
+}
+
+// LookUpTopics returns metadata or an error for each topic. Leaderless partitions are not an error, because the other
+// partitions are still writable.
+func (c *Client) LookUpTopics(ctx context.Context, names []string) (found map[string]*Topic, failed map[string]error) {
+	result, err := await(ctx, c, func() (lookupResult, error) { return c.lookUp(names), nil })
+	if err != nil {
+		result.failed = map[string]error{}
+		for _, name := range names {
+			result.failed[name] = err
+		}
+	}
+	for name, err := range result.failed {
+		result.failed[name] = fmt.Errorf("look up topic %q: %w", name, err)
+	}
+	c.setLimits(ctx, result.found)
+	return result.found, result.failed
+}
+
+type lookupResult struct {
+	found  map[string]*Topic
+	failed map[string]error
+}
+
+func (c *Client) lookUp(names []string) lookupResult {
+	result := lookupResult{map[string]*Topic{}, map[string]error{}}
+	err := c.sarama.RefreshMetadata(names...)
+	each := errorsByTopic(err)
+	for _, name := range names {
+		reason := each[name]
+		if len(each) == 0 {
+			reason = err
+		}
+		if reason == nil || errors.Is(reason, sarama.ErrLeaderNotAvailable) {
+			var t *Topic
+			if t, reason = c.partitions(name); reason == nil {
+				result.found[name] = t
+				continue
+			}
+		}
+		result.failed[name] = reason
+	}
+	return result
+}
+
+// errorsByTopic splits a metadata error. sarama identifies each topic only by a prefix in the message.
+func errorsByTopic(err error) map[string]error {
+	var several interface{ Unwrap() []error }
+	if !errors.As(err, &several) {
+		return nil
+	}
+	each := map[string]error{}
+	for _, one := range several.Unwrap() {
+		if name, _, found := strings.Cut(one.Error(), ": "); found && IsBrokerError(one) && IsLegalName(name) {
+			each[name] = one
+		}
+	}
+	return each
+}
+
+// partitions reads a topic from sarama's metadata cache.
+func (c *Client) partitions(name string) (*Topic, error) {
+	all, err := c.sarama.Partitions(name)
+	if err != nil {
+		return nil, err
+	}
+	writable, err := c.sarama.WritablePartitions(name)
+	if err != nil {
+		return nil, err
+	}
+	if len(all) == 0 {
+		return nil, sarama.ErrLeaderNotAvailable
+	}
+	return &Topic{Partitions: all, Writable: writable, FetchedAt: time.Now()}, nil
+}
+
+// setLimits needs the DescribeConfigs permission, which few relays have. Without it, oversize batches are refused
+// and split, which costs some requests.
+func (c *Client) setLimits(ctx context.Context, topics map[string]*Topic) {
+	for _, t := range topics {
+		t.Limit = DefaultMessageBytes
+	}
+	if c.limitsUnavailable || len(topics) == 0 {
+		return
+	}
+	names := slices.Sorted(maps.Keys(topics))
+	limits, err := await(ctx, c, func() (map[string]int, error) { return c.fetchLimits(names) })
+	c.limitsUnavailable = err != nil
+	for name, limit := range limits {
+		if t := topics[name]; t != nil {
+			t.Limit = limit
+		}
+	}
+}
+
+func (c *Client) fetchLimits(names []string) (map[string]int, error) {
+	const setting = "max.message.bytes"
+	broker := c.sarama.LeastLoadedBroker()
+	if broker == nil {
+		return nil, sarama.ErrOutOfBrokers
+	}
+	request := &sarama.DescribeConfigsRequest{Version: 2}
+	for _, name := range names {
+		request.Resources = append(request.Resources, &sarama.ConfigResource{
+			Type: sarama.TopicResource, Name: name, ConfigNames: []string{setting},
+		})
+	}
+	response, err := broker.DescribeConfigs(request)
+	if err != nil {
+		return nil, err
+	}
+	limits := map[string]int{}
+	for _, resource := range response.Resources {
+		for _, entry := range resource.Configs {
+			if limit, err := strconv.Atoi(entry.Value); entry.Name == setting && err == nil && limit > 0 {
+				limits[resource.Name] = limit
+			}
+		}
+	}
+	if len(limits) == 0 {
+		return nil, errors.New("the broker returned no max.message.bytes")
+	}
+	return limits, nil
+}
+
+// TopicPartition names one partition.
+type TopicPartition struct {
+	Topic     string
+	Partition int32
+}
+
+// Leaders returns a leader or an error for each partition. It waits for connections that are being opened, so that
+// their ConnectionNumber is final.
+func (c *Client) Leaders(ctx context.Context, targets []TopicPartition) ([]*sarama.Broker, []error, error) {
+	type found struct {
+		brokers []*sarama.Broker
+		errs    []error
+	}
+	f, err := await(ctx, c, func() (found, error) {
+		f := found{make([]*sarama.Broker, len(targets)), make([]error, len(targets))}
+		for i, t := range targets {
+			f.brokers[i], f.errs[i] = c.sarama.Leader(t.Topic, t.Partition)
+		}
+		for _, leader := range f.brokers {
+			if leader != nil {
+				_ = connected(leader) // The next request meets the same error.
+			}
+		}
+		return f, nil
+	})
+	return f.brokers, f.errs, err
+}
+
+// Connect waits for the connections to the brokers, and returns the first error.
+func (c *Client) Connect(ctx context.Context, brokers []*sarama.Broker) error {
+	_, err := await(ctx, c, func() (struct{}, error) {
+		for _, broker := range brokers {
+			if err := connected(broker); err != nil {
+				return struct{}{}, err
+			}
+		}
+		return struct{}{}, nil
+	})
+	return err
+}
+
+// ClusterIDs tell one cluster from another. Brokers before Kafka 2.8 have zeros for topic ids, which leaves only the cluster id.
+type ClusterIDs struct {
+	ID       string
+	TopicIDs map[string][16]byte
+}
+
+// AskCluster asks one broker for the ids of its cluster and of the topics, past sarama's cache. Each topic gets an id or an error.
+func (c *Client) AskCluster(ctx context.Context, broker *sarama.Broker, topics []string) (found ClusterIDs, failed map[string]error, err error) {
+	response, err := await(ctx, c, func() (*sarama.MetadataResponse, error) {
+		if err := connected(broker); err != nil {
+			return nil, err
+		}
+		response, err := broker.GetMetadata(sarama.NewMetadataRequest(kafkaVersion, topics))
+		if err != nil {
+			_ = broker.Close() // The next round reconnects.
+		} else if len(response.Brokers) == 0 { // With ZooKeeper, a broker that has just started knows no topic yet.
+			err = sarama.ErrOutOfBrokers
+		}
+		return response, err
+	})
+	if err != nil {
+		return found, nil, unsentError{fmt.Errorf("ask %s for the id of the cluster: %w", broker.Addr(), err)}
+	}
+	found.TopicIDs = map[string][16]byte{}
+	if response.ClusterID != nil {
+		found.ID = *response.ClusterID
+	}
+	failed = map[string]error{}
+	for _, name := range topics {
+		failed[name] = sarama.ErrUnknownTopicOrPartition
+	}
+	for _, t := range response.Topics {
+		if failed[t.Name] = t.Err; errors.Is(t.Err, sarama.ErrNoError) || errors.Is(t.Err, sarama.ErrLeaderNotAvailable) && len(t.Partitions) > 0 {
+			found.TopicIDs[t.Name], failed[t.Name] = t.Uuid, nil
+		}
+	}
+	return found, failed, nil
+}
+
+// CreateTopic asks the controller for a topic. A zero leaves the choice to the brokers. An existing topic is no error.
+func (c *Client) CreateTopic(ctx context.Context, name string, partitions int32, replicationFactor int16) (created bool, err error) {
+	const brokersDefault = -1
+	detail := &sarama.TopicDetail{NumPartitions: cmp.Or(partitions, brokersDefault), ReplicationFactor: cmp.Or(replicationFactor, brokersDefault)}
+	return await(ctx, c, func() (bool, error) { return c.createTopic(name, detail) })
+}
+
+func (c *Client) createTopic(name string, detail *sarama.TopicDetail) (created bool, err error) {
+	controller, err := c.sarama.Controller()
+	if err != nil {
+		return false, err
+	}
+	details := map[string]*sarama.TopicDetail{name: detail}
+	response, err := controller.CreateTopics(sarama.NewCreateTopicsRequest(kafkaVersion, details, c.config.RequestTimeout, false))
+	if err != nil {
+		return false, err
+	}
+	switch result := response.TopicErrors[name]; {
+	case result == nil:
+		return false, sarama.ErrIncompleteResponse
+	case errors.Is(result.Err, sarama.ErrNoError):
+		return true, nil
+	case errors.Is(result.Err, sarama.ErrTopicAlreadyExists): // Another relay was faster.
+		return false, nil
+	default:
+		return false, result
+	}
+}

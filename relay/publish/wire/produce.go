@@ -1,0 +1,168 @@
+package wire
+
+import (
+	"context"
+	"errors"
+	"math"
+	"os"
+	"time"
+
+	"github.com/IBM/sarama"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+)
+
+// RequestProducerID uses the connection that the broker has, because a sarama.Broker never reconnects by itself. So the id
+// comes from the cluster that AskCluster has just named. sarama's Client.InitProducerID would send id and epoch 0 instead of -1.
+func (c *Client) RequestProducerID(ctx context.Context, broker *sarama.Broker) (event.Producer, error) {
+	response, err := await(ctx, c, func() (*sarama.InitProducerIDResponse, error) {
+		response, err := broker.InitProducerID(&sarama.InitProducerIDRequest{Version: 4, ProducerID: -1, ProducerEpoch: -1})
+		if err != nil {
+			_ = broker.Close() // The next call reconnects.
+		}
+		return response, err
+	})
+	if err != nil {
+		return event.Producer{}, err
+	}
+	if !errors.Is(response.Err, sarama.ErrNoError) {
+		return event.Producer{}, response.Err
+	}
+	return event.Producer{ID: response.ProducerID, Epoch: response.ProducerEpoch}, nil
+}
+
+// Request is one produce request, which waits for all replicas in sync.
+type Request struct {
+	Leader *sarama.Broker
+	// Prepare gives the batches their records. It runs in the goroutine of the request, once the connection stands.
+	Prepare func() error
+
+	produce sarama.ProduceRequest
+	reply   chan Reply
+}
+
+// NewRequest returns a request without batches. The caller must set Prepare.
+func (c *Client) NewRequest(leader *sarama.Broker) Request {
+	return Request{Leader: leader, produce: sarama.ProduceRequest{
+		Version: produceVersion, RequiredAcks: sarama.WaitForAll,
+		Timeout: int32(min(c.config.ReplicationTimeout.Milliseconds(), math.MaxInt32)), //nolint:gosec // Bounded right here.
+	}}
+}
+
+// AddBatch sets the one batch that a request can have for a partition.
+func (r *Request) AddBatch(to TopicPartition, batch *sarama.RecordBatch) {
+	r.produce.AddBatch(to.Topic, to.Partition, batch)
+}
+
+// Reply has the response to a request, or an error whose class says whether the broker may have appended the records.
+type Reply struct {
+	Response *sarama.ProduceResponse
+	Err      error
+	// Written is the size of the request on the wire, or 0 without a connection.
+	Written int
+}
+
+// IsHangUp reports whether the broker has closed the connection instead of responding.
+func (r Reply) IsHangUp() bool {
+	return r.Err != nil && isClosedByPeer(r.Err) && !errors.Is(r.Err, os.ErrDeadlineExceeded)
+}
+
+// Produce sends the requests concurrently, at most one to each broker. It calls onReply once for each, in their order.
+func (c *Client) Produce(ctx context.Context, requests []*Request, onReply func(index int, got Reply)) {
+	c.dialer.setReadTimeout(c.config.ReplicationTimeout + ResponseMargin)
+	defer c.dialer.setReadTimeout(0)
+	for _, r := range requests {
+		r.reply = make(chan Reply, 1)
+		throttledUntil := c.dialer.throttles.end(r.Leader.Addr())
+		c.background.Go(func() { r.reply <- c.send(ctx, r, throttledUntil) })
+	}
+	for i, r := range requests {
+		got := <-r.reply
+		onReply(i, got)
+		c.closeAfterFailure(ctx, r.Leader, got)
+	}
+}
+
+// SendPadding sends a produce request that appends nothing: one record of that many bytes, for a topic that cannot exist.
+// It reconnects if the broker has closed the connection.
+func (c *Client) SendPadding(ctx context.Context, leader *sarama.Broker, padding int) Reply {
+	r := c.NewRequest(leader)
+	r.Prepare = func() error { return nil }
+	r.AddBatch(TopicPartition{Topic: NoTopic}, &sarama.RecordBatch{
+		Version: 2, PartitionLeaderEpoch: -1, ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1,
+		Records: []*sarama.Record{{Value: make([]byte, padding)}},
+	})
+	// An error means that the connection is open, or shows in the send.
+	_, _ = await(ctx, c, func() (struct{}, error) { return struct{}{}, leader.Open(c.sarama.Config()) })
+	got := c.send(ctx, &r, c.dialer.throttles.end(leader.Addr()))
+	c.closeAfterFailure(ctx, leader, got)
+	return got
+}
+
+// send writes one request and waits for its response. Its error is an unansweredError if any byte of the request may have been
+// written, and otherwise an unsentError.
+func (c *Client) send(ctx context.Context, r *Request, throttledUntil time.Time) Reply {
+	// A throttling broker would not read the request, which would leave its outcome unknown.
+	if wait := time.Until(throttledUntil); wait > 0 {
+		select {
+		case <-time.After(wait):
+		case <-ctx.Done():
+		}
+		if ctx.Err() != nil {
+			return Reply{Err: unsentError{ErrThrottled}}
+		}
+	}
+	before := c.dialer.producesTo(r.Leader.Addr())
+	got := c.exchange(ctx, r)
+	switch {
+	case got.Err == nil:
+	case c.dialer.producesTo(r.Leader.Addr()) == before:
+		got.Err = unsentError{got.Err}
+	default:
+		got.Err = unansweredError{got.Err}
+	}
+	return got
+}
+
+// exchange returns only when the write of the request can no longer begin.
+func (c *Client) exchange(ctx context.Context, r *Request) Reply {
+	done := make(chan Reply, 1)
+	address := r.Leader.Addr()
+	c.background.Go(func() {
+		err := connected(r.Leader)
+		if err == nil {
+			err = r.Prepare()
+		}
+		if err != nil {
+			done <- Reply{Err: err}
+			return
+		}
+		err = r.Leader.AsyncProduce(&r.produce, func(response *sarama.ProduceResponse, err error) {
+			if err != nil {
+				c.dialer.throttles.forget(address)
+			} else {
+				c.config.OnThrottle(c.dialer.throttles.end(address))
+			}
+			done <- Reply{response, err, c.dialer.lastWritten(address)}
+		})
+		if err != nil {
+			done <- Reply{Err: err, Written: c.dialer.lastWritten(address)}
+		}
+	})
+	select {
+	case got := <-done:
+		if c.dialer.isOpen() { // Responses after the deadline are ignored.
+			return got
+		}
+	case <-ctx.Done():
+	}
+	c.dialer.close()
+	return Reply{Err: ErrTimeout}
+}
+
+// closeAfterFailure keeps a late response from being matched to the next request.
+func (c *Client) closeAfterFailure(ctx context.Context, leader *sarama.Broker, got Reply) {
+	if got.Err != nil && ctx.Err() == nil {
+		_, _ = await(ctx, c, func() (struct{}, error) { return struct{}{}, leader.Close() })
+	}
+}
