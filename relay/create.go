@@ -139,7 +139,7 @@ func (r *Relay) retryOutages(ctx context.Context, d pipeline.Dependency, step fu
 			return nil
 		}
 		cause := Diagnose(d, err)
-		if ctx.Err() != nil || errors.As(err, new(refusal)) || !mayEndByItself(cause.Code) {
+		if ctx.Err() != nil || errors.As(err, new(refusal)) || !cause.Code.MayEndByItself() {
 			return fmt.Errorf("--create: %s: %w", d, err)
 		}
 		if cause.Code != reported {

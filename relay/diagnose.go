@@ -2,7 +2,6 @@ package relay
 
 import (
 	"errors"
-	"slices"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
@@ -21,12 +20,4 @@ func Diagnose(d pipeline.Dependency, err error) pipeline.Cause {
 		return pipeline.Cause{Code: problem.Code, Details: problem.Details, Outage: publish.LacksReplicas(problem)}
 	}
 	return pipeline.Cause{Code: report.BrokerFailed}
-}
-
-// mayEndByItself tells an outage, or a service that is still starting, from a mistake that needs a user.
-func mayEndByItself(code report.Code) bool {
-	return slices.Contains([]report.Code{
-		report.Unreachable, report.ReadOnly, report.DatabaseMissing, report.DatabaseFailed, report.BrokerFailed, report.CredentialsMissing,
-		report.TableOwnedBy, report.RelaysOfBefore, report.TableNotOwned, report.StandbyMissing,
-	}, code)
 }

@@ -108,7 +108,7 @@ func (d *Drain) noteSettled(n pipeline.Settled) {
 
 func (d *Drain) noteOutage(n pipeline.BreakerTripped) {
 	giveUpAt := time.Now().Add(outagePatience)
-	if !mayEndByItself(n.Cause.Code) {
+	if !n.Cause.Code.MayEndByItself() {
 		giveUpAt = time.Now().Add(mistakePatience)
 	}
 	if earlier, ongoing := d.outages[n.Dependency]; ongoing && earlier.giveUpAt.Before(giveUpAt) {

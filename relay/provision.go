@@ -27,7 +27,7 @@ func (e *ProvisionError) Unwrap() error { return e.Err }
 
 // IsOutage is true if another try may succeed.
 func (e *ProvisionError) IsOutage() bool {
-	return e.Step != report.StepSameDatabase && mayEndByItself(e.Code)
+	return e.Step != report.StepSameDatabase && e.Code.MayEndByItself()
 }
 
 func failedStep(step report.ProvisionStep, d pipeline.Dependency, err error) *ProvisionError {

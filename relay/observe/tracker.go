@@ -7,6 +7,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -155,7 +156,7 @@ func (t *Tracker) setHealth(d pipeline.Dependency, c pipeline.Cause) {
 		t.mu.waitsForRegistry = c.Code != report.OK
 	case d == pipeline.TableOwnership:
 		t.mu.table.set(c)
-	case c.Code == report.OK || isSchemaProblem(c.Code):
+	case c.Code == report.OK || problem.Schema.Has(c.Code):
 		t.mu.database.set(pipeline.Cause{Code: report.OK})
 		t.mu.schema.set(c)
 	default:
@@ -217,7 +218,7 @@ func copyOwnershipError(r *report.Report) {
 	if slices.Contains(ownershipStates, r.Table.Code) || r.Database.Code != report.OK || r.Schema.Code != report.OK {
 		return
 	}
-	if isSchemaProblem(r.Table.Code) {
+	if problem.Schema.Has(r.Table.Code) {
 		r.Schema = r.Table
 	} else {
 		r.Database = r.Table
@@ -297,13 +298,4 @@ func settled(done event.RowCounts) counts {
 		Published: int64(done.Sent), Retried: int64(done.Retried), Failed: int64(done.Failed),
 		Released: int64(done.Released), Stale: int64(done.Stale), MovedByConsumer: int64(done.MovedByConsumer), AlreadyMine: int64(done.AlreadyRecorded),
 	}}
-}
-
-// isSchemaProblem reports whether the database is reachable but the table is unusable.
-func isSchemaProblem(code report.Code) bool {
-	return slices.Contains([]report.Code{
-		report.TableMissing, report.ColumnsMissing, report.ColumnsMistyped, report.PermissionDenied,
-		report.ColumnsUnwritable, report.IDNotUnique, report.StatusNotAllowed, report.RowSecurity, report.SequenceBehind,
-		report.StatusUnmapped, report.ReplicaIdentityMissing, report.StatementRefused, report.Unlogged,
-	}, code)
 }

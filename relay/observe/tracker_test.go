@@ -11,6 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -115,7 +116,7 @@ func warnings(codes ...report.Code) (findings []schema.Finding) {
 func TestEveryWarningCanBeReported(t *testing.T) {
 	for _, code := range []report.Code{report.ColumnsUnwritable, report.IDNotUnique, report.StatusNotAllowed, report.RowSecurity, report.StatusUnmapped, report.ReplicaIdentityMissing, report.Unlogged} {
 		require.Contains(t, report.Codes(), code)
-		require.True(t, isSchemaProblem(code))
+		require.True(t, problem.Schema.Has(code))
 	}
 
 	tracker := NewTracker(report.Report{}, 10)
