@@ -192,7 +192,7 @@ func (c Config) signLogin(ctx context.Context, connection *pgconn.Config) error 
 	return err
 }
 
-// secretProblem gives an error of package secret the type that Classify knows.
+// secretProblem removes the code from the text of an error of package secret, because no error of the database starts with one.
 func secretProblem(err error) error {
 	if p, ok := errors.AsType[*report.Problem](err); ok {
 		return &Problem{Code: p.Code, Details: p.Details, Err: p.Err}

@@ -28,12 +28,12 @@ type Problem struct {
 	Splittable bool
 	// Outage is set if the broker itself says that it cannot replicate, whatever its health check finds.
 	Outage bool
-	// ShowsCode puts the code in front of the text. The errors of broker, registry and collector are logged like that.
-	ShowsCode bool
+
+	showsCode bool
 }
 
 func (p *Problem) Error() string {
-	if p.ShowsCode {
+	if p.showsCode {
 		return fmt.Sprintf("%s: %v", p.Code, p.Err)
 	}
 	return p.Err.Error()
@@ -46,13 +46,7 @@ func (p *Problem) Same(other Problem) bool {
 	return p.Code == other.Code && slices.Equal(p.Details, other.Details)
 }
 
-// WithCode returns a copy of a *Problem that has ShowsCode set, and any other error unchanged.
-func WithCode(err error) error {
-	p, ok := err.(*Problem) //nolint:errorlint // The text of a wrapped problem is already part of its wrapper's.
-	if !ok {
-		return err
-	}
-	shown := *p
-	shown.ShowsCode = true
-	return &shown
+// WithCode returns a problem whose text starts with its code, as the logs show those of broker, registry and collector.
+func WithCode(code Code, err error, details ...string) *Problem {
+	return &Problem{Code: code, Details: details, Err: err, showsCode: true}
 }

@@ -55,10 +55,7 @@ func TestMayEndByItself(t *testing.T) {
 
 func TestWithCode(t *testing.T) {
 	cause := errors.New("no topic")
-	p := &Problem{Code: TopicMissing, Err: cause}
-	require.EqualError(t, WithCode(WithCode(p)), "TopicMissing: no topic")
-	require.ErrorIs(t, WithCode(p), cause)
-	require.EqualError(t, p, "no topic")
-	require.Equal(t, cause, WithCode(cause))
-	require.NoError(t, WithCode(nil))
+	require.EqualError(t, WithCode(TopicMissing, cause), "TopicMissing: no topic")
+	require.ErrorIs(t, WithCode(TopicMissing, cause), cause)
+	require.EqualError(t, &Problem{Code: TopicMissing, Err: cause}, "no topic")
 }
