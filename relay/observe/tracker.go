@@ -1,7 +1,6 @@
 package observe
 
 import (
-	"slices"
 	"sync"
 	"time"
 
@@ -214,8 +213,8 @@ func (t *Tracker) Report() report.Report {
 // copyOwnershipError reports an error of the ownership session for the database or the schema. Without ownership
 // the relay sends no claim, so no other session may see the error.
 func copyOwnershipError(r *report.Report) {
-	ownershipStates := []report.Code{report.OK, report.Unchecked, report.TableOwnedBy, report.RelaysOfBefore, report.TableNotOwned}
-	if slices.Contains(ownershipStates, r.Table.Code) || r.Database.Code != report.OK || r.Schema.Code != report.OK {
+	isAboutOwnership := r.Table.Code == report.OK || r.Table.Code == report.Unchecked || problem.Ownership.Has(r.Table.Code)
+	if isAboutOwnership || r.Database.Code != report.OK || r.Schema.Code != report.OK {
 		return
 	}
 	if problem.Schema.Has(r.Table.Code) {
