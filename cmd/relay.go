@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/observe"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -126,7 +127,7 @@ func logStart(log *slog.Logger, s settings.Settings) pipeline.Observer {
 	return func(notice pipeline.Notice) {
 		switch n := notice.(type) {
 		case pipeline.BreakerTripped:
-			if s.Fleet.UID == "" && (n.Cause.Code == report.TableMissing || n.Cause.Code == report.TopicMissing) {
+			if s.Fleet.UID == "" && (n.Cause.Code == problem.TableMissing || n.Cause.Code == problem.TopicMissing) {
 				log.Info("--create makes a missing table or topic, if this login may")
 			}
 		case pipeline.Claimed:

@@ -14,7 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/suggest"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -73,17 +73,17 @@ func previewApply(ctx context.Context, suggestion suggest.Suggestion, database s
 		Note:   func(sentence string) { problems = append(problems, sentence+".") },
 	}
 	checked, err := dryRun(ctx, suggestion.Assumed(), database, changes)
-	isAboutHistory := func(f schema.Finding) bool { return f.Code == report.StatusUnmapped }
+	isAboutHistory := func(f schema.Finding) bool { return f.Code == problem.StatusUnmapped }
 	if i := slices.IndexFunc(checked.Findings, isAboutHistory); err == nil && i >= 0 {
 		problems = append(problems, "schema apply needs --existing-rows publish, which is assumed here, or skip: "+checked.Findings[i].Message)
 		changes.ExistingRows, changes.Note = schema.PublishRows, nil
 		checked, err = dryRun(ctx, suggestion.Assumed(), database, changes)
 	}
-	switch refusal, _ := errors.AsType[*outbox.Problem](checked.Refusal()); {
+	switch refusal, _ := errors.AsType[*problem.Problem](checked.Refusal()); {
 	case err != nil:
 		problems = append(problems, "The preview of schema apply failed; run it with --dry-run: "+err.Error())
 	case refusal == nil:
-	case refusal.Code == report.PermissionDenied:
+	case refusal.Code == problem.PermissionDenied:
 		problems = append(problems, "To see what schema apply would run, connect as the table's owner.")
 	case len(suggestion.Open()) > 0:
 		problems = append(problems, "What schema apply would run depends on the open points; its --dry-run shows it afterwards.")
@@ -115,7 +115,7 @@ func writeOpenPoints(w io.Writer, suggestion suggest.Suggestion, problems []stri
 			fmt.Fprintln(w, "  "+printable(statement))
 		}
 	}
-	for _, problem := range problems {
-		fmt.Fprintln(w, printable(problem))
+	for _, p := range problems {
+		fmt.Fprintln(w, printable(p))
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/database/postgres"
 )
@@ -133,7 +133,7 @@ retention: {policy: Delete}
 	require.NoError(t, err, "a warning is no failure")
 	var checked schema.Report
 	require.NoError(t, json.Unmarshal([]byte(text), &checked))
-	require.Equal(t, report.IndexMissing, checked.Findings[0].Code)
+	require.Equal(t, problem.IndexMissing, checked.Findings[0].Code)
 	require.Contains(t, checked.Findings[0].Statements[0], "CREATE INDEX CONCURRENTLY")
 
 	_, err = run(t, "schema", "check", "--config", config, "-o", "yaml")

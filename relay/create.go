@@ -14,8 +14,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
-	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -86,10 +86,10 @@ func (r *Relay) applySchema(ctx context.Context, db *outbox.DB) error {
 	switch {
 	case err == nil:
 		err = blockingFindings(left)
-	case outbox.Classify(err).Code == report.PermissionDenied && checker.Check(ctx) == nil:
+	case outbox.Classify(err).Code == problem.PermissionDenied && checker.Check(ctx) == nil:
 		return nil // The table serves, and its owner may add the rest. The relay logs it as findings.
 	}
-	if err != nil && outbox.Classify(err).Code != report.Unreachable {
+	if err != nil && outbox.Classify(err).Code != problem.Unreachable {
 		return refusal{fmt.Errorf("%w\n`relayfleet schema check` shows what is missing, and `relayfleet schema apply` prepares the table as its owner", err)}
 	}
 	return err
@@ -118,7 +118,7 @@ func (r *Relay) refuseHistory(ctx context.Context, db *outbox.DB, checker *schem
 // mayHoldHistory is true for a table that has rows and lacks columns of relays.
 func mayHoldHistory(ctx context.Context, db *outbox.DB, checker *schema.Checker, table outbox.Table) (bool, error) {
 	found, err := checker.CheckAll(ctx)
-	if err != nil || !slices.ContainsFunc(found.Findings, func(f schema.Finding) bool { return f.Code == report.ColumnsMissing }) {
+	if err != nil || !slices.ContainsFunc(found.Findings, func(f schema.Finding) bool { return f.Code == problem.ColumnsMissing }) {
 		return false, err
 	}
 	return db.HasRows(ctx, table)
@@ -129,11 +129,11 @@ type refusal struct{ error }
 
 // retryOutages reports an outage as the pipeline's circuit breakers do, so that log, report and drain show it.
 func (r *Relay) retryOutages(ctx context.Context, d pipeline.Dependency, step func(context.Context) error) error {
-	began, reported := time.Now(), report.OK
+	began, reported := time.Now(), problem.OK
 	for {
 		err := step(ctx)
 		if err == nil {
-			if reported != report.OK {
+			if reported != problem.OK {
 				r.observe(pipeline.BreakerReset{Dependency: d, Downtime: time.Since(began)})
 			}
 			return nil

@@ -6,18 +6,18 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
-	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 // Diagnose translates an error of a dependency for the pipeline.
-func Diagnose(d pipeline.Dependency, err error) pipeline.Cause {
+func Diagnose(d pipeline.Dependency, err error) problem.Problem {
 	if d != pipeline.Broker && d != pipeline.SchemaRegistry {
-		problem := outbox.Classify(err)
-		return pipeline.Cause{Code: problem.Code, Details: problem.Details, Overload: problem.Overload, Splittable: sqlstore.SmallerBatchMayWork(err)}
+		p := outbox.Classify(err)
+		return problem.Problem{Code: p.Code, Details: p.Details, Overload: p.Overload, Splittable: sqlstore.SmallerBatchMayWork(err)}
 	}
-	if problem, ok := errors.AsType[*publish.Problem](err); ok {
-		return pipeline.Cause{Code: problem.Code, Details: problem.Details, Outage: publish.LacksReplicas(problem)}
+	if p, ok := errors.AsType[*problem.Problem](err); ok {
+		return problem.Problem{Code: p.Code, Details: p.Details, Outage: publish.LacksReplicas(p)}
 	}
-	return pipeline.Cause{Code: report.BrokerFailed}
+	return problem.Problem{Code: problem.BrokerFailed}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // sampledOnly is a table whose listings time out, so that a drain has only the samples to go by.
@@ -25,8 +25,8 @@ func sampledOnly(sample func(context.Context) (event.Backlog, error)) drainedTab
 func TestDrainGivesUp(t *testing.T) {
 	const idleLimit = 150 * time.Second
 	idle, down := pipeline.Claimed{}, errors.New("connection refused")
-	tripped := func(code report.Code) pipeline.Notice {
-		return pipeline.BreakerTripped{Dependency: pipeline.Broker, Cause: pipeline.Cause{Code: code}, Err: down}
+	tripped := func(code problem.Code) pipeline.Notice {
+		return pipeline.BreakerTripped{Dependency: pipeline.Broker, Cause: problem.Problem{Code: code}, Err: down}
 	}
 	refused := pipeline.Published{
 		Batch: event.Batch{Events: []event.Event{{Row: "7"}}}, Outcomes: []event.Outcome{{Kind: event.RetriableError, Reason: "no such topic"}},
@@ -38,12 +38,12 @@ func TestDrainGivesUp(t *testing.T) {
 		after   time.Duration
 		want    string
 	}{
-		"outage":                    {[]pipeline.Notice{tripped(report.Unreachable)}, event.Backlog{}, outagePatience, "broker: connection refused"},
-		"mistake":                   {[]pipeline.Notice{tripped(report.Unreachable), tripped(report.TopicForbidden)}, event.Backlog{}, mistakePatience, "broker"},
+		"outage":                    {[]pipeline.Notice{tripped(problem.Unreachable)}, event.Backlog{}, outagePatience, "broker: connection refused"},
+		"mistake":                   {[]pipeline.Notice{tripped(problem.Unreachable), tripped(problem.TopicForbidden)}, event.Backlog{}, mistakePatience, "broker"},
 		"refused event":             {[]pipeline.Notice{refused, idle}, event.Backlog{OldestUnsent: time.Second}, outagePatience, "row 7: no such topic"},
 		"locked row":                {[]pipeline.Notice{idle}, event.Backlog{Eligible: 1}, idleLimit, "no event was published"},
 		"claim of another relay":    {[]pipeline.Notice{idle}, event.Backlog{InFlight: 1}, idleLimit, "no event was published"},
-		"outage that has ended":     {[]pipeline.Notice{tripped(report.Unreachable), pipeline.BreakerReset{Dependency: pipeline.Broker}, idle}, event.Backlog{Eligible: 1}, idleLimit, "no event"},
+		"outage that has ended":     {[]pipeline.Notice{tripped(problem.Unreachable), pipeline.BreakerReset{Dependency: pipeline.Broker}, idle}, event.Backlog{Eligible: 1}, idleLimit, "no event"},
 		"refused event that failed": {[]pipeline.Notice{refused, failed, idle}, event.Backlog{OldestUnsent: time.Second, Failed: 10, Cap: 10}, 0, "FAILED (10 or more"},
 	} {
 		t.Run(name, func(t *testing.T) {

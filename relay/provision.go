@@ -9,6 +9,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -54,7 +55,7 @@ func ProvisionTable(ctx context.Context, s settings.Settings, ownerURIFile strin
 	switch err = cmp.Or(err, schema.Blocks(found.Findings)); {
 	case err == nil:
 		return nil
-	case outbox.Classify(err).Code == report.PermissionDenied:
+	case outbox.Classify(err).Code == problem.PermissionDenied:
 		return failedStep(report.StepTable, pipeline.Database, err)
 	default:
 		return failedStep(report.StepDatabase, pipeline.Database, err)
@@ -91,7 +92,7 @@ func applyAsOwner(ctx context.Context, s settings.Settings, db *outbox.DB, chang
 		if found, err := mayHoldHistory(ctx, db, checker, outbox.Table(s.Table)); err != nil {
 			return err
 		} else if found {
-			return &outbox.Problem{Code: report.StatusUnmapped, Err: errors.New("the table holds rows and lacks the relays' columns, so they may have been published already")}
+			return &problem.Problem{Code: problem.StatusUnmapped, Err: errors.New("the table holds rows and lacks the relays' columns, so they may have been published already")}
 		}
 	}
 	left, err := checker.Apply(ctx, changes)

@@ -19,8 +19,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/outbox/wakeup"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
-	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/relay/tracing"
 )
@@ -136,7 +136,7 @@ func (r *Relay) openRegistry() (err error) {
 	}
 	r.registry, err = registry.New(registry.Config{
 		SchemaRegistry: *s.SchemaRegistry, Topic: s.Topic, MaxBackoff: s.Retry.MaxBackoff(),
-		Changed: func(problem *report.Problem) { r.observe(pipeline.RegistryChanged{Problem: problem}) },
+		Changed: func(p *problem.Problem) { r.observe(pipeline.RegistryChanged{Problem: p}) },
 		ReloadFailed: func(err error) {
 			job.LogFailure(r.log, "reload credentials of the schema registry", err)
 		},

@@ -10,7 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -32,8 +32,8 @@ func (r *Relay) checkSchema(ctx context.Context) {
 			job.LogFailure(r.log, "check the schema", err)
 		}
 		wait := job.Jittered(schemaCheckEvery)
-		if problem := schema.Blocks(found.Findings); problem != nil {
-			r.DatabaseFailed(problem)
+		if p := schema.Blocks(found.Findings); p != nil {
+			r.DatabaseFailed(p)
 			wait = blockedCheckEvery
 		}
 		select {
@@ -95,7 +95,7 @@ func (r *Relay) checkDatabase(ctx context.Context) error {
 
 // isAboutRenewal: the previous cloud credentials may still serve. If they do not, the check has the same error.
 func isAboutRenewal(err error) bool {
-	return slices.Contains(outbox.Classify(err).Details, report.DetailIdentity)
+	return slices.Contains(outbox.Classify(err).Details, problem.DetailIdentity)
 }
 
 // OpenChecker returns the schema checker of the configured table, with a relay's time limits. It does not connect yet.

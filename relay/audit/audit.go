@@ -14,6 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -45,7 +46,7 @@ type Auditor struct {
 
 // New returns an auditor that starts with Run.
 func New(lease time.Duration, log *slog.Logger) *Auditor {
-	return &Auditor{lease: lease, log: log, verdict: report.Publishing{Code: report.Unchecked}}
+	return &Auditor{lease: lease, log: log, verdict: report.Publishing{Code: problem.Unchecked}}
 }
 
 // Observe is the auditor's pipeline.Observer.
@@ -71,7 +72,7 @@ func (a *Auditor) Run(ctx context.Context, probe event.Probe, notify pipeline.Ob
 
 // look leaves a failing database to the checks of its circuit breaker.
 func (a *Auditor) look(ctx context.Context, probe event.Probe) error {
-	if a.causes.current(pipeline.Database) != report.OK {
+	if a.causes.current(pipeline.Database) != problem.OK {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
@@ -99,36 +100,36 @@ func (a *Auditor) look(ctx context.Context, probe event.Probe) error {
 
 func (a *Auditor) judge() report.Publishing {
 	code := a.symptom()
-	if code == report.OK || code == report.Unchecked {
+	if code == problem.OK || code == problem.Unchecked {
 		return report.Publishing{Code: code}
 	}
 	return a.causes.explain(code)
 }
 
-func (a *Auditor) symptom() report.Code {
+func (a *Auditor) symptom() problem.Code {
 	var handover time.Duration
 	table := a.causes.current(pipeline.TableOwnership)
-	if table == report.RelaysOfBefore { // New relays wait for the leases of the previous configuration.
+	if table == problem.RelaysOfBefore { // New relays wait for the leases of the previous configuration.
 		handover = a.lease
 	}
 	isBlind := time.Since(a.seenAt) >= patience
 	switch {
 	case isBlind && a.causes.hasFailedLately(pipeline.Database):
-		return report.TableUnusable
+		return problem.TableUnusable
 	case isBlind || a.firstSeenAt.IsZero():
-		return report.Unchecked
+		return problem.Unchecked
 	case a.snapshot.RowsHidden:
-		return report.RowsHidden
-	case table == report.TableOwnedBy: // The probe sees the progress of the other fleet.
-		return report.TableUnusable
+		return problem.RowsHidden
+	case table == problem.TableOwnedBy: // The probe sees the progress of the other fleet.
+		return problem.TableUnusable
 	case max(a.longestFree(), a.snapshot.LacksShardsFor) > a.lease+takeoverTime+handover:
-		return report.ShardWithoutOwner
+		return problem.ShardWithoutOwner
 	case a.oldestRows.longestWait() >= patience+handover, a.causes.isJournalLocked():
-		return report.RowsNotServed
-	case a.verdict.Code == report.Unchecked && a.wasStuckAtFirstProbe():
-		return report.Unchecked
+		return problem.RowsNotServed
+	case a.verdict.Code == problem.Unchecked && a.wasStuckAtFirstProbe():
+		return problem.Unchecked
 	}
-	return report.OK
+	return problem.OK
 }
 
 func (a *Auditor) longestFree() (longest time.Duration) {

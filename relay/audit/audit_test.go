@@ -15,6 +15,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/observe"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -44,15 +45,15 @@ func heads(all ...event.OldestRow) (event.QueueSnapshot, error) {
 	return event.QueueSnapshot{HasOldestRows: true, OldestRows: all}, nil
 }
 
-func tripped(d pipeline.Dependency, code report.Code) pipeline.BreakerTripped {
-	return pipeline.BreakerTripped{Dependency: d, Cause: pipeline.Cause{Code: code}}
+func tripped(d pipeline.Dependency, code problem.Code) pipeline.BreakerTripped {
+	return pipeline.BreakerTripped{Dependency: d, Cause: problem.Problem{Code: code}}
 }
 
 var (
 	stuck   = event.OldestRow{Shard: 7, Number: 1000}
 	claimed = pipeline.Claimed{Batch: event.Batch{Events: make([]event.Event, 1)}}
-	ok      = report.Publishing{Code: report.OK}
-	unknown = report.Publishing{Code: report.RowsNotServed, Cause: report.CauseUnknown}
+	ok      = report.Publishing{Code: problem.OK}
+	unknown = report.Publishing{Code: problem.RowsNotServed, Cause: problem.CauseUnknown}
 )
 
 func TestProgressIsNoStall(t *testing.T) {
@@ -75,7 +76,7 @@ func TestProgressIsNoStall(t *testing.T) {
 			return event.QueueSnapshot{FreeShards: []int64{n % 32}, LacksShardsFor: time.Second}, nil
 		},
 		"a handover that takes a lease": func(n int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
-			if notify(tripped(pipeline.TableOwnership, report.RelaysOfBefore)); n <= 5 {
+			if notify(tripped(pipeline.TableOwnership, problem.RelaysOfBefore)); n <= 5 {
 				return event.QueueSnapshot{HasOldestRows: true, OldestRows: []event.OldestRow{stuck}, FreeShards: []int64{7}}, nil
 			}
 			return heads()
@@ -87,7 +88,7 @@ func TestProgressIsNoStall(t *testing.T) {
 			return event.QueueSnapshot{HasOldestRows: true, OldestRows: []event.OldestRow{stuck}, LeftToOwners: []int64{6, 7}}, nil
 		},
 		"a broker that only this relay cannot reach": func(n int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
-			notify(tripped(pipeline.Broker, report.Unreachable))
+			notify(tripped(pipeline.Broker, problem.Unreachable))
 			return heads(event.OldestRow{Number: n})
 		},
 	} {
@@ -115,36 +116,36 @@ func TestStallIsReportedWithItsCause(t *testing.T) {
 			return event.QueueSnapshot{HasOldestRows: true, OldestRows: []event.OldestRow{stuck}, HasBlockedRowsFirst: true}, nil
 		}, unknown},
 		"a breaker that each check resets": {func(_ int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
-			notify(tripped(pipeline.Broker, report.BrokerFailed))
+			notify(tripped(pipeline.Broker, problem.BrokerFailed))
 			notify(pipeline.BreakerReset{Dependency: pipeline.Broker})
 			return heads(stuck)
-		}, report.Publishing{Code: report.RowsNotServed, Cause: report.BrokerFailed, Dependency: "broker"}},
+		}, report.Publishing{Code: problem.RowsNotServed, Cause: problem.BrokerFailed, Dependency: "broker"}},
 		"a settle that has failed long ago": {func(n int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
 			if n == 1 {
-				notify(tripped(pipeline.Database, report.StatementRefused))
+				notify(tripped(pipeline.Database, problem.StatementRefused))
 				notify(pipeline.SettleFailed{Rows: 1})
 				notify(pipeline.BreakerReset{Dependency: pipeline.Database})
 			}
 			return heads(stuck)
-		}, report.Publishing{Code: report.RowsNotServed, Cause: report.StatementRefused, Dependency: "database"}},
+		}, report.Publishing{Code: problem.RowsNotServed, Cause: problem.StatementRefused, Dependency: "database"}},
 		"a database outage": {func(_ int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
-			notify(tripped(pipeline.Database, report.Unreachable))
+			notify(tripped(pipeline.Database, problem.Unreachable))
 			return event.QueueSnapshot{}, errors.New("no connection")
-		}, report.Publishing{Code: report.TableUnusable, Cause: report.Unreachable, Dependency: "database"}},
+		}, report.Publishing{Code: problem.TableUnusable, Cause: problem.Unreachable, Dependency: "database"}},
 		"another fleet": {func(_ int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
-			notify(tripped(pipeline.TableOwnership, report.TableOwnedBy))
+			notify(tripped(pipeline.TableOwnership, problem.TableOwnedBy))
 			return heads()
-		}, report.Publishing{Code: report.TableUnusable, Cause: report.TableOwnedBy, Dependency: "table"}},
+		}, report.Publishing{Code: problem.TableUnusable, Cause: problem.TableOwnedBy, Dependency: "table"}},
 		"hidden rows": {func(int64, pipeline.Observer) (event.QueueSnapshot, error) {
 			return event.QueueSnapshot{HasOldestRows: true, RowsHidden: true}, nil
-		}, report.Publishing{Code: report.RowsHidden, Cause: report.RowSecurity}},
+		}, report.Publishing{Code: problem.RowsHidden, Cause: problem.RowSecurity}},
 		"a free shard": {func(int64, pipeline.Observer) (event.QueueSnapshot, error) {
 			return event.QueueSnapshot{HasOldestRows: true, FreeShards: []int64{7}}, nil
-		}, report.Publishing{Code: report.ShardWithoutOwner, Cause: report.CauseUnknown}},
+		}, report.Publishing{Code: problem.ShardWithoutOwner, Cause: problem.CauseUnknown}},
 		"a locked shard": {func(_ int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
-			notify(observe.NoticeOfFindings([]schema.Finding{{Code: report.AutovacuumSlow}, {Code: report.ShardsLocked}}))
+			notify(observe.NoticeOfFindings([]schema.Finding{{Code: problem.AutovacuumSlow}, {Code: problem.ShardsLocked}}))
 			return event.QueueSnapshot{HasOldestRows: true, LacksShardsFor: 2 * lease}, nil
-		}, report.Publishing{Code: report.ShardWithoutOwner, Cause: report.ShardsLocked}},
+		}, report.Publishing{Code: problem.ShardWithoutOwner, Cause: problem.ShardsLocked}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, period := range []time.Duration{45 * time.Second, time.Hour} {

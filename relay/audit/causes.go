@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -13,17 +14,17 @@ import (
 type causes struct {
 	mu         sync.Mutex
 	breakers   map[pipeline.Dependency]breaker
-	findings   []pipeline.Cause
+	findings   []problem.Problem
 	hasClaimed bool
 	// unsettled is why the last settle has failed. Its rows stay, although the breaker is reset.
-	unsettled pipeline.Cause
-	registry  pipeline.Cause
+	unsettled problem.Problem
+	registry  problem.Problem
 	journal   journalLocks
 }
 
 // breaker outlasts a reset, because a dependency may pass each health check and fail each use.
 type breaker struct {
-	cause pipeline.Cause
+	cause problem.Problem
 	// resetAt is zero while the breaker is tripped.
 	resetAt time.Time
 }
@@ -33,11 +34,11 @@ func (b breaker) hasFailedLately() bool {
 }
 
 // explainingFindings are the warnings that can explain why the fleet does not publish, the most likely first.
-var explainingFindings = map[report.Code][]report.Code{
-	report.ShardWithoutOwner: {report.ShardsLocked},
-	report.RowsNotServed: {
-		report.ShardsLocked, report.RowsKept, report.IndexMissing, report.IndexInvalid, report.PlanUnsuitable, report.OldSnapshot,
-		report.UpdateTriggers,
+var explainingFindings = map[problem.Code][]problem.Code{
+	problem.ShardWithoutOwner: {problem.ShardsLocked},
+	problem.RowsNotServed: {
+		problem.ShardsLocked, problem.RowsKept, problem.IndexMissing, problem.IndexInvalid, problem.PlanUnsuitable, problem.OldSnapshot,
+		problem.UpdateTriggers,
 	},
 }
 
@@ -60,20 +61,20 @@ func (c *causes) observe(notice pipeline.Notice) {
 	case pipeline.SettleFailed:
 		c.unsettled = c.breakers[pipeline.Database].cause
 	case pipeline.Settled:
-		c.unsettled = pipeline.Cause{}
+		c.unsettled = problem.Problem{}
 	case pipeline.SchemaChecked:
 		c.findings = n.Findings
 	}
 }
 
 // current is OK, the code of a tripped breaker, or empty before the first check.
-func (c *causes) current(d pipeline.Dependency) report.Code {
+func (c *causes) current(d pipeline.Dependency) problem.Code {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if b := c.breakers[d]; b.resetAt.IsZero() {
 		return b.cause.Code
 	}
-	return report.OK
+	return problem.OK
 }
 
 func (c *causes) hasFailedLately(d pipeline.Dependency) bool {
@@ -90,14 +91,14 @@ func (c *causes) takeHasClaimed() (hasClaimed bool) {
 }
 
 // explain tries a tripped breaker, a locked journal, a breaker that was reset, the schema registry, a failed settle and the findings.
-func (c *causes) explain(symptom report.Code) report.Publishing {
-	if symptom == report.RowsHidden {
-		return report.Publishing{Code: symptom, Cause: report.RowSecurity}
+func (c *causes) explain(symptom problem.Code) report.Publishing {
+	if symptom == problem.RowsHidden {
+		return report.Publishing{Code: symptom, Cause: problem.RowSecurity}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	tripped, isTripped := c.blameBreaker(symptom, true)
-	if locked := c.journal.finding; locked != nil && (!isTripped || tripped.Cause == report.DatabaseFailed) { // That is a lock timeout.
+	if locked := c.journal.finding; locked != nil && (!isTripped || tripped.Cause == problem.DatabaseFailed) { // That is a lock timeout.
 		return report.Publishing{Code: symptom, Cause: locked.Code, Details: locked.Details}
 	}
 	if isTripped {
@@ -106,21 +107,21 @@ func (c *causes) explain(symptom report.Code) report.Publishing {
 	if reset, wasTripped := c.blameBreaker(symptom, false); wasTripped {
 		return reset
 	}
-	if code := c.registry.Code; code != "" && code != report.OK {
+	if code := c.registry.Code; code != "" && code != problem.OK {
 		return report.Publishing{Code: symptom, Cause: code, Dependency: string(pipeline.SchemaRegistry), Details: c.registry.Details}
 	}
-	if symptom == report.RowsNotServed && c.unsettled.Code != "" {
+	if symptom == problem.RowsNotServed && c.unsettled.Code != "" {
 		return report.Publishing{Code: symptom, Cause: c.unsettled.Code, Dependency: string(pipeline.Database), Details: c.unsettled.Details}
 	}
 	for _, code := range explainingFindings[symptom] {
-		if slices.ContainsFunc(c.findings, func(f pipeline.Cause) bool { return f.Code == code && !isAboutJournal(f) }) {
+		if slices.ContainsFunc(c.findings, func(f problem.Problem) bool { return f.Code == code && !isAboutJournal(f) }) {
 			return report.Publishing{Code: symptom, Cause: code}
 		}
 	}
-	return report.Publishing{Code: symptom, Cause: report.CauseUnknown}
+	return report.Publishing{Code: symptom, Cause: problem.CauseUnknown}
 }
 
-func (c *causes) blameBreaker(symptom report.Code, isTripped bool) (verdict report.Publishing, found bool) {
+func (c *causes) blameBreaker(symptom problem.Code, isTripped bool) (verdict report.Publishing, found bool) {
 	for _, d := range []pipeline.Dependency{pipeline.Database, pipeline.TableOwnership, pipeline.Broker} {
 		if b := c.breakers[d]; b.hasFailedLately() && b.resetAt.IsZero() == isTripped {
 			return report.Publishing{Code: symptom, Cause: b.cause.Code, Dependency: string(d), Details: b.cause.Details}, true
@@ -130,4 +131,4 @@ func (c *causes) blameBreaker(symptom report.Code, isTripped bool) (verdict repo
 }
 
 // isAboutJournal is true for a finding of locks that WatchJournal follows more closely than the schema check does.
-func isAboutJournal(f pipeline.Cause) bool { return slices.Contains(f.Details, report.DetailJournal) }
+func isAboutJournal(f problem.Problem) bool { return slices.Contains(f.Details, problem.DetailJournal) }

@@ -8,7 +8,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // A relay skips the shards whose records in the journal are locked, so no error and no waiting session shows the lock.
@@ -78,7 +78,7 @@ func (c *causes) mayBeLocked() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	database := c.breakers[pipeline.Database]
-	if database.hasFailedLately() && database.cause.Code == report.DatabaseFailed {
+	if database.hasFailedLately() && database.cause.Code == problem.DatabaseFailed {
 		return true
 	}
 	return !database.resetAt.IsZero() && (c.journal.rowsWait || c.journal.lacksAge || c.journal.isStalled)

@@ -15,12 +15,13 @@ import (
 	"github.com/relayfleet/relayfleet/relay/observe"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 var (
-	lockedJournal   = schema.Finding{Code: report.ShardsLocked, Details: []string{report.DetailJournal, "pid_4711"}}
-	namesTheSession = report.Publishing{Code: report.RowsNotServed, Cause: report.ShardsLocked, Details: lockedJournal.Details}
+	lockedJournal   = schema.Finding{Code: problem.ShardsLocked, Details: []string{problem.DetailJournal, "pid_4711"}}
+	namesTheSession = report.Publishing{Code: problem.RowsNotServed, Cause: problem.ShardsLocked, Details: lockedJournal.Details}
 	rowsWait        = pipeline.BacklogSampled{Backlog: event.Backlog{OldestEligible: time.Minute}}
 )
 
@@ -62,15 +63,15 @@ func TestStallNamesTheSessionThatLocksTheJournal(t *testing.T) {
 		"a locked record":     {[]pipeline.Notice{rowsWait}, namesTheSession},
 		"rows of unknown age": {[]pipeline.Notice{pipeline.BacklogSampled{Backlog: event.Backlog{Eligible: 1}}}, namesTheSession},
 		"lock timeouts": {
-			[]pipeline.Notice{tripped(pipeline.Database, report.DatabaseFailed), pipeline.BreakerReset{Dependency: pipeline.Database}}, namesTheSession,
+			[]pipeline.Notice{tripped(pipeline.Database, problem.DatabaseFailed), pipeline.BreakerReset{Dependency: pipeline.Database}}, namesTheSession,
 		},
 		"a lock that fails the health checks": {
-			[]pipeline.Notice{tripped(pipeline.Database, report.DatabaseFailed)},
-			report.Publishing{Code: report.TableUnusable, Cause: report.ShardsLocked, Details: lockedJournal.Details},
+			[]pipeline.Notice{tripped(pipeline.Database, problem.DatabaseFailed)},
+			report.Publishing{Code: problem.TableUnusable, Cause: problem.ShardsLocked, Details: lockedJournal.Details},
 		},
 		"a missing standby comes first": {
-			[]pipeline.Notice{rowsWait, tripped(pipeline.Database, report.StandbyMissing)},
-			report.Publishing{Code: report.TableUnusable, Cause: report.StandbyMissing, Dependency: "database"},
+			[]pipeline.Notice{rowsWait, tripped(pipeline.Database, problem.StandbyMissing)},
+			report.Publishing{Code: problem.TableUnusable, Cause: problem.StandbyMissing, Dependency: "database"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/encode/registry"
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -33,7 +33,7 @@ type fixture struct {
 	status, requests atomic.Int64
 	// abortedPath is a part of the paths that get no response.
 	abortedPath string
-	health      report.Code
+	health      problem.Code
 	sent        []event.Event
 }
 
@@ -68,8 +68,8 @@ func (f *fixture) start() (err error) {
 	f.t.Helper()
 	f.registry, err = registry.New(registry.Config{
 		SchemaRegistry: *f.settings.SchemaRegistry, Topic: f.settings.Topic,
-		Changed: func(p *report.Problem) {
-			if f.health = report.OK; p != nil {
+		Changed: func(p *problem.Problem) {
+			if f.health = problem.OK; p != nil {
 				f.health = p.Code
 			}
 		},

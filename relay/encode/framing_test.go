@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -49,7 +49,7 @@ func TestPinnedVersion(t *testing.T) {
 	f.settings.SchemaRegistry.Versions = map[string]int{"orders-value": 1}
 	f.seed("orders-value", 2, 2, sr.TypeAvro, secondOrder)
 	require.ErrorContains(t, f.start(), `does not have version 1 of subject "orders-value"`)
-	require.Equal(t, report.SubjectMissing, f.health)
+	require.Equal(t, problem.SubjectMissing, f.health)
 	f.seed("orders-value", 1, 1, sr.TypeAvro, firstOrder)
 	require.NoError(t, f.registry.Check(t.Context()))
 	f.requireValue(payload(`{"n":1}`), prefix+"\x01\x02")
@@ -57,9 +57,9 @@ func TestPinnedVersion(t *testing.T) {
 }
 
 func TestOutageUsesTheCacheAndNoAttempt(t *testing.T) {
-	for status, code := range map[int64]report.Code{
-		http.StatusServiceUnavailable: report.Unreachable, http.StatusTooManyRequests: report.Unreachable, http.StatusNotFound: report.NotARegistry,
-		http.StatusOK: report.NotARegistry, http.StatusUnauthorized: report.AuthenticationFailed,
+	for status, code := range map[int64]problem.Code{
+		http.StatusServiceUnavailable: problem.Unreachable, http.StatusTooManyRequests: problem.Unreachable, http.StatusNotFound: problem.NotARegistry,
+		http.StatusOK: problem.NotARegistry, http.StatusUnauthorized: problem.AuthenticationFailed,
 	} {
 		f := newFixture(t)
 		f.seed("orders-value", 1, 1, sr.TypeAvro, firstOrder)
@@ -84,7 +84,7 @@ func TestOutageUsesTheCacheAndNoAttempt(t *testing.T) {
 		f.status.Store(0)
 		require.NoError(t, f.registry.Check(t.Context()))
 		f.registry.Refresh(t.Context())
-		require.Equal(t, report.OK, f.health)
+		require.Equal(t, problem.OK, f.health)
 		f.requireValue(other, prefix+"\x02\x02\x00")
 	}
 }
@@ -95,11 +95,11 @@ func TestSubjectsByRecordName(t *testing.T) {
 		f.settings.SchemaRegistry.SubjectStrategy, f.settings.SchemaRegistry.RecordNameFrom = strategy, &settings.ValueSource{Column: "type"}
 		require.NoError(t, f.start())
 		requireWaits(t, f.publish(named("shop.Order", `{"n":1}`))[0], true)
-		require.Equal(t, report.SubjectUnavailable, f.health)
+		require.Equal(t, problem.SubjectUnavailable, f.health)
 		require.NoError(t, f.registry.Check(t.Context()), "other events continue")
 		f.seed(subject, 1, 1, sr.TypeAvro, firstOrder)
 		f.registry.Refresh(t.Context())
-		require.Equal(t, report.OK, f.health)
+		require.Equal(t, problem.OK, f.health)
 		f.requireValue(named("shop.Order", `{"n":1}`), prefix+"\x01\x02")
 		f.requireFailed(named("", `{"n":1}`), "no record name")
 		f.requireFailed(named("../77", `{"n":1}`), "makes no subject")
@@ -118,7 +118,7 @@ func TestAvroReferences(t *testing.T) {
 
 	f.seed("orders-value", 2, 5, sr.TypeAvro, `"shop.Unknown"`)
 	require.ErrorContains(t, f.start(), "cannot be used")
-	require.Equal(t, report.SchemaUnusable, f.health)
+	require.Equal(t, problem.SchemaUnusable, f.health)
 }
 
 func TestEncodedAndFramedAvro(t *testing.T) {
@@ -193,7 +193,7 @@ func TestSubjectThatGetsNoAnswerIsReportedAlthoughTheProbePasses(t *testing.T) {
 	require.NoError(t, f.start())
 	requireWaits(t, f.publish(event.Event{Topic: "other", Payload: []byte("1")})[0], false)
 	require.NoError(t, f.registry.Check(t.Context()))
-	require.Equal(t, report.SubjectUnavailable, f.health)
+	require.Equal(t, problem.SubjectUnavailable, f.health)
 }
 
 func TestRecursiveJSONSchemaCannotHangARelay(t *testing.T) {

@@ -7,13 +7,14 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // NoticeOfFindings returns the notice of a full schema check. It leaves out the findings' texts, which only the log shows.
 func NoticeOfFindings(findings []schema.Finding) pipeline.SchemaChecked {
 	n := pipeline.SchemaChecked{Warnings: schema.Codes(findings, schema.Warning)}
 	for _, f := range findings {
-		n.Findings = append(n.Findings, pipeline.Cause{Code: f.Code, Details: f.Details})
+		n.Findings = append(n.Findings, problem.Problem{Code: f.Code, Details: f.Details})
 	}
 	return n
 }

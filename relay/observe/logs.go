@@ -9,7 +9,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // minLoggedPause is above the pauses that ordinary CPU throttling causes.
@@ -191,24 +191,24 @@ func logRegistry(log *slog.Logger) pipeline.Observer {
 }
 
 // notPublishingRemedies are logged if the fleet does not publish and no circuit breaker explains why.
-var notPublishingRemedies = map[report.Code]string{
-	report.RowsHidden: "give the role BYPASSRLS, or disable row security for the table",
-	report.ShardWithoutOwner: "end the session that holds the shard's advisory lock and does not work; " +
+var notPublishingRemedies = map[problem.Code]string{
+	problem.RowsHidden: "give the role BYPASSRLS, or disable row security for the table",
+	problem.ShardWithoutOwner: "end the session that holds the shard's advisory lock and does not work; " +
 		"behind a pooler in session mode, set server_reset_query to DISCARD ALL",
-	report.RowsNotServed: "run `relayfleet schema check`, and look for locked rows, a slow broker and errors in the logs of all relays",
+	problem.RowsNotServed: "run `relayfleet schema check`, and look for locked rows, a slow broker and errors in the logs of all relays",
 }
 
 func logAudit(log *slog.Logger) pipeline.Observer {
 	return func(notice pipeline.Notice) {
 		switch n, ok := notice.(pipeline.Audited); {
 		case !ok:
-		case n.IsStalled() && len(report.Sessions(n.Details)) > 0:
-			log.Error("publishing has stalled", "symptom", n.Code, "cause", n.Cause, "sessions", strings.Join(report.Sessions(n.Details), ", "))
+		case n.IsStalled() && len(problem.Sessions(n.Details)) > 0:
+			log.Error("publishing has stalled", "symptom", n.Code, "cause", n.Cause, "sessions", strings.Join(problem.Sessions(n.Details), ", "))
 		case n.IsStalled() && n.Dependency != "":
 			log.Error("publishing has stalled", "symptom", n.Code, "cause", n.Cause, "dependency", n.Dependency)
 		case n.IsStalled():
 			log.Error("publishing has stalled", "symptom", n.Code, "cause", n.Cause, "remedy", notPublishingRemedies[n.Code])
-		case n.WasStalled && n.Code == report.OK:
+		case n.WasStalled && n.Code == problem.OK:
 			log.Info("publishing has resumed")
 		}
 	}

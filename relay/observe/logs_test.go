@@ -11,7 +11,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 func TestFindingIsLoggedOnce(t *testing.T) {
@@ -19,12 +19,12 @@ func TestFindingIsLoggedOnce(t *testing.T) {
 	var findings FindingsLog
 	log := slog.New(slog.NewTextHandler(&text, nil))
 	for range 3 {
-		findings.LogNew(log, warnings(report.IndexMissing))
+		findings.LogNew(log, warnings(problem.IndexMissing))
 	}
 	require.Equal(t, 1, strings.Count(text.String(), "message of IndexMissing"))
 	require.Contains(t, text.String(), "VACUUM;")
 	findings.LogNew(log, nil)
-	findings.LogNew(log, warnings(report.IndexMissing))
+	findings.LogNew(log, warnings(problem.IndexMissing))
 	require.Equal(t, 2, strings.Count(text.String(), "message of IndexMissing"))
 }
 

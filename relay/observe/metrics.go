@@ -13,7 +13,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // Metrics exports a relay's notices to Prometheus; see docs/reference/metrics.md. All label values are fixed.
@@ -87,7 +87,7 @@ func NewMetrics() *Metrics {
 		Name: metricsPrefix + "table_findings", Help: "1 if the latest schema check has this finding; see docs/reference/findings.md.",
 	}, []string{"code"})
 	m.registry.MustRegister(m.findings)
-	m.setFindings(func(report.Code) float64 { return math.NaN() })
+	m.setFindings(func(problem.Code) float64 { return math.NaN() })
 	m.breakers = map[pipeline.Dependency]*breakerMetrics{}
 	for _, d := range []pipeline.Dependency{pipeline.Database, pipeline.Broker, pipeline.TableOwnership} {
 		m.breakers[d] = m.newBreakerMetrics(d)
@@ -177,7 +177,7 @@ func publishingValue(n pipeline.Audited) float64 {
 	switch {
 	case n.IsStalled():
 		return 0
-	case n.Code == report.OK:
+	case n.Code == problem.OK:
 		return 1
 	}
 	return math.NaN()
@@ -239,17 +239,17 @@ func (m *Metrics) onSampled(b event.Backlog) {
 	t.failed.Set(float64(b.Failed))
 }
 
-func (m *Metrics) onSchemaChecked(findings []pipeline.Cause) {
-	m.setFindings(func(code report.Code) float64 {
-		if slices.ContainsFunc(findings, func(f pipeline.Cause) bool { return f.Code == code }) {
+func (m *Metrics) onSchemaChecked(findings []problem.Problem) {
+	m.setFindings(func(code problem.Code) float64 {
+		if slices.ContainsFunc(findings, func(f problem.Problem) bool { return f.Code == code }) {
 			return 1
 		}
 		return 0
 	})
 }
 
-func (m *Metrics) setFindings(value func(report.Code) float64) {
-	for _, code := range report.FindingCodes() {
+func (m *Metrics) setFindings(value func(problem.Code) float64) {
+	for _, code := range problem.WarningCodes() {
 		m.findings.WithLabelValues(string(code)).Set(value(code))
 	}
 }

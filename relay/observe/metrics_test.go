@@ -16,7 +16,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // documented are the rows of the reference: name, type, and the label with its values.
@@ -95,7 +95,7 @@ func TestMetricsCountNotices(t *testing.T) {
 	observe(pipeline.ShardsCounted{Owned: 11})
 	observe(pipeline.ProcessPaused{Duration: 1500 * time.Millisecond})
 	require.Contains(t, served(m), `relayfleet_table_findings{code="OldSnapshot"} NaN`)
-	observe(NoticeOfFindings(warnings(report.OldSnapshot)))
+	observe(NoticeOfFindings(warnings(problem.OldSnapshot)))
 	observe(pipeline.BacklogSampled{Backlog: event.Backlog{OldestEligible: 8 * time.Second, OldestUnsent: 80 * time.Second, Eligible: 9, InFlight: 10, ExpiredLeases: 11, Failed: 12}})
 
 	text := served(m)

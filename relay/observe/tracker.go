@@ -26,7 +26,7 @@ type Tracker struct {
 		inDoubt          *int64
 		// arrivals is per minute, between the last two samples; nil if unknown.
 		arrivals   *float64
-		findings   []report.Code
+		findings   []problem.Code
 		publishing report.Publishing
 		// partitions of the fleet's topic; 0: unknown.
 		partitions     int
@@ -42,11 +42,11 @@ type Tracker struct {
 
 // health is a cause and the time at which it last changed.
 type health struct {
-	cause pipeline.Cause
+	cause problem.Problem
 	since time.Time
 }
 
-func (h *health) set(c pipeline.Cause) {
+func (h *health) set(c problem.Problem) {
 	if !c.Same(h.cause) {
 		*h = health{c, time.Now()}
 	}
@@ -60,9 +60,9 @@ func (h health) report() report.Health {
 func NewTracker(r report.Report, batchSize int) *Tracker {
 	r.Version = report.Version
 	t := &Tracker{identity: r, batchSize: batchSize}
-	t.mu.publishing.Code = report.Unchecked
+	t.mu.publishing.Code = problem.Unchecked
 	for _, h := range []*health{&t.mu.database, &t.mu.schema, &t.mu.table, &t.mu.broker} {
-		h.set(pipeline.Cause{Code: report.Unchecked})
+		h.set(problem.Problem{Code: problem.Unchecked})
 	}
 	return t
 }
@@ -80,7 +80,7 @@ func (t *Tracker) updateState(notice pipeline.Notice) {
 	case pipeline.BreakerTripped:
 		t.setHealth(n.Dependency, n.Cause)
 	case pipeline.BreakerReset:
-		t.setHealth(n.Dependency, pipeline.Cause{Code: report.OK})
+		t.setHealth(n.Dependency, problem.Problem{Code: problem.OK})
 	case pipeline.BacklogSampled:
 		t.mu.arrivals = arrivals(t.mu.backlog, n.Backlog)
 		t.mu.backlog, t.mu.sampled = &n.Backlog, time.Now()
@@ -147,32 +147,32 @@ func (t *Tracker) countsOf(notice pipeline.Notice) (c counts) {
 }
 
 // setHealth reports the database's one circuit breaker as two entries, database and schema.
-func (t *Tracker) setHealth(d pipeline.Dependency, c pipeline.Cause) {
+func (t *Tracker) setHealth(d pipeline.Dependency, c problem.Problem) {
 	switch {
 	case d == pipeline.Broker:
 		t.mu.broker.set(c)
 	case d == pipeline.SchemaRegistry:
-		t.mu.waitsForRegistry = c.Code != report.OK
+		t.mu.waitsForRegistry = c.Code != problem.OK
 	case d == pipeline.TableOwnership:
 		t.mu.table.set(c)
-	case c.Code == report.OK || problem.Schema.Has(c.Code):
-		t.mu.database.set(pipeline.Cause{Code: report.OK})
+	case c.Code == problem.OK || problem.Schema.Has(c.Code):
+		t.mu.database.set(problem.Problem{Code: problem.OK})
 		t.mu.schema.set(c)
 	default:
 		t.mu.database.set(c)
 	}
 }
 
-func (t *Tracker) notifications() report.Code {
+func (t *Tracker) notifications() problem.Code {
 	switch {
 	case !t.mu.listens:
 		return ""
 	case t.mu.listenErr != nil:
-		return report.NotHeard
+		return problem.NotHeard
 	case t.mu.notifyMissing:
-		return report.NotAnnounced
+		return problem.NotAnnounced
 	default:
-		return report.OK
+		return problem.OK
 	}
 }
 
@@ -213,8 +213,8 @@ func (t *Tracker) Report() report.Report {
 // copyOwnershipError reports an error of the ownership session for the database or the schema. Without ownership
 // the relay sends no claim, so no other session may see the error.
 func copyOwnershipError(r *report.Report) {
-	isAboutOwnership := r.Table.Code == report.OK || r.Table.Code == report.Unchecked || problem.Ownership.Has(r.Table.Code)
-	if isAboutOwnership || r.Database.Code != report.OK || r.Schema.Code != report.OK {
+	isAboutOwnership := r.Table.Code == problem.OK || r.Table.Code == problem.Unchecked || problem.Ownership.Has(r.Table.Code)
+	if isAboutOwnership || r.Database.Code != problem.OK || r.Schema.Code != problem.OK {
 		return
 	}
 	if problem.Schema.Has(r.Table.Code) {
@@ -230,7 +230,7 @@ func (t *Tracker) state() report.State {
 		return report.Stopping
 	case t.mu.waitsForRegistry:
 		return report.Waiting
-	case t.mu.database.cause.Code == report.OK && t.mu.schema.cause.Code == report.OK && t.mu.table.cause.Code == report.OK && t.mu.broker.cause.Code == report.OK:
+	case t.mu.database.cause.Code == problem.OK && t.mu.schema.cause.Code == problem.OK && t.mu.table.cause.Code == problem.OK && t.mu.broker.cause.Code == problem.OK:
 		return report.Running
 	default:
 		return report.Waiting

@@ -74,8 +74,8 @@ func TestReportIncludesBacklogSample(t *testing.T) {
 	tracker := NewTracker(report.Report{}, 2)
 	observe := tracker.Observe
 	observe(pipeline.BacklogSampled{Backlog: event.Backlog{Inserted: 7, Blocked: 2, ActiveKeys: new(3), TableBytes: 8192, SpareConnections: 90}})
-	observe(pipeline.BreakerTripped{Dependency: pipeline.Database, Cause: pipeline.Cause{Code: report.DatabaseFailed, Overload: true}})
-	observe(pipeline.BreakerTripped{Dependency: pipeline.Database, Cause: pipeline.Cause{Code: report.DatabaseFailed}})
+	observe(pipeline.BreakerTripped{Dependency: pipeline.Database, Cause: problem.Problem{Code: problem.DatabaseFailed, Overload: true}})
+	observe(pipeline.BreakerTripped{Dependency: pipeline.Database, Cause: problem.Problem{Code: problem.DatabaseFailed}})
 	r := tracker.Report()
 	require.EqualValues(t, 1, r.Rates.Overloads)
 	b := r.Backlog
@@ -106,7 +106,7 @@ func TestAbandonedEventsAreReported(t *testing.T) {
 	require.EqualValues(t, 2, tracker.Report().Rates.PoisonFailed)
 }
 
-func warnings(codes ...report.Code) (findings []schema.Finding) {
+func warnings(codes ...problem.Code) (findings []schema.Finding) {
 	for _, code := range codes {
 		findings = append(findings, schema.Finding{Code: code, Severity: schema.Warning, Message: "message of " + string(code), Statements: []string{"VACUUM;"}})
 	}
@@ -114,17 +114,17 @@ func warnings(codes ...report.Code) (findings []schema.Finding) {
 }
 
 func TestEveryWarningCanBeReported(t *testing.T) {
-	for _, code := range []report.Code{report.ColumnsUnwritable, report.IDNotUnique, report.StatusNotAllowed, report.RowSecurity, report.StatusUnmapped, report.ReplicaIdentityMissing, report.Unlogged} {
-		require.Contains(t, report.Codes(), code)
+	for _, code := range []problem.Code{problem.ColumnsUnwritable, problem.IDNotUnique, problem.StatusNotAllowed, problem.RowSecurity, problem.StatusUnmapped, problem.ReplicaIdentityMissing, problem.Unlogged} {
+		require.Contains(t, problem.HealthCodes(), code)
 		require.True(t, problem.Schema.Has(code))
 	}
 
 	tracker := NewTracker(report.Report{}, 10)
 	require.Nil(t, tracker.Report().Findings)
-	tracker.Observe(NoticeOfFindings(append(warnings(report.FindingCodes()...), schema.Finding{Code: report.TableMissing, Severity: schema.Blocking})))
+	tracker.Observe(NoticeOfFindings(append(warnings(problem.WarningCodes()...), schema.Finding{Code: problem.TableMissing, Severity: schema.Blocking})))
 	require.Len(t, tracker.Report().Findings, report.MaxFindings)
-	tracker.Observe(NoticeOfFindings(warnings(report.IndexMissing, report.IndexMissing)))
-	require.Equal(t, []report.Code{report.IndexMissing}, tracker.Report().Findings)
+	tracker.Observe(NoticeOfFindings(warnings(problem.IndexMissing, problem.IndexMissing)))
+	require.Equal(t, []problem.Code{problem.IndexMissing}, tracker.Report().Findings)
 	tracker.Observe(pipeline.SchemaChecked{})
 	require.Empty(t, tracker.Report().Findings)
 }
@@ -132,23 +132,23 @@ func TestEveryWarningCanBeReported(t *testing.T) {
 func TestErrorOfOwnershipSessionIsReportedForDatabaseOrSchema(t *testing.T) {
 	tracker := NewTracker(report.Report{}, 2)
 	tracker.Observe(pipeline.BreakerReset{Dependency: pipeline.Database})
-	databaseAndSchema := func(ownership report.Code) []report.Code {
-		tracker.setHealth(pipeline.TableOwnership, pipeline.Cause{Code: ownership})
+	databaseAndSchema := func(ownership problem.Code) []problem.Code {
+		tracker.setHealth(pipeline.TableOwnership, problem.Problem{Code: ownership})
 		r := tracker.Report()
-		return []report.Code{r.Database.Code, r.Schema.Code}
+		return []problem.Code{r.Database.Code, r.Schema.Code}
 	}
-	for _, code := range []report.Code{
-		report.CredentialsMissing, report.CredentialsInvalid, report.TLSTooWeak, report.TLSFailed, report.AuthenticationFailed,
-		report.Unreachable, report.DatabaseMissing, report.PoolingMismatch, report.ReadOnly, report.DatabaseFailed,
+	for _, code := range []problem.Code{
+		problem.CredentialsMissing, problem.CredentialsInvalid, problem.TLSTooWeak, problem.TLSFailed, problem.AuthenticationFailed,
+		problem.Unreachable, problem.DatabaseMissing, problem.PoolingMismatch, problem.ReadOnly, problem.DatabaseFailed,
 	} {
-		require.Equal(t, []report.Code{code, report.OK}, databaseAndSchema(code))
+		require.Equal(t, []problem.Code{code, problem.OK}, databaseAndSchema(code))
 	}
-	for _, code := range []report.Code{report.TableMissing, report.PermissionDenied} {
-		require.Equal(t, []report.Code{report.OK, code}, databaseAndSchema(code))
+	for _, code := range []problem.Code{problem.TableMissing, problem.PermissionDenied} {
+		require.Equal(t, []problem.Code{problem.OK, code}, databaseAndSchema(code))
 	}
-	for _, code := range []report.Code{report.OK, report.Unchecked, report.TableOwnedBy, report.RelaysOfBefore, report.TableNotOwned} {
-		require.Equal(t, []report.Code{report.OK, report.OK}, databaseAndSchema(code), code)
+	for _, code := range []problem.Code{problem.OK, problem.Unchecked, problem.TableOwnedBy, problem.RelaysOfBefore, problem.TableNotOwned} {
+		require.Equal(t, []problem.Code{problem.OK, problem.OK}, databaseAndSchema(code), code)
 	}
-	tracker.setHealth(pipeline.Database, pipeline.Cause{Code: report.ReadOnly})
-	require.Equal(t, []report.Code{report.ReadOnly, report.OK}, databaseAndSchema(report.Unreachable), "the database's own error comes first")
+	tracker.setHealth(pipeline.Database, problem.Problem{Code: problem.ReadOnly})
+	require.Equal(t, []problem.Code{problem.ReadOnly, problem.OK}, databaseAndSchema(problem.Unreachable), "the database's own error comes first")
 }

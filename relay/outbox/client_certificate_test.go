@@ -10,7 +10,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/authority"
 	"github.com/relayfleet/relayfleet/test/database/postgres"
@@ -85,15 +85,15 @@ func TestClientCertificates(t *testing.T) {
 	for name, test := range map[string]struct {
 		role, password string
 		pair           authority.Pair
-		code           report.Code // empty: it works
+		code           problem.Code // empty: it works
 	}{
 		"instead of a password":    {certificateRole, "", m.issue(t, m.ca, certificateRole, 0), ""},
 		"beside a password":        {passwordRole, ":" + right, m.issue(t, m.ca, passwordRole, 0), ""},
-		"without the password":     {passwordRole, "", m.issue(t, m.ca, passwordRole, 0), report.AuthenticationFailed},
-		"another role's":           {certificateRole, "", m.issue(t, m.ca, passwordRole, 0), report.AuthenticationFailed},
-		"another role's, password": {passwordRole, ":" + right, m.issue(t, m.ca, certificateRole, 0), report.AuthenticationFailed},
-		"of another authority":     {certificateRole, "", m.issue(t, otherCA, certificateRole, 0), report.TLSFailed},
-		"expired":                  {certificateRole, "", m.issue(t, m.ca, certificateRole, -time.Minute), report.TLSFailed},
+		"without the password":     {passwordRole, "", m.issue(t, m.ca, passwordRole, 0), problem.AuthenticationFailed},
+		"another role's":           {certificateRole, "", m.issue(t, m.ca, passwordRole, 0), problem.AuthenticationFailed},
+		"another role's, password": {passwordRole, ":" + right, m.issue(t, m.ca, certificateRole, 0), problem.AuthenticationFailed},
+		"of another authority":     {certificateRole, "", m.issue(t, otherCA, certificateRole, 0), problem.TLSFailed},
+		"expired":                  {certificateRole, "", m.issue(t, m.ca, certificateRole, -time.Minute), problem.TLSFailed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m.writeURI(t, test.role, test.password)
@@ -104,7 +104,7 @@ func TestClientCertificates(t *testing.T) {
 				return
 			}
 			// The server closes the connection after its alert, so a client that is writing may see only the close.
-			for try := 0; outbox.Classify(err).Code == report.Unreachable && try < 20; try++ {
+			for try := 0; outbox.Classify(err).Code == problem.Unreachable && try < 20; try++ {
 				err = database.Open(t, m.config).Pool().Ping(t.Context())
 			}
 			requireCode(t, test.code, err)
@@ -115,7 +115,7 @@ func TestClientCertificates(t *testing.T) {
 		m.writeURI(t, passwordRole, ":"+right)
 		config := m.config
 		config.TLS.CertificateFile, config.TLS.PrivateKeyFile = "", ""
-		requireCode(t, report.AuthenticationFailed, database.Open(t, config).Pool().Ping(t.Context()))
+		requireCode(t, problem.AuthenticationFailed, database.Open(t, config).Pool().Ping(t.Context()))
 	})
 	t.Run("rotated", func(t *testing.T) { clientCertificateIsRotated(t, m) })
 }
@@ -134,8 +134,8 @@ func clientCertificateIsRotated(t *testing.T, m mutualTLS) {
 	next := m.issue(t, m.ca, certificateRole, 0)
 	write(t, m.config.TLS.CertificateFile, next.Certificate)
 	err := db.Refresh(t.Context())
-	requireCode(t, report.CredentialsInvalid, err)
-	require.Equal(t, []string{report.DetailCertificate, report.DetailKey}, outbox.Classify(err).Details)
+	requireCode(t, problem.CredentialsInvalid, err)
+	require.Equal(t, []string{problem.DetailCertificate, problem.DetailKey}, outbox.Classify(err).Details)
 	require.Equal(t, before, session())
 	db.Reconnect()
 	before = session() // A new connection still has the old pair.
@@ -146,8 +146,8 @@ func clientCertificateIsRotated(t *testing.T, m mutualTLS) {
 
 	require.NoError(t, os.Remove(m.config.TLS.PrivateKeyFile))
 	err = db.Refresh(t.Context())
-	requireCode(t, report.CredentialsMissing, err)
-	require.Equal(t, []string{report.DetailKey}, outbox.Classify(err).Details)
+	requireCode(t, problem.CredentialsMissing, err)
+	require.Equal(t, []string{problem.DetailKey}, outbox.Classify(err).Details)
 	db.Reconnect()
 	session()
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/secret"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -98,7 +98,7 @@ func (c Config) readCredentials() (credentials, error) {
 func readFile(detail, description, path string, trim func(string) string) (string, error) {
 	content, err := secret.ReadFile(path, trim)
 	if err != nil {
-		return "", &Problem{Code: report.CredentialsMissing, Details: []string{detail}, Err: fmt.Errorf("read %s: %w", description, err)}
+		return "", &problem.Problem{Code: problem.CredentialsMissing, Details: []string{detail}, Err: fmt.Errorf("read %s: %w", description, err)}
 	}
 	return content, nil
 }
@@ -160,7 +160,7 @@ func (c Config) setTLS(parsed *pgx.ConnConfig, found credentials) error {
 			continue
 		}
 		if network, _ := pgconn.NetworkAddress(host.Host, host.Port); network == "unix" {
-			return &Problem{Code: report.TLSTooWeak, Err: fmt.Errorf(
+			return &problem.Problem{Code: problem.TLSTooWeak, Err: fmt.Errorf(
 				"the host in the connection URI is a Unix socket, which does not support %s: set database.tls.mode to Disable and remove sslmode", c.TLS.Mode)}
 		}
 		host.TLSConfig = shared.Clone()
@@ -173,7 +173,7 @@ func (c Config) setTLS(parsed *pgx.ConnConfig, found credentials) error {
 // requireOneHostForIdentity is needed because a token is for one host, and the driver has one password for all.
 func (c Config) requireOneHostForIdentity(parsed *pgx.ConnConfig) error {
 	if c.Identity != nil && len(hosts(parsed)) > 1 {
-		return &Problem{Code: report.CredentialsInvalid, Details: []string{report.DetailIdentity}, Err: errors.New(
+		return &problem.Problem{Code: problem.CredentialsInvalid, Details: []string{problem.DetailIdentity}, Err: errors.New(
 			"database.identity needs a URI with one host: use the cluster's writer endpoint")}
 	}
 	return nil
@@ -194,8 +194,8 @@ func (c Config) signLogin(ctx context.Context, connection *pgconn.Config) error 
 
 // secretProblem removes the code from the text of an error of package secret, because no error of the database starts with one.
 func secretProblem(err error) error {
-	if p, ok := errors.AsType[*report.Problem](err); ok {
-		return &Problem{Code: p.Code, Details: p.Details, Err: p.Err}
+	if p, ok := errors.AsType[*problem.Problem](err); ok {
+		return &problem.Problem{Code: p.Code, Details: p.Details, Err: p.Err}
 	}
 	return err
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -20,53 +20,53 @@ func TestURIsThatCannotBeUsed(t *testing.T) {
 	for name, test := range map[string]struct {
 		uri  string
 		mode settings.TLSMode
-		code report.Code
+		code problem.Code
 	}{
-		"empty":                  {"", "", report.CredentialsMissing},
-		"only a newline":         {"\n", "", report.CredentialsMissing},
-		"not a URI":              {password, "", report.CredentialsInvalid},
-		"another scheme":         {"mysql://u:" + password + "@h/d", "", report.CredentialsInvalid},
-		"keywords":               {"host=h user=u password=" + password, "", report.CredentialsInvalid},
-		"password with at":       {"postgres://u:" + password + "@" + password + "@h/d", "", report.CredentialsInvalid},
-		"password with colon":    {"postgres://u@x:" + password + ":" + password + "@h/d", "", report.CredentialsInvalid},
-		"password with slash":    {"postgres://u:" + password + "/" + password + "@h:x/d", "", report.CredentialsInvalid},
-		"password with slashes":  {"postgres://u:12/" + password + "@h/d", "", report.CredentialsInvalid},
-		"password with a query":  {"postgres://u:12/?user=u&dbname=" + password + "@h", "", report.CredentialsInvalid},
-		"password with a socket": {"postgres://u:x@%2F" + password + "@h/d", settings.TLSDisable, report.CredentialsInvalid},
-		"password as parameter":  {"postgres://h/d?user=u&password=x&dbname=" + password, "", report.CredentialsInvalid},
-		"another line":           {"postgres://u:x@h/d\nPASSWORD=" + password, "", report.CredentialsInvalid},
-		"no user":                {"postgres://h/" + password, "", report.CredentialsInvalid},
-		"no host":                {"postgres://u:" + password + "@/d", "", report.CredentialsInvalid},
-		"bad escape":             {"postgres://u:%zz" + password + "@h/d", "", report.CredentialsInvalid},
-		"a NUL":                  {"postgres://u:\x00" + password + "@h/d", "", report.CredentialsInvalid},
-		"bad port":               {"postgres://u:" + password + "@h:" + password + "/d", "", report.CredentialsInvalid},
-		"unknown mode":           {"postgres://u:" + password + "@h/d?sslmode=" + password, "", report.CredentialsInvalid},
-		"reads a file":           {"postgres://u:" + password + "@h/d?sslrootcert=/etc/passwd", "", report.CredentialsInvalid},
-		"reads a service file":   {"postgres://u:" + password + "@h/d?servicefile=/etc/passwd&service=x", "", report.CredentialsInvalid},
-		"unknown parameter":      {"postgres://u:" + password + "@h/d?" + password + "=" + password, "", report.CredentialsInvalid},
+		"empty":                  {"", "", problem.CredentialsMissing},
+		"only a newline":         {"\n", "", problem.CredentialsMissing},
+		"not a URI":              {password, "", problem.CredentialsInvalid},
+		"another scheme":         {"mysql://u:" + password + "@h/d", "", problem.CredentialsInvalid},
+		"keywords":               {"host=h user=u password=" + password, "", problem.CredentialsInvalid},
+		"password with at":       {"postgres://u:" + password + "@" + password + "@h/d", "", problem.CredentialsInvalid},
+		"password with colon":    {"postgres://u@x:" + password + ":" + password + "@h/d", "", problem.CredentialsInvalid},
+		"password with slash":    {"postgres://u:" + password + "/" + password + "@h:x/d", "", problem.CredentialsInvalid},
+		"password with slashes":  {"postgres://u:12/" + password + "@h/d", "", problem.CredentialsInvalid},
+		"password with a query":  {"postgres://u:12/?user=u&dbname=" + password + "@h", "", problem.CredentialsInvalid},
+		"password with a socket": {"postgres://u:x@%2F" + password + "@h/d", settings.TLSDisable, problem.CredentialsInvalid},
+		"password as parameter":  {"postgres://h/d?user=u&password=x&dbname=" + password, "", problem.CredentialsInvalid},
+		"another line":           {"postgres://u:x@h/d\nPASSWORD=" + password, "", problem.CredentialsInvalid},
+		"no user":                {"postgres://h/" + password, "", problem.CredentialsInvalid},
+		"no host":                {"postgres://u:" + password + "@/d", "", problem.CredentialsInvalid},
+		"bad escape":             {"postgres://u:%zz" + password + "@h/d", "", problem.CredentialsInvalid},
+		"a NUL":                  {"postgres://u:\x00" + password + "@h/d", "", problem.CredentialsInvalid},
+		"bad port":               {"postgres://u:" + password + "@h:" + password + "/d", "", problem.CredentialsInvalid},
+		"unknown mode":           {"postgres://u:" + password + "@h/d?sslmode=" + password, "", problem.CredentialsInvalid},
+		"reads a file":           {"postgres://u:" + password + "@h/d?sslrootcert=/etc/passwd", "", problem.CredentialsInvalid},
+		"reads a service file":   {"postgres://u:" + password + "@h/d?servicefile=/etc/passwd&service=x", "", problem.CredentialsInvalid},
+		"unknown parameter":      {"postgres://u:" + password + "@h/d?" + password + "=" + password, "", problem.CredentialsInvalid},
 
-		"disable under VerifyFull": {"postgres://u:" + password + "@h/d?sslmode=disable", "", report.TLSTooWeak},
-		"a socket":                 {"postgres://u:" + password + "@/d?host=/tmp", "", report.TLSTooWeak},
+		"disable under VerifyFull": {"postgres://u:" + password + "@h/d?sslmode=disable", "", problem.TLSTooWeak},
+		"a socket":                 {"postgres://u:" + password + "@/d?host=/tmp", "", problem.TLSTooWeak},
 
 		// These are valid and connect to a closed port.
-		"no parameters":                {"postgres://u:" + password + "@127.0.0.1:1/d", "", report.Unreachable},
-		"postgresql scheme":            {"postgresql://u:" + password + "@127.0.0.1:1/d", "", report.Unreachable},
-		"a question mark":              {"postgres://u:" + password + "?@127.0.0.1:1/d", "", report.Unreachable},
-		"an IPv6 address":              {"postgres://u:" + password + "@[::1]:1/d", "", report.Unreachable},
-		"two hosts":                    {"postgres://u:" + password + "@127.0.0.1:1,127.0.0.2:1/d", "", report.Unreachable},
-		"verify-full under VerifyFull": {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-full", "", report.Unreachable},
-		"verify-full under Disable":    {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-full", settings.TLSDisable, report.Unreachable},
-		"disable under Disable":        {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=disable", settings.TLSDisable, report.Unreachable},
-		"verify-ca under VerifyCA":     {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-ca", settings.TLSVerifyCA, report.Unreachable},
-		"require under Require":        {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=require", settings.TLSRequire, report.Unreachable},
-		"allow under VerifyFull":       {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=allow", "", report.Unreachable},
-		"prefer under VerifyFull":      {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=prefer", "", report.Unreachable},
-		"require under VerifyFull":     {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=require", "", report.Unreachable},
-		"ssl under VerifyFull":         {"postgres://u:" + password + "@127.0.0.1:1/d?ssl=true", "", report.Unreachable},
-		"verify-ca under VerifyFull":   {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-ca", "", report.Unreachable},
-		"require under VerifyCA":       {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=require", settings.TLSVerifyCA, report.Unreachable},
-		"prefer under Require":         {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=prefer", settings.TLSRequire, report.Unreachable},
-		"percent-encoded sslmode":      {"postgres://u:" + password + "@127.0.0.1:1/d?%73slmode=disable", "", report.TLSTooWeak},
+		"no parameters":                {"postgres://u:" + password + "@127.0.0.1:1/d", "", problem.Unreachable},
+		"postgresql scheme":            {"postgresql://u:" + password + "@127.0.0.1:1/d", "", problem.Unreachable},
+		"a question mark":              {"postgres://u:" + password + "?@127.0.0.1:1/d", "", problem.Unreachable},
+		"an IPv6 address":              {"postgres://u:" + password + "@[::1]:1/d", "", problem.Unreachable},
+		"two hosts":                    {"postgres://u:" + password + "@127.0.0.1:1,127.0.0.2:1/d", "", problem.Unreachable},
+		"verify-full under VerifyFull": {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-full", "", problem.Unreachable},
+		"verify-full under Disable":    {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-full", settings.TLSDisable, problem.Unreachable},
+		"disable under Disable":        {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=disable", settings.TLSDisable, problem.Unreachable},
+		"verify-ca under VerifyCA":     {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-ca", settings.TLSVerifyCA, problem.Unreachable},
+		"require under Require":        {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=require", settings.TLSRequire, problem.Unreachable},
+		"allow under VerifyFull":       {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=allow", "", problem.Unreachable},
+		"prefer under VerifyFull":      {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=prefer", "", problem.Unreachable},
+		"require under VerifyFull":     {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=require", "", problem.Unreachable},
+		"ssl under VerifyFull":         {"postgres://u:" + password + "@127.0.0.1:1/d?ssl=true", "", problem.Unreachable},
+		"verify-ca under VerifyFull":   {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=verify-ca", "", problem.Unreachable},
+		"require under VerifyCA":       {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=require", settings.TLSVerifyCA, problem.Unreachable},
+		"prefer under Require":         {"postgres://u:" + password + "@127.0.0.1:1/d?sslmode=prefer", settings.TLSRequire, problem.Unreachable},
+		"percent-encoded sslmode":      {"postgres://u:" + password + "@127.0.0.1:1/d?%73slmode=disable", "", problem.TLSTooWeak},
 	} {
 		t.Run(name, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "uri")
@@ -104,7 +104,7 @@ func TestProblemNamesMissingCredentialFile(t *testing.T) {
 	require.NoError(t, err)
 	t.Cleanup(db.Close)
 	missing := func() []string { return outbox.Classify(db.Refresh(t.Context())).Details }
-	require.Equal(t, []string{report.DetailURI}, missing())
+	require.Equal(t, []string{problem.DetailURI}, missing())
 	require.NoError(t, os.WriteFile(uri, []byte("postgres://u:p@127.0.0.1:1/d"), 0o600))
-	require.Equal(t, []string{report.DetailCA}, missing())
+	require.Equal(t, []string{problem.DetailCA}, missing())
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/secret"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -106,13 +106,13 @@ func (db *DB) Reconnect() { db.pool.Reset() }
 
 // HandleError classifies a statement's error, and resets the pool after a failover. Call it for every such error.
 func (db *DB) HandleError(err error) error {
-	problem := db.Classify(err)
+	p := db.Classify(err)
 	server, isFromServer := errors.AsType[*pgconn.PgError](err)
 	if isFromServer {
 		db.latestError.Store(server)
 	}
-	if problem.Code == report.ReadOnly || problem.Code == report.PoolingMismatch || (isFromServer && problem.Code == report.Unreachable) {
+	if p.Code == problem.ReadOnly || p.Code == problem.PoolingMismatch || (isFromServer && p.Code == problem.Unreachable) {
 		db.Reconnect()
 	}
-	return problem
+	return p
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/authority"
 	"github.com/relayfleet/relayfleet/test/database/postgres"
@@ -24,7 +24,7 @@ func TestMain(m *testing.M) { database.Main(m) }
 // waitTimeout allows for a busy machine.
 const waitTimeout = time.Minute
 
-func requireCode(t *testing.T, code report.Code, err error) {
+func requireCode(t *testing.T, code problem.Code, err error) {
 	t.Helper()
 	require.Error(t, err)
 	require.Equal(t, code, outbox.Classify(err).Code, err)
@@ -55,8 +55,8 @@ func TestCredentialsMayAppearAfterOpen(t *testing.T) {
 	d := database.New(t)
 	require.NoError(t, volume.Remove(filepath.Dir(d.URIFile)))
 	db := d.Open(t)
-	requireCode(t, report.CredentialsMissing, db.Pool().Ping(t.Context()))
-	requireCode(t, report.CredentialsMissing, db.Refresh(t.Context()))
+	requireCode(t, problem.CredentialsMissing, db.Pool().Ping(t.Context()))
+	requireCode(t, problem.CredentialsMissing, db.Refresh(t.Context()))
 	d.WriteURI(t, d.URI(d.Role))
 	require.NoError(t, db.Pool().Ping(t.Context()))
 	require.NoError(t, db.Refresh(t.Context()))
@@ -68,11 +68,11 @@ func TestBadCredentialFilesKeepWorkingCredentials(t *testing.T) {
 	require.NoError(t, db.Pool().Ping(t.Context()))
 	for name, test := range map[string]struct {
 		uri  string
-		code report.Code
+		code problem.Code
 	}{
-		"emptied":        {"", report.CredentialsMissing},
-		"wrong":          {"no URI", report.CredentialsInvalid},
-		"wrong password": {strings.Replace(d.URI(d.Role), database.Server.Password(d.Role), "wrong", 1), report.AuthenticationFailed},
+		"emptied":        {"", problem.CredentialsMissing},
+		"wrong":          {"no URI", problem.CredentialsInvalid},
+		"wrong password": {strings.Replace(d.URI(d.Role), database.Server.Password(d.Role), "wrong", 1), problem.AuthenticationFailed},
 	} {
 		d.WriteURI(t, test.uri)
 		requireCode(t, test.code, db.Refresh(t.Context()))
@@ -80,7 +80,7 @@ func TestBadCredentialFilesKeepWorkingCredentials(t *testing.T) {
 		require.NoError(t, db.Pool().Ping(t.Context()), name)
 	}
 	require.NoError(t, volume.Remove(filepath.Dir(d.URIFile)))
-	requireCode(t, report.CredentialsMissing, db.Refresh(t.Context()))
+	requireCode(t, problem.CredentialsMissing, db.Refresh(t.Context()))
 	db.Reconnect()
 	require.NoError(t, db.Pool().Ping(t.Context()))
 }
@@ -133,9 +133,9 @@ func TestWrongPasswordAndDatabase(t *testing.T) {
 	d := database.New(t)
 	uri := d.URI(d.Role)
 	d.WriteURI(t, strings.Replace(uri, database.Server.Password(d.Role), "wrong", 1))
-	requireCode(t, report.AuthenticationFailed, d.Open(t).Pool().Ping(t.Context()))
+	requireCode(t, problem.AuthenticationFailed, d.Open(t).Pool().Ping(t.Context()))
 	d.WriteURI(t, strings.Replace(uri, "/"+d.Name, "/nothing", 1))
-	requireCode(t, report.DatabaseMissing, d.Open(t).Pool().Ping(t.Context()))
+	requireCode(t, problem.DatabaseMissing, d.Open(t).Pool().Ping(t.Context()))
 }
 
 func TestReadOnlyServer(t *testing.T) {
@@ -144,7 +144,7 @@ func TestReadOnlyServer(t *testing.T) {
 	require.NoError(t, db.Pool().Ping(t.Context()))
 	database.Exec(t, d.Owner, "ALTER DATABASE "+d.Name+" SET default_transaction_read_only = on")
 	db.Reconnect()
-	requireCode(t, report.ReadOnly, db.Pool().Ping(t.Context()))
+	requireCode(t, problem.ReadOnly, db.Pool().Ping(t.Context()))
 	database.Exec(t, d.Owner, "ALTER DATABASE "+d.Name+" RESET default_transaction_read_only")
 	require.NoError(t, db.Pool().Ping(t.Context()))
 }
@@ -161,17 +161,17 @@ func TestTLSModes(t *testing.T) {
 	for _, test := range []struct {
 		mode settings.TLSMode
 		ca   string
-		code report.Code // empty: it works
+		code problem.Code // empty: it works
 	}{
 		{"", right, ""},
-		{"", foreign, report.TLSFailed},
-		{"", "", report.TLSFailed},
-		{"", garbage, report.CredentialsInvalid},
-		{"", filepath.Join(t.TempDir(), "nothing"), report.CredentialsMissing},
+		{"", foreign, problem.TLSFailed},
+		{"", "", problem.TLSFailed},
+		{"", garbage, problem.CredentialsInvalid},
+		{"", filepath.Join(t.TempDir(), "nothing"), problem.CredentialsMissing},
 		{settings.TLSVerifyCA, right, ""},
-		{settings.TLSVerifyCA, foreign, report.TLSFailed},
+		{settings.TLSVerifyCA, foreign, problem.TLSFailed},
 		{settings.TLSRequire, "", ""},
-		{settings.TLSDisable, "", report.AuthenticationFailed}, // The server takes encrypted connections only.
+		{settings.TLSDisable, "", problem.AuthenticationFailed}, // The server takes encrypted connections only.
 	} {
 		db := database.Open(t, outbox.Config{Database: settings.Database{URIFile: d.URIFile, TLS: settings.TLS{Mode: test.mode, CAFile: test.ca}}})
 		err := db.Pool().Ping(t.Context())
@@ -192,7 +192,7 @@ func TestServerStopsAndStarts(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "uri")
 	require.NoError(t, os.WriteFile(file, []byte(server.URL("postgres", "postgres")), 0o600))
 
-	requireCode(t, report.TLSFailed, database.Open(t, outbox.Config{Database: settings.Database{URIFile: file}}).Pool().Ping(t.Context()))
+	requireCode(t, problem.TLSFailed, database.Open(t, outbox.Config{Database: settings.Database{URIFile: file}}).Pool().Ping(t.Context()))
 
 	db := database.Open(t, outbox.Config{Database: settings.Database{URIFile: file, TLS: settings.TLS{Mode: settings.TLSDisable}}})
 	query := func() error {
@@ -203,7 +203,7 @@ func TestServerStopsAndStarts(t *testing.T) {
 	}
 	require.NoError(t, query())
 	require.NoError(t, server.StopImmediate(t.Context()))
-	requireCode(t, report.Unreachable, query())
+	requireCode(t, problem.Unreachable, query())
 	require.NoError(t, db.Refresh(t.Context()), "the credentials are unchanged")
 	require.NoError(t, server.Resume(t.Context()))
 	require.Eventually(t, func() bool { return query() == nil }, waitTimeout, 10*time.Millisecond)
@@ -214,7 +214,7 @@ func TestHostNameIsVerified(t *testing.T) {
 	d := database.New(t)
 	d.WriteURI(t, strings.Replace(d.URI(d.Role), database.Server.Address(), testnet.NewProxyAt(t, "127.0.0.2:0", database.Server.Address()).Address(), 1))
 	config := d.Config()
-	requireCode(t, report.TLSFailed, database.Open(t, config).Pool().Ping(t.Context()))
+	requireCode(t, problem.TLSFailed, database.Open(t, config).Pool().Ping(t.Context()))
 	config.TLS.Mode = settings.TLSVerifyCA
 	require.NoError(t, database.Open(t, config).Pool().Ping(t.Context()))
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // farAway is the round-trip time from which distance is a likely cause of timeouts: a start takes dozens of round trips.
@@ -56,18 +56,18 @@ func (e farError) Error() string {
 }
 
 // Classify is the function Classify, but a timeout names the round-trip time if that is long.
-func (db *DB) Classify(err error) *Problem {
-	problem, roundTrip := Classify(err), db.config.distance.roundTrip()
-	if problem != nil && problem.Code == report.AuthenticationFailed {
+func (db *DB) Classify(err error) *problem.Problem {
+	p, roundTrip := Classify(err), db.config.distance.roundTrip()
+	if p != nil && p.Code == problem.AuthenticationFailed {
 		db.config.cloud.Refused()
 	}
-	if problem == nil || roundTrip < farAway {
-		return problem
+	if p == nil || roundTrip < farAway {
+		return p
 	}
 	_, isNamed := errors.AsType[farError](err)
 	isTimeout := errors.Is(err, context.DeadlineExceeded) || pgconn.Timeout(err) && !errors.Is(err, context.Canceled)
 	if isTimeout && !isNamed {
-		problem.Err = farError{problem.Err, roundTrip}
+		p.Err = farError{p.Err, roundTrip}
 	}
-	return problem
+	return p
 }

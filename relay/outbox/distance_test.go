@@ -17,7 +17,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/testnet"
 )
@@ -84,7 +84,7 @@ func TestTimeoutNamesTheDistance(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 1500*time.Millisecond) // The check takes more than 13 round trips.
 	defer cancel()
 	err := checkerOf(o, db).Check(ctx)
-	requireCode(t, report.Unreachable, err)
+	requireCode(t, problem.Unreachable, err)
 	named := regexp.MustCompile(`distance: a round trip to the database took (\d+) ms`).FindAllStringSubmatch(db.HandleError(err).Error(), -1)
 	require.Len(t, named, 1, err.Error())
 	milliseconds, _ := strconv.Atoi(named[0][1])

@@ -14,7 +14,7 @@ import (
 // mode it applies the session settings inside the transaction.
 //
 // If ctx ends first, the transaction may still commit. While such a commit waits for a synchronous standby, Flush fails with
-// report.StandbyMissing and sends nothing.
+// problem.StandbyMissing and sends nothing.
 func (db *DB) Flush(ctx context.Context, conn *pgxpool.Conn, statements *pgx.Batch) error {
 	if err := db.requireNoWaitingCommit(ctx, conn.Conn()); err != nil {
 		return err

@@ -9,7 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // SharedSessionError says that a pooler in transaction mode was found where Config.Pooling is Session.
@@ -20,7 +20,7 @@ func (c Config) sharedSessionError() error {
 	if c.ByShard {
 		advice = "claims by shard need a session, so connect directly or through a pooler in session mode, or use a preset with a status column"
 	}
-	return &Problem{Code: report.PoolingMismatch, Err: errors.New(
+	return &problem.Problem{Code: problem.PoolingMismatch, Err: errors.New(
 		"a connection does not keep its session from one transaction to the next, as behind a pooler in transaction mode: " + advice)}
 }
 

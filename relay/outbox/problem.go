@@ -15,29 +15,26 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
-// Problem is problem.Problem.
-type Problem = problem.Problem
-
 // Classify returns the Problem for an error of this package or its subpackages, and nil for nil.
-func Classify(err error) *Problem {
+func Classify(err error) *problem.Problem {
 	if err == nil {
 		return nil
 	}
-	if p, ok := errors.AsType[*Problem](err); ok {
-		return &Problem{Code: p.Code, Details: p.Details, Overload: p.Overload, Err: withExplanation(withoutConfig(err))}
+	if p, ok := errors.AsType[*problem.Problem](err); ok {
+		return &problem.Problem{Code: p.Code, Details: p.Details, Overload: p.Overload, Err: withExplanation(withoutConfig(err))}
 	}
 	err = withExplanation(withoutConfig(err))
 	if code(err) == problem.TLSFailed {
 		return tlsProblem(err)
 	}
-	return &Problem{Code: code(err), Overload: isOverload(err), Err: err}
+	return &problem.Problem{Code: code(err), Overload: isOverload(err), Err: err}
 }
 
-func tlsProblem(err error) *Problem {
+func tlsProblem(err error) *problem.Problem {
 	if lacksSubjectAltName(err) {
-		return &Problem{Code: problem.TLSFailed, Details: []string{problem.DetailNoSubjectAltName}, Err: noSubjectAltNameError{err}}
+		return &problem.Problem{Code: problem.TLSFailed, Details: []string{problem.DetailNoSubjectAltName}, Err: noSubjectAltNameError{err}}
 	}
-	return &Problem{Code: problem.TLSFailed, Err: fmt.Errorf("%w (the stricter of database.tls.mode and a URI's sslmode applies)", err)}
+	return &problem.Problem{Code: problem.TLSFailed, Err: fmt.Errorf("%w (the stricter of database.tls.mode and a URI's sslmode applies)", err)}
 }
 
 // noSubjectAltNameError replaces Go's message, which reads as if the host were wrong.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // Column is a column's catalog entry and the role's privileges on it.
@@ -55,7 +55,7 @@ func ReadShape(ctx context.Context, q Querier, table Table) (Shape, error) {
 		return nil, fmt.Errorf("read the columns of the table: %w", err)
 	}
 	if len(entries) == 0 {
-		return nil, &Problem{Code: report.TableMissing, Err: fmt.Errorf("there is no such table")}
+		return nil, &problem.Problem{Code: problem.TableMissing, Err: fmt.Errorf("there is no such table")}
 	}
 	shape := Shape{}
 	for _, e := range entries {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -48,7 +48,7 @@ var (
 func SupportedTypes(role string) []string { return slices.Clone(supportedTypes[role]) }
 
 // Check returns the first of Problems, or nil.
-func (s Shape) Check(m Mapping) *Problem {
+func (s Shape) Check(m Mapping) *problem.Problem {
 	if problems := s.Problems(m); len(problems) > 0 {
 		return problems[0]
 	}
@@ -57,17 +57,17 @@ func (s Shape) Check(m Mapping) *Problem {
 
 // Problems compares a table with the mapping. Each kind of problem names all affected columns: missing columns, then
 // unsupported types, then missing grants.
-func (s Shape) Problems(m Mapping) (problems []*Problem) {
+func (s Shape) Problems(m Mapping) (problems []*problem.Problem) {
 	for _, check := range []struct {
-		code    report.Code
+		code    problem.Code
 		message string
 		failed  func(role string, c Column, exists bool) bool
 	}{
-		{report.ColumnsMissing, "columns are missing", func(_ string, _ Column, exists bool) bool { return !exists }},
-		{report.ColumnsMistyped, "columns have an unsupported type", func(role string, c Column, exists bool) bool {
+		{problem.ColumnsMissing, "columns are missing", func(_ string, _ Column, exists bool) bool { return !exists }},
+		{problem.ColumnsMistyped, "columns have an unsupported type", func(role string, c Column, exists bool) bool {
 			return exists && !slices.Contains(supportedTypes[role], c.Type)
 		}},
-		{report.PermissionDenied, "the role lacks SELECT or UPDATE on columns", func(role string, c Column, exists bool) bool {
+		{problem.PermissionDenied, "the role lacks SELECT or UPDATE on columns", func(role string, c Column, exists bool) bool {
 			return exists && (!c.Readable || slices.Contains(writtenRoles, role) && !c.Writable)
 		}},
 	} {
@@ -78,7 +78,7 @@ func (s Shape) Problems(m Mapping) (problems []*Problem) {
 			}
 		}
 		if len(roles) > 0 {
-			problems = append(problems, &Problem{Code: check.code, Details: roles, Err: fmt.Errorf("%s: %s", check.message, strings.Join(columns, ", "))})
+			problems = append(problems, &problem.Problem{Code: check.code, Details: roles, Err: fmt.Errorf("%s: %s", check.message, strings.Join(columns, ", "))})
 		}
 	}
 	return problems

@@ -11,7 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // A commit that waits for a synchronous standby outlasts every timeout of the server, and also its connection. The relay
@@ -96,8 +96,8 @@ func (s Standbys) Describe() string {
 
 // Details name the waiting sessions of relays for a report.
 func (s Standbys) Details() (details []string) {
-	for _, pid := range s.WaitingRelays[:min(len(s.WaitingRelays), report.MaxSessions)] {
-		details = append(details, report.SessionDetail(pid, ""))
+	for _, pid := range s.WaitingRelays[:min(len(s.WaitingRelays), problem.MaxSessions)] {
+		details = append(details, problem.SessionDetail(pid, ""))
 	}
 	return details
 }
@@ -116,7 +116,7 @@ func (e standbyError) Unwrap() error { return e.cause }
 func (e standbyError) SafeToRetry() bool { return e.cause == nil }
 
 func standbyProblem(standbys Standbys, cause error) error {
-	return &Problem{Code: report.StandbyMissing, Details: standbys.Details(), Err: standbyError{standbys, cause}}
+	return &problem.Problem{Code: problem.StandbyMissing, Details: standbys.Details(), Err: standbyError{standbys, cause}}
 }
 
 // explainUnanswered asks on another connection why a transaction has had no answer. Without a waiting commit it returns err.
@@ -145,7 +145,7 @@ func (db *DB) requireNoWaitingCommit(ctx context.Context, conn *pgx.Conn) error 
 	if err == nil && len(standbys.WaitingRelays) > 0 {
 		return standbyProblem(standbys, nil)
 	}
-	if err == nil || Classify(err).Code == report.PermissionDenied {
+	if err == nil || Classify(err).Code == problem.PermissionDenied {
 		db.commitWaits.Store(false)
 	}
 	return err

@@ -11,7 +11,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/database/pgbouncer"
 )
@@ -59,14 +59,14 @@ func TestCommitThatWaitsForAStandbyIsNamedAndLeftAlone(t *testing.T) {
 			limited := &pgx.Batch{}
 			limited.Queue("SELECT set_config(name, '3s', true) FROM pg_settings WHERE name = 'transaction_timeout'")
 			err := flush(whenTrue(t, super, "SELECT ("+waiting+" AND query_start < now() - interval '3.5 s') = 2"), t, db, limited, insert)
-			require.Equal(t, report.StandbyMissing, outbox.Classify(err).Code, err)
+			require.Equal(t, problem.StandbyMissing, outbox.Classify(err).Code, err)
 			require.ErrorContains(t, err, "synchronous_standby_names is 'gone'")
 			require.False(t, pgconn.SafeToRetry(err))
 
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 			err = flush(ctx, t, db, &pgx.Batch{}, insert)
-			require.Equal(t, report.StandbyMissing, outbox.Classify(err).Code, err)
+			require.Equal(t, problem.StandbyMissing, outbox.Classify(err).Code, err)
 			require.True(t, pgconn.SafeToRetry(err))
 			require.Equal(t, 2, database.Query[int](t, super, waiting))
 			require.Equal(t, 1, database.Query[int](t, super, "SELECT count(*) FROM log"), "a commit that no standby has is visible")

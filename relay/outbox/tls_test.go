@@ -9,7 +9,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/authority"
 	"github.com/relayfleet/relayfleet/test/testnet"
@@ -22,9 +22,9 @@ func TestStricterTLSIsEnforcedAtTheServer(t *testing.T) {
 		d.WriteURI(t, d.URI(d.Role)+"?"+query)
 		return database.Open(t, outbox.Config{Database: settings.Database{URIFile: d.URIFile, TLS: settings.TLS{Mode: mode, CAFile: ca}}}).Pool().Ping(t.Context())
 	}
-	requireCode(t, report.TLSFailed, ping(settings.TLSRequire, "", "sslmode=verify-full"))
-	requireCode(t, report.TLSFailed, ping(settings.TLSDisable, "", "sslmode=verify-ca"))
-	requireCode(t, report.TLSFailed, ping("", "", "sslmode=require"))
+	requireCode(t, problem.TLSFailed, ping(settings.TLSRequire, "", "sslmode=verify-full"))
+	requireCode(t, problem.TLSFailed, ping(settings.TLSDisable, "", "sslmode=verify-ca"))
+	requireCode(t, problem.TLSFailed, ping("", "", "sslmode=require"))
 	require.ErrorContains(t, ping(settings.TLSDisable, "", "sslmode=verify-full"), "sslmode")
 	require.NoError(t, ping(settings.TLSDisable, "", "sslmode=require"))
 	require.NoError(t, ping("", database.Server.CAFile(),
@@ -36,15 +36,15 @@ func TestCertificateWithoutSubjectAltNameIsExplained(t *testing.T) {
 	d.WriteURI(t, strings.Replace(d.URI(d.Role), database.Server.Address(), server.Address(), 1))
 	ca, err := database.Server.Authority()
 	require.NoError(t, err)
-	connect := func(hosts ...string) *outbox.Problem {
+	connect := func(hosts ...string) *problem.Problem {
 		serverTLS := testnet.ServerTLS(t, ca, authority.Request{CommonName: "127.0.0.1", Hosts: hosts})
 		server.Handle(reply("S", func(conn net.Conn) { testnet.DiscardTLS(conn, serverTLS) }))
 		err = d.Open(t).Refresh(t.Context())
-		requireCode(t, report.TLSFailed, err)
+		requireCode(t, problem.TLSFailed, err)
 		return outbox.Classify(err)
 	}
-	problem := connect()
-	require.ErrorContains(t, problem, "no subject alternative name")
-	require.Equal(t, []string{report.DetailNoSubjectAltName}, problem.Details)
+	p := connect()
+	require.ErrorContains(t, p, "no subject alternative name")
+	require.Equal(t, []string{problem.DetailNoSubjectAltName}, p.Details)
 	require.Empty(t, connect("other.example").Details)
 }

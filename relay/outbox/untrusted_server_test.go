@@ -10,7 +10,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/testnet"
 )
@@ -49,8 +49,8 @@ func TestUntrustedDatabaseReceivesNoCredentials(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			db := database.Open(t, config)
 			server.Handle(answer)
-			requireCode(t, report.TLSFailed, db.Pool().Ping(t.Context()))
-			requireCode(t, report.TLSFailed, db.Refresh(t.Context()))
+			requireCode(t, problem.TLSFailed, db.Pool().Ping(t.Context()))
+			requireCode(t, problem.TLSFailed, db.Refresh(t.Context()))
 			require.NotContains(t, server.Received(), d.Role)
 			require.NotContains(t, server.Received(), database.Server.Password(d.Role))
 			server.Handle(testnet.Forward(database.Server.Address()))
@@ -79,11 +79,11 @@ func TestCleartextPasswordIsNotSentWithoutTLS(t *testing.T) {
 	d.WriteURI(t, uri)
 	config := d.Config()
 	config.TLS.Mode = settings.TLSDisable
-	requireCode(t, report.TLSTooWeak, database.Open(t, config).Pool().Ping(t.Context()))
+	requireCode(t, problem.TLSTooWeak, database.Open(t, config).Pool().Ping(t.Context()))
 	require.Contains(t, server.Received(), d.Role)
 	require.NotContains(t, server.Received(), database.Server.Password(d.Role))
 
 	d.WriteURI(t, uri+"?require_auth=password")
-	requireCode(t, report.Unreachable, database.Open(t, config).Pool().Ping(t.Context()))
+	requireCode(t, problem.Unreachable, database.Open(t, config).Pool().Ping(t.Context()))
 	require.Contains(t, server.Received(), database.Server.Password(d.Role), "require_auth=password allows it")
 }

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -96,7 +96,7 @@ func (c Config) strictestMode(parameters []parameter) (settings.TLSMode, error) 
 	for _, p := range parameters {
 		// Every other sslmode permits verified TLS. This one contradicts it.
 		if p.name == "sslmode" && p.value == "disable" && c.TLS.Mode != settings.TLSDisable {
-			return "", &Problem{Code: report.TLSTooWeak, Err: fmt.Errorf(
+			return "", &problem.Problem{Code: problem.TLSTooWeak, Err: fmt.Errorf(
 				"sslmode=disable in the connection URI contradicts database.tls.mode %s: remove sslmode, or set the mode to Disable", c.TLS.Mode)}
 		}
 		if demanded := p.demandedMode(); strength(demanded) > strength(mode) {
@@ -139,8 +139,8 @@ func (p parameter) printableName(index int, password string) string {
 }
 
 func refuseParameter(name, remedy string) error {
-	return &Problem{
-		Code: report.CredentialsInvalid, Details: []string{report.DetailParameterPrefix + name},
+	return &problem.Problem{
+		Code: problem.CredentialsInvalid, Details: []string{problem.DetailParameterPrefix + name},
 		Err: fmt.Errorf("parameter %s of the connection URI cannot be used: %s", name, remedy),
 	}
 }

@@ -11,12 +11,12 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // errURI replaces the driver's parse error, which may quote the password.
-var errURI = &Problem{Code: report.CredentialsInvalid, Err: errors.New(
+var errURI = &problem.Problem{Code: problem.CredentialsInvalid, Err: errors.New(
 	"the connection URI is not of the form postgres://user:password@host:port/database with %40 for an @, %2F for a slash, %25 for a % and %20 for a space in the password, and %40 for an @ in a parameter")}
 
 // readURI returns the driver's configuration and the TLS mode to connect with.

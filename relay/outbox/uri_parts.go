@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/secret"
 )
 
@@ -20,7 +20,7 @@ func (c Config) loadURI() (string, error) {
 		return withoutDriverName(unwrapURI(secret.WithoutByteOrderMark(c.URL()))), nil
 	}
 	if c.URIFile != "" {
-		return readFile(report.DetailURI, "connection URI", c.URIFile, unwrapURI)
+		return readFile(problem.DetailURI, "connection URI", c.URIFile, unwrapURI)
 	}
 	user, err := c.loadUser()
 	if err != nil {
@@ -36,14 +36,14 @@ func (c Config) loadURI() (string, error) {
 func (c Config) loadUser() (_ *url.Userinfo, err error) {
 	username := c.Username
 	if username == "" {
-		if username, err = readPart(report.DetailUsername, c.UsernameFile); err != nil {
+		if username, err = readPart(problem.DetailUsername, c.UsernameFile); err != nil {
 			return nil, err
 		}
 	}
 	if c.Identity != nil {
 		return url.User(username), nil
 	}
-	password, err := readPart(report.DetailPassword, c.PasswordFile)
+	password, err := readPart(problem.DetailPassword, c.PasswordFile)
 	return url.UserPassword(username, password), err
 }
 
@@ -60,7 +60,7 @@ func unwrapURI(text string) string {
 func readPart(detail, path string) (string, error) {
 	value, err := readFile(detail, detail, path, secret.TrimLineBreak)
 	if strings.ContainsRune(value, 0) {
-		return "", &Problem{Code: report.CredentialsInvalid, Details: []string{detail}, Err: fmt.Errorf("the %s contains a NUL byte: write it as UTF-8 text", detail)}
+		return "", &problem.Problem{Code: problem.CredentialsInvalid, Details: []string{detail}, Err: fmt.Errorf("the %s contains a NUL byte: write it as UTF-8 text", detail)}
 	}
 	return value, err
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -26,11 +26,11 @@ func TestPartsArriveLateAndRotate(t *testing.T) {
 		require.NoError(t, db.Pool().QueryRow(t.Context(), "SELECT current_user").Scan(&user))
 		require.Equal(t, want, user)
 	}
-	require.Equal(t, []string{report.DetailUsername}, outbox.Classify(db.Refresh(t.Context())).Details)
+	require.Equal(t, []string{problem.DetailUsername}, outbox.Classify(db.Refresh(t.Context())).Details)
 	write(t, parts.UsernameFile, []byte(d.Role+"\n"))
-	require.Equal(t, []string{report.DetailPassword}, outbox.Classify(db.Refresh(t.Context())).Details)
+	require.Equal(t, []string{problem.DetailPassword}, outbox.Classify(db.Refresh(t.Context())).Details)
 	write(t, parts.PasswordFile, []byte("a\x00"))
-	requireCode(t, report.CredentialsInvalid, db.Refresh(t.Context()))
+	requireCode(t, problem.CredentialsInvalid, db.Refresh(t.Context()))
 	write(t, parts.PasswordFile, []byte(database.Server.Password(d.Role)))
 	requireUser(d.Role)
 
@@ -38,7 +38,7 @@ func TestPartsArriveLateAndRotate(t *testing.T) {
 	next := d.Role + "@next"
 	write(t, parts.UsernameFile, []byte(next))
 	write(t, parts.PasswordFile, []byte(awkward+"\n"))
-	requireCode(t, report.AuthenticationFailed, db.Refresh(t.Context()))
+	requireCode(t, problem.AuthenticationFailed, db.Refresh(t.Context()))
 	requireUser(d.Role)
 	database.Exec(t, d.Connect(t, "postgres"), `CREATE ROLE "`+next+`" LOGIN PASSWORD '`+awkward+`' IN ROLE `+d.Role)
 	require.NoError(t, db.Refresh(t.Context()))

@@ -11,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -43,7 +43,7 @@ func (c Config) parseAsPsql(found credentials) (*pgx.ConnConfig, error) {
 	}
 	parsed, err := parseURI(base+"?"+strings.Join(pairs, "&"), nil)
 	if cause := errors.Unwrap(err); cause != nil {
-		return nil, &Problem{Code: report.CredentialsInvalid, Err: fmt.Errorf("the TLS parameters of the connection URI cannot be used: %w", cause)}
+		return nil, &problem.Problem{Code: problem.CredentialsInvalid, Err: fmt.Errorf("the TLS parameters of the connection URI cannot be used: %w", cause)}
 	}
 	if err != nil || !hasPlausibleNames(parsed) {
 		return nil, errURI

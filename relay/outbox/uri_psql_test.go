@@ -11,7 +11,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/authority"
 	"github.com/relayfleet/relayfleet/test/database/postgres"
@@ -48,28 +48,28 @@ func TestSSLModeMeansWhatItMeansToPsql(t *testing.T) {
 	for i, c := range []struct {
 		url, query string
 		encrypted  bool
-		code       report.Code
+		code       problem.Code
 	}{
 		{both, "", true, ""},
 		{plain, "", false, ""},
 		{both, "sslmode=disable&sslrootcert=/absent", false, ""},
-		{onlyTLS, "sslmode=disable", false, report.AuthenticationFailed},
+		{onlyTLS, "sslmode=disable", false, problem.AuthenticationFailed},
 		{both, "sslmode=allow", false, ""},
 		{onlyTLS, "sslmode=allow", true, ""},
 		{both, "sslmode=require&channel_binding=require&schema=public&connection_limit=1", true, ""},
-		{plain, "sslmode=require", false, report.TLSFailed},
-		{plain, "ssl=true", false, report.TLSFailed},
-		{plain, "ssl=require", false, report.TLSFailed},
+		{plain, "sslmode=require", false, problem.TLSFailed},
+		{plain, "ssl=true", false, problem.TLSFailed},
+		{plain, "ssl=require", false, problem.TLSFailed},
 		{both, "ssl=disable", false, ""},
 		{plain, "ssl=false", false, ""},
-		{plain, "sslmode=require&ssl=false", false, report.TLSFailed},
-		{both, "sslmode=require&sslrootcert=" + wrongCA, false, report.TLSFailed},
+		{plain, "sslmode=require&ssl=false", false, problem.TLSFailed},
+		{both, "sslmode=require&sslrootcert=" + wrongCA, false, problem.TLSFailed},
 		{both, "sslmode=verify-ca&sslrootcert=" + server.CAFile(), true, ""},
-		{both, "sslmode=verify-ca&sslrootcert=" + wrongCA, false, report.TLSFailed},
+		{both, "sslmode=verify-ca&sslrootcert=" + wrongCA, false, problem.TLSFailed},
 		{both, "sslmode=verify-full&sslrootcert=" + server.CAFile(), true, ""},
-		{both, "sslmode=verify-full", false, report.TLSFailed},
-		{both, "sslrootcert=system", false, report.TLSFailed},
-		{both, "sslmode=verify-full&sslrootcert=/absent", false, report.CredentialsMissing},
+		{both, "sslmode=verify-full", false, problem.TLSFailed},
+		{both, "sslrootcert=system", false, problem.TLSFailed},
+		{both, "sslmode=verify-full&sslrootcert=/absent", false, problem.CredentialsMissing},
 	} {
 		encrypted, err := connectByURL(t, settings.Database{}, c.url+"?"+c.query)
 		if c.code != "" {
@@ -80,10 +80,10 @@ func TestSSLModeMeansWhatItMeansToPsql(t *testing.T) {
 		require.Equal(t, c.encrypted, encrypted, "case %d", i)
 	}
 	_, err = connectByURL(t, settings.Database{}, strings.Replace(plain, "@", "x@", 1))
-	requireCode(t, report.AuthenticationFailed, err)
+	requireCode(t, problem.AuthenticationFailed, err)
 	require.NotContains(t, err.Error(), "TLS")
 	_, err = connectByURL(t, settings.Database{TLS: settings.TLS{Mode: settings.TLSVerifyFull}}, both)
-	requireCode(t, report.TLSFailed, err) // A settings file's own demand stays.
+	requireCode(t, problem.TLSFailed, err) // A settings file's own demand stays.
 }
 
 func TestURLsOfORMsAndShellsConnect(t *testing.T) {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 const (
@@ -17,7 +19,7 @@ const (
 // health check resets it.
 type breaker struct {
 	dependency Dependency
-	diagnose   func(Dependency, error) Cause
+	diagnose   func(Dependency, error) problem.Problem
 	observe    Observer
 	// hurried ends the wait before a health check.
 	hurried chan struct{}
@@ -30,7 +32,7 @@ type breaker struct {
 		since   time.Time
 		problem error
 		// reported suppresses repeated notices of the same cause.
-		reported Cause
+		reported problem.Problem
 		// failures counts trips since the last real success. It slows down retries of a dependency that passes its health
 		// check but fails in use.
 		failures int
@@ -63,7 +65,7 @@ func (b *breaker) reset() {
 	b.mu.Lock()
 	wasHealthy, downtime := b.mu.healthy, time.Since(b.mu.since)
 	if !wasHealthy {
-		b.mu.problem, b.mu.reported = nil, Cause{}
+		b.mu.problem, b.mu.reported = nil, problem.Problem{}
 		b.setHealthy(true)
 	}
 	b.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 func TestNoClaimUntilDependenciesAreHealthy(t *testing.T) {
@@ -36,8 +36,8 @@ func TestBreakerReportsOnlyChangedCauses(t *testing.T) {
 	c := Config{Diagnose: diagnoseFake}
 	on(&c, func(n BreakerTripped) { reported = append(reported, n.Err) })
 	g := newBreaker(Database, c)
-	down := &fakeError{Cause{Code: report.Unreachable}}
-	wrong := &fakeError{Cause{Code: report.AuthenticationFailed}}
+	down := &fakeError{problem.Problem{Code: problem.Unreachable}}
+	wrong := &fakeError{problem.Problem{Code: problem.AuthenticationFailed}}
 	for _, err := range []error{down, down, wrong, wrong, down} {
 		g.trip(err)
 	}

@@ -1,7 +1,5 @@
 package pipeline
 
-import "github.com/relayfleet/relayfleet/relay/problem"
-
 // Dependency is something that claiming needs. Each has a circuit breaker.
 type Dependency string
 
@@ -13,6 +11,3 @@ const (
 	// TableOwnership is the fleet's ownership of the table.
 	TableOwnership Dependency = "table"
 )
-
-// Cause is problem.Problem.
-type Cause = problem.Problem

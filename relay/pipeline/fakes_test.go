@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // fakeStore is an in-memory outbox. Package outboxtest tests real stores.
@@ -110,7 +110,7 @@ func (s *fakeStore) Settle(ctx context.Context, b event.Batch, settlements []eve
 	for i, settlement := range settlements {
 		if settlement.Action != event.Leave && b.Events[i].ID == s.locked {
 			time.Sleep(2 * time.Second)
-			return event.RowCounts{}, &fakeError{Cause{Code: report.DatabaseFailed, Splittable: true}}
+			return event.RowCounts{}, &fakeError{problem.Problem{Code: problem.DatabaseFailed, Splittable: true}}
 		}
 	}
 	s.mu.Lock()
@@ -293,13 +293,13 @@ func (c *fakeCheck) count() int {
 	return c.asked
 }
 
-type fakeError struct{ cause Cause }
+type fakeError struct{ cause problem.Problem }
 
 func (e *fakeError) Error() string { return string(e.cause.Code) }
 
-func diagnoseFake(_ Dependency, err error) Cause {
+func diagnoseFake(_ Dependency, err error) problem.Problem {
 	if fake, ok := errors.AsType[*fakeError](err); ok {
 		return fake.cause
 	}
-	return Cause{Code: report.DatabaseFailed}
+	return problem.Problem{Code: problem.DatabaseFailed}
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -69,7 +70,7 @@ type (
 	// BreakerTripped reports that claiming has stopped, or stays stopped for a different cause.
 	BreakerTripped struct {
 		Dependency Dependency
-		Cause      Cause
+		Cause      problem.Problem
 		Err        error
 	}
 	// BreakerReset reports that a dependency has passed its health check.
@@ -102,9 +103,9 @@ type (
 	// SchemaChecked carries the result of a full schema check.
 	SchemaChecked struct {
 		// Findings are those of every severity.
-		Findings []Cause
+		Findings []problem.Problem
 		// Warnings are the codes that the report lists.
-		Warnings []report.Code
+		Warnings []problem.Code
 	}
 	// InDoubtCounted carries the table's total of events in doubt. It follows each backlog sample of exactly-once delivery.
 	InDoubtCounted struct{ Total int64 }
@@ -119,7 +120,7 @@ type (
 	// Throttled carries the time since the last such notice in which a broker has throttled the relay.
 	Throttled struct{ Duration time.Duration }
 	// RegistryChanged carries the schema registry's problem, or nil. Claims go on unless its circuit breaker trips too.
-	RegistryChanged struct{ Problem *report.Problem }
+	RegistryChanged struct{ Problem *problem.Problem }
 	// SpansCounted counts the spans that the collector has accepted, and those that are lost.
 	SpansCounted struct{ Exported, Dropped int }
 	// ProcessPaused carries the longest pause of the process in the last second, normally close to 0.
@@ -129,16 +130,16 @@ type (
 // RefusingTopic is a topic that takes no records.
 type RefusingTopic struct {
 	Topic string
-	Code  report.Code
+	Code  problem.Code
 	Cause string
 }
 
 // Cause has the code OK if there is no problem.
-func (n RegistryChanged) Cause() Cause {
+func (n RegistryChanged) Cause() problem.Problem {
 	if n.Problem == nil {
-		return Cause{Code: report.OK}
+		return problem.Problem{Code: problem.OK}
 	}
-	return Cause{Code: n.Problem.Code, Details: n.Problem.Details}
+	return problem.Problem{Code: n.Problem.Code, Details: n.Problem.Details}
 }
 
 func (Claimed) isNotice()              {}

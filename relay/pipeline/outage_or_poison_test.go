@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 var errNoAck = errors.New("no answer")
@@ -113,7 +113,9 @@ func TestBrokerWithoutReplicasIsAnOutageAlthoughItsHealthCheckPasses(t *testing.
 		suspected, paused := 0, 0
 		f.withWorkers(1, func(c *Config) {
 			countFailures(&suspected, &paused)(c)
-			c.Diagnose = func(Dependency, error) Cause { return Cause{Code: report.BrokerFailed, Outage: true} }
+			c.Diagnose = func(Dependency, error) problem.Problem {
+				return problem.Problem{Code: problem.BrokerFailed, Outage: true}
+			}
 		})
 		stop := f.start(t)
 		time.Sleep(10 * time.Second)

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/job"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 const (
@@ -55,12 +55,12 @@ func (p *Pipeline) checkOwnershipEvery() time.Duration {
 func (p *Pipeline) ownershipFailed(err error) time.Duration {
 	p.ownership.trip(err)
 	switch p.config.Diagnose(TableOwnership, err).Code {
-	case report.TableOwnedBy:
+	case problem.TableOwnedBy:
 		return p.checkOwnershipEvery()
-	case report.RelaysOfBefore:
+	case problem.RelaysOfBefore:
 		p.awaitedHandover.Store(true)
 		return handoverEvery
-	case report.Unreachable:
+	case problem.Unreachable:
 		p.database.trip(err) // No claim runs without ownership, so no claim would notice.
 		return ownershipRetryWait
 	default:
@@ -70,7 +70,7 @@ func (p *Pipeline) ownershipFailed(err error) time.Duration {
 
 // storeFailed trips the breaker that a claim or renewal error belongs to.
 func (p *Pipeline) storeFailed(err error) {
-	if p.config.Diagnose(TableOwnership, err).Code != report.TableNotOwned {
+	if p.config.Diagnose(TableOwnership, err).Code != problem.TableNotOwned {
 		p.database.trip(err)
 		return
 	}

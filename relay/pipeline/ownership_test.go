@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // No claim runs without ownership, so only the ownership check can notice the outage.
@@ -23,7 +23,7 @@ func TestOwnershipCheckDetectsDatabaseOutage(t *testing.T) {
 		time.Sleep(time.Minute)
 		require.True(t, f.pipeline.database.isHealthy())
 
-		down := &fakeError{Cause{Code: report.Unreachable}}
+		down := &fakeError{problem.Problem{Code: problem.Unreachable}}
 		own.set(down)
 		f.database.set(down)
 		time.Sleep(time.Minute)
@@ -54,7 +54,7 @@ func TestWaitingRelayChecksOwnershipAsOftenAsAnOwner(t *testing.T) {
 				longest = max(longest, time.Since(last))
 			}
 			last = time.Now()
-			return &fakeError{Cause{Code: report.TableOwnedBy}}
+			return &fakeError{problem.Problem{Code: problem.TableOwnedBy}}
 		}
 		f.pipeline = New(config)
 		f.pipeline.ownership.mu.failures = 10 // Earlier outages have lengthened the wait after a trip.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/job"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // Config requires Store, Capabilities, Publishers, both checks, Diagnose, BatchSize and Retry.
@@ -31,7 +32,7 @@ type Config struct {
 	// CheckRegistry is nil without a schema registry.
 	CheckRegistry Check
 	// Diagnose explains an error of the store, a publisher or a check.
-	Diagnose func(Dependency, error) Cause
+	Diagnose func(Dependency, error) problem.Problem
 	// BatchSize is how many rows a claim takes at most.
 	BatchSize int
 	// RateLimit is nil if the fleet has none.

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
-	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -44,11 +44,11 @@ func tokenFileIsRotated(t *testing.T, s *secureCluster) {
 	first := sessionID(t, s, p, topic)
 
 	remove(t, path)
-	requireDetails(t, report.CredentialsMissing, []string{report.DetailToken}, p.Credentials().Refresh(t.Context()))
+	requireDetails(t, problem.CredentialsMissing, []string{problem.DetailToken}, p.Credentials().Refresh(t.Context()))
 	rewrite(t, path, "Bearer "+secretWord)
-	requireDetails(t, report.CredentialsInvalid, []string{report.DetailToken}, p.Credentials().Refresh(t.Context()))
+	requireDetails(t, problem.CredentialsInvalid, []string{problem.DetailToken}, p.Credentials().Refresh(t.Context()))
 	rewrite(t, path, s.issuer.sign(audience, -time.Hour))
-	requireRefused(t, report.AuthenticationFailed, p.Credentials().Refresh(t.Context()))
+	requireRefused(t, problem.AuthenticationFailed, p.Credentials().Refresh(t.Context()))
 	require.Equal(t, first, sessionID(t, s, p, topic), "the working token stays in use")
 
 	rewrite(t, path, s.issuer.sign(audience, time.Hour))

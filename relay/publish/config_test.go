@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -50,9 +50,9 @@ func TestNonKafkaPortIsDetected(t *testing.T) {
 		p, err := New(Config{Kafka: settings.Kafka{BootstrapServers: []string{server.Listener.Addr().String()}, Authentication: login}, Topic: "t"})
 		require.NoError(t, err)
 		err = p.Probe(t.Context())
-		var problem *Problem
-		require.ErrorAs(t, err, &problem)
-		require.Equal(t, report.Unreachable, problem.Code)
+		var found *problem.Problem
+		require.ErrorAs(t, err, &found)
+		require.Equal(t, problem.Unreachable, found.Code)
 		require.ErrorContains(t, err, "the port does not use the Kafka protocol")
 		p.Close()
 	}

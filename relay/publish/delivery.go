@@ -10,6 +10,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
 )
 
@@ -35,7 +36,7 @@ type delivery struct {
 	// recovered is when a partition last accepted a chunk after a failure.
 	recovered time.Time
 	// problem is the first failure that retries did not resolve.
-	problem *Problem
+	problem *problem.Problem
 	// discardSession is set if a sequence number may have been used, or a connection has failed.
 	discardSession bool
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
-	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/testnet"
 )
@@ -56,7 +56,7 @@ func TestUnknownOutcomeStaysUnknown(t *testing.T) {
 			first, second := numbered(40).Events[:20], numbered(40).Events[20:]
 			fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Err: code, Count: -1})
 			outcomes, err := publishBatch(t, p, event.Batch{Events: first})
-			requireProblem(t, report.BrokerFailed, err)
+			requireProblem(t, problem.BrokerFailed, err)
 			requireAll(t, event.Unknown, outcomes)
 			fault.Remove()
 
@@ -115,7 +115,7 @@ func TestRefusalAfterUnknownIsUnknown(t *testing.T) {
 		kfake.Fault{Keys: produceRequests, Err: kerr.InvalidRecord},
 	)
 	outcomes, err := publishBatch(t, p, event.Batch{Events: []event.Event{{ID: "once", Key: []byte("k")}}})
-	requireProblem(t, report.BrokerFailed, err)
+	requireProblem(t, problem.BrokerFailed, err)
 	requireAll(t, event.Unknown, outcomes)
 }
 
@@ -124,7 +124,7 @@ func TestNotAppendedIsUnsent(t *testing.T) {
 	p := newProducer(t, cluster.ListenAddrs(), shortRetries)
 	fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Err: kerr.NotEnoughReplicas, Count: -1})
 	outcomes, err := publishBatch(t, p, numbered(20))
-	requireProblem(t, report.BrokerFailed, err)
+	requireProblem(t, problem.BrokerFailed, err)
 	requireAll(t, event.Unsent, outcomes)
 	fault.Remove()
 	requirePublished(t, p, numbered(20))
@@ -220,7 +220,7 @@ func TestSlowBroker(t *testing.T) {
 	deadline := time.Now().Add(500 * time.Millisecond)
 	outcomes, err := p.Publish(t.Context(), batch, event.NewDeadline(deadline))
 	require.WithinDuration(t, deadline, time.Now(), deadlineSlack)
-	requireProblem(t, report.Unreachable, err)
+	requireProblem(t, problem.Unreachable, err)
 	unknown := count(outcomes, event.Unknown)
 	require.Positive(t, unknown)
 	requireAll(t, event.Unsent, outcomes[unknown:])

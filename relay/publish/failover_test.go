@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
-	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/test/broker/admin"
 	"github.com/relayfleet/relayfleet/test/broker/kafka"
 )
@@ -228,7 +228,7 @@ func topicRecreated(t *testing.T, c *kafka.Cluster, _ sarama.ClusterAdmin) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		for _, err := range l.problems {
-			if problem, ok := errors.AsType[*publish.Problem](err); ok && problem.Code == report.TopicMissing {
+			if p, ok := errors.AsType[*problem.Problem](err); ok && p.Code == problem.TopicMissing {
 				return true
 			}
 		}
@@ -358,7 +358,7 @@ func tooFewReplicas(t *testing.T, c *kafka.Cluster, _ sarama.ClusterAdmin) {
 	require.NoError(t, c.StopBroker(t.Context(), 2))
 	// A new producer has no connection to the stopped broker.
 	outcomes, err := publishBatch(t, newProducer(t, c.Addresses(), to("strict"), shortRetries, defaultTimeouts), numbered(100))
-	requireProblem(t, report.BrokerFailed, err)
+	requireProblem(t, problem.BrokerFailed, err)
 	requireAll(t, event.Unsent, outcomes)
 	requireUsable(t, tolerant)
 	requirePublished(t, tolerant, numbered(100))

@@ -7,9 +7,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kfake"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
-	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/authority"
 	"github.com/relayfleet/relayfleet/test/testnet"
@@ -21,7 +21,7 @@ func TestCertificateWithoutSubjectAltNameIsExplained(t *testing.T) {
 	cluster := newCluster(t, kfake.TLS(serverTLS))
 	p := newProducer(t, cluster.ListenAddrs(), func(c *publish.Config) { c.TLS = &settings.TLS{CAFile: file(t, ca.PEM())} })
 	err := p.Probe(t.Context())
-	requireDetails(t, report.TLSFailed, []string{report.DetailNoSubjectAltName}, err)
+	requireDetails(t, problem.TLSFailed, []string{problem.DetailNoSubjectAltName}, err)
 	require.ErrorContains(t, err, "no subject alternative name")
 }
 

@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
-	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/testnet"
 )
@@ -92,11 +92,11 @@ func count(outcomes []event.Outcome, kind event.OutcomeKind) int {
 	return n
 }
 
-func requireProblem(tb testing.TB, code report.Code, err error) {
+func requireProblem(tb testing.TB, code problem.Code, err error) {
 	tb.Helper()
-	var problem *publish.Problem
-	require.ErrorAs(tb, err, &problem)
-	require.Equal(tb, code, problem.Code, "%v", err)
+	var p *problem.Problem
+	require.ErrorAs(tb, err, &p)
+	require.Equal(tb, code, p.Code, "%v", err)
 }
 
 // consume reads the whole topic with an independent client library.

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
-	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/broker/admin"
 	"github.com/relayfleet/relayfleet/test/broker/kafka"
@@ -92,9 +92,9 @@ func realRecords(t *testing.T, c *kafka.Cluster) {
 func realTopicAppears(t *testing.T, c *kafka.Cluster) {
 	t.Helper()
 	p := newProducer(t, c.Addresses(), to("appears"))
-	requireProblem(t, report.TopicMissing, p.Probe(t.Context()))
+	requireProblem(t, problem.TopicMissing, p.Probe(t.Context()))
 	outcomes, err := publishBatch(t, p, numbered(10))
-	requireProblem(t, report.TopicMissing, err)
+	requireProblem(t, problem.TopicMissing, err)
 	requireAll(t, event.Unsent, outcomes)
 	createTopic(t, c, admin.Topic{Name: "appears", Partitions: 3})
 	require.NoError(t, p.Probe(t.Context()))
@@ -174,7 +174,7 @@ func realFrozenBroker(t *testing.T, c *kafka.Cluster) {
 		deadline := time.Now().Add(300 * time.Millisecond)
 		outcomes, err = p.Publish(t.Context(), numbered(100), event.NewDeadline(deadline))
 		require.WithinDuration(t, deadline, time.Now(), deadlineSlack)
-		requireProblem(t, report.Unreachable, err)
+		requireProblem(t, problem.Unreachable, err)
 		require.Zero(t, count(outcomes, event.Published))
 	}
 	requireAll(t, event.Unsent, outcomes) // No connection is left by the third batch.
@@ -195,7 +195,7 @@ func realKilledBroker(t *testing.T, c *kafka.Cluster) {
 	createTopic(t, c, admin.Topic{Name: "killed", Partitions: 6})
 	p := newProducer(t, c.Addresses(), to("killed"), defaultTimeouts)
 	var published, uncertain []string
-	send := func(n int) (problem error) {
+	send := func(n int) (found error) {
 		batch := event.Batch{}
 		for i := range 50 {
 			id := fmt.Sprintf("%d-%d", n, i)
@@ -216,8 +216,8 @@ func realKilledBroker(t *testing.T, c *kafka.Cluster) {
 	}
 	require.NoError(t, send(0))
 	require.NoError(t, c.KillBroker(t.Context(), 0))
-	requireProblem(t, report.Unreachable, send(1))
-	requireProblem(t, report.Unreachable, send(2))
+	requireProblem(t, problem.Unreachable, send(1))
+	requireProblem(t, problem.Unreachable, send(2))
 	require.NoError(t, c.StartBroker(t.Context(), 0))
 	requireUsable(t, p)
 	// On a busy machine, leader election takes longer than the producer retries.

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/test/broker/admin"
 	"github.com/relayfleet/relayfleet/test/broker/kafka"
 )
@@ -55,9 +55,9 @@ func TestRealTopics(t *testing.T) {
 
 	// The fleet's own topic is not created either, nor any by a probe without one.
 	absent := newProducer(t, cluster.Addresses(), to("absent"))
-	requireProblem(t, report.TopicMissing, absent.Probe(t.Context()))
+	requireProblem(t, problem.TopicMissing, absent.Probe(t.Context()))
 	_, err = publishBatch(t, absent, numbered(1))
-	requireProblem(t, report.TopicMissing, err)
+	requireProblem(t, problem.TopicMissing, err)
 	require.NoError(t, newProducer(t, cluster.Addresses(), to("")).Probe(t.Context()))
 	there, err := a.ListTopics()
 	require.NoError(t, err)

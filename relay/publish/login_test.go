@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
-	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/authority"
 	"github.com/relayfleet/relayfleet/test/testnet"
@@ -39,7 +39,7 @@ func TestUntrustedBrokerReceivesNoCredentials(t *testing.T) {
 				c.TLS, c.Authentication = &settings.TLS{CAFile: file(t, ca.PEM())}, plain(t, password)
 			})
 			server.Handle(handler)
-			requireRefused(t, report.TLSFailed, p.Probe(t.Context()))
+			requireRefused(t, problem.TLSFailed, p.Probe(t.Context()))
 			require.NotContains(t, server.Received(), "PLAIN")
 			require.NotContains(t, server.Received(), password)
 			server.Handle(testnet.Forward(broker.ListenAddrs()[0]))
@@ -75,6 +75,6 @@ func TestLoginErrorOmitsBrokerMessage(t *testing.T) {
 		p := newProducer(t, broker.ListenAddrs(), func(c *publish.Config) {
 			c.TLS, c.Authentication = &settings.TLS{CAFile: file(t, ca.PEM())}, plain(t, password)
 		})
-		requireRefused(t, report.AuthenticationFailed, p.Probe(t.Context()))
+		requireRefused(t, problem.AuthenticationFailed, p.Probe(t.Context()))
 	}
 }

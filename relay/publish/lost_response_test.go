@@ -15,8 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
-	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/authority"
 	"github.com/relayfleet/relayfleet/test/service"
@@ -184,7 +184,7 @@ func TestDamagedResponseWithoutARetryStaysInTheEntry(t *testing.T) {
 			outcomes, err := publishBatch(t, f.producer(t, time.Nanosecond), j.of(events))
 			require.Error(t, err)
 			if name == "a TLS alert" {
-				requireProblem(t, report.TLSFailed, err)
+				requireProblem(t, problem.TLSFailed, err)
 			}
 			requireAll(t, event.Unknown, outcomes)
 			require.Len(t, j.end.Parts, 1)

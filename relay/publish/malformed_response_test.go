@@ -19,8 +19,8 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
-	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/test/effort"
 	"github.com/relayfleet/relayfleet/test/service"
 	"github.com/relayfleet/relayfleet/test/testnet"
@@ -205,6 +205,6 @@ func TestOversizeMetadataIsRefused(t *testing.T) {
 	})
 	p := newProducer(t, cluster.ListenAddrs())
 	err := p.Probe(t.Context())
-	requireProblem(t, report.Unreachable, err)
+	requireProblem(t, problem.Unreachable, err)
 	require.ErrorContains(t, err, "is not between")
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
-	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/test/service"
 	"github.com/relayfleet/relayfleet/test/testnet"
 )
@@ -25,9 +25,9 @@ func TestProducerRecoversFromBrokerOutage(t *testing.T) {
 
 	requireUnreachable := func() {
 		outcomes, err := publishBatch(t, p, numbered(10))
-		requireProblem(t, report.Unreachable, err)
+		requireProblem(t, problem.Unreachable, err)
 		requireAll(t, event.Unsent, outcomes)
-		requireProblem(t, report.Unreachable, p.Probe(t.Context()))
+		requireProblem(t, problem.Unreachable, p.Probe(t.Context()))
 	}
 	requireUnreachable()
 	cluster := start()
@@ -36,7 +36,7 @@ func TestProducerRecoversFromBrokerOutage(t *testing.T) {
 	cluster.Close()
 	// The first batch may have been on the dying connection.
 	outcomes, err := publishBatch(t, p, numbered(10))
-	requireProblem(t, report.Unreachable, err)
+	requireProblem(t, problem.Unreachable, err)
 	require.Equal(t, 10, count(outcomes, event.Unsent)+count(outcomes, event.Unknown))
 	requireUnreachable()
 	start()
@@ -66,7 +66,7 @@ func TestDeadlineHoldsOnFrozenConnection(t *testing.T) {
 		deadline := time.Now().Add(400 * time.Millisecond)
 		outcomes, err := p.Publish(t.Context(), numbered(500), event.NewDeadline(deadline))
 		require.Zero(t, count(outcomes, event.Published), name)
-		requireProblem(t, report.Unreachable, err)
+		requireProblem(t, problem.Unreachable, err)
 		require.WithinDuration(t, deadline, time.Now(), deadlineSlack, name)
 	}
 	release()
@@ -79,7 +79,7 @@ func TestSilentServer(t *testing.T) {
 	deadline := time.Now().Add(300 * time.Millisecond)
 	outcomes, err := p.Publish(t.Context(), numbered(10), event.NewDeadline(deadline))
 	require.WithinDuration(t, deadline, time.Now(), deadlineSlack)
-	requireProblem(t, report.Unreachable, err)
+	requireProblem(t, problem.Unreachable, err)
 	requireAll(t, event.Unsent, outcomes)
 }
 

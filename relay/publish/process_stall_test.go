@@ -14,8 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/publish"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/test/testnet"
 )
 
@@ -28,7 +27,7 @@ func TestProcessStallIsNotABrokerProblem(t *testing.T) {
 		return
 	}
 	server := testnet.NewFakeServer(t)
-	for stopped, want := range map[time.Duration]string{0: string(report.Unreachable), 4 * time.Second: "none"} {
+	for stopped, want := range map[time.Duration]string{0: string(problem.Unreachable), 4 * time.Second: "none"} {
 		command := exec.Command(os.Args[0], "-test.run", "^TestProcessStallIsNotABrokerProblem$")
 		command.Env = append(os.Environ(), silentServer+"="+server.Address())
 		output, err := command.StdoutPipe()
@@ -63,8 +62,8 @@ func publishToSilentServer(t *testing.T, server string) {
 	outcomes, err := p.Publish(t.Context(), numbered(10), deadline)
 	requireAll(t, event.Unsent, outcomes)
 	code := "none"
-	if problem, ok := errors.AsType[*publish.Problem](err); ok {
-		code = string(problem.Code)
+	if found, ok := errors.AsType[*problem.Problem](err); ok {
+		code = string(found.Code)
 	}
 	fmt.Println("child: " + code)
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/IBM/sarama"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
-	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 var errClosed = errors.New("the producer is closed")
@@ -137,13 +137,13 @@ func (p *Producer) Probe(ctx context.Context) error {
 	if err == nil {
 		return nil
 	}
-	problem := wire.ProblemOf("probe", err)
-	p.noteRefusedLogin(problem)
+	found := wire.ProblemOf("probe", err)
+	p.noteRefusedLogin(found)
 	p.discard()
 	if cause := context.Cause(bounded); cause != nil && !errors.Is(cause, context.DeadlineExceeded) {
 		return fmt.Errorf("probe: %w", cause)
 	}
-	return problem
+	return found
 }
 
 func (p *Producer) probe(ctx context.Context, deadline *event.Deadline) error {
@@ -186,7 +186,7 @@ func (p *Producer) EnsureTopic(ctx context.Context, topic NewTopic) (created boo
 	ctx, cancel := context.WithTimeout(ctx, createTimeout)
 	defer cancel()
 	err = p.Probe(ctx)
-	if problem, ok := errors.AsType[*Problem](err); !ok || problem.Code != report.TopicMissing {
+	if found, ok := errors.AsType[*problem.Problem](err); !ok || found.Code != problem.TopicMissing {
 		return false, err
 	}
 	if created, err = p.createTopic(ctx, topic); err != nil {
@@ -269,8 +269,8 @@ func (p *Producer) discard() {
 	}
 }
 
-func (p *Producer) noteRefusedLogin(problem *Problem) {
-	if p.session != nil && problem != nil && problem.Code == report.AuthenticationFailed {
+func (p *Producer) noteRefusedLogin(found *problem.Problem) {
+	if p.session != nil && found != nil && found.Code == problem.AuthenticationFailed {
 		p.session.client.LoginRefused()
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
-	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -22,7 +22,7 @@ func TestBrokerErrorsRejectNoEvent(t *testing.T) {
 		batch := numbered(100)
 		batch.Events[0].Topic = "own"
 		outcomes, err := publishBatch(t, p, batch)
-		requireProblem(t, report.BrokerFailed, err)
+		requireProblem(t, problem.BrokerFailed, err)
 		require.Equal(t, ownTopic, outcomes[0].Kind, code.Message)
 		requireAll(t, event.Unsent, outcomes[1:])
 		fault.Remove()

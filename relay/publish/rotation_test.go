@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
-	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/authority"
 	"github.com/relayfleet/relayfleet/test/volume"
@@ -61,12 +61,12 @@ func sharingProducer(t *testing.T, s *secureCluster, listener, topic string, c *
 	})
 }
 
-func requireDetails(t *testing.T, code report.Code, details []string, err error) {
+func requireDetails(t *testing.T, code problem.Code, details []string, err error) {
 	t.Helper()
 	requireRefused(t, code, err)
-	var problem *publish.Problem
-	require.ErrorAs(t, err, &problem)
-	require.Equal(t, details, problem.Details)
+	var p *problem.Problem
+	require.ErrorAs(t, err, &p)
+	require.Equal(t, details, p.Details)
 }
 
 func passwordIsRotated(t *testing.T, s *secureCluster) {
@@ -82,7 +82,7 @@ func passwordIsRotated(t *testing.T, s *secureCluster) {
 
 	// The file changes before the broker does: the working password stays in use.
 	rewrite(t, login.PasswordFile, next)
-	requireRefused(t, report.AuthenticationFailed, p.Credentials().Refresh(t.Context()))
+	requireRefused(t, problem.AuthenticationFailed, p.Credentials().Refresh(t.Context()))
 	require.Equal(t, before, sessionID(t, s, p, topic))
 	requirePublished(t, sharingProducer(t, s, passwords, topic, p.Credentials()), numbered(1))
 
@@ -92,9 +92,9 @@ func passwordIsRotated(t *testing.T, s *secureCluster) {
 	require.NotEqual(t, before, after)
 
 	rewrite(t, login.PasswordFile, "\n")
-	requireDetails(t, report.CredentialsMissing, []string{report.DetailPassword}, p.Credentials().Refresh(t.Context()))
+	requireDetails(t, problem.CredentialsMissing, []string{problem.DetailPassword}, p.Credentials().Refresh(t.Context()))
 	remove(t, login.PasswordFile)
-	requireDetails(t, report.CredentialsMissing, []string{report.DetailPassword}, p.Credentials().Refresh(t.Context()))
+	requireDetails(t, problem.CredentialsMissing, []string{problem.DetailPassword}, p.Credentials().Refresh(t.Context()))
 	require.Equal(t, after, sessionID(t, s, p, topic))
 	requirePublished(t, sharingProducer(t, s, passwords, topic, p.Credentials()), numbered(1))
 }
@@ -116,11 +116,11 @@ func passwordIsRevoked(t *testing.T, s *secureCluster) {
 			sent += 10
 			return false
 		}
-		requireRefused(t, report.AuthenticationFailed, err)
+		requireRefused(t, problem.AuthenticationFailed, err)
 		requireAll(t, event.Unsent, outcomes)
 		return true
 	}, timeout, 20*time.Millisecond)
-	requireRefused(t, report.AuthenticationFailed, p.Probe(t.Context()))
+	requireRefused(t, problem.AuthenticationFailed, p.Probe(t.Context()))
 	rewrite(t, login.PasswordFile, next)
 	require.NoError(t, p.Probe(t.Context()))
 	requirePublished(t, p, numbered(10))
@@ -134,7 +134,7 @@ func userIsRotated(t *testing.T, s *secureCluster) {
 	p, topic := s.producer(t, passwords, s.trusting(t), login)
 	before := sessionID(t, s, p, topic)
 	rewrite(t, login.UsernameFile, "other")
-	requireRefused(t, report.AuthenticationFailed, p.Credentials().Refresh(t.Context()))
+	requireRefused(t, problem.AuthenticationFailed, p.Credentials().Refresh(t.Context()))
 	require.Equal(t, before, sessionID(t, s, p, topic))
 	rewrite(t, login.PasswordFile, secretWord+"-other")
 	require.NoError(t, p.Credentials().Refresh(t.Context()))
@@ -150,14 +150,14 @@ func certificateIsRotated(t *testing.T, s *secureCluster) {
 		return issue(t, a, authority.Request{CommonName: "relay"})
 	}
 	next, untrusted := pair(s.clients), pair(newAuthority(t))
-	both := []string{report.DetailCertificate, report.DetailKey}
+	both := []string{problem.DetailCertificate, problem.DetailKey}
 
 	rewrite(t, tlsConfig.CertificateFile, string(next.Certificate))
-	requireDetails(t, report.CredentialsInvalid, both, p.Credentials().Refresh(t.Context()))
+	requireDetails(t, problem.CredentialsInvalid, both, p.Credentials().Refresh(t.Context()))
 	requirePublished(t, sharingProducer(t, s, mutual, topic, p.Credentials()), numbered(1))
 	rewrite(t, tlsConfig.CertificateFile, string(untrusted.Certificate))
 	rewrite(t, tlsConfig.PrivateKeyFile, string(untrusted.Key))
-	requireRefused(t, report.TLSFailed, p.Credentials().Refresh(t.Context()))
+	requireRefused(t, problem.TLSFailed, p.Credentials().Refresh(t.Context()))
 	requirePublished(t, sharingProducer(t, s, mutual, topic, p.Credentials()), numbered(1))
 	rewrite(t, tlsConfig.CertificateFile, string(next.Certificate))
 	rewrite(t, tlsConfig.PrivateKeyFile, string(next.Key))
@@ -171,9 +171,9 @@ func authorityIsRotated(t *testing.T, s *secureCluster) {
 	p, topic := s.producer(t, passwords, tlsConfig, plain(t, password))
 	before := sessionID(t, s, p, topic)
 	untrusted := newAuthority(t)
-	for content, code := range map[string]report.Code{
-		"no certificate":        report.CredentialsInvalid,
-		string(untrusted.PEM()): report.TLSFailed,
+	for content, code := range map[string]problem.Code{
+		"no certificate":        problem.CredentialsInvalid,
+		string(untrusted.PEM()): problem.TLSFailed,
 	} {
 		rewrite(t, tlsConfig.CAFile, content)
 		requireRefused(t, code, p.Credentials().Refresh(t.Context()))
@@ -195,7 +195,7 @@ func clientSecretIsRotated(t *testing.T, s *secureCluster) {
 	}
 	require.Equal(t, issued+1, s.issuer.issued.Load())
 	rewrite(t, login.OAuth.ClientSecretFile, secretWord)
-	requireDetails(t, report.AuthenticationFailed, []string{report.DetailClientSecret}, p.Credentials().Refresh(t.Context()))
+	requireDetails(t, problem.AuthenticationFailed, []string{problem.DetailClientSecret}, p.Credentials().Refresh(t.Context()))
 	require.Equal(t, issued+1, s.issuer.issued.Load())
 	requirePublished(t, sharingProducer(t, s, bearer, topic, p.Credentials()), numbered(1))
 	rewrite(t, login.OAuth.ClientSecretFile, clientSecret+"\n\n")
@@ -209,7 +209,7 @@ func tokenIsRefused(t *testing.T, s *secureCluster) {
 	p, _ := s.producer(t, bearer, s.trusting(t), s.oauth(t, clientSecret))
 	s.issuer.wrongAudience.Store(true)
 	defer s.issuer.wrongAudience.Store(false)
-	requireRefused(t, report.AuthenticationFailed, p.Probe(t.Context()))
+	requireRefused(t, problem.AuthenticationFailed, p.Probe(t.Context()))
 	s.issuer.wrongAudience.Store(false)
 	require.NoError(t, p.Probe(t.Context()))
 	requirePublished(t, p, numbered(10))
@@ -221,10 +221,10 @@ func credentialsComeLate(t *testing.T, s *secureCluster) {
 	remove(t, login.UsernameFile)
 	remove(t, login.PasswordFile)
 	p, _ := s.producer(t, passwords, s.trusting(t), login)
-	missing := []string{report.DetailUsername, report.DetailPassword}
-	requireDetails(t, report.CredentialsMissing, missing, p.Probe(t.Context()))
+	missing := []string{problem.DetailUsername, problem.DetailPassword}
+	requireDetails(t, problem.CredentialsMissing, missing, p.Probe(t.Context()))
 	outcomes, err := publishBatch(t, p, numbered(10))
-	requireDetails(t, report.CredentialsMissing, missing, err)
+	requireDetails(t, problem.CredentialsMissing, missing, err)
 	requireAll(t, event.Unsent, outcomes)
 	rewrite(t, login.UsernameFile, "relay")
 	rewrite(t, login.PasswordFile, password)

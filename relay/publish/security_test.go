@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
-	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/authority"
 	"github.com/relayfleet/relayfleet/test/broker/admin"
@@ -198,28 +198,28 @@ func realRefusals(t *testing.T, s *secureCluster) {
 		host     string // instead of the broker's address
 		tls      *settings.TLS
 		login    *settings.Authentication
-		code     report.Code
+		code     problem.Code
 	}{
-		"wrong password, PLAIN":    {passwords, "", s.trusting(t), plain(t, secretWord), report.AuthenticationFailed},
-		"wrong password, SCRAM":    {passwords, "", s.trusting(t), scram(t, settings.ScramSHA512, secretWord), report.AuthenticationFailed},
-		"wrong password, no TLS":   {scramOnly, "", nil, scram(t, settings.ScramSHA256, secretWord), report.AuthenticationFailed},
-		"unknown user":             {passwords, "", s.trusting(t), unknownUser(t), report.AuthenticationFailed},
-		"mechanism not offered":    {scramOnly, "", nil, plain(t, password), report.AuthenticationFailed},
-		"login without SASL":       {"", "", nil, plain(t, password), report.AuthenticationFailed},
-		"wrong client secret":      {bearer, "", s.trusting(t), s.oauth(t, secretWord), report.AuthenticationFailed},
-		"wrong audience":           {bearer, "", s.trusting(t), otherAudience(s.oauth(t, clientSecret)), report.AuthenticationFailed},
-		"another authority":        {passwords, "", &settings.TLS{CAFile: file(t, untrusted.PEM())}, plain(t, password), report.TLSFailed},
-		"another, VerifyCA":        {passwords, "", verifyOther, plain(t, password), report.TLSFailed},
-		"system roots":             {passwords, "", &settings.TLS{}, plain(t, password), report.TLSFailed},
-		"wrong host name":          {passwords, "localhost", s.trusting(t), plain(t, password), report.TLSFailed},
-		"expired certificate":      {expired, "", s.trusting(t), nil, report.TLSFailed},
-		"expired, VerifyCA":        {expired, "", verifyCA, nil, report.TLSFailed},
-		"no client certificate":    {mutual, "", s.trusting(t), nil, report.TLSFailed},
-		"untrusted client":         {mutual, "", s.mutual(t, untrusted), nil, report.TLSFailed},
-		"plain text to a TLS port": {mutual, "", nil, nil, report.TLSFailed},
-		"plain login to TLS port":  {passwords, "", nil, scram(t, settings.ScramSHA256, password), report.TLSFailed},
-		"TLS to a plain port":      {"", "", s.trusting(t), nil, report.TLSFailed},
-		"TLS to a plain login":     {scramOnly, "", s.trusting(t), scram(t, settings.ScramSHA256, password), report.TLSFailed},
+		"wrong password, PLAIN":    {passwords, "", s.trusting(t), plain(t, secretWord), problem.AuthenticationFailed},
+		"wrong password, SCRAM":    {passwords, "", s.trusting(t), scram(t, settings.ScramSHA512, secretWord), problem.AuthenticationFailed},
+		"wrong password, no TLS":   {scramOnly, "", nil, scram(t, settings.ScramSHA256, secretWord), problem.AuthenticationFailed},
+		"unknown user":             {passwords, "", s.trusting(t), unknownUser(t), problem.AuthenticationFailed},
+		"mechanism not offered":    {scramOnly, "", nil, plain(t, password), problem.AuthenticationFailed},
+		"login without SASL":       {"", "", nil, plain(t, password), problem.AuthenticationFailed},
+		"wrong client secret":      {bearer, "", s.trusting(t), s.oauth(t, secretWord), problem.AuthenticationFailed},
+		"wrong audience":           {bearer, "", s.trusting(t), otherAudience(s.oauth(t, clientSecret)), problem.AuthenticationFailed},
+		"another authority":        {passwords, "", &settings.TLS{CAFile: file(t, untrusted.PEM())}, plain(t, password), problem.TLSFailed},
+		"another, VerifyCA":        {passwords, "", verifyOther, plain(t, password), problem.TLSFailed},
+		"system roots":             {passwords, "", &settings.TLS{}, plain(t, password), problem.TLSFailed},
+		"wrong host name":          {passwords, "localhost", s.trusting(t), plain(t, password), problem.TLSFailed},
+		"expired certificate":      {expired, "", s.trusting(t), nil, problem.TLSFailed},
+		"expired, VerifyCA":        {expired, "", verifyCA, nil, problem.TLSFailed},
+		"no client certificate":    {mutual, "", s.trusting(t), nil, problem.TLSFailed},
+		"untrusted client":         {mutual, "", s.mutual(t, untrusted), nil, problem.TLSFailed},
+		"plain text to a TLS port": {mutual, "", nil, nil, problem.TLSFailed},
+		"plain login to TLS port":  {passwords, "", nil, scram(t, settings.ScramSHA256, password), problem.TLSFailed},
+		"TLS to a plain port":      {"", "", s.trusting(t), nil, problem.TLSFailed},
+		"TLS to a plain login":     {scramOnly, "", s.trusting(t), scram(t, settings.ScramSHA256, password), problem.TLSFailed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			proxy := testnet.NewProxy(t, s.servers(test.listener)[0])
@@ -245,7 +245,7 @@ func realRefusals(t *testing.T, s *secureCluster) {
 	})
 }
 
-func requireRefused(t *testing.T, code report.Code, err error) {
+func requireRefused(t *testing.T, code problem.Code, err error) {
 	t.Helper()
 	requireProblem(t, code, err)
 	t.Log(err)

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
-	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 // A topic that takes no records must not delay the others. Its events get a RetriableError, and so leave the queue. An event
@@ -111,9 +111,9 @@ func (d *delivery) resolveTopicFailures(s *session) {
 // eventTopicOutcome is always a RetriableError: the topic may yet be created or fixed.
 func eventTopicOutcome(err error) event.Outcome {
 	switch wire.Classify(err).Code {
-	case report.TopicMissing:
+	case problem.TopicMissing:
 		return event.Outcome{Kind: event.RetriableError, Reason: "the event's own topic does not exist"}
-	case report.TopicForbidden:
+	case problem.TopicForbidden:
 		return event.Outcome{Kind: event.RetriableError, Reason: "the broker does not let the relay write to the event's own topic"}
 	default:
 		return event.Outcome{Kind: event.RetriableError, Reason: "the event's own topic cannot be written to now: " + wire.BrokerReason(err)}
@@ -141,7 +141,7 @@ const (
 // FailingTopic names a topic that takes no records, in one partition or all.
 type FailingTopic struct {
 	Topic string
-	Code  report.Code
+	Code  problem.Code
 	// Cause is the meaning of the broker's error code. The broker's own message may quote a record.
 	Cause string
 }

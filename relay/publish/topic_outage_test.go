@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
-	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 func forTopic(topic string) event.Batch {
@@ -63,14 +63,14 @@ func TestOutageOfOneTopicPostponesItsEvents(t *testing.T) {
 func TestMissingFleetTopicPassesTheProbeOnlyBesideAnother(t *testing.T) {
 	limits := publish.NewClusterState("absent", 0)
 	p := newProducer(t, newCluster(t).ListenAddrs(), to("absent"), sharing(limits))
-	requireProblem(t, report.TopicMissing, p.Probe(t.Context()))
+	requireProblem(t, problem.TopicMissing, p.Probe(t.Context()))
 	limits.AddTopics([]string{"", "absent", "not/a/name"})
 	require.True(t, limits.Snapshot().NoTopicWorks)
 
 	limits.AddTopics([]string{fleetTopic})
 	require.NoError(t, p.Probe(t.Context()))
 	require.False(t, limits.FleetTopicHasWorked())
-	require.Equal(t, report.TopicMissing, limits.Snapshot().FailingTopics[0].Code)
+	require.Equal(t, problem.TopicMissing, limits.Snapshot().FailingTopics[0].Code)
 }
 
 func TestThrottlingOfSeveralProducersCountsOnce(t *testing.T) {

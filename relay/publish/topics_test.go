@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
-	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/testnet"
 )
@@ -22,9 +22,9 @@ func TestFleetTopicMissing(t *testing.T) {
 	p := newProducer(t, cluster.ListenAddrs(), func(c *publish.Config) { c.Topic = "missing" })
 	for range 2 {
 		outcomes, err := publishBatch(t, p, numbered(10))
-		requireProblem(t, report.TopicMissing, err)
+		requireProblem(t, problem.TopicMissing, err)
 		requireAll(t, event.Unsent, outcomes)
-		requireProblem(t, report.TopicMissing, p.Probe(t.Context()))
+		requireProblem(t, problem.TopicMissing, p.Probe(t.Context()))
 	}
 }
 
@@ -34,7 +34,7 @@ func TestFleetTopicForbidden(t *testing.T) {
 	requirePublished(t, p, numbered(10))
 	fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Err: kerr.TopicAuthorizationFailed, Count: -1})
 	outcomes, err := publishBatch(t, p, numbered(10))
-	requireProblem(t, report.TopicForbidden, err)
+	requireProblem(t, problem.TopicForbidden, err)
 	requireAll(t, event.Unsent, outcomes)
 	fault.Remove()
 	requirePublished(t, p, numbered(10))
@@ -44,9 +44,9 @@ func TestNoProducerIDAllowed(t *testing.T) {
 	cluster := newCluster(t)
 	p := newProducer(t, cluster.ListenAddrs())
 	cluster.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.InitProducerID}, Err: kerr.ClusterAuthorizationFailed, Count: 2})
-	requireProblem(t, report.TopicForbidden, p.Probe(t.Context()))
+	requireProblem(t, problem.TopicForbidden, p.Probe(t.Context()))
 	outcomes, err := publishBatch(t, p, numbered(10))
-	requireProblem(t, report.TopicForbidden, err)
+	requireProblem(t, problem.TopicForbidden, err)
 	requireAll(t, event.Unsent, outcomes)
 	requirePublished(t, p, numbered(10))
 }
@@ -154,9 +154,9 @@ func TestNoFleetTopic(t *testing.T) {
 
 	// The probe fails without a producer id.
 	cluster.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.InitProducerID}, Err: kerr.ClusterAuthorizationFailed, Count: -1})
-	requireProblem(t, report.TopicForbidden, p.Probe(t.Context()))
+	requireProblem(t, problem.TopicForbidden, p.Probe(t.Context()))
 	away := newProducer(t, []string{testnet.UnusedAddress(t)}, to(""))
-	requireProblem(t, report.Unreachable, away.Probe(t.Context()))
+	requireProblem(t, problem.Unreachable, away.Probe(t.Context()))
 }
 
 func TestLostClusterPermissionRefusesNoEvent(t *testing.T) {
@@ -177,7 +177,7 @@ func TestLostClusterPermissionRefusesNoEvent(t *testing.T) {
 			requirePublished(t, p, batch)
 			cluster.Fault(faults...)
 			outcomes, err := publishBatch(t, p, batch)
-			requireProblem(t, report.TopicForbidden, err)
+			requireProblem(t, problem.TopicForbidden, err)
 			requireAll(t, event.Unsent, outcomes)
 			requirePublished(t, p, batch)
 		})
@@ -194,7 +194,7 @@ func TestClusterOutageRefusesNoEvent(t *testing.T) {
 			batch.Events[i].Topic = []string{"a", "b"}[i%2]
 		}
 		outcomes, err := publishBatch(t, p, batch)
-		requireProblem(t, report.BrokerFailed, err)
+		requireProblem(t, problem.BrokerFailed, err)
 		requireAll(t, event.Unsent, outcomes)
 		fault.Remove()
 		requirePublished(t, p, batch)
@@ -221,7 +221,7 @@ func TestLeaderlessPartition(t *testing.T) {
 	p := newProducer(t, cluster.ListenAddrs(), shortRetries)
 	fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Topic: fleetTopic, Partitions: []int32{1}, Err: kerr.LeaderNotAvailable, Count: -1})
 	outcomes, err := publishBatch(t, p, numbered(100))
-	requireProblem(t, report.BrokerFailed, err)
+	requireProblem(t, problem.BrokerFailed, err)
 	require.Equal(t, 100, count(outcomes, event.Published)+count(outcomes, event.Unsent))
 	require.Positive(t, count(outcomes, event.Published))
 	require.Positive(t, count(outcomes, event.Unsent))

@@ -19,6 +19,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/replay"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -178,7 +179,7 @@ func TestARunWaitsForTheAuditTable(t *testing.T) {
 	var runs sync.WaitGroup
 	runs.Go(func() { require.NoError(t, run.UntilDone(t.Context())) })
 	require.ErrorContains(t, <-recordRetry, "relayfleet schema apply")
-	require.Equal(t, report.AuditTableMissing, run.Progress().Waiting.Code)
+	require.Equal(t, problem.AuditTableMissing, run.Progress().Waiting.Code)
 	require.Zero(t, database.Query[int64](t, d.Owner, "SELECT count(*) FROM changes"))
 	database.Exec(t, d.Owner, schema.AuditTable(d.Table, d.Mapping)+schema.Grants(d.Table, d.Mapping, d.Role))
 	runs.Wait()

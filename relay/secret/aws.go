@@ -24,7 +24,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"github.com/aws/smithy-go"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 var (
@@ -50,14 +50,14 @@ func fetchFromAWS(ctx context.Context, region string) (CloudCredentials, error) 
 		err = errNoAWSIdentity
 	}
 	if err != nil {
-		return CloudCredentials{}, identityProblem(report.CredentialsMissing, err)
+		return CloudCredentials{}, identityProblem(problem.CredentialsMissing, err)
 	}
 	found, err := provider.Retrieve(ctx)
 	if err != nil {
 		return CloudCredentials{}, awsProblem(err)
 	}
 	if !found.HasKeys() {
-		return CloudCredentials{}, identityProblem(report.AuthenticationFailed, errNoCredentials)
+		return CloudCredentials{}, identityProblem(problem.AuthenticationFailed, errNoCredentials)
 	}
 	return CloudCredentials{aws: awsKeys{region, found.AccessKeyID, found.SecretAccessKey, found.SessionToken}, expires: found.Expires.UTC()}, nil
 }
@@ -122,25 +122,25 @@ var awsErrorCode = regexp.MustCompile(`^[A-Za-z]+$`)
 // awsProblem never passes on the server's message, which may quote the token.
 func awsProblem(err error) error {
 	if transport, ok := errors.AsType[*url.Error](err); ok {
-		return identityProblem(report.Unreachable, transport.Err)
+		return identityProblem(problem.Unreachable, transport.Err)
 	}
 	if canceled, ok := errors.AsType[*smithy.CanceledError](err); ok {
-		return identityProblem(report.Unreachable, canceled.Err)
+		return identityProblem(problem.Unreachable, canceled.Err)
 	}
-	code, text := report.AuthenticationFailed, "the provider gives none"
+	code, text := problem.AuthenticationFailed, "the provider gives none"
 	if response, ok := errors.AsType[interface {
 		error
 		HTTPStatusCode() int
 	}](err); ok {
 		text = fmt.Sprint("the provider answers ", response.HTTPStatusCode())
 		if status := response.HTTPStatusCode(); status >= http.StatusInternalServerError || status == http.StatusTooManyRequests {
-			code = report.Unreachable
+			code = problem.Unreachable
 		}
 	}
 	if refusal, ok := errors.AsType[smithy.APIError](err); ok && awsErrorCode.MatchString(refusal.ErrorCode()) {
 		text += fmt.Sprintf(", %.50s", refusal.ErrorCode())
 		if refusal.ErrorFault() == smithy.FaultServer || slices.Contains([]string{"Throttling", "IDPCommunicationError"}, refusal.ErrorCode()) {
-			code = report.Unreachable
+			code = problem.Unreachable
 		}
 	}
 	return identityProblem(code, errors.New(text))

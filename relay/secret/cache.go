@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 const (
@@ -26,7 +26,7 @@ type source[T any] struct {
 	// keepRefusedFor is the age below which a value stays although a server has refused it.
 	keepRefusedFor time.Duration
 	// wrap makes a problem that names the source. errExpired is its cause if a value has expired although no request has failed.
-	wrap       func(report.Code, error) error
+	wrap       func(problem.Code, error) error
 	errExpired error
 }
 
@@ -69,7 +69,7 @@ func (c *cache[T]) get(ctx context.Context) (value T, err error) {
 	case !s.fetchedAt.IsZero() && !hasPassed(s.expires):
 		return s.value, nil
 	case err == nil:
-		return value, c.wrap(report.AuthenticationFailed, c.errExpired)
+		return value, c.wrap(problem.AuthenticationFailed, c.errExpired)
 	default:
 		return value, err
 	}
@@ -111,7 +111,7 @@ func (c *cache[T]) fetchIfDue(ctx context.Context, shareOfLife float64) error {
 	case c.lock <- struct{}{}:
 		defer func() { <-c.lock }()
 	case <-ctx.Done():
-		return c.wrap(report.Unreachable, context.Cause(ctx))
+		return c.wrap(problem.Unreachable, context.Cause(ctx))
 	}
 	if s := c.snapshot(); !c.isDue(s, shareOfLife) {
 		return s.err

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf16"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // Reader reads the credential files of one login, so that one error names all that are missing. Its zero value is ready.
@@ -37,7 +37,7 @@ func (r *Reader) Err() error {
 	if len(r.errs) == 0 {
 		return nil
 	}
-	return newProblem(report.CredentialsMissing, errors.Join(r.errs...), r.details...)
+	return newProblem(problem.CredentialsMissing, errors.Join(r.errs...), r.details...)
 }
 
 // ReadFile reads one credential file, and passes its text to trim. It is an error if nothing is left.
@@ -74,6 +74,6 @@ func WithoutByteOrderMark(text string) string {
 	return string(utf16.Decode(units))
 }
 
-func newProblem(code report.Code, err error, details ...string) error {
-	return &report.Problem{Code: code, Details: details, Err: err}
+func newProblem(code problem.Code, err error, details ...string) error {
+	return problem.WithCode(code, err, details...)
 }

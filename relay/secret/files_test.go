@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/authority"
 )
@@ -34,7 +34,7 @@ func TestEveryKindOfFileIsReadAsEditorsSaveIt(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			file := func(text string) string { return write(t, filepath.Join(t.TempDir(), "file"), save(text)) }
 			var r Reader
-			require.Equal(t, " pässword ", r.Read(report.DetailPassword, file(" pässword ")))
+			require.Equal(t, " pässword ", r.Read(problem.DetailPassword, file(" pässword ")))
 
 			files := r.ReadTLS(settings.TLS{CAFile: file(string(ca.PEM())), CertificateFile: file(string(own.Certificate)), PrivateKeyFile: file(string(own.Key))})
 			config, err := files.Config(settings.TLSVerifyFull)
@@ -52,7 +52,7 @@ func TestEveryKindOfFileIsReadAsEditorsSaveIt(t *testing.T) {
 			require.EqualValues(t, "a.b.c", token)
 			require.NoError(t, r.Err())
 
-			r.Read(report.DetailToken, file(""))
+			r.Read(problem.DetailToken, file(""))
 			require.ErrorContains(t, r.Err(), "is empty")
 		})
 	}
@@ -62,10 +62,10 @@ func TestOneProblemNamesAllMissingFiles(t *testing.T) {
 	dir := t.TempDir()
 	var r Reader
 	r.ReadTLS(settings.TLS{CAFile: write(t, filepath.Join(dir, "blank"), " \n")})
-	r.Read(report.DetailUsername, "")
-	r.Read(report.DetailPassword, filepath.Join(dir, "absent"))
-	var missing *report.Problem
+	r.Read(problem.DetailUsername, "")
+	r.Read(problem.DetailPassword, filepath.Join(dir, "absent"))
+	var missing *problem.Problem
 	require.ErrorAs(t, r.Err(), &missing)
-	require.Equal(t, report.CredentialsMissing, missing.Code)
-	require.Equal(t, []string{report.DetailCA, report.DetailPassword}, missing.Details)
+	require.Equal(t, problem.CredentialsMissing, missing.Code)
+	require.Equal(t, []string{problem.DetailCA, problem.DetailPassword}, missing.Details)
 }

@@ -10,7 +10,7 @@ import (
 	"regexp"
 	"time"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -52,18 +52,18 @@ func newClient(transport http.RoundTripper, timeout time.Duration) *http.Client 
 }
 
 // HTTPProblem classifies the error of a request that got no response. It returns nil for any other error.
-func HTTPProblem(err error) *report.Problem {
+func HTTPProblem(err error) *problem.Problem {
 	failed, ok := errors.AsType[*url.Error](err)
 	if !ok {
 		return nil
 	}
-	if known, ok := errors.AsType[*report.Problem](err); ok {
+	if known, ok := errors.AsType[*problem.Problem](err); ok {
 		return known
 	}
 	if IsTLSError(err) || errors.Is(err, http.ErrSchemeMismatch) {
-		return &report.Problem{Code: report.TLSFailed, Err: failed.Err}
+		return problem.WithCode(problem.TLSFailed, failed.Err)
 	}
-	return &report.Problem{Code: report.Unreachable, Err: failed.Err}
+	return problem.WithCode(problem.Unreachable, failed.Err)
 }
 
 type rotatingTransport struct {
@@ -153,9 +153,9 @@ func (c HTTPConfig) readFiles() (found httpFiles, _ error) {
 		found.tls = r.ReadTLS(settings.TLS{CAFile: t.CAFile, CertificateFile: t.CertificateFile, PrivateKeyFile: t.PrivateKeyFile})
 	}
 	if a := c.Authentication; a != nil {
-		found.username = cmp.Or(r.Read(report.DetailUsername, a.UsernameFile), a.Username)
-		found.password = r.Read(report.DetailPassword, a.PasswordFile)
-		found.token = r.Read(report.DetailToken, a.TokenFile)
+		found.username = cmp.Or(r.Read(problem.DetailUsername, a.UsernameFile), a.Username)
+		found.password = r.Read(problem.DetailPassword, a.PasswordFile)
+		found.token = r.Read(problem.DetailToken, a.TokenFile)
 	}
 	return found, r.Err()
 }
@@ -177,7 +177,7 @@ func newHTTPLogin(found httpFiles) (*httpLogin, error) {
 		return nil, err
 	}
 	if !visibleASCII.MatchString(found.token) {
-		return nil, newProblem(report.CredentialsInvalid, errNoHTTPToken, report.DetailToken)
+		return nil, newProblem(problem.CredentialsInvalid, errNoHTTPToken, problem.DetailToken)
 	}
 	return &httpLogin{found, &http.Transport{TLSClientConfig: tlsConfig, IdleConnTimeout: time.Minute, MaxResponseHeaderBytes: maxHeaderBytes}}, nil
 }

@@ -16,7 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/authority"
 	"github.com/relayfleet/relayfleet/test/testnet"
@@ -59,8 +59,8 @@ func TestRotationKeepsWhatWorks(t *testing.T) {
 		require.Equal(t, wanted, status, why)
 	}
 	_, err := post(t, client, server.URL)
-	require.Equal(t, report.CredentialsMissing, HTTPProblem(err).Code)
-	require.Equal(t, []string{report.DetailPassword}, HTTPProblem(err).Details)
+	require.Equal(t, problem.CredentialsMissing, HTTPProblem(err).Code)
+	require.Equal(t, []string{problem.DetailPassword}, HTTPProblem(err).Details)
 
 	accepted.Store("first")
 	write(t, password, "\uFEFFfirst\r\n")
@@ -106,11 +106,11 @@ func TestBearerTokenAndClientCertificate(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, http.StatusOK, status)
 	_, err = try(settings.HTTPTLS{CertificateFile: right.CertificateFile, PrivateKeyFile: right.PrivateKeyFile}, "a.b-c")
-	require.Equal(t, report.TLSFailed, HTTPProblem(err).Code, "unknown authority")
+	require.Equal(t, problem.TLSFailed, HTTPProblem(err).Code, "unknown authority")
 	_, err = try(settings.HTTPTLS{CAFile: file("text")}, "a.b-c")
-	require.Equal(t, report.CredentialsInvalid, HTTPProblem(err).Code)
+	require.Equal(t, problem.CredentialsInvalid, HTTPProblem(err).Code)
 	_, err = try(right, "Bearer a.b-c")
-	require.Equal(t, report.CredentialsInvalid, HTTPProblem(err).Code)
+	require.Equal(t, problem.CredentialsInvalid, HTTPProblem(err).Code)
 	require.NotContains(t, err.Error(), "a.b-c")
 }
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -63,8 +63,8 @@ func (i *Identity) Refused() {
 	}
 }
 
-func identityProblem(code report.Code, err error) error {
-	return newProblem(code, fmt.Errorf("get cloud credentials: %w", err), report.DetailIdentity)
+func identityProblem(code problem.Code, err error) error {
+	return newProblem(code, fmt.Errorf("get cloud credentials: %w", err), problem.DetailIdentity)
 }
 
 // CloudCredentials are what a provider has given out. They are immutable and comparable.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/test/secrecy"
 	"github.com/relayfleet/relayfleet/test/testnet"
 )
@@ -25,7 +25,7 @@ type provider struct {
 
 func (p *provider) fetch(context.Context) (CloudCredentials, error) {
 	if p.requests++; p.err != nil {
-		return CloudCredentials{}, identityProblem(report.Unreachable, p.err)
+		return CloudCredentials{}, identityProblem(problem.Unreachable, p.err)
 	}
 	return CloudCredentials{aws: awsKeys{accessKeyID: strconv.Itoa(p.requests)}, expires: time.Now().Add(time.Hour)}, nil
 }
@@ -99,13 +99,13 @@ func useOnly(t *testing.T, variables ...string) {
 	}
 }
 
-func requireProblem(t *testing.T, code report.Code) error {
+func requireProblem(t *testing.T, code problem.Code) error {
 	t.Helper()
 	_, err := fetchFromAWS(t.Context(), testnet.AWSRegion)
-	p, ok := errors.AsType[*report.Problem](err)
+	p, ok := errors.AsType[*problem.Problem](err)
 	require.True(t, ok, "%v", err)
 	require.Equal(t, code, p.Code, "%v", err)
-	require.Equal(t, []string{report.DetailIdentity}, p.Details)
+	require.Equal(t, []string{problem.DetailIdentity}, p.Details)
 	return err
 }
 
@@ -119,20 +119,20 @@ func TestProvidersAndTheirFailures(t *testing.T) {
 		require.NoError(t, err)
 		require.WithinDuration(t, time.Now().Add(time.Hour), c.expires, time.Minute)
 		aws.Fail(http.StatusForbidden)
-		require.Empty(t, secrecy.Found(requireProblem(t, report.AuthenticationFailed).Error(), aws.Secrets()...))
+		require.Empty(t, secrecy.Found(requireProblem(t, problem.AuthenticationFailed).Error(), aws.Secrets()...))
 		aws.Fail(http.StatusServiceUnavailable)
-		require.ErrorContains(t, requireProblem(t, report.Unreachable), "503")
+		require.ErrorContains(t, requireProblem(t, problem.Unreachable), "503")
 	}
 	useOnly(t, append(aws.IRSA(), "AWS_ENDPOINT_URL_STS=http://"+testnet.UnusedAddress(t))...)
-	require.ErrorContains(t, requireProblem(t, report.Unreachable), "refused")
+	require.ErrorContains(t, requireProblem(t, problem.Unreachable), "refused")
 	useOnly(t, append(aws.IRSA(), "AWS_WEB_IDENTITY_TOKEN_FILE="+t.TempDir()+"/none")...)
-	require.ErrorContains(t, requireProblem(t, report.CredentialsMissing), "AWS_WEB_IDENTITY_TOKEN_FILE")
+	require.ErrorContains(t, requireProblem(t, problem.CredentialsMissing), "AWS_WEB_IDENTITY_TOKEN_FILE")
 }
 
 func TestNodeRoleIsNeverAskedFor(t *testing.T) {
 	metadata := testnet.NewFakeServer(t)
 	useOnly(t, "AWS_EC2_METADATA_SERVICE_ENDPOINT=http://"+metadata.Address())
-	require.ErrorIs(t, requireProblem(t, report.CredentialsMissing), errNoAWSIdentity)
+	require.ErrorIs(t, requireProblem(t, problem.CredentialsMissing), errNoAWSIdentity)
 	require.Zero(t, metadata.Accepted())
 }
 

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -34,8 +34,8 @@ type OAuthFiles struct{ clientSecret, ca string }
 // ReadOAuth reads the files that the settings name.
 func (r *Reader) ReadOAuth(c settings.OAuth) OAuthFiles {
 	return OAuthFiles{
-		clientSecret: r.Read(report.DetailClientSecret, c.ClientSecretFile),
-		ca:           r.read(report.DetailTokenCA, c.CAFile, strings.TrimSpace),
+		clientSecret: r.Read(problem.DetailClientSecret, c.ClientSecretFile),
+		ca:           r.read(problem.DetailTokenCA, c.CAFile, strings.TrimSpace),
 	}
 }
 
@@ -50,7 +50,7 @@ type OAuth struct {
 
 // NewOAuth sends no request.
 func NewOAuth(c settings.OAuth, files OAuthFiles) (*OAuth, error) {
-	tlsConfig, err := trusting(report.DetailTokenCA, files.ca)
+	tlsConfig, err := trusting(problem.DetailTokenCA, files.ca)
 	if err != nil {
 		return nil, err
 	}
@@ -152,7 +152,7 @@ func readToken(body []byte) (string, time.Duration, error) {
 	// The decoder's error would quote the response.
 	if len(body) > maxTokenResponse || json.Unmarshal(body, &response) != nil || !IsBearerToken(response.AccessToken) ||
 		(response.TokenType != "" && !strings.EqualFold(response.TokenType, "Bearer")) {
-		return "", 0, endpointProblem(report.AuthenticationFailed, errors.New("the endpoint's response contains no bearer token"))
+		return "", 0, endpointProblem(problem.AuthenticationFailed, errors.New("the endpoint's response contains no bearer token"))
 	}
 	life := defaultTokenLife
 	if seconds, err := strconv.ParseFloat(string(response.ExpiresIn), 64); err == nil {
@@ -174,13 +174,13 @@ func statusProblem(status int, body []byte) error {
 		text += " " + response.Error
 	}
 	if status == http.StatusTooManyRequests || status >= http.StatusInternalServerError {
-		return newProblem(report.Unreachable, errors.New(text), report.DetailTokenEndpoint)
+		return newProblem(problem.Unreachable, errors.New(text), problem.DetailTokenEndpoint)
 	}
-	detail := report.DetailTokenEndpoint
+	detail := problem.DetailTokenEndpoint
 	if status == http.StatusUnauthorized || response.Error == "invalid_client" {
-		detail = report.DetailClientSecret
+		detail = problem.DetailClientSecret
 	}
-	return newProblem(report.AuthenticationFailed, errors.New(text), detail)
+	return newProblem(problem.AuthenticationFailed, errors.New(text), detail)
 }
 
 // transportProblem classifies the error of a request without a complete response.
@@ -190,14 +190,14 @@ func transportProblem(err error) error {
 	}
 	switch {
 	case LacksSubjectAltName(err):
-		return endpointProblem(report.TLSFailed, ErrNoSubjectAltName)
+		return endpointProblem(problem.TLSFailed, ErrNoSubjectAltName)
 	case IsTLSError(err):
-		return endpointProblem(report.TLSFailed, err)
+		return endpointProblem(problem.TLSFailed, err)
 	default:
-		return endpointProblem(report.Unreachable, err)
+		return endpointProblem(problem.Unreachable, err)
 	}
 }
 
-func endpointProblem(code report.Code, err error) error {
-	return newProblem(code, fmt.Errorf("get a token: %w", err), report.DetailTokenEndpoint)
+func endpointProblem(code problem.Code, err error) error {
+	return newProblem(code, fmt.Errorf("get a token: %w", err), problem.DetailTokenEndpoint)
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/testnet"
 )
@@ -77,11 +77,11 @@ func TestTokenIsRenewedInTime(t *testing.T) {
 		get("token-1")
 	}
 	require.EqualValues(t, 2, e.Requests(), "the endpoint is not asked in a loop")
-	requireTokenProblem(t, report.Unreachable, report.DetailTokenEndpoint, tokens.Renew(t.Context()))
+	requireTokenProblem(t, problem.Unreachable, problem.DetailTokenEndpoint, tokens.Renew(t.Context()))
 
 	age(tokens, 20*time.Minute)
 	_, err := tokens.Token(t.Context())
-	requireTokenProblem(t, report.Unreachable, report.DetailTokenEndpoint, err)
+	requireTokenProblem(t, problem.Unreachable, problem.DetailTokenEndpoint, err)
 	e.Handle(numberedTokens())
 	age(tokens, time.Minute)
 	get("token-1")
@@ -100,7 +100,7 @@ func TestTokenEndpointDown(t *testing.T) {
 	e.Close()
 	for range 1000 {
 		_, err := tokens.Token(t.Context())
-		requireTokenProblem(t, report.Unreachable, report.DetailTokenEndpoint, err)
+		requireTokenProblem(t, problem.Unreachable, problem.DetailTokenEndpoint, err)
 	}
 	require.Less(t, tokens.cache.state.failures, 10)
 }
@@ -119,12 +119,12 @@ func TestTokenEndpointHangs(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		_, err := tokens.Token(ctx)
 		cancel()
-		requireTokenProblem(t, report.Unreachable, report.DetailTokenEndpoint, err)
+		requireTokenProblem(t, problem.Unreachable, problem.DetailTokenEndpoint, err)
 		require.Zero(t, tokens.cache.state.failures)
 	}
 	tokens.client.Timeout = 50 * time.Millisecond
 	_, err := tokens.Token(t.Context())
-	requireTokenProblem(t, report.Unreachable, report.DetailTokenEndpoint, err)
+	requireTokenProblem(t, problem.Unreachable, problem.DetailTokenEndpoint, err)
 	require.Equal(t, 1, tokens.cache.state.failures)
 }
 
@@ -158,7 +158,7 @@ func TestTokenEndpointResponses(t *testing.T) {
 	token := func(text string) string { return `{"access_token": "` + text + `"}` }
 	for name, test := range map[string]struct {
 		response http.HandlerFunc
-		code     report.Code // empty: a token
+		code     problem.Code // empty: a token
 		detail   string
 		life     time.Duration
 	}{
@@ -168,21 +168,21 @@ func TestTokenEndpointResponses(t *testing.T) {
 		"for ever":          {respond(200, `{"access_token": "a", "expires_in": 1e300}`), "", "", maxTokenLife},
 		"negative lifetime": {respond(200, `{"access_token": "a", "expires_in": -1}`), "", "", 0},
 
-		"wrong secret":      {respond(400, `{"error": "invalid_client", "error_description": "`+secretWord+`"}`), report.AuthenticationFailed, report.DetailClientSecret, 0},
-		"401":               {respond(401, secretWord), report.AuthenticationFailed, report.DetailClientSecret, 0},
-		"scope":             {respond(400, `{"error": "invalid_scope"}`), report.AuthenticationFailed, report.DetailTokenEndpoint, 0},
-		"nonstandard error": {respond(403, `{"error": "`+secretWord+`"}`), report.AuthenticationFailed, report.DetailTokenEndpoint, 0},
-		"not found":         {respond(404, secretWord), report.AuthenticationFailed, report.DetailTokenEndpoint, 0},
-		"busy":              {respond(429, secretWord), report.Unreachable, report.DetailTokenEndpoint, 0},
-		"broken":            {respond(503, secretWord), report.Unreachable, report.DetailTokenEndpoint, 0},
-		"no JSON":           {respond(200, "<html>"+secretWord), report.AuthenticationFailed, report.DetailTokenEndpoint, 0},
-		"nothing":           {respond(200, ""), report.AuthenticationFailed, report.DetailTokenEndpoint, 0},
-		"no token":          {respond(200, `{"error": "`+secretWord+`"}`), report.AuthenticationFailed, report.DetailTokenEndpoint, 0},
-		"another type":      {respond(200, `{"access_token": "a", "token_type": "mac"}`), report.AuthenticationFailed, report.DetailTokenEndpoint, 0},
-		"field injection":   {respond(200, token(`a\u0001auth=`+secretWord)), report.AuthenticationFailed, report.DetailTokenEndpoint, 0},
-		"too large":         {respond(200, token(strings.Repeat("a", maxTokenResponse))), report.AuthenticationFailed, report.DetailTokenEndpoint, 0},
-		"hangs up":          {func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, report.Unreachable, report.DetailTokenEndpoint, 0},
-		"redirect":          {http.RedirectHandler("/elsewhere?"+secretWord, http.StatusTemporaryRedirect).ServeHTTP, report.AuthenticationFailed, report.DetailTokenEndpoint, 0},
+		"wrong secret":      {respond(400, `{"error": "invalid_client", "error_description": "`+secretWord+`"}`), problem.AuthenticationFailed, problem.DetailClientSecret, 0},
+		"401":               {respond(401, secretWord), problem.AuthenticationFailed, problem.DetailClientSecret, 0},
+		"scope":             {respond(400, `{"error": "invalid_scope"}`), problem.AuthenticationFailed, problem.DetailTokenEndpoint, 0},
+		"nonstandard error": {respond(403, `{"error": "`+secretWord+`"}`), problem.AuthenticationFailed, problem.DetailTokenEndpoint, 0},
+		"not found":         {respond(404, secretWord), problem.AuthenticationFailed, problem.DetailTokenEndpoint, 0},
+		"busy":              {respond(429, secretWord), problem.Unreachable, problem.DetailTokenEndpoint, 0},
+		"broken":            {respond(503, secretWord), problem.Unreachable, problem.DetailTokenEndpoint, 0},
+		"no JSON":           {respond(200, "<html>"+secretWord), problem.AuthenticationFailed, problem.DetailTokenEndpoint, 0},
+		"nothing":           {respond(200, ""), problem.AuthenticationFailed, problem.DetailTokenEndpoint, 0},
+		"no token":          {respond(200, `{"error": "`+secretWord+`"}`), problem.AuthenticationFailed, problem.DetailTokenEndpoint, 0},
+		"another type":      {respond(200, `{"access_token": "a", "token_type": "mac"}`), problem.AuthenticationFailed, problem.DetailTokenEndpoint, 0},
+		"field injection":   {respond(200, token(`a\u0001auth=`+secretWord)), problem.AuthenticationFailed, problem.DetailTokenEndpoint, 0},
+		"too large":         {respond(200, token(strings.Repeat("a", maxTokenResponse))), problem.AuthenticationFailed, problem.DetailTokenEndpoint, 0},
+		"hangs up":          {func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, problem.Unreachable, problem.DetailTokenEndpoint, 0},
+		"redirect":          {http.RedirectHandler("/elsewhere?"+secretWord, http.StatusTemporaryRedirect).ServeHTTP, problem.AuthenticationFailed, problem.DetailTokenEndpoint, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := testnet.NewTokenEndpoint(t, test.response)
@@ -198,12 +198,12 @@ func TestTokenEndpointResponses(t *testing.T) {
 	}
 }
 
-func requireTokenProblem(t *testing.T, code report.Code, detail string, err error) {
+func requireTokenProblem(t *testing.T, code problem.Code, detail string, err error) {
 	t.Helper()
-	var problem *report.Problem
-	require.ErrorAs(t, err, &problem)
-	require.Equal(t, code, problem.Code, err)
-	require.Equal(t, []string{detail}, problem.Details)
+	var p *problem.Problem
+	require.ErrorAs(t, err, &p)
+	require.Equal(t, code, p.Code, err)
+	require.Equal(t, []string{detail}, p.Details)
 	require.NotContains(t, fmt.Sprintf("%+v", err), secretWord)
 }
 
@@ -212,9 +212,9 @@ func TestUntrustedTokenEndpoint(t *testing.T) {
 	tokens, err := NewOAuth(settings.OAuth{TokenEndpoint: e.URL, ClientID: "relay"}, OAuthFiles{clientSecret: secretWord})
 	require.NoError(t, err)
 	_, err = tokens.Token(t.Context())
-	requireTokenProblem(t, report.TLSFailed, report.DetailTokenEndpoint, err)
+	requireTokenProblem(t, problem.TLSFailed, problem.DetailTokenEndpoint, err)
 	_, err = NewOAuth(settings.OAuth{TokenEndpoint: e.URL}, OAuthFiles{ca: "no certificate"})
-	requireTokenProblem(t, report.CredentialsInvalid, report.DetailTokenCA, err)
+	requireTokenProblem(t, problem.CredentialsInvalid, problem.DetailTokenCA, err)
 	require.Zero(t, e.Requests())
 }
 

@@ -7,7 +7,7 @@ import (
 	"net"
 	"strings"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -17,23 +17,23 @@ type TLSFiles struct{ ca, certificate, key string }
 // ReadTLS reads the files that the settings name.
 func (r *Reader) ReadTLS(t settings.TLS) TLSFiles {
 	return TLSFiles{
-		ca:          r.read(report.DetailCA, t.CAFile, strings.TrimSpace),
-		certificate: r.read(report.DetailCertificate, t.CertificateFile, strings.TrimSpace),
-		key:         r.read(report.DetailKey, t.PrivateKeyFile, strings.TrimSpace),
+		ca:          r.read(problem.DetailCA, t.CAFile, strings.TrimSpace),
+		certificate: r.read(problem.DetailCertificate, t.CertificateFile, strings.TrimSpace),
+		key:         r.read(problem.DetailKey, t.PrivateKeyFile, strings.TrimSpace),
 	}
 }
 
 // Config parses the files. It verifies chain and host name unless the mode is Require or VerifyCA, and leaves ServerName to the
 // caller. The error is a problem. During a rotation, certificate and key may briefly not match.
 func (f TLSFiles) Config(mode settings.TLSMode) (*tls.Config, error) {
-	config, err := trusting(report.DetailCA, f.ca)
+	config, err := trusting(problem.DetailCA, f.ca)
 	if err != nil {
 		return nil, err
 	}
 	if f.certificate != "" {
 		pair, err := tls.X509KeyPair([]byte(f.certificate), []byte(f.key))
 		if err != nil {
-			return nil, newProblem(report.CredentialsInvalid, errKeyPair, report.DetailCertificate, report.DetailKey)
+			return nil, newProblem(problem.CredentialsInvalid, errKeyPair, problem.DetailCertificate, problem.DetailKey)
 		}
 		config.Certificates = []tls.Certificate{pair}
 	}
@@ -61,7 +61,7 @@ func trusting(detail, ca string) (*tls.Config, error) {
 		return config, nil
 	}
 	if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM([]byte(ca)) {
-		return nil, newProblem(report.CredentialsInvalid, errNoCertificate, detail)
+		return nil, newProblem(problem.CredentialsInvalid, errNoCertificate, detail)
 	}
 	return config, nil
 }

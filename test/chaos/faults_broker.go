@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/test/broker/admin"
 	"github.com/relayfleet/relayfleet/test/load"
@@ -184,7 +185,7 @@ func loseBrokers(downtime time.Duration) Injector {
 					return Hits{}, err
 				}
 			}
-			hits, err := awaitAffected(ctx, s.Pods(), "unreachable brokers", func(c report.Report) bool { return c.Broker.Code != report.OK })
+			hits, err := awaitAffected(ctx, s.Pods(), "unreachable brokers", func(c report.Report) bool { return c.Broker.Code != problem.OK })
 			if err != nil {
 				return Hits{}, err
 			}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/test/service"
 )
 
@@ -93,7 +93,7 @@ func exhaustConnections(ctx context.Context, s *System, _ *rand.Rand) (hits Hits
 		err := waitFor(ctx, pod.Name+" to be without connections", func() bool {
 			_, err := s.Owner.Exec(ctx, "SELECT pg_terminate_backend(pid)"+fromRelaySessions)
 			answer, reportErr := pod.Relay().Report(ctx)
-			return err == nil && reportErr == nil && (answer.Database.Code != report.OK || answer.Table.Code != report.OK)
+			return err == nil && reportErr == nil && (answer.Database.Code != problem.OK || answer.Table.Code != problem.OK)
 		})
 		if err != nil {
 			return Hits{}, err

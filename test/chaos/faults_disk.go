@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/test/service"
 )
@@ -101,7 +102,7 @@ func fillWALDisk(ctx context.Context, s *System, _ *rand.Rand) (hits Hits, err e
 		if err != nil {
 			return Hits{}, err
 		}
-		return awaitAffected(ctx, s.Pods(), "an unreachable database", func(c report.Report) bool { return c.Database.Code != report.OK })
+		return awaitAffected(ctx, s.Pods(), "an unreachable database", func(c report.Report) bool { return c.Database.Code != problem.OK })
 	}, func() error {
 		back := func() error { return errors.Join(os.Remove(log), move(ctx, aside, log)) }
 		// Crash recovery has to finish before the WAL is moved back.

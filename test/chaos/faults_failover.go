@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/test/database/postgres"
 )
@@ -40,7 +41,7 @@ func (s *System) makeReadOnly(ctx context.Context) (hits Hits, err error) {
 	if err := s.alterSystem(ctx, "default_transaction_read_only", "on"); err != nil {
 		return Hits{}, err
 	}
-	return awaitAffected(ctx, s.Pods(), "a database that takes no writes", func(c report.Report) bool { return c.Database.Code == report.ReadOnly })
+	return awaitAffected(ctx, s.Pods(), "a database that takes no writes", func(c report.Report) bool { return c.Database.Code == problem.ReadOnly })
 }
 
 // replace promotes the standby and removes the old primary.

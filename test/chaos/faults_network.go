@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/test/testnet"
 )
@@ -39,7 +40,7 @@ func disruptDatabase(disrupt func(*testnet.Proxy)) Injector {
 	return func(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
 		site := pick(r, s.Sites)
 		return withDisruption([]*testnet.Proxy{site.Database}, disrupt, func() (Hits, error) {
-			return s.awaitSiteAffected(ctx, site, "an unreachable database", func(c report.Report) bool { return c.Database.Code != report.OK })
+			return s.awaitSiteAffected(ctx, site, "an unreachable database", func(c report.Report) bool { return c.Database.Code != problem.OK })
 		})
 	}
 }
@@ -48,7 +49,7 @@ func disruptBrokers(disrupt func(*testnet.Proxy)) Injector {
 	return func(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
 		site := pick(r, s.Sites)
 		return withDisruption(site.Brokers, disrupt, func() (Hits, error) {
-			return s.awaitSiteAffected(ctx, site, "unreachable brokers", func(c report.Report) bool { return c.Broker.Code != report.OK })
+			return s.awaitSiteAffected(ctx, site, "unreachable brokers", func(c report.Report) bool { return c.Broker.Code != problem.OK })
 		})
 	}
 }
@@ -79,7 +80,7 @@ func cutSite(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
 		if err := errors.Join(s.awaitTakeover(ctx, s.shardPods(site)...), s.awaitProgress(ctx)); err != nil {
 			return Hits{}, err
 		}
-		return s.awaitSiteAffected(ctx, site, "an unreachable database", func(c report.Report) bool { return c.Database.Code != report.OK })
+		return s.awaitSiteAffected(ctx, site, "an unreachable database", func(c report.Report) bool { return c.Database.Code != problem.OK })
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math/rand/v2"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/database/pgbouncer"
@@ -53,7 +54,7 @@ func (s *System) endPooler(ctx context.Context, site *Site) (affected Hits, err 
 	if err := errors.Join(runErr, pooler.Remove(context.WithoutCancel(ctx))); err != nil {
 		return Hits{}, err
 	}
-	return s.awaitSiteAffected(ctx, site, "an unreachable pooler", func(c report.Report) bool { return c.Database.Code != report.OK })
+	return s.awaitSiteAffected(ctx, site, "an unreachable pooler", func(c report.Report) bool { return c.Database.Code != problem.OK })
 }
 
 // useSessionPooler points the Secrets of some relays at a pooler of their own, and stops that pooler once all relays run.

@@ -8,6 +8,7 @@ import (
 	mathrand "math/rand/v2"
 	"syscall"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/test/volume"
 )
@@ -21,14 +22,14 @@ func secretFaults() []Fault {
 	}
 }
 
-func databaseRefuses(c report.Report) bool { return c.Database.Code == report.AuthenticationFailed }
-func brokersRefuse(c report.Report) bool   { return c.Broker.Code == report.AuthenticationFailed }
+func databaseRefuses(c report.Report) bool { return c.Database.Code == problem.AuthenticationFailed }
+func brokersRefuse(c report.Report) bool   { return c.Broker.Code == problem.AuthenticationFailed }
 
 // deleteSecret removes the credential files. A restarted relay must wait for them.
 func deleteSecret(ctx context.Context, s *System, pod *Pod, _ *mathrand.Rand) (int, error) {
 	return s.corruptSecret(ctx, pod, func(dir string, _ *Fleet) error { return volume.Remove(dir) },
 		func(c report.Report) bool {
-			return c.Database.Code == report.CredentialsMissing && c.Broker.Code == report.CredentialsMissing
+			return c.Database.Code == problem.CredentialsMissing && c.Broker.Code == problem.CredentialsMissing
 		})
 }
 

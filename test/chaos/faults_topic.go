@@ -12,6 +12,7 @@ import (
 
 	"github.com/IBM/sarama"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/load"
@@ -37,7 +38,7 @@ func forbidTopic(ctx context.Context, s *System, fleet *Fleet, r *rand.Rand) (in
 		return 0, err
 	}
 	return withRepair(func() (int, error) {
-		hits, err := awaitAffected(ctx, fleet.Pods, "a topic that is forbidden", func(c report.Report) bool { return c.Broker.Code == report.TopicForbidden })
+		hits, err := awaitAffected(ctx, fleet.Pods, "a topic that is forbidden", func(c report.Report) bool { return c.Broker.Code == problem.TopicForbidden })
 		return hits[fleet.Way], err
 	}, func() error { return brokers.AllowAgain(fleet.Name) })
 }
@@ -61,7 +62,7 @@ func violateMinInSync(ctx context.Context, s *System, r *rand.Rand) (Hits, error
 		if err := s.Brokers.StopBroker(ctx, broker); err != nil {
 			return Hits{}, err
 		}
-		hits, err := awaitAffected(ctx, podsOf(fleets), "a topic that takes no records", func(c report.Report) bool { return c.Broker.Code == report.BrokerFailed })
+		hits, err := awaitAffected(ctx, podsOf(fleets), "a topic that takes no records", func(c report.Report) bool { return c.Broker.Code == problem.BrokerFailed })
 		if err != nil || waitForBroker {
 			return hits, err
 		}
@@ -203,7 +204,7 @@ func recreateTopic(ctx context.Context, s *System, r *rand.Rand) (Hits, error) {
 		return Hits{}, err
 	}
 	return withRepair(func() (Hits, error) {
-		hits, err := awaitAffected(ctx, podsOf(fleets), "a topic that is missing", func(c report.Report) bool { return c.Broker.Code == report.TopicMissing })
+		hits, err := awaitAffected(ctx, podsOf(fleets), "a topic that is missing", func(c report.Report) bool { return c.Broker.Code == problem.TopicMissing })
 		if err != nil {
 			return Hits{}, err
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/test/chaos"
 	"github.com/relayfleet/relayfleet/test/load"
@@ -47,7 +48,7 @@ func TestRelayClockSkewLosesNothing(t *testing.T) {
 	}
 	require.NoError(t, clock.Step(maxOffset)) // Kafka takes no record that is an hour ahead.
 	for _, pod := range wrong {
-		require.NoError(t, pod.Await(t.Context(), "brokers that refuse its time", func(c report.Report) bool { return c.Broker.Code == report.BrokerFailed }))
+		require.NoError(t, pod.Await(t.Context(), "brokers that refuse its time", func(c report.Report) bool { return c.Broker.Code == problem.BrokerFailed }))
 	}
 	for _, fleet := range system.Fleets {
 		require.NoError(t, fleet.AwaitProgress(t.Context(), system))

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/relayfleet/relayfleet/controllers/resources"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -114,7 +115,7 @@ func (r *relays) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 
 // reportOf builds a healthy relay's report. Each resource has its own phase.
 func reportOf(r report.Report, m backlogPattern, now time.Time) report.Report {
-	ok := report.Health{Code: report.OK}
+	ok := report.Health{Code: problem.OK}
 	r.State, r.Database, r.Schema, r.Broker = report.Running, ok, ok, ok
 	r.Backlog = &report.Backlog{OldestEligibleAgeSeconds: 1, OldestUnsentAgeSeconds: 1, Eligible: 30, Cap: 100_000, SampledAt: now}
 	r.Rates.Published, r.Backlog.ArrivalsPerMinute = 600, new(600.)

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	testdatabase "github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -31,14 +32,14 @@ func TestAuditNamesTheSessionThatLocksTheJournal(t *testing.T) {
 				"SELECT pid FROM pg_stat_activity WHERE application_name = 'billing' AND datname = current_database()").Scan(&pid))
 			f.commitEvents(f.onAllShards())
 
-			r.await("a stall with its cause", func(c report.Report) bool { return c.Publishing.Cause == report.ShardsLocked })
-			require.Equal(t, []string{report.DetailJournal, report.SessionDetail(pid, "postgres")}, r.report().Publishing.Details)
+			r.await("a stall with its cause", func(c report.Report) bool { return c.Publishing.Cause == problem.ShardsLocked })
+			require.Equal(t, []string{problem.DetailJournal, problem.SessionDetail(pid, "postgres")}, r.report().Publishing.Details)
 			r.awaitLog(fmt.Sprintf("pid %d (role postgres, application", pid))
 			require.NotContains(t, r.log(), lock)
 
 			unlock()
 			f.awaitDrained()
-			r.awaitVerdict(report.OK, "")
+			r.awaitVerdict(problem.OK, "")
 			f.requireExactlyOnce()
 		})
 	}
@@ -73,18 +74,18 @@ func (f *fleet) outlastMissingStandby(start func() *relay) {
 	f.t.Helper()
 	testdatabase.RequireStandbys(f.t, f.server, "gone")
 	r := start()
-	r.await("the missing standby", func(c report.Report) bool { return c.Database.Code == report.StandbyMissing })
+	r.await("the missing standby", func(c report.Report) bool { return c.Database.Code == problem.StandbyMissing })
 	waiting := func() (pids []int32) {
 		require.NoError(f.t, f.owner.QueryRow(f.t.Context(),
 			"SELECT array_agg(pid ORDER BY pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'").Scan(&pids))
 		return pids
 	}
-	r.await("a stall with its cause", func(c report.Report) bool { return c.Publishing.Cause == report.StandbyMissing })
+	r.await("a stall with its cause", func(c report.Report) bool { return c.Publishing.Cause == problem.StandbyMissing })
 	first := waiting()
 	require.NotEmpty(f.t, first)
 	time.Sleep(15 * time.Second) // A further claim would wait by now.
 	require.Equal(f.t, first, waiting(), "waiting commits are neither cancelled nor followed by more")
 	require.Contains(f.t, r.log(), "synchronous_standby_names is 'gone'")
-	require.NotContains(f.t, r.log(), string(report.Unreachable))
+	require.NotContains(f.t, r.log(), string(problem.Unreachable))
 	testdatabase.RequireStandbys(f.t, f.server, "")
 }

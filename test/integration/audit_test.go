@@ -12,11 +12,12 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-func (r *relay) awaitVerdict(code, cause report.Code) {
+func (r *relay) awaitVerdict(code, cause problem.Code) {
 	r.f.t.Helper()
 	var last report.Publishing
 	for end := time.Now().Add(time.Minute); last.Code != code || last.Cause != cause; time.Sleep(time.Second) {
@@ -42,10 +43,10 @@ func TestAuditNamesALockedShard(t *testing.T) {
 	key, _ := shards.LockKeys(outbox.Table(f.settings.Table))
 	unlock := f.holdInTransaction(fmt.Sprintf("SELECT pg_advisory_xact_lock(%d, 7)", key))
 	r := f.start()
-	r.awaitVerdict(report.ShardWithoutOwner, report.ShardsLocked)
+	r.awaitVerdict(problem.ShardWithoutOwner, problem.ShardsLocked)
 	r.awaitLog("publishing has stalled")
 	unlock()
-	r.awaitVerdict(report.OK, "")
+	r.awaitVerdict(problem.OK, "")
 	r.awaitLog("publishing has resumed")
 }
 
@@ -56,9 +57,9 @@ func TestAuditFindsAStallWithoutAnError(t *testing.T) {
 	f.produce(1)
 	unlock := f.holdInTransaction("SELECT FROM outbox FOR UPDATE")
 	r := f.start()
-	r.awaitVerdict(report.RowsNotServed, report.CauseUnknown)
+	r.awaitVerdict(problem.RowsNotServed, problem.CauseUnknown)
 	unlock()
-	r.awaitVerdict(report.OK, "")
+	r.awaitVerdict(problem.OK, "")
 }
 
 func TestAuditAcceptsABacklogThatDrainsSlowly(t *testing.T) {
@@ -70,7 +71,7 @@ func TestAuditAcceptsABacklogThatDrainsSlowly(t *testing.T) {
 		first, second := f.start(), f.start()
 		time.Sleep(70 * time.Second)
 		for _, r := range []*relay{first, second} {
-			require.Equal(t, report.OK, r.report().Publishing.Code)
+			require.Equal(t, problem.OK, r.report().Publishing.Code)
 			require.NotContains(t, r.log(), "publishing has stalled")
 		}
 	})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -22,7 +23,7 @@ func (f *fleet) startBehindADrain() (r *relay, table string) {
 	f.produceSteadily(200)
 	r = f.start()
 	require.True(f.t, f.becomesTrue("SELECT NOT EXISTS (SELECT FROM "+table+" WHERE id <= 40100)", 2*soon), "the backlog drains")
-	r.awaitVerdict(report.OK, "")
+	r.awaitVerdict(problem.OK, "")
 	return r, table
 }
 
@@ -42,7 +43,7 @@ func TestAuditAndSearchGoOnUnderSteadyLoad(t *testing.T) {
 			CREATE TRIGGER keep BEFORE DELETE OR UPDATE ON %s FOR EACH ROW WHEN (OLD.key = 'stays') EXECUTE FUNCTION keep()`, f.tables.Outbox().SQL()))
 		r, table := f.startBehindADrain()
 		f.exec("INSERT INTO " + table + " (key, payload) VALUES ('stays', 'x')")
-		r.await("a stall", func(current report.Report) bool { return current.Publishing.Code == report.RowsNotServed })
+		r.await("a stall", func(current report.Report) bool { return current.Publishing.Code == problem.RowsNotServed })
 	})
 	t.Run("hidden rows are reported", func(t *testing.T) {
 		t.Parallel()

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/authority"
@@ -21,9 +22,9 @@ type badInput struct {
 	input    string
 	breakIt  func(f *fleet)
 	fix      func(f *fleet)
-	database report.Code
-	schema   report.Code
-	broker   report.Code
+	database problem.Code
+	schema   problem.Code
+	broker   problem.Code
 	columns  []string
 }
 
@@ -42,26 +43,26 @@ func badInputs(t *testing.T) []badInput {
 			input:    "the file with the URI is missing",
 			breakIt:  func(f *fleet) { require.NoError(f.t, volume.Remove(f.dir, "uri")) },
 			fix:      restoreURI,
-			database: report.CredentialsMissing, broker: report.OK,
+			database: problem.CredentialsMissing, broker: problem.OK,
 		}, {
 			input:    "the file with the URI is empty",
 			breakIt:  badURI(func(*fleet) string { return "" }),
 			fix:      restoreURI,
-			database: report.CredentialsMissing, broker: report.OK,
+			database: problem.CredentialsMissing, broker: problem.OK,
 		}, {
 			input: "the URI is garbage with a password in it",
 			breakIt: badURI(func(f *fleet) string {
 				return f.changedURI(func(u *url.URL) { u.Host = "host with spaces:port"; u.RawQuery = "%zz" })
 			}),
 			fix:      restoreURI,
-			database: report.CredentialsInvalid, broker: report.OK,
+			database: problem.CredentialsInvalid, broker: problem.OK,
 		}, {
 			input: "the database cannot be reached",
 			breakIt: badURI(func(f *fleet) string {
 				return f.changedURI(func(u *url.URL) { u.Host = lateDatabase })
 			}),
 			fix:      func(f *fleet) { testnet.NewProxyAt(f.t, lateDatabase, database.Address()) },
-			database: report.Unreachable, broker: report.OK,
+			database: problem.Unreachable, broker: problem.OK,
 		}, {
 			input: "the password is wrong",
 			breakIt: badURI(func(f *fleet) string {
@@ -69,12 +70,12 @@ func badInputs(t *testing.T) []badInput {
 				return f.changedURI(func(u *url.URL) { u.User = url.UserPassword(f.role, "not-the-password") })
 			}),
 			fix:      func(f *fleet) { f.exec("ALTER ROLE " + f.role + " PASSWORD 'not-the-password'") },
-			database: report.AuthenticationFailed, broker: report.OK,
+			database: problem.AuthenticationFailed, broker: problem.OK,
 		}, {
 			input:    "the server has no such database",
 			breakIt:  badURI(func(f *fleet) string { return f.changedURI(func(u *url.URL) { u.Path = "/elsewhere" }) }),
 			fix:      restoreURI,
-			database: report.DatabaseMissing, broker: report.OK,
+			database: problem.DatabaseMissing, broker: problem.OK,
 		}, {
 			input: "the server's certificate is of another authority",
 			breakIt: func(f *fleet) {
@@ -83,7 +84,7 @@ func badInputs(t *testing.T) []badInput {
 				f.write("ca.crt", string(other.PEM()))
 			},
 			fix:      func(f *fleet) { f.write("ca.crt", read(f.t, database.CAFile())) },
-			database: report.TLSFailed, broker: report.OK,
+			database: problem.TLSFailed, broker: problem.OK,
 		}, {
 			input: "a proxy claims that the server does not support TLS",
 			breakIt: func(f *fleet) {
@@ -97,17 +98,17 @@ func badInputs(t *testing.T) []badInput {
 				f.requireNoSecret(proxy.Received())
 				proxy.Handle(testnet.Forward(database.Address()))
 			},
-			database: report.TLSFailed, broker: report.OK,
+			database: problem.TLSFailed, broker: problem.OK,
 		}, {
 			input:    "the table does not exist",
 			breakIt:  func(f *fleet) { f.exec("ALTER TABLE outbox RENAME TO hidden") },
 			fix:      func(f *fleet) { f.exec("ALTER TABLE hidden RENAME TO outbox") },
-			database: report.OK, schema: report.TableMissing, broker: report.OK,
+			database: problem.OK, schema: problem.TableMissing, broker: problem.OK,
 		}, {
 			input:    "the table lacks columns",
 			breakIt:  func(f *fleet) { f.exec("ALTER TABLE outbox RENAME claim_token TO hidden") },
 			fix:      func(f *fleet) { f.exec("ALTER TABLE outbox RENAME hidden TO claim_token") },
-			database: report.OK, schema: report.ColumnsMissing, broker: report.OK, columns: []string{"claim_token"},
+			database: problem.OK, schema: problem.ColumnsMissing, broker: problem.OK, columns: []string{"claim_token"},
 		}, {
 			input: "the role lacks grants",
 			breakIt: func(f *fleet) {
@@ -115,22 +116,22 @@ func badInputs(t *testing.T) []badInput {
 				f.exec("REVOKE UPDATE (status, generation, claim_token, attempts, lease_until, next_attempt_at, sent_at, failed_at, last_error) ON TABLE outbox FROM " + f.role)
 			},
 			fix:      func(f *fleet) { f.exec(schema.Grants(f.tables.Outbox(), settings.PresetRelayfleet.Mapping(), f.role)) },
-			database: report.OK, schema: report.PermissionDenied, broker: report.OK,
+			database: problem.OK, schema: problem.PermissionDenied, broker: problem.OK,
 		}, {
 			input:    "the table refuses a status of the mapping",
 			breakIt:  func(f *fleet) { f.exec("ALTER TABLE outbox ADD CONSTRAINT own CHECK (status <> 'FAILED')") },
 			fix:      func(f *fleet) { f.exec("ALTER TABLE outbox DROP CONSTRAINT own") },
-			database: report.OK, schema: report.StatusNotAllowed, broker: report.OK, columns: []string{"status"},
+			database: problem.OK, schema: problem.StatusNotAllowed, broker: problem.OK, columns: []string{"status"},
 		}, {
 			input:    "row security hides the rows",
 			breakIt:  func(f *fleet) { f.exec("ALTER TABLE outbox ENABLE ROW LEVEL SECURITY") },
 			fix:      func(f *fleet) { f.exec("ALTER TABLE outbox DISABLE ROW LEVEL SECURITY") },
-			database: report.OK, schema: report.RowSecurity, broker: report.OK,
+			database: problem.OK, schema: problem.RowSecurity, broker: problem.OK,
 		}, {
 			input:    "the id is not unique",
 			breakIt:  func(f *fleet) { f.exec("ALTER TABLE outbox DROP CONSTRAINT outbox_pkey CASCADE") },
 			fix:      func(f *fleet) { f.exec("ALTER TABLE outbox ADD PRIMARY KEY (id)") },
-			database: report.OK, schema: report.IDNotUnique, broker: report.OK, columns: []string{"id"},
+			database: problem.OK, schema: problem.IDNotUnique, broker: problem.OK, columns: []string{"id"},
 		}, {
 			input: "a pooler in transaction mode that the settings do not know of",
 			breakIt: func(f *fleet) {
@@ -138,19 +139,19 @@ func badInputs(t *testing.T) []badInput {
 				f.write("uri", pooler.URI(f.name, f.role))
 			},
 			fix:      restoreURI,
-			database: report.PoolingMismatch, broker: report.OK,
+			database: problem.PoolingMismatch, broker: problem.OK,
 		}, {
 			input: "the broker cannot be reached",
 			breakIt: func(f *fleet) {
 				f.settings.Kafka.BootstrapServers = []string{lateBroker}
 			},
 			fix:      func(f *fleet) { testnet.NewProxyAt(f.t, lateBroker, broker.Addresses()[0]) },
-			database: report.OK, schema: report.OK, broker: report.Unreachable,
+			database: problem.OK, schema: problem.OK, broker: problem.Unreachable,
 		}, {
 			input:    "the topic does not exist",
 			breakIt:  func(f *fleet) { require.NoError(f.t, broker.Admin().DeleteTopic(f.t.Context(), f.name)) },
 			fix:      func(f *fleet) { f.createTopic() },
-			database: report.OK, schema: report.OK, broker: report.TopicMissing,
+			database: problem.OK, schema: problem.OK, broker: problem.TopicMissing,
 		},
 	}
 }
@@ -180,7 +181,7 @@ func requireReported(t *testing.T, r *relay, w badInput) {
 	t.Helper()
 	schemaCode := w.schema
 	if schemaCode == "" {
-		schemaCode = report.Unchecked
+		schemaCode = problem.Unchecked
 	}
 	r.await("database "+string(w.database)+", schema "+string(schemaCode)+", broker "+string(w.broker),
 		func(c report.Report) bool {
@@ -191,7 +192,7 @@ func requireReported(t *testing.T, r *relay, w badInput) {
 	if w.columns != nil {
 		require.Equal(t, w.columns, got.Schema.Details)
 	}
-	if w.schema == report.OK {
+	if w.schema == problem.OK {
 		r.await("the backlog", func(c report.Report) bool { return c.Backlog != nil && c.Backlog.Eligible == 200 })
 	}
 	require.Zero(t, got.Rates)
@@ -209,7 +210,7 @@ func TestSchemaWarningsAreReportedWhilePublishing(t *testing.T) {
 	f.consume()
 	r := f.start()
 	r.await("findings", func(c report.Report) bool { return len(c.Findings) > 0 })
-	require.Equal(t, []report.Code{"LeaseUnchecked", "IndexMissing"}, r.report().Findings)
+	require.Equal(t, []problem.Code{"LeaseUnchecked", "IndexMissing"}, r.report().Findings)
 	require.True(t, f.becomesTrue("SELECT count(*) = 200 FROM outbox WHERE status = 'SENT'", soon))
 	require.Contains(t, r.log(), "CREATE INDEX CONCURRENTLY")
 }
@@ -223,7 +224,7 @@ func TestInvalidSettingsExitWithEveryProblem(t *testing.T) {
 	f.settings.Kafka.BootstrapServers = []string{"kafka"}
 	r := f.start()
 	require.Equal(t, 1, r.awaitExit())
-	for _, problem := range []string{"batchSize:", "topic:", "kafka.bootstrapServers[0]:"} {
-		require.Contains(t, r.log(), problem)
+	for _, p := range []string{"batchSize:", "topic:", "kafka.bootstrapServers[0]:"} {
+		require.Contains(t, r.log(), p)
 	}
 }

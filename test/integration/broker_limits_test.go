@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/broker/admin"
@@ -109,7 +110,7 @@ func oneTopicLacksReplicas(f *fleet, cluster *kafka.Cluster) {
 	stop()
 	t.Logf("events of the working topic waited up to %s", longest)
 	require.Less(t, longest, time.Second+4*often)
-	require.Equal(t, []report.RefusingTopic{{Name: f.name, Code: report.BrokerFailed}}, r.report().RefusingTopics)
+	require.Equal(t, []report.RefusingTopic{{Name: f.name, Code: problem.BrokerFailed}}, r.report().RefusingTopics)
 	require.Zero(t, f.count("status IN ('SENT', 'FAILED')"))
 	require.NotContains(t, r.log(), "claiming stopped")
 

@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/test/volume"
 )
@@ -52,7 +53,7 @@ func TestWrongNewPasswordKeepsExistingSessions(t *testing.T) {
 	r.awaitLog("password authentication failed")
 	r.awaitPublishing()
 	require.Subset(t, f.sessions(), before, "the old sessions stay")
-	require.Equal(t, report.OK, r.report().Database.Code)
+	require.Equal(t, problem.OK, r.report().Database.Code)
 
 	// A changed user is picked up like a changed password.
 	const another = "another_user"
@@ -106,7 +107,7 @@ func TestRotatedPasswordNeedsNoRestart(t *testing.T) {
 	f.exec("ALTER ROLE " + f.role + " PASSWORD '" + rotated + "'")
 	endFault := f.faults.Begin("sessions ended", f.role)
 	f.exec("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '" + f.role + "'")
-	r.await("the refused password", func(c report.Report) bool { return c.Database.Code == report.AuthenticationFailed })
+	r.await("the refused password", func(c report.Report) bool { return c.Database.Code == problem.AuthenticationFailed })
 	f.write("uri", f.rotatedURI(rotated))
 	r.awaitRunning()
 	endFault()

@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/database/postgres"
@@ -156,7 +157,7 @@ func testFailoverFailsNoEvent(t *testing.T, preset settings.Preset) {
 	f.exec("ALTER SYSTEM SET default_transaction_read_only = on")
 	f.exec("SELECT pg_reload_conf()")
 	first.await("a server that takes writes", func(c report.Report) bool {
-		return c.State == report.Waiting && (c.Database.Code == report.ReadOnly || c.Database.Code == report.Unreachable)
+		return c.State == report.Waiting && (c.Database.Code == problem.ReadOnly || c.Database.Code == problem.Unreachable)
 	})
 	require.NoError(t, standby.Promote(t.Context()))
 	first.awaitRunning()

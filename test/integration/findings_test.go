@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -18,11 +19,11 @@ func TestBlockingFindingOfTheFullCheckStopsClaimsUntilItIsFixed(t *testing.T) {
 	r.await("the backlog", func(c report.Report) bool { return c.Backlog != nil })
 	f.exec(`ALTER TABLE outbox ADD publisher text, ADD CONSTRAINT named CHECK (status <> 'SENT' OR publisher IS NOT NULL);
 		INSERT INTO outbox (event_id, next_attempt_at) VALUES (gen_random_uuid(), now() + interval '1 hour')`)
-	r.await("the constraint", func(c report.Report) bool { return c.Schema.Code == report.StatusNotAllowed })
+	r.await("the constraint", func(c report.Report) bool { return c.Schema.Code == problem.StatusNotAllowed })
 	f.consume()
 	f.produce(20)
 	require.Zero(t, f.count("generation > 0"))
-	require.Equal(t, report.StatusNotAllowed, r.report().Schema.Code)
+	require.Equal(t, problem.StatusNotAllowed, r.report().Schema.Code)
 	f.exec("ALTER TABLE outbox DROP CONSTRAINT named; DELETE FROM outbox WHERE next_attempt_at > now() + interval '30 minutes'")
 	require.Empty(t, f.requireDelivered().Duplicates)
 }

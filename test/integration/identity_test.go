@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/authority"
@@ -86,23 +87,23 @@ func TestIAMProblemsAreReported(t *testing.T) {
 	t.Parallel()
 	f, aws := newQueueFleet(t), testnet.NewAWS(t, time.Hour)
 	f.useIAM(aws)
-	awaitBoth := func(r *relay, code report.Code, details ...string) {
+	awaitBoth := func(r *relay, code problem.Code, details ...string) {
 		r.await(string(code), func(c report.Report) bool { return c.Database.Code == code && c.Broker.Code == code })
 		require.Equal(t, [][]string{details, details}, [][]string{r.report().Database.Details, r.report().Broker.Details})
 	}
 	r := f.start()
-	awaitBoth(r, report.CredentialsMissing, report.DetailIdentity)
+	awaitBoth(r, problem.CredentialsMissing, problem.DetailIdentity)
 	r.kill()
 
 	f.environment = aws.IRSA()
 	aws.Fail(http.StatusForbidden)
 	r = f.start()
-	awaitBoth(r, report.AuthenticationFailed, report.DetailIdentity)
+	awaitBoth(r, problem.AuthenticationFailed, problem.DetailIdentity)
 	aws.Fail(0)
 	r.awaitRunning()
 	r.kill()
 
 	f.settings.Database.Identity.AWS.Region = "us-east-1"
-	awaitBoth(f.start(), report.AuthenticationFailed)
+	awaitBoth(f.start(), problem.AuthenticationFailed)
 	f.secrets = append(f.secrets, aws.Secrets()...)
 }

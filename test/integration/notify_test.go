@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/load"
@@ -47,7 +48,7 @@ func (f *fleet) awaitSent() {
 	require.True(f.t, f.becomesTrue("SELECT NOT EXISTS (SELECT 1 FROM "+f.tables.WithStatus()+" AS o WHERE status <> 'SENT')", soon))
 }
 
-func (r *relay) awaitNotifications(want report.Code) {
+func (r *relay) awaitNotifications(want problem.Code) {
 	r.f.t.Helper()
 	r.await("notifications "+string(want), func(c report.Report) bool { return c.Notifications == want })
 }
@@ -62,7 +63,7 @@ func testNotificationsWakeARelay(t *testing.T, preset settings.Preset) {
 	f := newNotifiedFleet(t, preset)
 	f.consume()
 	r := f.start()
-	r.awaitNotifications(report.OK)
+	r.awaitNotifications(problem.OK)
 	const commits = 20
 	for range commits {
 		f.commit()
@@ -98,17 +99,17 @@ func testDroppedNotifyTriggerIsReportedAndFallsBackToPolling(t *testing.T, prese
 	f := newNotifiedFleet(t, preset)
 	f.consume()
 	r := f.start()
-	r.awaitNotifications(report.OK)
+	r.awaitNotifications(problem.OK)
 	f.exec("DROP TRIGGER outbox_notify ON outbox; DROP FUNCTION outbox_notify")
-	f.commitUntil(r, report.NotAnnounced)
+	f.commitUntil(r, problem.NotAnnounced)
 	require.Contains(t, r.log(), "new rows arrive without a notification")
 	require.Equal(t, report.Running, r.report().State)
 	f.exec(documentedTrigger(t))
-	f.commitUntil(r, report.OK)
+	f.commitUntil(r, problem.OK)
 	f.requireDelivered()
 }
 
-func (f *fleet) commitUntil(r *relay, want report.Code) {
+func (f *fleet) commitUntil(r *relay, want problem.Code) {
 	f.t.Helper()
 	for until := time.Now().Add(2 * soon); time.Now().Before(until); {
 		f.commit()
@@ -124,14 +125,14 @@ func TestLostListenConnectionIsReportedAndFallsBackToPolling(t *testing.T) {
 	f := newNotifiedFleet(t, settings.PresetRelayfleet)
 	f.consume()
 	r := f.start()
-	r.awaitNotifications(report.OK)
+	r.awaitNotifications(problem.OK)
 	f.exec("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database() AND query LIKE '/* relayfleet:listen */%'")
-	r.awaitNotifications(report.NotHeard)
+	r.awaitNotifications(problem.NotHeard)
 	for range 3 {
 		f.commit()
 	}
 	require.Contains(t, r.log(), "notifications unavailable")
-	r.awaitNotifications(report.OK)
+	r.awaitNotifications(problem.OK)
 	f.commit()
 	f.requireDelivered()
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -29,7 +30,7 @@ func testBrokerOutageCostsNoAttempt(t *testing.T, preset settings.Preset) {
 	endFault := f.faults.Begin("broker down", "broker")
 	require.NoError(t, broker.KillBroker(t.Context(), 0))
 	r.await("the broker's absence", func(c report.Report) bool {
-		return c.State == report.Waiting && c.Broker.Code == report.Unreachable && c.Database.Code == report.OK
+		return c.State == report.Waiting && c.Broker.Code == problem.Unreachable && c.Database.Code == problem.OK
 	})
 	if f.tables.ByShard() {
 		r.awaitShards(0)
@@ -63,7 +64,7 @@ func testDatabaseCrashCostsNoAttempt(t *testing.T, preset settings.Preset) {
 	endFault := f.faults.Begin("database down", "database")
 	require.NoError(t, database.StopImmediate(t.Context()))
 	r.await("the database's absence", func(c report.Report) bool {
-		return c.State == report.Waiting && c.Database.Code == report.Unreachable && c.Broker.Code == report.OK
+		return c.State == report.Waiting && c.Database.Code == problem.Unreachable && c.Broker.Code == problem.OK
 	})
 	require.NoError(t, database.Resume(t.Context()))
 	r.awaitRunning()
@@ -124,7 +125,7 @@ func TestRelayStaysReadyDuringOutage(t *testing.T) {
 	require.Eventually(t, func() bool { ready, err := r.Ready(t.Context()); return err == nil && ready }, soon, often)
 	require.NoError(t, broker.Admin().DeleteTopic(t.Context(), f.name))
 	f.produce(100)
-	r.await("the missing topic", func(c report.Report) bool { return c.Broker.Code == report.TopicMissing })
+	r.await("the missing topic", func(c report.Report) bool { return c.Broker.Code == problem.TopicMissing })
 	ready, err := r.Ready(t.Context())
 	require.NoError(t, err)
 	require.True(t, ready, "readiness is latched")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/testnet"
@@ -36,7 +37,7 @@ func TestRelaySurvivesOversizedDatabaseResponse(t *testing.T) {
 	r := f.start()
 	r.await("a database failure", func(c report.Report) bool {
 		// The relay may see only a closed connection.
-		return c.State == report.Waiting && (c.Database.Code == report.DatabaseFailed || c.Database.Code == report.Unreachable)
+		return c.State == report.Waiting && (c.Database.Code == problem.DatabaseFailed || c.Database.Code == problem.Unreachable)
 	})
 	proxy.OnResponse(nil)
 	proxy.CloseConnections()
@@ -57,7 +58,7 @@ func TestRelaySurvivesOversizedBrokerResponse(t *testing.T) {
 	proxy.OnResponse(testnet.Flood(1 << 30))
 	r := f.start()
 	for range 2 {
-		r.await("a broker failure", func(c report.Report) bool { return c.State == report.Waiting && c.Broker.Code != report.OK })
+		r.await("a broker failure", func(c report.Report) bool { return c.State == report.Waiting && c.Broker.Code != problem.OK })
 		proxy.OnResponse(nil)
 		r.awaitRunning()
 		f.produce(200)
@@ -65,7 +66,7 @@ func TestRelaySurvivesOversizedBrokerResponse(t *testing.T) {
 		proxy.OnResponse(testnet.Flood(1 << 30))
 		f.produce(200)
 	}
-	r.await("a broker failure", func(c report.Report) bool { return c.State == report.Waiting && c.Broker.Code != report.OK })
+	r.await("a broker failure", func(c report.Report) bool { return c.State == report.Waiting && c.Broker.Code != problem.OK })
 	proxy.OnResponse(nil)
 	f.requireDelivered()
 	r.requireWithinDefaultMemory()

@@ -10,11 +10,12 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-func (r *relay) awaitTable(code report.Code) {
+func (r *relay) awaitTable(code problem.Code) {
 	r.f.t.Helper()
 	r.await("table "+string(code), func(c report.Report) bool { return c.Table.Code == code })
 }
@@ -69,7 +70,7 @@ func testSecondFleetWaitsUntilFirstIsGone(t *testing.T, preset settings.Preset) 
 	f.settings.Topic = "elsewhere"
 	f.settings.Mapping.Columns.Topic = new("")
 	second := f.start()
-	second.awaitTable(report.TableOwnedBy)
+	second.awaitTable(problem.TableOwnedBy)
 	f.produce(2000)
 	require.Empty(t, f.requireDelivered().Duplicates)
 	reported := second.report()
@@ -81,9 +82,9 @@ func testSecondFleetWaitsUntilFirstIsGone(t *testing.T, preset settings.Preset) 
 	require.False(t, ready, "a rollout onto another fleet's table must not proceed")
 
 	first.kill()
-	second.awaitTable(report.OK)
+	second.awaitTable(problem.OK)
 	third := f.start()
-	third.awaitTable(report.OK) // It belongs to the second fleet.
+	third.awaitTable(problem.OK) // It belongs to the second fleet.
 }
 
 // The ordering mode changes while relays are stopped, killed and frozen in the middle of batches. Relays with one
@@ -104,7 +105,7 @@ func TestPreviousAndNewConfigurationNeverClaimTogether(t *testing.T) {
 	f.settings.Ordering = settings.Ordering{Mode: settings.OrderKey}
 	updated := []*relay{f.start(), f.start()}
 	for _, r := range updated {
-		r.awaitTable(report.RelaysOfBefore)
+		r.awaitTable(problem.RelaysOfBefore)
 		require.Eventually(t, func() bool { ready, err := r.Ready(t.Context()); return err == nil && ready }, soon, often,
 			"the roll-out takes the old ones away only when the new ones are ready")
 	}
@@ -119,7 +120,7 @@ func TestPreviousAndNewConfigurationNeverClaimTogether(t *testing.T) {
 	}
 	require.NoError(t, old[0].Thaw())
 	endFault()
-	old[0].awaitTable(report.RelaysOfBefore)
+	old[0].awaitTable(problem.RelaysOfBefore)
 	require.True(t, f.becomesTrue("SELECT count(DISTINCT contract) = 2 FROM claimed_by", soon))
 	require.Len(t, f.contractSequence(), 2, "the frozen one has claimed again")
 	f.requireHandoverAfter(end)

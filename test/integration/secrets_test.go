@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/authority"
@@ -25,43 +26,43 @@ const secretPrefix = `?#/@:%&=+,"\ü s3cret`
 type login struct {
 	name      string
 	configure func(f *fleet)
-	reports   report.Code
+	reports   problem.Code
 }
 
 func logins() []login {
 	return []login{
-		{"a password", func(f *fleet) { f.logInAs(secretPrefix+"Right", secretPrefix+"Right") }, report.OK},
-		{"a wrong password", func(f *fleet) { f.logInAs(secretPrefix+"Right", secretPrefix+"Wrong") }, report.AuthenticationFailed},
+		{"a password", func(f *fleet) { f.logInAs(secretPrefix+"Right", secretPrefix+"Right") }, problem.OK},
+		{"a wrong password", func(f *fleet) { f.logInAs(secretPrefix+"Right", secretPrefix+"Wrong") }, problem.AuthenticationFailed},
 		{"a certificate", func(f *fleet) {
 			own := f.certificate(trusted)
 			f.useCertificate(own.Certificate, own.Key)
-		}, report.OK},
+		}, problem.OK},
 		{"a certificate from an untrusted authority", func(f *fleet) {
 			untrusted, err := authority.New("stranger")
 			require.NoError(f.t, err)
 			own := f.certificate(untrusted)
 			f.useCertificate(own.Certificate, own.Key)
-		}, report.TLSFailed},
+		}, problem.TLSFailed},
 		{"the key of another certificate", func(f *fleet) {
 			f.useCertificate(f.certificate(trusted).Certificate, f.certificate(trusted).Key)
-		}, report.CredentialsInvalid},
+		}, problem.CredentialsInvalid},
 		{"a malformed key", func(f *fleet) {
 			f.secrets = append(f.secrets, secretPrefix+"Key")
 			f.useCertificate(f.certificate(trusted).Certificate, []byte(secretPrefix+"Key"))
-		}, report.CredentialsInvalid},
+		}, problem.CredentialsInvalid},
 		{"a client secret that is refused", func(f *fleet) {
 			f.useOAuth(func(w http.ResponseWriter, secret string) {
 				w.WriteHeader(http.StatusUnauthorized)
 				fmt.Fprintf(w, `{"error": "invalid_client", "error_description": "no such secret: %s"}`, secret)
 			})
-		}, report.AuthenticationFailed},
+		}, problem.AuthenticationFailed},
 		{"a token that the broker refuses", func(f *fleet) {
 			const token = "eyJhbGciOiJub25lIn0.eyJzdWIiOiJyZWxheSJ9.c2lnbmF0dXJl"
 			f.secrets = append(f.secrets, token)
 			f.useOAuth(func(w http.ResponseWriter, _ string) {
 				_ = json.NewEncoder(w).Encode(map[string]any{"access_token": token, "token_type": "bearer", "expires_in": 3600})
 			})
-		}, report.AuthenticationFailed},
+		}, problem.AuthenticationFailed},
 	}
 }
 
@@ -77,8 +78,8 @@ func TestLogsAndReportsContainNoSecret(t *testing.T) {
 			f.write("uri", f.rotatedURI(secretPrefix+"Role"))
 			l.configure(f)
 			r := f.start()
-			r.await("the result of the login", func(c report.Report) bool { return c.Database.Code == report.OK && c.Broker.Code == l.reports })
-			if l.reports == report.OK {
+			r.await("the result of the login", func(c report.Report) bool { return c.Database.Code == problem.OK && c.Broker.Code == l.reports })
+			if l.reports == problem.OK {
 				f.produce(100)
 				f.consume()
 				f.requireDelivered()

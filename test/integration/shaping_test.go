@@ -21,6 +21,7 @@ import (
 	tracepb "go.opentelemetry.io/proto/slim/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/testnet"
@@ -76,7 +77,7 @@ func (f *fleet) awaitCount(count int64, where string) {
 	require.Eventually(f.t, func() bool { return f.count(where) == count }, soon, often, where)
 }
 
-func (r *relay) awaitRegistry(code report.Code) {
+func (r *relay) awaitRegistry(code problem.Code) {
 	r.f.t.Helper()
 	r.await("registry "+string(code), func(c report.Report) bool { return c.SchemaRegistry != nil && c.SchemaRegistry.Code == code })
 }
@@ -95,7 +96,7 @@ func TestRegistryOutageUsesNoAttemptAndAMisfitFailsAlone(t *testing.T) {
 		fake, proxy := f.useRegistry()
 		f.settings.Retry = settings.Retry{MaxAttempts: 1, MaxAgeSeconds: new(0)} // One counted attempt would fail an event.
 		r := f.start()
-		r.awaitRegistry(report.SubjectMissing)
+		r.awaitRegistry(problem.SubjectMissing)
 		f.exec(`INSERT INTO outbox (key, payload) VALUES ('a', '{"n": 1}'), ('bad', '{"n": 77.5}'), ('bad', '{"n": 2}'), ('b', '{"n": 3}')`)
 		isReady, err := r.Ready(t.Context())
 		require.NoError(t, err)
@@ -107,13 +108,13 @@ func TestRegistryOutageUsesNoAttemptAndAMisfitFailsAlone(t *testing.T) {
 		proxy.SetDown(true)
 		fake.SeedSchema(f.name+"-value", 2, 2, sr.Schema{Schema: `{"type":"record","name":"R","fields":[{"name":"n","type":"int"},{"name":"m","type":"int","default":0}]}`})
 		f.exec(`INSERT INTO outbox (key, payload) VALUES ('a', '{"n": 4, "m": 5}'), ('a', '{"n": 6}'), ('b', '{"n": 7}')`)
-		r.awaitRegistry(report.Unreachable)
+		r.awaitRegistry(problem.Unreachable)
 		f.awaitCount(3, "status = 'SENT'")
 		f.awaitCount(1, "last_error LIKE 'the event''s schema cannot be read now%' AND status <> 'FAILED'")
 		require.Equal(t, report.Running, r.report().State)
 
 		proxy.SetDown(false)
-		r.awaitRegistry(report.OK)
+		r.awaitRegistry(problem.OK)
 		f.awaitCount(5, "status = 'SENT'")
 		records := f.records(5)
 		require.Equal(t, []string{"000000000102", "0000000002080a", "00000000020c00"}, valuesOf(records["a"]))
@@ -231,7 +232,7 @@ func TestExactlyOnceRepeatWaitsForItsSchema(t *testing.T) {
 		return isDown
 	})
 	r := f.start()
-	r.awaitRegistry(report.SubjectUnavailable)
+	r.awaitRegistry(problem.SubjectUnavailable)
 	const entry = "SELECT failed_repeats, generation FROM relayfleet_journal WHERE entry IS NOT NULL"
 	var failedRepeats, first, last int
 	require.NoError(t, f.owner.QueryRow(t.Context(), entry).Scan(nil, &first))

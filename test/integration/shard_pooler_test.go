@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/test/database/pgbouncer"
 )
@@ -40,7 +41,7 @@ func TestShardsBehindTransactionPoolerNameTheCause(t *testing.T) {
 	f.produce(100)
 	r := f.start()
 	r.await("the pooler", func(c report.Report) bool {
-		return c.State == report.Waiting && c.Database.Code == report.PoolingMismatch
+		return c.State == report.Waiting && c.Database.Code == problem.PoolingMismatch
 	})
 	r.awaitLog("a pooler in transaction mode")
 	require.Contains(t, r.log(), "session mode", "the advice must fit claims by shard")

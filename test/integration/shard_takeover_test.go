@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/test/load"
 	"github.com/relayfleet/relayfleet/test/testnet"
@@ -150,7 +151,7 @@ func TestRelayThatCannotReachBrokerGivesUpItsShards(t *testing.T) {
 
 	proxy.Cut()
 	f.produce(300)
-	cutOff.await("the broker's absence", func(c report.Report) bool { return c.Broker.Code == report.Unreachable })
+	cutOff.await("the broker's absence", func(c report.Report) bool { return c.Broker.Code == problem.Unreachable })
 	other.awaitShards(shards.Count)
 	f.requireDelivered()
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/test/database/pgbouncer"
 )
@@ -29,9 +30,9 @@ func TestTableChangesBehindASessionPooler(t *testing.T) {
 		INSERT INTO outbox OVERRIDING SYSTEM VALUE SELECT * FROM old; ALTER TABLE outbox ALTER id RESTART 100000;
 		GRANT SELECT, UPDATE ON outbox TO PUBLIC`)
 	f.produce(200)
-	r.await("the missing primary key", func(c report.Report) bool { return c.Schema.Code == report.IDNotUnique })
+	r.await("the missing primary key", func(c report.Report) bool { return c.Schema.Code == problem.IDNotUnique })
 	require.Zero(t, f.count("id >= 100000 AND generation > 0"))
 	f.exec("ALTER TABLE outbox ADD PRIMARY KEY (id)")
 	require.Empty(t, f.requireDelivered().Duplicates)
-	r.await("the new table's findings", func(c report.Report) bool { return slices.Contains(c.Findings, report.IndexMissing) })
+	r.await("the new table's findings", func(c report.Report) bool { return slices.Contains(c.Findings, problem.IndexMissing) })
 }

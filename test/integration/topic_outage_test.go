@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/broker/admin"
@@ -46,12 +47,12 @@ func TestMissingFleetTopicStopsNoOtherTopic(t *testing.T) {
 		f.settings.Topic = f.name
 		f.produce(500)
 		r := f.start()
-		r.await("the only topic is missing", func(c report.Report) bool { return c.Broker.Code == report.TopicMissing })
+		r.await("the only topic is missing", func(c report.Report) bool { return c.Broker.Code == problem.TopicMissing })
 		require.Zero(t, f.count("last_error IS NOT NULL"))
 
 		f.publishBeside(working)
 		r.await("the topic is named", func(c report.Report) bool {
-			return c.Broker.Code == report.OK && len(c.RefusingTopics) == 1 && c.RefusingTopics[0] == report.RefusingTopic{Name: f.name, Code: report.TopicMissing}
+			return c.Broker.Code == problem.OK && len(c.RefusingTopics) == 1 && c.RefusingTopics[0] == report.RefusingTopic{Name: f.name, Code: problem.TopicMissing}
 		})
 		r.awaitLog(`"topic":"` + f.name + `","code":"TopicMissing"`)
 

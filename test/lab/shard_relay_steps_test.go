@@ -10,7 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // shardRelay is a simulated relay.
@@ -39,7 +39,7 @@ func (m *shardMachine) startStore(r *shardRelay) {
 }
 
 func (m *shardMachine) requireExpected(r *shardRelay, err error) {
-	if err != nil && r.mayFail && outbox.Classify(err).Code == report.Unreachable {
+	if err != nil && r.mayFail && outbox.Classify(err).Code == problem.Unreachable {
 		r.mayFail = false
 		return
 	}

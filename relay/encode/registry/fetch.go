@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/sr"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/secret"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -29,7 +29,7 @@ var (
 type unusableError struct{ error }
 
 // probe asks for what needs no permission on a subject. A registry without that call proves itself by not finding a subject.
-func (r *Registry) probe(ctx context.Context) *report.Problem {
+func (r *Registry) probe(ctx context.Context) *problem.Problem {
 	var types []string
 	err := r.client.Do(ctx, http.MethodGet, "/schemas/types", nil, &types)
 	if statusOf(err) == http.StatusNotFound {
@@ -142,7 +142,7 @@ func isNotFound(err error) bool {
 }
 
 // explain returns nil for nil.
-func (r *Registry) explain(key Key, err error) *report.Problem {
+func (r *Registry) explain(key Key, err error) *problem.Problem {
 	if err == nil {
 		return nil
 	}
@@ -153,27 +153,27 @@ func (r *Registry) explain(key Key, err error) *report.Problem {
 		name = "the schema of a framed payload" // Its id is a part of the payload.
 	}
 	if isNotFound(err) {
-		return &report.Problem{Code: report.SubjectMissing, Err: fmt.Errorf("the schema registry does not have %s", name)}
+		return problem.WithCode(problem.SubjectMissing, fmt.Errorf("the schema registry does not have %s", name))
 	}
 	if unusable, ok := errors.AsType[unusableError](err); ok {
-		return &report.Problem{Code: report.SchemaUnusable, Err: fmt.Errorf("the schema of %s cannot be used: %.300s", name, unusable.Error())}
+		return problem.WithCode(problem.SchemaUnusable, fmt.Errorf("the schema of %s cannot be used: %.300s", name, unusable.Error()))
 	}
-	problem := explainRequest(err)
-	return &report.Problem{Code: problem.Code, Details: problem.Details, Err: fmt.Errorf("read %s: %w", name, problem.Err)}
+	p := explainRequest(err)
+	return problem.WithCode(p.Code, fmt.Errorf("read %s: %w", name, p.Err), p.Details...)
 }
 
-func explainRequest(err error) *report.Problem {
-	if problem := secret.HTTPProblem(err); problem != nil {
-		return problem
+func explainRequest(err error) *problem.Problem {
+	if p := secret.HTTPProblem(err); p != nil {
+		return p
 	}
 	switch status := statusOf(err); {
 	case status == 0:
-		return &report.Problem{Code: report.NotARegistry, Err: errors.New("the response is incomplete, or not that of a schema registry: check the path of schemaRegistry.url")}
+		return problem.WithCode(problem.NotARegistry, errors.New("the response is incomplete, or not that of a schema registry: check the path of schemaRegistry.url"))
 	case status == http.StatusUnauthorized || status == http.StatusForbidden:
-		return &report.Problem{Code: report.AuthenticationFailed, Err: fmt.Errorf("the schema registry answers %d", status)}
+		return problem.WithCode(problem.AuthenticationFailed, fmt.Errorf("the schema registry answers %d", status))
 	case status == http.StatusTooManyRequests || status == http.StatusRequestTimeout || status >= http.StatusInternalServerError:
-		return &report.Problem{Code: report.Unreachable, Err: fmt.Errorf("the schema registry answers %d", status)}
+		return problem.WithCode(problem.Unreachable, fmt.Errorf("the schema registry answers %d", status))
 	default:
-		return &report.Problem{Code: report.NotARegistry, Err: fmt.Errorf("the server answers %d: check scheme and path of schemaRegistry.url", status)}
+		return problem.WithCode(problem.NotARegistry, fmt.Errorf("the server answers %d: check scheme and path of schemaRegistry.url", status))
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 const (
@@ -24,7 +24,7 @@ const (
 func (r *Registry) Check(ctx context.Context) error {
 	outage := r.probe(ctx)
 	if ctx.Err() != nil {
-		return &report.Problem{Code: report.Unreachable, Err: context.Cause(ctx)}
+		return problem.WithCode(problem.Unreachable, context.Cause(ctx))
 	}
 	r.mu.Lock()
 	r.outage = outage
@@ -35,16 +35,16 @@ func (r *Registry) Check(ctx context.Context) error {
 		}
 	}
 	if ctx.Err() != nil {
-		return &report.Problem{Code: report.Unreachable, Err: context.Cause(ctx)}
+		return problem.WithCode(problem.Unreachable, context.Cause(ctx))
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.reportHealth()
-	problem := r.problemOfFleet()
-	if r.hasWorked = r.hasWorked || problem == nil; problem == nil || r.hasWorked && r.hasSchema() {
+	p := r.problemOfFleet()
+	if r.hasWorked = r.hasWorked || p == nil; p == nil || r.hasWorked && r.hasSchema() {
 		return nil
 	}
-	return problem
+	return p
 }
 
 // Refresh reads some of the subjects that are old or have failed; call it after Check.
@@ -88,7 +88,7 @@ func (r *Registry) forgetFailures(unusedFor time.Duration) {
 	})
 }
 
-func (r *Registry) problemOfFleet() *report.Problem {
+func (r *Registry) problemOfFleet() *problem.Problem {
 	if r.outage != nil {
 		return r.outage
 	}
@@ -101,8 +101,8 @@ func (r *Registry) problemOfFleet() *report.Problem {
 }
 
 func (r *Registry) reportHealth() {
-	if problem := r.problemOfFleet(); problem != nil {
-		r.report(problem)
+	if p := r.problemOfFleet(); p != nil {
+		r.report(p)
 		return
 	}
 	for _, e := range r.entries {
@@ -115,23 +115,23 @@ func (r *Registry) reportHealth() {
 }
 
 // reportWaitingEvents is reportHealth without a look at all entries, since each refused batch calls it.
-func (r *Registry) reportWaitingEvents(cause *report.Problem) {
-	if problem := r.problemOfFleet(); problem != nil {
-		r.report(problem)
+func (r *Registry) reportWaitingEvents(cause *problem.Problem) {
+	if p := r.problemOfFleet(); p != nil {
+		r.report(p)
 	} else {
 		r.report(subjectUnavailable(cause))
 	}
 }
 
-func subjectUnavailable(cause *report.Problem) *report.Problem {
-	return &report.Problem{Code: report.SubjectUnavailable, Err: fmt.Errorf("some events wait: %w", cause.Err)}
+func subjectUnavailable(cause *problem.Problem) *problem.Problem {
+	return problem.WithCode(problem.SubjectUnavailable, fmt.Errorf("some events wait: %w", cause.Err))
 }
 
-func (r *Registry) report(problem *report.Problem) {
+func (r *Registry) report(p *problem.Problem) {
 	last := r.reported
-	isSame := problem == last || problem != nil && last != nil && problem.Code == last.Code && slices.Equal(problem.Details, last.Details)
+	isSame := p == last || p != nil && last != nil && p.Code == last.Code && slices.Equal(p.Details, last.Details)
 	if !isSame || !r.isReported {
-		r.reported, r.isReported = problem, true
-		r.config.Changed(problem)
+		r.reported, r.isReported = p, true
+		r.config.Changed(p)
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/sr"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/secret"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -31,7 +31,7 @@ type Config struct {
 	// MaxBackoff is the longest time between two attempts of an event.
 	MaxBackoff time.Duration
 	// Changed gets the registry's problem, or nil, at the first check and after each change. It must not call the Registry.
-	Changed func(*report.Problem)
+	Changed func(*problem.Problem)
 	// ReloadFailed is told why changed credential files are not used.
 	ReloadFailed func(error)
 }
@@ -51,11 +51,11 @@ type Registry struct {
 	mu      sync.Mutex
 	entries map[Key]*entry
 	// outage is the problem of the registry as a whole.
-	outage *report.Problem
+	outage *problem.Problem
 	// hasWorked: a Check has found no problem.
 	hasWorked bool
 	// reported is the last argument of Changed, once isReported.
-	reported   *report.Problem
+	reported   *problem.Problem
 	isReported bool
 }
 
@@ -65,7 +65,7 @@ type entry struct {
 	schema *Schema
 	// readAt is when the last read began, and problem its failure.
 	readAt  time.Time
-	problem *report.Problem
+	problem *problem.Problem
 	// failedAt is when that read ended, and refusedAt when the problem last kept an event back.
 	failedAt, refusedAt time.Time
 }
@@ -82,14 +82,14 @@ func New(c Config) (*Registry, error) {
 
 // Failure says why there is no schema.
 type Failure struct {
-	*report.Problem
+	*problem.Problem
 
 	// IsOutage is false if the events are at fault (invariant 3).
 	IsOutage bool
 }
 
 // NoTime is the Failure of a read that its batch cannot wait for.
-var NoTime = &Failure{&report.Problem{Code: report.Unreachable, Err: errors.New("the batch has used up its time for reading schemas")}, true}
+var NoTime = &Failure{problem.WithCode(problem.Unreachable, errors.New("the batch has used up its time for reading schemas")), true}
 
 // Read is Cached after a request, and returns a schema or a failure.
 func (r *Registry) Read(ctx context.Context, key Key, notBefore time.Time) (*Schema, *Failure) {
@@ -124,8 +124,8 @@ func (r *Registry) Cached(key Key, notBefore time.Time) (*Schema, *Failure) {
 }
 
 // isFinal is true for what the registry has said about a schema, as opposed to a failure to ask it.
-func isFinal(p *report.Problem) bool {
-	return p.Code == report.SubjectMissing || p.Code == report.SchemaUnusable
+func isFinal(p *problem.Problem) bool {
+	return p.Code == problem.SubjectMissing || p.Code == problem.SchemaUnusable
 }
 
 func (r *Registry) read(ctx context.Context, key Key) {
@@ -145,8 +145,8 @@ func (r *Registry) read(ctx context.Context, key Key) {
 func (r *Registry) store(key Key, began time.Time, schema *Schema, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if problem := secret.HTTPProblem(err); problem != nil {
-		r.outage = problem
+	if p := secret.HTTPProblem(err); p != nil {
+		r.outage = p
 		r.reportHealth()
 	}
 	if len(r.entries) >= maxFailures {

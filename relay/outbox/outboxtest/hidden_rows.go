@@ -9,7 +9,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // hiddenRows changes what one running relay sees. Each case starts from the state that the previous fix has left.
@@ -33,7 +33,7 @@ func hiddenRows(t *testing.T, subject Subject) {
 		exec(InsertSQL("a1 b1"))
 		_, err := r.store.Claim(t.Context(), r.Request)
 		require.Error(t, err, test.hide)
-		require.Equal(t, report.RowSecurity, outbox.Classify(err).Code, test.hide)
+		require.Equal(t, problem.RowSecurity, outbox.Classify(err).Code, test.hide)
 		exec(test.fix)
 		r.Await("a1 b1")
 	}

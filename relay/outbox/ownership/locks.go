@@ -12,7 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // lockKind is hashed into a lock's key, so relays of all versions must agree on these strings.
@@ -93,7 +93,7 @@ func relatedTables(ctx context.Context, q outbox.Querier, t outbox.Table) (all [
 		}
 	}
 	if err == nil && len(all) == 0 {
-		err = &outbox.Problem{Code: report.TableMissing, Err: errors.New("there is no such table")}
+		err = &problem.Problem{Code: problem.TableMissing, Err: errors.New("there is no such table")}
 	}
 	return all, root, err
 }

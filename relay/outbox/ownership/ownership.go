@@ -14,7 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -78,7 +78,7 @@ func New(db *outbox.DB, config Config) *Ownership { return &Ownership{db: db, co
 func (o *Ownership) KeepEvery() time.Duration { return o.config.idleTimeout() * 4 / 15 }
 
 // Keep acquires or confirms ownership. Call it at the interval KeepEvery, also after errors. The error is an
-// *outbox.Problem: TableOwnedBy, RelaysOfBefore, or a database error.
+// *problem.Problem: TableOwnedBy, RelaysOfBefore, or a database error.
 func (o *Ownership) Keep(ctx context.Context) error {
 	o.talking.Lock()
 	defer o.talking.Unlock()
@@ -92,16 +92,16 @@ func (o *Ownership) Keep(ctx context.Context) error {
 		return nil
 	}
 	err := o.acquire(ctx)
-	problem := o.db.Classify(err)
+	p := o.db.Classify(err)
 	switch {
 	case err == nil:
 		o.waiting = waiting{}
 		return nil
-	case problem.Code != report.TableOwnedBy && problem.Code != report.RelaysOfBefore:
+	case p.Code != problem.TableOwnedBy && p.Code != problem.RelaysOfBefore:
 		o.end(ctx)
 		o.waiting.unownedSince = time.Time{} // The table may have had an owner during the error.
 	}
-	return fmt.Errorf("acquire table ownership: %w", problem)
+	return fmt.Errorf("acquire table ownership: %w", p)
 }
 
 // keepWithoutLocks only waits, once, for the leases of previous relays.
@@ -262,13 +262,13 @@ func (o *Ownership) checkLeasesExpired(ctx context.Context, q outbox.Querier) er
 }
 
 func ownedBy(fleet uint32) error {
-	return &outbox.Problem{
-		Code: report.TableOwnedBy, Details: []string{fmt.Sprintf("%08x", fleet)}, Err: errors.New("another fleet owns the table: this one takes over when those relays have stopped"),
+	return &problem.Problem{
+		Code: problem.TableOwnedBy, Details: []string{fmt.Sprintf("%08x", fleet)}, Err: errors.New("another fleet owns the table: this one takes over when those relays have stopped"),
 	}
 }
 
 func previousRelaysActive(text string) error {
-	return &outbox.Problem{Code: report.RelaysOfBefore, Err: errors.New(text)}
+	return &problem.Problem{Code: problem.RelaysOfBefore, Err: errors.New(text)}
 }
 
 // lock takes the locks, which outlive the transaction.
@@ -311,7 +311,7 @@ func (o *Ownership) QueueCheck(batch *pgx.Batch) {
 		err := row.Scan(nil)
 		if reason := outbox.GuardReason(err); reason != "" {
 			o.sessionID.CompareAndSwap(sessionID, 0) // Keep may already have opened a new session.
-			return &outbox.Problem{Code: report.TableNotOwned, Err: errors.New("table ownership lost: " + reason)}
+			return &problem.Problem{Code: problem.TableNotOwned, Err: errors.New("table ownership lost: " + reason)}
 		}
 		return err
 	})

@@ -14,7 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/database/pgbouncer"
 )
@@ -60,25 +60,25 @@ func (r relay) requireOwns() {
 	require.NoError(r, r.Keep(r.Context()))
 }
 
-func (r relay) requireRefused(code report.Code, details ...string) {
+func (r relay) requireRefused(code problem.Code, details ...string) {
 	r.Helper()
-	problem := outbox.Classify(r.Keep(r.Context()))
-	require.NotNil(r, problem)
-	require.Equal(r, code, problem.Code, "%v", problem)
+	p := outbox.Classify(r.Keep(r.Context()))
+	require.NotNil(r, p)
+	require.Equal(r, code, p.Code, "%v", p)
 	if len(details) > 0 {
-		require.Equal(r, details, problem.Details)
+		require.Equal(r, details, p.Details)
 	}
 }
 
 // awaitOwns retries Keep, and accepts only the given code until it succeeds.
-func (r relay) awaitOwns(meanwhile report.Code) {
+func (r relay) awaitOwns(meanwhile problem.Code) {
 	r.Helper()
 	for until := time.Now().Add(waitTimeout); time.Now().Before(until); time.Sleep(pollInterval) {
-		problem := outbox.Classify(r.Keep(r.Context()))
-		if problem == nil {
+		p := outbox.Classify(r.Keep(r.Context()))
+		if p == nil {
 			return
 		}
-		require.Equal(r, meanwhile, problem.Code, "%v", problem)
+		require.Equal(r, meanwhile, p.Code, "%v", p)
 	}
 	require.Fail(r, "the relay never acquired the table")
 }
@@ -105,7 +105,7 @@ func (r relay) requireClaims() {
 
 func (r relay) requireClaimsNothing() {
 	r.Helper()
-	require.Equal(r, report.TableNotOwned, outbox.Classify(r.claim(r.Context(), "SELECT 1")).Code)
+	require.Equal(r, problem.TableNotOwned, outbox.Classify(r.claim(r.Context(), "SELECT 1")).Code)
 }
 
 func TestSecondFleetIsRefusedUntilOwnerLeaves(t *testing.T) {
@@ -118,24 +118,24 @@ func TestSecondFleetIsRefusedUntilOwnerLeaves(t *testing.T) {
 	second.requireOwns()
 	first.requireClaims()
 	second.requireClaims()
-	other.requireRefused(report.TableOwnedBy, "00000001") // The owner's tag.
+	other.requireRefused(problem.TableOwnedBy, "00000001") // The owner's tag.
 	other.requireClaimsNothing()
 
 	first.End(t.Context())
 	first.requireClaimsNothing()
 	second.requireOwns()
-	other.requireRefused(report.TableOwnedBy)
+	other.requireRefused(problem.TableOwnedBy)
 	second.End(t.Context())
-	other.requireRefused(report.TableOwnedBy) // It may be about to come back.
+	other.requireRefused(problem.TableOwnedBy) // It may be about to come back.
 	first.requireOwns()
 	time.Sleep(absence)
-	other.requireRefused(report.TableOwnedBy)
+	other.requireRefused(problem.TableOwnedBy)
 
 	gone := time.Now()
 	first.End(t.Context())
-	other.awaitOwns(report.TableOwnedBy)
+	other.awaitOwns(problem.TableOwnedBy)
 	require.Greater(t, time.Since(gone), absence)
-	first.requireRefused(report.TableOwnedBy)
+	first.requireRefused(problem.TableOwnedBy)
 }
 
 func TestConcurrentFleetsElectOneOwner(t *testing.T) {
@@ -181,10 +181,10 @@ func TestClaimFailsAfterOwnershipSessionEnds(t *testing.T) {
 	other := newRelay(t, d, 2, 7)
 	other.requireOwns()
 	first.requireClaimsNothing()
-	first.requireRefused(report.TableOwnedBy)
+	first.requireRefused(problem.TableOwnedBy)
 	other.requireClaims()
 	other.End(t.Context())
-	first.awaitOwns(report.TableOwnedBy)
+	first.awaitOwns(problem.TableOwnedBy)
 	first.requireClaims()
 }
 
@@ -208,7 +208,7 @@ func TestOwnershipSessionReconnectsAtConnectionLimit(t *testing.T) {
 	for _, conn := range conns {
 		conn.Release()
 	}
-	r.awaitOwns(report.DatabaseFailed)
+	r.awaitOwns(problem.DatabaseFailed)
 }
 
 func TestTakeoverWaitsForRunningClaim(t *testing.T) {
@@ -224,10 +224,10 @@ func TestTakeoverWaitsForRunningClaim(t *testing.T) {
 	}, waitTimeout, pollInterval)
 	d.TerminateLockHolders(t)
 	other := newRelay(t, d, 2, 7)
-	other.requireRefused(report.RelaysOfBefore)
+	other.requireRefused(problem.RelaysOfBefore)
 	database.Exec(t, d.Owner, "SELECT pg_advisory_unlock(42)")
 	require.NoError(t, <-claimed)
-	other.awaitOwns(report.RelaysOfBefore)
+	other.awaitOwns(problem.RelaysOfBefore)
 }
 
 func TestNewConfigHashWaitsForPreviousRelaysAndLeases(t *testing.T) {
@@ -245,23 +245,23 @@ func TestNewConfigHashWaitsForPreviousRelaysAndLeases(t *testing.T) {
 	previous, previousPeer := newRelay(t, d, 1, 7), newRelay(t, d, 1, 7, claims)
 	next, nextPeer := newRelay(t, d, 1, 8, claims), newRelay(t, d, 1, 8)
 	previous.requireOwns()
-	next.requireRefused(report.RelaysOfBefore)
+	next.requireRefused(problem.RelaysOfBefore)
 	previousPeer.requireOwns() // A relay that joins its peers does not wait for leases.
 	previous.End(t.Context())
-	next.requireRefused(report.RelaysOfBefore)
+	next.requireRefused(problem.RelaysOfBefore)
 	previousPeer.End(t.Context())
-	next.requireRefused(report.RelaysOfBefore) // Their claims are alive.
+	next.requireRefused(problem.RelaysOfBefore) // Their claims are alive.
 	mu.Lock()
 	until = time.Now().Add(200 * time.Millisecond)
 	end := until
 	mu.Unlock()
-	next.requireRefused(report.RelaysOfBefore)
+	next.requireRefused(problem.RelaysOfBefore)
 	mu.Lock()
 	until = time.Now().Add(time.Hour) // A later lease of another poller.
 	mu.Unlock()
-	next.awaitOwns(report.RelaysOfBefore)
+	next.awaitOwns(problem.RelaysOfBefore)
 	require.False(t, time.Now().Before(end))
-	previous.requireRefused(report.RelaysOfBefore)
+	previous.requireRefused(problem.RelaysOfBefore)
 	nextPeer.requireOwns()
 }
 
@@ -277,16 +277,16 @@ func TestOwnershipCoversPartitions(t *testing.T) {
 	}
 	whole, high, lowest := of(1, "parts"), of(2, "high"), of(3, "lowest")
 	whole.requireOwns()
-	high.requireRefused(report.TableOwnedBy)
-	lowest.requireRefused(report.TableOwnedBy)
+	high.requireRefused(problem.TableOwnedBy)
+	lowest.requireRefused(problem.TableOwnedBy)
 	whole.End(t.Context())
-	high.awaitOwns(report.TableOwnedBy)
-	lowest.awaitOwns(report.TableOwnedBy) // They share no row.
-	whole.requireRefused(report.TableOwnedBy)
+	high.awaitOwns(problem.TableOwnedBy)
+	lowest.awaitOwns(problem.TableOwnedBy) // They share no row.
+	whole.requireRefused(problem.TableOwnedBy)
 	lowest.End(t.Context())
-	whole.requireRefused(report.TableOwnedBy)
+	whole.requireRefused(problem.TableOwnedBy)
 	of(4, "low").requireOwns()
-	of(1, "absent").requireRefused(report.TableMissing)
+	of(1, "absent").requireRefused(problem.TableMissing)
 }
 
 // Tables of one name in two databases of a server are two tables.
@@ -295,7 +295,7 @@ func TestOwnershipIsPerDatabase(t *testing.T) {
 	one, two := database.New(t), database.New(t)
 	newRelay(t, one, 1, 7).requireOwns()
 	newRelay(t, two, 2, 7).requireOwns()
-	newRelay(t, one, 2, 7).requireRefused(report.TableOwnedBy)
+	newRelay(t, one, 2, 7).requireRefused(problem.TableOwnedBy)
 }
 
 // Relays claim continuously while sessions are terminated and relays restart.
@@ -354,8 +354,8 @@ func TestTransactionPoolingTakesNoOwnershipLocks(t *testing.T) {
 	}
 	one, two := relayOn(t, database.Open(t, config), d, 1, 7), relayOn(t, database.Open(t, config), d, 2, 8, claims)
 	one.requireOwns()
-	two.requireRefused(report.RelaysOfBefore)
-	two.awaitOwns(report.RelaysOfBefore)
+	two.requireRefused(problem.RelaysOfBefore)
+	two.awaitOwns(problem.RelaysOfBefore)
 	one.requireClaims()
 	two.requireClaims()
 	require.Zero(t, database.Query[int](t, d.Owner, "SELECT count(*)::int FROM pg_locks WHERE locktype = 'advisory' "+

@@ -12,7 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // apply is `relayfleet schema apply`; it returns the findings that remain.
@@ -124,7 +124,7 @@ func TestIndexesOnTheKeyServeUntilTheyAreReplaced(t *testing.T) {
 	require.Empty(t, claim(t, store, 10).Events, "the key's first event is still in flight")
 	d.requireKeyLookups(t, store, "outbox_ordered1", "outbox_halted1")
 	require.Len(t, left, 1)
-	require.Equal(t, report.IndexLimitsKeys, left[0].Code)
+	require.Equal(t, problem.IndexLimitsKeys, left[0].Code)
 	for _, drop := range left[0].Statements {
 		database.Exec(t, d.Owner, drop)
 	}
@@ -140,7 +140,7 @@ func TestGeneratedKeysAreIndexed(t *testing.T) {
 	} {
 		t.Run(column, func(t *testing.T) {
 			d := orderedTable{table{database.New(t)}, orders["halting"]}
-			kind, findings := " VIRTUAL", []report.Code{report.VirtualKey}
+			kind, findings := " VIRTUAL", []problem.Code{problem.VirtualKey}
 			if !d.HasVirtualColumns(t) {
 				kind, findings = " STORED", nil
 			}

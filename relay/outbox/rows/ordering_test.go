@@ -14,7 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/effort"
 )
@@ -107,9 +107,9 @@ func TestOrderingRejectsUnsuitableConfig(t *testing.T) {
 	store, err := rows.New(d.Open(t), rows.Config{Table: d.Table, Mapping: d.Mapping, Lease: outboxtest.Lease, Order: sqlstore.Order{ByKey: true}})
 	require.NoError(t, err)
 	_, err = store.Claim(t.Context(), event.ClaimRequest{Rows: 1})
-	problem := outbox.Classify(err)
-	require.Equal(t, report.ColumnsMistyped, problem.Code)
-	require.Equal(t, []string{"sequence"}, problem.Details)
+	p := outbox.Classify(err)
+	require.Equal(t, problem.ColumnsMistyped, p.Code)
+	require.Equal(t, []string{"sequence"}, p.Details)
 	require.ErrorContains(t, err, "map columns.sequence")
 }
 

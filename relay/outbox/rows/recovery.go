@@ -12,7 +12,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 const (
@@ -175,9 +175,9 @@ type period struct{ from, to time.Time }
 const maxPeriods = 16
 
 // isOutage excludes errors of a statement, because a row may be their cause.
-func isOutage(code report.Code) bool {
+func isOutage(code problem.Code) bool {
 	switch code {
-	case report.Unreachable, report.StandbyMissing, report.ReadOnly, report.TLSFailed, report.AuthenticationFailed, report.DatabaseMissing:
+	case problem.Unreachable, problem.StandbyMissing, problem.ReadOnly, problem.TLSFailed, problem.AuthenticationFailed, problem.DatabaseMissing:
 		return true
 	}
 	return false

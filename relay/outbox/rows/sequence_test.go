@@ -10,10 +10,10 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
-func requireRefused(t *testing.T, store *rows.Store, code report.Code, text string) {
+func requireRefused(t *testing.T, store *rows.Store, code problem.Code, text string) {
 	t.Helper()
 	for range 2 {
 		b, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 10})
@@ -39,11 +39,11 @@ func TestSequenceBehindStopsClaimsUntilItIsRepaired(t *testing.T) {
 			database.Exec(t, d.Owner, "INSERT INTO outbox (event_id, key, payload) VALUES (gen_random_uuid(), 'a', 'drafted')")
 			database.Exec(t, d.Owner, change)
 			database.Exec(t, d.Owner, "INSERT INTO outbox (event_id, key, payload) VALUES (gen_random_uuid(), 'a', 'paid'), (gen_random_uuid(), 'a', 'sent')")
-			requireRefused(t, running, report.SequenceBehind, "would overtake")
-			requireRefused(t, d.store(t), report.SequenceBehind, "would overtake")
+			requireRefused(t, running, problem.SequenceBehind, "would overtake")
+			requireRefused(t, d.store(t), problem.SequenceBehind, "would overtake")
 
 			found := d.apply(t)[0]
-			require.Equal(t, report.SequenceBehind, found.Code)
+			require.Equal(t, problem.SequenceBehind, found.Code)
 			require.Equal(t, schema.Blocking, found.Severity)
 			database.Exec(t, d.Owner, found.Statements[0]+found.Statements[0]+"UPDATE outbox SET next_attempt_at = now()")
 			var payloads []string
@@ -77,7 +77,7 @@ func TestSequenceChangeStopsClaimsButNotSettles(t *testing.T) {
 			d.Insert(t, 2)
 			inFlight := claim(t, store, 1)
 			database.Exec(t, d.Owner, test.change)
-			requireRefused(t, store, report.ColumnsMistyped, refusal)
+			requireRefused(t, store, problem.ColumnsMistyped, refusal)
 			require.Equal(t, 1, publish(t, store, inFlight))
 			database.Exec(t, d.Owner, test.fix)
 			require.Eventually(t, func() bool {

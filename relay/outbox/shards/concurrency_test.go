@@ -18,6 +18,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/test/effort"
 )
 
@@ -65,7 +66,7 @@ func (q *queue) start(b *broker) *shards.Store {
 	store, healthy := q.relay().store, func(context.Context) error { return nil }
 	p := pipeline.New(pipeline.Config{
 		Store: store, Capabilities: store.Capabilities(), Publishers: []pipeline.Publisher{b, b, b}, BatchSize: 10, Ordered: true,
-		CheckDatabase: healthy, CheckBroker: healthy, Diagnose: func(pipeline.Dependency, error) pipeline.Cause { return pipeline.Cause{} },
+		CheckDatabase: healthy, CheckBroker: healthy, Diagnose: func(pipeline.Dependency, error) problem.Problem { return problem.Problem{} },
 		Retry: pipeline.RetryPolicy{MaxAttempts: 10, Backoff: time.Millisecond, MaxBackoff: time.Millisecond},
 	})
 	var running sync.WaitGroup

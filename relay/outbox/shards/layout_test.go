@@ -11,7 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // copyToChild runs in the transaction of the inserts, so that ids, addresses and row versions are all equal.
@@ -70,7 +70,7 @@ func (q *queue) recreateIndexes() {
 }
 
 // warnings include those about statements that do not use their indexes.
-func (q *queue) warnings() []report.Code {
+func (q *queue) warnings() []problem.Code {
 	q.Exec("ALTER TABLE outbox RESET (autovacuum_enabled)")
 	c := q.StoreConfig
 	checked, err := schema.New(q.db, c.Table, c.Mapping, schema.Use{Order: c.Order, Retention: c.Retention}).CheckAll(q.t.Context())
@@ -85,7 +85,7 @@ func TestGeneratedKeysAreIndexed(t *testing.T) {
 	} {
 		t.Run(strings.Fields(column)[0], func(t *testing.T) {
 			q := newQueue(t)
-			kind, warnings := " VIRTUAL", []report.Code{report.VirtualKey}
+			kind, warnings := " VIRTUAL", []problem.Code{problem.VirtualKey}
 			if !q.HasVirtualColumns(t) {
 				kind, warnings = " STORED", nil
 			}

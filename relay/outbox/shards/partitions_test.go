@@ -12,7 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // newDailyQueue has the partitions day1 to dayN, and a default one.
@@ -98,7 +98,7 @@ func TestLocksFollowThePartitionsWithRows(t *testing.T) {
 			INSERT INTO held SELECT count(*) FROM pg_locks WHERE pid = pg_backend_pid() AND relation::regclass::text LIKE 'day%'; RETURN NULL; END $$;
 		CREATE CONSTRAINT TRIGGER count_locks AFTER DELETE ON outbox INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION count_locks()`)
 	q.Exec("DROP TABLE other")
-	require.Equal(t, []report.Code{report.AutovacuumSlow}, q.partitionWarnings(), "the plans read no partition")
+	require.Equal(t, []problem.Code{problem.AutovacuumSlow}, q.partitionWarnings(), "the plans read no partition")
 	locks := func() int {
 		r := q.relay()
 		defer q.kill(r)
@@ -116,13 +116,13 @@ func TestLocksFollowThePartitionsWithRows(t *testing.T) {
 	require.Positive(t, few)
 	q.addDays(11, 40)
 	require.Equal(t, few, locks())
-	require.Equal(t, []report.Code{report.AutovacuumSlow}, q.partitionWarnings())
+	require.Equal(t, []problem.Code{problem.AutovacuumSlow}, q.partitionWarnings())
 
 	q.Exec("INSERT INTO outbox (created_at, sent_at) SELECT date '2030-01-01' + n, now() FROM generate_series(1, 40) AS n")
-	require.Contains(t, q.partitionWarnings(), report.ManyPartitions)
+	require.Contains(t, q.partitionWarnings(), problem.ManyPartitions)
 }
 
-func (q *queue) partitionWarnings() []report.Code {
+func (q *queue) partitionWarnings() []problem.Code {
 	c := q.StoreConfig
 	checked, err := schema.New(q.db, c.Table, c.Mapping, schema.Use{Order: c.Order, Retention: c.Retention}).CheckAll(q.t.Context())
 	require.NoError(q.t, err)

@@ -13,7 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // After a switchover the previous primary gets no more events, so no write would ever fail there.
@@ -35,6 +35,6 @@ func TestEmptyClaimNoticesReadOnlyServer(t *testing.T) {
 	}))
 	err = claim()
 	require.Error(t, err)
-	require.Equal(t, report.ReadOnly, outbox.Classify(err).Code)
+	require.Equal(t, problem.ReadOnly, outbox.Classify(err).Code)
 	require.NoError(t, claim(), "the pool has reconnected")
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/cursor"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // This file removes the published rows that the settle by address in batch.go cannot remove. They are removed by primary key, and
@@ -43,7 +43,7 @@ func (c *connection) settleByPrimaryKey(ctx context.Context, some []*row) (sent 
 }
 
 func (c *connection) noteRefusal(tried []*row, err error) {
-	if _, isServerError := errors.AsType[*pgconn.PgError](err); err != nil && (!isServerError || outbox.Classify(err).Code == report.Unreachable) {
+	if _, isServerError := errors.AsType[*pgconn.PgError](err); err != nil && (!isServerError || outbox.Classify(err).Code == problem.Unreachable) {
 		return
 	}
 	for _, r := range tried {

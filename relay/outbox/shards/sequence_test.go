@@ -9,7 +9,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // longestWait makes a comparison due even if a busy machine has slowed the last one.
@@ -19,7 +19,7 @@ func (r relay) requireSequenceBehind(t *testing.T) {
 	for range 2 {
 		_, err := r.store.Claim(t.Context(), r.Request)
 		require.Error(t, err)
-		require.Equal(t, report.SequenceBehind, outbox.Classify(err).Code)
+		require.Equal(t, problem.SequenceBehind, outbox.Classify(err).Code)
 	}
 }
 

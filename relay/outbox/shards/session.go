@@ -16,7 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/cursor"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/owner"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // session is all that a relay knows about its shards. It ends with the database session that holds them. Each part guards
@@ -113,7 +113,7 @@ func (s *Store) signal() {
 }
 
 // errSessionEnded means that the relay's shards may have other owners. The transaction has changed nothing.
-var errSessionEnded = &outbox.Problem{Code: report.Unreachable, Err: errors.New("the session that held the relay's shards has ended")}
+var errSessionEnded = &problem.Problem{Code: problem.Unreachable, Err: errors.New("the session that held the relay's shards has ended")}
 
 // connection is a pooled connection that works for one session.
 type connection struct {

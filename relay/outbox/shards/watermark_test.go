@@ -13,7 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // These tests never sample the backlog, which would find a row that the watermark has missed.
@@ -77,7 +77,7 @@ func TestSequenceBehindStopsClaimsUntilItIsRepaired(t *testing.T) {
 	for range 2 {
 		_, err := r.store.Claim(t.Context(), r.Request)
 		require.Error(t, err)
-		require.Equal(t, report.SequenceBehind, outbox.Classify(err).Code)
+		require.Equal(t, problem.SequenceBehind, outbox.Classify(err).Code)
 	}
 	q.Exec("SELECT setval('outbox_id_seq', 100)")
 	q.Insert("a2")

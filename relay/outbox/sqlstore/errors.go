@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // ErrUnexpectedResult means that a result has other rows or columns than its statement gives.
@@ -78,7 +78,7 @@ var transientCodes = []string{"08", "25", "40", "53", "55P03", "57", "58"}
 func SmallerBatchMayWork(err error) bool {
 	const tooManyConnections = "53300"
 	server, ok := errors.AsType[*pgconn.PgError](err)
-	return ok && server.Code != tooManyConnections && outbox.Classify(err).Code == report.DatabaseFailed
+	return ok && server.Code != tooManyConnections && outbox.Classify(err).Code == problem.DatabaseFailed
 }
 
 // maxReason bounds what is kept of a reason, in bytes.

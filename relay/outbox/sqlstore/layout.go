@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // Layout is what the statements of a table depend on beside the configuration.
@@ -24,14 +24,14 @@ type Layout struct {
 	Partitions Partitions
 }
 
-// ReadLayout reads the catalog. The error is an *outbox.Problem if the columns do not fit the
+// ReadLayout reads the catalog. The error is an *problem.Problem if the columns do not fit the
 // mapping; the layout then has the shape alone.
 func (c Config) ReadLayout(ctx context.Context, q outbox.Querier) (l Layout, err error) {
 	if l.Shape, err = outbox.ReadShape(ctx, q, c.Table); err != nil {
 		return l, err
 	}
-	if problem := l.Shape.Check(c.Mapping); problem != nil {
-		return l, problem
+	if p := l.Shape.Check(c.Mapping); p != nil {
+		return l, p
 	}
 	if l.OwnTables, err = ReadOwnTables(ctx, q, c.Table); err != nil || !c.Order.ByKey {
 		return l, err
@@ -124,8 +124,8 @@ func onlySequence(found []Sequence) Sequence {
 }
 
 // SequenceBehind is the problem that sequence_behind.sql finds.
-func (c Config) SequenceBehind() *outbox.Problem {
-	return &outbox.Problem{Code: report.SequenceBehind, Details: []string{"sequence"}, Err: fmt.Errorf(
+func (c Config) SequenceBehind() *problem.Problem {
+	return &problem.Problem{Code: problem.SequenceBehind, Details: []string{"sequence"}, Err: fmt.Errorf(
 		"the sequence of column %q is below the numbers of unpublished rows, so new events would overtake older ones of their key: "+
 			"it was restarted or not restored, or rows were inserted with numbers of their own", c.Mapping.Order())}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // Selection says which rows: those that match everything that is set.
@@ -53,7 +53,7 @@ type RowKey struct {
 var ErrNoFailed = errors.New("the table knows no FAILED status, so there is nothing to replay: map statuses.failed to a status of its own")
 
 // Begin says whether a replay can be made, and how many rows it has done already.
-// The error is ErrNoFailed, or an *outbox.Problem with AuditTableMissing,
+// The error is ErrNoFailed, or an *problem.Problem with AuditTableMissing,
 // DiscardRefused or TooEarly, if nothing else is wrong.
 func (s *Table) Begin(ctx context.Context, r Replay) (done int64, err error) {
 	err = s.withReplay(ctx, r.Selection, func(ctx context.Context, conn *pgxpool.Conn, stmts replayStatements) (err error) {
@@ -76,19 +76,19 @@ func (s *Table) mayBegin(ctx context.Context, conn *pgxpool.Conn, stmts replaySt
 	switch {
 	case len(found) == 0 || !found[0].Exists:
 		s.forget(stmts.Statements) // The next try looks for the table in both schemas again.
-		return &outbox.Problem{Code: report.AuditTableMissing, Err: fmt.Errorf(
+		return &problem.Problem{Code: problem.AuditTableMissing, Err: fmt.Errorf(
 			"there is no table %s, which records what was replayed: `relayfleet schema apply` makes it", audit.SQL())}
 	case !found[0].Usable:
-		return &outbox.Problem{Code: report.AuditTableMissing, Err: fmt.Errorf(
+		return &problem.Problem{Code: problem.AuditTableMissing, Err: fmt.Errorf(
 			"the role lacks SELECT or INSERT on table %s, which records what was replayed: `relayfleet schema apply --role` grants it", audit.SQL())}
 	case r.Discard && !found[0].KeepsRows:
-		return &outbox.Problem{Code: report.DiscardRefused, Err: fmt.Errorf(
+		return &problem.Problem{Code: problem.DiscardRefused, Err: fmt.Errorf(
 			"table %s lacks the column discarded_row, which keeps a discarded event: `relayfleet schema apply` adds it", audit.SQL())}
 	case r.Discard && !found[0].MayDelete:
-		return &outbox.Problem{Code: report.DiscardRefused, Details: []string{report.DetailDelete}, Err: fmt.Errorf(
+		return &problem.Problem{Code: problem.DiscardRefused, Details: []string{problem.DetailDelete}, Err: fmt.Errorf(
 			"a discard deletes the row, and the role lacks that right: grant it DELETE on table %s", s.config.Table.SQL())}
 	case found[0].TooEarly:
-		return &outbox.Problem{Code: report.TooEarly, Err: errors.New("failedBefore is still to come by the database's clock")}
+		return &problem.Problem{Code: problem.TooEarly, Err: errors.New("failedBefore is still to come by the database's clock")}
 	}
 	return nil
 }

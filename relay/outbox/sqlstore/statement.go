@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 //go:embed sql/*.sql
@@ -84,7 +85,7 @@ type Statements struct {
 	keys      idType
 	order     Order
 	// orderProblem stops claims. Rows that are claimed already are still settled.
-	orderProblem *outbox.Problem
+	orderProblem *problem.Problem
 	// narrowed are the same statements without the empty partitions.
 	narrowed atomic.Pointer[narrowed]
 	// forOwnRows is set if transactions must verify that the skipped partitions are empty. It is a copy that need not.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // Config says which table a store serves, and how.
@@ -207,7 +207,7 @@ func isInteger(column outbox.Column) bool {
 }
 
 // Problem says why the table cannot be ordered by key, which needs a number that rises with every insert.
-func (o Order) Problem(m outbox.Mapping, l Layout) *outbox.Problem {
+func (o Order) Problem(m outbox.Mapping, l Layout) *problem.Problem {
 	column, sequence := l.Shape[m.Order()], l.Sequence
 	var why string
 	switch {
@@ -238,5 +238,5 @@ func (o Order) Problem(m outbox.Mapping, l Layout) *outbox.Problem {
 	if !o.ByKey {
 		needs = "claims by shard need an integer in every row, even without ordering"
 	}
-	return &outbox.Problem{Code: report.ColumnsMistyped, Details: []string{"sequence"}, Err: fmt.Errorf("%s, and %q %s", needs, m.Order(), why)}
+	return &problem.Problem{Code: problem.ColumnsMistyped, Details: []string{"sequence"}, Err: fmt.Errorf("%s, and %q %s", needs, m.Order(), why)}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // errTableChanged says that statements were made for another definition of the table.
@@ -128,7 +128,7 @@ func isAboutLayout(err error) bool {
 	if IsCausedByTrigger(err) {
 		return false
 	}
-	codes := []report.Code{report.TableMissing, report.ColumnsMissing, report.ColumnsMistyped, report.PermissionDenied}
+	codes := []problem.Code{problem.TableMissing, problem.ColumnsMissing, problem.ColumnsMistyped, problem.PermissionDenied}
 	const undefinedObject = "42704"
 	server, ok := errors.AsType[*pgconn.PgError](err)
 	return ok && server.Code == undefinedObject || err != nil && slices.Contains(codes, outbox.Classify(err).Code)

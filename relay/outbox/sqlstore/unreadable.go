@@ -15,7 +15,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // A row is blamed for an error only if it fails alone, and the database can read it without its payload and headers.
@@ -29,7 +29,7 @@ const (
 // MayBeUnreadable says whether the content of one row can cause the error of a read.
 func MayBeUnreadable(err error) bool {
 	return errors.Is(err, outbox.ErrResponseTooLarge) || sqlState(err) == internalError ||
-		IsCausedByRow(err) && outbox.Classify(err).Code == report.DatabaseFailed
+		IsCausedByRow(err) && outbox.Classify(err).Code == problem.DatabaseFailed
 }
 
 // IsTimeout says whether a statement ran out of time or of the server's resources.

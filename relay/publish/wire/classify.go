@@ -9,7 +9,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/secret"
 )
 
@@ -34,7 +34,7 @@ const (
 type Classification struct {
 	Class Class
 	// Code is that of the problem which the relay reports.
-	Code report.Code
+	Code problem.Code
 	// Kind and Reason are the bad record's outcome in ClassEvent.
 	Kind   event.OutcomeKind
 	Reason string
@@ -64,51 +64,51 @@ var errorCodes = map[sarama.KError]Classification{
 
 	// Unknown outcome. A leader also returns the first three if it appended and then lost its leadership, its log or
 	// its followers.
-	sarama.ErrNotLeaderForPartition:        {Class: ClassMaybeAppended, Code: report.BrokerFailed},
-	sarama.ErrKafkaStorageError:            {Class: ClassMaybeAppended, Code: report.BrokerFailed},
-	sarama.ErrNotEnoughReplicasAfterAppend: {Class: ClassMaybeAppended, Code: report.BrokerFailed},
-	sarama.ErrRequestTimedOut:              {Class: ClassMaybeAppended, Code: report.BrokerFailed},
-	sarama.ErrUnknown:                      {Class: ClassMaybeAppended, Code: report.BrokerFailed},
-	sarama.ErrNetworkException:             {Class: ClassMaybeAppended, Code: report.Unreachable},
+	sarama.ErrNotLeaderForPartition:        {Class: ClassMaybeAppended, Code: problem.BrokerFailed},
+	sarama.ErrKafkaStorageError:            {Class: ClassMaybeAppended, Code: problem.BrokerFailed},
+	sarama.ErrNotEnoughReplicasAfterAppend: {Class: ClassMaybeAppended, Code: problem.BrokerFailed},
+	sarama.ErrRequestTimedOut:              {Class: ClassMaybeAppended, Code: problem.BrokerFailed},
+	sarama.ErrUnknown:                      {Class: ClassMaybeAppended, Code: problem.BrokerFailed},
+	sarama.ErrNetworkException:             {Class: ClassMaybeAppended, Code: problem.Unreachable},
 
 	// Not appended: the cluster is unavailable.
-	sarama.ErrNotEnoughReplicas:               {Class: ClassBroker, Code: report.BrokerFailed},
-	sarama.ErrLeaderNotAvailable:              {Class: ClassBroker, Code: report.BrokerFailed},
-	sarama.ErrReplicaNotAvailable:             {Class: ClassBroker, Code: report.BrokerFailed},
-	sarama.ErrBrokerNotAvailable:              {Class: ClassBroker, Code: report.BrokerFailed},
-	sarama.ErrNotController:                   {Class: ClassBroker, Code: report.BrokerFailed},
-	sarama.ErrFencedLeaderEpoch:               {Class: ClassBroker, Code: report.BrokerFailed},
-	sarama.ErrUnknownLeaderEpoch:              {Class: ClassBroker, Code: report.BrokerFailed},
-	sarama.ErrThrottlingQuotaExceeded:         {Class: ClassBroker, Code: report.BrokerFailed},
-	sarama.ErrInvalidMessage:                  {Class: ClassBroker, Code: report.BrokerFailed},
-	sarama.ErrOffsetsLoadInProgress:           {Class: ClassBroker, Code: report.BrokerFailed},
-	sarama.ErrConsumerCoordinatorNotAvailable: {Class: ClassBroker, Code: report.BrokerFailed},
-	sarama.ErrNotCoordinatorForConsumer:       {Class: ClassBroker, Code: report.BrokerFailed},
+	sarama.ErrNotEnoughReplicas:               {Class: ClassBroker, Code: problem.BrokerFailed},
+	sarama.ErrLeaderNotAvailable:              {Class: ClassBroker, Code: problem.BrokerFailed},
+	sarama.ErrReplicaNotAvailable:             {Class: ClassBroker, Code: problem.BrokerFailed},
+	sarama.ErrBrokerNotAvailable:              {Class: ClassBroker, Code: problem.BrokerFailed},
+	sarama.ErrNotController:                   {Class: ClassBroker, Code: problem.BrokerFailed},
+	sarama.ErrFencedLeaderEpoch:               {Class: ClassBroker, Code: problem.BrokerFailed},
+	sarama.ErrUnknownLeaderEpoch:              {Class: ClassBroker, Code: problem.BrokerFailed},
+	sarama.ErrThrottlingQuotaExceeded:         {Class: ClassBroker, Code: problem.BrokerFailed},
+	sarama.ErrInvalidMessage:                  {Class: ClassBroker, Code: problem.BrokerFailed},
+	sarama.ErrOffsetsLoadInProgress:           {Class: ClassBroker, Code: problem.BrokerFailed},
+	sarama.ErrConsumerCoordinatorNotAvailable: {Class: ClassBroker, Code: problem.BrokerFailed},
+	sarama.ErrNotCoordinatorForConsumer:       {Class: ClassBroker, Code: problem.BrokerFailed},
 	// Hosted brokers report throttling and quotas this way.
-	sarama.ErrPolicyViolation: {Class: ClassBroker, Code: report.BrokerFailed},
+	sarama.ErrPolicyViolation: {Class: ClassBroker, Code: problem.BrokerFailed},
 
 	// Not appended: the broker has forgotten or fenced the producer id.
-	sarama.ErrOutOfOrderSequenceNumber: {Class: ClassBroker, Code: report.BrokerFailed, NewProducerID: true},
-	sarama.ErrUnknownProducerID:        {Class: ClassBroker, Code: report.BrokerFailed, NewProducerID: true},
-	sarama.ErrInvalidProducerEpoch:     {Class: ClassBroker, Code: report.BrokerFailed, NewProducerID: true},
-	sarama.ErrProducerFenced:           {Class: ClassBroker, Code: report.BrokerFailed, NewProducerID: true},
+	sarama.ErrOutOfOrderSequenceNumber: {Class: ClassBroker, Code: problem.BrokerFailed, NewProducerID: true},
+	sarama.ErrUnknownProducerID:        {Class: ClassBroker, Code: problem.BrokerFailed, NewProducerID: true},
+	sarama.ErrInvalidProducerEpoch:     {Class: ClassBroker, Code: problem.BrokerFailed, NewProducerID: true},
+	sarama.ErrProducerFenced:           {Class: ClassBroker, Code: problem.BrokerFailed, NewProducerID: true},
 
 	// Not appended: the configuration needs a fix.
-	sarama.ErrUnknownTopicOrPartition:    {Class: ClassConfig, Code: report.TopicMissing, Retry: true},
-	sarama.ErrTopicAuthorizationFailed:   {Class: ClassConfig, Code: report.TopicForbidden},
-	sarama.ErrClusterAuthorizationFailed: {Class: ClassConfig, Code: report.TopicForbidden},
-	sarama.ErrSASLAuthenticationFailed:   {Class: ClassConfig, Code: report.AuthenticationFailed},
-	sarama.ErrUnsupportedSASLMechanism:   {Class: ClassConfig, Code: report.AuthenticationFailed},
-	sarama.ErrIllegalSASLState:           {Class: ClassConfig, Code: report.AuthenticationFailed},
-	sarama.ErrSecurityDisabled:           {Class: ClassConfig, Code: report.AuthenticationFailed},
-	sarama.ErrUnsupportedVersion:         {Class: ClassConfig, Code: report.BrokerFailed},
-	sarama.ErrUnsupportedCompressionType: {Class: ClassConfig, Code: report.BrokerFailed},
-	sarama.ErrInvalidRequiredAcks:        {Class: ClassConfig, Code: report.BrokerFailed},
-	sarama.ErrInvalidRequest:             {Class: ClassConfig, Code: report.BrokerFailed},
+	sarama.ErrUnknownTopicOrPartition:    {Class: ClassConfig, Code: problem.TopicMissing, Retry: true},
+	sarama.ErrTopicAuthorizationFailed:   {Class: ClassConfig, Code: problem.TopicForbidden},
+	sarama.ErrClusterAuthorizationFailed: {Class: ClassConfig, Code: problem.TopicForbidden},
+	sarama.ErrSASLAuthenticationFailed:   {Class: ClassConfig, Code: problem.AuthenticationFailed},
+	sarama.ErrUnsupportedSASLMechanism:   {Class: ClassConfig, Code: problem.AuthenticationFailed},
+	sarama.ErrIllegalSASLState:           {Class: ClassConfig, Code: problem.AuthenticationFailed},
+	sarama.ErrSecurityDisabled:           {Class: ClassConfig, Code: problem.AuthenticationFailed},
+	sarama.ErrUnsupportedVersion:         {Class: ClassConfig, Code: problem.BrokerFailed},
+	sarama.ErrUnsupportedCompressionType: {Class: ClassConfig, Code: problem.BrokerFailed},
+	sarama.ErrInvalidRequiredAcks:        {Class: ClassConfig, Code: problem.BrokerFailed},
+	sarama.ErrInvalidRequest:             {Class: ClassConfig, Code: problem.BrokerFailed},
 	// Only legal names are sent, so this is about the state of the topic, such as a migration.
-	sarama.ErrInvalidTopic: {Class: ClassConfig, Code: report.BrokerFailed},
+	sarama.ErrInvalidTopic: {Class: ClassConfig, Code: problem.BrokerFailed},
 	// Timestamps come from the relay's clock, so no single event is at fault.
-	sarama.ErrInvalidTimestamp: {Class: ClassConfig, Code: report.BrokerFailed},
+	sarama.ErrInvalidTimestamp: {Class: ClassConfig, Code: problem.BrokerFailed},
 }
 
 var (
@@ -135,11 +135,11 @@ func (e unansweredError) Unwrap() error { return e.error }
 // Classify returns the meaning of a broker or network error. It is not meant for context errors.
 func Classify(err error) Classification {
 	if unanswered, ok := errors.AsType[unansweredError](err); ok {
-		return Classification{Class: ClassMaybeAppended, Code: cmp.Or(Classify(unanswered.error).Code, report.BrokerFailed)}
+		return Classification{Class: ClassMaybeAppended, Code: cmp.Or(Classify(unanswered.error).Code, problem.BrokerFailed)}
 	}
 	var unsent unsentError
 	var encoding sarama.PacketEncodingError
-	var credentials *report.Problem
+	var credentials *problem.Problem
 	var code sarama.KError
 	switch {
 	case errors.As(err, &credentials):
@@ -150,19 +150,19 @@ func Classify(err error) Classification {
 		if v, ok := errorCodes[code]; ok {
 			return v
 		}
-		return Classification{Class: ClassMaybeAppended, Code: report.BrokerFailed}
+		return Classification{Class: ClassMaybeAppended, Code: problem.BrokerFailed}
 	case secret.IsTLSError(err):
-		return Classification{Class: ClassConfig, Code: report.TLSFailed}
+		return Classification{Class: ClassConfig, Code: problem.TLSFailed}
 	case errors.As(err, new(handshakeError)):
-		return Classification{Class: ClassBroker, Code: report.TLSFailed}
+		return Classification{Class: ClassBroker, Code: problem.TLSFailed}
 	case errors.As(err, &encoding):
 		return Classification{Class: ClassEvent, Kind: event.PermanentError, Reason: "the record does not fit into a request"}
 	case errors.As(err, &unsent), isConnectError(err):
-		return Classification{Class: ClassBroker, Code: report.Unreachable}
+		return Classification{Class: ClassBroker, Code: problem.Unreachable}
 	case errors.Is(err, sarama.ErrIncompleteResponse):
-		return Classification{Class: ClassMaybeAppended, Code: report.BrokerFailed}
+		return Classification{Class: ClassMaybeAppended, Code: problem.BrokerFailed}
 	default:
-		return Classification{Class: ClassMaybeAppended, Code: report.Unreachable}
+		return Classification{Class: ClassMaybeAppended, Code: problem.Unreachable}
 	}
 }
 
@@ -187,8 +187,8 @@ func isRefusedLogin(err error) bool {
 const maxErrorCode sarama.KError = 200
 
 // classificationOf treats the problem as a failure to connect.
-func classificationOf(p *report.Problem) Classification {
-	if p.Code == report.Unreachable {
+func classificationOf(p *problem.Problem) Classification {
+	if p.Code == problem.Unreachable {
 		return Classification{Class: ClassBroker, Code: p.Code}
 	}
 	return Classification{Class: ClassConfig, Code: p.Code}
@@ -217,7 +217,7 @@ func IsDialError(err error) bool {
 // IsBrokerError reports whether err is a Kafka error code, as opposed to a connection or login failure.
 func IsBrokerError(err error) bool {
 	var code sarama.KError
-	return errors.As(err, &code) && Classify(err).Code != report.AuthenticationFailed
+	return errors.As(err, &code) && Classify(err).Code != problem.AuthenticationFailed
 }
 
 // IsTopicError reports whether the broker says that a topic is missing or forbidden.
@@ -226,7 +226,7 @@ func IsTopicError(err error) bool {
 		return true // Kafka returns this for its internal topics. Rows that name one must not stop the fleet.
 	}
 	code := Classify(err).Code
-	return IsBrokerError(err) && (code == report.TopicMissing || code == report.TopicForbidden) && !errors.Is(err, sarama.ErrClusterAuthorizationFailed)
+	return IsBrokerError(err) && (code == problem.TopicMissing || code == problem.TopicForbidden) && !errors.Is(err, sarama.ErrClusterAuthorizationFailed)
 }
 
 // MaySpareOtherTopics reports whether err is an error code of a partition or topic, and not of a record, the producer id or the cluster.

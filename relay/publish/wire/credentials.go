@@ -11,7 +11,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/secret"
 )
 
@@ -128,11 +128,11 @@ func (c *Credentials) test(ctx context.Context, l *login) error {
 		l.accepted()
 		return nil
 	}
-	problem := ProblemOf("test credentials", err)
-	if problem.Code == report.AuthenticationFailed {
+	p := ProblemOf("test credentials", err)
+	if p.Code == problem.AuthenticationFailed {
 		l.refused()
 	}
-	return problem
+	return p
 }
 
 // probeServers logs in to each bootstrap server until one succeeds. sarama's client would hide why they failed.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/secret"
 )
 
@@ -231,9 +231,7 @@ func handshake(ctx context.Context, conn net.Conn, tlsConfig *tls.Config, addres
 	}
 	_ = conn.Close()
 	if secret.LacksSubjectAltName(err) {
-		return nil, &report.Problem{
-			Code: report.TLSFailed, Details: []string{report.DetailNoSubjectAltName}, Err: fmt.Errorf("%w, or set kafka.tls.mode to VerifyCA", secret.ErrNoSubjectAltName),
-		}
+		return nil, problem.WithCode(problem.TLSFailed, fmt.Errorf("%w, or set kafka.tls.mode to VerifyCA", secret.ErrNoSubjectAltName), problem.DetailNoSubjectAltName)
 	}
 	if isClosedByPeer(err) {
 		err = handshakeError{fmt.Errorf("%w: %w", errNoTLS, err)}

@@ -12,7 +12,7 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/xdg-go/scram"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/secret"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -34,9 +34,9 @@ func (c Config) readFiles() (found fileContents, _ error) {
 		found.tls = r.ReadTLS(*c.TLS)
 	}
 	if a := c.Authentication; a != nil {
-		found.username = cmp.Or(r.Read(report.DetailUsername, a.UsernameFile), a.Username)
-		found.password = r.Read(report.DetailPassword, a.PasswordFile)
-		found.token = r.Read(report.DetailToken, a.TokenFile)
+		found.username = cmp.Or(r.Read(problem.DetailUsername, a.UsernameFile), a.Username)
+		found.password = r.Read(problem.DetailPassword, a.PasswordFile)
+		found.token = r.Read(problem.DetailToken, a.TokenFile)
 		if a.OAuth != nil {
 			found.oauth = r.ReadOAuth(*a.OAuth)
 		}
@@ -76,13 +76,13 @@ func newLogin(c Config, identity *secret.Identity, files fileContents) (*login, 
 		if a.OAuth != nil {
 			l.oauth, err = secret.NewOAuth(*a.OAuth, files.oauth)
 		} else if identity == nil && !secret.IsBearerToken(files.token) {
-			err = invalidCredentials(`the token file holds no bearer token: write the token alone, without "Bearer", quotes or JSON`, report.DetailToken)
+			err = invalidCredentials(`the token file holds no bearer token: write the token alone, without "Bearer", quotes or JSON`, problem.DetailToken)
 		}
 	case settings.ScramSHA256, settings.ScramSHA512:
 		l.scram, err = newScramClient(l.mechanism, files)
 	case settings.Plain:
 		if strings.ContainsRune(files.username+files.password, 0) { // PLAIN separates its fields with NUL.
-			err = invalidCredentials("user name or password holds a NUL", report.DetailUsername, report.DetailPassword)
+			err = invalidCredentials("user name or password holds a NUL", problem.DetailUsername, problem.DetailPassword)
 		}
 	}
 	if err != nil {
@@ -92,7 +92,7 @@ func newLogin(c Config, identity *secret.Identity, files fileContents) (*login, 
 }
 
 func invalidCredentials(text string, details ...string) error {
-	return &report.Problem{Code: report.CredentialsInvalid, Details: details, Err: errors.New(text)}
+	return problem.WithCode(problem.CredentialsInvalid, errors.New(text), details...)
 }
 
 // configure sets up SASL. The dialer handles TLS.
@@ -158,7 +158,7 @@ func newScramClient(mechanism settings.Mechanism, files fileContents) (*scram.Cl
 	}
 	client, err := hash.NewClientUnprepped(files.username, files.password, "")
 	if err != nil { // The error could quote the password.
-		return nil, invalidCredentials("user name or password cannot be used for SCRAM", report.DetailUsername, report.DetailPassword)
+		return nil, invalidCredentials("user name or password cannot be used for SCRAM", problem.DetailUsername, problem.DetailPassword)
 	}
 	return client, nil
 }
@@ -195,4 +195,4 @@ func (c *conversation) Step(challenge string) (string, error) {
 	return response, nil
 }
 
-var errInvalidScram = &report.Problem{Code: report.AuthenticationFailed, Err: errors.New("invalid SCRAM message from the broker")}
+var errInvalidScram = problem.WithCode(problem.AuthenticationFailed, errors.New("invalid SCRAM message from the broker"))

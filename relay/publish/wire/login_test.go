@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -14,7 +14,7 @@ const secretWord = "hunter2"
 
 func TestPasswordWithNUL(t *testing.T) {
 	_, err := newLogin(Config{Kafka: settings.Kafka{Authentication: &settings.Authentication{Type: settings.Plain}}}, nil, fileContents{username: "u", password: "\x00" + secretWord})
-	require.Equal(t, report.CredentialsInvalid, ProblemOf("log in", err).Code)
+	require.Equal(t, problem.CredentialsInvalid, ProblemOf("log in", err).Code)
 	require.NotContains(t, err.Error(), secretWord)
 }
 
@@ -30,7 +30,7 @@ func TestInvalidSCRAMChallengeIsRefused(t *testing.T) {
 		_, err = c.Step(strings.ReplaceAll(challenge, "%s", nonce+"x"))
 		require.ErrorIs(t, err, errInvalidScram)
 		require.NotContains(t, err.Error(), secretWord)
-		require.Equal(t, report.AuthenticationFailed, Classify(err).Code)
+		require.Equal(t, problem.AuthenticationFailed, Classify(err).Code)
 	}
 }
 

@@ -9,18 +9,18 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // ProblemOf names the operation that has failed, and gives the error its code.
-func ProblemOf(operation string, err error) *report.Problem {
-	if inner, ok := errors.AsType[*report.Problem](err); ok {
-		return &report.Problem{Code: inner.Code, Details: inner.Details, Err: fmt.Errorf("%s: %w", operation, inner.Err)}
+func ProblemOf(operation string, err error) *problem.Problem {
+	if inner, ok := errors.AsType[*problem.Problem](err); ok {
+		return problem.WithCode(inner.Code, fmt.Errorf("%s: %w", operation, inner.Err), inner.Details...)
 	}
 	if isRefusedLogin(err) {
 		err = sarama.ErrSASLAuthenticationFailed // The broker's message could echo the credentials.
 	}
-	return &report.Problem{Code: cmp.Or(Classify(err).Code, report.BrokerFailed), Err: fmt.Errorf("%s: %w", operation, err)}
+	return problem.WithCode(cmp.Or(Classify(err).Code, problem.BrokerFailed), fmt.Errorf("%s: %w", operation, err))
 }
 
 // maxMessageLength bounds a broker's message in last_error, in characters.
