@@ -37,7 +37,7 @@ func (r *Reader) Err() error {
 	if len(r.errs) == 0 {
 		return nil
 	}
-	return newProblem(problem.CredentialsMissing, errors.Join(r.errs...), r.details...)
+	return problem.WithCode(problem.CredentialsMissing, errors.Join(r.errs...), r.details...)
 }
 
 // ReadFile reads one credential file, and passes its text to trim. It is an error if nothing is left.
@@ -72,8 +72,4 @@ func WithoutByteOrderMark(text string) string {
 		units[i] = binary.LittleEndian.Uint16(data[2*i:])
 	}
 	return string(utf16.Decode(units))
-}
-
-func newProblem(code problem.Code, err error, details ...string) error {
-	return problem.WithCode(code, err, details...)
 }

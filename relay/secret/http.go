@@ -177,7 +177,7 @@ func newHTTPLogin(found httpFiles) (*httpLogin, error) {
 		return nil, err
 	}
 	if !visibleASCII.MatchString(found.token) {
-		return nil, newProblem(problem.CredentialsInvalid, errNoHTTPToken, problem.DetailToken)
+		return nil, problem.WithCode(problem.CredentialsInvalid, errNoHTTPToken, problem.DetailToken)
 	}
 	return &httpLogin{found, &http.Transport{TLSClientConfig: tlsConfig, IdleConnTimeout: time.Minute, MaxResponseHeaderBytes: maxHeaderBytes}}, nil
 }

@@ -64,7 +64,7 @@ func (i *Identity) Refused() {
 }
 
 func identityProblem(code problem.Code, err error) error {
-	return newProblem(code, fmt.Errorf("get cloud credentials: %w", err), problem.DetailIdentity)
+	return problem.WithCode(code, fmt.Errorf("get cloud credentials: %w", err), problem.DetailIdentity)
 }
 
 // CloudCredentials are what a provider has given out. They are immutable and comparable.

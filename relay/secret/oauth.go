@@ -174,13 +174,13 @@ func statusProblem(status int, body []byte) error {
 		text += " " + response.Error
 	}
 	if status == http.StatusTooManyRequests || status >= http.StatusInternalServerError {
-		return newProblem(problem.Unreachable, errors.New(text), problem.DetailTokenEndpoint)
+		return problem.WithCode(problem.Unreachable, errors.New(text), problem.DetailTokenEndpoint)
 	}
 	detail := problem.DetailTokenEndpoint
 	if status == http.StatusUnauthorized || response.Error == "invalid_client" {
 		detail = problem.DetailClientSecret
 	}
-	return newProblem(problem.AuthenticationFailed, errors.New(text), detail)
+	return problem.WithCode(problem.AuthenticationFailed, errors.New(text), detail)
 }
 
 // transportProblem classifies the error of a request without a complete response.
@@ -199,5 +199,5 @@ func transportProblem(err error) error {
 }
 
 func endpointProblem(code problem.Code, err error) error {
-	return newProblem(code, fmt.Errorf("get a token: %w", err), problem.DetailTokenEndpoint)
+	return problem.WithCode(code, fmt.Errorf("get a token: %w", err), problem.DetailTokenEndpoint)
 }

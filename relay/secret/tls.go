@@ -33,7 +33,7 @@ func (f TLSFiles) Config(mode settings.TLSMode) (*tls.Config, error) {
 	if f.certificate != "" {
 		pair, err := tls.X509KeyPair([]byte(f.certificate), []byte(f.key))
 		if err != nil {
-			return nil, newProblem(problem.CredentialsInvalid, errKeyPair, problem.DetailCertificate, problem.DetailKey)
+			return nil, problem.WithCode(problem.CredentialsInvalid, errKeyPair, problem.DetailCertificate, problem.DetailKey)
 		}
 		config.Certificates = []tls.Certificate{pair}
 	}
@@ -61,7 +61,7 @@ func trusting(detail, ca string) (*tls.Config, error) {
 		return config, nil
 	}
 	if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM([]byte(ca)) {
-		return nil, newProblem(problem.CredentialsInvalid, errNoCertificate, detail)
+		return nil, problem.WithCode(problem.CredentialsInvalid, errNoCertificate, detail)
 	}
 	return config, nil
 }

@@ -129,7 +129,7 @@ func subjectUnavailable(cause *problem.Problem) *problem.Problem {
 
 func (r *Registry) report(p *problem.Problem) {
 	last := r.reported
-	isSame := p == last || p != nil && last != nil && p.Code == last.Code && slices.Equal(p.Details, last.Details)
+	isSame := p == last || p != nil && last != nil && p.Same(*last)
 	if !isSame || !r.isReported {
 		r.reported, r.isReported = p, true
 		r.config.Changed(p)
