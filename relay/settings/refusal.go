@@ -9,9 +9,9 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// Refusal tells the operator why Parse refuses a file. The operator has validated the file, so the cause is a
+// UnsupportedSettings tells the operator why Parse refuses a file. The operator has validated the file, so the cause is a
 // version mismatch.
-type Refusal struct {
+type UnsupportedSettings struct {
 	// Fleet is empty if it cannot be read.
 	Fleet Fleet
 	Hash  string
@@ -20,10 +20,10 @@ type Refusal struct {
 }
 
 // Refused explains why Parse refuses the file.
-func Refused(data []byte) Refusal {
+func Refused(data []byte) UnsupportedSettings {
 	var known Settings
 	_ = yaml.Unmarshal(data, &known) // A partial result is enough.
-	r := Refusal{Fleet: known.Fleet, Hash: Hash(data)}
+	r := UnsupportedSettings{Fleet: known.Fleet, Hash: Hash(data)}
 	var tree map[string]any
 	if yaml.Unmarshal(data, &tree) != nil {
 		return r

@@ -37,7 +37,7 @@ kafka: {bootstrapServers: ["kafka:9092"]}
 			}
 			_, err := Parse(data)
 			require.Error(t, err)
-			require.Equal(t, Refusal{Fleet{Namespace: "shop", Name: "orders", UID: "u-1"}, Hash(data), tc.want}, Refused(data))
+			require.Equal(t, UnsupportedSettings{Fleet{Namespace: "shop", Name: "orders", UID: "u-1"}, Hash(data), tc.want}, Refused(data))
 		})
 	}
 	require.Empty(t, Refused([]byte("\x00")).Keys)
