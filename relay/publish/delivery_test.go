@@ -25,6 +25,7 @@ import (
 var produceRequests = []kmsg.Key{kmsg.Produce}
 
 func TestTransientErrorIsRetriedWithoutDuplicates(t *testing.T) {
+	t.Parallel()
 	for _, code := range []*kerr.Error{
 		kerr.RequestTimedOut, kerr.NotEnoughReplicasAfterAppend, // kfake appends before these two
 		kerr.NotLeaderForPartition, kerr.NotEnoughReplicas, kerr.KafkaStorageError, kerr.UnknownServerError,
@@ -49,6 +50,7 @@ func shortRetries(c *publish.Config) { c.RetryFor = 200 * time.Millisecond }
 
 // The next batch gets a new producer id, so the broker does not drop it as a duplicate.
 func TestUnknownOutcomeStaysUnknown(t *testing.T) {
+	t.Parallel()
 	for _, code := range []*kerr.Error{kerr.RequestTimedOut, kerr.NotLeaderForPartition} {
 		t.Run(code.Message, func(t *testing.T) {
 			cluster := newCluster(t)
@@ -68,6 +70,7 @@ func TestUnknownOutcomeStaysUnknown(t *testing.T) {
 }
 
 func TestRetryThatTheDeadlineEndsKeepsTheBrokersCause(t *testing.T) {
+	t.Parallel()
 	cluster := newCluster(t)
 	p := newProducer(t, cluster.ListenAddrs())
 	requirePublished(t, p, numbered(1))
@@ -120,6 +123,7 @@ func TestRefusalAfterUnknownIsUnknown(t *testing.T) {
 }
 
 func TestNotAppendedIsUnsent(t *testing.T) {
+	t.Parallel()
 	cluster := newCluster(t)
 	p := newProducer(t, cluster.ListenAddrs(), shortRetries)
 	fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Err: kerr.NotEnoughReplicas, Count: -1})
@@ -192,6 +196,7 @@ func TestOrderSurvivesARetry(t *testing.T) {
 
 // A starting broker issues no producer ids.
 func TestProducerIDIsWaitedFor(t *testing.T) {
+	t.Parallel()
 	cluster := newCluster(t)
 	fault := cluster.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.InitProducerID}, Err: kerr.CoordinatorLoadInProgress, Count: 3})
 	p := newProducer(t, cluster.ListenAddrs())
@@ -202,6 +207,7 @@ func TestProducerIDIsWaitedFor(t *testing.T) {
 
 // Publish returns at the deadline, and events reported as Unsent never reach the topic.
 func TestSlowBroker(t *testing.T) {
+	t.Parallel()
 	cluster := newCluster(t)
 	p := newProducer(t, cluster.ListenAddrs())
 	requirePublished(t, p, numbered(1))
@@ -236,6 +242,7 @@ func TestSlowBroker(t *testing.T) {
 
 // The producer waits for slow replication instead of resending.
 func TestSlowReplication(t *testing.T) {
+	t.Parallel()
 	cluster := newCluster(t)
 	p := newProducer(t, cluster.ListenAddrs(), func(c *publish.Config) {
 		c.RequestTimeout, c.ReplicationTimeout = 100*time.Millisecond, timeout

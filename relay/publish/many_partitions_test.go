@@ -29,6 +29,7 @@ func TestManyPartitionsTakeOneRequest(t *testing.T) {
 // Kafka names the leader of a new topic's partitions before it has created their logs.
 // Here 80 more are ready with each request: the backoffs add up to 2.5 s, beyond RetryFor.
 func TestRetriesContinueWhilePartitionsRecover(t *testing.T) {
+	t.Parallel()
 	cluster := newCluster(t, kfake.SeedTopics(500, "wide"))
 	var ready int32
 	cluster.ControlKey(kmsg.Produce.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {

@@ -58,6 +58,7 @@ func TestConnectionThatTheBrokerHasClosedIsNoFailure(t *testing.T) {
 }
 
 func TestDeadlineHoldsOnFrozenConnection(t *testing.T) {
+	t.Parallel()
 	proxy, p := newProxiedProducer(t)
 	requirePublished(t, p, numbered(1))
 
@@ -74,6 +75,7 @@ func TestDeadlineHoldsOnFrozenConnection(t *testing.T) {
 }
 
 func TestSilentServer(t *testing.T) {
+	t.Parallel()
 	server := testnet.NewFakeServer(t)
 	p := newProducer(t, []string{server.Address()})
 	deadline := time.Now().Add(300 * time.Millisecond)

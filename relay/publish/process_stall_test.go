@@ -22,6 +22,7 @@ import (
 const silentServer = "RELAYFLEET_TEST_SILENT_SERVER"
 
 func TestProcessStallIsNotABrokerProblem(t *testing.T) {
+	t.Parallel()
 	if server := os.Getenv(silentServer); server != "" {
 		publishToSilentServer(t, server)
 		return

@@ -15,6 +15,7 @@ import (
 )
 
 func TestBrokerErrorsRejectNoEvent(t *testing.T) {
+	t.Parallel()
 	for code, ownTopic := range map[*kerr.Error]event.OutcomeKind{kerr.PolicyViolation: event.Unsent, kerr.InvalidTopicException: event.RetriableError} {
 		cluster := newCluster(t, kfake.SeedTopics(1, "own"))
 		p := newProducer(t, cluster.ListenAddrs(), shortRetries)

@@ -78,6 +78,7 @@ func TestRecordThatTheBrokerHangsUpOnFailsAlone(t *testing.T) {
 }
 
 func TestOutageSetsNoRequestLimit(t *testing.T) {
+	t.Parallel()
 	for name, hangsUp := range map[string]func(request int64) bool{
 		"for good":         func(int64) bool { return true },
 		"once":             func(request int64) bool { return request == 1 },

@@ -20,6 +20,7 @@ import (
 
 // The producer waits out the throttle time, unless the deadline comes first.
 func TestThrottling(t *testing.T) {
+	t.Parallel()
 	cluster := newCluster(t)
 	p := newProducer(t, cluster.ListenAddrs())
 	requirePublished(t, p, numbered(1))
@@ -55,6 +56,7 @@ func TestNonProduceThrottlingIsIgnored(t *testing.T) {
 }
 
 func TestMetadataRequestWaitsOutThrottling(t *testing.T) {
+	t.Parallel()
 	proxy, p := newProxiedProducer(t, func(c *publish.Config) { c.RequestTimeout = 100 * time.Millisecond })
 	requirePublished(t, p, numbered(1))
 	const throttleTime = 4 * time.Second // Requests time out after 2.1 s.

@@ -23,6 +23,7 @@ func forTopic(topic string) event.Batch {
 
 // The batch has no event of the working topic, and RetryFor would outlast the deadline.
 func TestOutageOfOneTopicPostponesItsEvents(t *testing.T) {
+	t.Parallel()
 	const own = "own"
 	for name, tc := range map[string]struct {
 		out, working string

@@ -52,6 +52,7 @@ func TestNoProducerIDAllowed(t *testing.T) {
 }
 
 func TestUnusableEventTopicRefusesOnlyItsEvents(t *testing.T) {
+	t.Parallel()
 	cluster := newCluster(t, kfake.SeedTopics(1, "its.own", "forbidden", "degraded"))
 	p := newProducer(t, cluster.ListenAddrs(), shortRetries)
 	cluster.Fault(
@@ -79,6 +80,7 @@ func TestUnusableEventTopicRefusesOnlyItsEvents(t *testing.T) {
 }
 
 func TestEventTopicCreatedLaterIsFound(t *testing.T) {
+	t.Parallel()
 	cluster := newCluster(t, kfake.SeedTopics(1, "late"))
 	p := newProducer(t, cluster.ListenAddrs())
 	cluster.Fault(kfake.Fault{Keys: metadataRequests, Topic: "late", Err: kerr.UnknownTopicOrPartition, Count: 1})
@@ -185,6 +187,7 @@ func TestLostClusterPermissionRefusesNoEvent(t *testing.T) {
 }
 
 func TestClusterOutageRefusesNoEvent(t *testing.T) {
+	t.Parallel()
 	for _, code := range []*kerr.Error{kerr.NotEnoughReplicas, kerr.LeaderNotAvailable} {
 		cluster := newCluster(t, kfake.SeedTopics(2, "a", "b"))
 		p := newProducer(t, cluster.ListenAddrs(), to(""), shortRetries)
@@ -217,6 +220,7 @@ func TestInvalidTopicName(t *testing.T) {
 
 // Only the events of the leaderless partition stay Unsent.
 func TestLeaderlessPartition(t *testing.T) {
+	t.Parallel()
 	cluster := newCluster(t)
 	p := newProducer(t, cluster.ListenAddrs(), shortRetries)
 	fault := cluster.Fault(kfake.Fault{Keys: produceRequests, Topic: fleetTopic, Partitions: []int32{1}, Err: kerr.LeaderNotAvailable, Count: -1})
