@@ -154,9 +154,31 @@ func describeProvisioning(t *transcript, codes []problem.Code) {
 }
 
 var sampleDetails = [][]string{
-	nil, {"uri"}, {"username", "password"}, {"ca"}, {"certificate", "key"}, {"clientSecret"}, {"token"}, {"tokenCA"}, {"tokenEndpoint"}, {"identity"},
-	{"noSubjectAltName"}, {"parameter_sslrootcert"}, {"parameter_sslcert"}, {"parameter_sslkey"}, {"parameter_gssencmode"}, {"parameter_pgbouncer"},
-	{"parameter_password"}, {"parameter_2"}, {"crashes"}, {"journal"}, {"delete"}, {"constraint"}, {"sequence"}, {"filter"}, {"pid_7_role_admin"},
+	nil,
+	{"uri"},
+	{"username", "password"},
+	{"ca"},
+	{"certificate", "key"},
+	{"clientSecret"},
+	{"token"},
+	{"tokenCA"},
+	{"tokenEndpoint"},
+	{"identity"},
+	{"noSubjectAltName"},
+	{"parameter_sslrootcert"},
+	{"parameter_sslcert"},
+	{"parameter_sslkey"},
+	{"parameter_gssencmode"},
+	{"parameter_pgbouncer"},
+	{"parameter_password"},
+	{"parameter_2"},
+	{"crashes"},
+	{"journal"},
+	{"delete"},
+	{"constraint"},
+	{"sequence"},
+	{"filter"},
+	{"pid_7_role_admin"},
 }
 
 type sampleSpec struct {
