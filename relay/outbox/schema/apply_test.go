@@ -35,6 +35,7 @@ func apply(t *testing.T, checker *schema.Checker, dryRun bool, role string) (sho
 }
 
 func TestApplyCreatesTableAndIsIdempotent(t *testing.T) {
+	t.Parallel()
 	for _, preset := range presets {
 		t.Run(preset, func(t *testing.T) {
 			d := database.NewEmpty(t, outbox.Table{Schema: "Shop 1", Name: `out"box`})
@@ -56,6 +57,7 @@ func TestApplyCreatesTableAndIsIdempotent(t *testing.T) {
 }
 
 func TestApplyAddsColumnsAndKeepsRows(t *testing.T) {
+	t.Parallel()
 	d := database.NewEmpty(t, outbox.Table{Schema: "public", Name: "outbox"})
 	d.Mapping = settings.PresetRelayfleet.Mapping()
 	database.Exec(t, d.Owner, `CREATE TABLE outbox (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, event_id uuid NOT NULL DEFAULT gen_random_uuid(),
@@ -69,6 +71,7 @@ func TestApplyAddsColumnsAndKeepsRows(t *testing.T) {
 
 // A status column with the default READY would publish all historical rows.
 func TestApplyDoesNotAddStatusColumn(t *testing.T) {
+	t.Parallel()
 	d := database.New(t)
 	database.Exec(t, d.Owner, "ALTER TABLE outbox DROP COLUMN status")
 	shown, checked := apply(t, ownerChecker(t, d, schema.Use{}), false, "")
@@ -79,6 +82,7 @@ func TestApplyDoesNotAddStatusColumn(t *testing.T) {
 
 // A failed run leaves an invalid index or a constraint that is not validated.
 func TestApplyResumesAfterFailure(t *testing.T) {
+	t.Parallel()
 	d := database.New(t)
 	checker := ownerChecker(t, d, schema.Use{})
 	database.Exec(t, d.Owner, "DROP INDEX outbox_queue; ALTER TABLE outbox DROP CONSTRAINT outbox_check")
@@ -102,6 +106,7 @@ func TestApplyResumesAfterFailure(t *testing.T) {
 
 // The index is built partition by partition, so that writers are not blocked.
 func TestApplyToAPartitionedTable(t *testing.T) {
+	t.Parallel()
 	for name, use := range map[string]schema.Use{
 		"unordered": {}, "by key": {Order: sqlstore.Order{ByKey: true, Halt: true}}, "by priority": {Order: sqlstore.Order{ByPriority: true, OldestPercent: 10}},
 	} {
@@ -129,6 +134,7 @@ func testApplyToPartitions(t *testing.T, use schema.Use) {
 }
 
 func TestBlockedTableStillReportsWarnings(t *testing.T) {
+	t.Parallel()
 	d := database.New(t)
 	database.Exec(t, d.Owner, "ALTER TABLE outbox DROP COLUMN attempts, RESET (autovacuum_vacuum_scale_factor)")
 	checked := checkAll(t, newChecker(d, d.Open(t)))
@@ -137,6 +143,7 @@ func TestBlockedTableStillReportsWarnings(t *testing.T) {
 }
 
 func TestCanceledCheckReportsUnreachable(t *testing.T) {
+	t.Parallel()
 	d := database.New(t)
 	db := d.Open(t)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -147,6 +154,7 @@ func TestCanceledCheckReportsUnreachable(t *testing.T) {
 
 // The poller being replaced sets no leases and must keep working.
 func TestApplyWithoutConstraintsAllowsLegacyPoller(t *testing.T) {
+	t.Parallel()
 	d := database.New(t)
 	database.Exec(t, d.Owner, "ALTER TABLE outbox DROP CONSTRAINT outbox_check; DROP INDEX outbox_failed; INSERT INTO outbox (event_id) VALUES (gen_random_uuid())")
 	checker := ownerChecker(t, d, schema.Use{})
@@ -162,6 +170,7 @@ func TestApplyWithoutConstraintsAllowsLegacyPoller(t *testing.T) {
 }
 
 func TestApplyErrorQuotesTheStatementAndNotItsComment(t *testing.T) {
+	t.Parallel()
 	d, use := newWithoutTable(t)
 	_, err := relayRoleChecker(t, d, use).Apply(t.Context(), schema.Changes{Show: func(string) {}})
 	require.Error(t, err)

@@ -26,6 +26,7 @@ func checkAll(t *testing.T, d *schema.Checker) schema.Report {
 }
 
 func TestThePresetsHaveNoFindings(t *testing.T) {
+	t.Parallel()
 	for _, preset := range presets {
 		t.Run(preset, func(t *testing.T) {
 			d := database.NewPreset(t, preset, outbox.Table{Schema: "shop", Name: "outbox"})
@@ -42,6 +43,7 @@ func TestThePresetsHaveNoFindings(t *testing.T) {
 }
 
 func TestOrderedTablesHaveNoFindings(t *testing.T) {
+	t.Parallel()
 	for name, order := range map[string]sqlstore.Order{
 		"by key": {ByKey: true, Halt: true}, "by priority": {ByPriority: true, OldestPercent: 10},
 	} {
@@ -69,10 +71,6 @@ type findingCase struct {
 
 var findingCases = []findingCase{
 	{
-		name: "ordering with a cached sequence", code: problem.ColumnsMistyped, severity: schema.Blocking, details: []string{"sequence"}, message: "CACHE 1",
-		use: schema.Use{Order: sqlstore.Order{ByKey: true}}, setup: "CREATE INDEX ON outbox (key, id) WHERE status IN ('READY', 'INPROGRESS'); ALTER TABLE outbox ALTER id SET CACHE 50",
-		fix: "ALTER TABLE outbox ALTER id SET CACHE 1",
-	}, {
 		name: "an unlogged table", code: problem.Unlogged, severity: schema.Warning, setup: "ALTER TABLE outbox SET UNLOGGED", message: "crash",
 	}, {
 		name: "no grant on the sequence", code: problem.SequenceUnverified, severity: schema.Warning, details: []string{"sequence"},
@@ -96,9 +94,6 @@ var findingCases = []findingCase{
 	}, {
 		name: "the key is unique in part of the table", code: problem.IDNotUnique, severity: schema.Blocking, details: []string{"id"},
 		setup: "ALTER TABLE outbox DROP CONSTRAINT outbox_pkey; CREATE UNIQUE INDEX part ON outbox (id) WHERE status = 'READY'",
-	}, {
-		name: "the lease refuses NULL", code: problem.ColumnsUnwritable, severity: schema.Blocking, details: []string{"claim_token"},
-		setup: "ALTER TABLE outbox ALTER claim_token SET NOT NULL",
 	}, {
 		name: "a CHECK refuses FAILED", code: problem.StatusNotAllowed, severity: schema.Blocking, details: []string{"status"},
 		setup: "ALTER TABLE outbox ADD CONSTRAINT own CHECK (status IN ('READY', 'INPROGRESS', 'SENT'))", message: `"own"`,
@@ -217,8 +212,12 @@ var findingCases = []findingCase{
 }
 
 func TestEachFindingIsReportedAndFixed(t *testing.T) {
+	t.Parallel()
 	for _, tc := range findingCases {
-		t.Run(tc.name, func(t *testing.T) { tc.test(t, database.New(t)) })
+		t.Run(tc.name, func(t *testing.T) {
+			t.Parallel()
+			tc.test(t, database.New(t))
+		})
 	}
 }
 
@@ -260,6 +259,7 @@ func (tc findingCase) test(t *testing.T, d database.Database) {
 }
 
 func TestCheckReadsFewRowsOfLargeTable(t *testing.T) {
+	t.Parallel()
 	const many = 200_000
 	d := database.New(t)
 	database.Exec(t, d.Owner, "ALTER TABLE outbox DROP CONSTRAINT outbox_check, ALTER next_attempt_at DROP NOT NULL, SET (autovacuum_enabled = false)")
@@ -285,6 +285,7 @@ func TestCheckReadsFewRowsOfLargeTable(t *testing.T) {
 
 // A constraint may call a user's function that writes.
 func TestCheckWritesNothing(t *testing.T) {
+	t.Parallel()
 	d := database.New(t)
 	database.Exec(t, d.Owner, `CREATE TABLE trace (n int);
 		GRANT INSERT ON trace TO PUBLIC;

@@ -36,8 +36,10 @@ func grantedPrivileges(t *testing.T, d database.Database) []string {
 
 // The printed grants are sufficient, and the check names each one that is revoked.
 func TestEachMissingGrantIsReported(t *testing.T) {
+	t.Parallel()
 	for preset := range tableNames {
 		t.Run(preset, func(t *testing.T) {
+			t.Parallel()
 			d := database.NewEmpty(t, outbox.Table{Schema: "public", Name: "outbox"})
 			mapping, _ := settings.LookupPreset(preset)
 			use := schema.Use{Order: sqlstore.Order{ByKey: mapping.ByShard()}, Retention: &sqlstore.Retention{Window: time.Hour}}

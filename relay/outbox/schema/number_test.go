@@ -71,6 +71,7 @@ func keepWriting(t *testing.T, d database.Database, last *atomic.Int64) (stop fu
 }
 
 func TestApplyAdoptsDebeziumTableWhileWriterGoesOn(t *testing.T) {
+	t.Parallel()
 	const file, existing = "SELECT relfilenode FROM pg_class WHERE oid = 'outbox'::regclass", 2500
 	d := newDebezium(t, publicOutbox, "")
 	// The later events fill the space of deleted rows, so that the physical order is wrong.
@@ -104,6 +105,7 @@ func TestApplyAdoptsDebeziumTableWhileWriterGoesOn(t *testing.T) {
 }
 
 func TestInterruptedBackfillResumes(t *testing.T) {
+	t.Parallel()
 	d := newDebezium(t, outbox.Table{Schema: "Shop 1", Name: `$backfill$ %s "'`}, "")
 	checker, alter := ownerChecker(t, d, byShard), "ALTER TABLE "+d.Table.SQL()
 	database.Exec(t, d.Owner, insertRange(d), 1, 1200)
@@ -130,6 +132,7 @@ func TestInterruptedBackfillResumes(t *testing.T) {
 }
 
 func TestApplyAdoptsPartitionedDebeziumTable(t *testing.T) {
+	t.Parallel()
 	d := newDebezium(t, publicOutbox, ` PARTITION BY HASH (id);
 		CREATE TABLE even PARTITION OF outbox FOR VALUES WITH (MODULUS 2, REMAINDER 0);
 		CREATE TABLE odd PARTITION OF outbox FOR VALUES WITH (MODULUS 2, REMAINDER 1)`)
@@ -146,6 +149,7 @@ func TestApplyAdoptsPartitionedDebeziumTable(t *testing.T) {
 }
 
 func TestRenumberingRestoresOrderByShard(t *testing.T) {
+	t.Parallel()
 	for message, events := range map[string]int{"is below the numbers": 30, "have the same number": 50} {
 		t.Run(message, func(t *testing.T) {
 			d := newDebezium(t, publicOutbox, "")

@@ -22,6 +22,7 @@ func newWithoutTable(t *testing.T) (database.Database, schema.Use) {
 }
 
 func TestPrintedQueueTakesWhatORMsSend(t *testing.T) {
+	t.Parallel()
 	d, use := newWithoutTable(t)
 	ddl, err := schema.Changes{Role: d.Role, Payload: "json", OwnSchema: true}.Print("Queue", d.Table, schema.Use{})
 	require.NoError(t, err)
@@ -36,6 +37,7 @@ func TestPrintedQueueTakesWhatORMsSend(t *testing.T) {
 }
 
 func TestSeveralRunsCreateOneTable(t *testing.T) {
+	t.Parallel()
 	d, use := newWithoutTable(t)
 	var runs sync.WaitGroup
 	roles := []string{"", database.Owner, d.Role, d.Role}
@@ -55,6 +57,7 @@ func TestSeveralRunsCreateOneTable(t *testing.T) {
 }
 
 func TestOwnTablesGoBesideTheOutboxIfTheirSchemaIsClosed(t *testing.T) {
+	t.Parallel()
 	for name, setup := range map[string]string{
 		"no CREATE on the database": "SELECT",
 		"another owner's tables":    "CREATE SCHEMA relayfleet; CREATE TABLE relayfleet.relayfleet_crashes (); CREATE TABLE relayfleet.relayfleet_replay ()",
@@ -70,6 +73,7 @@ func TestOwnTablesGoBesideTheOutboxIfTheirSchemaIsClosed(t *testing.T) {
 }
 
 func TestDroppedObjectsNameTheLikelyCause(t *testing.T) {
+	t.Parallel()
 	d := newQueue(t)
 	database.Exec(t, d.Owner, threeEvents+"DROP TABLE relayfleet_crashes, relayfleet_replay; DROP INDEX outbox_shards")
 	relay := schema.New(d.Open(t), d.Table, d.Mapping, byShard)
@@ -94,6 +98,7 @@ func relayRoleChecker(t *testing.T, d database.Database, use schema.Use) *schema
 }
 
 func TestMissingUsageOnOwnSchemaIsNamed(t *testing.T) {
+	t.Parallel()
 	d, use := newWithoutTable(t)
 	requireApplied(t, ownerChecker(t, d, use), schema.Changes{Role: d.Role, OwnSchema: true})
 	database.Exec(t, d.Owner, "REVOKE USAGE ON SCHEMA relayfleet FROM "+d.Role)

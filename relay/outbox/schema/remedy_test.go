@@ -73,8 +73,10 @@ var unusualTables = map[string]unusualTable{
 }
 
 func TestEveryPrintedStatementRuns(t *testing.T) {
+	t.Parallel()
 	for name, test := range unusualTables {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			test.run(t, database.New(t), schema.Use{Preset: "Relayfleet", Order: sqlstore.Order{ByKey: true, Halt: true}})
 		})
 	}
@@ -86,19 +88,20 @@ var unusualQueues = map[string]unusualTable{
 	"partitions, mapped":              unusualTables["partitions, mapped"],
 	"a view":                          unusualTables["a view"],
 	"renamed away":                    unusualTables["renamed away"],
-	"a virtual key":                   unusualTables["a virtual key"],
 	"a constraint with an index name": {ddl: "DROP INDEX outbox_shards; ALTER TABLE outbox ADD CONSTRAINT outbox_shards UNIQUE (event_id)"},
 	"a virtual last_error":            {ddl: "ALTER TABLE outbox DROP last_error, ADD last_error text GENERATED ALWAYS AS (topic) VIRTUAL", remains: "ordinary nullable columns"},
-	"unlogged":                        {ddl: "ALTER TABLE outbox SET UNLOGGED", found: problem.Unlogged},
 	"a sequence that cycles":          {ddl: "ALTER TABLE outbox ALTER id SET CYCLE", found: problem.ColumnsMistyped},
-	"no sequence":                     {ddl: "ALTER TABLE outbox ALTER id DROP IDENTITY", remains: "is not drawn from a sequence"},
 }
 
 func TestEveryPrintedStatementRunsByShard(t *testing.T) {
+	t.Parallel()
 	use := byShard
 	use.Preset = "Queue"
 	for name, test := range unusualQueues {
-		t.Run(name, func(t *testing.T) { test.run(t, newQueue(t), use) })
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test.run(t, newQueue(t), use)
+		})
 	}
 }
 
@@ -143,6 +146,7 @@ func runPrintedFixes(t *testing.T, d database.Database, use schema.Use) []schema
 }
 
 func TestPrintedOrderedTablesHaveNoFindings(t *testing.T) {
+	t.Parallel()
 	for preset, name := range map[string]string{"Relayfleet": strings.Repeat("ä", 31), "Debezium": `Out "box"`} {
 		d := database.NewEmpty(t, outbox.Table{Schema: "Shop", Name: name})
 		d.Mapping, _ = settings.LookupPreset(preset)

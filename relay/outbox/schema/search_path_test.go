@@ -12,6 +12,7 @@ import (
 )
 
 func TestWritableSearchPathWarnsWithRevoke(t *testing.T) {
+	t.Parallel()
 	d := database.New(t)
 	admin := d.Connect(t, "postgres")
 	expand := strings.NewReplacer("%role", d.Role, "%other", `"Other `+d.Role+`"`, "%owner", database.Owner).Replace
@@ -46,6 +47,7 @@ func TestWritableSearchPathWarnsWithRevoke(t *testing.T) {
 }
 
 func TestSchemaOfAnotherRoleOnSearchPathWarns(t *testing.T) {
+	t.Parallel()
 	d := database.New(t)
 	// The default search path begins with the schema of the role's own name.
 	database.Exec(t, d.Connect(t, "postgres"), strings.ReplaceAll(
@@ -57,12 +59,14 @@ func TestSchemaOfAnotherRoleOnSearchPathWarns(t *testing.T) {
 }
 
 func TestCheckKeepsSearchPathOfRole(t *testing.T) {
+	t.Parallel()
 	d := database.New(t)
 	database.Exec(t, d.Owner, `ALTER TABLE outbox ADD CHECK (status IS NULL OR current_setting('search_path') = '"$user", public')`)
 	require.NoError(t, newChecker(d, d.Open(t)).Check(t.Context()))
 }
 
 func TestCreateOnDatabaseWarnsIfSchemaOnPathIsMissing(t *testing.T) {
+	t.Parallel()
 	d := database.New(t)
 	admin := d.Connect(t, "postgres")
 	expand := strings.NewReplacer("%role", d.Role, "%database", database.Query[string](t, admin, "SELECT current_database()::text")).Replace

@@ -15,6 +15,7 @@ import (
 var byKey = schema.Use{Order: sqlstore.Order{ByKey: true}}
 
 func TestRenumberingMergesExplicitAndDrawnIDs(t *testing.T) {
+	t.Parallel()
 	d := database.NewNamed(t, outbox.Table{Schema: "public", Name: `$renumber$ %s "'`})
 	for _, row := range []string{
 		"900, 'a', 'SENT'", "DEFAULT, 'b', DEFAULT", "DEFAULT, 'c', DEFAULT", "901, 'd', DEFAULT", "DEFAULT, 'e', DEFAULT", "902, 'f', DEFAULT", "DEFAULT, 'g', DEFAULT",
@@ -26,6 +27,7 @@ func TestRenumberingMergesExplicitAndDrawnIDs(t *testing.T) {
 }
 
 func TestSequenceThatCatchesUpStillBlocks(t *testing.T) {
+	t.Parallel()
 	d := database.NewPreset(t, "Debezium", outbox.Table{Schema: "public", Name: "outbox"})
 	const three = "INSERT INTO outbox (id, aggregatetype, aggregateid, type) SELECT gen_random_uuid(), '', '', '' FROM generate_series(1, 3);"
 	database.Exec(t, d.Owner, three+three+"ALTER TABLE outbox ALTER seq RESTART; GRANT SELECT ON outbox_seq_seq TO PUBLIC")
@@ -38,6 +40,7 @@ func TestSequenceThatCatchesUpStillBlocks(t *testing.T) {
 }
 
 func TestReplacedTableWaitsForTheGrantOnItsSequence(t *testing.T) {
+	t.Parallel()
 	d := database.New(t)
 	const grant = "GRANT SELECT ON ALL SEQUENCES IN SCHEMA public TO PUBLIC"
 	database.Exec(t, d.Owner, grant)

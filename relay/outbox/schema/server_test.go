@@ -24,6 +24,7 @@ import (
 )
 
 func TestTransactionPoolerIsDetected(t *testing.T) {
+	t.Parallel()
 	for name, poolSize := range map[string]int{"with one session for two connections": 1, "with a session for each connection": 5} {
 		t.Run(name, func(t *testing.T) {
 			d := database.New(t)
@@ -65,6 +66,7 @@ func TestPgBouncerInSessionModeNeedsNoSettings(t *testing.T) {
 }
 
 func TestCheckNeedsOnlyOneConnection(t *testing.T) {
+	t.Parallel()
 	d := database.New(t)
 	database.Exec(t, d.Connect(t, "postgres"), "ALTER ROLE "+d.Role+" CONNECTION LIMIT 1")
 	one := newChecker(d, d.Open(t))
@@ -83,6 +85,7 @@ func TestConnectionLimitBelowTheNeedOfARelayBlocks(t *testing.T) {
 }
 
 func TestCheckReportsReadOnlyServer(t *testing.T) {
+	t.Parallel()
 	d := database.New(t)
 	database.Exec(t, d.Connect(t, "postgres"), "ALTER ROLE "+d.Role+" SET default_transaction_read_only = on")
 	requireProblem(t, newChecker(d, d.Open(t)).Check(t.Context()), problem.ReadOnly)
@@ -186,6 +189,7 @@ func TestOldSnapshotNamesPreparedTransaction(t *testing.T) {
 
 // An application written for CDC deletes its rows before a poller can see them.
 func TestRowsDeletedBeforeClaimAreReported(t *testing.T) {
+	t.Parallel()
 	d := database.New(t)
 	checker := newChecker(d, d.Open(t))
 	vanish := func() {

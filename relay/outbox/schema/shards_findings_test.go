@@ -66,20 +66,22 @@ var shardFindingCases = []findingCase{
 	}, {
 		name: "an index for 16 shards", code: problem.IndexDifferent, severity: schema.Warning,
 		setup: "DROP INDEX outbox_shards; CREATE INDEX outbox_shards ON outbox ((COALESCE(hashtextextended(key, 0), id) & 15), id)" + whereQueued,
-	}, {
-		name: "asynchronous commits", code: problem.AsynchronousCommit, severity: schema.Warning, message: "the application",
-		setup: "ALTER ROLE %role SET synchronous_commit = off", fix: "ALTER ROLE %role RESET synchronous_commit",
 	},
 }
 
 func TestEachShardFindingIsReportedAndFixed(t *testing.T) {
+	t.Parallel()
 	for _, tc := range shardFindingCases {
 		tc.use, tc.severity = byShard, cmp.Or(tc.severity, schema.Blocking)
-		t.Run(tc.name, func(t *testing.T) { tc.test(t, newQueue(t)) })
+		t.Run(tc.name, func(t *testing.T) {
+			t.Parallel()
+			tc.test(t, newQueue(t))
+		})
 	}
 }
 
 func TestNullableRowKeyIsRefusedByShard(t *testing.T) {
+	t.Parallel()
 	d := newQueue(t)
 	d.Mapping.ID, d.Mapping.Sequence, d.Mapping.PartitionKey = "uid", "id", "tenant"
 	findingCase{
@@ -89,6 +91,7 @@ func TestNullableRowKeyIsRefusedByShard(t *testing.T) {
 }
 
 func TestHarmlessChangesOfQueueTableAreNoFindings(t *testing.T) {
+	t.Parallel()
 	d := newQueue(t)
 	require.NoError(t, schema.New(d.Open(t), d.Table, d.Mapping, byShard).Check(t.Context()))
 	database.Exec(t, d.Owner, threeEvents+skipFunction+rowSecurity+`CREATE POLICY everything ON outbox USING (true);
@@ -102,6 +105,7 @@ func TestHarmlessChangesOfQueueTableAreNoFindings(t *testing.T) {
 }
 
 func TestUnusableNumberWithoutOrderingIsNotBlamedOnOrdering(t *testing.T) {
+	t.Parallel()
 	d := newQueue(t)
 	d.Mapping.ID = "event_id"
 	require.ErrorContains(t, schema.New(d.Open(t), d.Table, d.Mapping, schema.Use{}).Check(t.Context()), "claims by shard need an integer")

@@ -16,6 +16,7 @@ import (
 )
 
 func TestMarkersAreFoundByTypeAndData(t *testing.T) {
+	t.Parallel()
 	d := newQueue(t)
 	database.Exec(t, d.Owner, threeEvents+"CREATE TYPE zustand AS ENUM ('neu', 'fertig')")
 	checker := schema.New(d.Open(t), d.Table, d.Mapping, byShard)
@@ -53,6 +54,7 @@ func newPolled(t *testing.T) database.Database {
 const thirdEvent = `INSERT INTO outbox (id, payload, "doneAt", lane) VALUES ('c', '3', now(), 'fast')`
 
 func TestExistingRowsNeedAChoiceThatLasts(t *testing.T) {
+	t.Parallel()
 	const rows = "2 existing rows (inserted from 2020-01-02 03:04:05 to 2021-01-01 00:00:00 UTC)"
 	for choice, want := range map[string]struct {
 		note string
@@ -82,6 +84,7 @@ func TestExistingRowsNeedAChoiceThatLasts(t *testing.T) {
 }
 
 func TestChoiceFollowsTheTableThroughRenamesAndRestores(t *testing.T) {
+	t.Parallel()
 	d := newPolled(t)
 	requireApplied(t, ownerChecker(t, d, byShard), schema.Changes{Role: d.Role, ExistingRows: schema.PublishRows})
 	// A restore writes the records after it has made the table, with the oid that the table had in the dump.
@@ -103,6 +106,7 @@ func TestChoiceFollowsTheTableThroughRenamesAndRestores(t *testing.T) {
 }
 
 func TestSkipSaysThatRetentionDeletesTheRows(t *testing.T) {
+	t.Parallel()
 	d, use := newPolled(t), byShard
 	use.Retention = &sqlstore.Retention{Window: time.Hour}
 	notes := requireApplied(t, ownerChecker(t, d, use), schema.Changes{ExistingRows: schema.SkipRows})
@@ -110,6 +114,7 @@ func TestSkipSaysThatRetentionDeletesTheRows(t *testing.T) {
 }
 
 func TestMappingTheMarkerNeedsNoChoice(t *testing.T) {
+	t.Parallel()
 	d := newPolled(t)
 	database.Exec(t, d.Owner, "UPDATE outbox SET lane = 'fast'")
 	d.Mapping.SentAt = "doneAt"
@@ -118,6 +123,7 @@ func TestMappingTheMarkerNeedsNoChoice(t *testing.T) {
 }
 
 func TestHistoryThatGrowsAfterApplyIsNotPublished(t *testing.T) {
+	t.Parallel()
 	d := newPolled(t)
 	database.Exec(t, d.Owner, `UPDATE outbox SET "doneAt" = NULL`)
 	require.Contains(t, requireApplied(t, ownerChecker(t, d, byShard), schema.Changes{Role: d.Role}), "will publish 2 existing rows")
@@ -129,6 +135,7 @@ func TestHistoryThatGrowsAfterApplyIsNotPublished(t *testing.T) {
 }
 
 func TestServedTableGoesOnWithExtraColumnsAndABacklog(t *testing.T) {
+	t.Parallel()
 	for name, serve := range map[string]func(*testing.T, database.Database){
 		"by an idle relay": func(t *testing.T, d database.Database) {
 			require.NoError(t, schema.New(d.Open(t), d.Table, d.Mapping, byShard).Check(t.Context()))
@@ -174,6 +181,7 @@ func publishAfterIdleStart(t *testing.T, d database.Database) {
 }
 
 func TestDeletesOfARelayWithoutARecordedBatchAreNoFinding(t *testing.T) {
+	t.Parallel()
 	d := newQueue(t)
 	checker := schema.New(d.Open(t), d.Table, d.Mapping, byShard)
 	checkAll(t, checker)

@@ -56,6 +56,7 @@ func drain(t *testing.T, d database.Database) map[string][]string {
 }
 
 func TestApplyCreatesQueueTable(t *testing.T) {
+	t.Parallel()
 	for name, use := range map[string]schema.Use{
 		"defaults": byShard, "unordered and kept": {}, "a window": {Order: byKey.Order, Retention: &sqlstore.Retention{Window: time.Hour}},
 	} {
@@ -73,6 +74,7 @@ func TestApplyCreatesQueueTable(t *testing.T) {
 }
 
 func TestPublishedRowsOfStatusTableAreNotPublishedAgain(t *testing.T) {
+	t.Parallel()
 	const values = " SELECT gen_random_uuid(), 'k', "
 	for preset, insert := range map[settings.Preset]string{
 		settings.PresetRelayfleet:  "(event_id, key, payload)" + values + "n::text::bytea",
@@ -104,6 +106,7 @@ func TestPublishedRowsOfStatusTableAreNotPublishedAgain(t *testing.T) {
 }
 
 func TestKeptRowsAreReportedAndMarked(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		code problem.Code
 		ddl  string
@@ -131,6 +134,7 @@ func TestKeptRowsAreReportedAndMarked(t *testing.T) {
 }
 
 func TestOnlyDeletesOfTheApplicationAreReportedByShard(t *testing.T) {
+	t.Parallel()
 	d := newQueue(t)
 	checker := schema.New(d.Open(t), d.Table, d.Mapping, byShard)
 	warningsAfter := func(deleted int) []problem.Code {
@@ -149,6 +153,7 @@ func TestOnlyDeletesOfTheApplicationAreReportedByShard(t *testing.T) {
 }
 
 func TestForeignHolderOfShardLocksIsNamed(t *testing.T) {
+	t.Parallel()
 	d := newQueue(t)
 	key, _ := shards.LockKeys(d.Table)
 	database.Exec(t, d.Owner, "SET application_name = 'billing'")
@@ -160,6 +165,7 @@ func TestForeignHolderOfShardLocksIsNamed(t *testing.T) {
 }
 
 func TestTransactionPoolingIsNotAdvisedByShard(t *testing.T) {
+	t.Parallel()
 	d := newQueue(t)
 	d.WriteURI(t, pgbouncer.StartForTest(t, database.Server, pgbouncer.Options{Roles: []string{d.Role}, PoolSize: 5}).URI(d.Name, d.Role))
 	config := d.Config()

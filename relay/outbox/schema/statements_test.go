@@ -13,6 +13,7 @@ import (
 )
 
 func TestNamesThatLookLikeParametersOrTemplatesStayText(t *testing.T) {
+	t.Parallel()
 	const odd = `@table_oid {{.Table}} $1 '\`
 	d := database.NewEmpty(t, outbox.Table{Schema: odd, Name: odd})
 	d.Mapping = settings.PresetRelayfleet.Mapping()

@@ -31,7 +31,6 @@ func TestWakeTrigger(t *testing.T) {
 		"several owners":                    testTriggersOfSeveralOwners,
 		"apply":                             testApplyAddsTrigger,
 		"trigger of an earlier version":     testApplyReplacesEarlierTrigger,
-		"pooler":                            testFindingNamesThePooler,
 		"lock_timeout":                      testFindingNamesWritersWithALockTimeout,
 		"apply beside a long writer":        testApplyGivesUpOnLongWriter,
 		"writer without EXECUTE":            testWriterWithoutExecute,

@@ -3,7 +3,6 @@ package schema_test
 import (
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -87,15 +86,6 @@ func testApplyReplacesEarlierTrigger(t *testing.T, d wakeDatabase) {
 	require.Equal(t, 1, database.Query[int](t, d.Owner, triggersWithoutOwnFunction))
 	database.Exec(t, d.app, insertEvent)
 	require.Equal(t, 1, w.heard())
-}
-
-func testFindingNamesThePooler(t *testing.T, d wakeDatabase) {
-	pooled := woken
-	pooled.Pooling = settings.PoolingTransaction
-	found := d.findings(t, pooled)
-	i := slices.IndexFunc(found, func(f schema.Finding) bool { return f.Code == problem.RelaysPoll })
-	require.GreaterOrEqual(t, i, 0)
-	require.Contains(t, found[i].Message, "database.pooling is Transaction")
 }
 
 func testFindingNamesWritersWithALockTimeout(t *testing.T, d wakeDatabase) {

@@ -66,9 +66,7 @@ func (changes Changes) Print(preset string, table outbox.Table, use facts.Use) (
 	if o.Use, err = presetUse(preset, o.Mapping, use); err != nil {
 		return "", err
 	}
-	for _, index := range o.StoreSQL().Indexes(sqlstore.Layout{})[len(baseIndexes(o)):] {
-		text += index.Create + "\n"
-	}
+	text += createAll(o.StoreSQL().Indexes(sqlstore.Layout{})[len(baseIndexes(o)):])
 	layout := sqlstore.Layout{Sequence: presetSequence(o, text), OwnTables: sqlstore.OwnTables{OwnSchemas: changes.ownSchemas()}}
 	return text + "\n" + Grants(o, changes.Role, layout), nil
 }
@@ -80,18 +78,23 @@ func (changes Changes) Preset(preset string, table outbox.Table, use facts.Use) 
 		return "", fmt.Errorf("there is no preset %q", preset)
 	}
 	o := facts.Outbox{Table: table, Mapping: m, Use: use}
-	text := createTable(preset, table, changes.Payload)
-	for _, index := range baseIndexes(o) {
-		text += index.Create + "\n"
-	}
-	text += WakeTrigger(table)
+	text := createTable(preset, table, changes.Payload) + createAll(baseIndexes(o)) + WakeTrigger(table)
 	if changes.OwnSchema && m.RecordsFailed() {
 		text += createOwnSchema
 	}
+	var own []string
 	for _, name := range slices.Backward(o.OwnTableNames()) {
-		text += OwnTable(changes.ownSchemas().Table(table, name))
+		own = append(own, OwnTable(changes.ownSchemas().Table(table, name)))
 	}
-	return text, nil
+	return text + strings.Join(own, ""), nil
+}
+
+func createAll(indexes []sqlstore.Index) string {
+	var text strings.Builder
+	for _, index := range indexes {
+		text.WriteString(index.Create + "\n")
+	}
+	return text.String()
 }
 
 // presetUse adds the defaults of a preset, and refuses a use that its way of claiming lacks.

@@ -204,14 +204,16 @@ type wantedConstraint struct {
 
 func wantedConstraints(m outbox.Mapping) []wantedConstraint {
 	wanted := []wantedConstraint{{
-		problem.LeaseUnchecked, m.InProgress, settings.MappedColumn{Role: "lease_until", Column: m.LeaseUntil},
+		problem.LeaseUnchecked, m.InProgress,
+		settings.MappedColumn{Role: "lease_until", Column: m.LeaseUntil},
 		"no constraint requires a lease on claimed rows; relays never reclaim a row without one",
 	}}
 	if m.FailedAt == "" {
 		return wanted
 	}
 	return append(wanted, wantedConstraint{
-		problem.FailedUnchecked, m.Failed, settings.MappedColumn{Role: "failed_at", Column: m.FailedAt},
+		problem.FailedUnchecked, m.Failed,
+		settings.MappedColumn{Role: "failed_at", Column: m.FailedAt},
 		"no constraint requires a failure time on failed rows; replays select rows by that time",
 	})
 }
