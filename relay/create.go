@@ -90,7 +90,7 @@ func (r *Relay) applySchema(ctx context.Context, db *outbox.DB) error {
 		return nil // The table serves, and its owner may add the rest. The relay logs it as findings.
 	}
 	if err != nil && outbox.Classify(err).Code != problem.Unreachable {
-		return refusal{fmt.Errorf("%w\n`relayfleet schema check` shows what is missing, and `relayfleet schema apply` prepares the table as its owner", err)}
+		return permanentError{fmt.Errorf("%w\n`relayfleet schema check` shows what is missing, and `relayfleet schema apply` prepares the table as its owner", err)}
 	}
 	return err
 }
@@ -111,7 +111,7 @@ func (r *Relay) refuseHistory(ctx context.Context, db *outbox.DB, checker *schem
 	if found, err := mayHoldHistory(ctx, db, checker, outbox.Table(r.settings.Table)); err != nil || !found {
 		return err
 	}
-	return refusal{fmt.Errorf("%s.%s holds rows and lacks the relay's columns, so they may have been published already. Nothing in it was changed.\n"+
+	return permanentError{fmt.Errorf("%s.%s holds rows and lacks the relay's columns, so they may have been published already. Nothing in it was changed.\n"+
 		"Decide with `relayfleet schema apply --existing-rows publish|skip`, or choose another --table", r.settings.Table.Schema, r.settings.Table.Name)}
 }
 
@@ -124,8 +124,8 @@ func mayHoldHistory(ctx context.Context, db *outbox.DB, checker *schema.Checker,
 	return db.HasRows(ctx, table)
 }
 
-// refusal is an error that no retry ends, whatever its code.
-type refusal struct{ error }
+// permanentError is an error that no retry ends, whatever its code.
+type permanentError struct{ error }
 
 // retryOutages reports an outage as the pipeline's circuit breakers do, so that log, report and drain show it.
 func (r *Relay) retryOutages(ctx context.Context, d pipeline.Dependency, step func(context.Context) error) error {
@@ -139,7 +139,7 @@ func (r *Relay) retryOutages(ctx context.Context, d pipeline.Dependency, step fu
 			return nil
 		}
 		cause := Diagnose(d, err)
-		if ctx.Err() != nil || errors.As(err, new(refusal)) || !cause.Code.MayEndByItself() {
+		if ctx.Err() != nil || errors.As(err, new(permanentError)) || !cause.Code.MayEndByItself() {
 			return fmt.Errorf("--create: %s: %w", d, err)
 		}
 		if cause.Code != reported {
