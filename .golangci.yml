@@ -140,7 +140,7 @@ linters:
           allow: ["$gostd", "github.com/relayfleet/relayfleet/relay/settings"]
         outboxtest:
           list-mode: lax
-          files: ["**/relay/outbox/outboxtest/**", "!$test"]
+          files: ["**/test/kit/outboxtest/**", "!$test"]
           deny:
             - pkg: github.com/relayfleet/relayfleet/relay/publish
               desc: the store knows no broker

@@ -15,14 +15,14 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/report"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 // failedEvents is a database with three FAILED events and one that is published, and
 // the settings file of its relay.
 func failedEvents(t *testing.T) (config string, conn *pgx.Conn) {
 	t.Helper()
-	server := postgres.StartForTest(t, postgres.Options{NotDurable: true})
+	server := pgserver.StartForTest(t, pgserver.Options{NotDurable: true})
 	require.NoError(t, server.CreateRole(t.Context(), "relay"))
 	conn, err := server.Connect(t.Context(), "postgres")
 	require.NoError(t, err)

@@ -9,12 +9,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/test/database/postgres"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 // The operator runs this command and reads its result file.
 func TestProvisionMakesTheTableForTheRelaysRole(t *testing.T) {
-	server, dir := postgres.StartForTest(t, postgres.Options{NotDurable: true}), t.TempDir()
+	server, dir := pgserver.StartForTest(t, pgserver.Options{NotDurable: true}), t.TempDir()
 	for _, role := range []string{"owner", "relay"} {
 		require.NoError(t, server.CreateRole(t.Context(), role))
 	}

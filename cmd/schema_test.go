@@ -14,7 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 // run runs the command line and returns what it prints.
@@ -65,7 +65,7 @@ func TestSchemaPrintAddsTheJournalForExactlyOnce(t *testing.T) {
 }
 
 func TestSchemaFromAnEmptyDatabaseToOneThatServes(t *testing.T) {
-	server := postgres.StartForTest(t, postgres.Options{NotDurable: true, Settings: map[string]string{"shared_preload_libraries": "pg_stat_statements"}})
+	server := pgserver.StartForTest(t, pgserver.Options{NotDurable: true, Settings: map[string]string{"shared_preload_libraries": "pg_stat_statements"}})
 	for _, role := range []string{"shop", "relay"} {
 		require.NoError(t, server.CreateRole(t.Context(), role))
 	}

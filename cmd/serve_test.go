@@ -15,7 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 func TestProfilesStayOnTheLoopbackAddressUnlessAnotherIsGiven(t *testing.T) {

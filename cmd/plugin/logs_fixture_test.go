@@ -20,8 +20,8 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
-	"github.com/relayfleet/relayfleet/cmd/plugin/plugintest"
 	"github.com/relayfleet/relayfleet/controllers/resources"
+	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
 // withKubelet returns a kubeconfig for the test's API server, with a handler in place of the kubelet that it lacks.

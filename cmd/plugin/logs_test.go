@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/cmd/plugin/plugintest"
-	"github.com/relayfleet/relayfleet/test/testnet"
+	"github.com/relayfleet/relayfleet/test/kit/plugintest"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 func stampedLine(second int, text string) string {

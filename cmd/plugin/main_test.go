@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/relayfleet/relayfleet/cmd/plugin/plugintest"
+	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
 func TestMain(m *testing.M) { plugintest.Main(m) }

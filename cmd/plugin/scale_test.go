@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
-	"github.com/relayfleet/relayfleet/cmd/plugin/plugintest"
+	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
 func TestSuspendScaleAndResume(t *testing.T) {

@@ -16,8 +16,8 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
-	"github.com/relayfleet/relayfleet/cmd/plugin/plugintest"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
+	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
 func makeBehind(relay *v1alpha1.OutboxRelay) {

@@ -18,7 +18,7 @@ import (
 	"k8s.io/client-go/rest"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
-	"github.com/relayfleet/relayfleet/cmd/plugin/plugintest"
+	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
 // liveCommand runs in the background, and collects both output streams.

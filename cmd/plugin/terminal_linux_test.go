@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
-	"github.com/relayfleet/relayfleet/cmd/plugin/plugintest"
+	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
 // startOnTerminal runs a command on a new pseudo-terminal of five lines.

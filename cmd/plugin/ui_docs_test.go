@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/cmd/plugin/plugintest"
 	"github.com/relayfleet/relayfleet/test/docs"
+	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
 func TestUIManualStartsThePage(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/cmd/plugin/plugintest"
+	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
 // startUI runs the command until the test ends, and returns the address that it prints.

@@ -66,9 +66,9 @@ func TestSupportedVersionsAreTheTestedOnes(t *testing.T) {
 		{"hack/fetch", "kubernetes)\n\t\tversion=" + kubernetes.Oldest + "."},
 		{"hack/tools/kubernetes/go.mod", "k8s.io/kubernetes v" + kubernetes.Newest + "."},
 		{"hack/verify", "RELAYFLEET_TEST_POSTGRES=" + postgres.Oldest + " "},
-		{"test/database/postgres/binaries.go", `condaVersion = "` + postgres.Newest + "."},
+		{"test/kit/pgserver/binaries.go", `condaVersion = "` + postgres.Newest + "."},
 		{"hack/verify", "RELAYFLEET_TEST_KAFKA=" + kafka.Oldest + "."},
-		{"test/broker/kafka/options.go", `DefaultVersion = "` + kafka.Newest + "."},
+		{"test/kit/kafka/options.go", `DefaultVersion = "` + kafka.Newest + "."},
 	} {
 		require.Contains(t, string(must(os.ReadFile("../../"+use.file))), use.text, use.file)
 	}

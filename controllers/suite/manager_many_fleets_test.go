@@ -20,7 +20,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/manager"
 	"github.com/relayfleet/relayfleet/controllers/reconciling"
 	"github.com/relayfleet/relayfleet/relay/report"
-	"github.com/relayfleet/relayfleet/test/effort"
+	"github.com/relayfleet/relayfleet/test/kit/effort"
 )
 
 // manyResources: two hundred cost the API server two minutes of processor time.

@@ -22,7 +22,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/manager"
 	"github.com/relayfleet/relayfleet/controllers/namespaces"
 	"github.com/relayfleet/relayfleet/controllers/resources"
-	"github.com/relayfleet/relayfleet/test/testnet"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 // The second operator names the owner, is not ready, and takes over when the Lease expires.

@@ -22,7 +22,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/decoding"
 	"github.com/relayfleet/relayfleet/controllers/manager"
 	"github.com/relayfleet/relayfleet/controllers/resources"
-	"github.com/relayfleet/relayfleet/test/testnet"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 // storeWith sets a field as the CRD of another version would have allowed.

@@ -21,7 +21,7 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/manager"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/relay/report"
-	"github.com/relayfleet/relayfleet/test/effort"
+	"github.com/relayfleet/relayfleet/test/kit/effort"
 )
 
 // createOldFleets creates n fleets with the image "old" and stops the operator.

@@ -14,8 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/relayfleet/relayfleet/test/database/postgres"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 func main() {
@@ -44,7 +44,7 @@ func nameFlag(cmd *cobra.Command) *string {
 }
 
 func startCommand() *cobra.Command {
-	var options postgres.Options
+	var options pgserver.Options
 	var database, role string
 	cmd := &cobra.Command{
 		Use:   "start",
@@ -52,7 +52,7 @@ func startCommand() *cobra.Command {
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			options.Progress = cmd.ErrOrStderr()
-			server, err := postgres.Start(cmd.Context(), options)
+			server, err := pgserver.Start(cmd.Context(), options)
 			if err != nil {
 				return err
 			}
@@ -66,7 +66,7 @@ func startCommand() *cobra.Command {
 	flags := cmd.Flags()
 	flags.StringVar(&options.Name, "name", "dev", "name of the server")
 	flags.IntVar(&options.Port, "port", 0, "port; 0 takes a free one")
-	flags.IntVar(&options.Version, "version", postgres.DefaultVersion, "major version; other than the default it must be installed")
+	flags.IntVar(&options.Version, "version", pgserver.DefaultVersion, "major version; other than the default it must be installed")
 	flags.BoolVar(&options.WithoutTLS, "without-tls", false, "speak plain text only")
 	flags.StringSliceVar(&options.Hosts, "host", nil, "further names and addresses in the certificate")
 	flags.StringArrayVar(&options.HBA, "hba", nil, "line for the beginning of pg_hba.conf")
@@ -77,7 +77,7 @@ func startCommand() *cobra.Command {
 	return cmd
 }
 
-func createRoleAndDatabase(ctx context.Context, server *postgres.Server, database, role string) error {
+func createRoleAndDatabase(ctx context.Context, server *pgserver.Server, database, role string) error {
 	if role != "postgres" {
 		if err := server.CreateRole(ctx, role); err != nil {
 			return err
@@ -94,7 +94,7 @@ func stopCommand() *cobra.Command {
 	name := nameFlag(cmd)
 	keep := cmd.Flags().Bool("keep", false, "keep the data, from which a later start goes on")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		server, err := postgres.Find(*name)
+		server, err := pgserver.Find(*name)
 		if errors.Is(err, service.ErrNotFound) {
 			fmt.Fprintf(cmd.ErrOrStderr(), "database %q is not there\n", *name)
 			return nil
@@ -114,7 +114,7 @@ func statusCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "status", Short: "Show a server; exits with 1 if it does not answer", Args: cobra.NoArgs}
 	name := nameFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		server, err := postgres.Find(*name)
+		server, err := pgserver.Find(*name)
 		if err != nil {
 			return err
 		}
@@ -127,7 +127,7 @@ func statusCommand() *cobra.Command {
 	return cmd
 }
 
-func describe(out io.Writer, server *postgres.Server, database, role string) {
+func describe(out io.Writer, server *pgserver.Server, database, role string) {
 	o := server.Options()
 	lines := [][2]string{
 		{"NAME", o.Name},

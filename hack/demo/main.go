@@ -16,7 +16,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/hack/demo/scenario"
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 func main() {

@@ -9,11 +9,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/authority"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
+	"github.com/relayfleet/relayfleet/test/kit/authority"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 const (
@@ -23,7 +23,7 @@ const (
 
 // mutualTLS is a server that requires client certificates, with a relay's configuration.
 type mutualTLS struct {
-	server *postgres.Server
+	server *pgserver.Server
 	ca     *authority.Authority
 	config outbox.Config
 }
@@ -32,7 +32,7 @@ func startMutualTLS(t *testing.T) mutualTLS {
 	t.Helper()
 	ca, err := authority.New("tests")
 	require.NoError(t, err)
-	server := postgres.StartForTest(t, postgres.Options{
+	server := pgserver.StartForTest(t, pgserver.Options{
 		Version: database.Server.Options().Version, NotDurable: true, Authority: ca,
 		HBA: []string{
 			"hostssl all " + certificateRole + " 127.0.0.1/32 cert",

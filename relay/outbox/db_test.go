@@ -10,13 +10,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/authority"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
-	"github.com/relayfleet/relayfleet/test/testnet"
-	"github.com/relayfleet/relayfleet/test/volume"
+	"github.com/relayfleet/relayfleet/test/kit/authority"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
+	"github.com/relayfleet/relayfleet/test/kit/volume"
 )
 
 func TestMain(m *testing.M) { database.Main(m) }
@@ -184,7 +184,7 @@ func TestTLSModes(t *testing.T) {
 }
 
 func TestServerStopsAndStarts(t *testing.T) {
-	server, err := postgres.Start(t.Context(), postgres.Options{
+	server, err := pgserver.Start(t.Context(), pgserver.Options{
 		Version: database.Server.Options().Version, NotDurable: true, DieWithCaller: true, WithoutTLS: true,
 	})
 	require.NoError(t, err)

@@ -10,11 +10,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/authority"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
+	"github.com/relayfleet/relayfleet/test/kit/authority"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 // connectByURL reports whether the connection is encrypted.
@@ -30,14 +30,14 @@ func connectByURL(t *testing.T, d settings.Database, url string) (encrypted bool
 }
 
 func TestSSLModeMeansWhatItMeansToPsql(t *testing.T) {
-	start := func(options postgres.Options) (*postgres.Server, string) {
+	start := func(options pgserver.Options) (*pgserver.Server, string) {
 		options.NotDurable, options.Version = true, database.Server.Options().Version
-		server := postgres.StartForTest(t, options)
+		server := pgserver.StartForTest(t, options)
 		url, _, _ := strings.Cut(server.URL("postgres", "postgres"), "?")
 		return server, url
 	}
-	server, both := start(postgres.Options{HBA: []string{"hostnossl all all 127.0.0.1/32 scram-sha-256"}})
-	_, plain := start(postgres.Options{WithoutTLS: true})
+	server, both := start(pgserver.Options{HBA: []string{"hostnossl all all 127.0.0.1/32 scram-sha-256"}})
+	_, plain := start(pgserver.Options{WithoutTLS: true})
 	d := database.New(t)
 	onlyTLS := d.URI(d.Role)
 	other, err := authority.New("other")

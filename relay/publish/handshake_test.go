@@ -11,8 +11,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/publish/wire"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/authority"
-	"github.com/relayfleet/relayfleet/test/testnet"
+	"github.com/relayfleet/relayfleet/test/kit/authority"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 func TestCertificateWithoutSubjectAltNameIsExplained(t *testing.T) {

@@ -13,9 +13,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/broker/admin"
-	"github.com/relayfleet/relayfleet/test/broker/kafka"
-	"github.com/relayfleet/relayfleet/test/effort"
+	"github.com/relayfleet/relayfleet/test/kit/effort"
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
+	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
 )
 
 // The subtests share one broker and use separate topics.

@@ -18,9 +18,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/authority"
-	"github.com/relayfleet/relayfleet/test/service"
-	"github.com/relayfleet/relayfleet/test/testnet"
+	"github.com/relayfleet/relayfleet/test/kit/authority"
+	"github.com/relayfleet/relayfleet/test/kit/service"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 // damage replaces the response to a produce request that the broker has appended.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/publish"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // issuingCluster notes the producer ids that it has issued. The embedded broker draws them at random, so a record with any other

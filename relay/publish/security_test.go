@@ -15,11 +15,11 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/authority"
-	"github.com/relayfleet/relayfleet/test/broker/admin"
-	"github.com/relayfleet/relayfleet/test/broker/kafka"
-	"github.com/relayfleet/relayfleet/test/effort"
-	"github.com/relayfleet/relayfleet/test/testnet"
+	"github.com/relayfleet/relayfleet/test/kit/authority"
+	"github.com/relayfleet/relayfleet/test/kit/effort"
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
+	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 // Every secret of these tests contains this word, and no error may.

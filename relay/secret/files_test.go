@@ -10,7 +10,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/authority"
+	"github.com/relayfleet/relayfleet/test/kit/authority"
 )
 
 func asUTF16(text string) string {

@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/problem"
-	"github.com/relayfleet/relayfleet/test/secrecy"
-	"github.com/relayfleet/relayfleet/test/testnet"
+	"github.com/relayfleet/relayfleet/test/kit/secrecy"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 // provider numbers the credentials that it gives out for an hour.

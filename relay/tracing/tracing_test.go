@@ -13,7 +13,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/testnet"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 type counts struct{ exported, dropped atomic.Int64 }

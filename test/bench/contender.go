@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // codec is the same for every contender. bounds_broker.go and watermill/main.go repeat it in sarama's terms.

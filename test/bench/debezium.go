@@ -10,8 +10,8 @@ import (
 
 	"github.com/IBM/sarama"
 
-	"github.com/relayfleet/relayfleet/test/connect"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/connect"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // idleRelay runs once, because most of its time is the wait until a relay has closed its spare connections.

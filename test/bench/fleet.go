@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/owner"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // withFleet runs that many relays like o on an empty table, and calls use when they have divided the shards evenly.

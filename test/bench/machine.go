@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/relayfleet/relayfleet/test/broker/kafka"
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
 )
 
 // machine says where figures come from.

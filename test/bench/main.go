@@ -10,8 +10,8 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/relayfleet/relayfleet/test/broker/kafka"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 func main() {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // measurePeers measures the peers, or names them as left out.

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // buildRelay builds the binary. For BENCH_PROFILE an overlay adds the profiler, which the product does not have.

@@ -11,8 +11,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/relays"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/relays"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 var outboxTable = outbox.Table{Schema: "public", Name: "outbox"}

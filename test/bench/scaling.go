@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/relayfleet/relayfleet/test/broker/kafka"
-	"github.com/relayfleet/relayfleet/test/testnet"
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 const (

@@ -14,10 +14,10 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/relayfleet/relayfleet/test/broker/admin"
-	"github.com/relayfleet/relayfleet/test/broker/kafka"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
-	"github.com/relayfleet/relayfleet/test/load"
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
+	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
+	"github.com/relayfleet/relayfleet/test/kit/load"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 const (
@@ -38,7 +38,7 @@ var serverSettings = map[string]string{"shared_buffers": "2GB", "max_wal_size": 
 
 // services is a fresh server, database and topic for one measurement. The broker is shared.
 type services struct {
-	server  *postgres.Server
+	server  *pgserver.Server
 	pool    *pgxpool.Pool
 	cluster *kafka.Cluster
 	topic   string
@@ -59,7 +59,7 @@ func (b *bench) startServices(ctx context.Context, cluster *kafka.Cluster, setti
 	}
 	all := maps.Clone(serverSettings)
 	maps.Copy(all, settings)
-	s.server, err = postgres.Start(ctx, postgres.Options{
+	s.server, err = pgserver.Start(ctx, pgserver.Options{
 		Settings: all, DieWithCaller: true, HBA: []string{"hostssl replication all 127.0.0.1/32 scram-sha-256"},
 	})
 	if err != nil {

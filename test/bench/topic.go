@@ -11,8 +11,8 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/google/uuid"
 
-	"github.com/relayfleet/relayfleet/test/broker/kafka"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // topic reads the topic of one measurement.

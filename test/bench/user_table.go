@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/report"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // userTable drains the user's table with one relay process and takes the rate from its report.

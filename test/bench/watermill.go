@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // watermill is a program of a few lines in a module of its own, which moves

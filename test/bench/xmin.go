@@ -9,7 +9,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // heldXmin measures claims at a steady rate, before and while an old snapshot keeps vacuum from removing dead rows.

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/test/chaos"
-	"github.com/relayfleet/relayfleet/test/effort"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/effort"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 func start(t *testing.T) *chaos.System {

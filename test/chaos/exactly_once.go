@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/relayfleet/relayfleet/test/load"
+	"github.com/relayfleet/relayfleet/test/kit/load"
 )
 
 func (s *System) exactlyOnce() *Fleet { return s.fleetsOf(ExactlyOnce)[0] }

@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // Fault is one way to break the system.

@@ -7,8 +7,8 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/relayfleet/relayfleet/test/database/postgres"
-	"github.com/relayfleet/relayfleet/test/testnet"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 func clockFaults() []Fault {
@@ -23,7 +23,7 @@ const minBacklog = 20
 // stepDatabaseClock steps the clock forward, which expires leases, and back, which postpones due rows. It counts both
 // kinds of row.
 func stepDatabaseClock(ctx context.Context, s *System, r *rand.Rand) (hits Hits, err error) {
-	clock, err := postgres.NewClock()
+	clock, err := pgserver.NewClock()
 	if err != nil {
 		return Hits{}, err
 	}
@@ -65,7 +65,7 @@ func (s *System) awaitBacklog(ctx context.Context) error {
 }
 
 // stepForward steps past the leases of a frozen relay of each Way and counts their rows.
-func (s *System) stepForward(ctx context.Context, r *rand.Rand, clock *postgres.Clock, step time.Duration) (Hits, error) {
+func (s *System) stepForward(ctx context.Context, r *rand.Rand, clock *pgserver.Clock, step time.Duration) (Hits, error) {
 	pods, delivered := s.pickPods(r), r.IntN(2) == 0
 	if err := s.AwaitRunning(ctx); err != nil {
 		return Hits{}, err
@@ -104,7 +104,7 @@ func (s *System) restartWith(ctx context.Context, environment []string) error {
 	if err := s.Database.Stop(ctx); err != nil {
 		return err
 	}
-	server, err := postgres.Start(ctx, options)
+	server, err := pgserver.Start(ctx, options)
 	if err != nil {
 		return fmt.Errorf("start the database with another environment: %w", err)
 	}

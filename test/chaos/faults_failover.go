@@ -8,7 +8,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 func failoverFaults() []Fault {
@@ -45,7 +45,7 @@ func (s *System) makeReadOnly(ctx context.Context) (hits Hits, err error) {
 }
 
 // replace promotes the standby and removes the old primary.
-func (s *System) replace(ctx context.Context, primary, standby *postgres.Server) error {
+func (s *System) replace(ctx context.Context, primary, standby *pgserver.Server) error {
 	if err := standby.Promote(ctx); err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
-	"github.com/relayfleet/relayfleet/test/testnet"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 // TCP hides packet loss and reordering. A program sees only jitter and connections that end in mid-message.

@@ -8,9 +8,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/database/pgbouncer"
-	"github.com/relayfleet/relayfleet/test/relays"
-	"github.com/relayfleet/relayfleet/test/volume"
+	"github.com/relayfleet/relayfleet/test/kit/pgbouncer"
+	"github.com/relayfleet/relayfleet/test/kit/relays"
+	"github.com/relayfleet/relayfleet/test/kit/volume"
 )
 
 func poolerFaults() []Fault {

@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/relayfleet/relayfleet/test/service"
-	"github.com/relayfleet/relayfleet/test/testnet"
+	"github.com/relayfleet/relayfleet/test/kit/service"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 func relayFaults() []Fault {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
-	"github.com/relayfleet/relayfleet/test/volume"
+	"github.com/relayfleet/relayfleet/test/kit/volume"
 )
 
 func secretFaults() []Fault {

@@ -12,11 +12,11 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/broker/admin"
-	"github.com/relayfleet/relayfleet/test/load"
-	"github.com/relayfleet/relayfleet/test/relays"
-	"github.com/relayfleet/relayfleet/test/service"
-	"github.com/relayfleet/relayfleet/test/volume"
+	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
+	"github.com/relayfleet/relayfleet/test/kit/load"
+	"github.com/relayfleet/relayfleet/test/kit/relays"
+	"github.com/relayfleet/relayfleet/test/kit/service"
+	"github.com/relayfleet/relayfleet/test/kit/volume"
 )
 
 // Fleet is an outbox, its topic, its relays and its load.
@@ -183,7 +183,7 @@ func (f *Fleet) consume(ctx context.Context, s *System) {
 func (f *Fleet) MayFail(events int64) { f.mayFail += events }
 
 // Secret is the folder that is mounted for the relay of that site: uri, ca.crt,
-// broker-ca.crt and password (the broker's). See test/volume for how its files change.
+// broker-ca.crt and password (the broker's). See test/kit/volume for how its files change.
 func (s *System) Secret(f *Fleet, site *Site) string { return s.path(f.Name + "-" + site.Name) }
 
 // Count counts rows of the outbox; see load.Tables.WithStatus.

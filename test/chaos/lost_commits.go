@@ -9,9 +9,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/relayfleet/relayfleet/test/database/postgres"
-	"github.com/relayfleet/relayfleet/test/load"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/load"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // LostCommits are the events of a fleet that the old primary had committed and the new
@@ -69,7 +69,7 @@ func (s *System) LoseCommits(ctx context.Context, behind time.Duration) ([]LostC
 }
 
 // fallBehind disconnects a standby from its primary and waits for the given time.
-func fallBehind(ctx context.Context, standby *postgres.Server, by time.Duration) error {
+func fallBehind(ctx context.Context, standby *pgserver.Server, by time.Duration) error {
 	if by == 0 {
 		return nil
 	}
@@ -92,7 +92,7 @@ func fallBehind(ctx context.Context, standby *postgres.Server, by time.Duration)
 }
 
 // lostFrom restarts the old primary, which no link reaches, and finds the commits that the new one lacks.
-func (s *System) lostFrom(ctx context.Context, old *postgres.Server, behind time.Duration) ([]LostCommits, error) {
+func (s *System) lostFrom(ctx context.Context, old *pgserver.Server, behind time.Duration) ([]LostCommits, error) {
 	if err := old.Resume(ctx); err != nil {
 		return nil, err
 	}
@@ -117,7 +117,7 @@ func (s *System) lostFrom(ctx context.Context, old *postgres.Server, behind time
 }
 
 // committedEvents returns the IDs of the events committed on a server.
-func (f *Fleet) committedEvents(ctx context.Context, server *postgres.Server) ([][16]byte, error) {
+func (f *Fleet) committedEvents(ctx context.Context, server *pgserver.Server) ([][16]byte, error) {
 	conn, err := server.Connect(ctx, database)
 	if err != nil {
 		return nil, err

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/report"
-	"github.com/relayfleet/relayfleet/test/relays"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/relays"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // Pod runs one relay process and restarts it when it exits, as a kubelet does.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/relayfleet/relayfleet/test/load"
+	"github.com/relayfleet/relayfleet/test/kit/load"
 )
 
 // Record lists the injections of a run, and evaluates them for one Way.

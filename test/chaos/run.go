@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/relayfleet/relayfleet/test/load"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/load"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // Plan says what to break, and for how long.

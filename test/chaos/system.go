@@ -18,13 +18,13 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/relayfleet/relayfleet/test/authority"
-	"github.com/relayfleet/relayfleet/test/broker/kafka"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
-	"github.com/relayfleet/relayfleet/test/load"
-	"github.com/relayfleet/relayfleet/test/relays"
-	"github.com/relayfleet/relayfleet/test/service"
-	"github.com/relayfleet/relayfleet/test/testnet"
+	"github.com/relayfleet/relayfleet/test/kit/authority"
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
+	"github.com/relayfleet/relayfleet/test/kit/load"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
+	"github.com/relayfleet/relayfleet/test/kit/relays"
+	"github.com/relayfleet/relayfleet/test/kit/service"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 const (
@@ -59,7 +59,7 @@ type Options struct {
 // System is the system under test.
 type System struct {
 	// Database is the current primary; see SetPrimary.
-	Database *postgres.Server
+	Database *pgserver.Server
 	Brokers  *kafka.Cluster
 	// InterBroker has the replication link to each broker.
 	InterBroker []*testnet.Proxy
@@ -183,7 +183,7 @@ func (s *System) startServices(ctx context.Context, o Options) (binary string, e
 	starting.Go(func() { binary, buildErr = relays.Build(ctx, s.dir, relays.WithoutManager) })
 	starting.Go(func() { s.Brokers, brokersErr = s.startBrokers(ctx, o.Progress) })
 	starting.Go(func() {
-		s.Database, databaseErr = postgres.Start(ctx, postgres.Options{
+		s.Database, databaseErr = pgserver.Start(ctx, pgserver.Options{
 			NotDurable: true, DieWithCaller: true, Progress: o.Progress, Settings: map[string]string{"max_connections": strconv.Itoa(maxConnections)},
 		})
 	})
@@ -256,7 +256,7 @@ func (s *System) ChangeBrokerPassword() error {
 }
 
 // SetPrimary points all database links at server.
-func (s *System) SetPrimary(server *postgres.Server) error {
+func (s *System) SetPrimary(server *pgserver.Server) error {
 	s.Database = server
 	links := []*testnet.Proxy{s.ownerLink}
 	for _, site := range s.Sites {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/relayfleet/relayfleet/test/load"
+	"github.com/relayfleet/relayfleet/test/kit/load"
 )
 
 // Tables has a Table for each Way.

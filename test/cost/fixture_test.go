@@ -15,11 +15,11 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay"
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 const (
@@ -28,9 +28,9 @@ const (
 	patience = 2 * time.Minute
 )
 
-func startServer(t *testing.T) *postgres.Server {
+func startServer(t *testing.T) *pgserver.Server {
 	t.Helper()
-	server := postgres.StartForTest(t, postgres.Options{NotDurable: true, Settings: map[string]string{
+	server := pgserver.StartForTest(t, pgserver.Options{NotDurable: true, Settings: map[string]string{
 		"shared_preload_libraries": "pg_stat_statements", "autovacuum": "off",
 	}})
 	require.NoError(t, server.CreateRole(t.Context(), database.Owner))
@@ -47,7 +47,7 @@ type fixture struct {
 	settings settings.Settings
 }
 
-func newFixture(t *testing.T, server *postgres.Server, b budget) *fixture {
+func newFixture(t *testing.T, server *pgserver.Server, b budget) *fixture {
 	t.Helper()
 	f := &fixture{Database: database.NewEmptyOn(t, server, outbox.Table{Schema: "public", Name: "outbox"}), t: t, budget: b}
 	ddl, err := schema.Print(string(b.preset), f.Table, f.Role, schema.Use{ExactlyOnce: b.delivery == settings.ExactlyOnce})

@@ -18,10 +18,10 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/broker/admin"
-	"github.com/relayfleet/relayfleet/test/broker/kafka"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
-	"github.com/relayfleet/relayfleet/test/relays"
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
+	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
+	"github.com/relayfleet/relayfleet/test/kit/relays"
 )
 
 // waitTimeout is more than any step takes on a busy machine.
@@ -35,7 +35,7 @@ func TestMessagesMatchDebeziumRouter(t *testing.T) {
 	}
 	binary, err := relays.Build(t.Context(), t.TempDir(), relays.WithoutManager)
 	require.NoError(t, err)
-	server := postgres.StartForTest(t, postgres.Options{NotDurable: true})
+	server := pgserver.StartForTest(t, pgserver.Options{NotDurable: true})
 	require.NoError(t, server.CreateRole(t.Context(), "relay"))
 	cluster := kafka.StartForTest(t, kafka.Options{})
 	for _, r := range Recordings {
@@ -70,7 +70,7 @@ func (r Recording) withoutContext(m Message) Message {
 }
 
 // publishWithRelay publishes the rows with a relay and returns the messages.
-func (r Recording) publishWithRelay(t *testing.T, binary string, server *postgres.Server, cluster *kafka.Cluster) []Message {
+func (r Recording) publishWithRelay(t *testing.T, binary string, server *pgserver.Server, cluster *kafka.Cluster) []Message {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
@@ -106,7 +106,7 @@ func requireSent(t *testing.T, conn *pgx.Conn, table outbox.Table) {
 	}, waitTimeout, 20*time.Millisecond)
 }
 
-func (r Recording) settings(t *testing.T, server *postgres.Server, cluster *kafka.Cluster) settings.Settings {
+func (r Recording) settings(t *testing.T, server *pgserver.Server, cluster *kafka.Cluster) settings.Settings {
 	t.Helper()
 	uri, _, _ := strings.Cut(server.URL("postgres", "relay"), "?")
 	file := filepath.Join(t.TempDir(), "uri")

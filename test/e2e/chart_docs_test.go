@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/relayfleet/relayfleet/test/load"
+	"github.com/relayfleet/relayfleet/test/kit/load"
 )
 
 // TestDocsOfCharts follows the pages on Helm from an empty cluster, with both major versions.

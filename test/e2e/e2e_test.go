@@ -19,8 +19,8 @@ import (
 	"github.com/relayfleet/relayfleet/hack/demo/scenario"
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/effort"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/effort"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 var testStack *stack.Stack

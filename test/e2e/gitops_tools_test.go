@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // gitRepository is served on loopback: to Argo CD by Git's protocol, and to Flux as the archive that its source-controller would make.

@@ -17,8 +17,8 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
-	"github.com/relayfleet/relayfleet/test/broker/admin"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 const exampleManifests = `

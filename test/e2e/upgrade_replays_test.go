@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/test/load"
+	"github.com/relayfleet/relayfleet/test/kit/load"
 )
 
 // replayRecords is what replays leave in the cluster and in the database.

@@ -15,16 +15,16 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/test/broker/admin"
-	"github.com/relayfleet/relayfleet/test/broker/kafka"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
-	"github.com/relayfleet/relayfleet/test/relays"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
+	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
+	"github.com/relayfleet/relayfleet/test/kit/relays"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // All tests share the servers and the binary.
 var (
-	database *postgres.Server
+	database *pgserver.Server
 	broker   *kafka.Cluster
 	binary   string
 )
@@ -45,7 +45,7 @@ func withServers(ctx context.Context, m *testing.M) (err error) {
 	if binary, err = relays.Build(ctx, dir, relays.WithoutManager); err != nil {
 		return err
 	}
-	if database, err = postgres.Start(ctx, postgres.Options{WithoutTLS: true, NotDurable: true, DieWithCaller: true}); err != nil {
+	if database, err = pgserver.Start(ctx, pgserver.Options{WithoutTLS: true, NotDurable: true, DieWithCaller: true}); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, database.Remove(ctx)) }()

@@ -14,9 +14,9 @@ import (
 	"github.com/twmb/franz-go/pkg/sr"
 
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/apicurio"
 	"github.com/relayfleet/relayfleet/test/docs"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/apicurio"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 const everyAvroType = `{"type": "record", "name": "Everything", "namespace": "shop", "fields": [

@@ -9,9 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	testdatabase "github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
+	testdatabase "github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
 
 func TestAuditNamesTheSessionThatLocksTheJournal(t *testing.T) {

@@ -11,10 +11,10 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/authority"
-	"github.com/relayfleet/relayfleet/test/database/pgbouncer"
-	"github.com/relayfleet/relayfleet/test/testnet"
-	"github.com/relayfleet/relayfleet/test/volume"
+	"github.com/relayfleet/relayfleet/test/kit/authority"
+	"github.com/relayfleet/relayfleet/test/kit/pgbouncer"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
+	"github.com/relayfleet/relayfleet/test/kit/volume"
 )
 
 // badInput is one misconfiguration, its fix and the codes that the relay must report.

@@ -13,9 +13,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/broker/admin"
-	"github.com/relayfleet/relayfleet/test/broker/kafka"
-	"github.com/relayfleet/relayfleet/test/load"
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
+	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
+	"github.com/relayfleet/relayfleet/test/kit/load"
 )
 
 func TestBrokerLimits(t *testing.T) {

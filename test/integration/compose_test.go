@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"sigs.k8s.io/yaml"
 
-	"github.com/relayfleet/relayfleet/test/database/postgres"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 type composeService struct {
@@ -62,7 +62,7 @@ func TestComposeRelayPublishesAndIsHealthy(t *testing.T) {
 // The database has no TLS, like the image's. The broker is embedded, because a second Kafka takes seconds to start.
 func TestComposeRelayWaitsForDatabaseAndBroker(t *testing.T) {
 	t.Parallel()
-	server := postgres.StartForTest(t, postgres.Options{NotDurable: true, WithoutTLS: true})
+	server := pgserver.StartForTest(t, pgserver.Options{NotDurable: true, WithoutTLS: true})
 	l := newLaptopOn(t, server)
 	require.NoError(t, server.Stop(t.Context()))
 	port, err := service.FreePorts(1)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/test/relays"
+	"github.com/relayfleet/relayfleet/test/kit/relays"
 )
 
 // firstVersionWithJournal has written entries that later relays meet in a rollout, and meets theirs in a rollback.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/test/broker/admin"
+	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
 )
 
 // To the relay, a copy of the database with its own topic looks the same as a topic that has changed during a takeover.

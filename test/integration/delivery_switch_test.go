@@ -10,8 +10,8 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/load"
-	"github.com/relayfleet/relayfleet/test/testnet"
+	"github.com/relayfleet/relayfleet/test/kit/load"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 func TestSwitchingDeliveryLosesNothingAndKeepsTheOrder(t *testing.T) {

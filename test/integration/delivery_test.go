@@ -9,7 +9,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/database/pgbouncer"
+	"github.com/relayfleet/relayfleet/test/kit/pgbouncer"
 )
 
 func TestOnlyCommittedEventsAreDeliveredOnce(t *testing.T) {

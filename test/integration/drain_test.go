@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/test/broker/admin"
+	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
 )
 
 // forBothClaims gives test a prepared table and topic, and a function that starts a drain.

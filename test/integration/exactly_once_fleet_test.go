@@ -17,7 +17,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 // onceFleet is a fleet with delivery ExactlyOnce. It knows each committed event, and reads its topics with kcat.
@@ -47,7 +47,7 @@ func newOnceFleet(t *testing.T, changes ...func(*onceFleet)) *onceFleet {
 }
 
 // newOnceFleetOn applies the changes, and then lets schema apply make the journal.
-func newOnceFleetOn(t *testing.T, server *postgres.Server, changes ...func(*onceFleet)) *onceFleet {
+func newOnceFleetOn(t *testing.T, server *pgserver.Server, changes ...func(*onceFleet)) *onceFleet {
 	t.Helper()
 	f := &onceFleet{fleet: newFleetOf(t, server, settings.PresetQueue)}
 	f.topics = []string{f.name}

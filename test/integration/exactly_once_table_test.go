@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/broker/admin"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
+	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 // The request of the killed relay arrives after the rest of its part, and newer events, have been published.
@@ -63,7 +63,7 @@ func TestExactlyOnceLosesNothingToReusedIDs(t *testing.T) {
 func TestExactlyOnceCountsTheRowsOfARestoredDump(t *testing.T) {
 	t.Parallel()
 	const programs = "/usr/lib/postgresql/15/bin/"
-	f := newOnceFleetOn(t, postgres.StartForTest(t, postgres.Options{Version: 15, NotDurable: true}))
+	f := newOnceFleetOn(t, pgserver.StartForTest(t, pgserver.Options{Version: 15, NotDurable: true}))
 	events := f.onAllShards()
 	f.leaveEntry(answerLost, events)
 	events = slices.Concat(events, f.commitEvents(f.onAllShards()))
@@ -86,7 +86,7 @@ func TestExactlyOnceCountsTheRowsOfARestoredDisk(t *testing.T) {
 	for name, isRelayStopped := range map[string]bool{"the relay runs": false, "the user marks the journal": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			f := newOnceFleetOn(t, postgres.StartForTest(t, postgres.Options{NotDurable: true}))
+			f := newOnceFleetOn(t, pgserver.StartForTest(t, pgserver.Options{NotDurable: true}))
 			r := f.start()
 			f.publishMore()
 			r.kill()

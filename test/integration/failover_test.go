@@ -13,7 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 // fewAttempts would be used up soon, if an outage used any.
@@ -26,7 +26,7 @@ func TestDatabaseRestartsFailNoEvent(t *testing.T) {
 func testDatabaseRestartsFailNoEvent(t *testing.T, preset settings.Preset) {
 	t.Helper()
 	const restarts = 20
-	f := newFleetOf(t, postgres.StartForTest(t, postgres.Options{NotDurable: true}), preset).keepingRows()
+	f := newFleetOf(t, pgserver.StartForTest(t, pgserver.Options{NotDurable: true}), preset).keepingRows()
 	f.settings.Retry = fewAttempts
 	f.consume()
 	first, second := f.start(), f.start()
@@ -61,7 +61,7 @@ func TestDatabaseOutageLongerThanLeaseCostsNoAttempt(t *testing.T) {
 
 func testDatabaseOutageLongerThanLeaseCostsNoAttempt(t *testing.T, preset settings.Preset) {
 	t.Helper()
-	f := newFleetOf(t, postgres.StartForTest(t, postgres.Options{NotDurable: true}), preset).keepingRows()
+	f := newFleetOf(t, pgserver.StartForTest(t, pgserver.Options{NotDurable: true}), preset).keepingRows()
 	f.settings.Retry = fewAttempts
 	f.exec(`CREATE UNLOGGED TABLE slow ();
 		CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS
@@ -130,7 +130,7 @@ func TestFailoverFailsNoEvent(t *testing.T) {
 
 func testFailoverFailsNoEvent(t *testing.T, preset settings.Preset) {
 	t.Helper()
-	primary := postgres.StartForTest(t, postgres.Options{NotDurable: true})
+	primary := pgserver.StartForTest(t, pgserver.Options{NotDurable: true})
 	f := newFleetOf(t, primary, preset).keepingRows()
 	standby, err := primary.StartStandby(t.Context())
 	require.NoError(t, err)

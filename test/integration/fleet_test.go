@@ -15,12 +15,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/broker/admin"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
-	"github.com/relayfleet/relayfleet/test/effort"
-	"github.com/relayfleet/relayfleet/test/load"
-	"github.com/relayfleet/relayfleet/test/secrecy"
-	"github.com/relayfleet/relayfleet/test/volume"
+	"github.com/relayfleet/relayfleet/test/kit/effort"
+	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
+	"github.com/relayfleet/relayfleet/test/kit/load"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
+	"github.com/relayfleet/relayfleet/test/kit/secrecy"
+	"github.com/relayfleet/relayfleet/test/kit/volume"
 )
 
 const (
@@ -40,7 +40,7 @@ type fleet struct {
 	dir      string
 	name     string
 	role     string
-	server   *postgres.Server
+	server   *pgserver.Server
 	owner    *pgxpool.Pool
 	tables   load.Tables
 	settings settings.Settings
@@ -70,13 +70,13 @@ func newFleet(t *testing.T) *fleet {
 }
 
 // newFleetOn is newFleet on the given server.
-func newFleetOn(t *testing.T, server *postgres.Server) *fleet {
+func newFleetOn(t *testing.T, server *pgserver.Server) *fleet {
 	t.Helper()
 	return newFleetOf(t, server, settings.PresetRelayfleet)
 }
 
 // newFleetOf is newFleetOn with a table of the given preset.
-func newFleetOf(t *testing.T, server *postgres.Server, preset settings.Preset) *fleet {
+func newFleetOf(t *testing.T, server *pgserver.Server, preset settings.Preset) *fleet {
 	t.Helper()
 	f := &fleet{t: t, server: server, dir: t.TempDir(), name: "fleet" + strconv.FormatInt(fleets.Add(1), 10), lease: 5 * time.Second, binary: binary}
 	f.role = "relay_" + f.name

@@ -9,11 +9,11 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/relayfleet/relayfleet/test/authority"
-	"github.com/relayfleet/relayfleet/test/broker/kafka"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
-	"github.com/relayfleet/relayfleet/test/relays"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/authority"
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
+	"github.com/relayfleet/relayfleet/test/kit/relays"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // TestMain sets these up for all tests.
@@ -22,7 +22,7 @@ var (
 	broker *kafka.Cluster
 	// trusted has signed the broker's certificate, and signs those of its clients.
 	trusted  *authority.Authority
-	database *postgres.Server
+	database *pgserver.Server
 )
 
 func TestMain(m *testing.M) { os.Exit(run(m)) }
@@ -53,7 +53,7 @@ func start(ctx context.Context) error {
 	starting.Go(func() { binary, buildErr = relays.Build(ctx, dir) })
 	starting.Go(func() { broker, brokerErr = startBroker(ctx) })
 	starting.Go(func() {
-		database, databaseErr = postgres.Start(ctx, postgres.Options{
+		database, databaseErr = pgserver.Start(ctx, pgserver.Options{
 			NotDurable: true, DieWithCaller: true, Settings: map[string]string{"max_connections": "300"},
 		})
 	})

@@ -11,8 +11,8 @@ import (
 
 	"github.com/relayfleet/relayfleet/hack/mutations/overlay"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/load"
-	"github.com/relayfleet/relayfleet/test/relays"
+	"github.com/relayfleet/relayfleet/test/kit/load"
+	"github.com/relayfleet/relayfleet/test/kit/relays"
 )
 
 // Without a part of either half of the order the load of the other tests finds it broken.

@@ -16,8 +16,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
-	"github.com/relayfleet/relayfleet/test/load"
+	"github.com/relayfleet/relayfleet/test/kit/load"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 // A million FAILED rows slow down neither claims in any ordering mode nor retention, which must keep them all.
@@ -86,7 +86,7 @@ func (f *fleet) drain() report.Latency {
 // Writers that commit one event per transaction must not starve the relays.
 func TestPressureOfThreeHundredWriters(t *testing.T) {
 	const writers = 300
-	server, err := postgres.Start(t.Context(), postgres.Options{
+	server, err := pgserver.Start(t.Context(), pgserver.Options{
 		NotDurable: true, DieWithCaller: true, Settings: map[string]string{"max_connections": "340"},
 	})
 	require.NoError(t, err)

@@ -16,9 +16,9 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/broker/admin"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
-	"github.com/relayfleet/relayfleet/test/load"
+	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
+	"github.com/relayfleet/relayfleet/test/kit/load"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 // These tests take minutes. They assert counts and ratios within one run, never absolute speed.
@@ -29,7 +29,7 @@ func newPressureFleet(t *testing.T) *fleet {
 	return newPressureFleetOn(t, database)
 }
 
-func newPressureFleetOn(t *testing.T, server *postgres.Server) *fleet {
+func newPressureFleetOn(t *testing.T, server *pgserver.Server) *fleet {
 	t.Helper()
 	f := newFleetOn(t, server)
 	f.settings.BatchSize, f.settings.MaxBytesInFlight = 500, 32*mebibyte

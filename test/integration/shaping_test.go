@@ -24,7 +24,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/testnet"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 // inEachMode runs a test with claims in rows, by shard, and exactly once. All keep the order of a key, and their rows.

@@ -17,8 +17,8 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/service"
-	"github.com/relayfleet/relayfleet/test/testnet"
+	"github.com/relayfleet/relayfleet/test/kit/service"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 // The broker refuses one event until it is FAILED. The later events of its key wait for the replay, and others do not.

@@ -12,8 +12,8 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
-	"github.com/relayfleet/relayfleet/test/load"
-	"github.com/relayfleet/relayfleet/test/testnet"
+	"github.com/relayfleet/relayfleet/test/kit/load"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 // longLease outlasts every wait of a test.

@@ -15,8 +15,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/test/database/postgres"
 	"github.com/relayfleet/relayfleet/test/docs"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 // laptop is an empty database with its owner's URL, and the name of a topic that does not exist.
@@ -29,7 +29,7 @@ type laptop struct {
 
 func newLaptop(t *testing.T) *laptop { t.Helper(); return newLaptopOn(t, database) }
 
-func newLaptopOn(t *testing.T, server *postgres.Server) *laptop {
+func newLaptopOn(t *testing.T, server *pgserver.Server) *laptop {
 	t.Helper()
 	name := "laptop" + strconv.FormatInt(fleets.Add(1), 10)
 	require.NoError(t, server.CreateRole(t.Context(), name))

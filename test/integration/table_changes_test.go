@@ -8,7 +8,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
-	"github.com/relayfleet/relayfleet/test/database/pgbouncer"
+	"github.com/relayfleet/relayfleet/test/kit/pgbouncer"
 )
 
 // The payload column changes its type, and then the table is replaced by one without a primary key. PgBouncer has its

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/test/relays"
+	"github.com/relayfleet/relayfleet/test/kit/relays"
 )
 
 func TestBuildWithoutKubernetesHandsManifestsToTheCompleteProgram(t *testing.T) {

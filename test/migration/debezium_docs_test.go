@@ -12,10 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/relayfleet/relayfleet/test/broker/kafka"
-	"github.com/relayfleet/relayfleet/test/connect"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/connect"
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 const (
@@ -28,7 +28,7 @@ const (
 )
 
 func TestFromDebezium(t *testing.T) {
-	server := postgres.StartForTest(t, postgres.Options{NotDurable: true, Settings: map[string]string{"wal_level": "logical"}})
+	server := pgserver.StartForTest(t, pgserver.Options{NotDurable: true, Settings: map[string]string{"wal_level": "logical"}})
 	g := newGuide(t, server, kafka.StartForTest(t, kafka.Options{}).Admin())
 	g.sql(routerTable)
 	worker, received := g.startConnector(), g.newConsumer("id")

@@ -16,10 +16,10 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/broker/admin"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
 	"github.com/relayfleet/relayfleet/test/docs"
-	"github.com/relayfleet/relayfleet/test/relays"
+	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
+	"github.com/relayfleet/relayfleet/test/kit/relays"
 )
 
 const (
@@ -33,13 +33,13 @@ type guide struct {
 	t           *testing.T
 	dir, binary string
 	blocks      map[string]docs.Block
-	server      *postgres.Server
+	server      *pgserver.Server
 	brokers     []string
 	// owner is the tables' owner; the application has only the grants that a test gives to the role app.
 	owner, app *pgxpool.Pool
 }
 
-func newGuide(t *testing.T, server *postgres.Server, cluster admin.Cluster) *guide {
+func newGuide(t *testing.T, server *pgserver.Server, cluster admin.Cluster) *guide {
 	t.Helper()
 	g := &guide{t: t, dir: t.TempDir(), server: server, brokers: cluster.Addresses}
 	var err error

@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kfake"
 
-	"github.com/relayfleet/relayfleet/test/broker/admin"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
+	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 func TestFromRowsToShards(t *testing.T) {
@@ -18,7 +18,7 @@ func TestFromRowsToShards(t *testing.T) {
 	broker, err := kfake.NewCluster(kfake.NumBrokers(1))
 	require.NoError(t, err)
 	t.Cleanup(broker.Close)
-	g := newGuide(t, postgres.StartForTest(t, postgres.Options{NotDurable: true}), admin.Cluster{Addresses: broker.ListenAddrs()})
+	g := newGuide(t, pgserver.StartForTest(t, pgserver.Options{NotDurable: true}), admin.Cluster{Addresses: broker.ListenAddrs()})
 	rows := g.writeSettings("relay.yaml", "mapping: {preset: Relayfleet}\n"+g.code("ordering/spec"))
 	g.run("tables/apply")
 	g.sql("GRANT INSERT ON outbox TO app")

@@ -14,10 +14,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/relayfleet/relayfleet/test/broker/admin"
-	"github.com/relayfleet/relayfleet/test/broker/kafka"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
+	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 const topic = "orders.events"
@@ -54,13 +54,13 @@ func (r release) checkMainJob(t *testing.T, dir string) {
 }
 
 type services struct {
-	database *postgres.Server
+	database *pgserver.Server
 	broker   *kafka.Cluster
 }
 
 func startServices(t *testing.T, pods service.PodAccess) services {
 	t.Helper()
-	s := services{postgres.StartForTest(t, postgres.Options{Pods: pods}), kafka.StartForTest(t, kafka.Options{Pods: pods})}
+	s := services{pgserver.StartForTest(t, pgserver.Options{Pods: pods}), kafka.StartForTest(t, kafka.Options{Pods: pods})}
 	require.NoError(t, s.database.CreateRole(t.Context(), "relay"))
 	require.NoError(t, s.database.CreateDatabase(t.Context(), "shop", "postgres"))
 	require.NoError(t, s.broker.Admin().CreateTopic(t.Context(), admin.Topic{Name: topic, Partitions: 3, Replicas: 1}))

@@ -16,7 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/test/testnet"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 // roundTrip is a place where a fault can strike: the first request of that name in that phase.

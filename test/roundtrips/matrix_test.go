@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/test/broker/kafka"
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
 )
 
 // The name of a case is VERSION/MODE/PHASE/ROUND TRIP/FAULT, so -run selects some. Without package arguments, go test prints

@@ -14,11 +14,11 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/authority"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
-	"github.com/relayfleet/relayfleet/test/relays"
-	"github.com/relayfleet/relayfleet/test/service"
-	"github.com/relayfleet/relayfleet/test/testnet"
+	"github.com/relayfleet/relayfleet/test/kit/authority"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
+	"github.com/relayfleet/relayfleet/test/kit/relays"
+	"github.com/relayfleet/relayfleet/test/kit/service"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 // binaryVariable names a program to test in place of this checkout's, such as an earlier release.
@@ -51,7 +51,7 @@ type site struct {
 	brokerAddress string
 	broker        *kgo.Client
 
-	server *postgres.Server
+	server *pgserver.Server
 	// admin makes and drops the fleets' databases.
 	admin *pgxpool.Pool
 
@@ -81,7 +81,7 @@ func newSite(t *testing.T, brokerAddress string) site {
 // withPostgres starts a server of that major version, or of the default one for 0.
 func (s site) withPostgres(t *testing.T, version int) site {
 	t.Helper()
-	s.server = postgres.StartForTest(t, postgres.Options{
+	s.server = pgserver.StartForTest(t, pgserver.Options{
 		Version: version, WithoutTLS: true, NotDurable: true,
 		HBA:      []string{"host all all " + service.Loopback + "/32 trust"},
 		Settings: map[string]string{"max_connections": "1000", "autovacuum_naptime": "1h", "wal_level": "minimal", "max_wal_senders": "0"},

@@ -10,9 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
 	"github.com/relayfleet/relayfleet/test/docs"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 const (
@@ -29,15 +29,15 @@ type site struct {
 	database database.Database
 }
 
-func startServer(t *testing.T, options postgres.Options) *postgres.Server {
+func startServer(t *testing.T, options pgserver.Options) *pgserver.Server {
 	t.Helper()
 	options.NotDurable, options.WithoutTLS = true, true
-	server := postgres.StartForTest(t, options)
+	server := pgserver.StartForTest(t, options)
 	require.NoError(t, server.CreateRole(t.Context(), database.Owner))
 	return server
 }
 
-func newSite(t *testing.T, server *postgres.Server) site {
+func newSite(t *testing.T, server *pgserver.Server) site {
 	t.Helper()
 	broker, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "orders"))
 	require.NoError(t, err)
@@ -47,7 +47,7 @@ func newSite(t *testing.T, server *postgres.Server) site {
 }
 
 // newServedSite has published the events 1 and 2, and each own table has rows. The events 3 and 4 wait.
-func newServedSite(t *testing.T, server *postgres.Server) site {
+func newServedSite(t *testing.T, server *pgserver.Server) site {
 	t.Helper()
 	s := newSite(t, server)
 	s.run(drainOnce + " --create")
@@ -99,7 +99,7 @@ func guideBlocks(t *testing.T) func(name string) string {
 
 func TestRestoreGuide(t *testing.T) {
 	buildProgram(t)
-	code, server := guideBlocks(t), startServer(t, postgres.Options{Version: oldVersion})
+	code, server := guideBlocks(t), startServer(t, pgserver.Options{Version: oldVersion})
 	original := newServedSite(t, server)
 	// firstEvent is the first that the copy publishes: 3 if it has the waiting events.
 	for option, firstEvent := range map[string]int{
@@ -127,7 +127,7 @@ func TestRestoreGuide(t *testing.T) {
 		original.copyTo(staging, code("restore/staging"))
 		staging.requireOnlyItsOwnEvents()
 	})
-	for name, test := range map[string]func(*testing.T, *postgres.Server, func(string) string){
+	for name, test := range map[string]func(*testing.T, *pgserver.Server, func(string) string){
 		"staging from a clone": testStagingFromAClone, "objects of earlier versions": testDumpsOfEarlierVersions, "marking the journal": testMarkingTheJournal,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -146,7 +146,7 @@ func (s site) requireOnlyItsOwnEvents() {
 }
 
 // CREATE DATABASE copies the pages of its template, as a snapshot does.
-func testStagingFromAClone(t *testing.T, server *postgres.Server, code func(string) string) {
+func testStagingFromAClone(t *testing.T, server *pgserver.Server, code func(string) string) {
 	t.Helper()
 	original, staging := newServedSite(t, server), newSite(t, server)
 	require.NoError(t, original.db.Close(t.Context()))
@@ -162,7 +162,7 @@ func testStagingFromAClone(t *testing.T, server *postgres.Server, code func(stri
 	original.requirePublished(1, 4)
 }
 
-func testDumpsOfEarlierVersions(t *testing.T, server *postgres.Server, code func(string) string) {
+func testDumpsOfEarlierVersions(t *testing.T, server *pgserver.Server, code func(string) string) {
 	t.Helper()
 	original := newServedSite(t, server)
 	original.sql(database.EarlierWakeTrigger)
@@ -177,7 +177,7 @@ func testDumpsOfEarlierVersions(t *testing.T, server *postgres.Server, code func
 }
 
 // To a relay, a database that it has left is the same as a snapshot of its disk.
-func testMarkingTheJournal(t *testing.T, server *postgres.Server, code func(string) string) {
+func testMarkingTheJournal(t *testing.T, server *pgserver.Server, code func(string) string) {
 	t.Helper()
 	s := newServedSite(t, server)
 	require.Zero(t, s.inDoubt(ownJournal))

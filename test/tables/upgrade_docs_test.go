@@ -15,9 +15,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 const eventsBeforeUpgrade, eventsAfterUpgrade = 3000, 3010
@@ -47,8 +47,8 @@ func (s site) requireEachEventOnce() {
 func TestUpgradeGuideWithLogicalReplication(t *testing.T) {
 	buildProgram(t)
 	code := guideBlocks(t)
-	old := newServedSite(t, startServer(t, postgres.Options{Version: oldVersion, Settings: map[string]string{"wal_level": "logical"}}))
-	upgraded := newSite(t, startServer(t, postgres.Options{Version: postgres.DefaultVersion}))
+	old := newServedSite(t, startServer(t, pgserver.Options{Version: oldVersion, Settings: map[string]string{"wal_level": "logical"}}))
+	upgraded := newSite(t, startServer(t, pgserver.Options{Version: pgserver.DefaultVersion}))
 	upgraded.brokers = old.brokers
 	old.copyTo(upgraded, code("restore/subscribe"))
 	waiting := old.stopWhilePublishing()
@@ -62,8 +62,8 @@ func TestUpgradeGuideWithLogicalReplication(t *testing.T) {
 func TestUpgradeGuideWithPgUpgrade(t *testing.T) {
 	buildProgram(t)
 	ctx, trust := t.Context(), []string{"local all all trust"}
-	old := startServer(t, postgres.Options{Version: oldVersion, HBA: trust})
-	upgraded := postgres.StartForTest(t, postgres.Options{Version: postgres.DefaultVersion, HBA: trust, NotDurable: true, WithoutTLS: true})
+	old := startServer(t, pgserver.Options{Version: oldVersion, HBA: trust})
+	upgraded := pgserver.StartForTest(t, pgserver.Options{Version: pgserver.DefaultVersion, HBA: trust, NotDurable: true, WithoutTLS: true})
 	s := newServedSite(t, old)
 	s.stopWhilePublishing()
 

@@ -5,14 +5,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 // testWakeTrigger has a server of its own, because the shared one allows prepared transactions.
 func testWakeTrigger(u *user) {
 	t := u.t
-	server := postgres.StartForTest(t, postgres.Options{NotDurable: true})
+	server := pgserver.StartForTest(t, pgserver.Options{NotDurable: true})
 	require.NoError(t, server.CreateRole(t.Context(), database.Owner))
 	d := database.NewEmptyOn(t, server, outbox.Table{Schema: "public"})
 	u.url, u.db = d.URI(database.Owner), d.Owner

@@ -14,8 +14,8 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
-	"github.com/relayfleet/relayfleet/cmd/plugin/plugintest"
 	"github.com/relayfleet/relayfleet/controllers/resources"
+	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
 func minutesAgo(minutes int) metav1.Time {

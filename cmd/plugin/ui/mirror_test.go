@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
-	"github.com/relayfleet/relayfleet/cmd/plugin/plugintest"
-	"github.com/relayfleet/relayfleet/test/testnet"
+	"github.com/relayfleet/relayfleet/test/kit/plugintest"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
 
 // A tunnel or a load balancer without a backend still accepts connections.

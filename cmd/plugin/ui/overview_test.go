@@ -8,7 +8,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
-	"github.com/relayfleet/relayfleet/cmd/plugin/plugintest"
+	"github.com/relayfleet/relayfleet/test/kit/plugintest"
 )
 
 func TestUnchangedFleetBecomesOutdated(t *testing.T) {

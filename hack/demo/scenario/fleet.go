@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
-	"github.com/relayfleet/relayfleet/test/load"
+	"github.com/relayfleet/relayfleet/test/kit/load"
 )
 
 // fleet abstracts over relay pods and, without a cluster, relay processes.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
-	"github.com/relayfleet/relayfleet/test/load"
+	"github.com/relayfleet/relayfleet/test/kit/load"
 )
 
 //go:embed orders.yaml

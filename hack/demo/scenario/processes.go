@@ -12,8 +12,8 @@ import (
 
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/load"
-	"github.com/relayfleet/relayfleet/test/relays"
+	"github.com/relayfleet/relayfleet/test/kit/load"
+	"github.com/relayfleet/relayfleet/test/kit/relays"
 )
 
 // processes is a fleet of two relays without Kubernetes.

@@ -6,8 +6,8 @@ import (
 	"io"
 	"time"
 
-	"github.com/relayfleet/relayfleet/test/load"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/load"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 const tableRow = "%5v %6v %7v %12v %10v %10v %8v %11v %5v  %v\n"

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // The cluster types that hack/cluster does not start.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/relayfleet/relayfleet/test/database/postgres"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 // Database describes how this process and pods reach one database.
@@ -20,7 +20,7 @@ type Database struct {
 
 // Connect returns a connection to a database of the running stack, as its superuser.
 func Connect(ctx context.Context, database string) (*pgx.Conn, error) {
-	server, err := postgres.Find(serviceName(true))
+	server, err := pgserver.Find(serviceName(true))
 	if err != nil {
 		return nil, fmt.Errorf("find the demo's database, which `make demo` leaves running beside a cluster: %w", err)
 	}

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // Logs collects the relay logs of a namespace, because Kubernetes deletes a log with its pod.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // compile builds the programs of the image. Without a cluster the relay is enough, which takes a third of the time.

@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 
 	"github.com/relayfleet/relayfleet/hack/broker/embedded"
-	"github.com/relayfleet/relayfleet/test/broker/kafka"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 const filesKind = "stage"
@@ -30,7 +30,7 @@ func serviceName(withCluster bool) string {
 func FetchServices(ctx context.Context, w io.Writer) error {
 	steps := service.Steps{Out: w}
 	return parallel(
-		func(ctx context.Context) error { return postgres.Fetch(ctx, steps) },
+		func(ctx context.Context) error { return pgserver.Fetch(ctx, steps) },
 		func(ctx context.Context) error {
 			if err := kafka.Fetch(ctx, steps); !errors.Is(err, kafka.ErrNoJava) {
 				return err
@@ -42,12 +42,12 @@ func FetchServices(ctx context.Context, w io.Writer) error {
 
 // startDatabase replaces a stopped server instead of resuming it, because its port may be in use by now.
 func (s *Stack) startDatabase(ctx context.Context) (err error) {
-	if old, err := postgres.Find(s.files.Name); err == nil && (!old.Running() || old.Options().Pods != s.pods) {
+	if old, err := pgserver.Find(s.files.Name); err == nil && (!old.Running() || old.Options().Pods != s.pods) {
 		if err := old.Remove(ctx); err != nil {
 			return err
 		}
 	}
-	s.database, err = postgres.Start(ctx, postgres.Options{Name: s.files.Name, Pods: s.pods, NotDurable: true, Progress: s.steps.Out})
+	s.database, err = pgserver.Start(ctx, pgserver.Options{Name: s.files.Name, Pods: s.pods, NotDurable: true, Progress: s.steps.Out})
 	return err
 }
 
@@ -91,7 +91,7 @@ func removeServices(ctx context.Context, name string) error {
 	if b, err := kafka.Find(name); err == nil {
 		problems = append(problems, b.Remove(ctx))
 	}
-	if d, err := postgres.Find(name); err == nil {
+	if d, err := pgserver.Find(name); err == nil {
 		problems = append(problems, d.Remove(ctx))
 	}
 	if files, err := service.OpenInstance(filesKind, name); err == nil {

@@ -12,10 +12,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/relayfleet/relayfleet/test/broker/admin"
-	"github.com/relayfleet/relayfleet/test/broker/kafka"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
+	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // Stack is a running database and broker, with an optional cluster.
@@ -31,7 +31,7 @@ type Stack struct {
 	pods        service.PodAccess
 	// files holds the binary and the images. Database and broker have its name.
 	files    service.Instance
-	database *postgres.Server
+	database *pgserver.Server
 	broker   *kafka.Cluster
 	admin    admin.Cluster
 	// external is the database of an existing cluster.
@@ -90,7 +90,7 @@ func Down(ctx context.Context, w io.Writer) error {
 func (s *Stack) Broker() *kafka.Cluster { return s.broker }
 
 // Database returns the PostgreSQL server; nil with an external database.
-func (s *Stack) Database() *postgres.Server { return s.database }
+func (s *Stack) Database() *pgserver.Server { return s.database }
 
 // Admin makes, removes and describes the broker's topics.
 func (s *Stack) Admin() admin.Cluster { return s.admin }

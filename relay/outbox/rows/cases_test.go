@@ -8,8 +8,8 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
 
 // suiteTable runs the cases that claims in rows must pass on every kind of table. Its stores share one pool: to connect

@@ -12,17 +12,17 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 // clock is the adjustable clock of a PostgreSQL server.
 type clock struct {
-	*postgres.Clock
-	server *postgres.Server
+	*pgserver.Clock
+	server *pgserver.Server
 }
 
 // set changes the offset from real time, also for running sessions.
@@ -34,13 +34,13 @@ func (c clock) set(t *testing.T, offset time.Duration) {
 // startServerWithClock skips the test if libfaketime is missing.
 func startServerWithClock(t *testing.T) clock {
 	t.Helper()
-	own, err := postgres.NewClock()
-	if errors.Is(err, postgres.ErrNoFaketime) {
+	own, err := pgserver.NewClock()
+	if errors.Is(err, pgserver.ErrNoFaketime) {
 		t.Skip(err)
 	}
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, own.Remove()) })
-	return clock{own, postgres.StartForTest(t, postgres.Options{
+	return clock{own, pgserver.StartForTest(t, pgserver.Options{
 		NotDurable: true, Version: database.Server.Options().Version, Environment: own.Environment(),
 	})}
 }

@@ -10,13 +10,13 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/effort"
+	"github.com/relayfleet/relayfleet/test/kit/effort"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
 
 // orderedTable is a Relayfleet table whose stores use an ordering mode.

@@ -14,8 +14,8 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
 
 // Each test has a database of its own, so most run in parallel. These do not: tests of plans and statistics, which a

@@ -10,9 +10,9 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
 
 var plainTable = outbox.Table{Schema: "public", Name: "outbox"}

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
 
 // Plans cached while the table was small must still use indexes after a burst, before any ANALYZE.

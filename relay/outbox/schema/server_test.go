@@ -15,12 +15,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/database/pgbouncer"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/pgbouncer"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 func TestTransactionPoolerIsDetected(t *testing.T) {
@@ -163,7 +163,7 @@ func sendStandbyFeedback(t *testing.T, admin *pgx.Conn, slot string) {
 }
 
 func TestOldSnapshotNamesPreparedTransaction(t *testing.T) {
-	server := postgres.StartForTest(t, postgres.Options{
+	server := pgserver.StartForTest(t, pgserver.Options{
 		NotDurable: true, Version: database.Server.Options().Version, Settings: map[string]string{"max_prepared_transactions": "2"},
 	})
 	defer schema.LowerSnapshotThreshold()()

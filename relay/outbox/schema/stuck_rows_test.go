@@ -3,9 +3,9 @@ package schema_test
 import (
 	"testing"
 
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
 
 func TestRowsThatAreNeverPublishedAreReported(t *testing.T) {

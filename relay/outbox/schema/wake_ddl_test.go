@@ -11,10 +11,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 const insertEvent = "INSERT INTO public.outbox (key) VALUES ('a')"
@@ -22,7 +22,7 @@ const insertEvent = "INSERT INTO public.outbox (key) VALUES ('a')"
 // TestWakeTrigger has a server of its own, because the shared one allows prepared transactions.
 func TestWakeTrigger(t *testing.T) {
 	t.Parallel()
-	server := postgres.StartForTest(t, postgres.Options{NotDurable: true})
+	server := pgserver.StartForTest(t, pgserver.Options{NotDurable: true})
 	require.NoError(t, server.CreateRole(t.Context(), database.Owner))
 	for name, test := range map[string]func(*testing.T, wakeDatabase){
 		"notifies only while a relay waits": testNotifiesOnlyWhileLocked,
@@ -50,7 +50,7 @@ type wakeDatabase struct {
 	appRole    string
 }
 
-func newWakeDatabase(t *testing.T, server *postgres.Server) wakeDatabase {
+func newWakeDatabase(t *testing.T, server *pgserver.Server) wakeDatabase {
 	t.Helper()
 	d := wakeDatabase{Database: database.NewEmptyOn(t, server, outbox.Table{Schema: "public", Name: "outbox"})}
 	d.Mapping, d.appRole = settings.PresetQueue.Mapping(), "app_"+d.Name

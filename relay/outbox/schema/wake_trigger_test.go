@@ -9,12 +9,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 const (
@@ -104,7 +104,7 @@ func TestFindingNamesAUnixSocketAndASynchronousStandby(t *testing.T) {
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(sockets) })
 	require.NoError(t, service.Unprivileged().Chown(sockets))
-	server := postgres.StartForTest(t, postgres.Options{
+	server := pgserver.StartForTest(t, pgserver.Options{
 		NotDurable: true, WithoutTLS: true, HBA: []string{"local all all scram-sha-256"},
 		Settings: map[string]string{"unix_socket_directories": sockets, "synchronous_commit": "local"},
 	})

@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 )
 
 // claimInTurn claims one row at a time, as under a rate limit, and counts the claims until one has an event.

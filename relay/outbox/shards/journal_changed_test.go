@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 )
 
 // An integer event id does not prove that a changed row has the published event, so the settle leaves the row.

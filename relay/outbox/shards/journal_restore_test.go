@@ -13,15 +13,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
-func newJournaledQueueOn(t *testing.T, options postgres.Options) (*journaledQueue, *postgres.Server) {
-	server := postgres.StartForTest(t, options)
+func newJournaledQueueOn(t *testing.T, options pgserver.Options) (*journaledQueue, *pgserver.Server) {
+	server := pgserver.StartForTest(t, options)
 	require.NoError(t, server.CreateRole(t.Context(), database.Owner))
 	plain := &queue{Outbox: outboxtest.NewOutboxOn(t, server, settings.PresetQueue), t: t}
 	plain.openPool(func(*outbox.Config) {})
@@ -41,7 +41,7 @@ func TestRowsOfARecoveredServerAreInDoubtButNotThoseOfAStandby(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			q, primary := newJournaledQueueOn(t, postgres.Options{NotDurable: true})
+			q, primary := newJournaledQueueOn(t, pgserver.Options{NotDurable: true})
 			q.kill(q.idleRelay())
 			server, err := primary.StartStandby(t.Context())
 			require.NoError(t, err)
@@ -73,7 +73,7 @@ func TestRowsOfARecoveredServerAreInDoubtButNotThoseOfAStandby(t *testing.T) {
 	}
 }
 
-func awaitReplay(t *testing.T, server *postgres.Server, name string) *pgx.Conn {
+func awaitReplay(t *testing.T, server *pgserver.Server, name string) *pgx.Conn {
 	conn, err := server.Connect(t.Context(), name)
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = conn.Close(context.Background()) })
@@ -84,7 +84,7 @@ func awaitReplay(t *testing.T, server *postgres.Server, name string) *pgx.Conn {
 // It needs Debian's postgresql-15-repack.
 func TestExactlyOnceAfterPgRepackPutsNothingInDoubt(t *testing.T) {
 	t.Parallel()
-	q, server := newJournaledQueueOn(t, postgres.Options{NotDurable: true, Version: 15})
+	q, server := newJournaledQueueOn(t, pgserver.Options{NotDurable: true, Version: 15})
 	super := q.Connect(t, "postgres")
 	database.Exec(t, super, "CREATE EXTENSION pg_repack")
 	repack := func() {

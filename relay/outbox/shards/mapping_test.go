@@ -8,10 +8,10 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
 
 // requireEveryPath takes the queued events a1 a2 a3 b1 through failure, blocking, replay and both kinds of settle.

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 )
 
 func TestBatchesKeepTheByteLimit(t *testing.T) {

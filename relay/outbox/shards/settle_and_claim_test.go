@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 )
 
 func TestSettleAndClaimDrainsABacklogInOrder(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 )
 
 // audit fails in a trigger, because the relay's role has no grant on the table.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/test/effort"
+	"github.com/relayfleet/relayfleet/test/kit/effort"
 )
 
 // manyRows is far more than the statements of these tests may read.

@@ -13,9 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/wakeup"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 const (
@@ -30,7 +30,7 @@ func TestMain(m *testing.M) { os.Exit(run(m)) }
 // The server is durable, because commit_delay needs that. Only the tests of slow commits wait for the disk.
 func run(m *testing.M) int {
 	ctx := context.Background()
-	server, err := postgres.Start(ctx, postgres.Options{DieWithCaller: true, Settings: map[string]string{"synchronous_commit": "off"}})
+	server, err := pgserver.Start(ctx, pgserver.Options{DieWithCaller: true, Settings: map[string]string{"synchronous_commit": "off"}})
 	if err == nil {
 		defer func() { _ = server.Remove(ctx) }()
 		err = server.CreateRole(ctx, database.Owner)

@@ -10,17 +10,17 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/settings"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 // newQueueWithoutItsStandby has a server whose synchronous standby is gone. Only sessions that ask for it wait for the standby.
 func newQueueWithoutItsStandby(t *testing.T) queue {
 	t.Helper()
-	server := postgres.StartForTest(t, postgres.Options{
+	server := pgserver.StartForTest(t, pgserver.Options{
 		NotDurable: true, Settings: map[string]string{"synchronous_standby_names": "gone", "synchronous_commit": "local"},
 	})
 	require.NoError(t, server.CreateRole(t.Context(), database.Owner))

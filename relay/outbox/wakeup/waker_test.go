@@ -9,9 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox/outboxtest/database"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 const lease = 15 * time.Second
@@ -63,7 +63,7 @@ func TestRelayFollowsTheTrigger(t *testing.T) {
 
 func TestRelayPollsWhereTransactionsCanBePrepared(t *testing.T) {
 	t.Parallel()
-	server, err := postgres.Start(t.Context(), postgres.Options{NotDurable: true, DieWithCaller: true, Settings: map[string]string{"max_prepared_transactions": "1"}})
+	server, err := pgserver.Start(t.Context(), pgserver.Options{NotDurable: true, DieWithCaller: true, Settings: map[string]string{"max_prepared_transactions": "1"}})
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = server.Remove(context.Background()) })
 	require.NoError(t, server.CreateRole(t.Context(), database.Owner))

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/test/chaos"
-	"github.com/relayfleet/relayfleet/test/load"
+	"github.com/relayfleet/relayfleet/test/kit/load"
 )
 
 // Run injects the faults in turn and returns their effects. It continues after a failed injection, and stops when the

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/test/chaos"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 func main() {

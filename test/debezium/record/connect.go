@@ -8,17 +8,17 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/relayfleet/relayfleet/test/broker/kafka"
-	"github.com/relayfleet/relayfleet/test/connect"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
 	"github.com/relayfleet/relayfleet/test/debezium"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/connect"
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // router is the event router of one recording, as a connector.
 type router struct {
 	*connect.Connect
-	server    *postgres.Server
+	server    *pgserver.Server
 	cluster   *kafka.Cluster
 	recording debezium.Recording
 }

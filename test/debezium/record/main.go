@@ -14,11 +14,11 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/relayfleet/relayfleet/test/broker/admin"
-	"github.com/relayfleet/relayfleet/test/broker/kafka"
-	"github.com/relayfleet/relayfleet/test/database/postgres"
 	"github.com/relayfleet/relayfleet/test/debezium"
-	"github.com/relayfleet/relayfleet/test/service"
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
+	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
+	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
 // waitTimeout is more than any step takes on a busy machine.
@@ -38,7 +38,7 @@ func record(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	server, err := postgres.Start(ctx, postgres.Options{
+	server, err := pgserver.Start(ctx, pgserver.Options{
 		DieWithCaller: true, NotDurable: true, Progress: os.Stderr, Settings: map[string]string{"wal_level": "logical"},
 	})
 	if err != nil {
@@ -64,7 +64,7 @@ func record(ctx context.Context) error {
 }
 
 // recordOne has a broker of its own, so that all recordings use the same topics.
-func recordOne(ctx context.Context, server *postgres.Server, conn *pgx.Conn, r debezium.Recording) ([]debezium.Message, error) {
+func recordOne(ctx context.Context, server *pgserver.Server, conn *pgx.Conn, r debezium.Recording) ([]debezium.Message, error) {
 	if err := r.CreateTable(ctx, conn); err != nil {
 		return nil, err
 	}

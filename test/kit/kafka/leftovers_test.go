@@ -1,0 +1,78 @@
+package kafka_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/test/kit/kafka"
+	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
+	"github.com/relayfleet/relayfleet/test/kit/service"
+)
+
+// TestNothingOutlivesAKilledTest starts this test binary once more, as a test that starts a broker, and kills it.
+func TestNothingOutlivesAKilledTest(t *testing.T) {
+	const marker = "RELAYFLEET_TEST_VICTIM"
+	if name := os.Getenv(marker); name != "" {
+		kafka.StartForTest(t, kafka.Options{Name: name})
+		select {}
+	}
+	name := service.TemporaryName()
+	child := exec.Command(os.Args[0], "-test.run", "^TestNothingOutlivesAKilledTest$")
+	child.Env = append(os.Environ(), marker+"="+name)
+	require.NoError(t, child.Start())
+	var broker service.Process
+	require.Eventually(t, func() bool {
+		found, err := kafka.Find(name)
+		if err != nil {
+			return false
+		}
+		broker = found.Process(0)
+		return broker.Alive()
+	}, 2*time.Minute, 20*time.Millisecond)
+	require.NoError(t, child.Process.Kill())
+	require.Error(t, child.Wait())
+	require.Eventually(t, func() bool { return !broker.Alive() }, time.Minute, 20*time.Millisecond)
+
+	// The next start of any broker removes the data.
+	c := kafka.StartForTest(t, kafka.Options{})
+	_, err := kafka.Find(name)
+	require.ErrorIs(t, err, service.ErrNotFound)
+
+	// A killed JVM does not clean up, so its temporary files must be in the cluster's folder.
+	require.NoError(t, c.Admin().CreateTopic(t.Context(), admin.Topic{
+		Name: "packed", Partitions: 1, Replicas: 1,
+		Config: map[string]string{"compression.type": "lz4"},
+	}))
+	produce(t, c, "packed", "first")
+	unpacked, err := filepath.Glob(filepath.Join(c.Dir(), "tmp", "*lz4*"))
+	require.NoError(t, err)
+	require.NotEmpty(t, unpacked)
+
+	process := c.Process(0)
+	require.NoError(t, c.Remove(t.Context()))
+	require.False(t, process.Alive())
+	require.NoDirExists(t, c.Dir())
+}
+
+func TestMissingJavaIsReported(t *testing.T) {
+	t.Setenv("PATH", t.TempDir())
+	_, err := kafka.Start(t.Context(), kafka.Options{})
+	require.ErrorIs(t, err, kafka.ErrNoJava)
+	require.ErrorContains(t, err, "java is missing")
+}
+
+func TestAnOldJavaCountsAsMissing(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("PATH", dir)
+	for _, version := range []string{"1.8.0_402", "11.0.22"} {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, "java"), []byte("#!/bin/sh\necho 'openjdk version \""+version+"\"'"), 0o755))
+		_, err := kafka.Start(t.Context(), kafka.Options{})
+		require.ErrorIs(t, err, kafka.ErrNoJava)
+		require.ErrorContains(t, err, "too old")
+	}
+}

@@ -1,0 +1,90 @@
+package pgserver
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// Connect opens a connection as the superuser.
+func (s *Server) Connect(ctx context.Context, database string) (*pgx.Conn, error) {
+	return pgx.Connect(ctx, s.URL(database, superuser))
+}
+
+// Ping tells whether the server answers a query.
+func (s *Server) Ping(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	return s.execute(ctx, "SELECT")
+}
+
+// CreateRole makes a role that can log in, with a random password that URL then knows. One that was made before is kept.
+func (s *Server) CreateRole(ctx context.Context, name string) error {
+	if s.Password(name) != "" {
+		return nil
+	}
+	if err := s.setPassword(ctx, "CREATE", name); err != nil {
+		return fmt.Errorf("create role %s: %w", name, err)
+	}
+	return nil
+}
+
+// ChangePassword gives a role another random password, which URL then knows.
+func (s *Server) ChangePassword(ctx context.Context, role string) error {
+	if err := s.setPassword(ctx, "ALTER", role); err != nil {
+		return fmt.Errorf("change the password of role %s: %w", role, err)
+	}
+	return nil
+}
+
+func (s *Server) setPassword(ctx context.Context, verb, role string) error {
+	password := rand.Text()
+	// The statements take no parameters; the password is letters and digits.
+	if err := s.execute(ctx, verb+" ROLE "+quote(role)+" LOGIN PASSWORD '"+password+"'"); err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.state.Passwords[role] = password
+	return s.instance.SaveState(s.state)
+}
+
+// CreateDatabase makes a database that owner owns; one that exists is kept.
+func (s *Server) CreateDatabase(ctx context.Context, name, owner string) error {
+	err := s.execute(ctx, "CREATE DATABASE "+quote(name)+" OWNER "+quote(owner)+" STRATEGY file_copy")
+	var refused *pgconn.PgError
+	const duplicateDatabase = "42P04"
+	if errors.As(err, &refused) && refused.Code == duplicateDatabase {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("create database %s: %w", name, err)
+	}
+	return nil
+}
+
+// DropDatabase removes a database, if it exists, and ends its sessions.
+func (s *Server) DropDatabase(ctx context.Context, name string) error {
+	if err := s.execute(ctx, "DROP DATABASE IF EXISTS "+quote(name)+" WITH (FORCE)"); err != nil {
+		return fmt.Errorf("drop database %s: %w", name, err)
+	}
+	return nil
+}
+
+// execute runs a statement as the superuser.
+func (s *Server) execute(ctx context.Context, statement string) error {
+	conn, err := s.Connect(ctx, superuser)
+	if err != nil {
+		return err
+	}
+	defer conn.Close(ctx)
+	_, err = conn.Exec(ctx, statement)
+	return err
+}
+
+func quote(name string) string { return pgx.Identifier{name}.Sanitize() }
