@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/relayfleet/relayfleet/relay"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -122,7 +122,7 @@ func (f *selectionFlags) find(ctx context.Context, payloads bool) ([]sqlstore.Fa
 
 // withMissingTable names the table, which may be a default that the user has never seen.
 func withMissingTable(err error, table settings.Table) error {
-	if err == nil || outbox.Classify(err).Code != problem.TableMissing {
+	if err == nil || postgres.Classify(err).Code != problem.TableMissing {
 		return err
 	}
 	return fmt.Errorf("%w (the outbox is %s.%s; --table names another)", err, table.Schema, table.Name)

@@ -14,6 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/suggest"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -56,7 +57,7 @@ func newSchemaSuggest() *cobra.Command {
 }
 
 func readTable(ctx context.Context, database settings.Database, name string) (suggest.Table, error) {
-	db, err := outbox.Open(outbox.Config{Database: database, ApplicationName: "relayfleet schema", MaxConnections: 1}) //nolint:contextcheck // It does not connect.
+	db, err := postgres.Open(postgres.Config{Database: database, ApplicationName: "relayfleet schema", MaxConnections: 1}) //nolint:contextcheck // It does not connect.
 	if err != nil {
 		return suggest.Table{}, err
 	}

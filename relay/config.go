@@ -5,13 +5,14 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-func databaseConfig(s settings.Settings, name string) outbox.Config {
-	c := outbox.Config{Database: s.Database, ApplicationName: clientName(name), MaxConnections: poolSize, Lease: s.Lease(), ByShard: s.Mapping.ByShard()}
+func databaseConfig(s settings.Settings, name string) postgres.Config {
+	c := postgres.Config{Database: s.Database, ApplicationName: clientName(name), MaxConnections: poolSize, Lease: s.Lease(), ByShard: s.Mapping.ByShard()}
 	if c.ByShard {
 		c.MaxConnections-- // The session that holds the shards takes its place.
 	}

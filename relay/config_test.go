@@ -7,9 +7,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -52,7 +52,7 @@ func TestConnectionsUseTheSettings(t *testing.T) {
 		ClientID:           "relayfleet a",
 		ReplicationTimeout: 15 * time.Second,
 	}, brokerConfig(s, "a"))
-	require.Equal(t, outbox.Config{
+	require.Equal(t, postgres.Config{
 		Database: settings.Database{
 			URIFile: "/database/uri",
 			Pooling: settings.PoolingSession,

@@ -14,6 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -60,7 +61,7 @@ func (r *Relay) createTopic(ctx context.Context) error {
 func (r *Relay) createTable(ctx context.Context) error {
 	config := schema.AdminConfig(databaseConfig(r.settings, ""), "")
 	config.Database = r.settings.Database
-	db, err := outbox.Open(config) //nolint:contextcheck // Opening connects nowhere.
+	db, err := postgres.Open(config) //nolint:contextcheck // Opening connects nowhere.
 	if err != nil {
 		return err
 	}
@@ -72,7 +73,7 @@ func (r *Relay) createTable(ctx context.Context) error {
 	return r.retryOutages(ctx, pipeline.Database, func(ctx context.Context) error { return r.applySchema(ctx, db) })
 }
 
-func (r *Relay) applySchema(ctx context.Context, db *outbox.DB) error {
+func (r *Relay) applySchema(ctx context.Context, db *postgres.DB) error {
 	checker := newChecker(r.settings, db, r.settings.TableMapping())
 	if err := r.refuseHistory(ctx, db, checker); err != nil {
 		return err
@@ -86,10 +87,10 @@ func (r *Relay) applySchema(ctx context.Context, db *outbox.DB) error {
 	switch {
 	case err == nil:
 		err = blockingFindings(left)
-	case outbox.Classify(err).Code == problem.PermissionDenied && checker.Check(ctx) == nil:
+	case postgres.Classify(err).Code == problem.PermissionDenied && checker.Check(ctx) == nil:
 		return nil // The table serves, and its owner may add the rest. The relay logs it as findings.
 	}
-	if err != nil && outbox.Classify(err).Code != problem.Unreachable {
+	if err != nil && postgres.Classify(err).Code != problem.Unreachable {
 		return permanentError{fmt.Errorf("%w\n`relayfleet schema check` shows what is missing, and `relayfleet schema apply` prepares the table as its owner", err)}
 	}
 	return err
@@ -107,7 +108,7 @@ func blockingFindings(found schema.Report) error {
 }
 
 // refuseHistory leaves another program's table alone: new columns would mark all its rows as unpublished.
-func (r *Relay) refuseHistory(ctx context.Context, db *outbox.DB, checker *schema.Checker) error {
+func (r *Relay) refuseHistory(ctx context.Context, db *postgres.DB, checker *schema.Checker) error {
 	if found, err := mayHoldHistory(ctx, db, checker, outbox.Table(r.settings.Table)); err != nil || !found {
 		return err
 	}
@@ -116,12 +117,12 @@ func (r *Relay) refuseHistory(ctx context.Context, db *outbox.DB, checker *schem
 }
 
 // mayHoldHistory is true for a table that has rows and lacks columns of relays.
-func mayHoldHistory(ctx context.Context, db *outbox.DB, checker *schema.Checker, table outbox.Table) (bool, error) {
+func mayHoldHistory(ctx context.Context, db *postgres.DB, checker *schema.Checker, table outbox.Table) (bool, error) {
 	found, err := checker.CheckAll(ctx)
 	if err != nil || !slices.ContainsFunc(found.Findings, func(f schema.Finding) bool { return f.Code == problem.ColumnsMissing }) {
 		return false, err
 	}
-	return db.HasRows(ctx, table)
+	return outbox.HasRows(ctx, db, table)
 }
 
 // permanentError is an error that no retry ends, whatever its code.

@@ -3,9 +3,9 @@ package relay
 import (
 	"errors"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
 )
@@ -13,7 +13,7 @@ import (
 // Diagnose translates an error of a dependency for the pipeline.
 func Diagnose(d pipeline.Dependency, err error) problem.Problem {
 	if d != pipeline.Broker && d != pipeline.SchemaRegistry {
-		p := outbox.Classify(err)
+		p := postgres.Classify(err)
 		return problem.Problem{Code: p.Code, Details: p.Details, Overload: p.Overload, Splittable: sqlstore.SmallerBatchMayWork(err)}
 	}
 	if p, ok := errors.AsType[*problem.Problem](err); ok {

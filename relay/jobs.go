@@ -145,7 +145,7 @@ func (r *Relay) lookForWorkingTopics(ctx context.Context, state publish.ClusterS
 	defer cancel()
 	switch {
 	case state.NoTopicWorks:
-		topics, _ := r.db.RecentTopics(ctx, outbox.Table(r.settings.Table), r.settings.TableMapping())
+		topics, _ := outbox.RecentTopics(ctx, r.db, outbox.Table(r.settings.Table), r.settings.TableMapping())
 		if r.limits.AddTopics(topics); !r.limits.Snapshot().NoTopicWorks {
 			r.RecheckBroker()
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/report"
@@ -38,7 +39,7 @@ func failedStep(step report.ProvisionStep, d pipeline.Dependency, err error) *Pr
 
 // ProvisionTable is `schema apply` with grants to the role of the relays' login. Without ownerURIFile that login makes the table.
 func ProvisionTable(ctx context.Context, s settings.Settings, ownerURIFile string, changes schema.Changes) *ProvisionError {
-	db, err := outbox.Open(databaseConfig(s, "provision")) //nolint:contextcheck // Opening connects nowhere.
+	db, err := postgres.Open(databaseConfig(s, "provision")) //nolint:contextcheck // Opening connects nowhere.
 	if err != nil {
 		return failedStep(report.StepDatabase, pipeline.Database, err)
 	}
@@ -55,19 +56,19 @@ func ProvisionTable(ctx context.Context, s settings.Settings, ownerURIFile strin
 	switch err = cmp.Or(err, schema.Blocks(found.Findings)); {
 	case err == nil:
 		return nil
-	case outbox.Classify(err).Code == problem.PermissionDenied:
+	case postgres.Classify(err).Code == problem.PermissionDenied:
 		return failedStep(report.StepTable, pipeline.Database, err)
 	default:
 		return failedStep(report.StepDatabase, pipeline.Database, err)
 	}
 }
 
-func provisionFor(ctx context.Context, relays outbox.Identity, s settings.Settings, ownerURIFile string, changes schema.Changes) *ProvisionError {
+func provisionFor(ctx context.Context, relays postgres.Identity, s settings.Settings, ownerURIFile string, changes schema.Changes) *ProvisionError {
 	config := schema.AdminConfig(databaseConfig(s, ""), ownerURIFile)
 	if ownerURIFile == "" {
 		config.Database = s.Database
 	}
-	db, err := outbox.Open(config) //nolint:contextcheck // Opening connects nowhere.
+	db, err := postgres.Open(config) //nolint:contextcheck // Opening connects nowhere.
 	if err != nil {
 		return failedStep(report.StepOwner, pipeline.Database, err)
 	}
@@ -86,7 +87,7 @@ func provisionFor(ctx context.Context, relays outbox.Identity, s settings.Settin
 	return nil
 }
 
-func applyAsOwner(ctx context.Context, s settings.Settings, db *outbox.DB, changes schema.Changes) error {
+func applyAsOwner(ctx context.Context, s settings.Settings, db *postgres.DB, changes schema.Changes) error {
 	checker := newChecker(s, db, s.TableMapping())
 	if s.Mapping.ByShard() && changes.ExistingRows == "" {
 		if found, err := mayHoldHistory(ctx, db, checker, outbox.Table(s.Table)); err != nil {

@@ -19,6 +19,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/outbox/wakeup"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -54,14 +55,14 @@ type Relay struct {
 	settings  settings.Settings
 	observe   pipeline.Observer
 	log       *slog.Logger
-	db        *outbox.DB
+	db        *postgres.DB
 	store     store
 	table     *sqlstore.Table
 	ownership *ownership.Ownership
 	checker   *schema.Checker
 	auditor   *audit.Auditor
 	// A relay has at most one of listener and waker.
-	listener *outbox.Listener
+	listener *postgres.Listener
 	waker    *wakeup.Waker
 	// producers has one entry per worker, and a last one so that health checks never wait for a send.
 	producers []*publish.Producer
@@ -80,7 +81,7 @@ func Open(s settings.Settings, options Options) (*Relay, error) {
 	r := &Relay{settings: s, log: log, auditor: audit.New(s.Lease(), log), tableChanged: make(chan struct{}, 1)}
 	r.observe = pipeline.Observers(options.Observer, r.auditor.Observe, r.countInDoubt, r.checkSchemaAfterAudit)
 	var err error
-	if r.db, err = outbox.Open(databaseConfig(s, options.Name)); err != nil {
+	if r.db, err = postgres.Open(databaseConfig(s, options.Name)); err != nil {
 		return nil, fmt.Errorf("open database: %w", err)
 	}
 	if err := r.openStore(); err != nil {

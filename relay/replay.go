@@ -6,6 +6,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/replay"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -46,7 +47,7 @@ func openRows(s settings.Settings, timeout time.Duration) (*sqlstore.Table, func
 	mapping := s.TableMapping()
 	config := databaseConfig(s, "replay")
 	config.StatementTimeout, config.MaxConnections = timeout, 2
-	db, err := outbox.Open(config)
+	db, err := postgres.Open(config)
 	if err != nil {
 		return nil, nil, fmt.Errorf("open database: %w", err)
 	}

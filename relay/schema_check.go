@@ -10,6 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -58,7 +59,7 @@ func checkAndSignal(checker *schema.Checker, passed chan<- struct{}) func(contex
 	}
 }
 
-func newChecker(s settings.Settings, db *outbox.DB, m outbox.Mapping) *schema.Checker {
+func newChecker(s settings.Settings, db *postgres.DB, m outbox.Mapping) *schema.Checker {
 	table := outbox.Table(s.Table)
 	use := schema.Use{
 		Order: orderOf(s), Retention: retentionOf(s.Retention), Pooling: s.Database.Pooling, Preset: unmodifiedPreset(s, m),
@@ -84,7 +85,7 @@ func unmodifiedPreset(s settings.Settings, m outbox.Mapping) string {
 func (r *Relay) checkDatabase(ctx context.Context) error {
 	refused := r.db.Refresh(ctx)
 	err := r.checker.Check(ctx)
-	if outbox.IsLockTimeout(err) { // An earlier check may have stalled while it recorded that relays serve the table.
+	if postgres.IsLockTimeout(err) { // An earlier check may have stalled while it recorded that relays serve the table.
 		r.ownership.EndStalledTransactions(ctx)
 	}
 	if err != nil && refused != nil && !isAboutRenewal(refused) {
@@ -95,7 +96,7 @@ func (r *Relay) checkDatabase(ctx context.Context) error {
 
 // isAboutRenewal: the previous cloud credentials may still serve. If they do not, the check has the same error.
 func isAboutRenewal(err error) bool {
-	return slices.Contains(outbox.Classify(err).Details, problem.DetailIdentity)
+	return slices.Contains(postgres.Classify(err).Details, problem.DetailIdentity)
 }
 
 // OpenChecker returns the schema checker of the configured table, with a relay's time limits. It does not connect yet.
@@ -119,12 +120,12 @@ func ownersSettings(s settings.Settings) settings.Settings {
 	return s
 }
 
-func openChecker(s settings.Settings, config outbox.Config) (*schema.Checker, func(), error) {
+func openChecker(s settings.Settings, config postgres.Config) (*schema.Checker, func(), error) {
 	mapping := s.TableMapping()
 	if err := mapping.Validate(); err != nil {
 		return nil, nil, err
 	}
-	db, err := outbox.Open(config)
+	db, err := postgres.Open(config)
 	if err != nil {
 		return nil, nil, fmt.Errorf("open database: %w", err)
 	}

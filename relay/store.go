@@ -3,13 +3,13 @@ package relay
 import (
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/observe"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/outbox/wakeup"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -50,7 +50,7 @@ func (r *Relay) newWaker(config sqlstore.Config) *wakeup.Waker {
 	})
 }
 
-func newStore(db *outbox.DB, config sqlstore.Config) (store, *sqlstore.Table, error) {
+func newStore(db *postgres.DB, config sqlstore.Config) (store, *sqlstore.Table, error) {
 	if config.Mapping.ByShard() {
 		store, err := shards.New(db, shards.Config(config))
 		if err != nil {

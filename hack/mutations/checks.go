@@ -23,7 +23,7 @@ var checkMutations = []mutation{
 	},
 	{
 		"a trial that commits",
-		overlay.Change{File: "relay/outbox/reader.go", Old: `{SQL: RollbackSQL}`, New: `{SQL: CommitSQL}`},
+		overlay.Change{File: "relay/postgres/reader.go", Old: `{SQL: RollbackSQL}`, New: `{SQL: CommitSQL}`},
 		test{schemaCheck, "TestTrialsLeaveNothingBehind"},
 	},
 	{
@@ -38,7 +38,7 @@ var checkMutations = []mutation{
 	},
 	{
 		"an error with the detail that a trigger has raised",
-		overlay.Change{File: "relay/outbox/server_error.go", Old: ` || server.Where != ""`},
+		overlay.Change{File: "relay/postgres/errors.go", Old: ` || server.Where != ""`},
 		test{"relay/outbox", "TestErrorsHaveDetailAndHintButNoData"},
 	},
 }

@@ -11,7 +11,7 @@ func sampled(name string) test {
 var roundTripMutations = []mutation{
 	{
 		"a cut transaction that keeps its locks",
-		overlay.Change{File: "relay/outbox/stalled.go", Old: `milliseconds(max(c.Lease, c.StatementTimeout+time.Second))`, New: `milliseconds(time.Hour)`},
+		overlay.Change{File: "relay/postgres/session.go", Old: `milliseconds(max(c.Lease, c.StatementTimeout+time.Second))`, New: `milliseconds(time.Hour)`},
 		sampled("journal_write,settle_sent,same_file/cut-and-node-lost"),
 	},
 	{

@@ -20,23 +20,25 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/outbox/wakeup"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-func statementsByFolder() map[string][]outbox.Statement {
+func statementsByFolder() map[string][]postgres.Statement {
 	store := rows.Config{Table: outbox.Table{Schema: "public", Name: "outbox"}, Mapping: settings.PresetRelayfleet.Mapping()}
 	checks := schema.Statements(store, sqlstore.Layout{})
 	store.Mapping = settings.PresetQueue.Mapping()
 	for _, s := range schema.Statements(store, sqlstore.Layout{}) {
-		if !slices.ContainsFunc(checks, func(listed outbox.Statement) bool { return listed.Name == s.Name }) {
+		if !slices.ContainsFunc(checks, func(listed postgres.Statement) bool { return listed.Name == s.Name }) {
 			checks = append(checks, s)
 		}
 	}
-	return map[string][]outbox.Statement{
-		".":         outbox.Statements(outbox.Config{}, "outbox"),
-		"ownership": ownership.Statements(),
-		"schema":    checks,
-		"wakeup":    wakeup.Statements(),
+	return map[string][]postgres.Statement{
+		".":           outbox.Statements(),
+		"../postgres": postgres.Statements(postgres.Config{}, "outbox"),
+		"ownership":   ownership.Statements(),
+		"schema":      checks,
+		"wakeup":      wakeup.Statements(),
 	}
 }
 

@@ -1,10 +1,14 @@
 package outbox
 
 import (
+	"context"
+	"embed"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -17,10 +21,68 @@ type Table settings.Table
 // SQL returns the quoted, schema-qualified name.
 func (t Table) SQL() string { return pgx.Identifier{t.Schema, t.Name}.Sanitize() }
 
-// Literal returns an untyped SQL string constant, which fits text, number and enum columns.
-func Literal(value string) string {
-	if strings.Contains(value, `\`) {
-		return `E'` + strings.NewReplacer(`\`, `\\`, `'`, `''`).Replace(value) + `'`
+// Mapping names the columns and statuses of an outbox table.
+type Mapping = settings.TableMapping
+
+// Capabilities returns the optional features that a table with this mapping supports.
+func Capabilities(m Mapping) event.Capabilities {
+	return event.Capabilities{HasAttempts: m.Attempts != "", HasFailedStatus: m.RecordsFailed(), HasCreatedAt: m.CreatedAt != "", HasClaimToken: m.ClaimToken != ""}
+}
+
+// HasRows reports whether the table holds any row.
+func HasRows(ctx context.Context, db *postgres.DB, table Table) (has bool, err error) {
+	sql := templates.Render("create_has_rows", map[string]any{"Table": table.SQL()})
+	if err := db.Pool().QueryRow(ctx, sql).Scan(&has); err != nil {
+		return false, db.HandleError(err)
 	}
-	return `'` + strings.ReplaceAll(value, `'`, `''`) + `'`
+	return has, nil
+}
+
+// RecentTopics returns some of the topics that the newest rows name. Empty stands for the fleet's topic.
+func RecentTopics(ctx context.Context, db *postgres.DB, table Table, m Mapping) ([]string, error) {
+	parts := m.TopicParts()
+	if parts == nil {
+		parts = []settings.TopicPart{{Column: m.Topic}}
+	}
+	var columns []string
+	for _, part := range parts {
+		if part.Column != "" {
+			columns = append(columns, quoted(part.Column))
+		}
+	}
+	if len(columns) == 0 {
+		return nil, nil
+	}
+	sql := templates.Render("recent_topics", map[string]any{"Table": table.SQL(), "ID": quoted(m.ID), "Columns": columns})
+	rows, _ := db.Pool().Query(ctx, sql) // CollectRows returns the error.
+	topics, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (string, error) {
+		values, err := pgx.RowTo[[]string](row)
+		return fillTopic(parts, values), err
+	})
+	if err != nil {
+		return nil, db.HandleError(err)
+	}
+	return topics, nil
+}
+
+func fillTopic(parts []settings.TopicPart, values []string) string {
+	var topic strings.Builder
+	for _, part := range parts {
+		topic.WriteString(part.Text)
+		if part.Column != "" && len(values) > 0 {
+			topic.WriteString(values[0])
+			values = values[1:]
+		}
+	}
+	return topic.String()
+}
+
+//go:embed sql/*.sql
+var sqlFiles embed.FS
+
+var templates = postgres.ParseTemplates(sqlFiles)
+
+// Statements returns every statement that this package can send.
+func Statements() []postgres.Statement {
+	return templates.All(map[string]any{"Table": `"<table>"`, "ID": `"<id>"`, "Columns": []string{`"<topic>"`}})
 }

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
 
@@ -197,7 +197,7 @@ func (r *Run) replayed() int64 {
 }
 
 func (r *Run) recordRetry(err error) {
-	problem := outbox.Classify(err)
+	problem := postgres.Classify(err)
 	r.mu.Lock()
 	p := &r.mu.progress
 	if p.Waiting == nil || p.Waiting.Code != problem.Code {

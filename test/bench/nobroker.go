@@ -8,9 +8,9 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay"
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/service"
 )
@@ -96,7 +96,7 @@ func (s *services) startWithoutBroker(ctx context.Context, listener pipeline.Obs
 	if err != nil {
 		return nil, err
 	}
-	db, err := outbox.Open(outbox.Config{Database: settings.Database{URIFile: uri, TLS: settings.TLS{CAFile: s.server.CAFile()}}}) //nolint:contextcheck // Opening connects nowhere.
+	db, err := postgres.Open(postgres.Config{Database: settings.Database{URIFile: uri, TLS: settings.TLS{CAFile: s.server.CAFile()}}}) //nolint:contextcheck // Opening connects nowhere.
 	if err != nil {
 		return nil, err
 	}

@@ -11,10 +11,10 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/load"
 )
@@ -219,7 +219,7 @@ func (o *ordered) awaitTakeover(frozen *relay) {
 }
 
 // openTable returns the part of the preset's store that replays.
-func (o *ordered) openTable(db *outbox.DB) *sqlstore.Table {
+func (o *ordered) openTable(db *postgres.DB) *sqlstore.Table {
 	o.t.Helper()
 	config := sqlstore.Config{Table: o.tables.Outbox(), Mapping: o.tables.Preset().Mapping(), Lease: o.lease}
 	if o.tables.ByShard() {
@@ -235,7 +235,7 @@ func (o *ordered) openTable(db *outbox.DB) *sqlstore.Table {
 // replay replays FAILED events in the background until stopReplay is called.
 func (o *ordered) replay() {
 	o.t.Helper()
-	db, err := outbox.Open(outbox.Config{Database: settings.Database{URIFile: filepath.Join(o.dir, "uri"), TLS: settings.TLS{CAFile: filepath.Join(o.dir, "ca.crt")}}})
+	db, err := postgres.Open(postgres.Config{Database: settings.Database{URIFile: filepath.Join(o.dir, "uri"), TLS: settings.TLS{CAFile: filepath.Join(o.dir, "ca.crt")}}})
 	require.NoError(o.t, err)
 	store := o.openTable(db)
 	ended := make(chan struct{})

@@ -12,8 +12,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
@@ -46,7 +46,7 @@ func (m *machine) mayClaim(r *rapid.T, h *simRelay) bool {
 	may := m.admits(h)
 	err := h.table.Keep(m.t.Context())
 	for range 10 {
-		if err == nil || outbox.Classify(err).Code != problem.Unreachable {
+		if err == nil || postgres.Classify(err).Code != problem.Unreachable {
 			break
 		}
 		err = h.table.Keep(m.t.Context()) // On a busy machine the answer can be late.
@@ -57,7 +57,7 @@ func (m *machine) mayClaim(r *rapid.T, h *simRelay) bool {
 		return true
 	}
 	require.Error(r, err, "relays with different contracts own the table together")
-	require.Equal(r, problem.RelaysOfBefore, outbox.Classify(err).Code)
+	require.Equal(r, problem.RelaysOfBefore, postgres.Classify(err).Code)
 	m.requireNotOwned(r, h)
 	return false
 }
@@ -84,11 +84,11 @@ func (m *machine) admits(h *simRelay) bool {
 func (m *machine) requireNotOwned(r *rapid.T, h *simRelay) {
 	_, err := h.store.Claim(m.t.Context(), event.ClaimRequest{Rows: 1})
 	require.Error(r, err)
-	require.Equal(r, problem.TableNotOwned, outbox.Classify(err).Code)
+	require.Equal(r, problem.TableNotOwned, postgres.Classify(err).Code)
 	for _, c := range h.held {
 		_, err := h.store.Renew(m.t.Context(), c.batch)
 		require.Error(r, err)
-		require.Equal(r, problem.TableNotOwned, outbox.Classify(err).Code)
+		require.Equal(r, problem.TableNotOwned, postgres.Classify(err).Code)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
 
@@ -251,7 +252,7 @@ func (m *machine) finishSome(r *rapid.T, last *simRelay, ask event.ClaimRequest)
 // for presets that fence claims by its start time.
 type replicatedTable struct {
 	fixture
-	db *outbox.DB
+	db *postgres.DB
 }
 
 const standbySuffix = "_standby"

@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
@@ -61,7 +62,7 @@ func childWorker(ctx context.Context, kind string, table outbox.Table, m outbox.
 		conn, err := pgx.Connect(ctx, os.Getenv("LAB_URL"))
 		return &unsafe{conn: conn, table: table, m: m}, err
 	}
-	db, err := outbox.Open(outbox.Config{Database: settings.Database{URIFile: os.Getenv("LAB_URI_FILE"), TLS: settings.TLS{CAFile: os.Getenv("LAB_CA_FILE")}}}) //nolint:contextcheck // Opening connects nowhere.
+	db, err := postgres.Open(postgres.Config{Database: settings.Database{URIFile: os.Getenv("LAB_URI_FILE"), TLS: settings.TLS{CAFile: os.Getenv("LAB_CA_FILE")}}}) //nolint:contextcheck // Opening connects nowhere.
 	if err != nil {
 		return nil, err
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/publish"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -34,7 +35,7 @@ const shortLease = 3 * time.Second
 type relaySettings struct {
 	Setup    setup
 	Table    outbox.Table
-	Database outbox.Config
+	Database postgres.Config
 	Broker   []string
 }
 
@@ -53,7 +54,7 @@ func childRelay(ctx context.Context) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM)
 	defer stop()
 	fmt.Println("ready to be ended")
-	db, err := outbox.Open(s.Database) //nolint:contextcheck // Opening connects nowhere.
+	db, err := postgres.Open(s.Database) //nolint:contextcheck // Opening connects nowhere.
 	if err != nil {
 		return err
 	}

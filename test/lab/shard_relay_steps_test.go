@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
@@ -16,7 +16,7 @@ import (
 // shardRelay is a simulated relay.
 type shardRelay struct {
 	name  string
-	db    *outbox.DB
+	db    *postgres.DB
 	store *shards.Store
 	// mayFail: its session was terminated, which one call may report.
 	mayFail       bool
@@ -39,7 +39,7 @@ func (m *shardMachine) startStore(r *shardRelay) {
 }
 
 func (m *shardMachine) requireExpected(r *shardRelay, err error) {
-	if err != nil && r.mayFail && outbox.Classify(err).Code == problem.Unreachable {
+	if err != nil && r.mayFail && postgres.Classify(err).Code == problem.Unreachable {
 		r.mayFail = false
 		return
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 // lease is so long that only a scenario expires it.
@@ -36,7 +37,7 @@ type guarded struct {
 }
 
 // newStore returns the store for the mapping's way of claiming, with its default retention.
-func newStore(db *outbox.DB, config sqlstore.Config) (pipeline.Store, error) {
+func newStore(db *postgres.DB, config sqlstore.Config) (pipeline.Store, error) {
 	if config.Mapping.ByShard() {
 		config.Retention = &sqlstore.Retention{}
 		return shards.New(db, shards.Config(config))
@@ -44,7 +45,7 @@ func newStore(db *outbox.DB, config sqlstore.Config) (pipeline.Store, error) {
 	return rows.New(db, rows.Config(config))
 }
 
-func newGuarded(db *outbox.DB, table outbox.Table, m outbox.Mapping) (*guarded, error) {
+func newGuarded(db *postgres.DB, table outbox.Table, m outbox.Mapping) (*guarded, error) {
 	store, err := newStore(db, sqlstore.Config{Table: table, Mapping: m, Lease: lease})
 	return &guarded{store: store}, err
 }

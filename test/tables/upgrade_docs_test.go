@@ -14,7 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 	"github.com/relayfleet/relayfleet/test/kit/service"
@@ -75,7 +75,7 @@ func TestUpgradeGuideWithPgUpgrade(t *testing.T) {
 	// PostgreSQL 15.20 gives every column of any table the option pg_attver, which the earlier release 18.4 refuses.
 	database.Exec(t, super, "UPDATE pg_attribute SET attoptions = NULL WHERE attoptions::text LIKE '{pg_attver=%'")
 	// The upgrade copies the passwords, and the test logs in to the new server with its own.
-	database.Exec(t, super, "ALTER ROLE postgres PASSWORD "+outbox.Literal(upgraded.Password("postgres")))
+	database.Exec(t, super, "ALTER ROLE postgres PASSWORD "+postgres.Literal(upgraded.Password("postgres")))
 	require.NoError(t, old.Stop(ctx))
 	require.NoError(t, upgraded.Stop(ctx))
 

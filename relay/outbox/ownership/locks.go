@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
@@ -80,7 +81,7 @@ func summarizeLocks(locks []lock, fleet, configHash uint32) lockHolders {
 }
 
 // relatedTables returns the tables that share rows with t, including t, and the root of their partition tree.
-func relatedTables(ctx context.Context, q outbox.Querier, t outbox.Table) (all []outbox.Table, root outbox.Table, err error) {
+func relatedTables(ctx context.Context, q postgres.Querier, t outbox.Table) (all []outbox.Table, root outbox.Table, err error) {
 	type row struct {
 		outbox.Table
 		IsRoot bool
@@ -99,7 +100,7 @@ func relatedTables(ctx context.Context, q outbox.Querier, t outbox.Table) (all [
 }
 
 // readLocks returns the locks that other sessions hold on any of the tables.
-func readLocks(ctx context.Context, q outbox.Querier, tables []outbox.Table) (locks []lock, err error) {
+func readLocks(ctx context.Context, q postgres.Querier, tables []outbox.Table) (locks []lock, err error) {
 	kinds := map[uint32]lockKind{}
 	for _, t := range tables {
 		for _, kind := range []lockKind{fleetLock, configHashLock, sessionLock, claimLock} {

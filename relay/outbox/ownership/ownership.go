@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -32,7 +33,7 @@ type Config struct {
 	Absence time.Duration
 	// Claims returns the database's time and the last expiry of leases made under another config hash, or zero. sawOthers
 	// tells whether such relays were seen, for tables that do not record a claim's config hash.
-	Claims func(ctx context.Context, q outbox.Querier, sawOthers bool) (now, until time.Time, err error)
+	Claims func(ctx context.Context, q postgres.Querier, sawOthers bool) (now, until time.Time, err error)
 	// OnNotification takes the notifications that a borrower of the session has asked for. It may be nil.
 	OnNotification pgconn.NotificationHandler
 }
@@ -43,7 +44,7 @@ func (c Config) idleTimeout() time.Duration {
 
 // Ownership is one relay's hold on a table. It is safe for concurrent use.
 type Ownership struct {
-	db     *outbox.DB
+	db     *postgres.DB
 	config Config
 	// talking guards all fields below but sessionID.
 	talking sync.Mutex
@@ -72,7 +73,7 @@ type waiting struct {
 }
 
 // New does not connect; Keep does.
-func New(db *outbox.DB, config Config) *Ownership { return &Ownership{db: db, config: config} }
+func New(db *postgres.DB, config Config) *Ownership { return &Ownership{db: db, config: config} }
 
 // KeepEvery fits about four times into the idle timeout of the session.
 func (o *Ownership) KeepEvery() time.Duration { return o.config.idleTimeout() * 4 / 15 }
@@ -140,7 +141,7 @@ func (o *Ownership) end(ctx context.Context) {
 	if o.conn == nil {
 		return
 	}
-	outbox.CloseSession(ctx, o.conn)
+	postgres.CloseSession(ctx, o.conn)
 	o.conn = nil
 }
 
@@ -189,7 +190,7 @@ func (o *Ownership) acquire(ctx context.Context) error {
 		return err
 	}
 	o.endStalledTransactions(ctx) // A stalled claim would keep this relay from the table.
-	if _, err := o.conn.Exec(ctx, outbox.BeginSQL); err != nil {
+	if _, err := o.conn.Exec(ctx, postgres.BeginSQL); err != nil {
 		return err
 	}
 	defer o.rollbackUnlessHeld(context.WithoutCancel(ctx))
@@ -214,7 +215,7 @@ func (o *Ownership) rollbackUnlessHeld(ctx context.Context) {
 	if o.heldID != 0 {
 		return
 	}
-	if _, err := o.conn.Exec(ctx, outbox.RollbackSQL); err != nil {
+	if _, err := o.conn.Exec(ctx, postgres.RollbackSQL); err != nil {
 		_ = o.conn.Close(ctx) // Closing releases the mutex too.
 	}
 }
@@ -246,7 +247,7 @@ func (o *Ownership) checkAvailable(ctx context.Context, seen lockHolders) error 
 
 // checkLeasesExpired fails until the leases found by its first call have expired. Later leases come from pollers
 // that ignore ownership, and waiting for those might never end.
-func (o *Ownership) checkLeasesExpired(ctx context.Context, q outbox.Querier) error {
+func (o *Ownership) checkLeasesExpired(ctx context.Context, q postgres.Querier) error {
 	now, until, err := o.config.Claims(ctx, q, o.waiting.sawOthers)
 	if err != nil {
 		return err
@@ -291,7 +292,7 @@ func (o *Ownership) lock(ctx context.Context) error {
 	if !result.Acquired {
 		return errors.New("the ownership session id is already in use")
 	}
-	if _, err := o.conn.Exec(ctx, outbox.CommitSQL); err != nil {
+	if _, err := o.conn.Exec(ctx, postgres.CommitSQL); err != nil {
 		return err
 	}
 	o.heldID = sessionID
@@ -309,7 +310,7 @@ func (o *Ownership) QueueCheck(batch *pgx.Batch) {
 	args := pgx.StrictNamedArgs{"claim_key": signed(key(claimLock, t)), "session_key": signed(key(sessionLock, t)), "session_id": signed(sessionID)}
 	batch.Queue(guardSQL, args).QueryRow(func(row pgx.Row) error {
 		err := row.Scan(nil)
-		if reason := outbox.GuardReason(err); reason != "" {
+		if reason := postgres.GuardReason(err); reason != "" {
 			o.sessionID.CompareAndSwap(sessionID, 0) // Keep may already have opened a new session.
 			return &problem.Problem{Code: problem.TableNotOwned, Err: errors.New("table ownership lost: " + reason)}
 		}

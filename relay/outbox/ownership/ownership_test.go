@@ -11,8 +11,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
@@ -31,10 +31,10 @@ const (
 type relay struct {
 	*testing.T
 	*ownership.Ownership
-	db *outbox.DB
+	db *postgres.DB
 }
 
-func noClaims(context.Context, outbox.Querier, bool) (now, until time.Time, err error) {
+func noClaims(context.Context, postgres.Querier, bool) (now, until time.Time, err error) {
 	return time.Now(), time.Time{}, nil
 }
 
@@ -43,7 +43,7 @@ func newRelay(t *testing.T, d database.Database, fleet, configHash uint32, chang
 	return relayOn(t, d.Open(t), d, fleet, configHash, change...)
 }
 
-func relayOn(t *testing.T, db *outbox.DB, d database.Database, fleet, configHash uint32, change ...func(*ownership.Config)) relay {
+func relayOn(t *testing.T, db *postgres.DB, d database.Database, fleet, configHash uint32, change ...func(*ownership.Config)) relay {
 	t.Helper()
 	require.NoError(t, db.Refresh(t.Context()))
 	config := ownership.Config{Table: d.Table, Fleet: fleet, ConfigHash: configHash, Absence: absence, Claims: noClaims}
@@ -62,7 +62,7 @@ func (r relay) requireOwns() {
 
 func (r relay) requireRefused(code problem.Code, details ...string) {
 	r.Helper()
-	p := outbox.Classify(r.Keep(r.Context()))
+	p := postgres.Classify(r.Keep(r.Context()))
 	require.NotNil(r, p)
 	require.Equal(r, code, p.Code, "%v", p)
 	if len(details) > 0 {
@@ -74,7 +74,7 @@ func (r relay) requireRefused(code problem.Code, details ...string) {
 func (r relay) awaitOwns(meanwhile problem.Code) {
 	r.Helper()
 	for until := time.Now().Add(waitTimeout); time.Now().Before(until); time.Sleep(pollInterval) {
-		p := outbox.Classify(r.Keep(r.Context()))
+		p := postgres.Classify(r.Keep(r.Context()))
 		if p == nil {
 			return
 		}
@@ -105,7 +105,7 @@ func (r relay) requireClaims() {
 
 func (r relay) requireClaimsNothing() {
 	r.Helper()
-	require.Equal(r, problem.TableNotOwned, outbox.Classify(r.claim(r.Context(), "SELECT 1")).Code)
+	require.Equal(r, problem.TableNotOwned, postgres.Classify(r.claim(r.Context(), "SELECT 1")).Code)
 }
 
 func TestSecondFleetIsRefusedUntilOwnerLeaves(t *testing.T) {
@@ -236,7 +236,7 @@ func TestNewConfigHashWaitsForPreviousRelaysAndLeases(t *testing.T) {
 	var mu sync.Mutex
 	until := time.Now().Add(time.Hour)
 	claims := func(c *ownership.Config) {
-		c.Claims = func(context.Context, outbox.Querier, bool) (time.Time, time.Time, error) {
+		c.Claims = func(context.Context, postgres.Querier, bool) (time.Time, time.Time, error) {
 			mu.Lock()
 			defer mu.Unlock()
 			return time.Now(), until, nil
@@ -345,7 +345,7 @@ func TestTransactionPoolingTakesNoOwnershipLocks(t *testing.T) {
 	config.Pooling = settings.PoolingTransaction
 	var until time.Time
 	claims := func(c *ownership.Config) {
-		c.Claims = func(context.Context, outbox.Querier, bool) (time.Time, time.Time, error) {
+		c.Claims = func(context.Context, postgres.Querier, bool) (time.Time, time.Time, error) {
 			if until.IsZero() {
 				until = time.Now().Add(200 * time.Millisecond)
 			}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -38,7 +38,7 @@ func (o *Ownership) endStalledTransactions(ctx context.Context) (isOwn bool) {
 		Ended int64
 	}
 	stalled, _ := queryRow[row](ctx, o.conn, "ownership_stalled", pgx.StrictNamedArgs{
-		"connection_key": outbox.ConnectionLockKey, "relay_key": relayLockKey, "relay_id": o.db.RelayID(), "silence": o.db.StatementTimeout(),
+		"connection_key": postgres.ConnectionLockKey, "relay_key": relayLockKey, "relay_id": o.db.RelayID(), "silence": o.db.StatementTimeout(),
 	})
 	return stalled.IsOwn
 }

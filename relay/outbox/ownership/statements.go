@@ -6,21 +6,21 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 //go:embed sql/*.sql
 var sqlFiles embed.FS
 
 var (
-	templates = outbox.ParseTemplates(sqlFiles)
+	templates = postgres.ParseTemplates(sqlFiles)
 	guardSQL  = templates.Render("ownership_guard", nil)
 )
 
-// Statements returns every statement that this package sends, except transaction control: see outbox.Statements.
-func Statements() []outbox.Statement { return templates.All(nil) }
+// Statements returns every statement that this package sends, except transaction control: see postgres.Statements.
+func Statements() []postgres.Statement { return templates.All(nil) }
 
-func queryRows[T any](ctx context.Context, q outbox.Querier, name string, args pgx.StrictNamedArgs) ([]T, error) {
+func queryRows[T any](ctx context.Context, q postgres.Querier, name string, args pgx.StrictNamedArgs) ([]T, error) {
 	found, err := q.Query(ctx, templates.Render(name, nil), args)
 	if err != nil {
 		return nil, err
@@ -28,7 +28,7 @@ func queryRows[T any](ctx context.Context, q outbox.Querier, name string, args p
 	return pgx.CollectRows(found, pgx.RowToStructByName[T])
 }
 
-func queryRow[T any](ctx context.Context, q outbox.Querier, name string, args pgx.StrictNamedArgs) (row T, err error) {
+func queryRow[T any](ctx context.Context, q postgres.Querier, name string, args pgx.StrictNamedArgs) (row T, err error) {
 	found, err := q.Query(ctx, templates.Render(name, nil), args)
 	if err != nil {
 		return row, err

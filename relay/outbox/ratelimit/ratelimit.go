@@ -16,18 +16,19 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 //go:embed sql/*.sql
 var sqlFiles embed.FS
 
 var (
-	templates = outbox.ParseTemplates(sqlFiles)
+	templates = postgres.ParseTemplates(sqlFiles)
 	takeSQL   = templates.Render("rate_limit_take", nil)
 )
 
 // Statements lists the package's SQL, for review.
-func Statements() []outbox.Statement { return templates.All(nil) }
+func Statements() []postgres.Statement { return templates.All(nil) }
 
 const (
 	// slotsPerSecond must never change, because relays of two releases share the slots during a rollout.
@@ -41,7 +42,7 @@ const (
 
 // Bucket is one relay's access to the tokens. It is not safe for concurrent use.
 type Bucket struct {
-	db   *outbox.DB
+	db   *postgres.DB
 	key  int32
 	rate int64
 	// next is the first slot that the relay has not tried. A session would get its own lock a second time.
@@ -49,7 +50,7 @@ type Bucket struct {
 }
 
 // New returns a bucket that gains perSecond tokens a second. It does not connect.
-func New(db *outbox.DB, table outbox.Table, perSecond int) *Bucket {
+func New(db *postgres.DB, table outbox.Table, perSecond int) *Bucket {
 	return &Bucket{db: db, key: ownership.LockKey("rate limit", table), rate: int64(perSecond)}
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 // Backlog measures the table; backlog.sql has the limits. With ordering by key it also counts blocked rows.
@@ -33,7 +33,7 @@ func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
 
 func (s *Store) countBlocked(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, backlog *event.Backlog) error {
 	keys, err := sqlstore.QueryOne(ctx, s.Table, conn, pgx.RowToStructByName[orderedBacklog], stmts.Get("backlog_ordered"), nil)
-	switch problem := outbox.Classify(err); {
+	switch problem := postgres.Classify(err); {
 	case problem == nil:
 		keys.subtractBlocked(backlog)
 	case !problem.Overload: // After a timeout the uncorrected backlog is better than none.
@@ -45,7 +45,7 @@ func (s *Store) countBlocked(ctx context.Context, conn *pgxpool.Conn, stmts *sql
 func scanBacklog(row pgx.CollectableRow) (event.Backlog, error) {
 	b := event.Backlog{Cap: sqlstore.BacklogCap}
 	var eligible, unsent pgtype.Timestamptz
-	err := sqlstore.Columns{
+	err := sqlstore.ScanTargets{
 		"sampled_at": &b.SampledAt, "oldest_eligible": &eligible, "oldest_unsent": &unsent, "eligible": &b.Eligible,
 		"in_flight": &b.InFlight, "expired_leases": &b.ExpiredLeases, "failed": &b.Failed, "inserted": &b.Inserted,
 	}.Scan(row)

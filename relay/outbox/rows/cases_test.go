@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
 
@@ -16,7 +16,7 @@ import (
 // costs more than most cases.
 type suiteTable struct {
 	orderedTable
-	db *outbox.DB
+	db *postgres.DB
 }
 
 func (d suiteTable) Store(t *testing.T) *rows.Store { return d.storeOn(t, d.db) }

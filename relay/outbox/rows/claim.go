@@ -202,7 +202,7 @@ func (s *Store) commitClaim(ctx context.Context, conn *pgxpool.Conn, stmts *sqls
 		tx.Queue(stmts.Get("lock_ordered").SQL)
 	}
 	begin, args := stmts.Get("claim_begin", pending.flags...), s.claimArgs(pending)
-	tx.Queue(begin.SQL, begin.Args(args)...).Query(sqlstore.Columns{
+	tx.Queue(begin.SQL, begin.Args(args)...).Query(sqlstore.ScanTargets{
 		"now": &pending.now, "server_start": &pending.serverStartedAt, "poison_waiting": &pending.poisonWaiting, "synchronous_commit": nil,
 	}.ScanOne)
 	if pending.request.SuspectedPoison {
@@ -250,7 +250,7 @@ func (s *Store) queuePoisonClaim(tx *pgx.Batch, stmts *sqlstore.Statements, pend
 
 func (pending *pendingClaim) collectPoison(rows pgx.Rows) error {
 	var e event.Event
-	return sqlstore.Columns{"id": &e.Row, "event_id": &e.ID, "attempts": &e.Attempts}.ForEach(rows, func() error {
+	return sqlstore.ScanTargets{"id": &e.Row, "event_id": &e.ID, "attempts": &e.Attempts}.ForEach(rows, func() error {
 		pending.poisonFailed = append(pending.poisonFailed, e)
 		return nil
 	})
@@ -276,7 +276,7 @@ func (pending *pendingClaim) collect(name string, rows pgx.Rows) error {
 		partition                     pgtype.Text
 		reclaimed                     pgtype.Bool
 	)
-	result := sqlstore.Columns{
+	result := sqlstore.ScanTargets{
 		"id": &id, "generation": &generation, "attempts": &attempts, "due": &due, "bytes": &bytes,
 		"partition": &partition, "watermark": &nextWatermark, "reclaimed": &reclaimed,
 	}

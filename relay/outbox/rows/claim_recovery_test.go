@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 	"github.com/relayfleet/relayfleet/test/kit/testnet"
@@ -47,7 +47,7 @@ func TestClaimWithLostResponseIsRecovered(t *testing.T) {
 	p.CloseConnections()
 	err := <-failed
 	require.Error(t, err)
-	require.Equal(t, problem.Unreachable, outbox.Classify(err).Code)
+	require.Equal(t, problem.Unreachable, postgres.Classify(err).Code)
 
 	p.DropResponses(false)
 	batch := claim(t, store, 10)
@@ -80,7 +80,7 @@ func TestClaimIsReleasedWhenReadFails(t *testing.T) {
 	database.Exec(t, d.Owner, "INSERT INTO outbox (event_id) VALUES (gen_random_uuid())")
 	for range 3 {
 		_, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 10})
-		require.Equal(t, problem.PermissionDenied, outbox.Classify(err).Code)
+		require.Equal(t, problem.PermissionDenied, postgres.Classify(err).Code)
 	}
 	database.Exec(t, d.Connect(t, "postgres"), "GRANT pg_read_all_data TO "+d.Role)
 	batch := claim(t, store, 10)
@@ -103,7 +103,7 @@ func TestLostPoisonClaimReleasesOnlyItsOwnRows(t *testing.T) {
 
 	database.Exec(t, d.Connect(t, "postgres"), "REVOKE pg_read_all_data FROM "+d.Role)
 	_, err = store.Claim(t.Context(), suspectedPoison)
-	require.Equal(t, problem.PermissionDenied, outbox.Classify(err).Code)
+	require.Equal(t, problem.PermissionDenied, postgres.Classify(err).Code)
 	database.Exec(t, d.Connect(t, "postgres"), "GRANT pg_read_all_data TO "+d.Role)
 	ours := claim(t, store, 10)
 	require.Len(t, ours.Events, 1)
@@ -125,7 +125,7 @@ func TestClaimThatTimesOutHoldsNothing(t *testing.T) {
 	config.StatementTimeout = 2 * time.Second
 	store := openStore(t, d, config)
 	_, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 1})
-	require.Equal(t, problem.DatabaseFailed, outbox.Classify(err).Code)
+	require.Equal(t, problem.DatabaseFailed, postgres.Classify(err).Code)
 	database.Exec(t, d.Owner, "DROP TRIGGER wait ON outbox")
 	batch := claim(t, store, 1)
 	require.Len(t, batch.Events, 1)

@@ -12,6 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
@@ -21,7 +22,7 @@ func newStore(t testing.TB, d database.Database) *rows.Store {
 	return openStore(t, d, d.Config())
 }
 
-func openStore(t testing.TB, d database.Database, config outbox.Config) *rows.Store {
+func openStore(t testing.TB, d database.Database, config postgres.Config) *rows.Store {
 	t.Helper()
 	store, err := rows.New(database.Open(t, config), rows.Config{Table: d.Table, Mapping: d.Mapping, Lease: outboxtest.Lease})
 	require.NoError(t, err)
@@ -29,9 +30,9 @@ func openStore(t testing.TB, d database.Database, config outbox.Config) *rows.St
 }
 
 // shape reads the table's columns from the catalog.
-func shape(t testing.TB, d database.Database) outbox.Shape {
+func shape(t testing.TB, d database.Database) outbox.Columns {
 	t.Helper()
-	found, err := outbox.ReadShape(t.Context(), d.Owner, d.Table)
+	found, err := outbox.ReadColumns(t.Context(), d.Owner, d.Table)
 	require.NoError(t, err)
 	return found
 }
@@ -272,7 +273,7 @@ func TestFullScanTimeoutDoesNotBlockNewEvents(t *testing.T) {
 			slowDownFullScans(t, d)
 			store := d.store(t)
 			_, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 10})
-			require.True(t, outbox.Classify(err).Overload, err)
+			require.True(t, postgres.Classify(err).Overload, err)
 			require.ElementsMatch(t, texts(waits, d.put(t, "a", 0)), taken(t, store, event.ClaimRequest{Rows: 10}))
 		})
 	}
@@ -305,7 +306,7 @@ func TestRowsFromOutageAreClaimedDespiteFullScanTimeout(t *testing.T) {
 			slowDownFullScans(t, d)
 			store.ForceFullScan()
 			_, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 10})
-			require.True(t, outbox.Classify(err).Overload, err)
+			require.True(t, postgres.Classify(err).Overload, err)
 			inserted := d.put(t, "b", -30_000)
 			_, err = store.Release(t.Context(), b, []int{0}, event.KeepDueTime)
 			require.NoError(t, err)

@@ -14,6 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 	"github.com/relayfleet/relayfleet/test/kit/pgserver"
@@ -50,7 +51,7 @@ func (c clock) store(t *testing.T) *rows.Store {
 	file := filepath.Join(t.TempDir(), "uri")
 	uri, _, _ := strings.Cut(c.server.URL("postgres", "postgres"), "?")
 	require.NoError(t, os.WriteFile(file, []byte(uri), 0o600))
-	db := database.Open(t, outbox.Config{Database: settings.Database{URIFile: file, TLS: settings.TLS{CAFile: c.server.CAFile()}}})
+	db := database.Open(t, postgres.Config{Database: settings.Database{URIFile: file, TLS: settings.TLS{CAFile: c.server.CAFile()}}})
 	store, err := rows.New(db, rows.Config{Table: outbox.Table{Schema: "public", Name: "outbox"}, Mapping: settings.PresetRelayfleet.Mapping(), Lease: time.Minute})
 	require.NoError(t, err)
 	return store

@@ -15,6 +15,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 // claimProtocolVersion has to rise with a release whose statements cannot claim beside
@@ -45,18 +46,18 @@ func withConfigHash(token uuid.UUID, configHash uint32) uuid.UUID {
 
 // ClaimedUntil returns the database's time and the latest lease of claims with another config hash, or zero.
 // In a table without tokens all claims count if other relays are known to have claimed.
-func (c Config) ClaimedUntil(ctx context.Context, q outbox.Querier, known bool) (now, until time.Time, err error) {
-	shape, err := outbox.ReadShape(ctx, q, c.Table)
+func (c Config) ClaimedUntil(ctx context.Context, q postgres.Querier, known bool) (now, until time.Time, err error) {
+	shape, err := outbox.ReadColumns(ctx, q, c.Table)
 	if err != nil {
 		return now, until, err
 	}
-	stmt := c.dialect().Render("claimed_until", sqlstore.Layout{Shape: shape})
+	stmt := c.dialect().Render("claimed_until", sqlstore.Layout{Columns: shape})
 	found, err := q.Query(ctx, stmt.SQL, stmt.Args(pgx.NamedArgs{"config_hash": fmt.Sprintf("%08x", c.ConfigHash()), "count_all": known})...)
 	if err != nil {
 		return now, until, fmt.Errorf("look for claims of others: %w", err)
 	}
 	var latest pgtype.Timestamptz
-	err = sqlstore.Columns{"now": &now, "until": &latest}.ScanOne(found)
+	err = sqlstore.ScanTargets{"now": &now, "until": &latest}.ScanOne(found)
 	if err != nil {
 		return now, until, fmt.Errorf("look for claims of others: %w", err)
 	}

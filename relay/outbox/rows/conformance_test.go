@@ -5,9 +5,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 )
@@ -16,7 +16,7 @@ func TestConformance(t *testing.T) {
 	t.Parallel()
 	outboxtest.Run(t, outboxtest.Subject{
 		Preset: settings.PresetRelayfleet,
-		Open: func(t *testing.T, db *outbox.DB, config sqlstore.Config) outboxtest.Store {
+		Open: func(t *testing.T, db *postgres.DB, config sqlstore.Config) outboxtest.Store {
 			store, err := rows.New(db, rows.Config(config))
 			require.NoError(t, err)
 			return store

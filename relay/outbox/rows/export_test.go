@@ -14,14 +14,14 @@ import (
 )
 
 // Statements are all statements of a table by the names of their files.
-func Statements(table outbox.Table, m outbox.Mapping, shape outbox.Shape, limit int) map[string]sqlstore.Statement {
+func Statements(table outbox.Table, m outbox.Mapping, shape outbox.Columns, limit int) map[string]sqlstore.Statement {
 	return OrderedStatements(table, m, shape, limit, sqlstore.Order{})
 }
 
 // OrderedStatements are those of a store with an order.
-func OrderedStatements(table outbox.Table, m outbox.Mapping, shape outbox.Shape, limit int, o sqlstore.Order) map[string]sqlstore.Statement {
+func OrderedStatements(table outbox.Table, m outbox.Mapping, shape outbox.Columns, limit int, o sqlstore.Order) map[string]sqlstore.Statement {
 	all := map[string]sqlstore.Statement{}
-	for _, s := range (Config{Table: table, Mapping: m, Order: o, Retention: &sqlstore.Retention{}}).Statements(sqlstore.Layout{Shape: shape}, limit) {
+	for _, s := range (Config{Table: table, Mapping: m, Order: o, Retention: &sqlstore.Retention{}}).Statements(sqlstore.Layout{Columns: shape}, limit) {
 		s.SQL = s.SQL[strings.Index(s.SQL, "/* relayfleet:"+s.Name+" */"):]
 		all[s.Name] = s
 	}

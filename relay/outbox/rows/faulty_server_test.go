@@ -19,6 +19,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
@@ -32,7 +33,7 @@ func openWithFaultyServer(t *testing.T) (table, *testnet.PostgresProxy, *rows.St
 	d := open(t, "Relayfleet", outbox.Table{Schema: "public", Name: "outbox"})
 	proxy := testnet.NewPostgresProxy(t, database.Server.Address())
 	d.WriteURI(t, proxy.URI(d.URI(d.Role)))
-	db := database.Open(t, outbox.Config{
+	db := database.Open(t, postgres.Config{
 		Database:         settings.Database{URIFile: d.URIFile, TLS: settings.TLS{Mode: settings.TLSDisable}},
 		StatementTimeout: 500 * time.Millisecond,
 		MaxAnswerBytes:   4 << 20,

@@ -41,9 +41,9 @@ func named(name string) outbox.Mapping {
 // all are the texts of all statements about a table of a mapping.
 func all(t testing.TB, table outbox.Table, m outbox.Mapping, o sqlstore.Order) map[string]string {
 	t.Helper()
-	shape := outbox.Shape{m.ID: {Type: "bigint"}, m.ClaimToken: {Type: "uuid"}, m.Payload: {Type: "jsonb"}}
+	shape := outbox.Columns{m.ID: {Type: "bigint"}, m.ClaimToken: {Type: "uuid"}, m.Payload: {Type: "jsonb"}}
 	texts := map[string]string{
-		"indexes": rows.CreateIndexes(table, m), "stranded": rows.Config{Table: table, Mapping: m}.UnclaimableSQL(sqlstore.Layout{Shape: shape}), "grants": schema.Grants(table, m, table.Name),
+		"indexes": rows.CreateIndexes(table, m), "stranded": rows.Config{Table: table, Mapping: m}.UnclaimableSQL(sqlstore.Layout{Columns: shape}), "grants": schema.Grants(table, m, table.Name),
 		"retention index": rows.RetentionIndex(table, m, sqlstore.Retention{Statuses: []string{m.Sent, table.Name}}).Create,
 	}
 	for name, s := range rows.OrderedStatements(table, m, shape, 25, o) {

@@ -12,6 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
@@ -75,7 +76,7 @@ func (d orderedTable) storeWithLongTimeouts(t testing.TB) *rows.Store {
 	return d.storeOn(t, database.Open(t, withLongTimeouts(d.Database)))
 }
 
-func (d orderedTable) storeOn(t testing.TB, db *outbox.DB) *rows.Store {
+func (d orderedTable) storeOn(t testing.TB, db *postgres.DB) *rows.Store {
 	t.Helper()
 	store, err := rows.New(db, rows.Config{Table: d.Table, Mapping: d.Mapping, Lease: outboxtest.Lease, Order: d.order})
 	require.NoError(t, err)
@@ -107,7 +108,7 @@ func TestOrderingRejectsUnsuitableConfig(t *testing.T) {
 	store, err := rows.New(d.Open(t), rows.Config{Table: d.Table, Mapping: d.Mapping, Lease: outboxtest.Lease, Order: sqlstore.Order{ByKey: true}})
 	require.NoError(t, err)
 	_, err = store.Claim(t.Context(), event.ClaimRequest{Rows: 1})
-	p := outbox.Classify(err)
+	p := postgres.Classify(err)
 	require.Equal(t, problem.ColumnsMistyped, p.Code)
 	require.Equal(t, []string{"sequence"}, p.Details)
 	require.ErrorContains(t, err, "map columns.sequence")
@@ -141,7 +142,7 @@ func TestOrderingRequiresIncreasingSequence(t *testing.T) {
 				return
 			}
 			require.ErrorContains(t, err, test.refused)
-			require.Equal(t, []string{"sequence"}, outbox.Classify(err).Details)
+			require.Equal(t, []string{"sequence"}, postgres.Classify(err).Details)
 			_, err = newStore(t, d.Database).Claim(t.Context(), event.ClaimRequest{Rows: 1})
 			require.NoError(t, err, "without an order it does not matter")
 		})

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 	"github.com/relayfleet/relayfleet/test/kit/testnet"
@@ -44,7 +44,7 @@ func (d proxiedStore) outage(t *testing.T) {
 	d.SetDown(true)
 	database.Exec(t, d.Owner, leasesEnd)
 	_, err := d.Claim(t.Context(), event.ClaimRequest{Rows: 10})
-	require.Equal(t, problem.Unreachable, outbox.Classify(err).Code)
+	require.Equal(t, problem.Unreachable, postgres.Classify(err).Code)
 	d.SetDown(false)
 }
 
@@ -106,7 +106,7 @@ func TestALockOfTheTableIsAnOutage(t *testing.T) {
 	require.Len(t, claim(t, store, 10).Events, 1)
 	database.Exec(t, d.Owner, "BEGIN; LOCK TABLE outbox; "+leasesEnd)
 	_, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 10})
-	require.Equal(t, problem.DatabaseFailed, outbox.Classify(err).Code)
+	require.Equal(t, problem.DatabaseFailed, postgres.Classify(err).Code)
 	database.Exec(t, d.Owner, "COMMIT")
 	require.Equal(t, 1, claim(t, store, 10).Events[0].Attempts)
 }
@@ -135,7 +135,7 @@ func TestAStatementThatTakesTooLongIsNoOutage(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
 	_, err := d.Settle(ctx, batch, []event.Settlement{{Action: event.Sent}})
-	require.Equal(t, problem.Unreachable, outbox.Classify(err).Code)
+	require.Equal(t, problem.Unreachable, postgres.Classify(err).Code)
 	require.Eventually(t, func() bool { // The server ends the statement later than the relay gives it up.
 		tag, err := d.Owner.Exec(t.Context(), leasesEnd+" AND id IN (SELECT id FROM outbox FOR UPDATE SKIP LOCKED)")
 		return err == nil && tag.RowsAffected() == 1

@@ -8,6 +8,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
@@ -19,7 +20,7 @@ import (
 // Fewer sessions than connections: every statement may land in any of them.
 type pooled struct {
 	table
-	config outbox.Config
+	config postgres.Config
 }
 
 func openPooled(t *testing.T, preset string, name outbox.Table) pooled {

@@ -14,8 +14,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 const (
@@ -152,7 +152,7 @@ var errSearchEnded = errors.New("the search for refusing rows has ended early")
 
 // mayBeRefusal says whether one row can cause the error of a claim.
 func mayBeRefusal(err error) bool {
-	return (sqlstore.IsCausedByRow(err) || sqlstore.IsCausedByTrigger(err)) && outbox.GuardReason(err) == ""
+	return (sqlstore.IsCausedByRow(err) || sqlstore.IsCausedByTrigger(err)) && postgres.GuardReason(err) == ""
 }
 
 // claimPastRefusing repeats a claim for as long as it finds rows that have made it fail.
@@ -219,7 +219,7 @@ func (s *Store) bisect(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.
 func (s *Store) tryClaim(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements, like *pendingClaim, rows []refusingRow) error {
 	trial := stmts.Get("refusing_trial")
 	_, err := s.DB().Reader(conn.Conn()).Try(ctx,
-		outbox.NewRead(stmts.Get("refusing_constraints").SQL), outbox.NewRead(trial.SQL, trial.Args(withListed(s.claimArgs(like), rows...))...))
+		postgres.NewRead(stmts.Get("refusing_constraints").SQL), postgres.NewRead(trial.SQL, trial.Args(withListed(s.claimArgs(like), rows...))...))
 	return err
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
@@ -258,14 +259,14 @@ func TestReplayPreconditions(t *testing.T) {
 	d := open(t, "Relayfleet", outbox.Table{Schema: "public", Name: "outbox"})
 	store := newStore(t, d.Database)
 	_, err := store.Begin(t.Context(), replayBefore(time.Hour))
-	require.Equal(t, problem.TooEarly, outbox.Classify(err).Code)
+	require.Equal(t, problem.TooEarly, postgres.Classify(err).Code)
 	database.Exec(t, d.Owner, "REVOKE INSERT ON relayfleet_replay FROM "+d.Role)
 	_, err = store.Begin(t.Context(), replayBefore(0))
-	require.Equal(t, problem.AuditTableMissing, outbox.Classify(err).Code)
+	require.Equal(t, problem.AuditTableMissing, postgres.Classify(err).Code)
 	require.ErrorContains(t, err, "lacks SELECT or INSERT")
 	database.Exec(t, d.Owner, "DROP TABLE relayfleet_replay")
 	_, err = store.Begin(t.Context(), replayBefore(0))
-	require.Equal(t, problem.AuditTableMissing, outbox.Classify(err).Code)
+	require.Equal(t, problem.AuditTableMissing, postgres.Classify(err).Code)
 	require.ErrorContains(t, err, "relayfleet schema apply")
 	_, err = store.List(t.Context(), replayBefore(0).Selection, 1, false)
 	require.NoError(t, err, "listing needs no audit table")

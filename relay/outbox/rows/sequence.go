@@ -8,8 +8,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 // SequenceQueries are sequence_position.sql and sequence_behind.sql for a table.
@@ -44,7 +44,7 @@ func (s *Store) checkSequence(ctx context.Context, conn *pgxpool.Conn, stmts *sq
 	if watch.needsComparison(pending) {
 		behind, err := sqlstore.QueryOne(ctx, s.Table, conn, pgx.RowTo[bool], stmts.Get("sequence_behind"), nil)
 		// A search that times out has found nothing, and must not stop a large backlog.
-		if err != nil && !outbox.Classify(err).Overload {
+		if err != nil && !postgres.Classify(err).Overload {
 			return err
 		}
 		if behind {

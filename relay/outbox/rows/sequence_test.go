@@ -6,9 +6,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
@@ -18,7 +18,7 @@ func requireRefused(t *testing.T, store *rows.Store, code problem.Code, text str
 	for range 2 {
 		b, err := store.Claim(t.Context(), event.ClaimRequest{Rows: 10})
 		require.ErrorContains(t, err, text)
-		require.Equal(t, code, outbox.Classify(err).Code)
+		require.Equal(t, code, postgres.Classify(err).Code)
 		require.Empty(t, b.Events)
 	}
 }

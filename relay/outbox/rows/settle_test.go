@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
@@ -25,7 +25,7 @@ func hasLockWaiter(t *testing.T, conn *pgx.Conn) bool {
 }
 
 // withLongTimeouts returns a configuration whose lock and statement timeouts outlast the test.
-func withLongTimeouts(d database.Database) outbox.Config {
+func withLongTimeouts(d database.Database) postgres.Config {
 	config := d.Config()
 	config.LockTimeout, config.StatementTimeout = patience, patience
 	return config

@@ -11,6 +11,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 //go:embed sql/*.sql
@@ -33,19 +34,19 @@ func (c Config) dialect() sqlstore.Dialect {
 func (c Config) sqlValues(l sqlstore.Layout) sqlstore.Values {
 	m, keyType := c.Mapping, "bigint"
 	if l.PlainKeys {
-		keyType = l.Shape[m.Key].Type
+		keyType = l.Columns[m.Key].Type
 	}
 	return sqlstore.Config(c).Values(l).With(c.statuses()).With(sqlstore.Values{
-		"Status": l.Shape.Comparable(m.Status), "KeyType": sqlstore.CastName(keyType),
+		"Status": l.Columns.Comparable(m.Status), "KeyType": sqlstore.CastName(keyType),
 		"OrderKey": c.orderKey(l, "o."+sqlstore.Quoted(m.Key)), "EarlierKey": c.orderKey(l, "e."+sqlstore.Quoted(m.Key)),
-		"LeaseTime": l.Shape.Time(m.LeaseUntil), "DueTime": l.Shape.Time(m.NextAttemptAt),
+		"LeaseTime": l.Columns.Time(m.LeaseUntil), "DueTime": l.Columns.Time(m.NextAttemptAt),
 		passesOver: false, listsOnly: false,
 	})
 }
 
 func (c Config) statuses() sqlstore.Values {
 	m := c.Mapping
-	return sqlstore.QuoteAll(outbox.Literal, map[string]string{
+	return sqlstore.QuoteAll(postgres.Literal, map[string]string{
 		"Ready": m.Ready, "InProgress": m.InProgress, "Sent": m.Sent, "Failed": m.Failed, "Claimed": m.ClaimedStatus(),
 		"ReadyOrInProgress": arrayOf(m.Ready, m.InProgress), "Unpublished": arrayOf(m.Ready, m.InProgress, m.Failed),
 		"Deletable": arrayOf(c.deletableStatuses()...),
@@ -120,8 +121,8 @@ func (c Config) Statements(l sqlstore.Layout, batchSize int) []sqlstore.Statemen
 
 // Indexes are all that the statements rely on. The zero Layout stands for a preset's table.
 func (c Config) Indexes(l sqlstore.Layout) []sqlstore.Index {
-	if l.Shape == nil && c.Mapping.InProgress == "" { // Token is the only preset with a text id.
-		l.Shape = outbox.Shape{c.Mapping.ID: {Type: "text"}}
+	if l.Columns == nil && c.Mapping.InProgress == "" { // Token is the only preset with a text id.
+		l.Columns = outbox.Columns{c.Mapping.ID: {Type: "text"}}
 	}
 	indexes := []sqlstore.Index{c.index(l, "queue", "claims and the backlog")}
 	if c.Mapping.Counter() != "" {
@@ -154,7 +155,7 @@ func (c Config) KeyIndexes(l sqlstore.Layout) (indexes []sqlstore.Index) {
 func (c Config) index(l sqlstore.Layout, suffix, serves string) sqlstore.Index {
 	m, name := c.Mapping, sqlstore.IndexName(c.Table, suffix)
 	values := sqlstore.Config(c).IndexValues(c.sqlValues(l), l, name).With(sqlstore.Values{
-		"OrderKey": c.orderKey(l, sqlstore.Indexable(l.Shape, m.Key)), "Priority": sqlstore.Indexable(l.Shape, m.Priority),
+		"OrderKey": c.orderKey(l, sqlstore.Indexable(l.Columns, m.Key)), "Priority": sqlstore.Indexable(l.Columns, m.Priority),
 	})
 	return sqlstore.Index{Name: name, Create: templates.Render("index_"+suffix, values), Serves: serves}
 }
@@ -165,7 +166,7 @@ func (c Config) orderKey(l sqlstore.Layout, key string) string {
 	if l.PlainKeys {
 		return key
 	}
-	return "hashtextextended(" + l.Shape.KeyText(c.Mapping.Key, key) + ", 0)"
+	return "hashtextextended(" + l.Columns.KeyText(c.Mapping.Key, key) + ", 0)"
 }
 
 // Indexes are those that a preset's table needs without ordering and retention.

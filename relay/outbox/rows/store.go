@@ -7,8 +7,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 // Config says which table a Store keeps claims in, and how.
@@ -35,7 +35,7 @@ type Store struct {
 }
 
 // New validates the mapping without connecting.
-func New(db *outbox.DB, config Config) (s *Store, err error) {
+func New(db *postgres.DB, config Config) (s *Store, err error) {
 	s = &Store{config: config, configHash: config.ConfigHash()}
 	if s.Table, err = sqlstore.NewTable(db, sqlstore.Config(config), config.dialect(), s.forgetPositions); err != nil {
 		return nil, err
@@ -55,12 +55,12 @@ func (s *Store) recordError(ctx context.Context, operation string, err error) er
 		return nil
 	}
 	problem := s.HandleError(operation, err)
-	code := outbox.Classify(problem).Code
+	code := postgres.Classify(problem).Code
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	// The caller's own timeout is no outage: a slow row may be its cause.
 	// Claims skip locked rows, so their lock timeout means that the whole table is locked.
-	if (isOutage(code) || operation == claiming && outbox.IsLockTimeout(err)) && ctx.Err() == nil {
+	if (isOutage(code) || operation == claiming && postgres.IsLockTimeout(err)) && ctx.Err() == nil {
 		s.mu.outages.ongoing = true
 	}
 	return problem

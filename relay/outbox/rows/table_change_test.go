@@ -11,6 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
@@ -35,7 +36,7 @@ func TestTableChangesUnderLoad(t *testing.T) {
 	})
 }
 
-func changeUnderLoad(t *testing.T, d database.Database, config outbox.Config, change string) {
+func changeUnderLoad(t *testing.T, d database.Database, config postgres.Config, change string) {
 	t.Helper()
 	const events = 600
 	config.LockTimeout = patience

@@ -5,8 +5,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgtype"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 // scanPlan is the part of the queue index that a claim scans, with the outages that it must not charge for.
@@ -51,7 +51,7 @@ func (s *Store) recordScan(pending *pendingClaim, r scanRange) {
 }
 
 func (s *Store) recordFailedScan(pending *pendingClaim, r scanRange, err error) {
-	overload := outbox.Classify(err).Overload
+	overload := postgres.Classify(err).Overload
 	if pending.now.IsZero() || pending.request.SuspectedPoison || !overload && !sqlstore.IsCausedByRow(err) {
 		return
 	}

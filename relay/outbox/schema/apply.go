@@ -11,11 +11,11 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/rules"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -50,7 +50,7 @@ func (c *Checker) Apply(ctx context.Context, changes Changes) (Report, error) {
 }
 
 // AdminConfig adapts a relay's configuration for Apply: another role's URI, and time to build an index.
-func AdminConfig(c outbox.Config, uriFile string) outbox.Config {
+func AdminConfig(c postgres.Config, uriFile string) postgres.Config {
 	const aDay = 24 * time.Hour
 	c.URIFile, c.StatementTimeout, c.LockTimeout = uriFile, aDay, ddl.LockTimeout
 	c.Host, c.Port, c.Name, c.Username, c.UsernameFile, c.PasswordFile = "", 0, "", "", "", "" // The URI replaces them.
@@ -101,7 +101,7 @@ type planner struct {
 
 func (p *planner) planAll(ctx context.Context) error {
 	p.note(p.facts.PlacementNotes...)
-	if payload := p.facts.Layout.Shape[p.facts.Mapping.Payload].Type; p.changes.Payload != "" && payload != "" && payload != p.changes.Payload {
+	if payload := p.facts.Layout.Columns[p.facts.Mapping.Payload].Type; p.changes.Payload != "" && payload != "" && payload != p.changes.Payload {
 		p.note("the table exists, so its payload stays " + payload)
 	}
 	if err := p.planFixes(ctx); err != nil {

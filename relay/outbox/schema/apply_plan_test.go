@@ -8,6 +8,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
@@ -81,7 +82,7 @@ func TestOneLateFindingKeepsApplyFromAddingColumns(t *testing.T) {
 			d := database.NewEmpty(t, publicOutbox)
 			d.Mapping = test.preset.Mapping()
 			database.Exec(t, d.Owner, table+test.columns+"; GRANT SELECT ON outbox_id_seq TO "+d.Role)
-			require.Equal(t, test.code, outbox.Classify(requireRefusal(t, d, byKey).Refusal()).Code)
+			require.Equal(t, test.code, postgres.Classify(requireRefusal(t, d, byKey).Refusal()).Code)
 		})
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
@@ -149,7 +150,7 @@ func TestCanceledCheckReportsUnreachable(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	_, err := newChecker(d, db).CheckAll(ctx)
-	require.Equal(t, problem.Unreachable, outbox.Classify(err).Code)
+	require.Equal(t, problem.Unreachable, postgres.Classify(err).Code)
 }
 
 // The poller being replaced sets no leases and must keep working.

@@ -11,6 +11,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/rules"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
@@ -22,7 +23,7 @@ var oldSnapshotAge = rules.SnapshotAge{Transactions: 100_000, Seconds: 300}
 
 // Checker checks one table. It remembers the few things that a check must know of the checks before it.
 type Checker struct {
-	db     *outbox.DB
+	db     *postgres.DB
 	outbox facts.Outbox
 	// hasReadSequence says that an earlier check could read the table's sequence.
 	hasReadSequence atomic.Bool
@@ -35,7 +36,7 @@ type Checker struct {
 }
 
 // New returns a checker without connecting.
-func New(db *outbox.DB, table outbox.Table, m outbox.Mapping, use Use) *Checker {
+func New(db *postgres.DB, table outbox.Table, m outbox.Mapping, use Use) *Checker {
 	return &Checker{db: db, outbox: facts.Outbox{Table: table, Mapping: m, Use: use}}
 }
 

@@ -8,13 +8,14 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
 
 func TestMain(m *testing.M) { database.Main(m) }
 
-func newChecker(d database.Database, db *outbox.DB) *schema.Checker {
+func newChecker(d database.Database, db *postgres.DB) *schema.Checker {
 	return schema.New(db, d.Table, d.Mapping, schema.Use{})
 }
 
@@ -49,7 +50,7 @@ func TestNamesAreTakenVerbatim(t *testing.T) {
 func requireProblem(t *testing.T, err error, code problem.Code, details ...string) {
 	t.Helper()
 	require.Error(t, err)
-	p := outbox.Classify(err)
+	p := postgres.Classify(err)
 	require.Equal(t, code, p.Code, err)
 	require.Equal(t, details, p.Details)
 }

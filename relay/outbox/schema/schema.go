@@ -25,6 +25,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/rules"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/outbox/wakeup"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/report"
 )
@@ -121,10 +122,10 @@ func (c *Checker) Grants(role string, sequence sqlstore.Sequence) string {
 
 // Statements returns the statements of checks and of Apply for a table, with <placeholders> for the parts known only when they are
 // sent. The check also runs or explains statements that package outbox and the stores list.
-func Statements(store rows.Config, layout sqlstore.Layout) []outbox.Statement {
+func Statements(store rows.Config, layout sqlstore.Layout) []postgres.Statement {
 	f := facts.Facts{Outbox: facts.Outbox{Table: store.Table, Mapping: store.Mapping}, Definition: facts.Definition{Layout: layout}}
 	all := slices.Concat(facts.Statements(f), ddl.Statements(f))
-	slices.SortFunc(all, func(a, b outbox.Statement) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(all, func(a, b postgres.Statement) int { return strings.Compare(a.Name, b.Name) })
 	return all
 }
 
@@ -139,7 +140,7 @@ func (c *Checker) AllStatements(ctx context.Context, batchSize int, channel stri
 	}
 	all := c.outbox.StoreSQL().Statements(layout, batchSize)
 	for _, s := range slices.Concat(
-		c.db.Statements(channel), ownership.Statements(), wakeup.Statements(), ratelimit.Statements(), Statements(c.outbox.Store(), layout),
+		c.db.Statements(channel), outbox.Statements(), ownership.Statements(), wakeup.Statements(), ratelimit.Statements(), Statements(c.outbox.Store(), layout),
 	) {
 		all = append(all, sqlstore.Statement{Statement: s})
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
@@ -181,7 +182,7 @@ func TestOldSnapshotNamesPreparedTransaction(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "uri")
 	uri, _, _ := strings.Cut(server.URL("postgres", "postgres"), "?")
 	require.NoError(t, os.WriteFile(file, []byte(uri), 0o600))
-	db := database.Open(t, outbox.Config{Database: settings.Database{URIFile: file, TLS: settings.TLS{CAFile: server.CAFile()}}})
+	db := database.Open(t, postgres.Config{Database: settings.Database{URIFile: file, TLS: settings.TLS{CAFile: server.CAFile()}}})
 	found := find(checkAll(t, schema.New(db, table, settings.PresetRelayfleet.Mapping(), schema.Use{})), problem.OldSnapshot)
 	require.NotNil(t, found)
 	require.Contains(t, found.Message, "prepared transaction lost and found")

@@ -12,6 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
@@ -88,7 +89,7 @@ func TestPublishedRowsOfStatusTableAreNotPublishedAgain(t *testing.T) {
 			payloadType := database.Query[string](t, d.Owner, "SELECT pg_typeof((NULL::outbox).payload)::text")
 			insert := "INSERT INTO outbox " + strings.ReplaceAll(insert, "%payload", payloadType) + " FROM generate_series($1::int, $1) AS n"
 			database.Exec(t, d.Owner, insert, 1)
-			database.Exec(t, d.Owner, "UPDATE outbox SET "+d.Mapping.Status+" = "+outbox.Literal(d.Mapping.Sent))
+			database.Exec(t, d.Owner, "UPDATE outbox SET "+d.Mapping.Status+" = "+postgres.Literal(d.Mapping.Sent))
 			database.Exec(t, d.Owner, insert, 2)
 			if d.Mapping = withoutStatus(preset); preset == settings.PresetToken {
 				d.Mapping.Sequence = "seq"

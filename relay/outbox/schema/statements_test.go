@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
@@ -22,6 +23,6 @@ func TestNamesThatLookLikeParametersOrTemplatesStayText(t *testing.T) {
 	database.Exec(t, d.Owner, "CREATE TABLE "+d.Table.SQL()+" (id bigserial, event_id uuid, payload bytea, "+status+" text)")
 	require.Empty(t, runPrintedFixes(t, d, byKey))
 
-	database.Exec(t, d.Owner, "ALTER TABLE "+d.Table.SQL()+" ADD CHECK ("+status+" <> "+outbox.Literal(odd)+")")
+	database.Exec(t, d.Owner, "ALTER TABLE "+d.Table.SQL()+" ADD CHECK ("+status+" <> "+postgres.Literal(odd)+")")
 	requireProblem(t, newChecker(d, d.Open(t)).Check(t.Context()), problem.StatusNotAllowed, "status")
 }

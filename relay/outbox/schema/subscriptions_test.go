@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
@@ -16,7 +16,7 @@ func subscribe(t *testing.T, d database.Database, table string) (drop func()) {
 	publisher := database.NewEmpty(t, publicOutbox)
 	database.Exec(t, publisher.Owner, "CREATE TABLE "+table+" (); CREATE PUBLICATION everything FOR TABLE "+table)
 	super := d.Connect(t, "postgres")
-	database.Exec(t, super, "CREATE SUBSCRIPTION upgrade CONNECTION "+outbox.Literal(d.Server.URL(publisher.Name, "postgres"))+
+	database.Exec(t, super, "CREATE SUBSCRIPTION upgrade CONNECTION "+postgres.Literal(d.Server.URL(publisher.Name, "postgres"))+
 		" PUBLICATION everything WITH (enabled = false, create_slot = false, slot_name = NONE)")
 	return func() { database.Exec(t, super, "DROP SUBSCRIPTION upgrade") }
 }

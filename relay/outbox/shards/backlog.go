@@ -42,7 +42,7 @@ func (s *Store) Backlog(ctx context.Context) (found event.Backlog, err error) {
 func scanSample(result pgx.CollectableRow) (event.Backlog, error) {
 	b := event.Backlog{Cap: sqlstore.BacklogCap}
 	var eligible, unsent pgtype.Timestamptz
-	err := sqlstore.Columns{
+	err := sqlstore.ScanTargets{
 		"sampled_at": &b.SampledAt, "oldest_eligible": &eligible, "oldest_unsent": &unsent, "eligible": &b.Eligible, "blocked": &b.Blocked,
 		"failed": &b.Failed, "active_shards": &b.ActiveKeys, "inserted": &b.Inserted,
 	}.Scan(result)

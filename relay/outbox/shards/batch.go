@@ -290,7 +290,7 @@ func (c *connection) recordSent(ctx context.Context, claim *claim, some []*row) 
 // table that has changed since the claim: a rewrite can move a row with the same version to the address.
 func (c *connection) canSettleByCTID(claim *claim) bool {
 	m := &c.store.config.Mapping
-	return claim.stmts == c.stmts && c.stmts.Layout.Shape[m.ID].Unpartitioned && m.PartitionKey == "" && c.ctidPause.hasExpired()
+	return claim.stmts == c.stmts && c.stmts.Layout.Columns[m.ID].Unpartitioned && m.PartitionKey == "" && c.ctidPause.hasExpired()
 }
 
 const (

@@ -16,6 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/cursor"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 // claim is the store's side of one batch, from the reservation of its shards until Finish. One goroutine has it at a time.
@@ -93,11 +94,11 @@ func (c *claim) collect(result pgx.Rows, m *outbox.Mapping) error {
 		r               = row{epoch: c.view.Epoch()}
 		attempts, bytes pgtype.Int8
 	)
-	columns := content.Columns()
+	columns := content.ScanTargets()
 	if c.needsCrashEntry {
-		columns = sqlstore.Columns{"id": columns["id"], "partition": columns["partition"], "event_id": columns["event_id"]}
+		columns = sqlstore.ScanTargets{"id": columns["id"], "partition": columns["partition"], "event_id": columns["event_id"]}
 	}
-	maps.Copy(columns, sqlstore.Columns{
+	maps.Copy(columns, sqlstore.ScanTargets{
 		"number": &r.number, "key_hash": &r.keyHash, "tid": &r.tid, "version": &r.xmin, "attempts": &attempts, "bytes": &bytes,
 	})
 	return columns.ForEach(result, func() error {
@@ -383,7 +384,7 @@ func (c *connection) abandon(ctx context.Context, claim *claim, err error) error
 	c.store.survived(claim)
 	claim.free(claim.scans)
 	// A response that is too large also hides the results of the guards.
-	if mayBeContent && mayBeRow && (claim.isListing || errors.Is(err, outbox.ErrResponseTooLarge)) {
+	if mayBeContent && mayBeRow && (claim.isListing || errors.Is(err, postgres.ErrResponseTooLarge)) {
 		return errRescan
 	}
 	return err

@@ -3,8 +3,8 @@ package shards_test
 import (
 	"testing"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 )
@@ -12,7 +12,7 @@ import (
 func TestConformance(t *testing.T) {
 	outboxtest.Run(t, outboxtest.Subject{
 		Preset: settings.PresetQueue,
-		Open: func(t *testing.T, db *outbox.DB, config sqlstore.Config) outboxtest.Store {
+		Open: func(t *testing.T, db *postgres.DB, config sqlstore.Config) outboxtest.Store {
 			return openStore(t, db, config)
 		},
 		ExpireLeases: func(t *testing.T, o *outboxtest.Outbox) { o.TerminateLockHolders(t) },

@@ -13,10 +13,10 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/cursor"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/poison"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 // This file reads and writes the crash table for package poison.
@@ -261,7 +261,7 @@ func (s *Store) TakeBackCrashes(ctx context.Context) error {
 // takeBack has no guard, because the session may have ended. Its commit is asynchronous, like that of the crash it takes back.
 func (s *Store) takeBack(ctx context.Context, e *crashEntries) error {
 	return s.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) error {
-		tx := &transaction{connection: &connection{e.session, s, conn, stmts}, batch: *outbox.AsynchronousBatch()}
+		tx := &transaction{connection: &connection{e.session, s, conn, stmts}, batch: *postgres.AsynchronousBatch()}
 		tx.queue("crashes_take_back", pgx.NamedArgs{
 			"shards": e.shards, "crashes": e.crashes, "retries": e.isRetry, "entered_at": e.enteredAt, "has_lost_shards": e.session.owner.Ended(),
 		})

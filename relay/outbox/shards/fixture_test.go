@@ -10,9 +10,9 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
@@ -24,16 +24,16 @@ func TestMain(m *testing.M) { database.Main(m) }
 type queue struct {
 	*outboxtest.Outbox
 	t  *testing.T
-	db *outbox.DB
+	db *postgres.DB
 }
 
 func newQueue(t *testing.T) *queue {
 	q := &queue{Outbox: outboxtest.NewOutbox(t, settings.PresetQueue), t: t}
-	q.openPool(func(*outbox.Config) {})
+	q.openPool(func(*postgres.Config) {})
 	return q
 }
 
-func (q *queue) openPool(change func(*outbox.Config)) {
+func (q *queue) openPool(change func(*postgres.Config)) {
 	config := q.Config()
 	config.StatementTimeout = time.Minute // The machine may be busy.
 	change(&config)
@@ -57,7 +57,7 @@ func (q *queue) idleRelay() relay {
 	return r
 }
 
-func openStore(t *testing.T, db *outbox.DB, config sqlstore.Config) *shards.Store {
+func openStore(t *testing.T, db *postgres.DB, config sqlstore.Config) *shards.Store {
 	store, err := shards.New(db, shards.Config(config))
 	require.NoError(t, err)
 	t.Cleanup(store.End)

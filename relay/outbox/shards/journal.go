@@ -11,9 +11,9 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/journal"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/poison"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 // This file writes the entries of batches for package journal. journal_takeover.go reads them.
@@ -95,7 +95,7 @@ func (c *connection) tryJournalWrite(ctx context.Context, w journal.Write) error
 func (tx *transaction) commitJournalWrite(ctx context.Context, w journal.Write) error {
 	tx.queueJournalWrite(w)
 	err := tx.store.DB().Flush(ctx, tx.conn, &tx.batch)
-	if outbox.IsLockTimeout(err) {
+	if postgres.IsLockTimeout(err) {
 		return journal.ErrOvertaken
 	}
 	return err
@@ -107,7 +107,7 @@ func (tx *transaction) queueJournalWrite(w journal.Write) {
 		"entry_shards": w.EntryShards, "entered_at": w.EnteredAt, "failed_repeats": w.FailedRepeats, "in_doubt": w.InDoubt, "durable": w.IsDurable,
 	}).QueryRow(func(row pgx.Row) error {
 		err := row.Scan(nil, nil)
-		if outbox.GuardReason(err) != "" {
+		if postgres.GuardReason(err) != "" {
 			return journal.ErrOvertaken
 		}
 		return err

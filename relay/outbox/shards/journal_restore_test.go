@@ -12,7 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
@@ -24,7 +24,7 @@ func newJournaledQueueOn(t *testing.T, options pgserver.Options) (*journaledQueu
 	server := pgserver.StartForTest(t, options)
 	require.NoError(t, server.CreateRole(t.Context(), database.Owner))
 	plain := &queue{Outbox: outboxtest.NewOutboxOn(t, server, settings.PresetQueue), t: t}
-	plain.openPool(func(*outbox.Config) {})
+	plain.openPool(func(*postgres.Config) {})
 	return withJournal(plain), server
 }
 
@@ -58,7 +58,7 @@ func TestRowsOfARecoveredServerAreInDoubtButNotThoseOfAStandby(t *testing.T) {
 			}
 			require.NoError(t, server.Promote(t.Context()))
 			q.WriteURI(t, strings.Replace(q.URI(q.Role), primary.Address(), server.Address(), 1))
-			q.openPool(func(*outbox.Config) {})
+			q.openPool(func(*postgres.Config) {})
 			r := q.relay()
 			require.Equal(t, "a1 b1", q.drain(r))
 			r.store.End()

@@ -63,7 +63,7 @@ func (c *connection) readJournal(ctx context.Context, claim *claim, untaken []in
 		tx.queue("journal_rewound", args)
 		tx.queue("journal_create", args)
 		tx.queue("journal_take", args).Query(func(result pgx.Rows) error {
-			return sqlstore.Columns{"shard": &shard, "synchronous_commit": nil}.ForEach(result, func() error {
+			return sqlstore.ScanTargets{"shard": &shard, "synchronous_commit": nil}.ForEach(result, func() error {
 				taken = append(taken, shardOf(shard))
 				return nil
 			})
@@ -106,7 +106,7 @@ func (c *connection) findRows(ctx context.Context, rows []journal.Row, writtenAt
 		ids[i], partitions[i] = r.ID, r.Partition
 	}
 	r, ordinal := storedRow{row: row{epoch: c.cursor.View().Epoch()}}, 0
-	columns := sqlstore.Columns{
+	columns := sqlstore.ScanTargets{
 		"ordinal": &ordinal, "event_id": &r.eventID, "number": &r.number, "key_hash": &r.keyHash, "version": &r.xmin, "bytes": &r.bytes,
 		"is_failed": &r.isFailed, "is_replayed": &r.isReplayed, "is_waiting": &r.isWaiting,
 	}

@@ -6,10 +6,10 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
 	"github.com/relayfleet/relayfleet/relay/outbox/ratelimit"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 	"github.com/relayfleet/relayfleet/test/kit/pgbouncer"
@@ -50,7 +50,7 @@ func TestNothingStaysInSessionsThatAPoolerDoesNotReset(t *testing.T) {
 	listener, err := q.db.Connect(t.Context())
 	require.NoError(t, err)
 	database.Exec(t, listener, "LISTEN leftover")
-	outbox.CloseSession(t.Context(), listener)
+	postgres.CloseSession(t.Context(), listener)
 	r.store.End()
 	owner.End(t.Context())
 	q.db.Close()

@@ -11,10 +11,10 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/cursor"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/owner"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 // This file reads from PostgreSQL what package cursor needs to keep the scan positions right: which writers are open, whether the
@@ -78,7 +78,7 @@ func (c *connection) compareSequence(ctx context.Context) error {
 	switch {
 	case slices.Contains(behind, true):
 		return sqlstore.Config(c.store.config).SequenceBehind()
-	case err != nil && !outbox.Classify(err).Overload: // A search that times out must not stop a large backlog.
+	case err != nil && !postgres.Classify(err).Overload: // A search that times out must not stop a large backlog.
 		return err
 	}
 	return nil
@@ -154,7 +154,7 @@ func (s *Store) searchOldNumbers(ctx context.Context, session *session) error {
 		return searchRange{cursor.Start, last, last}
 	})
 	if err != nil {
-		if !outbox.Classify(err).Overload {
+		if !postgres.Classify(err).Overload {
 			return err
 		}
 		found = searchResult{Shards: 1, Took: s.ResponseTimeout()} // The recent numbers are still searched.

@@ -12,6 +12,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
@@ -35,6 +36,6 @@ func TestEmptyClaimNoticesReadOnlyServer(t *testing.T) {
 	}))
 	err = claim()
 	require.Error(t, err)
-	require.Equal(t, problem.ReadOnly, outbox.Classify(err).Code)
+	require.Equal(t, problem.ReadOnly, postgres.Classify(err).Code)
 	require.NoError(t, claim(), "the pool has reconnected")
 }

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 )
 
@@ -28,7 +28,7 @@ func TestBatchesKeepTheByteLimit(t *testing.T) {
 func TestLargePayloadsAreReadInChunks(t *testing.T) {
 	const size = 900_000
 	q := newQueue(t)
-	q.openPool(func(c *outbox.Config) { c.MaxAnswerBytes = 2 * size })
+	q.openPool(func(c *postgres.Config) { c.MaxAnswerBytes = 2 * size })
 	r := q.idleRelay()
 	q.Insert("a1 a2 a3 a4")
 	q.enlarge("id <> 2", size)

@@ -9,9 +9,9 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/cursor"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
@@ -43,7 +43,7 @@ func (c *connection) settleByPrimaryKey(ctx context.Context, some []*row) (sent 
 }
 
 func (c *connection) noteRefusal(tried []*row, err error) {
-	if _, isServerError := errors.AsType[*pgconn.PgError](err); err != nil && (!isServerError || outbox.Classify(err).Code == problem.Unreachable) {
+	if _, isServerError := errors.AsType[*pgconn.PgError](err); err != nil && (!isServerError || postgres.Classify(err).Code == problem.Unreachable) {
 		return
 	}
 	for _, r := range tried {

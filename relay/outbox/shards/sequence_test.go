@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 )
@@ -19,7 +19,7 @@ func (r relay) requireSequenceBehind(t *testing.T) {
 	for range 2 {
 		_, err := r.store.Claim(t.Context(), r.Request)
 		require.Error(t, err)
-		require.Equal(t, problem.SequenceBehind, outbox.Classify(err).Code)
+		require.Equal(t, problem.SequenceBehind, postgres.Classify(err).Code)
 	}
 }
 

@@ -12,10 +12,10 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/relayfleet/relayfleet/relay/journal"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/cursor"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/owner"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
@@ -146,7 +146,7 @@ func (c *connection) beginWithLockTimeout(timeout *string) *transaction {
 	key, id := c.owner.Lock()
 	tx.queue("guard", pgx.NamedArgs{"session_key": key, "session_id": id, "lock_timeout": timeout}).QueryRow(func(row pgx.Row) error {
 		err := row.Scan(nil, nil, nil, nil)
-		if outbox.GuardReason(err) != "" {
+		if postgres.GuardReason(err) != "" {
 			c.owner.End()
 			c.store.DB().Reconnect() // The pool may still lead to a previous primary.
 			return errSessionEnded

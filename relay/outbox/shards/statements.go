@@ -7,9 +7,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/owner"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 //go:embed sql/*.sql
@@ -25,14 +25,14 @@ func (c Config) keepsRows() bool { return c.Retention == nil || c.Retention.Wind
 
 // hasReusableEventIDs is true for integers, because they are given out again after a TRUNCATE or a restore.
 func (c Config) hasReusableEventIDs(l sqlstore.Layout) bool {
-	return slices.Contains([]string{"bigint", "integer"}, l.Shape[c.Mapping.EventID].Type)
+	return slices.Contains([]string{"bigint", "integer"}, l.Columns[c.Mapping.EventID].Type)
 }
 
 func (c Config) sqlValues(l sqlstore.Layout) sqlstore.Values {
 	m := c.Mapping
 	return sqlstore.Config(c).Values(l).With(c.shardValues(l, func(column string) string { return "o." + sqlstore.Quoted(column) })).With(sqlstore.Values{
-		"LastShard": Count - 1, "KeyColumns": outbox.Literal(m.ID + "," + m.PartitionKey), "Halt": c.Order.Halt, "KeepsRows": c.keepsRows(),
-		"JournalTableName":    outbox.Literal(l.OwnSchemas.Table(c.Table, sqlstore.JournalTableName).SQL()),
+		"LastShard": Count - 1, "KeyColumns": postgres.Literal(m.ID + "," + m.PartitionKey), "Halt": c.Order.Halt, "KeepsRows": c.keepsRows(),
+		"JournalTableName":    postgres.Literal(l.OwnSchemas.Table(c.Table, sqlstore.JournalTableName).SQL()),
 		"SequenceHasPosition": l.Sequence.HasPosition(), "EventIDIsReusable": c.hasReusableEventIDs(l),
 		"OrderIsUnique": m.Order() == m.ID && m.PartitionKey == "",
 	})
@@ -42,14 +42,14 @@ func (c Config) sqlValues(l sqlstore.Layout) sqlstore.Values {
 func (c Config) shardValues(l sqlstore.Layout, column func(name string) string) sqlstore.Values {
 	hash := "(" + column(c.Mapping.Order()) + "::int8)"
 	if c.Mapping.Key != "" {
-		hash = fmt.Sprintf("COALESCE(hashtextextended(%s, 0), %s)", l.Shape.KeyText(c.Mapping.Key, column(c.Mapping.Key)), column(c.Mapping.Order()))
+		hash = fmt.Sprintf("COALESCE(hashtextextended(%s, 0), %s)", l.Columns.KeyText(c.Mapping.Key, column(c.Mapping.Key)), column(c.Mapping.Order()))
 	}
 	return sqlstore.Values{"KeyHash": hash, "Shard": fmt.Sprintf("(%s & %d)", hash, Count-1)}
 }
 
 // Indexes are all that the statements rely on. The zero Layout stands for a preset's table.
 func (c Config) Indexes(l sqlstore.Layout) []sqlstore.Index {
-	values := c.sqlValues(l).With(c.shardValues(l, func(column string) string { return sqlstore.Indexable(l.Shape, column) }))
+	values := c.sqlValues(l).With(c.shardValues(l, func(column string) string { return sqlstore.Indexable(l.Columns, column) }))
 	index := func(suffix, serves string) sqlstore.Index {
 		name := sqlstore.IndexName(c.Table, suffix)
 		create := templates.Render("index_"+suffix, sqlstore.Config(c).IndexValues(values, l, name))
@@ -90,7 +90,7 @@ func (c Config) Probes(l sqlstore.Layout) []sqlstore.Probe {
 func (c Config) Statements(l sqlstore.Layout, batchSize int) []sqlstore.Statement {
 	const key = sqlstore.PrimaryKey
 	use, purges, hasPosition := sqlstore.Use, c.Retention != nil && c.keepsRows(), l.Sequence.HasPosition()
-	maySkip := sqlstore.Config(c).MaySkipPartitions(l.Shape)
+	maySkip := sqlstore.Config(c).MaySkipPartitions(l.Columns)
 	return c.dialect().List(sqlstore.Config(c), l, batchSize, append([]sqlstore.Usage{
 		use("shards_session", true), use("shards_heartbeat", true), use("shards_owners", true), use("shards_lock", true), use("shards_unlock", true),
 		use("guard", true), use("version", true), use("partitions", maySkip), use("partitions_empty", maySkip),

@@ -17,6 +17,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/owner"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -40,7 +41,7 @@ type Store struct {
 }
 
 // New validates the mapping without connecting. Run must accompany the claims.
-func New(db *outbox.DB, config Config) (s *Store, err error) {
+func New(db *postgres.DB, config Config) (s *Store, err error) {
 	s = &Store{config: config, changed: make(chan struct{}, 1)}
 	if s.Table, err = sqlstore.NewTable(db, sqlstore.Config(config), config.dialect(), s.forgetPositions); err != nil {
 		return nil, err
@@ -114,7 +115,7 @@ func (c Config) ConfigHash() uint32 {
 }
 
 // ClaimedUntil returns the database's time, and a lease later if relays of another configuration still hold shards.
-func (c Config) ClaimedUntil(ctx context.Context, q outbox.Querier, sawOthers bool) (now, until time.Time, err error) {
+func (c Config) ClaimedUntil(ctx context.Context, q postgres.Querier, sawOthers bool) (now, until time.Time, err error) {
 	found, err := owner.ReadOwners(ctx, q, owner.KeysOf(c.Table))
 	if sawOthers && len(found.Taken) > 0 {
 		until = found.Now.Add(c.Lease)

@@ -10,9 +10,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
@@ -24,7 +24,7 @@ const grantNewTable = ";GRANT DELETE ON outbox TO PUBLIC; GRANT SELECT ON ALL SE
 // forEachColumnChange runs the named changes, or all. They share one database: creating it costs more than a case.
 func forEachColumnChange(t *testing.T, only []string, run func(t *testing.T, q *queue, change string)) {
 	shared := newQueue(t)
-	shared.openPool(func(c *outbox.Config) { c.LockTimeout = time.Minute })
+	shared.openPool(func(c *postgres.Config) { c.LockTimeout = time.Minute })
 	create, err := schema.Print("Queue", shared.Table, shared.Role, schema.Use{})
 	require.NoError(t, err)
 	changes := maps.Clone(outboxtest.ColumnChanges)

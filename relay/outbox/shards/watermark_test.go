@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
@@ -77,7 +77,7 @@ func TestSequenceBehindStopsClaimsUntilItIsRepaired(t *testing.T) {
 	for range 2 {
 		_, err := r.store.Claim(t.Context(), r.Request)
 		require.Error(t, err)
-		require.Equal(t, problem.SequenceBehind, outbox.Classify(err).Code)
+		require.Equal(t, problem.SequenceBehind, postgres.Classify(err).Code)
 	}
 	q.Exec("SELECT setval('outbox_id_seq', 100)")
 	q.Insert("a2")

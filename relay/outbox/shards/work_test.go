@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 )
 
@@ -18,7 +18,7 @@ var manyRows = effort.Pick(10_000, 100_000)
 // newMeasuredQueue has a pool of one connection, which keeps its generic plans.
 func newMeasuredQueue(t *testing.T) *queue {
 	q := newQueue(t)
-	q.openPool(func(c *outbox.Config) { c.MaxConnections = 1 })
+	q.openPool(func(c *postgres.Config) { c.MaxConnections = 1 })
 	return q
 }
 

@@ -44,7 +44,7 @@ func (p *Prober) Look(ctx context.Context, queueHeads HeadsQuery) (snapshot even
 			queueHeads(tx, stmts, rescan)
 		}
 		tx.Queue(access.SQL, access.Args(pgx.NamedArgs{"shard_key": p.ShardKey})...).
-			Query(Columns{"rows_hidden": &snapshot.RowsHidden, "free_shards": &snapshot.FreeShards}.ScanOne)
+			Query(ScanTargets{"rows_hidden": &snapshot.RowsHidden, "free_shards": &snapshot.FreeShards}.ScanOne)
 		return p.Table.CommitIfSameTable(ctx, conn, tx, stmts)
 	})
 	timedOut := read && isStatementTimeout(err)

@@ -23,7 +23,7 @@ func (s *Table) SampleBacklog(
 		b, err = pgx.CollectExactlyOneRow(result, scan)
 		return err
 	})
-	tx.Queue(stmts.Get("backlog_capacity").SQL).Query(Columns{"table_bytes": &b.TableBytes, "spare_connections": &b.SpareConnections}.ScanOne)
+	tx.Queue(stmts.Get("backlog_capacity").SQL).Query(ScanTargets{"table_bytes": &b.TableBytes, "spare_connections": &b.SpareConnections}.ScanOne)
 	err = s.CommitIfSameTable(ctx, conn, tx, stmts)
 	return b, err
 }

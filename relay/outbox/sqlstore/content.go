@@ -32,9 +32,9 @@ type Content struct {
 	extra            pgtype.FlatArray[pgtype.Text]
 }
 
-// Columns are the targets for scanning a row into r.
-func (r *Content) Columns() Columns {
-	return Columns{
+// ScanTargets are the targets for scanning a row into r.
+func (r *Content) ScanTargets() ScanTargets {
+	return ScanTargets{
 		"id": &r.id, "partition": &r.partition, "event_id": &r.identity, "topic": &r.topic, "key": &r.eventKey,
 		"payload": &r.payload, "headers": &r.headers, "created_at": &r.created, "content_type": &r.contentType, "extra": &r.extra,
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
@@ -78,7 +78,7 @@ var transientCodes = []string{"08", "25", "40", "53", "55P03", "57", "58"}
 func SmallerBatchMayWork(err error) bool {
 	const tooManyConnections = "53300"
 	server, ok := errors.AsType[*pgconn.PgError](err)
-	return ok && server.Code != tooManyConnections && outbox.Classify(err).Code == problem.DatabaseFailed
+	return ok && server.Code != tooManyConnections && postgres.Classify(err).Code == problem.DatabaseFailed
 }
 
 // maxReason bounds what is kept of a reason, in bytes.

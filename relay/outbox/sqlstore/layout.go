@@ -9,13 +9,14 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // Layout is what the statements of a table depend on beside the configuration.
 type Layout struct {
 	OwnTables
-	Shape outbox.Shape
+	Columns outbox.Columns
 	// Sequence fills the column that orders the events of a key. It is read only for ordering by key.
 	Sequence Sequence
 	// PlainKeys is set if the table has indexes on the key itself and lacks those on its hash.
@@ -26,11 +27,11 @@ type Layout struct {
 
 // ReadLayout reads the catalog. The error is an *problem.Problem if the columns do not fit the
 // mapping; the layout then has the shape alone.
-func (c Config) ReadLayout(ctx context.Context, q outbox.Querier) (l Layout, err error) {
-	if l.Shape, err = outbox.ReadShape(ctx, q, c.Table); err != nil {
+func (c Config) ReadLayout(ctx context.Context, q postgres.Querier) (l Layout, err error) {
+	if l.Columns, err = outbox.ReadColumns(ctx, q, c.Table); err != nil {
 		return l, err
 	}
-	if p := l.Shape.Check(c.Mapping); p != nil {
+	if p := l.Columns.Check(c.Mapping); p != nil {
 		return l, p
 	}
 	if l.OwnTables, err = ReadOwnTables(ctx, q, c.Table); err != nil || !c.Order.ByKey {
@@ -48,7 +49,7 @@ func (c Config) ReadLayout(ctx context.Context, q outbox.Querier) (l Layout, err
 }
 
 // hasPlainKeys stays true until all hash indexes are built, so that claims have an index throughout a migration.
-func (c Config) hasPlainKeys(ctx context.Context, q outbox.Querier) (bool, error) {
+func (c Config) hasPlainKeys(ctx context.Context, q postgres.Querier) (bool, error) {
 	type keyIndexes struct {
 		Plain  bool
 		Hashed int
@@ -64,9 +65,9 @@ func (c Config) hasPlainKeys(ctx context.Context, q outbox.Querier) (bool, error
 	return len(found) == 1 && found[0].Plain && found[0].Hashed < needed, nil
 }
 
-// LayoutReads are the queries of ReadLayout, for outbox.Reader.ReadAhead.
-func (c Config) LayoutReads() []outbox.Read {
-	reads := []outbox.Read{outbox.ShapeRead(c.Table), OwnTablesRead(c.Table)}
+// LayoutReads are the queries of ReadLayout, for postgres.Reader.ReadAhead.
+func (c Config) LayoutReads() []postgres.Read {
+	reads := []postgres.Read{outbox.ColumnsRead(c.Table), OwnTablesRead(c.Table)}
 	if c.Order.ByKey {
 		reads = append(reads, c.sequenceRead())
 	}
@@ -76,14 +77,16 @@ func (c Config) LayoutReads() []outbox.Read {
 	return reads
 }
 
-func (c Config) sequenceRead() outbox.Read   { return c.columnRead("sequence_source", c.Mapping.Order()) }
-func (c Config) keyIndexesRead() outbox.Read { return c.columnRead("key_indexes", c.Mapping.Key) }
+func (c Config) sequenceRead() postgres.Read {
+	return c.columnRead("sequence_source", c.Mapping.Order())
+}
+func (c Config) keyIndexesRead() postgres.Read { return c.columnRead("key_indexes", c.Mapping.Key) }
 
-func (c Config) columnRead(statement, column string) outbox.Read {
-	return Values{"TableName": outbox.Literal(c.Table.SQL())}.render(statement).read(pgx.NamedArgs{"column": column})
+func (c Config) columnRead(statement, column string) postgres.Read {
+	return Values{"TableName": postgres.Literal(c.Table.SQL())}.render(statement).read(pgx.NamedArgs{"column": column})
 }
 
-func queryCatalog[T any](ctx context.Context, q outbox.Querier, read outbox.Read) ([]T, error) {
+func queryCatalog[T any](ctx context.Context, q postgres.Querier, read postgres.Read) ([]T, error) {
 	found, err := read.From(ctx, q)
 	if err != nil {
 		return nil, err
@@ -148,7 +151,7 @@ func MayOverflowIndex(column outbox.Column) bool {
 
 // Indexable is a column, or the expression that the planner puts in the place of a virtual
 // one, which PostgreSQL cannot index.
-func Indexable(shape outbox.Shape, name string) string {
+func Indexable(shape outbox.Columns, name string) string {
 	column := shape[name]
 	if column.Virtual == "" {
 		return Quoted(name)

@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -49,7 +50,7 @@ type OwnTables struct {
 }
 
 // OwnTablesRead is the first query of ReadOwnTables, and the only one unless two tables have one name.
-func OwnTablesRead(outboxTable outbox.Table) outbox.Read {
+func OwnTablesRead(outboxTable outbox.Table) postgres.Read {
 	var names, columns []string
 	for _, kind := range ownTableKinds {
 		names, columns = append(names, kind.name), append(columns, kind.writtenAt+" "+kind.otherColumns)
@@ -68,7 +69,7 @@ type ownTable struct {
 }
 
 // ReadOwnTables chooses the own tables of an outbox.
-func ReadOwnTables(ctx context.Context, q outbox.Querier, outboxTable outbox.Table) (OwnTables, error) {
+func ReadOwnTables(ctx context.Context, q postgres.Querier, outboxTable outbox.Table) (OwnTables, error) {
 	found, err := queryCatalog[ownTable](ctx, q, OwnTablesRead(outboxTable))
 	if err != nil {
 		return OwnTables{}, fmt.Errorf("look for the relays' own tables: %w", err)
@@ -98,8 +99,8 @@ func ReadOwnTables(ctx context.Context, q outbox.Querier, outboxTable outbox.Tab
 	return own, nil
 }
 
-func (t *ownTable) readUse(ctx context.Context, q outbox.Querier, outboxTable outbox.Table, writtenAt string) error {
-	values := Values{"TableName": outbox.Literal(outboxTable.SQL())}.With(t.useValues(writtenAt))
+func (t *ownTable) readUse(ctx context.Context, q postgres.Querier, outboxTable outbox.Table, writtenAt string) error {
+	values := Values{"TableName": postgres.Literal(outboxTable.SQL())}.With(t.useValues(writtenAt))
 	found, err := queryCatalog[struct{ UsedAt *time.Time }](ctx, q, values.render("own_table_use").read(nil))
 	if len(found) == 1 && found[0].UsedAt != nil {
 		t.usedAt = *found[0].UsedAt

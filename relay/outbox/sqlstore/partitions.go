@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 // Partitions says which partitions the statements skip, because their files are empty. The planner then neither plans nor
@@ -50,13 +51,13 @@ const (
 )
 
 // MaySkipPartitions says whether ReadPartitions sends a query.
-func (c Config) MaySkipPartitions(shape outbox.Shape) bool {
+func (c Config) MaySkipPartitions(shape outbox.Columns) bool {
 	key := shape[c.Mapping.PartitionKey]
 	return c.Mapping.ByShard() && key.Readable && !key.Unpartitioned
 }
 
 // ReadPartitions finds the partitions that claims by shard can skip.
-func (c Config) ReadPartitions(ctx context.Context, q outbox.Querier, shape outbox.Shape) (Partitions, error) {
+func (c Config) ReadPartitions(ctx context.Context, q postgres.Querier, shape outbox.Columns) (Partitions, error) {
 	if !c.MaySkipPartitions(shape) {
 		return Partitions{}, nil
 	}
@@ -162,14 +163,14 @@ type narrowed struct {
 
 // narrow returns the statements of whole for the partitions that have pages.
 func (s *Table) narrow(ctx context.Context, conn *pgxpool.Conn, whole *Statements) (*Statements, error) {
-	if !s.config.MaySkipPartitions(whole.Layout.Shape) {
+	if !s.config.MaySkipPartitions(whole.Layout.Columns) {
 		return whole, nil
 	}
 	last := whole.narrowed.Load()
 	if last != nil && time.Now().Before(last.until) {
 		return last.Statements, nil
 	}
-	partitions, err := s.config.ReadPartitions(ctx, s.db.Reader(conn.Conn()), whole.Layout.Shape)
+	partitions, err := s.config.ReadPartitions(ctx, s.db.Reader(conn.Conn()), whole.Layout.Columns)
 	if err != nil {
 		return nil, err
 	}

@@ -148,8 +148,8 @@ func (r *Reader) readChunk(ctx context.Context, chunk []int) error {
 	for place, i := range chunk {
 		places[r.Rows[i].Key], found[place] = place, ClaimedRow{Key: r.Rows[i].Key, isGone: true}
 	}
-	columns := Columns{"bytes": &bytes}
-	maps.Copy(columns, content.Columns())
+	columns := ScanTargets{"bytes": &bytes}
+	maps.Copy(columns, content.ScanTargets())
 	visit := func() error {
 		place, isAsked := places[content.RowKey()]
 		e, fits := content.Event(&r.Table.config.Mapping, r.Now)

@@ -14,7 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
@@ -186,7 +186,7 @@ func scan[T any](
 		found, err = pgx.CollectRows(rows, row)
 		return err
 	})
-	return found, s.CommitIfSameTable(outbox.OnlyReads(ctx), conn, tx, stmt.source)
+	return found, s.CommitIfSameTable(postgres.OnlyReads(ctx), conn, tx, stmt.source)
 }
 
 // validIDs drops the ids that the column's type cannot hold.
@@ -220,7 +220,7 @@ func scanKey(row pgx.CollectableRow) (RowKey, error) {
 		id        TextID
 		partition pgtype.Text
 	)
-	err := Columns{"id": &id, "partition": &partition}.Scan(row)
+	err := ScanTargets{"id": &id, "partition": &partition}.Scan(row)
 	return RowKey{id.String(), partition.String}, err
 }
 
@@ -252,7 +252,7 @@ var (
 
 // List returns rows of a selection, the oldest first, at most limit.
 func (s *Table) List(ctx context.Context, selection Selection, limit int64, payloads bool) ([]FailedRow, error) {
-	ctx = outbox.OnlyReads(ctx)
+	ctx = postgres.OnlyReads(ctx)
 	l, values := listing{s, selection}, listedValues
 	if payloads {
 		values = allValues
@@ -318,7 +318,7 @@ func scanFailedRow(row pgx.CollectableRow) (FailedRow, error) {
 		id, partition pgtype.Text
 		g             FailedRow
 	)
-	err := Columns{
+	err := ScanTargets{
 		"tableoid": &g.tableOID, "tid": &g.tid, "id": &id, "partition": &partition, "event_id": &g.Event, "topic": &g.Topic, "key": &g.EventKey,
 		"attempts": &g.Attempts, "created_at": &g.CreatedAt, "failed_at": &g.FailedAt, "error": &g.Error,
 		"headers": &g.Headers, "size": &g.Size, "payload": &g.Payload, "blocked": &g.Blocked,

@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 // Retention says which published rows may be deleted.
@@ -38,7 +38,7 @@ func (s *Table) Purge(ctx context.Context) (deleted int, more bool, err error) {
 		}
 		stmt := stmts.Get("retention")
 		return RetryOnConflict(func() error {
-			tag, err := s.RunIn(ctx, conn, outbox.AsynchronousBatch(), stmt, pgx.NamedArgs{"window": s.config.Retention.Window})
+			tag, err := s.RunIn(ctx, conn, postgres.AsynchronousBatch(), stmt, pgx.NamedArgs{"window": s.config.Retention.Window})
 			deleted = int(tag.RowsAffected())
 			return err
 		})

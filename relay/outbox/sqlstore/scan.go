@@ -9,12 +9,12 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 )
 
-// Columns are scan targets by column name; nil skips a column. Unlike pgx.RowToStructByName, they can be
+// ScanTargets are the variables to scan into, by column name; nil skips a column. Unlike pgx.RowToStructByName, they can be
 // resolved once for a whole result.
-type Columns map[string]any
+type ScanTargets map[string]any
 
 // targets returns the targets in the order of the result, which must have exactly these columns.
-func (c Columns) targets(result pgx.CollectableRow) ([]any, error) {
+func (c ScanTargets) targets(result pgx.CollectableRow) ([]any, error) {
 	var targets []any
 	for _, field := range result.FieldDescriptions() {
 		target, known := c[field.Name]
@@ -41,7 +41,7 @@ func (u unpadded) ScanText(v pgtype.Text) error {
 }
 
 // Scan scans the current row.
-func (c Columns) Scan(row pgx.CollectableRow) error {
+func (c ScanTargets) Scan(row pgx.CollectableRow) error {
 	targets, err := c.targets(row)
 	if err != nil {
 		return err
@@ -50,7 +50,7 @@ func (c Columns) Scan(row pgx.CollectableRow) error {
 }
 
 // ForEach scans each row and then calls visit.
-func (c Columns) ForEach(result pgx.Rows, visit func() error) (err error) {
+func (c ScanTargets) ForEach(result pgx.Rows, visit func() error) (err error) {
 	defer result.Close()
 	var targets []any
 	for result.Next() {
@@ -70,7 +70,7 @@ func (c Columns) ForEach(result pgx.Rows, visit func() error) (err error) {
 }
 
 // ScanOne scans the first row, which must exist.
-func (c Columns) ScanOne(result pgx.Rows) error {
+func (c ScanTargets) ScanOne(result pgx.Rows) error {
 	_, err := pgx.CollectOneRow(result, func(row pgx.CollectableRow) (struct{}, error) { return struct{}{}, c.Scan(row) })
 	return err
 }

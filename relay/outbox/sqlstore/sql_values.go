@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 // Values fill the templates in sql/. Names and literals are quoted; a column or status that the table lacks is empty.
@@ -25,14 +26,14 @@ func (v Values) With(more Values) Values {
 func (c Config) Values(l Layout) Values {
 	m := c.Mapping
 	return Values{
-		"Table": Target(c.Table, m, l.Shape), "TableName": outbox.Literal(c.Table.SQL()), "InFilter": l.Shape.InFilter(m),
+		"Table": Target(c.Table, m, l.Columns), "TableName": postgres.Literal(c.Table.SQL()), "InFilter": l.Columns.InFilter(m),
 		"AuditTable": l.OwnSchemas.Table(c.Table, AuditTableName).SQL(), "CrashTable": l.OwnSchemas.Table(c.Table, CrashTableName).SQL(),
 		"JournalTable": l.OwnSchemas.Table(c.Table, JournalTableName).SQL(), "AuditHasName": l.AuditHasName,
 		"SecondJournalTable": outbox.Table{Schema: l.SecondJournal, Name: JournalTableName}.SQL(), "OfSecondJournal": false,
-		"IDType": CastName(l.Shape[m.ID].Type), "TokenType": CastName(l.Shape[m.ClaimToken].Type),
-		"PartitionType": CastName(l.Shape[m.PartitionKey].Type), "ErrorLength": errorLength(l.Shape[m.LastError]),
-		"BacklogCap": BacklogCap, "MaxEventBytes": maxEventBytes, "Partitioned": l.Shape[m.ID].Type != "" && !l.Shape[m.ID].Unpartitioned,
-	}.With(columnNames(m)).With(columnValues(m, l.Shape)).With(sentValues(m, l.Shape)).With(c.ordering(l)).With(l.Partitions.values(m))
+		"IDType": CastName(l.Columns[m.ID].Type), "TokenType": CastName(l.Columns[m.ClaimToken].Type),
+		"PartitionType": CastName(l.Columns[m.PartitionKey].Type), "ErrorLength": errorLength(l.Columns[m.LastError]),
+		"BacklogCap": BacklogCap, "MaxEventBytes": maxEventBytes, "Partitioned": l.Columns[m.ID].Type != "" && !l.Columns[m.ID].Unpartitioned,
+	}.With(columnNames(m)).With(columnValues(m, l.Columns)).With(sentValues(m, l.Columns)).With(c.ordering(l)).With(l.Partitions.values(m))
 }
 
 // QuoteAll quotes the texts that are not empty.
@@ -58,7 +59,7 @@ func columnNames(m outbox.Mapping) Values {
 }
 
 // sentValues mark a published row. SentTime is the column from which retention counts.
-func sentValues(m outbox.Mapping, shape outbox.Shape) Values {
+func sentValues(m outbox.Mapping, shape outbox.Columns) Values {
 	sentTime := m.SentAt
 	switch {
 	case shape.IsFlag(m.SentAt) && m.ByShard():
@@ -75,14 +76,14 @@ func sentValues(m outbox.Mapping, shape outbox.Shape) Values {
 // IndexValues returns v for the definition of an index, which names no alias and no virtual column.
 func (c Config) IndexValues(v Values, l Layout, name string) Values {
 	v = v.With(Values{"Index": Quoted(name), "Table": c.Table.SQL()})
-	if filter := c.Mapping.Filter; l.Shape[filter.Column].Virtual != "" {
-		v["InFilter"] = Indexable(l.Shape, filter.Column) + outbox.IsAnyOf(filter.Values)
+	if filter := c.Mapping.Filter; l.Columns[filter.Column].Virtual != "" {
+		v["InFilter"] = Indexable(l.Columns, filter.Column) + outbox.IsAnyOf(filter.Values)
 	}
 	return v
 }
 
 // columnValues are expressions over the row o, with a constant for a missing column.
-func columnValues(m outbox.Mapping, shape outbox.Shape) Values {
+func columnValues(m outbox.Mapping, shape outbox.Columns) Values {
 	text := func(column string) string { return valueOr(column, "::text", "NULL::text") }
 	number := func(column string) string { return valueOr(column, "::int8", "0::int8") }
 	return Values{
@@ -98,9 +99,9 @@ func columnValues(m outbox.Mapping, shape outbox.Shape) Values {
 func (c Config) ordering(l Layout) Values {
 	m := c.Mapping
 	return Values{
-		"ByShard": m.ByShard(), "ByKey": c.Order.ByKey, "Halt": c.Order.Halt && m.Failed != "", "OrderIsIndexed": !MayOverflowIndex(l.Shape[m.Order()]),
-		"OrderIsInteger": isInteger(l.Shape[m.Order()]), "OrderIsPrimaryKey": m.Order() == m.ID && m.PartitionKey == "",
-		"Sequence": l.Sequence.Name, "SequenceOID": outbox.Literal(strconv.FormatUint(uint64(l.Sequence.OID), 10)),
+		"ByShard": m.ByShard(), "ByKey": c.Order.ByKey, "Halt": c.Order.Halt && m.Failed != "", "OrderIsIndexed": !MayOverflowIndex(l.Columns[m.Order()]),
+		"OrderIsInteger": isInteger(l.Columns[m.Order()]), "OrderIsPrimaryKey": m.Order() == m.ID && m.PartitionKey == "",
+		"Sequence": l.Sequence.Name, "SequenceOID": postgres.Literal(strconv.FormatUint(uint64(l.Sequence.OID), 10)),
 	}
 }
 
@@ -121,7 +122,7 @@ func (v Values) forReplay(s Selection) Values {
 
 // Target is the table as statements name it. Tables that inherit from it are left out, since
 // they may hold copies of its rows, unless the mapping calls them partitions.
-func Target(table outbox.Table, m outbox.Mapping, shape outbox.Shape) string {
+func Target(table outbox.Table, m outbox.Mapping, shape outbox.Columns) string {
 	if shape[m.ID].Unpartitioned && m.PartitionKey == "" {
 		return "ONLY " + table.SQL()
 	}
@@ -159,7 +160,7 @@ func CastName(formatted string) string {
 }
 
 // payload is bytes or text: what is sent is what PostgreSQL prints.
-func payload(m outbox.Mapping, shape outbox.Shape) string {
+func payload(m outbox.Mapping, shape outbox.Columns) string {
 	if shape[m.Payload].Type == "bytea" {
 		return "o." + Quoted(m.Payload)
 	}
@@ -167,14 +168,14 @@ func payload(m outbox.Mapping, shape outbox.Shape) string {
 }
 
 // ifJSON is the column, or empty if it has another type.
-func ifJSON(column string, shape outbox.Shape) string {
+func ifJSON(column string, shape outbox.Columns) string {
 	if t := shape[column].Type; t != "json" && t != "jsonb" {
 		return ""
 	}
 	return "o." + Quoted(column)
 }
 
-func keyText(m outbox.Mapping, shape outbox.Shape) string {
+func keyText(m outbox.Mapping, shape outbox.Columns) string {
 	if m.Key == "" {
 		return "NULL::text"
 	}
@@ -182,7 +183,7 @@ func keyText(m outbox.Mapping, shape outbox.Shape) string {
 }
 
 // recordKey is bytes or text, like payload.
-func recordKey(m outbox.Mapping, shape outbox.Shape) string {
+func recordKey(m outbox.Mapping, shape outbox.Columns) string {
 	if shape[m.Key].Type == "bytea" {
 		return "o." + Quoted(m.Key)
 	}
@@ -193,7 +194,7 @@ func recordKey(m outbox.Mapping, shape outbox.Shape) string {
 const unsetUntil = "'1970-01-02 00:00+00'"
 
 // createdTime is NULL for a time that cannot be that of the insert. The margin is for writers whose clock or time zone is wrong.
-func createdTime(m outbox.Mapping, shape outbox.Shape) string {
+func createdTime(m outbox.Mapping, shape outbox.Columns) string {
 	if m.CreatedAt == "" {
 		return "NULL::timestamptz"
 	}
@@ -202,7 +203,7 @@ func createdTime(m outbox.Mapping, shape outbox.Shape) string {
 }
 
 // contentType is the column that names it, or follows from the payload's type.
-func contentType(m outbox.Mapping, shape outbox.Shape) string {
+func contentType(m outbox.Mapping, shape outbox.Columns) string {
 	if m.ContentType != "" {
 		return "o." + Quoted(m.ContentType) + "::text"
 	}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
@@ -23,11 +23,11 @@ var sqlFiles embed.FS
 var parameterName = regexp.MustCompile(`@(\w+)`)
 
 // ParseTemplates parses the files of a store together with the shared ones.
-func ParseTemplates(folders ...fs.FS) outbox.Templates {
-	return outbox.ParseTemplates(append(folders, sqlFiles)...)
+func ParseTemplates(folders ...fs.FS) postgres.Templates {
+	return postgres.ParseTemplates(append(folders, sqlFiles)...)
 }
 
-var sharedTemplates = outbox.ParseTemplates(sqlFiles)
+var sharedTemplates = postgres.ParseTemplates(sqlFiles)
 
 // Query is SQL ready to send.
 type Query struct {
@@ -67,7 +67,9 @@ func (s Query) Args(named pgx.NamedArgs) []any {
 	return args
 }
 
-func (s Query) read(named pgx.NamedArgs) outbox.Read { return outbox.NewRead(s.SQL, s.Args(named)...) }
+func (s Query) read(named pgx.NamedArgs) postgres.Read {
+	return postgres.NewRead(s.SQL, s.Args(named)...)
+}
 
 // Render returns the statement of sql/NAME.sql, without caching it.
 func (d Dialect) Render(name string, l Layout) Query {
@@ -79,7 +81,7 @@ func (v Values) render(name string) Query { return newStatement(sharedTemplates.
 // Statements renders and caches the statements of one table definition.
 type Statements struct {
 	Layout    Layout
-	templates outbox.Templates
+	templates postgres.Templates
 	values    Values
 	version   version
 	keys      idType
@@ -106,7 +108,7 @@ const maxCached = 96
 
 func newStatements(c Config, d Dialect, l Layout, v version) *Statements {
 	return &Statements{
-		values: d.Values(l), version: v, keys: idTypeOf(l.Shape[c.Mapping.ID].Type), cache: map[cacheKey]Query{},
+		values: d.Values(l), version: v, keys: idTypeOf(l.Columns[c.Mapping.ID].Type), cache: map[cacheKey]Query{},
 		order: c.Order, orderProblem: c.Order.Problem(c.Mapping, l), Layout: l, templates: d.Templates,
 	}
 }
@@ -152,7 +154,7 @@ func (d Dialect) Statements(c Config, l Layout) *Statements { return newStatemen
 
 // Statement is a statement for review, with the indexes of the outbox table that it uses.
 type Statement struct {
-	outbox.Statement
+	postgres.Statement
 	Indexes []string
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
@@ -48,13 +49,13 @@ func FilterTerms(m outbox.Mapping) []string {
 // Dialect is the SQL of one store.
 type Dialect struct {
 	// Templates come from ParseTemplates. They must include replay.sql, retention.sql and "isReplayable".
-	Templates outbox.Templates
+	Templates postgres.Templates
 	Values    func(Layout) Values
 }
 
 // Table runs the statements of a store. It is safe for concurrent use.
 type Table struct {
-	db       *outbox.DB
+	db       *postgres.DB
 	config   Config
 	dialect  Dialect
 	onChange func()
@@ -69,7 +70,7 @@ type Table struct {
 }
 
 // NewTable validates the mapping without connecting. onChange is called when the table's definition has changed.
-func NewTable(db *outbox.DB, config Config, dialect Dialect, onChange func()) (*Table, error) {
+func NewTable(db *postgres.DB, config Config, dialect Dialect, onChange func()) (*Table, error) {
 	if err := config.Mapping.Validate(); err != nil {
 		return nil, fmt.Errorf("mapping of the table: %w", err)
 	}
@@ -84,7 +85,7 @@ func NewTable(db *outbox.DB, config Config, dialect Dialect, onChange func()) (*
 }
 
 // DB is the table's database.
-func (s *Table) DB() *outbox.DB { return s.db }
+func (s *Table) DB() *postgres.DB { return s.db }
 
 // Capabilities are what the table can record.
 func (s *Table) Capabilities() event.Capabilities { return outbox.Capabilities(s.config.Mapping) }
@@ -208,7 +209,7 @@ func isInteger(column outbox.Column) bool {
 
 // Problem says why the table cannot be ordered by key, which needs a number that rises with every insert.
 func (o Order) Problem(m outbox.Mapping, l Layout) *problem.Problem {
-	column, sequence := l.Shape[m.Order()], l.Sequence
+	column, sequence := l.Columns[m.Order()], l.Sequence
 	var why string
 	switch {
 	case !o.ByKey && !m.ByShard():

@@ -12,7 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
@@ -23,12 +23,12 @@ var errTableChanged = errors.New("the definition of the table has changed")
 // which is how a relay notices an ALTER TABLE; see version.sql.
 type version struct{ sql, value string }
 
-func (v version) read() outbox.Read { return outbox.NewRead(v.sql, "") }
+func (v version) read() postgres.Read { return postgres.NewRead(v.sql, "") }
 
-func (v version) current(ctx context.Context, q outbox.Querier) (value string, err error) {
+func (v version) current(ctx context.Context, q postgres.Querier) (value string, err error) {
 	result, err := v.read().From(ctx, q)
 	if err == nil {
-		err = Columns{"version": &value, "assertion": nil}.ScanOne(result)
+		err = ScanTargets{"version": &value, "assertion": nil}.ScanOne(result)
 	}
 	return value, err
 }
@@ -59,7 +59,7 @@ func (s *Table) CommitIfSameFile(ctx context.Context, conn *pgxpool.Conn, transa
 
 // assertion translates the failed cast by which a statement rolls its transaction back.
 func assertion(err, meaning error) error {
-	if outbox.GuardReason(err) != "" {
+	if postgres.GuardReason(err) != "" {
 		return meaning
 	}
 	return err
@@ -106,7 +106,7 @@ func (s *Table) prepare(ctx context.Context, conn *pgxpool.Conn) (*Statements, e
 }
 
 // readLayoutAfter takes one round trip for the given queries and the layout.
-func (s *Table) readLayoutAfter(ctx context.Context, catalog *outbox.Reader, first ...outbox.Read) (Layout, error) {
+func (s *Table) readLayoutAfter(ctx context.Context, catalog *postgres.Reader, first ...postgres.Read) (Layout, error) {
 	if err := catalog.ReadAhead(ctx, append(first, s.config.LayoutReads()...)...); err != nil {
 		return Layout{}, fmt.Errorf("read the definition of the table: %w", err)
 	}
@@ -131,7 +131,7 @@ func isAboutLayout(err error) bool {
 	codes := []problem.Code{problem.TableMissing, problem.ColumnsMissing, problem.ColumnsMistyped, problem.PermissionDenied}
 	const undefinedObject = "42704"
 	server, ok := errors.AsType[*pgconn.PgError](err)
-	return ok && server.Code == undefinedObject || err != nil && slices.Contains(codes, outbox.Classify(err).Code)
+	return ok && server.Code == undefinedObject || err != nil && slices.Contains(codes, postgres.Classify(err).Code)
 }
 
 // forget drops outdated statements, and the connections on which they are prepared.

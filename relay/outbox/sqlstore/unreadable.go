@@ -14,7 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
@@ -28,13 +28,13 @@ const (
 
 // MayBeUnreadable says whether the content of one row can cause the error of a read.
 func MayBeUnreadable(err error) bool {
-	return errors.Is(err, outbox.ErrResponseTooLarge) || sqlState(err) == internalError ||
-		IsCausedByRow(err) && outbox.Classify(err).Code == problem.DatabaseFailed
+	return errors.Is(err, postgres.ErrResponseTooLarge) || sqlState(err) == internalError ||
+		IsCausedByRow(err) && postgres.Classify(err).Code == problem.DatabaseFailed
 }
 
 // IsTimeout says whether a statement ran out of time or of the server's resources.
 func IsTimeout(err error) bool {
-	return err != nil && (outbox.Classify(err).Overload || errors.Is(err, context.DeadlineExceeded))
+	return err != nil && (postgres.Classify(err).Overload || errors.Is(err, context.DeadlineExceeded))
 }
 
 func sqlState(err error) string {
@@ -134,7 +134,7 @@ type outline struct {
 
 func (r *Reader) readOutline(ctx context.Context, i int) (o outline, err error) {
 	var id pgtype.Text
-	columns := Columns{"event_id": &id, "key": &o.event.Key, "compressed": &o.compressed}
+	columns := ScanTargets{"event_id": &id, "key": &o.event.Key, "compressed": &o.compressed}
 	err = r.Query(ctx, RowQuery{Statement: "read_key", Rows: []int{i}, MaxBytes: ChunkBytes, MayOverlap: true, Scan: func(result pgx.Rows) error {
 		return columns.ForEach(result, func() error {
 			o.event.ID, o.exists = id.String, true

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 // The names of an envelope's members. They are stricter than those of columns: many events have "data" and "metadata",
@@ -82,7 +82,7 @@ func (g *guesser) unpackSQL(payload *Column) (sql []string) {
 		return nil
 	}
 	member := func(operator, name string) string {
-		return fmt.Sprintf("%s::json %s %s", payload.sql(), operator, outbox.Literal(name))
+		return fmt.Sprintf("%s::json %s %s", payload.sql(), operator, postgres.Literal(name))
 	}
 	bodies := memberValues(payload, body)
 	switch {
@@ -108,7 +108,7 @@ func (g *guesser) unpackSQL(payload *Column) (sql []string) {
 // keyInHeadersSQL wraps with jsonb_object, because jsonb_build_object is not immutable.
 func (g *guesser) keyInHeadersSQL(payload, headers *Column, member string) []string {
 	return []string{
-		g.generatedSQL("key", "text", fmt.Sprintf("%s::json ->> %s", headers.sql(), outbox.Literal(member))),
+		g.generatedSQL("key", "text", fmt.Sprintf("%s::json ->> %s", headers.sql(), postgres.Literal(member))),
 		g.generatedSQL("payload", "jsonb", fmt.Sprintf("jsonb_set(jsonb_object(ARRAY['payload', %s::text]), '{headers}', COALESCE(%s::jsonb, '{}'))",
 			payload.sql(), headers.sql())),
 	}

@@ -10,18 +10,19 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 //go:embed sql/*.sql
 var sqlFiles embed.FS
 
-var templates = outbox.ParseTemplates(sqlFiles)
+var templates = postgres.ParseTemplates(sqlFiles)
 
 // maxValueLength keeps a sample of large payloads small. The members of an envelope begin within it.
 const maxValueLength = 8192
 
 // Read finds the table that a user means by name, and describes it. It uses one read-only transaction.
-func Read(ctx context.Context, db *outbox.DB, name string) (t Table, err error) {
+func Read(ctx context.Context, db *postgres.DB, name string) (t Table, err error) {
 	tx, err := db.Pool().BeginTx(ctx, pgx.TxOptions{AccessMode: pgx.ReadOnly})
 	if err != nil {
 		return t, db.HandleError(err)
@@ -57,7 +58,7 @@ func (t *Table) readColumns(ctx context.Context, tx pgx.Tx) error {
 		Rising, Checked, Partitions bool
 		Labels, Conditions          []string
 	}
-	shape, err := outbox.ReadShape(ctx, tx, t.Table)
+	shape, err := outbox.ReadColumns(ctx, tx, t.Table)
 	if err != nil {
 		return err
 	}

@@ -3,14 +3,14 @@ package wakeup
 import (
 	"embed"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 //go:embed sql/*.sql
 var sqlFiles embed.FS
 
 var (
-	templates  = outbox.ParseTemplates(sqlFiles)
+	templates  = postgres.ParseTemplates(sqlFiles)
 	triggerSQL = templates.Render("wake_trigger", nil)
 	lockSQL    = templates.Render("wake_lock", nil)
 	unlockSQL  = templates.Render("wake_unlock", nil)
@@ -22,4 +22,4 @@ func listenSQL(table uint32) string {
 }
 
 // Statements returns every statement that this package sends.
-func Statements() []outbox.Statement { return templates.All(map[string]any{"OID": "<oid>"}) }
+func Statements() []postgres.Statement { return templates.All(map[string]any{"OID": "<oid>"}) }

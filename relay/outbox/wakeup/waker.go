@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 const (
@@ -117,7 +118,7 @@ func (w *Waker) step(ctx context.Context, conn *pgx.Conn) error {
 	}
 	if err := w.exchange(ctx); err != nil {
 		if !conn.IsClosed() && ctx.Err() == nil { // The session's owner reports its end.
-			w.config.Listening(outbox.Classify(err))
+			w.config.Listening(postgres.Classify(err))
 		}
 		return err
 	}
@@ -201,7 +202,7 @@ func (w *Waker) protectWriters(ctx context.Context) error {
 	load := &w.session.load
 	if !load.isTooHigh() && load.needsProbe() {
 		switch waited, err := w.probe(ctx); {
-		case outbox.IsLockTimeout(err):
+		case postgres.IsLockTimeout(err):
 			w.pause.begin(time.Now(), queuedPause)
 			return w.letGo(ctx)
 		case err != nil:
@@ -240,7 +241,7 @@ func (w *Waker) letGo(ctx context.Context) error {
 	s.holdsLock = false
 	// The lock is released before the commit, which may time out behind the writers' commits.
 	_, err := s.conn.Exec(ctx, unlockSQL, pgx.StrictNamedArgs{"table_oid": s.table, "payload": pausePrefix + w.pause.length.String()})
-	if err != nil && !outbox.IsLockTimeout(err) {
+	if err != nil && !postgres.IsLockTimeout(err) {
 		return w.endSession(ctx, err)
 	}
 	return nil

@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
@@ -33,7 +33,7 @@ func hiddenRows(t *testing.T, subject Subject) {
 		exec(InsertSQL("a1 b1"))
 		_, err := r.store.Claim(t.Context(), r.Request)
 		require.Error(t, err, test.hide)
-		require.Equal(t, problem.RowSecurity, outbox.Classify(err).Code, test.hide)
+		require.Equal(t, problem.RowSecurity, postgres.Classify(err).Code, test.hide)
 		exec(test.fix)
 		r.Await("a1 b1")
 	}

@@ -8,10 +8,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/event"
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
@@ -150,7 +150,7 @@ func textHeaders(t *testing.T, f fixture) {
 // filter has other rows in every state, with the keys of the served rows and before them.
 func filter(t *testing.T, f fixture) {
 	const ours, others = `Kafka.on("x", @id) 'a' \`, "listener = 'mail'"
-	f.Exec("CREATE TYPE listener AS ENUM ('mail', 'unused', " + outbox.Literal(ours) + ")")
+	f.Exec("CREATE TYPE listener AS ENUM ('mail', 'unused', " + postgres.Literal(ours) + ")")
 	f.StoreConfig.Mapping.Filter = settings.Filter{Column: "listener", Values: []string{ours, "unused"}}
 	f.alter("ADD listener listener DEFAULT 'mail'")
 	f.Insert("a7 a8 a9 b7 b8")
@@ -161,7 +161,7 @@ func filter(t *testing.T, f fixture) {
 			UPDATE outbox SET status = 'INPROGRESS', attempts = 5, lease_until = now() WHERE payload = 'b8'`)
 	}
 	untouched := f.Versions()
-	f.Exec("ALTER TABLE outbox ALTER listener SET DEFAULT " + outbox.Literal(ours))
+	f.Exec("ALTER TABLE outbox ALTER listener SET DEFAULT " + postgres.Literal(ours))
 	f.Insert("a1 a2 a3 b1")
 	r := f.relay()
 	requireEveryOutcome(t, r)

@@ -5,8 +5,8 @@ package outboxtest
 import (
 	"testing"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/effort"
 )
@@ -15,7 +15,7 @@ import (
 type Subject struct {
 	Preset settings.Preset
 	// Open opens a store until the test ends.
-	Open func(t *testing.T, db *outbox.DB, config sqlstore.Config) Store
+	Open func(t *testing.T, db *postgres.DB, config sqlstore.Config) Store
 	// ExpireLeases does what the database does when the leases of all relays end.
 	ExpireLeases func(t *testing.T, o *Outbox)
 }
@@ -24,7 +24,7 @@ type Subject struct {
 type fixture struct {
 	*Outbox
 	subject Subject
-	db      *outbox.DB
+	db      *postgres.DB
 }
 
 func (f fixture) relay() *Relay { return NewRelay(f.t, f.subject.Open(f.t, f.db, f.StoreConfig)) }

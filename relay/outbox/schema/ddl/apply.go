@@ -12,9 +12,9 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 const (
@@ -48,7 +48,7 @@ type Plan struct {
 }
 
 // Apply shows the plan, and runs it on a session of db unless it is a dry run.
-func (p Plan) Apply(ctx context.Context, db *outbox.DB, conn *pgx.Conn, changes Changes) error {
+func (p Plan) Apply(ctx context.Context, db *postgres.DB, conn *pgx.Conn, changes Changes) error {
 	for _, sentence := range p.Notes {
 		changes.note(sentence)
 	}
@@ -105,7 +105,7 @@ func addWakeTrigger(ctx context.Context, conn *pgx.Conn, statement string, chang
 		if !ok {
 			return err
 		}
-		if !outbox.IsLockTimeout(err) || try == tries {
+		if !postgres.IsLockTimeout(err) || try == tries {
 			changes.note("the trigger relayfleet_wake is not added or updated, and without one relays poll: " + refused.Message + "; run schema apply again")
 			return nil
 		}
@@ -142,7 +142,7 @@ func RecordServed(ctx context.Context, db *facts.Session, f facts.Facts) error {
 	if f.Adoption.State == state && f.Adoption.HasThisOID && !f.Adoption.HasOtherName {
 		return nil
 	}
-	batch := outbox.AsynchronousBatch()
+	batch := postgres.AsynchronousBatch()
 	batch.Queue(RecordAdoption(f, state))
 	if f.Adoption.HasOtherName {
 		batch.Queue(templates.Render("record_new_name", adoptionFragments(f, literal(state))))
@@ -162,13 +162,13 @@ func adoptionFragments(f facts.Facts, state string) facts.Fragments {
 //go:embed sql/*.sql
 var sqlFiles embed.FS
 
-var templates = outbox.ParseTemplates(sqlFiles)
+var templates = postgres.ParseTemplates(sqlFiles)
 
 // Statements returns the statements in sql/ for a table, with <placeholders> for the parts known only when they are sent.
-func Statements(f facts.Facts) []outbox.Statement {
+func Statements(f facts.Facts) []postgres.Statement {
 	values := adoptionFragments(f, "<state>")
 	values["Statement"], values["Milliseconds"] = "<statement>", "<milliseconds>"
-	return slices.DeleteFunc(templates.All(values), func(s outbox.Statement) bool {
+	return slices.DeleteFunc(templates.All(values), func(s postgres.Statement) bool {
 		return !f.Mapping.ByShard() && strings.HasPrefix(s.Name, "record_") // Only claims by shard record an adoption.
 	})
 }

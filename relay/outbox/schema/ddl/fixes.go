@@ -133,7 +133,7 @@ func Renumber(f facts.Facts, all bool) string {
 
 // MarkPublished marks the rows that claims by shard would publish and that meet a condition, which may be empty.
 func MarkPublished(f facts.Facts, condition string) string {
-	m, shape := f.Mapping, f.Layout.Shape
+	m, shape := f.Mapping, f.Layout.Columns
 	notFailed := ""
 	if f.HasColumn(m.FailedAt) { // The statement runs before a planned column is added.
 		notFailed = shape.IsUnset(m.FailedAt)

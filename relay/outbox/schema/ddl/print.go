@@ -15,6 +15,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -259,6 +260,6 @@ func Distinct(texts []string) (kept []string) {
 	return kept
 }
 
-var quoted, literal = sqlstore.Quoted, outbox.Literal
+var quoted, literal = sqlstore.Quoted, postgres.Literal
 
 func list(names []string) string { return strings.Join(names, ", ") }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -58,7 +59,7 @@ type PublishedTable struct {
 	HasPrimaryKey     bool
 }
 
-func definitionReads(f Facts) []outbox.Read {
+func definitionReads(f Facts) []postgres.Read {
 	reads := readsByOID(f, "check_storage", "check_columns", "check_indexes", "check_constraints", "check_partition_keys")
 	if f.Mapping.ByShard() {
 		reads = append(reads, readsByOID(f, "check_replica_identity", "check_update_rules")...)
@@ -71,7 +72,7 @@ func definitionReads(f Facts) []outbox.Read {
 
 // ReadDefinition reads the definition of a table that exists.
 func ReadDefinition(ctx context.Context, db *Session, f Facts) (_ Facts, err error) {
-	if f.Layout.Shape, err = outbox.ReadShape(ctx, db.reader, f.Table); err != nil {
+	if f.Layout.Columns, err = outbox.ReadColumns(ctx, db.reader, f.Table); err != nil {
 		return f, err
 	}
 	if f.Columns, err = QueryRows[Column](ctx, db, f.Render("check_columns", nil), f.TableOID()); err != nil {
@@ -83,11 +84,11 @@ func ReadDefinition(ctx context.Context, db *Session, f Facts) (_ Facts, err err
 	if f.Constraints, err = QueryRows[Constraint](ctx, db, f.Render("check_constraints", nil), f.TableOID()); err != nil {
 		return f, err
 	}
-	f.Problems = f.Layout.Shape.Problems(f.Mapping)
+	f.Problems = f.Layout.Columns.Problems(f.Mapping)
 	if f.Layout.Sequence, f.Layout.PlainKeys, err = readOrder(ctx, db, f); err != nil {
 		return f, err
 	}
-	if f.Layout.Partitions, err = sqlstore.Config(f.Store()).ReadPartitions(ctx, db.reader, f.Layout.Shape); err != nil {
+	if f.Layout.Partitions, err = sqlstore.Config(f.Store()).ReadPartitions(ctx, db.reader, f.Layout.Columns); err != nil {
 		return f, err
 	}
 	f = WithPlannedColumns(f)
@@ -114,12 +115,12 @@ func readOrder(ctx context.Context, db *Session, f Facts) (_ sqlstore.Sequence, 
 	config, m := sqlstore.Config(f.Store()), f.Mapping
 	if len(f.Problems) > 0 {
 		config.Mapping = outbox.Mapping{Sequence: m.Order(), Failed: m.Failed}
-		if byKey := (outbox.Mapping{Status: m.Status, Key: m.Key}); f.Layout.Shape.Check(byKey) == nil {
+		if byKey := (outbox.Mapping{Status: m.Status, Key: m.Key}); f.Layout.Columns.Check(byKey) == nil {
 			config.Mapping.Status, config.Mapping.Key = m.Status, m.Key
 		}
 	}
 	layout, err := config.ReadLayout(ctx, db.reader)
-	if _, isUnfit := errors.AsType[*problem.Problem](err); isUnfit && layout.Shape != nil {
+	if _, isUnfit := errors.AsType[*problem.Problem](err); isUnfit && layout.Columns != nil {
 		return sqlstore.Sequence{}, false, nil
 	}
 	return layout.Sequence, layout.PlainKeys, err
@@ -136,7 +137,7 @@ func invalidFilterValues(ctx context.Context, db *Session, f Facts) (invalid []s
 		return nil, nil
 	}
 	for _, value := range filter.Values {
-		_, err := typeKeeps(ctx, db, f.Layout.Shape[filter.Column].Base, value)
+		_, err := typeKeeps(ctx, db, f.Layout.Columns[filter.Column].Base, value)
 		if isRefusedValue(err) {
 			invalid = append(invalid, value)
 		} else if err != nil {
@@ -171,7 +172,7 @@ func typeKeeps(ctx context.Context, db *Session, typeName, value string) (bool, 
 
 // isRefusedValue excludes a missing privilege, whose error names the type's schema.
 func isRefusedValue(err error) bool {
-	return IsExpressionError(err) && outbox.Classify(err).Code != problem.PermissionDenied
+	return IsExpressionError(err) && postgres.Classify(err).Code != problem.PermissionDenied
 }
 
 // NewColumn is a column that can be added to a populated table, because its default is right for existing rows.
@@ -217,10 +218,10 @@ func WithPlannedColumns(f Facts) Facts {
 		}
 	}
 	maps.DeleteFunc(planned, func(name string, _ NewColumn) bool { return slices.Contains(needsContent, name) })
-	f.Planned, f.Layout.Shape, f.Columns = planned, maps.Clone(f.Layout.Shape), slices.Clone(f.Columns)
+	f.Planned, f.Layout.Columns, f.Columns = planned, maps.Clone(f.Layout.Columns), slices.Clone(f.Columns)
 	for _, name := range slices.Sorted(maps.Keys(planned)) {
 		c := planned[name]
-		f.Layout.Shape[name] = outbox.Column{Type: c.kind, Base: c.kind, NotNull: c.value != "" || name == m.Sequence, Readable: true, Writable: true}
+		f.Layout.Columns[name] = outbox.Column{Type: c.kind, Base: c.kind, NotNull: c.value != "" || name == m.Sequence, Readable: true, Writable: true}
 		f.Columns = append(f.Columns, Column{Name: name, Type: c.kind, Default: c.value})
 	}
 	return f
@@ -234,7 +235,7 @@ func (f Facts) IsPlanned(name string) bool {
 
 // HasColumn is false for a planned column.
 func (f Facts) HasColumn(name string) bool {
-	_, exists := f.Layout.Shape[name]
+	_, exists := f.Layout.Columns[name]
 	return exists && !f.IsPlanned(name)
 }
 
@@ -252,12 +253,12 @@ func (f Facts) Column(name string) Column {
 // An empty name passes.
 func (f Facts) Usable(names ...string) bool {
 	for _, name := range names {
-		if name != "" && (!f.Layout.Shape[name].Readable || name == f.Mapping.Filter.Column && len(f.InvalidFilterValues) > 0) {
+		if name != "" && (!f.Layout.Columns[name].Readable || name == f.Mapping.Filter.Column && len(f.InvalidFilterValues) > 0) {
 			return false
 		}
 	}
 	for _, mapped := range f.Mapping.MappedColumns() {
-		if slices.Contains(names, mapped.Column) && !slices.Contains(outbox.SupportedTypes(mapped.Role), f.Layout.Shape[mapped.Column].Type) {
+		if slices.Contains(names, mapped.Column) && !slices.Contains(outbox.SupportedTypes(mapped.Role), f.Layout.Columns[mapped.Column].Type) {
 			return false
 		}
 	}

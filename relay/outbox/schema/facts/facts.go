@@ -15,6 +15,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -27,7 +28,7 @@ type Facts struct {
 	// Server is read by ReadServer.
 	Server Server
 	// Standbys are read by ReadStandbys.
-	Standbys outbox.Standbys
+	Standbys postgres.Standbys
 
 	// Own is read by ReadOwnTables. It has the tables of OwnTableNames, by name.
 	Own map[string]OwnTable

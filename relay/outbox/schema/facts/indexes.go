@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 // Index is a row of check_indexes.sql.
@@ -69,10 +69,10 @@ func FindMissingIndexes(ctx context.Context, db *Session, f Facts, wanted []sqls
 
 // readAheadComparisons compares each wanted index with the one that has its name.
 func readAheadComparisons(ctx context.Context, db *Session, f Facts, wanted []sqlstore.Index) error {
-	var reads []outbox.Read
+	var reads []postgres.Read
 	for _, w := range wanted {
 		if i, d := f.Index(w.Name), parseIndex(w.Create, f.Table.SQL()); i.mayServe(d) {
-			reads = append(reads, outbox.NewRead(comparison(f, i, d)))
+			reads = append(reads, postgres.NewRead(comparison(f, i, d)))
 		}
 	}
 	if err := db.readAhead(ctx, reads...); !IsExpressionError(err) {

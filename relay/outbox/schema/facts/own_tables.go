@@ -8,6 +8,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 // OwnTable is a table that relays keep for themselves: where it is, or where Apply creates it.
@@ -122,8 +123,8 @@ func readOwnTable(ctx context.Context, db *Session, table outbox.Table) (OwnTabl
 	return OwnTable{Table: table, OwnTableState: found[0]}, nil
 }
 
-func ownTableRead(table outbox.Table) outbox.Read {
-	return outbox.NewRead(templates.Render("check_own_table", nil),
+func ownTableRead(table outbox.Table) postgres.Read {
+	return postgres.NewRead(templates.Render("check_own_table", nil),
 		pgx.StrictNamedArgs{"schema": table.Schema, "table": table.Name, "privileges": OwnPrivileges[table.Name]})
 }
 

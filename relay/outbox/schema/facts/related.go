@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 // Related are the objects and privileges around the table that only cause warnings. A relay does not wait for them.
@@ -56,7 +57,7 @@ var WebRoles = []string{"anon", "authenticated", "web_anon"}
 
 // ReadRelated usually takes one round trip.
 func ReadRelated(ctx context.Context, db *Session, f Facts) (_ Facts, err error) {
-	defaultGrants := outbox.NewRead(f.Render("check_default_grants", nil), pgx.StrictNamedArgs{
+	defaultGrants := postgres.NewRead(f.Render("check_default_grants", nil), pgx.StrictNamedArgs{
 		"table_oid": f.Relation.OID, "own_tables": []uint32{f.Crashes().OID, f.Audit().OID, f.Journal().OID}, "web_roles": WebRoles,
 	})
 	reads := append(readsByOID(f, "check_search_path", "check_foreign_keys", "check_kept_rows"), defaultGrants, triggersRead(f, OnUpdate))
@@ -112,12 +113,12 @@ func Triggers(ctx context.Context, db *Session, f Facts, command int) ([]string,
 	return db.QueryNames(ctx, read.SQL, read.Args...)
 }
 
-func triggersRead(f Facts, command int) outbox.Read {
+func triggersRead(f Facts, command int) postgres.Read {
 	columns := outbox.WrittenColumns(f.Mapping)
 	if f.Mapping.ByShard() {
 		columns = []string{f.Mapping.SentAt}
 	}
-	return outbox.NewRead(f.Render("check_triggers", nil), pgx.StrictNamedArgs{"table_oid": f.Relation.OID, "command": command, "columns": columns})
+	return postgres.NewRead(f.Render("check_triggers", nil), pgx.StrictNamedArgs{"table_oid": f.Relation.OID, "command": command, "columns": columns})
 }
 
 // WakeTrigger is the row of check_wake_trigger.sql.

@@ -10,35 +10,35 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
 // Session is the connection of one check. Its queries run in read-only transactions.
 type Session struct {
-	pool   *outbox.DB
+	pool   *postgres.DB
 	conn   *pgxpool.Conn
-	reader *outbox.Reader
+	reader *postgres.Reader
 }
 
 // Open takes a connection from the pool, until Close is called.
-func Open(ctx context.Context, pool *outbox.DB) (*Session, error) {
+func Open(ctx context.Context, pool *postgres.DB) (*Session, error) {
 	conn, err := pool.Pool().Acquire(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return &Session{pool: pool, conn: conn, reader: pool.Reader(conn.Conn(), outbox.NewRead(templates.Render("check_read_only", nil)))}, nil
+	return &Session{pool: pool, conn: conn, reader: pool.Reader(conn.Conn(), postgres.NewRead(templates.Render("check_read_only", nil)))}, nil
 }
 
 // Close returns the connection to the pool.
 func (db *Session) Close() { db.conn.Release() }
 
 // Pool returns the pool that the session belongs to.
-func (db *Session) Pool() *outbox.DB { return db.pool }
+func (db *Session) Pool() *postgres.DB { return db.pool }
 
 // readAhead sends, in one round trip, queries that are then asked for one by one. A query that is missing in reads, or that
 // differs, only costs a round trip of its own.
-func (db *Session) readAhead(ctx context.Context, reads ...outbox.Read) error {
+func (db *Session) readAhead(ctx context.Context, reads ...postgres.Read) error {
 	return db.reader.ReadAhead(ctx, reads...)
 }
 
@@ -82,7 +82,7 @@ func (db *Session) QueryBool(ctx context.Context, sql string, args ...any) (bool
 // Search is QueryBool for a search that may time out, which counts as nothing found.
 func (db *Session) Search(ctx context.Context, sql string) (bool, error) {
 	found, err := db.QueryBool(ctx, sql)
-	if err != nil && outbox.Classify(err).Overload {
+	if err != nil && postgres.Classify(err).Overload {
 		return false, nil
 	}
 	return found, err
@@ -97,8 +97,8 @@ func HasRow(ctx context.Context, db *Session, f Facts, condition string) (bool, 
 }
 
 // Try runs statements in a transaction that is rolled back, and returns how many have passed.
-func (db *Session) Try(ctx context.Context, reads ...outbox.Read) (passed int, err error) {
-	passed, err = db.reader.Try(ctx, append([]outbox.Read{outbox.NewRead(templates.Render("check_trial_timeout", nil))}, reads...)...)
+func (db *Session) Try(ctx context.Context, reads ...postgres.Read) (passed int, err error) {
+	passed, err = db.reader.Try(ctx, append([]postgres.Read{postgres.NewRead(templates.Render("check_trial_timeout", nil))}, reads...)...)
 	return max(passed-1, 0), err
 }
 
@@ -117,19 +117,19 @@ func IsExpressionError(err error) bool {
 func IsRefusal(err error) bool {
 	_, isFromServer := errors.AsType[*pgconn.PgError](err)
 	outages := []problem.Code{problem.Unreachable, problem.ReadOnly, problem.PoolingMismatch}
-	return isFromServer && !IsContention(err) && !slices.Contains(outages, outbox.Classify(err).Code)
+	return isFromServer && !IsContention(err) && !slices.Contains(outages, postgres.Classify(err).Code)
 }
 
 // IsContention says whether locks or load have ended a statement.
 func IsContention(err error) bool {
 	const rolledBack = "40"
 	server, ok := errors.AsType[*pgconn.PgError](err)
-	return ok && (outbox.IsLockTimeout(err) || strings.HasPrefix(server.Code, rolledBack) || outbox.Classify(err).Overload)
+	return ok && (postgres.IsLockTimeout(err) || strings.HasPrefix(server.Code, rolledBack) || postgres.Classify(err).Overload)
 }
 
 // UnlessDenied drops the error of a view that a hardened database revokes, and that relays can do without.
 func UnlessDenied(err error) error {
-	if err != nil && outbox.Classify(err).Code == problem.PermissionDenied {
+	if err != nil && postgres.Classify(err).Code == problem.PermissionDenied {
 		return nil
 	}
 	return err

@@ -9,20 +9,20 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 //go:embed sql/*.sql
 var sqlFiles embed.FS
 
-var templates = outbox.ParseTemplates(sqlFiles)
+var templates = postgres.ParseTemplates(sqlFiles)
 
 // Fragments are the pieces of SQL that a template inserts, already quoted.
 type Fragments map[string]any
 
 // Statements returns the queries of checks for a table, with <placeholders> for the parts known only during a check.
-func Statements(f Facts) []outbox.Statement {
+func Statements(f Facts) []postgres.Statement {
 	all := templates.All(f.withTable(Fragments{
 		"Column": "<column>", "Value": "<status value>", "Type": "<status type>", "Constraint": "<CHECK expression>",
 		"Journal": "<journal>", "Position": "<sequence_position>", "Statement": "<statement>",
@@ -35,7 +35,7 @@ func Statements(f Facts) []outbox.Statement {
 	if f.Mapping.ByShard() {
 		unused = sentOnlyInRows
 	}
-	return slices.DeleteFunc(all, func(s outbox.Statement) bool { return slices.Contains(unused, s.Name) })
+	return slices.DeleteFunc(all, func(s postgres.Statement) bool { return slices.Contains(unused, s.Name) })
 }
 
 // These files in sql/ are sent for only one way of claiming.
@@ -72,18 +72,18 @@ func (f Facts) TableOID() pgx.StrictNamedArgs {
 }
 
 // readsByOID returns queries whose only argument is the table, for readAhead.
-func readsByOID(f Facts, names ...string) (reads []outbox.Read) {
+func readsByOID(f Facts, names ...string) (reads []postgres.Read) {
 	for _, name := range names {
-		reads = append(reads, outbox.NewRead(f.Render(name, nil), f.TableOID()))
+		reads = append(reads, postgres.NewRead(f.Render(name, nil), f.TableOID()))
 	}
 	return reads
 }
 
 // Target is the table as the statements of relays name it.
-func (f Facts) Target() string { return sqlstore.Target(f.Table, f.Mapping, f.Layout.Shape) }
+func (f Facts) Target() string { return sqlstore.Target(f.Table, f.Mapping, f.Layout.Columns) }
 
 // Status is the status column as the statements of relays compare it.
-func (f Facts) Status() string { return f.Layout.Shape.Comparable(f.Mapping.Status) }
+func (f Facts) Status() string { return f.Layout.Columns.Comparable(f.Mapping.Status) }
 
 // Source is the table for a FROM clause, with the planned columns at their defaults.
 func (f Facts) Source() string {
@@ -98,7 +98,7 @@ func (f Facts) Source() string {
 			values = append(values, fmt.Sprintf("NULL::%s AS %s", c.Type, quoted(c.Name)))
 		case isPlanned:
 			values = append(values, fmt.Sprintf("%s::%s AS %s", planned.value, c.Type, quoted(c.Name)))
-		case f.Layout.Shape[c.Name].Readable:
+		case f.Layout.Columns[c.Name].Readable:
 			values = append(values, quoted(c.Name))
 		}
 	}
@@ -106,7 +106,7 @@ func (f Facts) Source() string {
 }
 
 // Filter is the condition of the rows that relays serve, or "" for all.
-func (f Facts) Filter() string { return f.Layout.Shape.InFilter(f.Mapping) }
+func (f Facts) Filter() string { return f.Layout.Columns.InFilter(f.Mapping) }
 
 // Waiting is the condition of the rows of the filter that wait for their first claim. In rows, it includes those that wait for a retry.
 func (f Facts) Waiting() string {
@@ -118,14 +118,14 @@ func (f Facts) Waiting() string {
 
 // Unmarked is the condition of the rows that claims by shard would publish.
 func (f Facts) Unmarked() string {
-	m, shape := f.Mapping, f.Layout.Shape
+	m, shape := f.Mapping, f.Layout.Columns
 	return And(shape.IsUnset(m.FailedAt), shape.IsUnset(m.SentAt), f.Filter())
 }
 
 // Unpublished is the condition of the rows that are not published. It ignores the filter, and begins with a column's name.
 func (f Facts) Unpublished() string {
 	if f.Mapping.ByShard() {
-		return f.Layout.Shape.IsUnset(f.Mapping.SentAt)
+		return f.Layout.Columns.IsUnset(f.Mapping.SentAt)
 	}
 	statuses := slices.DeleteFunc(f.Statuses(), func(status string) bool { return status == f.Mapping.Sent })
 	return fmt.Sprintf("%s IN (%s)", f.Status(), list(Literals(statuses)))
@@ -154,6 +154,6 @@ func Literals(values []string) (all []string) {
 	return all
 }
 
-var quoted, literal = sqlstore.Quoted, outbox.Literal
+var quoted, literal = sqlstore.Quoted, postgres.Literal
 
 func list(names []string) string { return strings.Join(names, ", ") }

@@ -29,15 +29,15 @@ func (f Facts) SyntheticRows() string {
 			values = []string{"NULL"}
 		case c.Name == filter.Column:
 			values = append(Literals(filter.Values), "NULL")
-		case c.Name == f.Mapping.SentAt && f.Layout.Shape.IsFlag(c.Name):
+		case c.Name == f.Mapping.SentAt && f.Layout.Columns.IsFlag(c.Name):
 			values = []string{"NULL", "'false'", "'true'"}
 		}
 		if len(values) < 2 {
-			columns = append(columns, fmt.Sprintf("%s::%s AS %s", values[0], f.Layout.Shape[c.Name].Base, quoted(c.Name)))
+			columns = append(columns, fmt.Sprintf("%s::%s AS %s", values[0], f.Layout.Columns[c.Name].Base, quoted(c.Name)))
 			continue
 		}
 		lists = append(lists, fmt.Sprintf("(VALUES (%s)) AS l%d (v)", strings.Join(values, "), ("), i))
-		columns = append(columns, fmt.Sprintf("l%d.v::%s AS %s", i, f.Layout.Shape[c.Name].Base, quoted(c.Name)))
+		columns = append(columns, fmt.Sprintf("l%d.v::%s AS %s", i, f.Layout.Columns[c.Name].Base, quoted(c.Name)))
 	}
 	return "SELECT " + strings.Join(columns, ", ") + " FROM " + strings.Join(lists, " CROSS JOIN ")
 }
@@ -89,7 +89,7 @@ func samplesInRows(f Facts, name string) []string {
 }
 
 func sampleKey(f Facts, column, text, uuid string) string {
-	if f.Layout.Shape[column].Type == "uuid" {
+	if f.Layout.Columns[column].Type == "uuid" {
 		return uuid
 	}
 	return text

@@ -8,6 +8,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 // Server holds the settings in effect for the relay's statements.
@@ -22,12 +23,12 @@ type Server struct {
 
 // ReadServer is the first read of a check. It also reads ahead all else that needs only the table's name.
 func ReadServer(ctx context.Context, db *Session, f Facts) (_ Facts, err error) {
-	server := outbox.NewRead(f.Render("check_server", nil))
-	reads := []outbox.Read{server, sqlstore.OwnTablesRead(f.Table), relationRead(f)}
+	server := postgres.NewRead(f.Render("check_server", nil))
+	reads := []postgres.Read{server, sqlstore.OwnTablesRead(f.Table), relationRead(f)}
 	for _, name := range f.OwnTableNames() {
 		reads = append(reads, ownTableRead(outbox.Table{Schema: f.Table.Schema, Name: name}), ownTableRead(outbox.Table{Schema: outbox.OwnSchema, Name: name}))
 	}
-	if err := db.readAhead(ctx, append(reads, outbox.StandbysRead())...); err != nil {
+	if err := db.readAhead(ctx, append(reads, postgres.StandbysRead())...); err != nil {
 		return f, err
 	}
 	f.Server, err = QueryRow[Server](ctx, db, server.SQL)
@@ -36,7 +37,7 @@ func ReadServer(ctx context.Context, db *Session, f Facts) (_ Facts, err error) 
 
 // ReadStandbys reads the state of synchronous replication, if the role may see it.
 func ReadStandbys(ctx context.Context, db *Session, f Facts) (_ Facts, err error) {
-	f.Standbys, err = outbox.ReadStandbys(ctx, db.reader)
+	f.Standbys, err = postgres.ReadStandbys(ctx, db.reader)
 	return f, UnlessDenied(err)
 }
 
@@ -83,8 +84,8 @@ func ReadTable(ctx context.Context, db *Session, f Facts) (Facts, error) {
 	return f, err
 }
 
-func relationRead(f Facts) outbox.Read {
-	return outbox.NewRead(f.Render("check_table", nil), pgx.StrictNamedArgs{"schema": f.Table.Schema, "table": f.Table.Name})
+func relationRead(f Facts) postgres.Read {
+	return postgres.NewRead(f.Render("check_table", nil), pgx.StrictNamedArgs{"schema": f.Table.Schema, "table": f.Table.Name})
 }
 
 // Counters are the table's cumulative statistics of rows.

@@ -8,10 +8,10 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -58,7 +58,7 @@ func (f Facts) IsRefused(name string) bool {
 // TryStatements needs a table without a blocking finding. It takes one round trip, and one more for each statement that is refused.
 func TryStatements(ctx context.Context, db *Session, f Facts) (Facts, error) {
 	for trials := renderTrials(f); len(trials) > 0; {
-		reads := make([]outbox.Read, len(trials))
+		reads := make([]postgres.Read, len(trials))
 		for i, t := range trials {
 			reads[i] = trialRead(f, t)
 		}
@@ -113,12 +113,12 @@ func withSQL(trials []Trial, sent []sqlstore.Statement) (found []Trial) {
 	return found
 }
 
-func trialRead(f Facts, t Trial) outbox.Read {
+func trialRead(f Facts, t Trial) postgres.Read {
 	statement := Fragments{"Statement": t.sql}
 	if t.runs {
-		return outbox.NewRead(f.Render("check_trial", statement), t.args)
+		return postgres.NewRead(f.Render("check_trial", statement), t.args)
 	}
-	return outbox.NewRead(f.Render("check_plan", statement), t.args)
+	return postgres.NewRead(f.Render("check_plan", statement), t.args)
 }
 
 // lockArgs keep the calls of lock functions in a plan. With NULL the planner would drop them, and check no privilege.

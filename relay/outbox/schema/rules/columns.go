@@ -92,7 +92,7 @@ func adviseMistyped(f facts.Facts, found Finding) Finding {
 	var columns, advice []string
 	for _, mapped := range f.Mapping.MappedColumns() {
 		types := outbox.SupportedTypes(mapped.Role)
-		if !f.HasColumn(mapped.Column) || slices.Contains(types, f.Layout.Shape[mapped.Column].Type) {
+		if !f.HasColumn(mapped.Column) || slices.Contains(types, f.Layout.Columns[mapped.Column].Type) {
 			continue
 		}
 		columns = append(columns, fmt.Sprintf("%s is %s, and %s takes %s", quoted(mapped.Column), f.Column(mapped.Column).Type, settingOf(mapped.Role), list(types)))
@@ -172,12 +172,12 @@ func FilterValues(f facts.Facts) []Finding {
 func StateColumns(f facts.Facts) []Finding {
 	var roles, columns, statements []string
 	for _, mapped := range f.Mapping.MappedColumns() {
-		c, shape := f.Column(mapped.Column), f.Layout.Shape[mapped.Column]
+		c, shape := f.Column(mapped.Column), f.Layout.Columns[mapped.Column]
 		if !isWritten(f, c.Name) || !f.Usable(c.Name) {
 			continue
 		}
 		changes, isBlank := changesForNull(c, shape), c.Default == "" && !shape.NotNull && !shape.DomainNotNull
-		if f.Layout.Shape.IsFlag(c.Name) && !c.Generated {
+		if f.Layout.Columns.IsFlag(c.Name) && !c.Generated {
 			changes, isBlank = []string{"SET DEFAULT false"}, c.Default != "true"
 		}
 		if isBlank {
@@ -230,7 +230,7 @@ func ClaimColumns(f facts.Facts) []Finding {
 		if !isWritten(f, mapped.Column) {
 			continue
 		}
-		c, shape := f.Column(mapped.Column), f.Layout.Shape[mapped.Column]
+		c, shape := f.Column(mapped.Column), f.Layout.Columns[mapped.Column]
 		alter := fmt.Sprintf("ALTER TABLE %s ALTER %s ", f.Relation.Root, quoted(c.Name))
 		needsNull := mapped.Role == "lease_until" || mapped.Role == "claim_token"
 		switch {
@@ -283,7 +283,7 @@ func NullableColumns(ctx context.Context, db *facts.Session, f facts.Facts) ([]F
 // filter, NOT NULL would bind the other rows too, so it returns only columns that have NULL in the filter's rows.
 func findNullable(ctx context.Context, db *facts.Session, f facts.Facts, filter string, required ...string) (roles, columns, statements []string, err error) {
 	for _, mapped := range f.Mapping.MappedColumns() {
-		c := f.Layout.Shape[mapped.Column]
+		c := f.Layout.Columns[mapped.Column]
 		if !slices.Contains(required, mapped.Role) || c.NotNull || c.DomainNotNull {
 			continue
 		}
@@ -309,7 +309,7 @@ func findNullable(ctx context.Context, db *facts.Session, f facts.Facts, filter 
 
 // nullReplacement is a safe value for NULL in a mapped column, or "".
 func nullReplacement(f facts.Facts, mapped settings.MappedColumn) string {
-	switch now := f.Layout.Shape.Stamp(mapped.Column); mapped.Role {
+	switch now := f.Layout.Columns.Stamp(mapped.Column); mapped.Role {
 	case "generation", "attempts":
 		return "0"
 	case "next_attempt_at", "failed_at":

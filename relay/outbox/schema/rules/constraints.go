@@ -58,7 +58,7 @@ type shardState struct {
 func shardStates(f facts.Facts) []shardState {
 	const now, reason = "statement_timestamp() + interval '1 second'", "repeat('x', 500)"
 	m, sent := f.Mapping, now
-	if f.Layout.Shape.IsFlag(m.SentAt) {
+	if f.Layout.Columns.IsFlag(m.SentAt) {
 		sent = "true"
 	}
 	return []shardState{
@@ -110,7 +110,7 @@ func statusRefused(f facts.Facts, values []string, by string, statements ...stri
 		Advice:  "allow the value, or correct the statuses of the mapping",
 	}
 	switch m := f.Mapping; {
-	case f.Layout.Shape.IsFlag(m.Status):
+	case f.Layout.Columns.IsFlag(m.Status):
 		found.Advice = `for a boolean, set statuses to {ready: "false", sent: "true", inProgress: "", failed: ""}, or claim by shard: preset Queue, and the boolean as columns.sentAt`
 	case slices.Contains(values, m.InProgress) || slices.Contains(values, m.Failed):
 		found.Advice += `; statuses.inProgress and statuses.failed may be "" if the table has no such value, but without failed an event is retried for ever`
@@ -291,7 +291,7 @@ func refusesPublishedRow(ctx context.Context, db *facts.Session, f facts.Facts, 
 		return Blocking, nil
 	}
 	if slices.ContainsFunc(c.Columns, func(name string) bool {
-		return published[name] == "" && f.Layout.Shape[name].NotNull && f.Column(name).Default == ""
+		return published[name] == "" && f.Layout.Columns[name].NotNull && f.Column(name).Default == ""
 	}) {
 		return "", nil
 	}
@@ -306,7 +306,7 @@ func refusesPublishedRow(ctx context.Context, db *facts.Session, f facts.Facts, 
 
 // publishedValues are what relays have written to a row that is published at the first attempt.
 func publishedValues(f facts.Facts) map[string]string {
-	m, shape := f.Mapping, f.Layout.Shape
+	m, shape := f.Mapping, f.Layout.Columns
 	if m.ByShard() {
 		return map[string]string{m.SentAt: shape.Stamp(m.SentAt)}
 	}

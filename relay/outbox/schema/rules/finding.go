@@ -10,9 +10,9 @@ import (
 	"context"
 	"strings"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
@@ -61,6 +61,6 @@ func (f Finding) NeedsUser() bool { return f.Severity == Blocking && !f.additive
 // NewSequence names a sequence that the statements create and that the relays' role must be granted, or is empty.
 func (f Finding) NewSequence() string { return f.newSequence }
 
-var quoted, literal = sqlstore.Quoted, outbox.Literal
+var quoted, literal = sqlstore.Quoted, postgres.Literal
 
 func list(names []string) string { return strings.Join(names, ", ") }

@@ -10,6 +10,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
@@ -144,7 +145,7 @@ func findMarkers(ctx context.Context, db *facts.Session, f facts.Facts) (found [
 	return found, nil
 }
 
-func isTimeout(err error) bool { return err != nil && outbox.Classify(err).Overload }
+func isTimeout(err error) bool { return err != nil && postgres.Classify(err).Overload }
 
 // requiredEvidence rises as a table is adopted, because its rows are then more likely to be a backlog than a history.
 func requiredEvidence(ctx context.Context, db *facts.Session, f facts.Facts) (evidence, error) {
@@ -159,7 +160,7 @@ func requiredEvidence(ctx context.Context, db *facts.Session, f facts.Facts) (ev
 	case !f.HasColumn(m.SentAt) || len(f.UnmappedColumns()) == 0:
 		return possibleMarker, nil
 	}
-	isMarked := facts.And(f.Layout.Shape.IsSet(m.SentAt), f.Filter())
+	isMarked := facts.And(f.Layout.Columns.IsSet(m.SentAt), f.Filter())
 	marked, err := db.Search(ctx, f.Render("check_rows_exist", facts.Fragments{"Condition": isMarked}))
 	if marked { // The previous publisher's marker is probably the mapped one.
 		return likelyMarker, err
@@ -168,7 +169,7 @@ func requiredEvidence(ctx context.Context, db *facts.Session, f facts.Facts) (ev
 		return possibleMarker, err
 	}
 	// The table lacks columns of relays, so the mark is the application's. That no row has it yet is suspicious only of old rows.
-	isOld := fmt.Sprintf("(%s > statement_timestamp() - interval '1 hour') IS NOT TRUE", f.Layout.Shape.Time(m.CreatedAt))
+	isOld := fmt.Sprintf("(%s > statement_timestamp() - interval '1 hour') IS NOT TRUE", f.Layout.Columns.Time(m.CreatedAt))
 	old, err := facts.HasRow(ctx, db, f, facts.And(f.Unmarked(), isOld))
 	if old || isTimeout(err) {
 		return possibleMarker, nil
@@ -186,7 +187,7 @@ func judgeColumn(ctx context.Context, db *facts.Session, f facts.Facts, c facts.
 			return marker{column: c, isPublished: isPublished}, knownMarker, err
 		}
 	}
-	shape := f.Layout.Shape[c.Name]
+	shape := f.Layout.Columns[c.Name]
 	if required == knownMarker || kindOf(shape.Type) == otherKind || isEnvelope(f, c.Name) {
 		return marker{}, noMarker, nil
 	}
@@ -274,7 +275,7 @@ func DescribeRows(ctx context.Context, db *facts.Session, f facts.Facts, choice 
 		created = quoted(m.CreatedAt)
 	}
 	counts, err := facts.QueryRow[rowCounts](ctx, db, f.Render("apply_count", facts.Fragments{
-		"Unpublished": f.Unmarked(), "Published": facts.And(f.Layout.Shape.IsSet(m.SentAt), f.Filter()), "Created": created,
+		"Unpublished": f.Unmarked(), "Published": facts.And(f.Layout.Columns.IsSet(m.SentAt), f.Filter()), "Created": created,
 	}))
 	if err != nil || counts.Unpublished+counts.Published == 0 {
 		return "", err
@@ -333,7 +334,7 @@ func fateOfMarkedRows(f facts.Facts) string {
 
 func retentionTime(f facts.Facts) string {
 	since := f.Mapping.SentAt
-	if f.Layout.Shape.IsFlag(since) {
+	if f.Layout.Columns.IsFlag(since) {
 		since = f.Mapping.CreatedAt
 	}
 	return fmt.Sprintf("%s after their %s", f.Use.Retention.Window, quoted(since))

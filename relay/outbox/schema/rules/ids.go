@@ -52,7 +52,7 @@ func uniqueIDRemedy(ctx context.Context, db *facts.Session, f facts.Facts) (reme
 		return "partition the table by one plain column beside the id (" + list(outbox.SupportedTypes("partition_key")) + "), or give each partition a fleet of its own", nil, nil
 	case len(keys) == 1 && keys[0] != m.PartitionKey:
 		return fmt.Sprintf("map columns.partitionKey to %s, by which the table is partitioned", quoted(keys[0])), nil, nil
-	case f.Layout.Shape[m.ID].Virtual != "" || f.Layout.Shape[m.PartitionKey].Virtual != "":
+	case f.Layout.Columns[m.ID].Virtual != "" || f.Layout.Columns[m.PartitionKey].Virtual != "":
 		return "map a stored column: PostgreSQL cannot index a virtual one", nil, nil
 	}
 	repeats, err := db.QueryBool(ctx, f.Render("check_duplicate_ids", nil))
@@ -78,7 +78,7 @@ func compositeKeyRemedy(f facts.Facts) string {
 }
 
 func suitsPartitionKey(f facts.Facts, name string) bool {
-	return slices.Contains(outbox.SupportedTypes("partition_key"), f.Layout.Shape[name].Type)
+	return slices.Contains(outbox.SupportedTypes("partition_key"), f.Layout.Columns[name].Type)
 }
 
 // NullableID covers what a unique index does not. By shard, a row that no settle finds is published for ever.
@@ -104,7 +104,7 @@ func RisingNumber(f facts.Facts) []Finding {
 		return nil
 	}
 	number, sequence := f.Mapping.Order(), f.Layout.Sequence
-	isHalfAdded := f.CanAddNumber() && !f.Layout.Shape[number].NotNull && strings.HasPrefix(f.Column(number).Default, "nextval(")
+	isHalfAdded := f.CanAddNumber() && !f.Layout.Columns[number].NotNull && strings.HasPrefix(f.Column(number).Default, "nextval(")
 	found := Finding{Code: cause.Code, Severity: Blocking, Details: cause.Details, Message: cause.Error()}
 	switch {
 	case isHalfAdded && sequence.Cache <= 1 && !sequence.Cycles:
@@ -228,7 +228,7 @@ func canRenumber(ctx context.Context, db *facts.Session, f facts.Facts) (bool, e
 	if err != nil || !f.HasColumn(created) || len(references) > 0 || f.Layout.Sequence.Computed {
 		return false, err
 	}
-	if f.Layout.Shape[created].NotNull {
+	if f.Layout.Columns[created].NotNull {
 		return true, nil
 	}
 	lacksTime, err := hasNull(ctx, db, f, created, facts.And(f.Unpublished(), f.Filter()))

@@ -68,7 +68,7 @@ func KeyLength(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding
 	if !f.UsesPlainKeys {
 		return []Finding{drop}, nil
 	}
-	missing, err := facts.FindMissingIndexes(ctx, db, f, f.Store().KeyIndexes(sqlstore.Layout{Shape: f.Layout.Shape}))
+	missing, err := facts.FindMissingIndexes(ctx, db, f, f.Store().KeyIndexes(sqlstore.Layout{Columns: f.Layout.Columns}))
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +81,7 @@ func KeyLength(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding
 
 // limitingIndexes are looked for whatever the ordering is: an unused index rejects rows too.
 func limitingIndexes(ctx context.Context, db *facts.Session, f facts.Facts) (names []string, _ error) {
-	key := f.Layout.Shape[f.Mapping.Key]
+	key := f.Layout.Columns[f.Mapping.Key]
 	if !sqlstore.MayOverflowIndex(key) || key.Virtual != "" {
 		return nil, nil
 	}
@@ -90,7 +90,7 @@ func limitingIndexes(ctx context.Context, db *facts.Session, f facts.Facts) (nam
 	}
 	store := f.Store()
 	store.Order = sqlstore.Order{ByKey: true, Halt: true}
-	for _, w := range store.KeyIndexes(sqlstore.Layout{Shape: f.Layout.Shape, PlainKeys: true}) {
+	for _, w := range store.KeyIndexes(sqlstore.Layout{Columns: f.Layout.Columns, PlainKeys: true}) {
 		name, err := facts.FindEquivalentIndex(ctx, db, f, w)
 		if err != nil {
 			return nil, err
@@ -104,7 +104,7 @@ func limitingIndexes(ctx context.Context, db *facts.Session, f facts.Facts) (nam
 
 // VirtualKey warns of a key that each claim must compute.
 func VirtualKey(f facts.Facts) []Finding {
-	if !f.Use.Order.ByKey || f.Layout.Shape[f.Mapping.Key].Virtual == "" {
+	if !f.Use.Order.ByKey || f.Layout.Columns[f.Mapping.Key].Virtual == "" {
 		return nil
 	}
 	return []Finding{{

@@ -12,7 +12,7 @@ import (
 
 // SelectGrant blocks claims by shard for a role that may read only single columns.
 func SelectGrant(f facts.Facts) []Finding {
-	if f.Relation.MaySelect || !f.Layout.Shape[f.Mapping.ID].Readable { // Columns reports a role that may not even read the id.
+	if f.Relation.MaySelect || !f.Layout.Columns[f.Mapping.ID].Readable { // Columns reports a role that may not even read the id.
 		return nil
 	}
 	return []Finding{{

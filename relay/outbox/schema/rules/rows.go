@@ -21,7 +21,7 @@ func UnclaimableRows(f facts.Facts) (found []Finding) {
 			Message: fmt.Sprintf("%s claimed rows have no lease. Relays skip them: they are abandoned, or a poller without leases is sending them", formatCount(n)),
 			Advice:  "stop other pollers of this table, then give the rows a lease; relays claim them when it expires",
 			Statements: []string{
-				fmt.Sprintf("UPDATE %s SET %s = %s + interval '15 minutes' WHERE %s AND %s IS NULL;", table, lease, f.Layout.Shape.Stamp(m.LeaseUntil), claimed, lease),
+				fmt.Sprintf("UPDATE %s SET %s = %s + interval '15 minutes' WHERE %s AND %s IS NULL;", table, lease, f.Layout.Columns.Stamp(m.LeaseUntil), claimed, lease),
 			},
 		})
 	}
@@ -30,7 +30,7 @@ func UnclaimableRows(f facts.Facts) (found []Finding) {
 			Code: problem.RowsWithoutDueTime, Severity: Warning, Details: []string{"next_attempt_at"},
 			Message:    formatCount(n) + " waiting rows have no due time, and so are never claimed",
 			Advice:     "make them due, and let the application write the time or leave it to the column's default",
-			Statements: []string{fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s AND %s IS NULL;", table, due, f.Layout.Shape.Stamp(m.NextAttemptAt), waiting, due)},
+			Statements: []string{fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s AND %s IS NULL;", table, due, f.Layout.Columns.Stamp(m.NextAttemptAt), waiting, due)},
 		})
 	}
 	if n := f.Queue.StrayLeases; n > 0 {
@@ -72,10 +72,10 @@ func unclaimedCondition(f facts.Facts) string {
 // It samples by the primary key, because no index has the published rows.
 func ZeroSentTimes(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 	m := f.Mapping
-	if f.Layout.Shape.IsFlag(m.SentAt) || m.PartitionKey != "" {
+	if f.Layout.Columns.IsFlag(m.SentAt) || m.PartitionKey != "" {
 		return nil, nil
 	}
-	isZero := facts.And(f.Layout.Shape.Time(m.SentAt)+" < '1970-01-02 00:00+00'", f.Filter())
+	isZero := facts.And(f.Layout.Columns.Time(m.SentAt)+" < '1970-01-02 00:00+00'", f.Filter())
 	if exist, err := db.Search(ctx, f.Render("check_unset_sent_times", facts.Fragments{"Column": quoted(m.ID), "Condition": isZero})); !exist {
 		return nil, err
 	}

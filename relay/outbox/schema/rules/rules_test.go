@@ -15,6 +15,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/rules"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -82,13 +83,13 @@ func soundTable(byShard bool) facts.Facts {
 	}
 	f.Indexes = []facts.Index{{Name: "outbox_pkey", Valid: true, Unique: true, Keys: []string{"id"}, Columns: []string{"id"}, Predicate: "true"}}
 	f.Layout.Sequence = sqlstore.Sequence{OID: 2, Name: "public.outbox_id_seq", Schema: "public", Readable: true, OfRoot: true, Automatic: true, Cache: 1, Increment: 1}
-	f.Layout.Shape = outbox.Shape{}
+	f.Layout.Columns = outbox.Columns{}
 	for _, mapped := range f.Mapping.MappedColumns() {
 		kind := outbox.SupportedTypes(mapped.Role)[0]
 		if mapped.Column == "id" {
 			kind = "bigint"
 		}
-		f.Layout.Shape[mapped.Column] = outbox.Column{Type: kind, NotNull: mapped.Column == "id", Readable: true, Writable: true, Unpartitioned: true}
+		f.Layout.Columns[mapped.Column] = outbox.Column{Type: kind, NotNull: mapped.Column == "id", Readable: true, Writable: true, Unpartitioned: true}
 		f.Columns = append(f.Columns, facts.Column{Name: mapped.Column, Type: kind})
 	}
 	for _, name := range f.OwnTableNames() {
@@ -112,20 +113,20 @@ func withoutSession(query rules.Query) rules.Rule {
 
 func changeColumn(name string, change func(*outbox.Column)) func(*facts.Facts) {
 	return func(f *facts.Facts) {
-		c := f.Layout.Shape[name]
+		c := f.Layout.Columns[name]
 		change(&c)
-		f.Layout.Shape[name] = c
-		f.Problems = f.Layout.Shape.Problems(f.Mapping)
+		f.Layout.Columns[name] = c
+		f.Problems = f.Layout.Columns.Problems(f.Mapping)
 	}
 }
 
 func dropColumns(names ...string) func(*facts.Facts) {
 	return func(f *facts.Facts) {
 		for _, name := range names {
-			delete(f.Layout.Shape, name)
+			delete(f.Layout.Columns, name)
 		}
 		f.Columns = slices.DeleteFunc(f.Columns, func(c facts.Column) bool { return slices.Contains(names, c.Name) })
-		f.Problems = f.Layout.Shape.Problems(f.Mapping)
+		f.Problems = f.Layout.Columns.Problems(f.Mapping)
 		*f = facts.WithPlannedColumns(*f)
 	}
 }
@@ -148,7 +149,7 @@ var serverCases = []ruleCase{
 		name: "local commits", rule: rules.AsynchronousCommit, change: func(f *facts.Facts) { f.Server.SynchronousCommit = "local" },
 	}, {
 		name: "the application waits for a standby", rule: rules.MissingStandby, change: func(f *facts.Facts) { f.Standbys.Waiting = []int32{7} },
-		code: problem.StandbyMissing, details: outbox.Standbys{Waiting: []int32{7}}.Details(),
+		code: problem.StandbyMissing, details: postgres.Standbys{Waiting: []int32{7}}.Details(),
 	}, {
 		name: "a relay waits for a standby", rule: rules.MissingStandby, change: func(f *facts.Facts) { f.Standbys = waitingRelay },
 		code: problem.StandbyMissing, severity: rules.Blocking, details: waitingRelay.Details(),
@@ -159,7 +160,7 @@ var serverCases = []ruleCase{
 	},
 }
 
-var waitingRelay = outbox.Standbys{Waiting: []int32{7}, WaitingRelays: []int32{7}}
+var waitingRelay = postgres.Standbys{Waiting: []int32{7}, WaitingRelays: []int32{7}}
 
 var tableCases = []ruleCase{
 	{
@@ -235,7 +236,7 @@ var columnCases = []ruleCase{
 	}, {
 		name: "a column in another spelling", rule: withoutSession(rules.Columns),
 		change: func(f *facts.Facts) {
-			f.Layout.Shape["createdAt"], f.Columns = f.Layout.Shape["created_at"], append(f.Columns, facts.Column{Name: "createdAt"})
+			f.Layout.Columns["createdAt"], f.Columns = f.Layout.Columns["created_at"], append(f.Columns, facts.Column{Name: "createdAt"})
 			dropColumns("created_at")(f)
 		},
 		code: problem.ColumnsMissing, severity: rules.Blocking, details: []string{"created_at"},

@@ -7,8 +7,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -77,7 +77,7 @@ func MissingStandby(f facts.Facts) []Finding {
 	if len(f.Standbys.WaitingRelays) > 0 && commitsSynchronously {
 		severity = Blocking
 	}
-	return []Finding{{Code: problem.StandbyMissing, Severity: severity, Details: f.Standbys.Details(), Message: f.Standbys.Describe(), Advice: outbox.StandbyAdvice}}
+	return []Finding{{Code: problem.StandbyMissing, Severity: severity, Details: f.Standbys.Details(), Message: f.Standbys.Describe(), Advice: postgres.StandbyAdvice}}
 }
 
 // ConnectionLimit is for the user, whose check needs only one connection. A relay meets the limit by itself.

@@ -9,9 +9,9 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 )
 
@@ -42,10 +42,10 @@ func RefusedStatements(ctx context.Context, db *facts.Session, f facts.Facts) (a
 }
 
 func causeOf(f facts.Facts, r facts.Refusal) string {
-	if r.OwnTable != "" && outbox.GuardReason(r.Err) != "" { // The error's text blames another relay.
+	if r.OwnTable != "" && postgres.GuardReason(r.Err) != "" { // The error's text blames another relay.
 		return "a write to table " + f.Own[r.OwnTable].SQL() + " has no effect"
 	}
-	return outbox.Classify(r.Err).Error()
+	return postgres.Classify(r.Err).Error()
 }
 
 // severityOf lets a fleet publish until it needs the statement. The user's check does not wait for that.
@@ -105,7 +105,7 @@ func UntriedStatements(f facts.Facts) []Finding {
 func untried(contention error) []Finding {
 	return []Finding{{
 		Code: problem.StatementRefused, Severity: Warning,
-		Message: "the statements of relays could not be tried: " + outbox.Classify(contention).Error(),
+		Message: "the statements of relays could not be tried: " + postgres.Classify(contention).Error(),
 		Advice:  "check again when no migration locks the table; CREATE INDEX without CONCURRENTLY keeps relays from writing",
 	}}
 }

@@ -7,9 +7,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema/facts"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -48,7 +48,7 @@ func RefusingTriggers(ctx context.Context, db *facts.Session, f facts.Facts) ([]
 	}
 	return []Finding{{
 		Code: problem.StatementRefused, Severity: Warning,
-		Message: "a waiting row cannot be marked as published: " + cmp.Or(outbox.GuardReason(err), outbox.Classify(err).Error()) +
+		Message: "a waiting row cannot be marked as published: " + cmp.Or(postgres.GuardReason(err), postgres.Classify(err).Error()) +
 			". Triggers on that UPDATE: " + list(f.Related.UpdateTriggers),
 		Advice: "let the triggers accept the writes of relays and return NEW; a function that writes to another table needs a grant there, or SECURITY DEFINER",
 	}}, nil
@@ -74,8 +74,8 @@ func untriedTriggers(ctx context.Context, db *facts.Session, f facts.Facts) ([]F
 // writtenRow is the row that the previous check_trial_row.sql has written. xmin tells it from those of other partitions.
 const writtenRow = "ctid = NULLIF(current_setting('relayfleet.trial_row', true), '')::tid AND xmin = pg_current_xact_id_if_assigned()::xid"
 
-func rowTrial(f facts.Facts) []outbox.Read {
-	reads, row := []outbox.Read{outbox.NewRead(f.Render("check_trial_constraints", nil))}, f.Waiting()
+func rowTrial(f facts.Facts) []postgres.Read {
+	reads, row := []postgres.Read{postgres.NewRead(f.Render("check_trial_constraints", nil))}, f.Waiting()
 	for _, write := range rowWrites(f) {
 		var assignments []string
 		for _, column := range slices.Sorted(maps.Keys(write.values)) {
@@ -83,7 +83,7 @@ func rowTrial(f facts.Facts) []outbox.Read {
 				assignments = append(assignments, quoted(column)+" = "+write.values[column])
 			}
 		}
-		reads = append(reads, outbox.NewRead(f.Render("check_trial_row", facts.Fragments{"Condition": row, "Assignments": list(assignments), "State": write.state})))
+		reads = append(reads, postgres.NewRead(f.Render("check_trial_row", facts.Fragments{"Condition": row, "Assignments": list(assignments), "State": write.state})))
 		row = writtenRow
 	}
 	return reads
@@ -99,7 +99,7 @@ type rowWrite struct {
 
 // rowWrites lead a waiting row to the state of a published one that is kept.
 func rowWrites(f facts.Facts) []rowWrite {
-	m, shape, published := f.Mapping, f.Layout.Shape, "NOT ("+f.Unpublished()+")"
+	m, shape, published := f.Mapping, f.Layout.Columns, "NOT ("+f.Unpublished()+")"
 	if m.ByShard() {
 		return []rowWrite{{publishedValues(f), published}}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 )
 
 // SQLFiles are the statements of a session, for review.
@@ -21,7 +22,7 @@ import (
 var SQLFiles embed.FS
 
 var (
-	templates    = outbox.ParseTemplates(SQLFiles)
+	templates    = postgres.ParseTemplates(SQLFiles)
 	sessionSQL   = templates.Render("shards_session", nil)
 	heartbeatSQL = templates.Render("shards_heartbeat", nil)
 	ownersSQL    = templates.Render("shards_owners", nil)
@@ -41,7 +42,7 @@ func KeysOf(t outbox.Table) Keys {
 // Open starts a session on conn, which belongs to it from then on. It has no shards until Balance.
 func Open(ctx context.Context, conn *pgx.Conn, config Config) (*Session, error) {
 	id := int64(rand.Int32()) //nolint:gosec // It must be unique, not secret.
-	s := &Session{config: config, id: id, conn: conn, socket: conn.PgConn().Conn(), isPooled: outbox.IsPooled(conn)}
+	s := &Session{config: config, id: id, conn: conn, socket: conn.PgConn().Conn(), isPooled: postgres.IsPooled(conn)}
 	if err := s.talk(ctx, s.start); err != nil {
 		return nil, err
 	}
@@ -56,7 +57,7 @@ func (s *Session) start(ctx context.Context) error {
 		return err
 	}
 	var acquired bool
-	err = sqlstore.Columns{"now": &s.started, "acquired": &acquired, "idle_timeout": nil}.ScanOne(result)
+	err = sqlstore.ScanTargets{"now": &s.started, "acquired": &acquired, "idle_timeout": nil}.ScanOne(result)
 	if err == nil && !acquired {
 		return errors.New("the session id is already in use")
 	}
@@ -88,7 +89,7 @@ func (s *Session) End() {
 		_ = s.socket.Close()
 		return
 	}
-	defer time.AfterFunc(outbox.ReleaseTimeout, func() { _ = s.socket.Close() }).Stop()
+	defer time.AfterFunc(postgres.ReleaseTimeout, func() { _ = s.socket.Close() }).Stop()
 	s.talking.Lock()
 	defer s.talking.Unlock()
 	s.close(context.Background())
@@ -97,7 +98,7 @@ func (s *Session) End() {
 // close requires talking.
 func (s *Session) close(ctx context.Context) {
 	s.ended.Store(true)
-	outbox.Release(ctx, s.conn)
+	postgres.Release(ctx, s.conn)
 	_ = s.socket.Close()
 }
 
@@ -108,7 +109,7 @@ type Owners struct {
 }
 
 // ReadOwners lists the relays that want shards, and the shards that have an owner.
-func ReadOwners(ctx context.Context, q outbox.Querier, keys Keys) (Owners, error) {
+func ReadOwners(ctx context.Context, q postgres.Querier, keys Keys) (Owners, error) {
 	result, err := q.Query(ctx, ownersSQL, pgx.StrictNamedArgs{"member_key": keys.Member, "shard_key": keys.Shard})
 	if err != nil {
 		return Owners{}, err

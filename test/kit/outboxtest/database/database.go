@@ -18,6 +18,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 	"github.com/relayfleet/relayfleet/test/kit/volume"
@@ -135,17 +136,17 @@ func (d Database) Connect(t testing.TB, role string) *pgx.Conn {
 }
 
 // Config is the relay's configuration for this database.
-func (d Database) Config() outbox.Config {
-	return outbox.Config{Database: settings.Database{URIFile: d.URIFile, TLS: settings.TLS{CAFile: d.Server.CAFile()}}}
+func (d Database) Config() postgres.Config {
+	return postgres.Config{Database: settings.Database{URIFile: d.URIFile, TLS: settings.TLS{CAFile: d.Server.CAFile()}}}
 }
 
 // Open opens it as the relay does, until the test ends.
-func (d Database) Open(t testing.TB) *outbox.DB { return Open(t, d.Config()) }
+func (d Database) Open(t testing.TB) *postgres.DB { return Open(t, d.Config()) }
 
 // Open opens a database until the test ends.
-func Open(t testing.TB, config outbox.Config) *outbox.DB {
+func Open(t testing.TB, config postgres.Config) *postgres.DB {
 	t.Helper()
-	db, err := outbox.Open(config)
+	db, err := postgres.Open(config)
 	require.NoError(t, err)
 	t.Cleanup(db.Close)
 	return db

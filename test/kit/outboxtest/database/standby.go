@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
@@ -26,7 +26,7 @@ func RequireStandbys(t testing.TB, server *pgserver.Server, names string) {
 	conn, err := server.Connect(ctx, "postgres")
 	require.NoError(t, err)
 	defer conn.Close(ctx)
-	for _, sql := range []string{"ALTER SYSTEM SET synchronous_standby_names = " + outbox.Literal(names), "SELECT pg_reload_conf()"} {
+	for _, sql := range []string{"ALTER SYSTEM SET synchronous_standby_names = " + postgres.Literal(names), "SELECT pg_reload_conf()"} {
 		_, err = conn.Exec(ctx, sql)
 		require.NoError(t, err)
 	}

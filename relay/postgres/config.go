@@ -1,0 +1,63 @@
+package postgres
+
+import (
+	"cmp"
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/secret"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+// Config is the user's database settings plus the limits that the calling command chooses.
+type Config struct {
+	settings.Database
+
+	// ApplicationName appears in pg_stat_activity.
+	ApplicationName string
+	MaxConnections  int32
+	// StatementTimeout and LockTimeout are set on the server, so that it gives up before the relay does.
+	StatementTimeout, LockTimeout time.Duration
+	// Lease, if set, limits how long the server keeps a transaction whose client has gone silent; see stalled.go.
+	Lease time.Duration
+	// MaxAnswerBytes limits one query result. Its default exceeds the default request limit of a Kafka broker.
+	MaxAnswerBytes int
+	// ByShard changes the advice about a pooler in transaction mode, which claims by shard cannot use.
+	ByShard bool
+
+	// distance is shared by the connections of one DB.
+	distance *distance
+	// cloud is nil unless Identity is set.
+	cloud *secret.Identity
+	// relayID is in the advisory lock that marks each connection of one DB.
+	relayID int32
+}
+
+// connectTimeout applies to each address of a host.
+const connectTimeout = 5 * time.Second
+
+func (c Config) withDefaults() Config {
+	c.Database = c.WithDefaults()
+	c.ApplicationName = cmp.Or(c.ApplicationName, "relayfleet")
+	c.MaxConnections = cmp.Or(c.MaxConnections, 8)
+	c.StatementTimeout = cmp.Or(c.StatementTimeout, 5*time.Second)
+	c.LockTimeout = cmp.Or(c.LockTimeout, 2*time.Second)
+	c.MaxAnswerBytes = cmp.Or(c.MaxAnswerBytes, 128<<20)
+	c.distance, c.cloud = &distance{}, secret.NewIdentity(c.Identity)
+	c.relayID = rand.Int32() //nolint:gosec // It must be unique, not secret.
+	return c
+}
+
+func (c Config) validate() error {
+	if c.MaxConnections < 1 || min(c.StatementTimeout, c.LockTimeout) < time.Millisecond {
+		return errors.New("the pool size and the timeouts must be positive")
+	}
+	return c.Validate()
+}
+
+// strengths orders the TLS modes from weakest to strongest.
+var strengths = []settings.TLSMode{settings.TLSDisable, settings.TLSRequire, settings.TLSVerifyCA, settings.TLSVerifyFull}
+
+func strength(mode settings.TLSMode) int { return slices.Index(strengths, mode) }

@@ -1,0 +1,201 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strconv"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/secret"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+// credentials are the files' content at one moment.
+type credentials struct {
+	uri string
+	tls secret.TLSFiles
+}
+
+// Refresh reloads the credential files and renews cloud credentials; call it every few seconds. If changed credentials work, existing
+// connections are closed as they become idle. Otherwise it returns the error and keeps the current credentials.
+// Unchanged files cause no connection, so nil does not mean that the database is reachable.
+func (db *DB) Refresh(ctx context.Context) error {
+	err := cmp.Or(secretProblem(db.config.cloud.Renew(ctx)), db.reloadCredentials(ctx))
+	if db.hasReplacedCredentials.Swap(false) {
+		db.pool.Reset()
+	}
+	if err != nil {
+		return fmt.Errorf("refresh credentials: %w", err)
+	}
+	return nil
+}
+
+// beforeConnect gives a new connection the newest credentials that have worked.
+func (db *DB) beforeConnect(ctx context.Context, connection *pgx.ConnConfig) error {
+	err := db.reloadCredentials(ctx)
+	use := db.rotation.InUse()
+	if use == nil {
+		return err
+	}
+	*connection = *use.Copy()
+	guardCancels(&connection.Config)
+	return db.config.signLogin(ctx, &connection.Config)
+}
+
+// reloadCredentials switches to the credentials in the files if they have changed and work. Files that have failed are parsed
+// and tested each time, because the driver may also read files of its own, such as .pgpass.
+func (db *DB) reloadCredentials(ctx context.Context) error {
+	found, err := db.config.readCredentials()
+	if err != nil {
+		return err
+	}
+	isReplaced, err := db.rotation.Reload(found, 0, func(*pgx.ConnConfig) (*pgx.ConnConfig, error) {
+		connection, err := db.config.connection(found)
+		if err != nil {
+			return nil, err
+		}
+		return connection, db.testConnection(ctx, connection)
+	})
+	if isReplaced {
+		db.hasReplacedCredentials.Store(true)
+	}
+	return err
+}
+
+func (db *DB) testConnection(ctx context.Context, connection *pgx.ConnConfig) error {
+	connection = connection.Copy()
+	if err := db.config.signLogin(ctx, &connection.Config); err != nil {
+		return err
+	}
+	conn, err := pgx.ConnectConfig(ctx, connection)
+	if err != nil {
+		return db.Classify(err)
+	}
+	CloseSession(ctx, conn)
+	return nil
+}
+
+func (c Config) readCredentials() (credentials, error) {
+	uri, err := c.loadURI()
+	if err != nil {
+		return credentials{}, err
+	}
+	if c.URLDecidesTLS() {
+		c.TLS = filesInURL(uri) // The driver reads them itself. They are read here to notice a rotation.
+	}
+	var files secret.Reader
+	found := credentials{uri: uri, tls: files.ReadTLS(c.TLS)}
+	return found, secretProblem(files.Err())
+}
+
+// readFile reads the URI or one of its parts.
+func readFile(detail, description, path string, trim func(string) string) (string, error) {
+	content, err := secret.ReadFile(path, trim)
+	if err != nil {
+		return "", &problem.Problem{Code: problem.CredentialsMissing, Details: []string{detail}, Err: fmt.Errorf("read %s: %w", description, err)}
+	}
+	return content, nil
+}
+
+// connection builds the driver's configuration.
+func (c Config) connection(found credentials) (*pgx.ConnConfig, error) {
+	parse := c.parseWithTLSSettings
+	if c.URLDecidesTLS() {
+		parse = c.parseAsPsql
+	}
+	parsed, err := parse(found)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.requireOneHostForIdentity(parsed); err != nil {
+		return nil, err
+	}
+	c.setSession(parsed)
+	c.limitMemory(parsed)
+	return parsed, nil
+}
+
+func (c Config) parseWithTLSSettings(found credentials) (*pgx.ConnConfig, error) {
+	parsed, mode, err := c.readURI(found.uri)
+	if err != nil {
+		return nil, err
+	}
+	if c.TLS.Mode == settings.TLSDisable && parsed.RequireAuth == "" {
+		parsed.RequireAuth = noCleartextPassword
+	}
+	c.TLS.Mode = mode
+	return parsed, c.setTLS(parsed, found)
+}
+
+// noCleartextPassword refuses cleartext authentication, which a man in the middle could request.
+const noCleartextPassword = "!password"
+
+// limitMemory limits how much memory a server can make the driver use.
+func (c Config) limitMemory(parsed *pgx.ConnConfig) {
+	parsed.BuildFrontend = c.frontend
+	parsed.OnNotification = discardNotification
+}
+
+// discardNotification keeps the driver from buffering notifications.
+func discardNotification(*pgconn.PgConn, *pgconn.Notification) {}
+
+// setTLS replaces the driver's TLS configuration for every host. Unix sockets do not support TLS.
+func (c Config) setTLS(parsed *pgx.ConnConfig, found credentials) error {
+	shared, err := found.tls.Config(c.TLS.Mode)
+	if err != nil {
+		return secretProblem(err)
+	}
+	if parsed.SSLNegotiation == "direct" {
+		shared.NextProtos = []string{"postgresql"}
+	}
+	named := hosts(parsed)
+	for _, host := range named {
+		if host.TLSConfig = nil; c.TLS.Mode == settings.TLSDisable {
+			continue
+		}
+		if network, _ := pgconn.NetworkAddress(host.Host, host.Port); network == "unix" {
+			return &problem.Problem{Code: problem.TLSTooWeak, Err: fmt.Errorf(
+				"the host in the connection URI is a Unix socket, which does not support %s: set database.tls.mode to Disable and remove sslmode", c.TLS.Mode)}
+		}
+		host.TLSConfig = shared.Clone()
+		host.TLSConfig.ServerName = host.Host
+	}
+	parsed.TLSConfig, parsed.Fallbacks = named[0].TLSConfig, named[1:]
+	return nil
+}
+
+// requireOneHostForIdentity is needed because a token is for one host, and the driver has one password for all.
+func (c Config) requireOneHostForIdentity(parsed *pgx.ConnConfig) error {
+	if c.Identity != nil && len(hosts(parsed)) > 1 {
+		return &problem.Problem{Code: problem.CredentialsInvalid, Details: []string{problem.DetailIdentity}, Err: errors.New(
+			"database.identity needs a URI with one host: use the cluster's writer endpoint")}
+	}
+	return nil
+}
+
+// signLogin gives one connection a new token as its password, if the login is that of a cloud identity.
+func (c Config) signLogin(ctx context.Context, connection *pgconn.Config) error {
+	if c.cloud == nil {
+		return nil
+	}
+	credentials, err := c.cloud.Credentials(ctx)
+	if err != nil {
+		return secretProblem(err)
+	}
+	connection.Password, err = credentials.DatabasePassword(ctx, net.JoinHostPort(connection.Host, strconv.Itoa(int(connection.Port))), connection.User)
+	return err
+}
+
+// secretProblem removes the code from the text of an error of package secret, because no error of the database starts with one.
+func secretProblem(err error) error {
+	if p, ok := errors.AsType[*problem.Problem](err); ok {
+		return &problem.Problem{Code: p.Code, Details: p.Details, Err: p.Err}
+	}
+	return err
+}

@@ -1,0 +1,208 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/secret"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+// DB is a small connection pool whose credential files may appear late and change.
+//
+// New credentials replace working ones only after a test connection succeeds, so a missing, empty or wrong file
+// does not interrupt the relay.
+type DB struct {
+	config Config
+	pool   *pgxpool.Pool
+	// settingsSQL starts every transaction behind a pooler in transaction mode.
+	settingsSQL string
+	turns       turns
+	latestError atomic.Pointer[pgconn.PgError]
+	// commitWaits: a commit that Flush has given up on was waiting for a synchronous standby.
+	commitWaits atomic.Bool
+
+	// rotation has the credentials in use, which any connection attempt may replace.
+	rotation secret.Rotation[credentials, pgx.ConnConfig]
+	// hasReplacedCredentials means that the pool may hold connections made with previous credentials.
+	hasReplacedCredentials atomic.Bool
+}
+
+// Open validates the configuration. It does not connect, and reads files only to check a URL from the command line.
+func Open(config Config) (*DB, error) {
+	config = config.withDefaults()
+	if err := config.validate(); err != nil {
+		return nil, fmt.Errorf("open outbox: %w", err)
+	}
+	if err := config.checkURL(); err != nil {
+		return nil, err
+	}
+	// The pool requires a parsed configuration; beforeConnect replaces this placeholder.
+	parsed, err := pgxpool.ParseConfig("postgres://unused@localhost/unused")
+	if err != nil {
+		return nil, fmt.Errorf("open outbox: %w", errors.New("the environment's PG variables cannot be used"))
+	}
+	db := &DB{config: config, settingsSQL: config.settingsSQL(config.sessionSettings())}
+	parsed.MaxConns = config.MaxConnections
+	parsed.BeforeConnect = db.beforeConnect
+	parsed.BeforeClose = func(conn *pgx.Conn) { Release(context.Background(), conn) }
+	parsed.PingTimeout = config.StatementTimeout
+	parsed.MaxConnLifetimeJitter = time.Minute
+	closeSpareConnections(parsed)
+	if db.pool, err = pgxpool.NewWithConfig(context.Background(), parsed); err != nil {
+		return nil, fmt.Errorf("open outbox: %w", err)
+	}
+	return db, nil
+}
+
+// Close waits for running statements and closes all connections.
+func (db *DB) Close() { db.pool.Close() }
+
+// Pool returns the connection pool.
+func (db *DB) Pool() *pgxpool.Pool { return db.pool }
+
+// StatementTimeout is Config.StatementTimeout.
+func (db *DB) StatementTimeout() time.Duration { return db.config.StatementTimeout }
+
+// Pooling is Config.Pooling.
+func (db *DB) Pooling() settings.Pooling { return db.config.Pooling }
+
+// Connect opens a connection outside the pool, with the current credentials. The caller closes it.
+//
+// Such a session holds locks until the server's idle timeout ends it, so it sends each request as one message. The server
+// stops that timeout when the first message of a request has arrived, and would wait for the others without a limit.
+func (db *DB) Connect(ctx context.Context) (*pgx.Conn, error) {
+	return db.ConnectToListen(ctx, nil)
+}
+
+// ConnectToListen is Connect for a session that receives notifications. A nil handler discards them.
+func (db *DB) ConnectToListen(ctx context.Context, onNotification pgconn.NotificationHandler) (*pgx.Conn, error) {
+	parsed := &pgx.ConnConfig{}
+	if err := db.beforeConnect(ctx, parsed); err != nil {
+		return nil, err
+	}
+	if parsed.OnNotification = onNotification; onNotification == nil {
+		parsed.OnNotification = discardNotification
+	}
+	parsed.DefaultQueryExecMode = pgx.QueryExecModeSimpleProtocol
+	parsed.RuntimeParams["standard_conforming_strings"] = "on" // The driver quotes arguments only with this setting.
+	conn, err := pgx.ConnectConfig(ctx, parsed)
+	if err != nil {
+		return nil, db.Classify(err)
+	}
+	return conn, nil
+}
+
+// Reconnect closes all connections as they become idle, so that new ones find the primary after a failover.
+func (db *DB) Reconnect() { db.pool.Reset() }
+
+// HandleError classifies a statement's error, and resets the pool after a failover. Call it for every such error.
+func (db *DB) HandleError(err error) error {
+	p := db.Classify(err)
+	server, isFromServer := errors.AsType[*pgconn.PgError](err)
+	if isFromServer {
+		db.latestError.Store(server)
+	}
+	if p.Code == problem.ReadOnly || p.Code == problem.PoolingMismatch || (isFromServer && p.Code == problem.Unreachable) {
+		db.Reconnect()
+	}
+	return p
+}
+
+// Identity is what a login is on the server.
+type Identity struct{ Role, Database string }
+
+// Identify connects and asks the server.
+func (db *DB) Identify(ctx context.Context) (id Identity, err error) {
+	if err := db.pool.QueryRow(ctx, templates.Render("create_identity", nil)).Scan(&id.Role, &id.Database); err != nil {
+		return id, db.HandleError(err)
+	}
+	return id, nil
+}
+
+const (
+	// The pool's check reverses the order in which it hands out connections, so spareAfter must be shorter than its period.
+	spareAfter      = 7 * time.Second
+	closeSpareEvery = 10 * time.Second
+	// pingAfter is longer than the polls of an idle relay, whose first event would wait for the ping.
+	pingAfter = 3 * time.Second
+	// busyWait is about what a new connection takes, with the statements that it has to prepare.
+	busyWait = 10 * time.Millisecond
+)
+
+func closeSpareConnections(c *pgxpool.Config) {
+	c.MaxConnIdleTime, c.HealthCheckPeriod = spareAfter, closeSpareEvery
+	c.ShouldPing = func(_ context.Context, p pgxpool.ShouldPingParams) bool { return p.IdleDuration > pingAfter }
+}
+
+// turns counts the callers of Acquire that have a connection, or are getting one.
+type turns struct {
+	mu    sync.Mutex
+	taken int32
+	// ended is closed when a turn ends.
+	ended chan struct{}
+}
+
+// Acquire takes a connection of the pool. If all are busy it waits briefly for one before it opens another, so that
+// short statements share one connection.
+func (db *DB) Acquire(ctx context.Context) (conn *pgxpool.Conn, release func(), err error) {
+	db.takeTurn()
+	if conn, err = db.pool.Acquire(ctx); err != nil {
+		db.turns.end()
+		return nil, nil, err
+	}
+	return conn, func() { conn.Release(); db.turns.end() }, nil
+}
+
+func (db *DB) takeTurn() {
+	var timeout <-chan time.Time
+	for {
+		ended := db.turns.take(max(1, db.pool.Stat().TotalConns()))
+		if ended == nil {
+			return
+		}
+		if timeout == nil {
+			timeout = time.After(busyWait)
+		}
+		select {
+		case <-ended:
+		case <-timeout:
+			db.turns.take(math.MaxInt32)
+			return
+		}
+	}
+}
+
+// take returns nil if fewer than limit turns were taken, and otherwise a channel to wait on.
+func (t *turns) take(limit int32) <-chan struct{} {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.taken < limit {
+		t.taken++
+		return nil
+	}
+	if t.ended == nil {
+		t.ended = make(chan struct{})
+	}
+	return t.ended
+}
+
+func (t *turns) end() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.taken--
+	if t.ended != nil {
+		close(t.ended)
+		t.ended = nil
+	}
+}

@@ -1,0 +1,94 @@
+package postgres_test
+
+import (
+	"context"
+	"regexp"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
+	"github.com/relayfleet/relayfleet/relay/outbox/rows"
+	"github.com/relayfleet/relayfleet/relay/outbox/schema"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/relay/postgres"
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
+)
+
+// behindProxy returns a table, and a DB that reaches it through the proxy.
+func behindProxy(t *testing.T, preset settings.Preset) (*outboxtest.Outbox, *postgres.DB, *testnet.Proxy) {
+	o, proxy := outboxtest.NewOutbox(t, preset), testnet.NewProxy(t, database.Server.Address())
+	o.WriteURI(t, proxy.URI(o.URI(o.Role)))
+	return o, o.Open(t), proxy
+}
+
+func checkerOf(o *outboxtest.Outbox, db *postgres.DB) *schema.Checker {
+	c := o.StoreConfig
+	return schema.New(db, c.Table, c.Mapping, schema.Use{Order: c.Order, Retention: c.Retention})
+}
+
+// A health check may take 10 s, which is 33 round trips of 300 ms. The counts include logins with TLS and SCRAM.
+func TestStartTakesFewRoundTrips(t *testing.T) {
+	for _, preset := range []settings.Preset{settings.PresetQueue, settings.PresetRelayfleet} {
+		t.Run(string(preset), func(t *testing.T) {
+			t.Parallel()
+			o, db, proxy := behindProxy(t, preset)
+			o.Insert("a1")
+			config := o.StoreConfig
+			claims := rows.Config(config).ClaimedUntil
+			if config.Mapping.ByShard() {
+				claims = shards.Config(config).ClaimedUntil
+			}
+			owner := ownership.New(db, ownership.Config{Table: o.Table, Claims: claims})
+			defer owner.End(t.Context())
+			config.QueueOwnershipCheck = owner.QueueCheck
+			var store outboxtest.Store
+			if config.Mapping.ByShard() {
+				byShard, err := shards.New(db, shards.Config(config))
+				require.NoError(t, err)
+				defer byShard.End()
+				store = byShard
+			} else {
+				inRows, err := rows.New(db, rows.Config(config))
+				require.NoError(t, err)
+				store = inRows
+			}
+			step := func(name string, most int, run func()) {
+				before := proxy.RoundTrips()
+				run()
+				t.Logf("%s: %d round trips", name, proxy.RoundTrips()-before)
+				assert.LessOrEqual(t, proxy.RoundTrips()-before, most, name)
+			}
+			step("connect and check", 25, func() { require.NoError(t, checkerOf(o, db).Check(t.Context())) })
+			step("own the table", 20, func() { require.NoError(t, owner.Keep(t.Context())) })
+			step("claim the first event", 30, func() { require.Equal(t, "a1", outboxtest.Names(outboxtest.NewRelay(t, store).Claim())) })
+			step("all checks", 38, func() {
+				_, err := checkerOf(o, db).CheckAll(t.Context())
+				require.NoError(t, err)
+			})
+		})
+	}
+}
+
+func TestTimeoutNamesTheDistance(t *testing.T) {
+	t.Parallel()
+	o, db, proxy := behindProxy(t, settings.PresetQueue)
+	proxy.Delay(60*time.Millisecond, 0)
+	ctx, cancel := context.WithTimeout(t.Context(), 1500*time.Millisecond) // The check takes more than 13 round trips.
+	defer cancel()
+	err := checkerOf(o, db).Check(ctx)
+	requireCode(t, problem.Unreachable, err)
+	named := regexp.MustCompile(`distance: a round trip to the database took (\d+) ms`).FindAllStringSubmatch(db.HandleError(err).Error(), -1)
+	require.Len(t, named, 1, err.Error())
+	milliseconds, _ := strconv.Atoi(named[0][1])
+	require.GreaterOrEqual(t, milliseconds, 120)
+	require.NotContains(t, db.HandleError(context.Canceled).Error(), "distance")
+	require.NotContains(t, o.Open(t).HandleError(context.DeadlineExceeded).Error(), "distance", "this DB has measured nothing")
+}

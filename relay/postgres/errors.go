@@ -1,0 +1,263 @@
+package postgres
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/relayfleet/relayfleet/relay/problem"
+)
+
+// Classify returns the Problem for an error of this package or its subpackages, and nil for nil.
+func Classify(err error) *problem.Problem {
+	if err == nil {
+		return nil
+	}
+	if p, ok := errors.AsType[*problem.Problem](err); ok {
+		return &problem.Problem{Code: p.Code, Details: p.Details, Overload: p.Overload, Err: withExplanation(withoutConfig(err))}
+	}
+	err = withExplanation(withoutConfig(err))
+	if code(err) == problem.TLSFailed {
+		return tlsProblem(err)
+	}
+	return &problem.Problem{Code: code(err), Overload: isOverload(err), Err: err}
+}
+
+func tlsProblem(err error) *problem.Problem {
+	if lacksSubjectAltName(err) {
+		return &problem.Problem{Code: problem.TLSFailed, Details: []string{problem.DetailNoSubjectAltName}, Err: noSubjectAltNameError{err}}
+	}
+	return &problem.Problem{Code: problem.TLSFailed, Err: fmt.Errorf("%w (the stricter of database.tls.mode and a URI's sslmode applies)", err)}
+}
+
+// noSubjectAltNameError replaces Go's message, which reads as if the host were wrong.
+type noSubjectAltNameError struct{ cause error }
+
+func (e noSubjectAltNameError) Unwrap() error { return e.cause }
+
+func (noSubjectAltNameError) Error() string {
+	return "the database's certificate has no subject alternative name, and a Common Name is not enough: " +
+		"reissue it with one, or use database.tls.mode VerifyCA and no stricter sslmode"
+}
+
+func lacksSubjectAltName(err error) bool {
+	mismatch, ok := errors.AsType[x509.HostnameError](err)
+	return ok && mismatch.Certificate != nil && len(mismatch.Certificate.DNSNames)+len(mismatch.Certificate.IPAddresses) == 0
+}
+
+// withoutConfig unwraps a ConnectError, whose fields include the password.
+func withoutConfig(err error) error {
+	if connect, ok := errors.AsType[*pgconn.ConnectError](err); ok {
+		return withoutTLSFallback(connect)
+	}
+	return err
+}
+
+// code prefers a server error to a network error: with several hosts, the host that responded tells more.
+func code(err error) problem.Code {
+	var server *pgconn.PgError
+	switch {
+	case errors.As(err, &server) && server.Code == protocolViolation && strings.Contains(server.Message, "startup parameter"):
+		return problem.CredentialsInvalid // A pooler, in any mode, refuses a parameter of the URI and names it.
+	case errors.As(err, &server) && strings.HasPrefix(server.Code, accessRuleViolation) && strings.Contains(server.Where, "PL/"):
+		return problem.StatementRefused // The missing grant, table or column is one that a trigger needs, not the outbox's.
+	case errors.As(err, &server):
+		return codeOfState(server.Code)
+	case errors.Is(err, pgconn.ErrReadOnlyConnection):
+		return problem.ReadOnly
+	case strings.Contains(err.Error(), refusedPassword):
+		return problem.TLSTooWeak
+	case isTLS(err):
+		return problem.TLSFailed
+	case isNetwork(err):
+		return problem.Unreachable
+	}
+	return problem.DatabaseFailed
+}
+
+const protocolViolation, accessRuleViolation = "08P01", "42"
+
+// codesBySQLState maps an SQLSTATE, or its two-character class, to a code. The full SQLSTATE takes precedence.
+var codesBySQLState = map[string]problem.Code{
+	"08":    problem.Unreachable,          // connection exception
+	"26000": problem.PoolingMismatch,      // no such prepared statement: it was made in another session
+	"42P05": problem.PoolingMismatch,      // there is such a prepared statement: another connection made it in this session
+	"28":    problem.AuthenticationFailed, // 28P01 wrong password, 28000 no entry in pg_hba.conf
+	"3D000": problem.DatabaseMissing,
+	"25006": problem.ReadOnly, // read_only_sql_transaction
+	"57P01": problem.Unreachable,
+	"57P02": problem.Unreachable,
+	"57P03": problem.Unreachable, // the server is shutting down, has crashed, or is starting up
+	"57P05": problem.Unreachable, // idle_session_timeout
+	"3F000": problem.TableMissing,
+	"42P01": problem.TableMissing,
+	"42703": problem.ColumnsMissing,
+	"42804": problem.ColumnsMistyped, // datatype_mismatch
+	"42846": problem.ColumnsMistyped, // cannot_coerce
+	"42883": problem.ColumnsMistyped, // no such operator or function for these types
+	"22P02": problem.ColumnsMistyped, // a value that the type cannot take, such as a status of an enum
+	"42501": problem.PermissionDenied,
+}
+
+func isOverload(err error) bool {
+	const canceled, insufficientResources = "57014", "53"
+	server, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && (server.Code == canceled || strings.HasPrefix(server.Code, insufficientResources))
+}
+
+func codeOfState(state string) problem.Code {
+	if code, ok := codesBySQLState[state]; ok {
+		return code
+	}
+	if code, ok := codesBySQLState[state[:min(2, len(state))]]; ok {
+		return code
+	}
+	return problem.DatabaseFailed
+}
+
+// refusedTLS is the driver's message for a server without TLS. The error has no type; a test pins the text.
+const refusedTLS = "server refused TLS connection"
+
+// refusedPassword is the driver's message when a server violates noCleartextPassword.
+const refusedPassword = `requirement "` + noCleartextPassword + `" failed`
+
+func isTLS(err error) bool {
+	var (
+		authority x509.UnknownAuthorityError
+		host      x509.HostnameError
+		invalid   x509.CertificateInvalidError
+		verify    *tls.CertificateVerificationError
+		record    tls.RecordHeaderError
+		alert     tls.AlertError
+		op        *net.OpError
+	)
+	if errors.As(err, &op) && op.Op == "remote error" {
+		return true // The server's alert, which has no type of its own.
+	}
+	return errors.As(err, &authority) || errors.As(err, &host) || errors.As(err, &invalid) ||
+		errors.As(err, &verify) || errors.As(err, &record) || errors.As(err, &alert) ||
+		strings.Contains(err.Error(), refusedTLS)
+}
+
+func isNetwork(err error) bool {
+	var network net.Error
+	for _, broken := range []error{
+		io.EOF, io.ErrUnexpectedEOF, net.ErrClosed, pgconn.ErrConnClosed, context.DeadlineExceeded, context.Canceled,
+	} {
+		if errors.Is(err, broken) {
+			return true
+		}
+	}
+	return errors.As(err, &network) || pgconn.Timeout(err)
+}
+
+// classesWithoutData are the SQLSTATE classes whose details and hints speak of objects, settings and sessions. Others quote
+// rows, as "Failing row contains ..." does.
+var classesWithoutData = []string{"08", "0A", "25", "28", "3D", "3F", "40", "42", "53", "55", "57", "58"}
+
+// explainedError adds the server's detail and hint, which the driver's text omits.
+type explainedError struct {
+	cause       error
+	explanation string
+}
+
+func (e explainedError) Error() string { return e.cause.Error() + e.explanation }
+func (e explainedError) Unwrap() error { return e.cause }
+
+// withExplanation leaves an error with a context alone: a user's function can raise any code with any text.
+func withExplanation(err error) error {
+	server, ok := errors.AsType[*pgconn.PgError](err)
+	if _, isExplained := errors.AsType[explainedError](err); !ok || isExplained || server.Where != "" {
+		return err
+	}
+	if !slices.ContainsFunc(classesWithoutData, func(class string) bool { return strings.HasPrefix(server.Code, class) }) {
+		return err
+	}
+	var explanation string
+	if server.Detail != "" {
+		explanation += " DETAIL: " + server.Detail
+	}
+	if server.Hint != "" {
+		explanation += " HINT: " + server.Hint
+	}
+	if explanation == "" {
+		return err
+	}
+	return explainedError{err, strings.ReplaceAll(explanation, "\n", " ")}
+}
+
+// HasMet says whether the latest error that the server has given to HandleError is the same as err.
+func (db *DB) HasMet(err error) bool {
+	server, ok := errors.AsType[*pgconn.PgError](err)
+	latest := db.latestError.Load()
+	return ok && latest != nil && latest.Code == server.Code && latest.Message == server.Message
+}
+
+// farAway is the round-trip time from which distance is a likely cause of timeouts: a start takes dozens of round trips.
+const farAway = 100 * time.Millisecond
+
+// distance is the round-trip time to the database, as the latest login has measured it.
+type distance struct{ nanoseconds atomic.Int64 }
+
+func (d *distance) roundTrip() time.Duration { return time.Duration(d.nanoseconds.Load()) }
+
+// measure times the first response of a login. The driver asks for the reader just before it sends the first request.
+func (d *distance) measure(responses io.Reader) io.Reader {
+	return &loginTimer{Reader: responses, distance: d, started: time.Now()}
+}
+
+type loginTimer struct {
+	io.Reader
+	distance *distance
+	// started is zero after the first response.
+	started time.Time
+}
+
+func (t *loginTimer) Read(p []byte) (int, error) {
+	n, err := t.Reader.Read(p)
+	if n > 0 && !t.started.IsZero() {
+		t.distance.nanoseconds.Store(int64(time.Since(t.started)))
+		t.started = time.Time{}
+	}
+	return n, err
+}
+
+// farError is a timeout while the database is far away.
+type farError struct {
+	cause     error
+	roundTrip time.Duration
+}
+
+func (e farError) Unwrap() error { return e.cause }
+
+func (e farError) Error() string {
+	return fmt.Sprintf("%v (the likely cause is the distance: a round trip to the database took %d ms; run relays closer to it)",
+		e.cause, e.roundTrip.Milliseconds())
+}
+
+// Classify is the function Classify, but a timeout names the round-trip time if that is long.
+func (db *DB) Classify(err error) *problem.Problem {
+	p, roundTrip := Classify(err), db.config.distance.roundTrip()
+	if p != nil && p.Code == problem.AuthenticationFailed {
+		db.config.cloud.Refused()
+	}
+	if p == nil || roundTrip < farAway {
+		return p
+	}
+	_, isNamed := errors.AsType[farError](err)
+	isTimeout := errors.Is(err, context.DeadlineExceeded) || pgconn.Timeout(err) && !errors.Is(err, context.Canceled)
+	if isTimeout && !isNamed {
+		p.Err = farError{p.Err, roundTrip}
+	}
+	return p
+}

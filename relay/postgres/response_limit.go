@@ -1,0 +1,129 @@
+package postgres
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"io"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+)
+
+// Limits on server messages. The driver accepts any length up to a gigabyte and buffers unsolicited messages.
+const (
+	// maxNoticeBytes limits an error or a notice, which a user's trigger may raise.
+	maxNoticeBytes = 1 << 20
+	// maxOtherBytes limits all other messages except rows, as libpq does.
+	maxOtherBytes = 30_000
+	// maxParameters is how many parameters a server may report; PostgreSQL has 15.
+	maxParameters = 200
+)
+
+// ErrResponseTooLarge means that a response exceeded a limit and the connection was closed. A single row can cause it.
+var ErrResponseTooLarge = errors.New("response from PostgreSQL exceeds the size limit")
+
+// responseLimiter passes the server's messages through, and fails with ErrResponseTooLarge when one exceeds a limit.
+type responseLimiter struct {
+	source io.Reader
+	// maxRowBytes limits the total size of the rows in one response.
+	maxRowBytes int
+
+	// The current message: the header bytes read so far, its kind, and the number of body bytes still to come.
+	header    []byte
+	kind      byte
+	remaining int
+	// rowBytes counts the rows of the current response.
+	rowBytes int
+	// parameter is the ParameterStatus message being read; parameters are the names seen so far.
+	parameter  []byte
+	parameters map[string]bool
+	err        error
+}
+
+func (c Config) frontend(r io.Reader, w io.Writer) *pgproto3.Frontend {
+	return pgproto3.NewFrontend(newResponseLimiter(c.distance.measure(r), c.MaxAnswerBytes), w)
+}
+
+func newResponseLimiter(r io.Reader, limit int) *responseLimiter {
+	return &responseLimiter{source: r, maxRowBytes: limit, parameters: map[string]bool{}}
+}
+
+func (l *responseLimiter) Read(p []byte) (int, error) {
+	if l.err != nil {
+		return 0, l.err
+	}
+	n, err := l.source.Read(p)
+	if l.err = l.scan(p[:n]); l.err != nil {
+		return 0, l.err
+	}
+	return n, err
+}
+
+// Message types of the PostgreSQL protocol.
+const (
+	kindRow       = 'D'
+	kindError     = 'E'
+	kindNotice    = 'N'
+	kindParameter = 'S'
+	kindReady     = 'Z'
+)
+
+// scan tracks message boundaries, which may fall anywhere in p.
+func (l *responseLimiter) scan(p []byte) error {
+	const headerBytes = 5
+	for len(p) > 0 {
+		if l.remaining > 0 {
+			n := min(l.remaining, len(p))
+			if l.kind == kindParameter {
+				l.parameter = append(l.parameter, p[:n]...)
+			}
+			l.remaining, p = l.remaining-n, p[n:]
+		} else {
+			n := min(headerBytes-len(l.header), len(p))
+			l.header, p = append(l.header, p[:n]...), p[n:]
+			if len(l.header) < headerBytes {
+				return nil
+			}
+			// The length includes its own four bytes. The driver rejects a smaller one.
+			l.kind, l.remaining = l.header[0], max(0, int(binary.BigEndian.Uint32(l.header[1:]))-4)
+			l.header = l.header[:0]
+			if err := l.checkSize(); err != nil {
+				return err
+			}
+		}
+		if l.remaining == 0 && l.kind == kindParameter {
+			if err := l.countParameter(); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (l *responseLimiter) checkSize() error {
+	limit := maxOtherBytes
+	switch l.kind {
+	case kindRow:
+		l.rowBytes += l.remaining
+		limit = l.maxRowBytes - l.rowBytes + l.remaining
+	case kindError, kindNotice:
+		limit = maxNoticeBytes
+	case kindReady:
+		l.rowBytes = 0
+	}
+	if l.remaining > limit {
+		return ErrResponseTooLarge
+	}
+	return nil
+}
+
+// countParameter limits distinct names, because the driver keeps each for the life of the connection.
+func (l *responseLimiter) countParameter() error {
+	name, _, _ := bytes.Cut(l.parameter, []byte{0})
+	l.parameters[string(name)] = true
+	l.parameter = l.parameter[:0]
+	if len(l.parameters) > maxParameters {
+		return ErrResponseTooLarge
+	}
+	return nil
+}

@@ -1,0 +1,214 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+// setSession overrides the defaults of role and database. The settings are sent after the login, because PgBouncer
+// refuses them as startup parameters. Behind a pooler in transaction mode, Flush sets them instead.
+func (c Config) setSession(parsed *pgx.ConnConfig) {
+	parsed.ConnectTimeout = connectTimeout
+	parsed.ValidateConnect = requireWritable
+	parsed.RuntimeParams["application_name"] = c.ApplicationName
+	// Statements and payloads are UTF-8, whatever the URI or the role says.
+	parsed.RuntimeParams["client_encoding"] = "UTF8"
+	if c.Pooling == settings.PoolingTransaction {
+		parsed.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
+		return
+	}
+	parsed.DefaultQueryExecMode = pgx.QueryExecModeCacheStatement
+	parameters := c.sessionSettings()
+	if path, ok := parsed.RuntimeParams["search_path"]; ok {
+		parameters["search_path"] = path
+		delete(parsed.RuntimeParams, "search_path")
+	}
+	parsed.ValidateConnect = func(ctx context.Context, conn *pgconn.PgConn) error { return c.startSession(ctx, conn, parameters) }
+	probe := &poolerProbe{config: &parsed.Config, signLogin: c.signLogin, distance: c.distance, errShared: c.sharedSessionError()}
+	parsed.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
+		pid, _ := conn.CustomData()[sessionPIDKey].(string)
+		if pid == announcedPID(conn) {
+			return nil
+		}
+		ctx, cancel := context.WithTimeout(ctx, connectTimeout+probeRoundTrips*c.distance.roundTrip())
+		defer cancel()
+		// Probe first, or the settings would leak into sessions that other clients use.
+		if err := probe.requireOwnSession(ctx, conn, pid); err != nil {
+			return err
+		}
+		conn.CustomData()[pooledKey] = true
+		return conn.Exec(ctx, clearSQL+c.settingsSQL(parameters)).Close()
+	}
+}
+
+// sessionPIDKey is where startSession leaves the process id of the server's session.
+const sessionPIDKey = "relayfleet.pid"
+
+// announcedPID is that of the session, unless a pooler has announced one of its own at login.
+func announcedPID(conn *pgconn.PgConn) string { return strconv.FormatUint(uint64(conn.PID()), 10) }
+
+// startSession is all that a direct connection needs, in one round trip. Behind a pooler it leaves the settings out.
+func (c Config) startSession(ctx context.Context, conn *pgconn.PgConn, parameters map[string]string) error {
+	data := c.settingsData(parameters)
+	data["PID"] = announcedPID(conn)
+	values, err := lastValues(ctx, conn, templates.Render("session_pin", nil)+templates.Render("session_settings", data)+sessionPIDSQL+readOnlySQL, 2)
+	if err != nil {
+		return err
+	}
+	conn.CustomData()[sessionPIDKey] = values[0]
+	return refuseReadOnly(values[1])
+}
+
+var readOnlySQL = templates.Render("session_read_only", nil)
+
+// requireWritable refuses a standby. The driver's equivalent panics on a malformed result.
+func requireWritable(ctx context.Context, conn *pgconn.PgConn) error {
+	readOnly, err := queryValue(ctx, conn, readOnlySQL)
+	return cmp.Or(err, refuseReadOnly(readOnly))
+}
+
+func refuseReadOnly(readOnly string) error {
+	if readOnly == "on" {
+		return pgconn.ErrReadOnlyConnection
+	}
+	return nil
+}
+
+// queryValue runs statements and returns the single value of the last one.
+func queryValue(ctx context.Context, conn *pgconn.PgConn, sql string) (string, error) {
+	values, err := lastValues(ctx, conn, sql, 1)
+	if err != nil {
+		return "", err
+	}
+	return values[0], nil
+}
+
+// lastValues runs statements and returns the single values of the last n.
+func lastValues(ctx context.Context, conn *pgconn.PgConn, sql string, n int) (values []string, err error) {
+	results, err := readAll(ctx, conn, conn.Exec(ctx, sql))
+	if err != nil {
+		return nil, err
+	}
+	for _, result := range results[max(0, len(results)-n):] {
+		if len(result.Rows) == 1 && len(result.Rows[0]) == 1 {
+			values = append(values, string(result.Rows[0][0]))
+		}
+	}
+	if len(values) != n {
+		return nil, errUnexpectedResult
+	}
+	return values, nil
+}
+
+func (c Config) settingsSQL(values map[string]string) string {
+	return templates.Render("session_settings", c.settingsData(values))
+}
+
+func (c Config) settingsData(values map[string]string) map[string]any {
+	type setting struct{ Name, Value string }
+	var quoted []setting
+	local := c.Pooling == settings.PoolingTransaction
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		if !local || name != "default_transaction_isolation" { // BeginSQL sets the level of a single transaction.
+			quoted = append(quoted, setting{Literal(name), Literal(values[name])})
+		}
+	}
+	return map[string]any{"Settings": quoted, "Local": local, "PID": "", "TransactionTimeout": c.transactionTimeout(), "ConnectionLock": c.connectionLock()}
+}
+
+// sessionSettings apply to every statement of the relay.
+func (c Config) sessionSettings() map[string]string {
+	return map[string]string{
+		"statement_timeout":                   milliseconds(c.StatementTimeout),
+		"lock_timeout":                        milliseconds(c.LockTimeout),
+		"idle_in_transaction_session_timeout": milliseconds(c.StatementTimeout),
+		"default_transaction_isolation":       "read committed",
+		// The session that listens is idle by design.
+		"idle_session_timeout": "0",
+		// Keys and header columns travel as text, which must not depend on the role.
+		"TimeZone": "UTC", "DateStyle": "ISO",
+		// Each statement is written for an index scan. With a cached plan from a small table, or statistics from before a
+		// burst, the planner would read the whole table or backlog to claim a few rows.
+		"enable_seqscan":    "off",
+		"enable_bitmapscan": "off",
+		"enable_sort":       "off",
+		"enable_hashjoin":   "off",
+		"enable_mergejoin":  "off",
+		// JIT compilation takes longer than these statements run.
+		"jit": "off",
+		// A relay that stalls while reading a result must not hold locks or a snapshot forever.
+		"tcp_user_timeout": milliseconds(c.StatementTimeout),
+	}
+}
+
+func milliseconds(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(), 10) }
+
+// A transaction is one request of several messages. If only its first messages arrive, because the relay has frozen or lost its
+// node, the server has taken locks and waits for the rest. Neither statement_timeout nor an idle timeout applies to that wait.
+//
+// From PostgreSQL 17 on, transaction_timeout ends it. On older servers each connection holds an advisory lock with the id of
+// its relay, by which package ownership finds such a transaction and ends it. Neither touches a commit that waits for a standby.
+
+// ConnectionLockKey is the first half of the advisory lock that marks a relay's connection. It is "rflc" in ASCII.
+const ConnectionLockKey = 1919315043
+
+// RelayID is the second half of that lock, and the same for all connections of db.
+func (db *DB) RelayID() int32 { return db.config.relayID }
+
+// transactionTimeout is empty without a lease. It exceeds the statement timeout, which the server would otherwise ignore.
+func (c Config) transactionTimeout() string {
+	if c.Lease == 0 {
+		return ""
+	}
+	return milliseconds(max(c.Lease, c.StatementTimeout+time.Second))
+}
+
+func (c Config) connectionLock() string {
+	return fmt.Sprintf("%d, %d", ConnectionLockKey, c.relayID)
+}
+
+// A server session outlives its connection to a pooler, and not every pooler resets it. Its locks would then stay for as long
+// as other clients keep it busy. So a relay clears such a session when it gets it, and again before it gives it back.
+var (
+	clearSQL = templates.Render("session_clear", nil)
+	resetSQL = templates.Render("session_reset", nil)
+)
+
+const (
+	// pooledKey marks a connection that has a pooler's session to itself.
+	pooledKey = "relayfleet.pooled"
+	// ReleaseTimeout bounds Release, and the closing of a connection.
+	ReleaseTimeout = time.Second
+)
+
+// IsPooled says whether the session of conn outlives it.
+func IsPooled(conn *pgx.Conn) bool { return conn.PgConn().CustomData()[pooledKey] != nil }
+
+// Release frees the locks, subscriptions and settings of a pooler's session. The caller closes conn next, also after a
+// failure: the idle timeout of the session, or the next relay that gets it, then frees the locks.
+func Release(ctx context.Context, conn *pgx.Conn) {
+	if !IsPooled(conn) || conn.IsClosed() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), ReleaseTimeout)
+	defer cancel()
+	_ = conn.PgConn().Exec(ctx, clearSQL+resetSQL).Close()
+}
+
+// CloseSession releases and closes a connection from outside the pool, even if ctx has ended.
+func CloseSession(ctx context.Context, conn *pgx.Conn) {
+	Release(ctx, conn)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), ReleaseTimeout)
+	defer cancel()
+	_ = conn.Close(ctx) // The socket is closed even on an error.
+}

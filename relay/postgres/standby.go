@@ -1,0 +1,152 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/relayfleet/relayfleet/relay/problem"
+)
+
+// A commit that waits for a synchronous standby outlasts every timeout of the server, and also its connection. The relay
+// stops waiting for the answer and leaves the session alone (cancel.go). It sends no further transaction until the wait has
+// ended, because each one could leave another session behind.
+
+const (
+	// standbyPatience tells a missing standby from a distant one. It is shorter than the shortest lease.
+	standbyPatience = 3 * time.Second
+	// standbyTimeout bounds the question whether a commit waits. It delays the error of a server that does not answer at all.
+	standbyTimeout = 2 * time.Second
+	// maxNamedSessions bounds the process ids in a message.
+	maxNamedSessions = 5
+)
+
+// Standbys is the state of synchronous replication, as far as the role may see it.
+type Standbys struct {
+	// Wanted is the setting synchronous_standby_names, and Connected are the application names of the replication connections.
+	Wanted    string
+	Connected []string
+	// Waiting are the process ids of commits that have waited for long. WaitingRelays are those that relays have sent.
+	Waiting, WaitingRelays []int32
+}
+
+// StandbyAdvice says what to do about a missing standby.
+const StandbyAdvice = "bring the standby back, or remove it from synchronous_standby_names; " +
+	"do not cancel the waiting sessions, whose commits would then count although no standby has them"
+
+// StandbysRead is the query of ReadStandbys.
+func StandbysRead() Read {
+	return NewRead(templates.Render("standby_waits", nil), pgx.StrictNamedArgs{"patience_ms": standbyPatience.Milliseconds()})
+}
+
+// ReadStandbys needs no grant, unless the statistics views are revoked from PUBLIC.
+func ReadStandbys(ctx context.Context, q Querier) (Standbys, error) {
+	result, err := StandbysRead().From(ctx, q)
+	if err != nil {
+		return Standbys{}, err
+	}
+	return pgx.CollectExactlyOneRow(result, pgx.RowToStructByName[Standbys])
+}
+
+// AreMissing says whether a synchronous commit waits, or would wait.
+func (s Standbys) AreMissing() bool { return len(s.Waiting) > 0 || s.tooFewAreConnected() }
+
+// The setting is a list of names, either alone or as in FIRST 2 (a, b, c).
+var (
+	countedStandbys = regexp.MustCompile(`(?is)^\s*(?:first\s+|any\s+)?(\d+)\s*\((.*)\)\s*$`)
+	standbyName     = regexp.MustCompile(`"(?:[^"]|"")*"|[^,\s]+`)
+)
+
+func (s Standbys) tooFewAreConnected() bool {
+	needed, list := 1, s.Wanted
+	if parts := countedStandbys.FindStringSubmatch(list); parts != nil {
+		needed, _ = strconv.Atoi(parts[1]) // The server has accepted the number.
+		list = parts[2]
+	}
+	names := standbyName.FindAllString(list, -1)
+	for _, connected := range s.Connected {
+		quoted := pgx.Identifier{connected}.Sanitize()
+		if slices.ContainsFunc(names, func(name string) bool {
+			return name == "*" || name == `"*"` || strings.EqualFold(name, connected) || strings.EqualFold(name, quoted)
+		}) {
+			needed--
+		}
+	}
+	return len(names) > 0 && needed > 0
+}
+
+// Describe says what is missing, and which sessions wait.
+func (s Standbys) Describe() string {
+	text := "commits wait for a synchronous standby that does not confirm them"
+	if s.tooFewAreConnected() {
+		text = "commits wait for a synchronous standby that is not connected"
+	}
+	text += " (synchronous_standby_names is " + Literal(s.Wanted)
+	if len(s.Waiting) > 0 {
+		text += fmt.Sprintf(", waiting pids %v", s.Waiting[:min(len(s.Waiting), maxNamedSessions)])
+	}
+	return text + ")"
+}
+
+// Details name the waiting sessions of relays for a report.
+func (s Standbys) Details() (details []string) {
+	for _, pid := range s.WaitingRelays[:min(len(s.WaitingRelays), problem.MaxSessions)] {
+		details = append(details, problem.SessionDetail(pid, ""))
+	}
+	return details
+}
+
+// standbyError is the error of a transaction whose commit waits, or of one that was not sent because an earlier commit waits.
+type standbyError struct {
+	standbys Standbys
+	// cause is nil if the transaction was not sent.
+	cause error
+}
+
+func (e standbyError) Error() string { return e.standbys.Describe() + "; " + StandbyAdvice }
+func (e standbyError) Unwrap() error { return e.cause }
+
+// SafeToRetry is how pgconn.SafeToRetry learns that the server has received nothing.
+func (e standbyError) SafeToRetry() bool { return e.cause == nil }
+
+func standbyProblem(standbys Standbys, cause error) error {
+	return &problem.Problem{Code: problem.StandbyMissing, Details: standbys.Details(), Err: standbyError{standbys, cause}}
+}
+
+// explainUnanswered asks on another connection why a transaction has had no answer. Without a waiting commit it returns err.
+func (db *DB) explainUnanswered(ctx context.Context, err error) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), standbyTimeout)
+	defer cancel()
+	conn, failed := db.pool.Acquire(ctx)
+	if failed != nil {
+		return err
+	}
+	defer conn.Release()
+	standbys, failed := ReadStandbys(ctx, db.Reader(conn.Conn()))
+	if failed != nil || len(standbys.WaitingRelays) == 0 {
+		return err
+	}
+	db.commitWaits.Store(true)
+	return standbyProblem(standbys, err)
+}
+
+// requireNoWaitingCommit costs a round trip only while a commit is known to wait, and once afterwards.
+func (db *DB) requireNoWaitingCommit(ctx context.Context, conn *pgx.Conn) error {
+	if !db.commitWaits.Load() {
+		return nil
+	}
+	standbys, err := ReadStandbys(ctx, db.Reader(conn))
+	if err == nil && len(standbys.WaitingRelays) > 0 {
+		return standbyProblem(standbys, nil)
+	}
+	if err == nil || Classify(err).Code == problem.PermissionDenied {
+		db.commitWaits.Store(false)
+	}
+	return err
+}

@@ -1,0 +1,50 @@
+package postgres_test
+
+import (
+	"net"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/postgres"
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/kit/authority"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/testnet"
+)
+
+// The server accepts only TLS, and the system does not trust its CA.
+func TestStricterTLSIsEnforcedAtTheServer(t *testing.T) {
+	d := database.New(t)
+	ping := func(mode settings.TLSMode, ca, query string) error {
+		d.WriteURI(t, d.URI(d.Role)+"?"+query)
+		return database.Open(t, postgres.Config{Database: settings.Database{URIFile: d.URIFile, TLS: settings.TLS{Mode: mode, CAFile: ca}}}).Pool().Ping(t.Context())
+	}
+	requireCode(t, problem.TLSFailed, ping(settings.TLSRequire, "", "sslmode=verify-full"))
+	requireCode(t, problem.TLSFailed, ping(settings.TLSDisable, "", "sslmode=verify-ca"))
+	requireCode(t, problem.TLSFailed, ping("", "", "sslmode=require"))
+	require.ErrorContains(t, ping(settings.TLSDisable, "", "sslmode=verify-full"), "sslmode")
+	require.NoError(t, ping(settings.TLSDisable, "", "sslmode=require"))
+	require.NoError(t, ping("", database.Server.CAFile(),
+		"sslmode=require&channel_binding=require&sslrootcert=/absent&gssencmode=disable&keepalives=1&schema=public"))
+}
+
+func TestCertificateWithoutSubjectAltNameIsExplained(t *testing.T) {
+	d, server := database.New(t), testnet.NewFakeServer(t)
+	d.WriteURI(t, strings.Replace(d.URI(d.Role), database.Server.Address(), server.Address(), 1))
+	ca, err := database.Server.Authority()
+	require.NoError(t, err)
+	connect := func(hosts ...string) *problem.Problem {
+		serverTLS := testnet.ServerTLS(t, ca, authority.Request{CommonName: "127.0.0.1", Hosts: hosts})
+		server.Handle(reply("S", func(conn net.Conn) { testnet.DiscardTLS(conn, serverTLS) }))
+		err = d.Open(t).Refresh(t.Context())
+		requireCode(t, problem.TLSFailed, err)
+		return postgres.Classify(err)
+	}
+	p := connect()
+	require.ErrorContains(t, p, "no subject alternative name")
+	require.Equal(t, []string{problem.DetailNoSubjectAltName}, p.Details)
+	require.Empty(t, connect("other.example").Details)
+}

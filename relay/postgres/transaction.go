@@ -1,0 +1,149 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"net"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+// Flush sends a batch as one transaction and returns when the commit is confirmed. Behind a pooler in transaction
+// mode it applies the session settings inside the transaction.
+//
+// If ctx ends first, the transaction may still commit. While such a commit waits for a synchronous standby, Flush fails with
+// problem.StandbyMissing and sends nothing.
+func (db *DB) Flush(ctx context.Context, conn *pgxpool.Conn, statements *pgx.Batch) error {
+	if err := db.requireNoWaitingCommit(ctx, conn.Conn()); err != nil {
+		return err
+	}
+	began, session := time.Now(), conn.Conn().PgConn()
+	withholdCancels(ctx, session)
+	defer allowCancels(session)
+	err := db.sendTransaction(ctx, conn, statements)
+	if err != nil && session.IsClosed() && time.Since(began) >= standbyPatience {
+		return db.explainUnanswered(ctx, err)
+	}
+	return err
+}
+
+func (db *DB) sendTransaction(ctx context.Context, conn *pgxpool.Conn, statements *pgx.Batch) error {
+	if db.config.Pooling != settings.PoolingTransaction {
+		// Without an explicit begin the batch is one implicit transaction.
+		return conn.SendBatch(ctx, statements).Close()
+	}
+	transaction := &pgx.Batch{}
+	transaction.Queue(BeginSQL)
+	transaction.Queue(db.settingsSQL)
+	transaction.QueuedQueries = append(transaction.QueuedQueries, statements.QueuedQueries...)
+	transaction.Queue(CommitSQL)
+	err := conn.SendBatch(ctx, transaction).Close()
+	if err != nil {
+		rollBack(ctx, conn.Conn())
+	}
+	return err
+}
+
+// AsynchronousBatch starts a transaction whose loss in a crash does no harm. Its commit does not wait for a standby.
+func AsynchronousBatch() *pgx.Batch {
+	batch := &pgx.Batch{}
+	batch.Queue(asynchronousSQL)
+	return batch
+}
+
+var asynchronousSQL = templates.Render("commit_asynchronously", nil)
+
+// rollBack ends a transaction whose COMMIT an error has skipped. If ROLLBACK fails too, the pool closes the connection.
+func rollBack(ctx context.Context, conn *pgx.Conn) {
+	if conn.PgConn().TxStatus() != txIdle {
+		_, _ = conn.Exec(ctx, RollbackSQL, pgx.QueryExecModeSimpleProtocol)
+	}
+}
+
+// txIdle is the protocol's status of a session outside a transaction.
+const txIdle = 'I'
+
+// guardPrefix starts the text that a guard fails to cast. Plain SQL has no other way to abort a transaction, so the text
+// tells readers of the server's log that nothing is broken.
+const guardPrefix = "relayfleet rolls back on purpose: "
+
+// GuardReason returns why a guard has rolled its transaction back, without the server's words about a failed cast. It is
+// empty for any other error.
+func GuardReason(err error) string {
+	const invalidText = "22P02"
+	server, ok := errors.AsType[*pgconn.PgError](err)
+	if !ok || server.Code != invalidText {
+		return ""
+	}
+	_, reason, _ := strings.Cut(server.Message, guardPrefix)
+	return reason[:strings.LastIndexFunc(reason, func(r rune) bool { return r >= 'a' && r <= 'z' })+1] // Quotes differ by language.
+}
+
+// IsLockTimeout says whether a statement has given up its wait for a lock.
+func IsLockTimeout(err error) bool {
+	const lockNotAvailable = "55P03"
+	server, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && server.Code == lockNotAvailable
+}
+
+// When pgx gives up on a connection, it sends a cancel request. If that reaches a commit which waits for a synchronous standby,
+// PostgreSQL ends the wait and keeps the commit, and other sessions take it for durable. The client cannot tell whether the
+// commit has begun, so a transaction of Flush is never cancelled: statement_timeout ends its statements.
+
+// cancelGuard withholds the cancel requests of one connection. pgx has no option for that, but it dials for each request.
+type cancelGuard struct {
+	// socket is that of the session. It is set once the login has succeeded.
+	socket    net.Conn
+	mayCommit atomic.Bool
+}
+
+const cancelGuardKey = "relayfleet.cancelGuard"
+
+var errCancelWithheld = errors.New("a transaction that may be committing is not cancelled")
+
+// guardCancels changes the configuration of one connection.
+func guardCancels(config *pgconn.Config) {
+	guard, dial, afterConnect := &cancelGuard{}, config.DialFunc, config.AfterConnect
+	config.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
+		if !guard.mayCommit.Load() {
+			return dial(ctx, network, address)
+		}
+		_ = guard.socket.Close() // Otherwise pgx waits 15 s for the server to close it, and the pool lacks a connection meanwhile.
+		return nil, errCancelWithheld
+	}
+	config.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
+		guard.socket, conn.CustomData()[cancelGuardKey] = conn.Conn(), guard
+		if afterConnect == nil {
+			return nil
+		}
+		return afterConnect(ctx, conn)
+	}
+}
+
+// withholdCancels has no effect on a transaction that only reads.
+func withholdCancels(ctx context.Context, conn *pgconn.PgConn) {
+	if guard, ok := conn.CustomData()[cancelGuardKey].(*cancelGuard); ok && ctx.Value(onlyReadsKey{}) == nil {
+		guard.mayCommit.Store(true)
+	}
+}
+
+// allowCancels leaves a closed connection alone, because pgx sends its request in the background.
+func allowCancels(conn *pgconn.PgConn) {
+	if guard, ok := conn.CustomData()[cancelGuardKey].(*cancelGuard); ok && !conn.IsClosed() {
+		guard.mayCommit.Store(false)
+	}
+}
+
+type onlyReadsKey struct{}
+
+// OnlyReads tells Flush that the server may be asked to cancel the transaction when ctx ends. It is for long searches.
+func OnlyReads(ctx context.Context) context.Context {
+	return context.WithValue(ctx, onlyReadsKey{}, true)
+}

@@ -1,0 +1,121 @@
+package postgres
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+// psqlKeys choose the files that the driver reads. Only a URL from the user's own command line may pass them on.
+var psqlKeys = []string{"sslrootcert", "sslcert", "sslkey", "sslpassword", "sslcertmode", "passfile"}
+
+// driverName matches the schemes of JDBC, R2DBC, SQLAlchemy, Ecto and Django's PostGIS backend.
+var driverName = regexp.MustCompile(`^(jdbc:|r2dbc:)?(postgres|postgresql|postgis|ecto)(\+\w+)?://`)
+
+func withoutDriverName(url string) string {
+	return driverName.ReplaceAllLiteralString(url, "postgres://")
+}
+
+// parseAsPsql leaves TLS and missing parts to the driver, which follows libpq: sslmode is prefer by default, and the
+// PG variables, ~/.pgpass and ~/.postgresql apply.
+func (c Config) parseAsPsql(found credentials) (*pgx.ConnConfig, error) {
+	base, parameters, err := splitURI(found.uri)
+	if err != nil {
+		return nil, err
+	}
+	// The base is parsed alone first, so that a later error is about a parameter and cannot quote the password.
+	login, err := parseURI(base+"?sslmode=disable&sslnegotiation=postgres", nil)
+	if err != nil {
+		return nil, errURI
+	}
+	pairs, err := c.psqlPairs(parameters, login.Password)
+	if err != nil {
+		return nil, err
+	}
+	parsed, err := parseURI(base+"?"+strings.Join(pairs, "&"), nil)
+	if cause := errors.Unwrap(err); cause != nil {
+		return nil, &problem.Problem{Code: problem.CredentialsInvalid, Err: fmt.Errorf("the TLS parameters of the connection URI cannot be used: %w", cause)}
+	}
+	if err != nil || !hasPlausibleNames(parsed) {
+		return nil, errURI
+	}
+	return parsed, nil
+}
+
+// psqlPairs returns the parameters for the driver, and refuses those that the relay can neither use nor ignore.
+func (c Config) psqlPairs(parameters []parameter, password string) (pairs []string, err error) {
+	for i, p := range parameters {
+		remedy := c.parameterRemedy(p, settings.TLSDisable)
+		switch {
+		case p.name == "sslrootcert" && p.value != "system" && disablesTLS(parameters): // The driver would read the file nevertheless.
+		case slices.Contains(psqlKeys, p.name):
+			pairs = append(pairs, p.raw)
+		case remedy != "":
+			return nil, refuseParameter(p.printableName(i, password), remedy)
+		case slices.Contains(driverKeys, p.name) && !p.isValidForDriver():
+			return nil, refuseParameter(p.name, invalidValue)
+		case slices.Contains(driverKeys, p.name) || p.name == "sslmode" || p.name == "ssl" && p.value == "true":
+			pairs = append(pairs, p.raw)
+		}
+	}
+	return pairs, nil
+}
+
+func disablesTLS(parameters []parameter) bool {
+	return slices.ContainsFunc(parameters, func(p parameter) bool { return p.name == "sslmode" && p.value == "disable" })
+}
+
+// filesInURL returns the certificate files that a URL uses.
+func filesInURL(url string) (files settings.TLS) {
+	_, parameters, _ := splitURI(url) // parseAsPsql reports the error.
+	for _, p := range parameters {
+		switch {
+		case disablesTLS(parameters):
+		case p.name == "sslrootcert" && p.value != "system":
+			files.CAFile = p.value
+		case p.name == "sslcert":
+			files.CertificateFile = p.value
+		case p.name == "sslkey":
+			files.PrivateKeyFile = p.value
+		}
+	}
+	return files
+}
+
+// withoutTLSFallback returns the errors of a connection. With sslmode prefer the driver tries each address twice, so it
+// drops repetitions, and a refusal of TLS, which is not the cause then.
+func withoutTLSFallback(connect *pgconn.ConnectError) error {
+	tries, isJoined := connect.Unwrap().(interface{ Unwrap() []error })
+	if !isJoined || !slices.ContainsFunc(connect.Config.Fallbacks, func(f *pgconn.FallbackConfig) bool { return f.TLSConfig == nil }) {
+		return connect.Unwrap()
+	}
+	var causes []error
+	for _, try := range tries.Unwrap() {
+		repeats := slices.ContainsFunc(causes, func(cause error) bool { return cause.Error() == try.Error() })
+		if !repeats && !strings.Contains(try.Error(), refusedTLS) {
+			causes = append(causes, try)
+		}
+	}
+	return cmp.Or(errors.Join(causes...), connect.Unwrap())
+}
+
+// checkURL reports a URL from the command line that can never work. Unlike a file, it cannot be corrected while the relay waits.
+func (c Config) checkURL() error {
+	if c.URL() == "" {
+		return nil
+	}
+	found, err := c.readCredentials()
+	if err == nil {
+		_, err = c.connection(found)
+	}
+	return err
+}
