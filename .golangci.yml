@@ -115,7 +115,7 @@ linters:
             - $gostd
             - github.com/prometheus/client_golang
             - github.com/relayfleet/relayfleet/relay/event
-            - github.com/relayfleet/relayfleet/relay/outbox/schema
+            - github.com/relayfleet/relayfleet/relay/schema
             - github.com/relayfleet/relayfleet/relay/pipeline
             - github.com/relayfleet/relayfleet/relay/problem
             - github.com/relayfleet/relayfleet/relay/report

@@ -2,7 +2,7 @@ package main
 
 import "github.com/relayfleet/relayfleet/hack/mutations/overlay"
 
-const schemaCheck = "relay/outbox/schema"
+const schemaCheck = "relay/schema"
 
 // checkMutations are the defects of noticing that a table cannot serve.
 var checkMutations = []mutation{

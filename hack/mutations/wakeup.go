@@ -33,7 +33,7 @@ var wakeUpMutations = []mutation{
 	},
 	{
 		"a trigger that notifies beside a synchronous standby",
-		overlay.Change{File: "relay/outbox/schema/ddl/wake.sql", Old: ` AND pg_catalog.current_setting('synchronous_standby_names') = ''`},
+		overlay.Change{File: "relay/schema/ddl/wake.sql", Old: ` AND pg_catalog.current_setting('synchronous_standby_names') = ''`},
 		test{wakeup, "TestTriggerIsSilentBesideASynchronousStandby"},
 	},
 	{

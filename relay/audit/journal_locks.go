@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/job"
-	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/schema"
 )
 
 // A relay skips the shards whose records in the journal are locked, so no error and no waiting session shows the lock.

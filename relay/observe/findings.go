@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/schema"
 )
 
 // NoticeOfFindings returns the notice of a full schema check. It leaves out the findings' texts, which only the log shows.

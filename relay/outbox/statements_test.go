@@ -17,10 +17,10 @@ import (
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
-	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/outbox/wakeup"
 	"github.com/relayfleet/relayfleet/relay/postgres"
+	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -37,7 +37,7 @@ func statementsByFolder() map[string][]postgres.Statement {
 		".":           outbox.Statements(),
 		"../postgres": postgres.Statements(postgres.Config{}, "outbox"),
 		"ownership":   ownership.Statements(),
-		"schema":      checks,
+		"../schema":   checks,
 		"wakeup":      wakeup.Statements(),
 	}
 }
@@ -63,7 +63,7 @@ func TestStatementsAreComplete(t *testing.T) {
 		}
 		files, err := filepath.Glob(filepath.Join(folder, "*.go"))
 		require.NoError(t, err)
-		if folder == "schema" { // It lists the statements of the packages below it.
+		if folder == "../schema" { // It lists the statements of the packages below it.
 			below, err := filepath.Glob(filepath.Join(folder, "*", "*.go"))
 			require.NoError(t, err)
 			files = append(files, below...)

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/relayfleet/relayfleet/relay/outbox/schema"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/schema"
 )
 
 //go:embed journal.sql

@@ -1,0 +1,261 @@
+package schema
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/schema/ddl"
+	"github.com/relayfleet/relayfleet/relay/schema/facts"
+	"github.com/relayfleet/relayfleet/relay/schema/rules"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+// Apply adds the missing table, columns, constraints, indexes, autovacuum settings and wake-up trigger, and reports the
+// remaining findings. It plans first, and changes nothing if Report.Refusal is not nil. It drops only invalid indexes, and changes
+// rows only to give them a missing number or to skip them. Runs for one database take turns.
+// The DB must connect as the table's owner.
+func (c *Checker) Apply(ctx context.Context, changes Changes) (Report, error) {
+	if err := changes.Validate(); err != nil {
+		return Report{}, err
+	}
+	pooled, err := c.db.Pool().Acquire(ctx)
+	if err != nil {
+		return Report{}, c.db.HandleError(err)
+	}
+	conn := pooled.Hijack() // The lock and the timeouts end with the session.
+	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }()
+	if !changes.DryRun {
+		if err := ddl.Lock(ctx, conn); err != nil {
+			return Report{}, fmt.Errorf("wait for another schema apply: %w", c.db.HandleError(err))
+		}
+	}
+	found, plan, err := c.plan(ctx, changes)
+	if err != nil {
+		return found, checkError(err)
+	}
+	if err := plan.Apply(ctx, c.db, conn, changes); err != nil || changes.DryRun || len(plan.Statements) == 0 {
+		return found, err
+	}
+	return c.CheckAll(ctx)
+}
+
+// AdminConfig adapts a relay's configuration for Apply: another role's URI, and time to build an index.
+func AdminConfig(c postgres.Config, uriFile string) postgres.Config {
+	const aDay = 24 * time.Hour
+	c.URIFile, c.StatementTimeout, c.LockTimeout = uriFile, aDay, ddl.LockTimeout
+	c.Host, c.Port, c.Name, c.Username, c.UsernameFile, c.PasswordFile = "", 0, "", "", "", "" // The URI replaces them.
+	c.TLS.CertificateFile, c.TLS.PrivateKeyFile, c.Identity = "", "", nil                      // They identify the relay's role.
+	c.ApplicationName, c.Pooling, c.MaxConnections = "relayfleet schema", settings.PoolingSession, 4
+	return c
+}
+
+// plan runs all rules and collects their fixes. A table that would not work afterwards gets no statement.
+func (c *Checker) plan(ctx context.Context, changes Changes) (Report, ddl.Plan, error) {
+	var plan ddl.Plan
+	found, err := c.run(ctx, facts.Caller{IsOwner: true, PrefersOwnSchema: changes.OwnSchema}, func(ctx context.Context, r *run) {
+		if changes.ExistingRows == SkipRows && !c.outbox.Mapping.ByShard() {
+			r.err = errors.New("--existing-rows skip is for claims by shard: in rows, relays publish the rows that have the status ready")
+			return
+		}
+		r.changes = changes
+		switch c.checkAll(ctx, r); {
+		case r.err != nil:
+		case slices.ContainsFunc(r.findings, Finding.NeedsUser):
+			dropAdditiveStatements(r.findings)
+		default:
+			p := planner{db: r.db, facts: r.facts, findings: r.findings, changes: changes}
+			r.err = p.planAll(ctx)
+			plan = p.Plan
+		}
+	})
+	return found, plan, err
+}
+
+// dropAdditiveStatements leaves only the statements that the user must run, so that a refusal does not read as if Apply had run some.
+func dropAdditiveStatements(findings []Finding) {
+	for i, f := range findings {
+		if f.IsAdditive() || f.Code == problem.ColumnsMissing {
+			findings[i].Statements = nil
+		}
+	}
+}
+
+// planner builds the plan for a table whose blocking findings Apply can all fix.
+type planner struct {
+	db       *facts.Session
+	facts    facts.Facts
+	findings []Finding
+	changes  Changes
+	ddl.Plan
+}
+
+func (p *planner) planAll(ctx context.Context) error {
+	p.note(p.facts.PlacementNotes...)
+	if payload := p.facts.Layout.Columns[p.facts.Mapping.Payload].Type; p.changes.Payload != "" && payload != "" && payload != p.changes.Payload {
+		p.note("the table exists, so its payload stays " + payload)
+	}
+	if err := p.planFixes(ctx); err != nil {
+		return err
+	}
+	p.planAuditColumn()
+	if err := p.planGrants(ctx); err != nil {
+		return err
+	}
+	return p.planWakeTrigger(ctx)
+}
+
+// note skips an empty sentence.
+func (p *planner) note(sentences ...string) {
+	for _, sentence := range sentences {
+		if sentence != "" {
+			p.Notes = append(p.Notes, sentence)
+		}
+	}
+}
+
+// planFixes takes the statements of the additive findings, and for claims by shard those for the existing rows.
+func (p *planner) planFixes(ctx context.Context) error {
+	var fixes []string
+	for _, f := range p.findings {
+		for _, statement := range f.Statements {
+			if f.IsAdditive() && !strings.HasPrefix(statement, "UPDATE ") {
+				fixes = append(fixes, statement)
+			}
+		}
+	}
+	switch {
+	case !p.facts.Mapping.ByShard():
+	case p.facts.Exists():
+		first, err := p.planExistingRows(ctx, len(fixes) > 0)
+		if err != nil {
+			return err
+		}
+		fixes = append(first, fixes...)
+	case p.changes.ExistingRows != "": // The same command must not skip rows when it runs again.
+		fixes = append(fixes, ddl.RecordAdoption(p.facts, p.changes.ExistingRows))
+	}
+	p.Statements = ddl.Distinct(fixes)
+	return nil
+}
+
+// planExistingRows says what becomes of the rows of a table that relays have not served by shard, and returns the
+// statements that carry out and record the user's choice. They precede the fixes, which can take long: a row that
+// is inserted meanwhile is not skipped.
+func (p *planner) planExistingRows(ctx context.Context, hasFixes bool) ([]string, error) {
+	f, choice := p.facts, p.changes.ExistingRows
+	isDecided, err := p.areRowsDecided(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if isDecided {
+		if choice != "" { // A flag that stays in a script must not skip a backlog.
+			p.note("--existing-rows has no effect: relays already serve the table, or the choice has been made")
+		}
+		// The user hears again what relays will publish if the indexes were made for other rows, as after a change of the filter.
+		if slices.ContainsFunc(p.findings, func(found Finding) bool { return found.Code == problem.IndexDifferent }) {
+			return nil, p.noteRows(ctx, "")
+		}
+		return nil, nil
+	}
+	if choice == "" && f.IsOfEarlierVersion() {
+		return nil, nil
+	}
+	if err := p.noteRows(ctx, choice); err != nil {
+		return nil, err
+	}
+	if choice == "" && (!hasFixes || f.Adoption.State != "" || len(f.UnmappedColumns()) == 0) {
+		return nil, nil
+	}
+	statements, record := ddl.CreateOwnTable(f.Crashes()), ddl.RecordAdoption(f, cmp.Or(choice, facts.AdoptionChecked))
+	if choice == SkipRows { // The mark and the record are one transaction, so that a second run skips no further rows.
+		return slices.Concat(statements, ddl.AddColumns(f, f.Mapping.SentAt), []string{ddl.MarkPublished(f, "") + "\n" + record}), nil
+	}
+	return append(statements, record), nil
+}
+
+// areRowsDecided is true if the user has chosen before, or if relays serve the table and no history stops them.
+func (p *planner) areRowsDecided(ctx context.Context) (bool, error) {
+	switch {
+	case p.facts.Adoption.IsChosen():
+		return true, nil
+	case !p.facts.IsServed():
+		return false, nil
+	case p.changes.ExistingRows == "": // The rule History has run, and has found nothing.
+		return true, nil
+	}
+	hasHistory, err := rules.HasHistory(ctx, p.db, p.facts)
+	return !hasHistory, err
+}
+
+func (p *planner) noteRows(ctx context.Context, choice string) error {
+	sentence, err := rules.DescribeRows(ctx, p.db, p.facts, choice)
+	p.note(sentence)
+	return err
+}
+
+// planAuditColumn has no finding: only a discard needs the column, and it names the fix itself.
+func (p *planner) planAuditColumn() {
+	switch audit := p.facts.Audit(); {
+	case !audit.Exists || audit.KeepsRows:
+	case audit.MayAlter:
+		p.Statements = append(p.Statements, "ALTER TABLE "+audit.SQL()+" ADD COLUMN IF NOT EXISTS discarded_row json;")
+	default:
+		p.note("only its owner can add the column discarded_row to " + audit.SQL() + ": until then no event can be discarded")
+	}
+}
+
+// planGrants omits the grants to the connected role: it has the privileges as the owner, or else cannot give them.
+func (p *planner) planGrants(ctx context.Context) error {
+	role, layout := p.changes.Role, p.facts.Layout
+	if role == "" || role == p.facts.Server.Role {
+		return nil
+	}
+	for _, f := range p.findings {
+		if f.NewSequence() != "" {
+			layout.Sequence = sqlstore.Sequence{Name: f.NewSequence()}
+		}
+	}
+	p.Statements = append(p.Statements, ddl.Grants(p.facts.Outbox, role, layout))
+	exists, err := p.db.QueryBool(ctx, p.facts.Render("apply_role", nil), pgx.StrictNamedArgs{"role": role})
+	if err == nil && !exists && !p.changes.DryRun {
+		return fmt.Errorf("role %s does not exist, so nothing was changed: create it, or correct --role", sqlstore.Quoted(role))
+	}
+	return err
+}
+
+// planWakeTrigger adds a missing trigger, and replaces an outdated one. A disabled one stays so.
+func (p *planner) planWakeTrigger(ctx context.Context) (err error) {
+	const leftOut = "the trigger relayfleet_wake is left out, so relays will poll: "
+	f := p.facts
+	if !f.Use.WakeTrigger || f.Use.Pooling == settings.PoolingTransaction || f.Exists() && p.changes.KeepTriggers {
+		return nil
+	}
+	if !f.Exists() { // The check has read the trigger only of a table that exists.
+		if f, err = facts.ReadWakeTrigger(ctx, p.db, f); err != nil {
+			return err
+		}
+	}
+	switch trigger := f.WakeTrigger; {
+	case trigger.Exists && !trigger.Outdated:
+	case f.Exists() && trigger.PreparedTransactions: // A silent trigger is not worth a lock.
+	case len(f.DeniedFunctions) == 0 && trigger.MayCreate:
+		p.WakeTrigger = ddl.WakeTrigger(f.Table)
+		p.Statements = append(p.Statements, p.WakeTrigger)
+	case trigger.Outdated: // It still wakes relays.
+	case len(f.DeniedFunctions) > 0:
+		p.note(leftOut + facts.DescribeDenied(f.DeniedFunctions))
+	default:
+		p.note(leftOut + "it needs TRIGGER on the table and EXECUTE on the function suppress_redundant_updates_trigger")
+	}
+	return nil
+}

@@ -1,0 +1,318 @@
+package schema
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/schema/ddl"
+	"github.com/relayfleet/relayfleet/relay/schema/facts"
+	"github.com/relayfleet/relayfleet/relay/schema/rules"
+)
+
+// checkTimeout limits one run of all checks.
+const checkTimeout = 30 * time.Second
+
+// oldSnapshotAge is the age at which a snapshot is reported. The low watermark keeps claims fast, but table and indexes grow.
+var oldSnapshotAge = rules.SnapshotAge{Transactions: 100_000, Seconds: 300}
+
+// Checker checks one table. It remembers the few things that a check must know of the checks before it.
+type Checker struct {
+	db     *postgres.DB
+	outbox facts.Outbox
+	// hasReadSequence says that an earlier check could read the table's sequence.
+	hasReadSequence atomic.Bool
+	// monitorBlocks says that Monitor has a blocking finding, which the blocking rules alone may miss.
+	monitorBlocks atomic.Bool
+	// latestOwnTables are the own tables that the latest check has found, or nil.
+	latestOwnTables atomic.Pointer[map[string]facts.OwnTable]
+	// latestCounters are the row counters of the latest full check, or nil.
+	latestCounters atomic.Pointer[facts.Counters]
+}
+
+// New returns a checker without connecting.
+func New(db *postgres.DB, table outbox.Table, m outbox.Mapping, use Use) *Checker {
+	return &Checker{db: db, outbox: facts.Outbox{Table: table, Mapping: m, Use: use}}
+}
+
+// Check is the check of a relay: it stops at the first blocking finding and returns it, or a database error, as an
+// *problem.Problem. With claims by shard it records that the table is served.
+func (c *Checker) Check(ctx context.Context) error {
+	needsAll := c.monitorBlocks.Load()
+	found, err := c.run(ctx, facts.Caller{IsRelay: true, IsWaiting: true}, func(ctx context.Context, r *run) {
+		c.checkBlocking(ctx, r)
+		if needsAll {
+			c.checkWarnings(ctx, r)
+		}
+		if c.outbox.Mapping.ByShard() && !r.hasEnded() {
+			r.err = ddl.RecordServed(ctx, r.db, r.facts)
+		}
+	})
+	if err == nil {
+		err = Blocks(found.Findings)
+	}
+	if err == nil && needsAll {
+		c.monitorBlocks.Store(false)
+	}
+	return checkError(err)
+}
+
+// Monitor is CheckAll for a running relay. Check fails for as long as a blocking finding of it lasts.
+func (c *Checker) Monitor(ctx context.Context) (Report, error) {
+	found, err := c.run(ctx, facts.Caller{IsRelay: true}, c.checkAll)
+	if err == nil {
+		c.monitorBlocks.Store(Blocks(found.Findings) != nil)
+	}
+	return found, checkError(err)
+}
+
+// CheckAll runs all rules, and commits nothing. Findings are not errors.
+func (c *Checker) CheckAll(ctx context.Context) (Report, error) {
+	found, err := c.run(ctx, facts.Caller{}, c.checkAll)
+	return found, checkError(err)
+}
+
+// Watch runs all rules twice, interval apart, and returns the second report. Without an interval it runs them once.
+func (c *Checker) Watch(ctx context.Context, interval time.Duration) (Report, error) {
+	found, err := c.CheckAll(ctx)
+	if err != nil || interval <= 0 {
+		return found, err
+	}
+	select {
+	case <-ctx.Done():
+		return found, checkError(ctx.Err())
+	case <-time.After(interval):
+		return c.CheckAll(ctx)
+	}
+}
+
+// FindJournalLocks returns the finding ShardsLocked if sessions keep relays from writing to the journal, and otherwise nil.
+// It examines the journal that the latest check has found, so it also works while a lock makes checks fail.
+func (c *Checker) FindJournalLocks(ctx context.Context) (*Finding, error) {
+	found, err := c.run(ctx, facts.Caller{}, func(ctx context.Context, r *run) {
+		if own := c.latestOwnTables.Load(); own != nil {
+			r.facts.Own = *own
+			r.ask(ctx, rules.JournalLocks)
+		}
+	})
+	if len(found.Findings) == 0 {
+		return nil, checkError(err)
+	}
+	return &found.Findings[0], nil
+}
+
+func checkError(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("check the table: %w", err)
+}
+
+// The functions below list the rules in the order of their findings. read adds facts, judge applies rules that need only facts,
+// and ask applies rules that query the database.
+
+func (c *Checker) checkAll(ctx context.Context, r *run) {
+	c.checkBlocking(ctx, r)
+	c.checkWarnings(ctx, r)
+}
+
+// checkBlocking has the only rules that a relay waits for before it claims.
+func (c *Checker) checkBlocking(ctx context.Context, r *run) {
+	r.read(ctx, facts.ReadServer)
+	r.judge(rules.ReadOnlyServer, rules.AsynchronousCommit)
+	r.ask(ctx, rules.Pooling)
+	if !r.facts.Caller.IsOwner { // A relay with --create must not exit because of an outage.
+		r.read(ctx, facts.ReadStandbys)
+		r.judge(rules.MissingStandby)
+	}
+
+	r.read(ctx, facts.ReadOwnTables)
+	if !r.hasEnded() {
+		c.latestOwnTables.Store(new(r.facts.Own))
+	}
+	r.read(ctx, facts.ReadTable)
+	r.ask(ctx, rules.MissingTable(r.changes.Payload))
+	if !r.facts.Exists() {
+		return
+	}
+	r.judge(rules.RowSecurity)
+
+	r.read(ctx, facts.ReadDefinition)
+	r.judge(rules.FilterValues)
+	if c.outbox.Mapping.ByShard() {
+		checkDefinitionByShard(ctx, r)
+	} else {
+		checkDefinitionInRows(ctx, r)
+	}
+	if !r.hasEnded() && r.facts.Layout.Sequence.HasPosition() {
+		c.hasReadSequence.Store(true)
+	}
+	r.ask(ctx, rules.SequenceOrder(c.hasReadSequence.Load()))
+	if r.isBlocked() {
+		return
+	}
+
+	r.read(ctx, facts.TryStatements)
+	r.ask(ctx, rules.RefusedStatements)
+	if r.facts.Caller.IsUser() {
+		r.judge(rules.UntriedStatements)
+	}
+}
+
+func checkDefinitionByShard(ctx context.Context, r *run) {
+	r.judge(rules.ReplicaIdentity, rules.UpdateRules)
+	if r.changes.ExistingRows == "" { // Otherwise the user has just decided about the history.
+		r.ask(ctx, rules.History)
+	}
+	r.ask(ctx, rules.Columns)
+	r.judge(rules.RisingNumber, rules.StateColumns, rules.CrashTable, rules.Journal, rules.DeleteGrant, rules.SelectGrant)
+	r.ask(ctx, rules.UniqueID, rules.NullableID, rules.StateConstraints)
+}
+
+func checkDefinitionInRows(ctx context.Context, r *run) {
+	r.ask(ctx, rules.Columns)
+	r.judge(rules.RisingNumber, rules.ClaimColumns)
+	r.ask(ctx, rules.UniqueID)
+	r.read(ctx, facts.ReadStatuses)
+	r.judge(rules.StatusType)
+	r.ask(ctx, rules.StatusConstraints)
+}
+
+// checkWarnings follows checkBlocking. Of its rules only PublishedRow and ConnectionLimit can block.
+func (c *Checker) checkWarnings(ctx context.Context, r *run) {
+	r.read(ctx, facts.ReadRelated)
+	if r.facts.Exists() {
+		isWorking := !r.isBlocked()
+		if r.hasFinalColumns() {
+			checkConstraintsAndIndexes(ctx, r)
+		}
+		if isWorking {
+			checkWorkingTable(ctx, r)
+		}
+		r.judge(rules.Subscriptions, rules.SecondJournal, rules.KeptRows, rules.AuditTable, rules.Unlogged, rules.ChildTables,
+			rules.ManyPartitions, rules.UpdateTriggers, rules.Retention)
+		if !r.hasEnded() {
+			r.judge(rules.VanishingRows(c.latestCounters.Swap(new(r.facts.Counters()))))
+		}
+		r.judge(rules.Autovacuum)
+	}
+	r.ask(ctx, rules.OldSnapshots(oldSnapshotAge))
+	r.judge(rules.SearchPath, rules.DefaultGrants)
+	if r.facts.Exists() {
+		r.read(ctx, facts.ReadWakeTrigger)
+		r.judge(rules.WakeTriggerDenied, rules.RelaysPoll)
+	}
+	if r.facts.Caller.IsUser() {
+		r.ask(ctx, rules.ConnectionLimit)
+	}
+}
+
+// checkConstraintsAndIndexes needs columns whose types will stay.
+func checkConstraintsAndIndexes(ctx context.Context, r *run) {
+	inRows := !r.facts.Mapping.ByShard()
+	r.ask(ctx, rules.PublishedRow(r.findings), rules.NullableColumns)
+	r.judge(rules.UnverifiedSequence)
+	if !r.isBlocked() {
+		r.ask(ctx, rules.ReusedSequence)
+	}
+	if inRows {
+		r.ask(ctx, rules.MissingConstraints(r.facts.Caller.IsOwner && !r.changes.WithoutConstraints))
+	}
+	r.read(ctx, facts.CompareIndexes)
+	r.ask(ctx, rules.Indexes)
+	if inRows {
+		r.ask(ctx, rules.KeyLength)
+	}
+	r.judge(rules.VirtualKey)
+}
+
+// checkWorkingTable runs the statements of relays, so it needs a table that has passed checkBlocking.
+func checkWorkingTable(ctx context.Context, r *run) {
+	byShard := r.facts.Mapping.ByShard()
+	if byShard {
+		r.ask(ctx, rules.ShardLocks, rules.JournalLocks)
+	}
+	r.ask(ctx, rules.Plans)
+	r.read(ctx, facts.ReadQueue)
+	if !byShard {
+		r.judge(rules.UnclaimableRows)
+	}
+	if r.facts.Caller.IsUser() {
+		r.ask(ctx, rules.RefusingTriggers)
+	}
+	r.ask(ctx, rules.ViolatingRows(r.findings))
+	if byShard {
+		r.ask(ctx, rules.ZeroSentTimes)
+	}
+}
+
+// run collects the facts and findings of one check. Once it has ended, read, judge and ask do nothing, so the lists of rules need
+// no handling of errors.
+type run struct {
+	db       *facts.Session
+	facts    facts.Facts
+	findings []Finding
+	err      error
+	// changes are set only by Apply.
+	changes Changes
+}
+
+// run runs steps on one connection.
+func (c *Checker) run(ctx context.Context, caller facts.Caller, steps func(context.Context, *run)) (Report, error) {
+	if !caller.IsOwner { // Apply may read the whole table.
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, checkTimeout)
+		defer cancel()
+	}
+	db, err := facts.Open(ctx, c.db)
+	if err != nil {
+		return Report{}, c.db.HandleError(err)
+	}
+	defer db.Close()
+	r := &run{db: db, facts: facts.Facts{Outbox: c.outbox, Caller: caller}}
+	if steps(ctx, r); r.err != nil {
+		return Report{}, c.db.HandleError(r.err)
+	}
+	return Report{Server: r.facts.Server, Findings: r.findings}, nil
+}
+
+func (r *run) read(ctx context.Context, stage facts.Stage) {
+	if !r.hasEnded() {
+		r.facts, r.err = stage(ctx, r.db, r.facts)
+	}
+}
+
+func (r *run) judge(chosen ...rules.Rule) {
+	for _, rule := range chosen {
+		if !r.hasEnded() {
+			r.findings = append(r.findings, rule(r.facts)...)
+		}
+	}
+}
+
+func (r *run) ask(ctx context.Context, chosen ...rules.Query) {
+	for _, rule := range chosen {
+		if !r.hasEnded() {
+			found, err := rule(ctx, r.db, r.facts)
+			r.findings, r.err = append(r.findings, found...), err
+		}
+	}
+}
+
+// hasEnded is true after an error, and for a waiting relay also after a blocking finding.
+func (r *run) hasEnded() bool { return r.err != nil || r.facts.Caller.IsWaiting && r.isBlocked() }
+
+func (r *run) isBlocked() bool { return Blocks(r.findings) != nil }
+
+// hasFinalColumns is false while the fix of a finding would change the definitions of the indexes.
+func (r *run) hasFinalColumns() bool {
+	changesColumns := []problem.Code{problem.ColumnsMistyped, problem.ColumnsUnwritable, problem.StatusNotAllowed, problem.IDNotUnique}
+	return r.facts.AllUsable() && !slices.ContainsFunc(r.findings, func(f Finding) bool {
+		return !f.IsAdditive() && slices.Contains(changesColumns, f.Code)
+	})
+}

@@ -1,0 +1,174 @@
+package ddl
+
+import (
+	"context"
+	"embed"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
+	"github.com/relayfleet/relayfleet/relay/schema/facts"
+)
+
+const (
+	// LockTimeout is short because all other statements on the table queue behind waiting DDL.
+	LockTimeout = 3 * time.Second
+	// lockInterval is how often Lock asks whether another run has ended.
+	lockInterval = 100 * time.Millisecond
+)
+
+// Lock waits until no other schema apply changes the database. The lock ends with the session.
+func Lock(ctx context.Context, conn *pgx.Conn) error {
+	for {
+		var locked bool
+		if err := conn.QueryRow(ctx, templates.Render("apply_lock", nil)).Scan(&locked); err != nil || locked {
+			return err
+		}
+		select {
+		case <-time.After(lockInterval):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// Plan is all that schema apply does.
+type Plan struct {
+	// Notes are told to the user before the first statement runs.
+	Notes, Statements []string
+	// WakeTrigger is the last of Statements, if it creates the trigger. The table serves without it.
+	WakeTrigger string
+}
+
+// Apply shows the plan, and runs it on a session of db unless it is a dry run.
+func (p Plan) Apply(ctx context.Context, db *postgres.DB, conn *pgx.Conn, changes Changes) error {
+	for _, sentence := range p.Notes {
+		changes.note(sentence)
+	}
+	for _, statement := range p.Statements {
+		if changes.Show(statement); changes.DryRun {
+			continue
+		}
+		var err error
+		if statement == p.WakeTrigger {
+			err = addWakeTrigger(ctx, conn, statement, changes)
+		} else {
+			err = execute(ctx, conn, statement, lockTimeoutOf(statement))
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", firstLine(statement), db.HandleError(err))
+		}
+	}
+	return nil
+}
+
+func (changes Changes) note(sentence string) {
+	if changes.Note != nil {
+		changes.Note(sentence)
+	}
+}
+
+func lockTimeoutOf(statement string) time.Duration {
+	// These statements wait for running writers without blocking new ones, so they need no timeout.
+	if strings.Contains(statement, "CONCURRENTLY") || strings.Contains(statement, "VALIDATE") {
+		return 0
+	}
+	return LockTimeout
+}
+
+func execute(ctx context.Context, conn *pgx.Conn, statement string, lockTimeout time.Duration) error {
+	for _, sql := range []string{
+		templates.Render("apply_lock_timeout", facts.Fragments{"Milliseconds": lockTimeout.Milliseconds()}),
+		templates.Render("apply", facts.Fragments{"Statement": statement}),
+	} {
+		if _, err := conn.Exec(ctx, sql, pgx.QueryExecModeSimpleProtocol); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addWakeTrigger tries briefly and often, because writers queue behind it. A long writer must not fail a deployment that
+// runs schema apply, so a refusal is only a note.
+func addWakeTrigger(ctx context.Context, conn *pgx.Conn, statement string, changes Changes) error {
+	const tries, lockTimeout, pause = 8, 100 * time.Millisecond, 200 * time.Millisecond
+	for try := 1; ; try++ {
+		err := execute(ctx, conn, statement, lockTimeout)
+		refused, ok := errors.AsType[*pgconn.PgError](err)
+		if !ok {
+			return err
+		}
+		if !postgres.IsLockTimeout(err) || try == tries {
+			changes.note("the trigger relayfleet_wake is not added or updated, and without one relays poll: " + refused.Message + "; run schema apply again")
+			return nil
+		}
+		time.Sleep(pause)
+	}
+}
+
+// firstLine names a statement in an error. It skips the comments that precede the statement.
+func firstLine(statement string) string {
+	var lines []string
+	for line := range strings.Lines(statement) {
+		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "--") {
+			lines = append(lines, line)
+		}
+	}
+	if len(lines) > 1 {
+		return lines[0] + " ..."
+	}
+	return strings.Join(lines, "")
+}
+
+// RecordAdoption returns the statement that records how far the table's adoption has come.
+func RecordAdoption(f facts.Facts, state string) string {
+	return templates.Render("record_adoption", adoptionFragments(f, literal(state)))
+}
+
+// RecordServed spares a table with a backlog the search for markers when its relays start again.
+// It also brings the record up to date with the table's oid and name, since each finds the record when the other has changed.
+func RecordServed(ctx context.Context, db *facts.Session, f facts.Facts) error {
+	state := facts.AdoptionServed
+	if f.Adoption.IsChosen() {
+		state = f.Adoption.State
+	}
+	if f.Adoption.State == state && f.Adoption.HasThisOID && !f.Adoption.HasOtherName {
+		return nil
+	}
+	batch := postgres.AsynchronousBatch()
+	batch.Queue(RecordAdoption(f, state))
+	if f.Adoption.HasOtherName {
+		batch.Queue(templates.Render("record_new_name", adoptionFragments(f, literal(state))))
+	}
+	if err := db.Flush(ctx, batch); !facts.IsExpressionError(err) { // A crash table that refuses the record still serves.
+		return err
+	}
+	return nil
+}
+
+func adoptionFragments(f facts.Facts, state string) facts.Fragments {
+	return facts.Fragments{
+		"CrashTable": f.Layout.OwnSchemas.Table(f.Table, sqlstore.CrashTableName).SQL(), "TableName": literal(f.Table.SQL()), "State": state,
+	}
+}
+
+//go:embed sql/*.sql
+var sqlFiles embed.FS
+
+var templates = postgres.ParseTemplates(sqlFiles)
+
+// Statements returns the statements in sql/ for a table, with <placeholders> for the parts known only when they are sent.
+func Statements(f facts.Facts) []postgres.Statement {
+	values := adoptionFragments(f, "<state>")
+	values["Statement"], values["Milliseconds"] = "<statement>", "<milliseconds>"
+	return slices.DeleteFunc(templates.All(values), func(s postgres.Statement) bool {
+		return !f.Mapping.ByShard() && strings.HasPrefix(s.Name, "record_") // Only claims by shard record an adoption.
+	})
+}

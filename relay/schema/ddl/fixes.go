@@ -1,0 +1,223 @@
+package ddl
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/schema/facts"
+)
+
+// The functions of this file write statements for a database that has been read: they avoid the names that are taken, and keep
+// writers going where PostgreSQL allows it.
+
+// CreatePreset creates the missing table of the use's preset with all its indexes and own tables. It also returns the name of the
+// new sequence if relays will read it.
+func CreatePreset(ctx context.Context, db *facts.Session, f facts.Facts, payload string) (statements []string, sequence string, _ error) {
+	names, create := namer{db: db, f: f}, createTable(f.Use.Preset, f.Table, payload)
+	var further, own []string
+	for i, w := range f.StoreSQL().Indexes(sqlstore.Layout{}) {
+		name, err := names.free(ctx, f.Table.Schema, w.Name)
+		if err != nil {
+			return nil, "", err
+		}
+		if i < len(baseIndexes(f.Outbox)) {
+			create += createAs(f, w, quoted(name.Name), f.Table.SQL()) + "\n"
+		} else {
+			further = append(further, createAs(f, w, "CONCURRENTLY "+quoted(name.Name), f.Table.SQL()))
+		}
+	}
+	for _, name := range slices.Backward(f.OwnTableNames()) {
+		own = append(own, CreateOwnTable(f.Own[name])...)
+	}
+	create += strings.Join(Distinct(own), "")
+	if usual := presetSequence(f.Outbox, create).Name; usual != "" {
+		// A renamed table keeps the name of its sequence, and PostgreSQL would choose another.
+		name, err := names.free(ctx, f.Table.Schema, identitySequenceName(f.Outbox))
+		if err != nil {
+			return nil, "", err
+		}
+		if sequence = name.SQL(); sequence != usual {
+			create = strings.Replace(create, " AS IDENTITY", " AS IDENTITY (SEQUENCE NAME "+sequence+")", 1)
+		}
+	}
+	return append([]string{create}, further...), sequence, nil
+}
+
+// CreateOwnTable returns no statement for a table that exists or that the mapping does not need.
+func CreateOwnTable(table facts.OwnTable) (statements []string) {
+	if table.Exists || table.Name == "" {
+		return nil
+	}
+	if table.LacksSchema {
+		statements = append(statements, createOwnSchema)
+	}
+	return append(statements, OwnTable(table.Table))
+}
+
+// AddColumns adds those of the columns that are planned, except the one that AddNumber adds.
+func AddColumns(f facts.Facts, names ...string) (statements []string) {
+	for _, name := range names {
+		if c, ok := f.Planned[name]; ok && name != f.Mapping.Sequence {
+			statements = append(statements, fmt.Sprintf("ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s %s;", f.Relation.Root, quoted(name), c.Definition()))
+		}
+	}
+	return statements
+}
+
+// AddNumber adds and fills the column that orders events, and returns the name of its new sequence. An identity column would
+// rewrite the table.
+func AddNumber(ctx context.Context, db *facts.Session, f facts.Facts) (statements []string, sequence string, _ error) {
+	names := namer{db: db, f: f}
+	name, err := names.free(ctx, f.Table.Schema, TruncateName(f.Table.Name+"_"+f.Mapping.Sequence, "_seq"))
+	if err != nil {
+		return nil, "", err
+	}
+	type writers struct {
+		Owner  string
+		Others []string
+	}
+	roles, err := facts.QueryRow[writers](ctx, db, f.Render("check_writers", nil), f.TableOID())
+	add := renderFile("add_number.sql", facts.Fragments{
+		"Table": f.Table.SQL(), "Column": quoted(f.Mapping.Sequence), "Sequence": name.SQL(), "SequenceName": literal(name.SQL()),
+		"Owner": roles.Owner, "Writers": list(roles.Others),
+	})
+	return append([]string{add}, Backfill(f.Outbox)...), name.SQL(), err
+}
+
+// Backfill numbers the rows that lack a number, and can be repeated after an interruption. The validated constraint spares
+// SET NOT NULL a scan under its lock.
+func Backfill(o facts.Outbox) []string {
+	m := o.Mapping
+	alter, column, check := "ALTER TABLE "+o.Table.SQL(), quoted(m.Sequence), quoted("relayfleet_numbered")
+	values := facts.Fragments{"Table": o.Table.SQL(), "Column": column, "ID": quoted(m.ID), "Created": "", "Partition": ""}
+	if m.CreatedAt != "" {
+		values["Created"] = quoted(m.CreatedAt)
+	}
+	if m.PartitionKey != "" {
+		values["Partition"] = quoted(m.PartitionKey)
+	}
+	return []string{
+		doBlock("backfill", values),
+		fmt.Sprintf("%s DROP CONSTRAINT IF EXISTS %s, ADD CONSTRAINT %[2]s CHECK (%s IS NOT NULL) NOT VALID;", alter, check, column),
+		fmt.Sprintf("%s VALIDATE CONSTRAINT %s;", alter, check),
+		fmt.Sprintf("%s ALTER %s SET NOT NULL;\n%[1]s DROP CONSTRAINT %[3]s;", alter, column, check),
+	}
+}
+
+// Renumber moves the sequence above the highest number. It gives new numbers to all unpublished rows, or only to those that were
+// inserted since the sequence fell behind.
+func Renumber(f facts.Facts, all bool) string {
+	m, sequence := f.Mapping, f.Layout.Sequence
+	next := "DEFAULT"
+	if !sequence.Automatic {
+		next = "nextval(" + literal(sequence.Name) + ")"
+	}
+	file := "renumber"
+	if all {
+		file = "renumber_all"
+	}
+	unpublished := "o." + f.Unpublished()
+	if f.Filter() != "" {
+		unpublished = facts.And(unpublished, "o."+f.Filter())
+	}
+	return doBlock(file, facts.Fragments{
+		"Table": f.Target(), "Column": quoted(m.Order()), "Sequence": literal(sequence.Name), "Next": next,
+		"Created": quoted(m.CreatedAt), "Unpublished": unpublished, "Position": f.SequencePosition(),
+	})
+}
+
+// MarkPublished marks the rows that claims by shard would publish and that meet a condition, which may be empty.
+func MarkPublished(f facts.Facts, condition string) string {
+	m, shape := f.Mapping, f.Layout.Columns
+	notFailed := ""
+	if f.HasColumn(m.FailedAt) { // The statement runs before a planned column is added.
+		notFailed = shape.IsUnset(m.FailedAt)
+	}
+	return fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s;", f.Target(), quoted(m.SentAt), shape.Stamp(m.SentAt),
+		facts.And(shape.IsUnset(m.SentAt), notFailed, f.Filter(), condition))
+}
+
+// CreateIndexes returns the statements for each wanted index. They replace an invalid index of the same name.
+func CreateIndexes(ctx context.Context, db *facts.Session, f facts.Facts, wanted []sqlstore.Index) ([][]string, error) {
+	names, all := &namer{db: db, f: f}, make([][]string, len(wanted))
+	for i, w := range wanted {
+		var err error
+		if all[i], err = createIndex(ctx, names, f, w); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+func createIndex(ctx context.Context, names *namer, f facts.Facts, w sqlstore.Index) (statements []string, _ error) {
+	name, err := names.free(ctx, f.Table.Schema, w.Name)
+	if err != nil {
+		return nil, err
+	}
+	if isInvalidIndex(f, name) {
+		statements = append(statements, DropIndex(f, name.Name))
+	}
+	switch {
+	case !f.Relation.Partitioned:
+		return append(statements, createAs(f, w, "CONCURRENTLY "+quoted(name.Name), f.Table.SQL())), nil
+	case slices.ContainsFunc(f.Leaves, func(l facts.Leaf) bool { return l.Level != 1 }):
+		// Partitions of partitions get the index all at once, and writers wait.
+		return append(statements, createAs(f, w, quoted(name.Name), f.Table.SQL())), nil
+	}
+	// CONCURRENTLY works only partition by partition.
+	statements = append(statements, createAs(f, w, quoted(name.Name), "ONLY "+f.Table.SQL()))
+	suffix := w.Name[strings.LastIndex(w.Name, "_"):]
+	for _, l := range f.Leaves {
+		part, err := names.free(ctx, l.Schema, TruncateName(l.Name, suffix))
+		if err != nil {
+			return nil, err
+		}
+		statements = append(statements,
+			createAs(f, w, "CONCURRENTLY "+quoted(part.Name), l.Table().SQL()),
+			fmt.Sprintf("ALTER INDEX %s ATTACH PARTITION %s;", name.SQL(), part.SQL()))
+	}
+	return statements, nil
+}
+
+func createAs(f facts.Facts, w sqlstore.Index, name, table string) string {
+	return strings.Replace(w.Create, quoted(w.Name)+" ON "+f.Table.SQL(), name+" ON "+table, 1)
+}
+
+// DropIndex drops an index of the table.
+func DropIndex(f facts.Facts, index string) string {
+	name := outbox.Table{Schema: f.Table.Schema, Name: index}.SQL()
+	if f.Relation.Partitioned {
+		return "DROP INDEX " + name + ";"
+	}
+	return "DROP INDEX CONCURRENTLY " + name + ";"
+}
+
+// namer chooses the names of new objects. It remembers them, because long names can become equal when they are shortened.
+// Each rule has a namer of its own. The names of two rules differ all the same, because shortening keeps the suffix of each kind of object.
+type namer struct {
+	db     *facts.Session
+	f      facts.Facts
+	chosen []outbox.Table
+}
+
+// free numbers a name that is taken, as by an index of a renamed table.
+func (n *namer) free(ctx context.Context, schema, wanted string) (outbox.Table, error) {
+	name := outbox.Table{Schema: schema, Name: TruncateName(wanted, "")}
+	for number := 1; ; number++ {
+		holder, err := facts.LookUpName(ctx, n.db, name)
+		if err != nil || (holder.Kind == "" || isInvalidIndex(n.f, name)) && !slices.Contains(n.chosen, name) {
+			n.chosen = append(n.chosen, name)
+			return name, err
+		}
+		name.Name = TruncateName(wanted, strconv.Itoa(number))
+	}
+}
+
+func isInvalidIndex(f facts.Facts, name outbox.Table) bool {
+	return name.Schema == f.Table.Schema && slices.ContainsFunc(f.Indexes, func(i facts.Index) bool { return i.Name == name.Name && !i.Valid })
+}

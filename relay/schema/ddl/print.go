@@ -1,0 +1,265 @@
+// Package ddl writes the statements that create or repair an outbox table, and runs them. It decides nothing: package rules says
+// which statements a table needs.
+//
+// The files *.sql are the DDL that users see. The files in sql/ are the statements by which schema apply sends that DDL.
+package ddl
+
+import (
+	"cmp"
+	"embed"
+	"fmt"
+	"slices"
+	"strings"
+	"text/template"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
+	"github.com/relayfleet/relayfleet/relay/schema/facts"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+// Changes are the options of schema apply and schema print.
+type Changes struct {
+	// DryRun shows the statements and does not run them.
+	DryRun bool
+	// Role, if set, receives a relay's grants.
+	Role string
+	// WithoutConstraints skips constraints, for a table whose current poller would violate them.
+	WithoutConstraints bool
+	// KeepTriggers gives the wake-up trigger only to a table that is created.
+	KeepTriggers bool
+	// Show is called with each statement before it runs.
+	Show func(statement string)
+	// Note, if set, is told before any change what the user should know: which rows relays will publish, or that
+	// an option has no effect. It is also told why the wake-up trigger is left out.
+	Note func(sentence string)
+	// Payload is the type of the payload in a table that is created: json, jsonb, text or bytea. Unset: the preset's.
+	Payload string
+	// OwnSchema puts missing relayfleet_* tables into a schema of their own, if the role may create them there.
+	OwnSchema bool
+	// ExistingRows decides about the rows of a table that no relay has served by shard: facts.PublishRows or facts.SkipRows.
+	ExistingRows string
+}
+
+// Validate refuses an unknown value of an option.
+func (changes Changes) Validate() error {
+	if !slices.Contains([]string{"", "json", "jsonb", "text", "bytea"}, changes.Payload) {
+		return fmt.Errorf("--payload %q is none of json, jsonb, text and bytea", changes.Payload)
+	}
+	if !slices.Contains([]string{"", facts.PublishRows, facts.SkipRows}, changes.ExistingRows) {
+		return fmt.Errorf("--existing-rows %q is neither publish nor skip", changes.ExistingRows)
+	}
+	return nil
+}
+
+// Print returns a preset's DDL with the indexes and grants for the given use. It honors the options Role, Payload and OwnSchema.
+func (changes Changes) Print(preset string, table outbox.Table, use facts.Use) (string, error) {
+	if err := changes.Validate(); err != nil {
+		return "", err
+	}
+	text, err := changes.Preset(preset, table, use)
+	if err != nil {
+		return "", err
+	}
+	o := facts.Outbox{Table: table}
+	o.Mapping, _ = settings.LookupPreset(preset) // Preset has found it.
+	if o.Use, err = presetUse(preset, o.Mapping, use); err != nil {
+		return "", err
+	}
+	text += createAll(o.StoreSQL().Indexes(sqlstore.Layout{})[len(baseIndexes(o)):])
+	layout := sqlstore.Layout{Sequence: presetSequence(o, text), OwnTables: sqlstore.OwnTables{OwnSchemas: changes.ownSchemas()}}
+	return text + "\n" + Grants(o, changes.Role, layout), nil
+}
+
+// Preset returns a preset's table with the indexes that every use needs, autovacuum settings, wake-up trigger and own tables.
+func (changes Changes) Preset(preset string, table outbox.Table, use facts.Use) (string, error) {
+	m, ok := settings.LookupPreset(preset)
+	if !ok {
+		return "", fmt.Errorf("there is no preset %q", preset)
+	}
+	o := facts.Outbox{Table: table, Mapping: m, Use: use}
+	text := createTable(preset, table, changes.Payload) + createAll(baseIndexes(o)) + WakeTrigger(table)
+	if changes.OwnSchema && m.RecordsFailed() {
+		text += createOwnSchema
+	}
+	var own []string
+	for _, name := range slices.Backward(o.OwnTableNames()) {
+		own = append(own, OwnTable(changes.ownSchemas().Table(table, name)))
+	}
+	return text + strings.Join(own, ""), nil
+}
+
+func createAll(indexes []sqlstore.Index) string {
+	var text strings.Builder
+	for _, index := range indexes {
+		text.WriteString(index.Create + "\n")
+	}
+	return text.String()
+}
+
+// presetUse adds the defaults of a preset, and refuses a use that its way of claiming lacks.
+func presetUse(preset string, m outbox.Mapping, use facts.Use) (facts.Use, error) {
+	switch {
+	case m.ByShard() && use.Order.ByPriority:
+		return use, fmt.Errorf("preset %s has no priorities: use a preset with a status column, such as Relayfleet", preset)
+	case m.ByShard():
+		use.Order.ByKey, use.Retention = true, cmp.Or(use.Retention, &sqlstore.Retention{})
+	case use.ExactlyOnce:
+		return use, fmt.Errorf("delivery ExactlyOnce needs claims by shard, and preset %s keeps its claims in rows: use preset Queue", preset)
+	}
+	return use, nil
+}
+
+// ownSchemas says where the relays' own tables are created if no database is at hand.
+func (changes Changes) ownSchemas() sqlstore.OwnSchemas {
+	if !changes.OwnSchema {
+		return nil
+	}
+	schemas := sqlstore.OwnSchemas{}
+	for name := range facts.OwnPrivileges {
+		schemas[name] = outbox.OwnSchema
+	}
+	return schemas
+}
+
+// baseIndexes are the indexes that every use needs. A store lists them first.
+func baseIndexes(o facts.Outbox) []sqlstore.Index {
+	o.Use = facts.Use{}
+	return o.StoreSQL().Indexes(sqlstore.Layout{})
+}
+
+func createTable(preset string, table outbox.Table, payload string) string {
+	return renderFile(strings.ToLower(preset)+".sql", facts.Fragments{"Table": table.SQL(), "Payload": payload}) + TuneAutovacuum(table) + "\n"
+}
+
+// TuneAutovacuum sets the values that kept claims fast and the queue index small over minutes at 5,000 events per second.
+func TuneAutovacuum(table outbox.Table) string {
+	return "ALTER TABLE " + table.SQL() + " SET (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 20000, autovacuum_vacuum_cost_delay = 0);"
+}
+
+// presetSequence is the sequence that orders a preset's table, by the name that PostgreSQL gives that of an identity.
+func presetSequence(o facts.Outbox, create string) (sequence sqlstore.Sequence) {
+	if o.Use.Order.ByKey && strings.Contains(create, " AS IDENTITY") {
+		sequence.Name = outbox.Table{Schema: o.Table.Schema, Name: identitySequenceName(o)}.SQL()
+	}
+	return sequence
+}
+
+func identitySequenceName(o facts.Outbox) string {
+	return TruncateName(o.Table.Name, "_"+o.Mapping.Order()+"_seq")
+}
+
+const createOwnSchema = `CREATE SCHEMA IF NOT EXISTS "` + outbox.OwnSchema + "\";\n"
+
+// OwnTable creates the audit table, the crash table or the journal, as the table's name says.
+func OwnTable(table outbox.Table) string {
+	return renderFile(strings.TrimPrefix(table.Name, "relayfleet_")+".sql", facts.Fragments{"Table": table.SQL()})
+}
+
+// WakeTrigger creates the trigger, or replaces that of an earlier version. It needs no function of ours, which
+// pg_dump --table would leave out.
+func WakeTrigger(table outbox.Table) string {
+	return renderFile("wake.sql", facts.Fragments{"Table": table.SQL(), "TableName": literal(table.SQL())})
+}
+
+// Grants returns all grants of a relay's role, including those for retention and ordering.
+func Grants(o facts.Outbox, role string, l sqlstore.Layout) string {
+	text := GrantTable(o, role) + GrantOwnTables(o.Table, l.OwnSchemas, role, o.OwnTableNames()...)
+	if o.Use.Retention != nil {
+		text += GrantDelete(o.Table, role) + "\n"
+	}
+	if l.Sequence.Name != "" {
+		text += GrantSequence(o.Table, l.Sequence, role)
+	}
+	return text
+}
+
+// GrantTable lets a role read the outbox and update the columns that relays write.
+func GrantTable(o facts.Outbox, role string) string {
+	comment := "-- The relay's role reads rows and updates the claim columns. It cannot insert, delete or alter an event. It also needs\n" +
+		"-- CONNECT on the database, which PUBLIC has by default.\n"
+	if o.Mapping.ByShard() {
+		comment = "-- The relay's role cannot insert or alter an event. It also needs CONNECT on the database, which PUBLIC has by default.\n"
+	}
+	var columns []string
+	for _, column := range outbox.WrittenColumns(o.Mapping) {
+		columns = append(columns, quoted(column))
+	}
+	return comment + renderFile("grants.sql", facts.Fragments{
+		"Table": o.Table.SQL(), "Schema": quoted(o.Table.Schema), "Role": quoted(role), "Columns": list(columns),
+	})
+}
+
+// GrantOwnTables lets a role use the named own tables of an outbox.
+func GrantOwnTables(table outbox.Table, schemas sqlstore.OwnSchemas, role string, names ...string) string {
+	var usage, tables string
+	for _, name := range names {
+		own := schemas.Table(table, name)
+		if own.Schema != table.Schema {
+			usage = fmt.Sprintf("GRANT USAGE ON SCHEMA %s TO %s;\n", quoted(own.Schema), quoted(role))
+		}
+		tables += fmt.Sprintf("GRANT %s ON TABLE %s TO %s;\n", list(facts.OwnPrivileges[name]), own.SQL(), quoted(role))
+	}
+	return usage + tables
+}
+
+// GrantDelete lets a role delete published rows.
+func GrantDelete(table outbox.Table, role string) string {
+	return fmt.Sprintf("GRANT DELETE ON TABLE %s TO %s;", table.SQL(), quoted(role))
+}
+
+// GrantSequence lets a role read the position of the table's sequence.
+func GrantSequence(table outbox.Table, s sqlstore.Sequence, role string) string {
+	grant := fmt.Sprintf("GRANT SELECT ON SEQUENCE %s TO %s;\n", s.Name, quoted(role))
+	if s.Schema != "" && s.Schema != table.Schema && s.Schema != quoted(table.Schema) {
+		grant += fmt.Sprintf("GRANT USAGE ON SCHEMA %s TO %s;\n", s.Schema, quoted(role))
+	}
+	return grant
+}
+
+//go:embed *.sql
+var ddlFiles embed.FS
+
+var ddlTemplates = template.Must(template.New("").Option("missingkey=error").ParseFS(ddlFiles, "*.sql"))
+
+func renderFile(file string, values facts.Fragments) string {
+	var text strings.Builder
+	if err := ddlTemplates.ExecuteTemplate(&text, file, values); err != nil {
+		panic(err) // The files are embedded, so only a bug gets here.
+	}
+	return text.String()
+}
+
+// doBlock renders NAME.sql as a DO statement, with a tag that no identifier in it contains.
+func doBlock(name string, values facts.Fragments) string {
+	body, tag := renderFile(name+".sql", values), "$"+name+"$"
+	for strings.Contains(body, tag) {
+		tag = "$_" + tag[1:]
+	}
+	return "DO " + tag + "\n" + body + tag + ";"
+}
+
+// TruncateName shortens name so that name and suffix fit PostgreSQL's limit.
+func TruncateName(name, suffix string) string {
+	const longest = 63
+	for len(name)+len(suffix) > longest {
+		runes := []rune(name)
+		name = string(runes[:len(runes)-1])
+	}
+	return name + suffix
+}
+
+// Distinct keeps the first of equal texts.
+func Distinct(texts []string) (kept []string) {
+	for _, text := range texts {
+		if !slices.Contains(kept, text) {
+			kept = append(kept, text)
+		}
+	}
+	return kept
+}
+
+var quoted, literal = sqlstore.Quoted, postgres.Literal
+
+func list(names []string) string { return strings.Join(names, ", ") }

@@ -1,0 +1,122 @@
+package schema_test
+
+import (
+	"errors"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/schema"
+	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+)
+
+const ownSchemas = "SELECT string_agg(schemaname, ' ' ORDER BY schemaname) FROM pg_tables WHERE tablename LIKE 'relayfleet%'"
+
+func newWithoutTable(t *testing.T) (database.Database, schema.Use) {
+	d, use := database.NewEmpty(t, publicOutbox), byShard
+	d.Mapping, use.Preset = settings.PresetQueue.Mapping(), "Queue"
+	return d, use
+}
+
+func TestPrintedQueueTakesWhatORMsSend(t *testing.T) {
+	t.Parallel()
+	d, use := newWithoutTable(t)
+	ddl, err := schema.Changes{Role: d.Role, Payload: "json", OwnSchema: true}.Print("Queue", d.Table, schema.Use{})
+	require.NoError(t, err)
+	const payload = `{"b": "say \"hi\"\n\\",  "a": 1.0}`
+	database.Exec(t, d.Owner, ddl+"INSERT INTO outbox (key, payload, headers, created_at) VALUES ('k', '"+payload+"', 'null', NULL), ('k', '2', '[]', DEFAULT)")
+	require.Empty(t, checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, use)).Findings)
+	require.Equal(t, []string{payload, "2"}, drain(t, d)["k"])
+	require.Equal(t, "relayfleet relayfleet", database.Query[string](t, d.Owner, ownSchemas))
+
+	_, err = schema.Changes{Payload: "xml"}.Print("Queue", d.Table, schema.Use{})
+	require.ErrorContains(t, err, "none of json, jsonb, text and bytea")
+}
+
+func TestSeveralRunsCreateOneTable(t *testing.T) {
+	t.Parallel()
+	d, use := newWithoutTable(t)
+	var runs sync.WaitGroup
+	roles := []string{"", database.Owner, d.Role, d.Role}
+	errs := make([]error, len(roles))
+	for i, role := range roles {
+		checker := ownerChecker(t, d, use)
+		runs.Go(func() {
+			report, err := checker.Apply(t.Context(), schema.Changes{Role: role, Payload: "json", OwnSchema: true, Show: func(string) {}})
+			errs[i] = errors.Join(err, schema.Blocks(report.Findings))
+		})
+	}
+	runs.Wait()
+	require.NoError(t, errors.Join(errs...))
+	require.Empty(t, checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, use)).Findings)
+	require.Equal(t, "json", database.Query[string](t, d.Owner, "SELECT pg_typeof((NULL::outbox).payload)::text"))
+	require.Equal(t, "relayfleet relayfleet", database.Query[string](t, d.Owner, ownSchemas))
+}
+
+func TestOwnTablesGoBesideTheOutboxIfTheirSchemaIsClosed(t *testing.T) {
+	t.Parallel()
+	for name, setup := range map[string]string{
+		"no CREATE on the database": "SELECT",
+		"another owner's tables":    "CREATE SCHEMA relayfleet; CREATE TABLE relayfleet.relayfleet_crashes (); CREATE TABLE relayfleet.relayfleet_replay ()",
+	} {
+		t.Run(name, func(t *testing.T) {
+			d, use := newWithoutTable(t)
+			database.Exec(t, d.Owner, setup+"; GRANT ALL ON SCHEMA public TO "+d.Role)
+			checker := relayRoleChecker(t, d, use)
+			require.Contains(t, requireApplied(t, checker, schema.Changes{Role: d.Role, OwnSchema: true}), "created beside the outbox")
+			require.Contains(t, database.Query[string](t, d.Owner, ownSchemas), "public public")
+		})
+	}
+}
+
+func TestDroppedObjectsNameTheLikelyCause(t *testing.T) {
+	t.Parallel()
+	d := newQueue(t)
+	database.Exec(t, d.Owner, threeEvents+"DROP TABLE relayfleet_crashes, relayfleet_replay; DROP INDEX outbox_shards")
+	relay := schema.New(d.Open(t), d.Table, d.Mapping, byShard)
+	require.ErrorContains(t, relay.Check(t.Context()), "an ORM's migration has probably dropped it: schema apply --own-schema")
+	checked := checkAll(t, relay)
+	for _, code := range []problem.Code{problem.TableMissing, problem.IndexMissing, problem.AuditTableMissing} {
+		require.Contains(t, find(checked, code).Message, "an ORM's migration")
+	}
+	requireApplied(t, ownerChecker(t, d, byShard), schema.Changes{Role: d.Role, OwnSchema: true})
+	require.Empty(t, checkAll(t, relay).Findings)
+	require.Equal(t, "relayfleet relayfleet", database.Query[string](t, d.Owner, ownSchemas))
+
+	database.Exec(t, d.Owner, "REVOKE USAGE ON SCHEMA relayfleet FROM "+d.Role)
+	requireProblem(t, relay.Check(t.Context()), problem.PermissionDenied, "crashes")
+	require.Empty(t, runPrintedFixes(t, d, byShard))
+}
+
+// relayRoleChecker applies with the relay's own login, as relay --create does.
+func relayRoleChecker(t *testing.T, d database.Database, use schema.Use) *schema.Checker {
+	t.Helper()
+	return schema.New(database.Open(t, schema.AdminConfig(d.Config(), d.URIFile)), d.Table, d.Mapping, use)
+}
+
+func TestMissingUsageOnOwnSchemaIsNamed(t *testing.T) {
+	t.Parallel()
+	d, use := newWithoutTable(t)
+	requireApplied(t, ownerChecker(t, d, use), schema.Changes{Role: d.Role, OwnSchema: true})
+	database.Exec(t, d.Owner, "REVOKE USAGE ON SCHEMA relayfleet FROM "+d.Role)
+	const cause = `without USAGE on schema "relayfleet" the role may not use table "relayfleet"."relayfleet_crashes"`
+	checker := relayRoleChecker(t, d, use)
+	require.ErrorContains(t, checker.Check(t.Context()), cause)
+
+	shown, checked := apply(t, checker, false, "")
+	require.Empty(t, shown)
+	require.ErrorContains(t, checked.Refusal(), cause)
+
+	// A role that may create tables gets its own, and learns why.
+	database.Exec(t, d.Owner, "GRANT CREATE ON SCHEMA public TO "+d.Role)
+	_, checked = apply(t, checker, true, "")
+	require.Contains(t, find(checked, problem.TableMissing).Message, cause)
+	for _, f := range checked.Findings {
+		require.NotContains(t, f.Message, "ORM")
+	}
+	_, checked = apply(t, checker, false, "")
+	require.NoError(t, schema.Blocks(checked.Findings))
+}

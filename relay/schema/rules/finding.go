@@ -1,0 +1,66 @@
+// Package rules judges an outbox table. A rule is a function from facts to findings: a Rule if the facts suffice, and a Query if
+// it must also search rows or evaluate an expression. Rules share no state and change nothing. A rule that depends on more than
+// the facts takes that as an argument and returns the Rule or the Query.
+//
+// Package schema chooses the rules and their order. Each rule skips what it cannot know, such as the values of a column that the
+// role may not read, because another rule reports that cause. docs/contributing/architecture.md says how to add a rule.
+package rules
+
+import (
+	"context"
+	"strings"
+
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/postgres"
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/schema/facts"
+)
+
+// Rule returns its findings, or nil if the table passes.
+type Rule func(f facts.Facts) []Finding
+
+// Query is a rule that asks the database further questions.
+type Query func(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error)
+
+// Severity is a finding's effect on relays.
+type Severity string
+
+const (
+	// Blocking says that events would be lost, missed or never settled. Relays claim nothing until it is fixed.
+	Blocking Severity = "blocking"
+	// Warning says that relays keep working.
+	Warning Severity = "warning"
+	// Info says that nothing is wrong. It reaches no report, condition or metric.
+	Info Severity = "info"
+)
+
+// Finding is a problem with the table or its server.
+type Finding struct {
+	Code     problem.Code `json:"code"`
+	Severity Severity     `json:"severity"`
+	// Details name the columns, under their names in the Relayfleet table.
+	Details []string `json:"slots,omitempty"`
+	// Message says what was found, Advice what to do about it.
+	Message string `json:"message"`
+	Advice  string `json:"advice"`
+	// Statements fix the problem, where SQL can. The table's owner runs them.
+	Statements []string `json:"statements,omitempty"`
+
+	// additive says that Statements only add missing objects, so schema apply may run them.
+	additive bool
+	// newSequence names a sequence that Statements create, and that relays will read.
+	newSequence string
+}
+
+// IsAdditive says whether the statements only add missing objects, so that schema apply may run them.
+func (f Finding) IsAdditive() bool { return f.additive }
+
+// NeedsUser is true for a blocking finding that schema apply cannot fix.
+func (f Finding) NeedsUser() bool { return f.Severity == Blocking && !f.additive }
+
+// NewSequence names a sequence that the statements create and that the relays' role must be granted, or is empty.
+func (f Finding) NewSequence() string { return f.newSequence }
+
+var quoted, literal = sqlstore.Quoted, postgres.Literal
+
+func list(names []string) string { return strings.Join(names, ", ") }

@@ -1,0 +1,341 @@
+package rules
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/postgres"
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/schema/ddl"
+	"github.com/relayfleet/relayfleet/relay/schema/facts"
+)
+
+// History keeps claims by shard from publishing rows that an unmapped column may mark as published.
+func History(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
+	markers, err := findMarkers(ctx, db, f)
+	if len(markers) == 0 {
+		return nil, err
+	}
+	found := historyFinding(f, markers)
+	switch {
+	case f.Caller.IsWaiting: // A relay that stops logs no advice.
+		found.Message += ": map the column, or decide by schema apply --existing-rows publish or skip"
+	case f.Caller.IsOwner:
+		existing, err := DescribeRows(ctx, db, f, facts.PublishRows)
+		if err != nil {
+			return nil, err
+		}
+		found.Message += ". With --existing-rows publish: " + existing
+	}
+	return []Finding{found}, nil
+}
+
+func historyFinding(f facts.Facts, markers []marker) Finding {
+	var columns, statements []string
+	for _, m := range markers {
+		columns = append(columns, m.describe())
+		if m.isPublished != "" {
+			statements = append(statements, ddl.MarkPublished(f, m.isPublished))
+		}
+	}
+	if len(statements) > 0 {
+		statements = append(ddl.AddColumns(f, f.Mapping.SentAt), statements...)
+	}
+	advice := "map such a column: a time or a boolean as columns.sentAt, a status as columns.status of preset Relayfleet. " +
+		"Or stop the previous publisher and run schema apply with --existing-rows publish, which has the rows without " + quoted(f.Mapping.SentAt) +
+		" published, or with --existing-rows skip, which marks them as published, also those that were never sent"
+	if len(f.Planned) == 0 && !f.Crashes().Exists && f.Crashes().InsteadOf == "" {
+		advice += ". If relays have served the table until " + f.Crashes().Name + " was dropped, choose publish"
+	}
+	return Finding{
+		Code: problem.StatusUnmapped, Severity: Blocking, Details: []string{"status"}, Statements: statements, Advice: advice,
+		Message: "unmapped columns may mark rows as published: " + list(columns) + ". Claims by shard ignore them, so relays would publish those rows again",
+	}
+}
+
+// HasHistory says whether History has a finding.
+func HasHistory(ctx context.Context, db *facts.Session, f facts.Facts) (bool, error) {
+	markers, err := findMarkers(ctx, db, f)
+	return len(markers) > 0, err
+}
+
+// evidence says how sure it is that a column marks rows as published.
+type evidence int
+
+const (
+	noMarker evidence = iota
+	// possibleMarker is a column whose type and values would suit a marker.
+	possibleMarker
+	// likelyMarker is a flag or a time that is set, or a column whose name or value speaks of publishing.
+	likelyMarker
+	// knownMarker is one of knownMarkers.
+	knownMarker
+)
+
+// marker is an unmapped column that may mark rows as published.
+type marker struct {
+	column facts.Column
+	// isPublished is the condition of a known marker.
+	isPublished string
+	timedOut    bool
+}
+
+// describe names no value, because the message is logged.
+func (m marker) describe() string {
+	if m.timedOut {
+		return quoted(m.column.Name) + " (the search has timed out)"
+	}
+	return quoted(m.column.Name) + " (" + m.column.Type + ")"
+}
+
+// knownMarkers are those of the presets and of common pollers. They stop even a table that relays have served, so one
+// more entry would stop working fleets at an upgrade.
+var knownMarkers = []struct {
+	names       []string
+	isPublished string
+}{
+	{[]string{"status", "state"}, "upper(%s::text) IN ('SENT', 'PUBLISHED', 'PROCESSED')"},
+	{[]string{"send_status"}, "upper(%s::text) IN ('SENT', 'PUBLISHED', 'PROCESSED', '2', '4', '5')"},
+	{[]string{"sent", "published", "processed"}, "%s::text IN ('true', '1')"},
+	{[]string{"sent_at", "published_at", "processed_at"}, "%s IS NOT NULL"},
+}
+
+// The patterns match a name or a value in snake case.
+var (
+	stateName = regexp.MustCompile(`(^|_)(status|state|stage|phase|send|ack|archived|deleted|` + facts.SentWords + `|` + facts.DoneWords + `)(_|$)`)
+	doneValue = regexp.MustCompile(`^(sent|done|ok|acked|published|processed|delivered|dispatched|completed?|handled|relayed|forwarded|finished|success|succeeded)$`)
+	// contentName is a column that describes the event, and not what has become of it.
+	contentName = regexp.MustCompile(`(^|_)(created|updated|modified|occurred|inserted|enqueued|scheduled|expires|tenant|region|trace(parent|state)?|tracing\w*)(_|$)|` +
+		`(type|kind|name|key|version|topic|destination|channel|source|subject|context|priority|address|concurrency|(aggregate|entity|correlation|causation|user|span|event)_?id)$`)
+	wordBreak = regexp.MustCompile(`([a-z0-9])([A-Z])`)
+)
+
+// waitingValues mark no row as published, whatever the column is.
+const waitingValues = "'', '0', 'false', 'n', 'no', 'new', 'ready', 'pending', 'waiting', 'queued', 'scheduled', 'unsent', 'unpublished'"
+
+// fewValues is the most distinct values of a status.
+const fewValues = 10
+
+// findMarkers judges all unmapped columns by the rows that relays would publish. A search that times out counts as a
+// find: a missed row would be published again.
+func findMarkers(ctx context.Context, db *facts.Session, f facts.Facts) (found []marker, _ error) {
+	if f.Adoption.IsChosen() || !f.Usable(f.Mapping.SentAt, f.Mapping.FailedAt, f.Mapping.Filter.Column) {
+		return nil, nil
+	}
+	required, err := requiredEvidence(ctx, db, f)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range f.UnmappedColumns() {
+		m, level, err := judgeColumn(ctx, db, f, c, required)
+		if isTimeout(err) {
+			return append(found, marker{column: c, timedOut: true}), nil
+		}
+		if err != nil {
+			return nil, err
+		}
+		if level >= required {
+			found = append(found, m)
+		}
+	}
+	return found, nil
+}
+
+func isTimeout(err error) bool { return err != nil && postgres.Classify(err).Overload }
+
+// requiredEvidence rises as a table is adopted, because its rows are then more likely to be a backlog than a history.
+func requiredEvidence(ctx context.Context, db *facts.Session, f facts.Facts) (evidence, error) {
+	m := f.Mapping
+	switch {
+	case f.IsServed(), f.IsOfEarlierVersion():
+		return knownMarker, nil
+	case !f.Crashes().IsUsable() && (f.Crashes().Exists || f.Caller.IsRelay): // The record may be there, and another finding names the cause.
+		return knownMarker, nil
+	case f.Adoption.State == facts.AdoptionChecked:
+		return likelyMarker, nil
+	case !f.HasColumn(m.SentAt) || len(f.UnmappedColumns()) == 0:
+		return possibleMarker, nil
+	}
+	isMarked := facts.And(f.Layout.Columns.IsSet(m.SentAt), f.Filter())
+	marked, err := db.Search(ctx, f.Render("check_rows_exist", facts.Fragments{"Condition": isMarked}))
+	if marked { // The previous publisher's marker is probably the mapped one.
+		return likelyMarker, err
+	}
+	if err != nil || len(f.Planned) == 0 || f.IsPlanned(m.CreatedAt) || !f.Usable(m.CreatedAt) {
+		return possibleMarker, err
+	}
+	// The table lacks columns of relays, so the mark is the application's. That no row has it yet is suspicious only of old rows.
+	isOld := fmt.Sprintf("(%s > statement_timestamp() - interval '1 hour') IS NOT TRUE", f.Layout.Columns.Time(m.CreatedAt))
+	old, err := facts.HasRow(ctx, db, f, facts.And(f.Unmarked(), isOld))
+	if old || isTimeout(err) {
+		return possibleMarker, nil
+	}
+	return likelyMarker, err
+}
+
+func judgeColumn(ctx context.Context, db *facts.Session, f facts.Facts, c facts.Column, required evidence) (marker, evidence, error) {
+	for _, known := range knownMarkers {
+		if !slices.Contains(known.names, c.Name) {
+			continue
+		}
+		isPublished := fmt.Sprintf(known.isPublished, quoted(c.Name))
+		if found, err := hasUnmarkedRow(ctx, db, f, isPublished); found || err != nil {
+			return marker{column: c, isPublished: isPublished}, knownMarker, err
+		}
+	}
+	shape := f.Layout.Columns[c.Name]
+	if required == knownMarker || kindOf(shape.Type) == otherKind || isEnvelope(f, c.Name) {
+		return marker{}, noMarker, nil
+	}
+	condition := quoted(c.Name) + " IS NOT NULL"
+	if c.Default != "true" { // If new rows are true, false may be the mark.
+		condition = "lower(" + quoted(c.Name) + "::text) NOT IN (" + waitingValues + ")"
+	}
+	values, err := db.QueryNames(ctx, f.Render("check_column_values",
+		facts.Fragments{"Column": quoted(c.Name), "Condition": facts.And(f.Unmarked(), condition), "Limit": fewValues + 1}))
+	return marker{column: c}, evidenceOf(c.Name, shape, values), err
+}
+
+// hasUnmarkedRow searches the queued and the delayed rows of a table in use separately, because each state has its own index.
+func hasUnmarkedRow(ctx context.Context, db *facts.Session, f facts.Facts, condition string) (bool, error) {
+	condition = facts.And(f.Unmarked(), condition)
+	due := f.Mapping.NextAttemptAt
+	if f.IsUnused() || !f.Usable(due) {
+		return facts.HasRow(ctx, db, f, condition)
+	}
+	if found, err := facts.HasRow(ctx, db, f, facts.And(condition, quoted(due)+" IS NOT NULL")); found || err != nil {
+		return found, err
+	}
+	return facts.HasRow(ctx, db, f, facts.And(condition, quoted(due)+" IS NULL"))
+}
+
+// isEnvelope says whether the payload is generated from the column.
+func isEnvelope(f facts.Facts, name string) bool {
+	payload := f.Column(f.Mapping.Payload)
+	return payload.Generated && slices.ContainsFunc(sqlWord.FindAllString(payload.Default, -1), func(word string) bool {
+		return word == name || word == quoted(name)
+	})
+}
+
+// sqlWord matches a name, and a literal so that the words within it are skipped.
+var sqlWord = regexp.MustCompile(`'(?:[^']|'')*'|"(?:[^"]|"")*"|\w+`)
+
+type typeKind int
+
+const (
+	otherKind typeKind = iota
+	flagKind
+	timeKind
+	labelKind
+)
+
+func kindOf(typeName string) typeKind {
+	switch {
+	case typeName == "boolean" || typeName == "bit":
+		return flagKind
+	case typeName == "date" || strings.HasPrefix(typeName, "timestamp"):
+		return timeKind
+	case slices.Contains([]string{"text", "character varying", "character", `"char"`, "citext", "enum", "smallint", "integer", "bigint", "numeric"}, typeName):
+		return labelKind
+	}
+	return otherKind
+}
+
+// evidenceOf judges a column by its values other than NULL and waitingValues. A name only raises or removes a doubt, so a
+// column with an unknown name is still found.
+func evidenceOf(name string, shape outbox.Column, values []string) evidence {
+	name = strings.ToLower(wordBreak.ReplaceAllString(name, "${1}_${2}"))
+	kind, isContent := kindOf(shape.Type), contentName.MatchString(name)
+	switch {
+	case len(values) == 0:
+		return noMarker
+	case stateName.MatchString(name) && !isContent:
+		return likelyMarker
+	case isContent && slices.ContainsFunc(values, doneValue.MatchString): // Such as an event type "delivered".
+		return possibleMarker
+	case isContent:
+		return noMarker
+	case kind == flagKind, kind == timeKind && !shape.NotNull, slices.ContainsFunc(values, doneValue.MatchString):
+		return likelyMarker
+	case len(values) <= fewValues && kind == labelKind, !shape.NotNull:
+		return possibleMarker
+	}
+	return noMarker
+}
+
+// DescribeRows says what becomes of the existing rows after the user's choice, which may be empty. It reads the whole table, and
+// returns "" if the table has no rows for relays.
+func DescribeRows(ctx context.Context, db *facts.Session, f facts.Facts, choice string) (string, error) {
+	m, created := f.Mapping, "NULL::timestamptz"
+	if f.HasColumn(m.CreatedAt) && f.Usable(m.CreatedAt) {
+		created = quoted(m.CreatedAt)
+	}
+	counts, err := facts.QueryRow[rowCounts](ctx, db, f.Render("apply_count", facts.Fragments{
+		"Unpublished": f.Unmarked(), "Published": facts.And(f.Layout.Columns.IsSet(m.SentAt), f.Filter()), "Created": created,
+	}))
+	if err != nil || counts.Unpublished+counts.Published == 0 {
+		return "", err
+	}
+	text := "Relays will publish " + counts.unpublished() + " and then " + afterPublishing(f)
+	switch {
+	case counts.Unpublished == 0:
+		text = "No existing row will be published"
+	case choice == facts.SkipRows:
+		text = "Relays will not publish " + counts.unpublished() + ": schema apply marks them in " + quoted(m.SentAt) + ", and " + fateOfMarkedRows(f)
+	}
+	if counts.Published > 0 {
+		text += fmt.Sprintf(". Marked in %s already: %s; %s", quoted(m.SentAt), countRows(counts.Published, ""), fateOfMarkedRows(f))
+	}
+	return text, nil
+}
+
+// rowCounts is the row of apply_count.sql.
+type rowCounts struct {
+	Unpublished, Published int64
+	Oldest, Newest         string
+}
+
+func (c rowCounts) unpublished() string {
+	rows := countRows(c.Unpublished, "existing ")
+	if c.Oldest == "" {
+		return rows + " (of unknown age)"
+	}
+	return fmt.Sprintf("%s (inserted from %s to %s UTC)", rows, c.Oldest, c.Newest)
+}
+
+func countRows(n int64, adjective string) string {
+	if n == 1 {
+		return "1 " + adjective + "row"
+	}
+	return fmt.Sprintf("%d %srows", n, adjective)
+}
+
+func afterPublishing(f facts.Facts) string {
+	switch {
+	case f.Use.Retention == nil:
+		return "keep them"
+	case f.DeletesAtOnce():
+		return "delete them"
+	}
+	return "delete them " + retentionTime(f)
+}
+
+// fateOfMarkedRows depends on a retention window, because only that makes relays search for marked rows.
+func fateOfMarkedRows(f facts.Facts) string {
+	if f.Use.Retention == nil || f.DeletesAtOnce() {
+		return "they stay in the table"
+	}
+	return "relays will DELETE them " + retentionTime(f) + " unless retention.policy is Keep"
+}
+
+func retentionTime(f facts.Facts) string {
+	since := f.Mapping.SentAt
+	if f.Layout.Columns.IsFlag(since) {
+		since = f.Mapping.CreatedAt
+	}
+	return fmt.Sprintf("%s after their %s", f.Use.Retention.Window, quoted(since))
+}

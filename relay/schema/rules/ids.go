@@ -1,0 +1,276 @@
+package rules
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/schema/ddl"
+	"github.com/relayfleet/relayfleet/relay/schema/facts"
+)
+
+// The rules of this file examine the two numbers of a row: the id, by which a settle finds it, and the number that orders events.
+// In most tables they are one column.
+
+// UniqueID requires a unique index on the id, optionally together with the partition key.
+func UniqueID(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
+	if !f.Usable(f.Mapping.ID, f.Mapping.PartitionKey) || hasUniqueID(f) {
+		return nil, nil
+	}
+	advice, statements, err := uniqueIDRemedy(ctx, db, f)
+	return []Finding{{
+		Code: problem.IDNotUnique, Severity: Blocking, Details: []string{"id"}, Advice: advice, Statements: statements,
+		Message: fmt.Sprintf("no primary key or unique index covers the values of %s, so a settle could change the wrong rows and would read the whole table", quoted(f.Mapping.ID)),
+	}}, err
+}
+
+func hasUniqueID(f facts.Facts) bool {
+	isOther := func(column string) bool { return column != f.Mapping.ID && column != f.Mapping.PartitionKey }
+	return slices.ContainsFunc(f.Indexes, func(i facts.Index) bool {
+		return isUniqueKey(i) && slices.Contains(i.Columns, f.Mapping.ID) && !slices.ContainsFunc(i.Columns, isOther)
+	})
+}
+
+// isUniqueKey says whether an index makes plain columns unique in all rows.
+func isUniqueKey(i facts.Index) bool {
+	return i.Unique && i.Valid && i.Predicate == "true" && len(i.Columns) == len(i.Keys)
+}
+
+// uniqueIDRemedy has a statement only where PostgreSQL can build a unique index.
+func uniqueIDRemedy(ctx context.Context, db *facts.Session, f facts.Facts) (remedy string, statements []string, err error) {
+	m := f.Mapping
+	keys, err := db.QueryNames(ctx, f.Render("check_partition_keys", nil), f.TableOID())
+	keys = slices.DeleteFunc(keys, func(name string) bool { return name == m.ID })
+	switch {
+	case err != nil:
+		return "", nil, err
+	case len(keys) > 1 || slices.ContainsFunc(keys, func(name string) bool { return !suitsPartitionKey(f, name) }):
+		return "partition the table by one plain column beside the id (" + list(outbox.SupportedTypes("partition_key")) + "), or give each partition a fleet of its own", nil, nil
+	case len(keys) == 1 && keys[0] != m.PartitionKey:
+		return fmt.Sprintf("map columns.partitionKey to %s, by which the table is partitioned", quoted(keys[0])), nil, nil
+	case f.Layout.Columns[m.ID].Virtual != "" || f.Layout.Columns[m.PartitionKey].Virtual != "":
+		return "map a stored column: PostgreSQL cannot index a virtual one", nil, nil
+	}
+	repeats, err := db.QueryBool(ctx, f.Render("check_duplicate_ids", nil))
+	if repeats || err != nil {
+		return "several rows have the same id: map columns.id to a unique column" + compositeKeyRemedy(f), nil, err
+	}
+	create := "CREATE UNIQUE INDEX CONCURRENTLY"
+	if f.Relation.Partitioned {
+		create = "CREATE UNIQUE INDEX"
+	}
+	return "add a unique index" + compositeKeyRemedy(f), []string{fmt.Sprintf("%s ON %s (%s);", create, f.Table.SQL(), f.UniqueKey())}, nil
+}
+
+// compositeKeyRemedy offers a unique key of the id and one more column.
+func compositeKeyRemedy(f facts.Facts) string {
+	for _, i := range f.Indexes {
+		id := slices.Index(i.Columns, f.Mapping.ID)
+		if isUniqueKey(i) && len(i.Columns) == 2 && id >= 0 && suitsPartitionKey(f, i.Columns[1-id]) {
+			return fmt.Sprintf(", or map columns.partitionKey to %s, with which the id is unique", quoted(i.Columns[1-id]))
+		}
+	}
+	return ""
+}
+
+func suitsPartitionKey(f facts.Facts, name string) bool {
+	return slices.Contains(outbox.SupportedTypes("partition_key"), f.Layout.Columns[name].Type)
+}
+
+// NullableID covers what a unique index does not. By shard, a row that no settle finds is published for ever.
+func NullableID(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
+	if !f.Usable(f.Mapping.ID, f.Mapping.PartitionKey) || !hasUniqueID(f) {
+		return nil, nil
+	}
+	roles, columns, statements, err := findNullable(ctx, db, f, "", "id", "partition_key")
+	if len(roles) == 0 {
+		return nil, err
+	}
+	return []Finding{{
+		Code: problem.IDNotUnique, Severity: Blocking, Details: roles, Statements: statements,
+		Message: "columns that identify a row may be NULL, and a settle would not find such a row: " + list(columns),
+		Advice:  forbidNullAdvice,
+	}}, nil
+}
+
+// RisingNumber adds the remedy for a column that does not rise with every insert.
+func RisingNumber(f facts.Facts) []Finding {
+	cause := f.OrderProblem()
+	if cause == nil {
+		return nil
+	}
+	number, sequence := f.Mapping.Order(), f.Layout.Sequence
+	isHalfAdded := f.CanAddNumber() && !f.Layout.Columns[number].NotNull && strings.HasPrefix(f.Column(number).Default, "nextval(")
+	found := Finding{Code: cause.Code, Severity: Blocking, Details: cause.Details, Message: cause.Error()}
+	switch {
+	case isHalfAdded && sequence.Cache <= 1 && !sequence.Cycles:
+		found.Advice, found.additive = "number the remaining rows and forbid NULL; schema apply does it while writers go on", true
+		if canBackfill(f) {
+			found.Statements = ddl.Backfill(f.Outbox)
+		}
+	case sequence.Increment > 0 && (sequence.Cache > 1 || sequence.Cycles):
+		found.Advice = "change the sequence, or set ordering.mode to None"
+		found.Statements = []string{"ALTER SEQUENCE " + sequence.Name + " CACHE 1 NO CYCLE;"}
+	default:
+		found.Advice = "change the column, or map columns.sequence to a new name: schema apply adds that column while writers go on"
+	}
+	return []Finding{found}
+}
+
+// canBackfill says whether a backfill can find each row by its id. Other findings say why it cannot.
+func canBackfill(f facts.Facts) bool {
+	m := f.Mapping
+	return f.Usable(m.ID, m.PartitionKey, m.CreatedAt) && hasUniqueID(f)
+}
+
+// SequenceOrder blocks while the sequence may break the order of keys, and reports only the first cause. wasReadable says that an
+// earlier check of this relay could read the sequence. If it no longer can, the table was probably replaced, and its new sequence starts at 1.
+func SequenceOrder(wasReadable bool) Query {
+	return func(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
+		if f.IsUnnumbered() {
+			return nil, nil
+		}
+		if s := f.Layout.Sequence; wasReadable && !s.HasPosition() && !s.Computed && s.Name != "" {
+			return []Finding{{
+				Code: problem.PermissionDenied, Severity: Blocking, Details: []string{"sequence"},
+				Message: "the role lacks SELECT on sequence " + s.Name + ", by which the relay verifies the order of keys",
+				Advice:  "grant it", Statements: []string{ddl.GrantSequence(f.Table, s, f.Server.Role)},
+			}}, nil
+		}
+		if !f.AllUsable() || len(f.InvalidStatuses) > 0 { // The numbers of the waiting rows cannot be read.
+			return nil, nil
+		}
+		if found, err := sequenceBehind(ctx, db, f); found != nil || err != nil {
+			return found, err
+		}
+		return repeatedNumbers(ctx, db, f)
+	}
+}
+
+const renumberByHand = "suspend the fleet, move the sequence above the highest number, and give the rows that were inserted " +
+	"since it fell behind new numbers, in their order"
+
+// sequenceBehind blocks while new rows get lower numbers than unpublished ones.
+func sequenceBehind(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
+	if !f.Layout.Sequence.HasPosition() {
+		return nil, nil
+	}
+	if behind, err := isSequenceBehind(ctx, db, f); !behind {
+		return nil, err
+	}
+	cause := sqlstore.Config(f.Store()).SequenceBehind()
+	found := Finding{Code: cause.Code, Severity: Blocking, Details: cause.Details, Message: cause.Error(), Advice: renumberByHand}
+	possible, err := canRenumber(ctx, db, f)
+	if possible {
+		found.Advice = "move the sequence above the highest number and renumber the rows inserted since it fell behind; setval alone leaves those out of order"
+		found.Statements = []string{ddl.Renumber(f, renumbersAll(f.Mapping))}
+	}
+	if !f.Column(f.Mapping.Order()).Identity { // GENERATED ALWAYS refuses the application's numbers.
+		found.Advice = "if the application supplies this number, as Hibernate does with a sequence of its own, the next insert breaks the order again: " +
+			"map columns.sequence to a new name, and schema apply adds that column. Otherwise " + found.Advice
+	}
+	return []Finding{found}, err
+}
+
+// isSequenceBehind reads only a sample if the relays' own query cannot run, or would read the table once per shard.
+func isSequenceBehind(ctx context.Context, db *facts.Session, f facts.Facts) (bool, error) {
+	searchesAll := len(f.Planned) == 0
+	if searchesAll && f.Mapping.ByShard() {
+		claims, err := facts.FindEquivalentIndex(ctx, db, f, f.StoreSQL().Indexes(f.Layout)[0])
+		if err != nil {
+			return false, err
+		}
+		searchesAll = claims != "" && !f.IsUnused()
+	}
+	if !searchesAll {
+		return db.Search(ctx, f.Render("check_sequence_sample", facts.Fragments{"Position": f.SequencePosition()}))
+	}
+	_, behind := f.StoreSQL().SequenceQueries(f.Layout)
+	return db.Search(ctx, behind)
+}
+
+// repeatedNumbers keeps blocking after a sequence has caught up by itself, which it can where the column is not unique.
+func repeatedNumbers(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
+	if !f.Use.Order.ByKey || !numbersMayRepeat(f.Mapping) {
+		return nil, nil
+	}
+	if repeated, err := db.Search(ctx, f.Render("check_duplicate_numbers", nil)); !repeated {
+		return nil, err
+	}
+	found := Finding{
+		Code: problem.SequenceBehind, Severity: Blocking, Details: []string{"sequence"}, Advice: renumberByHand,
+		Message: fmt.Sprintf("unpublished rows have the same number in column %s: its sequence was restarted or not restored", quoted(f.Mapping.Order())),
+	}
+	possible, err := canRenumber(ctx, db, f)
+	if possible && renumbersAll(f.Mapping) {
+		found.Advice = "renumber the unpublished rows in the order of their creation; writers wait meanwhile"
+		found.Statements = []string{ddl.Renumber(f, true)}
+	}
+	return []Finding{found}, err
+}
+
+func numbersMayRepeat(m outbox.Mapping) bool {
+	return m.Order() != m.ID || m.ByShard() && m.PartitionKey != ""
+}
+
+// renumbersAll says whether a repair gives every unpublished row a new number, and not only the late ones. Where numbers may
+// repeat, a low one can belong to an old row as well as to a new one.
+func renumbersAll(m outbox.Mapping) bool { return m.ByShard() && numbersMayRepeat(m) }
+
+// canRenumber needs the time of creation, which alone tells new rows from old ones, and no foreign key, which would refuse a new id.
+func canRenumber(ctx context.Context, db *facts.Session, f facts.Facts) (bool, error) {
+	references, err := facts.ForeignKeys(ctx, db, f)
+	created := f.Mapping.CreatedAt
+	if err != nil || !f.HasColumn(created) || len(references) > 0 || f.Layout.Sequence.Computed {
+		return false, err
+	}
+	if f.Layout.Columns[created].NotNull {
+		return true, nil
+	}
+	lacksTime, err := hasNull(ctx, db, f, created, facts.And(f.Unpublished(), f.Filter()))
+	return !lacksTime, err
+}
+
+// UnverifiedSequence says where relays cannot tell whether the numbers rise.
+func UnverifiedSequence(f facts.Facts) []Finding {
+	found := Finding{
+		Code: problem.SequenceUnverified, Severity: Warning, Details: []string{"sequence"},
+		Advice: "unless the numbers rise with every insert, map columns.sequence to a new name: schema apply adds that column",
+	}
+	switch sequence := f.Layout.Sequence; {
+	case f.IsUnnumbered():
+		return nil
+	case sequence.Computed:
+		found.Message = "the numbers that order events are computed from sequence " + sequence.Name + ", so relays cannot tell whether it is behind"
+	case sequence.Name != "" && !sequence.Readable:
+		found.Message = "the role may not read sequence " + sequence.Name + ": if it is behind, as after a restore, the order of keys breaks unnoticed"
+		found.Advice, found.Statements = "grant it", []string{ddl.GrantSequence(f.Table, sequence, f.Server.Role)}
+	case sequence.Increment > 1:
+		found.Message = "sequence " + sequence.Name + " has an increment above 1: an application that takes ids in blocks, as Hibernate does, breaks the order of keys"
+	default:
+		return nil
+	}
+	return []Finding{found}
+}
+
+// ReusedSequence finds a sequence that is behind and breaks no order. It needs a table without a blocking finding.
+func ReusedSequence(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
+	sequence := f.Layout.Sequence
+	if !sequence.HasPosition() || f.Mapping.Order() != f.Mapping.ID { // Only the id has an index for its maximum.
+		return nil, nil
+	}
+	if reused, err := db.Search(ctx, f.Render("check_sequence_reused", facts.Fragments{"Position": f.SequencePosition()})); !reused {
+		return nil, err
+	}
+	highest := fmt.Sprintf("(SELECT max(%s) FROM %s)", quoted(f.Mapping.ID), f.Target())
+	return []Finding{{
+		Code: problem.SequenceReused, Severity: Warning, Details: []string{"sequence"},
+		Message:    "sequence " + sequence.Name + " is below the ids of published rows: inserts fail when it reaches them",
+		Advice:     "move it above the highest id",
+		Statements: []string{fmt.Sprintf("SELECT setval(%s, GREATEST(nextval(%[1]s), %s));", literal(sequence.Name), highest)},
+	}}, nil
+}

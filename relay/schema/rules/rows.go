@@ -1,0 +1,108 @@
+package rules
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/schema/facts"
+)
+
+// The rules of this file find events that relays never see.
+
+// UnclaimableRows reports the rows whose status, lease and due time do not match, for claims in rows.
+func UnclaimableRows(f facts.Facts) (found []Finding) {
+	m, table := f.Mapping, f.Target()
+	claimed, waiting := facts.And(claimedCondition(f), f.Filter()), facts.And(unclaimedCondition(f), f.Filter())
+	lease, due := quoted(m.LeaseUntil), quoted(m.NextAttemptAt)
+	if n := f.Queue.WithoutLease; n > 0 {
+		found = append(found, Finding{
+			Code: problem.RowsWithoutLease, Severity: Warning, Details: []string{"status", "lease_until"},
+			Message: fmt.Sprintf("%s claimed rows have no lease. Relays skip them: they are abandoned, or a poller without leases is sending them", formatCount(n)),
+			Advice:  "stop other pollers of this table, then give the rows a lease; relays claim them when it expires",
+			Statements: []string{
+				fmt.Sprintf("UPDATE %s SET %s = %s + interval '15 minutes' WHERE %s AND %s IS NULL;", table, lease, f.Layout.Columns.Stamp(m.LeaseUntil), claimed, lease),
+			},
+		})
+	}
+	if n := f.Queue.WithoutDueTime; n > 0 {
+		found = append(found, Finding{
+			Code: problem.RowsWithoutDueTime, Severity: Warning, Details: []string{"next_attempt_at"},
+			Message:    formatCount(n) + " waiting rows have no due time, and so are never claimed",
+			Advice:     "make them due, and let the application write the time or leave it to the column's default",
+			Statements: []string{fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s AND %s IS NULL;", table, due, f.Layout.Columns.Stamp(m.NextAttemptAt), waiting, due)},
+		})
+	}
+	if n := f.Queue.StrayLeases; n > 0 {
+		found = append(found, Finding{
+			Code: problem.StrayLeases, Severity: Warning, Details: []string{"lease_until"},
+			Message:    formatCount(n) + " waiting rows have a lease, which relays ignore: they are claimed when they are due",
+			Advice:     "clear the lease, and find the program that writes it",
+			Statements: []string{fmt.Sprintf("UPDATE %s SET %s = NULL WHERE %s AND %s IS NOT NULL;", table, lease, waiting, lease)},
+		})
+	}
+	return found
+}
+
+func formatCount(n int64) string {
+	const limit = 1000 // The query stops counting there.
+	if n >= limit {
+		return fmt.Sprintf("at least %d", n)
+	}
+	return fmt.Sprint(n)
+}
+
+func claimedCondition(f facts.Facts) string {
+	m := f.Mapping
+	if m.InProgress == "" {
+		return fmt.Sprintf("%s = %s AND %s IS NOT NULL", f.Status(), literal(m.Ready), quoted(m.ClaimToken))
+	}
+	return fmt.Sprintf("%s = %s", f.Status(), literal(m.InProgress))
+}
+
+func unclaimedCondition(f facts.Facts) string {
+	m := f.Mapping
+	if m.InProgress == "" {
+		return fmt.Sprintf("%s = %s AND %s IS NULL", f.Status(), literal(m.Ready), quoted(m.ClaimToken))
+	}
+	return fmt.Sprintf("%s = %s", f.Status(), literal(m.Ready))
+}
+
+// ZeroSentTimes finds an application that inserts its events as published. No probe of claims by shard sees such rows as eligible.
+// It samples by the primary key, because no index has the published rows.
+func ZeroSentTimes(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
+	m := f.Mapping
+	if f.Layout.Columns.IsFlag(m.SentAt) || m.PartitionKey != "" {
+		return nil, nil
+	}
+	isZero := facts.And(f.Layout.Columns.Time(m.SentAt)+" < '1970-01-02 00:00+00'", f.Filter())
+	if exist, err := db.Search(ctx, f.Render("check_unset_sent_times", facts.Fragments{"Column": quoted(m.ID), "Condition": isZero})); !exist {
+		return nil, err
+	}
+	return []Finding{{
+		Code: problem.RowsWithoutDueTime, Severity: Warning,
+		Message: "new rows have a zero time, such as the year 1, in " + quoted(m.SentAt) + ". Relays take them for published, and never claim them",
+		Advice:  "let the application write NULL or leave the column out; then set it to NULL in the rows that were never published",
+	}}, nil
+}
+
+// VanishingRows detects an application written for CDC, which inserts and deletes a row in one transaction. A poller never sees
+// such rows. last are the counters of the previous check, or nil.
+func VanishingRows(last *facts.Counters) Rule {
+	return func(f facts.Facts) []Finding {
+		relaysDelete := f.Use.Retention != nil && !f.Queue.NeverPublished
+		if last == nil || !f.Queue.IsEmpty || relaysDelete {
+			return nil
+		}
+		now := f.Counters()
+		inserted, updated, deleted := now.Inserted-last.Inserted, now.Updated-last.Updated, now.Deleted-last.Deleted
+		if inserted <= 0 || updated != 0 || deleted*10 < inserted*9 {
+			return nil
+		}
+		return []Finding{{
+			Code: problem.RowsVanish, Severity: Warning,
+			Message: fmt.Sprintf("since the last check %d rows were inserted and %d deleted, none was ever claimed, and none waits: the application deletes the rows that it inserts", inserted, deleted),
+			Advice:  "configure the application to keep its rows; outbox libraries for CDC delete them in the inserting transaction",
+		}}
+	}
+}
