@@ -154,7 +154,7 @@ func replayPod(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.PodSpecApp
 }
 
 // jobPod is a relay pod that runs a command once, in a container of that name, without metrics, probes, topology spread
-// and the credentials that only shaping needs.
+// and the credentials that only encoding needs.
 func jobPod(relay *v1alpha1.OutboxRelay, fleet Fleet, command string) *applycorev1.PodSpecApplyConfiguration {
 	spec := pod(relay, fleet).WithRestartPolicy(corev1.RestartPolicyNever).WithTerminationGracePeriodSeconds(jobGraceSeconds)
 	spec.TopologySpreadConstraints = nil

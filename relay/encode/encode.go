@@ -24,12 +24,12 @@ const maxReusedBytes = 2 << 20
 
 // IsNeeded is false if the settings ask for events to be published as they are stored.
 func IsNeeded(s settings.Settings) bool {
-	return s.SchemaRegistry != nil || s.CloudEvents != nil || len(s.TableMapping().ShapingColumns) > 0
+	return s.SchemaRegistry != nil || s.CloudEvents != nil || len(s.TableMapping().EncoderColumns) > 0
 }
 
 // New returns an encoder for one worker. schemas is nil without a schema registry.
 func New(s settings.Settings, schemas *registry.Registry) *Encoder {
-	return &Encoder{settings: s, columns: s.TableMapping().ShapingColumns, registry: schemas}
+	return &Encoder{settings: s, columns: s.TableMapping().EncoderColumns, registry: schemas}
 }
 
 // Encode implements pipeline.Encoder.
@@ -77,7 +77,7 @@ func (enc *Encoder) encodeAll(ctx context.Context, deadline *event.Deadline) (va
 
 func (enc *Encoder) columnValue(e *event.Event, role string) string {
 	if at := slices.IndexFunc(enc.columns, func(c settings.MappedColumn) bool { return c.Role == role }); at >= 0 {
-		return e.ShapingValues[at]
+		return e.EncoderValues[at]
 	}
 	return ""
 }

@@ -131,5 +131,5 @@ func requireWaits(t *testing.T, o event.Outcome, usesAttempt bool) {
 func payload(text string) event.Event { return event.Event{ID: "1", Payload: []byte(text)} }
 
 func named(recordName, text string) event.Event {
-	return event.Event{ID: "1", Payload: []byte(text), ShapingValues: []string{recordName}}
+	return event.Event{ID: "1", Payload: []byte(text), EncoderValues: []string{recordName}}
 }

@@ -17,7 +17,7 @@ func headers(pairs ...string) (all []event.Header) {
 	return all
 }
 
-func TestRelayWithoutShapingHasNoStep(t *testing.T) {
+func TestRelayThatEncodesNothingHasNoEncoder(t *testing.T) {
 	require.False(t, IsNeeded(settings.Settings{Tracing: &settings.Tracing{Collector: &settings.Collector{}}}))
 	require.True(t, IsNeeded(settings.Settings{Tracing: &settings.Tracing{ContextColumn: "context"}}))
 	require.True(t, IsNeeded(settings.Settings{CloudEvents: &settings.CloudEvents{}}))
@@ -55,6 +55,6 @@ func TestTraceContextFromAColumn(t *testing.T) {
 		require.Equal(t, event.Published, f.publish(named(column, "{}"))[0].Kind)
 		require.Equal(t, wanted, f.sent[0].Headers, column)
 	}
-	f.publish(event.Event{Headers: headers("traceparent", "own"), ShapingValues: []string{`{"traceparent": "other", "tracestate": "a=b"}`}})
+	f.publish(event.Event{Headers: headers("traceparent", "own"), EncoderValues: []string{`{"traceparent": "other", "tracestate": "a=b"}`}})
 	require.Equal(t, headers("traceparent", "own"), f.sent[0].Headers)
 }

@@ -21,8 +21,8 @@ type Event struct {
 	Payload []byte
 	// Headers are the row's own, in the order in which they are sent.
 	Headers []Header
-	// ShapingValues are those of the mapping's ShapingColumns, with "" for NULL.
-	ShapingValues []string
+	// EncoderValues are those of the mapping's EncoderColumns, with "" for NULL.
+	EncoderValues []string
 	// ContentType is the payload's media type, or empty if unknown.
 	ContentType string
 	// Generation counts the claims of this row, this one included; 0 where the

@@ -111,7 +111,7 @@ const (
 	RoleTraceContext = "trace_context"
 )
 
-func (s Settings) shapingColumns() (columns []MappedColumn) {
+func (s Settings) encoderColumns() (columns []MappedColumn) {
 	if r := s.SchemaRegistry; r != nil && r.RecordNameFrom != nil {
 		columns = append(columns, MappedColumn{RoleRecordName, r.RecordNameFrom.Column})
 	}

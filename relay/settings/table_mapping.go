@@ -43,8 +43,8 @@ type TableMapping struct {
 
 	// HeaderColumns are further columns that become headers. ConstantHeaders follow them.
 	HeaderColumns, ConstantHeaders []HeaderColumn
-	// ShapingColumns are the further columns that package encode needs.
-	ShapingColumns []MappedColumn
+	// EncoderColumns are the further columns that package encode needs.
+	EncoderColumns []MappedColumn
 	// Filter selects the rows that relays serve. Without a column it selects all.
 	Filter Filter
 	// TopicTemplate, when it is set, is a topic in which {column} stands for a
@@ -76,7 +76,7 @@ func (s Settings) TableMapping() TableMapping {
 			m.HeaderColumns = append(m.HeaderColumns, h)
 		}
 	}
-	m.Filter, m.ShapingColumns = s.Mapping.Filter, s.shapingColumns()
+	m.Filter, m.EncoderColumns = s.Mapping.Filter, s.encoderColumns()
 	if !s.Priority.Enabled {
 		m.Priority = "" // The table need not have an unused column.
 	}
@@ -186,7 +186,7 @@ func (m TableMapping) MappedColumns() (mapped []MappedColumn) {
 			mapped = append(mapped, MappedColumn{"topic_part", part.Column})
 		}
 	}
-	return append(mapped, m.ShapingColumns...)
+	return append(mapped, m.EncoderColumns...)
 }
 
 // TopicPart is a piece of a topic: text, or the value of a column.

@@ -50,7 +50,7 @@ func (r *Content) bytes() int64 { return int64(len(r.eventKey) + len(r.payload) 
 
 // Event converts the row. It reports false if the row does not fit the mapping.
 func (r *Content) Event(m *outbox.Mapping, now time.Time) (event.Event, bool) {
-	if len(r.extra) != len(m.HeaderColumns)+strings.Count(m.TopicTemplate, "{")+len(m.ShapingColumns) {
+	if len(r.extra) != len(m.HeaderColumns)+strings.Count(m.TopicTemplate, "{")+len(m.EncoderColumns) {
 		return event.Event{}, false
 	}
 	headers, invalid := parseHeaders(r.headers)
@@ -63,7 +63,7 @@ func (r *Content) Event(m *outbox.Mapping, now time.Time) (event.Event, bool) {
 	}
 	return event.Event{
 		ID: r.identity.String, Row: r.id.String(), Topic: topic, Key: r.eventKey, Payload: r.Payloads.clone(r.payload),
-		Headers: r.withColumns(m, headers), ShapingValues: r.shapingValues(m), ContentType: r.contentType.String, Invalid: invalid,
+		Headers: r.withColumns(m, headers), EncoderValues: r.encoderValues(m), ContentType: r.contentType.String, Invalid: invalid,
 		CreatedAt: Finite(r.created), Age: Age(now, r.created),
 	}, true
 }
@@ -81,8 +81,8 @@ func (r *Content) withColumns(m *outbox.Mapping, headers []event.Header) []event
 	return headers
 }
 
-func (r *Content) shapingValues(m *outbox.Mapping) (values []string) {
-	for _, value := range r.extra[len(r.extra)-len(m.ShapingColumns):] {
+func (r *Content) encoderValues(m *outbox.Mapping) (values []string) {
+	for _, value := range r.extra[len(r.extra)-len(m.EncoderColumns):] {
 		values = append(values, value.String)
 	}
 	return values

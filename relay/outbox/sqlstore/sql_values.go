@@ -233,7 +233,7 @@ func extraColumns(m outbox.Mapping) (columns []string) {
 			columns = append(columns, part.Column)
 		}
 	}
-	for _, mapped := range m.ShapingColumns {
+	for _, mapped := range m.EncoderColumns {
 		columns = append(columns, mapped.Column)
 	}
 	return columns
