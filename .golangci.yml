@@ -49,13 +49,13 @@ linters:
     depguard:
       rules:
         # cmd -> all; controllers -> api, relay/settings, relay/report, relay/problem;
-        # relay -> its subpackages; observe -> pipeline; pipeline, outbox, publish -> event, report, settings.
+        # relay -> its subpackages; observe -> pipeline; schema -> outbox -> postgres; pipeline, outbox, publish -> event, problem, report, settings.
         pgx:
           list-mode: lax
-          files: ["**/*.go", "!**/relay/outbox/**", "!**/test/**", "!**/hack/**", "!$test"]
+          files: ["**/*.go", "!**/relay/postgres/**", "!**/relay/outbox/**", "!**/relay/schema/**", "!**/test/**", "!**/hack/**", "!$test"]
           deny:
             - pkg: github.com/jackc/pgx
-              desc: PostgreSQL is used only in relay/outbox
+              desc: PostgreSQL is used only in relay/postgres, relay/outbox and relay/schema
         sarama:
           list-mode: lax
           files: ["**/*.go", "!**/relay/publish/**", "!**/test/**", "!**/hack/**", "!$test"]
@@ -119,9 +119,19 @@ linters:
             - github.com/relayfleet/relayfleet/relay/pipeline
             - github.com/relayfleet/relayfleet/relay/problem
             - github.com/relayfleet/relayfleet/relay/report
-        outbox: # the store knows no broker, pipeline or operator
+        postgres: # connections know no outbox table
           list-mode: strict
-          files: ["**/relay/outbox/**", "!$test", "!**/outboxtest/**"]
+          files: ["**/relay/postgres/**", "!$test"]
+          allow:
+            - $gostd
+            - github.com/jackc/pgx
+            - github.com/relayfleet/relayfleet/relay/job
+            - github.com/relayfleet/relayfleet/relay/problem
+            - github.com/relayfleet/relayfleet/relay/secret
+            - github.com/relayfleet/relayfleet/relay/settings
+        outbox: # the stores know no schema check, broker, pipeline or operator
+          list-mode: strict
+          files: ["**/relay/outbox/**", "!$test"]
           allow:
             - $gostd
             - github.com/google/uuid
@@ -130,9 +140,23 @@ linters:
             - github.com/relayfleet/relayfleet/relay/job
             - github.com/relayfleet/relayfleet/relay/journal
             - github.com/relayfleet/relayfleet/relay/outbox
+            - github.com/relayfleet/relayfleet/relay/postgres
             - github.com/relayfleet/relayfleet/relay/problem
             - github.com/relayfleet/relayfleet/relay/report
-            - github.com/relayfleet/relayfleet/relay/secret
+            - github.com/relayfleet/relayfleet/relay/settings
+        schema: # the check knows the stores, and no broker, pipeline or operator
+          list-mode: strict
+          files: ["**/relay/schema/**", "!$test"]
+          allow:
+            - $gostd
+            - github.com/google/uuid
+            - github.com/jackc/pgx
+            - github.com/relayfleet/relayfleet/relay/event
+            - github.com/relayfleet/relayfleet/relay/outbox
+            - github.com/relayfleet/relayfleet/relay/postgres
+            - github.com/relayfleet/relayfleet/relay/problem
+            - github.com/relayfleet/relayfleet/relay/report
+            - github.com/relayfleet/relayfleet/relay/schema
             - github.com/relayfleet/relayfleet/relay/settings
         shard-logic: # reviewed and tested without PostgreSQL
           list-mode: strict
@@ -170,7 +194,11 @@ linters:
           deny:
             - pkg: github.com/relayfleet/relayfleet/relay/event
               desc: the operator knows reports and settings, not the data plane
+            - pkg: github.com/relayfleet/relayfleet/relay/postgres
+              desc: the operator connects to no database
             - pkg: github.com/relayfleet/relayfleet/relay/outbox
+              desc: the operator connects to no database
+            - pkg: github.com/relayfleet/relayfleet/relay/schema
               desc: the operator connects to no database
             - pkg: github.com/relayfleet/relayfleet/relay/publish
               desc: the operator connects to no broker
@@ -241,7 +269,7 @@ linters:
     rules:
       - path: (_test\.go|test/|hack/)
         linters: [gosec, noctx, containedctx, forbidigo]
-      - path: relay/outbox/ # its suites are made of tests that look like helpers
+      - path: (relay/(outbox|postgres|schema)|test/kit/outboxtest)/ # its suites are made of tests that look like helpers
         linters: [thelper]
       - path: (_test\.go|test/|hack/)
         linters: [errcheck]

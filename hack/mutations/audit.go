@@ -59,7 +59,7 @@ var auditMutations = []mutation{
 	},
 	{
 		"a pooler's session that keeps its locks",
-		overlay.Change{File: "relay/outbox/sql/session_clear.sql", Old: `SELECT pg_advisory_unlock_all(); `},
+		overlay.Change{File: "relay/postgres/sql/session_clear.sql", Old: `SELECT pg_advisory_unlock_all(); `},
 		test{shards, "TestNothingStaysInSessionsThatAPoolerDoesNotReset"},
 	},
 }

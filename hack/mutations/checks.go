@@ -39,6 +39,6 @@ var checkMutations = []mutation{
 	{
 		"an error with the detail that a trigger has raised",
 		overlay.Change{File: "relay/postgres/errors.go", Old: ` || server.Where != ""`},
-		test{"relay/outbox", "TestErrorsHaveDetailAndHintButNoData"},
+		test{"relay/postgres", "TestErrorsHaveDetailAndHintButNoData"},
 	},
 }
