@@ -7,7 +7,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
-	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/publish/wire"
 )
 
 // Diagnose translates an error of a dependency for the pipeline.
@@ -17,7 +17,7 @@ func Diagnose(d pipeline.Dependency, err error) problem.Problem {
 		return problem.Problem{Code: p.Code, Details: p.Details, Overload: p.Overload, Splittable: sqlstore.SmallerBatchMayWork(err)}
 	}
 	if p, ok := errors.AsType[*problem.Problem](err); ok {
-		return problem.Problem{Code: p.Code, Details: p.Details, Outage: publish.LacksReplicas(p)}
+		return problem.Problem{Code: p.Code, Details: p.Details, Outage: wire.LacksReplicas(p)}
 	}
 	return problem.Problem{Code: problem.BrokerFailed}
 }

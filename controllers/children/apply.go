@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
@@ -212,4 +213,9 @@ func convert(config runtime.ApplyConfiguration, object client.Object) error {
 		return fmt.Errorf("read the applied object: %w", err)
 	}
 	return nil
+}
+
+// logChild never logs a child's content, which holds values of the spec.
+func logChild(ctx context.Context, message string, object client.Object) {
+	ctrllog.FromContext(ctx).Info(message, "childKind", resources.KindOf(object), "child", object.GetName())
 }

@@ -5,17 +5,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"time"
 
+	"github.com/go-logr/logr"
 	"github.com/prometheus/client_golang/prometheus"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/discovery"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -184,4 +189,32 @@ func addNamespaceOwner(m manager.Manager, o Options) (*namespaces.Owner, error) 
 		return nil, fmt.Errorf("readiness: %w", err)
 	}
 	return namespaceOwner, nil
+}
+
+// awaitAPIServer waits instead of exiting: the kubelet's restart back-off would delay the manager by up to five
+// minutes.
+func awaitAPIServer(ctx context.Context, config *rest.Config, log logr.Logger) error {
+	config = rest.CopyConfig(config)
+	config.Timeout = 5 * time.Second
+	server, err := discovery.NewDiscoveryClientForConfig(config)
+	if err != nil {
+		return fmt.Errorf("find the API server: %w", err)
+	}
+	lastError := ""
+	err = wait.PollUntilContextCancel(ctx, time.Second, true, func(context.Context) (bool, error) {
+		_, err := server.ServerVersion()
+		refused, isAnswer := errors.AsType[*apierrors.StatusError](err)
+		if err == nil || isAnswer && refused.ErrStatus.Code < http.StatusInternalServerError {
+			return true, nil
+		}
+		if err.Error() != lastError {
+			lastError = err.Error()
+			log.Info("waiting for the API server", "error", lastError)
+		}
+		return false, nil
+	})
+	if err != nil {
+		return fmt.Errorf("wait for the API server: %w", err)
+	}
+	return nil
 }

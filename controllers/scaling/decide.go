@@ -184,3 +184,59 @@ func relays(n int32) string {
 func seconds(d time.Duration) string {
 	return fmt.Sprintf("%d s", int64(d.Round(time.Second)/time.Second))
 }
+
+// Suspend is the decision for a suspended fleet. No hold or limit applies.
+func Suspend() Decision {
+	return Decision{Reason: Suspended, Message: "spec.suspend is true: no relay runs and nothing is published"}
+}
+
+// DecideManual is the decision in mode Manual: replicas, or the current size if that is nil. The policy's bounds do
+// not apply, and the automatic decision is only a recommendation.
+func DecideManual(current int32, replicas *int32, auto Decision) Decision {
+	d := Decision{Desired: max(1, current), Recommended: auto.Recommended, Reason: Manual}
+	d.Message = fmt.Sprintf("scaling mode Manual without spec.replicas: the size stays %d", d.Desired)
+	if replicas != nil {
+		d.Desired = max(1, *replicas)
+		d.Message = fmt.Sprintf("scaling mode Manual: spec.replicas is %d", d.Desired)
+	}
+	if auto.Recommended != d.Desired {
+		d.Message += fmt.Sprintf("; mode Auto would have %d (%s)", auto.Recommended, auto.Reason)
+	}
+	return d
+}
+
+const (
+	// minEffectPercent is the share of the expected throughput gain that a scale-up must achieve.
+	minEffectPercent = 25
+	// scaleUpBlockDuration follows an ineffective scale-up.
+	scaleUpBlockDuration = 30 * time.Minute
+	// evaluationTimeout keeps a stuck rollout from delaying the evaluation forever.
+	evaluationTimeout = 10 * time.Minute
+)
+
+// evaluateScaleUp detects a scale-up that did not raise throughput, as with a saturated database or a few hot keys. It
+// waits until all relays have been ready for a full rate window.
+func (h History) evaluateScaleUp(now time.Time, policy Policy, sample Sample, seen load) History {
+	switch {
+	case now.Sub(h.LastScale) > evaluationTimeout, sample.isLimited(): // The limit hides what the added relays can do.
+		h.BaselineRate = 0
+		return h
+	case h.BaselineRate <= 0 || !seen.known:
+		return h
+	case !h.ratesAreStable(now):
+		// Relays may have become slower, which is why more were added.
+		h.BaselineRate = min(h.BaselineRate, seen.published)
+		return h
+	}
+	expectedGain := float64(h.To-h.From) / float64(max(1, h.From))
+	helped := seen.published >= h.BaselineRate*(1+expectedGain*minEffectPercent/100)
+	h.BaselineRate = 0
+	if helped || sample.Backlog.age() <= policy.TargetBacklogAge || policy.Ineffective == Ignore {
+		return h
+	}
+	h.BlockedUntil = now.Add(scaleUpBlockDuration)
+	if policy.Ineffective == Revert {
+		h.RevertTo = h.From
+	}
+	return h
+}

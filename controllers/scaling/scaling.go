@@ -2,7 +2,7 @@
 //
 // The age of the oldest eligible row decides whether to scale (decide.go). The arrival rate, the backlog and the
 // measured throughput per relay decide how far (size.go). The size is held when data is missing or more relays
-// cannot help (holds.go). A scale-up that does not raise throughput is reverted (effect.go).
+// cannot help (holds.go). A scale-up that does not raise throughput is reverted (decide.go).
 // The administrator's limit, the shards and the ownership of the table cap the result (caps.go).
 // docs/guides/scaling.md describes the rules for users.
 package scaling

@@ -18,6 +18,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/publish/wire"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
@@ -83,7 +84,7 @@ func TestRetryThatTheDeadlineEndsKeepsTheBrokersCause(t *testing.T) {
 	})
 	outcomes, err := p.Publish(t.Context(), numbered(1), event.NewDeadline(time.Now().Add(time.Second)))
 	requireAll(t, event.Unknown, outcomes)
-	require.True(t, publish.LacksReplicas(err), err)
+	require.True(t, wire.LacksReplicas(err), err)
 }
 
 func TestUnknownBatchKeepsItsProducerID(t *testing.T) {

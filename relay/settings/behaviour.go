@@ -1,5 +1,7 @@
 package settings
 
+import "time"
+
 // Delivery says how often an event may be appended to its topic.
 type Delivery string
 
@@ -93,3 +95,15 @@ const (
 func (s Settings) UsesWakeTrigger() bool {
 	return s.WakeUp.Mode == WakeUpAuto && s.Database.Pooling != PoolingTransaction
 }
+
+// MinLease is the shortest lease that a relay takes.
+const MinLease = 5 * time.Second
+
+const (
+	// MinMargin is the least Margin.
+	MinMargin = time.Second
+	maxMargin = 5 * time.Second
+)
+
+// Margin is the end of a lease that is reserved for settling: a fifth, between 1 s and 5 s.
+func Margin(lease time.Duration) time.Duration { return min(max(lease/5, MinMargin), maxMargin) }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 type statuses struct{ ready, inProgress, sent, failed string }
@@ -68,4 +69,137 @@ func (g *guesser) requireStatus(s state) statuses {
 	g.add(e)
 	g.add(Entry{Key: "mapping.statuses", Value: own.yaml(), Why: "The values of that column."})
 	return own
+}
+
+// The values of a status column, by what they usually mean.
+var (
+	readyWords = words(`new|pending|ready|created|queued|enqueued|waiting|scheduled|available|open|initial|init|todo|stored|outstanding|` +
+		`(?:un|not)(?:sent|published|processed|dispatched)|(?:to|tobe|readyto|readyfor|awaiting|pending)(?:send|sent|publish\w*|process\w*|dispatch\w*)`)
+	retryWords   = words(`retry|retrying|retryable|delayed|deferred|resubmitted`)
+	claimedWords = words(`in(?:progress|flight|process)|processing|sending|publishing|dispatching|running|executing|claimed|locked|started`)
+	sentWords    = words(`sent|published|dispatched|relayed|forwarded|produced`, `processed|delivered|completed?|done|succeeded|success(?:ful)?|finished|handled|ok|acked`)
+	// A table that has both uses "failed" for an event that will be retried.
+	failedWords = words(`dead(?:letter(?:ed)?)?|dlq|discarded|abandoned|poison(?:ed)?|permanent(?:ly)?fail(?:ed|ure)`, `failed|failure|error|errored|\w+failed`)
+	closedWords = words(`cancell?ed|skipped|ignored|expired|archived|deleted|rejected|suspended|paused|draft`)
+	falseWords  = words(`0|n|no|f|false`)
+	digit       = words(`\d`)
+	trueWords   = words(`1|y|yes|t|true`)
+)
+
+func isStatusWord(value string) bool {
+	return slices.ContainsFunc([]names{readyWords, retryWords, claimedWords, sentWords, failedWords, closedWords}, func(n names) bool { return n.match(value) })
+}
+
+// hasStatusWords recognises a status column of any name. One word alone, such as "created", could be an event's type.
+func hasStatusWords(c *Column) bool {
+	values := knownValues(c)
+	return all(values, isStatusWord) && (readyWords.match(c.defaultValue()) || slices.ContainsFunc(values, sentWords.match) && slices.ContainsFunc(values, readyWords.match))
+}
+
+// isFlag recognises a boolean that is stored as a number or a letter. Further digits may stand for further states.
+func isFlag(c *Column) bool {
+	values := knownValues(c)
+	return len(values) > 0 && all(values, func(v string) bool { return falseWords.match(v) || trueWords.match(v) || digit.match(v) })
+}
+
+// statusEvidence reads the meaning of a column's values from their words, the default, and the mark of sampled rows.
+type statusEvidence struct {
+	column *Column
+	state  state
+	g      *guesser
+}
+
+func (e statusEvidence) has(row int, value string) bool {
+	return e.column.Sample[row] != nil && *e.column.Sample[row] == value
+}
+
+// isMarked reports whether a sampled row with this value has the mark of a published row.
+func (e statusEvidence) isMarked(value string) bool {
+	marks := where(append([]*Column{e.state.flag, e.state.sentTime}, e.state.rivals...), func(c *Column) bool { return c != nil && c != e.column })
+	return e.g.anyRow(func(row int) bool {
+		return e.has(row, value) && slices.ContainsFunc(marks, func(c *Column) bool { return c.isSet(row) })
+	})
+}
+
+// meansStored: in a table whose time of insert is publication_date, PUBLISHED is the first status and not the last.
+func (e statusEvidence) meansStored(value string) bool {
+	const stem = 4
+	word, created := squash(value), e.state.created
+	return created != nil && sentWords.match(value) && len(word) >= stem && strings.HasPrefix(squash(created.Name), word[:stem]) && !e.isMarked(value)
+}
+
+func (e statusEvidence) guess(hasLease bool) (s statuses) {
+	c := e.column
+	if flag, isFlag := e.flagStatuses(); isFlag {
+		return flag
+	}
+	values := knownValues(c)
+	s.failed = best(values, failedWords)
+	if hasLease {
+		s.inProgress = best(values, claimedWords)
+	}
+	waiting := where(values, func(v string) bool { return readyWords.match(v) || e.meansStored(v) || v == "0" && e.state.mark != nil })
+	if s.ready = c.defaultValue(); s.ready == "" && len(waiting) == 1 {
+		s.ready = waiting[0]
+	}
+	rest := where(values, func(v string) bool { return !s.has(v) && !e.meansStored(v) })
+	marked := where(rest, func(v string) bool { return e.isMarked(v) && !failedWords.match(v) && !closedWords.match(v) })
+	if s.sent = cmp.Or(best(marked, sentWords), best(rest, sentWords)); s.sent == "" && len(marked) == 1 {
+		s.sent = marked[0]
+	}
+	return s
+}
+
+func (e statusEvidence) flagStatuses() (statuses, bool) {
+	c := e.column
+	switch {
+	case c.isBoolean() && e.g.isNamed(waitingFlagNames)(c):
+		return statuses{ready: "true", sent: "false"}, true
+	case c.isBoolean():
+		return statuses{ready: "false", sent: "true"}, true
+	case !e.g.isNamed(markNames)(c):
+		return statuses{}, false
+	case c.isInteger():
+		return statuses{ready: "0", sent: "1"}, true
+	}
+	return statuses{ready: best(knownValues(c), falseWords), sent: best(knownValues(c), trueWords)}, true
+}
+
+// doubt says why the guess could publish history or leave events behind, or is empty.
+func (e statusEvidence) doubt(s statuses) string {
+	others := where(e.column.distinctValues(), func(v string) bool { return !s.has(v) && !e.isMarked(v) })
+	unknown := where(others, func(v string) bool { return !isStatusWord(v) })
+	waiting := where(others, func(v string) bool { return readyWords.match(v) || retryWords.match(v) })
+	switch {
+	case s.ready == "" && s.sent == "":
+		return "What do the values of this column mean?"
+	case s.ready == "":
+		return "Which value does the application give a new row?"
+	case s.sent == "":
+		return "Which value does a published row have?"
+	case sentWords.match(s.ready) && !e.meansStored(s.ready), failedWords.match(s.ready), closedWords.match(s.ready):
+		return "The column's default does not sound like a row that waits."
+	case e.isMarked(s.ready):
+		return "Some rows with " + scalar(s.ready) + " look published by another column, and would be published again. Correct them first."
+	case len(unknown) > 0:
+		return "The meaning of " + valueList(unknown) + " is unknown, and relays ignore rows with any value but these four."
+	case len(waiting) > 0:
+		return "Rows with " + valueList(waiting) + " seem to wait too, but relays publish only one value."
+	case !e.column.isOwn() && e.g.looksUnused(e.state, func(row int) bool { return e.has(row, s.ready) }):
+		return unusedMark + " Correct their status first."
+	case e.column.hasNull() && e.state.mark == nil:
+		return "Some rows have NULL here, and relays never publish those. Give the column a default first."
+	case e.column.startsNull() && !slices.Contains(knownValues(e.column), s.ready):
+		return "A new row may have NULL here, and relays never publish those. Unless the application writes a value, give the column a default first."
+	}
+	return ""
+}
+
+// best returns the value that matches the earliest pattern, or "".
+func best(values []string, n names) string {
+	found := where(values, n.match)
+	if len(found) == 0 {
+		return ""
+	}
+	return slices.MinFunc(found, func(a, b string) int { return cmp.Compare(n.rank(a), n.rank(b)) })
 }
