@@ -56,7 +56,8 @@ func TestProvisionRunsBeforeTheRelaysThatNeedIt(t *testing.T) {
 	f.waitForText(v1alpha1.ConditionProvisioned, "CredentialsMissing", `Secret "the-owner" with key "uri" is missing: create it, or correct spec.provision.table.ownerURIFrom`)
 	job = jobs.job(job.Name, job.UID)
 	require.Equal(t, status.InProgressStatus, f.kstatus(), "the Secret may be about to be made")
-	f.endProvision(job, 1, `{"step": "Table", "code": "StatusUnmapped"}`, 0)
+	// The end lies in the future, so that only the change of the spec replaces this Job, however slow the test is.
+	f.endProvision(job, 1, `{"step": "Table", "code": "StatusUnmapped"}`, -time.Hour)
 	f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, "ExistingRows")
 	require.False(t, f.child(&appsv1.Deployment{}))
 

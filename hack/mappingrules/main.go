@@ -22,7 +22,7 @@ var markers = regexp.MustCompile(`(?m)(^// \+kubebuilder:validation:XValidation:
 
 func main() {
 	file := os.Args[1]
-	source, err := os.ReadFile(file) //nolint:gosec // hack/generate.sh names the file.
+	source, err := os.ReadFile(file)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -34,7 +34,7 @@ func main() {
 		fmt.Fprintf(&text, "// +kubebuilder:validation:XValidation:rule=%q,message=%q\n", r.expression, r.message)
 	}
 	text.WriteString("type Mapping struct")
-	if err := os.WriteFile(file, markers.ReplaceAllLiteral(source, []byte(text.String())), 0o600); err != nil { //nolint:gosec // As above.
+	if err := os.WriteFile(file, markers.ReplaceAllLiteral(source, []byte(text.String())), 0o600); err != nil {
 		log.Fatal(err)
 	}
 }

@@ -23,7 +23,7 @@ var journalMutations = []mutation{
 	},
 	{
 		"a settle without its journal entry",
-		overlay.Change{File: shards + "/batch.go", Old: `closed := tx.queueClose(claim)`, New: `closed := func() {}`},
+		overlay.Change{File: shards + "/batch.go", Old: `markClosed := tx.queueClose(claim)`, New: `markClosed := func() {}`},
 		test{shards, "TestSettleNeedsItsEntry"},
 	},
 	{

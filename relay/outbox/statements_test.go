@@ -63,10 +63,12 @@ func TestStatementsAreComplete(t *testing.T) {
 		}
 		files, err := filepath.Glob(filepath.Join(folder, "*.go"))
 		require.NoError(t, err)
-		if folder == "../schema" { // It lists the statements of the packages below it.
-			below, err := filepath.Glob(filepath.Join(folder, "*", "*.go"))
-			require.NoError(t, err)
-			files = append(files, below...)
+		if folder == "../schema" { // It also lists the statements of these packages.
+			for _, name := range []string{"facts", "rules", "ddl"} {
+				below, err := filepath.Glob(filepath.Join(folder, name, "*.go"))
+				require.NoError(t, err)
+				files = append(files, below...)
+			}
 		}
 		for _, file := range files {
 			if !strings.HasSuffix(file, "_test.go") {

@@ -157,11 +157,11 @@ type worker struct {
 func (m shardMode) runWorker(workCtx context.Context, w *worker) {
 	for leased := range m.claimed {
 		for leased != nil {
-			sent := w.attempt(workCtx, leased, w.send)
-			w.settling.begin(sent.settleEnd())
+			attempted := w.attempt(workCtx, leased, w.send)
+			w.settling.begin(attempted.settleEnd())
 			var settled bool
-			if leased, settled = m.settleAndClaim(workCtx, sent); !settled {
-				m.settle(workCtx, sent)
+			if leased, settled = m.settleAndClaim(workCtx, attempted); !settled {
+				m.settle(workCtx, attempted)
 			}
 			w.settling.end()
 		}
@@ -198,7 +198,7 @@ func (w *worker) attempt(workCtx context.Context, leased *leasedBatch, send send
 	took := time.Since(begin)
 	w.observe(Published{Batch: b, Outcomes: outcomes, Took: took, Err: err})
 
-	sent := attemptedBatch{leasedBatch: leased, outcomes: outcomes}
+	attempted := attemptedBatch{leasedBatch: leased, outcomes: outcomes}
 	switch {
 	case err == nil:
 		w.broker.recordSuccess()
@@ -208,12 +208,12 @@ func (w *worker) attempt(workCtx context.Context, leased *leasedBatch, send send
 	case workCtx.Err() != nil || leased.leaseLost.Load():
 		// A shutdown or a lost claim ended the send; the broker did not fail.
 	case hasKind(outcomes, event.Unknown) && !w.config.Diagnose(Broker, err).Outage && w.brokerIsHealthy(workCtx, leased):
-		sent.unackedByHealthyBroker = true
+		attempted.unackedByHealthyBroker = true
 		w.observe(PoisonSuspected{Batch: b, Took: took, Err: err})
 	default:
 		w.broker.trip(err)
 	}
-	return sent
+	return attempted
 }
 
 // send takes steps 3 to 5. It changes only its own copy of b, so the store settles the batch as it has claimed it.
@@ -258,41 +258,42 @@ func (w *worker) journalAndPublish(ctx context.Context, b event.Batch, deadline 
 }
 
 // settle is step 6. The retry policy turns each outcome into SENT, a retry, FAILED or a release (retry.go), and the store records
-// that (settle.go). The store also closes the journal's entry, before it changes a row or in the same transaction. An event whose
-// outcome is not recorded within the lease stays in the table, and is claimed again.
+// that (settle.go). With delivery exactly once, the store also closes the batch's entry in the journal: in the transaction that
+// removes the rows, or in one before it. An event whose outcome is not recorded within the lease stays in the table, and is
+// claimed again.
 //
 // settle returns what it has asked the store to record, and the indexes of the events for which that has failed.
-func (p *Pipeline) settle(workCtx context.Context, sent attemptedBatch) (asked []event.Settlement, failed []int) {
-	defer p.endBatch(workCtx, sent.leasedBatch, sent.unackedByHealthyBroker)
-	sent.stopRenewal()
-	todo := p.config.Retry.plan(p.config.Capabilities, sent.batch, sent.outcomes, sent.unackedByHealthyBroker, rand.Float64)
-	failed = p.writeSettlements(workCtx, sent.leasedBatch, todo.settlements)
-	p.releaseEvents(workCtx, sent.leasedBatch, todo.unsent, p.unsentMode())
-	p.releaseEvents(workCtx, sent.leasedBatch, todo.unknown, event.RefundOnly)
+func (p *Pipeline) settle(workCtx context.Context, attempted attemptedBatch) (asked []event.Settlement, failed []int) {
+	defer p.endBatch(workCtx, attempted.leasedBatch, attempted.unackedByHealthyBroker)
+	attempted.stopRenewal()
+	todo := p.config.Retry.plan(p.config.Capabilities, attempted.batch, attempted.outcomes, attempted.unackedByHealthyBroker, rand.Float64)
+	failed = p.writeSettlements(workCtx, attempted.leasedBatch, todo.settlements)
+	p.releaseEvents(workCtx, attempted.leasedBatch, todo.unsent, p.unsentMode())
+	p.releaseEvents(workCtx, attempted.leasedBatch, todo.unknown, event.RefundOnly)
 	return todo.settlements, failed
 }
 
 // settleAndClaim is step 6 of one batch and step 2 of the next, in one round trip. It serves only a batch whose events are all
 // published while more rows wait. If it reports false, the batch still needs settle.
-func (m shardMode) settleAndClaim(workCtx context.Context, sent attemptedBatch) (next *leasedBatch, settled bool) {
+func (m shardMode) settleAndClaim(workCtx context.Context, attempted attemptedBatch) (next *leasedBatch, settled bool) {
 	if m.config.RateLimit != nil { // Only the claimer has tokens.
 		return nil, false
 	}
 	isUnpublished := func(o event.Outcome) bool { return o.Kind != event.Published }
-	if !sent.batch.More || m.stopping.Load() || !m.allHealthy() || slices.ContainsFunc(sent.outcomes, isUnpublished) {
+	if !attempted.batch.More || m.stopping.Load() || !m.allHealthy() || slices.ContainsFunc(attempted.outcomes, isUnpublished) {
 		return nil, false
 	}
-	sent.stopRenewal()
-	ctx, cancel := settleContext(workCtx, sent.leaseEnd())
+	attempted.stopRenewal()
+	ctx, cancel := settleContext(workCtx, attempted.leaseEnd())
 	defer cancel()
 	begin := time.Now()
-	b, settled := m.store.SettleAndClaim(ctx, sent.batch)
+	b, settled := m.store.SettleAndClaim(ctx, attempted.batch)
 	if !settled {
 		return nil, false
 	}
-	defer m.inFlight.end(sent.batch)
+	defer m.inFlight.end(attempted.batch)
 	half := time.Since(begin) / 2 // One round trip does not tell the two apart.
-	m.observe(Settled{Batch: sent.batch, Rows: event.RowCounts{Sent: len(sent.outcomes)}, Took: half})
+	m.observe(Settled{Batch: attempted.batch, Rows: event.RowCounts{Sent: len(attempted.outcomes)}, Took: half})
 	m.observe(Claimed{Batch: b, Took: half})
 	if len(b.Events) == 0 {
 		return nil, true

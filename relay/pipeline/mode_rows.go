@@ -31,12 +31,12 @@ func (m *rowMode) runWorker(workCtx context.Context, w *worker) {
 	done := make(chan attemptedBatch)
 	var settler sync.WaitGroup
 	settler.Go(func() {
-		for sent := range done {
-			w.settling.begin(sent.settleEnd())
-			m.refundTopicOutages(workCtx, sent)
-			settlements, failed := m.settle(workCtx, sent)
-			m.unsettled.settled(sent.batch, settlements, failed)
-			m.survived(workCtx, sent.batch, settlements)
+		for attempted := range done {
+			w.settling.begin(attempted.settleEnd())
+			m.refundTopicOutages(workCtx, attempted)
+			settlements, failed := m.settle(workCtx, attempted)
+			m.unsettled.settled(attempted.batch, settlements, failed)
+			m.survived(workCtx, attempted.batch, settlements)
 			m.expectRows(settlements)
 			w.settling.end()
 		}
@@ -53,16 +53,16 @@ func (m *rowMode) runWorker(workCtx context.Context, w *worker) {
 
 // refundTopicOutages gives back the attempt that the claim has counted for events whose topic is out. It must precede the
 // settle, which ends the claim.
-func (m *rowMode) refundTopicOutages(workCtx context.Context, sent attemptedBatch) {
+func (m *rowMode) refundTopicOutages(workCtx context.Context, attempted attemptedBatch) {
 	var events []int
-	for i, o := range sent.outcomes {
+	for i, o := range attempted.outcomes {
 		if o.RetryAfter > 0 {
 			events = append(events, i)
 		}
 	}
 	if len(events) > 0 {
-		sent.stopRenewal()
-		m.releaseEvents(workCtx, sent.leasedBatch, events, event.RefundOnly)
+		attempted.stopRenewal()
+		m.releaseEvents(workCtx, attempted.leasedBatch, events, event.RefundOnly)
 	}
 }
 

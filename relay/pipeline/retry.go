@@ -89,7 +89,9 @@ func (p RetryPolicy) age(e event.Event) (age time.Duration) {
 // minSlowReads keeps a low MaxAttempts from failing an event for a few unlucky timeouts.
 const minSlowReads = 3
 
-// afterPermanentError retries a read that has timed out. MaxAge does not apply, because each try delays other events.
+// afterPermanentError fails the event, or retries it with the longest backoff if the table has no FAILED status. The exception is
+// an event whose row was too slow to read, which gets a few more tries. MaxAge does not extend those, because each try delays
+// other events.
 func (p RetryPolicy) afterPermanentError(table event.Capabilities, e event.Event, reason string) event.Settlement {
 	if e.TooSlow && (!table.HasAttempts || e.Attempts <= max(p.MaxAttempts, minSlowReads)) {
 		return event.Settlement{Action: event.Retry, Delay: p.delay(e.Attempts, 0), Reason: reason}

@@ -45,9 +45,9 @@ func New(db *postgres.DB, table outbox.Table, m outbox.Mapping, use Use) *Checke
 func (c *Checker) Check(ctx context.Context) error {
 	needsAll := c.monitorBlocks.Load()
 	found, err := c.run(ctx, facts.Caller{IsRelay: true, IsWaiting: true}, func(ctx context.Context, r *run) {
-		c.checkBlocking(ctx, r)
+		c.checkEssentials(ctx, r)
 		if needsAll {
-			c.checkWarnings(ctx, r)
+			c.checkTheRest(ctx, r)
 		}
 		if c.outbox.Mapping.ByShard() && !r.hasEnded() {
 			r.err = ddl.RecordServed(ctx, r.db, r.facts)
@@ -117,12 +117,12 @@ func checkError(err error) error {
 // and ask applies rules that query the database.
 
 func (c *Checker) checkAll(ctx context.Context, r *run) {
-	c.checkBlocking(ctx, r)
-	c.checkWarnings(ctx, r)
+	c.checkEssentials(ctx, r)
+	c.checkTheRest(ctx, r)
 }
 
-// checkBlocking has the only rules that a relay waits for before it claims.
-func (c *Checker) checkBlocking(ctx context.Context, r *run) {
+// checkEssentials has the only rules that a relay waits for before it claims.
+func (c *Checker) checkEssentials(ctx context.Context, r *run) {
 	r.read(ctx, facts.ReadServer)
 	r.judge(rules.ReadOnlyServer, rules.AsynchronousCommit)
 	r.ask(ctx, rules.Pooling)
@@ -183,8 +183,8 @@ func checkDefinitionInRows(ctx context.Context, r *run) {
 	r.ask(ctx, rules.StatusConstraints)
 }
 
-// checkWarnings follows checkBlocking. Of its rules only PublishedRow and ConnectionLimit can block.
-func (c *Checker) checkWarnings(ctx context.Context, r *run) {
+// checkTheRest follows checkEssentials, while relays already claim. Its rules warn; only PublishedRow and ConnectionLimit can block.
+func (c *Checker) checkTheRest(ctx context.Context, r *run) {
 	r.read(ctx, facts.ReadRelated)
 	if r.facts.Exists() {
 		isWorking := !r.isBlocked()
@@ -231,7 +231,7 @@ func checkConstraintsAndIndexes(ctx context.Context, r *run) {
 	r.judge(rules.VirtualKey)
 }
 
-// checkWorkingTable runs the statements of relays, so it needs a table that has passed checkBlocking.
+// checkWorkingTable runs the statements of relays, so it needs a table that has passed checkEssentials.
 func checkWorkingTable(ctx context.Context, r *run) {
 	byShard := r.facts.Mapping.ByShard()
 	if byShard {

@@ -14,7 +14,7 @@ type part struct {
 	sequence uint8
 }
 
-func (p part) end() uint8 { return p.sequence + uint8(bits.OnesCount8(uint8(p.rows))) } //nolint:gosec // At most 8.
+func (p part) end() uint8 { return p.sequence + uint8(bits.OnesCount8(uint8(p.rows))) }
 
 func (p part) String() string {
 	return fmt.Sprintf("%v as producer %d, epoch %d, sequence %d", p.rows, p.id, p.epoch, p.sequence)

@@ -89,7 +89,7 @@ func search(c scenario) result {
 		fingerprint := s.fingerprint(seed)
 		number, isKnown := numbers[fingerprint]
 		if !isKnown && violated == 0 {
-			number = int32(len(nodes)) //nolint:gosec // Memory ends first.
+			number = int32(len(nodes))
 			numbers[fingerprint], nodes = number, append(nodes, node{at, choice, s.isFinished()})
 			nextLevel, violated = append(nextLevel, s.state), s.violated()
 		}

@@ -72,7 +72,7 @@ func (c *connection) claimPlanned(ctx context.Context, plan plan) (event.Batch, 
 		return event.Batch{}, err
 	}
 	tx := c.begin()
-	tx.list(claim)
+	tx.queueClaim(claim)
 	if err := tx.commit(ctx); err != nil {
 		return event.Batch{}, c.abandon(ctx, claim, err)
 	}
@@ -91,8 +91,8 @@ func (c *connection) isStillEmpty(ctx context.Context) (bool, error) {
 	return now == position, err
 }
 
-// list adds the statements that list the rows of a claim, and then read the state of the table.
-func (tx *transaction) list(c *claim) {
+// queueClaim adds the statements that list the rows of a claim, and then read the state of the table.
+func (tx *transaction) queueClaim(c *claim) {
 	c.stmts = tx.stmts
 	tx.store.QueueOwnershipCheck(&tx.batch)
 	name, args := "claim", c.listArgs()
@@ -213,8 +213,8 @@ func (c *connection) checkPositions(ctx context.Context, claim *claim) error {
 	return nil
 }
 
-// Settle records one outcome per event, in one transaction per kind, published events first. After an error the counts
-// cover the finished kinds, and the call is safe to repeat.
+// Settle records one settlement per event. It runs one transaction for each action that occurs: Sent first, then Retry, then
+// Fail. After an error the counts cover the finished actions, and the call is safe to repeat.
 func (s *Store) Settle(ctx context.Context, b event.Batch, settlements []event.Settlement) (counts event.RowCounts, err error) {
 	claim, err := claimOf(b)
 	if err != nil || len(settlements) != len(b.Events) {
@@ -304,16 +304,17 @@ const (
 func (c *connection) settleByCTID(ctx context.Context, claim *claim, some []*row, next *claim) (done bool, err error) {
 	var changed int
 	tx := c.beginWithLockTimeout(new(shortLockTimeout))
-	closed := tx.queueClose(claim)
+	markClosed := tx.queueClose(claim)
 	tx.queueExec("settle_sent", ctidArgs(some), &changed)
 	if next != nil {
-		tx.list(next)
+		tx.queueClaim(next)
 		err = tx.commit(ctx)
 	} else {
 		err = c.store.CommitIfSameFile(ctx, c.conn, &tx.batch, c.stmts)
 	}
 	if err == nil {
-		if closed(); changed == len(some) {
+		markClosed()
+		if changed == len(some) {
 			setRecorded(some, true)
 			return true, nil
 		}

@@ -114,14 +114,14 @@ func (tx *transaction) queueJournalWrite(w journal.Write) {
 	})
 }
 
-// queueClose makes tx close the entry of a claim. closed must follow the commit.
-func (tx *transaction) queueClose(claim *claim) (closed func()) {
+// queueClose makes tx close the entry of a claim. markClosed must follow the commit.
+func (tx *transaction) queueClose(claim *claim) (markClosed func()) {
 	if claim.entry.IsClosed() {
 		return func() {}
 	}
-	w, closed := claim.entry.Closing()
+	w, markClosed := claim.entry.Closing()
 	tx.queueJournalWrite(w)
-	return closed
+	return markClosed
 }
 
 // closeEntry precedes a write to the rows of a claim that does not close the entry itself.

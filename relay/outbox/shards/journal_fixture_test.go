@@ -39,7 +39,7 @@ func withJournal(plain *queue) *journaledQueue {
 
 // createOwnTable runs a DDL file of package schema, and grants the table.
 func (q *queue) createOwnTable(file, table string) {
-	ddl, err := os.ReadFile("../schema/ddl/" + file + ".sql")
+	ddl, err := os.ReadFile("../../schema/ddl/" + file + ".sql")
 	require.NoError(q.t, err)
 	q.Exec(strings.ReplaceAll(string(ddl), "{{.Table}}", table) + "GRANT SELECT, INSERT, UPDATE ON " + table + " TO " + q.Role)
 }

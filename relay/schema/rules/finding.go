@@ -22,16 +22,14 @@ type Rule func(f facts.Facts) []Finding
 // Query is a rule that asks the database further questions.
 type Query func(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error)
 
-// Severity is a finding's effect on relays.
-type Severity string
+// Severity is a finding's effect on relays. A finding has a severity that a row of its code has.
+type Severity = problem.Severity
 
+// The severities of findings.
 const (
-	// Blocking says that events would be lost, missed or never settled. Relays claim nothing until it is fixed.
-	Blocking Severity = "blocking"
-	// Warning says that relays keep working.
-	Warning Severity = "warning"
-	// Info says that nothing is wrong. It reaches no report, condition or metric.
-	Info Severity = "info"
+	Blocking = problem.Blocking
+	Warning  = problem.Warning
+	Info     = problem.Info
 )
 
 // Finding is a problem with the table or its server.

@@ -55,6 +55,8 @@ func TestRules(t *testing.T) {
 			found := all[0]
 			require.Equal(t, tc.code, found.Code)
 			require.Equal(t, cmp.Or(tc.severity, rules.Warning), found.Severity)
+			require.True(t, slices.ContainsFunc(problem.Rows(), func(r problem.Row) bool { return r.Code == found.Code && r.Severity == found.Severity }),
+				"no row of the code has the finding's severity")
 			require.Equal(t, tc.details, found.Details)
 			require.NotEmpty(t, found.Advice)
 			require.Contains(t, found.Message+"; "+found.Advice, tc.text)
