@@ -64,6 +64,7 @@ func newChecker(s settings.Settings, db *postgres.DB, m outbox.Mapping) *schema.
 	use := schema.Use{
 		Order: orderOf(s), Retention: retentionOf(s.Retention), Pooling: s.Database.Pooling, Preset: unmodifiedPreset(s, m),
 		WakeTrigger: s.WakeUp.Mode == settings.WakeUpAuto, ExactlyOnce: s.Delivery == settings.ExactlyOnce,
+		ProtectsDestination: s.Destination.IsProtected(),
 	}
 	return schema.New(db, table, m, use)
 }

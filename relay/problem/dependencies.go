@@ -243,8 +243,14 @@ var (
 		Dependency: Ownership, Recovery: NeedsUser, IsAwaited: true,
 		Message: "{owner} works on table {table}, and only one fleet may: delete or suspend one of the two, or correct spec.table; " +
 			"one relay waits here and takes over when the other fleet has gone",
-		Meaning: "Another fleet owns the table. The message names it if it is in the same namespace.",
+		Meaning: "Another fleet owns the table. The message names it.",
 		Action:  "Delete or suspend one of the two, or correct `spec.table`.",
+	})
+	DestinationProtected = define("DestinationProtected", Row{
+		Dependency: Ownership, Recovery: NeedsUser,
+		Message: "table {table} is protected for another destination, so this fleet does not publish it: correct spec.table, spec.topic or spec.kafka; {takeOver}",
+		Meaning: "Another fleet has recorded another Kafka cluster, `topic` or `topicFrom` for the table.",
+		Action:  "Correct the spec. To take the table over on purpose, copy `destination.replaces` from the message.",
 	})
 	RelaysOfBefore = define("RelaysOfBefore", Row{
 		Dependency: Ownership, Recovery: Outage,

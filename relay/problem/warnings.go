@@ -152,6 +152,12 @@ var (
 		Meaning: "Stalled: the table `relayfleet_replay` or a grant on it is missing.",
 		Action:  "Run `relayfleet schema apply` with `--role`. The replay then continues.",
 	})
+	DestinationTableMissing = define("DestinationTableMissing", Row{
+		Dependency: Schema, Severity: Warning,
+		Message: "the table relayfleet_destination is missing or not granted, so its destination is not protected",
+		Meaning: "With `destination.protect`: `relayfleet_destination` is missing, or the role may not write it. The fleet publishes, " +
+			"but it cannot [protect its destination](../guides/destination.md).",
+	})
 	UpdateTriggers = define("UpdateTriggers", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "row triggers run at every claim",

@@ -111,6 +111,7 @@ func (p *planner) planAll(ctx context.Context) error {
 	if err := p.planGrants(ctx); err != nil {
 		return err
 	}
+	p.planDestinations()
 	return p.planWakeTrigger(ctx)
 }
 
@@ -231,6 +232,19 @@ func (p *planner) planGrants(ctx context.Context) error {
 		return fmt.Errorf("role %s does not exist, so nothing was changed: create it, or correct --role", sqlstore.Quoted(role))
 	}
 	return err
+}
+
+// planDestinations creates the table for every fleet, because the owner's settings need not say whether the fleet is protected.
+func (p *planner) planDestinations() {
+	table, role := p.facts.Destinations, p.changes.Role
+	if !table.Exists && !table.MayCreate {
+		p.note("role " + sqlstore.Quoted(p.facts.Server.Role) + " may not create " + table.SQL() + ", so no fleet can protect the outbox's destination")
+		return
+	}
+	p.Statements = append(p.Statements, ddl.CreateOwnTable(table.OwnTable)...)
+	if role != "" && role != p.facts.Server.Role {
+		p.Statements = append(p.Statements, ddl.GrantOwnTable(p.facts.Table, table.Table, role))
+	}
 }
 
 // planWakeTrigger adds a missing trigger, and replaces an outdated one. A disabled one stays so.

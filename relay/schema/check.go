@@ -185,6 +185,9 @@ func checkDefinitionInRows(ctx context.Context, r *run) {
 
 // checkTheRest follows checkEssentials, while relays already claim. Its rules warn; only PublishedRow and ConnectionLimit can block.
 func (c *Checker) checkTheRest(ctx context.Context, r *run) {
+	if r.facts.Use.ProtectsDestination || r.facts.Caller.IsOwner {
+		r.read(ctx, facts.ReadDestinations)
+	}
 	r.read(ctx, facts.ReadRelated)
 	if r.facts.Exists() {
 		isWorking := !r.isBlocked()
@@ -194,8 +197,8 @@ func (c *Checker) checkTheRest(ctx context.Context, r *run) {
 		if isWorking {
 			checkWorkingTable(ctx, r)
 		}
-		r.judge(rules.Subscriptions, rules.SecondJournal, rules.KeptRows, rules.AuditTable, rules.Unlogged, rules.ChildTables,
-			rules.ManyPartitions, rules.UpdateTriggers, rules.Retention)
+		r.judge(rules.Subscriptions, rules.SecondJournal, rules.KeptRows, rules.AuditTable, rules.DestinationTable, rules.Unlogged,
+			rules.ChildTables, rules.ManyPartitions, rules.UpdateTriggers, rules.Retention)
 		if !r.hasEnded() {
 			r.judge(rules.VanishingRows(c.latestCounters.Swap(new(r.facts.Counters()))))
 		}

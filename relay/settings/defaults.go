@@ -17,6 +17,11 @@ const (
 
 // withDefaults fills in unset values. It keeps invalid ones for validate to report.
 func (s Settings) withDefaults() Settings {
+	if s.Version == LatestVersion {
+		setDefault(&s.Mapping.Preset, PresetQueue)
+		setDefault(&s.Kafka.Compression, CompressionNone)
+		setDefault(&s.Destination.Protect, new(true))
+	}
 	setDefault(&s.LeaseDurationSeconds, defaultLeaseSeconds)
 	setDefault(&s.MaxClaimSeconds, min(defaultClaimLeases*max(s.LeaseDurationSeconds, 0), maxClaimSeconds))
 	setDefault(&s.MaxBytesInFlight, defaultMaxBytesInFlight)

@@ -24,6 +24,10 @@ func ParseWith(data []byte, o Overrides) (Settings, error) {
 		return Settings{}, fmt.Errorf("parse settings: %w", err)
 	}
 	s.hash = Hash(data)
+	s, err := s.withOperatorsDestination()
+	if err != nil {
+		return Settings{}, fmt.Errorf("settings: %w", err)
+	}
 	return o.complete(s)
 }
 

@@ -14,13 +14,18 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// Version is the version of the format.
-const Version = 1
+// The versions of the format have the same keys, and differ in three defaults; see withDefaults.
+const (
+	// Version is the one that Render writes, because every release reads it.
+	Version = 1
+	// LatestVersion has the defaults that the manual recommends.
+	LatestVersion = 2
+)
 
 // Settings is the whole file. Durations are whole seconds with the unit in the
 // key, as in the resource.
 type Settings struct {
-	// Version is the version of the format, and must be 1. Default: required.
+	// Version is 2. Version 1 has the same keys and three other defaults: preset Relayfleet, compression LZ4, and no protection of the destination. Default: required.
 	Version int `json:"version"`
 	// Fleet names the relays that share the table. Relays without it are one fleet if they publish to the same place.
 	Fleet Fleet `json:"fleet"`
@@ -30,6 +35,8 @@ type Settings struct {
 	Topic string `json:"topic,omitempty"`
 	// TopicFrom says where a row's own topic is. Write one of its keys. Default: mapping.columns.topic.
 	TopicFrom TopicFrom `json:"topicFrom,omitzero"`
+	// Destination protects the table against a fleet that would publish its rows elsewhere.
+	Destination Destination `json:"destination,omitzero"`
 	// LeaseDurationSeconds is how long a claim holds. 5 to 3600. Default: 30.
 	LeaseDurationSeconds int `json:"leaseDurationSeconds,omitempty"`
 	// BatchSize is the most rows that a claim takes. 1 to 10000. Default: 500 in rows, 1000 by shard.

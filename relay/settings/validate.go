@@ -18,10 +18,11 @@ const maxClaimSeconds = 7200
 // validate returns every problem at once, each with the path of its key.
 func (s Settings) validate() error {
 	var p problems
-	p.check(s.Version == Version, "version", "must be %d, not %d", Version, s.Version)
+	p.check(s.Version == Version || s.Version == LatestVersion, "version", "must be %d or %d, not %d", LatestVersion, Version, s.Version)
 	p.identifier("table.schema", s.Table.Schema)
 	p.identifier("table.name", s.Table.Name)
-	p.destination(s)
+	p.topics(s)
+	p.replaced(s.Destination.Replaces)
 	between(&p, "leaseDurationSeconds", s.LeaseDurationSeconds, int(MinLease.Seconds()), 3600)
 	between(&p, "batchSize", s.BatchSize, 1, 10000)
 	between(&p, "maxClaimSeconds", s.MaxClaimSeconds, s.LeaseDurationSeconds, maxClaimSeconds)

@@ -100,8 +100,8 @@ func (p *problems) fieldRules(path string, fields []mappedField, why string) {
 	}
 }
 
-// destination checks that every event has a topic.
-func (p *problems) destination(s Settings) {
+// topics checks that every event has a topic.
+func (p *problems) topics(s Settings) {
 	from := s.TopicFrom
 	if s.Topic != "" {
 		p.topic("topic", s.Topic)

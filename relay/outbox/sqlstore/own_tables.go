@@ -20,6 +20,8 @@ const (
 	AuditTableName   = "relayfleet_replay"
 	CrashTableName   = "relayfleet_crashes"
 	JournalTableName = "relayfleet_journal"
+	// DestinationTableName is used by package destination, and by no store.
+	DestinationTableName = "relayfleet_destination"
 )
 
 // ownTableKinds begin with the crash table, which has a record from a relay's first start on. The others may follow it.

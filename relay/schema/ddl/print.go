@@ -69,7 +69,9 @@ func (changes Changes) Print(preset string, table outbox.Table, use facts.Use) (
 	}
 	text += createAll(o.StoreSQL().Indexes(sqlstore.Layout{})[len(baseIndexes(o)):])
 	layout := sqlstore.Layout{Sequence: presetSequence(o, text), OwnTables: sqlstore.OwnTables{OwnSchemas: changes.ownSchemas()}}
-	return text + "\n" + Grants(o, changes.Role, layout), nil
+	destinations := changes.ownSchemas().Table(table, sqlstore.DestinationTableName)
+	grants := Grants(o, changes.Role, layout) + GrantOwnTable(table, destinations, changes.Role)
+	return text + OwnTable(destinations) + "\n" + strings.Join(Distinct(strings.SplitAfter(grants, "\n")), ""), nil
 }
 
 // Preset returns a preset's table with the indexes that every use needs, autovacuum settings, wake-up trigger and own tables.
@@ -80,7 +82,7 @@ func (changes Changes) Preset(preset string, table outbox.Table, use facts.Use) 
 	}
 	o := facts.Outbox{Table: table, Mapping: m, Use: use}
 	text := createTable(preset, table, changes.Payload) + createAll(baseIndexes(o)) + WakeTrigger(table)
-	if changes.OwnSchema && m.RecordsFailed() {
+	if changes.OwnSchema {
 		text += createOwnSchema
 	}
 	var own []string
@@ -152,7 +154,7 @@ func identitySequenceName(o facts.Outbox) string {
 
 const createOwnSchema = `CREATE SCHEMA IF NOT EXISTS "` + outbox.OwnSchema + "\";\n"
 
-// OwnTable creates the audit table, the crash table or the journal, as the table's name says.
+// OwnTable creates the own table that has this name.
 func OwnTable(table outbox.Table) string {
 	return renderFile(strings.TrimPrefix(table.Name, "relayfleet_")+".sql", facts.Fragments{"Table": table.SQL()})
 }
@@ -202,6 +204,11 @@ func GrantOwnTables(table outbox.Table, schemas sqlstore.OwnSchemas, role string
 		tables += fmt.Sprintf("GRANT %s ON TABLE %s TO %s;\n", list(facts.OwnPrivileges[name]), own.SQL(), quoted(role))
 	}
 	return usage + tables
+}
+
+// GrantOwnTable is GrantOwnTables for one table.
+func GrantOwnTable(table, own outbox.Table, role string) string {
+	return GrantOwnTables(table, sqlstore.OwnSchemas{own.Name: own.Schema}, role, own.Name)
 }
 
 // GrantDelete lets a role delete published rows.

@@ -50,6 +50,9 @@ type Facts struct {
 	Refusals   []Refusal
 	Contention error
 
+	// Destinations is read by ReadDestinations.
+	Destinations Destinations
+
 	// Related is read by ReadRelated.
 	Related Related
 
@@ -106,6 +109,8 @@ type Use struct {
 	WakeTrigger bool
 	// ExactlyOnce says that relays keep a journal. Only claims by shard can.
 	ExactlyOnce bool
+	// ProtectsDestination says that relays record their destination.
+	ProtectsDestination bool
 }
 
 // Store returns the configuration of the table's store.
@@ -134,7 +139,7 @@ func (o Outbox) DeletesAtOnce() bool {
 	return o.Mapping.ByShard() && o.Use.Retention != nil && o.Use.Retention.Window == 0
 }
 
-// OwnTableNames names the tables that relays need for the mapping and the use. No check or statement touches another.
+// OwnTableNames names the tables that relays need for the mapping and the use. They can do without the table of destinations.
 func (o Outbox) OwnTableNames() (names []string) {
 	if o.Mapping.ByShard() {
 		names = append(names, sqlstore.CrashTableName)

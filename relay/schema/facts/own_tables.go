@@ -38,9 +38,10 @@ func (s OwnTableState) IsUsable() bool { return s.MayUseSchema && s.Granted }
 
 // OwnPrivileges are the privileges that relays need, by the name of the own table.
 var OwnPrivileges = map[string][]string{
-	sqlstore.AuditTableName:   {"SELECT", "INSERT"},
-	sqlstore.CrashTableName:   {"SELECT", "INSERT", "UPDATE"},
-	sqlstore.JournalTableName: {"SELECT", "INSERT", "UPDATE"},
+	sqlstore.AuditTableName:       {"SELECT", "INSERT"},
+	sqlstore.CrashTableName:       {"SELECT", "INSERT", "UPDATE"},
+	sqlstore.JournalTableName:     {"SELECT", "INSERT", "UPDATE"},
+	sqlstore.DestinationTableName: {"SELECT", "INSERT", "UPDATE", "DELETE"},
 }
 
 // Audit returns the table that records replays, or the zero value if relays do not need it.
@@ -166,6 +167,37 @@ type schemaState struct{ Exists, MayCreate bool }
 
 func lookUpSchema(ctx context.Context, db *Session, name string) (schemaState, error) {
 	return QueryRow[schemaState](ctx, db, templates.Render("apply_own_schema", nil), pgx.StrictNamedArgs{"schema": name})
+}
+
+// Destinations is the table in which fleets record their destinations.
+type Destinations struct {
+	OwnTable
+	// MayCreate says that the table is missing and the owner may create it.
+	MayCreate    bool
+	Restrictions []Restriction
+}
+
+// ReadDestinations finds the table of destinations, or chooses a place for it. Relays look in the same two schemas.
+func ReadDestinations(ctx context.Context, db *Session, f Facts) (Facts, error) {
+	beside := outbox.Table{Schema: f.Table.Schema, Name: sqlstore.DestinationTableName}
+	table, err := readOwnTable(ctx, db, beside)
+	if err == nil && !table.Exists {
+		table, err = findOwnTable(ctx, db, f, outbox.Table{Schema: outbox.OwnSchema, Name: beside.Name})
+	}
+	if err == nil {
+		table, _, err = placeOwnTable(ctx, db, f, table)
+	}
+	if err != nil {
+		return f, err
+	}
+	f.Destinations = Destinations{OwnTable: table}
+	if table.Exists {
+		f.Destinations.Restrictions, err = OwnRestrictions(ctx, db, table)
+		return f, err
+	}
+	schema, err := lookUpSchema(ctx, db, table.Schema)
+	f.Destinations.MayCreate = schema.MayCreate
+	return f, err
 }
 
 // readSecondJournal looks in the other of the two places that a journal can have.

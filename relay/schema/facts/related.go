@@ -58,7 +58,7 @@ var WebRoles = []string{"anon", "authenticated", "web_anon"}
 // ReadRelated usually takes one round trip.
 func ReadRelated(ctx context.Context, db *Session, f Facts) (_ Facts, err error) {
 	defaultGrants := postgres.NewRead(f.Render("check_default_grants", nil), pgx.StrictNamedArgs{
-		"table_oid": f.Relation.OID, "own_tables": []uint32{f.Crashes().OID, f.Audit().OID, f.Journal().OID}, "web_roles": WebRoles,
+		"table_oid": f.Relation.OID, "own_tables": []uint32{f.Crashes().OID, f.Audit().OID, f.Journal().OID, f.Destinations.OID}, "web_roles": WebRoles,
 	})
 	reads := append(readsByOID(f, "check_search_path", "check_foreign_keys", "check_kept_rows"), defaultGrants, triggersRead(f, OnUpdate))
 	// The query of subscriptions comes last, because a hardened database refuses it.

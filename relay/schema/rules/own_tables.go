@@ -80,6 +80,28 @@ func AuditTable(f facts.Facts) (all []Finding) {
 	return all
 }
 
+// DestinationTable warns a protected fleet that cannot record its destination. The owner needs no finding, because Apply
+// creates the table for every fleet.
+func DestinationTable(f facts.Facts) []Finding {
+	const purpose = ", which records the fleet's destination: another fleet can publish the outbox to another topic"
+	table := f.Destinations
+	if !f.Use.ProtectsDestination || f.Caller.IsOwner {
+		return nil
+	}
+	if needsFix(f, table.OwnTable) {
+		found := ownTableFinding(f, table.OwnTable, purpose, ". schema apply --role ROLE creates it")
+		found.Code, found.Severity = problem.DestinationTableMissing, Warning
+		return []Finding{found}
+	}
+	if fix := liftRestrictions(f.Server.Role, table.Table, table.Restrictions, facts.OwnPrivileges[table.Name]...); fix != nil {
+		return []Finding{{
+			Code: problem.DestinationTableMissing, Severity: Warning, Advice: rowSecurityAdvice, Statements: fix,
+			Message: "row security applies to the role on table " + table.SQL() + purpose,
+		}}
+	}
+	return nil
+}
+
 // requireOwnTable blocks relays while the table is missing or the role may not use it.
 func requireOwnTable(f facts.Facts, table facts.OwnTable, purpose, ifMissing string) []Finding {
 	if !needsFix(f, table) {
@@ -100,7 +122,7 @@ func needsFix(f facts.Facts, table facts.OwnTable) bool {
 
 // ownTableFinding ends its message with purpose and, if there is no such table, with ifMissing.
 func ownTableFinding(f facts.Facts, table facts.OwnTable, purpose, ifMissing string) Finding {
-	grant := ddl.GrantOwnTables(f.Table, f.Layout.OwnSchemas, f.Server.Role, table.Name)
+	grant := ddl.GrantOwnTable(f.Table, table.Table, f.Server.Role)
 	if table.Exists {
 		return Finding{Message: table.DescribeMissingGrants() + purpose, Advice: "grant it", Statements: []string{grant}}
 	}

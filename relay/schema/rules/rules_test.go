@@ -367,7 +367,22 @@ var ownTableCases = []ruleCase{
 	}, {
 		name: "no audit table", rule: rules.AuditTable, change: changeOwnTable(sqlstore.AuditTableName, facts.OwnTableState{}),
 		code: problem.AuditTableMissing, text: "there is no table", fix: "CREATE TABLE",
+	}, {
+		name: "no table for the destination", rule: rules.DestinationTable, change: protect(facts.OwnTableState{}),
+		code: problem.DestinationTableMissing, text: "there is no table", fix: "CREATE TABLE",
+	}, {
+		name: "no grant on the table for the destination", rule: rules.DestinationTable, change: protect(facts.OwnTableState{Exists: true, MayUseSchema: true}),
+		code: problem.DestinationTableMissing, text: "may not use", fix: "GRANT SELECT, INSERT, UPDATE, DELETE",
+	}, {
+		name: "a granted table for the destination", rule: rules.DestinationTable, change: protect(facts.OwnTableState{Exists: true, MayUseSchema: true, Granted: true}),
 	},
+}
+
+func protect(state facts.OwnTableState) func(*facts.Facts) {
+	return func(f *facts.Facts) {
+		f.Use.ProtectsDestination = true
+		f.Destinations.OwnTable = facts.OwnTable{Table: outbox.Table{Schema: f.Table.Schema, Name: sqlstore.DestinationTableName}, OwnTableState: state}
+	}
 }
 
 var refusalCases = []ruleCase{

@@ -1,0 +1,65 @@
+package settings
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+)
+
+// Destination protects a table against a fleet that would publish its rows to another Kafka cluster or topic.
+type Destination struct {
+	// Protect records the fleet and its destination in the table relayfleet_destination. Every relay obeys such a record, also without this key. Default: true; false in version 1.
+	Protect *bool `json:"protect,omitempty"`
+	// Replaces names what the fleet replaces on purpose. A relay that is refused logs what to write.
+	Replaces Replaced `json:"replaces,omitzero"`
+}
+
+// Replaced names a recorded destination, or the fleet's previous table.
+type Replaced struct {
+	// ClusterID is the recorded id of the Kafka cluster. Default: that of the fleet's own cluster.
+	ClusterID string `json:"clusterID,omitempty"`
+	// Topic is the recorded topic. Default: the fleet's own.
+	Topic string `json:"topic,omitempty"`
+	// TopicFrom is the recorded source of a row's own topic. Default: the fleet's own.
+	TopicFrom TopicFrom `json:"topicFrom,omitzero"`
+	// Table is the fleet's previous table, as schema.name. It lets --create make a table of a new name.
+	Table string `json:"table,omitempty"`
+}
+
+// IsProtected is Protect.
+func (d Destination) IsProtected() bool { return d.Protect != nil && *d.Protect }
+
+// EffectiveTopicFrom says where a row's own topic is, whether topicFrom or the mapping names it.
+func (s Settings) EffectiveTopicFrom() TopicFrom {
+	m := s.TableMapping()
+	if m.TopicTemplate != "" {
+		return TopicFrom{Template: m.TopicTemplate}
+	}
+	return TopicFrom{Column: m.Topic}
+}
+
+// DestinationVariable is the environment variable in which the operator passes the key destination, as JSON. The key is not in
+// the operator's file, because it is on by default and the relays of a pinned older image would refuse the file.
+const DestinationVariable = "RELAYFLEET_DESTINATION"
+
+// withOperatorsDestination reads DestinationVariable, if the operator has written the file.
+func (s Settings) withOperatorsDestination() (Settings, error) {
+	if value := os.Getenv(DestinationVariable); value != "" && s.Fleet.UID != "" {
+		if json.Unmarshal([]byte(value), &s.Destination) != nil {
+			return s, errors.New(DestinationVariable + " must be the key destination as JSON")
+		}
+	}
+	return s, nil
+}
+
+// maxClusterID is far above the 22 characters of an id that Kafka has generated. Other brokers choose longer ones.
+const maxClusterID = 255
+
+func (p *problems) replaced(r Replaced) {
+	const path = "destination.replaces."
+	p.check(len(r.ClusterID) <= maxClusterID, path+"clusterID", "must be at most %d bytes long", maxClusterID)
+	if r.Topic != "" {
+		p.topic(path+"topic", r.Topic)
+	}
+	p.check(r.TopicFrom.Column == "" || r.TopicFrom.Template == "", path+"topicFrom", "write only one of column and template")
+}
