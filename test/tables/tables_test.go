@@ -119,6 +119,7 @@ func (s shape) test(u *user) {
 		said = u.suggest(flags...)
 	}
 	suggested := u.file()
+	assert.Contains(t, suggested, "\nversion: 2\n")
 	assert.Contains(t, suggested, "\n  preset: "+s.preset)
 	assert.Equal(t, s.deletes, strings.Contains(suggested, "policy: Delete"))
 	assert.NotContains(t, suggested, `"n":`, "payloads are not shown")
@@ -205,7 +206,7 @@ func testResource(u *user) {
 	for file, table := range map[string]string{"time_mark_camel": "OutboxEvent", "status_with_default": "outbox_messages", "debezium": "outboxevent"} {
 		u.create(file)
 		u.suggest("--resource", "--table", table, "--topic", "orders", "--brokers", "kafka:9092")
-		assert.Contains(t, u.file(), "kind: OutboxRelay")
+		assert.Contains(t, u.file(), "apiVersion: outbox.relayfleet.io/v1beta1\nkind: OutboxRelay")
 		valid, err := admission.Check(t.Context(), []byte(u.file()))
 		require.NoError(t, err, u.file())
 		assert.Len(t, valid, 1)

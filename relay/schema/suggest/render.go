@@ -38,12 +38,12 @@ func (s Suggestion) YAML(o Output) string {
 	var d document
 	s.writeIntroduction(&d, o)
 	table := fmt.Sprintf("{schema: %s, name: %s}", scalar(s.Table.Schema), scalar(s.Table.Name))
-	head := []Entry{{Key: "version", Value: strconv.Itoa(settings.Version)}, {Key: "table", Value: table}}
+	head := []Entry{{Key: "version", Value: strconv.Itoa(settings.LatestVersion)}, {Key: "table", Value: table}}
 	prefix := ""
 	if o.Resource {
 		prefix = "spec."
 		head = []Entry{
-			{Key: "apiVersion", Value: "outbox.relayfleet.io/v1alpha1"},
+			{Key: "apiVersion", Value: "outbox.relayfleet.io/v1beta1"},
 			{Key: "kind", Value: "OutboxRelay"},
 			{Key: "metadata.name", Value: scalar(s.resourceName())},
 			{Key: "spec.tableRef", Value: table},
@@ -102,7 +102,7 @@ func (s Suggestion) connections(o Output) (entries []Entry) {
 	if o.Resource || len(o.Brokers) > 0 {
 		entries = append(entries, brokers)
 	}
-	return append(entries, Entry{Key: "kafka.compression", Value: string(settings.CompressionNone), Why: "Every consumer can read it."})
+	return entries
 }
 
 var notInResourceName = regexp.MustCompile(`[^a-z0-9]+`)
