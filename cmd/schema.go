@@ -13,10 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/relayfleet/relayfleet/relay"
-	"github.com/relayfleet/relayfleet/relay/outbox"
-	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/schema"
-	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 func newSchema() *cobra.Command {
@@ -25,62 +22,11 @@ func newSchema() *cobra.Command {
 	return c
 }
 
-func newSchemaPrint() *cobra.Command {
-	var preset string
-	var source settingsFlags
-	var changes schema.Changes
-	var byKey, byPriority, retention bool
-	c := &cobra.Command{
-		Use:   "print --preset NAME",
-		Short: "Prints the table of a preset, its indexes and its grants; needs no database",
-		Args:  cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			if err := source.readVariables(); err != nil {
-				return err
-			}
-			delivery := cmp.Or(settings.Delivery(source.delivery), settings.AtLeastOnce)
-			if delivery != settings.AtLeastOnce && delivery != settings.ExactlyOnce {
-				return errors.New("--delivery is neither AtLeastOnce nor ExactlyOnce")
-			}
-			use := schema.Use{Order: sqlstore.Order{ByKey: byKey, Halt: byKey, ByPriority: byPriority}, ExactlyOnce: delivery == settings.ExactlyOnce}
-			if retention {
-				use.Retention = &sqlstore.Retention{Window: time.Hour} // Every window needs the same index.
-			}
-			text, err := presetDDL(preset, source.table, changes, use)
-			if err != nil {
-				return err
-			}
-			_, err = io.WriteString(c.OutOrStdout(), text)
-			return err
-		},
-	}
-	c.Flags().StringVar(&preset, "preset", "", strings.Join(settings.Presets(), ", ")+" (required)")
-	c.Flags().StringVar(&source.table, "table", "public.outbox", "the table, schema.name")
-	c.Flags().StringVar(&source.delivery, "delivery", "", "AtLeastOnce (the default), or ExactlyOnce, which adds the table relayfleet_journal")
-	source.command = c
-	source.addVariables("table", "delivery")
-	c.Flags().StringVar(&changes.Role, "role", "relayfleet", "the relays' role, which gets the grants")
-	c.Flags().BoolVar(&byKey, "ordering-key", false, "with what ordering.mode Key needs")
-	c.Flags().BoolVar(&byPriority, "priority", false, "with what priority.enabled needs")
-	c.Flags().BoolVar(&retention, "retention", false, "with what retention.policy Delete needs; for Queue, retention.sentSeconds")
-	_ = c.MarkFlagRequired("preset") // The flag exists: it stands a few lines up.
-	addCreationFlags(c, &changes)
-	return c
-}
-
 func addCreationFlags(c *cobra.Command, changes *schema.Changes) {
 	c.Flags().StringVar(&changes.Payload, "payload", "",
 		"the payload's type in a new table: json (keeps JSON byte for byte), jsonb, text or bytea (default: the preset's; bytea for Queue)")
 	c.Flags().BoolVar(&changes.OwnSchema, "own-schema", false,
 		"create the relayfleet_* tables in schema relayfleet, which an ORM's migrations leave alone")
-}
-
-func presetDDL(preset, name string, changes schema.Changes, use schema.Use) (string, error) {
-	table, err := parseTable(name)
-	if err != nil {
-		return "", err
-	}
-	return changes.Print(preset, outbox.Table(table), use)
 }
 
 func newSchemaCheck() *cobra.Command {

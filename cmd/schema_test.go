@@ -64,6 +64,29 @@ func TestSchemaPrintAddsTheJournalForExactlyOnce(t *testing.T) {
 	require.ErrorContains(t, err, "neither AtLeastOnce nor ExactlyOnce")
 }
 
+func TestSchemaPrintTakesASettingsFile(t *testing.T) {
+	config := filepath.Join(t.TempDir(), "relay.yaml")
+	require.NoError(t, os.WriteFile(config, []byte("version: 2\ntable: {schema: shop, name: events}\n"), 0o600))
+	text, err := run(t, "schema", "print", "--config", config)
+	require.NoError(t, err)
+	require.Regexp(t, `(?s)CREATE TABLE "shop"."events".*payload +json,.*"relayfleet"."relayfleet_crashes"`, text)
+	require.NotContains(t, text, "GRANT USAGE")
+	_, err = run(t, "schema", "print", "--config", config, "--retention")
+	require.ErrorContains(t, err, "the settings file decides")
+	_, err = run(t, "schema", "print", "--config", config, "--preset", "Lab")
+	require.Error(t, err)
+	_, err = run(t, "schema", "print")
+	require.ErrorContains(t, err, "--preset is required")
+
+	t.Setenv("RELAYFLEET_CONFIG", config)
+	text, err = run(t, "schema", "print", "--table", "other", "--payload", "bytea", "--own-schema=false", "--role", "relay")
+	require.NoError(t, err)
+	require.Regexp(t, `(?s)CREATE TABLE "public"."other".*payload +bytea,.*"public"."relayfleet_crashes" TO "relay"`, text)
+	text, err = run(t, "schema", "print", "--preset", "Lab")
+	require.NoError(t, err)
+	require.Contains(t, text, `CREATE TABLE "public"."outbox"`, "--preset wins over the variable")
+}
+
 func TestSchemaFromAnEmptyDatabaseToOneThatServes(t *testing.T) {
 	server := pgserver.StartForTest(t, pgserver.Options{NotDurable: true, Settings: map[string]string{"shared_preload_libraries": "pg_stat_statements"}})
 	for _, role := range []string{"shop", "relay"} {

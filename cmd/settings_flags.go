@@ -132,7 +132,7 @@ func (f *settingsFlags) overrides() (settings.Overrides, error) {
 }
 
 func (f *settingsFlags) checkRequired() error {
-	if f.command.Flag("database-url").Changed && f.databaseURL == "" {
+	if f.command.Flags().Changed("database-url") && f.databaseURL == "" {
 		return errors.New("--database-url is empty: check that the variable that you pass is set")
 	}
 	var missing []error

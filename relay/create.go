@@ -79,7 +79,7 @@ func (r *Relay) applySchema(ctx context.Context, db *postgres.DB) error {
 		return err
 	}
 	left, err := checker.Apply(ctx, schema.Changes{
-		Payload: "json", OwnSchema: true,
+		Payload: CreatedPayload, OwnSchema: true,
 		KeepTriggers: true, // A start must not wait for a lock on a table that serves.
 		Show:         r.logStatement,
 		Note:         func(sentence string) { r.log.Info("about the table", "note", sentence) },

@@ -3,7 +3,6 @@ package relay
 import (
 	"context"
 	"fmt"
-	"reflect"
 	"slices"
 	"time"
 
@@ -60,26 +59,25 @@ func checkAndSignal(checker *schema.Checker, passed chan<- struct{}) func(contex
 }
 
 func newChecker(s settings.Settings, db *postgres.DB, m outbox.Mapping) *schema.Checker {
-	table := outbox.Table(s.Table)
-	use := schema.Use{
-		Order: orderOf(s), Retention: retentionOf(s.Retention), Pooling: s.Database.Pooling, Preset: unmodifiedPreset(s, m),
+	return schema.New(db, outbox.Table(s.Table), m, useOf(s))
+}
+
+func useOf(s settings.Settings) schema.Use {
+	status := s.Mapping.Columns.Status
+	return schema.Use{
+		Preset: string(s.Mapping.Preset), OmitsStatus: status != nil && *status == "",
+		Order: orderOf(s), Retention: retentionOf(s.Retention), Pooling: s.Database.Pooling,
 		WakeTrigger: s.WakeUp.Mode == settings.WakeUpAuto, ExactlyOnce: s.Delivery == settings.ExactlyOnce,
 		ProtectsDestination: s.Destination.IsProtected(),
 	}
-	return schema.New(db, table, m, use)
 }
 
-// unmodifiedPreset returns the name of the preset if m overrides nothing of it, else "".
-func unmodifiedPreset(s settings.Settings, m outbox.Mapping) string {
-	preset := s.Mapping.Preset.Mapping()
-	if m.Priority == "" {
-		preset.Priority = ""
-	}
-	m.ConstantHeaders = nil // They need no column.
-	if !reflect.DeepEqual(m, preset) {
-		return ""
-	}
-	return string(s.Mapping.Preset)
+// CreatedPayload is the type of the payload in a table that Create makes.
+const CreatedPayload = "json"
+
+// PrintSchema returns the DDL that creates the configured table in an empty database.
+func PrintSchema(s settings.Settings, changes schema.Changes) (string, error) {
+	return schema.PrintOutbox(outbox.Table(s.Table), s.TableMapping(), useOf(s), changes)
 }
 
 // checkDatabase reloads the credentials first. Bad new ones matter only if the current ones fail too.

@@ -6,19 +6,19 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// A missing table can be created only for an unmodified preset.
-func TestUnmodifiedPreset(t *testing.T) {
-	for text, want := range map[string]string{
-		"": "Relayfleet", "mapping: {preset: Lab}\n": "Lab", "priority: {enabled: true}\n": "Relayfleet",
-		"mapping: {preset: Queue, headers: [{name: a, value: b}]}\n": "Queue",
-		"mapping: {columns: {key: other}}\n":                         "", "mapping: {headers: [{name: a, column: b}]}\n": "", "topicFrom: {column: other}\n": "",
+func TestTableIsNotCreatedForAChangedPreset(t *testing.T) {
+	for text, cause := range map[string]string{
+		"mapping: {columns: {key: other, lastError: \"\"}}\n":       "preset Relayfleet in columns.key, columns.lastError",
+		"mapping: {statuses: {sent: DONE}}\n":                       "preset Relayfleet in statuses",
+		"mapping: {preset: Debezium, columns: {status: \"\"}}\n":    "preset Debezium in columns.status",
+		"mapping: {preset: Queue, columns: {partitionKey: day}}\n": "preset Queue in columns.partitionKey",
 	} {
-		s := parse(t, text)
-		m := s.TableMapping()
-		require.Equal(t, want, unmodifiedPreset(s, m), text)
+		_, err := PrintSchema(parse(t, text), schema.Changes{})
+		require.EqualError(t, err, "only the table of a preset can be created, and the mapping differs from "+cause)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
 // Message returns the message of a problem. A variant that matches the details comes first, then advice that depends on the
@@ -43,6 +44,8 @@ func fill(message string, spec *v1alpha1.OutboxRelaySpec, details []string) stri
 			return fmt.Sprintf("%q", spec.EffectiveTable().Schema)
 		case "{columns}":
 			return columnList(details)
+		case "{preset}":
+			return presetName(details)
 		case "{uri}":
 			return uriSource(spec)
 		case "{ofSessions}":
@@ -89,6 +92,14 @@ func columnList(details []string) string {
 		return ""
 	}
 	return " " + strings.Join(details, ", ")
+}
+
+// presetName takes the name of a preset as the only detail.
+func presetName(details []string) string {
+	if len(details) == 0 || !slices.Contains(settings.Presets(), details[0]) {
+		return "another preset, which relayfleet schema check names"
+	}
+	return "preset " + details[0]
 }
 
 // sessionList is empty unless the details name database sessions.

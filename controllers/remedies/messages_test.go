@@ -8,6 +8,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 func TestEveryRowGivesAMessage(t *testing.T) {
@@ -51,6 +52,22 @@ func TestSchemaRemediesOfClaimsByShardNameTheObject(t *testing.T) {
 	}
 	require.Contains(t, message(problem.PermissionDenied, "delete"), "grant DELETE")
 	require.Contains(t, message(problem.StatusNotAllowed, "constraint"), "a CHECK or a rule")
+}
+
+func TestPresetMismatchNamesOnlyAKnownPreset(t *testing.T) {
+	t.Parallel()
+	spec := &v1alpha1.OutboxRelaySpec{}
+	require.Contains(t, Message(problem.Schema.Row(problem.PresetMismatch), spec, []string{"Lab"}), "the columns of preset Lab,")
+	require.NotContains(t, Message(problem.Schema.Row(problem.PresetMismatch), spec, []string{"Forged"}), "Forged")
+	remedy := Provision(spec, report.ProvisionFailure{Step: report.StepTable, Code: problem.PresetMismatch, Details: []string{"Token"}})
+	require.Equal(t, "PresetMismatch", remedy.Reason)
+	require.Contains(t, remedy.Message, "preset Token")
+}
+
+func TestProvisionSaysWhyATableIsNotCreated(t *testing.T) {
+	t.Parallel()
+	failure := report.ProvisionFailure{Step: report.StepTable, Code: problem.TableMissing, Details: []string{"partition_key"}}
+	require.Contains(t, Provision(&v1alpha1.OutboxRelaySpec{}, failure).Message, "differs from its preset in partition_key")
 }
 
 func TestRemediesByShard(t *testing.T) {

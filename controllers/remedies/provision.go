@@ -41,7 +41,7 @@ func Provision(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) Remedy
 	case f.Step == report.StepTable && f.Code == problem.StatusUnmapped:
 		return Remedy{conditions.ReasonExistingRows, problem.NeedsUser, existingRows(spec)}
 	case f.Step == report.StepTable && f.Code == problem.TableMissing && !slices.Contains(f.Details, problem.DetailCrashes):
-		return failed(problem.NeedsUser, "table "+TableName(spec)+" cannot be created: that needs a free name, and a preset whose columns spec.mapping does not change"+seeJobLog)
+		return failed(problem.NeedsUser, "table "+TableName(spec)+" cannot be created: "+whyNotCreated(f.Details)+seeJobLog)
 	case f.Step != report.StepDatabase && f.Code == problem.PermissionDenied:
 		return failed(problem.Misconfigured, fmt.Sprintf("the login may not create, change or grant table %s: name its owner in spec.provision.table.ownerURIFrom%s", TableName(spec), seeJobLog))
 	case f.Step != report.StepDatabase && problem.Database.Has(f.Code) && f.Code != problem.DatabaseFailed:
@@ -53,6 +53,14 @@ func Provision(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) Remedy
 	default:
 		return failed(problem.Misconfigured, "what spec.provision names could not be created"+seeJobLog)
 	}
+}
+
+// whyNotCreated takes the roles in which the mapping differs from its preset. The Job of an older image reports none.
+func whyNotCreated(details []string) string {
+	if len(details) == 0 || slices.Contains(details, problem.DetailJournal) {
+		return "that needs a free name, and a preset whose columns spec.mapping does not change"
+	}
+	return "only the table of a preset can be, and spec.mapping differs from its preset in" + columnList(details)
 }
 
 func existingRows(spec *v1alpha1.OutboxRelaySpec) string {

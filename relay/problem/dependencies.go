@@ -142,6 +142,15 @@ var (
 		Action: "[Create it](../guides/tables.md), correct `spec.table`, or grant USAGE on the schema. " +
 			"Keep [migrations](../guides/tables.md#orm-migrations) from dropping it.",
 	})
+	PresetMismatch = define("PresetMismatch", Row{
+		Dependency: Schema, Severity: Blocking, Recovery: NeedsUser,
+		Message: "table {table} has the columns of {preset}, so it is neither published nor changed: write that preset in spec.mapping.preset, " +
+			"whose default is Queue in v1beta1 and Relayfleet in v1alpha1",
+		Meaning: "The preset is Queue and the table has the claim columns of another preset, or the reverse. The message names the preset that fits. " +
+			"The default preset depends on the version of the resource or the settings file.",
+		Action: "Write that preset in `mapping.preset`. To claim such a table [by shard](../reference/presets.md#tables-without-a-status-column), " +
+			"also set `mapping.columns.status` to `\"\"`.",
+	})
 	ColumnsMissing = define("ColumnsMissing", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
 		Message: "table {table} lacks columns{columns}: relayfleet schema check says which to add, and which spec.mapping can leave out",

@@ -251,7 +251,7 @@ func (p *planner) planDestinations() {
 func (p *planner) planWakeTrigger(ctx context.Context) (err error) {
 	const leftOut = "the trigger relayfleet_wake is left out, so relays will poll: "
 	f := p.facts
-	if !f.Use.WakeTrigger || f.Use.Pooling == settings.PoolingTransaction || f.Exists() && p.changes.KeepTriggers {
+	if !f.Use.NeedsWakeTrigger() || f.Exists() && p.changes.KeepTriggers {
 		return nil
 	}
 	if !f.Exists() { // The check has read the trigger only of a table that exists.

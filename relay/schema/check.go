@@ -143,7 +143,7 @@ func (c *Checker) checkEssentials(ctx context.Context, r *run) {
 	r.judge(rules.RowSecurity)
 
 	r.read(ctx, facts.ReadDefinition)
-	r.judge(rules.FilterValues)
+	r.judge(rules.OtherPreset(r.changes.ExistingRows != ""), rules.FilterValues)
 	if c.outbox.Mapping.ByShard() {
 		checkDefinitionByShard(ctx, r)
 	} else {
@@ -307,8 +307,12 @@ func (r *run) ask(ctx context.Context, chosen ...rules.Query) {
 	}
 }
 
-// hasEnded is true after an error, and for a waiting relay also after a blocking finding.
-func (r *run) hasEnded() bool { return r.err != nil || r.facts.Caller.IsWaiting && r.isBlocked() }
+// hasEnded is true after an error, and for a waiting relay also after a blocking finding. It is also true for a table of another
+// preset, because the fixes of further findings would alter that table for the wrong one.
+func (r *run) hasEnded() bool {
+	return r.err != nil || r.facts.Caller.IsWaiting && r.isBlocked() ||
+		slices.ContainsFunc(r.findings, func(f Finding) bool { return f.Code == problem.PresetMismatch })
+}
 
 func (r *run) isBlocked() bool { return Blocks(r.findings) != nil }
 

@@ -73,6 +73,15 @@ var findingCases = []findingCase{
 	{
 		name: "an unlogged table", code: problem.Unlogged, severity: schema.Warning, setup: "ALTER TABLE outbox SET UNLOGGED", message: "crash",
 	}, {
+		name: "no table for the destination", code: problem.DestinationTableMissing, severity: schema.Warning,
+		use: schema.Use{ProtectsDestination: true}, setup: "DROP TABLE relayfleet_destination", message: "there is no table",
+	}, {
+		name: "no grant on the table for the destination", code: problem.DestinationTableMissing, severity: schema.Warning,
+		use: schema.Use{ProtectsDestination: true}, setup: "REVOKE UPDATE ON relayfleet_destination FROM %role", message: "may not use",
+	}, {
+		name: "row security on the table for the destination", code: problem.DestinationTableMissing, severity: schema.Warning,
+		use: schema.Use{ProtectsDestination: true}, setup: "ALTER TABLE relayfleet_destination ENABLE ROW LEVEL SECURITY", message: "row security",
+	}, {
 		name: "no grant on the sequence", code: problem.SequenceUnverified, severity: schema.Warning, details: []string{"sequence"},
 		use: schema.Use{Order: sqlstore.Order{ByKey: true}}, message: "public.outbox_id_seq",
 	}, {

@@ -42,7 +42,7 @@ func TestEachMissingGrantIsReported(t *testing.T) {
 			t.Parallel()
 			d := database.NewEmpty(t, outbox.Table{Schema: "public", Name: "outbox"})
 			mapping, _ := settings.LookupPreset(preset)
-			use := schema.Use{Order: sqlstore.Order{ByKey: mapping.ByShard()}, Retention: &sqlstore.Retention{Window: time.Hour}}
+			use := schema.Use{Order: sqlstore.Order{ByKey: mapping.ByShard()}, Retention: &sqlstore.Retention{Window: time.Hour}, ProtectsDestination: true}
 			printed, err := schema.Print(preset, d.Table, d.Role, use)
 			require.NoError(t, err)
 			database.Exec(t, d.Owner, printed)
@@ -71,11 +71,17 @@ func requireMissingGrant(t *testing.T, m outbox.Mapping, grant string, checked s
 		return
 	}
 	require.NoError(t, err, grant)
+	if grant == "SELECT ON TABLE relayfleet_destination" { // PUBLIC has it too.
+		require.Empty(t, checked.Findings)
+		return
+	}
 	require.Len(t, checked.Findings, 1, grant)
 	found := checked.Findings[0]
 	switch {
 	case strings.HasSuffix(grant, "relayfleet_replay"):
 		require.Equal(t, problem.AuditTableMissing, found.Code, grant)
+	case strings.HasSuffix(grant, "relayfleet_destination"):
+		require.Equal(t, problem.DestinationTableMissing, found.Code, grant)
 	case strings.HasSuffix(grant, "_seq"):
 		require.Equal(t, problem.SequenceUnverified, found.Code, grant)
 	case strings.HasPrefix(grant, "DELETE"):

@@ -2,6 +2,7 @@ package schema_test
 
 import (
 	"errors"
+	"strings"
 	"sync"
 	"testing"
 
@@ -13,7 +14,8 @@ import (
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
 
-const ownSchemas = "SELECT string_agg(schemaname, ' ' ORDER BY schemaname) FROM pg_tables WHERE tablename LIKE 'relayfleet%'"
+// ownSchemas lists the schemas of the own tables, in the order crashes, destination, journal and replay.
+const ownSchemas = "SELECT string_agg(schemaname, ' ' ORDER BY tablename, schemaname) FROM pg_tables WHERE tablename LIKE 'relayfleet%'"
 
 func newWithoutTable(t *testing.T) (database.Database, schema.Use) {
 	d, use := database.NewEmpty(t, publicOutbox), byShard
@@ -30,7 +32,7 @@ func TestPrintedQueueTakesWhatORMsSend(t *testing.T) {
 	database.Exec(t, d.Owner, ddl+"INSERT INTO outbox (key, payload, headers, created_at) VALUES ('k', '"+payload+"', 'null', NULL), ('k', '2', '[]', DEFAULT)")
 	require.Empty(t, checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, use)).Findings)
 	require.Equal(t, []string{payload, "2"}, drain(t, d)["k"])
-	require.Equal(t, "relayfleet relayfleet", database.Query[string](t, d.Owner, ownSchemas))
+	require.Equal(t, "relayfleet relayfleet relayfleet", database.Query[string](t, d.Owner, ownSchemas))
 
 	_, err = schema.Changes{Payload: "xml"}.Print("Queue", d.Table, schema.Use{})
 	require.ErrorContains(t, err, "none of json, jsonb, text and bytea")
@@ -53,7 +55,7 @@ func TestSeveralRunsCreateOneTable(t *testing.T) {
 	require.NoError(t, errors.Join(errs...))
 	require.Empty(t, checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, use)).Findings)
 	require.Equal(t, "json", database.Query[string](t, d.Owner, "SELECT pg_typeof((NULL::outbox).payload)::text"))
-	require.Equal(t, "relayfleet relayfleet", database.Query[string](t, d.Owner, ownSchemas))
+	require.Equal(t, "relayfleet relayfleet relayfleet", database.Query[string](t, d.Owner, ownSchemas))
 }
 
 func TestOwnTablesGoBesideTheOutboxIfTheirSchemaIsClosed(t *testing.T) {
@@ -67,7 +69,7 @@ func TestOwnTablesGoBesideTheOutboxIfTheirSchemaIsClosed(t *testing.T) {
 			database.Exec(t, d.Owner, setup+"; GRANT ALL ON SCHEMA public TO "+d.Role)
 			checker := relayRoleChecker(t, d, use)
 			require.Contains(t, requireApplied(t, checker, schema.Changes{Role: d.Role, OwnSchema: true}), "created beside the outbox")
-			require.Contains(t, database.Query[string](t, d.Owner, ownSchemas), "public public")
+			require.Equal(t, 3, strings.Count(database.Query[string](t, d.Owner, ownSchemas), "public"))
 		})
 	}
 }
@@ -84,7 +86,7 @@ func TestDroppedObjectsNameTheLikelyCause(t *testing.T) {
 	}
 	requireApplied(t, ownerChecker(t, d, byShard), schema.Changes{Role: d.Role, OwnSchema: true})
 	require.Empty(t, checkAll(t, relay).Findings)
-	require.Equal(t, "relayfleet relayfleet", database.Query[string](t, d.Owner, ownSchemas))
+	require.Equal(t, "relayfleet public relayfleet", database.Query[string](t, d.Owner, ownSchemas))
 
 	database.Exec(t, d.Owner, "REVOKE USAGE ON SCHEMA relayfleet FROM "+d.Role)
 	requireProblem(t, relay.Check(t.Context()), problem.PermissionDenied, "crashes")

@@ -96,6 +96,15 @@ func Print(preset string, table outbox.Table, role string, use Use) (string, err
 	return Changes{Role: role}.Print(preset, table, use)
 }
 
+// PrintOutbox returns what Apply creates for the mapping in an empty database. It fails if Apply would not create the table.
+func PrintOutbox(table outbox.Table, m outbox.Mapping, use Use, changes Changes) (string, error) {
+	o := facts.Outbox{Table: table, Mapping: m, Use: use}
+	if len(o.ChangedRoles()) > 0 {
+		return "", errors.New(rules.WhyNotCreated(o))
+	}
+	return changes.PrintOutbox(o)
+}
+
 // DDL returns a preset's table with its indexes, autovacuum settings, wake-up trigger and audit table. It fails for
 // an unknown preset.
 func DDL(preset string, table outbox.Table) (string, error) {

@@ -85,7 +85,7 @@ func TestJournalIsMadeAndListedOnlyForExactlyOnce(t *testing.T) {
 		return slices.ContainsFunc(all, func(s sqlstore.Statement) bool { return strings.Contains(s.SQL, `"relayfleet_journal"`) })
 	}
 	requireApplied(t, ownerChecker(t, d, use), schema.Changes{Role: d.Role, OwnSchema: true})
-	require.Equal(t, "relayfleet relayfleet", database.Query[string](t, d.Owner, ownSchemas))
+	require.Equal(t, "relayfleet relayfleet relayfleet", database.Query[string](t, d.Owner, ownSchemas))
 
 	// A journal that is added later joins the other tables, by the printed fix and by Apply.
 	for _, add := range []func(){
@@ -94,7 +94,7 @@ func TestJournalIsMadeAndListedOnlyForExactlyOnce(t *testing.T) {
 	} {
 		database.Exec(t, d.Owner, "DROP TABLE IF EXISTS relayfleet.relayfleet_journal")
 		add()
-		require.Equal(t, "relayfleet relayfleet relayfleet", database.Query[string](t, d.Owner, ownSchemas))
+		require.Equal(t, "relayfleet relayfleet relayfleet relayfleet", database.Query[string](t, d.Owner, ownSchemas))
 		require.Empty(t, checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, exactlyOnce)).Findings)
 	}
 	require.True(t, listsJournal(exactlyOnce))
@@ -113,7 +113,7 @@ func TestNewTableGetsTheJournal(t *testing.T) {
 		func() { requireApplied(t, ownerChecker(t, d, use), changes) },
 	} {
 		create()
-		require.Equal(t, "relayfleet relayfleet relayfleet", database.Query[string](t, d.Owner, ownSchemas))
+		require.Equal(t, "relayfleet relayfleet relayfleet relayfleet", database.Query[string](t, d.Owner, ownSchemas))
 		require.Empty(t, checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, use)).Findings)
 		database.Exec(t, d.Owner, "DROP TABLE outbox; DROP SCHEMA relayfleet CASCADE")
 	}

@@ -61,7 +61,8 @@ func TestSecondJournalIsAWarningAndStopsNoFleet(t *testing.T) {
 				shown, applied := apply(t, ownerChecker(t, d, exactlyOnce), true, d.Role)
 				require.NoError(t, applied.Refusal(), step.name)
 				require.Contains(t, strings.Join(shown, "\n"), `"`+used+`"."relayfleet_journal" TO`, step.name)
-				require.NotContains(t, strings.Join(shown, "\n"), `"`+second+`"."relayfleet_`, step.name)
+				// Relays read the table of destinations in both schemas, so either may get the grants.
+				require.NotRegexp(t, `"`+second+`"\."relayfleet_(journal|crashes|replay)`, strings.Join(shown, "\n"), step.name)
 			}
 			require.Empty(t, checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, byShard)).Findings, "AtLeastOnce uses no journal")
 		})

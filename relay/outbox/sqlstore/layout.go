@@ -2,6 +2,7 @@ package sqlstore
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strings"
@@ -164,14 +165,25 @@ func Indexable(shape outbox.Columns, name string) string {
 	return expression
 }
 
-// IndexName keeps within PostgreSQL's limit for names.
-func IndexName(table outbox.Table, suffix string) string {
-	const longest = 63 - len("_suspects")
-	name := table.Name
-	if len(name) > longest {
-		name = strings.ToValidUTF8(name[:longest], "")
+// IndexName is the default name of one of the table's indexes.
+func IndexName(table outbox.Table, suffix string) string { return ObjectName(table.Name, "_"+suffix) }
+
+// ObjectName joins a name and a suffix within PostgreSQL's limit. A name that it must shorten ends in a digest of the whole
+// name, so that tables whose names begin alike get different objects.
+func ObjectName(name, suffix string) string {
+	if len(name)+len(suffix) > maxName {
+		digest := sha256.Sum256([]byte(name))
+		suffix = fmt.Sprintf("_%x%s", digest[:4], suffix)
 	}
-	return name + "_" + suffix
+	return TruncateName(name, suffix)
+}
+
+// maxName is PostgreSQL's limit for a name, in bytes.
+const maxName = 63
+
+// TruncateName shortens name so that name and suffix fit PostgreSQL's limit. Different names can become equal.
+func TruncateName(name, suffix string) string {
+	return strings.ToValidUTF8(name[:min(len(name), maxName-len(suffix))], "") + suffix
 }
 
 // Probe is a statement as a relay sends it, with arguments that match no row:

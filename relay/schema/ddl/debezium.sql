@@ -6,7 +6,7 @@ CREATE TABLE {{.Table}} (
     aggregateid     varchar(255) NOT NULL,                    -- key
     type            varchar(255) NOT NULL,
     payload         {{or .Payload "jsonb"}},
-    seq             bigint      GENERATED ALWAYS AS IDENTITY, -- an order to claim in; a random uuid has none
+    seq             bigint      {{.Identity}}, -- an order to claim in; a random uuid has none
     status          text        NOT NULL DEFAULT 'READY',
     generation      bigint      NOT NULL DEFAULT 0,
     claim_token     uuid,

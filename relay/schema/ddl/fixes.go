@@ -18,7 +18,12 @@ import (
 // CreatePreset creates the missing table of the use's preset with all its indexes and own tables. It also returns the name of the
 // new sequence if relays will read it.
 func CreatePreset(ctx context.Context, db *facts.Session, f facts.Facts, payload string) (statements []string, sequence string, _ error) {
-	names, create := namer{db: db, f: f}, createTable(f.Use.Preset, f.Table, payload)
+	names := namer{db: db, f: f}
+	identity, err := names.free(ctx, f.Table.Schema, identitySequence(f.Outbox).Name) // A renamed table keeps the name of its sequence.
+	if err != nil {
+		return nil, "", err
+	}
+	create := createTable(f.Outbox, payload, identity)
 	var further, own []string
 	for i, w := range f.StoreSQL().Indexes(sqlstore.Layout{}) {
 		name, err := names.free(ctx, f.Table.Schema, w.Name)
@@ -35,15 +40,8 @@ func CreatePreset(ctx context.Context, db *facts.Session, f facts.Facts, payload
 		own = append(own, CreateOwnTable(f.Own[name])...)
 	}
 	create += strings.Join(Distinct(own), "")
-	if usual := presetSequence(f.Outbox, create).Name; usual != "" {
-		// A renamed table keeps the name of its sequence, and PostgreSQL would choose another.
-		name, err := names.free(ctx, f.Table.Schema, identitySequenceName(f.Outbox))
-		if err != nil {
-			return nil, "", err
-		}
-		if sequence = name.SQL(); sequence != usual {
-			create = strings.Replace(create, " AS IDENTITY", " AS IDENTITY (SEQUENCE NAME "+sequence+")", 1)
-		}
+	if readsIdentity(f.Outbox) {
+		sequence = identity.SQL()
 	}
 	return append([]string{create}, further...), sequence, nil
 }
@@ -73,7 +71,7 @@ func AddColumns(f facts.Facts, names ...string) (statements []string) {
 // rewrite the table.
 func AddNumber(ctx context.Context, db *facts.Session, f facts.Facts) (statements []string, sequence string, _ error) {
 	names := namer{db: db, f: f}
-	name, err := names.free(ctx, f.Table.Schema, TruncateName(f.Table.Name+"_"+f.Mapping.Sequence, "_seq"))
+	name, err := names.free(ctx, f.Table.Schema, sqlstore.ObjectName(f.Table.Name+"_"+f.Mapping.Sequence, "_seq"))
 	if err != nil {
 		return nil, "", err
 	}
@@ -159,8 +157,10 @@ func createIndex(ctx context.Context, names *namer, f facts.Facts, w sqlstore.In
 	if err != nil {
 		return nil, err
 	}
-	if isInvalidIndex(f, name) {
-		statements = append(statements, DropIndex(f, name.Name))
+	for _, held := range Distinct([]string{name.Name, f.IndexByDefaultName(w.Name).Name}) {
+		if isInvalidIndex(f, outbox.Table{Schema: name.Schema, Name: held}) {
+			statements = append(statements, DropIndex(f, held))
+		}
 	}
 	switch {
 	case !f.Relation.Partitioned:
@@ -173,7 +173,7 @@ func createIndex(ctx context.Context, names *namer, f facts.Facts, w sqlstore.In
 	statements = append(statements, createAs(f, w, quoted(name.Name), "ONLY "+f.Table.SQL()))
 	suffix := w.Name[strings.LastIndex(w.Name, "_"):]
 	for _, l := range f.Leaves {
-		part, err := names.free(ctx, l.Schema, TruncateName(l.Name, suffix))
+		part, err := names.free(ctx, l.Schema, sqlstore.ObjectName(l.Name, suffix))
 		if err != nil {
 			return nil, err
 		}
@@ -197,7 +197,7 @@ func DropIndex(f facts.Facts, index string) string {
 	return "DROP INDEX CONCURRENTLY " + name + ";"
 }
 
-// namer chooses the names of new objects. It remembers them, because long names can become equal when they are shortened.
+// namer chooses the names of new objects. It remembers them, because a numbered name can equal another that it has chosen.
 // Each rule has a namer of its own. The names of two rules differ all the same, because shortening keeps the suffix of each kind of object.
 type namer struct {
 	db     *facts.Session
@@ -207,14 +207,14 @@ type namer struct {
 
 // free numbers a name that is taken, as by an index of a renamed table.
 func (n *namer) free(ctx context.Context, schema, wanted string) (outbox.Table, error) {
-	name := outbox.Table{Schema: schema, Name: TruncateName(wanted, "")}
+	name := outbox.Table{Schema: schema, Name: wanted}
 	for number := 1; ; number++ {
 		holder, err := facts.LookUpName(ctx, n.db, name)
 		if err != nil || (holder.Kind == "" || isInvalidIndex(n.f, name)) && !slices.Contains(n.chosen, name) {
 			n.chosen = append(n.chosen, name)
 			return name, err
 		}
-		name.Name = TruncateName(wanted, strconv.Itoa(number))
+		name.Name = sqlstore.TruncateName(wanted, strconv.Itoa(number))
 	}
 }
 

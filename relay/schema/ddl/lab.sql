@@ -3,7 +3,7 @@
 -- on). After a lost commit, only the server's start time tells an old claim from a new one. Adding the columns of the
 -- Relayfleet table removes these limits.
 CREATE TABLE {{.Table}} (
-    id              bigint      GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+    id              bigint      {{.Identity}} PRIMARY KEY,
     event_id        text        NOT NULL UNIQUE,
     status          text        NOT NULL DEFAULT 'READY' CHECK (status IN ('READY', 'INPROGRESS', 'SENT')),
     generation      bigint      NOT NULL DEFAULT 0,

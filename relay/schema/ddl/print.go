@@ -55,41 +55,73 @@ func (changes Changes) Validate() error {
 
 // Print returns a preset's DDL with the indexes and grants for the given use. It honors the options Role, Payload and OwnSchema.
 func (changes Changes) Print(preset string, table outbox.Table, use facts.Use) (string, error) {
-	if err := changes.Validate(); err != nil {
-		return "", err
-	}
-	text, err := changes.Preset(preset, table, use)
+	o, err := presetOutbox(preset, table, use)
 	if err != nil {
 		return "", err
 	}
-	o := facts.Outbox{Table: table}
-	o.Mapping, _ = settings.LookupPreset(preset) // Preset has found it.
-	if o.Use, err = presetUse(preset, o.Mapping, use); err != nil {
+	if o.Use, err = presetUse(preset, o.Mapping, o.Use); err != nil {
 		return "", err
 	}
-	text += createAll(o.StoreSQL().Indexes(sqlstore.Layout{})[len(baseIndexes(o)):])
-	layout := sqlstore.Layout{Sequence: presetSequence(o, text), OwnTables: sqlstore.OwnTables{OwnSchemas: changes.ownSchemas()}}
-	destinations := changes.ownSchemas().Table(table, sqlstore.DestinationTableName)
-	grants := Grants(o, changes.Role, layout) + GrantOwnTable(table, destinations, changes.Role)
-	return text + OwnTable(destinations) + "\n" + strings.Join(Distinct(strings.SplitAfter(grants, "\n")), ""), nil
+	return changes.print(o)
+}
+
+// PrintOutbox returns what schema apply creates for the outbox in an empty database, with the same options as Print.
+func (changes Changes) PrintOutbox(o facts.Outbox) (string, error) {
+	text, err := changes.print(o)
+	if err != nil || o.Table.Schema == "public" { // Every database has that schema.
+		return text, err
+	}
+	return "CREATE SCHEMA IF NOT EXISTS " + quoted(o.Table.Schema) + ";\n" + text, nil
+}
+
+func (changes Changes) print(o facts.Outbox) (string, error) {
+	if err := changes.Validate(); err != nil {
+		return "", err
+	}
+	destinations := changes.ownSchemas().Table(o.Table, sqlstore.DestinationTableName)
+	text := changes.essentials(o) + createAll(o.StoreSQL().Indexes(sqlstore.Layout{})[len(baseIndexes(o)):]) + OwnTable(destinations)
+	if changes.Role == "" {
+		return text, nil
+	}
+	layout := sqlstore.Layout{OwnTables: sqlstore.OwnTables{OwnSchemas: changes.ownSchemas()}}
+	if readsIdentity(o) {
+		layout.Sequence.Name = identitySequence(o).SQL()
+	}
+	grants := Grants(o, changes.Role, layout) + GrantOwnTable(o.Table, destinations, changes.Role)
+	return text + "\n" + strings.Join(Distinct(strings.SplitAfter(grants, "\n")), ""), nil
 }
 
 // Preset returns a preset's table with the indexes that every use needs, autovacuum settings, wake-up trigger and own tables.
 func (changes Changes) Preset(preset string, table outbox.Table, use facts.Use) (string, error) {
+	o, err := presetOutbox(preset, table, use)
+	if err != nil {
+		return "", err
+	}
+	return changes.essentials(o), nil
+}
+
+func presetOutbox(preset string, table outbox.Table, use facts.Use) (facts.Outbox, error) {
 	m, ok := settings.LookupPreset(preset)
 	if !ok {
-		return "", fmt.Errorf("there is no preset %q", preset)
+		return facts.Outbox{}, fmt.Errorf("there is no preset %q", preset)
 	}
-	o := facts.Outbox{Table: table, Mapping: m, Use: use}
-	text := createTable(preset, table, changes.Payload) + createAll(baseIndexes(o)) + WakeTrigger(table)
+	use.Preset, use.WakeTrigger = preset, true
+	return facts.Outbox{Table: table, Mapping: m, Use: use}, nil
+}
+
+func (changes Changes) essentials(o facts.Outbox) string {
+	text := createTable(o, changes.Payload, identitySequence(o)) + createAll(baseIndexes(o))
+	if o.Use.NeedsWakeTrigger() {
+		text += WakeTrigger(o.Table)
+	}
 	if changes.OwnSchema {
 		text += createOwnSchema
 	}
 	var own []string
 	for _, name := range slices.Backward(o.OwnTableNames()) {
-		own = append(own, OwnTable(changes.ownSchemas().Table(table, name)))
+		own = append(own, OwnTable(changes.ownSchemas().Table(o.Table, name)))
 	}
-	return text + strings.Join(own, ""), nil
+	return text + strings.Join(own, "")
 }
 
 func createAll(indexes []sqlstore.Index) string {
@@ -131,8 +163,18 @@ func baseIndexes(o facts.Outbox) []sqlstore.Index {
 	return o.StoreSQL().Indexes(sqlstore.Layout{})
 }
 
-func createTable(preset string, table outbox.Table, payload string) string {
-	return renderFile(strings.ToLower(preset)+".sql", facts.Fragments{"Table": table.SQL(), "Payload": payload}) + TuneAutovacuum(table) + "\n"
+// createTable creates the table of the use's preset, with the further columns that the settings name.
+func createTable(o facts.Outbox, payload string, sequence outbox.Table) string {
+	identity := "GENERATED ALWAYS AS IDENTITY"
+	if sequence.Name != o.Table.Name+identitySuffix(o) { // PostgreSQL would choose another name than the grants have.
+		identity += " (SEQUENCE NAME " + sequence.SQL() + ")"
+	}
+	var text strings.Builder
+	text.WriteString(renderFile(strings.ToLower(o.Use.Preset)+".sql", facts.Fragments{"Table": o.Table.SQL(), "Payload": payload, "Identity": identity}))
+	for _, name := range o.FurtherColumns() { // A preset's table may have a column that its mapping lacks, as Debezium's has "type".
+		fmt.Fprintf(&text, "ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s text;\n", o.Table.SQL(), quoted(name))
+	}
+	return text.String() + TuneAutovacuum(o.Table) + "\n"
 }
 
 // TuneAutovacuum sets the values that kept claims fast and the queue index small over minutes at 5,000 events per second.
@@ -140,17 +182,17 @@ func TuneAutovacuum(table outbox.Table) string {
 	return "ALTER TABLE " + table.SQL() + " SET (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 20000, autovacuum_vacuum_cost_delay = 0);"
 }
 
-// presetSequence is the sequence that orders a preset's table, by the name that PostgreSQL gives that of an identity.
-func presetSequence(o facts.Outbox, create string) (sequence sqlstore.Sequence) {
-	if o.Use.Order.ByKey && strings.Contains(create, " AS IDENTITY") {
-		sequence.Name = outbox.Table{Schema: o.Table.Schema, Name: identitySequenceName(o)}.SQL()
-	}
-	return sequence
+// readsIdentity says whether relays read the sequence of the preset's table. The table of preset Token has none.
+func readsIdentity(o facts.Outbox) bool {
+	return o.Use.Order.ByKey && o.Use.Preset != string(settings.PresetToken)
 }
 
-func identitySequenceName(o facts.Outbox) string {
-	return TruncateName(o.Table.Name, "_"+o.Mapping.Order()+"_seq")
+// identitySequence is the default name of that sequence.
+func identitySequence(o facts.Outbox) outbox.Table {
+	return outbox.Table{Schema: o.Table.Schema, Name: sqlstore.ObjectName(o.Table.Name, identitySuffix(o))}
 }
+
+func identitySuffix(o facts.Outbox) string { return "_" + o.Mapping.Order() + "_seq" }
 
 const createOwnSchema = `CREATE SCHEMA IF NOT EXISTS "` + outbox.OwnSchema + "\";\n"
 
@@ -245,16 +287,6 @@ func doBlock(name string, values facts.Fragments) string {
 		tag = "$_" + tag[1:]
 	}
 	return "DO " + tag + "\n" + body + tag + ";"
-}
-
-// TruncateName shortens name so that name and suffix fit PostgreSQL's limit.
-func TruncateName(name, suffix string) string {
-	const longest = 63
-	for len(name)+len(suffix) > longest {
-		runes := []rune(name)
-		name = string(runes[:len(runes)-1])
-	}
-	return name + suffix
 }
 
 // Distinct keeps the first of equal texts.

@@ -1,7 +1,7 @@
 -- The Relayfleet table. The application inserts event_id, topic, key, payload and headers in the transaction of its
 -- business change; relays maintain the other columns.
 CREATE TABLE {{.Table}} (
-    id              bigint      GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+    id              bigint      {{.Identity}} PRIMARY KEY,
     event_id        uuid        NOT NULL,                     -- the event's identity, the same in every attempt
     topic           text,                                     -- NULL: the resource's topic
     key             text,                                     -- NULL: no order, any partition

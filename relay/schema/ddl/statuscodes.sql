@@ -1,7 +1,7 @@
 -- Numeric statuses. Relays use 0 READY, 1 INPROGRESS, 2 SENT and 3 FAILED, and ignore the consumer's 5 CONSUMING and 4
 -- CONSUMED. For a published or failed row, next_attempt_at holds the time of that outcome.
 CREATE TABLE {{.Table}} (
-    id              bigint      GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+    id              bigint      {{.Identity}} PRIMARY KEY,
     event_id        uuid        NOT NULL,
     send_status     smallint    NOT NULL DEFAULT 0 CHECK (send_status BETWEEN 0 AND 5),
     priority        integer     NOT NULL DEFAULT 0,

@@ -46,7 +46,7 @@ func (f Facts) IsOfEarlierVersion() bool {
 
 // relayIndex returns the index that has the default name for a suffix, or the zero value.
 func relayIndex(f Facts, suffix string) Index {
-	return f.Index(sqlstore.IndexName(f.Table, suffix))
+	return f.IndexByDefaultName(sqlstore.IndexName(f.Table, suffix))
 }
 
 // SentWords and DoneWords say in a column's name that a row is published; the former are the more telling. Both are alternatives of

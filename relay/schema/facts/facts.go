@@ -103,8 +103,10 @@ type Use struct {
 	Retention *sqlstore.Retention
 	// Pooling is how the database is reached; unset: settings.PoolingSession.
 	Pooling settings.Pooling
-	// Preset is set if the mapping is an unchanged preset. A missing table can then be created.
+	// Preset is the one that the mapping starts from.
 	Preset string
+	// OmitsStatus says that the settings map the status column to "", which asks for claims by shard on any table.
+	OmitsStatus bool
 	// WakeTrigger says that relays use the trigger relayfleet_wake if the table has it.
 	WakeTrigger bool
 	// ExactlyOnce says that relays keep a journal. Only claims by shard can.
@@ -112,6 +114,9 @@ type Use struct {
 	// ProtectsDestination says that relays record their destination.
 	ProtectsDestination bool
 }
+
+// NeedsWakeTrigger says whether a table should get the trigger relayfleet_wake. Relays need a session to use it.
+func (u Use) NeedsWakeTrigger() bool { return u.WakeTrigger && u.Pooling != settings.PoolingTransaction }
 
 // Store returns the configuration of the table's store.
 func (o Outbox) Store() rows.Config {

@@ -33,6 +33,17 @@ func (f Facts) Index(name string) Index {
 	return Index{}
 }
 
+// IndexByDefaultName is Index for a name of sqlstore.IndexName. It also finds the index of an earlier version, which cut the
+// name of a table to 54 bytes and added no digest.
+func (f Facts) IndexByDefaultName(name string) Index {
+	const earlierLength = 54
+	if i := f.Index(name); i.Name != "" {
+		return i
+	}
+	earlier := strings.ToValidUTF8(f.Table.Name[:min(len(f.Table.Name), earlierLength)], "") + name[strings.LastIndex(name, "_"):]
+	return f.Index(sqlstore.TruncateName(earlier, ""))
+}
+
 // CompareIndexes compares the table's indexes with those that relays need by keys and predicate, not by name or text.
 // It needs columns whose types will stay.
 func CompareIndexes(ctx context.Context, db *Session, f Facts) (_ Facts, err error) {

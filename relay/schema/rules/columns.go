@@ -144,7 +144,7 @@ func isOptional(m outbox.Mapping, role string) bool {
 // settingOf returns the key of the settings that maps a role.
 func settingOf(role string) string {
 	if key, ok := map[string]string{
-		"event_id": "columns.eventID", "header": "mapping.headers", "topic_part": "topicFrom.template", "filter": "mapping.filter",
+		"event_id": "columns.eventID", "header": "mapping.headers", "topic_part": "topicFrom.template", "filter": "mapping.filter", "statuses": "statuses",
 		settings.RoleRecordName: "schemaRegistry.recordNameFrom", settings.RoleEventType: "cloudEvents.typeFrom", settings.RoleTraceContext: "tracing.contextColumn",
 	}[role]; ok {
 		return key

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/problem"
-	"github.com/relayfleet/relayfleet/relay/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/schema/facts"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -220,7 +220,7 @@ func wantedConstraints(m outbox.Mapping) []wantedConstraint {
 
 // finding also returns the condition of the rows that violate the constraint.
 func (w wantedConstraint) finding(f facts.Facts) (_ Finding, violates string) {
-	name, column := ddl.TruncateName(f.Table.Name, "_"+w.required.Role+"_check"), quoted(w.required.Column)
+	name, column := sqlstore.TruncateName(f.Table.Name, "_"+w.required.Role+"_check"), quoted(w.required.Column)
 	inheritance := ""
 	if len(f.Relation.Children) > 0 && f.Mapping.PartitionKey == "" {
 		inheritance = " NO INHERIT"

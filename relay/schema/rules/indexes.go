@@ -29,7 +29,8 @@ func Indexes(ctx context.Context, db *facts.Session, f facts.Facts) (found []Fin
 
 func indexFinding(f facts.Facts, wanted sqlstore.Index, statements []string) Finding {
 	found := Finding{Severity: Warning, Statements: statements, additive: true}
-	switch existing, name := f.Index(wanted.Name), quoted(wanted.Name); {
+	existing := f.IndexByDefaultName(wanted.Name)
+	switch name := quoted(existing.Name); {
 	case existing.Name == "":
 		found.Code = problem.IndexMissing
 		found.Message = fmt.Sprintf("there is no index for %s: these statements scan far more rows than they need", wanted.Serves) +

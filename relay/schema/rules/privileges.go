@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/schema/ddl"
 	"github.com/relayfleet/relayfleet/relay/schema/facts"
@@ -53,7 +54,7 @@ func RowSecurity(f facts.Facts) []Finding {
 
 // liftRestrictions returns nil if none of the commands is restricted. It prefers a policy, which opens the table to no other role.
 func liftRestrictions(role string, table outbox.Table, restrictions []facts.Restriction, commands ...string) (fix []string) {
-	policy := quoted(ddl.TruncateName(role, "_all_rows")) + " ON " + table.SQL()
+	policy := quoted(sqlstore.ObjectName(role, "_all_rows")) + " ON " + table.SQL()
 	for _, r := range restrictions {
 		switch {
 		case !slices.Contains(commands, r.Command):

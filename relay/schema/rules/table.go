@@ -28,18 +28,28 @@ func MissingTable(payload string) Query {
 			if len(holder.Reads) > 0 {
 				found.Advice = "name the table behind it: " + list(holder.Reads)
 			}
-		case f.Use.Preset != "":
+		case len(f.ChangedRoles()) == 0:
 			if found.Statements, found.newSequence, err = ddl.CreatePreset(ctx, db, f, payload); err != nil {
 				return nil, err
 			}
 			if found.additive = true; !holder.SchemaExists {
 				found.Statements[0] = "CREATE SCHEMA " + quoted(f.Table.Schema) + ";\n" + found.Statements[0]
 			}
-		default:
-			found.Advice += "; schema apply creates only the table of a preset whose columns and statuses the mapping leaves unchanged"
+		case f.Use.Preset != "":
+			found.Details = f.ChangedRoles()
+			found.Advice += "; " + WhyNotCreated(f.Outbox)
 		}
 		return []Finding{found}, nil
 	}
+}
+
+// WhyNotCreated names the settings that the table of the preset does not fit. The mapping must have such a setting.
+func WhyNotCreated(o facts.Outbox) string {
+	var keys []string
+	for _, role := range o.ChangedRoles() {
+		keys = append(keys, settingOf(role))
+	}
+	return "only the table of a preset can be created, and the mapping differs from preset " + o.Use.Preset + " in " + list(keys)
 }
 
 // maxLeaves bounds the statements for a table of many partitions.

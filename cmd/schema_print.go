@@ -1,0 +1,106 @@
+package cmd
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/relayfleet/relayfleet/relay"
+	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/schema"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+type printFlags struct {
+	source                       settingsFlags
+	changes                      schema.Changes
+	preset                       string
+	byKey, byPriority, retention bool
+}
+
+func newSchemaPrint() *cobra.Command {
+	var f printFlags
+	c := &cobra.Command{
+		Use:   "print (--config FILE | --preset NAME)",
+		Short: "Prints the table of a preset, its indexes and its grants; needs no database",
+		Long: "Prints the table of a preset, its indexes and its grants; needs no database. With --config it prints what relay --create\n" +
+			"makes of that file: the payload is json, --own-schema is on, and grants are printed only with --role.",
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			text, err := f.ddl()
+			if err != nil {
+				return err
+			}
+			_, err = io.WriteString(c.OutOrStdout(), text)
+			return err
+		},
+	}
+	c.Flags().StringVar(&f.source.config, "config", "", "a settings file, in place of --preset; --table and --delivery replace its values")
+	c.Flags().StringVar(&f.preset, "preset", "", strings.Join(settings.Presets(), ", "))
+	c.Flags().StringVar(&f.source.table, "table", "public.outbox", "the table, schema.name")
+	c.Flags().StringVar(&f.source.delivery, "delivery", "", "AtLeastOnce (the default), or ExactlyOnce, which adds the table relayfleet_journal")
+	f.source.command = c
+	f.source.addVariables("config", "table", "delivery")
+	c.Flags().StringVar(&f.changes.Role, "role", "relayfleet", "the relays' role, which gets the grants")
+	c.Flags().BoolVar(&f.byKey, "ordering-key", false, "with what ordering.mode Key needs")
+	c.Flags().BoolVar(&f.byPriority, "priority", false, "with what priority.enabled needs")
+	c.Flags().BoolVar(&f.retention, "retention", false, "with what retention.policy Delete needs; for Queue, retention.sentSeconds")
+	c.MarkFlagsMutuallyExclusive("config", "preset")
+	addCreationFlags(c, &f.changes)
+	return c
+}
+
+func (f *printFlags) ddl() (string, error) {
+	if err := f.source.readVariables(); err != nil {
+		return "", err
+	}
+	switch {
+	case f.preset != "": // The flag wins over the variable of --config.
+		return f.presetDDL()
+	case f.source.config == "":
+		return "", errors.New("--preset is required, or a settings file in --config")
+	case f.byKey || f.byPriority || f.retention:
+		return "", errors.New("--ordering-key, --priority and --retention are for --preset: with --config, the settings file decides")
+	}
+	return f.settingsDDL()
+}
+
+func (f *printFlags) presetDDL() (string, error) {
+	delivery := cmp.Or(settings.Delivery(f.source.delivery), settings.AtLeastOnce)
+	if delivery != settings.AtLeastOnce && delivery != settings.ExactlyOnce {
+		return "", errors.New("--delivery is neither AtLeastOnce nor ExactlyOnce")
+	}
+	use := schema.Use{Order: sqlstore.Order{ByKey: f.byKey, Halt: f.byKey, ByPriority: f.byPriority}, ExactlyOnce: delivery == settings.ExactlyOnce}
+	if f.retention {
+		use.Retention = &sqlstore.Retention{Window: time.Hour} // Every window needs the same index.
+	}
+	table, err := parseTable(f.source.table)
+	if err != nil {
+		return "", err
+	}
+	return f.changes.Print(f.preset, outbox.Table(table), use)
+}
+
+// settingsDDL replaces the defaults of the flags by what relay --create does.
+func (f *printFlags) settingsDDL() (string, error) {
+	isSet := f.source.command.Flags().Changed
+	if !isSet("table") {
+		f.source.table = ""
+	}
+	if !isSet("role") {
+		f.changes.Role = ""
+	}
+	f.changes.OwnSchema = f.changes.OwnSchema || !isSet("own-schema")
+	f.changes.Payload = cmp.Or(f.changes.Payload, relay.CreatedPayload)
+	f.source.uriFile = "unused" // The file need not name a database.
+	s, err := f.source.load()
+	if err != nil {
+		return "", err
+	}
+	return relay.PrintSchema(s, f.changes)
+}

@@ -1,0 +1,47 @@
+package facts
+
+import (
+	"slices"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+// furtherRoles are those whose columns the application fills with a text, and that a new table can have beside those of its preset.
+var furtherRoles = []string{
+	"topic", "topic_part", "content_type", "header", "filter", settings.RoleRecordName, settings.RoleEventType, settings.RoleTraceContext,
+}
+
+// FurtherColumns returns the columns that the settings name in addition to those of the preset.
+func (o Outbox) FurtherColumns() (names []string) {
+	ofPreset := settings.Preset(o.Use.Preset).Mapping().MappedColumns()
+	for _, mapped := range o.Mapping.MappedColumns() {
+		isOfPreset := slices.ContainsFunc(ofPreset, func(c settings.MappedColumn) bool { return c.Column == mapped.Column })
+		if slices.Contains(furtherRoles, mapped.Role) && !isOfPreset && !slices.Contains(names, mapped.Column) {
+			names = append(names, mapped.Column)
+		}
+	}
+	return names
+}
+
+// ChangedRoles returns the roles in which the mapping differs from its preset, other than by further columns. With any of them,
+// the preset's table does not fit the mapping. Changed values of the status count as the role "statuses".
+func (o Outbox) ChangedRoles() (roles []string) {
+	m, preset := o.Mapping, settings.Preset(o.Use.Preset).Mapping()
+	if m.Priority == "" { // The column is mapped only while priorities are enabled.
+		preset.Priority = ""
+	}
+	own, ofPreset := m.MappedColumns(), preset.MappedColumns()
+	for _, c := range slices.Concat(own, ofPreset) {
+		isKept := slices.Contains(own, c) && slices.Contains(ofPreset, c)
+		if !isKept && !slices.Contains(furtherRoles, c.Role) && !slices.Contains(roles, c.Role) {
+			roles = append(roles, c.Role)
+		}
+	}
+	switch {
+	case m.ByShard() != preset.ByShard(): // The other differences follow from this one.
+		return []string{"status"}
+	case m.Ready != preset.Ready || m.InProgress != preset.InProgress || m.Sent != preset.Sent || m.Failed != preset.Failed:
+		return append(roles, "statuses")
+	}
+	return roles
+}

@@ -1,0 +1,82 @@
+package schema_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/schema"
+	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+)
+
+// withPreset gives d the mapping of a preset, and returns the use that settings with only that preset have.
+func withPreset(d *database.Database, preset settings.Preset) (use schema.Use) {
+	if d.Mapping = preset.Mapping(); d.Mapping.ByShard() {
+		use = byShard
+	}
+	use.Preset = string(preset)
+	return use
+}
+
+func requireMismatch(t *testing.T, d database.Database, use schema.Use, fits string) {
+	t.Helper()
+	relay := schema.New(d.Open(t), d.Table, d.Mapping, use)
+	requireProblem(t, relay.Check(t.Context()), problem.PresetMismatch, fits)
+	findings := checkAll(t, relay).Findings
+	require.Len(t, findings, 1, "no fix may alter the table")
+	require.Contains(t, findings[0].Advice, "set mapping.preset to "+fits)
+	requireProblem(t, requireRefusal(t, d, use).Refusal(), problem.PresetMismatch, fits)
+}
+
+func TestTableOfAnotherPresetIsLeftAloneUnderQueue(t *testing.T) {
+	t.Parallel()
+	for _, preset := range presets {
+		t.Run(preset, func(t *testing.T) {
+			d := database.NewPreset(t, preset, publicOutbox)
+			use := withPreset(&d, settings.PresetQueue)
+			requireMismatch(t, d, use, preset)
+
+			left, err := ownerChecker(t, d, use).Apply(t.Context(), schema.Changes{ExistingRows: schema.PublishRows})
+			require.NoError(t, err)
+			requireProblem(t, left.Refusal(), problem.PresetMismatch, preset)
+		})
+	}
+}
+
+func TestQueueTableIsLeftAloneUnderTheDefaultOfVersion1(t *testing.T) {
+	t.Parallel()
+	d := newQueue(t)
+	requireMismatch(t, d, withPreset(&d, settings.PresetRelayfleet), "Queue")
+}
+
+// newPreparedForShards makes a Relayfleet table that no other rule keeps from being claimed by shard.
+func newPreparedForShards(t *testing.T) (database.Database, schema.Use) {
+	d := database.New(t)
+	database.Exec(t, d.Owner, `ALTER TABLE outbox ALTER attempts DROP NOT NULL, ALTER attempts DROP DEFAULT,
+		ALTER next_attempt_at DROP NOT NULL, ALTER next_attempt_at DROP DEFAULT, DROP CONSTRAINT outbox_check1; DROP INDEX outbox_failed`)
+	use := withPreset(&d, settings.PresetQueue)
+	requireMismatch(t, d, use, "Relayfleet")
+	return d, use
+}
+
+func TestTableIsMovedToShardsOnPurpose(t *testing.T) {
+	t.Parallel()
+	t.Run("by mapping no status", func(t *testing.T) {
+		d, use := newPreparedForShards(t)
+		omitting := use
+		omitting.OmitsStatus = true
+		requireApplied(t, ownerChecker(t, d, omitting), schema.Changes{Role: d.Role})
+		require.NoError(t, schema.New(d.Open(t), d.Table, d.Mapping, omitting).Check(t.Context()))
+		require.NoError(t, schema.New(d.Open(t), d.Table, d.Mapping, use).Check(t.Context()), "a table that is served stays so")
+	})
+	t.Run("by a choice about the rows", func(t *testing.T) {
+		d, use := newPreparedForShards(t)
+		requireApplied(t, ownerChecker(t, d, use), schema.Changes{Role: d.Role, ExistingRows: schema.PublishRows})
+		require.NoError(t, schema.New(d.Open(t), d.Table, d.Mapping, use).Check(t.Context()))
+
+		database.Exec(t, d.Owner, "ALTER TABLE outbox ALTER next_attempt_at SET DEFAULT now()") // The table is moved back.
+		requireMismatch(t, d, use, "Relayfleet")
+	})
+}
