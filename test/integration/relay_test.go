@@ -23,10 +23,17 @@ type relay struct {
 // start starts a relay. The test's cleanup kills it and searches its log for secrets.
 func (f *fleet) start() *relay {
 	f.t.Helper()
+	return f.startWith("")
+}
+
+// startWith is start with further flags. If config is not empty, that file replaces the fleet's settings.
+func (f *fleet) startWith(config string, flags ...string) *relay {
+	f.t.Helper()
 	f.relays++
 	name := f.name + "-" + strconv.Itoa(f.relays)
 	started, err := relays.Start(relays.Options{
 		Binary: f.binary, Dir: f.dir, Name: name, Settings: f.settings, MemoryLimit: f.memory, MetricsAddress: f.metricsAddress, Environment: f.environment,
+		Config: config, Flags: flags,
 	})
 	require.NoError(f.t, err)
 	r := &relay{started, f}

@@ -38,7 +38,7 @@ func Build(ctx context.Context, dir string, flags ...string) (string, error) {
 	return binary, nil
 }
 
-// Options say which relay to start. Binary, Dir, Name and Settings are required.
+// Options say which relay to start. Binary, Dir, Name, and Settings or Config are required.
 type Options struct {
 	// Binary is the path that Build returned.
 	Binary string
@@ -47,6 +47,10 @@ type Options struct {
 	// Name must be unique in Dir. POD_NAME and POD_UID are derived from it.
 	Name     string
 	Settings settings.Settings
+	// Config is the path of a settings file, in place of Settings.
+	Config string
+	// Flags are further flags of the command.
+	Flags []string
 	// Environment are further variables, name=value.
 	Environment []string
 	// Grace is how long sends may go on after SIGTERM; unset: the relay's default.
@@ -82,12 +86,8 @@ type Relay struct {
 // Start starts a relay and returns at once. It is killed when the calling
 // process ends, however that ends.
 func Start(o Options) (*Relay, error) {
-	data, err := settings.Render(o.Settings)
+	config, err := o.settingsFile()
 	if err != nil {
-		return nil, err
-	}
-	config := filepath.Join(o.Dir, o.Name+".yaml")
-	if err := os.WriteFile(config, data, 0o600); err != nil {
 		return nil, err
 	}
 	r := &Relay{Name: o.Name, output: filepath.Join(o.Dir, o.Name+".log"), ended: make(chan struct{})}
@@ -102,7 +102,7 @@ func Start(o Options) (*Relay, error) {
 	if o.Grace > 0 {
 		args = append(args, "--grace", o.Grace.String())
 	}
-	cmd := exec.Command(o.Binary, args...)
+	cmd := exec.Command(o.Binary, append(args, o.Flags...)...)
 	cmd.Env = append([]string{"POD_NAME=" + o.Name, "POD_UID=uid-of-" + o.Name}, o.Environment...)
 	if o.MemoryLimit > 0 {
 		cmd.Env = append(cmd.Env, "GOMEMLIMIT="+strconv.FormatInt(o.MemoryLimit/100*memoryTargetPercent, 10))
@@ -113,6 +113,18 @@ func Start(o Options) (*Relay, error) {
 		go r.watchFiles()
 	}
 	return r, err
+}
+
+func (o Options) settingsFile() (string, error) {
+	if o.Config != "" {
+		return o.Config, nil
+	}
+	data, err := settings.Render(o.Settings)
+	if err != nil {
+		return "", err
+	}
+	path := filepath.Join(o.Dir, o.Name+".yaml")
+	return path, os.WriteFile(path, data, 0o600)
 }
 
 func (r *Relay) start(cmd *exec.Cmd) error {
