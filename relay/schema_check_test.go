@@ -12,9 +12,9 @@ import (
 
 func TestTableIsNotCreatedForAChangedPreset(t *testing.T) {
 	for text, cause := range map[string]string{
-		"mapping: {columns: {key: other, lastError: \"\"}}\n":       "preset Relayfleet in columns.key, columns.lastError",
-		"mapping: {statuses: {sent: DONE}}\n":                       "preset Relayfleet in statuses",
-		"mapping: {preset: Debezium, columns: {status: \"\"}}\n":    "preset Debezium in columns.status",
+		"mapping: {columns: {key: other, lastError: \"\"}}\n":      "preset Relayfleet in columns.key, columns.lastError",
+		"mapping: {statuses: {sent: DONE}}\n":                      "preset Relayfleet in statuses",
+		"mapping: {preset: Debezium, columns: {status: \"\"}}\n":   "preset Debezium in columns.status",
 		"mapping: {preset: Queue, columns: {partitionKey: day}}\n": "preset Queue in columns.partitionKey",
 	} {
 		_, err := PrintSchema(parse(t, text), schema.Changes{})

@@ -77,7 +77,9 @@ func coverPairs() (chosen []combination) {
 			return chosen
 		}
 		chosen = append(chosen, best.combination)
-		isCovered := func(p pair) bool { return best.combination[p.feature] == p.value && best.combination[p.other] == p.otherValue }
+		isCovered := func(p pair) bool {
+			return best.combination[p.feature] == p.value && best.combination[p.other] == p.otherValue
+		}
 		for i := range candidates {
 			candidates[i].newPairs = slices.DeleteFunc(candidates[i].newPairs, isCovered)
 		}

@@ -23,15 +23,14 @@ func CreatePreset(ctx context.Context, db *facts.Session, f facts.Facts, payload
 	if err != nil {
 		return nil, "", err
 	}
-	create := createTable(f.Outbox, payload, identity)
-	var further, own []string
+	var base, further, own []string
 	for i, w := range f.StoreSQL().Indexes(sqlstore.Layout{}) {
 		name, err := names.free(ctx, f.Table.Schema, w.Name)
 		if err != nil {
 			return nil, "", err
 		}
 		if i < len(baseIndexes(f.Outbox)) {
-			create += createAs(f, w, quoted(name.Name), f.Table.SQL()) + "\n"
+			base = append(base, createAs(f, w, quoted(name.Name), f.Table.SQL())+"\n")
 		} else {
 			further = append(further, createAs(f, w, "CONCURRENTLY "+quoted(name.Name), f.Table.SQL()))
 		}
@@ -39,7 +38,7 @@ func CreatePreset(ctx context.Context, db *facts.Session, f facts.Facts, payload
 	for _, name := range slices.Backward(f.OwnTableNames()) {
 		own = append(own, CreateOwnTable(f.Own[name])...)
 	}
-	create += strings.Join(Distinct(own), "")
+	create := createTable(f.Outbox, payload, identity) + strings.Join(append(base, Distinct(own)...), "")
 	if readsIdentity(f.Outbox) {
 		sequence = identity.SQL()
 	}

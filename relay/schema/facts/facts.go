@@ -116,7 +116,9 @@ type Use struct {
 }
 
 // NeedsWakeTrigger says whether a table should get the trigger relayfleet_wake. Relays need a session to use it.
-func (u Use) NeedsWakeTrigger() bool { return u.WakeTrigger && u.Pooling != settings.PoolingTransaction }
+func (u Use) NeedsWakeTrigger() bool {
+	return u.WakeTrigger && u.Pooling != settings.PoolingTransaction
+}
 
 // Store returns the configuration of the table's store.
 func (o Outbox) Store() rows.Config {
