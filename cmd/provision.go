@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay"
 	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/publish"
+	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -23,6 +24,7 @@ type provisionFlags struct {
 	changes                      schema.Changes
 	topic                        publish.NewTopic
 	wait                         time.Duration
+	created                      report.Created
 }
 
 func newProvision() *cobra.Command {
@@ -44,7 +46,7 @@ func newProvision() *cobra.Command {
 	c.Flags().Int32Var(&f.topic.Partitions, "partitions", 0, "of a new topic (default: the broker's)")
 	c.Flags().Int16Var(&f.topic.ReplicationFactor, "replication-factor", 0, "of a new topic (default: the broker's)")
 	c.Flags().DurationVar(&f.wait, "wait", 20*time.Second, "how long to wait for a database or broker that is starting")
-	c.Flags().StringVar(&f.result, "result", "", "a file for the cause of a failure, as JSON (default: none)")
+	c.Flags().StringVar(&f.result, "result", "", "a file for what was created and for the cause of a failure, as JSON (default: none)")
 	_ = c.MarkFlagRequired("config") // Fails only for an unknown flag.
 	return c
 }
@@ -62,11 +64,11 @@ func (f *provisionFlags) run(ctx context.Context) error {
 		switch {
 		case failure == nil:
 			log.Info("nothing is missing")
-			return nil
+			return f.writeResult(report.ProvisionFailure{})
 		case ctx.Err() != nil:
 			return errInterrupted
 		case !failure.IsOutage() || time.Now().After(deadline):
-			return errors.Join(failure, f.writeResult(failure))
+			return errors.Join(failure, f.writeResult(failure.ProvisionFailure))
 		}
 		_ = job.Sleep(ctx, 2*time.Second) // The next try sees that ctx has ended.
 	}
@@ -75,7 +77,7 @@ func (f *provisionFlags) run(ctx context.Context) error {
 // provision makes the table first, so that applications can write events while the broker is down.
 func (f *provisionFlags) provision(ctx context.Context, s settings.Settings, log *slog.Logger) *relay.ProvisionError {
 	if f.createTable {
-		if failure := relay.ProvisionTable(ctx, s, f.ownerURIFile, f.changes); failure != nil {
+		if failure := relay.ProvisionTable(ctx, s, f.ownerURIFile, f.changes, &f.created); failure != nil {
 			return failure
 		}
 		f.createTable = false
@@ -83,15 +85,15 @@ func (f *provisionFlags) provision(ctx context.Context, s settings.Settings, log
 	if !f.createTopic {
 		return nil
 	}
-	created, failure := relay.ProvisionTopic(ctx, s, f.topic)
-	if created {
-		log.Info("topic created", "topic", s.Topic)
+	failure := relay.ProvisionTopic(ctx, s, f.topic, &f.created)
+	if f.created.Topic {
+		log.Info("topic created", "topic", s.Topic, "partitions", f.created.Partitions, "replicas", f.created.Replicas)
 	}
 	return failure
 }
 
-func (f *provisionFlags) writeResult(failure *relay.ProvisionError) error {
-	data, err := json.Marshal(failure.ProvisionFailure)
+func (f *provisionFlags) writeResult(failure report.ProvisionFailure) error {
+	data, err := json.Marshal(report.ProvisionResult{ProvisionFailure: failure, Created: f.created})
 	if err != nil || f.result == "" {
 		return err
 	}

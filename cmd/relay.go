@@ -84,7 +84,8 @@ func runRelay(ctx context.Context, f *relayFlags) error {
 	}
 	defer stopServing()
 	context.AfterFunc(ctx, tracker.Stopping)
-	log.Info("relay starting", "version", version, "table", s.Table.Schema+"."+s.Table.Name, "topic", s.Topic, "delivery", s.Delivery)
+	log.Info("relay starting", "version", version, "table", s.Table.Schema+"."+s.Table.Name, "topic", s.Topic, "delivery", s.Delivery,
+		"ordering", s.Ordering.Mode)
 	defer log.Info("relay stopped")
 	work := func(ctx context.Context) error { return createAndRun(ctx, opened, f.create) }
 	if !f.drain {

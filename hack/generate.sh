@@ -21,14 +21,15 @@ go run ./hack/mappingrules api/v1alpha1/mapping_types.go
 # shellcheck disable=SC2086 # CONTROLLER_GEN may be several words.
 {
 	$CONTROLLER_GEN object paths=./api/...
-	$CONTROLLER_GEN applyconfiguration paths=./api/...
-	$CONTROLLER_GEN crd:omitToolVersion=true paths=./api/... output:crd:dir=config/install/crd
+	$CONTROLLER_GEN applyconfiguration paths=./api/v1alpha1
+	$CONTROLLER_GEN crd:omitToolVersion=true paths=./api/v1alpha1 output:crd:dir=config/install/crd
 	$CONTROLLER_GEN rbac:roleName=relayfleet-manager,fileName=zz_generated.role.yaml \
 		paths=./controllers/... output:rbac:dir=config/install/rbac/role
 	$CONTROLLER_GEN rbac:roleName=relayfleet-manager,fileName=zz_generated.roles.yaml \
 		paths=./cmd/... output:rbac:dir=config/install/rbac
 }
 replace_quantity_schema config/install/crd/outbox.relayfleet.io_outboxrelays.yaml
+go run ./hack/versions config/install/crd/outbox.*.yaml
 go run ./hack/fields config/install/crd/outbox.*.yaml >docs/reference/fields.md
 go run ./hack/fields/settings relay/settings/*.go >docs/reference/settings.md
 cmd/plugin/ui/web/generate.sh

@@ -12,6 +12,7 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/destination"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -43,19 +44,51 @@ func (r *Relay) Create(ctx context.Context) error {
 	if r.settings.Database.Pooling == settings.PoolingTransaction {
 		return errors.New("--create needs a session, which database.pooling Transaction lacks: run `relayfleet schema apply` with a direct URL")
 	}
+	var limits destination.Limits
+	err := r.retryOutages(ctx, pipeline.Database, func(ctx context.Context) (err error) {
+		if limits, err = r.destination.CreationLimits(ctx); err != nil {
+			return err
+		}
+		return refuseNewTable(ctx, r.db, r.settings, limits)
+	})
+	if err != nil {
+		return err
+	}
 	// Side by side, so that applications can write events while the broker is down.
 	both, ctx := errgroup.WithContext(ctx)
 	both.Go(func() error { return r.createTable(ctx) })
-	both.Go(func() error { return r.retryOutages(ctx, pipeline.Broker, r.createTopic) })
+	both.Go(func() error {
+		return r.retryOutages(ctx, pipeline.Broker, func(ctx context.Context) error {
+			created, err := ensureTopic(ctx, r.producers[r.workers()], publish.NewTopic{}, limits)
+			if created {
+				r.log.Info("topic created", "topic", r.settings.Topic)
+			}
+			return err
+		})
+	})
 	return both.Wait()
 }
 
-func (r *Relay) createTopic(ctx context.Context) error {
-	created, err := r.producers[r.workers()].EnsureTopic(ctx, publish.NewTopic{})
-	if created {
-		r.log.Info("topic created", "topic", r.settings.Topic)
+// refuseNewTable fails if the table is missing and the fleet may not create it.
+func refuseNewTable(ctx context.Context, db *postgres.DB, s settings.Settings, limits destination.Limits) error {
+	if limits.Table == nil {
+		return nil
 	}
-	return err
+	if exists, err := outbox.Exists(ctx, db, outbox.Table(s.Table)); err != nil || exists {
+		return err
+	}
+	return &problem.Problem{Code: problem.DestinationProtected, Err: limits.Table}
+}
+
+// ensureTopic creates the topic if it is missing and the fleet may create it.
+func ensureTopic(ctx context.Context, producer *publish.Producer, topic publish.NewTopic, limits destination.Limits) (created bool, err error) {
+	if limits.Topic == nil {
+		return producer.EnsureTopic(ctx, topic)
+	}
+	if err = producer.Probe(ctx); err != nil && Diagnose(pipeline.Broker, err).Code == problem.TopicMissing {
+		return false, &problem.Problem{Code: problem.DestinationProtected, Err: limits.Topic}
+	}
+	return false, err
 }
 
 func (r *Relay) createTable(ctx context.Context) error {

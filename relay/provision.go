@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/destination"
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/relay/problem"
@@ -34,11 +36,16 @@ func (e *ProvisionError) IsOutage() bool {
 
 func failedStep(step report.ProvisionStep, d pipeline.Dependency, err error) *ProvisionError {
 	cause := Diagnose(d, err)
-	return &ProvisionError{report.ProvisionFailure{Step: step, Code: cause.Code, Details: cause.Details}, fmt.Errorf("%s: %w", d, err)}
+	failure := report.ProvisionFailure{Step: step, Code: cause.Code, Details: cause.Details}
+	if unnamed, ok := errors.AsType[*destination.UnnamedError](err); ok {
+		failure.Previous = unnamed.Previous
+	}
+	return &ProvisionError{failure, fmt.Errorf("%s: %w", d, err)}
 }
 
 // ProvisionTable is `schema apply` with grants to the role of the relays' login. Without ownerURIFile that login makes the table.
-func ProvisionTable(ctx context.Context, s settings.Settings, ownerURIFile string, changes schema.Changes) *ProvisionError {
+// It adds what it has made to created.
+func ProvisionTable(ctx context.Context, s settings.Settings, ownerURIFile string, changes schema.Changes, created *report.Created) *ProvisionError {
 	db, err := postgres.Open(databaseConfig(s, "provision")) //nolint:contextcheck // Opening connects nowhere.
 	if err != nil {
 		return failedStep(report.StepDatabase, pipeline.Database, err)
@@ -48,7 +55,14 @@ func ProvisionTable(ctx context.Context, s settings.Settings, ownerURIFile strin
 	if err != nil {
 		return failedStep(report.StepDatabase, pipeline.Database, err)
 	}
-	if failure := provisionFor(ctx, relays, s, ownerURIFile, changes); failure != nil {
+	limits, err := destination.New(db, s).CreationLimits(ctx)
+	if err != nil {
+		return failedStep(report.StepDatabase, pipeline.Database, err)
+	}
+	if err := refuseNewTable(ctx, db, s, limits); err != nil {
+		return failedStep(report.StepTable, pipeline.Database, err)
+	}
+	if failure := provisionFor(ctx, relays, s, ownerURIFile, changes, created); failure != nil {
 		return failure
 	}
 	// A GRANT by a role without the grant option only warns.
@@ -63,7 +77,7 @@ func ProvisionTable(ctx context.Context, s settings.Settings, ownerURIFile strin
 	}
 }
 
-func provisionFor(ctx context.Context, relays postgres.Identity, s settings.Settings, ownerURIFile string, changes schema.Changes) *ProvisionError {
+func provisionFor(ctx context.Context, relays postgres.Identity, s settings.Settings, ownerURIFile string, changes schema.Changes, created *report.Created) *ProvisionError {
 	config := schema.AdminConfig(databaseConfig(s, ""), ownerURIFile)
 	if ownerURIFile == "" {
 		config.Database = s.Database
@@ -81,10 +95,30 @@ func provisionFor(ctx context.Context, relays postgres.Identity, s settings.Sett
 		return failedStep(report.StepSameDatabase, pipeline.Database, errors.New("the owner's URI names another database than the relays use"))
 	}
 	changes.Role = relays.Role
-	if err := applyAsOwner(ctx, ownersSettings(s), db, changes); err != nil {
+	if err := applyAndNote(ctx, ownersSettings(s), db, changes, created); err != nil {
 		return failedStep(report.StepTable, pipeline.Database, err)
 	}
 	return nil
+}
+
+// applyAndNote asks the catalog whether the table is new, because a later statement can fail after the table was created.
+func applyAndNote(ctx context.Context, s settings.Settings, db *postgres.DB, changes schema.Changes, created *report.Created) error {
+	existed, err := outbox.Exists(ctx, db, outbox.Table(s.Table))
+	if err != nil {
+		return err
+	}
+	show, addsSomething := changes.Show, false
+	changes.Show = func(statement string) {
+		addsSomething = addsSomething || !strings.HasPrefix(summaryOf(statement), "GRANT ") // Every run repeats the grants.
+		show(statement)
+	}
+	err = applyAsOwner(ctx, s, db, changes)
+	if !existed {
+		created.Table, _ = outbox.Exists(ctx, db, outbox.Table(s.Table)) // The log has the statements in any case.
+	} else if err == nil && addsSomething && !created.Table {
+		created.Additions = true
+	}
+	return err
 }
 
 func applyAsOwner(ctx context.Context, s settings.Settings, db *postgres.DB, changes schema.Changes) error {
@@ -100,19 +134,40 @@ func applyAsOwner(ctx context.Context, s settings.Settings, db *postgres.DB, cha
 	return cmp.Or(err, left.Refusal(), schema.Blocks(left.Findings))
 }
 
-// ProvisionTopic creates the fleet's topic with the relays' login, unless it exists.
-func ProvisionTopic(ctx context.Context, s settings.Settings, topic publish.NewTopic) (created bool, _ *ProvisionError) {
+// ProvisionTopic creates the fleet's topic with the relays' login, unless it exists. It adds what it has made to created.
+func ProvisionTopic(ctx context.Context, s settings.Settings, topic publish.NewTopic, created *report.Created) *ProvisionError {
+	limits, err := readCreationLimits(ctx, s)
+	if err != nil {
+		return failedStep(report.StepDatabase, pipeline.Database, err)
+	}
 	producer, err := publish.New(brokerConfig(s, "provision"))
-	if err == nil {
-		defer producer.Close()
-		created, err = producer.EnsureTopic(ctx, topic)
+	if err != nil {
+		return failedStep(report.StepBroker, pipeline.Broker, err)
 	}
-	switch {
+	defer producer.Close()
+	switch isNew, err := ensureTopic(ctx, producer, topic, limits); {
+	case err == nil && isNew:
+		created.Topic = true
+		created.Partitions, created.Replicas, _ = producer.TopicSize(ctx) // The event can do without them.
+		return nil
 	case err == nil:
-		return created, nil
-	case publish.IsCreationRefused(err):
-		return false, failedStep(report.StepTopic, pipeline.Broker, err)
+		return nil
+	case publish.IsCreationRefused(err), errors.As(err, new(*destination.UnnamedError)):
+		return failedStep(report.StepTopic, pipeline.Broker, err)
 	default:
-		return false, failedStep(report.StepBroker, pipeline.Broker, err)
+		return failedStep(report.StepBroker, pipeline.Broker, err)
 	}
+}
+
+// readCreationLimits needs the database only for a protected fleet. The Job of another one has no login to it.
+func readCreationLimits(ctx context.Context, s settings.Settings) (destination.Limits, error) {
+	if !s.Destination.IsProtected() {
+		return destination.Limits{}, nil
+	}
+	db, err := postgres.Open(databaseConfig(s, "provision")) //nolint:contextcheck // Opening connects nowhere.
+	if err != nil {
+		return destination.Limits{}, err
+	}
+	defer db.Close()
+	return destination.New(db, s).CreationLimits(ctx)
 }

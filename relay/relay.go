@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/audit"
@@ -13,6 +14,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/observe"
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/destination"
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
 	"github.com/relayfleet/relayfleet/relay/outbox/ratelimit"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
@@ -59,8 +61,13 @@ type Relay struct {
 	store     store
 	table     *sqlstore.Table
 	ownership *ownership.Ownership
-	checker   *schema.Checker
-	auditor   *audit.Auditor
+	// destination obeys and keeps the record of the table's destination.
+	destination *destination.Guard
+	// ownsTable is the result of the latest keepTable.
+	ownsTable  atomic.Bool
+	otherFleet otherFleet
+	checker    *schema.Checker
+	auditor    *audit.Auditor
 	// A relay has at most one of listener and waker.
 	listener *postgres.Listener
 	waker    *wakeup.Waker
@@ -79,7 +86,7 @@ type Relay struct {
 func Open(s settings.Settings, options Options) (*Relay, error) {
 	log := cmp.Or(options.Log, slog.New(slog.DiscardHandler))
 	r := &Relay{settings: s, log: log, auditor: audit.New(s.Lease(), log), tableChanged: make(chan struct{}, 1)}
-	r.observe = pipeline.Observers(options.Observer, r.auditor.Observe, r.countInDoubt, r.checkSchemaAfterAudit)
+	r.observe = pipeline.Observers(options.Observer, r.auditor.Observe, r.countInDoubt, r.checkSchemaAfterAudit, r.notePublished)
 	var err error
 	if r.db, err = postgres.Open(databaseConfig(s, options.Name)); err != nil {
 		return nil, fmt.Errorf("open database: %w", err)
@@ -163,8 +170,8 @@ func (r *Relay) pipelineConfig(grace time.Duration) pipeline.Config {
 		Store:               r.store,
 		Capabilities:        r.table.Capabilities(),
 		CheckDatabase:       r.checkDatabase,
-		CheckBroker:         r.producers[r.workers()].Probe,
-		CheckOwnership:      r.ownership.Keep,
+		CheckBroker:         r.checkBroker,
+		CheckOwnership:      r.keepTable,
 		CheckOwnershipEvery: r.ownership.KeepEvery(),
 		Diagnose:            Diagnose,
 		BatchSize:           s.BatchSize,
@@ -211,6 +218,7 @@ func (r *Relay) Run(ctx context.Context) {
 	stopAfterLastSettle := job.Start(context.WithoutCancel(ctx), r.jobsUntilLastSettle()...)
 	r.Pipeline.Run(ctx)
 	stopAfterLastSettle()
+	r.recordDestination(context.WithoutCancel(ctx)) // A short run may have published since the last check.
 	r.ownership.End(ctx)
 }
 

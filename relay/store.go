@@ -3,6 +3,7 @@ package relay
 import (
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/observe"
+	"github.com/relayfleet/relayfleet/relay/outbox/destination"
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
@@ -23,7 +24,11 @@ type store interface {
 func (r *Relay) openStore() error {
 	mapping := r.settings.TableMapping()
 	config := storeConfig(r.settings, mapping)
-	owner := ownership.Config{Table: config.Table, Fleet: r.settings.FleetTag(), Lease: config.Lease, Absence: takeoverDelay}
+	r.destination = destination.New(r.db, r.settings)
+	owner := ownership.Config{
+		Table: config.Table, Fleet: r.settings.FleetTag(), FleetName: r.settings.Fleet.String(), Lease: config.Lease, Absence: takeoverDelay,
+		Admit: r.destination.Admit,
+	}
 	if mapping.ByShard() {
 		owner.ConfigHash, owner.Claims = shards.Config(config).ConfigHash(), shards.Config(config).ClaimedUntil
 	} else {

@@ -19,8 +19,9 @@ const (
 	ConditionDatabaseReachable = "DatabaseReachable"
 	// ConditionSchemaValid: the table exists and passes the schema check.
 	ConditionSchemaValid = "SchemaValid"
-	// ConditionTableOwned: no other fleet uses the table. When False, one relay waits on
-	// standby. Unknown behind a transaction pooler.
+	// ConditionTableOwned: no other fleet uses the table, or protects it for another
+	// destination. When False, one relay waits on standby. Unknown behind a transaction
+	// pooler.
 	ConditionTableOwned = "TableOwned"
 	// ConditionBrokerReachable: the relays can publish to the topic.
 	ConditionBrokerReachable = "BrokerReachable"

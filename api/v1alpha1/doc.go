@@ -1,7 +1,10 @@
-// Package v1alpha1 defines the OutboxRelay and OutboxReplay resources.
+// Package v1alpha1 defines the OutboxRelay and OutboxReplay resources. It is the version
+// that is stored, and that operator and plugin use. v1beta1 has the same fields.
 //
-// Optional fields have no schema default, so GitOps tools see no drift and a default
-// can change between versions. The Effective methods apply the defaults.
+// Three fields have a schema default, which is all that the versions differ in:
+// mapping.preset, kafka.compression and destination.protect. hack/versions adds these
+// defaults to the CRD. Other optional fields stay unset, and the Effective methods apply
+// their defaults.
 //
 // Field comments become the text of kubectl explain and docs/reference/fields.md. A
 // closing "Default: ..." sentence fills that page's default column.

@@ -32,7 +32,7 @@ type Mapping struct {
 	// preset is the table layout that the other mapping fields override. Queue has no
 	// status column and uses claims by shard: each relay owns a share of the keys. The
 	// other presets use claims in rows, unless columns.status is empty. Default:
-	// Relayfleet.
+	// Queue; Relayfleet in v1alpha1.
 	// +optional
 	Preset Preset `json:"preset,omitempty"`
 

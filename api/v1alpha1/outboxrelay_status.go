@@ -102,6 +102,12 @@ type Summary struct {
 	// +optional
 	State string `json:"state,omitempty"`
 
+	// ordering is the ordering mode in effect: Key, or None if events may overtake each
+	// other.
+	// +kubebuilder:validation:MaxLength=64
+	// +optional
+	Ordering string `json:"ordering,omitempty"`
+
 	// lagSeconds is backlog.oldestEligibleAgeSeconds. Absent while the backlog is unknown.
 	// +optional
 	LagSeconds *int64 `json:"lagSeconds,omitempty"`

@@ -30,6 +30,7 @@ const (
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
 // +kubebuilder:printcolumn:name="Blocked",type=integer,JSONPath=`.status.summary.blocked`,description="rows that wait for an earlier event of their key"
 // +kubebuilder:printcolumn:name="Oldest",type=integer,JSONPath=`.status.summary.oldestUnsentSeconds`,description="age in seconds of the oldest unpublished row, also of a blocked one"
+// +kubebuilder:printcolumn:name="Ordering",type=string,JSONPath=`.status.summary.ordering`,description="Key if the events of a key are published in order"
 // +kubebuilder:printcolumn:name="Sampled",type=date,JSONPath=`.status.backlog.sampledAt`,description="age of the numbers"
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:printcolumn:name="Desired",type=integer,JSONPath=`.status.scaling.desiredReplicas`,priority=1
@@ -139,6 +140,11 @@ type OutboxRelaySpec struct {
 	// +optional
 	TopicFrom *TopicFrom `json:"topicFrom,omitempty"`
 
+	// destination keeps the table from changing its Kafka cluster or topic by accident.
+	// Published rows are deleted, so a wrong topic is a loss.
+	// +optional
+	Destination Destination `json:"destination,omitzero"`
+
 	// leaseDurationSeconds is how long a claim is valid. When it expires, another relay
 	// can publish the rows of a crashed relay. With claims by shard, it is how long a
 	// frozen or disconnected relay keeps its shards; a crashed process frees them at once.
@@ -194,7 +200,8 @@ type OutboxRelaySpec struct {
 	// +optional
 	Provision Provision `json:"provision,omitzero"`
 
-	// mapping describes the table's columns and status values. Default: preset Relayfleet.
+	// mapping describes the table's columns and status values. Default: preset Queue;
+	// preset Relayfleet in v1alpha1.
 	// +optional
 	Mapping Mapping `json:"mapping,omitzero"`
 
@@ -476,7 +483,7 @@ type Kafka struct {
 	Authentication *KafkaAuthentication `json:"authentication,omitempty"`
 
 	// compression is the codec for record batches. Azure Event Hubs gets uncompressed
-	// batches unless this is Gzip. Default: LZ4.
+	// batches unless this is Gzip. Default: None; LZ4 in v1alpha1.
 	// +kubebuilder:validation:Enum=LZ4;Zstd;None;Gzip
 	// +optional
 	Compression string `json:"compression,omitempty"`

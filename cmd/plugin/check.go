@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/cmd/plugin/fleet"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -59,6 +61,8 @@ type checkResult struct {
 	problems, notes, needs []string
 	// missing and unchecked are what the file cannot settle. They do not make it invalid.
 	missing, unchecked []string
+	// existing is the fleet that the manifest would replace, or nil.
+	existing *unstructured.Unstructured
 	// serverAnswered: the API server has accepted or refused the object itself, and not merely the request.
 	serverAnswered bool
 }
@@ -72,7 +76,7 @@ func checkFleet(ctx context.Context, cluster *fleet.Cluster, manifest *unstructu
 	if cluster.NamespaceIsExplicit && manifest.GetNamespace() != cluster.Namespace {
 		r.problems = append(r.problems, "metadata.namespace differs from --namespace "+cluster.Namespace)
 	}
-	if version := v1alpha1.GroupVersion.String(); manifest.GetAPIVersion() != version {
+	if version := v1beta1.SchemeGroupVersion.String(); manifest.GetAPIVersion() != version && manifest.GetAPIVersion() != v1alpha1.GroupVersion.String() {
 		r.problems = append(r.problems, fmt.Sprintf("apiVersion must be %s, not %q", version, manifest.GetAPIVersion()))
 		manifest.SetAPIVersion(version)
 	}
@@ -98,6 +102,10 @@ func (r *checkResult) checkAsRelay(manifest *unstructured.Unstructured) (relay *
 			return nil, parsed, false
 		}
 	}
+	if manifest.GetAPIVersion() == v1beta1.SchemeGroupVersion.String() {
+		v1beta1.SetDefaults(&relay.Spec)
+	}
+	r.noteChangedDefaults(manifest, &relay.Spec)
 	rendered, err := resources.RenderSettings(relay)
 	if err == nil {
 		parsed, err = settings.Parse(rendered.Content)
@@ -108,6 +116,22 @@ func (r *checkResult) checkAsRelay(manifest *unstructured.Unstructured) (relay *
 		}
 	}
 	return relay, parsed, err == nil
+}
+
+// noteChangedDefaults warns of a file that leaves out a value which the existing fleet has only by an earlier default. kubectl
+// apply keeps such a value, so the file looks right until the fleet is made from it again.
+func (r *checkResult) noteChangedDefaults(manifest *unstructured.Unstructured, spec *v1alpha1.OutboxRelaySpec) {
+	if r.existing == nil {
+		return
+	}
+	for path, fromFile := range map[string]string{"mapping.preset": string(spec.Mapping.Preset), "kafka.compression": spec.Kafka.Compression} {
+		fields := strings.Split("spec."+path, ".")
+		_, isWritten, _ := unstructured.NestedString(manifest.Object, fields...)
+		if current, _, _ := unstructured.NestedString(r.existing.Object, fields...); !isWritten && fromFile != "" && current != fromFile {
+			r.notes = append(r.notes, fmt.Sprintf("the fleet has %s %s, and a new fleet from this file gets %s: write it out", path, current, fromFile))
+		}
+	}
+	slices.Sort(r.notes)
 }
 
 func (r *checkResult) writeTo(w io.Writer) {

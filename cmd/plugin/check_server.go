@@ -30,7 +30,9 @@ func (r *checkResult) askServer(ctx context.Context, cluster *fleet.Cluster, man
 		r.problems = append(r.problems, "metadata.namespace: "+problems[0])
 		return nil
 	}
-	if mayWriteFleets(ctx, cluster, "update", own, manifest.GetName()) && cluster.Client.Get(ctx, client.ObjectKeyFromObject(manifest), manifest.DeepCopy()) == nil {
+	existing := manifest.DeepCopy()
+	if mayWriteFleets(ctx, cluster, "update", own, manifest.GetName()) && cluster.Client.Get(ctx, client.ObjectKeyFromObject(manifest), existing) == nil {
+		r.existing = existing
 		r.notes = append(r.notes, "the fleet exists, so the file was validated as its replacement")
 		return r.record(dryRunUpdate(ctx, cluster, manifest))
 	}

@@ -90,10 +90,14 @@ func blockedLines(f fleetStatus, width int) []string {
 }
 
 func deliveryLine(f fleetStatus) string {
-	if f.Delivery != v1alpha1.DeliveryExactlyOnce {
-		return f.Delivery
+	line := f.Delivery + ", in any order"
+	if f.Ordering == v1alpha1.OrderingKey {
+		line = f.Delivery + ", in order by key"
 	}
-	return f.Delivery + "; events in doubt: " + countFigure(f.EventsInDoubt, nil)
+	if f.Delivery != v1alpha1.DeliveryExactlyOnce {
+		return line
+	}
+	return line + "; events in doubt: " + countFigure(f.EventsInDoubt, nil)
 }
 
 func relaysLine(f fleetStatus) string {

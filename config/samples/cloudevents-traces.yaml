@@ -1,5 +1,5 @@
 # CloudEvents in binary mode, and a span for each sampled event: see docs/guides/cloudevents-and-traces.md.
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
   name: orders-cloudevents
@@ -7,15 +7,12 @@ metadata:
 spec:
   table: public.outbox
   topic: orders.events
-  mapping:
-    preset: Queue
   delivery: ExactlyOnce
   database:
     uriFrom:
       secretKeyRef: {name: orders-db-relay, key: uri}
   kafka:
     bootstrapServers: ["kafka-bootstrap:9092"]
-    compression: None
   cloudEvents:
     source: /shop/orders
     typeFrom: {header: event-type}

@@ -1,6 +1,6 @@
 # A CloudNativePG database. orders-db-relay is the passwordSecret of a managed role. Only the certificate of
 # orders-db-ca is mounted, never its private key.
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
   name: orders-cnpg
@@ -8,8 +8,6 @@ metadata:
 spec:
   table: public.outbox
   topic: orders.events
-  mapping:
-    preset: Queue
   delivery: ExactlyOnce
   database:
     host: orders-db-rw
@@ -32,4 +30,3 @@ spec:
   kafka:
     bootstrapServers:
     - kafka-bootstrap:9092
-    compression: None

@@ -1,6 +1,6 @@
 # The table of Debezium's outbox event router, with claim columns added. Events go to
 # outbox.event.<aggregatetype>, in insertion order per key.
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
   name: outboxevent
@@ -19,4 +19,3 @@ spec:
   kafka:
     bootstrapServers:
     - kafka-bootstrap:9092
-    compression: None

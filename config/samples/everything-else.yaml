@@ -1,5 +1,5 @@
 # The fields that cannot be combined with those in everything.yaml.
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
   name: alarms
@@ -8,6 +8,10 @@ spec:
   table: alarms.outbox
   topicFrom:
     template: alarms.{kind}
+  destination:
+    replaces:
+      topicFrom:
+        template: alarm.{kind}
   database:
     uriFrom:
       secretKeyRef:
@@ -38,6 +42,7 @@ spec:
           name: alarms-kafka
           key: password
   mapping:
+    preset: Relayfleet
     columns:
       partitionKey: created_on
     headers:

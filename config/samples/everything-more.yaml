@@ -1,5 +1,5 @@
 # The fields that cannot be combined with those in everything.yaml or in everything-else.yaml.
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
   name: audits

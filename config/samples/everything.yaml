@@ -1,5 +1,5 @@
 # Every field that can be combined, with non-default values. everything-else.yaml has the alternatives.
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
   name: payments
@@ -22,6 +22,14 @@ spec:
   topic: payments.events
   topicFrom:
     column: destination
+  destination:
+    protect: false
+    replaces:
+      clusterID: MkU3OEVBNTcwNTJENDM2Qk
+      topic: payments
+      topicFrom:
+        column: topic
+      table: Payments.Events
   leaseDurationSeconds: 60
   batchSize: 200
   maxClaimSeconds: 300

@@ -1,5 +1,5 @@
 # The Lab preset: a table without an attempts column or a FAILED status. status.limits reports both.
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
   name: lab
@@ -17,4 +17,3 @@ spec:
   kafka:
     bootstrapServers:
     - kafka-bootstrap:9092
-    compression: None

@@ -1,5 +1,5 @@
 # Amazon RDS and MSK with IAM, without a Secret: see docs/guides/aws-iam.md.
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
   name: orders-msk
@@ -7,8 +7,6 @@ metadata:
 spec:
   table: public.outbox
   topic: orders.events
-  mapping:
-    preset: Queue
   delivery: ExactlyOnce
   serviceAccount:
     aws:
@@ -25,7 +23,6 @@ spec:
   kafka:
     bootstrapServers:
     - b-1.shop.abc123.kafka.eu-central-1.amazonaws.com:9098
-    compression: None
     tls:
       mode: VerifyFull
     authentication:

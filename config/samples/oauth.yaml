@@ -1,5 +1,5 @@
 # A Kafka cluster with OAuth. Relays fetch tokens with client credentials and renew them before they expire.
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
   name: orders-oauth
@@ -7,8 +7,6 @@ metadata:
 spec:
   table: public.outbox
   topic: orders.events
-  mapping:
-    preset: Queue
   delivery: ExactlyOnce
   database:
     uriFrom:
@@ -18,7 +16,6 @@ spec:
   kafka:
     bootstrapServers:
     - kafka-bootstrap:9094
-    compression: None
     tls:
       mode: VerifyFull
     authentication:

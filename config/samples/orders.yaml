@@ -1,6 +1,6 @@
 # A minimal OutboxRelay. The Secret orders-db-relay holds the login of a role that has only the relay's grants:
 # see docs/quickstart.md.
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
   name: orders
@@ -8,8 +8,6 @@ metadata:
 spec:
   table: public.outbox
   topic: orders.events
-  mapping:
-    preset: Queue
   delivery: ExactlyOnce
   database:
     host: orders-db-rw
@@ -30,4 +28,3 @@ spec:
   kafka:
     bootstrapServers:
     - kafka-bootstrap:9092
-    compression: None

@@ -1,6 +1,6 @@
 # One resource beside a CloudNativePG Cluster orders-db, a Strimzi Kafka shop and its SCRAM-SHA-512 KafkaUser orders. It uses
 # their Secrets as they make them, and creates table and topic: see docs/guides/provision.md.
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
   name: orders-provisioned
@@ -8,13 +8,12 @@ metadata:
 spec:
   table: public.outbox
   topic: orders.events
-  mapping:
-    preset: Queue
   delivery: ExactlyOnce
   provision:
     table: {}
     topic:
       partitions: 12
+      replicationFactor: 3   # needs three brokers; many brokers default to 1
   database:
     uriFrom:
       secretKeyRef:
@@ -28,7 +27,6 @@ spec:
   kafka:
     bootstrapServers:
     - shop-kafka-bootstrap:9093
-    compression: None
     tls:
       caFrom:
         secretKeyRef:

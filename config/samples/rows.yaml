@@ -1,6 +1,6 @@
 # Claims in rows: a table with a status column. Unlike preset Queue, it supports scheduled events, priorities and a pooler
 # in transaction mode.
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
   name: orders-rows
@@ -19,4 +19,3 @@ spec:
   kafka:
     bootstrapServers:
     - kafka-bootstrap:9092
-    compression: None

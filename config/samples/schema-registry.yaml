@@ -1,5 +1,5 @@
 # The application writes JSON, and consumers get Avro: see docs/guides/schema-registry.md.
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
   name: orders-avro
@@ -7,15 +7,12 @@ metadata:
 spec:
   table: public.outbox
   topic: orders.events
-  mapping:
-    preset: Queue
   delivery: ExactlyOnce
   database:
     uriFrom:
       secretKeyRef: {name: orders-db-relay, key: uri}
   kafka:
     bootstrapServers: ["kafka-bootstrap:9092"]
-    compression: None
   schemaRegistry:
     url: https://registry.example.com
     authentication:

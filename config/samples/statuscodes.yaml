@@ -1,6 +1,6 @@
 # Numeric statuses, of which the consumer sets 4 and 5. Consumed rows are deleted after a day. SENT rows are
 # kept.
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
   name: notifications
@@ -25,4 +25,3 @@ spec:
   kafka:
     bootstrapServers:
     - kafka-bootstrap:9092
-    compression: None

@@ -1,6 +1,6 @@
 # A Strimzi Kafka cluster, using the Secrets that Strimzi creates for a SCRAM-SHA-512 KafkaUser and the cluster
 # CA.
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
   name: orders-strimzi
@@ -8,8 +8,6 @@ metadata:
 spec:
   table: public.outbox
   topic: orders.events
-  mapping:
-    preset: Queue
   delivery: ExactlyOnce
   database:
     uriFrom:
@@ -19,7 +17,6 @@ spec:
   kafka:
     bootstrapServers:
     - shop-kafka-bootstrap:9093
-    compression: None
     tls:
       caFrom:
         secretKeyRef:

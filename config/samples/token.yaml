@@ -1,5 +1,5 @@
 # Rows stay PENDING while claimed. A token and a lease mark the claim.
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
   name: deliveries
@@ -17,4 +17,3 @@ spec:
   kafka:
     bootstrapServers:
     - kafka-bootstrap:9092
-    compression: None

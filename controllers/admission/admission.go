@@ -75,12 +75,15 @@ func (d document) describe(object *unstructured.Unstructured) string {
 	return object.GetKind() + " " + strings.TrimPrefix(object.GetNamespace()+"/"+object.GetName(), "/")
 }
 
+// checkObject checks an object of an unknown version as one of the newest.
 func checkObject(ctx context.Context, kinds []kind, object *unstructured.Unstructured) (problems []string) {
-	if want := v1alpha1.SchemeGroupVersion.String(); object.GetAPIVersion() != want {
-		problems = append(problems, "apiVersion: write "+want)
+	apiVersion := object.GetAPIVersion()
+	if !slices.ContainsFunc(kinds, func(k kind) bool { return k.apiVersion == apiVersion }) {
+		apiVersion = kinds[0].apiVersion
+		problems = append(problems, "apiVersion: write "+apiVersion)
 	}
 	for _, k := range kinds {
-		if k.name == object.GetKind() {
+		if k.name == object.GetKind() && k.apiVersion == apiVersion {
 			return append(problems, k.check(ctx, object)...)
 		}
 	}

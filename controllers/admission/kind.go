@@ -31,38 +31,43 @@ import (
 	"github.com/relayfleet/relayfleet/config/install/crd"
 )
 
-// kind is a compiled CRD.
+// kind is one compiled version of a CRD.
 type kind struct {
-	name      string
-	structure *schema.Structural
-	values    validation.SchemaValidator
-	rules     *cel.Validator
+	name, apiVersion string
+	structure        *schema.Structural
+	values           validation.SchemaValidator
+	// rules compiles them at their first use, which takes most of the time of a check.
+	rules func() *cel.Validator
 }
 
+// loadKinds lists the newest version of each CRD first.
 var loadKinds = sync.OnceValues(func() (kinds []kind, err error) {
 	for _, text := range []string{crd.OutboxRelays, crd.OutboxReplays} {
-		k, err := compile(text)
-		if err != nil {
-			return nil, fmt.Errorf("compile the embedded CRD: %w", err)
+		var definition apiextensionsv1.CustomResourceDefinition
+		if err := yaml.Unmarshal([]byte(text), &definition); err != nil {
+			return nil, fmt.Errorf("read the embedded CRD: %w", err)
 		}
-		kinds = append(kinds, k)
+		for _, version := range slices.Backward(definition.Spec.Versions) {
+			k, err := compile(version.Schema.OpenAPIV3Schema)
+			if err != nil {
+				return nil, fmt.Errorf("compile the embedded CRD: %w", err)
+			}
+			k.name, k.apiVersion = definition.Spec.Names.Kind, definition.Spec.Group+"/"+version.Name
+			kinds = append(kinds, k)
+		}
 	}
 	return kinds, nil
 })
 
-func compile(text string) (k kind, err error) {
-	var definition apiextensionsv1.CustomResourceDefinition
-	if err := yaml.Unmarshal([]byte(text), &definition); err != nil {
-		return k, err
-	}
+func compile(versionSchema *apiextensionsv1.JSONSchemaProps) (k kind, err error) {
 	var props apiextensions.JSONSchemaProps
-	if err := apiextensionsv1.Convert_v1_JSONSchemaProps_To_apiextensions_JSONSchemaProps(definition.Spec.Versions[0].Schema.OpenAPIV3Schema, &props, nil); err != nil {
+	if err := apiextensionsv1.Convert_v1_JSONSchemaProps_To_apiextensions_JSONSchemaProps(versionSchema, &props, nil); err != nil {
 		return k, err
 	}
 	if k.structure, err = schema.NewStructural(&props); err != nil {
 		return k, err
 	}
-	k.name, k.rules = definition.Spec.Names.Kind, cel.NewValidator(k.structure, true, celconfig.PerCallLimit)
+	k.rules = sync.OnceValue(func() *cel.Validator { return cel.NewValidator(k.structure, true, celconfig.PerCallLimit) })
 	k.values, _, err = validation.NewSchemaValidator(&props)
 	return k, err
 }
@@ -120,7 +125,7 @@ var ruleNotEvaluated = regexp.MustCompile(`(evaluating|for) rule: `)
 
 // checkRules also runs after errors of the schema, unlike an API server, so that one run shows every problem.
 func (k kind) checkRules(ctx context.Context, object *unstructured.Unstructured, violatesSchema bool) field.ErrorList {
-	errs, _ := k.rules.Validate(ctx, nil, k.structure, object.Object, nil, celconfig.RuntimeCELCostBudget)
+	errs, _ := k.rules().Validate(ctx, nil, k.structure, object.Object, nil, celconfig.RuntimeCELCostBudget)
 	return slices.DeleteFunc(errs, func(err *field.Error) bool { return violatesSchema && ruleNotEvaluated.MatchString(err.Detail) })
 }
 

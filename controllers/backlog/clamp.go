@@ -29,6 +29,9 @@ var detailName = regexp.MustCompile(`^[a-z0-9][a-zA-Z0-9_]{0,62}$`)
 func clamp(r report.Report) report.Report {
 	r.Database, r.Schema, r.Broker = clampHealth(r.Database), clampHealth(r.Schema), clampHealth(r.Broker)
 	r.Table = clampHealth(r.Table)
+	if r.Ownership != nil {
+		r.Ownership = clampOwnership(*r.Ownership)
+	}
 	if r.SchemaRegistry != nil {
 		r.SchemaRegistry = new(clampHealth(*r.SchemaRegistry))
 	}

@@ -99,6 +99,10 @@ var Catalog = []Condition{
 			{ReasonProvisioned, "True", "Nothing was missing, or it was created.", ""},
 			{ReasonProvisioning, "False", "The Job runs. An index on a large table takes time.", "Wait. If it lasts, read the Job's log."},
 			{ReasonExistingRows, "False", "Rows of the table may have been published already.", "Set `provision.table.existingRows`; see [existing rows](../guides/tables.md#existing-rows)."},
+			{
+				string(problem.DestinationProtected), "False", "The fleet has published, and its table or topic has a new name that does not exist.",
+				"Correct the name. To [replace the table or topic](../guides/destination.md#change-a-fleets-topic-or-table) on purpose, copy `destination.replaces` from the message.",
+			},
 			{ReasonProvisionFailed, "False", "The database or the broker refuses a change.", "Follow the message, and read the Job's log."},
 			{ReasonPodPending, "False", "The Job's pod does not start.", "Check its events for problems with the image, nodes or volumes."},
 			{ReasonPodsRefused, "False", "The cluster refuses to create the Job's pod.", "See [Ready](#ready)."},
@@ -125,10 +129,17 @@ var Catalog = []Condition{
 		Name: v1alpha1.ConditionTableOwned, Healthy: "True", Events: true,
 		Summary: "Only one fleet may work on a table and its partitions. Two fleets would split the events between their destinations, and each " +
 			"would scale for the whole backlog. Relays decide ownership in the database, across namespaces and clusters. A second fleet keeps " +
-			"one standby relay, which takes over 30 s after the owner's last relay has stopped. That also happens when the owner is suspended.",
+			"one standby relay, which takes over 30 s after the owner's last relay has stopped. That also happens when the owner is suspended, " +
+			"unless the owner [protects its destination](../guides/destination.md) and the second fleet has another.",
 		Reasons: []Reason{
 			{ReasonOwned, "True", "No other fleet works on the table.", ""},
+			{ReasonRivalWaiting, "True", "A warning: the fleet that the message names waits for this table.", "Delete or suspend that fleet, or correct its table."},
+			{
+				ReasonDestinationUnprotected, "True", "A warning: `destination.protect` is true, but the relays cannot record the destination.",
+				"Run `relayfleet schema apply` with `--role`. If the message names the image, update `spec.image`.",
+			},
 			reasonOf(problem.Ownership.Row(problem.TableOwnedBy), "False"),
+			reasonOf(problem.Ownership.Row(problem.DestinationProtected), "False"),
 			reasonOf(problem.Ownership.Row(problem.TableNotOwned), "Unknown"),
 			{ReasonNotProven, "Unknown", "`database.pooling` is Transaction, so no session can hold the lock.", "Make sure that no other fleet uses the table."},
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [DatabaseReachable](#databasereachable)."},

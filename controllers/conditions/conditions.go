@@ -43,6 +43,11 @@ func IsUnhealthy(c *metav1.Condition) bool {
 	})
 }
 
+// IsWarning is true for a condition that has its healthy status, and a reason that still needs the user's attention.
+func IsWarning(c *metav1.Condition) bool {
+	return c != nil && (c.Reason == ReasonRivalWaiting || c.Reason == ReasonDestinationUnprotected)
+}
+
 // Action says what to do about a reason. Where a condition only repeats the reason of another, it is that one's action.
 func Action(condition, reason string) string {
 	var own, others []Reason

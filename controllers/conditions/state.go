@@ -74,7 +74,9 @@ type Problem struct {
 // Problems lists each cause once, the worst first, although several conditions may repeat it or show its effects.
 func Problems(status *v1alpha1.OutboxRelayStatus) (problems []Problem) {
 	for _, c := range status.Conditions {
-		if isProblem(c) && !isEffect(status, c) {
+		if IsWarning(&c) {
+			problems = append(problems, Problem{c, Warning})
+		} else if isProblem(c) && !isEffect(status, c) {
 			problems = append(problems, Problem{c, cmp.Or(stateOf[c.Type], Warning)})
 		}
 	}

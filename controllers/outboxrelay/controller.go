@@ -122,6 +122,7 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	}
 	for _, step := range []func(context.Context, *relayScope) error{
 		r.loadState,
+		r.keepSpelling,
 		r.findAdoptedRelays,
 		r.adoptChildren,
 		r.checkFleetLimit,

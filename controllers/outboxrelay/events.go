@@ -2,15 +2,20 @@ package outboxrelay
 
 import (
 	"context"
+	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/conditions"
+	"github.com/relayfleet/relayfleet/controllers/remedies"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/controllers/scaling"
+	"github.com/relayfleet/relayfleet/relay/report"
 )
 
 // recordEvents records an event when a condition turns unhealthy, changes its reason or recovers.
@@ -23,10 +28,10 @@ func (r *reconciler) recordEvents(relay *v1alpha1.OutboxRelay, before, after v1a
 		}
 		was := meta.FindStatusCondition(before.Conditions, info.Name)
 		switch {
-		case conditions.IsUnhealthy(now) && (!conditions.IsUnhealthy(was) || was.Reason != now.Reason):
+		case needsAttention(now) && (!needsAttention(was) || was.Reason != now.Reason):
 			recorded[now.Reason] = true
 			r.events.Eventf(relay, nil, corev1.EventTypeWarning, now.Reason, "Check", "%s", now.Message)
-		case now.Status == info.Healthy && conditions.IsUnhealthy(was):
+		case now.Status == info.Healthy && !needsAttention(now) && needsAttention(was):
 			r.events.Eventf(relay, nil, corev1.EventTypeNormal, now.Reason, "Check", "%s: %s", info.Name, now.Message)
 		}
 	}
@@ -36,6 +41,38 @@ func (r *reconciler) recordEvents(relay *v1alpha1.OutboxRelay, before, after v1a
 		r.events.Eventf(relay, nil, corev1.EventTypeWarning, stalled.Reason, "Reconcile", "%s", stalled.Message)
 	}
 	r.recordScaleEvent(relay, before, after)
+}
+
+func needsAttention(c *metav1.Condition) bool {
+	return conditions.IsUnhealthy(c) || conditions.IsWarning(c)
+}
+
+// recordCreated records what a Job of spec.provision has created, once for each Job.
+func (r *reconciler) recordCreated(s *relayScope, job types.UID, created report.Created) {
+	if s.state.createdRecordedFor == job {
+		return
+	}
+	s.state.createdRecordedFor = job
+	record := func(eventType, reason, message string) {
+		r.events.Eventf(s.relay, nil, eventType, reason, "Provision", "%s", message)
+	}
+	table, topic := "table "+remedies.TableName(&s.relay.Spec), remedies.TopicName(&s.relay.Spec)
+	if created.Table {
+		record(corev1.EventTypeNormal, "TableCreated", "created "+table)
+	}
+	if created.Additions {
+		record(corev1.EventTypeNormal, "TableCompleted", "created what "+table+" lacked; the Job's log has the statements")
+	}
+	switch size := fmt.Sprintf(" (partitions: %d, replicas: %d)", created.Partitions, created.Replicas); {
+	case !created.Topic:
+	case created.Replicas == 0:
+		record(corev1.EventTypeNormal, "TopicCreated", "created "+topic)
+	case created.Replicas == 1 && valueOf(s.relay.Spec.Provision.Topic).ReplicationFactor == 0:
+		record(corev1.EventTypeWarning, "TopicCreated", "created "+topic+size+". One replica is this broker's default, and the loss of one broker then loses events: "+
+			"add replicas to the topic, and set spec.provision.topic.replicationFactor")
+	default:
+		record(corev1.EventTypeNormal, "TopicCreated", "created "+topic+size)
+	}
 }
 
 func (r *reconciler) recordScaleEvent(relay *v1alpha1.OutboxRelay, before, after v1alpha1.OutboxRelayStatus) {

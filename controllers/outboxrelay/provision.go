@@ -182,16 +182,19 @@ func (r *reconciler) followProvisionJob(ctx context.Context, s *relayScope, job 
 	case exit == nil:
 		s.followProvisionPod(&pods[0])
 		return nil
-	case exit.ExitCode == 0:
+	}
+	var result report.ProvisionResult
+	_ = json.Unmarshal([]byte(exit.Message), &result) // A pod that was killed has no message, and gets the general remedy.
+	r.recordCreated(s, job.UID, result.Created)
+	if exit.ExitCode == 0 {
 		s.provisioning, s.state.provisionFailure = provisioned(inputs), nil
 		if !isRepair {
 			return nil
 		}
 		return r.repeatAfter(ctx, s, job, exit.FinishedAt.Add(repairDelay))
 	}
-	var failure report.ProvisionFailure
-	_ = json.Unmarshal([]byte(exit.Message), &failure) // A pod that was killed has no message, and gets the general remedy.
-	failure.Details = backlog.ClampDetails(failure.Details)
+	failure := result.ProvisionFailure
+	failure.Details, failure.Previous = backlog.ClampDetails(failure.Details), backlog.ClampName(failure.Previous)
 	remedy := remedies.Provision(&s.relay.Spec, failure)
 	message := fmt.Sprintf("Job %q has failed and will be repeated: %s", job.Name, remedy.Message)
 	s.recordProvisionFailure(remedy.Reason, message, remedy.Recovery)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
@@ -20,6 +21,8 @@ type relayState struct {
 	specChangedAt  time.Time
 	// provisionFailure is nil unless the last Job of the current spec has failed.
 	provisionFailure *provisionFailure
+	// createdRecordedFor is the last Job whose result has been turned into events.
+	createdRecordedFor types.UID
 	// desired is the size that was decided last; 0 is none yet.
 	desired int32
 	history scaling.History

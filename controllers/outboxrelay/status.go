@@ -118,7 +118,7 @@ const statePublishing conditions.State = "Publishing"
 
 // setSummary runs after the conditions are set.
 func (s *relayScope) setSummary(status *v1alpha1.OutboxRelayStatus) {
-	status.Summary = &v1alpha1.Summary{State: string(stateOf(&s.relay.Spec, status))}
+	status.Summary = &v1alpha1.Summary{State: string(stateOf(&s.relay.Spec, status)), Ordering: s.relay.Spec.EffectiveOrderingMode()}
 	if b := status.Backlog; conditions.IsSampled(status) {
 		status.Summary.LagSeconds, status.Summary.Blocked, status.Summary.OldestUnsentSeconds = b.OldestEligibleAgeSeconds, b.Blocked, b.OldestUnsentAgeSeconds
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -17,7 +18,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
-// Relays decide in the database which fleet owns a table. This file handles a fleet that does not own its table.
+// Relays decide in the database which fleet owns a table. This file turns their reports into the condition TableOwned.
 
 // ownershipHealth combines the relays' reports about table ownership.
 func (s *relayScope) ownershipHealth() fleetHealth {
@@ -30,6 +31,13 @@ func (s *relayScope) ownershipHealth() fleetHealth {
 			h.details = []string{s.owner}
 		} else if s.isInHandover() {
 			h.code = problem.RelaysOfBefore
+		} else if name := valueOf(s.observation.Ownership(h.code).OtherFleet); strings.Contains(name, "/") { // An earlier version names its pod.
+			h.details = []string{name}
+		}
+	case problem.DestinationProtected:
+		h.details = nil
+		if record := s.observation.Ownership(h.code).Refusing; record != nil {
+			h.details = []string{record.TakeOverAdvice("spec.destination.replaces")}
 		}
 	default: // Database problems have their own conditions.
 		h.code, h.details = problem.TableNotOwned, nil
@@ -68,7 +76,7 @@ func (s *relayScope) tableState() scaling.TableState {
 		return scaling.TableUnchecked
 	case h.affected == 0 || h.affected < h.answered:
 		return scaling.TableUsable
-	case h.code == problem.TableOwnedBy:
+	case h.code == problem.TableOwnedBy || h.code == problem.DestinationProtected:
 		return scaling.TableOfOtherFleet
 	default:
 		return scaling.TableOfPreviousRelays
@@ -83,20 +91,44 @@ func (s *relayScope) setTableOwned(status *v1alpha1.OutboxRelayStatus) {
 	set := func(value metav1.ConditionStatus, reason, message string) {
 		s.set(status, v1alpha1.ConditionTableOwned, value, reason, message)
 	}
-	spec := &s.relay.Spec
+	spec, seen := &s.relay.Spec, s.observation.Ownership(problem.OK)
+	table := "table " + remedies.TableName(spec)
 	switch h := s.ownershipHealth(); {
+	case h.code == problem.TableOwnedBy || h.code == problem.DestinationProtected:
+		set(metav1.ConditionFalse, string(h.code), ownershipMessage(spec, h))
 	case spec.Database.Pooling == v1alpha1.PoolingTransaction:
-		set(metav1.ConditionUnknown, conditions.ReasonNotProven, "behind a pooler in transaction mode no relay can lock table "+remedies.TableName(spec)+
+		set(metav1.ConditionUnknown, conditions.ReasonNotProven, "behind a pooler in transaction mode no relay can lock "+table+
 			" for its fleet: make sure yourself that no other one works on it")
 	case h.code == problem.Unchecked:
 		set(metav1.ConditionUnknown, conditions.ReasonNotReported, "no relay has reported a check yet")
-	case h.code == problem.TableOwnedBy:
-		set(metav1.ConditionFalse, string(problem.TableOwnedBy), ownershipMessage(spec, h))
 	case h.code == problem.TableNotOwned:
 		set(metav1.ConditionUnknown, string(problem.TableNotOwned), ownershipMessage(spec, h))
+	case seen.OtherFleet != nil:
+		set(metav1.ConditionTrue, conditions.ReasonRivalWaiting, report.DescribeFleet(*seen.OtherFleet)+" waits for "+table+
+			": delete or suspend that fleet, or correct its table"+s.takeoverNote())
+	case spec.Destination.IsProtected() && !s.isProtectionInEffect():
+		set(metav1.ConditionTrue, conditions.ReasonDestinationUnprotected, "no other fleet works on "+table+", but its destination is not protected: "+s.protectionAdvice())
 	default:
-		set(metav1.ConditionTrue, conditions.ReasonOwned, "no other fleet works on table "+remedies.TableName(spec))
+		set(metav1.ConditionTrue, conditions.ReasonOwned, "no other fleet works on "+table)
 	}
+}
+
+func (s *relayScope) isProtectionInEffect() bool {
+	return s.relay.Spec.Destination.IsProtected() && !s.observation.IgnoresDestination() && !s.observation.Ownership(problem.OK).CannotRecord
+}
+
+func (s *relayScope) takeoverNote() string {
+	if s.isProtectionInEffect() {
+		return "; it can take over only with the same destination, or with spec.destination.replaces"
+	}
+	return "; the destination is not protected, so it takes over when this fleet stops, whatever its topic"
+}
+
+func (s *relayScope) protectionAdvice() string {
+	if s.observation.IgnoresDestination() {
+		return "the relays' image is too old for spec.destination, so update spec.image or remove it"
+	}
+	return "the relays cannot write the table relayfleet_destination, which relayfleet schema apply --role ROLE creates and grants"
 }
 
 // waitsForPreviousRelays is part of a rollout, not an outage: the previous relays still publish.

@@ -44,10 +44,7 @@ func (r *reconciler) mayRollOut(ctx context.Context, s *relayScope, wanted *appl
 	next := map[string]string{annotationSpec: spec, resources.AnnotationTemplate: template}
 	s.upgrade = upgrades.Fleet{Name: client.ObjectKeyFromObject(s.relay), Healthy: s.isHealthy()}
 	if s.deployment != nil {
-		annotations := s.deployment.Annotations
-		if s.state.annotations != nil { // The cache may be behind, and users can edit annotations.
-			annotations = s.state.annotations
-		}
+		annotations := s.deploymentAnnotations()
 		begun, _ := time.Parse(time.RFC3339, annotations[annotationUpgraded]) // An invalid time counts as never.
 		if begun.After(s.now) {
 			begun = s.now
@@ -70,6 +67,14 @@ func (r *reconciler) mayRollOut(ctx context.Context, s *relayScope, wanted *appl
 	}
 	wanted.WithAnnotations(next)
 	return true, nil
+}
+
+// deploymentAnnotations prefers those that were applied last, because the cache may be behind and users can edit annotations.
+func (s *relayScope) deploymentAnnotations() map[string]string {
+	if s.state.annotations != nil {
+		return s.state.annotations
+	}
+	return s.deployment.Annotations
 }
 
 // changedByUser compares spec hashes. For a Deployment without one, it compares generations.

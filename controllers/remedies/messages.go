@@ -13,6 +13,7 @@ import (
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -52,6 +53,8 @@ func fill(message string, spec *v1alpha1.OutboxRelaySpec, details []string) stri
 			return sessionList(" of ", details)
 		case "{owner}":
 			return ownerName(details)
+		case "{takeOver}":
+			return takeOverAdvice(details)
 		case "{channel}":
 			return ChannelName(spec)
 		case "{brokers}":
@@ -111,12 +114,25 @@ func sessionList(preposition string, details []string) string {
 	return preposition + strings.Join(sessions, " and ")
 }
 
-// ownerName takes the name of the fleet that owns the table as the only detail. The operator never discloses a name from another namespace.
+// ownerName takes the name of the fleet that owns the table as the only detail. The operator itself never discloses a name
+// from another namespace. A name with a namespace is one that the fleet's own relays have read in their database.
 func ownerName(details []string) string {
-	if len(details) == 0 {
+	switch {
+	case len(details) == 0:
 		return "another fleet, of another namespace or cluster or without an operator,"
+	case strings.Contains(details[0], "/"):
+		return report.DescribeFleet(details[0])
+	default:
+		return fmt.Sprintf("OutboxRelay %q", details[0])
 	}
-	return fmt.Sprintf("OutboxRelay %q", details[0])
+}
+
+// takeOverAdvice takes the advice for the recorded destination as the only detail.
+func takeOverAdvice(details []string) string {
+	if len(details) == 0 {
+		return "to take the table over on purpose, set spec.destination.replaces as the relays' log says"
+	}
+	return details[0]
 }
 
 // ChannelName names the spec's channel of notifications in a message.

@@ -32,6 +32,8 @@ func Provision(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) Remedy
 	switch {
 	case f.Step == report.StepSameDatabase:
 		return failed(problem.NeedsUser, "spec.provision.table.ownerURIFrom names another database than spec.database: correct one of them")
+	case f.Code == problem.DestinationProtected:
+		return Remedy{string(f.Code), problem.NeedsUser, unnamedPredecessor(spec, f)}
 	case f.Step == report.StepTopic && f.Code == problem.TopicForbidden:
 		return failed(problem.Misconfigured, "the fleet's login may not create "+TopicName(spec)+": grant Create on it")
 	case f.Step == report.StepTopic:
@@ -61,6 +63,15 @@ func whyNotCreated(details []string) string {
 		return "that needs a free name, and a preset whose columns spec.mapping does not change"
 	}
 	return "only the table of a preset can be, and spec.mapping differs from its preset in" + columnList(details)
+}
+
+func unnamedPredecessor(spec *v1alpha1.OutboxRelaySpec, f report.ProvisionFailure) string {
+	field, missing := "table", "table "+TableName(spec)
+	if f.Step == report.StepTopic {
+		field, missing = "topic", TopicName(spec)
+	}
+	return fmt.Sprintf("%[1]s does not exist, and is not created, because the fleet has published with %[2]s %[3]q: "+
+		"correct spec.%[2]s, or to replace that %[2]s on purpose, write spec.destination.replaces: {%[2]s: %[3]q}", missing, field, f.Previous)
 }
 
 func existingRows(spec *v1alpha1.OutboxRelaySpec) string {

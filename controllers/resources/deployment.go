@@ -125,7 +125,7 @@ func container(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.ContainerA
 		WithName(ContainerName).
 		WithImage(fleet.Image).
 		WithArgs(arguments(relay)...).
-		WithEnv(environment(limits, relay.Spec.Pod.Env)...).
+		WithEnv(environment(limits, &relay.Spec)...).
 		WithPorts(
 			applycorev1.ContainerPort().
 				WithName(reportPortName).WithContainerPort(ReportPort).WithProtocol(corev1.ProtocolTCP),
@@ -154,10 +154,14 @@ func arguments(relay *v1alpha1.OutboxRelay) []string {
 	return args
 }
 
-func environment(limits corev1.ResourceList, extra []v1alpha1.EnvironmentVariable) []*applycorev1.EnvVarApplyConfiguration {
+func environment(limits corev1.ResourceList, spec *v1alpha1.OutboxRelaySpec) []*applycorev1.EnvVarApplyConfiguration {
+	extra := spec.Pod.Env
 	env := []*applycorev1.EnvVarApplyConfiguration{
 		fromPod("POD_NAME", "metadata.name"),
 		fromPod("POD_UID", "metadata.uid"),
+	}
+	if value := destinationVariable(spec.Destination); value != "" {
+		env = append(env, applycorev1.EnvVar().WithName(settings.DestinationVariable).WithValue(value))
 	}
 	setsMemoryLimit := func(v v1alpha1.EnvironmentVariable) bool { return v.Name == goMemoryLimit }
 	// A zero limit means unlimited to Kubernetes, but GOMEMLIMIT=0 would make Go collect constantly.
@@ -218,6 +222,9 @@ func revision(relay *v1alpha1.OutboxRelay, fleet Fleet) string {
 	}
 	if relay.Spec.ServiceAccount != nil { // Only a new pod gets a changed role.
 		parts = append(parts, relay.Spec.ServiceAccount)
+	}
+	if value := destinationVariable(relay.Spec.Destination); value != "" {
+		parts = append(parts, value)
 	}
 	data, _ := json.Marshal(parts) // API types always encode.
 	return settings.Hash(data)

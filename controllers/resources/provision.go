@@ -35,6 +35,9 @@ func ProvisionInputs(spec *v1alpha1.OutboxRelaySpec) (inputs []any) {
 		inputs = append(inputs, spec.Provision.Table, spec.Database, spec.EffectiveTable(), spec.Mapping, spec.TopicFrom,
 			spec.Delivery, spec.Ordering, spec.Priority, spec.Retention, spec.WakeUp)
 	}
+	if spec.Provision.Table != nil && spec.Destination.IsProtected() {
+		inputs = append(inputs, "protected") // The table of destinations may be missing.
+	}
 	if spec.Provision.Topic != nil {
 		inputs = append(inputs, spec.Provision.Topic, spec.Kafka.BootstrapServers, spec.Topic)
 	}
@@ -63,7 +66,7 @@ func provisionPod(relay *v1alpha1.OutboxRelay, fleet Fleet) *applycorev1.PodSpec
 	spec.Containers[0].Ports = nil
 	if table := relay.Spec.Provision.Table; table != nil {
 		addTableProvision(spec, table)
-	} else {
+	} else if !relay.Spec.Destination.IsProtected() { // The record of the destination says whether the topic may be created.
 		removeVolume(spec, databaseVolume)
 	}
 	if topic := relay.Spec.Provision.Topic; topic != nil {

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -48,6 +49,7 @@ func sample(t *testing.T, name string) func(*v1alpha1.OutboxRelay) {
 	require.NoError(t, err)
 	var read v1alpha1.OutboxRelay
 	require.NoError(t, yaml.UnmarshalStrict(data, &read))
+	v1beta1.SetDefaults(&read.Spec)
 	return func(r *v1alpha1.OutboxRelay) { r.Spec = read.Spec }
 }
 

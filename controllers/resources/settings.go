@@ -82,8 +82,9 @@ func ConfigMap(relay *v1alpha1.OutboxRelay, s Settings) *applycorev1.ConfigMapAp
 // Only the table's name and the references to Secrets and ConfigMaps differ.
 func settingsOf(relay *v1alpha1.OutboxRelay) (s settings.Settings, err error) {
 	spec := relay.Spec
-	spec.Table = ""                    // It is a string here and an object there.
-	spec.Pod = v1alpha1.PodOverrides{} // It is large and holds no settings.
+	spec.Table = ""                           // It is a string here and an object there.
+	spec.Pod = v1alpha1.PodOverrides{}        // It is large and holds no settings.
+	spec.Destination = v1alpha1.Destination{} // destinationVariable has it.
 	data, err := json.Marshal(spec)
 	if err == nil {
 		err = json.Unmarshal(data, &s)
@@ -109,6 +110,16 @@ func settingsOf(relay *v1alpha1.OutboxRelay) (s settings.Settings, err error) {
 		setHTTPFiles(mountRoot+collectorVolume, to.TLS, to.Authentication, from.TLS, from.Authentication)
 	}
 	return s, nil
+}
+
+// destinationVariable is the value of settings.DestinationVariable. It is empty for a fleet that neither protects nor replaces
+// anything, so that such a fleet keeps the pods of earlier versions.
+func destinationVariable(d v1alpha1.Destination) string {
+	if !d.IsProtected() && d.Replaces == nil {
+		return ""
+	}
+	data, _ := json.Marshal(d)                         // API types always encode.
+	return strings.ReplaceAll(string(data), "$", "$$") // The kubelet would expand $(NAME).
 }
 
 // RequiredSubjects are the subjects without which the relays do not start.

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
 
@@ -27,8 +28,10 @@ func TestSettingsNameExactlyTheMountedFiles(t *testing.T) {
 		require.NoError(t, err)
 		var r v1alpha1.OutboxRelay
 		require.NoError(t, yaml.Unmarshal(data, &r))
+		v1beta1.SetDefaults(&r.Spec)
 		s, err := RenderSettings(&r)
 		require.NoError(t, err)
+		require.NotContains(t, string(s.Content), "destination:", "a pinned older image would refuse the key")
 		require.ElementsMatch(t, projectedFiles(&r), path.FindAllString(string(s.Content), -1), sample)
 		if a := r.Spec.Kafka.Authentication; a != nil {
 			for name, value := range ptr.Deref(a.Extensions, nil) {

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 )
 
@@ -27,7 +28,8 @@ func TestTheSamplesHaveEveryField(t *testing.T) {
 func TestEveryPresetHasASample(t *testing.T) {
 	t.Parallel()
 	presets := map[any]bool{}
-	for _, sample := range relaysKind().sampleObjects(t, "any") {
+	for _, sample := range relaysKind().sampleObjects(t, newFixture(t).namespace) {
+		require.NoError(t, admin.Create(t.Context(), sample, client.DryRunAll)) // It gets the default.
 		presets[at(sample.Object["spec"], "mapping.preset")] = true
 	}
 	for _, preset := range relaysKind().specSchema(t).Properties["mapping"].Properties["preset"].Enum {

@@ -52,14 +52,18 @@ func (k kind) definition() string {
 	return "../../config/install/crd/outbox.relayfleet.io_" + k.plural + ".yaml"
 }
 
-// schema is that of the whole object.
-func (k kind) schema(t *testing.T) apiextensionsv1.JSONSchemaProps {
+func (k kind) crd(t *testing.T) (definition apiextensionsv1.CustomResourceDefinition) {
 	t.Helper()
 	data, err := os.ReadFile(k.definition())
 	require.NoError(t, err)
-	var definition apiextensionsv1.CustomResourceDefinition
 	require.NoError(t, yaml.UnmarshalStrict(data, &definition))
-	return *definition.Spec.Versions[0].Schema.OpenAPIV3Schema
+	return definition
+}
+
+// schema is that of the whole object in v1beta1, which has the descriptions.
+func (k kind) schema(t *testing.T) apiextensionsv1.JSONSchemaProps {
+	t.Helper()
+	return *k.crd(t).Spec.Versions[1].Schema.OpenAPIV3Schema
 }
 
 func (k kind) specSchema(t *testing.T) apiextensionsv1.JSONSchemaProps {

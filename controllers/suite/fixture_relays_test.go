@@ -88,7 +88,7 @@ func (f *fixture) waitForPolls(n int) {
 func healthy() report.Report {
 	ok := report.Health{Code: problem.OK}
 	return report.Report{
-		Version: report.Version, State: report.Running, Database: ok, Schema: ok, Table: ok, Broker: ok,
+		Version: report.Version, State: report.Running, Database: ok, Schema: ok, Table: ok, Broker: ok, Ownership: &report.Ownership{},
 		Backlog: &report.Backlog{OldestEligibleAgeSeconds: 1, OldestUnsentAgeSeconds: 2, Eligible: 3, Cap: 10000},
 	}
 }

@@ -55,6 +55,8 @@ var (
 	// admin acts for users and for the Kubernetes controllers that the suite lacks.
 	admin       client.Client
 	adminConfig *rest.Config
+	// adminKubeconfig is the file by which kubectl acts as admin.
+	adminKubeconfig string
 	// operator connects as the ServiceAccount of config/install, with only its roles.
 	operator *rest.Config
 	// etcd is where the API server stores everything.
@@ -93,6 +95,15 @@ func runSuite(m *testing.M) (code int, err error) {
 		return 0, fmt.Errorf("start the API server: %w", err)
 	}
 	defer func() { err = errors.Join(err, environment.Stop()) }()
+	dir, err := os.MkdirTemp("", "kubectl")
+	if err != nil {
+		return 0, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	adminKubeconfig = filepath.Join(dir, "config")
+	if err := os.WriteFile(adminKubeconfig, environment.KubeConfig, 0o600); err != nil {
+		return 0, err
+	}
 	scheme, err := manager.NewScheme()
 	if err != nil {
 		return 0, err

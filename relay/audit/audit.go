@@ -120,7 +120,7 @@ func (a *Auditor) symptom() problem.Code {
 		return problem.Unchecked
 	case a.snapshot.RowsHidden:
 		return problem.RowsHidden
-	case table == problem.TableOwnedBy: // The probe sees the progress of the other fleet.
+	case table == problem.TableOwnedBy || table == problem.DestinationProtected: // The probe sees the progress of the other fleet.
 		return problem.TableUnusable
 	case max(a.longestFree(), a.snapshot.LacksShardsFor) > a.lease+takeoverTime+handover:
 		return problem.ShardWithoutOwner

@@ -28,6 +28,7 @@ type Tracker struct {
 		arrivals   *float64
 		findings   []problem.Code
 		publishing report.Publishing
+		ownership  report.Ownership
 		// partitions of the fleet's topic; 0: unknown.
 		partitions     int
 		refusingTopics []report.RefusingTopic
@@ -86,6 +87,8 @@ func (t *Tracker) updateState(notice pipeline.Notice) {
 		t.mu.backlog, t.mu.sampled = &n.Backlog, time.Now()
 	case pipeline.RegistryChanged:
 		t.mu.registry = &health{n.Cause(), time.Now()}
+	case pipeline.OwnershipChecked:
+		t.mu.ownership = n.Ownership
 	case pipeline.InDoubtCounted:
 		t.mu.inDoubt = &n.Total
 	case pipeline.NotifyTriggerChanged:
@@ -189,7 +192,7 @@ func (t *Tracker) Report() report.Report {
 	defer t.mu.Unlock()
 	r := t.identity
 	r.Database, r.Schema, r.Broker = t.mu.database.report(), t.mu.schema.report(), t.mu.broker.report()
-	r.Table = t.mu.table.report()
+	r.Table, r.Ownership = t.mu.table.report(), new(t.mu.ownership)
 	if t.mu.registry != nil {
 		r.SchemaRegistry = new(t.mu.registry.report())
 	}

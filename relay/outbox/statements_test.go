@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/destination"
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
@@ -37,6 +38,7 @@ func statementsByFolder() map[string][]postgres.Statement {
 		".":           outbox.Statements(),
 		"../postgres": postgres.Statements(postgres.Config{}, "outbox"),
 		"ownership":   ownership.Statements(),
+		"destination": destination.Statements(),
 		"../schema":   checks,
 		"wakeup":      wakeup.Statements(),
 	}

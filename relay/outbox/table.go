@@ -29,6 +29,15 @@ func Capabilities(m Mapping) event.Capabilities {
 	return event.Capabilities{HasAttempts: m.Attempts != "", HasFailedStatus: m.RecordsFailed(), HasCreatedAt: m.CreatedAt != "", HasClaimToken: m.ClaimToken != ""}
 }
 
+// Exists reports whether the database has a relation with the table's name.
+func Exists(ctx context.Context, db *postgres.DB, table Table) (exists bool, err error) {
+	args := pgx.StrictNamedArgs{"schema": table.Schema, "table": table.Name}
+	if err := db.Pool().QueryRow(ctx, templates.Render("create_exists", nil), args).Scan(&exists); err != nil {
+		return false, db.HandleError(err)
+	}
+	return exists, nil
+}
+
 // HasRows reports whether the table holds any row.
 func HasRows(ctx context.Context, db *postgres.DB, table Table) (has bool, err error) {
 	sql := templates.Render("create_has_rows", map[string]any{"Table": table.SQL()})

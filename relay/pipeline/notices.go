@@ -107,6 +107,8 @@ type (
 		// Warnings are the codes that the report lists.
 		Warnings []problem.Code
 	}
+	// OwnershipChecked follows each check of the table's ownership. It precedes the notice of the circuit breaker.
+	OwnershipChecked struct{ report.Ownership }
 	// InDoubtCounted carries the table's total of events in doubt. It follows each backlog sample of exactly-once delivery.
 	InDoubtCounted struct{ Total int64 }
 	// ListenerChanged reports that LISTEN has started to work, or has failed with Err.
@@ -158,6 +160,7 @@ func (Purged) isNotice()               {}
 func (RateLimited) isNotice()          {}
 func (Audited) isNotice()              {}
 func (SchemaChecked) isNotice()        {}
+func (OwnershipChecked) isNotice()     {}
 func (InDoubtCounted) isNotice()       {}
 func (ListenerChanged) isNotice()      {}
 func (ShardsCounted) isNotice()        {}

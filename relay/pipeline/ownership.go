@@ -53,9 +53,13 @@ func (p *Pipeline) checkOwnershipEvery() time.Duration {
 
 // ownershipFailed trips the table's breaker and returns the wait until the next try.
 func (p *Pipeline) ownershipFailed(err error) time.Duration {
+	code := p.config.Diagnose(TableOwnership, err).Code
+	if code == problem.Unchecked && !p.ownership.isHealthy() {
+		return handoverEvery // The verdict waits for the broker, whose own circuit breaker reports a failure.
+	}
 	p.ownership.trip(err)
-	switch p.config.Diagnose(TableOwnership, err).Code {
-	case problem.TableOwnedBy:
+	switch code {
+	case problem.TableOwnedBy, problem.DestinationProtected:
 		return p.checkOwnershipEvery()
 	case problem.RelaysOfBefore:
 		p.awaitedHandover.Store(true)

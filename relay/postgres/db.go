@@ -164,6 +164,23 @@ func (db *DB) Acquire(ctx context.Context) (conn *pgxpool.Conn, release func(), 
 	return conn, func() { conn.Release(); db.turns.end() }, nil
 }
 
+// QueryRows runs one statement on a connection of the pool. Columns and the fields of T match by name.
+func QueryRows[T any](ctx context.Context, db *DB, sql string, args ...any) (found []T, err error) {
+	conn, release, err := db.Acquire(ctx)
+	if err != nil {
+		return nil, db.HandleError(err)
+	}
+	defer release()
+	rows, err := conn.Query(ctx, sql, args...)
+	if err == nil {
+		found, err = pgx.CollectRows(rows, pgx.RowToStructByName[T])
+	}
+	if err != nil {
+		return nil, db.HandleError(err)
+	}
+	return found, nil
+}
+
 func (db *DB) takeTurn() {
 	var timeout <-chan time.Time
 	for {

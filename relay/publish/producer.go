@@ -166,6 +166,42 @@ func (p *Producer) probe(ctx context.Context, deadline *event.Deadline) error {
 	return err
 }
 
+// ClusterID returns the id of the Kafka cluster. The error is a *Problem.
+func (p *Producer) ClusterID(ctx context.Context) (id string, err error) {
+	err = p.withClient(ctx, "ask for the id of the cluster", func(ctx context.Context, c *wire.Client) (err error) {
+		id, err = c.ClusterID(ctx)
+		return err
+	})
+	return id, err
+}
+
+// TopicSize returns the number of partitions and of replicas of the fleet's topic. The error is a *Problem.
+func (p *Producer) TopicSize(ctx context.Context) (partitions, replicas int, err error) {
+	err = p.withClient(ctx, "describe the topic", func(ctx context.Context, c *wire.Client) (err error) {
+		partitions, replicas, err = c.TopicSize(ctx, p.config.Topic)
+		return err
+	})
+	return partitions, replicas, err
+}
+
+// withClient lends the connections to one request.
+func (p *Producer) withClient(ctx context.Context, task string, request func(context.Context, *wire.Client) error) error {
+	deadline := event.NewDeadline(time.Now().Add(p.config.RequestTimeout + wire.ResponseMargin))
+	ctx, release, err := p.acquire(ctx, deadline)
+	if err != nil {
+		return wire.ProblemOf(task, err)
+	}
+	defer release()
+	if err = p.open(ctx, deadline); err == nil {
+		err = request(ctx, p.session.client)
+	}
+	if err != nil {
+		p.discard()
+		return wire.ProblemOf(task, err)
+	}
+	return nil
+}
+
 // createTimeout covers the creation of a topic and the election of its leaders.
 const createTimeout = 10 * time.Second
 

@@ -2,12 +2,31 @@ package report
 
 import "github.com/relayfleet/relayfleet/relay/problem"
 
-// ProvisionFailure is the termination message of a Job that could not create the table or the topic.
+// ProvisionResult is the termination message of a Job of spec.provision.
+type ProvisionResult struct {
+	ProvisionFailure
+	Created Created `json:"created,omitzero"`
+}
+
+// ProvisionFailure says why a Job could not create the table or the topic. It is zero after a success.
 type ProvisionFailure struct {
-	Step ProvisionStep `json:"step"`
-	Code problem.Code  `json:"code"`
+	Step ProvisionStep `json:"step,omitempty"`
+	Code problem.Code  `json:"code,omitempty"`
 	// Details are those of Health.
 	Details []string `json:"details,omitempty"`
+	// Previous comes with the code DestinationProtected. It is the table or topic that destination.replaces must name.
+	Previous string `json:"previous,omitempty"`
+}
+
+// Created says what a Job has created, also if it has failed afterwards.
+type Created struct {
+	Table bool `json:"table,omitempty"`
+	// Additions are columns, indexes, the trigger or the relays' own tables, for an outbox that existed.
+	Additions bool `json:"additions,omitempty"`
+	Topic     bool `json:"topic,omitempty"`
+	// Partitions and Replicas are those of the new topic, or 0 if they are unknown.
+	Partitions int `json:"partitions,omitempty"`
+	Replicas   int `json:"replicas,omitempty"`
 }
 
 // ProvisionStep says what has failed, and with which login.

@@ -48,6 +48,9 @@ type Report struct {
 	// Table is the state of the fleet's ownership. With TableOwnedBy, Details has the owner's tag in hexadecimal.
 	Table Health `json:"table"`
 
+	// Ownership is nil in the reports of versions that do not protect a destination.
+	Ownership *Ownership `json:"ownership,omitempty"`
+
 	// SchemaRegistry is nil for a relay without one.
 	SchemaRegistry *Health `json:"schemaRegistry,omitempty"`
 
@@ -244,6 +247,11 @@ func Encode(r Report) ([]byte, error) {
 	}
 	if n := len(r.RefusingTopics); len(data) > MaxBytes && n > 0 { // The log names them too.
 		r.RefusingTopics = r.RefusingTopics[:n-1]
+		return Encode(r)
+	}
+	if len(data) > MaxBytes && r.Ownership != nil && r.Ownership.Refusing != nil { // The log has the record too.
+		r.Ownership = new(*r.Ownership)
+		r.Ownership.Refusing = nil
 		return Encode(r)
 	}
 	if len(data) > MaxBytes {

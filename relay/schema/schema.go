@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/destination"
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
 	"github.com/relayfleet/relayfleet/relay/outbox/ratelimit"
 	"github.com/relayfleet/relayfleet/relay/outbox/rows"
@@ -149,7 +150,8 @@ func (c *Checker) AllStatements(ctx context.Context, batchSize int, channel stri
 	}
 	all := c.outbox.StoreSQL().Statements(layout, batchSize)
 	for _, s := range slices.Concat(
-		c.db.Statements(channel), outbox.Statements(), ownership.Statements(), wakeup.Statements(), ratelimit.Statements(), Statements(c.outbox.Store(), layout),
+		c.db.Statements(channel), outbox.Statements(), ownership.Statements(), destination.Statements(), wakeup.Statements(), ratelimit.Statements(),
+		Statements(c.outbox.Store(), layout),
 	) {
 		all = append(all, sqlstore.Statement{Statement: s})
 	}

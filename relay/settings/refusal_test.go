@@ -33,7 +33,7 @@ kafka: {bootstrapServers: ["kafka:9092"]}
 			t.Parallel()
 			data := []byte(head + tc.more)
 			if name == "a version of file" {
-				data = []byte("version: 2" + head[len("\nversion: 1"):])
+				data = []byte("version: 3" + head[len("\nversion: 1"):])
 			}
 			_, err := Parse(data)
 			require.Error(t, err)

@@ -48,7 +48,7 @@ func TestAnUnknownKeyIsRefused(t *testing.T) {
 
 func TestEveryProblemIsNamedAtOnce(t *testing.T) {
 	_, err := Parse([]byte(`
-version: 2
+version: 3
 table: {schema: "", name: ` + strings.Repeat("x", 64) + `}
 topic: "orders events"
 leaseDurationSeconds: 4

@@ -39,7 +39,7 @@ func newShop(t *testing.T, name string, newTables func(*pgxpool.Pool, outbox.Tab
 	t.Cleanup(pool.Close)
 	tables := newTables(pool, outbox.Table{Schema: "public", Name: "outbox"})
 	s := &shop{name: name, database: database, pool: pool, checker: load.Checker{Tables: tables, Faults: &load.Faults{}, Lease: 30 * time.Second}}
-	checkersTables, err := os.ReadFile("../load/tables.sql") // Tables.Create would create the outbox too.
+	checkersTables, err := os.ReadFile("../kit/load/tables.sql") // Tables.Create would create the outbox too.
 	require.NoError(t, err)
 	s.exec(t, string(checkersTables))
 	return s

@@ -40,6 +40,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.DatabaseApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("DatabaseTLS"):
 		return &apiv1alpha1.DatabaseTLSApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("Destination"):
+		return &apiv1alpha1.DestinationApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("EffectiveScaling"):
 		return &apiv1alpha1.EffectiveScalingApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("EnvironmentVariable"):
@@ -100,6 +102,8 @@ func ForKind(kind schema.GroupVersionKind) interface{} {
 		return &apiv1alpha1.ProvisionTableApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ProvisionTopic"):
 		return &apiv1alpha1.ProvisionTopicApplyConfiguration{}
+	case v1alpha1.SchemeGroupVersion.WithKind("Replaced"):
+		return &apiv1alpha1.ReplacedApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("ReplaySelection"):
 		return &apiv1alpha1.ReplaySelectionApplyConfiguration{}
 	case v1alpha1.SchemeGroupVersion.WithKind("Resources"):

@@ -46,6 +46,8 @@ type Summary struct {
 	SampledAt *metav1.Time `json:"sampledAt,omitempty"`
 
 	Delivery string `json:"delivery"`
+	// Ordering is Key or None.
+	Ordering string `json:"ordering"`
 	// EventsInDoubt is the total since the table's journal was created. Only ExactlyOnce has one.
 	EventsInDoubt *int64 `json:"eventsInDoubt,omitempty"`
 
@@ -59,7 +61,7 @@ func Summarize(relay *v1alpha1.OutboxRelay, now time.Time) Summary {
 	s := Summary{
 		Namespace: relay.Namespace, Name: relay.Name, Identity: identityOf(relay), Problems: problemsOf(relay, now), Suspended: relay.Spec.Suspend,
 		TargetSeconds: relay.Spec.Scaling.Effective().TargetBacklogAgeSeconds,
-		Delivery:      relay.Spec.EffectiveDelivery(), EventsInDoubt: relay.Status.EventsInDoubt,
+		Delivery:      relay.Spec.EffectiveDelivery(), Ordering: relay.Spec.EffectiveOrderingMode(), EventsInDoubt: relay.Status.EventsInDoubt,
 	}
 	if b := relay.Status.Backlog; b != nil {
 		s.Failed, s.CountLimit, s.SampledAt = b.Failed, b.CountLimit, b.SampledAt

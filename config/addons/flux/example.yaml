@@ -16,7 +16,7 @@ spec:
     kind: GitRepository
     name: orders
   healthCheckExprs:
-  - apiVersion: outbox.relayfleet.io/v1alpha1
+  - apiVersion: outbox.relayfleet.io/v1beta1
     kind: OutboxRelay
     inProgress: >-
       status.observedGeneration != metadata.generation ||

@@ -1,5 +1,5 @@
 # Gives one FAILED event up. It is kept in the table relayfleet_replay, and the later events of its key follow.
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxReplay
 metadata:
   name: order-4711

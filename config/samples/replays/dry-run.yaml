@@ -1,5 +1,5 @@
 # A dry run: the status counts the selected rows and lists a sample. Set execute: true to replay them.
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxReplay
 metadata:
   name: orders-after-the-outage

@@ -1,5 +1,5 @@
 # Every field but discard, with values other than the defaults.
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxReplay
 metadata:
   name: payments-twice

@@ -1,5 +1,5 @@
 # The demo's resource. The batch is far too small (see slow.sql) and the windows are far too short, on purpose.
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
   name: orders
@@ -11,13 +11,12 @@ spec:
     preset: ${PRESET}
   delivery: ${DELIVERY}
   leaseDurationSeconds: 10
-  batchSize: 20              # 500 when unset
+  batchSize: 20              # 1000 when unset
   database:
     uriFrom: {secretKeyRef: {name: orders-db-app, key: uri}}
     tls: ${TLS}
   kafka:
     bootstrapServers: [${BROKERS}]
-    compression: None
   scaling:
     minReplicas: 1
     maxReplicas: 2

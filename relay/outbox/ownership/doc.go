@@ -20,6 +20,7 @@
 //	session   exclusive  a random session id; shows that the ownership session is alive
 //	claim     shared     the same id; held by each claim transaction
 //	mutex     exclusive  held while one relay reads the locks and takes its own
+//	rival     shared     the tag of a fleet that waits for the table; it only lets the owner warn (rivals.go)
 //
 // Two more locks have fixed keys, and the id of a relay's process as their value. Each connection holds the first, and the
 // ownership session the second. So a connection whose id lacks the second lock belongs to a relay without a session. Only such
@@ -42,6 +43,8 @@
 //
 // A refused relay takes over only after the table has had no owner for Config.Absence. A failover ends all
 // sessions of the owning fleet, and a fleet of one relay is briefly absent whenever that relay is replaced.
+//
+// Config.Admit can keep a relay from a table that has no owner; package destination does.
 //
 // A pooler in transaction mode has no sessions to hold locks. There no fleet is refused, and a starting relay
 // waits only for the leases that it finds.

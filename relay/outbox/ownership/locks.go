@@ -25,6 +25,7 @@ const (
 	sessionLock    lockKind = "session"
 	claimLock      lockKind = "claim"
 	mutexLock      lockKind = "door"
+	rivalLock      lockKind = "rival"
 )
 
 // key is the first half of an advisory lock's identifier.

@@ -34,6 +34,11 @@ type Config struct {
 	// Claims returns the database's time and the last expiry of leases made under another config hash, or zero. sawOthers
 	// tells whether such relays were seen, for tables that do not record a claim's config hash.
 	Claims func(ctx context.Context, q postgres.Querier, sawOthers bool) (now, until time.Time, err error)
+	// Admit precedes each attempt to take the table, and gets the tables that share its rows. Its error keeps the relay from
+	// the table. It may be nil.
+	Admit func(ctx context.Context, related []outbox.Table) error
+	// FleetName names the ownership session in pg_stat_activity, where other fleets read it. It may be empty.
+	FleetName string
 	// OnNotification takes the notifications that a borrower of the session has asked for. It may be nil.
 	OnNotification pgconn.NotificationHandler
 }
@@ -46,18 +51,22 @@ func (c Config) idleTimeout() time.Duration {
 type Ownership struct {
 	db     *postgres.DB
 	config Config
-	// talking guards all fields below but sessionID.
+	// talking guards all fields below but the atomic ones.
 	talking sync.Mutex
 	// conn is the ownership session, or nil.
 	conn    *pgx.Conn
 	pid     int32
 	waiting waiting
+	// isShownAsRival: the session holds the lock by which the owner sees that this fleet waits.
+	isShownAsRival bool
 	// hasTransactionTimeout: the server ends stalled transactions itself.
 	hasTransactionTimeout bool
 	// heldID is the session id while the locks are held, otherwise 0.
 	heldID uint32
 	// sessionID is QueueCheck's copy of heldID. QueueCheck clears it when it finds that the session has ended.
 	sessionID atomic.Uint32
+	// related are the tables that share rows with the table, as of the last attempt to take it.
+	related atomic.Pointer[[]outbox.Table]
 }
 
 // waiting is the state of a relay that does not own the table yet.
@@ -79,7 +88,7 @@ func New(db *postgres.DB, config Config) *Ownership { return &Ownership{db: db, 
 func (o *Ownership) KeepEvery() time.Duration { return o.config.idleTimeout() * 4 / 15 }
 
 // Keep acquires or confirms ownership. Call it at the interval KeepEvery, also after errors. The error is an
-// *problem.Problem: TableOwnedBy, RelaysOfBefore, or a database error.
+// *problem.Problem: TableOwnedBy, RelaysOfBefore, one of Config.Admit, or a database error.
 func (o *Ownership) Keep(ctx context.Context) error {
 	o.talking.Lock()
 	defer o.talking.Unlock()
@@ -98,7 +107,9 @@ func (o *Ownership) Keep(ctx context.Context) error {
 	case err == nil:
 		o.waiting = waiting{}
 		return nil
-	case p.Code != problem.TableOwnedBy && p.Code != problem.RelaysOfBefore:
+	case p.Code == problem.TableOwnedBy || p.Code == problem.DestinationProtected:
+		o.showAsRival(ctx)
+	case p.Code != problem.RelaysOfBefore && p.Code != problem.Unchecked:
 		o.end(ctx)
 		o.waiting.unownedSince = time.Time{} // The table may have had an owner during the error.
 	}
@@ -110,11 +121,22 @@ func (o *Ownership) keepWithoutLocks(ctx context.Context) error {
 	if o.heldID != 0 {
 		return nil
 	}
-	if err := o.checkLeasesExpired(ctx, o.db.Pool()); err != nil {
+	related, _, err := relatedTables(ctx, o.db.Pool(), o.config.Table)
+	if err == nil {
+		err = cmp.Or(o.admit(ctx, related), o.checkLeasesExpired(ctx, o.db.Pool()))
+	}
+	if err != nil {
 		return fmt.Errorf("acquire table ownership: %w", o.db.Classify(err))
 	}
 	o.heldID = 1
 	return nil
+}
+
+func (o *Ownership) admit(ctx context.Context, related []outbox.Table) error {
+	if o.config.Admit == nil {
+		return nil
+	}
+	return o.config.Admit(ctx, related)
 }
 
 // End closes the ownership session, which releases the locks.
@@ -136,7 +158,7 @@ func (o *Ownership) WithSession(fn func(*pgx.Conn)) bool {
 }
 
 func (o *Ownership) end(ctx context.Context) {
-	o.heldID = 0
+	o.heldID, o.isShownAsRival = 0, false
 	o.sessionID.Store(0)
 	if o.conn == nil {
 		return
@@ -170,10 +192,12 @@ func (o *Ownership) connect(ctx context.Context) error {
 	o.conn = conn
 	type row struct {
 		PID                   int32
-		Timeout               string
+		Timeout, Name         string
 		HasTransactionTimeout bool
 	}
-	session, err := queryRow[row](ctx, conn, "ownership_session", pgx.StrictNamedArgs{"timeout": fmt.Sprintf("%dms", o.config.idleTimeout().Milliseconds())})
+	session, err := queryRow[row](ctx, conn, "ownership_session", pgx.StrictNamedArgs{
+		"timeout": fmt.Sprintf("%dms", o.config.idleTimeout().Milliseconds()), "prefix": namePrefix, "fleet": o.config.FleetName,
+	})
 	o.pid, o.hasTransactionTimeout = session.PID, session.HasTransactionTimeout
 	return err
 }
@@ -190,14 +214,16 @@ func (o *Ownership) acquire(ctx context.Context) error {
 		return err
 	}
 	o.endStalledTransactions(ctx) // A stalled claim would keep this relay from the table.
-	if _, err := o.conn.Exec(ctx, postgres.BeginSQL); err != nil {
-		return err
-	}
-	defer o.rollbackUnlessHeld(context.WithoutCancel(ctx))
 	related, root, err := relatedTables(ctx, o.conn, o.config.Table)
 	if err != nil {
 		return err
 	}
+	o.related.Store(&related)
+	refusal := o.admit(ctx, related) // It uses another connection, so it must not delay the mutex.
+	if _, err := o.conn.Exec(ctx, postgres.BeginSQL); err != nil {
+		return err
+	}
+	defer o.rollbackUnlessHeld(context.WithoutCancel(ctx))
 	if _, err := o.conn.Exec(ctx, templates.Render("ownership_mutex", nil), pgx.StrictNamedArgs{"key": signed(key(mutexLock, root))}); err != nil {
 		return err
 	}
@@ -205,10 +231,16 @@ func (o *Ownership) acquire(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := o.checkAvailable(ctx, summarizeLocks(locks, o.config.Fleet, o.config.ConfigHash)); err != nil {
-		return err
+	// A refused relay follows the owner too, so that it keeps the delay of a takeover once it is admitted.
+	taken := o.checkAvailable(ctx, summarizeLocks(locks, o.config.Fleet, o.config.ConfigHash))
+	switch {
+	case refusal != nil && (taken == nil || postgres.Classify(refusal).Code == problem.DestinationProtected):
+		return refusal
+	case taken != nil:
+		return taken
+	default:
+		return o.lock(ctx)
 	}
-	return o.lock(ctx)
 }
 
 func (o *Ownership) rollbackUnlessHeld(ctx context.Context) {

@@ -272,6 +272,29 @@ func (c *Client) AskCluster(ctx context.Context, broker *sarama.Broker, topics [
 	return found, failed, nil
 }
 
+// ClusterID asks any broker for the id of its cluster. It is empty for a broker that names none.
+func (c *Client) ClusterID(ctx context.Context) (id string, err error) {
+	err = c.AskAnyBroker(ctx, func(broker *sarama.Broker) error {
+		found, _, err := c.AskCluster(ctx, broker, []string{NoTopic})
+		id = found.ID
+		return err
+	})
+	return id, err
+}
+
+// TopicSize returns the number of a topic's partitions, and that of the replicas of its first.
+func (c *Client) TopicSize(ctx context.Context, name string) (partitions, replicas int, err error) {
+	size, err := await(ctx, c, func() ([2]int, error) {
+		all, err := c.sarama.Partitions(name)
+		if err != nil {
+			return [2]int{}, err
+		}
+		holders, err := c.sarama.Replicas(name, 0)
+		return [2]int{len(all), len(holders)}, err
+	})
+	return size[0], size[1], err
+}
+
 // CreateTopic asks the controller for a topic. A zero leaves the choice to the brokers. An existing topic is no error.
 func (c *Client) CreateTopic(ctx context.Context, name string, partitions int32, replicationFactor int16) (created bool, err error) {
 	const brokersDefault = -1

@@ -256,6 +256,15 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: mode
       type:
         namedType: com.github.relayfleet.relayfleet.api.v1alpha1.TLSMode
+- name: com.github.relayfleet.relayfleet.api.v1alpha1.Destination
+  map:
+    fields:
+    - name: protect
+      type:
+        scalar: boolean
+    - name: replaces
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.Replaced
 - name: com.github.relayfleet.relayfleet.api.v1alpha1.EffectiveScaling
   map:
     fields:
@@ -570,6 +579,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: delivery
       type:
         scalar: string
+    - name: destination
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.Destination
     - name: image
       type:
         scalar: string
@@ -899,6 +911,21 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: replicationFactor
       type:
         scalar: numeric
+- name: com.github.relayfleet.relayfleet.api.v1alpha1.Replaced
+  map:
+    fields:
+    - name: clusterID
+      type:
+        scalar: string
+    - name: table
+      type:
+        scalar: string
+    - name: topic
+      type:
+        scalar: string
+    - name: topicFrom
+      type:
+        namedType: com.github.relayfleet.relayfleet.api.v1alpha1.TopicFrom
 - name: com.github.relayfleet.relayfleet.api.v1alpha1.ReplaySelection
   map:
     fields:
@@ -1146,6 +1173,9 @@ var schemaYAML = typed.YAMLObject(`types:
     - name: oldestUnsentSeconds
       type:
         scalar: numeric
+    - name: ordering
+      type:
+        scalar: string
     - name: state
       type:
         scalar: string

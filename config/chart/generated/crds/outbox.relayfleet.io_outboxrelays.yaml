@@ -50,6 +50,10 @@ spec:
       jsonPath: .status.summary.oldestUnsentSeconds
       name: Oldest
       type: integer
+    - description: Key if the events of a key are published in order
+      jsonPath: .status.summary.ordering
+      name: Ordering
+      type: string
     - description: age of the numbers
       jsonPath: .status.backlog.sampledAt
       name: Sampled
@@ -94,6 +98,2865 @@ spec:
       priority: 1
       type: string
     name: v1alpha1
+    schema:
+      openAPIV3Schema:
+        properties:
+          apiVersion:
+            type: string
+          kind:
+            type: string
+          metadata:
+            type: object
+          spec:
+            properties:
+              backlog:
+                properties:
+                  limitBytes:
+                    format: int64
+                    maximum: 1000000000000000
+                    minimum: 1048576
+                    type: integer
+                  limitRows:
+                    format: int64
+                    maximum: 1000000000000
+                    minimum: 1
+                    type: integer
+                type: object
+              batchSize:
+                format: int32
+                maximum: 10000
+                minimum: 1
+                type: integer
+              cloudEvents:
+                properties:
+                  source:
+                    maxLength: 500
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write a URI or a relative reference, such as /shop/orders,
+                        with %20 for a space
+                      rule: self.matches('^([a-zA-Z][a-zA-Z0-9+.-]*:|[-a-zA-Z0-9._~!$&()*+,;=@]*(/|$))([-a-zA-Z0-9._~!$&()*+,;=@:/?#]|%[0-9a-fA-F]{2})*$')
+                  typeFrom:
+                    properties:
+                      column:
+                        maxLength: 63
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      header:
+                        maxLength: 249
+                        minLength: 1
+                        type: string
+                      value:
+                        maxLength: 249
+                        minLength: 1
+                        type: string
+                    type: object
+                    x-kubernetes-validations:
+                    - message: write exactly one of column, header and value
+                      rule: '[has(self.column), has(self.header), has(self.value)].exists_one(isSet,
+                        isSet)'
+                required:
+                - source
+                - typeFrom
+                type: object
+              database:
+                properties:
+                  host:
+                    maxLength: 253
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write a host name or an IP address, without scheme,
+                        port or brackets
+                      rule: self.matches('^([a-zA-Z0-9][a-zA-Z0-9._-]*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$')
+                  identity:
+                    properties:
+                      aws:
+                        properties:
+                          region:
+                            maxLength: 40
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: write a region, such as eu-central-1
+                              rule: self.matches('^[a-z]+(-[a-z]+)+-[0-9]+$')
+                        required:
+                        - region
+                        type: object
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'write a provider: aws'
+                      rule: has(self.aws)
+                  name:
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write a database name without '@' and '/'
+                      rule: '!self.contains(''@'') && !self.contains(''/'')'
+                    - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                        names, and non-ASCII characters take several bytes'
+                      rule: size(bytes(self)) <= 63
+                    - message: 'write a name without NUL: PostgreSQL does not allow
+                        it'
+                      rule: '!self.contains(''\u0000'')'
+                  passwordFrom:
+                    properties:
+                      secretKeyRef:
+                        properties:
+                          key:
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'write a key of the object''s data: letters,
+                                digits, ''-'', ''_'' and ''.'', not starting with
+                                two dots'
+                              rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                && self != '.'
+                          name:
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'write the name of an object in this namespace:
+                                lower case letters, digits, ''-'' and ''.'''
+                              rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                        required:
+                        - key
+                        - name
+                        type: object
+                    required:
+                    - secretKeyRef
+                    type: object
+                  pooling:
+                    enum:
+                    - Session
+                    - Transaction
+                    type: string
+                  port:
+                    format: int32
+                    maximum: 65535
+                    minimum: 1
+                    type: integer
+                  tls:
+                    properties:
+                      caFrom:
+                        properties:
+                          configMapKeyRef:
+                            properties:
+                              key:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the object''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of an object in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            required:
+                            - key
+                            - name
+                            type: object
+                          secretKeyRef:
+                            properties:
+                              key:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the object''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of an object in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            required:
+                            - key
+                            - name
+                            type: object
+                        type: object
+                        x-kubernetes-validations:
+                        - message: write exactly one of secretKeyRef and configMapKeyRef
+                          rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
+                      clientCertificateFrom:
+                        properties:
+                          secretRef:
+                            properties:
+                              certificateKey:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the Secret''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of a Secret in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                              privateKeyKey:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the Secret''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                            required:
+                            - name
+                            type: object
+                        required:
+                        - secretRef
+                        type: object
+                      mode:
+                        enum:
+                        - VerifyFull
+                        - VerifyCA
+                        - Require
+                        - Disable
+                        type: string
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'caFrom is not used with mode Require or Disable: write
+                        mode VerifyFull or VerifyCA, or leave caFrom out'
+                      rule: '!has(self.caFrom) || !has(self.mode) || self.mode in
+                        [''VerifyFull'', ''VerifyCA'']'
+                    - message: 'clientCertificateFrom is not used with mode Disable:
+                        write another mode, or leave it out'
+                      rule: '!has(self.clientCertificateFrom) || !has(self.mode) ||
+                        self.mode != ''Disable'''
+                  uriFrom:
+                    properties:
+                      secretKeyRef:
+                        properties:
+                          key:
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'write a key of the object''s data: letters,
+                                digits, ''-'', ''_'' and ''.'', not starting with
+                                two dots'
+                              rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                && self != '.'
+                          name:
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'write the name of an object in this namespace:
+                                lower case letters, digits, ''-'' and ''.'''
+                              rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                        required:
+                        - key
+                        - name
+                        type: object
+                    required:
+                    - secretKeyRef
+                    type: object
+                  username:
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                        names, and non-ASCII characters take several bytes'
+                      rule: size(bytes(self)) <= 63
+                    - message: 'write a name without NUL: PostgreSQL does not allow
+                        it'
+                      rule: '!self.contains(''\u0000'')'
+                  usernameFrom:
+                    properties:
+                      secretKeyRef:
+                        properties:
+                          key:
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'write a key of the object''s data: letters,
+                                digits, ''-'', ''_'' and ''.'', not starting with
+                                two dots'
+                              rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                && self != '.'
+                          name:
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'write the name of an object in this namespace:
+                                lower case letters, digits, ''-'' and ''.'''
+                              rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                        required:
+                        - key
+                        - name
+                        type: object
+                    required:
+                    - secretKeyRef
+                    type: object
+                type: object
+                x-kubernetes-validations:
+                - message: write either uriFrom, or host, name, usernameFrom and passwordFrom
+                    with an optional port; username can replace usernameFrom, and
+                    identity can replace passwordFrom
+                  rule: 'has(self.uriFrom) ? !(has(self.host) || has(self.port) ||
+                    has(self.name) || has(self.username) || has(self.usernameFrom)
+                    || has(self.passwordFrom)) : has(self.host) && has(self.name)
+                    && has(self.username) != has(self.usernameFrom) && has(self.passwordFrom)
+                    != has(self.identity)'
+                - message: 'identity would send its token in clear text: write another
+                    tls.mode'
+                  rule: '!has(self.identity) || self.?tls.?mode.orValue(''VerifyFull'')
+                    != ''Disable'''
+              delivery:
+                enum:
+                - AtLeastOnce
+                - ExactlyOnce
+                type: string
+              destination:
+                default:
+                  protect: false
+                properties:
+                  protect:
+                    default: false
+                    type: boolean
+                  replaces:
+                    properties:
+                      clusterID:
+                        maxLength: 255
+                        minLength: 1
+                        pattern: ^[ -~]*$
+                        type: string
+                      table:
+                        maxLength: 127
+                        minLength: 1
+                        type: string
+                      topic:
+                        maxLength: 249
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write a Kafka topic name: letters, digits, ''.'',
+                            ''_'' and ''-'', and not just dots'
+                          rule: self.matches('^[a-zA-Z0-9._-]+$') && self != '.' &&
+                            self != '..'
+                      topicFrom:
+                        properties:
+                          column:
+                            maxLength: 63
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'write at most 63 bytes: PostgreSQL truncates
+                                longer names, and non-ASCII characters take several
+                                bytes'
+                              rule: size(bytes(self)) <= 63
+                            - message: 'write a name without NUL: PostgreSQL does
+                                not allow it'
+                              rule: '!self.contains(''\u0000'')'
+                          template:
+                            maxLength: 249
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: write a topic with at least one column in braces,
+                                such as outbox.event.{aggregatetype}
+                              rule: self.matches('^[a-zA-Z0-9._-]*([{][^{}]{1,63}[}][a-zA-Z0-9._-]*)+$')
+                            - message: write columns of at most 63 bytes, without
+                                NUL
+                              rule: self.split('{').all(part, !part.contains('}')
+                                || (size(bytes(part.split('}')[0])) <= 63 && !part.contains('\u0000')))
+                        type: object
+                        x-kubernetes-validations:
+                        - message: write exactly one of column and template
+                          rule: has(self.column) != has(self.template)
+                    type: object
+                type: object
+              image:
+                maxLength: 500
+                minLength: 1
+                type: string
+                x-kubernetes-validations:
+                - message: write an image reference without spaces, such as registry.example.com/relayfleet:v1
+                  rule: self.matches('^[^ \t\n]+$')
+              kafka:
+                properties:
+                  authentication:
+                    properties:
+                      extensions:
+                        additionalProperties:
+                          maxLength: 500
+                          type: string
+                          x-kubernetes-validations:
+                          - message: write an extension value in printable ASCII,
+                              not empty
+                            rule: self.matches('^[ -~]+$')
+                        maxProperties: 10
+                        type: object
+                        x-kubernetes-validations:
+                        - message: write extension names in letters only, such as
+                            logicalCluster; auth is reserved
+                          rule: self.all(k, k.matches('^[A-Za-z]+$') && k != 'auth')
+                      identity:
+                        properties:
+                          aws:
+                            properties:
+                              region:
+                                maxLength: 40
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: write a region, such as eu-central-1
+                                  rule: self.matches('^[a-z]+(-[a-z]+)+-[0-9]+$')
+                            required:
+                            - region
+                            type: object
+                        type: object
+                        x-kubernetes-validations:
+                        - message: 'write a provider: aws'
+                          rule: has(self.aws)
+                      oauth:
+                        properties:
+                          audience:
+                            maxLength: 500
+                            minLength: 1
+                            type: string
+                          caFrom:
+                            properties:
+                              configMapKeyRef:
+                                properties:
+                                  key:
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write a key of the object''s data:
+                                        letters, digits, ''-'', ''_'' and ''.'', not
+                                        starting with two dots'
+                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                        && self != '.'
+                                  name:
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write the name of an object in this
+                                        namespace: lower case letters, digits, ''-''
+                                        and ''.'''
+                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                required:
+                                - key
+                                - name
+                                type: object
+                              secretKeyRef:
+                                properties:
+                                  key:
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write a key of the object''s data:
+                                        letters, digits, ''-'', ''_'' and ''.'', not
+                                        starting with two dots'
+                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                        && self != '.'
+                                  name:
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write the name of an object in this
+                                        namespace: lower case letters, digits, ''-''
+                                        and ''.'''
+                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                required:
+                                - key
+                                - name
+                                type: object
+                            type: object
+                            x-kubernetes-validations:
+                            - message: write exactly one of secretKeyRef and configMapKeyRef
+                              rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
+                          clientID:
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          clientSecretFrom:
+                            properties:
+                              secretKeyRef:
+                                properties:
+                                  key:
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write a key of the object''s data:
+                                        letters, digits, ''-'', ''_'' and ''.'', not
+                                        starting with two dots'
+                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                        && self != '.'
+                                  name:
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write the name of an object in this
+                                        namespace: lower case letters, digits, ''-''
+                                        and ''.'''
+                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                required:
+                                - key
+                                - name
+                                type: object
+                            required:
+                            - secretKeyRef
+                            type: object
+                          scope:
+                            maxLength: 500
+                            minLength: 1
+                            type: string
+                          tokenEndpoint:
+                            maxLength: 500
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: write an https address without user and fragment
+                                (http only on loopback), such as https://login.example.com/oauth2/token
+                              rule: isURL(self) && (self.matches('^https://[^/@#?
+                                ]+([/?][^# ]*)?$') || self.matches('^http://(localhost|127([.][0-9]{1,3}){3}|[[]::1[]])(:[0-9]+)?([/?][^#
+                                ]*)?$'))
+                        required:
+                        - clientID
+                        - clientSecretFrom
+                        - tokenEndpoint
+                        type: object
+                      passwordFrom:
+                        properties:
+                          secretKeyRef:
+                            properties:
+                              key:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the object''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of an object in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            required:
+                            - key
+                            - name
+                            type: object
+                        required:
+                        - secretKeyRef
+                        type: object
+                      tokenFrom:
+                        properties:
+                          secretKeyRef:
+                            properties:
+                              key:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the object''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of an object in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            required:
+                            - key
+                            - name
+                            type: object
+                        required:
+                        - secretKeyRef
+                        type: object
+                      type:
+                        enum:
+                        - PLAIN
+                        - SCRAM-SHA-256
+                        - SCRAM-SHA-512
+                        - OAUTHBEARER
+                        type: string
+                      username:
+                        maxLength: 253
+                        minLength: 1
+                        type: string
+                      usernameFrom:
+                        properties:
+                          secretKeyRef:
+                            properties:
+                              key:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the object''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of an object in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            required:
+                            - key
+                            - name
+                            type: object
+                        required:
+                        - secretKeyRef
+                        type: object
+                    required:
+                    - type
+                    type: object
+                    x-kubernetes-validations:
+                    - message: write oauth with type OAUTHBEARER, or tokenFrom instead
+                        of oauth, or identity; other types take none of them
+                      rule: 'self.type == ''OAUTHBEARER'' ? [has(self.oauth), has(self.tokenFrom),
+                        has(self.identity)].exists_one(isSet, isSet) : !has(self.oauth)
+                        && !has(self.tokenFrom) && !has(self.identity)'
+                    - message: extensions are only for type OAUTHBEARER
+                      rule: self.type == 'OAUTHBEARER' || !has(self.extensions)
+                    - message: write exactly one of username and usernameFrom
+                      rule: self.type == 'OAUTHBEARER' || has(self.username) != has(self.usernameFrom)
+                    - message: 'write passwordFrom: PLAIN and SCRAM need a password'
+                      rule: self.type == 'OAUTHBEARER' || has(self.passwordFrom)
+                    - message: 'OAUTHBEARER takes no username and no password: write
+                        oauth alone, or tokenFrom, or identity'
+                      rule: self.type != 'OAUTHBEARER' || !(has(self.username) ||
+                        has(self.usernameFrom) || has(self.passwordFrom))
+                  bootstrapServers:
+                    items:
+                      maxLength: 261
+                      minLength: 1
+                      type: string
+                      x-kubernetes-validations:
+                      - message: write host:port, such as kafka:9092, without a scheme;
+                          IPv6 in brackets
+                        rule: self.matches('^([a-zA-Z0-9]([a-zA-Z0-9._-]*[a-zA-Z0-9])?|[[][0-9a-fA-F:.]+[]]):([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$')
+                    maxItems: 20
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  compression:
+                    default: LZ4
+                    enum:
+                    - LZ4
+                    - Zstd
+                    - None
+                    - Gzip
+                    type: string
+                  tls:
+                    properties:
+                      caFrom:
+                        properties:
+                          configMapKeyRef:
+                            properties:
+                              key:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the object''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of an object in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            required:
+                            - key
+                            - name
+                            type: object
+                          secretKeyRef:
+                            properties:
+                              key:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the object''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of an object in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            required:
+                            - key
+                            - name
+                            type: object
+                        type: object
+                        x-kubernetes-validations:
+                        - message: write exactly one of secretKeyRef and configMapKeyRef
+                          rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
+                      clientCertificateFrom:
+                        properties:
+                          secretRef:
+                            properties:
+                              certificateKey:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the Secret''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of a Secret in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                              privateKeyKey:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the Secret''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                            required:
+                            - name
+                            type: object
+                        required:
+                        - secretRef
+                        type: object
+                      mode:
+                        enum:
+                        - VerifyFull
+                        - VerifyCA
+                        - Require
+                        type: string
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'caFrom is not used with mode Require: write mode VerifyFull
+                        or VerifyCA, or leave caFrom out'
+                      rule: '!has(self.caFrom) || !has(self.mode) || self.mode in
+                        [''VerifyFull'', ''VerifyCA'']'
+                required:
+                - bootstrapServers
+                type: object
+                x-kubernetes-validations:
+                - message: 'PLAIN and OAUTHBEARER would send credentials in clear
+                    text: write tls too ({} is enough where the image trusts the brokers)'
+                  rule: '!has(self.authentication) || has(self.tls) || self.authentication.type
+                    in [''SCRAM-SHA-256'', ''SCRAM-SHA-512'']'
+              leaseDurationSeconds:
+                format: int32
+                maximum: 3600
+                minimum: 5
+                type: integer
+              logLevel:
+                enum:
+                - Info
+                - Debug
+                type: string
+              mapping:
+                default:
+                  preset: Relayfleet
+                properties:
+                  columns:
+                    properties:
+                      attempts:
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      claimToken:
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      contentType:
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      createdAt:
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      eventID:
+                        maxLength: 63
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      failedAt:
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      generation:
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      headers:
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      id:
+                        maxLength: 63
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      key:
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      lastError:
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      leaseUntil:
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      nextAttemptAt:
+                        maxLength: 63
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      partitionKey:
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      payload:
+                        maxLength: 63
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      priority:
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      sentAt:
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      sequence:
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      status:
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      topic:
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                    type: object
+                  filter:
+                    properties:
+                      column:
+                        maxLength: 63
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      values:
+                        items:
+                          maxLength: 512
+                          pattern: ^[^\x00]*$
+                          type: string
+                        maxItems: 50
+                        minItems: 1
+                        type: array
+                        x-kubernetes-list-type: atomic
+                    required:
+                    - column
+                    - values
+                    type: object
+                  headers:
+                    items:
+                      properties:
+                        column:
+                          maxLength: 63
+                          minLength: 1
+                          type: string
+                          x-kubernetes-validations:
+                          - message: 'write at most 63 bytes: PostgreSQL truncates
+                              longer names, and non-ASCII characters take several
+                              bytes'
+                            rule: size(bytes(self)) <= 63
+                          - message: 'write a name without NUL: PostgreSQL does not
+                              allow it'
+                            rule: '!self.contains(''\u0000'')'
+                        name:
+                          maxLength: 249
+                          minLength: 1
+                          type: string
+                        value:
+                          maxLength: 1024
+                          minLength: 1
+                          type: string
+                      required:
+                      - name
+                      type: object
+                      x-kubernetes-validations:
+                      - message: write exactly one of column and value
+                        rule: has(self.column) != has(self.value)
+                    maxItems: 20
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  preset:
+                    default: Relayfleet
+                    enum:
+                    - Relayfleet
+                    - Lab
+                    - StatusCodes
+                    - Token
+                    - Debezium
+                    - Queue
+                    type: string
+                  statuses:
+                    properties:
+                      failed:
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      inProgress:
+                        maxLength: 63
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      ready:
+                        maxLength: 63
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      sent:
+                        maxLength: 63
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                    type: object
+                type: object
+                x-kubernetes-validations:
+                - message: 'map columns.generation or columns.claimToken: one of them
+                    is needed to reject writes from expired claims'
+                  rule: 'self.?preset.orValue(''Relayfleet'') == ''Queue'' || size(self.?columns.?status.orValue(''status''))
+                    == 0 || [self.?preset.orValue(''Relayfleet'')].all(preset, size(self.?columns.?generation.orValue({''Token'':
+                    ""}[?preset].orValue(''generation''))) > 0 || size(self.?columns.?claimToken.orValue({''Lab'':
+                    ""}[?preset].orValue(''claim_token''))) > 0)'
+                - message: 'map columns.claimToken where statuses.inProgress is empty:
+                    no other column marks a row as claimed'
+                  rule: 'self.?preset.orValue(''Relayfleet'') == ''Queue'' || size(self.?columns.?status.orValue(''status''))
+                    == 0 || [self.?preset.orValue(''Relayfleet'')].all(preset, size(self.?statuses.?inProgress.orValue({''StatusCodes'':
+                    ''1'', ''Token'': ""}[?preset].orValue(''INPROGRESS''))) > 0 ||
+                    size(self.?columns.?claimToken.orValue({''Lab'': ""}[?preset].orValue(''claim_token'')))
+                    > 0)'
+                - message: 'write four different statuses: ready, inProgress, sent
+                    and failed must not share a value (unset fields come from the
+                    preset)'
+                  rule: 'self.?preset.orValue(''Relayfleet'') == ''Queue'' || size(self.?columns.?status.orValue(''status''))
+                    == 0 || [self.?preset.orValue(''Relayfleet'')].all(preset, [[self.?statuses.?ready.orValue({''StatusCodes'':
+                    ''0'', ''Token'': ''PENDING''}[?preset].orValue(''READY'')), self.?statuses.?inProgress.orValue({''StatusCodes'':
+                    ''1'', ''Token'': ""}[?preset].orValue(''INPROGRESS'')), self.?statuses.?sent.orValue({''StatusCodes'':
+                    ''2''}[?preset].orValue(''SENT'')), self.?statuses.?failed.orValue({''Lab'':
+                    "", ''StatusCodes'': ''3''}[?preset].orValue(''FAILED''))].filter(value,
+                    size(value) > 0)].all(values, values.all(value, values.exists_one(other,
+                    other == value))))'
+                - message: 'columns that relays write must be distinct: give status,
+                    generation, claimToken, attempts, leaseUntil, nextAttemptAt, sentAt,
+                    failedAt and lastError names that differ from each other and from
+                    id, eventID, sequence, partitionKey, key, payload and createdAt
+                    and from filter.column, or "" where the table has none (unset
+                    fields come from the preset)'
+                  rule: '[self.?preset.orValue(''Relayfleet'')].all(preset, [size(self.?columns.?status.orValue(''status''))
+                    == 0 ? ''Queue'' : preset].all(claims, [[self.?columns.?status.orValue({''Queue'':
+                    "", ''StatusCodes'': ''send_status''}[?claims].orValue(''status'')),
+                    self.?columns.?generation.orValue({''Queue'': "", ''Token'': ""}[?claims].orValue(''generation'')),
+                    self.?columns.?claimToken.orValue({''Lab'': "", ''Queue'': ""}[?claims].orValue(''claim_token'')),
+                    self.?columns.?attempts.orValue({''Lab'': ""}[?claims].orValue(''attempts'')),
+                    self.?columns.?leaseUntil.orValue({''Queue'': ""}[?claims].orValue(''lease_until'')),
+                    self.?columns.?nextAttemptAt.orValue(''next_attempt_at''), self.?columns.?sentAt.orValue({''Queue'':
+                    ''sent_at'', ''Relayfleet'': ''sent_at''}[?claims].orValue("")),
+                    self.?columns.?failedAt.orValue({''Lab'': "", ''StatusCodes'':
+                    "", ''Token'': ""}[?claims].orValue(''failed_at'')), self.?columns.?lastError.orValue({''Lab'':
+                    ""}[?claims].orValue(''last_error''))].filter(name, size(name)
+                    > 0)].all(written, written.all(name, written.exists_one(other,
+                    other == name)) && ![self.?columns.?id.orValue({''Token'': ''event_id''}[?preset].orValue(''id'')),
+                    self.?columns.?eventID.orValue({''Debezium'': ''id''}[?preset].orValue(''event_id'')),
+                    self.?columns.?sequence.orValue({''Debezium'': ''seq''}[?preset].orValue("")),
+                    self.?columns.?partitionKey.orValue(""), self.?columns.?key.orValue({''Debezium'':
+                    ''aggregateid'', ''Queue'': ''key'', ''Relayfleet'': ''key''}[?preset].orValue(''aggregate_key'')),
+                    self.?columns.?payload.orValue(''payload''), self.?filter.?column.orValue(""),
+                    self.?columns.?createdAt.orValue({''Debezium'': "", ''Lab'': ""}[?claims].orValue(''created_at''))].exists(name,
+                    size(name) > 0 && name in written))))'
+                - message: 'map columns.leaseUntil: a table with a status column needs
+                    it'
+                  rule: self.?preset.orValue('Relayfleet') == 'Queue' || size(self.?columns.?status.orValue('status'))
+                    == 0 || [self.?preset.orValue('Relayfleet')].all(preset, size(self.?columns.?leaseUntil.orValue('lease_until'))
+                    > 0)
+                - message: 'columns status, generation, claimToken and leaseUntil
+                    are not used with claims by shard: leave them out, or use a preset
+                    with a status column, such as Relayfleet'
+                  rule: '!(self.?preset.orValue(''Relayfleet'') == ''Queue'' || size(self.?columns.?status.orValue(''status''))
+                    == 0) || [self.?columns.?status.orValue(""), self.?columns.?generation.orValue(""),
+                    self.?columns.?claimToken.orValue(""), self.?columns.?leaseUntil.orValue("")].all(name,
+                    size(name) == 0)'
+                - message: 'a table without a status column has no status values:
+                    leave statuses out'
+                  rule: '!(self.?preset.orValue(''Relayfleet'') == ''Queue'' || size(self.?columns.?status.orValue(''status''))
+                    == 0) || [self.?statuses.?ready.orValue(""), self.?statuses.?inProgress.orValue(""),
+                    self.?statuses.?sent.orValue(""), self.?statuses.?failed.orValue("")].all(value,
+                    size(value) == 0)'
+                - message: 'claims by shard need the columns attempts, createdAt,
+                    sentAt, failedAt and lastError: leave the empty name out, and
+                    add the column with relayfleet schema apply'
+                  rule: '!(self.?preset.orValue(''Relayfleet'') == ''Queue'' || size(self.?columns.?status.orValue(''status''))
+                    == 0) || [self.?columns.?attempts.orValue(''unset''), self.?columns.?createdAt.orValue(''unset''),
+                    self.?columns.?sentAt.orValue(''unset''), self.?columns.?failedAt.orValue(''unset''),
+                    self.?columns.?lastError.orValue(''unset'')].all(name, size(name)
+                    > 0)'
+                - message: 'claims by shard need a number that rises with every insert:
+                    map columns.sequence'
+                  rule: '!(size(self.?columns.?status.orValue(''status'')) == 0) ||
+                    [self.?preset.orValue(''Relayfleet'')].all(preset, !(preset in
+                    [''Token'', ''Debezium'']) || size(self.?columns.?sequence.orValue({''Debezium'':
+                    ''seq''}[?preset].orValue(""))) > 0)'
+              maxBytesInFlight:
+                format: int64
+                maximum: 1073741824
+                minimum: 1048576
+                type: integer
+              maxClaimSeconds:
+                format: int32
+                maximum: 7200
+                minimum: 5
+                type: integer
+              maxEventsPerSecond:
+                format: int32
+                maximum: 10000000
+                minimum: 1
+                type: integer
+              networkPolicy:
+                properties:
+                  metricsNamespace:
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'write the name of a namespace: lower case letters,
+                        digits and ''-'''
+                      rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                  mode:
+                    enum:
+                    - None
+                    - Create
+                    type: string
+                type: object
+                x-kubernetes-validations:
+                - message: 'metricsNamespace is only for mode Create: write mode Create,
+                    or leave it out'
+                  rule: (has(self.mode) && self.mode == 'Create') || !has(self.metricsNamespace)
+              ordering:
+                properties:
+                  mode:
+                    enum:
+                    - None
+                    - Key
+                    type: string
+                  onFailed:
+                    enum:
+                    - Halt
+                    - Skip
+                    type: string
+                type: object
+              pod:
+                properties:
+                  annotations:
+                    additionalProperties:
+                      maxLength: 4096
+                      type: string
+                    maxProperties: 20
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'write annotations as name or prefix/name: letters,
+                        digits, ''-'', ''_'' and ''.'''
+                      rule: self.all(k, k.matches('^([a-z0-9]([-a-z0-9.]{0,250}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    - message: 'annotations of relayfleet.io/ are reserved for the
+                        operator: choose other names'
+                      rule: self.all(k, !k.contains('relayfleet.io/'))
+                    - message: 'relays run with the container runtime''s own AppArmor
+                        and seccomp profiles: leave these annotations out'
+                      rule: self.all(k, !k.contains('apparmor.security.') && !k.contains('seccomp.security.'))
+                  env:
+                    items:
+                      properties:
+                        name:
+                          enum:
+                          - GOGC
+                          - GOMAXPROCS
+                          - GOMEMLIMIT
+                          - GOTRACEBACK
+                          - TZ
+                          type: string
+                        value:
+                          maxLength: 100
+                          minLength: 1
+                          type: string
+                      required:
+                      - name
+                      - value
+                      type: object
+                    maxItems: 10
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  imagePullSecrets:
+                    items:
+                      properties:
+                        name:
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                          x-kubernetes-validations:
+                          - message: 'write the name of an object in this namespace:
+                              lower case letters, digits, ''-'' and ''.'''
+                            rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                      required:
+                      - name
+                      type: object
+                    maxItems: 5
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  labels:
+                    additionalProperties:
+                      maxLength: 63
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'write the value of a label: letters, digits, ''-'',
+                          ''_'' and ''.'''
+                        rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                    maxProperties: 20
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'write labels as name or prefix/name: letters, digits,
+                        ''-'', ''_'' and ''.'''
+                      rule: self.all(k, k.matches('^([a-z0-9]([-a-z0-9.]{0,250}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    - message: 'labels of app.kubernetes.io/, relayfleet.io/ and pod-template-hash
+                        are reserved for selecting relays: choose other names'
+                      rule: self.all(k, !k.startsWith('app.kubernetes.io/') && !k.contains('relayfleet.io/')
+                        && k != 'pod-template-hash')
+                  resources:
+                    properties:
+                      limits:
+                        additionalProperties:
+                          maxItems: 0
+                          maxProperties: 0
+                          minimum: 0
+                          not:
+                            enum:
+                            - true
+                            - false
+                            - {}
+                            - []
+                          pattern: ^(write a quantity as 500m, 2 or 1Gi){0}\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE]\+?[0-9]{1,2})?$
+                          x-kubernetes-preserve-unknown-fields: true
+                        maxProperties: 5
+                        type: object
+                      requests:
+                        additionalProperties:
+                          maxItems: 0
+                          maxProperties: 0
+                          minimum: 0
+                          not:
+                            enum:
+                            - true
+                            - false
+                            - {}
+                            - []
+                          pattern: ^(write a quantity as 500m, 2 or 1Gi){0}\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE]\+?[0-9]{1,2})?$
+                          x-kubernetes-preserve-unknown-fields: true
+                        maxProperties: 5
+                        type: object
+                    type: object
+                  scheduling:
+                    properties:
+                      nodeSelector:
+                        additionalProperties:
+                          maxLength: 63
+                          type: string
+                          x-kubernetes-validations:
+                          - message: 'write the value of a label: letters, digits,
+                              ''-'', ''_'' and ''.'''
+                            rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                        maxProperties: 20
+                        type: object
+                      priorityClassName:
+                        maxLength: 253
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write the name of a PriorityClass: lower case
+                            letters, digits, ''-'' and ''.'''
+                          rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                      tolerations:
+                        items:
+                          properties:
+                            effect:
+                              enum:
+                              - NoSchedule
+                              - PreferNoSchedule
+                              - NoExecute
+                              type: string
+                            key:
+                              maxLength: 316
+                              minLength: 1
+                              type: string
+                              x-kubernetes-validations:
+                              - message: 'write a key as name or prefix/name: letters,
+                                  digits, ''-'', ''_'' and ''.'''
+                                rule: self.matches('^([a-z0-9]([-a-z0-9.]{0,250}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$')
+                            operator:
+                              enum:
+                              - Equal
+                              - Exists
+                              type: string
+                            tolerationSeconds:
+                              format: int64
+                              maximum: 86400
+                              minimum: 0
+                              type: integer
+                            value:
+                              maxLength: 63
+                              type: string
+                              x-kubernetes-validations:
+                              - message: 'write the value of a label: letters, digits,
+                                  ''-'', ''_'' and ''.'''
+                                rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                          type: object
+                          x-kubernetes-validations:
+                          - message: write a key, or operator Exists to tolerate every
+                              taint
+                            rule: has(self.key) || (has(self.operator) && self.operator
+                              == 'Exists')
+                          - message: 'operator Exists takes no value: leave value
+                              out, or write Equal'
+                            rule: '!has(self.value) || !has(self.operator) || self.operator
+                              == ''Equal'''
+                          - message: tolerationSeconds is only for effect NoExecute
+                            rule: '!has(self.tolerationSeconds) || (has(self.effect)
+                              && self.effect == ''NoExecute'')'
+                        maxItems: 20
+                        type: array
+                        x-kubernetes-list-type: atomic
+                    type: object
+                type: object
+              podMonitor:
+                properties:
+                  intervalSeconds:
+                    format: int32
+                    maximum: 3600
+                    minimum: 5
+                    type: integer
+                  labels:
+                    additionalProperties:
+                      maxLength: 63
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'write the value of a label: letters, digits, ''-'',
+                          ''_'' and ''.'''
+                        rule: self.matches('^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                    maxProperties: 20
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'write labels as name or prefix/name: letters, digits,
+                        ''-'', ''_'' and ''.'''
+                      rule: self.all(k, k.matches('^([a-z0-9]([-a-z0-9.]{0,250}[a-z0-9])?/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                    - message: 'labels of app.kubernetes.io/ and relayfleet.io/ are
+                        reserved for the operator: choose other names'
+                      rule: self.all(k, !k.startsWith('app.kubernetes.io/') && !k.contains('relayfleet.io/'))
+                  mode:
+                    enum:
+                    - None
+                    - Create
+                    type: string
+                type: object
+                x-kubernetes-validations:
+                - message: 'intervalSeconds and labels are only for mode Create: write
+                    mode Create, or leave them out'
+                  rule: (has(self.mode) && self.mode == 'Create') || (!has(self.intervalSeconds)
+                    && !has(self.labels))
+              priority:
+                properties:
+                  enabled:
+                    type: boolean
+                  oldestPercent:
+                    format: int32
+                    maximum: 50
+                    minimum: 1
+                    type: integer
+                type: object
+                x-kubernetes-validations:
+                - message: 'oldestPercent is only for enabled: true'
+                  rule: '!has(self.oldestPercent) || (has(self.enabled) && self.enabled)'
+              provision:
+                properties:
+                  table:
+                    properties:
+                      existingRows:
+                        enum:
+                        - Publish
+                        - Skip
+                        type: string
+                      ownerURIFrom:
+                        properties:
+                          secretKeyRef:
+                            properties:
+                              key:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the object''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of an object in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            required:
+                            - key
+                            - name
+                            type: object
+                        required:
+                        - secretKeyRef
+                        type: object
+                      payload:
+                        enum:
+                        - JSON
+                        - JSONB
+                        - Text
+                        - Bytea
+                        type: string
+                    type: object
+                  topic:
+                    properties:
+                      partitions:
+                        format: int32
+                        maximum: 10000
+                        minimum: 1
+                        type: integer
+                      replicationFactor:
+                        format: int32
+                        maximum: 100
+                        minimum: 1
+                        type: integer
+                    type: object
+                type: object
+              replicas:
+                format: int32
+                maximum: 100
+                minimum: 0
+                type: integer
+              retention:
+                properties:
+                  policy:
+                    enum:
+                    - Keep
+                    - Delete
+                    type: string
+                  sentSeconds:
+                    format: int32
+                    maximum: 31536000
+                    minimum: 60
+                    type: integer
+                  statuses:
+                    items:
+                      maxLength: 63
+                      minLength: 1
+                      type: string
+                      x-kubernetes-validations:
+                      - message: write at most 63 bytes, without NUL
+                        rule: size(bytes(self)) <= 63 && !self.contains('\u0000')
+                    maxItems: 5
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: set
+                type: object
+              retry:
+                properties:
+                  backoffSeconds:
+                    format: int32
+                    maximum: 86400
+                    minimum: 1
+                    type: integer
+                  maxAgeSeconds:
+                    format: int32
+                    maximum: 31536000
+                    minimum: 0
+                    type: integer
+                  maxAttempts:
+                    format: int32
+                    maximum: 1000
+                    minimum: 1
+                    type: integer
+                  maxBackoffSeconds:
+                    format: int32
+                    maximum: 86400
+                    minimum: 1
+                    type: integer
+                type: object
+                x-kubernetes-validations:
+                - message: maxBackoffSeconds must not be less than backoffSeconds
+                    (5 when unset)
+                  rule: '!has(self.maxBackoffSeconds) || self.maxBackoffSeconds >=
+                    (has(self.backoffSeconds) ? self.backoffSeconds : 5)'
+              scaling:
+                properties:
+                  catchUpSeconds:
+                    format: int32
+                    maximum: 86400
+                    minimum: 10
+                    type: integer
+                  cooldownSeconds:
+                    format: int32
+                    maximum: 3600
+                    minimum: 0
+                    type: integer
+                  maxDatabaseConnections:
+                    format: int32
+                    maximum: 10000
+                    minimum: 10
+                    type: integer
+                  maxReplicas:
+                    format: int32
+                    maximum: 100
+                    minimum: 1
+                    type: integer
+                  minReplicas:
+                    format: int32
+                    maximum: 100
+                    minimum: 1
+                    type: integer
+                  mode:
+                    enum:
+                    - Auto
+                    - Manual
+                    type: string
+                  onIneffectiveScaleUp:
+                    enum:
+                    - Revert
+                    - Hold
+                    - Ignore
+                    type: string
+                  scaleDownWindowSeconds:
+                    format: int32
+                    maximum: 3600
+                    minimum: 10
+                    type: integer
+                  scaleUpWindowSeconds:
+                    format: int32
+                    maximum: 3600
+                    minimum: 0
+                    type: integer
+                  targetBacklogAgeSeconds:
+                    format: int32
+                    maximum: 86400
+                    minimum: 1
+                    type: integer
+                  utilizationPercent:
+                    format: int32
+                    maximum: 100
+                    minimum: 10
+                    type: integer
+                type: object
+                x-kubernetes-validations:
+                - message: 'maxReplicas (10 when unset) must not be less than minReplicas
+                    (1 when unset): write both'
+                  rule: '(has(self.minReplicas) ? self.minReplicas : 1) <= (has(self.maxReplicas)
+                    ? self.maxReplicas : 10)'
+              schemaRegistry:
+                properties:
+                  authentication:
+                    properties:
+                      passwordFrom:
+                        properties:
+                          secretKeyRef:
+                            properties:
+                              key:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the object''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of an object in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            required:
+                            - key
+                            - name
+                            type: object
+                        required:
+                        - secretKeyRef
+                        type: object
+                      tokenFrom:
+                        properties:
+                          secretKeyRef:
+                            properties:
+                              key:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the object''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of an object in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            required:
+                            - key
+                            - name
+                            type: object
+                        required:
+                        - secretKeyRef
+                        type: object
+                      username:
+                        maxLength: 253
+                        minLength: 1
+                        type: string
+                      usernameFrom:
+                        properties:
+                          secretKeyRef:
+                            properties:
+                              key:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the object''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of an object in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            required:
+                            - key
+                            - name
+                            type: object
+                        required:
+                        - secretKeyRef
+                        type: object
+                    type: object
+                    x-kubernetes-validations:
+                    - message: write either tokenFrom, or passwordFrom with one of
+                        username and usernameFrom
+                      rule: 'has(self.tokenFrom) ? !(has(self.username) || has(self.usernameFrom)
+                        || has(self.passwordFrom)) : has(self.passwordFrom) && has(self.username)
+                        != has(self.usernameFrom)'
+                  avroInput:
+                    enum:
+                    - JSON
+                    - Binary
+                    type: string
+                  recordNameFrom:
+                    properties:
+                      column:
+                        maxLength: 63
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                            names, and non-ASCII characters take several bytes'
+                          rule: size(bytes(self)) <= 63
+                        - message: 'write a name without NUL: PostgreSQL does not
+                            allow it'
+                          rule: '!self.contains(''\u0000'')'
+                      header:
+                        maxLength: 249
+                        minLength: 1
+                        type: string
+                      value:
+                        maxLength: 249
+                        minLength: 1
+                        type: string
+                    type: object
+                    x-kubernetes-validations:
+                    - message: write exactly one of column, header and value
+                      rule: '[has(self.column), has(self.header), has(self.value)].exists_one(isSet,
+                        isSet)'
+                  subjectStrategy:
+                    enum:
+                    - Topic
+                    - Record
+                    - TopicRecord
+                    type: string
+                  tls:
+                    properties:
+                      caFrom:
+                        properties:
+                          configMapKeyRef:
+                            properties:
+                              key:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the object''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of an object in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            required:
+                            - key
+                            - name
+                            type: object
+                          secretKeyRef:
+                            properties:
+                              key:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the object''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of an object in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                            required:
+                            - key
+                            - name
+                            type: object
+                        type: object
+                        x-kubernetes-validations:
+                        - message: write exactly one of secretKeyRef and configMapKeyRef
+                          rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
+                      clientCertificateFrom:
+                        properties:
+                          secretRef:
+                            properties:
+                              certificateKey:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the Secret''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                              name:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write the name of a Secret in this namespace:
+                                    lower case letters, digits, ''-'' and ''.'''
+                                  rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                              privateKeyKey:
+                                maxLength: 253
+                                minLength: 1
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'write a key of the Secret''s data: letters,
+                                    digits, ''-'', ''_'' and ''.'', not starting with
+                                    two dots'
+                                  rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                    && self != '.'
+                            required:
+                            - name
+                            type: object
+                        required:
+                        - secretRef
+                        type: object
+                    type: object
+                  url:
+                    maxLength: 500
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write one http or https address without user, query
+                        and fragment, such as https://service.example.com:8443/path
+                      rule: isURL(self) && self.matches('^https?://[^/@#?, ]+(/[^#?,
+                        ]*)?$')
+                  versions:
+                    additionalProperties:
+                      format: int32
+                      type: integer
+                    maxProperties: 50
+                    type: object
+                    x-kubernetes-validations:
+                    - message: write versions of 1 or more; leave a subject out for
+                        its latest version
+                      rule: self.all(subject, self[subject] >= 1)
+                required:
+                - url
+                type: object
+                x-kubernetes-validations:
+                - message: 'write recordNameFrom: the subject strategies Record and
+                    TopicRecord need the record''s name'
+                  rule: self.?subjectStrategy.orValue('Topic') == 'Topic' || has(self.recordNameFrom)
+                - message: 'tls is not used with http: write an https url, or leave
+                    tls out'
+                  rule: '!has(self.tls) || self.url.startsWith(''https://'')'
+                - message: 'authentication would send its secret in clear text: write
+                    an https url'
+                  rule: '!has(self.authentication) || self.url.matches(''^(https://|http://(localhost|127([.][0-9]{1,3}){3}|[[]::1[]])(:[0-9]+)?(/|$))'')'
+              serviceAccount:
+                properties:
+                  aws:
+                    properties:
+                      roleARN:
+                        maxLength: 2048
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: write the ARN of a role, such as arn:aws:iam::111122223333:role/orders-relay
+                          rule: self.matches('^arn:aws[a-z-]*:iam::[0-9]{12}:role/[!-~]+$')
+                    required:
+                    - roleARN
+                    type: object
+                type: object
+                x-kubernetes-validations:
+                - message: 'write a provider: aws'
+                  rule: has(self.aws)
+              suspend:
+                type: boolean
+              table:
+                maxLength: 127
+                minLength: 1
+                type: string
+                x-kubernetes-validations:
+                - message: write schema.table or table in lower case letters, digits
+                    and '_', each at most 63 long; any other name goes into tableRef
+                  rule: self.matches('^([a-z_][a-z0-9_]{0,62}[.])?[a-z_][a-z0-9_]{0,62}$')
+              tableRef:
+                properties:
+                  name:
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                        names, and non-ASCII characters take several bytes'
+                      rule: size(bytes(self)) <= 63
+                    - message: 'write a name without NUL: PostgreSQL does not allow
+                        it'
+                      rule: '!self.contains(''\u0000'')'
+                  schema:
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                        names, and non-ASCII characters take several bytes'
+                      rule: size(bytes(self)) <= 63
+                    - message: 'write a name without NUL: PostgreSQL does not allow
+                        it'
+                      rule: '!self.contains(''\u0000'')'
+                required:
+                - name
+                - schema
+                type: object
+              topic:
+                maxLength: 249
+                minLength: 1
+                type: string
+                x-kubernetes-validations:
+                - message: 'write a Kafka topic name: letters, digits, ''.'', ''_''
+                    and ''-'', and not just dots'
+                  rule: self.matches('^[a-zA-Z0-9._-]+$') && self != '.' && self !=
+                    '..'
+              topicFrom:
+                properties:
+                  column:
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                        names, and non-ASCII characters take several bytes'
+                      rule: size(bytes(self)) <= 63
+                    - message: 'write a name without NUL: PostgreSQL does not allow
+                        it'
+                      rule: '!self.contains(''\u0000'')'
+                  template:
+                    maxLength: 249
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write a topic with at least one column in braces, such
+                        as outbox.event.{aggregatetype}
+                      rule: self.matches('^[a-zA-Z0-9._-]*([{][^{}]{1,63}[}][a-zA-Z0-9._-]*)+$')
+                    - message: write columns of at most 63 bytes, without NUL
+                      rule: self.split('{').all(part, !part.contains('}') || (size(bytes(part.split('}')[0]))
+                        <= 63 && !part.contains('\u0000')))
+                type: object
+                x-kubernetes-validations:
+                - message: write exactly one of column and template
+                  rule: has(self.column) != has(self.template)
+              tracing:
+                properties:
+                  collector:
+                    properties:
+                      authentication:
+                        properties:
+                          passwordFrom:
+                            properties:
+                              secretKeyRef:
+                                properties:
+                                  key:
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write a key of the object''s data:
+                                        letters, digits, ''-'', ''_'' and ''.'', not
+                                        starting with two dots'
+                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                        && self != '.'
+                                  name:
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write the name of an object in this
+                                        namespace: lower case letters, digits, ''-''
+                                        and ''.'''
+                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                required:
+                                - key
+                                - name
+                                type: object
+                            required:
+                            - secretKeyRef
+                            type: object
+                          tokenFrom:
+                            properties:
+                              secretKeyRef:
+                                properties:
+                                  key:
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write a key of the object''s data:
+                                        letters, digits, ''-'', ''_'' and ''.'', not
+                                        starting with two dots'
+                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                        && self != '.'
+                                  name:
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write the name of an object in this
+                                        namespace: lower case letters, digits, ''-''
+                                        and ''.'''
+                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                required:
+                                - key
+                                - name
+                                type: object
+                            required:
+                            - secretKeyRef
+                            type: object
+                          username:
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          usernameFrom:
+                            properties:
+                              secretKeyRef:
+                                properties:
+                                  key:
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write a key of the object''s data:
+                                        letters, digits, ''-'', ''_'' and ''.'', not
+                                        starting with two dots'
+                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                        && self != '.'
+                                  name:
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write the name of an object in this
+                                        namespace: lower case letters, digits, ''-''
+                                        and ''.'''
+                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                required:
+                                - key
+                                - name
+                                type: object
+                            required:
+                            - secretKeyRef
+                            type: object
+                        type: object
+                        x-kubernetes-validations:
+                        - message: write either tokenFrom, or passwordFrom with one
+                            of username and usernameFrom
+                          rule: 'has(self.tokenFrom) ? !(has(self.username) || has(self.usernameFrom)
+                            || has(self.passwordFrom)) : has(self.passwordFrom) &&
+                            has(self.username) != has(self.usernameFrom)'
+                      tls:
+                        properties:
+                          caFrom:
+                            properties:
+                              configMapKeyRef:
+                                properties:
+                                  key:
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write a key of the object''s data:
+                                        letters, digits, ''-'', ''_'' and ''.'', not
+                                        starting with two dots'
+                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                        && self != '.'
+                                  name:
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write the name of an object in this
+                                        namespace: lower case letters, digits, ''-''
+                                        and ''.'''
+                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                required:
+                                - key
+                                - name
+                                type: object
+                              secretKeyRef:
+                                properties:
+                                  key:
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write a key of the object''s data:
+                                        letters, digits, ''-'', ''_'' and ''.'', not
+                                        starting with two dots'
+                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                        && self != '.'
+                                  name:
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write the name of an object in this
+                                        namespace: lower case letters, digits, ''-''
+                                        and ''.'''
+                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                required:
+                                - key
+                                - name
+                                type: object
+                            type: object
+                            x-kubernetes-validations:
+                            - message: write exactly one of secretKeyRef and configMapKeyRef
+                              rule: has(self.secretKeyRef) != has(self.configMapKeyRef)
+                          clientCertificateFrom:
+                            properties:
+                              secretRef:
+                                properties:
+                                  certificateKey:
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write a key of the Secret''s data:
+                                        letters, digits, ''-'', ''_'' and ''.'', not
+                                        starting with two dots'
+                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                        && self != '.'
+                                  name:
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write the name of a Secret in this
+                                        namespace: lower case letters, digits, ''-''
+                                        and ''.'''
+                                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                  privateKeyKey:
+                                    maxLength: 253
+                                    minLength: 1
+                                    type: string
+                                    x-kubernetes-validations:
+                                    - message: 'write a key of the Secret''s data:
+                                        letters, digits, ''-'', ''_'' and ''.'', not
+                                        starting with two dots'
+                                      rule: self.matches('^[-._a-zA-Z0-9]+$') && !self.startsWith('..')
+                                        && self != '.'
+                                required:
+                                - name
+                                type: object
+                            required:
+                            - secretRef
+                            type: object
+                        type: object
+                      url:
+                        maxLength: 500
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: write one http or https address without user, query
+                            and fragment, such as https://service.example.com:8443/path
+                          rule: isURL(self) && self.matches('^https?://[^/@#?, ]+(/[^#?,
+                            ]*)?$')
+                    required:
+                    - url
+                    type: object
+                    x-kubernetes-validations:
+                    - message: 'tls is not used with http: write an https url, or
+                        leave tls out'
+                      rule: '!has(self.tls) || self.url.startsWith(''https://'')'
+                    - message: 'authentication would send its secret in clear text:
+                        write an https url'
+                      rule: '!has(self.authentication) || self.url.matches(''^(https://|http://(localhost|127([.][0-9]{1,3}){3}|[[]::1[]])(:[0-9]+)?(/|$))'')'
+                  contextColumn:
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                        names, and non-ASCII characters take several bytes'
+                      rule: size(bytes(self)) <= 63
+                    - message: 'write a name without NUL: PostgreSQL does not allow
+                        it'
+                      rule: '!self.contains(''\u0000'')'
+                type: object
+                x-kubernetes-validations:
+                - message: write contextColumn, collector or both
+                  rule: has(self.contextColumn) || has(self.collector)
+              wakeUp:
+                properties:
+                  channel:
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'write at most 63 bytes: PostgreSQL truncates longer
+                        names, and non-ASCII characters take several bytes'
+                      rule: size(bytes(self)) <= 63
+                    - message: 'write a name without NUL: PostgreSQL does not allow
+                        it'
+                      rule: '!self.contains(''\u0000'')'
+                  mode:
+                    enum:
+                    - Auto
+                    - Poll
+                    - Notify
+                    type: string
+                type: object
+                x-kubernetes-validations:
+                - message: 'mode Notify and channel belong together: write both, or
+                    neither'
+                  rule: (has(self.mode) && self.mode == 'Notify') == has(self.channel)
+            required:
+            - database
+            - kafka
+            type: object
+            x-kubernetes-validations:
+            - message: write exactly one of table ("schema.table" in lower case) and
+                tableRef (exact schema and name)
+              rule: has(self.table) != has(self.tableRef)
+            - message: 'write topic: the default topic is required (optional only
+                with topicFrom.template or preset Debezium)'
+              rule: has(self.topic) || (has(self.topicFrom) && has(self.topicFrom.template))
+                || (has(self.mapping) && has(self.mapping.preset) && self.mapping.preset
+                == 'Debezium' && !has(self.topicFrom))
+            - message: maxClaimSeconds must not be less than leaseDurationSeconds
+                (30 when unset)
+              rule: '!has(self.maxClaimSeconds) || self.maxClaimSeconds >= (has(self.leaseDurationSeconds)
+                ? self.leaseDurationSeconds : 30)'
+            - message: 'priority cannot be combined with ordering mode Key, because
+                an urgent event would overtake earlier ones of its key: write one
+                of them'
+              rule: '!(has(self.ordering) && has(self.ordering.mode) && self.ordering.mode
+                == ''Key'' && has(self.priority) && has(self.priority.enabled) &&
+                self.priority.enabled)'
+            - message: 'ordering mode Key needs a number that rises with every insert:
+                map mapping.columns.sequence'
+              rule: 'self.?ordering.?mode.orValue(''None'') != ''Key'' || !(self.?mapping.?preset.orValue(''Relayfleet'')
+                in [''Token'', ''Debezium'']) || (self.?mapping.?columns.?sequence.hasValue()
+                ? size(self.mapping.columns.sequence) > 0 : self.mapping.preset ==
+                ''Debezium'')'
+            - message: 'ordering mode Key needs a key: map mapping.columns.key'
+              rule: self.?ordering.?mode.orValue('None') != 'Key' || !self.?mapping.?columns.?key.hasValue()
+                || size(self.mapping.columns.key) > 0
+            - message: 'priority needs a column: map mapping.columns.priority'
+              rule: 'self.?mapping.?preset.orValue(''Relayfleet'') == ''Queue'' ||
+                size(self.?mapping.?columns.?status.orValue(''status'')) == 0 || !self.?priority.?enabled.orValue(false)
+                || (self.?mapping.?columns.?priority.hasValue() ? size(self.mapping.columns.priority)
+                > 0 : self.?mapping.?preset.orValue(''Relayfleet'') in [''Relayfleet'',
+                ''StatusCodes''])'
+            - message: 'wakeUp mode Notify cannot be combined with database.pooling
+                Transaction: a transaction pooler does not forward notifications;
+                write mode Poll'
+              rule: '!(has(self.wakeUp) && has(self.wakeUp.mode) && self.wakeUp.mode
+                == ''Notify'' && has(self.database.pooling) && self.database.pooling
+                == ''Transaction'')'
+            - message: 'write retention.statuses: with preset StatusCodes, SENT rows
+                (2) are not consumed yet; ["4"] deletes consumed rows'
+              rule: self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
+                == 0 || !(has(self.retention) && has(self.retention.policy) && self.retention.policy
+                == 'Delete' && has(self.mapping) && has(self.mapping.preset) && self.mapping.preset
+                == 'StatusCodes') || has(self.retention.statuses)
+            - message: 'retention.statuses must list only completed statuses: rows
+                that wait, are claimed or have FAILED are never deleted; leave out
+                the ready, inProgress and failed status of the mapping'
+              rule: '!has(self.retention) || !has(self.retention.statuses) || [self.?mapping.?preset.orValue(''Relayfleet'')].all(preset,
+                [self.?mapping.?statuses.?ready.orValue({''StatusCodes'': ''0'', ''Token'':
+                ''PENDING''}[?preset].orValue(''READY'')), self.?mapping.?statuses.?inProgress.orValue({''StatusCodes'':
+                ''1'', ''Token'': ""}[?preset].orValue(''INPROGRESS'')), self.?mapping.?statuses.?failed.orValue({''StatusCodes'':
+                ''3'', ''Lab'': ""}[?preset].orValue(''FAILED''))].all(value, !(value
+                in self.retention.statuses)))'
+            - message: 'a fleet has at least one relay: write replicas 1 or more,
+                or suspend: true to stop all relays'
+              rule: self.?scaling.?mode.orValue('Auto') != 'Manual' || !has(self.replicas)
+                || self.replicas >= 1
+            - fieldPath: .ordering
+              message: 'onFailed is only for mode Key: write mode Key, or leave onFailed
+                out'
+              rule: '!self.?ordering.?onFailed.hasValue() || (has(self.ordering.mode)
+                ? self.ordering.mode == ''Key'' : (self.?mapping.?preset.orValue(''Relayfleet'')
+                == ''Queue'' || size(self.?mapping.?columns.?status.orValue(''status''))
+                == 0) && size(self.?mapping.?columns.?key.orValue(''key'')) > 0)'
+            - fieldPath: .retention
+              message: 'sentSeconds and statuses are only for policy Delete: write
+                policy Delete, or leave them out'
+              rule: '!(self.?retention.?sentSeconds.hasValue() || self.?retention.?statuses.hasValue())
+                || (has(self.retention.policy) ? self.retention.policy == ''Delete''
+                : self.?mapping.?preset.orValue(''Relayfleet'') == ''Queue'' || size(self.?mapping.?columns.?status.orValue(''status''))
+                == 0)'
+            - fieldPath: .database.pooling
+              message: 'Transaction cannot hold the session locks of claims by shard:
+                connect directly or through a pooler in session mode, or use a preset
+                with a status column, such as Relayfleet'
+              rule: '!(self.?mapping.?preset.orValue(''Relayfleet'') == ''Queue''
+                || size(self.?mapping.?columns.?status.orValue(''status'')) == 0)
+                || self.?database.?pooling.orValue(''Session'') != ''Transaction'''
+            - fieldPath: .priority
+              message: 'priority is not available with claims by shard: leave it out,
+                or use a preset with a status column, such as Relayfleet'
+              rule: '!(self.?mapping.?preset.orValue(''Relayfleet'') == ''Queue''
+                || size(self.?mapping.?columns.?status.orValue(''status'')) == 0)
+                || !self.?priority.?enabled.orValue(false)'
+            - fieldPath: .retention
+              message: 'a table without a status column has no status values: leave
+                retention.statuses out'
+              rule: '!(self.?mapping.?preset.orValue(''Relayfleet'') == ''Queue''
+                || size(self.?mapping.?columns.?status.orValue(''status'')) == 0)
+                || !self.?retention.?statuses.hasValue()'
+            - fieldPath: .maxEventsPerSecond
+              message: 'relays share the rate limit through session locks, which database.pooling
+                Transaction cannot hold: connect directly or through a pooler in session
+                mode'
+              rule: '!has(self.maxEventsPerSecond) || self.?database.?pooling.orValue(''Session'')
+                != ''Transaction'''
+            - fieldPath: .delivery
+              message: 'ExactlyOnce needs claims by shard, because the next owner
+                of a shard repeats its unfinished batch: use a table without a status
+                column, such as preset Queue, or leave delivery out'
+              rule: self.?delivery.orValue('AtLeastOnce') != 'ExactlyOnce' || self.?mapping.?preset.orValue('Relayfleet')
+                == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
+                == 0
+            - fieldPath: .provision
+              message: 'only the topic of spec.topic can be created: write topic,
+                or leave provision.topic out'
+              rule: '!self.?provision.?topic.hasValue() || has(self.topic)'
+            - fieldPath: .provision
+              message: 'a table cannot be created through a pooler in transaction
+                mode: write provision.table.ownerURIFrom, with a direct URI'
+              rule: '!self.?provision.?table.hasValue() || has(self.provision.table.ownerURIFrom)
+                || self.?database.?pooling.orValue(''Session'') != ''Transaction'''
+            - fieldPath: .provision
+              message: 'existingRows Skip is for claims by shard: with a status column,
+                relays publish the rows that have the status ready'
+              rule: self.?provision.?table.?existingRows.orValue('Publish') != 'Skip'
+                || self.?mapping.?preset.orValue('Relayfleet') == 'Queue' || size(self.?mapping.?columns.?status.orValue('status'))
+                == 0
+          status:
+            default:
+              observedGeneration: -1
+            properties:
+              backlog:
+                properties:
+                  arrivalsPerMinute:
+                    format: int64
+                    type: integer
+                  blocked:
+                    format: int64
+                    type: integer
+                  blockedBy:
+                    items:
+                      maxLength: 200
+                      type: string
+                    maxItems: 10
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  countLimit:
+                    format: int64
+                    type: integer
+                  eligible:
+                    format: int64
+                    type: integer
+                  estimatedRows:
+                    format: int64
+                    type: integer
+                  expiredLeases:
+                    format: int64
+                    type: integer
+                  failed:
+                    format: int64
+                    type: integer
+                  inFlight:
+                    format: int64
+                    type: integer
+                  oldestEligibleAgeSeconds:
+                    format: int64
+                    type: integer
+                  oldestUnsentAgeSeconds:
+                    format: int64
+                    type: integer
+                  publishedPerMinute:
+                    format: int64
+                    type: integer
+                  reclaimedPerMinute:
+                    format: int64
+                    type: integer
+                  rejectedStalePerMinute:
+                    format: int64
+                    type: integer
+                  sampledAt:
+                    format: date-time
+                    type: string
+                  tableBytes:
+                    format: int64
+                    type: integer
+                type: object
+              conditions:
+                items:
+                  properties:
+                    lastTransitionTime:
+                      format: date-time
+                      type: string
+                    message:
+                      maxLength: 32768
+                      type: string
+                    observedGeneration:
+                      format: int64
+                      minimum: 0
+                      type: integer
+                    reason:
+                      maxLength: 1024
+                      minLength: 1
+                      pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
+                      type: string
+                    status:
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
+                      type: string
+                    type:
+                      maxLength: 316
+                      pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                maxItems: 32
+                type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
+              eventsInDoubt:
+                format: int64
+                type: integer
+              history:
+                items:
+                  properties:
+                    ageSeconds:
+                      format: int64
+                      type: integer
+                    publishedPerMinute:
+                      format: int64
+                      type: integer
+                    readyReplicas:
+                      format: int32
+                      type: integer
+                    time:
+                      format: date-time
+                      type: string
+                  required:
+                  - time
+                  type: object
+                maxItems: 64
+                type: array
+                x-kubernetes-list-type: atomic
+              image:
+                maxLength: 500
+                type: string
+              lease:
+                properties:
+                  claimP99Milliseconds:
+                    format: int64
+                    type: integer
+                  pauseMaxMilliseconds:
+                    format: int64
+                    type: integer
+                  recoverySeconds:
+                    format: int64
+                    type: integer
+                  sendP99Milliseconds:
+                    format: int64
+                    type: integer
+                  settleP99Milliseconds:
+                    format: int64
+                    type: integer
+                  shortestSafeSeconds:
+                    format: int64
+                    type: integer
+                type: object
+              limits:
+                items:
+                  enum:
+                  - attempts
+                  - failed
+                  - age
+                  - token
+                  type: string
+                maxItems: 4
+                type: array
+                x-kubernetes-list-type: set
+              observedGeneration:
+                format: int64
+                type: integer
+              provisionedFor:
+                maxLength: 64
+                type: string
+              readyReplicas:
+                format: int32
+                type: integer
+              replicas:
+                format: int32
+                type: integer
+              scaling:
+                properties:
+                  activeKeys:
+                    format: int64
+                    type: integer
+                  desiredReplicas:
+                    format: int32
+                    type: integer
+                  effective:
+                    properties:
+                      catchUpSeconds:
+                        format: int32
+                        type: integer
+                      cooldownSeconds:
+                        format: int32
+                        type: integer
+                      maxReplicas:
+                        format: int32
+                        type: integer
+                      minReplicas:
+                        format: int32
+                        type: integer
+                      mode:
+                        maxLength: 64
+                        type: string
+                      onIneffectiveScaleUp:
+                        maxLength: 64
+                        type: string
+                      scaleDownWindowSeconds:
+                        format: int32
+                        type: integer
+                      scaleUpWindowSeconds:
+                        format: int32
+                        type: integer
+                      targetBacklogAgeSeconds:
+                        format: int32
+                        type: integer
+                      utilizationPercent:
+                        format: int32
+                        type: integer
+                    required:
+                    - catchUpSeconds
+                    - cooldownSeconds
+                    - maxReplicas
+                    - minReplicas
+                    - mode
+                    - onIneffectiveScaleUp
+                    - scaleDownWindowSeconds
+                    - scaleUpWindowSeconds
+                    - targetBacklogAgeSeconds
+                    - utilizationPercent
+                    type: object
+                  estimatedDrainSeconds:
+                    format: int64
+                    type: integer
+                  historyCompleteAt:
+                    format: date-time
+                    type: string
+                  lastScaleFrom:
+                    format: int32
+                    type: integer
+                  lastScaleTime:
+                    format: date-time
+                    type: string
+                  lastScaleTo:
+                    format: int32
+                    type: integer
+                  limitedBy:
+                    maxLength: 64
+                    type: string
+                  message:
+                    maxLength: 1024
+                    type: string
+                  perRelayPerMinute:
+                    format: int64
+                    type: integer
+                  reason:
+                    maxLength: 64
+                    type: string
+                  recent:
+                    items:
+                      properties:
+                        from:
+                          format: int32
+                          type: integer
+                        reason:
+                          maxLength: 64
+                          type: string
+                        time:
+                          format: date-time
+                          type: string
+                        to:
+                          format: int32
+                          type: integer
+                      required:
+                      - from
+                      - time
+                      - to
+                      type: object
+                    maxItems: 10
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  recommendedReplicas:
+                    format: int32
+                    type: integer
+                  scaleUpBlockedUntil:
+                    format: date-time
+                    type: string
+                type: object
+              selector:
+                maxLength: 500
+                type: string
+              summary:
+                properties:
+                  blocked:
+                    format: int64
+                    type: integer
+                  lagSeconds:
+                    format: int64
+                    type: integer
+                  oldestUnsentSeconds:
+                    format: int64
+                    type: integer
+                  ordering:
+                    maxLength: 64
+                    type: string
+                  state:
+                    maxLength: 64
+                    type: string
+                type: object
+              topic:
+                properties:
+                  name:
+                    maxLength: 249
+                    type: string
+                  partitions:
+                    format: int32
+                    type: integer
+                  partitionsAddedAt:
+                    format: date-time
+                    type: string
+                  partitionsBefore:
+                    format: int32
+                    type: integer
+                type: object
+              version:
+                maxLength: 200
+                type: string
+            type: object
+        required:
+        - spec
+        type: object
+        x-kubernetes-validations:
+        - message: 'metadata.name: use at most 50 characters and ''-'' in place of
+            ''.'', because pods and labels are named after it'
+          rule: size(self.metadata.name) <= 50 && !self.metadata.name.contains('.')
+    served: true
+    storage: true
+    subresources:
+      scale:
+        labelSelectorPath: .status.selector
+        specReplicasPath: .spec.replicas
+        statusReplicasPath: .status.replicas
+      status: {}
+  - additionalPrinterColumns:
+    - jsonPath: .status.conditions[?(@.type=="Ready")].status
+      name: Ready
+      type: string
+    - jsonPath: .status.summary.state
+      name: State
+      type: string
+    - description: relays that are ready
+      jsonPath: .status.readyReplicas
+      name: Relays
+      type: integer
+    - description: seconds that the oldest row has been due for
+      jsonPath: .status.summary.lagSeconds
+      name: Lag
+      type: integer
+    - description: the lag in seconds above which the fleet grows
+      jsonPath: .status.scaling.effective.targetBacklogAgeSeconds
+      name: Target
+      type: integer
+    - jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      name: Reason
+      type: string
+    - description: rows that wait for an earlier event of their key
+      jsonPath: .status.summary.blocked
+      name: Blocked
+      type: integer
+    - description: age in seconds of the oldest unpublished row, also of a blocked
+        one
+      jsonPath: .status.summary.oldestUnsentSeconds
+      name: Oldest
+      type: integer
+    - description: Key if the events of a key are published in order
+      jsonPath: .status.summary.ordering
+      name: Ordering
+      type: string
+    - description: age of the numbers
+      jsonPath: .status.backlog.sampledAt
+      name: Sampled
+      type: date
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    - jsonPath: .status.scaling.desiredReplicas
+      name: Desired
+      priority: 1
+      type: integer
+    - jsonPath: .status.scaling.effective.minReplicas
+      name: Min
+      priority: 1
+      type: integer
+    - jsonPath: .status.scaling.effective.maxReplicas
+      name: Max
+      priority: 1
+      type: integer
+    - jsonPath: .status.scaling.limitedBy
+      name: Limited-By
+      priority: 1
+      type: string
+    - jsonPath: .status.scaling.reason
+      name: Decision
+      priority: 1
+      type: string
+    - jsonPath: .status.scaling.lastScaleTime
+      name: Last-Scale
+      priority: 1
+      type: date
+    - jsonPath: .status.backlog.failed
+      name: Failed
+      priority: 1
+      type: integer
+    - jsonPath: .spec.topic
+      name: Topic
+      priority: 1
+      type: string
+    - jsonPath: .status.backlog.blockedBy
+      name: Blocked-By
+      priority: 1
+      type: string
+    name: v1beta1
     schema:
       openAPIV3Schema:
         description: |-
@@ -568,6 +3431,93 @@ spec:
                 - AtLeastOnce
                 - ExactlyOnce
                 type: string
+              destination:
+                default:
+                  protect: true
+                description: |-
+                  destination keeps the table from changing its Kafka cluster or topic by accident.
+                  Published rows are deleted, so a wrong topic is a loss.
+                properties:
+                  protect:
+                    default: true
+                    description: |-
+                      protect records this resource, its Kafka cluster, topic and topicFrom in the table
+                      relayfleet_destination. A fleet with another destination then cannot take the table,
+                      also while this one is suspended. Once the fleet has published, provision creates no
+                      table or topic of a new name. Every fleet obeys a record, also without this field.
+                      Default: true; false in v1alpha1.
+                    type: boolean
+                  replaces:
+                    description: |-
+                      replaces names what this fleet replaces on purpose: the destination that another
+                      fleet has recorded, or its own previous table or topic. The condition of a fleet that
+                      is refused says what to write. Default: nothing.
+                    properties:
+                      clusterID:
+                        description: |-
+                          clusterID is the recorded id of the Kafka cluster. Default: that of this fleet's
+                          cluster.
+                        maxLength: 255
+                        minLength: 1
+                        pattern: ^[ -~]*$
+                        type: string
+                      table:
+                        description: |-
+                          table is the fleet's previous table, as "schema.table". It lets provision create a
+                          table of a new name.
+                        maxLength: 127
+                        minLength: 1
+                        type: string
+                      topic:
+                        description: 'topic is the recorded topic. Default: spec.topic.'
+                        maxLength: 249
+                        minLength: 1
+                        type: string
+                        x-kubernetes-validations:
+                        - message: 'write a Kafka topic name: letters, digits, ''.'',
+                            ''_'' and ''-'', and not just dots'
+                          rule: self.matches('^[a-zA-Z0-9._-]+$') && self != '.' &&
+                            self != '..'
+                      topicFrom:
+                        description: 'topicFrom is the recorded source of a row''s
+                          own topic. Default: this fleet''s own.'
+                        properties:
+                          column:
+                            description: |-
+                              column contains the topic. Rows with NULL go to spec.topic. Set either column or
+                              template.
+                            maxLength: 63
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: 'write at most 63 bytes: PostgreSQL truncates
+                                longer names, and non-ASCII characters take several
+                                bytes'
+                              rule: size(bytes(self)) <= 63
+                            - message: 'write a name without NUL: PostgreSQL does
+                                not allow it'
+                              rule: '!self.contains(''\u0000'')'
+                          template:
+                            description: |-
+                              template is a topic name with at least one {column} placeholder, which is replaced
+                              by the row's value. Set either column or template.
+                            maxLength: 249
+                            minLength: 1
+                            type: string
+                            x-kubernetes-validations:
+                            - message: write a topic with at least one column in braces,
+                                such as outbox.event.{aggregatetype}
+                              rule: self.matches('^[a-zA-Z0-9._-]*([{][^{}]{1,63}[}][a-zA-Z0-9._-]*)+$')
+                            - message: write columns of at most 63 bytes, without
+                                NUL
+                              rule: self.split('{').all(part, !part.contains('}')
+                                || (size(bytes(part.split('}')[0])) <= 63 && !part.contains('\u0000')))
+                        type: object
+                        x-kubernetes-validations:
+                        - message: write exactly one of column and template
+                          rule: has(self.column) != has(self.template)
+                    type: object
+                type: object
               image:
                 description: |-
                   image pins the relay image. An image that does not support a field of this spec is
@@ -927,9 +3877,10 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   compression:
+                    default: None
                     description: |-
                       compression is the codec for record batches. Azure Event Hubs gets uncompressed
-                      batches unless this is Gzip. Default: LZ4.
+                      batches unless this is Gzip. Default: None; LZ4 in v1alpha1.
                     enum:
                     - LZ4
                     - Zstd
@@ -1097,8 +4048,11 @@ spec:
                 - Debug
                 type: string
               mapping:
-                description: 'mapping describes the table''s columns and status values.
-                  Default: preset Relayfleet.'
+                default:
+                  preset: Queue
+                description: |-
+                  mapping describes the table's columns and status values. Default: preset Queue;
+                  preset Relayfleet in v1alpha1.
                 properties:
                   columns:
                     description: |-
@@ -1449,11 +4403,12 @@ spec:
                     - name
                     x-kubernetes-list-type: map
                   preset:
+                    default: Queue
                     description: |-
                       preset is the table layout that the other mapping fields override. Queue has no
                       status column and uses claims by shard: each relay owns a share of the keys. The
                       other presets use claims in rows, unless columns.status is empty. Default:
-                      Relayfleet.
+                      Queue; Relayfleet in v1alpha1.
                     enum:
                     - Relayfleet
                     - Lab
@@ -1789,13 +4744,17 @@ spec:
                     properties:
                       limits:
                         additionalProperties:
-                          x-kubernetes-preserve-unknown-fields: true
-                          minimum: 0
-                          pattern: '^(write a quantity as 500m, 2 or 1Gi){0}\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE]\+?[0-9]{1,2})?$'
-                          maxProperties: 0
                           maxItems: 0
+                          maxProperties: 0
+                          minimum: 0
                           not:
-                            enum: [true, false, {}, []]
+                            enum:
+                            - true
+                            - false
+                            - {}
+                            - []
+                          pattern: ^(write a quantity as 500m, 2 or 1Gi){0}\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE]\+?[0-9]{1,2})?$
+                          x-kubernetes-preserve-unknown-fields: true
                         description: |-
                           limits are the container's resource limits. Default: 512Mi memory, unless requests
                           sets memory.
@@ -1803,13 +4762,17 @@ spec:
                         type: object
                       requests:
                         additionalProperties:
-                          x-kubernetes-preserve-unknown-fields: true
-                          minimum: 0
-                          pattern: '^(write a quantity as 500m, 2 or 1Gi){0}\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE]\+?[0-9]{1,2})?$'
-                          maxProperties: 0
                           maxItems: 0
+                          maxProperties: 0
+                          minimum: 0
                           not:
-                            enum: [true, false, {}, []]
+                            enum:
+                            - true
+                            - false
+                            - {}
+                            - []
+                          pattern: ^(write a quantity as 500m, 2 or 1Gi){0}\+?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE]\+?[0-9]{1,2})?$
+                          x-kubernetes-preserve-unknown-fields: true
                         description: |-
                           requests are the container's resource requests. Default: 100m CPU and 128Mi memory,
                           each unless limits sets that resource.
@@ -3661,6 +6624,12 @@ spec:
                       unknown.
                     format: int64
                     type: integer
+                  ordering:
+                    description: |-
+                      ordering is the ordering mode in effect: Key, or None if events may overtake each
+                      other.
+                    maxLength: 64
+                    type: string
                   state:
                     description: |-
                       state is the worst of the conditions in a word: Stalled, NotReady, Outage, Unknown,
@@ -3706,7 +6675,7 @@ spec:
             ''.'', because pods and labels are named after it'
           rule: size(self.metadata.name) <= 50 && !self.metadata.name.contains('.')
     served: true
-    storage: true
+    storage: false
     subresources:
       scale:
         labelSelectorPath: .status.selector

@@ -58,6 +58,239 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
+        properties:
+          apiVersion:
+            type: string
+          kind:
+            type: string
+          metadata:
+            type: object
+          spec:
+            properties:
+              activeDeadlineSeconds:
+                format: int64
+                maximum: 604800
+                minimum: 60
+                type: integer
+              discard:
+                type: boolean
+              execute:
+                type: boolean
+              reason:
+                maxLength: 500
+                minLength: 1
+                type: string
+              relay:
+                properties:
+                  name:
+                    maxLength: 253
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'write the name of an object in this namespace: lower
+                        case letters, digits, ''-'' and ''.'''
+                      rule: self.matches('^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                required:
+                - name
+                type: object
+              republish:
+                type: boolean
+              requestedBy:
+                maxLength: 200
+                minLength: 1
+                type: string
+              rowsPerSecond:
+                format: int32
+                maximum: 100000
+                minimum: 1
+                type: integer
+              selection:
+                properties:
+                  errorPattern:
+                    maxLength: 200
+                    minLength: 1
+                    type: string
+                  failedBefore:
+                    format: date-time
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write a time as 2026-12-01T10:00:00Z
+                      rule: self.getFullYear() >= 0
+                  ids:
+                    items:
+                      maxLength: 200
+                      minLength: 1
+                      type: string
+                    maxItems: 500
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: set
+                  keys:
+                    items:
+                      maxLength: 500
+                      minLength: 1
+                      type: string
+                    maxItems: 100
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: set
+                  limit:
+                    format: int64
+                    maximum: 10000000
+                    minimum: 1
+                    type: integer
+                required:
+                - failedBefore
+                type: object
+              suspend:
+                type: boolean
+            required:
+            - reason
+            - relay
+            - requestedBy
+            - selection
+            type: object
+            x-kubernetes-validations:
+            - message: 'relay, selection, republish, reason and requestedBy are immutable:
+                write another OutboxReplay instead'
+              rule: self.relay == oldSelf.relay && self.selection == oldSelf.selection
+                && self.reason == oldSelf.reason && self.requestedBy == oldSelf.requestedBy
+                && has(self.republish) == has(oldSelf.republish) && (!has(self.republish)
+                || self.republish == oldSelf.republish)
+            - message: 'execute cannot be turned off: write suspend: true to stop'
+              rule: '!(has(oldSelf.execute) && oldSelf.execute) || (has(self.execute)
+                && self.execute)'
+            - message: 'discard is immutable: write another OutboxReplay instead'
+              rule: self.?discard.orValue(false) == oldSelf.?discard.orValue(false)
+            - message: 'only FAILED events can be discarded: write one of discard
+                and republish'
+              rule: '!(self.?discard.orValue(false) && self.?republish.orValue(false))'
+          status:
+            default:
+              observedGeneration: -1
+            properties:
+              conditions:
+                items:
+                  properties:
+                    lastTransitionTime:
+                      format: date-time
+                      type: string
+                    message:
+                      maxLength: 32768
+                      type: string
+                    observedGeneration:
+                      format: int64
+                      minimum: 0
+                      type: integer
+                    reason:
+                      maxLength: 1024
+                      minLength: 1
+                      pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
+                      type: string
+                    status:
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
+                      type: string
+                    type:
+                      maxLength: 316
+                      pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                maxItems: 16
+                type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
+              discarded:
+                format: int64
+                type: integer
+              finishedAt:
+                format: date-time
+                type: string
+              observedGeneration:
+                format: int64
+                type: integer
+              replayed:
+                format: int64
+                type: integer
+              request:
+                maxLength: 64
+                type: string
+              sample:
+                items:
+                  maxLength: 200
+                  type: string
+                maxItems: 20
+                type: array
+                x-kubernetes-list-type: atomic
+              selected:
+                format: int64
+                type: integer
+              skipped:
+                format: int64
+                type: integer
+              startedAt:
+                format: date-time
+                type: string
+            type: object
+        required:
+        - spec
+        type: object
+        x-kubernetes-validations:
+        - message: 'metadata.name: use at most 50 characters and ''-'' in place of
+            ''.'', because a Job and its pod are named after it'
+          rule: size(self.metadata.name) <= 50 && !self.metadata.name.contains('.')
+    served: true
+    storage: true
+    subresources:
+      status: {}
+  - additionalPrinterColumns:
+    - jsonPath: .spec.relay.name
+      name: Relay
+      type: string
+    - jsonPath: .spec.execute
+      name: Execute
+      type: boolean
+    - jsonPath: .status.conditions[?(@.type=="Ready")].status
+      name: Ready
+      type: string
+    - description: rows that match the selection
+      jsonPath: .status.selected
+      name: Selected
+      type: integer
+    - description: rows requeued for publication
+      jsonPath: .status.replayed
+      name: Replayed
+      type: integer
+    - description: rows moved into the audit table
+      jsonPath: .status.discarded
+      name: Discarded
+      type: integer
+    - jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      name: Reason
+      type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    - jsonPath: .spec.requestedBy
+      name: Requested-By
+      priority: 1
+      type: string
+    - jsonPath: .spec.reason
+      name: Why
+      priority: 1
+      type: string
+    name: v1beta1
+    schema:
+      openAPIV3Schema:
         description: |-
           OutboxReplay requeues or discards FAILED rows of one outbox and records the requester and reason
           in an audit table. Without spec.execute it is a dry run. The name has at most 50
@@ -351,6 +584,6 @@ spec:
             ''.'', because a Job and its pod are named after it'
           rule: size(self.metadata.name) <= 50 && !self.metadata.name.contains('.')
     served: true
-    storage: true
+    storage: false
     subresources:
       status: {}

@@ -1,4 +1,4 @@
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata:
   name: {{ quote .Release.Name }}
@@ -8,7 +8,6 @@ metadata:
 spec:
   table: {{ printf "%s.%s" .Values.table.schema .Values.table.name | quote }}
   topic: {{ quote .Values.topic }}
-  mapping: {preset: Queue}
   {{- with .Values.delivery }}
   delivery: {{ quote . }}
   {{- end }}
@@ -17,4 +16,3 @@ spec:
     tls: {caFrom: {secretKeyRef: {name: {{ quote .Values.database.caSecret }}, key: ca.crt}}}
   kafka:
     bootstrapServers: {{ toJson .Values.kafka.bootstrapServers }}
-    compression: None

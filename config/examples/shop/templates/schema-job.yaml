@@ -20,10 +20,9 @@ spec:
       annotations:
         # Mounted as relay.yaml. A ConfigMap would have to be a second hook.
         relayfleet-settings: |
-          version: 1
+          version: 2
           table: {{ toJson .Values.table }}
           topic: {{ quote .Values.topic }}
-          mapping: {preset: Queue}
           {{- with .Values.delivery }}
           delivery: {{ quote . }}
           {{- end }}

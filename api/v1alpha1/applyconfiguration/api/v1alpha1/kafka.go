@@ -16,7 +16,7 @@ type KafkaApplyConfiguration struct {
 	// authentication.
 	Authentication *KafkaAuthenticationApplyConfiguration `json:"authentication,omitempty"`
 	// compression is the codec for record batches. Azure Event Hubs gets uncompressed
-	// batches unless this is Gzip. Default: LZ4.
+	// batches unless this is Gzip. Default: None; LZ4 in v1alpha1.
 	Compression *string `json:"compression,omitempty"`
 }
 

@@ -14,7 +14,7 @@ type MappingApplyConfiguration struct {
 	// preset is the table layout that the other mapping fields override. Queue has no
 	// status column and uses claims by shard: each relay owns a share of the keys. The
 	// other presets use claims in rows, unless columns.status is empty. Default:
-	// Relayfleet.
+	// Queue; Relayfleet in v1alpha1.
 	Preset *apiv1alpha1.Preset `json:"preset,omitempty"`
 	// columns overrides the preset's column names. Names are case-sensitive, and an empty
 	// name means that the table lacks the column. Relays write status, generation,

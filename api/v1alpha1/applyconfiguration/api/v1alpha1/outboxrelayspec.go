@@ -20,6 +20,9 @@ type OutboxRelaySpecApplyConfiguration struct {
 	Topic *string `json:"topic,omitempty"`
 	// topicFrom derives the topic from each row. Default: the mapping's topic column.
 	TopicFrom *TopicFromApplyConfiguration `json:"topicFrom,omitempty"`
+	// destination keeps the table from changing its Kafka cluster or topic by accident.
+	// Published rows are deleted, so a wrong topic is a loss.
+	Destination *DestinationApplyConfiguration `json:"destination,omitempty"`
 	// leaseDurationSeconds is how long a claim is valid. When it expires, another relay
 	// can publish the rows of a crashed relay. With claims by shard, it is how long a
 	// frozen or disconnected relay keeps its shards; a crashed process frees them at once.
@@ -49,7 +52,8 @@ type OutboxRelaySpecApplyConfiguration struct {
 	// change that needs more, and when relays find either missing. Nothing is ever dropped.
 	// Condition Provisioned reports progress and failures. Default: nothing is created.
 	Provision *ProvisionApplyConfiguration `json:"provision,omitempty"`
-	// mapping describes the table's columns and status values. Default: preset Relayfleet.
+	// mapping describes the table's columns and status values. Default: preset Queue;
+	// preset Relayfleet in v1alpha1.
 	Mapping *MappingApplyConfiguration `json:"mapping,omitempty"`
 	// schemaRegistry sends values in Confluent's wire format, with their registered schema.
 	// Relays encode JSON as Avro, validate JSON against a JSON Schema, and frame Protobuf.
@@ -146,6 +150,14 @@ func (b *OutboxRelaySpecApplyConfiguration) WithTopic(value string) *OutboxRelay
 // If called multiple times, the TopicFrom field is set to the value of the last call.
 func (b *OutboxRelaySpecApplyConfiguration) WithTopicFrom(value *TopicFromApplyConfiguration) *OutboxRelaySpecApplyConfiguration {
 	b.TopicFrom = value
+	return b
+}
+
+// WithDestination sets the Destination field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Destination field is set to the value of the last call.
+func (b *OutboxRelaySpecApplyConfiguration) WithDestination(value *DestinationApplyConfiguration) *OutboxRelaySpecApplyConfiguration {
+	b.Destination = value
 	return b
 }
 

@@ -10,6 +10,9 @@ type SummaryApplyConfiguration struct {
 	// state is the worst of the conditions in a word: Stalled, NotReady, Outage, Unknown,
 	// Behind, Blocked, FailedEvents, Warning, Updating, Suspended or Publishing.
 	State *string `json:"state,omitempty"`
+	// ordering is the ordering mode in effect: Key, or None if events may overtake each
+	// other.
+	Ordering *string `json:"ordering,omitempty"`
 	// lagSeconds is backlog.oldestEligibleAgeSeconds. Absent while the backlog is unknown.
 	LagSeconds *int64 `json:"lagSeconds,omitempty"`
 	// blocked is backlog.blocked. Absent while the backlog is unknown.
@@ -30,6 +33,14 @@ func Summary() *SummaryApplyConfiguration {
 // If called multiple times, the State field is set to the value of the last call.
 func (b *SummaryApplyConfiguration) WithState(value string) *SummaryApplyConfiguration {
 	b.State = &value
+	return b
+}
+
+// WithOrdering sets the Ordering field in the declarative configuration to the given value
+// and returns the receiver, so that objects can be built by chaining "With" function invocations.
+// If called multiple times, the Ordering field is set to the value of the last call.
+func (b *SummaryApplyConfiguration) WithOrdering(value string) *SummaryApplyConfiguration {
+	b.Ordering = &value
 	return b
 }
 

@@ -35,7 +35,7 @@ function Details({ session, fleet, scaling, relays, replays, undoWarning }) {
         <h1><span class="muted">{fleet.namespace} / </span>{fleet.name} <State state={fleet.state} /></h1>
         {!session.readOnly && <button id={verb} onClick={() => setDialog({ verb })}>{fleet.suspended ? "Resume…" : "Suspend…"}</button>}
       </div>
-      {fleet.table && <Facts id="identity" facts={{ Table: fleet.table, Database: fleet.database, Topic: fleet.topic, Delivery: fleet.delivery, Version: fleet.version ?? UNKNOWN }} />}
+      {fleet.table && <Facts id="identity" facts={{ Table: fleet.table, Database: fleet.database, Topic: fleet.topic, Delivery: fleet.delivery, Ordering: fleet.ordering === "Key" ? "by key" : "any order", Version: fleet.version ?? UNKNOWN }} />}
       <p class="muted">{sentence(fleet.message)} {fleet.sampledAt && `Sampled ${since(fleet.sampledAt, now)} ago.`}</p>
       <Figures fleet={fleet} />
       {fleet.blockedBy && <p id="blocked-by" class="note">The blocked events wait behind FAILED <EventLinks ids={fleet.blockedBy} onOpen={onOpen} />.</p>}

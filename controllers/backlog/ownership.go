@@ -1,0 +1,64 @@
+package backlog
+
+import (
+	"regexp"
+	"strings"
+	"unicode"
+
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/report"
+)
+
+// Ownership combines what the relays whose table has this code know of other fleets. The first relay that knows something decides.
+func (o Observation) Ownership(code problem.Code) (found report.Ownership) {
+	for _, a := range o.Responses {
+		seen := a.Report.Ownership
+		if seen == nil || a.Report.Table.Code != code {
+			continue
+		}
+		if found.OtherFleet == nil {
+			found.OtherFleet = seen.OtherFleet
+		}
+		if found.Refusing == nil {
+			found.Refusing = seen.Refusing
+		}
+		found.CannotRecord = found.CannotRecord || seen.CannotRecord
+	}
+	return found
+}
+
+// IgnoresDestination is true if the relays that own the table are all of a version that cannot protect a destination.
+func (o Observation) IgnoresDestination() (ignores bool) {
+	for _, a := range o.Responses {
+		if a.Report.Ownership != nil {
+			return false
+		}
+		ignores = ignores || a.Report.Table.Code == problem.OK
+	}
+	return ignores
+}
+
+// fleetName matches namespace/name. Without the operator a fleet can have any name, and an odd one is left out.
+var fleetName = regexp.MustCompile(`^[\w./-]{1,127}$`)
+
+func clampOwnership(o report.Ownership) *report.Ownership {
+	if o.OtherFleet != nil {
+		o.OtherFleet = new(fleetName.FindString(*o.OtherFleet))
+	}
+	if d := o.Refusing; d != nil {
+		o.Refusing = &report.Destination{
+			Fleet: fleetName.FindString(d.Fleet), ClusterID: ClampName(d.ClusterID), Topic: topicName.FindString(d.Topic),
+			TopicColumn: ClampName(d.TopicColumn), TopicTemplate: ClampName(d.TopicTemplate),
+		}
+	}
+	return &o
+}
+
+// ClampName returns an untrusted name if it is short and printable, and otherwise "". Messages quote it.
+func ClampName(name string) string {
+	const longest = 255
+	if len(name) > longest || strings.ContainsFunc(name, func(c rune) bool { return !unicode.IsPrint(c) }) {
+		return ""
+	}
+	return name
+}

@@ -1,0 +1,176 @@
+package suite
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
+
+	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
+	"github.com/relayfleet/relayfleet/controllers/children"
+	"github.com/relayfleet/relayfleet/controllers/conditions"
+	"github.com/relayfleet/relayfleet/controllers/resources"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+// The values of preset, compression and protect.
+const oldDefaults, newDefaults = "Relayfleet LZ4 false", "Queue None true"
+
+func versionedFields(spec v1alpha1.OutboxRelaySpec) string {
+	return fmt.Sprint(spec.Mapping.Preset, " ", spec.Kafka.Compression, " ", *spec.Destination.Protect)
+}
+
+// manifest is the fixture's fleet in a version, as a user writes it.
+func (f *fixture) manifest(version string, change ...func(*v1alpha1.OutboxRelay)) *unstructured.Unstructured {
+	object := &unstructured.Unstructured{Object: must(runtime.DefaultUnstructuredConverter.ToUnstructured(f.outbox(change...)))}
+	object.SetAPIVersion(v1alpha1.SchemeGroupVersion.Group + "/" + version)
+	object.SetKind("OutboxRelay")
+	return object
+}
+
+// storeWithoutDefaults puts the fleet into etcd as the CRD of an earlier release has stored it.
+func (f *fixture) storeWithoutDefaults(change ...func(*v1alpha1.OutboxRelay)) {
+	object := f.manifest("v1alpha1", change...)
+	object.SetAnnotations(map[string]string{corev1.LastAppliedConfigAnnotation: string(must(json.Marshal(object)))})
+	object.SetUID(types.UID("uid-in-" + f.namespace))
+	object.SetGeneration(1)
+	object.SetCreationTimestamp(metav1.Now())
+	putInEtcd(f.T, v1alpha1.SchemeGroupVersion.Group+"/outboxrelays/"+f.namespace+"/orders", must(json.Marshal(object)))
+	require.Eventually(f, func() bool { return admin.Get(f.Context(), client.ObjectKeyFromObject(object), object) == nil }, waitTimeout, waitInterval)
+}
+
+func (f *fixture) kubectl(input *unstructured.Unstructured, args ...string) {
+	f.Helper()
+	cmd := exec.CommandContext(f.Context(), filepath.Join(os.Getenv("KUBEBUILDER_ASSETS"), "kubectl"),
+		append(args, "--kubeconfig", adminKubeconfig, "--cache-dir", filepath.Dir(adminKubeconfig), "-n", f.namespace)...)
+	cmd.Stdin = strings.NewReader(string(must(yaml.Marshal(input))))
+	output, err := cmd.CombinedOutput()
+	require.NoError(f, err, "%s", output)
+}
+
+func TestNewFleetGetsTheDefaultsOfItsVersion(t *testing.T) {
+	t.Parallel()
+	withSiblings := func(o *v1alpha1.OutboxRelay) {
+		o.Spec.Mapping.Columns.Key, o.Spec.Destination.Replaces = new("aggregate"), &v1alpha1.Replaced{Topic: "old"}
+	}
+	for version, wanted := range map[string]string{"v1alpha1": oldDefaults, "v1beta1": newDefaults} {
+		for _, change := range []func(*v1alpha1.OutboxRelay){func(*v1alpha1.OutboxRelay) {}, withSiblings} {
+			f := newFixture(t)
+			f.create(f.manifest(version, change))
+			require.Equal(t, wanted, versionedFields(f.get().Spec), version)
+		}
+	}
+	var spec v1alpha1.OutboxRelaySpec
+	v1beta1.SetDefaults(&spec)
+	require.Equal(t, newDefaults, versionedFields(spec))
+}
+
+func TestSettingsHaveTheDefaultsOfTheResource(t *testing.T) {
+	t.Parallel()
+	for version, wanted := range map[int]string{1: oldDefaults, 2: newDefaults} {
+		s, err := settings.Parse(fmt.Appendf(nil, "{version: %d, table: {schema: a, name: b}, topic: c, database: {uriFile: /d}, kafka: {bootstrapServers: ['e:1']}}", version))
+		require.NoError(t, err)
+		require.Equal(t, wanted, fmt.Sprint(s.Mapping.Preset, " ", s.Kafka.Compression, " ", s.Destination.IsProtected()))
+	}
+}
+
+func TestStoredFleetKeepsItsValuesUnlessItIsReplaced(t *testing.T) {
+	t.Parallel()
+	const name = "outboxrelays.v1beta1.outbox.relayfleet.io/orders"
+	for command, wanted := range map[string]string{
+		"label " + name + " team=shop":                                     oldDefaults,
+		"patch " + name + ` --type=merge --patch={"spec":{"batchSize":7}}`: oldDefaults,
+		"apply -f -":               oldDefaults,
+		"apply --server-side -f -": oldDefaults,
+		"replace -f -":             newDefaults,
+	} {
+		f := newFixture(t)
+		f.storeWithoutDefaults()
+		f.kubectl(f.manifest("v1beta1"), strings.Fields(command)...)
+		require.Equal(t, wanted, versionedFields(f.get().Spec), command)
+	}
+}
+
+func TestVersionsDifferOnlyInDefaultsAndDescriptions(t *testing.T) {
+	t.Parallel()
+	var strip func(s *apiextensionsv1.JSONSchemaProps)
+	strip = func(s *apiextensionsv1.JSONSchemaProps) {
+		s.Description, s.Default = "", nil
+		for name, property := range s.Properties {
+			strip(&property)
+			s.Properties[name] = property
+		}
+		if s.Items != nil {
+			strip(s.Items.Schema)
+		}
+		if s.AdditionalProperties != nil && s.AdditionalProperties.Schema != nil {
+			strip(s.AdditionalProperties.Schema)
+		}
+	}
+	for _, k := range kinds() {
+		crd := k.crd(t)
+		require.Less(t, len(must(json.Marshal(crd))), 240_000, "kubectl apply keeps a copy in an annotation of at most 256 KiB")
+		require.Nil(t, crd.Spec.Conversion)
+		alpha, beta := crd.Spec.Versions[0], crd.Spec.Versions[1]
+		require.Equal(t, "v1alpha1 true, v1beta1 false", fmt.Sprintf("%s %t, %s %t", alpha.Name, alpha.Storage, beta.Name, beta.Storage))
+		beta.Name, beta.Storage = alpha.Name, alpha.Storage
+		strip(alpha.Schema.OpenAPIV3Schema)
+		strip(beta.Schema.OpenAPIV3Schema)
+		require.Equal(t, alpha, beta)
+	}
+}
+
+// An earlier operator has made the Deployment from the spec as the user wrote it, with or without the defaults of v1alpha1.
+func TestDefaultThatBecomesExplicitReplacesNoRelay(t *testing.T) {
+	t.Parallel()
+	for name, asWritten := range map[string]func(*v1alpha1.OutboxRelay){
+		"left out": func(*v1alpha1.OutboxRelay) {},
+		"preset":   func(o *v1alpha1.OutboxRelay) { o.Spec.Mapping.Preset = v1alpha1.PresetRelayfleet },
+		"written out": func(o *v1alpha1.OutboxRelay) {
+			o.Spec.Mapping.Preset, o.Spec.Kafka.Compression = v1alpha1.PresetRelayfleet, "LZ4"
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := newFixture(t)
+			f.storeWithoutDefaults(asWritten)
+			earlier := f.outbox(asWritten)
+			earlier.UID = f.get().UID
+			rendered := must(resources.RenderSettings(earlier))
+			deployment := resources.Deployment(earlier, resources.Fleet{Replicas: 1, Image: "relayfleet:test", Settings: rendered.Name})
+			deployment.WithAnnotations(map[string]string{
+				"outbox.relayfleet.io/made-from-spec": must(children.HashOf(earlier.Spec)),
+				resources.AnnotationTemplate:          must(children.HashOf(deployment.Spec.Template)),
+			})
+			require.NoError(t, admin.Apply(t.Context(), deployment, client.FieldOwner(resources.FieldOwner)))
+			before := f.deployment().Spec.Template
+
+			f.pod(earlier, noProblem)
+			f.startOperator()
+			f.markDeployed(1)
+			f.waitFor(v1alpha1.ConditionReady, metav1.ConditionTrue, conditions.ReasonRelaysRunning)
+			require.Equal(t, v1alpha1.OrderingNone, f.get().Status.Summary.Ordering)
+			f.kubectl(f.manifest("v1beta1", func(o *v1alpha1.OutboxRelay) {
+				o.Spec.Mapping.Preset, o.Spec.Kafka.Compression, o.Spec.Scaling.MaxReplicas = v1alpha1.PresetRelayfleet, "LZ4", 3
+			}), "apply", "-f", "-")
+			f.wait("the change", func(o *v1alpha1.OutboxRelay) bool {
+				return o.Generation > 1 && o.Status.ObservedGeneration == o.Generation
+			})
+			require.Equal(t, before, f.deployment().Spec.Template)
+		})
+	}
+}

@@ -1,0 +1,105 @@
+package suite
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	corev1 "k8s.io/api/core/v1"
+	eventsv1 "k8s.io/api/events/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/cli-utils/pkg/kstatus/status"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/controllers/conditions"
+	"github.com/relayfleet/relayfleet/controllers/scaling"
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+func protected(o *v1alpha1.OutboxRelay) { o.Spec.Destination.Protect = new(true) }
+
+func TestRefusedFleetIsToldWhatToWrite(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	o := f.outbox(fastScaling, func(o *v1alpha1.OutboxRelay) { o.Spec.Scaling.MinReplicas = 3 })
+	f.create(o)
+	pod := f.pod(o, func(r *report.Report) {
+		r.State, r.Table = report.Waiting, report.Health{Code: problem.DestinationProtected}
+		r.Ownership.Refusing = &report.Destination{Fleet: "shop/orders", ClusterID: "abc", Topic: "pay", TopicColumn: "topic", TopicTemplate: "line\nbreak"}
+	})
+	f.startOperator()
+	f.markDeployed(0)
+	c := f.waitFor(v1alpha1.ConditionTableOwned, metav1.ConditionFalse, string(problem.DestinationProtected))
+	require.Contains(t, c.Message, `from fleet "shop/orders" on purpose, write spec.destination.replaces: {clusterID: "abc", topic: "pay", topicFrom: {column: "topic"}}`)
+	f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, string(problem.DestinationProtected))
+	f.waitForDecision(scaling.TableOwnedBy, 1)
+	require.Equal(t, status.FailedStatus, f.kstatus())
+
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Destination.Replaces = &v1alpha1.Replaced{Topic: "pay"} })
+	f.setReport(o, pod, func(r *report.Report) {
+		tableOwnedBy("elsewhere")(r)
+		r.Ownership.OtherFleet = new("shop/orders")
+	})
+	f.waitForText(v1alpha1.ConditionTableOwned, string(problem.TableOwnedBy), `fleet "shop/orders" works on table`)
+	require.Eventually(t, func() bool {
+		return slices.Contains(f.deployment().Spec.Template.Spec.Containers[0].Env, corev1.EnvVar{Name: settings.DestinationVariable, Value: `{"replaces":{"topic":"pay"}}`})
+	}, waitTimeout, waitInterval)
+}
+
+func TestOwnerWarnsOfARivalAndOfMissingProtection(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	o := f.outbox(protected)
+	f.create(o)
+	pod := f.pod(o, func(r *report.Report) { r.Ownership.OtherFleet = new("staging/orders") })
+	f.startOperator()
+	f.markDeployed(1)
+	f.waitForText(v1alpha1.ConditionTableOwned, conditions.ReasonRivalWaiting, `fleet "staging/orders" waits for table "public.outbox"`)
+	f.wait("the state Warning", func(o *v1alpha1.OutboxRelay) bool { return o.Status.Summary.State == string(conditions.Warning) })
+	require.Equal(t, status.CurrentStatus, f.kstatus(), "a rival must not fail the owner's deployment")
+	require.Equal(t, corev1.EventTypeWarning, f.event(conditions.ReasonRivalWaiting).Type)
+
+	f.setReport(o, pod, func(r *report.Report) { r.Ownership.CannotRecord = true })
+	f.waitForText(v1alpha1.ConditionTableOwned, conditions.ReasonDestinationUnprotected, "schema apply")
+	f.setReport(o, pod, func(r *report.Report) { r.Ownership = nil })
+	f.waitForText(v1alpha1.ConditionTableOwned, conditions.ReasonDestinationUnprotected, "image is too old")
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Destination.Protect = new(false) })
+	f.waitFor(v1alpha1.ConditionTableOwned, metav1.ConditionTrue, conditions.ReasonOwned)
+}
+
+// event returns the only event of that reason.
+func (f *fixture) event(reason string) eventsv1.Event {
+	f.Helper()
+	require.Equal(f, 1, f.countEvents(reason))
+	var list eventsv1.EventList
+	require.NoError(f, admin.List(f.Context(), &list, client.InNamespace(f.namespace)))
+	return list.Items[slices.IndexFunc(list.Items, func(e eventsv1.Event) bool { return e.Reason == reason })]
+}
+
+func TestProvisionRecordsWhatItCreatesAndExplainsANewName(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	jobs := replayFixture{f}
+	f.create(f.outbox(protected, func(o *v1alpha1.OutboxRelay) {
+		o.Spec.Provision = v1alpha1.Provision{Table: &v1alpha1.ProvisionTable{}, Topic: &v1alpha1.ProvisionTopic{}}
+	}))
+	f.startOperator()
+	job := jobs.job("orders-provision", "")
+	require.Contains(t, job.Spec.Template.Spec.Containers[0].Env, corev1.EnvVar{Name: settings.DestinationVariable, Value: `{"protect":true}`})
+	f.endProvision(job, 0, `{"created": {"table": true, "topic": true, "partitions": 6, "replicas": 1}}`, 0)
+	f.waitFor(v1alpha1.ConditionProvisioned, metav1.ConditionTrue, conditions.ReasonProvisioned)
+	require.Equal(t, `created table "public.outbox"`, f.event("TableCreated").Note)
+	topic := f.event("TopicCreated")
+	require.Contains(t, topic.Note, `topic "orders.events" (partitions: 6, replicas: 1)`)
+	require.Equal(t, corev1.EventTypeWarning, topic.Type, "the spec did not ask for one replica")
+	before := f.deployment().Spec.Template
+
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Topic = "orders.evnets" })
+	f.endProvision(jobs.job(job.Name, job.UID), 1, `{"step": "Topic", "code": "DestinationProtected", "previous": "orders.events"}`, -time.Hour)
+	f.waitForText(v1alpha1.ConditionStalled, string(problem.DestinationProtected), `write spec.destination.replaces: {topic: "orders.events"}`)
+	require.Equal(t, before, f.deployment().Spec.Template)
+}

@@ -1,0 +1,101 @@
+// Command versions rewrites CRD files that have only v1alpha1, so that they also serve v1beta1.
+//
+// Both versions have the same fields, so the API server converts between them without a webhook. They differ only in the schema
+// defaults below. v1alpha1 is stored, and the API server applies its defaults whenever it reads an object. So an object that
+// was stored without these fields keeps its meaning, whichever version a client asks for.
+package main
+
+import (
+	"errors"
+	"log"
+	"os"
+
+	"sigs.k8s.io/yaml"
+)
+
+type object = map[string]any
+
+// defaults are the fields of an OutboxRelay's spec whose default depends on the version.
+var defaults = []struct {
+	parent, field     string
+	v1alpha1, v1beta1 any
+}{
+	{"mapping", "preset", "Relayfleet", "Queue"},
+	{"kafka", "compression", "LZ4", "None"},
+	{"destination", "protect", false, true},
+}
+
+func main() {
+	for _, path := range os.Args[1:] {
+		if err := rewrite(path); err != nil {
+			log.Fatalf("%s: %v", path, err)
+		}
+	}
+}
+
+func rewrite(path string) error {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	var crd, second object
+	for _, target := range []*object{&crd, &second} {
+		if err := yaml.Unmarshal(data, target); err != nil {
+			return err
+		}
+	}
+	alpha, beta := onlyVersion(crd), onlyVersion(second)
+	if alpha == nil {
+		return errors.New("the file must have one version")
+	}
+	beta["name"], beta["storage"] = "v1beta1", false
+	// kubectl apply keeps a copy of the CRD in an annotation of at most 256 KiB, and kubectl explain reads v1beta1.
+	dropDescriptions(child(alpha, "schema", "openAPIV3Schema"))
+	if child(crd, "spec", "names")["kind"] == "OutboxRelay" {
+		for _, d := range defaults {
+			setDefault(alpha, d.parent, d.field, d.v1alpha1)
+			setDefault(beta, d.parent, d.field, d.v1beta1)
+		}
+	}
+	child(crd, "spec")["versions"] = []any{alpha, beta}
+	if data, err = yaml.Marshal(crd); err != nil {
+		return err
+	}
+	return os.WriteFile(path, append([]byte("---\n"), data...), 0o600)
+}
+
+func onlyVersion(crd object) (version object) {
+	if versions, _ := child(crd, "spec")["versions"].([]any); len(versions) == 1 {
+		version, _ = versions[0].(object)
+	}
+	return version
+}
+
+// setDefault also gives an optional parent a default, because the API server applies none below a missing field.
+func setDefault(version object, parent, field string, value any) {
+	schema := child(version, "schema", "openAPIV3Schema", "properties", "spec", "properties", parent)
+	child(schema, "properties", field)["default"] = value
+	if schema["required"] == nil {
+		schema["default"] = object{field: value}
+	}
+}
+
+func dropDescriptions(schema object) {
+	if schema == nil {
+		return
+	}
+	delete(schema, "description")
+	for name := range child(schema, "properties") {
+		dropDescriptions(child(schema, "properties", name))
+	}
+	dropDescriptions(child(schema, "items"))
+	dropDescriptions(child(schema, "additionalProperties"))
+}
+
+// child is nil if the path leads to no object.
+func child(o object, path ...string) object {
+	for _, key := range path {
+		o, _ = o[key].(object)
+	}
+	return o
+}

@@ -1,0 +1,110 @@
+package relay
+
+import (
+	"context"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/outbox/destination"
+	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/postgres"
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/report"
+)
+
+// This file joins the two conditions under which a fleet may publish a table. No other fleet works on it (package ownership),
+// and no other fleet has recorded another destination for it (package destination).
+
+// otherFleet is the latest result of looking for another fleet at the table. Only keepTable uses it.
+type otherFleet struct {
+	// name is nil if there is no other fleet.
+	name     *string
+	seenAt   time.Time
+	wasOwner bool
+}
+
+// keepTable is the health check of the table's ownership.
+func (r *Relay) keepTable(ctx context.Context) error {
+	err := r.ownership.Keep(ctx)
+	if r.ownsTable.Store(err == nil); err == nil {
+		if err = r.confirmDestination(ctx); err != nil {
+			r.ownsTable.Store(false)
+			r.ownership.End(ctx)
+		}
+	}
+	if err == nil || postgres.Classify(err).Code == problem.TableOwnedBy {
+		r.lookForOtherFleet(ctx, err == nil)
+	} else {
+		r.otherFleet = otherFleet{}
+	}
+	status := r.destination.Status()
+	r.observe(pipeline.OwnershipChecked{Ownership: report.Ownership{
+		OtherFleet: r.otherFleet.name, Refusing: status.Refusing, CannotRecord: status.CannotRecord,
+	}})
+	return err
+}
+
+// confirmDestination fails only if the record refuses the relay. After any other error the next call tries again, and claims
+// report an outage. The timeout keeps a slow database from delaying the heartbeat of the ownership session.
+func (r *Relay) confirmDestination(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, r.ownership.KeepEvery())
+	defer cancel()
+	if err := r.destination.Confirm(ctx); err != nil && postgres.Classify(err).Code == problem.DestinationProtected {
+		return err
+	}
+	return nil
+}
+
+// recordDestination does not wait for the next keepTable, which also acts on a refusal.
+func (r *Relay) recordDestination(ctx context.Context) {
+	if r.ownsTable.Load() {
+		_ = r.confirmDestination(ctx)
+	}
+}
+
+// lookForOtherFleet keeps its last result after an error, because the result only warns.
+func (r *Relay) lookForOtherFleet(ctx context.Context, isOwner bool) {
+	if r.otherFleet.wasOwner != isOwner {
+		r.otherFleet = otherFleet{wasOwner: isOwner}
+	}
+	last := r.otherFleet
+	if time.Since(last.seenAt) < destination.ConfirmEvery {
+		return
+	}
+	r.otherFleet.seenAt = time.Now()
+	ctx, cancel := context.WithTimeout(ctx, r.ownership.KeepEvery())
+	defer cancel()
+	switch name, exists, err := r.ownership.OtherFleet(ctx); {
+	case err != nil:
+	case !exists:
+		r.otherFleet.name = nil
+	case last.name == nil || *last.name != name:
+		r.otherFleet.name = &name
+		if isOwner {
+			r.log.Warn("another fleet waits for the table", "rival", report.DescribeFleet(name),
+				"remedy", "stop it, or give it another table; unless the destination is protected, it takes over when this fleet stops")
+		} else {
+			r.log.Warn("another fleet owns the table", "owner", report.DescribeFleet(name))
+		}
+	}
+}
+
+// checkBroker is the health check of the broker. It precedes the first claim, and so does the record of a protected fleet.
+func (r *Relay) checkBroker(ctx context.Context) error {
+	prober := r.producers[r.workers()]
+	if err := prober.Probe(ctx); err != nil {
+		return err
+	}
+	id, err := prober.ClusterID(ctx)
+	if err != nil {
+		return err
+	}
+	r.destination.SetClusterID(id)
+	r.recordDestination(ctx)
+	return nil
+}
+
+func (r *Relay) notePublished(notice pipeline.Notice) {
+	if n, ok := notice.(pipeline.Settled); ok && n.Rows.Sent > 0 {
+		r.destination.SetPublished()
+	}
+}

@@ -1,0 +1,217 @@
+package integration
+
+import (
+	"encoding/json"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"sigs.k8s.io/yaml"
+
+	"github.com/relayfleet/relayfleet/relay/outbox/destination"
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/relay/report"
+	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
+)
+
+// newProtectedFleet has a second topic, with the suffix "-copy". Its database has no table of destinations yet.
+func newProtectedFleet(t *testing.T) *fleet {
+	t.Helper()
+	f := newFleetOf(t, database, settings.PresetQueue)
+	f.settings.Destination.Protect = new(true)
+	f.write("owner-uri", f.server.URL(f.name, "postgres"))
+	require.NoError(t, broker.Admin().CreateTopic(t.Context(), admin.Topic{Name: f.name + "-copy", Partitions: 1, Replicas: 1}))
+	return f
+}
+
+// runCommand runs the binary with the fleet's settings.
+func (f *fleet) runCommand(args ...string) (output string, err error) {
+	f.t.Helper()
+	config, err := settings.Render(f.settings)
+	require.NoError(f.t, err)
+	f.write("settings.yaml", string(config))
+	data, err := exec.CommandContext(f.t.Context(), f.binary, append(args, "--config", filepath.Join(f.dir, "settings.yaml"))...).CombinedOutput()
+	f.requireNoSecret(string(data))
+	return string(data), err
+}
+
+func (f *fleet) applySchema() {
+	f.t.Helper()
+	output, err := f.runCommand("schema", "apply", "--uri-file", filepath.Join(f.dir, "owner-uri"), "--role", f.role)
+	require.NoError(f.t, err, output)
+}
+
+// drain publishes one event.
+func (f *fleet) drain(flags ...string) (output string, err error) {
+	f.t.Helper()
+	f.exec(`INSERT INTO ` + f.settings.Table.Name + ` (key, payload) VALUES ('k', '{}')`)
+	return f.runCommand(append([]string{"relay", "--drain", "--listen=", "--metrics-listen="}, flags...)...)
+}
+
+func (f *fleet) requireDrains(flags ...string) {
+	f.t.Helper()
+	output, err := f.drain(flags...)
+	require.NoError(f.t, err, output)
+}
+
+// record has the recorded fleets and topics.
+func (f *fleet) record() (text string) {
+	f.t.Helper()
+	require.NoError(f.t, f.owner.QueryRow(f.t.Context(), "SELECT coalesce(string_agg(fleet_uid || ' ' || topic, ', '), '') FROM relayfleet_destination").Scan(&text))
+	return text
+}
+
+func (f *fleet) recordsIn(topic string) int64 {
+	f.t.Helper()
+	n, err := broker.Admin().Records(topic)
+	require.NoError(f.t, err)
+	return n
+}
+
+func TestCopyWithAnotherTopicNeverTakesAProtectedTable(t *testing.T) {
+	t.Parallel()
+	f := newProtectedFleet(t)
+	f.applySchema()
+	f.consume()
+	original := f.settings
+	owner := f.start()
+	owner.awaitRunning()
+	require.Equal(t, original.Fleet.UID+" "+f.name, f.record(), "the record precedes the first claim")
+
+	// The copy has the same name, is not protected itself, and has a role that was granted only what an earlier version needed.
+	f.settings.Fleet.UID, f.settings.Topic, f.settings.Destination = "uid-of-the-copy", f.name+"-copy", settings.Destination{}
+	f.settings.Fleet.Namespace = "staging"
+	require.NoError(t, f.server.CreateRole(t.Context(), f.role+"_copy"))
+	f.exec("GRANT CONNECT ON DATABASE " + f.name + " TO " + f.role + "_copy; " + f.tables.Grants(f.role+"_copy"))
+	f.write("copy-uri", f.server.URL(f.name, f.role+"_copy"))
+	f.settings.Database.URIFile = filepath.Join(f.dir, "copy-uri")
+	rival := f.start()
+	rival.awaitTable(problem.DestinationProtected)
+	require.Equal(t, "shop/"+f.name, rival.report().Ownership.Refusing.Fleet)
+	owner.await("the rival's name", func(c report.Report) bool {
+		return c.Ownership.OtherFleet != nil && *c.Ownership.OtherFleet == "staging/"+f.name
+	})
+	owner.awaitLog("another fleet waits for the table")
+
+	require.NoError(t, owner.Signal(syscall.SIGTERM))
+	require.Zero(t, owner.awaitExit())
+	f.produce(500)
+	fresh := f.start() // It has never seen the owner, so no delay of a takeover keeps it from the table.
+	fresh.awaitTable(problem.DestinationProtected)
+	time.Sleep(3 * time.Second)
+	require.Zero(t, f.recordsIn(f.name+"-copy"))
+
+	f.settings = original
+	f.start()
+	require.Empty(t, f.requireDelivered().Duplicates)
+	require.Zero(t, f.recordsIn(f.name+"-copy"))
+}
+
+func TestTableChangesItsDestinationOnlyOnPurpose(t *testing.T) {
+	t.Parallel()
+	f := newProtectedFleet(t)
+	f.applySchema()
+	f.requireDrains()
+	f.settings.Topic = f.name + "-copy"
+	f.requireDrains()
+	require.Equal(t, "uid-of-"+f.name+" "+f.name+"-copy", f.record(), "the recorded fleet may change the record")
+
+	f.settings.Fleet.UID = "made-again"
+	f.requireDrains()
+	require.Equal(t, "made-again "+f.name+"-copy", f.record())
+	f.settings.Fleet.UID, f.settings.Destination.Protect = "unprotected", nil
+	f.requireDrains()
+	require.Equal(t, "made-again "+f.name+"-copy", f.record(), "a fleet without protection leaves the record of another")
+
+	// The database is a copy, whose record names another cluster. The advice of the refusal is all that the user needs.
+	f.exec("UPDATE relayfleet_destination SET cluster_id = 'production'")
+	f.settings.Fleet.UID, f.settings.Destination.Protect = "staging", new(true)
+	output, err := f.drain()
+	require.Error(t, err)
+	require.EqualValues(t, 1, f.count("true"))
+	advice := regexp.MustCompile(`write destination\.replaces: (\{clusterID: "production".*\})`).FindStringSubmatch(output)
+	require.NotNil(t, advice, output)
+	require.NoError(t, yaml.UnmarshalStrict([]byte(advice[1]), &f.settings.Destination.Replaces))
+	f.requireDrains()
+	require.Equal(t, "staging "+f.name+"-copy", f.record())
+
+	f.settings.Destination = settings.Destination{}
+	f.requireDrains()
+	require.Empty(t, f.record(), "the recorded fleet has turned its protection off")
+}
+
+func TestProtectedFleetPublishesWithoutTheTableOfDestinations(t *testing.T) {
+	t.Parallel()
+	f := newProtectedFleet(t)
+	f.consume()
+	f.settings.Destination = settings.Destination{}
+	f.environment = []string{settings.DestinationVariable + `={"protect":true}`} // The operator passes it so.
+	r := f.start()
+	f.produce(100)
+	f.requireDelivered()
+	r.await("the warnings", func(c report.Report) bool {
+		return c.Ownership.CannotRecord && slices.Contains(c.Findings, problem.DestinationTableMissing)
+	})
+	f.environment = nil
+	unprotected := f.start()
+	unprotected.awaitRunning()
+	require.False(t, unprotected.report().Ownership.CannotRecord)
+	unprotected.kill()
+	require.NotContains(t, unprotected.log(), problem.DestinationTableMissing)
+
+	f.applySchema()
+	require.True(t, f.becomesTrue("SELECT count(*) = 1 FROM relayfleet_destination WHERE has_published", destination.ConfirmEvery+soon))
+	r.await("no warning", func(c report.Report) bool { return !c.Ownership.CannotRecord })
+}
+
+func TestFleetThatHasPublishedCreatesNoNewName(t *testing.T) {
+	t.Parallel()
+	f := newProtectedFleet(t)
+	provision := func() (result report.ProvisionResult) {
+		path := filepath.Join(f.dir, "result")
+		output, err := f.runCommand("provision", "--create-table", "--create-topic", "--partitions=2", "--owner-uri-file", filepath.Join(f.dir, "owner-uri"), "--result", path)
+		require.NoError(t, json.Unmarshal([]byte(read(t, path)), &result))
+		require.Equal(t, result.Code == "", err == nil, output)
+		return result
+	}
+	requireRefused := func(step report.ProvisionStep, previous string) {
+		require.Equal(t, report.ProvisionResult{ProvisionFailure: report.ProvisionFailure{Step: step, Code: problem.DestinationProtected, Previous: previous}}, provision())
+		output, err := f.runCommand("relay", "--create", "--drain", "--listen=", "--metrics-listen=")
+		require.Error(t, err)
+		require.Contains(t, output, `: "`+previous+`"`)
+	}
+	newTopic := report.ProvisionResult{Created: report.Created{Topic: true, Partitions: 2, Replicas: 1}}
+	require.Equal(t, report.Created{Additions: true}, provision().Created)
+	require.Zero(t, provision())
+	output, err := f.runCommand("relay", "--drain", "--listen=", "--metrics-listen=")
+	require.NoError(t, err, output)
+	first := f.name + "-first"
+	f.settings.Topic = first
+	require.Equal(t, newTopic, provision(), "a fleet may correct its names until it has published")
+	f.requireDrains()
+
+	f.settings.Topic = f.name + "-typo"
+	requireRefused(report.StepTopic, first)
+	_, err = broker.Admin().DescribeTopic(f.settings.Topic)
+	require.Error(t, err)
+	f.settings.Topic = f.name + "-copy"
+	require.Zero(t, provision(), "the topic exists")
+	f.settings.Topic, f.settings.Destination.Replaces.Topic = f.name+"-second", first
+	require.Equal(t, newTopic, provision())
+	f.requireDrains()
+	f.settings.Topic = f.name + "-typo"
+	requireRefused(report.StepTopic, f.name+"-second")
+
+	f.settings.Topic, f.settings.Table.Name = f.name+"-second", "outbx"
+	requireRefused(report.StepTable, "public.outbox")
+	require.True(t, f.becomesTrue("SELECT to_regclass('outbx') IS NULL", 0))
+	f.settings.Destination.Replaces.Table = "outbox"
+	require.Equal(t, report.Created{Table: true}, provision().Created)
+	f.requireDrains()
+}
