@@ -35,7 +35,10 @@ database: {uriFile: %s, tls: {caFile: %s}}, kafka: {bootstrapServers: ["127.0.0.
 		result := write("result", "")
 		_, err := run(t, append([]string{"provision", "--config", config, "--create-table", "--wait=0s", "--result", result}, flags...)...)
 		data, _ := os.ReadFile(result) // It was written above.
-		require.Equal(t, err != nil, len(data) > 0, "%v", err)
+		require.Equal(t, err != nil, strings.Contains(string(data), `"code"`), "%v", err)
+		if err == nil {
+			return ""
+		}
 		return string(data)
 	}
 	asOwner, outbox := "--owner-uri-file="+uri("shop", "owner"), config("outbox", "AtLeastOnce")

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
@@ -35,6 +36,7 @@ func TestEverySampleIsValid(t *testing.T) {
 		require.NoError(t, err)
 		var sample v1alpha1.OutboxRelay
 		require.NoError(t, yaml.UnmarshalStrict(data, &sample), file)
+		v1beta1.SetDefaults(&sample.Spec)
 		rendered, err := resources.RenderSettings(&sample)
 		require.NoError(t, err, file)
 		require.NoError(t, validate(t, rendered.Content), file)

@@ -117,7 +117,7 @@ func TestCheckReportsAllProblemsAtOnce(t *testing.T) {
 	sample := ordersSampleIn(t, "not-yet")
 	stdout, err := checkInput(t, plugintest.Kubeconfig(t, "admin", "system:masters"), strings.Join([]string{
 		sample + "  bachSize: 1\n  leaseDurationSeconds: 1\n", "a: [\n", sample + "  batchSize: many\n", sample,
-		strings.Replace(sample, "v1alpha1", "v1", 1), "kind: outboxrelay\n",
+		strings.Replace(sample, "v1beta1", "v1", 1), "kind: outboxrelay\n",
 	}, "---\n"))
 	for _, want := range []string{"document 2 cannot be read", "kind must be OutboxRelay", "invalid OutboxRelays: 3 of 4"} {
 		require.ErrorContains(t, err, want)
@@ -159,6 +159,19 @@ func TestCheckValidatesAChangeOfAnExistingFleet(t *testing.T) {
 	require.Contains(t, stdout, "differs from --namespace other")
 	require.NoError(t, plugintest.Admin.Get(t.Context(), client.ObjectKeyFromObject(relay), changed))
 	require.Equal(t, relay.ResourceVersion, changed.ResourceVersion)
+}
+
+func TestCheckNamesTheValuesThatANewFleetWouldLose(t *testing.T) {
+	namespace, kubeconfig := plugintest.Namespace(t), plugintest.Kubeconfig(t, "admin", "system:masters")
+	plugintest.Fleet(t, namespace, "orders", nil)
+	sample := ordersSampleIn(t, namespace)
+	stdout, err := checkInput(t, kubeconfig, sample)
+	require.NoError(t, err)
+	require.Contains(t, stdout, "the fleet has mapping.preset Relayfleet, and a new fleet from this file gets Queue: write it out")
+	require.Contains(t, stdout, "the fleet has kafka.compression LZ4, and a new fleet from this file gets None")
+	stdout, err = checkInput(t, kubeconfig, sample+"    compression: None\n  mapping: {preset: Queue}\n")
+	require.NoError(t, err)
+	require.NotContains(t, stdout, "write it out")
 }
 
 func TestCheckWithoutRightsSaysWhatItLeftOut(t *testing.T) {

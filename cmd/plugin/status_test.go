@@ -96,7 +96,7 @@ func TestStatusOfOneFleet(t *testing.T) {
 	assert.Equal(t, namespace+`/orders: Behind (BacklogOverTarget): the oldest row is too old
 
 Fleet         table public.outbox at the URI in Secret database, topic events, version -
-Delivery      AtLeastOnce
+Delivery      AtLeastOnce, in any order
 Oldest event  2m5s (target 30s)
 Waiting       10,000+
 FAILED        1,234
@@ -140,7 +140,7 @@ func TestStatusShowsEventsInDoubt(t *testing.T) {
 	})
 	out, err := run(t, "status", "orders", "-n", namespace)
 	require.NoError(t, err)
-	assert.Contains(t, out, "\nDelivery      ExactlyOnce; events in doubt: 12,345\n")
+	assert.Contains(t, out, "\nDelivery      ExactlyOnce, in order by key; events in doubt: 12,345\n")
 	out, err = run(t, "status", "orders", "-n", namespace, "-o", "yaml")
 	require.NoError(t, err)
 	assert.Contains(t, out, "\neventsInDoubt: 12345\n")

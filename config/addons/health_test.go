@@ -50,7 +50,7 @@ func (s healthCase) object() *unstructured.Unstructured {
 		state["conditions"] = append(list, map[string]any{"type": kind, "status": value, "reason": "Any", "message": message})
 	}
 	return &unstructured.Unstructured{Object: map[string]any{
-		"apiVersion": "outbox.relayfleet.io/v1alpha1", "kind": "OutboxRelay",
+		"apiVersion": "outbox.relayfleet.io/v1beta1", "kind": "OutboxRelay",
 		"metadata": metadata, "spec": s.Spec, "status": state,
 	}}
 }
@@ -262,7 +262,7 @@ func newFlux(t *testing.T) flux {
 	require.NoError(t, yaml.Unmarshal(data, &example))
 	require.Len(t, example.Spec.HealthCheckExprs, 1)
 	e := example.Spec.HealthCheckExprs[0]
-	require.Equal(t, "outbox.relayfleet.io/v1alpha1 OutboxRelay", e.APIVersion+" "+e.Kind)
+	require.Equal(t, "outbox.relayfleet.io/v1beta1 OutboxRelay", e.APIVersion+" "+e.Kind)
 	env, err := cel.NewEnv(cel.HomogeneousAggregateLiterals(), cel.EagerlyValidateDeclarations(true),
 		cel.DefaultUTCTimeZone(true), cel.CrossTypeNumericComparisons(true), cel.OptionalTypes())
 	require.NoError(t, err)

@@ -198,6 +198,9 @@ func TestEverySettingComesFromASpec(t *testing.T) {
 		require.NoError(t, err)
 		var content map[string]any
 		require.NoError(t, yaml.Unmarshal(s.Content, &content))
+		if value := destinationVariable(relay(sample(t, name)).Spec.Destination); value != "" {
+			require.NoError(t, yaml.Unmarshal([]byte("destination: "+value), &content))
+		}
 		addKeys(set, content, "")
 	}
 	for _, key := range keysOf(reflect.TypeFor[settings.Settings](), "") {

@@ -30,6 +30,9 @@ import (
 // The values of preset, compression and protect.
 const oldDefaults, newDefaults = "Relayfleet LZ4 false", "Queue None true"
 
+// versionedDefaults are the only schema defaults of a spec, with their values in v1beta1.
+var versionedDefaults = map[string]any{"mapping.preset": "Queue", "kafka.compression": "None", "destination.protect": true}
+
 func versionedFields(spec v1alpha1.OutboxRelaySpec) string {
 	return fmt.Sprint(spec.Mapping.Preset, " ", spec.Kafka.Compression, " ", *spec.Destination.Protect)
 }
@@ -42,10 +45,30 @@ func (f *fixture) manifest(version string, change ...func(*v1alpha1.OutboxRelay)
 	return object
 }
 
-// storeWithoutDefaults puts the fleet into etcd as the CRD of an earlier release has stored it.
-func (f *fixture) storeWithoutDefaults(change ...func(*v1alpha1.OutboxRelay)) {
-	object := f.manifest("v1alpha1", change...)
-	object.SetAnnotations(map[string]string{corev1.LastAppliedConfigAnnotation: string(must(json.Marshal(object)))})
+// ownedFields lists the fields of a value as managed fields do. Server-side apply owns only the leaves.
+func ownedFields(value any, by metav1.ManagedFieldsOperationType) map[string]any {
+	owned := map[string]any{}
+	fields, _ := value.(map[string]any)
+	for name, field := range fields {
+		if owned["f:"+name] = ownedFields(field, by); by == metav1.ManagedFieldsOperationUpdate {
+			owned["."] = map[string]any{}
+		}
+	}
+	return owned
+}
+
+// storeWithoutDefaults puts the fleet into etcd as the CRD of an earlier release has stored it after a client-side apply, which
+// is an update, or after a server-side one.
+func (f *fixture) storeWithoutDefaults(by metav1.ManagedFieldsOperationType, change ...func(*v1alpha1.OutboxRelay)) {
+	object, manager := f.manifest("v1alpha1", change...), "kubectl"
+	if by == metav1.ManagedFieldsOperationUpdate {
+		manager = "kubectl-client-side-apply"
+		object.SetAnnotations(map[string]string{corev1.LastAppliedConfigAnnotation: string(must(json.Marshal(object)))})
+	}
+	object.SetManagedFields([]metav1.ManagedFieldsEntry{{
+		Manager: manager, Operation: by, APIVersion: object.GetAPIVersion(), FieldsType: "FieldsV1",
+		FieldsV1: metav1.NewFieldsV1(string(must(json.Marshal(map[string]any{"f:spec": ownedFields(object.Object["spec"], by)})))),
+	}})
 	object.SetUID(types.UID("uid-in-" + f.namespace))
 	object.SetGeneration(1)
 	object.SetCreationTimestamp(metav1.Now())
@@ -98,10 +121,12 @@ func TestStoredFleetKeepsItsValuesUnlessItIsReplaced(t *testing.T) {
 		"apply --server-side -f -": oldDefaults,
 		"replace -f -":             newDefaults,
 	} {
-		f := newFixture(t)
-		f.storeWithoutDefaults()
-		f.kubectl(f.manifest("v1beta1"), strings.Fields(command)...)
-		require.Equal(t, wanted, versionedFields(f.get().Spec), command)
+		for _, by := range []metav1.ManagedFieldsOperationType{metav1.ManagedFieldsOperationUpdate, metav1.ManagedFieldsOperationApply} {
+			f := newFixture(t)
+			f.storeWithoutDefaults(by)
+			f.kubectl(f.manifest("v1beta1"), strings.Fields(command)...)
+			require.Equal(t, wanted, versionedFields(f.get().Spec), "%s after an %s", command, by)
+		}
 	}
 }
 
@@ -147,7 +172,7 @@ func TestDefaultThatBecomesExplicitReplacesNoRelay(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f := newFixture(t)
-			f.storeWithoutDefaults(asWritten)
+			f.storeWithoutDefaults(metav1.ManagedFieldsOperationUpdate, asWritten)
 			earlier := f.outbox(asWritten)
 			earlier.UID = f.get().UID
 			rendered := must(resources.RenderSettings(earlier))
@@ -166,6 +191,7 @@ func TestDefaultThatBecomesExplicitReplacesNoRelay(t *testing.T) {
 			require.Equal(t, v1alpha1.OrderingNone, f.get().Status.Summary.Ordering)
 			f.kubectl(f.manifest("v1beta1", func(o *v1alpha1.OutboxRelay) {
 				o.Spec.Mapping.Preset, o.Spec.Kafka.Compression, o.Spec.Scaling.MaxReplicas = v1alpha1.PresetRelayfleet, "LZ4", 3
+				o.Spec.Delivery = v1alpha1.DeliveryAtLeastOnce
 			}), "apply", "-f", "-")
 			f.wait("the change", func(o *v1alpha1.OutboxRelay) bool {
 				return o.Generation > 1 && o.Status.ObservedGeneration == o.Generation

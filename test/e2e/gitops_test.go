@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/config/install/crd"
 	"github.com/relayfleet/relayfleet/hack/demo/stack"
 	"github.com/relayfleet/relayfleet/test/kit/kafka/admin"
 	"github.com/relayfleet/relayfleet/test/kit/load"
@@ -21,12 +22,11 @@ import (
 const (
 	// The fleet is in wave 0, so only the ConfigMap of wave 1 makes a sync wait for it.
 	gitFleet = `
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/v1beta1
 kind: OutboxRelay
 metadata: {name: orders, namespace: %[1]s}
 spec:
   %[3]s
-  mapping: {preset: Queue}
   database:
     uriFrom: {secretKeyRef: {name: db, key: uri}}
     tls: {caFrom: {secretKeyRef: {name: db, key: ca.crt}}}
@@ -85,6 +85,7 @@ func TestGitOps(t *testing.T) {
 		require.NoError(t, testStack.Kubectl.Apply(t.Context(), fmt.Sprintf(databaseSecret, name, s.database.PodURL, s.database.CA)))
 		createQueue(t, s.pool, name)
 	}
+	g.storedFleetsMoveToV1beta1()
 	g.wrongTableFailsAndIsCorrected()
 	g.wrongTopicFailsAndRecovers()
 	g.outageIsNoFailure()
@@ -138,9 +139,63 @@ func (g gitOps) await(flux, argo string) {
 	g.t.Logf("after %s:\n  Flux: %s\n  Argo CD: %s", time.Since(started).Round(time.Second), g.fluxShows(), g.argoShows())
 }
 
+func (g gitOps) startSyncing() {
+	require.NoError(g.t, testStack.Kubectl.Apply(g.t.Context(), fmt.Sprintf(kustomization, "flux")+"---"+fmt.Sprintf(application, "argo", g.url, "")))
+}
+
+func (g gitOps) stopSyncing() {
+	kubectlOutput(g.t, "delete", "kustomization/flux", "-n", "flux-system", "--timeout=2m")
+	kubectlOutput(g.t, "delete", "application/argo", "-n", "argocd", "--timeout=2m")
+}
+
+// storedFleetsMoveToV1beta1 lets both tools create a fleet under the CRD of the last release that lacks v1beta1. Then the CRD
+// changes, then only the apiVersion in Git, and then the manifest has the defaults written out.
+func (g gitOps) storedFleetsMoveToV1beta1() {
+	const file = "config/install/crd/outbox.relayfleet.io_outboxrelays.yaml"
+	applyCRD := func(text string) {
+		_, err := testStack.Kubectl.RunWithInput(g.t.Context(), text, "apply", "--server-side", "--force-conflicts", "-f", "-")
+		require.NoError(g.t, err)
+	}
+	commit := func(changes ...string) {
+		manifests := map[string]string{}
+		for _, name := range gitOpsTools {
+			manifests[name] = strings.NewReplacer(changes...).Replace(fmt.Sprintf(gitFleet, name, testStack.PodBrokers[0], "table: in_rows\n  topic: "+name))
+		}
+		g.commit(g.t, manifests)
+	}
+	state := func(kind, path string) (both string) {
+		for _, name := range gitOpsTools {
+			both += kubectlOutput(g.t, "get", kind, "-n", name, "-o", "jsonpath="+path+",")
+		}
+		return both
+	}
+	applyCRD(gitRepository{dir: stack.Root()}.git(g.t, "show", journalCommit+":"+file))
+	commit("v1beta1", "v1alpha1", "  database:", "  provision: {table: {}}\n  database:")
+	g.startSyncing()
+	g.await("^True", "^Healthy Synced Succeeded")
+	templates := state("deployment/orders-relay", "{.spec.template}")
+
+	applyCRD(crd.OutboxRelays)
+	for i, written := range []string{"kafka: {", "mapping: {preset: Relayfleet}\n  kafka: {compression: LZ4, "} {
+		commit("kafka: {", written, "  database:", fmt.Sprintf("  scaling: {maxReplicas: %d}\n  provision: {table: {}}\n  database:", i+2))
+		for _, name := range gitOpsTools {
+			kubectlOutput(g.t, "wait", "outboxrelay/orders", "-n", name, fmt.Sprint("--for=jsonpath={.status.scaling.effective.maxReplicas}=", i+2), "--timeout=3m")
+		}
+		g.await("^True", "^Healthy Synced Succeeded")
+		generations := state("outboxrelay/orders", "{.metadata.generation}")
+		g.throughout(25*time.Second, func() {
+			require.Regexp(g.t, "^Healthy Synced", g.argoShows())
+			require.Equal(g.t, generations, state("outboxrelay/orders", "{.metadata.generation}"), "a tool sees drift")
+		})
+		require.Equal(g.t, strings.Repeat("Relayfleet LZ4 false,", 2), state("outboxrelay/orders", "{.spec.mapping.preset} {.spec.kafka.compression} {.spec.destination.protect}"))
+		require.Equal(g.t, templates, state("deployment/orders-relay", "{.spec.template}"))
+	}
+	g.stopSyncing()
+}
+
 func (g gitOps) wrongTableFailsAndIsCorrected() {
 	g.commitFleets("table: outbx\n  topic: %[1]s", true)
-	require.NoError(g.t, testStack.Kubectl.Apply(g.t.Context(), fmt.Sprintf(kustomization, "flux")+"---"+fmt.Sprintf(application, "argo", g.url, "")))
+	g.startSyncing()
 	g.await(`^False .*OutboxRelay/flux/orders status: 'Failed'`, `^Degraded .*"public.outbx" does not exist`)
 	require.Empty(g.t, kubectlOutput(g.t, "get", "configmap/application", "-n", "argo", "--ignore-not-found"), "a later wave waits for the fleet")
 
@@ -230,6 +285,5 @@ func (g gitOps) removalKeepsFleets() {
 		}
 	}
 	require.NoError(g.t, testStack.Kubectl.Apply(g.t.Context(), install))
-	kubectlOutput(g.t, "delete", "kustomization/flux", "-n", "flux-system", "--timeout=2m")
-	kubectlOutput(g.t, "delete", "application/argo", "-n", "argocd", "--timeout=2m")
+	g.stopSyncing()
 }

@@ -9,6 +9,7 @@ func (s *docsShell) checkInlineCommands() {
 	require.Contains(s.t, s.bash("kubectl -n shop describe outboxrelay orders", ""), "RelaysRunning")
 	require.Contains(s.t, s.bash("kubectl explain outboxrelay.spec", ""), "leaseDurationSeconds")
 
+	s.bash("kubectl replace -f config/samples/orders.yaml", "")
 	s.bash(`kubectl -n shop patch outboxrelay orders --type merge -p '{"spec": {"scaling": {"mode": "Manual"}, "replicas": 1}}'`, "")
 	s.bash("kubectl -n shop scale outboxrelay orders --replicas 2", "")
 	s.await("deployment/orders-relay", "{.status.readyReplicas}=2")

@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -45,7 +46,7 @@ func TestDocsOfProvision(t *testing.T) {
 	app := newShop(t, "app", load.NewQueueTables)
 	sample, err := os.ReadFile(filepath.Join(stack.Root(), "config/samples/provision.yaml"))
 	require.NoError(t, err)
-	s.write("config/samples/provision.yaml", strings.ReplaceAll(string(sample), "shop-kafka-bootstrap:9093", address))
+	s.write("config/samples/provision.yaml", strings.NewReplacer("shop-kafka-bootstrap:9093", address, "replicationFactor: 3", "replicationFactor: 1").Replace(string(sample)))
 	status := func(path string) string {
 		return kubectlOutput(t, "get", "outboxrelay/orders-provisioned", "-n", "shop", "-o", "jsonpath={.status."+path+"}")
 	}
@@ -74,16 +75,23 @@ func TestDocsOfProvision(t *testing.T) {
 	require.NoError(t, err)
 	require.Len(t, partitions, 12)
 	require.Contains(t, s.run("provision/log"), "CREATE TABLE")
+	events := kubectlOutput(t, "events", "-n", "shop")
+	require.Contains(t, events, `created table "public.outbox"`)
+	require.Contains(t, events, `created topic "orders.events" (partitions: 12, replicas: 1)`)
 
-	s.write("owner.yaml", s.code("provision/owner"))
-	s.bash(`{ echo spec:; sed 's/^/  /' owner.yaml; } | kubectl -n shop patch outboxrelay/orders-provisioned --type=merge --patch-file=/dev/stdin`, "")
+	s.mergeIntoSpec("orders-provisioned", s.code("provision/owner"))
 	require.Eventually(t, func() bool {
 		return app.query(t, "SELECT count(*) = 0 FROM pg_stat_activity WHERE usename = 'app' AND application_name LIKE 'relayfleet%'") == "true"
 	}, 3*time.Minute, time.Second, "the relays change to their own role")
 	requirePublishes("orders.events", 2)
 	require.NotContains(t, kubectlOutput(t, "get", "deployment", "-n", "shop", "-o", "yaml"), "orders-db-app")
 
-	patch(`{"spec": {"topic": "orders.next", "provision": {"topic": {"replicationFactor": 3}}}}`)
+	patch(`{"spec": {"table": "public.outbx"}}`)
+	await(`conditions[?(@.type=="Stalled")].message`, `spec.destination.replaces: {table: "public.outbox"}`)
+	require.Equal(t, "false", app.query(t, "to_regclass('outbx') IS NOT NULL"))
+	patch(`{"spec": {"table": "public.outbox", "topic": "orders.next", "provision": {"topic": {"replicationFactor": 3}}}}`)
+	await(`conditions[?(@.type=="Stalled")].message`, `spec.destination.replaces: {topic: "orders.events"}`)
+	s.mergeIntoSpec("orders-provisioned", s.code("destination/new-topic"))
 	await(`conditions[?(@.type=="Stalled")].message`, "no more replicas than there are brokers")
 	require.Contains(t, status(`conditions[?(@.type=="Stalled")].message`), "the previous relays still publish")
 	patch(`{"spec": {"provision": {"topic": {"replicationFactor": 1}}}}`)
@@ -93,7 +101,27 @@ func TestDocsOfProvision(t *testing.T) {
 	require.Eventually(t, func() bool { return app.query(t, "to_regclass('outbox') IS NOT NULL") == "true" }, 3*time.Minute, time.Second)
 	await(`conditions[?(@.type=="Provisioned")].status`, "True")
 	requirePublishes("orders.next", 2)
+
+	// A copy with the first topic never takes the table, until it names the recorded destination.
+	s.bash(`sed 's/name: orders-provisioned/name: copy/' config/samples/provision.yaml | kubectl apply -f -`, "")
+	s.mergeIntoSpec("copy", "{provision: null}")
+	kubectlOutput(t, "wait", "outboxrelay/copy", "-n", "shop", "--timeout=3m", `--for=jsonpath={.status.conditions[?(@.type=="TableOwned")].reason}=DestinationProtected`)
+	await(`conditions[?(@.type=="TableOwned")].message`, `fleet "shop/copy" waits`)
+	patch(`{"spec": {"suspend": true}}`)
+	kubectlOutput(t, "wait", "--for=delete", "pods", "-n", "shop", "-l", "app.kubernetes.io/instance=orders-provisioned,app.kubernetes.io/component=relay", "--timeout=2m")
+	app.exec(t, `INSERT INTO outbox (key, payload) VALUES ('order-8', '{}')`)
+	time.Sleep(45 * time.Second) // A takeover would come after 30 s.
+	require.Equal(t, "1", app.query(t, "SELECT count(*) FROM outbox"))
+	clusterID := app.query(t, "SELECT cluster_id FROM relayfleet.relayfleet_destination")
+	s.mergeIntoSpec("copy", strings.NewReplacer("MkU3OEVBNTcwNTJENDM2Qk", strconv.Quote(clusterID), "orders.events", "orders.next").Replace(s.code("destination/take-over")))
+	require.Eventually(t, func() bool { n, _ := broker.Admin().Records("orders.events"); return n == 3 }, 2*time.Minute, time.Second)
 	require.Empty(t, secrecy.Found(visibleOutput(t, "shop")+s.run("provision/log"), password(t, app.database.PodURL), password(t, relayURL), brokerPassword))
+}
+
+// mergeIntoSpec changes a fleet of the namespace shop.
+func (s *docsShell) mergeIntoSpec(fleet, fields string) {
+	s.t.Helper()
+	s.bash(`{ echo spec:; sed 's/^/  /'; } | kubectl -n shop patch outboxrelay/`+fleet+` --type=merge --patch-file=/dev/stdin`, fields)
 }
 
 const brokerPassword = "the-password-of-the-kafka-user"

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -29,20 +30,21 @@ func TestUpgradeFromFirstVersion(t *testing.T) {
 	first := buildVersion(t, firstCommit, firstImage, "build -o bin/relayfleet .; touch bin/relayfleet-manager")
 	t.Run("manifest", func(t *testing.T) {
 		u := installFirstVersion(t, first, "manifest")
-		u.expectOneRoll(releasedImage(t), "upgrade/manifest")
+		u.expectOneRoll(releasedImage(t), "upgrade/stop", "upgrade/manifest")
 		u.checkReplays()
+		u.moveToV1beta1("Relayfleet")
 		u.expectNoRoll("upgrade/manifest")
 		queue, finishQueue := u.startQueueFleet()
 		u.expectOneRoll(firstImage, "upgrade/back")
 		u.checkQueueFleetIsLeftAlone(queue)
 		finishQueue()
-		u.expectOneRoll(releasedImage(t), "upgrade/manifest")
+		u.expectOneRoll(releasedImage(t), "upgrade/stop", "upgrade/manifest")
 		u.expectNoRoll("helm/adopt")
 		u.finish()
 	})
 	t.Run("chart", func(t *testing.T) {
 		u := installFirstVersion(t, first, "chart")
-		u.expectOneRoll(releasedImage(t), "helm/adopt")
+		u.expectOneRoll(releasedImage(t), "upgrade/stop", "helm/adopt")
 		u.checkReplays()
 		u.expectNoRoll("upgrade/helm")
 		u.expectOneRoll(firstImage, "remove/helm", "upgrade/back")
@@ -70,6 +72,8 @@ type upgradeRun struct {
 	logs      *stack.Logs
 	// shops are by the name of their fleet. These fleets must publish all the time.
 	shops map[string]*shop
+	// manifests are those of v1alpha1 from which the fleets were made, by name.
+	manifests map[string]string
 	// finishers end the loads and the watch of the statuses, with their verdicts.
 	finishers []func()
 	// replays is what the first version left of its replays.
@@ -84,7 +88,7 @@ var firstFleets = map[string]string{"plain": "", "pinned": "image: " + firstImag
 // installVersion installs the operator from the folder of buildVersion.
 func installVersion(t *testing.T, source, image, namespace string) *upgradeRun {
 	t.Helper()
-	u := &upgradeRun{docsShell: newReleaseShell(t), namespace: namespace, shops: map[string]*shop{}}
+	u := &upgradeRun{docsShell: newReleaseShell(t), namespace: namespace, shops: map[string]*shop{}, manifests: map[string]string{}}
 	manifests, err := testStack.Kubectl.Manifests(t.Context(), filepath.Join(source, "config", "install"), image)
 	require.NoError(t, err)
 	u.write("previous.yaml", manifests)
@@ -120,7 +124,7 @@ func installFirstVersion(t *testing.T, first, namespace string) *upgradeRun {
 func (u *upgradeRun) startFleet(name string, s *shop, spec string) (finish func()) {
 	u.t.Helper()
 	s.checker.Faults.Listen(name, u.logs.Of(name))
-	require.NoError(u.t, testStack.Kubectl.Apply(u.t.Context(), fmt.Sprintf(`
+	u.manifests[name] = fmt.Sprintf(`
 apiVersion: v1
 kind: Secret
 metadata: {name: %[2]s, namespace: %[1]s}
@@ -139,7 +143,8 @@ spec:
   scaling: {minReplicas: 2, maxReplicas: 2}
   pod: {resources: {requests: {cpu: 10m, memory: 32Mi}}}
   %[7]s
-`, u.namespace, name, testStack.Database().PodURL(s.name, s.relayRole()), s.database.CA, s.name, testStack.PodBrokers[0], spec)))
+`, u.namespace, name, testStack.Database().PodURL(s.name, s.relayRole()), s.database.CA, s.name, testStack.PodBrokers[0], spec)
+	require.NoError(u.t, testStack.Kubectl.Apply(u.t.Context(), u.manifests[name]))
 	return s.startLoad(u.t)
 }
 
@@ -158,8 +163,8 @@ func (u *upgradeRun) awaitFleets(image string) {
 	}
 	for name, s := range u.shops {
 		wanted := image
-		if name == "pinned" {
-			wanted = firstImage
+		if _, pinned, isPinned := strings.Cut(u.manifests[name], "image: "); isPinned {
+			wanted = strings.Fields(pinned)[0]
 		}
 		u.awaitFleet(name, "runs "+wanted, func(f *observedFleet) bool { return f.isSettled() && f.Status.Image == wanted })
 		s.awaitPublishing(u.t)
@@ -205,12 +210,17 @@ func (u *upgradeRun) expectOneRoll(image string, blocks ...string) {
 func (u *upgradeRun) expectNoRoll(block string) {
 	u.t.Helper()
 	u.t.Log(block)
+	u.expectNoRollBy(func() { u.run(block) })
+}
+
+func (u *upgradeRun) expectNoRollBy(change func()) {
+	u.t.Helper()
 	relays := func() string {
 		return u.kubectl("get", "replicasets,pods", "-l", "app.kubernetes.io/component=relay", "-o",
 			"jsonpath={range .items[*]}{.metadata.name} {.status.containerStatuses[0].restartCount} {end}")
 	}
 	before := relays()
-	u.run(block)
+	change()
 	u.awaitFleets(releasedImage(u.t))
 	time.Sleep(upgradeQueueRetry)
 	require.Equal(u.t, before, relays())

@@ -45,7 +45,7 @@ func TestUpgradeFromQueueVersion(t *testing.T) {
 	for _, s := range shops {
 		require.NoError(t, load.NewProducer(s.checker.Tables, load.Plan{}).Commit(t.Context(), eventsOfKeys("halted", haltedKeys)...))
 	}
-	u.expectOneRoll(releasedImage(t), "upgrade/manifest")
+	u.expectOneRoll(releasedImage(t), "upgrade/stop", "upgrade/manifest")
 	const waiting = "SELECT count(*) FROM outbox WHERE key LIKE 'waiting-%'"
 	require.Equal(t, fmt.Sprint(50*eventsPerKey), paused.query(t, waiting), "the previous relays have left these rows")
 	u.resume("paused")
@@ -58,6 +58,7 @@ func TestUpgradeFromQueueVersion(t *testing.T) {
 		u.replayAll(name)
 		s.awaitResult(t, haltedReceipts, fmt.Sprint(haltedKeys*2*eventsPerKey))
 	}
+	u.moveToV1beta1("Queue")
 	u.finish() // It checks that no event is lost, and the order of each key.
 }
 

@@ -126,6 +126,7 @@ func (s site) settings(fleet string) settings.Settings {
 		Fleet:                settings.Fleet{Namespace: "shop", Name: fleet, UID: "uid-of-" + fleet},
 		Table:                settings.Table{Schema: "public", Name: "outbox"},
 		Topic:                fleet,
+		Destination:          settings.Destination{Protect: new(true)},
 		Mapping:              settings.Mapping{Preset: s.mode.preset},
 		Delivery:             s.mode.delivery,
 		Ordering:             settings.Ordering{Mode: settings.OrderKey},

@@ -10,12 +10,14 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/relayfleet/relayfleet/api/v1alpha1"
+	"github.com/relayfleet/relayfleet/api/v1beta1"
 	"github.com/relayfleet/relayfleet/controllers/decoding"
 )
 
@@ -72,8 +74,10 @@ func New(config *rest.Config) (c *Cluster, err error) {
 		return nil, err
 	}
 	for kind, resource := range map[string]string{"OutboxRelay": "outboxrelays", "OutboxReplay": "outboxreplays"} {
-		version := v1alpha1.GroupVersion
-		mapper.AddSpecific(version.WithKind(kind), version.WithResource(resource), version.WithResource(resource[:len(resource)-1]), meta.RESTScopeNamespace)
+		// Only a manifest that is checked can have v1beta1.
+		for _, version := range []schema.GroupVersion{v1alpha1.GroupVersion, v1beta1.SchemeGroupVersion} {
+			mapper.AddSpecific(version.WithKind(kind), version.WithResource(resource), version.WithResource(resource[:len(resource)-1]), meta.RESTScopeNamespace)
+		}
 	}
 	tolerant := rest.CopyConfig(c.Config)
 	tolerant.Wrap(decoding.Transport)

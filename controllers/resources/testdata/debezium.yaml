@@ -98,7 +98,7 @@ spec:
         app.kubernetes.io/name: relayfleet
         app.kubernetes.io/part-of: relayfleet
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
-        outbox.relayfleet.io/revision: 57a07c50f8
+        outbox.relayfleet.io/revision: 7d85b233ed
     spec:
       automountServiceAccountToken: false
       containers:
@@ -117,6 +117,8 @@ spec:
             fieldRef:
               apiVersion: v1
               fieldPath: metadata.uid
+        - name: RELAYFLEET_DESTINATION
+          value: '{"protect":true}'
         - name: GOMEMLIMIT
           value: "483183810"
         image: registry.example.com/relayfleet:v1
@@ -176,7 +178,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 57a07c50f8
+            outbox.relayfleet.io/revision: 7d85b233ed
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -185,7 +187,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 57a07c50f8
+            outbox.relayfleet.io/revision: 7d85b233ed
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway

@@ -37,6 +37,7 @@ data:
         usernameFile: /etc/relayfleet/kafka/username
       bootstrapServers:
       - kafka-bootstrap:9093
+      compression: None
       tls:
         caFile: /etc/relayfleet/kafka/ca.crt
     mapping:
@@ -45,6 +46,7 @@ data:
       headers:
       - name: source
         value: payments
+      preset: Relayfleet
     priority:
       enabled: true
       oldestPercent: 25
@@ -79,7 +81,7 @@ metadata:
     app.kubernetes.io/managed-by: relayfleet-controller
     app.kubernetes.io/name: relayfleet
     app.kubernetes.io/part-of: relayfleet
-  name: orders-relay-444bdbf94d
+  name: orders-relay-8516a96492
   namespace: shop
   ownerReferences:
   - apiVersion: outbox.relayfleet.io/v1alpha1
@@ -129,7 +131,7 @@ spec:
         app.kubernetes.io/name: relayfleet
         app.kubernetes.io/part-of: relayfleet
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
-        outbox.relayfleet.io/revision: "3975958033"
+        outbox.relayfleet.io/revision: 30cd028214
     spec:
       automountServiceAccountToken: false
       containers:
@@ -148,6 +150,8 @@ spec:
             fieldRef:
               apiVersion: v1
               fieldPath: metadata.uid
+        - name: RELAYFLEET_DESTINATION
+          value: '{"protect":true,"replaces":{"topicFrom":{"template":"alarm.{kind}"}}}'
         - name: GOMEMLIMIT
           value: "483183810"
         image: registry.example.com/relayfleet:v1
@@ -216,7 +220,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: "3975958033"
+            outbox.relayfleet.io/revision: 30cd028214
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -225,13 +229,13 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: "3975958033"
+            outbox.relayfleet.io/revision: 30cd028214
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
-          name: orders-relay-444bdbf94d
+          name: orders-relay-8516a96492
         name: settings
       - name: database
         projected:

@@ -208,7 +208,7 @@ spec:
         app.kubernetes.io/part-of: relayfleet
         example.com/team: payments
         outbox.relayfleet.io/resource-uid: 6f1c2f0e-0000-4000-8000-000000000001
-        outbox.relayfleet.io/revision: 3c918dde7e
+        outbox.relayfleet.io/revision: 5dbe162249
     spec:
       automountServiceAccountToken: false
       containers:
@@ -228,6 +228,8 @@ spec:
             fieldRef:
               apiVersion: v1
               fieldPath: metadata.uid
+        - name: RELAYFLEET_DESTINATION
+          value: '{"protect":false,"replaces":{"clusterID":"MkU3OEVBNTcwNTJENDM2Qk","topic":"payments","topicFrom":{"column":"topic"},"table":"Payments.Events"}}'
         - name: GOMEMLIMIT
           value: "966367620"
         - name: GOMAXPROCS
@@ -308,7 +310,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 3c918dde7e
+            outbox.relayfleet.io/revision: 5dbe162249
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
@@ -317,7 +319,7 @@ spec:
             app.kubernetes.io/component: relay
             app.kubernetes.io/instance: orders
             app.kubernetes.io/name: relayfleet
-            outbox.relayfleet.io/revision: 3c918dde7e
+            outbox.relayfleet.io/revision: 5dbe162249
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway

@@ -235,6 +235,8 @@ spec:
             fieldRef:
               apiVersion: v1
               fieldPath: metadata.uid
+        - name: RELAYFLEET_DESTINATION
+          value: '{"protect":false,"replaces":{"clusterID":"MkU3OEVBNTcwNTJENDM2Qk","topic":"payments","topicFrom":{"column":"topic"},"table":"Payments.Events"}}'
         - name: GOMEMLIMIT
           value: "966367620"
         - name: GOMAXPROCS

@@ -1,0 +1,24 @@
+package main
+
+import "github.com/relayfleet/relayfleet/hack/mutations/overlay"
+
+const destination = "relay/outbox/destination"
+
+// destinationMutations let a table change its destination by accident.
+var destinationMutations = []mutation{
+	{
+		"a destination without its cluster",
+		overlay.Change{File: destination + "/record.go", Old: `found.ClusterID == own.ClusterID && `},
+		test{destination, "TestJudge"},
+	},
+	{
+		"a resource that is known by its name",
+		overlay.Change{File: destination + "/record.go", Old: `return r.FleetUID == other.FleetUID`, New: `return r.FleetName == other.FleetName`},
+		test{destination, "TestJudge"},
+	},
+	{
+		"a refused relay that takes a table without an owner",
+		overlay.Change{File: "relay/outbox/ownership/ownership.go", Old: `(taken == nil || `, New: `taken != nil && (`},
+		test{"relay/outbox/ownership", "TestRelayThatIsNotAdmittedLeavesTheTableFree"},
+	},
+}
