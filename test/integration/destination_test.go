@@ -47,8 +47,8 @@ func (f *fleet) applySchema() {
 	require.NoError(f.t, err, output)
 }
 
-// drain publishes one event.
-func (f *fleet) drain(flags ...string) (output string, err error) {
+// publishOne commits an event, and runs a relay until the table is drained.
+func (f *fleet) publishOne(flags ...string) (output string, err error) {
 	f.t.Helper()
 	f.exec(`INSERT INTO ` + f.settings.Table.Name + ` (key, payload) VALUES ('k', '{}')`)
 	return f.runCommand(append([]string{"relay", "--drain", "--listen=", "--metrics-listen="}, flags...)...)
@@ -56,7 +56,7 @@ func (f *fleet) drain(flags ...string) (output string, err error) {
 
 func (f *fleet) requireDrains(flags ...string) {
 	f.t.Helper()
-	output, err := f.drain(flags...)
+	output, err := f.publishOne(flags...)
 	require.NoError(f.t, err, output)
 }
 
@@ -132,7 +132,7 @@ func TestTableChangesItsDestinationOnlyOnPurpose(t *testing.T) {
 	// The database is a copy, whose record names another cluster. The advice of the refusal is all that the user needs.
 	f.exec("UPDATE relayfleet_destination SET cluster_id = 'production'")
 	f.settings.Fleet.UID, f.settings.Destination.Protect = "staging", new(true)
-	output, err := f.drain()
+	output, err := f.publishOne()
 	require.Error(t, err)
 	require.EqualValues(t, 1, f.count("true"))
 	advice := regexp.MustCompile(`write destination\.replaces: (\{clusterID: "production".*\})`).FindStringSubmatch(output)
