@@ -29,8 +29,10 @@ type Destination struct {
 func (d Destination) TakeOverAdvice(path string) string {
 	var fields []string
 	for _, field := range []struct{ format, value string }{
-		{"clusterID: %q", d.ClusterID}, {"topic: %q", d.Topic},
-		{"topicFrom: {column: %q}", d.TopicColumn}, {"topicFrom: {template: %q}", d.TopicTemplate},
+		{"clusterID: %q", d.ClusterID},
+		{"topic: %q", d.Topic},
+		{"topicFrom: {column: %q}", d.TopicColumn},
+		{"topicFrom: {template: %q}", d.TopicTemplate},
 	} {
 		if field.value != "" {
 			fields = append(fields, fmt.Sprintf(field.format, field.value))

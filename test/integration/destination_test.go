@@ -48,15 +48,15 @@ func (f *fleet) applySchema() {
 }
 
 // publishOne commits an event, and runs a relay until the table is drained.
-func (f *fleet) publishOne(flags ...string) (output string, err error) {
+func (f *fleet) publishOne() (output string, err error) {
 	f.t.Helper()
 	f.exec(`INSERT INTO ` + f.settings.Table.Name + ` (key, payload) VALUES ('k', '{}')`)
-	return f.runCommand(append([]string{"relay", "--drain", "--listen=", "--metrics-listen="}, flags...)...)
+	return f.runCommand("relay", "--drain", "--listen=", "--metrics-listen=")
 }
 
-func (f *fleet) requireDrains(flags ...string) {
+func (f *fleet) requireDrains() {
 	f.t.Helper()
-	output, err := f.publishOne(flags...)
+	output, err := f.publishOne()
 	require.NoError(f.t, err, output)
 }
 
