@@ -141,6 +141,7 @@ var Catalog = []Condition{
 			reasonOf(problem.Ownership.Row(problem.TableOwnedBy), "False"),
 			reasonOf(problem.Ownership.Row(problem.DestinationProtected), "False"),
 			reasonOf(problem.Ownership.Row(problem.TableNotOwned), "Unknown"),
+			{ReasonDestinationUnprotected, "Unknown", "The same warning behind a pooler in transaction mode.", "Run `relayfleet schema apply` with `--role`."},
 			{ReasonNotProven, "Unknown", "`database.pooling` is Transaction, so no session can hold the lock.", "Make sure that no other fleet uses the table."},
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [DatabaseReachable](#databasereachable)."},
 		},

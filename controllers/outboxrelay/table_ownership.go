@@ -92,10 +92,12 @@ func (s *relayScope) setTableOwned(status *v1alpha1.OutboxRelayStatus) {
 		s.set(status, v1alpha1.ConditionTableOwned, value, reason, message)
 	}
 	spec, seen := &s.relay.Spec, s.observation.Ownership(problem.OK)
-	table := "table " + remedies.TableName(spec)
+	table, isUnprotected := "table "+remedies.TableName(spec), spec.Destination.IsProtected() && !s.isProtectionInEffect()
 	switch h := s.ownershipHealth(); {
 	case h.code == problem.TableOwnedBy || h.code == problem.DestinationProtected:
 		set(metav1.ConditionFalse, string(h.code), ownershipMessage(spec, h))
+	case spec.Database.Pooling == v1alpha1.PoolingTransaction && isUnprotected:
+		set(metav1.ConditionUnknown, conditions.ReasonDestinationUnprotected, "the destination of "+table+" is not protected: "+s.protectionAdvice())
 	case spec.Database.Pooling == v1alpha1.PoolingTransaction:
 		set(metav1.ConditionUnknown, conditions.ReasonNotProven, "behind a pooler in transaction mode no relay can lock "+table+
 			" for its fleet: make sure yourself that no other one works on it")
@@ -106,7 +108,7 @@ func (s *relayScope) setTableOwned(status *v1alpha1.OutboxRelayStatus) {
 	case seen.OtherFleet != nil:
 		set(metav1.ConditionTrue, conditions.ReasonRivalWaiting, report.DescribeFleet(*seen.OtherFleet)+" waits for "+table+
 			": delete or suspend that fleet, or correct its table"+s.takeoverNote())
-	case spec.Destination.IsProtected() && !s.isProtectionInEffect():
+	case isUnprotected:
 		set(metav1.ConditionTrue, conditions.ReasonDestinationUnprotected, "no other fleet works on "+table+", but its destination is not protected: "+s.protectionAdvice())
 	default:
 		set(metav1.ConditionTrue, conditions.ReasonOwned, "no other fleet works on "+table)

@@ -242,7 +242,11 @@ func (p *planner) planDestinations() {
 		return
 	}
 	p.Statements = append(p.Statements, ddl.CreateOwnTable(table.OwnTable)...)
-	if role != "" && role != p.facts.Server.Role {
+	switch {
+	case role == "" || role == p.facts.Server.Role:
+	case table.Exists && (!table.MayAlter || !table.MayUseSchema):
+		p.note("only its owner can grant " + table.SQL() + ", which a fleet needs to protect its destination")
+	default:
 		p.Statements = append(p.Statements, ddl.GrantOwnTable(p.facts.Table, table.Table, role))
 	}
 }

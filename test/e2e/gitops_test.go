@@ -155,6 +155,8 @@ func (g gitOps) storedFleetsMoveToV1beta1() {
 	applyCRD := func(text string) {
 		_, err := testStack.Kubectl.RunWithInput(g.t.Context(), text, "apply", "--server-side", "--force-conflicts", "-f", "-")
 		require.NoError(g.t, err)
+		time.Sleep(2 * time.Second) // The API server updates its discovery a moment later.
+		kubectlOutput(g.t, "api-resources")
 	}
 	commit := func(changes ...string) {
 		manifests := map[string]string{}

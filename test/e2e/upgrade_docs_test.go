@@ -35,7 +35,7 @@ func TestUpgradeFromFirstVersion(t *testing.T) {
 		u.moveToV1beta1("Relayfleet")
 		u.expectNoRoll("upgrade/manifest")
 		queue, finishQueue := u.startQueueFleet()
-		u.expectOneRoll(firstImage, "upgrade/back")
+		u.expectOneRoll(firstImage, "upgrade/back", "upgrade/discovery")
 		u.checkQueueFleetIsLeftAlone(queue)
 		finishQueue()
 		u.expectOneRoll(releasedImage(t), "upgrade/stop", "upgrade/manifest")
@@ -47,7 +47,7 @@ func TestUpgradeFromFirstVersion(t *testing.T) {
 		u.expectOneRoll(releasedImage(t), "upgrade/stop", "helm/adopt")
 		u.checkReplays()
 		u.expectNoRoll("upgrade/helm")
-		u.expectOneRoll(firstImage, "remove/helm", "upgrade/back")
+		u.expectOneRoll(firstImage, "remove/helm", "upgrade/back", "upgrade/discovery")
 		u.finish()
 	})
 }
@@ -92,7 +92,7 @@ func installVersion(t *testing.T, source, image, namespace string) *upgradeRun {
 	manifests, err := testStack.Kubectl.Manifests(t.Context(), filepath.Join(source, "config", "install"), image)
 	require.NoError(t, err)
 	u.write("previous.yaml", manifests)
-	u.bash("kubectl apply --server-side -f previous.yaml; kubectl wait --for=condition=Established crds --all", "")
+	u.bash("kubectl apply --server-side -f previous.yaml; kubectl wait --for=condition=Established crds --all; kubectl api-resources", "")
 	u.bash("kubectl delete --ignore-not-found namespace "+namespace+"; kubectl create namespace "+namespace, "")
 	t.Cleanup(func() { // The next operator must not find this run's fleets, or objects that Helm owns.
 		_, err := u.command("kubectl delete --ignore-not-found namespace " + namespace + "; kubectl delete --ignore-not-found -k config/install").Output()

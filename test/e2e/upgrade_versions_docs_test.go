@@ -42,7 +42,7 @@ func TestUpgradeFromJournalVersion(t *testing.T) {
 	require.Contains(t, u.kubectl("get", "outboxrelay/pinned", "-o", `jsonpath={.status.conditions[?(@.type=="TableOwned")].message}`), "image is too old")
 
 	// The objects have managed fields of a version that the previous CRD lacks.
-	u.run("upgrade/back")
+	u.run("upgrade/back", "upgrade/discovery")
 	u.awaitFleets(journalImage)
 	for _, manifest := range u.manifests {
 		u.bash("kubectl apply --server-side -f -", manifest)

@@ -187,6 +187,8 @@ func TestFleetThatHasPublishedCreatesNoNewName(t *testing.T) {
 		require.Contains(t, output, `: "`+previous+`"`)
 	}
 	newTopic := report.ProvisionResult{Created: report.Created{Topic: true, Partitions: 2, Replicas: 1}}
+	f.applySchema() // The record is beside the outbox, and not in the relays' own schema.
+	f.exec("DROP TABLE relayfleet_replay")
 	require.Equal(t, report.Created{Additions: true}, provision().Created)
 	require.Zero(t, provision())
 	output, err := f.runCommand("relay", "--drain", "--listen=", "--metrics-listen=")
@@ -211,7 +213,45 @@ func TestFleetThatHasPublishedCreatesNoNewName(t *testing.T) {
 	f.settings.Topic, f.settings.Table.Name = f.name+"-second", "outbx"
 	requireRefused(report.StepTable, "public.outbox")
 	require.True(t, f.becomesTrue("SELECT to_regclass('outbx') IS NULL", 0))
-	f.settings.Destination.Replaces.Table = "outbox"
+	f.settings.Table = settings.Table{Schema: "pubilc", Name: "outbox"}
+	requireRefused(report.StepTable, "public.outbox")
+	f.settings.Table, f.settings.Destination.Replaces.Table = settings.Table{Schema: "public", Name: "outbx"}, "outbox"
 	require.Equal(t, report.Created{Table: true}, provision().Created)
 	f.requireDrains()
+}
+
+func TestFleetThatTurnsProtectionOnHasAlreadyPublished(t *testing.T) {
+	t.Parallel()
+	f := newProtectedFleet(t)
+	f.applySchema()
+	f.settings.Destination.Protect = nil
+	f.requireDrains()
+	require.True(t, f.becomesTrue("SELECT n_tup_del > 0 FROM pg_stat_user_tables WHERE relname = 'outbox'", soon))
+	f.settings.Destination.Protect = new(true)
+	f.start().awaitRunning()
+	require.True(t, f.becomesTrue("SELECT has_published FROM relayfleet_destination", 0))
+}
+
+// The role of the copy was granted the outbox by hand. The role of the second outbox may create nothing.
+func TestRolesOfOtherOutboxesObeyARecordInTheOwnSchema(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t)
+	f.write("owner-uri", f.server.URL(f.name, "postgres"))
+	f.settings.Destination.Protect = new(true)
+	output, err := f.runCommand("schema", "apply", "--own-schema", "--uri-file", filepath.Join(f.dir, "owner-uri"), "--role", f.role)
+	require.NoError(t, err, output)
+	f.requireDrains()
+
+	other := f.role + "_other"
+	require.NoError(t, f.server.CreateRole(t.Context(), other))
+	f.exec("GRANT CONNECT ON DATABASE " + f.name + " TO " + other + "; " + f.tables.Grants(other))
+	f.write("other-uri", f.server.URL(f.name, other))
+	f.settings.Database.URIFile, f.settings.Fleet.UID, f.settings.Topic = filepath.Join(f.dir, "other-uri"), "copy", "elsewhere"
+	f.settings.Destination.Protect = nil
+	f.start().awaitTable(problem.DestinationProtected)
+
+	f.exec("ALTER TABLE outbox OWNER TO " + other)
+	output, err = f.runCommand("schema", "apply", "--uri-file", f.settings.Database.URIFile, "--role", f.role)
+	require.NoError(t, err, output)
+	require.Contains(t, output, "only its owner can grant")
 }

@@ -72,7 +72,7 @@ func (g *Guard) Admit(ctx context.Context, related []outbox.Table) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.related, g.confirmedAt = related, time.Time{}
-	found, err := g.read(ctx, related)
+	found, err := g.read(ctx, related, nearOutbox)
 	if err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func (g *Guard) Confirm(ctx context.Context) error {
 	if !knowsCluster || wanted == g.confirmed && time.Since(g.confirmedAt) < ConfirmEvery {
 		return nil
 	}
-	found, err := g.read(ctx, g.related)
+	found, err := g.read(ctx, g.related, nearOutbox)
 	if err != nil {
 		return err
 	}
@@ -188,8 +188,8 @@ type UnnamedError struct {
 }
 
 func (e *UnnamedError) Error() string {
-	return fmt.Sprintf("the fleet has published with %[1]s %[2]q, so it creates no %[1]s of another name: correct the %[1]s, or write destination.replaces.%[1]s: %[2]q",
-		e.Key, e.Previous)
+	return fmt.Sprintf("the fleet has published with %[1]s %[2]q, so it creates no %[1]s of another name: correct the %[1]s, or write destination.replaces.%[1]s: %[2]q"+
+		"; a further fleet needs a fleet.name of its own", e.Key, e.Previous)
 }
 
 // CreationLimits sends nothing for a fleet that is not protected, which has none.
@@ -197,7 +197,7 @@ func (g *Guard) CreationLimits(ctx context.Context) (limits Limits, err error) {
 	if !g.options.IsProtected() {
 		return limits, nil
 	}
-	found, err := g.read(ctx, []outbox.Table{g.own.outbox()})
+	found, err := g.read(ctx, []outbox.Table{g.own.outbox()}, everywhere)
 	if err != nil {
 		return limits, err
 	}

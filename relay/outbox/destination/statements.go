@@ -37,14 +37,19 @@ func (s stored) of(tables []outbox.Table) []record {
 	return slices.DeleteFunc(slices.Clone(s.records), func(r record) bool { return !slices.Contains(tables, r.outbox()) })
 }
 
+// search says in which schemas read looks; destination_find.sql has the rules.
+type search bool
+
+const nearOutbox, everywhere search = false, true
+
 // read returns at least the records of the tables and those of the fleet.
-func (g *Guard) read(ctx context.Context, tables []outbox.Table) (found stored, err error) {
+func (g *Guard) read(ctx context.Context, tables []outbox.Table, where search) (found stored, err error) {
 	type place struct {
 		Schema   string
 		MayWrite bool
 	}
 	places, err := postgres.QueryRows[place](ctx, g.db, templates.Render("destination_find", nil), pgx.StrictNamedArgs{
-		"name": sqlstore.DestinationTableName, "outbox_schema": g.own.OutboxSchema, "own_schema": outbox.OwnSchema,
+		"name": sqlstore.DestinationTableName, "outbox_schema": g.own.OutboxSchema, "own_schema": outbox.OwnSchema, "everywhere": where == everywhere,
 	})
 	if err != nil {
 		return found, fmt.Errorf("look for the table of destinations: %w", err)
@@ -74,7 +79,7 @@ func (g *Guard) write(ctx context.Context, r, previous record) error {
 	written, err := postgres.QueryRows[struct{ Written bool }](ctx, g.db, templates.Render("destination_write", tableIn(r.StoredIn)), pgx.StrictNamedArgs{
 		"outbox_schema": r.OutboxSchema, "outbox_table": r.OutboxTable, "fleet_uid": r.FleetUID, "fleet_name": r.FleetName, "cluster_id": r.ClusterID,
 		"topic": r.Topic, "topic_from_column": r.TopicFromColumn, "topic_from_template": r.TopicFromTemplate, "has_published": r.HasPublished,
-		"previous_uid": previous.FleetUID, "previous_name": previous.FleetName,
+		"outbox": r.outbox().SQL(), "previous_uid": previous.FleetUID, "previous_name": previous.FleetName,
 	})
 	if err == nil && len(written) == 0 {
 		return errChanged

@@ -13,3 +13,6 @@ CREATE TABLE IF NOT EXISTS {{.Table}} (
     PRIMARY KEY (outbox_schema, outbox_table)
 );
 GRANT SELECT ON TABLE {{.Table}} TO PUBLIC;  -- so that relays of every role can obey it
+{{- if .OwnSchema}}
+GRANT USAGE ON SCHEMA {{.OwnSchema}} TO PUBLIC;
+{{- end}}

@@ -198,7 +198,11 @@ const createOwnSchema = `CREATE SCHEMA IF NOT EXISTS "` + outbox.OwnSchema + "\"
 
 // OwnTable creates the own table that has this name.
 func OwnTable(table outbox.Table) string {
-	return renderFile(strings.TrimPrefix(table.Name, "relayfleet_")+".sql", facts.Fragments{"Table": table.SQL()})
+	values := facts.Fragments{"Table": table.SQL(), "OwnSchema": ""}
+	if table.Schema == outbox.OwnSchema {
+		values["OwnSchema"] = quoted(table.Schema)
+	}
+	return renderFile(strings.TrimPrefix(table.Name, "relayfleet_")+".sql", values)
 }
 
 // WakeTrigger creates the trigger, or replaces that of an earlier version. It needs no function of ours, which

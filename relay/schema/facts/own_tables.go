@@ -181,8 +181,11 @@ type Destinations struct {
 func ReadDestinations(ctx context.Context, db *Session, f Facts) (Facts, error) {
 	beside := outbox.Table{Schema: f.Table.Schema, Name: sqlstore.DestinationTableName}
 	table, err := readOwnTable(ctx, db, beside)
-	if err == nil && !table.Exists {
-		table, err = findOwnTable(ctx, db, f, outbox.Table{Schema: outbox.OwnSchema, Name: beside.Name})
+	if err == nil && !table.IsUsable() {
+		var shared OwnTable
+		if shared, err = findOwnTable(ctx, db, f, outbox.Table{Schema: outbox.OwnSchema, Name: beside.Name}); !table.Exists || shared.IsUsable() {
+			table = shared
+		}
 	}
 	if err == nil {
 		table, _, err = placeOwnTable(ctx, db, f, table)
