@@ -88,7 +88,7 @@ func TestDroppedObjectsNameTheLikelyCause(t *testing.T) {
 	require.Empty(t, checkAll(t, relay).Findings)
 	require.Equal(t, "relayfleet public relayfleet", database.Query[string](t, d.Owner, ownSchemas))
 
-	database.Exec(t, d.Owner, "REVOKE USAGE ON SCHEMA relayfleet FROM "+d.Role)
+	database.Exec(t, d.Owner, "REVOKE USAGE ON SCHEMA relayfleet FROM PUBLIC, "+d.Role)
 	requireProblem(t, relay.Check(t.Context()), problem.PermissionDenied, "crashes")
 	require.Empty(t, runPrintedFixes(t, d, byShard))
 }
@@ -103,7 +103,7 @@ func TestMissingUsageOnOwnSchemaIsNamed(t *testing.T) {
 	t.Parallel()
 	d, use := newWithoutTable(t)
 	requireApplied(t, ownerChecker(t, d, use), schema.Changes{Role: d.Role, OwnSchema: true})
-	database.Exec(t, d.Owner, "REVOKE USAGE ON SCHEMA relayfleet FROM "+d.Role)
+	database.Exec(t, d.Owner, "REVOKE USAGE ON SCHEMA relayfleet FROM PUBLIC, "+d.Role)
 	const cause = `without USAGE on schema "relayfleet" the role may not use table "relayfleet"."relayfleet_crashes"`
 	checker := relayRoleChecker(t, d, use)
 	require.ErrorContains(t, checker.Check(t.Context()), cause)

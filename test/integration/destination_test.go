@@ -50,7 +50,7 @@ func (f *fleet) applySchema() {
 // publishOne commits an event, and runs a relay until the table is drained.
 func (f *fleet) publishOne() (output string, err error) {
 	f.t.Helper()
-	f.exec(`INSERT INTO ` + f.settings.Table.Name + ` (key, payload) VALUES ('k', '{}')`)
+	f.exec(`INSERT INTO ` + f.settings.Table.Name + ` (event_id, key, payload) VALUES (gen_random_uuid(), 'k', '{}')`)
 	return f.runCommand("relay", "--drain", "--listen=", "--metrics-listen=")
 }
 
