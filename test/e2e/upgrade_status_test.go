@@ -31,7 +31,8 @@ type observedFleet struct {
 
 func readFleets(ctx context.Context, namespace string) (map[string]*observedFleet, error) {
 	var relays v1alpha1.OutboxRelayList
-	if err := testStack.Kubectl.Get(ctx, &relays, "outboxrelays", "-n", namespace); err != nil {
+	// The version is named, because kubectl remembers a preferred version that an older CRD does not serve.
+	if err := testStack.Kubectl.Get(ctx, &relays, "outboxrelays.v1alpha1.outbox.relayfleet.io", "-n", namespace); err != nil {
 		return nil, err
 	}
 	var pods corev1.PodList
