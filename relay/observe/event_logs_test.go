@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -15,8 +16,26 @@ import (
 	"github.com/relayfleet/relayfleet/relay/pipeline"
 )
 
-func newEventLog() (*bytes.Buffer, pipeline.Observer) {
-	var text bytes.Buffer
+// logText is written by timers too.
+type logText struct {
+	mu   sync.Mutex
+	text bytes.Buffer
+}
+
+func (l *logText) Write(line []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.Write(line)
+}
+
+func (l *logText) String() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.String()
+}
+
+func newEventLog() (*logText, pipeline.Observer) {
+	var text logText
 	return &text, Logs(slog.New(slog.NewTextHandler(&text, nil)), "orders")
 }
 

@@ -39,6 +39,10 @@ func TestDocsInRows(t *testing.T) {
 	s := newDocsShell(t)
 	s.inRows = true
 	s.replace("Queue", "Relayfleet", "ExactlyOnce", "AtLeastOnce", "failed_at IS NOT NULL AND sent_at IS NULL", "status = 'FAILED'")
+	// The examples of a resource and of a settings file leave out the default preset.
+	const preset = "mapping: {preset: Relayfleet}\n"
+	s.replace("\n  table: public.outbox\n", "\n  "+preset+"  table: public.outbox\n", "version: 2\ntable: {schema: public, name: outbox}\ntopic:",
+		"version: 2\n"+preset+"table: {schema: public, name: outbox}\ntopic:")
 	s.prepareQuickstart("inrows")
 	s.finishQuickstart()
 	require.Regexp(t, `^SENT\|\d`, s.sql("SELECT status, sent_at FROM outbox"))
@@ -59,7 +63,7 @@ func (s *docsShell) prepareQuickstart(name string) {
 	s.replace("shop", name, "orders.events", topic, "/etc/relay/", s.dir+"/",
 		"orders-db-rw\n    name", fmt.Sprintf("%s\n    port: %s\n    name", database.Hostname(), database.Port()),
 		"kafka-topics.sh", "'"+strings.Join(testStack.Broker().TopicsCommand(), "' '")+"'")
-	for _, table := range []string{"relayfleet_crashes", "relayfleet_replay", "relayfleet_journal"} { // The quickstart gives them their own schema.
+	for _, table := range []string{"relayfleet_crashes", "relayfleet_replay", "relayfleet_journal", "relayfleet_destination"} { // The quickstart gives them their own schema.
 		s.replace(" "+table, " relayfleet."+table)
 	}
 	s.write("config/samples/orders.yaml", strings.ReplaceAll(s.code("readme/example"), "kafka-bootstrap:9092", testStack.PodBrokers[0]))

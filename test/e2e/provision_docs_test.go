@@ -115,6 +115,7 @@ func TestDocsOfProvision(t *testing.T) {
 	clusterID := app.query(t, "SELECT cluster_id FROM relayfleet.relayfleet_destination")
 	s.mergeIntoSpec("copy", strings.NewReplacer("MkU3OEVBNTcwNTJENDM2Qk", strconv.Quote(clusterID), "orders.events", "orders.next").Replace(s.code("destination/take-over")))
 	require.Eventually(t, func() bool { n, _ := broker.Admin().Records("orders.events"); return n == 3 }, 2*time.Minute, time.Second)
+	kubectlOutput(t, "rollout", "status", "deployment/copy-relay", "-n", "shop", "--timeout=2m") // A pod that is being replaced would not answer.
 	require.Empty(t, secrecy.Found(visibleOutput(t, "shop")+s.run("provision/log"), password(t, app.database.PodURL), password(t, relayURL), brokerPassword))
 }
 
