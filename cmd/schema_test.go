@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -70,7 +71,9 @@ func TestSchemaPrintTakesASettingsFile(t *testing.T) {
 	text, err := run(t, "schema", "print", "--config", config)
 	require.NoError(t, err)
 	require.Regexp(t, `(?s)CREATE TABLE "shop"."events".*payload +json,.*"relayfleet"."relayfleet_crashes"`, text)
-	require.NotContains(t, text, "GRANT USAGE")
+	require.Equal(t, []string{
+		`GRANT SELECT ON TABLE "relayfleet"."relayfleet_destination" TO PUBLIC`, `GRANT USAGE ON SCHEMA "relayfleet" TO PUBLIC`,
+	}, regexp.MustCompile(`(?m)^GRANT [^;]*`).FindAllString(text, -1), "without --role, only what lets every relay read the destination")
 	_, err = run(t, "schema", "print", "--config", config, "--retention")
 	require.ErrorContains(t, err, "the settings file decides")
 	_, err = run(t, "schema", "print", "--config", config, "--preset", "Lab")
