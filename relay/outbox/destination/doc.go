@@ -23,6 +23,6 @@
 //  4. A fleet records a destination only after the broker has passed its health check. A rollout to a missing topic records nothing.
 //  5. A missing table of destinations, or a missing grant, stops no fleet.
 //
-// During a rollout that changes the topic, previous and new relays each write their own destination. Confirm repeats every few
-// seconds, so the relays that stay have the last word.
+// During a rollout that changes the topic, previous and new relays each write their own destination. Confirm repeats after
+// ConfirmEvery, so the record ends up with the destination of the relays that stay.
 package destination

@@ -25,7 +25,7 @@ const ConfirmEvery = 20 * time.Second
 type Guard struct {
 	db      *postgres.DB
 	options settings.Destination
-	// own lacks the two values below.
+	// own is the record that this fleet wants, without the cluster id and HasPublished, which the relay learns later.
 	own record
 	// clusterID is nil until the broker has passed a health check.
 	clusterID    atomic.Pointer[string]
@@ -80,7 +80,7 @@ func (g *Guard) Admit(ctx context.Context, related []outbox.Table) error {
 }
 
 // Confirm is for a relay that owns the table. It judges the record again and brings it up to date, with the errors of Admit.
-// It sends nothing unless Admit has run, the relay knows something new, or ConfirmEvery has passed.
+// Confirm reads the database after each Admit, when the wanted record has changed, and otherwise once in ConfirmEvery.
 func (g *Guard) Confirm(ctx context.Context) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -192,7 +192,7 @@ func (e *UnnamedError) Error() string {
 		"; a further fleet needs a fleet.name of its own", e.Key, e.Previous)
 }
 
-// CreationLimits sends nothing for a fleet that is not protected, which has none.
+// CreationLimits says which new names the fleet may not create. A fleet that is not protected has no limits, and needs no query.
 func (g *Guard) CreationLimits(ctx context.Context) (limits Limits, err error) {
 	if !g.options.IsProtected() {
 		return limits, nil

@@ -80,16 +80,16 @@ func judge(found, own record, replaces settings.Replaced) verdict {
 		return ofThisFleet
 	case found.ClusterID == own.ClusterID && found.hasSameTopics(own):
 		return sameDestination
-	case replaces != settings.Replaced{} && names(replaces.ClusterID, found.ClusterID, own.ClusterID) &&
-		names(replaces.Topic, found.Topic, own.Topic) && names(replaces.TopicFrom, found.topicFrom(), own.topicFrom()):
+	case replaces != settings.Replaced{} && isNamed(replaces.ClusterID, found.ClusterID, own.ClusterID) &&
+		isNamed(replaces.Topic, found.Topic, own.Topic) && isNamed(replaces.TopicFrom, found.topicFrom(), own.topicFrom()):
 		return replaced
 	default:
 		return refused
 	}
 }
 
-// names says whether the user has named one part of a record. A part may be left out if it stays, or if the record has none.
-func names[T comparable](written, recorded, own T) bool {
+// isNamed says whether the user has named one part of a record. A part may be left out if it stays, or if the record has none.
+func isNamed[T comparable](written, recorded, own T) bool {
 	var none T
 	return written == recorded || written == none && (recorded == own || recorded == none)
 }
