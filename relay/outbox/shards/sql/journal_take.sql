@@ -11,7 +11,8 @@ WITH server AS MATERIALIZED (
 ), taken AS MATERIALIZED (
     SELECT j.ctid AS address, {{template "namesTheseRows" .}} AS names_these_rows
     FROM {{.JournalTable}} AS j
-    WHERE {{template "isNewestRecordOfShards" .}}
+    WHERE j.ctid = ANY (ARRAY(SELECT (
+        SELECT n.ctid {{template "fromNewestRecord" .}}) FROM unnest(@shards::int8[]) AS s (shard)))
     FOR UPDATE OF j SKIP LOCKED
 )
 UPDATE {{.JournalTable}} AS j

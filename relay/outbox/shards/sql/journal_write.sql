@@ -1,5 +1,6 @@
 -- Replaces the records of a batch's shards if each still has its generation; 0 stands for any. Otherwise the cast fails.
 -- It also fails on a record that has come from a dump since the shard was taken.
+-- The lower bound on the generation keeps the index scan from comparing a whole page of a record's dead versions.
 /* relayfleet:journal_write */
 WITH written AS (
     UPDATE {{.JournalTable}} AS j
@@ -9,7 +10,11 @@ WITH written AS (
         entry = CASE WHEN j.shard = @home::int8 THEN @entry::bytea END,
         in_doubt = j.in_doubt + CASE WHEN j.shard = @home::int8 THEN @in_doubt::int8 ELSE 0 END,
         entry_shards = @entry_shards::int8, entered_at = @entered_at::timestamptz, failed_repeats = @failed_repeats::int4
-    WHERE {{template "isNewestRecordOfShards" .}}
+    WHERE j.ctid = ANY (ARRAY(SELECT (
+            SELECT n.ctid FROM {{.JournalTable}} AS n
+            WHERE n.outbox = {{.TableName}}::regclass AND n.shard = s.shard AND n.generation >= s.generation
+            ORDER BY n.generation DESC LIMIT 1)
+        FROM unnest(@shards::int8[], @generations::int8[]) AS s (shard, generation)))
       AND (@generations::int8[])[array_position(@shards::int8[], j.shard)] IN (0, j.generation)
       AND {{template "namesTheseRows" .}}
     RETURNING 1

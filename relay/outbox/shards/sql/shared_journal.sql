@@ -5,11 +5,6 @@ FROM {{if .OfSecondJournal}}{{.SecondJournalTable}}{{else}}{{.JournalTable}}{{en
         ORDER BY n.generation DESC LIMIT 1
 {{- end}}
 
-{{define "isNewestRecordOfShards" -}}
-j.ctid = ANY (ARRAY(SELECT (
-        SELECT n.ctid {{template "fromNewestRecord" .}}) FROM unnest(@shards::int8[]) AS s (shard)))
-{{- end}}
-
 -- False for a record from a dump, and after a change of the columns that name a row. A record from a dump was written by another
 -- transaction than it says. So was one that pg_repack or ALTER TABLE has copied, but a rewrite ends by giving the journal
 -- another TOAST table, which no restore does.
