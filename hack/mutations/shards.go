@@ -197,6 +197,16 @@ var shardMutations = []mutation{
 		test{shards, "TestBatchFromBeforeTheClockSteppedBackIsNoCrash"},
 	},
 	{
+		"a deferred settle that waits through a stop",
+		overlay.Change{File: pipeline + "/deferred_settle.go", Old: `case <-m.stopping:`},
+		test{pipeline, "TestStopSettlesADeferredBatchAtOnce"},
+	},
+	{
+		"a deferred settle that keeps the rows of a skipped shard waiting",
+		overlay.Change{File: pipeline + "/deferred_settle.go", Old: `m.deferred.claims.Load() != attempted.claimsBefore`, New: `false`},
+		test{pipeline, "TestClaimDuringASendIsRepeatedWithTheSettle"},
+	},
+	{
 		"a shard worker that settles refused events as sent",
 		overlay.Change{File: pipeline + "/batch.go", Old: `o.Kind != event.Published`, New: `o.Kind == event.Unknown`},
 		test{pipeline, "TestShardWorkerSettlesAnUnpublishedEventSeparately"},

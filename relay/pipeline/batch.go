@@ -98,7 +98,8 @@ func (c *claimer) wake(ctx context.Context, last claimResult) (why wakeUp, err e
 }
 
 // claim is step 2. It takes as many rows as the batch size and the rate limit allow, and returns an empty batch and false if it
-// could not claim. A shutdown does not cancel the statement, because the statement may already have committed.
+// could not claim. A shutdown does not cancel the statement, because the statement may already have committed. The claim may share
+// its round trip with step 6 of an earlier batch (deferred_settle.go).
 func (c *claimer) claim(ctx context.Context, request event.ClaimRequest) (event.Batch, bool) {
 	if request.Rows = c.mode.limitRows(c.allowedRows(ctx)); request.Rows == 0 {
 		return event.Batch{}, false
@@ -109,15 +110,18 @@ func (c *claimer) claim(ctx context.Context, request event.ClaimRequest) (event.
 	begin := time.Now()
 	c.claiming.begin(begin.Add(claimTimeout))
 	defer c.claiming.end()
-	b, err := c.config.Store.Claim(ctx, request)
-	if err != nil {
-		c.storeFailed(err)
-		return event.Batch{}, false
+	b, claimed := c.deferred.beginClaim()
+	if !claimed {
+		var err error
+		if b, err = c.config.Store.Claim(ctx, request); err != nil {
+			c.storeFailed(err)
+			return event.Batch{}, false
+		}
+		c.observe(Claimed{Batch: b, Took: time.Since(begin)})
 	}
 	c.database.recordSuccess()
 	c.ownership.recordSuccess()
 	c.claimedOnce.Store(true)
-	c.observe(Claimed{Batch: b, Took: time.Since(begin)})
 	c.spendTokens(len(b.Events), request.Rows)
 	b.More = b.More || len(b.Events) >= request.Rows
 	return b, true
@@ -132,6 +136,7 @@ func (c *claimer) dispatch(ctx context.Context, b event.Batch, claimedAsPoison b
 		return
 	}
 	leased := c.startRenewal(ctx, b, claimedAsPoison)
+	leased.claimsBefore = c.deferred.claims.Load()
 	if ctx.Err() == nil {
 		select {
 		case c.claimed <- leased:
@@ -152,15 +157,14 @@ type worker struct {
 	sending, settling *watchdog
 }
 
-// runWorker is the loop of a worker with claims by shard. Under a backlog, the worker claims its next batch in the round trip
-// that settles the last one, and so skips step 1. Claims in rows take the same steps in a loop of their own (mode_rows.go).
+// runWorker is the loop of a worker with claims by shard. Claims in rows take the same steps in a loop of their own (mode_rows.go).
 func (m shardMode) runWorker(workCtx context.Context, w *worker) {
 	for leased := range m.claimed {
 		for leased != nil {
 			attempted := w.attempt(workCtx, leased, w.send)
 			w.settling.begin(attempted.settleEnd())
 			var settled bool
-			if leased, settled = m.settleAndClaim(workCtx, attempted); !settled {
+			if leased, settled = m.settleWithNextClaim(workCtx, attempted); !settled {
 				m.settle(workCtx, attempted)
 			}
 			w.settling.end()
@@ -273,32 +277,45 @@ func (p *Pipeline) settle(workCtx context.Context, attempted attemptedBatch) (as
 	return todo.settlements, failed
 }
 
-// settleAndClaim is step 6 of one batch and step 2 of the next, in one round trip. It serves only a batch whose events are all
-// published while more rows wait. If it reports false, the batch still needs settle.
-func (m shardMode) settleAndClaim(workCtx context.Context, attempted attemptedBatch) (next *leasedBatch, settled bool) {
-	if m.config.RateLimit != nil { // Only the claimer has tokens.
+// settleWithNextClaim takes step 6 of a batch whose events are all published in the round trip of the next step 2. Under a backlog
+// the worker makes that claim at once, and so skips step 1. Otherwise the claimer makes it, and next is nil. If settled is false,
+// the batch still needs settle.
+func (m shardMode) settleWithNextClaim(workCtx context.Context, attempted attemptedBatch) (next *leasedBatch, settled bool) {
+	if m.config.RateLimit != nil { // The next claim would repeat the size of this one, whatever tokens are left.
 		return nil, false
 	}
 	isUnpublished := func(o event.Outcome) bool { return o.Kind != event.Published }
-	if !attempted.batch.More || m.stopping.Load() || !m.allHealthy() || slices.ContainsFunc(attempted.outcomes, isUnpublished) {
+	if m.isStopping() || !m.allHealthy() || slices.ContainsFunc(attempted.outcomes, isUnpublished) {
 		return nil, false
 	}
+	if attempted.batch.More {
+		claimsBefore := m.deferred.claims.Load()
+		var b event.Batch
+		if b, settled = m.settleAndClaim(workCtx, attempted); len(b.Events) > 0 {
+			next = m.startRenewal(workCtx, b, false)
+			next.claimsBefore = claimsBefore
+		}
+	} else {
+		settled = m.deferSettle(workCtx, attempted)
+	}
+	if settled {
+		m.inFlight.end(attempted.batch)
+	}
+	return next, settled
+}
+
+// settleAndClaim is that round trip.
+func (m shardMode) settleAndClaim(workCtx context.Context, attempted attemptedBatch) (next event.Batch, settled bool) {
 	attempted.stopRenewal()
 	ctx, cancel := settleContext(workCtx, attempted.leaseEnd())
 	defer cancel()
 	begin := time.Now()
-	b, settled := m.store.SettleAndClaim(ctx, attempted.batch)
-	if !settled {
-		return nil, false
+	if next, settled = m.store.SettleAndClaim(ctx, attempted.batch); settled {
+		half := time.Since(begin) / 2 // One round trip does not tell the two apart.
+		m.observe(Settled{Batch: attempted.batch, Rows: event.RowCounts{Sent: len(attempted.outcomes)}, Took: half})
+		m.observe(Claimed{Batch: next, Took: half})
 	}
-	defer m.inFlight.end(attempted.batch)
-	half := time.Since(begin) / 2 // One round trip does not tell the two apart.
-	m.observe(Settled{Batch: attempted.batch, Rows: event.RowCounts{Sent: len(attempted.outcomes)}, Took: half})
-	m.observe(Claimed{Batch: b, Took: half})
-	if len(b.Events) == 0 {
-		return nil, true
-	}
-	return m.startRenewal(workCtx, b, false), true
+	return next, settled
 }
 
 // endBatch follows every batch, whatever has been recorded of it.

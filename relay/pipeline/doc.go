@@ -9,6 +9,10 @@
 // there are several workers, because a send waits for the broker. Payloads in memory stay within MaxBytes, unless a
 // single row exceeds the share of its batch.
 //
+// With a ShardStore, the settle of a published batch shares the round trip of the next claim. It waits at most 50 ms for that claim,
+// and not at all during a shutdown (deferred_settle.go). The batch stays in flight meanwhile, so its shards are not given up, and a
+// drain does not end.
+//
 // There are two kinds of store. A ShardStore writes nothing to the rows that it claims, and reserves their shards in memory. A
 // RowStore commits each claim, which holds until its lease ends. What differs between them is a claimMode, chosen once (mode.go).
 // All that only a RowStore needs is in mode_rows.go.

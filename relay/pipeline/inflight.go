@@ -44,6 +44,12 @@ func (f *inFlight) add(batches, events int, bytes int64) {
 	}
 }
 
+func (f *inFlight) hasAtLeast(batches int) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.batches >= batches
+}
+
 // waitEmpty blocks until no batch is in flight or ctx ends.
 func (f *inFlight) waitEmpty(ctx context.Context) error { return f.waitBelow(ctx, 1) }
 

@@ -38,6 +38,9 @@ type ShardStore interface {
 	// SettleAndClaim replaces Settle, Finish and the next Claim for a batch whose events are all published, if it can.
 	// It may overwrite the payloads of b, and the events of the batch that preceded b.
 	SettleAndClaim(ctx context.Context, b event.Batch) (next event.Batch, settled bool)
+	// MayDeferSettle says whether a published batch can wait for SettleAndClaim: the store expects that call to work, and knows
+	// of no rows that wait for the shards of b.
+	MayDeferSettle(b event.Batch) bool
 	// KeepShards tells the store that the relay wants its shards, although it waits with its next Claim.
 	KeepShards(ctx context.Context) error
 	// MarkBlocked takes up to that many rows out of the queue that wait for an earlier event of their key, where a Claim has

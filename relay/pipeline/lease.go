@@ -28,6 +28,8 @@ type leasedBatch struct {
 	deadline *event.Deadline
 	// claimedAsPoison marks a batch of suspected poison events.
 	claimedAsPoison bool
+	// claimsBefore is deferredSettles.claims from when the batch was claimed.
+	claimsBefore uint64
 	// leaseLost is set when a renewal finds rows that this relay no longer holds.
 	leaseLost atomic.Bool
 

@@ -75,8 +75,10 @@ func (m shardMode) maxBatches() int { return len(m.config.Publishers) }
 // outageLooksLikePoison is true, because in an outage the first batch of every shard fails repeatedly.
 func (shardMode) outageLooksLikePoison() bool { return true }
 
-// minShardWait is shorter than minIdleWait, because a small batch costs no durable commit.
-const minShardWait = time.Millisecond
+// minShardWait passes between two claims unless rows are known to wait. A claim costs the database about as much for one commit
+// as for ten, and the previous batch is mostly published by then, so that its settle can share the claim's round trip. A commit
+// that follows a longer pause does not wait.
+const minShardWait = 4 * time.Millisecond
 
 func (m shardMode) polling() polling {
 	return polling{shortest: minShardWait, changed: m.store.Changed()}

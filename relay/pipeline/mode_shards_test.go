@@ -20,6 +20,8 @@ type fakeShardStore struct {
 	changed chan struct{}
 	// declines makes SettleAndClaim report false.
 	declines bool
+	// defers is the answer of MayDeferSettle.
+	defers bool
 	// open counts unfinished batches, and combined the settles that were combined with a claim.
 	open, maxOpen, combined int
 	finished                []finishCall
@@ -71,6 +73,8 @@ func (s *fakeShardStore) SettleAndClaim(ctx context.Context, b event.Batch) (eve
 	following, _ := s.Claim(ctx, b.Claim.(event.ClaimRequest))
 	return following, true
 }
+
+func (s *fakeShardStore) MayDeferSettle(event.Batch) bool { return s.defers }
 
 func (s *fakeShardStore) KeepShards(context.Context) error {
 	s.kept.Add(1)

@@ -80,9 +80,11 @@ type Pipeline struct {
 	// claimed carries batches to the workers. It is unbuffered, because a waiting batch uses up its lease.
 	claimed  chan *leasedBatch
 	inFlight *inFlight
+	deferred deferredSettles
+	// stopping is closed when the context of Run ends.
+	stopping chan struct{}
 	// These flags are never cleared; see Ready.
 	claimedOnce, awaitedHandover, reachedBroker, reachedRegistry atomic.Bool
-	stopping                                                     atomic.Bool
 
 	outageDetector outageDetector
 	watchdogs      []*watchdog
@@ -106,6 +108,7 @@ func New(c Config) *Pipeline {
 		config: c, observe: c.Observer,
 		database: newBreaker(Database, c), broker: newBreaker(Broker, c), ownership: newBreaker(TableOwnership, c),
 		registry: newBreaker(SchemaRegistry, c), claimed: make(chan *leasedBatch), inFlight: &inFlight{observe: c.Observer},
+		deferred: deferredSettles{claimWanted: make(chan struct{}, 1)}, stopping: make(chan struct{}),
 	}
 	p.registry.mu.healthy = c.CheckRegistry == nil
 	p.reachedRegistry.Store(c.CheckRegistry == nil)
@@ -171,12 +174,14 @@ func (p *Pipeline) Run(ctx context.Context) {
 func (p *Pipeline) workContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	workCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() {
-		p.stopping.Store(true)
+		close(p.stopping)
 		timer := time.AfterFunc(p.config.Grace, cancel)
 		context.AfterFunc(workCtx, func() { timer.Stop() })
 	})
 	return workCtx, func() { stop(); cancel() }
 }
+
+func (p *Pipeline) isStopping() bool { return received(p.stopping) }
 
 func (p *Pipeline) allHealthy() bool {
 	return p.database.isHealthy() && p.ownership.isHealthy() && p.broker.isHealthy() && p.registry.isHealthy()

@@ -72,6 +72,8 @@ func (w *waiter) wait(ctx context.Context, foundRows bool) (why wakeUp, err erro
 		w.notified()
 	case <-polling.changed:
 		changed = true
+	case <-w.deferred.claimWanted:
+		changed = true
 	case <-ctx.Done():
 	}
 	err = job.Sleep(ctx, polling.shortest-time.Since(begin))
@@ -80,6 +82,7 @@ func (w *waiter) wait(ctx context.Context, foundRows bool) (why wakeUp, err erro
 		notified = true
 		w.notified()
 	}
+	changed = received(w.deferred.claimWanted) || changed
 	now, signalled := time.Now(), received(polling.changed) || changed || notified
 	if !w.notificationDue.IsZero() && !now.Before(w.notificationDue) {
 		w.notificationMissed(now)

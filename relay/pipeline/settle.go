@@ -32,7 +32,7 @@ func (p *Pipeline) releaseBatch(workCtx context.Context, leased *leasedBatch) {
 }
 
 func (p *Pipeline) unsentMode() event.ReleaseMode {
-	if p.stopping.Load() {
+	if p.isStopping() {
 		return event.DueNow
 	}
 	return event.KeepDueTime

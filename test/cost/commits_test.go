@@ -3,6 +3,7 @@ package cost
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -56,20 +57,62 @@ func TestSingleCommitsKeepTheirBudgets(t *testing.T) {
 				time.Sleep(afterSettle)
 				all = append(all, takeTraffic())
 			}
-			// Any commit may meet a poll or a new connection. A cost that each commit has is in the cheapest one too.
-			least := func(count func(traffic) int) traffic {
-				return slices.MinFunc(all, func(a, b traffic) int { return cmp.Compare(count(a), count(b)) })
-			}
-			statements := least(traffic.statements)
-			roundTrips := least(func(c traffic) int { return c.roundTrips }).roundTrips
-			requests := least(func(c traffic) int { return c.brokerRequests }).brokerRequests
-			t.Logf("per commit: %d statements, %d round trips, %d to the broker: %v", statements.statements(), roundTrips, requests, statements.transactions)
-			require.Positive(t, min(statements.statements(), roundTrips, requests))
-			assert.LessOrEqual(t, statements.statements(), b.statements, "statements per commit")
-			assert.LessOrEqual(t, roundTrips, b.roundTrips, "round trips per commit")
-			assert.LessOrEqual(t, requests, b.brokerRequests, "requests to the broker per commit")
+			requireWithin(t, all, b.statements, b.roundTrips, b.brokerRequests)
 		})
 	}
+}
+
+// Each commit follows the publication of the previous one. What lies between two publications is the whole cost of one commit.
+func TestCommitsInARowKeepTheirBudgets(t *testing.T) {
+	server := startServer(t)
+	for _, b := range budgets {
+		t.Run(b.name, func(t *testing.T) {
+			t.Parallel()
+			f := newFixture(t, server, b)
+			takeTraffic := f.recordTraffic()
+			published := make(chan traffic, commits)
+			f.start(func(notice pipeline.Notice) {
+				if _, ok := notice.(pipeline.Published); ok {
+					published <- takeTraffic()
+				}
+			})
+			var all []traffic
+			for range commits {
+				f.insert(1)
+				select {
+				case c := <-published:
+					if c.hasSettle() { // A slow settle may count for the next commit.
+						all = append(all, c)
+					}
+				case <-time.After(patience):
+					require.FailNow(t, "the event is not published")
+				}
+			}
+			requireWithin(t, all, b.statementsInARow, b.roundTripsInARow, b.brokerRequests)
+		})
+	}
+}
+
+func (c traffic) hasSettle() bool {
+	return slices.ContainsFunc(slices.Concat(c.transactions...), func(name string) bool { return strings.Contains(name, "settle") })
+}
+
+// requireWithin checks the cheapest commit, because any commit may meet a poll or a new connection. A cost that each commit has
+// is in the cheapest one too.
+func requireWithin(t *testing.T, all []traffic, maxStatements, maxRoundTrips, maxRequests int) {
+	t.Helper()
+	require.NotEmpty(t, all)
+	least := func(count func(traffic) int) traffic {
+		return slices.MinFunc(all, func(a, b traffic) int { return cmp.Compare(count(a), count(b)) })
+	}
+	statements := least(traffic.statements)
+	roundTrips := least(func(c traffic) int { return c.roundTrips }).roundTrips
+	requests := least(func(c traffic) int { return c.brokerRequests }).brokerRequests
+	t.Logf("per commit: %d statements, %d round trips, %d to the broker: %v", statements.statements(), roundTrips, requests, statements.transactions)
+	require.Positive(t, min(statements.statements(), roundTrips, requests))
+	assert.LessOrEqual(t, statements.statements(), maxStatements, "statements per commit")
+	assert.LessOrEqual(t, roundTrips, maxRoundTrips, "round trips per commit")
+	assert.LessOrEqual(t, requests, maxRequests, "requests to the broker per commit")
 }
 
 // recordTraffic puts a proxy before the database. take returns the traffic since its previous call.

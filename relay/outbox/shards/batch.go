@@ -13,11 +13,12 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/cursor"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 )
 
-// This file is the path of a healthy batch: Claim, Settle, Finish; or, under a backlog, SettleAndClaim. Each step that only
+// This file is the path of a healthy batch: Claim, Settle, Finish; or SettleAndClaim in place of all three. Each step that only
 // an unhealthy batch needs stands behind its condition, and in another file.
 
 // Claim returns the next events of the relay's shards, those of each key in order. Their shards stay reserved until
@@ -291,8 +292,11 @@ func (c *connection) recordSent(ctx context.Context, claim *claim, some []*row) 
 // canSettleByCTID excludes partitioned tables, where an address would be tried in every partition. It also excludes a
 // table that has changed since the claim: a rewrite can move a row with the same version to the address.
 func (c *connection) canSettleByCTID(claim *claim) bool {
-	m := &c.store.config.Mapping
-	return claim.stmts == c.stmts && c.stmts.Layout.Columns[m.ID].Unpartitioned && m.PartitionKey == "" && c.ctidPause.hasExpired()
+	return claim.stmts == c.stmts && c.allowsCTID(&c.store.config.Mapping, c.stmts)
+}
+
+func (s *session) allowsCTID(m *outbox.Mapping, stmts *sqlstore.Statements) bool {
+	return stmts.Layout.Columns[m.ID].Unpartitioned && m.PartitionKey == "" && s.ctidPause.hasExpired()
 }
 
 const (
@@ -351,21 +355,37 @@ func (s *Store) Finish(ctx context.Context, b event.Batch, unacked bool) {
 	}
 }
 
+// MayDeferSettle says whether a published batch can wait for SettleAndClaim. A batch that has left rows in its shards cannot,
+// because no notification announces those rows.
+func (s *Store) MayDeferSettle(b event.Batch) bool {
+	claim, err := claimOf(b)
+	if err != nil || !claim.maySettleWithNextClaim() || !claim.session.allowsCTID(&s.config.Mapping, claim.stmts) {
+		return false
+	}
+	hasRowsLeft := func(s *scan) bool { return s.resumeAt != cursor.End }
+	return !slices.ContainsFunc(claim.scans, hasRowsLeft) && claim.session.planner.mayPlanAfter()
+}
+
+func (c *claim) maySettleWithNextClaim() bool {
+	return len(c.scans) > 0 && !c.needsCrashEntry && !c.entry.IsRepeat() && c.session.owner.HasFreshLease() && len(c.session.planner.pendingRows()) == 0
+}
+
 // SettleAndClaim records all events of b as published, finishes b and claims the next batch, in one round trip.
 // If it reports false, b still needs Settle and Finish, which also show any error.
 // Either way it may overwrite the payloads of b, and the events of the batch that preceded b.
 func (s *Store) SettleAndClaim(ctx context.Context, b event.Batch) (next event.Batch, settled bool) {
 	previous, err := claimOf(b)
-	if err != nil || previous.needsCrashEntry || previous.entry.IsRepeat() || len(previous.scans) == 0 || !previous.session.owner.HasFreshLease() {
+	if err != nil || !previous.maySettleWithNextClaim() {
 		return next, false
 	}
 	_ = s.withConnection(ctx, previous.session, func(ctx context.Context, c *connection) error {
-		if s.MayClaim(c.stmts) == nil && c.canSettleByCTID(previous) && len(c.planner.pendingRows()) == 0 {
+		if s.MayClaim(c.stmts) == nil && c.canSettleByCTID(previous) {
 			next, settled = c.settleAndClaim(ctx, previous)
 		}
 		return nil
 	})
-	if settled && (len(next.Events) == 0 || next.More) {
+	// Under a backlog a worker has called, so the claimer has to learn that the worker stops, or that there is work for others.
+	if settled && b.More && (len(next.Events) == 0 || next.More) {
 		s.signal()
 	}
 	return next, settled
@@ -385,6 +405,9 @@ func (c *connection) settleAndClaim(ctx context.Context, previous *claim) (next 
 	}
 	previous.endScans(previous.scans, false)
 	previous.free(previous.scans)
-	next, _ = c.buildBatch(ctx, claim) // The next Claim meets the same error.
+	next, err := c.buildBatch(ctx, claim)
+	if err != nil { // The next Claim follows at once, and meets the same error.
+		return event.Batch{More: true}, true
+	}
 	return next, true
 }

@@ -23,8 +23,8 @@
 //	Settle ─▶ one transaction per kind of outcome: guard, delete or mark the rows
 //	Finish ─▶ advance the cursor, free the shards
 //
-// Under a backlog, SettleAndClaim puts the delete and the next listing into one transaction. The next claim is planned on a
-// copy of the cursor; the cursor itself advances only after that commit.
+// SettleAndClaim puts the delete and the next listing into one transaction: at once under a backlog, and otherwise when the next
+// claim is due. That claim is planned on a copy of the cursor; the cursor itself advances only after the commit.
 //
 // With delivery exactly once, each batch has an entry in the journal, which the publisher writes and the settle closes
 // (journal.go). A shard gets no claim before its entries are repeated (journal_takeover.go). Package journal has the protocol.

@@ -208,16 +208,32 @@ func (p *planner) keepTurn(unscanned []*scan) {
 func (p *planner) planAfter(previous *claim) (plan, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for id, shard := range p.owner.Shards() {
-		if s := &p.shards[id]; shard.Owned && (!p.isReady(int64(id)) || s.retriesDue || s.hasSuspectedPoison()) {
-			return plan{}, false
-		}
+	if p.needsOwnClaim() {
+		return plan{}, false
 	}
 	view := p.cursor.View()
 	for _, scan := range previous.scans {
 		view.Advance(previous.view, previous.progress(scan))
 	}
-	return p.planFrom(view, previous.request, &previous.plan), true
+	request := previous.request
+	request.Idle = false
+	return p.planFrom(view, request, &previous.plan), true
+}
+
+func (p *planner) mayPlanAfter() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return !p.needsOwnClaim()
+}
+
+// needsOwnClaim says whether a shard has work that only Claim does. It requires mu.
+func (p *planner) needsOwnClaim() bool {
+	for id, shard := range p.owner.Shards() {
+		if s := &p.shards[id]; shard.Owned && (!p.isReady(int64(id)) || s.retriesDue || s.hasSuspectedPoison()) {
+			return true
+		}
+	}
+	return false
 }
 
 func (p *planner) planFrom(view *cursor.View, request event.ClaimRequest, previous *plan) plan {

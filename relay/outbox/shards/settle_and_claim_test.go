@@ -131,3 +131,47 @@ func TestDeclinedSettleAndClaimWakesTheClaimerForASkippedShard(t *testing.T) {
 	require.Len(t, r.store.Changed(), 1)
 	require.Equal(t, "a2", r.Drain())
 }
+
+func TestSettleIsDeferredOnlyIfThatDelaysNoEvent(t *testing.T) {
+	q := newQueue(t)
+	r := q.idleRelay()
+	q.Insert("a1")
+	b := r.Claim()
+	require.True(t, r.store.MayDeferSettle(b))
+	r.Publish(b)
+
+	q.Insert(series("a", 2, 4))
+	q.enlarge("true", 600)
+	b, err := r.store.Claim(t.Context(), event.ClaimRequest{Rows: 10, Bytes: 1000})
+	require.NoError(t, err)
+	require.Len(t, b.Events, 1)
+	require.False(t, b.More)
+	require.False(t, r.store.MayDeferSettle(b), "the limit on bytes has left rows in the shard")
+}
+
+func TestSettleIsNotDeferredWhileSettlesGoByPrimaryKey(t *testing.T) {
+	q := newQueue(t)
+	r := q.idleRelay()
+	q.Insert("a1")
+	b := r.Claim()
+	q.Exec("UPDATE outbox SET topic = 'other'")
+	r.Publish(b)
+	q.Insert("a2")
+	require.False(t, r.store.MayDeferSettle(r.Claim()))
+}
+
+func TestDeferredSettleThatFindsNoRowsCausesNoFurtherClaim(t *testing.T) {
+	q := newQueue(t)
+	r := q.idleRelay()
+	q.Insert("a1")
+	b := r.Claim()
+	select {
+	case <-r.store.Changed():
+	default:
+	}
+	next, settled := r.store.SettleAndClaim(t.Context(), b)
+	require.True(t, settled)
+	require.Empty(t, next.Events)
+	require.False(t, next.More)
+	require.Empty(t, r.store.Changed())
+}
