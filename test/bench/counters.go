@@ -42,8 +42,10 @@ func (s *site) costOf(ctx context.Context, c contender, work func() error) (cost
 		return cost{}, err
 	}
 	seconds := time.Since(began).Seconds()
-	if !c.process().Alive() {
-		return cost{}, fmt.Errorf("%s has ended", c.name())
+	for _, p := range c.processes() {
+		if !p.Alive() {
+			return cost{}, fmt.Errorf("%s has ended", c.name())
+		}
 	}
 	after, err := usedWith(s.services, c)
 	if err != nil {

@@ -136,7 +136,7 @@ func (d *debezium) start(ctx context.Context, _ *services) error {
 
 func (*debezium) settled(context.Context, *services) error { return nil }
 
-func (d *debezium) process() service.Process { return d.worker.Process }
+func (d *debezium) processes() []service.Process { return []service.Process{d.worker.Process} }
 
 func (d *debezium) stop(ctx context.Context) error {
 	if d.worker == nil {

@@ -19,7 +19,7 @@
 //	BENCH_SECONDS=30      how long latency is measured; unset: 60, 120 for xmin
 //	BENCH_ONLY=relay      run only measurements whose name contains this; 'rows|shards' selects either
 //	BENCH_PROFILE=DIR     write a CPU profile of each relay's drain there, for go tool pprof; it costs memory
-//	BENCH_JSON=FILE       write the table as JSON too
+//	BENCH_JSON=FILE       write the results as JSON too
 //
 // With BENCH=shards, BENCH_EVENTS is 1000000 and BENCH_SECONDS is 30 if unset, and all sizes follow them:
 //
@@ -42,28 +42,43 @@
 //
 // It prints a Markdown table as each part ends, and at last each target as met or missed. Servers and Debezium start once.
 // Contenders take turns, and only one runs at a time. One that fails is left out of that table, and the run ends with its error.
+// BENCH_JSON gets the whole run in the format of package results, and is written again after every part.
 // BENCH_RUNS is 3 and BENCH_EVENTS 300000 if unset. BENCH_SECONDS replaces all lengths below.
 // BENCH_PARTS=rates,idle selects from:
 //
 //	rates     commits of five events at random times: 1, 20, 200 and 2,000 a second, for 15, 10, 5 and 5 s; Poll mode at 20
 //	locks     the same at 20 and 200 a second, while another session holds 20,000 advisory locks
+//	replicas  four relays against one, for 5 s at 200 commits/s
+//	startup   the latency of the first 400 commits, at 200 a second, after a new relay is ready; with exactly once too
 //	idle      20 s without events, after 25 s in which the relay closes spare connections; it runs once
 //	writers   commits/s of 32 writers for 3 s: with the trigger and without, and beside each contender and alone
 //	drain     rate and memory with a backlog of BENCH_EVENTS; 'relay, Avro' encodes orders of the same size, with 20 values each
 //	takeover  the longest wait of an event after one of two relays gets SIGKILL, at 200 commits/s
 //	snapshot  two relays with exactly once at 200 commits/s while a REPEATABLE READ transaction is held: 10 s at its start,
 //	          10 s after three times as long, and then a takeover; it runs once
-//	kills     lost events and duplicates, by event id, after three SIGKILLs and restarts in a drain of half of BENCH_EVENTS;
-//	          it runs once, and an event that Debezium loses does not fail the run
+//	kills     lost events, duplicates and events out of order after three SIGKILLs and restarts in a drain of half of
+//	          BENCH_EVENTS with 1,000 keys; it runs once, and an event that Debezium loses does not fail the run
 //
-// Two more contenders take part in rates, drain and kills:
+// More contenders take part in rates, drain and kills:
 //
 //	relay, exactly once     delivery: ExactlyOnce
+//	poller, 1 replica       the hand-written program in the folder poller, on a table with only a primary key: FOR UPDATE SKIP
+//	                        LOCKED, batches of up to 5,000, and a sleep of 10 ms when the table is empty; not at 1 commit/s
+//	poller, 2 replicas      two of them on one table, which are killed in turn; of the rates only 20 and 200
 //	Debezium, exactly once  with BENCH_PEERS=1: distributed Connect, a Kafka transaction for each poll, backoffs of 1 ms, and
-//	                        a read_committed consumer; of the rates only 20 and 200; in kills a default consumer too
+//	                        a read_committed consumer; not at 2,000 commits/s; in kills a default consumer too
 //
-// BENCH_RATES=20,200 replaces the rates. BENCH_ONLY selects from relay, polling, Debezium and 'exactly once'. BENCH_OTHER takes
-// its turn in all parts but locks, writers and snapshot. This is one short measurement, with a short warm-up of the broker:
+// The targets are these. Debezium runs without exactly once in all of them.
+//
+//	drain         at least that of BENCH_OTHER, and 3 times Debezium's; with exactly once 0.88 times the relay's without
+//	p50, p99      with exactly once below Debezium's, at 1, 20 and 200 commits/s
+//	database CPU  at most 1.75 times Debezium's, at 20 and 200 commits/s; with exactly once 2.25 times
+//	writers       with the trigger at least 0.95 times their rate without it
+//	memory        at most 55 MB in the drain, with exactly once too
+//
+// BENCH_RATES=20,200 replaces the rates of all contenders. BENCH_ONLY selects from relay, polling (the relay in Poll mode), poller,
+// Debezium and 'exactly once'. BENCH_OTHER takes its turn in rates (at 20 and 200), idle, drain, takeover and kills.
+// This is one short measurement, with a short warm-up of the broker:
 //
 //	BENCH=everyday BENCH_PARTS=rates BENCH_ONLY=relay BENCH_RATES=20 BENCH_SECONDS=5 BENCH_RUNS=1 BENCH_EVENTS=10000 make bench
 //
@@ -73,6 +88,8 @@
 //	p50, p99      from just before COMMIT to a consumer; of all runs together if one has under 1,000 commits
 //	events/s      from the topic's offsets; with Kafka transactions the committed ones, less the share of their markers
 //	database CPU  the CPU clocks of all server processes, the writers' too; processes that end meanwhile count in steps of 10 ms
+//	process CPU   the sum of all replicas; memory is that of the largest replica
+//	out of order  events whose first arrival follows that of a later event of the same key; a repeated arrival is only a duplicate
 //	statements    pg_stat_statements, with BEGIN and COMMIT
 //	round trips   TCP segments with data that the server got, by ss of iproute2; a connection that closes meanwhile is missed
 //

@@ -56,8 +56,8 @@ func (t *topic) measureRate(ctx context.Context, warm, events int) (published in
 // usedWith returns the CPU time so far, with the sum of the running contenders as the relay's.
 func usedWith[C contender](s *services, group ...C) (usage, error) {
 	return s.used(func() (total time.Duration, _ error) {
-		for _, c := range group {
-			used, err := timeIfRunning(c.process())
+		for _, p := range processesOf(group) {
+			used, err := timeIfRunning(p)
 			if err != nil {
 				return 0, err
 			}
@@ -65,6 +65,13 @@ func usedWith[C contender](s *services, group ...C) (usage, error) {
 		}
 		return total, nil
 	})
+}
+
+func processesOf[C contender](group []C) (all []service.Process) {
+	for _, c := range group {
+		all = append(all, c.processes()...)
+	}
+	return all
 }
 
 // timeIfRunning is the processor time of a contender; 0 for one that has no process yet.
@@ -75,14 +82,14 @@ func timeIfRunning(p service.Process) (time.Duration, error) {
 	return processTime(p.PID)
 }
 
-// peakMB is the most memory that any one of the contenders has had.
+// peakMB is the most memory that any one process of the contenders has had.
 func peakMB[C contender](group ...C) (resident, private float64, _ error) {
-	for _, c := range group {
-		peak, err := memoryMB(c.process().PID, "VmHWM")
+	for _, p := range processesOf(group) {
+		peak, err := memoryMB(p.PID, "VmHWM")
 		if err != nil {
 			return 0, 0, err
 		}
-		files, err := memoryMB(c.process().PID, "RssFile")
+		files, err := memoryMB(p.PID, "RssFile")
 		if err != nil {
 			return 0, 0, err
 		}

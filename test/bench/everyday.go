@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/bench/results"
 	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
@@ -42,23 +43,36 @@ type ordinaryDay struct {
 	// home is the site of all relays. Each Debezium has its own, or it would have to read the WAL of the others.
 	home      *site
 	debeziums []entrant
-	targets   *targets
+	// pollers share the site of the relays.
+	pollers []*pollers
+	targets *targets
+	results results.Run
 }
 
 func (b *bench) everyday(ctx context.Context, relay *relayProcess) error {
 	return b.withSite(ctx, nil, func(home *site) error {
 		d := &ordinaryDay{bench: b, relay: relay.byShard(relayName), once: relay.byShard(onceName), home: home, targets: newTargets()}
 		d.once.delivery = settings.ExactlyOnce
-		peers, err := d.wantedPeers(ctx)
-		return errors.Join(err, d.measureWith(ctx, peers))
+		d.results = b.describeRun(ctx)
+		if err := d.saveResults(); err != nil { // A wrong BENCH_JSON shows before anything is measured.
+			return err
+		}
+		var pollersErr error
+		d.pollers, pollersErr = d.wantedPollers(ctx)
+		peers, peersErr := d.wantedPeers(ctx)
+		return errors.Join(d.explain(errors.Join(pollersErr, peersErr)), d.measureWith(ctx, peers))
 	})
+}
+
+// comparesContenders tells whether a part is wanted in which all contenders take turns.
+func (d *ordinaryDay) comparesContenders() bool {
+	return slices.ContainsFunc([]string{ratesPart, drainPart, killsPart}, d.wantsPart)
 }
 
 // wantedPeers returns Debezium without and with exactly once, as far as a wanted part measures them.
 func (d *ordinaryDay) wantedPeers(ctx context.Context) (peers []*debezium, _ error) {
-	isCompared := slices.ContainsFunc([]string{ratesPart, drainPart, killsPart}, d.wantsPart)
 	for _, name := range []string{debeziumName, debeziumOnceName} {
-		hasPart := isCompared || name == debeziumName && d.wantsPart(writersPart)
+		hasPart := d.comparesContenders() || name == debeziumName && d.wantsPart(writersPart)
 		if !d.peers || !d.wants(name) || !hasPart {
 			continue
 		}
@@ -101,32 +115,35 @@ func (d *ordinaryDay) measure(ctx context.Context) error {
 	var errs []error
 	run := func(measure func(context.Context) error, parts ...string) {
 		if ctx.Err() == nil && slices.ContainsFunc(parts, d.wantsPart) {
-			errs = append(errs, d.explain(measure(ctx)))
+			errs = append(errs, d.explain(measure(ctx)), d.explain(d.saveResults()))
 		}
 	}
 	run(d.byRate, ratesPart, locksPart)
+	run(d.replicas, replicasPart)
+	run(d.startups, startupPart)
 	run(d.idleRelay, idlePart)
 	run(d.writerRates, writersPart)
 	run(d.drains, drainPart)
 	run(d.takeovers, takeoverPart)
 	run(d.underSnapshot, snapshotPart)
 	run(d.kills, killsPart) // It is last, because it leaves Debezium cold.
-	d.keep(d.targets.sheet)
-	return errors.Join(append(errs, ctx.Err(), d.save())...)
+	d.print(d.targets.sheet)
+	d.results.Finished = ctx.Err() == nil
+	return errors.Join(append(errs, ctx.Err(), d.saveResults())...)
 }
 
-// keep prints a sheet at once, and saves it for BENCH_JSON.
-func (d *ordinaryDay) keep(s sheet) {
-	d.bench.keep(s)
+// print prints a sheet at once, unless it is empty.
+func (d *ordinaryDay) print(s sheet) {
 	if len(s.Rows) > 0 {
 		fmt.Fprintln(d.out, s)
 	}
 }
 
-// explain prints an error at once, because the run goes on for minutes, and returns it.
+// explain prints an error at once, because the run goes on for minutes. It notes the error in the results, and returns it.
 func (d *ordinaryDay) explain(err error) error {
 	if err != nil {
 		service.Explain(d.steps.Out, err)
+		d.results.Errors = append(d.results.Errors, err.Error())
 	}
 	return err
 }
@@ -142,13 +159,16 @@ func (d *ordinaryDay) programs() []*relayProcess {
 	return slices.DeleteFunc(all, func(o *relayProcess) bool { return !d.wants(o.name()) })
 }
 
-// entrants returns the programs, the relay with exactly once, and then Debezium.
+// entrants returns the programs, the relay with exactly once, the pollers, and then Debezium.
 func (d *ordinaryDay) entrants() (all []entrant) {
 	for _, program := range d.programs() {
 		all = append(all, entrant{program, d.home})
 	}
 	if d.wants(onceName) {
 		all = append(all, entrant{d.once, d.home})
+	}
+	for _, p := range d.pollers {
+		all = append(all, entrant{p, d.home})
 	}
 	return append(all, d.debeziums...)
 }

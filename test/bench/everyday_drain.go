@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+
+	"github.com/relayfleet/relayfleet/test/bench/results"
 )
 
 func (d *ordinaryDay) drains(ctx context.Context) error {
@@ -24,8 +26,12 @@ func (d *ordinaryDay) drains(ctx context.Context) error {
 		r := medianOf(runs[i])
 		byName[e.name()] = r
 		table.add(e.name(), r.PerSecond, r.Relay, r.Database, r.ResidentMB, r.PrivateMB)
+		d.results.Drain = append(d.results.Drain, results.Drain{
+			Contender: contenderIDs[e.name()], Events: d.events, EventsPerSecond: r.PerSecond, EventsPerProcessCPUSecond: r.Relay,
+			EventsPerDatabaseCPUSecond: r.Database, EventsPerBrokerCPUSecond: r.Broker, PeakMB: r.ResidentMB, PrivateMB: r.PrivateMB,
+		})
 	}
-	d.keep(table)
+	d.print(table)
 	d.targets.judgeDrain(byName)
 	return err
 }
@@ -37,14 +43,16 @@ func (t *targets) judgeDrain(byName map[string]result) {
 			t.atLeast(figure, limit, r.PerSecond/base.PerSecond)
 		}
 	}
-	compare("drain, times Debezium's", 3.5, relayName, debeziumName)
+	compare("drain, times the other program's", 1, relayName, otherName)
+	compare("drain, times Debezium's", 3, relayName, debeziumName)
+	compare("exactly once: drain, times that without", 0.88, onceName, relayName)
+	const maxMB = 55
 	if relay, isMeasured := byName[relayName]; isMeasured {
-		t.atMost("peak memory, MB", 55, relay.ResidentMB)
+		t.atMost("peak memory, MB", maxMB, relay.ResidentMB)
 	}
-	compare("drain, times the other program's", 0.97, relayName, otherName)
-	compare("Avro: drain, times Debezium's without", 1, avroName, debeziumName)
-	compare("exactly once: drain, times that without", 0.85, onceName, relayName)
-	compare("exactly once: drain, times Debezium's without", 3, onceName, debeziumName)
+	if once, isMeasured := byName[onceName]; isMeasured {
+		t.atMost("exactly once: peak memory, MB", maxMB, once.ResidentMB)
+	}
 }
 
 func (e entrant) drainTurn(ctx context.Context, events int) (r result, err error) {

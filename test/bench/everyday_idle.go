@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/relayfleet/relayfleet/test/bench/results"
 	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
@@ -27,11 +28,8 @@ func (d *ordinaryDay) idleRelay(ctx context.Context) error {
 			return fmt.Errorf("measure %s, idle: %w", program.name(), err)
 		}
 		table.add(program.name(), c.databaseMS, c.processMS, c.statements, c.roundTrips, int(c.connections))
-		if program == d.relay {
-			d.targets.atMost("idle: round trips/s", 3, c.roundTrips)
-			d.targets.atMost("idle: connections", 3, c.connections)
-		}
+		d.results.Idle = append(d.results.Idle, results.Idle{Contender: contenderIDs[program.name()], Cost: c.asResult()})
 	}
-	d.keep(table)
+	d.print(table)
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -20,8 +21,17 @@ const (
 
 var (
 	usualRates = []int{1, 20, 200, 2000}
+	// latencyRates are those at which the latency has a target.
+	latencyRates = []int{1, 20, 200}
 	// cpuRates are those at which the database's CPU time has a relative target.
 	cpuRates = []int{20, 200}
+	// fewerRates keeps the run short: these contenders take part only at the rates that tell something new about them.
+	fewerRates = map[string][]int{
+		otherName:        cpuRates,
+		debeziumOnceName: latencyRates,
+		onePollerName:    {20, 200, 2000},
+		twoPollersName:   cpuRates,
+	}
 )
 
 // usualLength gives low rates more time, because they yield few samples.
@@ -55,27 +65,48 @@ type atRate struct {
 type rateSummary struct {
 	cost
 	p50, p99, reached float64
-	samples           string
+	// commits counts those of all runs.
+	commits int
+	// isPooled means that the percentiles are those of all runs together, and not medians.
+	isPooled bool
+}
+
+// rateColumns are the titles of a rateSummary's cells.
+var rateColumns = []string{
+	"commits/s reached", "p50 ms", "p99 ms", "commits sampled",
+	"database CPU ms/s", "process CPU ms/s", "statements/s", "round trips/s", "connections",
+}
+
+func (s rateSummary) cells() []any {
+	samples := strconv.Itoa(s.commits)
+	if s.isPooled {
+		samples += ", pooled"
+	}
+	return []any{s.reached, s.p50, s.p99, samples, s.databaseMS, s.processMS, s.statements, s.roundTrips, int(s.connections)}
 }
 
 func (d *ordinaryDay) byRate(ctx context.Context) error {
 	all, failedWarmUp := d.warmSites(ctx, d.series())
 	runs, err := survivorsInTurn(ctx, d.bench, all, func(s series, run int) (map[int]atRate, error) { return d.measureSeries(ctx, s, run) })
-	table := newSheet("By rate", "commits/s", "contender", "commits/s reached", "p50 ms", "p99 ms", "commits sampled",
-		"database CPU ms/s", "process CPU ms/s", "statements/s", "round trips/s", "connections")
+	table := newSheet("By rate", append([]string{"commits/s", "contender"}, rateColumns...)...)
 	for _, rate := range d.rates() {
 		byName := map[string]rateSummary{}
 		for i, s := range all {
-			if runs[i] != nil && slices.Contains(s.rates, rate) {
-				r := summarize(runs[i], rate)
-				byName[s.name()] = r
-				table.add(rate, s.name(), r.reached, r.p50, r.p99, r.samples, r.databaseMS, r.processMS, r.statements, r.roundTrips, int(r.connections))
+			if runs[i] == nil || !slices.Contains(s.rates, rate) {
+				continue
 			}
+			var atThisRate []atRate
+			for _, turn := range runs[i] {
+				atThisRate = append(atThisRate, turn[rate])
+			}
+			r := summarize(atThisRate)
+			byName[s.name()] = r
+			table.add(append([]any{rate, s.name()}, r.cells()...)...)
+			d.results.Rates = append(d.results.Rates, r.asResult(s.name(), rate))
 		}
 		d.targets.judgeRate(rate, byName)
-		d.targets.judgeExactlyOnce(rate, byName)
 	}
-	d.keep(table)
+	d.print(table)
 	return errors.Join(failedWarmUp, err)
 }
 
@@ -98,10 +129,11 @@ func (d *ordinaryDay) series() (all []series) {
 		all = append(all, series{entrant: entrant{d.relay, d.home}, rates: unlessChosen(cpuRates)})
 	} else {
 		for _, e := range d.entrants() {
-			rates := slices.DeleteFunc(slices.Clone(d.rates()), func(rate int) bool {
-				return e.name() == debeziumOnceName && !slices.Contains(cpuRates, rate)
-			})
-			all = append(all, series{entrant: e, rates: rates})
+			rates, hasFewer := fewerRates[e.name()]
+			if !hasFewer {
+				rates = usualRates
+			}
+			all = append(all, series{entrant: e, rates: unlessChosen(rates)})
 		}
 		polling := d.relay.byShard(pollingName)
 		polling.wakeUp.Mode = settings.WakeUpPoll
@@ -148,10 +180,10 @@ func (d *ordinaryDay) measureSeries(ctx context.Context, s series, run int) (map
 	if err != nil {
 		return nil, fmt.Errorf("take the foreign locks: %w", err)
 	}
-	results := map[int]atRate{}
-	return results, s.takeTurn(ctx, func(arrivals <-chan arrival) (err error) {
+	byRate := map[int]atRate{}
+	return byRate, s.takeTurn(ctx, func(arrivals <-chan arrival) (err error) {
 		for _, rate := range s.rates {
-			if results[rate], err = s.measureRate(ctx, arrivals, rate, d.lasting(usualLength(rate)), run); err != nil {
+			if byRate[rate], err = s.measureRate(ctx, arrivals, rate, d.lasting(usualLength(rate)), run); err != nil {
 				return err
 			}
 		}
@@ -170,60 +202,44 @@ func (e entrant) measureRate(ctx context.Context, arrivals <-chan arrival, rate 
 }
 
 // summarize takes medians. Percentiles are those of all runs together if one run has too few commits.
-func summarize(turns []map[int]atRate, rate int) rateSummary {
-	var runs []atRate
+func summarize(runs []atRate) rateSummary {
 	var pooled []time.Duration
-	for _, turn := range turns {
-		runs, pooled = append(runs, turn[rate]), append(pooled, turn[rate].latencies...)
+	for _, run := range runs {
+		pooled = append(pooled, run.latencies...)
 	}
 	s := rateSummary{
-		cost:    medianCost(runs, func(r atRate) cost { return r.cost }),
-		reached: medianBy(runs, func(r atRate) float64 { return r.reached }),
+		cost:     medianCost(runs, func(r atRate) cost { return r.cost }),
+		reached:  medianBy(runs, func(r atRate) float64 { return r.reached }),
+		commits:  len(pooled) / perTransaction,
+		isPooled: len(runs[0].latencies)/perTransaction < enoughCommits,
 	}
-	each := len(runs[0].latencies) / perTransaction
-	if each < enoughCommits {
+	if s.isPooled {
 		all := percentilesOf(pooled)
-		s.p50, s.p99, s.samples = all.P50, all.P99, fmt.Sprintf("%d, pooled", len(pooled)/perTransaction)
+		s.p50, s.p99 = all.P50, all.P99
 		return s
 	}
 	s.p50 = medianBy(runs, func(r atRate) float64 { return percentilesOf(r.latencies).P50 })
 	s.p99 = medianBy(runs, func(r atRate) float64 { return percentilesOf(r.latencies).P99 })
-	s.samples = fmt.Sprintf("%d × %d", len(runs), each)
 	return s
 }
 
+// judgeRate compares the relay with Debezium. The baseline is Debezium without exactly once, also for the relay with it.
 func (t *targets) judgeRate(rate int, byName map[string]rateSummary) {
-	relay, isMeasured := byName[relayName]
-	if !isMeasured {
+	peer, hasPeer := byName[debeziumName]
+	if !hasPeer {
 		return
 	}
 	at := fmt.Sprintf(" at %d commits/s", rate)
-	if peer, isMeasured := byName[debeziumName]; isMeasured {
-		t.atMost("p50"+at+", times Debezium's", 0.5, relay.p50/peer.p50)
-		t.atMost("p99"+at+", times Debezium's", 1, relay.p99/peer.p99)
-		if slices.Contains(cpuRates, rate) {
-			t.atMost("database CPU"+at+", times Debezium's", 3, relay.databaseMS/peer.databaseMS)
-		}
+	relay, hasRelay := byName[relayName]
+	once, hasOnce := byName[onceName]
+	if hasOnce && slices.Contains(latencyRates, rate) {
+		t.below("exactly once: p50"+at+", times Debezium's without", 1, once.p50/peer.p50)
+		t.below("exactly once: p99"+at+", times Debezium's without", 1, once.p99/peer.p99)
 	}
-	if rate == 1 {
-		t.atMost("database CPU"+at+", ms/s", 5, relay.databaseMS)
+	if hasRelay && slices.Contains(cpuRates, rate) {
+		t.atMost("database CPU"+at+", times Debezium's", 1.75, relay.databaseMS/peer.databaseMS)
 	}
-	if locked, isMeasured := byName[lockedName]; isMeasured {
-		t.atMost("database CPU"+at+" beside 20,000 locks, times that without", 1.2, locked.databaseMS/relay.databaseMS)
-	}
-}
-
-func (t *targets) judgeExactlyOnce(rate int, byName map[string]rateSummary) {
-	once, isMeasured := byName[onceName]
-	if !isMeasured {
-		return
-	}
-	at := fmt.Sprintf(" at %d commits/s", rate)
-	if relay, isMeasured := byName[relayName]; isMeasured {
-		t.atMost("exactly once: p50"+at+", ms more than without", 1.5, once.p50-relay.p50)
-		t.atMost("exactly once: database CPU"+at+", times that without", 1.7, once.databaseMS/relay.databaseMS)
-	}
-	if peer, isMeasured := byName[debeziumName]; isMeasured {
-		t.atMost("exactly once: p99"+at+", times Debezium's without", 1, once.p99/peer.p99)
+	if hasOnce && slices.Contains(cpuRates, rate) {
+		t.atMost("exactly once: database CPU"+at+", times Debezium's without", 2.25, once.databaseMS/peer.databaseMS)
 	}
 }

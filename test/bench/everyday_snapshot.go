@@ -6,14 +6,14 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/relayfleet/relayfleet/test/bench/results"
 )
 
 const (
 	snapshotRate = 200
 	// snapshotWindow is measured at the start and at the end. Three times as much lies between them.
 	snapshotWindow = 10 * time.Second
-	// maxGrowth still counts as flat: two windows without a snapshot can differ by a tenth.
-	maxGrowth = 1.2
 )
 
 // underSnapshot measures two relays with exactly once while an old snapshot keeps the dead rows of outbox and journal.
@@ -24,7 +24,7 @@ func (d *ordinaryDay) underSnapshot(ctx context.Context) error {
 	err := d.steps.Do("measure "+onceName+", under a held snapshot", 6*d.lasting(snapshotWindow), func() error {
 		return d.home.withFleet(ctx, d.once, 2, func(fleet []*relayProcess) error {
 			return d.home.holdSnapshot(ctx, func() error {
-				if err := d.compareWindows(ctx, entrant{fleet[0], d.home}); err != nil {
+				if err := d.compareWindows(ctx, entrant{wholeFleet{fleet[0], fleet}, d.home}); err != nil {
 					return err
 				}
 				return d.lateTakeover(ctx, fleet[0])
@@ -58,7 +58,7 @@ func (d *ordinaryDay) compareWindows(ctx context.Context, e entrant) error {
 	table := newSheet(fmt.Sprintf("Two relays with exactly once under a held snapshot, at %d commits/s", snapshotRate),
 		"snapshot's age, s", "commits/s reached", "p50 ms", "p99 ms", "database CPU ms/s")
 	window, began := d.lasting(snapshotWindow), time.Now()
-	var windows []rateSummary
+	var windows []results.SnapshotWindow
 	for _, unmeasured := range []time.Duration{cooldown, 3 * window} {
 		if _, err := e.flow(ctx, arrivals, snapshotRate, unmeasured, 1); err != nil {
 			return err
@@ -68,14 +68,12 @@ func (d *ordinaryDay) compareWindows(ctx context.Context, e entrant) error {
 		if err != nil {
 			return err
 		}
-		r := summarize([]map[int]atRate{{snapshotRate: run}}, snapshotRate)
-		windows = append(windows, r)
-		table.add(fmt.Sprintf("%.0f to %.0f", from.Seconds(), time.Since(began).Seconds()), r.reached, r.p50, r.p99, r.databaseMS)
+		r, to := summarize([]atRate{run}), time.Since(began)
+		windows = append(windows, results.SnapshotWindow{FromSeconds: from.Seconds(), ToSeconds: to.Seconds(), Rate: r.asResult(e.name(), snapshotRate)})
+		table.add(fmt.Sprintf("%.0f to %.0f", from.Seconds(), to.Seconds()), r.reached, r.p50, r.p99, r.databaseMS)
 	}
-	d.keep(table)
-	start, end := windows[0], windows[1]
-	d.targets.atMost("exactly once, held snapshot: p50 at the end, times that at the start", maxGrowth, end.p50/start.p50)
-	d.targets.atMost("exactly once, held snapshot: database CPU at the end, times that at the start", maxGrowth, end.databaseMS/start.databaseMS)
+	d.print(table)
+	d.results.Snapshot = &results.Snapshot{Windows: windows}
 	return nil
 }
 
@@ -86,7 +84,7 @@ func (d *ordinaryDay) lateTakeover(ctx context.Context, victim *relayProcess) er
 	}
 	table := newSheet("Takeover at the end of the held snapshot", "contender", "s")
 	table.add(victim.name(), wait.Seconds())
-	d.keep(table)
-	d.targets.atMost("exactly once, held snapshot: takeover, s", maxTakeoverSeconds, wait.Seconds())
+	d.print(table)
+	d.results.Snapshot.TakeoverSeconds = new(wait.Seconds())
 	return nil
 }

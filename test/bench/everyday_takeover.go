@@ -8,10 +8,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/relayfleet/relayfleet/test/bench/results"
 	"github.com/relayfleet/relayfleet/test/kit/service"
 )
-
-const maxTakeoverSeconds = 1.5
 
 func (d *ordinaryDay) takeovers(ctx context.Context) error {
 	programs := d.programs()
@@ -30,12 +29,11 @@ func (d *ordinaryDay) takeovers(ctx context.Context) error {
 		if runs[i] == nil {
 			continue
 		}
-		table.add(o.name(), median(runs[i]), slices.Max(runs[i]))
-		if o == d.relay {
-			d.targets.atMost("takeover, s", maxTakeoverSeconds, median(runs[i]))
-		}
+		r := results.Takeover{Contender: contenderIDs[o.name()], MedianSeconds: median(runs[i]), LongestSeconds: slices.Max(runs[i])}
+		table.add(o.name(), r.MedianSeconds, r.LongestSeconds)
+		d.results.Takeover = append(d.results.Takeover, r)
 	}
-	d.keep(table)
+	d.print(table)
 	return err
 }
 

@@ -2,12 +2,15 @@ package main
 
 import (
 	"errors"
+	"math"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/test/bench/results"
 )
 
 func TestArrivalsAreSeededAndExponential(t *testing.T) {
@@ -25,49 +28,64 @@ func TestArrivalsAreSeededAndExponential(t *testing.T) {
 }
 
 func TestFewSamplesArePooled(t *testing.T) {
-	turns := func(commits int) (all []map[int]atRate) {
+	runs := func(commits int) (all []atRate) {
 		for _, ms := range []int{1, 9, 2} {
 			latencies := slices.Repeat([]time.Duration{time.Duration(ms) * time.Millisecond}, commits*perTransaction)
-			all = append(all, map[int]atRate{20: {cost: cost{databaseMS: float64(ms)}, latencies: latencies}})
+			all = append(all, atRate{cost: cost{databaseMS: float64(ms)}, latencies: latencies})
 		}
 		return all
 	}
-	require.Equal(t, rateSummary{cost: cost{databaseMS: 2}, p50: 2, p99: 9, samples: "60, pooled"}, summarize(turns(20), 20))
-	require.Equal(t, rateSummary{cost: cost{databaseMS: 2}, p50: 2, p99: 2, samples: "3 × 1000"}, summarize(turns(1000), 20))
+	require.Equal(t, rateSummary{cost: cost{databaseMS: 2}, p50: 2, p99: 9, commits: 60, isPooled: true}, summarize(runs(20)))
+	require.Equal(t, rateSummary{cost: cost{databaseMS: 2}, p50: 2, p99: 2, commits: 3000}, summarize(runs(1000)))
 }
 
-func TestTargetsAtOneRate(t *testing.T) {
+func TestTargetsByRate(t *testing.T) {
 	goals := newTargets()
-	goals.judgeRate(20, map[string]rateSummary{
-		relayName:    {p50: 4, p99: 30, cost: cost{databaseMS: 20}},
-		lockedName:   {cost: cost{databaseMS: 25}},
-		debeziumName: {p50: 10, p99: 15, cost: cost{databaseMS: 8}},
-	})
+	for _, rate := range []int{1, 20, 2000} {
+		goals.judgeRate(rate, map[string]rateSummary{
+			relayName:    {cost: cost{databaseMS: 14}},
+			onceName:     {p50: 4, p99: 15, cost: cost{databaseMS: 20}},
+			debeziumName: {p50: 10, p99: 15, cost: cost{databaseMS: 8}},
+		})
+	}
 	require.Equal(t, `### Targets
 
 | figure | target | measured | verdict |
 | --- | --- | --- | --- |
-| p50 at 20 commits/s, times Debezium's | at most 0.5 | 0.40 | met |
-| p99 at 20 commits/s, times Debezium's | at most 1 | 2.00 | missed |
-| database CPU at 20 commits/s, times Debezium's | at most 3 | 2.50 | met |
-| database CPU at 20 commits/s beside 20,000 locks, times that without | at most 1.2 | 1.25 | missed |
+| exactly once: p50 at 1 commits/s, times Debezium's without | below 1 | 0.40 | met |
+| exactly once: p99 at 1 commits/s, times Debezium's without | below 1 | 1.00 | missed |
+| exactly once: p50 at 20 commits/s, times Debezium's without | below 1 | 0.40 | met |
+| exactly once: p99 at 20 commits/s, times Debezium's without | below 1 | 1.00 | missed |
+| database CPU at 20 commits/s, times Debezium's | at most 1.75 | 1.75 | met |
+| exactly once: database CPU at 20 commits/s, times Debezium's without | at most 2.25 | 2.50 | missed |
 `, goals.String())
 }
 
-func TestTargetsOfExactlyOnce(t *testing.T) {
+func TestTargetsOfTheDrain(t *testing.T) {
 	goals := newTargets()
-	goals.judgeExactlyOnce(20, map[string]rateSummary{
-		relayName:    {p50: 4, cost: cost{databaseMS: 20}},
-		onceName:     {p50: 5, p99: 12, cost: cost{databaseMS: 36}},
-		debeziumName: {p99: 15},
+	goals.judgeDrain(map[string]result{
+		relayName: {PerSecond: 100, ResidentMB: 50}, onceName: {PerSecond: 88, ResidentMB: 56},
+		otherName: {PerSecond: 125}, debeziumName: {PerSecond: 25},
 	})
-	goals.judgeDrain(map[string]result{onceName: {PerSecond: 90}, debeziumName: {PerSecond: 36}})
-	require.Equal(t, [][]string{
-		{"exactly once: p50 at 20 commits/s, ms more than without", "at most 1.5", "1.00", "met"},
-		{"exactly once: database CPU at 20 commits/s, times that without", "at most 1.7", "1.80", "missed"},
-		{"exactly once: p99 at 20 commits/s, times Debezium's without", "at most 1", "0.80", "met"},
-		{"exactly once: drain, times Debezium's without", "at least 3", "2.50", "missed"},
-	}, goals.Rows)
+	require.Equal(t, []results.Target{
+		{Figure: "drain, times the other program's", Comparison: results.AtLeast, Limit: 1, Measured: 0.8},
+		{Figure: "drain, times Debezium's", Comparison: results.AtLeast, Limit: 3, Measured: 4, Met: true},
+		{Figure: "exactly once: drain, times that without", Comparison: results.AtLeast, Limit: 0.88, Measured: 0.88, Met: true},
+		{Figure: "peak memory, MB", Comparison: results.AtMost, Limit: 55, Measured: 50, Met: true},
+		{Figure: "exactly once: peak memory, MB", Comparison: results.AtMost, Limit: 55, Measured: 56},
+	}, goals.judged)
+}
+
+func TestRatioToZeroIsNotJudged(t *testing.T) {
+	goals := newTargets()
+	goals.atLeast("infinite", 1, math.Inf(1))
+	goals.atLeast("undefined", 1, math.NaN())
+	require.Empty(t, goals.judged)
+}
+
+func TestCommandHasOnlyTheBenchmarksVariables(t *testing.T) {
+	command := commandOf([]string{"BENCH_ONLY=relay|exactly once", "HOME=/root", "BENCHMARK=x", "BENCH_JSON=/tmp/a.json", "BENCH=everyday"})
+	require.Equal(t, "BENCH=everyday BENCH_JSON=/tmp/a.json BENCH_ONLY='relay|exactly once' make bench", command)
 }
 
 func TestFailedSubjectLeavesTheOthers(t *testing.T) {
@@ -89,10 +107,39 @@ func TestTallyCountsByEventID(t *testing.T) {
 		arrivals <- arrival{event: id}
 	}
 	close(arrivals)
-	got := newTally("default", &commits{at: map[uuid.UUID]time.Time{once: {}, thrice: {}, never: {}}})
+	got := newTally("default", map[uuid.UUID]int{once: 0, thrice: 1, never: 2})
 	got.readUntilComplete(arrivals)
 	require.Equal(t, 1, got.lost)
 	require.Equal(t, 2, got.duplicates)
+}
+
+func TestTallyCountsEventsOutOfOrder(t *testing.T) {
+	// The letter is the key, and the digit is the event's position within its key.
+	const a1, a2, a3, b1, b2 = 0, killKeys, 2 * killKeys, 1, killKeys + 1
+	ids, numbers := make([]uuid.UUID, a3+1), map[uuid.UUID]int{}
+	for number := range ids {
+		ids[number] = uuid.New()
+		numbers[ids[number]] = number
+	}
+	for name, c := range map[string]struct {
+		arrivals   []int
+		outOfOrder int
+	}{
+		"in order":                            {[]int{a1, b1, a2, b2, a3}, 0},
+		"keys overtake each other":            {[]int{b1, b2, a1, a2, a3}, 0},
+		"a batch is repeated":                 {[]int{a1, a2, a1, a2, a3}, 0},
+		"an event is lost":                    {[]int{a1, a3}, 0},
+		"one event is late":                   {[]int{a2, a3, a1}, 1},
+		"one event overtakes two":             {[]int{a3, a1, a2}, 2},
+		"a late event is repeated":            {[]int{a2, a1, a1}, 1},
+		"each of two keys has one late event": {[]int{a2, b2, a1, b1}, 2},
+	} {
+		got := newTally("default", numbers)
+		for _, number := range c.arrivals {
+			got.add(ids[number])
+		}
+		require.Equal(t, c.outOfOrder, got.outOfOrder, name)
+	}
 }
 
 func TestSegmentsReceivedByPort(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/relayfleet/relayfleet/test/bench/results"
 	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
@@ -49,9 +50,12 @@ func (d *ordinaryDay) writerRates(ctx context.Context) error {
 			return err
 		}
 		triggerCost.add(with.title, rate, baseline, rate/baseline)
+		d.results.TriggerCost = append(d.results.TriggerCost, results.TriggerCost{
+			Case: with.title, WithTriggerPerSecond: rate, WithoutTriggerPerSecond: baseline,
+		})
 		d.targets.atLeast("writers with the trigger, times without: "+with.title, 0.95, rate/baseline)
 	}
-	d.keep(triggerCost)
+	d.print(triggerCost)
 
 	contenderCost := newSheet("Commits/s of 32 writers at full load", "contender", "beside it", "alone, on its table", "ratio")
 	for _, e := range d.entrants() {
@@ -66,8 +70,11 @@ func (d *ordinaryDay) writerRates(ctx context.Context) error {
 			return err
 		}
 		contenderCost.add(e.name(), rate, baseline, rate/baseline)
+		d.results.WriterCost = append(d.results.WriterCost, results.WriterCost{
+			Contender: contenderIDs[e.name()], BesidePerSecond: rate, AlonePerSecond: baseline,
+		})
 	}
-	d.keep(contenderCost)
+	d.print(contenderCost)
 	return nil
 }
 

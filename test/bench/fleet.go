@@ -40,6 +40,14 @@ func (s *services) withFleet(ctx context.Context, o *relayProcess, size int, use
 	}
 }
 
+// wholeFleet is the first relay of a running fleet, measured with the CPU time of all members.
+type wholeFleet struct {
+	*relayProcess
+	members []*relayProcess
+}
+
+func (f wholeFleet) processes() []service.Process { return processesOf(f.members) }
+
 const sharesSQL = `SELECT ARRAY(SELECT count(*) FROM pg_locks
 	WHERE locktype = 'advisory' AND classid = $1::int4::oid AND mode = 'ExclusiveLock' AND granted GROUP BY pid)`
 

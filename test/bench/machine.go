@@ -38,6 +38,14 @@ func machineTicks() (busy, all int64, _ error) {
 	return busy, busy + idle + waiting, nil
 }
 
+// machineMemoryMB returns 0 if the size is unknown.
+func machineMemoryMB() float64 {
+	text, _ := os.ReadFile("/proc/meminfo")
+	var kibibytes float64
+	_, _ = fmt.Sscanf(string(text), "MemTotal: %f", &kibibytes)
+	return kibibytes / 1024
+}
+
 func thisMachine() machine {
 	m := machine{Date: time.Now().UTC().Format(time.DateOnly), Cores: runtime.NumCPU(), Kafka: kafka.DefaultVersion}
 	if text, err := os.ReadFile("/proc/cpuinfo"); err == nil {

@@ -9,6 +9,7 @@ import (
 	"os/signal"
 	"slices"
 	"syscall"
+	"time"
 
 	"github.com/relayfleet/relayfleet/test/kit/kafka"
 	"github.com/relayfleet/relayfleet/test/kit/service"
@@ -34,7 +35,7 @@ func run(ctx context.Context, out, progress io.Writer) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	b := &bench{options: o, out: out, steps: service.Steps{Out: progress}, dir: dir, table: table{Machine: thisMachine()}}
+	b := &bench{options: o, out: out, steps: service.Steps{Out: progress}, dir: dir, began: time.Now(), table: table{Machine: thisMachine()}}
 	switch {
 	case o.userSettings != nil:
 		return b.userTable(ctx)
@@ -62,6 +63,7 @@ type bench struct {
 	options
 	out   io.Writer
 	steps service.Steps
+	began time.Time
 	// dir is removed after the run.
 	dir string
 	// cluster is the run's broker.

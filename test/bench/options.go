@@ -53,6 +53,8 @@ const (
 const (
 	ratesPart    = "rates"
 	locksPart    = "locks"
+	replicasPart = "replicas"
+	startupPart  = "startup"
 	idlePart     = "idle"
 	writersPart  = "writers"
 	drainPart    = "drain"
@@ -64,7 +66,7 @@ const (
 )
 
 var partsOf = map[string][]string{
-	everyday: {ratesPart, locksPart, idlePart, writersPart, drainPart, takeoverPart, snapshotPart, killsPart},
+	everyday: {ratesPart, locksPart, replicasPart, startupPart, idlePart, writersPart, drainPart, takeoverPart, snapshotPart, killsPart},
 	scaling:  {cpuPart, distancePart},
 }
 

@@ -94,14 +94,7 @@ func (o *relayProcess) prepare(ctx context.Context, s *services) (int, error) {
 	return 0, s.exec(ctx, ddl)
 }
 
-// reset removes all tables, so that a turn inherits nothing from the previous one.
-func (o *relayProcess) reset(ctx context.Context, s *services) error {
-	if err := s.exec(ctx, "DROP SCHEMA public CASCADE", "CREATE SCHEMA public", "GRANT USAGE ON SCHEMA public TO PUBLIC"); err != nil {
-		return err
-	}
-	_, err := o.prepare(ctx, s)
-	return err
-}
+func (o *relayProcess) reset(ctx context.Context, s *services) error { return s.recreateTables(ctx, o) }
 
 func (o *relayProcess) pause(ctx context.Context, _ *services) error { return o.stop(ctx) }
 
@@ -163,12 +156,12 @@ func (o *relayProcess) settled(ctx context.Context, s *services) error {
 	return s.awaitNone(ctx, o.table, "status IN ('READY', 'INPROGRESS')")
 }
 
-func (o *relayProcess) process() service.Process {
+func (o *relayProcess) processes() []service.Process {
 	if o.relay == nil {
-		return service.Process{}
+		return nil
 	}
 	process, _ := service.Find(o.relay.PID()) // The zero value stands for an exited process.
-	return process
+	return []service.Process{process}
 }
 
 func (o *relayProcess) stop(ctx context.Context) error {

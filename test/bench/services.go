@@ -28,6 +28,8 @@ const (
 	lease        = 30 * time.Second
 	database     = "shop"
 	relayRole    = "relay"
+	// fillChunk is the number of events that one statement adds to a backlog.
+	fillChunk = 5000
 	// progressTimeout fails a run that makes no progress.
 	progressTimeout = time.Minute
 )
@@ -123,24 +125,26 @@ func (s *services) exec(ctx context.Context, statements ...string) error {
 	return nil
 }
 
+// recreateTables removes all tables and creates the contender's, so that a turn inherits nothing from the previous one.
+func (s *services) recreateTables(ctx context.Context, c contender) error {
+	if err := s.exec(ctx, "DROP SCHEMA public CASCADE", "CREATE SCHEMA public", "GRANT USAGE ON SCHEMA public TO PUBLIC"); err != nil {
+		return err
+	}
+	_, err := c.prepare(ctx, s)
+	return err
+}
+
 // fill commits that many events by insert, which takes arrays of identities,
 // keys and payloads, and leaves the table as a server at rest would have it.
 func (s *services) fill(ctx context.Context, insert string, events int) error {
-	return s.fillNoting(ctx, insert, events, func([][16]byte) {})
-}
-
-// fillNoting is fill, which passes all identities to note, from several goroutines.
-func (s *services) fillNoting(ctx context.Context, insert string, events int, note func(ids [][16]byte)) error {
-	const chunk = 5000
 	var (
 		group sync.WaitGroup
 		errs  [writers]error
 	)
 	for w := range writers {
 		group.Go(func() {
-			for done := w * chunk; done < events && errs[w] == nil; done += writers * chunk {
-				ids, names, payloads := newEvents(done, min(chunk, events-done))
-				note(ids)
+			for done := w * fillChunk; done < events && errs[w] == nil; done += writers * fillChunk {
+				ids, names, payloads := newEvents(done, min(fillChunk, events-done))
 				_, errs[w] = s.pool.Exec(ctx, insert, ids, names, payloads)
 			}
 		})
@@ -160,8 +164,12 @@ func (s *services) comeToRest(ctx context.Context) error {
 
 // newEvents generates count events, numbered from first, with round-robin keys.
 func newEvents(first, count int) (ids [][16]byte, names []string, payloads [][]byte) {
+	return newEventsWithKeys(first, count, keys)
+}
+
+func newEventsWithKeys(first, count, keyCount int) (ids [][16]byte, names []string, payloads [][]byte) {
 	for i := range count {
-		e := load.NewEvent(fmt.Sprintf("key-%d", (first+i)%keys), payloadBytes)
+		e := load.NewEvent(fmt.Sprintf("key-%d", (first+i)%keyCount), payloadBytes)
 		ids, names, payloads = append(ids, e.ID), append(names, e.Key), append(payloads, e.Payload)
 	}
 	return ids, names, payloads

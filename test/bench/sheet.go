@@ -2,8 +2,11 @@ package main
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
+
+	"github.com/relayfleet/relayfleet/test/bench/results"
 )
 
 // sheet is a table that is printed in Markdown.
@@ -50,18 +53,34 @@ func (b *bench) keep(s sheet) {
 }
 
 // targets compares figures with their targets. A missed target never fails the run.
-type targets struct{ sheet }
+type targets struct {
+	sheet
+	judged []results.Target
+}
 
 func newTargets() *targets {
-	return &targets{newSheet("Targets", "figure", "target", "measured", "verdict")}
+	return &targets{sheet: newSheet("Targets", "figure", "target", "measured", "verdict")}
 }
 
 func (t *targets) atMost(figure string, limit, measured float64) {
-	t.add(figure, fmt.Sprint("at most ", limit), measured, verdict[measured <= limit])
+	t.judge(results.Target{Figure: figure, Comparison: results.AtMost, Limit: limit, Measured: measured, Met: measured <= limit})
 }
 
 func (t *targets) atLeast(figure string, limit, measured float64) {
-	t.add(figure, fmt.Sprint("at least ", limit), measured, verdict[measured >= limit])
+	t.judge(results.Target{Figure: figure, Comparison: results.AtLeast, Limit: limit, Measured: measured, Met: measured >= limit})
+}
+
+func (t *targets) below(figure string, limit, measured float64) {
+	t.judge(results.Target{Figure: figure, Comparison: results.Below, Limit: limit, Measured: measured, Met: measured < limit})
+}
+
+// judge leaves out a ratio to a baseline of 0, which a very short drain can have. JSON has no number for such a ratio.
+func (t *targets) judge(target results.Target) {
+	if math.IsNaN(target.Measured) || math.IsInf(target.Measured, 0) {
+		return
+	}
+	t.judged = append(t.judged, target)
+	t.add(target.Figure, fmt.Sprintf("%s %v", target.Comparison, target.Limit), target.Measured, verdict[target.Met])
 }
 
 var verdict = map[bool]string{true: "met", false: "missed"}

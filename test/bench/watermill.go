@@ -51,7 +51,7 @@ func (w *watermill) start(_ context.Context, s *services) (err error) {
 
 func (*watermill) settled(context.Context, *services) error { return nil }
 
-func (w *watermill) process() service.Process { return w.mover }
+func (w *watermill) processes() []service.Process { return []service.Process{w.mover} }
 
 func (w *watermill) stop(ctx context.Context) error {
 	return w.mover.End(ctx, syscall.SIGTERM, 10*time.Second)
