@@ -47,3 +47,9 @@ func TestIncompleteOrLaterEntryIsRefused(t *testing.T) {
 	_, err = DecodeEntry(stored)
 	require.ErrorIs(t, err, errFormat)
 }
+
+// Digests are stored. The CRC-32 of "123456789" is the standard's check value, 0xcbf43926.
+func TestDigestKeepsItsStoredValue(t *testing.T) {
+	require.Equal(t, uint32(0xabcd3926), Digest("123456789", 0x1234abcd))
+	require.Equal(t, uint32(0xabcd0000), Digest("", 0x1234abcd))
+}

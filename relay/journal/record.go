@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"slices"
 	"time"
+	"unsafe"
 
 	"github.com/relayfleet/relayfleet/relay/event"
 )
@@ -61,7 +62,8 @@ type Row struct {
 
 // Digest is that of a Row.
 func Digest(eventID string, keyHash int64) uint32 {
-	return uint32(keyHash)<<16 | crc32.ChecksumIEEE([]byte(eventID))&eventBits //nolint:gosec // Any bits serve.
+	id := unsafe.Slice(unsafe.StringData(eventID), len(eventID))  //nolint:gosec // The checksum only reads, and a conversion would allocate.
+	return uint32(keyHash)<<16 | crc32.ChecksumIEEE(id)&eventBits //nolint:gosec // Any bits serve.
 }
 
 // KeyFormatHash is combined with the hash of each key by XOR, so that a key in another encoding counts as another key. The stored
@@ -118,7 +120,12 @@ func (e *Entry) Encode() []byte {
 	if len(e.Parts) == 0 {
 		return nil
 	}
-	b := appendProducer(appendText([]byte{format}, e.ClusterID), e.Producer)
+	size := usualPartBytes
+	for i, p := range e.Parts {
+		size += usualPartBytes + len(p.Topic) + len(e.Rows[i])*usualRowBytes
+	}
+	b := append(make([]byte, 0, size), format)
+	b = appendProducer(appendText(b, e.ClusterID), e.Producer)
 	b = appendNumbers(b, e.ProducerSince.UnixMicro(), int64(len(e.Parts)))
 	for i, p := range e.Parts {
 		b = appendText(appendText(b, p.Topic), string(p.TopicID[:]))
@@ -161,8 +168,12 @@ func appendProducer(b []byte, p event.Producer) []byte {
 	return appendNumbers(b, p.ID, int64(p.Epoch))
 }
 
-// usualRowBytes is the encoded size of a row with an id of ten digits.
-const usualRowBytes = 20
+const (
+	// usualRowBytes is the encoded size of a row with an id of ten digits.
+	usualRowBytes = 20
+	// usualPartBytes fits a part without its topic and rows, and also the start of an entry.
+	usualPartBytes = 48
+)
 
 func appendRows(b []byte, rows []Row) []byte {
 	b = appendNumbers(slices.Grow(b, len(rows)*usualRowBytes), int64(len(rows)))

@@ -59,13 +59,13 @@ type headerEncoder struct {
 	second int64
 }
 
-func newHeaderEncoder(style HeaderStyle, events []event.Event) *headerEncoder {
+func newHeaderEncoder(style HeaderStyle, events []event.Event, buffer []byte) *headerEncoder {
 	size := 0
 	for i := range events {
 		e := &events[i]
 		size += usualHeaderBytes + len(e.ID) + len(e.Row) + len(e.ContentType)
 	}
-	return &headerEncoder{style: style, all: make([]byte, 0, size)}
+	return &headerEncoder{style: style, all: slices.Grow(buffer, size)}
 }
 
 // encode starts with the count, which includes the row's headers that will follow.

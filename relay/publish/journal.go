@@ -116,7 +116,7 @@ func (d *delivery) progress(s *session, numbered []*chunk) event.Progress {
 	}
 	for i := range d.outcomes {
 		if d.outcomes[i].Kind == event.Published {
-			p.Published = append(p.Published, i)
+			p.Published = append(slices.Grow(p.Published, len(d.outcomes)-i), i)
 		}
 	}
 	return p

@@ -15,7 +15,7 @@ import (
 
 // plan gives every event its partition, and makes the chunks.
 func (d *delivery) plan(ctx context.Context, s *session, p *partitioner) {
-	d.records = buildRecords(d.config.Headers, d.events, d.isUnsent)
+	d.records = s.records.build(d.config.Headers, d.events, d.isUnsent)
 	if s.uncompressed {
 		d.codec = sarama.CompressionNone
 	}
@@ -38,10 +38,11 @@ func (d *delivery) plan(ctx context.Context, s *session, p *partitioner) {
 			continue
 		}
 		to := wire.TopicPartition{Topic: name, Partition: partition}
-		if indexes[to] == nil {
-			order = append(order, to)
+		earlier := indexes[to]
+		if earlier == nil {
+			order, earlier = append(order, to), make([]int, 0, len(d.events)/len(topics)/len(t.Partitions))
 		}
-		indexes[to] = append(indexes[to], i)
+		indexes[to] = append(earlier, i)
 	}
 	inherited := len(d.queues)
 	for _, to := range order {
@@ -83,13 +84,7 @@ func (d *delivery) topicOf(i int) string {
 
 // topics returns the usable topics of the batch. For the others it records outcomes or a problem.
 func (d *delivery) topics(ctx context.Context, s *session) map[string]*wire.Topic {
-	events := map[string][]int{}
-	for i := range d.events {
-		if d.isUnsent(i) {
-			name := d.topicOf(i)
-			events[name] = append(events[name], i)
-		}
-	}
+	events := d.unsentByTopic()
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(events)) {
 		if outcome, unusable := d.unusable(name); unusable {
@@ -110,14 +105,31 @@ func (d *delivery) topics(ctx context.Context, s *session) map[string]*wire.Topi
 	return found
 }
 
+func (d *delivery) unsentByTopic() map[string][]int {
+	events := map[string][]int{}
+	for i := range d.events {
+		if !d.isUnsent(i) {
+			continue
+		}
+		name := d.topicOf(i)
+		if len(events) == 0 { // Most batches have one topic.
+			events[name] = make([]int, 0, len(d.events))
+		}
+		events[name] = append(events[name], i)
+	}
+	return events
+}
+
 // stickyBytes of keyless events go to one partition before the next is chosen, which gives medium-sized batches.
 const stickyBytes = 64 << 10
 
 // partitioner matches the Java producer: murmur2 over all partitions for keys, and sticky round robin over
 // writable partitions for keyless events. Its state spans batches, so small batches are spread too.
 type partitioner struct {
-	murmur2  sarama.Partitioner
+	murmur2 sarama.Partitioner
+	// message points to key, because a slice in an interface would take an allocation for each event.
 	message  sarama.ProducerMessage
+	key      sarama.ByteEncoder
 	index    int
 	runBytes int
 }
@@ -130,7 +142,7 @@ func (p *partitioner) choose(key []byte, size int, t *wire.Topic) (int32, error)
 	if key == nil {
 		return p.spread(size, t), nil
 	}
-	p.message.Key = sarama.ByteEncoder(key)
+	p.key, p.message.Key = key, &p.key
 	at, err := p.murmur2.Partition(&p.message, int32(len(t.Partitions))) //nolint:gosec // Partition counts are int32 in Kafka.
 	if err != nil {
 		return 0, err

@@ -110,7 +110,9 @@ func (p *Producer) deliver(ctx context.Context, d *delivery, deadline *event.Dea
 	p.noteRefusedLogin(d.problem)
 	if d.discardSession || !p.session.client.IsOpen() {
 		p.discard()
+		return
 	}
+	p.session.records.reset()
 }
 
 // Probe checks that the fleet's topic exists, its leaders are reachable and the broker issues producer ids. A refusal of

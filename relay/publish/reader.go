@@ -80,7 +80,7 @@ func (r *Reader) withClient(ctx context.Context, task string, request func(conte
 
 // Preview returns the record that a producer makes of an encoded event, if its topic has these partitions.
 func (r *Reader) Preview(e event.Event, partitions []int32) (event.Record, error) {
-	built := buildRecords(r.config.Headers, []event.Event{e}, func(int) bool { return true })[0]
+	built := new(recordBuffer).build(r.config.Headers, []event.Event{e}, func(int) bool { return true })[0]
 	preview := event.Record{
 		Topic: cmp.Or(e.Topic, r.config.Topic), Partition: event.AnyPartition, Key: built.key, Value: built.value, Headers: wire.HeadersOf(built.headerStructs()),
 	}

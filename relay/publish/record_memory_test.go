@@ -12,8 +12,21 @@ import (
 func TestRecordsDoNotCopyRowHeaders(t *testing.T) {
 	large := make([]byte, 1<<20)
 	e := event.Event{ID: "a", Headers: []event.Header{{Key: EventIDHeader}, {Key: "trace", Value: large}}}
-	r := buildRecords(Standard, []event.Event{e}, func(int) bool { return true })[0]
+	r := new(recordBuffer).build(Standard, []event.Event{e}, func(int) bool { return true })[0]
 	require.Less(t, cap(r.encodedHeaders), 1<<10)
 	require.Same(t, &large[0], &r.rowHeaders[0].Value[0])
 	require.Equal(t, EventIDHeader, e.Headers[0].Key, "the event is unchanged")
+}
+
+func TestReusedRecordsKeepNothingOfThePreviousBatch(t *testing.T) {
+	var buffer recordBuffer
+	all, onlySecond := func(int) bool { return true }, func(i int) bool { return i == 1 }
+	previous := buffer.build(Standard, []event.Event{{ID: "a", Payload: []byte("1")}, {ID: "b", Key: []byte("k")}, {ID: "c"}}, all)
+	buffer.reset()
+	require.Equal(t, make([]record, 3), previous, "an idle worker holds no payload")
+
+	next := []event.Event{{ID: "d"}, {ID: "e", Payload: []byte("2")}}
+	reused := buffer.build(Standard, next, onlySecond)
+	require.Equal(t, new(recordBuffer).build(Standard, next, onlySecond), reused)
+	require.Same(t, &previous[0], &reused[0])
 }

@@ -33,6 +33,8 @@ type session struct {
 	topics map[string]*wire.Topic
 	// uncompressed: the broker has refused a compressed batch for its format.
 	uncompressed bool
+	// records end with the session, because a request that has outlived its deadline may still be reading them.
+	records recordBuffer
 }
 
 // bootstrap discovers the brokers. It ignores errors of the fleet's topic, which are reported when it is used.

@@ -24,17 +24,17 @@ type budget struct {
 var budgets = []budget{
 	{
 		name: "rows", preset: settings.PresetRelayfleet, delivery: settings.AtLeastOnce, events: 6_000,
-		buffers: 24.5, extraBuffers: 8.5, allocations: 11.4, statements: 9, roundTrips: 3, brokerRequests: 1,
+		buffers: 24.5, extraBuffers: 8.5, allocations: 9.9, statements: 9, roundTrips: 3, brokerRequests: 1,
 		statementsInARow: 9, roundTripsInARow: 3,
 	},
 	{
 		name: "shards at least once", preset: settings.PresetQueue, delivery: settings.AtLeastOnce, events: 40_000,
-		buffers: 3.2, allocations: 6.5, statements: 8, roundTrips: 2, brokerRequests: 1,
+		buffers: 3.2, allocations: 4.1, statements: 8, roundTrips: 2, brokerRequests: 1,
 		statementsInARow: 6, roundTripsInARow: 1,
 	},
 	{
 		name: "shards exactly once", preset: settings.PresetQueue, delivery: settings.ExactlyOnce, events: 40_000,
-		buffers: 3.4, allocations: 7.9, statements: 11, roundTrips: 3, brokerRequests: 1,
+		buffers: 3.4, allocations: 4.3, statements: 11, roundTrips: 3, brokerRequests: 1,
 		statementsInARow: 9, roundTripsInARow: 2,
 	},
 }

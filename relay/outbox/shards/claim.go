@@ -165,7 +165,9 @@ func (c *claim) remove(matches func(*row) bool) {
 	for i := range c.rows {
 		switch r := &c.rows[i]; {
 		case !matches(r):
-			c.rows[kept], c.events[kept] = *r, c.events[i]
+			if kept < i {
+				c.rows[kept], c.events[kept] = *r, c.events[i]
+			}
 			kept++
 		case !r.recorded:
 			c.keepForNextScan(r)
@@ -261,7 +263,7 @@ func (c *claim) free(scans []*scan) (again bool) { return c.session.planner.free
 func rowsWhere(all []row, matches func(i int) bool) (found []*row) {
 	for i := range all {
 		if matches(i) {
-			found = append(found, &all[i])
+			found = append(slices.Grow(found, len(all)-i), &all[i])
 		}
 	}
 	return found
@@ -280,9 +282,11 @@ func ctidArgs(some []*row) pgx.NamedArgs {
 		return cmp.Or(cmp.Compare(a.tid.BlockNumber, b.tid.BlockNumber), cmp.Compare(a.tid.OffsetNumber, b.tid.OffsetNumber))
 	})
 	n := len(sorted)
-	tids, versions := make(pgtype.FlatArray[*pgtype.TID], n), make(pgtype.FlatArray[uint32], n)
+	tids, versions := make(pgtype.FlatArray[*pgtype.TID], n), make(pgtype.FlatArray[*pgtype.Uint32], n)
+	values := make([]pgtype.Uint32, n) // The driver takes each element as an interface, which only a pointer enters without an allocation.
 	for i, r := range sorted {
-		tids[i], versions[i] = &r.tid, r.xmin
+		values[i] = pgtype.Uint32{Uint32: r.xmin, Valid: true}
+		tids[i], versions[i] = &r.tid, &values[i]
 	}
 	return pgx.NamedArgs{"tids": tids, "versions": versions}
 }
@@ -332,7 +336,9 @@ func (c *connection) read(ctx context.Context, claim *claim) error {
 	}
 	changed := map[int64]bool{}
 	claim.remove(func(r *row) bool {
-		changed[r.keyHash] = changed[r.keyHash] || !r.hasContent
+		if !r.hasContent {
+			changed[r.keyHash] = true
+		}
 		return changed[r.keyHash]
 	})
 	return nil

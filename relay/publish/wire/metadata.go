@@ -20,11 +20,14 @@ import (
 const NoTopic = "."
 
 // legalName is Kafka's rule for topic names. Other names can have any length and are never sent to a broker.
-var legalName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
+var legalName = regexp.MustCompile(`^[a-zA-Z0-9._-]+$`)
+
+// maxNameBytes is no part of legalName, because a counted repetition compiles to a copy for each count.
+const maxNameBytes = 249
 
 // IsLegalName reports whether Kafka allows a topic of that name.
 func IsLegalName(topic string) bool {
-	return legalName.MatchString(topic) && topic != "." && topic != ".."
+	return len(topic) <= maxNameBytes && legalName.MatchString(topic) && topic != "." && topic != ".."
 }
 
 // DiscoverBrokers requests metadata for an invalid topic name, which returns only the brokers. Without a name
