@@ -18,7 +18,7 @@
 //	BENCH_RATE=2000       events per second while latency is measured; unset: 1000, 3000 for xmin
 //	BENCH_SECONDS=30      how long latency is measured; unset: 60, 120 for xmin
 //	BENCH_ONLY=relay      run only measurements whose name contains this; 'rows|shards' selects either
-//	BENCH_PROFILE=DIR     write a CPU profile of each relay's drain there, for go tool pprof; it costs memory
+//	BENCH_PROFILE=DIR     write a CPU and a heap profile of each relay's drain there, for go tool pprof; it costs memory
 //	BENCH_JSON=FILE       write the results as JSON too
 //
 // With BENCH=shards, BENCH_EVENTS is 1000000 and BENCH_SECONDS is 30 if unset, and all sizes follow them:
@@ -41,7 +41,8 @@
 // # BENCH=everyday
 //
 // It prints a Markdown table as each part ends, and at last each target as met or missed. Servers and Debezium start once.
-// Contenders take turns, and only one runs at a time. One that fails is left out of that table, and the run ends with its error.
+// Contenders take turns, in another order in each run, and only one runs at a time.
+// A contender that fails is left out of that table, and the run ends with its error.
 // BENCH_JSON gets the whole run in the format of package results, and is written again after every part.
 // BENCH_RUNS is 3 and BENCH_EVENTS 300000 if unset. BENCH_SECONDS replaces all lengths below.
 // BENCH_PARTS=rates,idle selects from:
@@ -52,7 +53,8 @@
 //	startup   the latency of the first 400 commits, at 200 a second, after a new relay is ready; with exactly once too
 //	idle      20 s without events, after 25 s in which the relay closes spare connections; it runs once
 //	writers   commits/s of 32 writers for 3 s: with the trigger and without, and beside each contender and alone
-//	drain     rate and memory with a backlog of BENCH_EVENTS; 'relay, Avro' encodes orders of the same size, with 20 values each
+//	drain     rate and memory with a backlog of BENCH_EVENTS; 'relay, Avro' encodes orders of the same size, with 20 values each;
+//	          each run after the first is three drains, so three runs give medians of seven
 //	takeover  the longest wait of an event after one of two relays gets SIGKILL, at 200 commits/s
 //	snapshot  two relays with exactly once at 200 commits/s while a REPEATABLE READ transaction is held: 10 s at its start,
 //	          10 s after three times as long, and then a takeover; it runs once

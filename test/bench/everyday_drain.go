@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/relayfleet/relayfleet/test/bench/results"
 )
@@ -15,9 +16,13 @@ func (d *ordinaryDay) drains(ctx context.Context) error {
 		defer stop()
 		all = append(all, avro)
 	}
-	runs, err := survivorsInTurn(ctx, d.bench, all, func(e entrant, _ int) (result, error) { return e.drainTurn(ctx, d.events) })
+	warmUpErr := d.warmUpDrains(ctx)
+	// A drain lasts only seconds, and two drains of one program can differ by a third. So three runs become seven, and one stays one.
+	longer := *d.bench
+	longer.runs = 3*d.runs - 2
+	runs, err := survivorsInTurn(ctx, &longer, all, func(e entrant, _ int) (result, error) { return e.drainTurn(ctx, d.events) })
 	table := newSheet(fmt.Sprintf("Drain of %d events", d.events),
-		"contender", "events/s", "per process CPU-second", "per database CPU-second", "peak MB", "private MB")
+		"contender", "events/s", "slowest", "fastest", "per process CPU-second", "per database CPU-second", "peak MB", "private MB")
 	byName := map[string]result{}
 	for i, e := range all {
 		if runs[i] == nil {
@@ -25,15 +30,33 @@ func (d *ordinaryDay) drains(ctx context.Context) error {
 		}
 		r := medianOf(runs[i])
 		byName[e.name()] = r
-		table.add(e.name(), r.PerSecond, r.Relay, r.Database, r.ResidentMB, r.PrivateMB)
+		var rates []float64
+		for _, run := range runs[i] {
+			rates = append(rates, run.PerSecond)
+		}
+		table.add(e.name(), r.PerSecond, slices.Min(rates), slices.Max(rates), r.Relay, r.Database, r.ResidentMB, r.PrivateMB)
 		d.results.Drain = append(d.results.Drain, results.Drain{
 			Contender: contenderIDs[e.name()], Events: d.events, EventsPerSecond: r.PerSecond, EventsPerProcessCPUSecond: r.Relay,
 			EventsPerDatabaseCPUSecond: r.Database, EventsPerBrokerCPUSecond: r.Broker, PeakMB: r.ResidentMB, PrivateMB: r.PrivateMB,
+			EventsPerSecondByRun: rates,
 		})
 	}
 	d.print(table)
 	d.targets.judgeDrain(byName)
-	return err
+	return errors.Join(warmUpErr, err)
+}
+
+// warmUpDrains spares the first contenders the broker's JIT compiler. Even a warm broker compiles anew during the first three
+// drains of a relay, and that takes a fifth of the machine in the first.
+func (d *ordinaryDay) warmUpDrains(ctx context.Context) error {
+	return d.steps.Do("drain without measuring", 0, func() error {
+		for range 3 {
+			if _, err := (entrant{d.relay, d.home}).drainTurn(ctx, d.events); err != nil {
+				return fmt.Errorf("warm up for the drains: %w", err)
+			}
+		}
+		return nil
+	})
 }
 
 func (t *targets) judgeDrain(byName map[string]result) {

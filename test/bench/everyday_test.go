@@ -167,3 +167,9 @@ func TestPartsAndRates(t *testing.T) {
 	_, err = readOptions()
 	require.ErrorContains(t, err, `no part "cpu"`)
 }
+
+func TestNoContenderAlwaysGoesFirstOrFollowsTheSameOne(t *testing.T) {
+	for run, want := range [][]int{{0, 1, 2, 3}, {3, 2, 1, 0}, {1, 2, 3, 0}, {0, 3, 2, 1}} {
+		require.Equal(t, want, turnOrder(4, run))
+	}
+}

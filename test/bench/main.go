@@ -151,7 +151,8 @@ func inTurn[S interface{ name() string }, R any](ctx context.Context, b *bench, 
 func survivorsInTurn[S interface{ name() string }, R any](ctx context.Context, b *bench, subjects []S, measure func(subject S, run int) (R, error)) ([][]R, error) {
 	runs, failures := make([][]R, len(subjects)), make([]error, len(subjects))
 	for run := range b.runs {
-		for i, subject := range subjects {
+		for _, i := range turnOrder(len(subjects), run) {
+			subject := subjects[i]
 			if failures[i] != nil || ctx.Err() != nil {
 				continue
 			}
@@ -166,6 +167,19 @@ func survivorsInTurn[S interface{ name() string }, R any](ctx context.Context, b
 		}
 	}
 	return runs, errors.Join(errors.Join(failures...), ctx.Err())
+}
+
+// turnOrder returns the indexes of the subjects for one run. A turn inherits the caches and the unwritten pages of the turn
+// before it, so the runs begin with different subjects, and every second run goes backwards.
+func turnOrder(subjects, run int) []int {
+	order := make([]int, subjects)
+	for place := range order {
+		order[place] = (place + run/2) % subjects
+	}
+	if run%2 == 1 {
+		slices.Reverse(order)
+	}
+	return order
 }
 
 // record prints a result at once and keeps it for the table.

@@ -58,7 +58,8 @@ func (o *relayProcess) profileEnvironment() []string {
 	if o.profiles == "" {
 		return nil
 	}
-	return []string{"BENCH_PROFILE_FILE=" + o.profileFile()}
+	// A relay samples its heap only while it serves profiles.
+	return []string{"RELAYFLEET_PPROF_LISTEN=127.0.0.1:0", "BENCH_PROFILE_FILE=" + o.profileFile()}
 }
 
 // finishProfile ends the CPU profile of a contender that records one, and waits for the file.

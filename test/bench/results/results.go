@@ -166,6 +166,8 @@ type Drain struct {
 	PeakMB                     float64   `json:"peakMB"`
 	// PrivateMB is PeakMB without mapped files.
 	PrivateMB float64 `json:"privateMB"`
+	// EventsPerSecondByRun shows how far single drains are from their median.
+	EventsPerSecondByRun []float64 `json:"eventsPerSecondByRun"`
 }
 
 // Takeover is the longest wait of an event after one of two relays got SIGKILL.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"log"
 	"os"
 	"os/signal"
@@ -9,7 +10,7 @@ import (
 	"syscall"
 )
 
-// The benchmark adds this file to the relay's main package. It records a CPU profile until SIGUSR1.
+// The benchmark adds this file to the relay's main package. It records a CPU profile until SIGUSR1, and then writes a heap profile too.
 func init() {
 	file := os.Getenv("BENCH_PROFILE_FILE")
 	if file == "" {
@@ -23,7 +24,11 @@ func init() {
 	}
 	go func() {
 		<-finish
+		var heap bytes.Buffer
 		pprof.StopCPUProfile()
+		if err := errors.Join(pprof.WriteHeapProfile(&heap), os.WriteFile(file+".heap", heap.Bytes(), 0o644)); err != nil {
+			log.Fatal(err)
+		}
 		if err := os.WriteFile(file+".part", profile.Bytes(), 0o644); err != nil {
 			log.Fatal(err)
 		}
