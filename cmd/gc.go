@@ -2,6 +2,7 @@ package cmd
 
 import (
 	"os"
+	"runtime"
 	"runtime/debug"
 
 	"github.com/relayfleet/relayfleet/relay/settings"
@@ -16,3 +17,6 @@ func tuneGC(s settings.Settings) {
 		debug.SetGCPercent(shardGCPercent)
 	}
 }
+
+// stopHeapProfile saves the megabyte that Go's heap profile takes in any program that links pprof, whether it is served or not.
+func stopHeapProfile() { runtime.MemProfileRate = 0 }

@@ -68,6 +68,9 @@ func runRelay(ctx context.Context, f *relayFlags) error {
 		return serveRefusal(ctx, f, err)
 	}
 	tuneGC(s)
+	if f.pprof == "" {
+		stopHeapProfile()
+	}
 	log := newLog(f.verbose).With(resourceAttr("fleet", s.Fleet.Namespace, s.Fleet.Name))
 	tracker, metrics, drain := observe.NewTracker(identity(s), s.BatchSize), observe.NewMetrics(), relay.NewDrain()
 	observer := pipeline.Observers(tracker.Observe, metrics.Observe, observe.Logs(log, s.Topic), logStart(log, s))
