@@ -4,15 +4,10 @@ import (
 	"crypto/tls"
 	"encoding/base64"
 	"errors"
-	"net"
 	"net/url"
 	"slices"
-	"strings"
 	"testing"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // RDS starts a front that takes IAM tokens as RDS does, as cleartext passwords in TLS. It passes each accepted client to a
@@ -61,65 +56,43 @@ func (a *AWS) admit(recent *[]time.Time) bool {
 // refuses a reauthentication with another role session, and logins above its limit. Reauthentications count as logins.
 func (a *AWS) MSK(t testing.TB, config *tls.Config, upstream string) *KafkaProxy {
 	t.Helper()
-	p := &KafkaProxy{}
 	var recent []time.Time
-	p.startProxy(t, anyPort, upstream, func(conn, server net.Conn) {
-		client := tls.Server(conn, config)
-		session := mskSession{isAdmitted: a.admit(&recent)}
-		for {
-			request, err := readKafkaRequest(client)
-			if err != nil {
-				return
-			}
-			var response []byte
-			switch body := request.Body.(type) {
-			case *kmsg.SASLHandshakeRequest:
-				if session.accessKeyID != "" {
-					session.isAdmitted = a.admit(&recent)
+	return brokerFront(t, config, upstream, func() brokerLogins {
+		connection := mskConnection{isAdmitted: a.admit(&recent)}
+		return brokerLogins{
+			begin: func() {
+				if connection.accessKeyID != "" {
+					connection.isAdmitted = a.admit(&recent)
 				}
-				response = request.EncodeResponse(&kmsg.SASLHandshakeResponse{Version: body.Version, SupportedMechanisms: []string{"OAUTHBEARER"}})
-			case *kmsg.SASLAuthenticateRequest:
-				response = request.EncodeResponse(a.acceptBrokerLogin(&session, body))
-			default:
-				if request.key != kmsg.ApiVersions && time.Now().After(session.ends) {
-					return
-				}
-				response, err = p.respond(server, request)
-			}
-			if err != nil || WriteFrame(client, response) != nil {
-				return
-			}
+			},
+			accept: func(token string) (brokerSession, error) { return a.acceptBrokerLogin(&connection, token) },
 		}
 	})
-	return p
 }
 
-type mskSession struct {
+type mskConnection struct {
+	// accessKeyID is empty until a login has succeeded.
 	accessKeyID string
-	ends        time.Time
 	// isAdmitted is set if the login that has begun is within the limit.
 	isAdmitted bool
 }
 
-func (a *AWS) acceptBrokerLogin(session *mskSession, request *kmsg.SASLAuthenticateRequest) kmsg.Response {
-	if !session.isAdmitted {
-		message := "[551e0000-0000-4000-8000-000000000000]: Too many connects"
-		return &kmsg.SASLAuthenticateResponse{Version: request.Version, ErrorCode: kerr.SaslAuthenticationFailed.Code, ErrorMessage: &message}
+func (a *AWS) acceptBrokerLogin(connection *mskConnection, token string) (brokerSession, error) {
+	if !connection.isAdmitted {
+		return brokerSession{}, errors.New("[551e0000-0000-4000-8000-000000000000]: Too many connects")
 	}
-	_, token, _ := strings.Cut(string(request.SASLAuthBytes), "\x01auth=Bearer ")
-	token, _, _ = strings.Cut(token, "\x01")
 	address, _ := base64.RawURLEncoding.DecodeString(token)
 	login := a.verify(string(address), "kafka."+AWSRegion+".amazonaws.com", "kafka-cluster", url.Values{"Action": {"kafka-cluster:Connect"}})
-	if login.Err == nil && session.accessKeyID != "" && session.accessKeyID != login.AccessKeyID {
+	if login.Err == nil && connection.accessKeyID != "" && connection.accessKeyID != login.AccessKeyID {
 		login.Err = errors.New("the principal has changed during a reauthentication")
 		a.mu.Lock()
 		a.logins = append(a.logins, login)
 		a.mu.Unlock()
 	}
 	if login.Err != nil {
-		return &kmsg.SASLAuthenticateResponse{Version: request.Version, ErrorCode: kerr.SaslAuthenticationFailed.Code, ErrorMessage: new("access denied: " + string(address))}
+		return brokerSession{}, errors.New("access denied: " + string(address))
 	}
 	const slack = 2 * time.Second // for a busy machine
-	*session = mskSession{accessKeyID: login.AccessKeyID, ends: time.Now().Add(mskSessionLife + slack)}
-	return &kmsg.SASLAuthenticateResponse{Version: request.Version, SessionLifetimeMillis: mskSessionLife.Milliseconds()}
+	*connection = mskConnection{accessKeyID: login.AccessKeyID}
+	return brokerSession{ends: time.Now().Add(mskSessionLife + slack), announcedLife: mskSessionLife}, nil
 }
