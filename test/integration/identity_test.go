@@ -16,6 +16,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/report"
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/authority"
+	"github.com/relayfleet/relayfleet/test/kit/relays"
 	"github.com/relayfleet/relayfleet/test/kit/service"
 	"github.com/relayfleet/relayfleet/test/kit/testnet"
 )
@@ -39,6 +40,17 @@ func (f *fleet) useIAM(aws *testnet.AWS) (rds *testnet.FakeServer) {
 	return rds
 }
 
+func (f *fleet) useIRSA(aws *testnet.AWS)        { f.environment = aws.IRSA() }
+func (f *fleet) usePodIdentity(aws *testnet.AWS) { f.environment = aws.PodIdentity() }
+
+// useTaskRole sets the variable of ECS only together with a binary that is known to ask the test's agent.
+func (f *fleet) useTaskRole(aws *testnet.AWS) {
+	agent, path := aws.TaskRole()
+	built, err := relays.BuildWithECSAgent(f.t.Context(), f.t.TempDir(), agent)
+	require.NoError(f.t, err)
+	f.binary, f.environment = built, []string{"AWS_CONTAINER_CREDENTIALS_RELATIVE_URI=" + path}
+}
+
 func keysUsed(aws *testnet.AWS, service string) map[string]bool {
 	keys := map[string]bool{}
 	for _, login := range aws.Logins() {
@@ -52,17 +64,18 @@ func keysUsed(aws *testnet.AWS, service string) map[string]bool {
 func TestIAMLoginsOutliveTheirCredentials(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		fleet       func(*testing.T) *fleet
-		environment func(*testnet.AWS) []string
+		fleet   func(*testing.T) *fleet
+		useRole func(*fleet, *testnet.AWS)
 	}{
-		"IRSA in rows":               {newFleet, (*testnet.AWS).IRSA},
-		"Pod Identity, exactly once": {func(t *testing.T) *fleet { t.Helper(); return newOnceFleet(t).fleet }, (*testnet.AWS).PodIdentity},
+		"IRSA in rows":               {newFleet, (*fleet).useIRSA},
+		"Pod Identity, exactly once": {func(t *testing.T) *fleet { t.Helper(); return newOnceFleet(t).fleet }, (*fleet).usePodIdentity},
+		"task role of ECS":           {newQueueFleet, (*fleet).useTaskRole},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f, aws := c.fleet(t), testnet.NewAWS(t, credentialLife)
 			rds := f.useIAM(aws)
-			f.environment = c.environment(aws)
+			c.useRole(f, aws)
 			f.consume()
 			r := f.start()
 			r.awaitRunning()
@@ -98,7 +111,7 @@ func TestIAMProblemsAreReported(t *testing.T) {
 	awaitBoth(r, problem.CredentialsMissing, problem.DetailIdentity)
 	r.kill()
 
-	f.environment = aws.IRSA()
+	f.useIRSA(aws)
 	aws.Fail(http.StatusForbidden)
 	r = f.start()
 	awaitBoth(r, problem.AuthenticationFailed, problem.DetailIdentity)
@@ -115,7 +128,7 @@ func TestTooManyConnectsIsAnOutage(t *testing.T) {
 	t.Parallel()
 	f, aws := newQueueFleet(t).keepingRows(), testnet.NewAWS(t, time.Hour)
 	f.useIAM(aws)
-	f.environment = aws.IRSA()
+	f.useIRSA(aws)
 	f.consume()
 	r := f.start()
 	r.awaitRunning()
@@ -145,7 +158,7 @@ func TestRelaysThatExceedTheLoginLimitTogetherPublish(t *testing.T) {
 	t.Parallel()
 	f, aws := newQueueFleet(t).keepingRows(), testnet.NewAWS(t, time.Hour)
 	f.useIAM(aws)
-	f.environment = aws.IRSA()
+	f.useIRSA(aws)
 	f.consume()
 	f.produce(500)
 	started := []*relay{f.start(), f.start(), f.start()}
@@ -174,7 +187,7 @@ func TestReplayJobLogsInWithIAM(t *testing.T) {
 	t.Parallel()
 	f, aws := newFleet(t), testnet.NewAWS(t, time.Hour)
 	f.useIAM(aws)
-	f.environment = aws.PodIdentity()
+	f.usePodIdentity(aws)
 	f.produce(3)
 	f.exec("UPDATE outbox SET status = 'FAILED', failed_at = now() - interval '1 hour'")
 	config, err := settings.RenderReplay(f.settings, settings.Replay{
@@ -191,7 +204,7 @@ func TestProvisionJobLogsInWithIAM(t *testing.T) {
 	f, aws := newBareFleet(t, false).fleet, testnet.NewAWS(t, time.Hour)
 	f.settings = settings.Settings{Fleet: settings.Fleet{Namespace: "shop", Name: f.name, UID: "uid"}, Table: settings.Table{Schema: "public", Name: "outbox"}, Topic: f.name}
 	f.useIAM(aws)
-	f.environment = aws.IRSA()
+	f.useIRSA(aws)
 	config, err := settings.Render(f.settings)
 	require.NoError(t, err)
 	f.runJob(aws, config, "provision", "--create-table", "--create-topic", "--partitions=2")

@@ -34,6 +34,8 @@ type AWS struct {
 	t         testing.TB
 	server    *httptest.Server
 	tokenFile string
+	// taskID proves a task of ECS. Unlike a pod's token, it never changes.
+	taskID string
 
 	mu   sync.Mutex
 	life time.Duration
@@ -67,6 +69,8 @@ type AWSLogin struct {
 func NewAWS(t testing.TB, life time.Duration) *AWS {
 	t.Helper()
 	a := &AWS{t: t, life: life, loginLimit: MSKLoginLimit, issued: map[string]awsSession{}, tokenFile: filepath.Join(t.TempDir(), "token")}
+	a.taskID = rand.Text()
+	a.secrets = []string{a.taskID}
 	a.RotatePodToken()
 	a.server = httptest.NewServer(http.HandlerFunc(a.serve))
 	t.Cleanup(a.server.Close)
@@ -85,9 +89,7 @@ func (a *AWS) PodIdentity() []string {
 
 // TaskRole returns the address that stands in for the ECS agent, and the path that ECS gives to a task.
 func (a *AWS) TaskRole() (agent, relativeURI string) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.server.URL, taskRolePath + a.podToken
+	return a.server.URL, taskRolePath + a.taskID
 }
 
 const taskRolePath = "/v2/credentials/"
@@ -132,14 +134,14 @@ func (a *AWS) Logins() []AWSLogin {
 func (a *AWS) serve(w http.ResponseWriter, r *http.Request) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	isAgent, presented := r.URL.Path == "/v1/credentials", r.Header.Get("Authorization")
+	isAgent, presented, wanted := r.URL.Path == "/v1/credentials", r.Header.Get("Authorization"), a.podToken
 	if task, isTask := strings.CutPrefix(r.URL.Path, taskRolePath); isTask {
-		isAgent, presented = true, task
+		isAgent, presented, wanted = true, task, a.taskID
 	}
 	if !isAgent && r.PostFormValue("Action") == "AssumeRoleWithWebIdentity" && r.PostFormValue("RoleArn") == AWSRole {
 		presented = r.PostFormValue("WebIdentityToken")
 	}
-	if a.status != 0 || presented != a.podToken {
+	if a.status != 0 || presented != wanted {
 		w.WriteHeader(max(a.status, http.StatusForbidden))
 		fmt.Fprintf(w, `<ErrorResponse><Error><Code>AccessDenied</Code><Message>not for %s</Message></Error></ErrorResponse>`, presented)
 		return
