@@ -151,6 +151,9 @@ func (c Config) setTLS(parsed *pgx.ConnConfig, found credentials) error {
 	if err != nil {
 		return secretProblem(err)
 	}
+	if c.Identity != nil && c.Identity.Google != nil && c.TLS.Mode == settings.TLSVerifyCA {
+		secret.RequireInstanceCA(shared)
+	}
 	if parsed.SSLNegotiation == "direct" {
 		shared.NextProtos = []string{"postgresql"}
 	}

@@ -1,6 +1,7 @@
 package secret
 
 import (
+	"bytes"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -43,7 +44,10 @@ func (f TLSFiles) Config(mode settings.TLSMode) (*tls.Config, error) {
 	case settings.TLSVerifyCA:
 		// The library checks host name and chain together or neither, so verifyChain checks the chain.
 		config.InsecureSkipVerify = true
-		config.VerifyConnection = func(state tls.ConnectionState) error { return verifyChain(state, config.RootCAs) }
+		config.VerifyConnection = func(state tls.ConnectionState) error {
+			_, err := verifyChain(state, config.RootCAs)
+			return err
+		}
 	case settings.TLSVerifyFull, settings.TLSDisable:
 	}
 	return config, nil
@@ -66,16 +70,35 @@ func trusting(detail, ca string) (*tls.Config, error) {
 	return config, nil
 }
 
-func verifyChain(state tls.ConnectionState, roots *x509.CertPool) error {
+func verifyChain(state tls.ConnectionState, roots *x509.CertPool) ([][]*x509.Certificate, error) {
 	if len(state.PeerCertificates) == 0 {
-		return x509.CertificateInvalidError{Reason: x509.NotAuthorizedToSign, Detail: "the server sent no certificate"}
+		return nil, x509.CertificateInvalidError{Reason: x509.NotAuthorizedToSign, Detail: "the server sent no certificate"}
 	}
 	options := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool()}
 	for _, certificate := range state.PeerCertificates[1:] {
 		options.Intermediates.AddCert(certificate)
 	}
-	_, err := state.PeerCertificates[0].Verify(options)
-	return err
+	return state.PeerCertificates[0].Verify(options)
+}
+
+var errSharedCA = errors.New("the certificate's issuer is an intermediate CA, which may also sign other Cloud SQL instances: " +
+	"connect to the instance's DNS name with database.tls.mode VerifyFull")
+
+// RequireInstanceCA restricts a configuration for VerifyCA to servers whose issuer is self-signed, as the CA of a single Cloud SQL
+// instance is. Google's shared CAs are intermediate ones, and also sign the instances of other customers.
+func RequireInstanceCA(config *tls.Config) {
+	config.VerifyConnection = func(state tls.ConnectionState) error {
+		chains, err := verifyChain(state, config.RootCAs)
+		if err != nil {
+			return err
+		}
+		for _, ca := range chains[0][1:] {
+			if !bytes.Equal(ca.RawSubject, ca.RawIssuer) {
+				return &tls.CertificateVerificationError{UnverifiedCertificates: state.PeerCertificates, Err: errSharedCA}
+			}
+		}
+		return nil
+	}
 }
 
 // IsTLSError reports whether a certificate, an alert or a peer without TLS has caused err.
