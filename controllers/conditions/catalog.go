@@ -212,7 +212,7 @@ var Catalog = []Condition{
 		Reasons: []Reason{
 			{ReasonWithinLimits, "False", "The backlog is within `spec.backlog`.", ""},
 			{ReasonTooManyRows, "True", "More rows are eligible or blocked than `backlog.limitRows`. From 10,000 on, that is an estimate.", "Check the other conditions for the cause."},
-			{ReasonTableTooLarge, "True", "The table is larger than `backlog.limitBytes`.", "Delete SENT rows with `retention`, and check that VACUUM is not blocked."},
+			{ReasonTableTooLarge, "True", "The table is larger than `backlog.limitBytes`.", "Delete published rows with `retention`, and check that VACUUM is not blocked."},
 			{ReasonCountingStops, "Unknown", "The row count has reached its cap, which is below `limitRows`, and the relays give no estimate.", "Update `spec.image`, lower `limitRows`, or use `limitBytes`."},
 			{ReasonNotReported, "Unknown", "There is no recent sample.", "See [BacklogKnown](#backlogknown)."},
 		},
@@ -341,7 +341,7 @@ var ReplayReasons = append([]Reason{
 }, reasonsOf(append(problem.Replay.Rows(), problem.Unknown))...)
 
 func reasonOf(row problem.Row, status metav1.ConditionStatus) Reason {
-	return Reason{row.Reason, status, row.Meaning, row.Action}
+	return Reason{row.Reason, status, row.LinkedMeaning(), row.Action}
 }
 
 func reasonOfWarning(code problem.Code, status metav1.ConditionStatus) Reason {
@@ -373,7 +373,7 @@ var conditionOf = map[problem.Dependency]string{
 func reasonsThatNeedAUser() (reasons []Reason) {
 	for _, row := range problem.Rows() {
 		if condition := conditionOf[row.Dependency]; condition != "" && row.Recovery == problem.NeedsUser {
-			reasons = append(reasons, Reason{row.Reason, "True", row.Meaning, fmt.Sprintf("See [%s](#%s).", condition, strings.ToLower(condition))})
+			reasons = append(reasons, Reason{row.Reason, "True", row.LinkedMeaning(), fmt.Sprintf("See [%s](#%s).", condition, strings.ToLower(condition))})
 		}
 	}
 	return reasons

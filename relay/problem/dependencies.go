@@ -113,7 +113,8 @@ var (
 		Dependency: Database, Severity: Blocking, Recovery: NeedsUser,
 		Message: "the connection uses a pooler in transaction mode: set spec.database.pooling to Transaction, or bypass the pooler in {uri}",
 		Meaning: "`database.pooling` is Session, but the [pooler](../guides/connections.md#poolers) is in transaction mode.",
-		Action:  "Bypass it or use session mode. Claims in rows also work with `database.pooling: Transaction`.",
+		Action:  "Bypass it or use session mode.",
+		InRows:  "You can also keep the pooler, and [set `database.pooling: Transaction`](#behind-a-pooler-in-transaction-mode).",
 	})
 	ReadOnly = define("ReadOnly", Row{
 		Dependency: Database, Severity: Blocking, Recovery: Outage, Reason: "DatabaseReadOnly",
@@ -124,9 +125,9 @@ var (
 	DatabaseFailed = define("DatabaseFailed", Row{
 		Dependency: Database, Severity: Blocking, Recovery: Outage,
 		Message: "the database refuses statements: see the logs of the relays and of the database",
-		Meaning: "The database refuses statements. Only `schema check` has it as a finding: the CONNECTION LIMIT of the role or the database is below three, " +
-			"or two with claims in rows.",
-		Action: "Check the logs of relays and database for exhausted connections, a full disk or recovery.",
+		Meaning: "The database refuses statements. Only `schema check` has it as a finding: the CONNECTION LIMIT of the role or the database is below three.",
+		Action:  "Check the logs of relays and database for exhausted connections, a full disk or recovery.",
+		InRows:  "A CONNECTION LIMIT of two is enough.",
 	})
 )
 
@@ -141,18 +142,20 @@ var (
 			{DetailJournal, "the table relayfleet_journal, which spec.delivery ExactlyOnce needs, is missing for table {table}: " +
 				"relayfleet schema apply --delivery ExactlyOnce --role ROLE creates it, with --own-schema in a schema that ORMs leave alone"},
 		},
-		Meaning: "No table has that name, it is a view, or the role cannot see it. Claims by shard also need `relayfleet_crashes`, and ExactlyOnce `relayfleet_journal`.",
+		Meaning: "No table has that name, it is a view, or the role cannot see it. Relays also need `relayfleet_crashes`, and with ExactlyOnce `relayfleet_journal`.",
 		Action: "[Create it](../guides/tables.md), correct `spec.table`, or grant USAGE on the schema. " +
 			"Keep [migrations](../guides/tables.md#orm-migrations) from dropping it.",
+		InRows: "Relays need neither `relayfleet_crashes` nor `relayfleet_journal`.",
 	})
 	PresetMismatch = define("PresetMismatch", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: NeedsUser,
 		Message: "table {table} has the columns of {preset}, so it is neither published nor changed: write that preset in spec.mapping.preset, " +
 			"whose default is Queue in v1beta1 and Relayfleet in v1alpha1",
-		Meaning: "The preset is Queue and the table has the claim columns of another preset, or the reverse. The message names the preset that fits. " +
+		Meaning: "The table has the columns of a different preset than `mapping.preset`. The message names the preset that fits. " +
 			"The default preset depends on the version of the resource or the settings file.",
-		Action: "Write that preset in `mapping.preset`. To claim such a table [by shard](../reference/presets.md#tables-without-a-status-column), " +
-			"also set `mapping.columns.status` to `\"\"`.",
+		Action: "Write that preset in `mapping.preset`.",
+		InRows: "The preset is Queue and the table has the claim columns of another preset, or the reverse. " +
+			"To claim a table with such columns [by shard](../reference/presets.md#tables-without-a-status-column), write its preset and also set `mapping.columns.status` to `\"\"`.",
 	})
 	ColumnsMissing = define("ColumnsMissing", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
@@ -181,24 +184,27 @@ var (
 	ColumnsUnwritable = define("ColumnsUnwritable", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
 		Message: "table {table} has columns that a claim cannot write{columns}: they are generated, or refuse NULL; with claims by shard they must have no default either",
-		Meaning: "A column that a claim writes is generated, or the lease or the token refuses NULL. With claims by shard, a default is refused too.",
+		Meaning: "A column that relays write is generated, refuses NULL, or has a default.",
 		Action:  "Change the table, or map other columns.",
+		InRows:  "A column that a claim writes is generated, or the lease or the token refuses NULL. A default is allowed.",
 	})
 	IDNotUnique = define("IDNotUnique", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
 		Message: "the id of table {table} has no unique index, or may be NULL: make the id its primary key, or map the key's second column as partitionKey; " +
 			"relayfleet schema check prints the fix",
 		Meaning: "The id has no primary key or unique index, so a settle could change another row. For a key such as `(tenant_id, id)`, " +
-			"map the other column as `partitionKey`. By shard, both must be NOT NULL.",
-		Action: "Make the id the primary key, or map the key's second column as `partitionKey`. By shard, both must be NOT NULL.",
+			"map the other column as `partitionKey`. Both columns must be NOT NULL.",
+		Action: "Make the id the primary key, or map the key's second column as `partitionKey`. Make both columns NOT NULL.",
+		InRows: "The id and `partitionKey` need no NOT NULL constraint.",
 	})
 	StatusNotAllowed = define("StatusNotAllowed", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
 		Message:  "table {table} refuses a status of spec.mapping, by the column's type or by a CHECK: allow the value, or correct the mapping",
 		Variants: []Variant{{DetailConstraint, "a CHECK or a rule of table {table} refuses the writes of relays: relayfleet schema check names it"}},
-		Meaning: "The status column's type (an enum, a domain, a short varchar) or a CHECK refuses a mapped value. With claims by shard, a CHECK or rule refuses a write. " +
+		Meaning: "A CHECK or rule refuses a write of the relays. " +
 			"Or a CHECK wants a column of the application set in a published row; that is a warning if no row waits, or a trigger may set it.",
-		Action: "Allow the value, or correct `mapping.statuses`.",
+		Action: "Allow the write that `relayfleet schema check` names, or correct `spec.mapping`.",
+		InRows: "The status column's type (an enum, a domain, a short varchar) or a CHECK refuses a mapped value. Allow the value, or correct `mapping.statuses`.",
 	})
 	RowSecurity = define("RowSecurity", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
@@ -217,7 +223,7 @@ var (
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
 		Message: "an unmapped column of table {table} may mark rows as published, and claims by shard would publish them again: " +
 			"map the column that relayfleet schema check names, or decide by relayfleet schema apply --existing-rows publish or skip",
-		Meaning: "By shard: an unmapped column may mark [existing rows](../guides/tables.md#existing-rows) as published that relays would publish again.",
+		Meaning: "An unmapped column may mark [existing rows](../guides/tables.md#existing-rows) as published that relays would publish again.",
 		Action:  "Map the column, or [decide about the existing rows](../guides/tables.md#existing-rows).",
 	})
 	ReplicaIdentityMissing = define("ReplicaIdentityMissing", Row{

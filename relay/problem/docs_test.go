@@ -18,11 +18,21 @@ func TestFindingsPageIsCurrent(t *testing.T) {
 	for _, severity := range []Severity{Blocking, Warning, Info} {
 		for _, r := range table {
 			if r.Severity == severity {
-				fmt.Fprintf(&rows, "| %s | %s | %s |\n", r.Code, r.Severity, strings.ReplaceAll(r.Meaning, "../reference/findings.md#", "#"))
+				fmt.Fprintf(&rows, "| %s | %s | %s |\n", r.Code, r.Severity, strings.ReplaceAll(r.LinkedMeaning(), "../reference/findings.md#", "#"))
 			}
 		}
 	}
 	requireCurrent(t, "../../docs/reference/findings.md", `\| code \| severity \| meaning \|\n.*\n((?:\|.*\n)+)`, rows.String())
+}
+
+func TestFindingsOfClaimsInRowsAreCurrent(t *testing.T) {
+	var rows strings.Builder
+	for _, r := range table {
+		if r.InRows != "" {
+			fmt.Fprintf(&rows, "| %s | %s | %s |\n", r.Code, r.Severity, r.InRows)
+		}
+	}
+	requireCurrent(t, "../../docs/guides/claims-in-rows.md", `\| code \| severity \| with claims in rows \|\n.*\n((?:\|.*\n)+)`, rows.String())
 }
 
 func TestMetricsPageListsEveryWarning(t *testing.T) {

@@ -42,6 +42,20 @@ type Row struct {
 	// Meaning and Action are Markdown for the docs. The plugin prints Action too. A link in Meaning starts with "../" and
 	// the page's folder, because pages of two folders show it. A warning needs no Action: the schema check prints the fix.
 	Meaning, Action string
+	// InRows says what differs with claims in rows, because Meaning and Action describe the default table.
+	// Only docs/guides/claims-in-rows.md shows the text. The other pages link there.
+	InRows string
+}
+
+// onlyInRows is the Meaning of a finding that the default table never has.
+const onlyInRows = "The default table never has this finding."
+
+// LinkedMeaning returns Meaning, followed by a link to InRows if the row has that text.
+func (r Row) LinkedMeaning() string {
+	if r.InRows == "" {
+		return r.Meaning
+	}
+	return r.Meaning + " See [other kinds of table](../guides/claims-in-rows.md#findings)."
 }
 
 // Variant is the message for a problem whose details include Detail.

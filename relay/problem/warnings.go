@@ -47,7 +47,7 @@ var (
 	ShardsLocked = define("ShardsLocked", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "a session that is not a relay holds locks of shards, or a session locks their journal, so their events are not published",
-		Meaning: "By shard: a session that is not a relay holds a shard's advisory lock, or any session [locks the journal](../reference/findings.md#a-locked-journal). " +
+		Meaning: "A session that is not a relay holds a shard's advisory lock, or any session [locks the journal](../reference/findings.md#a-locked-journal). " +
 			"The finding names it.",
 	})
 	SecondJournal = define("SecondJournal", Row{
@@ -96,18 +96,20 @@ var (
 	IndexLimitsKeys = define("IndexLimitsKeys", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "an index rejects the INSERT of a long key",
-		Meaning: "An index on the key itself rejects [long keys](../guides/claims-in-rows.md#ordering).",
+		Meaning: onlyInRows,
+		InRows:  "An index on the key itself rejects [long keys](#ordering).",
 	})
 	RowsWithoutLease = define("RowsWithoutLease", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "claimed rows without a lease, which no relay takes",
-		Meaning: "Claimed rows have no lease and are never claimed again; see [migration](../guides/migration.md#from-your-own-poller).",
+		Meaning: onlyInRows,
+		InRows:  "Claimed rows have no lease and are never claimed again. [Give the rows a lease](#from-your-own-poller).",
 	})
 	RowsWithoutDueTime = define("RowsWithoutDueTime", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "waiting rows without a due time, or with a zero time of publication, which no relay takes",
-		Meaning: "Waiting rows have a NULL due time and are never claimed. By shard: some of the newest 100 rows have a zero time, such as the year 1, in `sent_at`, " +
-			"and count as published.",
+		Meaning: "Some of the newest 100 rows have a zero time, such as the year 1, in `sent_at`, and count as published.",
+		InRows:  "Waiting rows have a NULL due time and are never claimed. Run the UPDATE that the finding prints, and make `next_attempt_at` NOT NULL.",
 	})
 	RowsVanish = define("RowsVanish", Row{
 		Dependency: Schema, Severity: Warning,
@@ -172,13 +174,13 @@ var (
 	ForeignKeys = define("ForeignKeys", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "foreign keys reference it, so retention deletes nothing",
-		Meaning: "With retention Delete: other tables reference this one, so nothing is deleted.",
+		Meaning: "With retention Delete: other tables reference this one, so nothing is deleted. All published rows are marked and kept.",
 	})
 	RowsKept = define("RowsKept", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "a trigger, rule or policy may keep published rows from being deleted",
 		Meaning: "A trigger, rule or policy may keep rows from being deleted. They stay, marked as sent. " +
-			"By shard, so does a row whose DELETE trigger fails, which no finding reports.",
+			"So does a row whose DELETE trigger fails, which no finding reports.",
 	})
 	DeleteDenied = define("DeleteDenied", Row{
 		Dependency: Schema, Severity: Warning,
@@ -188,27 +190,32 @@ var (
 	AsynchronousCommit = define("AsynchronousCommit", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "synchronous_commit is off",
-		Meaning: "`synchronous_commit` is off. A server crash loses the last outcomes, and those events are published again. Claims stay durable.",
+		Meaning: "`synchronous_commit` is off. An event can be published although a server crash loses the application's commit.",
+		InRows:  "A server crash loses the last outcomes, and those events are published again. Claims stay durable.",
 	})
 	ColumnsNullable = define("ColumnsNullable", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "columns of the claim may be NULL",
-		Meaning: "A row without a status or due time is never claimed, and one without an identity is rejected. A NULL counter starts at 0.",
+		Meaning: "The column of the event's identity allows NULL. A row without an identity is rejected.",
+		InRows:  "The finding also covers the status, the due time and the counters. A row without a status or due time is never claimed. A NULL counter starts at 0.",
 	})
 	LeaseUnchecked = define("LeaseUnchecked", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "no CHECK ties the lease to the status",
-		Meaning: "No validated CHECK requires a lease on claimed rows.",
+		Meaning: onlyInRows,
+		InRows:  "No validated CHECK requires a lease on claimed rows.",
 	})
 	FailedUnchecked = define("FailedUnchecked", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "no CHECK ties failed_at to the status",
-		Meaning: "No validated CHECK requires `failed_at` on FAILED rows.",
+		Meaning: onlyInRows,
+		InRows:  "No validated CHECK requires `failed_at` on FAILED rows.",
 	})
 	StrayLeases = define("StrayLeases", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "waiting rows with a lease",
-		Meaning: "Waiting rows have a lease. This is harmless, but suggests that another program writes the table.",
+		Meaning: onlyInRows,
+		InRows:  "Waiting rows have a lease. This is harmless, but suggests that another program writes the table.",
 	})
 	VirtualKey = define("VirtualKey", Row{
 		Dependency: Schema, Severity: Warning,

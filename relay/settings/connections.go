@@ -75,7 +75,7 @@ type Kafka struct {
 	TLS *TLS `json:"tls,omitempty"`
 	// Authentication is a SASL login. PLAIN and OAUTHBEARER need TLS. Default: no login.
 	Authentication *Authentication `json:"authentication,omitempty"`
-	// Compression is the codec of record batches. Every consumer must have it. Default: LZ4.
+	// Compression is the codec of record batches. Every consumer must have it. Default: LZ4 in version 1, None in version 2.
 	Compression Compression `json:"compression,omitempty"`
 }
 
