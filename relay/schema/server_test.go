@@ -116,6 +116,37 @@ func TestOldSnapshotNamesSession(t *testing.T) {
 	require.Nil(t, find(checkAll(t, checker), problem.OldSnapshot))
 }
 
+// Between its statements, a READ COMMITTED transaction has no snapshot. Its transaction id still blocks VACUUM.
+func TestOldSnapshotNamesIdleWriter(t *testing.T) {
+	defer schema.LowerSnapshotThreshold()()
+	d := database.New(t)
+	checker := newChecker(d, d.Open(t))
+	var readers []*pgx.Conn
+	for range 5 { // The finding names at most five sessions.
+		readers = append(readers, d.Connect(t, database.Owner))
+	}
+	writer := d.Connect(t, database.Owner)
+	database.Exec(t, writer, "SET application_name = 'idle writer'; CREATE TABLE orders (id int)")
+	database.Exec(t, writer, "BEGIN ISOLATION LEVEL READ COMMITTED; INSERT INTO orders VALUES (1)")
+	for range 5 {
+		database.Exec(t, d.Owner, "SELECT pg_current_xact_id()")
+	}
+	found := find(checkAll(t, checker), problem.OldSnapshot)
+	require.NotNil(t, found)
+	require.Contains(t, found.Message, "(idle writer)")
+
+	for _, reader := range readers {
+		database.Exec(t, reader, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1")
+	}
+	require.Regexp(t, `because of session pid \d+ \(idle writer\)`, find(checkAll(t, checker), problem.OldSnapshot).Message,
+		"newer snapshots inherit the writer's age, and must not hide the writer")
+
+	for _, session := range append(readers, writer) {
+		database.Exec(t, session, "ROLLBACK")
+	}
+	require.Nil(t, find(checkAll(t, checker), problem.OldSnapshot))
+}
+
 // The slot of a removed standby keeps the xmin of its last feedback.
 func TestOldSnapshotNamesReplicationSlot(t *testing.T) {
 	defer schema.LowerSnapshotThreshold()()
