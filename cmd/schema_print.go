@@ -23,6 +23,12 @@ type printFlags struct {
 	byKey, byPriority, retention bool
 }
 
+// defaultRoleNote goes to standard error, where a user who pipes the SQL to psql sees it. The note is an SQL comment,
+// because "docker run -t" and "2>&1" mix it into the SQL.
+const defaultRoleNote = `-- Note: the grants are for the role "relayfleet", which must exist before this SQL runs.
+-- Name the role of your relays with --role, or leave its grants out with --role "".
+`
+
 func newSchemaPrint() *cobra.Command {
 	var f printFlags
 	c := &cobra.Command{
@@ -31,6 +37,7 @@ func newSchemaPrint() *cobra.Command {
 		Long: `Prints the SQL that creates an outbox table, with indexes and grants.
 
 The command needs no database, so you can use it to write a migration.
+The SQL does not create the role that gets the grants, so create that role first.
 
 With --config, the command prints what "relayfleet relay --create" would create for that settings
 file. The payload is then json, --own-schema is on, and grants are printed only with --role.`,
@@ -40,6 +47,9 @@ file. The payload is then json, --own-schema is on, and grants are printed only 
 			text, err := f.ddl()
 			if err != nil {
 				return err
+			}
+			if f.changes.Role != "" && !c.Flags().Changed("role") {
+				c.PrintErr(defaultRoleNote)
 			}
 			_, err = io.WriteString(c.OutOrStdout(), text)
 			return err
@@ -51,7 +61,7 @@ file. The payload is then json, --own-schema is on, and grants are printed only 
 	c.Flags().StringVar(&f.source.delivery, "delivery", "", "AtLeastOnce (the default), or ExactlyOnce, which adds the table relayfleet_journal")
 	f.source.command = c
 	f.source.addVariables("config", "table", "delivery")
-	c.Flags().StringVar(&f.changes.Role, "role", "relayfleet", "the relays' role, which gets the grants")
+	c.Flags().StringVar(&f.changes.Role, "role", "relayfleet", `the relays' role, which must exist and gets the grants; "" leaves them out`)
 	c.Flags().BoolVar(&f.byKey, "ordering-key", false, "add what ordering.mode Key needs")
 	c.Flags().BoolVar(&f.byPriority, "priority", false, "add what priority.enabled needs")
 	c.Flags().BoolVar(&f.retention, "retention", false, "add what retention.policy Delete needs; for Queue, retention.sentSeconds")

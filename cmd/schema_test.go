@@ -54,6 +54,29 @@ func TestSchemaPrintNeedsNoDatabase(t *testing.T) {
 	require.ErrorContains(t, err, "is not schema.name")
 }
 
+func TestSchemaPrintNamesItsDefaultRoleOnStandardError(t *testing.T) {
+	printQueue := func(flags ...string) (sql, note string) {
+		var stdout, stderr bytes.Buffer
+		c := newRoot()
+		c.SetArgs(append([]string{"schema", "print", "--preset", "Queue"}, flags...))
+		c.SetOut(&stdout)
+		c.SetErr(&stderr)
+		require.NoError(t, c.ExecuteContext(t.Context()))
+		return stdout.String(), stderr.String()
+	}
+	byDefault, note := printQueue()
+	require.Contains(t, note, `the role "relayfleet", which must exist`)
+	require.Regexp(t, `^(-- .*\n)+$`, note, "the note is harmless among the SQL")
+
+	sql, note := printQueue("--role", "relayfleet")
+	require.Equal(t, sql, byDefault)
+	require.Empty(t, note)
+
+	sql, note = printQueue("--role", "")
+	require.NotContains(t, sql, `TO "`)
+	require.Empty(t, note)
+}
+
 func TestSchemaPrintAddsTheJournalForExactlyOnce(t *testing.T) {
 	text, err := run(t, "schema", "print", "--preset", "Queue", "--delivery", "ExactlyOnce")
 	require.NoError(t, err)
