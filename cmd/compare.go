@@ -84,7 +84,7 @@ func writeComparison(w io.Writer, format string, r compare.Report) error {
 		}
 	}
 	if r.Err() == nil {
-		line("no difference in %d compared records", r.Compared)
+		line("no difference in %s", counted(r.Compared, "compared record", "compared records"))
 	}
 	_, err := io.WriteString(w, text.String())
 	return err

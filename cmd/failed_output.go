@@ -68,7 +68,7 @@ func writeOne(w io.Writer, row sqlstore.FailedRow, payload bool) error {
 		fmt.Fprintf(table, "%s:\t%s\n", line[0], line[1])
 	}
 	if row.Size != nil {
-		fmt.Fprintf(table, "payload:\t%d bytes\n", *row.Size)
+		fmt.Fprintf(table, "payload:\t%s\n", counted(*row.Size, "byte", "bytes"))
 	}
 	if payload {
 		fmt.Fprintf(table, "headers:\t%s\n", formatText(row.Headers))
@@ -126,4 +126,12 @@ func printable(s string) string {
 		}
 		return r
 	}, s)
+}
+
+// counted returns a number with the words that agree with it, such as "1 event is" or "2 events are".
+func counted[N int | int64](n N, singular, plural string) string {
+	if n == 1 {
+		return "1 " + singular
+	}
+	return fmt.Sprintf("%d %s", n, plural)
 }

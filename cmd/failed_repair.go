@@ -133,29 +133,31 @@ func replayNow(c *cobra.Command, s settings.Settings, r settings.Replay) error {
 	stop := printProgress(c.ErrOrStderr(), run)
 	err = run.Once(c.Context())
 	stop()
-	p := run.Progress()
+	p, out := run.Progress(), c.OutOrStdout()
 	switch {
 	case err != nil && c.Context().Err() != nil:
 		return errInterrupted
 	case err != nil:
 		return withMissingTable(err, s.Table)
 	case r.MarkFailed && !r.Execute:
-		fmt.Fprintf(c.OutOrStdout(), "%d waiting events would be marked as FAILED%s\nNothing is done without --execute.\n", *p.Selected-*p.Replayed, examples(p.Sample))
+		fmt.Fprintf(out, "%s would be marked as FAILED%s\nNothing is done without --execute.\n",
+			counted(*p.Selected-*p.Replayed, "waiting event", "waiting events"), examples(p.Sample))
 	case r.MarkFailed:
-		fmt.Fprintf(c.OutOrStdout(), "%d events are marked as FAILED; %d had changed before.\n", *p.Replayed, *p.Skipped)
+		fmt.Fprintf(out, "%s marked as FAILED; %d had changed before.\n", counted(*p.Replayed, "event is", "events are"), *p.Skipped)
 	case r.Discard && *p.Selected == 0:
-		fmt.Fprintf(c.OutOrStdout(), "Nothing to discard: no selected event was FAILED before %s.\n", r.Selection.FailedBefore.Format(time.RFC3339))
+		fmt.Fprintf(out, "Nothing to discard: no selected event was FAILED before %s.\n", r.Selection.FailedBefore.Format(time.RFC3339))
 	case r.Discard && !r.Execute:
-		fmt.Fprintf(c.OutOrStdout(), "%d events would be discarded%s\nNothing is done without --execute.\n", *p.Selected-*p.Replayed, examples(p.Sample))
+		fmt.Fprintf(out, "%s would be discarded%s\nNothing is done without --execute.\n", counted(*p.Selected-*p.Replayed, "event", "events"), examples(p.Sample))
 	case r.Discard:
-		fmt.Fprintf(c.OutOrStdout(), "%d events are discarded, and kept in relayfleet_replay; %d had changed before.\n", *p.Replayed, *p.Skipped)
+		fmt.Fprintf(out, "%s discarded, and kept in relayfleet_replay; %d had changed before.\n", counted(*p.Replayed, "event is", "events are"), *p.Skipped)
 	case !r.Execute:
-		fmt.Fprintf(c.OutOrStdout(), "%d events would be published again%s\nNothing is done without --execute.\n", *p.Selected-*p.Replayed, examples(p.Sample))
+		fmt.Fprintf(out, "%s would be published again%s\nNothing is done without --execute.\n", counted(*p.Selected-*p.Replayed, "event", "events"), examples(p.Sample))
 	default:
-		fmt.Fprintf(c.OutOrStdout(), "%d events wait for publication again; %d had changed before.\n", *p.Replayed, *p.Skipped)
+		fmt.Fprintf(out, "%s for publication again; %d had changed before.\n", counted(*p.Replayed, "event waits", "events wait"), *p.Skipped)
 	}
 	if p.FailedAgain != nil {
-		fmt.Fprintf(c.OutOrStdout(), "Of the %d replayed events, %d have failed again, and %d are not published yet.\n", *p.Replayed, *p.FailedAgain, *p.Pending)
+		fmt.Fprintf(out, "Of the %s, %s failed again, and %s not published yet.\n",
+			counted(*p.Replayed, "replayed event", "replayed events"), counted(*p.FailedAgain, "has", "have"), counted(*p.Pending, "is", "are"))
 	}
 	return nil
 }

@@ -34,13 +34,13 @@ func TestRepairsByTopicAndTimeFromATerminal(t *testing.T) {
 	}
 	require.Contains(t, output("discard --topic ordres"), "use --for-topic")
 
-	require.Contains(t, output("mark --for-topic ordres"), "1 waiting events would be marked as FAILED, beginning with 5.")
+	require.Contains(t, output("mark --for-topic ordres"), "1 waiting event would be marked as FAILED, beginning with 5.")
 	require.Equal(t, "FAILED FAILED FAILED SENT READY READY READY SENT SENT SENT", statuses(t, conn))
-	require.Equal(t, "1 events are marked as FAILED; 0 had changed before.\n", output("mark --for-topic ordres --execute"))
+	require.Equal(t, "1 event is marked as FAILED; 0 had changed before.\n", output("mark --for-topic ordres --execute"))
 	listed, err := run(t, "failed", "list", "--for-topic", "ordres", "--config", config)
 	require.NoError(t, err)
 	require.Regexp(t, `^ID.*\n5 .*marked as FAILED on request.*\n$`, listed)
-	require.Contains(t, output("discard --for-topic ordres --execute"), "1 events are discarded")
+	require.Contains(t, output("discard --for-topic ordres --execute"), "1 event is discarded")
 	require.Equal(t, "FAILED FAILED FAILED SENT READY READY SENT SENT SENT", statuses(t, conn))
 
 	// Row 4 names no topic, so it has the fleet's.

@@ -137,11 +137,11 @@ func TestDiscardFromATerminal(t *testing.T) {
 	require.Equal(t, "Nothing to discard: no selected event was FAILED before 2001-01-01T00:00:00Z.\n", text)
 	text, err = discard("--id", "2,4")
 	require.NoError(t, err)
-	require.Contains(t, text, "1 events would be discarded, beginning with 2.")
+	require.Contains(t, text, "1 event would be discarded, beginning with 2.")
 	require.Equal(t, "FAILED FAILED FAILED SENT", statuses(t, conn))
 	text, err = discard("--id", "2,4", "--execute")
 	require.NoError(t, err)
-	require.Contains(t, text, "1 events are discarded")
+	require.Contains(t, text, "1 event is discarded")
 	require.Equal(t, "FAILED FAILED SENT", statuses(t, conn))
 	var kept string
 	require.NoError(t, conn.QueryRow(t.Context(), "SELECT concat_ws(', ', id, reason, discarded_row->>'key') FROM relayfleet_replay").Scan(&kept))

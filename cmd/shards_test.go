@@ -61,7 +61,7 @@ func TestCommandsOnQueueTable(t *testing.T) {
 		"failed", "replay", "--failed-before", time.Now().Add(-time.Second).Format(time.RFC3339), "--reason", "fixed", "--requested-by", "me", "--execute",
 	}
 	require.Equal(t, "2 events wait for publication again; 0 had changed before.\nOf the 2 replayed events, 0 have failed again, and 2 are not published yet.\n", output(append(replay, "--error", "unknown%")...))
-	require.Regexp(t, "set retention.sentSeconds.\n1 events wait", output(append(replay, "--republish")...))
+	require.Regexp(t, "set retention.sentSeconds.\n1 event waits", output(append(replay, "--republish")...))
 	var due []int
 	require.NoError(t, conn.QueryRow(t.Context(),
 		"SELECT array_agg(id ORDER BY id) FROM outbox WHERE next_attempt_at <= now() AND failed_at IS NULL AND sent_at IS NULL").Scan(&due))

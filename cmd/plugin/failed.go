@@ -60,7 +60,7 @@ A running relay reads the table for you, so you need the right to create pods/ex
 				return err
 			}
 			if len(events) == filter.Limit {
-				defer fmt.Fprintf(c.ErrOrStderr(), "These are the oldest %d. Raise --limit to look for more.\n", filter.Limit)
+				defer fmt.Fprintf(c.ErrOrStderr(), "The list has only the oldest %d. Raise --limit to look for more.\n", filter.Limit)
 			}
 			if output == "json" {
 				return writeDocument(c.OutOrStdout(), output, events)

@@ -53,7 +53,11 @@ func scaleFleet(c *cobra.Command, connect connector, name string) error {
 	if replicas != nil {
 		fmt.Fprintf(out, "%s is in mode Manual: its size is %d and does not follow the backlog. --min or --max returns to mode Auto.\n", key, *replicas)
 	} else {
-		fmt.Fprintf(out, "%s is in mode Auto: its size follows the backlog, from %d to %d relays.\n", key, bounds.MinReplicas, bounds.MaxReplicas)
+		noun := "relays"
+		if bounds.MaxReplicas == 1 {
+			noun = "relay"
+		}
+		fmt.Fprintf(out, "%s is in mode Auto: its size follows the backlog, from %d to %d %s.\n", key, bounds.MinReplicas, bounds.MaxReplicas, noun)
 	}
 	if size.Suspend {
 		fmt.Fprintln(out, "The fleet is suspended, so no relay runs until you resume it.")

@@ -67,7 +67,11 @@ func (s *relayScope) setKeyOrderKept(status *v1alpha1.OutboxRelayStatus) {
 		set(metav1.ConditionUnknown, string(problem.SequenceUnverified), "relays cannot verify that the numbers of table "+remedies.TableName(&s.relay.Spec)+
 			" rise: grant SELECT on its sequence, and see relayfleet schema check")
 	default:
+		noun := "partitions"
+		if valueOf(t.Partitions) == 1 {
+			noun = "partition"
+		}
 		set(metav1.ConditionTrue, conditions.ReasonPartitionsUnchanged, fmt.Sprintf(
-			"%s has %d partitions, and none was added within the last hour", remedies.TopicName(&s.relay.Spec), valueOf(t.Partitions)))
+			"%s has %d %s, and none was added within the last hour", remedies.TopicName(&s.relay.Spec), valueOf(t.Partitions), noun))
 	}
 }

@@ -96,7 +96,11 @@ func successSummary(spec v1alpha1.OutboxReplaySpec) summary {
 // caveats continue the message of a success.
 func (s *replayScope) caveats() (text string) {
 	if p := s.progress; p != nil && p.FailedAgain != nil && *p.FailedAgain > 0 {
-		text = fmt.Sprintf("; %d of the replayed rows have failed again", *p.FailedAgain)
+		verb := "have"
+		if *p.FailedAgain == 1 {
+			verb = "has"
+		}
+		text = fmt.Sprintf("; %d of the replayed rows %s failed again", *p.FailedAgain, verb)
 	}
 	if s.replay.Spec.Republish && s.relay != nil {
 		if limit := resources.RepublishLimit(s.relay); limit != "" {

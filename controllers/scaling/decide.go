@@ -201,11 +201,14 @@ func (in input) recommend(size int32, reason Reason, format string, args ...any)
 	return verdict{size, reason, text + " (" + facts + ")"}
 }
 
-func relays(n int32) string {
+func relays(n int32) string { return quantity(int64(n), "relay", "relays") }
+
+// quantity returns a number with the words that agree with it, such as "1 row is" or "2 rows are".
+func quantity(n int64, singular, plural string) string {
 	if n == 1 {
-		return "1 relay"
+		return "1 " + singular
 	}
-	return fmt.Sprintf("%d relays", n)
+	return fmt.Sprintf("%d %s", n, plural)
 }
 
 // seconds rounds, so that messages do not change with every sample.

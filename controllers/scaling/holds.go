@@ -80,11 +80,11 @@ func databaseSaturated(in input) (verdict, bool) {
 	case !in.grows():
 		return verdict{}, false
 	case spare != nil && *spare < relayConnections:
-		return in.hold(DatabaseSaturated, "the database has %d connections left and a relay may need %d: the size stays %d",
-			max(0, *spare), relayConnections, in.current), true
+		return in.hold(DatabaseSaturated, "the database has %s left and a relay may need %d: the size stays %d",
+			quantity(max(0, *spare), "connection", "connections"), relayConnections, in.current), true
 	default:
-		return in.hold(DatabaseSaturated, "the database aborted %d statements within a minute: the size stays %d", in.sample.Overloads, in.current),
-			in.sample.Overloads > 0
+		return in.hold(DatabaseSaturated, "the database aborted %s within a minute: the size stays %d",
+			quantity(in.sample.Overloads, "statement", "statements"), in.current), in.sample.Overloads > 0
 	}
 }
 
@@ -111,8 +111,8 @@ func headOfLineBlocked(in input) (verdict, bool) {
 	if !in.hasLoad() || b.Blocked == 0 || in.grows() || b.age() > in.policy.TargetBacklogAge || in.shrinks() && (!b.Capped || b.Eligible > 0) {
 		return verdict{}, false
 	}
-	return in.hold(HeadOfLineBlocked, "%d rows are blocked by an earlier event of their key that is FAILED or awaits a retry: the size stays %d, more relays could not help",
-		b.Blocked, in.current), true
+	return in.hold(HeadOfLineBlocked, "%s key that is FAILED or awaits a retry: the size stays %d, more relays could not help",
+		quantity(b.Blocked, "row is blocked by an earlier event of its", "rows are blocked by an earlier event of their"), in.current), true
 }
 
 func cooldown(in input) (verdict, bool) {

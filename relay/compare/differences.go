@@ -145,6 +145,9 @@ func (c *comparison) showIfAsked(data []byte) string {
 	if c.ShowsPayloads || len(data) == 0 {
 		return show(data)
 	}
+	if len(data) == 1 {
+		return "(1 byte)"
+	}
 	return fmt.Sprintf("(%d bytes)", len(data))
 }
 

@@ -89,7 +89,9 @@ func (t *Topic) add(record Example, differences []Difference) {
 // Err is nil if some records were compared, none of them differs, and every topic could be read.
 func (r Report) Err() error {
 	var failures []error
-	if r.Different > 0 {
+	if r.Different == 1 {
+		failures = append(failures, fmt.Errorf("1 record of %d differs", r.Compared))
+	} else if r.Different > 1 {
 		failures = append(failures, fmt.Errorf("%d of %d records differ", r.Different, r.Compared))
 	}
 	for _, t := range r.Topics {

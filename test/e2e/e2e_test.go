@@ -190,6 +190,6 @@ func checkManualReplay(t *testing.T, setup scenario.Setup) {
 		"/relayfleet", "failed", "replay", "--config", "/etc/relayfleet/settings/settings.yaml",
 		"--failed-before", time.Now().Format(time.RFC3339Nano), "--reason", "the topic is corrected", "--requested-by", "the test", "--execute")
 	require.NoError(t, err)
-	require.Contains(t, output, "1 events wait for publication again")
+	require.Contains(t, output, "1 event waits for publication again")
 	awaitResult("the event is published", "SELECT count(*) FROM outbox WHERE "+isUnpublished, "0\n")
 }

@@ -18,7 +18,7 @@ func UnclaimableRows(f facts.Facts) (found []Finding) {
 	if n := f.Queue.WithoutLease; n > 0 {
 		found = append(found, Finding{
 			Code: problem.RowsWithoutLease, Severity: Warning, Details: []string{"status", "lease_until"},
-			Message: fmt.Sprintf("%s claimed rows have no lease. Relays skip them: they are abandoned, or a poller without leases is sending them", formatCount(n)),
+			Message: rowsHave(n, "claimed ") + " no lease. Relays skip such rows: they are abandoned, or a poller without leases is sending them",
 			Advice:  "stop other pollers of this table, then give the rows a lease; relays claim them when it expires",
 			Statements: []string{
 				fmt.Sprintf("UPDATE %s SET %s = %s + interval '15 minutes' WHERE %s AND %s IS NULL;", table, lease, f.Layout.Columns.Stamp(m.LeaseUntil), claimed, lease),
@@ -28,7 +28,7 @@ func UnclaimableRows(f facts.Facts) (found []Finding) {
 	if n := f.Queue.WithoutDueTime; n > 0 {
 		found = append(found, Finding{
 			Code: problem.RowsWithoutDueTime, Severity: Warning, Details: []string{"next_attempt_at"},
-			Message:    formatCount(n) + " waiting rows have no due time, and so are never claimed",
+			Message:    rowsHave(n, "waiting ") + " no due time, and such rows are never claimed",
 			Advice:     "make them due, and let the application write the time or leave it to the column's default",
 			Statements: []string{fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s AND %s IS NULL;", table, due, f.Layout.Columns.Stamp(m.NextAttemptAt), waiting, due)},
 		})
@@ -36,7 +36,7 @@ func UnclaimableRows(f facts.Facts) (found []Finding) {
 	if n := f.Queue.StrayLeases; n > 0 {
 		found = append(found, Finding{
 			Code: problem.StrayLeases, Severity: Warning, Details: []string{"lease_until"},
-			Message:    formatCount(n) + " waiting rows have a lease, which relays ignore: they are claimed when they are due",
+			Message:    rowsHave(n, "waiting ") + " a lease, which relays ignore: such rows are claimed when they are due",
 			Advice:     "clear the lease, and find the program that writes it",
 			Statements: []string{fmt.Sprintf("UPDATE %s SET %s = NULL WHERE %s AND %s IS NOT NULL;", table, lease, waiting, lease)},
 		})
@@ -44,12 +44,17 @@ func UnclaimableRows(f facts.Facts) (found []Finding) {
 	return found
 }
 
-func formatCount(n int64) string {
+// rowsHave begins a sentence, such as "1 waiting row has".
+func rowsHave(n int64, adjective string) string {
 	const limit = 1000 // The query stops counting there.
-	if n >= limit {
-		return fmt.Sprintf("at least %d", n)
+	rows := countRows(n, adjective)
+	switch {
+	case n == 1:
+		return rows + " has"
+	case n >= limit:
+		return "at least " + rows + " have"
 	}
-	return fmt.Sprint(n)
+	return rows + " have"
 }
 
 func claimedCondition(f facts.Facts) string {
@@ -99,10 +104,15 @@ func VanishingRows(last *facts.Counters) Rule {
 		if inserted <= 0 || updated != 0 || deleted*10 < inserted*9 {
 			return nil
 		}
+		verb := "were"
+		if inserted == 1 {
+			verb = "was"
+		}
 		return []Finding{{
 			Code: problem.RowsVanish, Severity: Warning,
-			Message: fmt.Sprintf("since the last check %d rows were inserted and %d deleted, none was ever claimed, and none waits: the application deletes the rows that it inserts", inserted, deleted),
-			Advice:  "configure the application to keep its rows; outbox libraries for CDC delete them in the inserting transaction",
+			Message: fmt.Sprintf("since the last check %s %s inserted and %d deleted, none was ever claimed, and none waits: the application deletes the rows that it inserts",
+				countRows(inserted, ""), verb, deleted),
+			Advice: "configure the application to keep its rows; outbox libraries for CDC delete them in the inserting transaction",
 		}}
 	}
 }

@@ -124,6 +124,9 @@ func OldSnapshots(old SnapshotAge) Query {
 		var descriptions []string
 		for _, h := range holders {
 			age := fmt.Sprintf("%d transactions", h.Transactions)
+			if h.Transactions == 1 {
+				age = "1 transaction"
+			}
 			if h.Seconds > 0 {
 				age += fmt.Sprintf(", %.0f s", h.Seconds)
 			}

@@ -106,5 +106,9 @@ func (g *guesser) waiting(test func(row int) bool) string {
 	if count == 0 {
 		return ""
 	}
-	return fmt.Sprintf(" %d of %d sampled rows would be published.", count, g.table.sampledRows())
+	noun := "rows"
+	if g.table.sampledRows() == 1 {
+		noun = "row"
+	}
+	return fmt.Sprintf(" %d of %d sampled %s would be published.", count, g.table.sampledRows(), noun)
 }
