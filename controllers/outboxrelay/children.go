@@ -22,29 +22,42 @@ import (
 	"github.com/relayfleet/relayfleet/controllers/resources"
 )
 
+func (r *reconciler) hasForbiddenCloudRole(s *relayScope) bool {
+	return r.limits.ForbidCloudRoles && resources.BindsCloudRole(&s.relay.Spec)
+}
+
 // applyServiceAccount also takes a role away that was bound before the operator forbade it.
 func (r *reconciler) applyServiceAccount(ctx context.Context, s *relayScope) error {
 	account := resources.ServiceAccount(s.relay)
-	isForbidden := r.limits.ForbidCloudRoles && resources.BindsCloudRole(&s.relay.Spec)
-	if isForbidden {
+	if r.hasForbiddenCloudRole(s) {
 		account.Annotations = nil
 	}
-	if err := r.applier.Apply(ctx, s.relay, account, &corev1.ServiceAccount{}); err != nil || !isForbidden {
-		return err
-	}
-	if err := r.removeIdentityTokens(ctx, s); err != nil {
-		return err
+	return r.applier.Apply(ctx, s.relay, account, &corev1.ServiceAccount{})
+}
+
+func (r *reconciler) checkCloudRole(_ context.Context, s *relayScope) error {
+	if !r.hasForbiddenCloudRole(s) {
+		return nil
 	}
 	return reconciling.Stalled(conditions.ReasonCloudRoleForbidden, "the operator runs with --forbid-cloud-roles: remove spec.serviceAccount, identity.azure and identity.google; "+
 		"for AWS, an administrator can bind the role to the service account "+resources.Name(s.relay))
 }
 
+// removeForbiddenCloudRole runs whichever step has ended the reconcile, so that a fleet with another problem loses its role too.
+func (r *reconciler) removeForbiddenCloudRole(ctx context.Context, s *relayScope) error {
+	if !r.hasForbiddenCloudRole(s) {
+		return nil
+	}
+	err := r.removeProvisionJob(ctx, s, false)
+	if s.deployment == nil {
+		return err
+	}
+	return errors.Join(err, r.applyServiceAccount(ctx, s), r.removeIdentityTokens(ctx, s))
+}
+
 // removeIdentityTokens ends the logins to Azure and Google. The Deployment must replace all pods at once. Pods without a token
 // never become ready, so a gradual rollout would keep the previous ReplicaSet, which goes on making pods with a token.
 func (r *reconciler) removeIdentityTokens(ctx context.Context, s *relayScope) error {
-	if s.deployment == nil {
-		return nil
-	}
 	changed := s.deployment.DeepCopy()
 	if !resources.RemoveIdentityTokens(&changed.Spec.Template.Spec) {
 		return nil

@@ -129,6 +129,7 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		r.findTableOwner,
 		r.decideSize,
 		r.applyServiceAccount,
+		r.checkCloudRole,
 		r.applySettings,
 		r.provision,
 		r.applyDeployment,
@@ -141,6 +142,9 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		if s.problem = step(ctx, s); s.problem != nil {
 			break
 		}
+	}
+	if err := r.removeForbiddenCloudRole(ctx, s); err != nil {
+		s.problem = err
 	}
 	if err := r.enforceSuspend(ctx, s); err != nil {
 		s.problem = err

@@ -2,6 +2,7 @@ package suite
 
 import (
 	"maps"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -130,4 +131,29 @@ func TestReplayOfAFleetWithAForbiddenCloudRoleGetsNoJob(t *testing.T) {
 			require.Empty(t, jobs.Items)
 		})
 	}
+}
+
+func TestFleetWithAnotherProblemLosesItsForbiddenTokensAndItsProvisionJob(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.create(f.outbox(func(o *v1alpha1.OutboxRelay) { o.Name = "a" }))
+	f.create(f.outbox(useAzureAndGoogle))
+	hasJobWithToken := func() bool {
+		var jobs batchv1.JobList
+		require.NoError(t, admin.List(t.Context(), &jobs, client.InNamespace(f.namespace)))
+		return slices.ContainsFunc(jobs.Items, func(job batchv1.Job) bool {
+			return job.DeletionTimestamp == nil && len(tokenAudiences(job.Spec.Template.Spec)) > 0
+		})
+	}
+	stop := f.startOperator()
+	f.markDeployed(1)
+	f.change(func(s *v1alpha1.OutboxRelaySpec) { s.Provision.Topic = &v1alpha1.ProvisionTopic{} })
+	require.Eventually(t, hasJobWithToken, waitTimeout, waitInterval)
+	require.NotEmpty(t, tokenAudiences(f.deployment().Spec.Template.Spec))
+
+	stop()
+	f.startOperator(func(o *manager.Options) { o.Limits.ForbidCloudRoles, o.Limits.Fleets = true, 1 })
+	f.waitFor(v1alpha1.ConditionStalled, metav1.ConditionTrue, conditions.ReasonTooManyFleets)
+	require.Empty(t, tokenAudiences(f.deployment().Spec.Template.Spec))
+	require.False(t, hasJobWithToken())
 }

@@ -140,7 +140,7 @@ type OAuth struct {
 
 // Identity is a login with the process's identity at a cloud provider. It has one field per provider.
 type Identity struct {
-	// AWS signs each login with the IAM credentials of IRSA, of EKS Pod Identity, or of AWS_ACCESS_KEY_ID.
+	// AWS signs each login with the IAM credentials of IRSA, of EKS Pod Identity, of an ECS task, or of AWS_ACCESS_KEY_ID.
 	AWS *AWSIdentity `json:"aws,omitempty"`
 	// Azure logs in to the database with a token of Microsoft Entra. It needs tls.mode VerifyFull.
 	Azure *AzureIdentity `json:"azure,omitempty"`
