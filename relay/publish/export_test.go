@@ -22,3 +22,9 @@ func RenameRecordsField(tb testing.TB) {
 	encodedRecordsSetter = func() wire.RecordsSetter { return nil }
 	tb.Cleanup(func() { encodedRecordsSetter = original })
 }
+
+// RecordBufferSize returns how much of the session's record buffer is in use, and how many bytes the buffer keeps for headers.
+func (p *Producer) RecordBufferSize() (used, headerBytes int) {
+	b := p.session.records
+	return len(b.records) + len(b.headers), cap(b.headers)
+}

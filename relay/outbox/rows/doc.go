@@ -84,6 +84,6 @@
 //
 // # Statements
 //
-// Each statement is a file in sql/, a text/template that statements.go fills from the mapping; sql/shared_*.sql hold
+// Each statement is a file in sql/, a template that statements.go fills from the mapping; sql/shared_*.sql hold
 // the parts that several statements use. testdata has the statements of each preset as plain SQL.
 package rows
