@@ -4,6 +4,7 @@
 //	make bench                 throughput, processor time, memory and latency, with claims in rows and by shard
 //	BENCH=everyday make bench  latency and cost at 1 to 2,000 commits/s, the cost to writers, idleness, drain, takeover and kills
 //	BENCH=scaling make bench   the drain by 1, 2 and 4 relays that a CPU limit or a distant broker holds back
+//	BENCH=pair make bench      the CPU time of a drain, against another build of the relay that drains at the same time
 //	BENCH=history make bench   the claim over 10 thousand, 1 and 5 million SENT rows
 //	BENCH=xmin make bench      the claim while a transaction is held open for 120 s
 //	BENCH=retention make bench claims while a relay deletes a million published rows
@@ -103,6 +104,11 @@
 //
 //	cpu       a cgroup limits each relay to a tenth of a core; it is left out without the right to make one
 //	distance  a proxy adds 20 ms to each round trip to the broker: with batches of 25 events, and with the default
+//
+// # BENCH=pair
+//
+// The relay and the program of BENCH_OTHER each drain BENCH_EVENTS at the same time, at least once, from two servers that
+// they swap after each run. BENCH_RUNS is 7 and BENCH_EVENTS 500000 if unset. The results are printed, and not written as JSON.
 //
 // # Your own table
 //

@@ -78,14 +78,22 @@ func (t *targets) judgeDrain(byName map[string]result) {
 	}
 }
 
-func (e entrant) drainTurn(ctx context.Context, events int) (r result, err error) {
+func (e entrant) drainTurn(ctx context.Context, events int) (result, error) {
+	if err := e.makeBacklog(ctx, events); err != nil {
+		return result{}, err
+	}
+	return e.drainBacklog(ctx, events)
+}
+
+func (e entrant) makeBacklog(ctx context.Context, events int) error {
+	if err := e.reset(ctx, e.site.services); err != nil {
+		return err
+	}
+	return e.site.fill(ctx, e.insert(), events)
+}
+
+func (e entrant) drainBacklog(ctx context.Context, events int) (r result, err error) {
 	s := e.site
-	if err := e.reset(ctx, s.services); err != nil {
-		return r, err
-	}
-	if err := s.fill(ctx, e.insert(), events); err != nil {
-		return r, err
-	}
 	earlier, err := s.reader.count()
 	if err != nil {
 		return r, err

@@ -63,6 +63,9 @@ func commandOf(environment []string) string {
 		if name != "BENCH" && !strings.HasPrefix(name, "BENCH_") {
 			continue
 		}
+		if name == "BENCH_OTHER" && value != "" { // The results are published, and the folder is of no use on another machine.
+			value = filepath.Base(value)
+		}
 		if !needsNoQuotes.MatchString(value) {
 			value = "'" + strings.ReplaceAll(value, "'", `'\''`) + "'"
 		}

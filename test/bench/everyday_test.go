@@ -86,6 +86,7 @@ func TestRatioToZeroIsNotJudged(t *testing.T) {
 func TestCommandHasOnlyTheBenchmarksVariables(t *testing.T) {
 	command := commandOf([]string{"BENCH_ONLY=relay|exactly once", "HOME=/root", "BENCHMARK=x", "BENCH_JSON=/tmp/a.json", "BENCH=everyday"})
 	require.Equal(t, "BENCH=everyday BENCH_JSON=/tmp/a.json BENCH_ONLY='relay|exactly once' make bench", command)
+	require.Equal(t, "BENCH_OTHER=previous make bench", commandOf([]string{"BENCH_OTHER=/builds/previous"}))
 }
 
 func TestFailedSubjectLeavesTheOthers(t *testing.T) {

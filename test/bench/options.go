@@ -47,6 +47,7 @@ const (
 	byShard    = "shards"
 	everyday   = "everyday"
 	scaling    = "scaling"
+	paired     = "pair"
 )
 
 // The parts by the name that BENCH_PARTS has.
@@ -85,9 +86,13 @@ func readOptions() (options, error) {
 		events, seconds = 1_000_000, 30
 	case everyday, scaling:
 		events, seconds, runs = 300_000, 0, 3 // Each measurement has its own length.
+	case paired:
+		if events, runs = 500_000, 7; o.otherProgram == "" {
+			return o, errors.New("BENCH=pair needs another build of the relay in BENCH_OTHER")
+		}
 	default:
 		return o, fmt.Errorf("BENCH=%s: there is only %s", o.benchmark,
-			strings.Join([]string{everyday, scaling, byShard, history, heldXmin, retention, byKey}, ", "))
+			strings.Join([]string{everyday, scaling, byShard, history, heldXmin, retention, byKey, paired}, ", "))
 	}
 	compared := events
 	if o.peers {

@@ -166,7 +166,7 @@ type Drain struct {
 	PeakMB                     float64   `json:"peakMB"`
 	// PrivateMB is PeakMB without mapped files.
 	PrivateMB float64 `json:"privateMB"`
-	// EventsPerSecondByRun shows how far single drains are from their median.
+	// EventsPerSecondByRun has one rate for each drain behind these medians. There are more drains than Sizes.Runs.
 	EventsPerSecondByRun []float64 `json:"eventsPerSecondByRun"`
 }
 
