@@ -85,10 +85,11 @@ func byRate(run results.Run, figure string, cellOf func(results.Rate) string) ta
 }
 
 func drainTable(run results.Run) table {
-	t := newTable("drain", "events/s", "per own CPU-second", "per database CPU-second")
+	t := newTable("drain", "events/s", "slowest / fastest run", "per own CPU-second", "per database CPU-second")
 	for _, c := range compared {
 		if d, ok := drainOf(run, c); ok {
-			t.add(names[c], measured(d.EventsPerSecond), measured(d.EventsPerProcessCPUSecond), measured(d.EventsPerDatabaseCPUSecond))
+			spread := measured(slices.Min(d.EventsPerSecondByRun)) + " / " + measured(slices.Max(d.EventsPerSecondByRun))
+			t.add(names[c], measured(d.EventsPerSecond), spread, measured(d.EventsPerProcessCPUSecond), measured(d.EventsPerDatabaseCPUSecond))
 		}
 	}
 	return t
@@ -264,6 +265,9 @@ func methodTable(run results.Run) table {
 	t.add("writers", fmt.Sprintf("%d connections", s.Writers))
 	t.add("topic", fmt.Sprintf("%d partitions on one broker", s.Partitions))
 	t.add("runs", count(s.Runs))
+	if len(run.Drain) > 0 {
+		t.add("runs of the drain", count(len(run.Drain[0].EventsPerSecondByRun)))
+	}
 	return t
 }
 
