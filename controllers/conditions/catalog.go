@@ -142,8 +142,16 @@ var Catalog = []Condition{
 			reasonOf(problem.Ownership.Row(problem.TableOwnedBy), "False"),
 			reasonOf(problem.Ownership.Row(problem.DestinationProtected), "False"),
 			reasonOf(problem.Ownership.Row(problem.TableNotOwned), "Unknown"),
-			{ReasonDestinationUnprotected, "Unknown", "The same warning behind a pooler in transaction mode.", "Run `relayfleet schema apply` with `--role`."},
-			{ReasonNotProven, "Unknown", "`database.pooling` is Transaction, so no session can hold the lock.", "Make sure that no other fleet uses the table."},
+			{
+				ReasonDestinationUnprotected, "Unknown",
+				"Only for [other kinds of table](../guides/claims-in-rows.md#behind-a-pooler-in-transaction-mode): the relays cannot record the destination, and `database.pooling` is Transaction.",
+				"Run `relayfleet schema apply` with `--role`.",
+			},
+			{
+				ReasonNotProven, "Unknown",
+				"Only for [other kinds of table](../guides/claims-in-rows.md#behind-a-pooler-in-transaction-mode): `database.pooling` is Transaction, so no session can hold the lock.",
+				"Make sure that no other fleet uses the table.",
+			},
 			{ReasonNotReported, "Unknown", "No relay has reported yet.", "See [DatabaseReachable](#databasereachable)."},
 		},
 	},
@@ -222,7 +230,11 @@ var Catalog = []Condition{
 		Summary: "Relays neither retry nor delete a FAILED event.",
 		Reasons: []Reason{
 			{ReasonNoFailedEvents, "False", "No row is FAILED.", ""},
-			{ReasonNotRecorded, "False", "The table has no FAILED status, so refused events are retried indefinitely.", "Monitor the backlog's age instead."},
+			{
+				ReasonNotRecorded, "False",
+				"Only for [other kinds of table](../guides/claims-in-rows.md#failed-events): the table has no FAILED status, so refused events are retried indefinitely.",
+				"Monitor the backlog's age instead.",
+			},
 			{
 				ReasonEventsFailed, "True",
 				"Rows are FAILED.",
@@ -330,7 +342,11 @@ var ReplayReasons = append([]Reason{
 	{ReasonRetrying, "False", "A request to the API server failed.", "See [Reconciling](#reconciling)."},
 	{ReasonSuspending, "False", "The replay finishes its batch and stops.", "Wait."},
 	{ReasonSuspended, "False", "`spec.suspend` is true.", "Set it to false to continue."},
-	{ReasonNotRecorded, "False", "Stalled: the table has no FAILED status.", "Map `statuses.failed` in the OutboxRelay."},
+	{
+		ReasonNotRecorded, "False",
+		"Stalled: the table has no FAILED status. Only for [other kinds of table](../guides/claims-in-rows.md#failed-events).",
+		"Map `statuses.failed` in the OutboxRelay.",
+	},
 	{ReasonDeadlineExceeded, "False", "Stalled: the Job ran out of time.", "Raise `activeDeadlineSeconds` to continue."},
 	{ReasonReplayFailed, "False", "Stalled: the Job's pods fail.", "Read the pod's log, then delete the Job to continue."},
 	{ReasonForeignObject, "False", "Stalled: another object has a child's name.", "See [Stalled](#stalled)."},

@@ -16,18 +16,21 @@ var (
 	identityUntrusted = Variant{DetailIdentity, "the relays do not trust the certificate of the cloud provider's token service: check the identity's endpoints and caFrom"}
 )
 
+// identityGuides ends the action of a problem that a cloud identity can cause, where there is no Secret to correct.
+const identityGuides = "With a cloud identity, check the setup for [AWS](../guides/aws-iam.md), [Azure](../guides/azure.md) or [Google Cloud](../guides/google-cloud.md)."
+
 // The problems of any connection.
 var (
 	CredentialsMissing = define("CredentialsMissing", Row{
 		Dependency: Database, Recovery: Misconfigured, IsAwaited: true,
 		Variants: []Variant{identityMissing},
-		Meaning:  "A Secret, a ConfigMap or one of their keys is missing.",
-		Action:   "Create the object that the message names. Relays recover within two minutes.",
+		Meaning:  "A Secret, a ConfigMap or one of their keys is missing. Or `identity` is set, and the pod or task has no cloud identity.",
+		Action:   "Create the object that the message names. Relays recover within two minutes. " + identityGuides,
 	}, Row{
 		Dependency: Broker, Recovery: Misconfigured, IsAwaited: true, Reason: "BrokerCredentialsMissing",
 		Variants: []Variant{identityMissing},
-		Meaning:  "A Secret, a ConfigMap or one of their keys is missing.",
-		Action:   "Create the object that the message names.",
+		Meaning:  "A Secret, a ConfigMap or one of their keys is missing. Or `identity` is set, and the pod or task has no cloud identity.",
+		Action:   "Create the object that the message names. " + identityGuides,
 	}, registryMisconfigured("{registryObjects} is missing: create it, or correct spec.schemaRegistry"))
 
 	CredentialsInvalid = define("CredentialsInvalid", Row{
@@ -56,7 +59,8 @@ var (
 			"the database's certificate has no subject alternative name: reissue it with one, or use spec.database.tls.mode VerifyCA and no stricter sslmode",
 		}, identityUntrusted},
 		Meaning: "The certificate is not accepted, or the server does not offer TLS.",
-		Action:  "Set the CA in `database.tls.caFrom`. Check that the server's certificate covers the URI's host.",
+		Action: "Set the CA in `database.tls.caFrom`, or leave that field out for a public CA, as with [RDS Proxy](../guides/aws-iam.md#rds-proxy). " +
+			"Check that the server's certificate covers the URI's host. Cloud SQL's [shared CA](../guides/google-cloud.md#the-database) needs VerifyFull.",
 	}, Row{
 		Dependency: Broker, Recovery: Misconfigured, Reason: "BrokerTLSFailed",
 		Message: "no TLS connection to {brokers}: its certificate is not accepted, or the server does not offer TLS",
@@ -71,13 +75,13 @@ var (
 	AuthenticationFailed = define("AuthenticationFailed", Row{
 		Dependency: Database, Recovery: Misconfigured, Reason: "DatabaseAuthenticationFailed",
 		Variants: []Variant{identityRefused},
-		Meaning:  "The user or password is refused.",
-		Action:   "Correct the Secret. No restart is needed.",
+		Meaning:  "The user, the password or the cloud identity is refused.",
+		Action:   "Correct the Secret. No restart is needed. " + identityGuides,
 	}, Row{
 		Dependency: Broker, Recovery: Misconfigured, Reason: "BrokerAuthenticationFailed",
 		Variants: []Variant{identityRefused},
 		Meaning:  "The login is refused.",
-		Action:   "Correct the Secret or `kafka.authentication`.",
+		Action:   "Correct the Secret or `kafka.authentication`. " + identityGuides,
 	}, registryMisconfigured("{registry} refuses the login, or the reading of a subject: check spec.schemaRegistry.authentication and the user's permissions"))
 
 	Unreachable = define("Unreachable", Row{
@@ -125,7 +129,7 @@ var (
 	DatabaseFailed = define("DatabaseFailed", Row{
 		Dependency: Database, Severity: Blocking, Recovery: Outage,
 		Message: "the database refuses statements: see the logs of the relays and of the database",
-		Meaning: "The database refuses statements. Only `schema check` has it as a finding: the CONNECTION LIMIT of the role or the database is below three.",
+		Meaning: "The database refuses statements. As a finding of `schema check`, this code means that the CONNECTION LIMIT of the role or the database is below three.",
 		Action:  "Check the logs of relays and database for exhausted connections, a full disk or recovery.",
 		InRows:  "A CONNECTION LIMIT of two is enough.",
 	})
@@ -155,7 +159,7 @@ var (
 			"The default preset depends on the version of the resource or the settings file.",
 		Action: "Write that preset in `mapping.preset`.",
 		InRows: "The preset is Queue and the table has the claim columns of another preset, or the reverse. " +
-			"To claim a table with such columns [by shard](../reference/presets.md#tables-without-a-status-column), write its preset and also set `mapping.columns.status` to `\"\"`.",
+			"Write the preset that fits. Claiming such a table by shard has [further conditions](../reference/presets.md#tables-without-a-status-column).",
 	})
 	ColumnsMissing = define("ColumnsMissing", Row{
 		Dependency: Schema, Severity: Blocking, Recovery: Misconfigured,
