@@ -124,6 +124,7 @@ linters:
           files: ["**/relay/postgres/**", "!$test"]
           allow:
             - $gostd
+            - github.com/DataDog/datadog-agent/pkg/template/text
             - github.com/jackc/pgx
             - github.com/relayfleet/relayfleet/relay/job
             - github.com/relayfleet/relayfleet/relay/problem
@@ -150,6 +151,7 @@ linters:
           files: ["**/relay/schema/**", "!$test"]
           allow:
             - $gostd
+            - github.com/DataDog/datadog-agent/pkg/template/text
             - github.com/google/uuid
             - github.com/jackc/pgx
             - github.com/relayfleet/relayfleet/relay/event
