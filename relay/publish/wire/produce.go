@@ -137,7 +137,7 @@ func (c *Client) exchange(ctx context.Context, r *Request) Reply {
 			done <- Reply{Err: err}
 			return
 		}
-		err = r.Leader.AsyncProduce(&r.produce, func(response *sarama.ProduceResponse, err error) {
+		err = r.write(func(response *sarama.ProduceResponse, err error) {
 			if err != nil {
 				c.dialer.throttles.forget(address)
 			} else {
@@ -158,6 +158,20 @@ func (c *Client) exchange(ctx context.Context, r *Request) Reply {
 	}
 	c.dialer.close()
 	return Reply{Err: ErrTimeout}
+}
+
+// firstBatchVersion is the first version of a produce request that can hold record batches.
+const firstBatchVersion = 3
+
+// write turns one panic of sarama into an error. sarama lowers the request's version to what the broker advertises, and does not
+// tell that version beforehand. Below firstBatchVersion, sarama panics before it writes a byte, and releases its lock.
+func (r *Request) write(onResponse sarama.ProduceCallback) (err error) {
+	defer func() {
+		if r.produce.Version < firstBatchVersion && recover() != nil {
+			err = sarama.ErrUnsupportedVersion
+		}
+	}()
+	return r.Leader.AsyncProduce(&r.produce, onResponse)
 }
 
 // closeAfterFailure keeps a late response from being matched to the next request.

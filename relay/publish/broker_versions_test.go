@@ -1,0 +1,33 @@
+package publish_test
+
+import (
+	"testing"
+
+	"github.com/IBM/sarama"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+)
+
+// One damaged byte in a broker's list of versions has the same effect.
+func TestBrokerThatAdvertisesNoRecordBatchesIsAnError(t *testing.T) {
+	t.Parallel()
+	for version := range int16(3) {
+		versions := kversion.Stable()
+		versions.SetMaxKeyVersion(kmsg.Produce.Int16(), version)
+		cluster := newCluster(t)
+		cluster.ControlKey(kmsg.ApiVersions.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+			cluster.KeepControl()
+			response := r.ResponseKind().(*kmsg.ApiVersionsResponse)
+			versions.EachMaxKeyVersion(func(key, highest int16) {
+				response.ApiKeys = append(response.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: key, MaxVersion: highest})
+			})
+			return response, nil, true
+		})
+		outcomes, err := publishBatch(t, newProducer(t, cluster.ListenAddrs(), shortRetries), numbered(5))
+		require.ErrorIs(t, err, sarama.ErrUnsupportedVersion)
+		requireAll(t, event.Unsent, outcomes)
+	}
+}
