@@ -25,7 +25,7 @@ import (
 // Each file holds what publicNames returns at that commit. No line is ever removed from them.
 func TestPublicNamesAreKept(t *testing.T) {
 	current := publicNames(t)
-	for _, commit := range []string{"64e1924", "ffe2a5c", "2ea1c47"} {
+	for _, commit := range []string{"64e1924", "ffe2a5c", "2ea1c47", "6a60cc34"} {
 		t.Run(commit, func(t *testing.T) {
 			pinned := strings.Split(strings.TrimSpace(fileText(t, "testdata/names-"+commit+".txt")), "\n")
 			require.Empty(t, slices.DeleteFunc(pinned, func(name string) bool { return slices.Contains(current, name) }), "names that are gone")
