@@ -59,4 +59,12 @@ var journalMutations = []mutation{
 		overlay.Change{File: journal + "/batch.go", Old: `if w.IsDurable {`, New: `if true {`},
 		test{shards, "TestLostCloseIsNoJournalThatWentBackInTime"},
 	},
+	{
+		"a journal that takes a promoted server for a restored one",
+		overlay.Change{
+			File: shards + "/sql/journal_take.sql", Old: `t.names_these_rows THEN j.restored_up_to`,
+			New: `t.names_these_rows AND pg_last_xact_replay_timestamp() IS NULL THEN j.restored_up_to`,
+		},
+		test{shards, "TestCrashedPrimaryThatIsPromotedAgainPutsNothingInDoubt"},
+	},
 }

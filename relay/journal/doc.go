@@ -17,6 +17,8 @@
 // transaction that wrote it. If that is not its own xmin, and no rewrite of the journal explains that, the record comes from
 // a dump, and its versions mean nothing. The same holds if another table has taken the name of the outbox, or other columns
 // name its rows. Every write checks this too, so a dump that is loaded under a running relay makes its shards untaken.
+// A copy of the disk and a point-in-time restore keep every xmin. They look like a restart and
+// like a failover, so the user marks their records by clearing the id (docs/operations/restore.md).
 //
 // The generation is part of the primary key, so the newest version of a record is the first that a backward scan meets. Dead
 // versions, which an old snapshot keeps, slow nothing down.

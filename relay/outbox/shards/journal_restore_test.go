@@ -4,6 +4,7 @@ package shards_test
 
 import (
 	"context"
+	"os"
 	"os/exec"
 	"strconv"
 	"strings"
@@ -13,31 +14,27 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/postgres"
-	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/docs"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 	"github.com/relayfleet/relayfleet/test/kit/service"
 )
 
-func newJournaledQueueOn(t *testing.T, options pgserver.Options) (*journaledQueue, *pgserver.Server) {
-	server := pgserver.StartForTest(t, options)
-	require.NoError(t, server.CreateRole(t.Context(), database.Owner))
-	plain := &queue{Outbox: outboxtest.NewOutboxOn(t, server, settings.PresetQueue), t: t}
-	plain.openPool(func(*postgres.Config) {})
-	return withJournal(plain), server
-}
-
-// Both restarted copies replay only commits from before their start. The one without a primary is what a recovery from a backup makes.
-func TestRowsOfARecoveredServerAreInDoubtButNotThoseOfAStandby(t *testing.T) {
+// A server that has recovered looks the same whether or not its original went on, so only the
+// user can say that it is a restore.
+func TestRowsOfARecoveredServerAreInDoubtOnlyIfTheJournalIsMarked(t *testing.T) {
 	t.Parallel()
+	blocks, err := docs.NamedBlocks("../../..")
+	require.NoError(t, err)
 	for name, test := range map[string]struct {
 		beforeRestart string
-		inDoubt       int
+		isRestore     bool
 	}{
-		"a standby":           {"", 0},
-		"a restarted standby": {"SELECT", 0},
-		"a recovered backup":  {"ALTER SYSTEM SET primary_conninfo = ''", 2},
+		"a standby":                             {},
+		"a restarted standby":                   {beforeRestart: "SELECT"},
+		"a standby restarted without a primary": {beforeRestart: "ALTER SYSTEM SET primary_conninfo = ''"},
+		"a point-in-time restore":               {beforeRestart: "ALTER SYSTEM SET restore_command = 'false'", isRestore: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -50,13 +47,24 @@ func TestRowsOfARecoveredServerAreInDoubtButNotThoseOfAStandby(t *testing.T) {
 			conn := awaitReplay(t, server, q.Name)
 			if test.beforeRestart != "" {
 				database.Exec(t, conn, test.beforeRestart)
-				require.NoError(t, server.Restart(t.Context()))
+				require.NoError(t, server.Stop(t.Context()))
+				if test.isRestore {
+					original := q.relay()
+					require.Equal(t, "a1 b1", q.drain(original))
+					q.kill(original)
+					require.NoError(t, os.Rename(dataFile(server, "standby.signal"), dataFile(server, "recovery.signal")))
+				}
+				require.NoError(t, server.Resume(t.Context()))
 				conn = awaitReplay(t, server, q.Name)
-				outboxtest.Eventually(t, "a standby streams again", func() bool {
-					return database.Query[bool](t, conn, "SELECT current_setting('primary_conninfo') = '' OR EXISTS (SELECT FROM pg_stat_wal_receiver)")
-				})
 			}
-			require.NoError(t, server.Promote(t.Context()))
+			inDoubt := 0
+			if test.isRestore {
+				outboxtest.Eventually(t, "the recovery ends", func() bool { return !database.Query[bool](t, conn, "SELECT pg_is_in_recovery()") })
+				database.Exec(t, conn, blocks["restore/mark"].Code)
+				inDoubt = 2
+			} else {
+				require.NoError(t, server.Promote(t.Context()))
+			}
 			q.WriteURI(t, strings.Replace(q.URI(q.Role), primary.Address(), server.Address(), 1))
 			q.openPool(func(*postgres.Config) {})
 			r := q.relay()
@@ -68,7 +76,7 @@ func TestRowsOfARecoveredServerAreInDoubtButNotThoseOfAStandby(t *testing.T) {
 				require.NoError(t, r.store.Balance(t.Context()))
 				return q.drain(r) == "c1"
 			})
-			q.requireInDoubt(r, test.inDoubt)
+			q.requireInDoubt(r, inDoubt)
 		})
 	}
 }

@@ -550,16 +550,9 @@ WHERE (SELECT n.generation FROM "public"."relayfleet_journal" AS n
         ORDER BY n.generation DESC LIMIT 1) IS NULL;
 
 -- Raises the generation of shards, durably, which makes later writes of the previous owner fail. It leaves out a shard whose record
--- is locked, as by such a write. After a restore, all rows that the outbox has are in doubt.
--- A server that was recovered from a backup has replayed only commits from before its start. So has a standby of a quiet database,
--- but that has streamed from its primary. Aurora cannot tell.
+-- is locked, as by such a write. If a record is from a dump or marked as restored, all rows that the outbox has are in doubt.
 /* relayfleet:journal_take */
-WITH server AS MATERIALIZED (
-    SELECT CASE WHEN to_regproc('aurora_version') IS NOT NULL THEN '-infinity'
-                WHEN pg_last_xact_replay_timestamp() < pg_postmaster_start_time() AND pg_last_wal_receive_lsn() IS NULL
-                THEN pg_postmaster_start_time()
-                ELSE '-infinity' END AS recovered_at
-), taken AS MATERIALIZED (
+WITH taken AS MATERIALIZED (
     SELECT j.ctid AS address, (j.key_columns = 'id,' AND (j.written_by = j.xmin OR j.written_by <> '0' AND age(j.xmin) >= (
         SELECT age(swapped.xmin) FROM pg_class AS t
         JOIN pg_depend AS swapped ON swapped.classid = t.tableoid AND swapped.objid = t.reltoastrelid
@@ -574,11 +567,9 @@ WITH server AS MATERIALIZED (
 )
 UPDATE "public"."relayfleet_journal" AS j
 SET generation = j.generation + 1, written_by = pg_current_xact_id()::xid, outbox_name = '"public"."outbox"', key_columns = 'id,',
-    written_at = GREATEST(j.written_at, (SELECT recovered_at FROM server)),
     entry = CASE WHEN t.names_these_rows THEN j.entry END,
     published = CASE WHEN t.names_these_rows THEN j.published END,
-    restored_up_to = CASE WHEN t.names_these_rows AND j.written_at >= (SELECT recovered_at FROM server) THEN j.restored_up_to
-                          ELSE (SELECT max(o."id")::int8 FROM ONLY "public"."outbox" AS o) END
+    restored_up_to = CASE WHEN t.names_these_rows THEN j.restored_up_to ELSE (SELECT max(o."id")::int8 FROM ONLY "public"."outbox" AS o) END
 FROM taken AS t
 WHERE j.ctid = t.address
 RETURNING j.shard, set_config('synchronous_commit', 'on', true) AS synchronous_commit;
