@@ -18,6 +18,9 @@ const (
 	schemaCheckEvery = 5 * time.Minute
 	// blockedCheckEvery is the least time between two full checks that stop claims.
 	blockedCheckEvery = 5 * time.Second
+	// standbyCheckEvery applies while a standby is missing. One that only restarts is soon back,
+	// and the warning must not go on saying that commits wait.
+	standbyCheckEvery = 30 * time.Second
 )
 
 // checkSchema runs the full schema check at the start, after a table change and periodically. A blocking finding
@@ -31,17 +34,25 @@ func (r *Relay) checkSchema(ctx context.Context) {
 		case ctx.Err() == nil:
 			job.LogFailure(r.log, "check the schema", err)
 		}
-		wait := job.Jittered(schemaCheckEvery)
 		if p := schema.Blocks(found.Findings); p != nil {
 			r.DatabaseFailed(p)
-			wait = blockedCheckEvery
 		}
 		select {
-		case <-time.After(wait):
+		case <-time.After(untilNextCheck(found.Findings)):
 		case <-r.tableChanged:
 		case <-ctx.Done():
 		}
 	}
+}
+
+func untilNextCheck(findings []schema.Finding) time.Duration {
+	switch {
+	case schema.Blocks(findings) != nil:
+		return blockedCheckEvery
+	case slices.Contains(schema.Codes(findings, schema.Warning), problem.StandbyMissing):
+		return standbyCheckEvery
+	}
+	return job.Jittered(schemaCheckEvery)
 }
 
 // checkAndSignal returns the check that a changed table must pass before the next claim.

@@ -2,10 +2,12 @@ package relay
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/relay/problem"
 	"github.com/relayfleet/relayfleet/relay/schema"
 	"github.com/relayfleet/relayfleet/relay/settings"
 )
@@ -20,6 +22,14 @@ func TestTableIsNotCreatedForAChangedPreset(t *testing.T) {
 		_, err := PrintSchema(parse(t, text), schema.Changes{})
 		require.EqualError(t, err, "only the table of a preset can be created, and the mapping differs from "+cause)
 	}
+}
+
+func TestWarningOfAMissingStandbyIsCheckedAgainSoon(t *testing.T) {
+	after := func(code problem.Code) time.Duration {
+		return untilNextCheck([]schema.Finding{{Code: code, Severity: schema.Warning}})
+	}
+	require.Less(t, after(problem.StandbyMissing), time.Minute)
+	require.Greater(t, after(problem.DefaultGrants), time.Minute)
 }
 
 func TestOpenChecker(t *testing.T) {

@@ -29,9 +29,10 @@ const (
 
 // Standbys is the state of synchronous replication, as far as the role may see it.
 type Standbys struct {
-	// Wanted is the setting synchronous_standby_names, and Connected are the application names of the replication connections.
-	Wanted    string
-	Connected []string
+	// Wanted is the setting synchronous_standby_names, or empty if the server ignores it.
+	Wanted string
+	// Connected are the application names of the WAL senders. A hidden name is nil.
+	Connected []*string
 	// Waiting are the process ids of commits that have waited for long. WaitingRelays are those that relays have sent.
 	Waiting, WaitingRelays []int32
 }
@@ -71,14 +72,19 @@ func (s Standbys) tooFewAreConnected() bool {
 	}
 	names := standbyName.FindAllString(list, -1)
 	for _, connected := range s.Connected {
-		quoted := pgx.Identifier{connected}.Sanitize()
-		if slices.ContainsFunc(names, func(name string) bool {
-			return name == "*" || name == `"*"` || strings.EqualFold(name, connected) || strings.EqualFold(name, quoted)
-		}) {
+		// A hidden sender may be any standby. If it is not, the commits that wait will show that.
+		if connected == nil || listsStandby(names, *connected) {
 			needed--
 		}
 	}
 	return len(names) > 0 && needed > 0
+}
+
+func listsStandby(names []string, standby string) bool {
+	quoted := pgx.Identifier{standby}.Sanitize()
+	return slices.ContainsFunc(names, func(name string) bool {
+		return name == "*" || name == `"*"` || strings.EqualFold(name, standby) || strings.EqualFold(name, quoted)
+	})
 }
 
 // Describe says what is missing, and which sessions wait.

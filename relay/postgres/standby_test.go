@@ -15,6 +15,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/settings"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 	"github.com/relayfleet/relayfleet/test/kit/pgbouncer"
+	"github.com/relayfleet/relayfleet/test/kit/pgserver"
 )
 
 func flush(ctx context.Context, t *testing.T, db *postgres.DB, batch *pgx.Batch, sql string) error {
@@ -80,6 +81,60 @@ func TestCommitThatWaitsForAStandbyIsNamedAndLeftAlone(t *testing.T) {
 	}
 }
 
+// hideSenders takes the WAL senders out of one of the server's views, in one database.
+func hideSenders(t *testing.T, super *pgx.Conn, view string) {
+	t.Helper()
+	definition := database.Query[string](t, super, "SELECT rtrim(pg_get_viewdef('"+view+"'), ';')")
+	database.Exec(t, super, "SET allow_system_table_mods = on; CREATE OR REPLACE VIEW pg_catalog."+view+
+		" AS SELECT * FROM ("+definition+") AS v WHERE pid NOT IN (SELECT pid FROM pg_stat_get_wal_senders())")
+}
+
+// On Neon a background worker confirms commits, and neither of the views lists it.
+func TestHiddenStandbyIsMissingOnlyWhenItIsGone(t *testing.T) {
+	t.Parallel()
+	d := database.NewEmptyOn(t, database.StartServer(t), outbox.Table{Schema: "public"})
+	super, ordinary := d.Connect(t, "postgres"), d.Connect(t, d.Role)
+	standby, err := d.Server.StartStandby(t.Context())
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = standby.Remove(context.Background()) })
+	areMissing := func(names string) bool {
+		database.RequireStandbys(t, d.Server, names)
+		// This setting may be a moment late in a session that is already open.
+		<-whenTrue(t, ordinary, "SELECT current_setting('synchronous_standby_names') = "+postgres.Literal(names)).Done()
+		standbys, err := postgres.ReadStandbys(t.Context(), ordinary)
+		require.NoError(t, err)
+		return standbys.AreMissing()
+	}
+	database.RequireStandbys(t, d.Server, "standby")
+
+	hideSenders(t, super, "pg_stat_replication") // This commit needs the standby.
+	require.False(t, areMissing("standby"))
+	require.True(t, areMissing("gone"), "pg_stat_activity still has the sender's name")
+
+	require.False(t, areMissing("standby"))
+	hideSenders(t, super, "pg_stat_activity")
+	require.False(t, areMissing("standby"))
+	require.True(t, areMissing("2 (standby, gone)"))
+
+	require.NoError(t, standby.StopImmediate(t.Context()))
+	<-whenTrue(t, super, "SELECT NOT EXISTS (SELECT FROM pg_stat_get_wal_senders())").Done()
+	require.True(t, areMissing("standby"))
+}
+
+func TestServerWithoutWALSendersMissesNoStandby(t *testing.T) {
+	t.Parallel()
+	server := pgserver.StartForTest(t, pgserver.Options{
+		NotDurable: true, Settings: map[string]string{"max_wal_senders": "0", "synchronous_standby_names": "gone"},
+	})
+	conn, err := server.Connect(t.Context(), "postgres")
+	require.NoError(t, err)
+	defer conn.Close(t.Context())
+	database.Exec(t, conn, "CREATE TABLE committed ()")
+	standbys, err := postgres.ReadStandbys(t.Context(), conn)
+	require.NoError(t, err)
+	require.False(t, standbys.AreMissing())
+}
+
 func TestSearchIsCancelledWithItsContext(t *testing.T) {
 	t.Parallel()
 	d := database.New(t)
@@ -98,6 +153,6 @@ func TestStandbysAreCountedAsTheServerDoes(t *testing.T) {
 		"": false, "a": false, "A": false, "gone": true, "gone, a": false, "*": false, `"b, ""2"""`: false, "first": true,
 		"2 (a, gone)": true, `FIRST 2 (a,"b, ""2""")`: false, "any 1(gone,a)": false, "ANY 2 (*)": false, "ANY 3 (*)": true,
 	} {
-		require.Equal(t, areMissing, postgres.Standbys{Wanted: wanted, Connected: []string{"a", `b, "2"`}}.AreMissing(), wanted)
+		require.Equal(t, areMissing, postgres.Standbys{Wanted: wanted, Connected: []*string{new("a"), new(`b, "2"`)}}.AreMissing(), wanted)
 	}
 }

@@ -55,6 +55,6 @@ func TestMissingStandbyBlocksOnlyRelaysThatWaitForIt(t *testing.T) {
 func TestRelaysDoWithoutTheViewsOfStandbys(t *testing.T) {
 	t.Parallel()
 	d := newQueueWithJournal(t)
-	execAsSuperuser(t, d, "REVOKE SELECT ON pg_stat_replication FROM PUBLIC")
+	execAsSuperuser(t, d, "REVOKE SELECT ON pg_stat_replication FROM PUBLIC; REVOKE EXECUTE ON FUNCTION pg_stat_get_wal_senders FROM PUBLIC")
 	require.Empty(t, checkAll(t, schema.New(d.Open(t), d.Table, d.Mapping, exactlyOnce)).Findings)
 }
