@@ -91,8 +91,10 @@ func Open(s settings.Settings, options Options) (*Relay, error) {
 	log := cmp.Or(options.Log, slog.New(slog.DiscardHandler))
 	r := &Relay{settings: s, log: log, auditor: audit.New(s.Lease(), log), tableChanged: make(chan struct{}, 1)}
 	r.observe = pipeline.Observers(options.Observer, r.auditor.Observe, r.countInDoubt, r.checkSchemaAfterAudit, r.notePublished)
+	database := databaseConfig(s, options.Name)
+	database.HasOwnershipSession = true
 	var err error
-	if r.db, err = postgres.Open(databaseConfig(s, options.Name)); err != nil {
+	if r.db, err = postgres.Open(database); err != nil {
 		return nil, fmt.Errorf("open database: %w", err)
 	}
 	if err := r.openStore(); err != nil {

@@ -27,7 +27,7 @@ func (r *Relay) openStore() error {
 	r.destination = destination.New(r.db, r.settings)
 	owner := ownership.Config{
 		Table: config.Table, Fleet: r.settings.FleetTag(), FleetName: r.settings.Fleet.String(), Lease: config.Lease, Absence: takeoverDelay,
-		Admit: r.destination.Admit,
+		Admit: r.destination.Admit, Log: r.log,
 	}
 	if mapping.ByShard() {
 		owner.ConfigHash, owner.Claims = shards.Config(config).ConfigHash(), shards.Config(config).ClaimedUntil

@@ -113,7 +113,7 @@ func shardsNeedSession(spec *v1alpha1.OutboxRelaySpec, _ []string) string {
 	if !spec.ByShard() {
 		return ""
 	}
-	return uriSource(spec) + " points to a pooler in transaction mode, but " + sessionRemedy
+	return uriSource(spec) + " points to a pooler in transaction mode, but " + sessionRemedy + "; " + problem.PoolingStays
 }
 
 func mistypedSequenceOrFilter(spec *v1alpha1.OutboxRelaySpec, details []string) string {

@@ -7,7 +7,8 @@ func sampled(name string) test {
 	return test{"test/roundtrips", "TestSampleOfFaults/ExactlyOnce/start/" + name}
 }
 
-// roundTripMutations are the defects that show when a fault strikes one round trip.
+// roundTripMutations are the defects that show when a fault strikes one round trip, or when a
+// pooler passes a session on.
 var roundTripMutations = []mutation{
 	{
 		"a cut transaction that keeps its locks",
@@ -18,5 +19,55 @@ var roundTripMutations = []mutation{
 		"a TLS alert that counts as a refusal",
 		overlay.Change{File: publish + "/wire/produce.go", Old: `got.Err = unansweredError{got.Err}`},
 		sampled("Produce/alert"),
+	},
+	{
+		"a stalled statement of the application that is ended",
+		overlay.Change{File: "relay/outbox/ownership/sql/ownership_stalled.sql", Old: `AND starts_with(a.query, '/* relayfleet:')`},
+		test{"relay/outbox/ownership", "TestApplicationInTheSessionOfAKilledRelayIsNotEnded"},
+	},
+	{
+		"a command that is taken for a dead relay",
+		overlay.Change{File: "relay/postgres/session.go", Old: `!c.HasOwnershipSession || `},
+		test{"relay/outbox/ownership", "TestApplicationInTheSessionOfAKilledRelayIsNotEnded"},
+	},
+	{
+		"a stalled request behind a pooler that nobody ends",
+		overlay.Change{File: "relay/outbox/ownership/ownership.go", Old: ` && !postgres.IsPooled(conn)`},
+		test{"relay/outbox/ownership", "TestApplicationInTheSessionOfAKilledRelayIsNotEnded"},
+	},
+	{
+		"a transaction timeout that stays in a pooler's session",
+		overlay.Change{File: "relay/postgres/sql/session_settings.sql", Old: `{{if .Pooled}}0{{else}}`, New: `{{if false}}0{{else}}`},
+		test{"relay/postgres", "TestTransactionTimeoutBehindAPoolerLastsOneTransaction"},
+	},
+	{
+		"a refused pooler that is probed again",
+		overlay.Change{File: "relay/postgres/pooler.go", Old: `newest == nil || newest.uri != uri`, New: `true`},
+		test{"relay/postgres", "TestPoolingMismatchStaysUntilTheURIChanges"},
+	},
+	{
+		"a lock that is taken in any backend of a pooler",
+		overlay.Change{File: "relay/postgres/backend.go", Old: `guarded.Queue(b.guardSQL)`},
+		test{"relay/postgres", "TestBackendOfAnotherClientIsLeftAlone/Exec"},
+	},
+	{
+		"a read that runs in any backend of a pooler",
+		overlay.Change{File: "relay/postgres/reader.go", Old: `return []Read{{SQL: b.guardSQL}}`, New: `return nil`},
+		test{"relay/postgres", "TestBackendOfAnotherClientIsLeftAlone/Reader"},
+	},
+	{
+		"a reset of another client's backend in a pooler",
+		overlay.Change{File: "relay/postgres/session.go", Old: `backendOf(conn.PgConn()).guardSQL+clearSQL`, New: `clearSQL`},
+		test{"relay/postgres", "TestBackendOfAnotherClientIsLeftAlone/Exec"},
+	},
+	{
+		"a pool that goes on with a refused pooler",
+		overlay.Change{File: "relay/postgres/db.go", Old: `parsed.PrepareConn = isUsable`},
+		test{"relay/postgres", "TestBackendOfAnotherClientIsLeftAlone/Exec"},
+	},
+	{
+		"a trigger's error that refuses a pooler",
+		overlay.Change{File: "relay/postgres/backend.go", Old: `err.Where == "" && `},
+		test{"relay/postgres", "TestLostBackendsAndErrorsOfTriggersAreNoMismatch"},
 	},
 }

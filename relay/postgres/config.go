@@ -20,8 +20,10 @@ type Config struct {
 	MaxConnections  int32
 	// StatementTimeout and LockTimeout are set on the server, so that it gives up before the relay does.
 	StatementTimeout, LockTimeout time.Duration
-	// Lease, if set, limits how long the server keeps a transaction whose client has gone silent; see stalled.go.
+	// Lease, if set, limits how long the server keeps a transaction whose client has gone silent; see session.go.
 	Lease time.Duration
+	// HasOwnershipSession marks the connections as a relay's, so that other relays can enforce Lease.
+	HasOwnershipSession bool
 	// MaxAnswerBytes limits one query result. Its default exceeds the default request limit of a Kafka broker.
 	MaxAnswerBytes int
 	// ByShard changes the advice about a pooler in transaction mode, which claims by shard cannot use.
@@ -33,6 +35,8 @@ type Config struct {
 	cloud *secret.Identity
 	// relayID is in the advisory lock that marks each connection of one DB.
 	relayID int32
+	// pooler is set in the copy from which the connections to one URI are made.
+	pooler *pooler
 }
 
 // connectTimeout applies to each address of a host.

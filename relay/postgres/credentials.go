@@ -22,6 +22,12 @@ type credentials struct {
 	tls secret.TLSFiles
 }
 
+// login is what connections are made from.
+type login struct {
+	config *pgx.ConnConfig
+	pooler *pooler
+}
+
 // Refresh reloads the credential files and renews cloud credentials; call it every few seconds. If changed credentials work, existing
 // connections are closed as they become idle. Otherwise it returns the error and keeps the current credentials.
 // Unchanged files cause no connection, so nil does not mean that the database is reachable.
@@ -43,7 +49,10 @@ func (db *DB) beforeConnect(ctx context.Context, connection *pgx.ConnConfig) err
 	if use == nil {
 		return err
 	}
-	*connection = *use.Copy()
+	if err := use.pooler.refusal(); err != nil {
+		return err
+	}
+	*connection = *use.config.Copy()
 	guardCancels(&connection.Config)
 	return db.config.signLogin(ctx, &connection.Config)
 }
@@ -55,12 +64,17 @@ func (db *DB) reloadCredentials(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	isReplaced, err := db.rotation.Reload(found, 0, func(*pgx.ConnConfig) (*pgx.ConnConfig, error) {
-		connection, err := db.config.connection(found)
+	config := db.config
+	config.pooler = db.poolerAt(found.uri)
+	isReplaced, err := db.rotation.Reload(found, 0, func(*login) (*login, error) {
+		if err := config.pooler.refusal(); err != nil { // Another probe could pass by chance.
+			return nil, err
+		}
+		connection, err := config.connection(found)
 		if err != nil {
 			return nil, err
 		}
-		return connection, db.testConnection(ctx, connection)
+		return &login{connection, config.pooler}, db.testConnection(ctx, connection)
 	})
 	if isReplaced {
 		db.hasReplacedCredentials.Store(true)

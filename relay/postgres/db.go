@@ -33,9 +33,14 @@ type DB struct {
 	commitWaits atomic.Bool
 
 	// rotation has the credentials in use, which any connection attempt may replace.
-	rotation secret.Rotation[credentials, pgx.ConnConfig]
+	rotation secret.Rotation[credentials, login]
 	// hasReplacedCredentials means that the pool may hold connections made with previous credentials.
 	hasReplacedCredentials atomic.Bool
+	// newestPooler belongs to the URI that the files had when they were last read.
+	newestPooler struct {
+		sync.Mutex
+		pooler *pooler
+	}
 }
 
 // Open validates the configuration. It does not connect, and reads files only to check a URL from the command line.
@@ -55,6 +60,7 @@ func Open(config Config) (*DB, error) {
 	db := &DB{config: config, settingsSQL: config.settingsSQL(config.sessionSettings())}
 	parsed.MaxConns = config.MaxConnections
 	parsed.BeforeConnect = db.beforeConnect
+	parsed.PrepareConn = isUsable
 	parsed.BeforeClose = func(conn *pgx.Conn) { Release(context.Background(), conn) }
 	parsed.PingTimeout = config.StatementTimeout
 	parsed.MaxConnLifetimeJitter = time.Minute

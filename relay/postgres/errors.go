@@ -245,9 +245,10 @@ func (e farError) Error() string {
 		e.cause, e.roundTrip.Milliseconds())
 }
 
-// Classify is the function Classify, but a timeout names the round-trip time if that is long.
+// Classify is the function Classify, but it explains a changed backend, and a timeout names the
+// round-trip time if that is long.
 func (db *DB) Classify(err error) *problem.Problem {
-	p, roundTrip := Classify(err), db.config.distance.roundTrip()
+	p, roundTrip := Classify(db.explainChangedBackend(err)), db.config.distance.roundTrip()
 	if p != nil && p.Code == problem.AuthenticationFailed {
 		db.config.cloud.Refused()
 	}

@@ -88,7 +88,7 @@ func (l *Listener) listen(ctx context.Context) error {
 func (l *Listener) subscribe(ctx context.Context, conn *pgx.Conn) error {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	_, err := conn.Exec(ctx, templates.Render("listen", map[string]any{"Channel": pgx.Identifier{l.channel}.Sanitize()}))
+	_, err := Guard(conn).Exec(ctx, templates.Render("listen", map[string]any{"Channel": pgx.Identifier{l.channel}.Sanitize()}))
 	return err
 }
 

@@ -81,7 +81,7 @@ func (r *Reader) Query(ctx context.Context, sql string, args ...any) (pgx.Rows, 
 
 // Try runs statements that may write, in one round trip, and rolls them back. It returns how many have succeeded.
 func (r *Reader) Try(ctx context.Context, statements ...Read) (succeeded int, err error) {
-	before := []Read{{SQL: BeginSQL}}
+	before := append([]Read{{SQL: BeginSQL}}, r.guard()...)
 	if r.db.config.Pooling == settings.PoolingTransaction {
 		before = append(before, Read{SQL: r.db.settingsSQL})
 	}
@@ -91,11 +91,19 @@ func (r *Reader) Try(ctx context.Context, statements ...Read) (succeeded int, er
 
 // send runs reads as one transaction, like Flush. With an error it returns the results that precede it.
 func (r *Reader) send(ctx context.Context, reads []Read) ([]*pgconn.Result, error) {
-	before, after := r.first, []Read(nil)
+	before, after := append(r.guard(), r.first...), []Read(nil)
 	if r.db.config.Pooling == settings.PoolingTransaction {
 		before, after = append([]Read{{SQL: BeginSQL}, {SQL: r.db.settingsSQL}}, before...), []Read{{SQL: CommitSQL}}
 	}
 	return r.sendBetween(ctx, before, reads, after)
+}
+
+// guard is empty unless the connection has a pooler's session to itself.
+func (r *Reader) guard() []Read {
+	if b := backendOf(r.conn.PgConn()); b.isPooled() {
+		return []Read{{SQL: b.guardSQL}}
+	}
+	return nil
 }
 
 func (r *Reader) sendBetween(ctx context.Context, before, reads, after []Read) ([]*pgconn.Result, error) {
@@ -114,7 +122,7 @@ func (r *Reader) sendBetween(ctx context.Context, before, reads, after []Read) (
 		results = slices.DeleteFunc(results, func(result *pgconn.Result) bool { return result.Err != nil })
 	}
 	results = results[min(len(before), len(results)):]
-	return results[:min(len(reads), len(results))], err
+	return results[:min(len(reads), len(results))], r.db.explainChangedBackend(err)
 }
 
 func (r *Reader) queue(ctx context.Context, batch *pgconn.Batch, read Read) (err error) {

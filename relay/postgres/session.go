@@ -34,25 +34,28 @@ func (c Config) setSession(parsed *pgx.ConnConfig) {
 		delete(parsed.RuntimeParams, "search_path")
 	}
 	parsed.ValidateConnect = func(ctx context.Context, conn *pgconn.PgConn) error { return c.startSession(ctx, conn, parameters) }
-	probe := &poolerProbe{config: &parsed.Config, signLogin: c.signLogin, distance: c.distance, errShared: c.sharedSessionError()}
 	parsed.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
-		pid, _ := conn.CustomData()[sessionPIDKey].(string)
-		if pid == announcedPID(conn) {
+		own := backendOf(conn)
+		if own.pid == announcedPID(conn) {
 			return nil
 		}
 		ctx, cancel := context.WithTimeout(ctx, connectTimeout+probeRoundTrips*c.distance.roundTrip())
 		defer cancel()
 		// Probe first, or the settings would leak into sessions that other clients use.
-		if err := probe.requireOwnSession(ctx, conn, pid); err != nil {
+		if err := c.probePooler(ctx, &parsed.Config, conn); err != nil {
 			return err
 		}
-		conn.CustomData()[pooledKey] = true
-		return conn.Exec(ctx, clearSQL+c.settingsSQL(parameters)).Close()
+		own.guardSQL = c.guardSQL(own.pid)
+		data := c.settingsData(parameters)
+		data["Pooled"] = true
+		if err := conn.Exec(ctx, own.guardSQL+clearSQL+templates.Render("session_settings", data)).Close(); err != nil {
+			return c.pooler.explain(err)
+		}
+		c.pooler.wasUsed.Store(true)
+		return nil
 	}
+	watchErrors(&parsed.Config)
 }
-
-// sessionPIDKey is where startSession leaves the process id of the server's session.
-const sessionPIDKey = "relayfleet.pid"
 
 // announcedPID is that of the session, unless a pooler has announced one of its own at login.
 func announcedPID(conn *pgconn.PgConn) string { return strconv.FormatUint(uint64(conn.PID()), 10) }
@@ -65,7 +68,7 @@ func (c Config) startSession(ctx context.Context, conn *pgconn.PgConn, parameter
 	if err != nil {
 		return err
 	}
-	conn.CustomData()[sessionPIDKey] = values[0]
+	conn.CustomData()[backendKey] = &backend{pid: values[0], pooler: c.pooler}
 	return refuseReadOnly(values[1])
 }
 
@@ -123,7 +126,10 @@ func (c Config) settingsData(values map[string]string) map[string]any {
 			quoted = append(quoted, setting{Literal(name), Literal(values[name])})
 		}
 	}
-	return map[string]any{"Settings": quoted, "Local": local, "PID": "", "TransactionTimeout": c.transactionTimeout(), "ConnectionLock": c.connectionLock()}
+	return map[string]any{
+		"Settings": quoted, "Local": local, "PID": "", "Pooled": false,
+		"TransactionTimeout": c.transactionTimeout(), "ConnectionLock": c.connectionLock(),
+	}
 }
 
 // sessionSettings apply to every statement of the relay.
@@ -158,6 +164,9 @@ func milliseconds(d time.Duration) string { return strconv.FormatInt(d.Milliseco
 //
 // From PostgreSQL 17 on, transaction_timeout ends it. On older servers each connection holds an advisory lock with the id of
 // its relay, by which package ownership finds such a transaction and ends it. Neither touches a commit that waits for a standby.
+//
+// Behind a pooler, a killed relay's transaction_timeout could end the application's transactions.
+// There the guard sets it for one transaction, and the lock covers the requests that have no guard.
 
 // ConnectionLockKey is the first half of the advisory lock that marks a relay's connection. It is "rflc" in ASCII.
 const ConnectionLockKey = 1919315043
@@ -173,7 +182,11 @@ func (c Config) transactionTimeout() string {
 	return milliseconds(max(c.Lease, c.StatementTimeout+time.Second))
 }
 
+// connectionLock is empty for a command: without an ownership session it would look like a dead relay.
 func (c Config) connectionLock() string {
+	if !c.HasOwnershipSession || c.Lease == 0 || c.Pooling == settings.PoolingTransaction {
+		return ""
+	}
 	return fmt.Sprintf("%d, %d", ConnectionLockKey, c.relayID)
 }
 
@@ -184,25 +197,19 @@ var (
 	resetSQL = templates.Render("session_reset", nil)
 )
 
-const (
-	// pooledKey marks a connection that has a pooler's session to itself.
-	pooledKey = "relayfleet.pooled"
-	// ReleaseTimeout bounds Release, and the closing of a connection.
-	ReleaseTimeout = time.Second
-)
-
-// IsPooled says whether the session of conn outlives it.
-func IsPooled(conn *pgx.Conn) bool { return conn.PgConn().CustomData()[pooledKey] != nil }
+// ReleaseTimeout bounds Release, and the closing of a connection.
+const ReleaseTimeout = time.Second
 
 // Release frees the locks, subscriptions and settings of a pooler's session. The caller closes conn next, also after a
 // failure: the idle timeout of the session, or the next relay that gets it, then frees the locks.
+// Another backend than the connection's own is left alone, because its state is the application's.
 func Release(ctx context.Context, conn *pgx.Conn) {
 	if !IsPooled(conn) || conn.IsClosed() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), ReleaseTimeout)
 	defer cancel()
-	_ = conn.PgConn().Exec(ctx, clearSQL+resetSQL).Close()
+	_ = conn.PgConn().Exec(ctx, backendOf(conn.PgConn()).guardSQL+clearSQL+resetSQL).Close()
 }
 
 // CloseSession releases and closes a connection from outside the pool, even if ctx has ended.

@@ -82,7 +82,9 @@ var (
 // Statements returns every statement that this package can send. channel is the one that a Listener would use.
 func Statements(config Config, channel string) []Statement {
 	config = config.withDefaults()
+	config.HasOwnershipSession = true // The list is that of a relay, whichever command prints it.
 	data := config.settingsData(config.sessionSettings())
+	data["Backend"] = Literal("12345")
 	data["Channel"] = pgx.Identifier{channel}.Sanitize()
 	return templates.All(data)
 }

@@ -37,7 +37,7 @@ func (db *DB) Flush(ctx context.Context, conn *pgxpool.Conn, statements *pgx.Bat
 func (db *DB) sendTransaction(ctx context.Context, conn *pgxpool.Conn, statements *pgx.Batch) error {
 	if db.config.Pooling != settings.PoolingTransaction {
 		// Without an explicit begin the batch is one implicit transaction.
-		return conn.SendBatch(ctx, statements).Close()
+		return sendGuarded(ctx, conn.Conn(), statements)
 	}
 	transaction := &pgx.Batch{}
 	transaction.Queue(BeginSQL)

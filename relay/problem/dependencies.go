@@ -115,10 +115,11 @@ var (
 	})
 	PoolingMismatch = define("PoolingMismatch", Row{
 		Dependency: Database, Severity: Blocking, Recovery: NeedsUser,
-		Message: "the connection uses a pooler in transaction mode: set spec.database.pooling to Transaction, or bypass the pooler in {uri}",
+		Message: "the connection uses a pooler in transaction mode: set spec.database.pooling to Transaction, or bypass the pooler in {uri}; " + PoolingStays,
 		Meaning: "`database.pooling` is Session, but the [pooler](../guides/connections.md#poolers) is in transaction mode.",
-		Action:  "Bypass it or use session mode.",
-		InRows:  "You can also keep the pooler, and [set `database.pooling: Transaction`](#behind-a-pooler-in-transaction-mode).",
+		Action: "Bypass it, or use session mode and restart the relays. " +
+			"If its mode [changed under running relays](../guides/connections.md#a-pooler-that-changes-its-mode), also make it replace its backends.",
+		InRows: "You can also keep the pooler, and [set `database.pooling: Transaction`](#behind-a-pooler-in-transaction-mode).",
 	})
 	ReadOnly = define("ReadOnly", Row{
 		Dependency: Database, Severity: Blocking, Recovery: Outage, Reason: "DatabaseReadOnly",
@@ -355,3 +356,6 @@ func subjectUnusable(message string) Row {
 		Action:  "Register the schema, or correct `schemaRegistry.subjectStrategy` or `versions`.",
 	}
 }
+
+// PoolingStays ends each message of PoolingMismatch, because a repaired pooler is not enough.
+const PoolingStays = "relays stay stopped until the URI changes or they restart"

@@ -11,10 +11,11 @@ import (
 	"github.com/relayfleet/relayfleet/test/kit/pgbouncer"
 )
 
-func (f *fleet) connectThroughPooler(mode string) {
+func (f *fleet) connectThroughPooler(mode string) *pgbouncer.Pooler {
 	f.t.Helper()
 	pooler := pgbouncer.StartForTest(f.t, database, pgbouncer.Options{Roles: []string{f.role}, Mode: mode})
 	f.write("uri", pooler.URI(f.name, f.role))
+	return pooler
 }
 
 // The pooler keeps the server session of a killed relay, so only its reset frees the shards.
@@ -52,4 +53,30 @@ func TestShardsBehindTransactionPoolerNameTheCause(t *testing.T) {
 	f.consume()
 	r.awaitRunning()
 	require.Empty(t, f.requireDelivered().Duplicates)
+}
+
+func TestPoolerThatChangesItsModeStopsTheRelayUntilItsURIChanges(t *testing.T) {
+	t.Parallel()
+	for name, open := range map[string]func(*testing.T) *fleet{"by shard": newQueueFleet, "in rows": newFleet} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := open(t)
+			pooler := f.connectThroughPooler("session")
+			f.consume()
+			r := f.start()
+			f.produce(50)
+			f.requireDelivered()
+
+			require.NoError(t, pooler.SetMode(t.Context(), "transaction"))
+			r.await("the pooler", func(c report.Report) bool { return c.Database.Code == problem.PoolingMismatch })
+			r.awaitLog("until its URI changes or it restarts")
+			r.awaitLog("may remain in backends")
+			f.produce(50)
+
+			require.NoError(t, pooler.Remove(t.Context())) // That ends the backends, as RECONNECT does.
+			f.write("uri", f.uri())
+			r.awaitRunning()
+			require.Empty(t, f.requireDelivered().Duplicates)
+		})
+	}
 }

@@ -24,7 +24,8 @@
 //
 // Two more locks have fixed keys, and the id of a relay's process as their value. Each connection holds the first, and the
 // ownership session the second. So a connection whose id lacks the second lock belongs to a relay without a session. Only such
-// a connection is ever ended by a relay, and only if it has stalled in the middle of a request (stalled.go).
+// a connection is ever ended by a relay, and only if it has stalled in the middle of one of our
+// statements (stalled.go): a pooler may pass a session on to the application with its locks.
 //
 // Package wakeup borrows the session between heartbeats, and may shorten its idle timeout.
 //

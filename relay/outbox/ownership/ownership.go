@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
@@ -41,6 +42,8 @@ type Config struct {
 	FleetName string
 	// OnNotification takes the notifications that a borrower of the session has asked for. It may be nil.
 	OnNotification pgconn.NotificationHandler
+	// Log gets a line for each backend that the relay ends. It may be nil.
+	Log *slog.Logger
 }
 
 func (c Config) idleTimeout() time.Duration {
@@ -55,11 +58,10 @@ type Ownership struct {
 	talking sync.Mutex
 	// conn is the ownership session, or nil.
 	conn    *pgx.Conn
-	pid     int32
 	waiting waiting
 	// isShownAsRival: the session holds the lock by which the owner sees that this fleet waits.
 	isShownAsRival bool
-	// hasTransactionTimeout: the server ends stalled transactions itself.
+	// hasTransactionTimeout: the server ends all stalled transactions itself.
 	hasTransactionTimeout bool
 	// heldID is the session id while the locks are held, otherwise 0.
 	heldID uint32
@@ -82,7 +84,10 @@ type waiting struct {
 }
 
 // New does not connect; Keep does.
-func New(db *postgres.DB, config Config) *Ownership { return &Ownership{db: db, config: config} }
+func New(db *postgres.DB, config Config) *Ownership {
+	config.Log = cmp.Or(config.Log, slog.New(slog.DiscardHandler))
+	return &Ownership{db: db, config: config}
+}
 
 // KeepEvery fits about four times into the idle timeout of the session.
 func (o *Ownership) KeepEvery() time.Duration { return o.config.idleTimeout() * 4 / 15 }
@@ -172,10 +177,7 @@ func (o *Ownership) heartbeat(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if session.PID != o.pid {
-		return o.db.SharedSessionError()
-	}
-	return nil
+	return postgres.RequireBackend(o.conn, session.PID)
 }
 
 func (o *Ownership) connect(ctx context.Context) error {
@@ -191,14 +193,13 @@ func (o *Ownership) connect(ctx context.Context) error {
 	}
 	o.conn = conn
 	type row struct {
-		PID                   int32
 		Timeout, Name         string
 		HasTransactionTimeout bool
 	}
-	session, err := queryRow[row](ctx, conn, "ownership_session", pgx.StrictNamedArgs{
+	session, err := queryRow[row](ctx, postgres.Guard(conn), "ownership_session", pgx.StrictNamedArgs{
 		"timeout": fmt.Sprintf("%dms", o.config.idleTimeout().Milliseconds()), "prefix": namePrefix, "fleet": o.config.FleetName,
 	})
-	o.pid, o.hasTransactionTimeout = session.PID, session.HasTransactionTimeout
+	o.hasTransactionTimeout = session.HasTransactionTimeout && !postgres.IsPooled(conn)
 	return err
 }
 
@@ -224,7 +225,9 @@ func (o *Ownership) acquire(ctx context.Context) error {
 		return err
 	}
 	defer o.rollbackUnlessHeld(context.WithoutCancel(ctx))
-	if _, err := o.conn.Exec(ctx, templates.Render("ownership_mutex", nil), pgx.StrictNamedArgs{"key": signed(key(mutexLock, root))}); err != nil {
+	// This guard covers the whole transaction, which stays in one backend.
+	mutex := pgx.StrictNamedArgs{"key": signed(key(mutexLock, root))}
+	if _, err := postgres.Guard(o.conn).Exec(ctx, templates.Render("ownership_mutex", nil), mutex); err != nil {
 		return err
 	}
 	locks, err := readLocks(ctx, o.conn, related)

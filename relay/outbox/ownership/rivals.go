@@ -18,7 +18,7 @@ func (o *Ownership) showAsRival(ctx context.Context) {
 	if o.isShownAsRival || o.conn == nil {
 		return
 	}
-	_, err := o.conn.Exec(ctx, templates.Render("ownership_rival", nil), pgx.StrictNamedArgs{
+	_, err := postgres.Guard(o.conn).Exec(ctx, templates.Render("ownership_rival", nil), pgx.StrictNamedArgs{
 		"key": signed(key(rivalLock, o.config.Table)), "fleet": signed(o.config.Fleet),
 	})
 	o.isShownAsRival = err == nil

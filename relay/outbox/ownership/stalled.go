@@ -2,6 +2,7 @@ package ownership
 
 import (
 	"context"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -25,8 +26,9 @@ func (o *Ownership) EndStalledTransactions(ctx context.Context) {
 	o.end(ctx)
 }
 
-// endStalledTransactions stands in for transaction_timeout on servers that lack it. It reports whether this relay has a stalled
-// transaction itself. Keep then ends the session, which allows any relay to end that transaction.
+// endStalledTransactions stands in for transaction_timeout on servers that lack it, and behind a
+// pooler. It reports whether this relay has a stalled transaction itself. Keep then ends the
+// session, which allows any relay to end that transaction.
 //
 // An error is ignored. The role may lack the right to end a backend, and the audit then names the session that blocks.
 func (o *Ownership) endStalledTransactions(ctx context.Context) (isOwn bool) {
@@ -34,11 +36,19 @@ func (o *Ownership) endStalledTransactions(ctx context.Context) (isOwn bool) {
 		return false
 	}
 	type row struct {
-		IsOwn bool
-		Ended int64
+		PID            int32
+		SilentFor      time.Duration
+		IsOwn, IsEnded bool
 	}
-	stalled, _ := queryRow[row](ctx, o.conn, "ownership_stalled", pgx.StrictNamedArgs{
+	stalled, _ := queryRows[row](ctx, postgres.Guard(o.conn), "ownership_stalled", pgx.StrictNamedArgs{
 		"connection_key": postgres.ConnectionLockKey, "relay_key": relayLockKey, "relay_id": o.db.RelayID(), "silence": o.db.StatementTimeout(),
 	})
-	return stalled.IsOwn
+	for _, backend := range stalled {
+		isOwn = isOwn || backend.IsOwn
+		if backend.IsEnded {
+			o.config.Log.Warn("ended a backend in which a relay's request had stalled",
+				"pid", backend.PID, "silentFor", backend.SilentFor.Round(time.Millisecond).String(), "own", backend.IsOwn)
+		}
+	}
+	return isOwn
 }

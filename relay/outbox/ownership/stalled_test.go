@@ -2,6 +2,8 @@ package ownership_test
 
 import (
 	"context"
+	"fmt"
+	"log/slog"
 	"strings"
 	"testing"
 	"time"
@@ -13,8 +15,10 @@ import (
 
 	"github.com/relayfleet/relayfleet/relay/outbox"
 	"github.com/relayfleet/relayfleet/relay/outbox/ownership"
+	"github.com/relayfleet/relayfleet/relay/postgres"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/pgbouncer"
 )
 
 // These tests cover transaction_timeout on a current server, and its stand-in under `hack/verify oldest_postgres`.
@@ -22,12 +26,19 @@ import (
 const shortLease = 3 * time.Second
 
 func leasedRelay(t *testing.T, d database.Database) relay {
-	config := d.Config()
-	config.Lease, config.StatementTimeout = shortLease, 2*time.Second
-	r := relayOn(t, database.Open(t, config), d, 1, 1, func(c *ownership.Config) { c.Lease = shortLease })
+	r := relayOn(t, database.Open(t, leasedConfig(d)), d, 1, 1, func(c *ownership.Config) { c.Lease = shortLease })
 	r.requireOwns()
 	return r
 }
+
+func leasedConfig(d database.Database) postgres.Config {
+	config := d.Config()
+	config.Lease, config.StatementTimeout, config.HasOwnershipSession = shortLease, 2*time.Second, true
+	return config
+}
+
+// tag starts each statement of a relay.
+const tag = "/* relayfleet:test */ "
 
 // stall runs a statement, and never sends the message that ends the request.
 func stall(t *testing.T, conn *pgconn.PgConn, sql string) (pid uint32) {
@@ -45,7 +56,7 @@ func stall(t *testing.T, conn *pgconn.PgConn, sql string) (pid uint32) {
 func (r relay) stall(sql string) (pid uint32) {
 	conn, err := r.db.Pool().Acquire(r.Context())
 	require.NoError(r, err)
-	return stall(r.T, conn.Hijack().PgConn(), sql)
+	return stall(r.T, conn.Hijack().PgConn(), tag+sql)
 }
 
 func isRunning(t *testing.T, d database.Database, pid uint32) bool {
@@ -64,7 +75,7 @@ func (r relay) keepUntil(what string, done func() bool) {
 func TestStalledTransactionOfASilentRelayEndsAndNoOtherSessionDoes(t *testing.T) {
 	t.Parallel()
 	d := database.New(t)
-	ofTheSameRole := stall(t, d.Connect(t, d.Role).PgConn(), "SELECT FROM outbox FOR UPDATE")
+	ofTheSameRole := stall(t, d.Connect(t, d.Role).PgConn(), tag+"SELECT FROM outbox FOR UPDATE")
 	silent, survivor := leasedRelay(t, d), leasedRelay(t, d)
 	idle, err := silent.db.Pool().Acquire(t.Context())
 	require.NoError(t, err)
@@ -73,6 +84,51 @@ func TestStalledTransactionOfASilentRelayEndsAndNoOtherSessionDoes(t *testing.T)
 	survivor.keepUntil("the stalled transaction should end", func() bool { return !isRunning(t, d, pid) })
 	require.True(t, isRunning(t, d, ofTheSameRole), "no lock proves that this is a relay")
 	require.True(t, isRunning(t, d, idle.Conn().PgConn().PID()), "an idle connection holds nothing")
+}
+
+// The pooler passes the sessions of a killed relay on, with their locks and settings.
+func TestApplicationInTheSessionOfAKilledRelayIsNotEnded(t *testing.T) {
+	t.Parallel()
+	d := database.New(t)
+	pooler := pgbouncer.StartForTest(t, database.Server, pgbouncer.Options{Roles: []string{d.Role}, Mode: "session", WithoutReset: true})
+	d.WriteURI(t, pooler.URI(d.Name, d.Role))
+	var log strings.Builder
+	survivor := relayOn(t, database.Open(t, leasedConfig(d)), d, 1, 1, func(c *ownership.Config) {
+		c.Lease, c.Log = shortLease, slog.New(slog.NewTextHandler(&log, nil))
+	})
+	survivor.requireOwns()
+	killed, commandConfig := database.Open(t, leasedConfig(d)), leasedConfig(d)
+	commandConfig.HasOwnershipSession = false
+	connect := func(db *postgres.DB) (*pgx.Conn, uint32) {
+		conn, err := db.Connect(t.Context())
+		require.NoError(t, err)
+		return conn, database.Query[uint32](t, conn, "SELECT pg_backend_pid()::oid")
+	}
+	cut, cutPID := connect(killed)
+	command, commandPID := connect(database.Open(t, commandConfig))
+	idle, passedOn := connect(killed)
+	require.NoError(t, idle.PgConn().Conn().Close())
+	var application *pgx.Conn
+	outboxtest.Eventually(t, "the application gets the relay's session", func() bool {
+		conn, err := pgx.Connect(t.Context(), pooler.URI(d.Name, d.Role))
+		require.NoError(t, err)
+		t.Cleanup(func() { _ = conn.PgConn().Conn().Close() })
+		application = conn
+		return database.Query[uint32](t, conn, "SELECT pg_backend_pid()::oid") == passedOn
+	})
+
+	stall(t, application.PgConn(), "SELECT 'business "+tag+"' FROM outbox FOR UPDATE")
+	stall(t, command.PgConn(), tag+"SELECT FROM outbox FOR UPDATE")
+	began := time.Now()
+	stall(t, cut.PgConn(), tag+"SELECT 'business' FROM outbox FOR UPDATE")
+	survivor.keepUntil("the relay's stalled request should end", func() bool {
+		return !isRunning(t, d, cutPID) && time.Since(began) > shortLease
+	})
+	require.True(t, isRunning(t, d, passedOn), "the lock is the relay's, but the statement is not")
+	require.True(t, isRunning(t, d, commandPID), "a command has no ownership session that could show that it lives")
+	require.Contains(t, log.String(), fmt.Sprintf("pid=%d ", cutPID))
+	require.NotContains(t, log.String(), fmt.Sprintf("pid=%d ", passedOn))
+	require.NotContains(t, log.String(), "business")
 }
 
 func TestRelayEndsItsOwnStalledTransaction(t *testing.T) {

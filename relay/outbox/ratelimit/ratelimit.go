@@ -92,12 +92,15 @@ func (b *Bucket) lock(ctx context.Context, slots int64) (locked, error) {
 	defer conn.Release()
 	data := conn.Conn().PgConn().CustomData()
 	held, _ := data[heldSlots].([]int64)
-	rows, _ := conn.Query(ctx, takeSQL, pgx.StrictNamedArgs{ // The rows have the error too.
+	rows, err := postgres.Guard(conn.Conn()).Query(ctx, takeSQL, pgx.StrictNamedArgs{
 		"key": b.key, "rate": b.rate, "per_second": slotsPerSecond, "recent": recentSlots, "first": b.next, "slots": slots, "held": held,
 	})
-	found, err := pgx.CollectOneRow(rows, pgx.RowToStructByName[locked])
+	var found locked
+	if err == nil {
+		found, err = pgx.CollectOneRow(rows, pgx.RowToStructByName[locked])
+	}
 	if err != nil {
-		_ = conn.Conn().Close(ctx) // Its locks are unknown.
+		postgres.CloseSession(ctx, conn.Conn()) // Its locks are unknown.
 		return locked{}, err
 	}
 	data[heldSlots] = append(found.Kept, found.Taken...)

@@ -1,10 +1,12 @@
 -- Sets timeouts and planner settings: once per session, or per transaction with database.pooling Transaction.
 -- At login it has a condition on pg_backend_pid(), so that it changes no session that a pooler may share.
--- transaction_timeout exists from PostgreSQL 17 on. On older servers the advisory lock tells other relays whose connection this is.
+-- transaction_timeout exists from PostgreSQL 17 on, and behind a pooler in session mode session_guard sets it. Where the session
+-- has none, the advisory lock tells other relays whose connection this is. Commands do not take that lock.
 /* relayfleet:session_settings */
 SELECT {{range $i, $s := .Settings}}{{if $i}},
        {{end}}set_config({{$s.Name}}, {{$s.Value}}, {{$.Local}}){{end}}{{if .TransactionTimeout}},
        CASE WHEN current_setting('transaction_timeout', true) IS NOT NULL
-            THEN set_config('transaction_timeout', '{{.TransactionTimeout}}', {{.Local}}){{if not .Local}}
-            ELSE pg_advisory_lock_shared({{.ConnectionLock}})::text{{end}} END{{end}}{{if .PID}}
+            THEN set_config('transaction_timeout', '{{if .Pooled}}0{{else}}{{.TransactionTimeout}}{{end}}', {{.Local}}) END{{end}}{{if .ConnectionLock}},
+       CASE WHEN {{.Pooled}} OR current_setting('transaction_timeout', true) IS NULL
+            THEN pg_advisory_lock_shared({{.ConnectionLock}})::text END{{end}}{{if .PID}}
 WHERE pg_backend_pid()::int8 = {{.PID}}{{end}};

@@ -43,6 +43,7 @@ type Options struct {
 // Pooler is a running PgBouncer.
 type Pooler struct {
 	server   *pgserver.Server
+	options  Options
 	instance service.Instance
 	port     int
 	process  service.Process
@@ -55,7 +56,7 @@ func Start(ctx context.Context, server *pgserver.Server, o Options) (*Pooler, er
 	if err != nil {
 		return nil, err
 	}
-	p := &Pooler{server: server}
+	p := &Pooler{server: server, options: o}
 	if err := removeAbandoned(); err != nil {
 		return nil, fmt.Errorf("remove abandoned instances: %w", err)
 	}
@@ -175,6 +176,35 @@ func (p *Pooler) launch(ctx context.Context, program string) (err error) {
 			return err
 		}
 	}
+}
+
+// SetMode reloads the pooler in another mode, as an administrator does. Its clients stay connected.
+func (p *Pooler) SetMode(ctx context.Context, mode string) error {
+	p.options.Mode = mode
+	if err := service.WriteOwned(p.instance.Path("ini"), []byte(p.settings(p.options)), service.Unprivileged()); err != nil {
+		return err
+	}
+	const reload = "re-reading config" // PgBouncer has one thread, so it serves nobody between this line and the reload.
+	before := p.countInLog(reload)
+	if err := p.process.Signal(syscall.SIGHUP); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, startStopTimeout)
+	defer cancel()
+	for p.countInLog(reload) == before {
+		if err := service.Sleep(ctx, 5*time.Millisecond); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Logins counts the clients that have tried to log in.
+func (p *Pooler) Logins() int { return p.countInLog("login attempt") }
+
+func (p *Pooler) countInLog(text string) int {
+	log, _ := os.ReadFile(p.instance.Path("log")) // An unreadable log has no lines.
+	return strings.Count(string(log), text)
 }
 
 // Address is host and port.

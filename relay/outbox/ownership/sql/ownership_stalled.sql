@@ -1,19 +1,21 @@
--- Only before PostgreSQL 17: ends the backends that wait for their client in the middle of a request, if advisory locks prove that
--- they belong to a relay whose ownership session has ended. A commit that waits for a standby does not wait for its client.
--- is_own says that this relay has such a backend. pg_locks, which lists all locks of the server, is read only if a backend has stalled.
+-- Only before PostgreSQL 17, or behind a pooler: ends the backends that wait for their client in the middle of a relay's statement,
+-- if advisory locks show that the relay's ownership session has ended. The locks alone prove nothing, because a pooler may have
+-- passed them on to the application. A commit that waits for a standby does not wait for its client.
+-- is_own marks the backends of this relay. pg_locks, which lists all locks of the server, is read only if a backend has stalled.
 /* relayfleet:ownership_stalled */
 WITH stalled AS MATERIALIZED (
-    SELECT a.pid FROM pg_stat_activity AS a
+    SELECT a.pid, statement_timestamp() - a.state_change AS silent_for FROM pg_stat_activity AS a
     WHERE a.datname = current_database() AND a.backend_type = 'client backend' AND a.state = 'active' AND a.wait_event_type = 'Client'
       AND a.state_change < statement_timestamp() - @silence::interval
+      AND starts_with(a.query, '/* relayfleet:')
       AND (pg_has_role(a.usesysid, 'USAGE') OR pg_has_role('pg_signal_backend', 'USAGE'))
 ), locks AS MATERIALIZED (
     SELECT l.pid, l.classid AS key, l.objid AS relay_id FROM pg_locks AS l
     WHERE EXISTS (SELECT FROM stalled) AND l.locktype = 'advisory' AND l.objsubid = 2 AND l.granted
       AND l.database = (SELECT d.oid FROM pg_database AS d WHERE d.datname = current_database())
 )
-SELECT COALESCE(bool_or(c.relay_id = @relay_id::oid), false) AS is_own,
-       count(*) FILTER (WHERE CASE WHEN NOT EXISTS (SELECT FROM locks AS s WHERE s.key = @relay_key::oid AND s.relay_id = c.relay_id)
-                                   THEN pg_terminate_backend(c.pid) END) AS ended
+SELECT pid, stalled.silent_for, c.relay_id = @relay_id::oid AS is_own,
+       CASE WHEN EXISTS (SELECT FROM locks AS s WHERE s.key = @relay_key::oid AND s.relay_id = c.relay_id) THEN false
+            ELSE pg_terminate_backend(pid) END AS is_ended
 FROM stalled JOIN locks AS c USING (pid)
 WHERE c.key = @connection_key::oid;

@@ -50,7 +50,7 @@ func Open(ctx context.Context, conn *pgx.Conn, config Config) (*Session, error) 
 }
 
 func (s *Session) start(ctx context.Context) error {
-	result, err := s.conn.Query(ctx, sessionSQL, pgx.StrictNamedArgs{
+	result, err := postgres.Guard(s.conn).Query(ctx, sessionSQL, pgx.StrictNamedArgs{
 		"session_key": s.config.Keys.Session, "session_id": s.id, "lease": fmt.Sprintf("%dms", s.config.Lease.Milliseconds()),
 	})
 	if err != nil {
@@ -128,7 +128,8 @@ func (s *Session) Heartbeat(ctx context.Context) error {
 // heartbeat also reports whether another relay asks for shards, or one of foreign has no owner.
 func (s *Session) heartbeat(ctx context.Context, foreign []int64) (isUnbalanced bool, err error) {
 	sent, keys := time.Now(), s.config.Keys
-	err = s.conn.QueryRow(ctx, heartbeatSQL, pgx.StrictNamedArgs{"asking_key": keys.Asking, "shard_key": keys.Shard, "shards": foreign}).Scan(&isUnbalanced)
+	args := pgx.StrictNamedArgs{"asking_key": keys.Asking, "shard_key": keys.Shard, "shards": foreign}
+	err = postgres.Guard(s.conn).QueryRow(ctx, heartbeatSQL, args).Scan(&isUnbalanced)
 	if err == nil {
 		s.mu.Lock()
 		s.confirmedAt = sent
@@ -141,7 +142,7 @@ func (s *Session) changeLocks(ctx context.Context, sql string, key int32, ids []
 	if len(ids) == 0 {
 		return nil, nil
 	}
-	result, err := s.conn.Query(ctx, sql, pgx.StrictNamedArgs{"key": key, "numbers": ids})
+	result, err := postgres.Guard(s.conn).Query(ctx, sql, pgx.StrictNamedArgs{"key": key, "numbers": ids})
 	if err != nil {
 		return nil, err
 	}

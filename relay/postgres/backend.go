@@ -1,0 +1,154 @@
+package postgres
+
+import (
+	"bytes"
+	"context"
+	"slices"
+	"strconv"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// A pooler can change its mode while a relay runs. So behind a pooler, a transaction that sets,
+// locks or claims anything starts with session_guard.sql, and fails in any backend but its own. A
+// reconnect or a failover cannot look like that, because a new connection has its own record.
+
+// backend is the server process that a connection got at its login.
+type backend struct {
+	pid    string
+	pooler *pooler
+	// guardSQL is set once the connection has a pooler's session to itself.
+	guardSQL string
+}
+
+const backendKey = "relayfleet.backend"
+
+// backendOf returns nil with pooling Transaction, and for the second connection of a probe.
+func backendOf(conn *pgconn.PgConn) *backend {
+	b, _ := conn.CustomData()[backendKey].(*backend)
+	return b
+}
+
+func (b *backend) isPooled() bool { return b != nil && b.guardSQL != "" }
+
+// IsPooled says whether the session of conn outlives it.
+func IsPooled(conn *pgx.Conn) bool { return backendOf(conn.PgConn()).isPooled() }
+
+func (b *backend) require(pid string) error {
+	if pid != b.pid {
+		return b.pooler.refuse()
+	}
+	return b.pooler.refusal()
+}
+
+// RequireBackend takes the process id that a statement on conn has read. It fails if this or any
+// other connection with the same URI has changed backends. It needs pooling Session.
+func RequireBackend(conn *pgx.Conn, pid int32) error {
+	return backendOf(conn.PgConn()).require(strconv.Itoa(int(pid)))
+}
+
+func (c Config) guardSQL(pid string) string {
+	return templates.Render("session_guard", map[string]any{"Backend": Literal(pid), "TransactionTimeout": c.transactionTimeout()})
+}
+
+// changedBackend is the reason in session_guard.sql.
+const changedBackend = "the pooler has changed the backend of this connection"
+
+// showsAnotherBackend is true for a failed guard, and for a prepared statement that is missing or
+// exists already. An error with a context comes from a user's function, and proves nothing.
+func showsAnotherBackend(err *pgconn.PgError) bool {
+	const noSuchStatement, duplicateStatement = "26000", "42P05"
+	return err.Where == "" && (err.Code == noSuchStatement || err.Code == duplicateStatement || GuardReason(err) == changedBackend)
+}
+
+// watchErrors sees every error of the server, also one that the statement's caller ignores.
+func watchErrors(config *pgconn.Config) {
+	keepsConnection := config.OnPgError
+	config.OnPgError = func(conn *pgconn.PgConn, err *pgconn.PgError) bool {
+		if b := backendOf(conn); b.isPooled() && showsAnotherBackend(err) {
+			b.pooler.isRefused.Store(true)
+		}
+		return keepsConnection(conn, err)
+	}
+}
+
+// isUsable keeps the pool from handing out a connection to a refused pooler. The pool closes it and
+// tries a new one, which fails with the refusal unless the URI has changed.
+func isUsable(_ context.Context, conn *pgx.Conn) (bool, error) {
+	b := backendOf(conn.PgConn())
+	return b == nil || !b.pooler.isRefused.Load(), nil
+}
+
+// sendGuarded sends statements as one request, which runs only in the connection's own backend.
+func sendGuarded(ctx context.Context, conn *pgx.Conn, statements *pgx.Batch) error {
+	b := backendOf(conn.PgConn())
+	if !b.isPooled() {
+		return conn.SendBatch(ctx, statements).Close()
+	}
+	if err := b.pooler.refusal(); err != nil {
+		return err
+	}
+	guarded := &pgx.Batch{}
+	guarded.Queue(b.guardSQL)
+	guarded.QueuedQueries = append(guarded.QueuedQueries, statements.QueuedQueries...)
+	return b.pooler.explain(conn.SendBatch(ctx, guarded).Close())
+}
+
+// Session runs single statements. *pgx.Conn is one.
+type Session interface {
+	Querier
+	QueryRow(ctx context.Context, sql string, args ...any) pgx.Row
+	Exec(ctx context.Context, sql string, args ...any) (pgconn.CommandTag, error)
+}
+
+// Guard returns conn for statements whose effect outlasts their transaction: settings, session
+// locks and LISTEN. They fail with PoolingMismatch before they run in another client's backend.
+func Guard(conn *pgx.Conn) Session {
+	if !IsPooled(conn) {
+		return conn
+	}
+	return guarded{conn}
+}
+
+type guarded struct{ conn *pgx.Conn }
+
+func (g guarded) Exec(ctx context.Context, sql string, args ...any) (tag pgconn.CommandTag, err error) {
+	batch := &pgx.Batch{}
+	batch.Queue(sql, args...).Exec(func(t pgconn.CommandTag) error {
+		tag = t
+		return nil
+	})
+	err = sendGuarded(ctx, g.conn, batch)
+	return tag, err
+}
+
+func (g guarded) Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error) {
+	batch, result := &pgx.Batch{}, &pgconn.Result{}
+	batch.Queue(sql, args...).Query(func(rows pgx.Rows) error {
+		for rows.Next() { // The driver reuses its buffers.
+			var row [][]byte
+			for _, value := range rows.RawValues() {
+				row = append(row, bytes.Clone(value))
+			}
+			result.FieldDescriptions, result.Rows = slices.Clone(rows.FieldDescriptions()), append(result.Rows, row)
+		}
+		return rows.Err()
+	})
+	if err := sendGuarded(ctx, g.conn, batch); err != nil {
+		return nil, err
+	}
+	return &storedRows{conn: g.conn, result: result}, nil
+}
+
+func (g guarded) QueryRow(ctx context.Context, sql string, args ...any) pgx.Row {
+	return scanFunc(func(targets ...any) error {
+		batch := &pgx.Batch{}
+		batch.Queue(sql, args...).QueryRow(func(row pgx.Row) error { return row.Scan(targets...) })
+		return sendGuarded(ctx, g.conn, batch)
+	})
+}
+
+type scanFunc func(targets ...any) error
+
+func (f scanFunc) Scan(targets ...any) error { return f(targets...) }

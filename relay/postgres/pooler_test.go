@@ -1,0 +1,206 @@
+package postgres_test
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/postgres"
+	"github.com/relayfleet/relayfleet/relay/problem"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+	"github.com/relayfleet/relayfleet/test/kit/pgbouncer"
+)
+
+func startPooler(t *testing.T, d database.Database, mode string, size int) *pgbouncer.Pooler {
+	pooler := pgbouncer.StartForTest(t, database.Server, pgbouncer.Options{Roles: []string{d.Role}, Mode: mode, PoolSize: size})
+	d.WriteURI(t, pooler.URI(d.Name, d.Role))
+	return pooler
+}
+
+func requireMismatch(t *testing.T, err error) {
+	t.Helper()
+	require.ErrorContains(t, err, "until its URI changes or it restarts")
+	require.Equal(t, problem.PoolingMismatch, postgres.Classify(err).Code)
+}
+
+// A pooler in session mode stands in for a probe that passes by chance.
+func TestPoolingMismatchStaysUntilTheURIChanges(t *testing.T) {
+	t.Parallel()
+	d := database.New(t)
+	pooler := startPooler(t, d, "transaction", 5)
+	config := d.Config()
+	ca, err := os.ReadFile(config.TLS.CAFile)
+	require.NoError(t, err)
+	config.TLS.CAFile = filepath.Join(t.TempDir(), "ca")
+	require.NoError(t, os.WriteFile(config.TLS.CAFile, ca, 0o600))
+	db := database.Open(t, config)
+	err = db.Refresh(t.Context())
+	requireMismatch(t, err)
+	require.NotContains(t, err.Error(), "may remain", "nothing has been set")
+
+	require.NoError(t, pooler.SetMode(t.Context(), "session"))
+	logins := pooler.Logins()
+	require.NoError(t, os.WriteFile(config.TLS.CAFile, append(ca, ca...), 0o600))
+	requireMismatch(t, db.Refresh(t.Context()))
+	requireMismatch(t, db.Pool().Ping(t.Context()))
+	_, err = db.Connect(t.Context())
+	requireMismatch(t, err)
+	require.Equal(t, logins, pooler.Logins())
+
+	d.WriteURI(t, d.URI(d.Role))
+	require.NoError(t, db.Pool().Ping(t.Context()))
+	d.WriteURI(t, pooler.URI(d.Name, d.Role))
+	require.NoError(t, db.Refresh(t.Context()), "the URI has changed again")
+}
+
+func TestRefusedURIDoesNotStopTheOneThatWorks(t *testing.T) {
+	t.Parallel()
+	d := database.New(t)
+	db := d.Open(t)
+	require.NoError(t, db.Refresh(t.Context()))
+	pooler := startPooler(t, d, "transaction", 5)
+	requireMismatch(t, db.Refresh(t.Context()))
+	require.NoError(t, pooler.SetMode(t.Context(), "session"))
+	requireMismatch(t, db.Refresh(t.Context()))
+	require.NoError(t, db.Pool().Ping(t.Context()))
+}
+
+// switched is a relay whose pooler has gone over to transaction mode. The application is using the
+// backend of one connection, so that connection's next request goes to a backend of the application.
+type switched struct {
+	db      *postgres.DB
+	pooled  *pgxpool.Conn
+	session *pgx.Conn
+}
+
+const takeLock = "SELECT pg_advisory_lock(2)::text"
+
+func TestBackendOfAnotherClientIsLeftAlone(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		ofPool bool
+		use    func(context.Context, switched) error
+	}{
+		"Exec": {use: func(ctx context.Context, s switched) error {
+			_, err := postgres.Guard(s.session).Exec(ctx, takeLock)
+			return err
+		}},
+		"Query": {use: func(ctx context.Context, s switched) error {
+			_, err := postgres.Guard(s.session).Query(ctx, takeLock)
+			return err
+		}},
+		"QueryRow": {use: func(ctx context.Context, s switched) error {
+			return postgres.Guard(s.session).QueryRow(ctx, takeLock).Scan(nil)
+		}},
+		"heartbeat": {use: func(ctx context.Context, s switched) error {
+			var pid int32
+			if err := s.session.QueryRow(ctx, "SELECT pg_backend_pid()").Scan(&pid); err != nil {
+				return err
+			}
+			return postgres.RequireBackend(s.session, pid)
+		}},
+		"Flush": {ofPool: true, use: func(ctx context.Context, s switched) error {
+			batch := &pgx.Batch{}
+			batch.Queue(takeLock)
+			return s.db.Flush(ctx, s.pooled, batch)
+		}},
+		"Reader": {ofPool: true, use: func(ctx context.Context, s switched) error {
+			return s.db.Reader(s.pooled.Conn()).ReadAhead(ctx, postgres.NewRead(takeLock))
+		}},
+		"prepared statement": {ofPool: true, use: func(ctx context.Context, s switched) error {
+			return s.db.HandleError(s.pooled.QueryRow(ctx, "SELECT 1").Scan(nil))
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			ctx, d := t.Context(), database.New(t)
+			pooler := startPooler(t, d, "session", 4)
+			s := switched{db: d.Open(t)}
+			var err error
+			s.pooled, err = s.db.Pool().Acquire(ctx)
+			require.NoError(t, err)
+			defer s.pooled.Release()
+			s.session, err = s.db.Connect(ctx)
+			require.NoError(t, err)
+			moved := s.session
+			if test.ofPool {
+				moved = s.pooled.Conn()
+			}
+			database.Query[int](t, moved, "SELECT 1") // A connection of the pool prepares it.
+			require.NoError(t, pooler.SetMode(ctx, "transaction"))
+			database.Query[int](t, moved, "SELECT 1") // The pooler takes the backend back after this.
+			application := func(sql string) *pgx.Conn {
+				conn, err := pgx.Connect(ctx, pooler.URI(d.Name, d.Role)+"?default_query_exec_mode=simple_protocol")
+				require.NoError(t, err)
+				t.Cleanup(func() { _ = conn.Close(context.Background()) })
+				database.Exec(t, conn, sql)
+				return conn
+			}
+			application("BEGIN")
+			other := application("SELECT pg_advisory_lock(1); SET work_mem = '7MB'")
+
+			err = test.use(ctx, s)
+			requireMismatch(t, err)
+			require.ErrorContains(t, err, "may remain in backends")
+			postgres.CloseSession(ctx, moved)
+			require.Equal(t, "7MB {1}", database.Query[string](t, other, `SELECT current_setting('work_mem') || ' ' ||
+				ARRAY(SELECT objid FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid())::text`))
+
+			// The connection that still has its backend stops too, and no new one is made.
+			logins := pooler.Logins()
+			require.NoError(t, pooler.SetMode(ctx, "session"))
+			_, err = postgres.Guard(s.session).Exec(ctx, takeLock)
+			requireMismatch(t, err)
+			s.pooled.Release()
+			requireMismatch(t, s.db.Pool().Ping(ctx))
+			require.Equal(t, logins, pooler.Logins())
+			postgres.CloseSession(ctx, s.session)
+		})
+	}
+}
+
+func TestLostBackendsAndErrorsOfTriggersAreNoMismatch(t *testing.T) {
+	t.Parallel()
+	ctx, d := t.Context(), database.New(t)
+	startPooler(t, d, "session", 5)
+	db, super := d.Open(t), d.Connect(t, "postgres")
+	for range 3 {
+		session, err := db.Connect(ctx)
+		require.NoError(t, err)
+		_, err = postgres.Guard(session).Exec(ctx, "DO $$ BEGIN EXECUTE 'EXECUTE missing'; END $$")
+		require.ErrorContains(t, err, "26000")
+		require.NoError(t, db.Pool().Ping(ctx))
+
+		database.Exec(t, super, "SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity WHERE usename = $1", d.Role)
+		_, err = postgres.Guard(session).Exec(ctx, takeLock)
+		require.Equal(t, problem.Unreachable, db.Classify(err).Code)
+		postgres.CloseSession(ctx, session)
+		db.Reconnect()
+	}
+}
+
+// A timeout of the session would also end the transactions of its next client.
+func TestTransactionTimeoutBehindAPoolerLastsOneTransaction(t *testing.T) {
+	t.Parallel()
+	d := database.New(t)
+	startPooler(t, d, "session", 5)
+	config := d.Config()
+	config.Lease = 7 * time.Second
+	db := database.Open(t, config)
+	conn, err := db.Connect(t.Context())
+	require.NoError(t, err)
+	defer postgres.CloseSession(t.Context(), conn)
+	const timeout = "SELECT COALESCE(current_setting('transaction_timeout', true), '')"
+	want := map[string]string{"0": "7s", "": ""} // Before PostgreSQL 17 there is no such setting.
+	var inTransaction string
+	require.NoError(t, postgres.Guard(conn).QueryRow(t.Context(), timeout).Scan(&inTransaction))
+	ofSession := database.Query[string](t, conn, timeout)
+	require.Contains(t, want, ofSession)
+	require.Equal(t, want[ofSession], inTransaction)
+}
