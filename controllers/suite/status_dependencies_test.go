@@ -93,7 +93,8 @@ func TestReportedProblemsSetConditions(t *testing.T) {
 		"undeclared pooler": {
 			databaseProblem(problem.PoolingMismatch), v1alpha1.ConditionDatabaseReachable,
 			"PoolingMismatch",
-			`the connection uses a pooler in transaction mode: set spec.database.pooling to Transaction, or bypass the pooler in Secret "orders-db-app" with key "uri"`,
+			`the connection uses a pooler in transaction mode: set spec.database.pooling to Transaction, or bypass the pooler in Secret "orders-db-app" with key "uri"; ` +
+				"relays stay stopped until the URI changes or they restart",
 			"PoolingMismatch", status.FailedStatus,
 		},
 		"unreachable broker": {
