@@ -72,7 +72,9 @@ type upgradeRun struct {
 	logs      *stack.Logs
 	// shops are by the name of their fleet. These fleets must publish all the time.
 	shops map[string]*shop
-	// manifests are those of v1alpha1 from which the fleets were made, by name.
+	// apiVersion is that of the fleets that startFleet makes.
+	apiVersion string
+	// manifests are those from which the fleets were made, by name.
 	manifests map[string]string
 	// finishers end the loads and the watch of the statuses, with their verdicts.
 	finishers []func()
@@ -88,7 +90,9 @@ var firstFleets = map[string]string{"plain": "", "pinned": "image: " + firstImag
 // installVersion installs the operator from the folder of buildVersion.
 func installVersion(t *testing.T, source, image, namespace string) *upgradeRun {
 	t.Helper()
-	u := &upgradeRun{docsShell: newReleaseShell(t), namespace: namespace, shops: map[string]*shop{}, manifests: map[string]string{}}
+	u := &upgradeRun{
+		docsShell: newReleaseShell(t), namespace: namespace, apiVersion: "v1alpha1", shops: map[string]*shop{}, manifests: map[string]string{},
+	}
 	manifests, err := testStack.Kubectl.Manifests(t.Context(), filepath.Join(source, "config", "install"), image)
 	require.NoError(t, err)
 	u.write("previous.yaml", manifests)
@@ -130,7 +134,7 @@ kind: Secret
 metadata: {name: %[2]s, namespace: %[1]s}
 stringData: {uri: %[3]q, ca.crt: %[4]q}
 ---
-apiVersion: outbox.relayfleet.io/v1alpha1
+apiVersion: outbox.relayfleet.io/%[8]s
 kind: OutboxRelay
 metadata: {name: %[2]s, namespace: %[1]s}
 spec:
@@ -143,7 +147,7 @@ spec:
   scaling: {minReplicas: 2, maxReplicas: 2}
   pod: {resources: {requests: {cpu: 10m, memory: 32Mi}}}
   %[7]s
-`, u.namespace, name, testStack.Database().PodURL(s.name, s.relayRole()), s.database.CA, s.name, testStack.PodBrokers[0], spec)
+`, u.namespace, name, testStack.Database().PodURL(s.name, s.relayRole()), s.database.CA, s.name, testStack.PodBrokers[0], spec, u.apiVersion)
 	require.NoError(u.t, testStack.Kubectl.Apply(u.t.Context(), u.manifests[name]))
 	return s.startLoad(u.t)
 }

@@ -12,12 +12,21 @@ import (
 	"github.com/relayfleet/relayfleet/test/kit/relays"
 )
 
-// firstVersionWithJournal has written entries that later relays meet in a rollout, and meets theirs in a rollback.
-const firstVersionWithJournal = "2ea1c47"
+// versionsWithJournal have written entries that later relays meet in a rollout, and meet theirs in
+// a rollback.
+var versionsWithJournal = []string{"2ea1c47", firstVersionWithV1beta1}
 
 func TestDowngradeFromAndUpgradeToThisVersionTakeOverOpenEntries(t *testing.T) {
 	t.Parallel()
-	previous := buildVersion(t, firstVersionWithJournal)
+	for _, commit := range versionsWithJournal {
+		t.Run(commit, func(t *testing.T) {
+			t.Parallel()
+			takeOverOpenEntriesBothWays(t, buildVersion(t, commit))
+		})
+	}
+}
+
+func takeOverOpenEntriesBothWays(t *testing.T, previous string) {
 	for tables, printer := range map[string]string{"previous tables": previous, "current tables": binary} {
 		for direction, rollout := range map[string]struct{ from, to string }{"upgrade": {previous, binary}, "downgrade": {binary, previous}} {
 			for fate, at := range map[string]step{"answer lost": answerLost, "late request": requestOnItsWay} {
