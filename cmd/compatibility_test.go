@@ -164,7 +164,7 @@ func sqlObjects(t *testing.T) (names []string) {
 		require.NoError(t, err)
 		names = append(names, captures("index "+preset+" ", `CREATE INDEX "(\w+)"`, ddl)...)
 		names = append(names, captures("trigger "+preset+" ", `TRIGGER "?(\w+)"? AFTER`, ddl)...)
-		for _, table := range regexp.MustCompile(`(?s)CREATE TABLE [^(]*"(\w+)" \((.*?)\n\);`).FindAllStringSubmatch(ddl, -1) {
+		for _, table := range regexp.MustCompile(`(?s)CREATE TABLE [^(]*"(\w+)" \((.*?)\n\)`).FindAllStringSubmatch(ddl, -1) {
 			names = append(names, captures("column "+preset+" "+table[1]+".", `(?m)^ +([a-z_]+) `, table[2])...)
 		}
 	}

@@ -113,7 +113,9 @@ func (s *relayScope) setBacklogOverLimit(status *v1alpha1.OutboxRelayStatus) {
 		set(metav1.ConditionTrue, conditions.ReasonTooManyRows, fmt.Sprintf(
 			"by an estimate, more rows wait than spec.backlog.limitRows, %d, allows; the condition recovers at nine tenths of it", limits.LimitRows))
 	case limits.LimitBytes > 0 && b.TableBytes != nil && over(*b.TableBytes, limits.LimitBytes):
-		set(metav1.ConditionTrue, conditions.ReasonTableTooLarge, fmt.Sprintf("the table is larger than spec.backlog.limitBytes, %d, allows; the condition recovers at nine tenths of it", limits.LimitBytes))
+		set(metav1.ConditionTrue, conditions.ReasonTableTooLarge, fmt.Sprintf(
+			"the table is larger than spec.backlog.limitBytes, %d, allows; the condition recovers at nine tenths of it. "+
+				"Once a backlog has drained, VACUUM (TRUNCATE) and REINDEX TABLE CONCURRENTLY give its space back", limits.LimitBytes))
 	case limits.LimitRows > 0 && sample.Backlog.Cap > 0 && counted >= sample.Backlog.Cap && sample.Backlog.EstimatedRows == 0:
 		set(metav1.ConditionUnknown, conditions.ReasonCountingStops, fmt.Sprintf(
 			"at least %d rows wait, and counting stops there: spec.backlog.limitRows, %d, cannot be checked; limitBytes can", sample.Backlog.Cap, limits.LimitRows))

@@ -79,7 +79,7 @@ var (
 	ManyPartitions = define("ManyPartitions", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "each claim reads many of its partitions, which loads the database",
-		Meaning: "Each claim reads more than 32 [partitions](../guides/tables.md#partitioned-tables). Drop or detach old ones, or `VACUUM` those without rows.",
+		Meaning: "Each claim reads more than 32 [partitions](../guides/tables.md#partitioned-tables). Drop or detach old ones, or `VACUUM (TRUNCATE)` those without rows.",
 	})
 	SequenceReused = define("SequenceReused", Row{
 		Dependency: Schema, Severity: Warning,
@@ -238,4 +238,11 @@ var RelaysPoll = define("RelaysPoll", Row{
 	Meaning: "With `wakeUp.mode: Auto`, relays cannot use the [trigger](../guides/tables.md#notifications): it is missing or disabled, " +
 		"`database.pooling` is Transaction, `max_prepared_transactions` is above 0, `synchronous_standby_names` is set, the server sees a Unix socket, " +
 		"its queue of notifications fills up, or a writer's role has a `lock_timeout`. Only `schema check` and the log show it.",
+})
+
+// VacuumTruncates is a suggestion too, so that a fleet on a table of an earlier version gets no warning.
+var VacuumTruncates = define("VacuumTruncates", Row{
+	Dependency: Schema, Severity: Info,
+	Meaning: "The table, a partition, `relayfleet_journal` or `relayfleet_crashes` lacks `vacuum_truncate = false`, " +
+		"so autovacuum can [cancel a dump on a standby](../operations/database.md#truncation). `schema apply` sets it. Only `schema check` and the log show it.",
 })

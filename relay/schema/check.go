@@ -218,7 +218,7 @@ func (c *Checker) checkTheRest(ctx context.Context, r *run) {
 		if !r.hasEnded() {
 			r.judge(rules.VanishingRows(c.latestCounters.Swap(new(r.facts.Counters()))))
 		}
-		r.judge(rules.Autovacuum)
+		r.judge(rules.Autovacuum, rules.Truncation)
 	}
 	r.ask(ctx, rules.OldSnapshots(oldSnapshotAge))
 	r.judge(rules.SearchPath, rules.DefaultGrants)

@@ -45,6 +45,7 @@ func TestRelayDoesWhatThePageForTheDBASays(t *testing.T) {
 	d.checkJournalWithSingleEvents()
 	release()
 	d.checkVacuum()
+	d.checkSpaceComesBack()
 	d.checkDeliberateError()
 	d.checkStatements()
 	d.checkProducerIDs(relay)
@@ -191,6 +192,23 @@ func (d *dba) checkJournalWithSingleEvents() {
 
 func (d *dba) checkVacuum() {
 	assert.Regexp(d.t, `(?s)\n outbox .* kB\n relayfleet_journal .* kB\n`, d.psql(guideBlock(d.t, "database/vacuum")))
+}
+
+// checkSpaceComesBack rolls a backlog back, which leaves the same dead rows as publishing it.
+func (d *dba) checkSpaceComesBack() {
+	const size, small = "SELECT pg_total_relation_size('outbox')", 200_000
+	for _, block := range []string{"database/shrink", "database/rewrite"} {
+		d.exec(`BEGIN; INSERT INTO outbox (key, payload) SELECT i, '{}' FROM generate_series(1, 10000) AS i;
+			INSERT INTO outbox (payload) SELECT to_json(string_agg(md5(i::text), '')) FROM generate_series(1, 20000) AS i; ROLLBACK`)
+		d.exec("VACUUM outbox")
+		require.Greater(d.t, d.number("SELECT pg_table_size('outbox')"), 7*small, "neither the table nor its TOAST table is truncated")
+		require.Eventually(d.t, func() bool { // A relay's statement can keep the last dead rows for a moment.
+			psql := exec.CommandContext(d.t.Context(), "psql", "-X", "-v", "ON_ERROR_STOP=1", d.server.URL(d.topic, "postgres"))
+			psql.Stdin = strings.NewReader(guideBlock(d.t, block))
+			return psql.Run() == nil && d.number(size) < small
+		}, soon, often, block)
+		d.publish(1)
+	}
 }
 
 func (d *dba) checkDeliberateError() {

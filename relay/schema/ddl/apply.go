@@ -57,9 +57,12 @@ func (p Plan) Apply(ctx context.Context, db *postgres.DB, conn *pgx.Conn, change
 			continue
 		}
 		var err error
-		if statement == p.WakeTrigger {
+		switch {
+		case statement == p.WakeTrigger:
 			err = addWakeTrigger(ctx, conn, statement, changes)
-		} else {
+		case strings.HasSuffix(statement, withoutTruncation):
+			err = disableTruncation(ctx, conn, statement, changes)
+		default:
 			err = execute(ctx, conn, statement, lockTimeoutOf(statement))
 		}
 		if err != nil {
@@ -111,6 +114,18 @@ func addWakeTrigger(ctx context.Context, conn *pgx.Conn, statement string, chang
 		}
 		time.Sleep(pause)
 	}
+}
+
+// disableTruncation takes the lock of VACUUM, so writers go on while it waits. The table serves
+// without the option, so a long VACUUM or another owner must not fail a deployment.
+func disableTruncation(ctx context.Context, conn *pgx.Conn, statement string, changes Changes) error {
+	err := execute(ctx, conn, statement, LockTimeout)
+	refused, ok := errors.AsType[*pgconn.PgError](err)
+	if !ok {
+		return err
+	}
+	changes.note("vacuum_truncate is not set: " + refused.Message + "; run schema apply again, as the table's owner")
+	return nil
 }
 
 // firstLine names a statement in an error. It skips the comments that precede the statement.

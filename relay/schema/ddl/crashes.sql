@@ -10,4 +10,6 @@ CREATE TABLE IF NOT EXISTS {{.Table}} (
     recorded_at     timestamptz NOT NULL,
     outbox_name     text,
     PRIMARY KEY (outbox, shard, retries)
+) WITH (
+    vacuum_truncate = false, toast.vacuum_truncate = false
 );

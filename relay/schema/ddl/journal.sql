@@ -16,5 +16,7 @@ CREATE TABLE IF NOT EXISTS {{.Table}} (
     outbox_name     text,
     key_columns     text,
     PRIMARY KEY (outbox, shard, generation)
+) WITH (
+    vacuum_truncate = false, toast.vacuum_truncate = false
 );
 ALTER TABLE {{.Table}} ALTER entry SET STORAGE EXTERNAL, ALTER published SET STORAGE EXTERNAL;

@@ -175,13 +175,21 @@ func createTable(o facts.Outbox, payload string, sequence outbox.Table) string {
 	for _, name := range o.FurtherColumns() { // A preset's table may have a column that its mapping lacks, as Debezium's has "type".
 		fmt.Fprintf(&text, "ALTER TABLE %s ADD COLUMN IF NOT EXISTS %s text;\n", o.Table.SQL(), quoted(name))
 	}
-	return text.String() + TuneAutovacuum(o.Table) + "\n"
+	return text.String() + TuneAutovacuum(o.Table) + "\n" + DisableTruncation(o.Table) + "\n"
 }
 
 // TuneAutovacuum sets the values that kept claims fast and the queue index small over minutes at 5,000 events per second.
 func TuneAutovacuum(table outbox.Table) string {
 	return "ALTER TABLE " + table.SQL() + " SET (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 20000, autovacuum_vacuum_cost_delay = 0);"
 }
+
+// DisableTruncation keeps autovacuum from cutting off a table's empty pages. It does that under an
+// exclusive lock, which a standby must replay. The TOAST table does not reliably inherit the option.
+func DisableTruncation(table outbox.Table) string {
+	return "ALTER TABLE " + table.SQL() + withoutTruncation
+}
+
+const withoutTruncation = " SET (vacuum_truncate = false, toast.vacuum_truncate = false);"
 
 // readsIdentity says whether relays read the sequence of the preset's table. The table of preset Token has none.
 func readsIdentity(o facts.Outbox) bool {

@@ -29,8 +29,8 @@ type OwnTableState struct {
 	// RecordsAdoption is false for a crash table of an earlier version.
 	RecordsAdoption bool
 	// KeepsRows is false for an audit table of an earlier version.
-	KeepsRows bool
-	MayAlter  bool
+	KeepsRows                    bool
+	MayAlter, TruncatesByDefault bool
 }
 
 // IsUsable says whether the table exists and the role has all privileges that relays need on it.

@@ -35,7 +35,9 @@ func Statements(f Facts) []postgres.Statement {
 	if f.Mapping.ByShard() {
 		unused = sentOnlyInRows
 	}
-	return slices.DeleteFunc(all, func(s postgres.Statement) bool { return slices.Contains(unused, s.Name) })
+	return slices.DeleteFunc(all, func(s postgres.Statement) bool {
+		return slices.Contains(unused, s.Name) || strings.HasPrefix(s.Name, "shared_")
+	})
 }
 
 // These files in sql/ are sent for only one way of claiming.

@@ -54,7 +54,7 @@ type Relation struct {
 type Leaf struct {
 	Schema, Name                 string
 	Level                        int32
-	Vacuumed                     bool
+	Vacuumed, TruncatesByDefault bool
 	Scale, Threshold             float64
 	Inserted, Updated, Deleted   int64
 	Unlogged, ReferencesUnlogged bool

@@ -196,6 +196,9 @@ var tableCases = []ruleCase{
 		name: "autovacuum by a share of the table", rule: rules.Autovacuum, change: func(f *facts.Facts) { f.Leaves[0].Scale = 0.2 },
 		code: problem.AutovacuumSlow, fix: "autovacuum_vacuum_scale_factor",
 	}, {
+		name: "autovacuum truncates", rule: rules.Truncation, change: func(f *facts.Facts) { f.Leaves[0].TruncatesByDefault = true },
+		code: problem.VacuumTruncates, severity: rules.Info, fix: "toast.vacuum_truncate = false",
+	}, {
 		name: "no replica identity, and a primary key", rule: rules.ReplicaIdentity, byShard: true,
 		change: func(f *facts.Facts) {
 			f.WithoutReplicaIdentity = []facts.PublishedTable{{Name: "public.outbox", Publication: "cdc", HasPrimaryKey: true}}

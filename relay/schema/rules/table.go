@@ -105,7 +105,7 @@ func ManyPartitions(f facts.Facts) []Finding {
 	}
 	advice := "drop or detach old partitions, or use fewer and larger ones. Only claims by shard skip empty partitions"
 	if f.Mapping.ByShard() {
-		advice = "drop or detach old partitions, or use fewer and larger ones. Relays skip a partition whose file is empty, which takes a VACUUM " +
+		advice = "drop or detach old partitions, or use fewer and larger ones. Relays skip a partition whose file is empty, which takes a VACUUM (TRUNCATE) " +
 			"after its last row is deleted, if the table is partitioned on one level by adjacent ranges of a time, number or UUID in columns.partitionKey"
 	}
 	return []Finding{{
@@ -131,6 +131,30 @@ func Autovacuum(f facts.Facts) []Finding {
 		Code: problem.AutovacuumSlow, Severity: Warning, Statements: statements, additive: true,
 		Message: "autovacuum is off for the table, or its threshold is too high: every event leaves dead rows behind, and claims slow down with them",
 		Advice:  "set a fixed threshold and no cost delay; the server's autovacuum_naptime limits how often it runs",
+	}}
+}
+
+// Truncation only suggests the option, because tables of earlier versions lack it and serve well. Of
+// the own tables, only the journal and the crash table gather enough dead rows to be truncated.
+func Truncation(f facts.Facts) []Finding {
+	var statements []string
+	for _, l := range f.Leaves {
+		if l.TruncatesByDefault && (f.Caller.IsOwner || len(statements) < maxLeaves) {
+			statements = append(statements, ddl.DisableTruncation(l.Table()))
+		}
+	}
+	for _, own := range []facts.OwnTable{f.Journal(), f.Crashes()} {
+		if own.TruncatesByDefault && (own.MayAlter || !f.Caller.IsOwner) {
+			statements = append(statements, ddl.DisableTruncation(own.Table))
+		}
+	}
+	if len(statements) == 0 {
+		return nil
+	}
+	return []Finding{{
+		Code: problem.VacuumTruncates, Severity: Info, Statements: statements, additive: true,
+		Message: "autovacuum may truncate the table or the relays' own tables under an exclusive lock, which can stop a standby's replay and cancel a pg_dump there",
+		Advice:  "turn truncation off; schema apply does it while writers go on",
 	}}
 }
 

@@ -5,6 +5,7 @@ SELECT c.oid, row_security_active(c.oid) AS row_security, c.relpersistence = 'u'
        (SELECT bool_and(has_table_privilege(c.oid, p.name)) FROM unnest(@privileges::text[]) AS p (name)) AS granted,
        EXISTS (SELECT FROM pg_constraint AS k WHERE k.conrelid = c.oid AND k.conname = 'relayfleet_adoption') AS records_adoption,
        EXISTS (SELECT FROM pg_attribute AS a WHERE a.attrelid = c.oid AND a.attname = 'discarded_row') AS keeps_rows,
+       {{template "truncatesByDefault"}} AS truncates_by_default,
        pg_has_role(c.relowner, 'USAGE') AS may_alter
 FROM pg_class AS c
 JOIN pg_namespace AS n ON n.oid = c.relnamespace

@@ -11,6 +11,7 @@ SELECT n.nspname::text AS schema,
        COALESCE(o.enabled::boolean, true) AND current_setting('autovacuum')::boolean AS vacuumed,
        COALESCE(o.scale, current_setting('autovacuum_vacuum_scale_factor'))::float8 AS scale,
        COALESCE(o.threshold, current_setting('autovacuum_vacuum_threshold'))::float8 AS threshold,
+       {{template "truncatesByDefault"}} AS truncates_by_default,
        COALESCE(s.n_tup_ins, 0) AS inserted, COALESCE(s.n_tup_upd, 0) AS updated, COALESCE(s.n_tup_del, 0) AS deleted,
        c.relpersistence = 'u' AS unlogged,
        c.relpersistence = 'u' AND EXISTS (
