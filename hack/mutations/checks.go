@@ -37,6 +37,16 @@ var checkMutations = []mutation{
 		test{schemaCheck, "TestCheckKeepsTheBlockingFindingOfMonitor"},
 	},
 	{
+		"counters that are compared across a rebuilt index",
+		overlay.Change{File: schemaCheck + "/check.go", Old: `last.StatisticsID != now.StatisticsID`, New: `false`},
+		test{schemaCheck, "TestMaintenanceIsNotTakenForDeletesOfTheApplication"},
+	},
+	{
+		"a periodic check that searches the whole table",
+		overlay.Change{File: schemaCheck + "/facts/facts.go", Old: `c.IsRelay && !c.IsWaiting`, New: `false`},
+		test{schemaCheck, "TestPeriodicCheckDoesNotReadInvisibleRows"},
+	},
+	{
 		"an error with the detail that a trigger has raised",
 		overlay.Change{File: "relay/postgres/errors.go", Old: ` || server.Where != ""`},
 		test{"relay/postgres", "TestErrorsHaveDetailAndHintButNoData"},

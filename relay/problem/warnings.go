@@ -9,6 +9,12 @@ var (
 		Meaning: "A role that may insert, also through a view or a rule, lacks EXECUTE on a function of the [trigger](../guides/tables.md#notifications) `relayfleet_wake`. " +
 			"Its inserts fail.",
 	})
+	SequenceRunsOut = define("SequenceRunsOut", Row{
+		Dependency: Schema, Severity: Warning,
+		Message: "four fifths of its ids are used, and the application's inserts will fail when they run out",
+		Meaning: "The sequence of the id or of the ordering column has used four fifths of [its range](../guides/tables.md#integer-ids), " +
+			"by the smaller of the column's type and the sequence's maximum. At the end of the range, inserts fail.",
+	})
 	StatementRefused = define("StatementRefused", Row{
 		Dependency: Schema, Severity: Warning,
 		Message: "PostgreSQL refuses a statement that relays need for some rows, or for retries, replays, retention or monitoring",
@@ -240,7 +246,8 @@ var RelaysPoll = define("RelaysPoll", Row{
 		"its queue of notifications fills up, or a writer's role has a `lock_timeout`. Only `schema check` and the log show it.",
 })
 
-// VacuumTruncates is a suggestion too, so that a fleet on a table of an earlier version gets no warning.
+// VacuumTruncates is a suggestion too, so that a fleet on a table of an earlier version gets no
+// warning.
 var VacuumTruncates = define("VacuumTruncates", Row{
 	Dependency: Schema, Severity: Info,
 	Meaning: "The table, a partition, `relayfleet_journal` or `relayfleet_crashes` lacks `vacuum_truncate = false`, " +

@@ -227,6 +227,11 @@ func (p *planner) planGrants(ctx context.Context) error {
 		}
 	}
 	p.Statements = append(p.Statements, ddl.Grants(p.facts.Outbox, role, layout))
+	for _, n := range p.facts.Numbers { // Without the grant, relays may not notice that the numbers run out.
+		if n.IsNarrow() && n.Sequence.Readable && n.Sequence.Name != layout.Sequence.Name {
+			p.Statements = append(p.Statements, ddl.GrantSequence(p.facts.Table, n.Sequence, role))
+		}
+	}
 	exists, err := p.db.QueryBool(ctx, p.facts.Render("apply_role", nil), pgx.StrictNamedArgs{"role": role})
 	if err == nil && !exists && !p.changes.DryRun {
 		return fmt.Errorf("role %s does not exist, so nothing was changed: create it, or correct --role", sqlstore.Quoted(role))

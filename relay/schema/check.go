@@ -32,7 +32,38 @@ type Checker struct {
 	// latestOwnTables are the own tables that the latest check has found, or nil.
 	latestOwnTables atomic.Pointer[map[string]facts.OwnTable]
 	// latestCounters are the row counters of the latest full check, or nil.
-	latestCounters atomic.Pointer[facts.Counters]
+	latestCounters atomic.Pointer[reading]
+}
+
+// reading is the table's row counters at one check.
+type reading struct {
+	facts.Counters
+	at time.Time
+	// restartedAt is when a check has last seen the statistics start anew, or zero.
+	restartedAt time.Time
+}
+
+// statisticsDelay is the longest time for which PostgreSQL lets a session keep its statistics to
+// itself.
+const statisticsDelay = time.Minute
+
+// swapCounters returns the counters of the previous check, or nil if they cannot be compared. A new
+// index has not counted the claims of the old one, while the table's counters have the deletes of
+// those claims, or are about to get them.
+func (c *Checker) swapCounters(counters facts.Counters) *facts.Counters {
+	now, last := reading{Counters: counters, at: time.Now()}, c.latestCounters.Load()
+	switch {
+	case last == nil:
+	case last.StatisticsID != now.StatisticsID:
+		now.restartedAt = now.at
+	default:
+		now.restartedAt = last.restartedAt
+	}
+	c.latestCounters.Store(&now)
+	if last == nil || last.at.Sub(now.restartedAt) < statisticsDelay {
+		return nil
+	}
+	return &last.Counters
 }
 
 // New returns a checker without connecting.
@@ -216,7 +247,7 @@ func (c *Checker) checkTheRest(ctx context.Context, r *run) {
 		r.judge(rules.Subscriptions, rules.SecondJournal, rules.KeptRows, rules.AuditTable, rules.DestinationTable, rules.Unlogged,
 			rules.ChildTables, rules.ManyPartitions, rules.UpdateTriggers, rules.Retention)
 		if !r.hasEnded() {
-			r.judge(rules.VanishingRows(c.latestCounters.Swap(new(r.facts.Counters()))))
+			r.ask(ctx, rules.VanishingRows(c.swapCounters(r.facts.Counters())))
 		}
 		r.judge(rules.Autovacuum, rules.Truncation)
 	}
@@ -236,6 +267,8 @@ func checkConstraintsAndIndexes(ctx context.Context, r *run) {
 	inRows := !r.facts.Mapping.ByShard()
 	r.ask(ctx, rules.PublishedRow(r.findings), rules.NullableColumns)
 	r.judge(rules.UnverifiedSequence)
+	r.read(ctx, facts.ReadNumbers)
+	r.ask(ctx, rules.SequenceRange)
 	if !r.isBlocked() {
 		r.ask(ctx, rules.ReusedSequence)
 	}

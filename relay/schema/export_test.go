@@ -8,3 +8,10 @@ func LowerSnapshotThreshold() (undo func()) {
 	oldSnapshotAge = rules.SnapshotAge{Transactions: 2, Seconds: 3600}
 	return func() { oldSnapshotAge = usual }
 }
+
+// LetStatisticsArrive acts as if the latest restart of the statistics were long past.
+func (c *Checker) LetStatisticsArrive() {
+	latest := *c.latestCounters.Load()
+	latest.restartedAt = latest.restartedAt.Add(-statisticsDelay)
+	c.latestCounters.Store(&latest)
+}

@@ -38,15 +38,20 @@ func (c Config) ReadLayout(ctx context.Context, q postgres.Querier) (l Layout, e
 	if l.OwnTables, err = ReadOwnTables(ctx, q, c.Table); err != nil || !c.Order.ByKey {
 		return l, err
 	}
-	sequences, err := queryCatalog[Sequence](ctx, q, c.sequenceRead())
-	if err != nil {
-		return l, fmt.Errorf("read the sequence of the table: %w", err)
-	}
-	l.Sequence = onlySequence(sequences)
-	if !c.Mapping.ByShard() {
+	l.Sequence, err = c.ReadSequence(ctx, q, c.Mapping.Order())
+	if err == nil && !c.Mapping.ByShard() {
 		l.PlainKeys, err = c.hasPlainKeys(ctx, q)
 	}
 	return l, err
+}
+
+// ReadSequence returns the sequence that fills a column, or the zero value.
+func (c Config) ReadSequence(ctx context.Context, q postgres.Querier, column string) (Sequence, error) {
+	sequences, err := queryCatalog[Sequence](ctx, q, c.columnRead("sequence_source", column))
+	if err != nil {
+		return Sequence{}, fmt.Errorf("read the sequence of the table: %w", err)
+	}
+	return onlySequence(sequences), nil
 }
 
 // hasPlainKeys stays true until all hash indexes are built, so that claims have an index throughout a migration.
@@ -109,6 +114,7 @@ type Sequence struct {
 	// Computed is set if the default is an expression over the sequence, so its position says nothing of the rows.
 	Computed         bool
 	Cache, Increment int64
+	Min, Max         int64
 	Cycles           bool
 }
 

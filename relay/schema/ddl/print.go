@@ -184,7 +184,8 @@ func TuneAutovacuum(table outbox.Table) string {
 }
 
 // DisableTruncation keeps autovacuum from cutting off a table's empty pages. It does that under an
-// exclusive lock, which a standby must replay. The TOAST table does not reliably inherit the option.
+// exclusive lock, which a standby must replay. The TOAST table does not reliably inherit the
+// option.
 func DisableTruncation(table outbox.Table) string {
 	return "ALTER TABLE " + table.SQL() + withoutTruncation
 }

@@ -56,6 +56,9 @@ type Facts struct {
 	// Related is read by ReadRelated.
 	Related Related
 
+	// Numbers are read by ReadNumbers.
+	Numbers []Number
+
 	// MissingIndexes are read by CompareIndexes: those that relays need, and that have no valid equivalent.
 	MissingIndexes []sqlstore.Index
 	// UsesPlainKeys says that relays use indexes on the key itself instead of its hash.
@@ -84,6 +87,9 @@ type Caller struct {
 
 // IsUser says whether a user checks the table, who wants to see every finding before a relay meets it.
 func (c Caller) IsUser() bool { return !c.IsRelay && !c.IsOwner }
+
+// IsPeriodic is true for the check that a relay repeats while it works.
+func (c Caller) IsPeriodic() bool { return c.IsRelay && !c.IsWaiting }
 
 // Stage reads further facts, and returns a copy of f that has them.
 type Stage func(ctx context.Context, db *Session, f Facts) (Facts, error)

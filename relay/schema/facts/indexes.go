@@ -21,6 +21,9 @@ type Index struct {
 	Columns   []string
 	// Scans and Fetched are the statistics of the index and its partitions. Fetched counts only live rows.
 	Scans, Fetched int64
+	// StatisticsID changes when they start anew: the index or a partition is replaced, or a user
+	// resets them.
+	StatisticsID string
 }
 
 // Index returns the table's index of that name, or the zero value.

@@ -28,6 +28,7 @@ func Statements(f Facts) []postgres.Statement {
 		"Journal": "<journal>", "Position": "<sequence_position>", "Statement": "<statement>",
 		"SyntheticRows": "<SELECT from VALUES lists>", "Condition": "<condition>", "Limit": "<limit>", "State": "<state>",
 		"Unpublished": "<condition>", "Published": "<condition>", "Created": "<column>", "Assignments": "<assignments>",
+		"Relation": "<sequence or table>", "Comparison": ">=",
 		"Predicate": expressionPair{"<existing predicate>", "<wanted predicate>"},
 		"Keys":      []expressionPair{{"<existing key>", "<wanted key>"}},
 	}))
@@ -57,7 +58,7 @@ func (f Facts) Render(name string, extra Fragments) string {
 func (f Facts) withTable(extra Fragments) Fragments {
 	m := f.Mapping
 	all := Fragments{
-		"Table": f.Source(), "TableName": literal(f.Table.SQL()), "UniqueKey": f.UniqueKey(), "Sequence": quoted(m.Order()),
+		"Table": f.Source(), "WholeTable": f.Target(), "TableName": literal(f.Table.SQL()), "UniqueKey": f.UniqueKey(), "Sequence": quoted(m.Order()),
 		"Status": f.Status(), "Waiting": f.Waiting(), "LeaseUntil": quoted(m.LeaseUntil), "FailedAt": "",
 		"DeletesFromPartitions": m.ByShard(), "CrashTable": f.Layout.OwnSchemas.Table(f.Table, sqlstore.CrashTableName).SQL(),
 	}
@@ -87,9 +88,27 @@ func (f Facts) Target() string { return sqlstore.Target(f.Table, f.Mapping, f.La
 // Status is the status column as the statements of relays compare it.
 func (f Facts) Status() string { return f.Layout.Columns.Comparable(f.Mapping.Status) }
 
-// Source is the table for a FROM clause, with the planned columns at their defaults.
+// samplePages is how much of a table a periodic check searches. LIMIT is no bound, because it does
+// not count dead or uncommitted rows.
+const samplePages = 1000
+
+// sample is the whole of a small table, and always the same pages of a large one.
+func (f Facts) sample() string {
+	var pages int64
+	for _, l := range f.Leaves {
+		pages += l.Pages
+	}
+	return fmt.Sprintf("%s TABLESAMPLE SYSTEM (%g) REPEATABLE (0)", f.Target(), 100*samplePages/float64(max(pages, samplePages)))
+}
+
+// Source is the table for a FROM clause, with the planned columns at their defaults. A periodic
+// check gets a sample.
 func (f Facts) Source() string {
-	if len(f.Planned) == 0 {
+	switch {
+	case len(f.Planned) > 0:
+	case f.Caller.IsPeriodic():
+		return f.sample()
+	default:
 		return f.Target()
 	}
 	var values []string

@@ -2,6 +2,7 @@ package facts
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -56,6 +57,7 @@ type Leaf struct {
 	Level                        int32
 	Vacuumed, TruncatesByDefault bool
 	Scale, Threshold             float64
+	Pages                        int64
 	Inserted, Updated, Deleted   int64
 	Unlogged, ReferencesUnlogged bool
 }
@@ -89,12 +91,20 @@ func relationRead(f Facts) postgres.Read {
 }
 
 // Counters are the table's cumulative statistics of rows.
-type Counters struct{ Inserted, Updated, Deleted int64 }
+type Counters struct {
+	Inserted, Updated, Deleted int64
+	// StatisticsID is equal for two checks if the statistics of table and indexes have run on
+	// between them.
+	StatisticsID string
+}
 
 // Counters returns the sums over all partitions.
 func (f Facts) Counters() (sum Counters) {
 	for _, l := range f.Leaves {
-		sum = Counters{sum.Inserted + l.Inserted, sum.Updated + l.Updated, sum.Deleted + l.Deleted}
+		sum = Counters{Inserted: sum.Inserted + l.Inserted, Updated: sum.Updated + l.Updated, Deleted: sum.Deleted + l.Deleted}
+	}
+	for _, i := range f.Indexes {
+		sum.StatisticsID += i.StatisticsID
 	}
 	return sum
 }
@@ -126,8 +136,11 @@ func LookUpName(ctx context.Context, db *Session, name outbox.Table) (NameHolder
 
 // Queue is what the rows of a working table show. It is the zero value if an index for that search is missing.
 type Queue struct {
-	// IsEmpty says that no waiting or claimed row was found.
+	// IsEmpty says that no waiting or claimed row was found, for claims in rows.
 	IsEmpty bool
+	// HasIndexes says that a rule may search for a waiting row, for claims by shard. That search
+	// passes all dead rows, so it is not made in advance.
+	HasIndexes bool
 	// NeverPublished says that no relay has sent an event of this table. Only claims by shard can tell.
 	NeverPublished bool
 	// WithoutLease, WithoutDueTime and StrayLeases count the rows whose status, lease and due time do not match, for claims in rows.
@@ -153,10 +166,10 @@ func queueByShard(ctx context.Context, db *Session, f Facts) (Queue, error) {
 		return Queue{}, err
 	}
 	// A relay records no batch of a shard that it took while it was empty. But a row that is deleted in the inserting
-	// transaction is never fetched through the index for claims.
-	neverPublished := !f.Adoption.HasBatches && f.Index(claims).Fetched == 0
-	queued, err := HasRow(ctx, db, f, f.Waiting())
-	return Queue{IsEmpty: !queued, NeverPublished: neverPublished}, err
+	// transaction is never fetched through the index for claims, or through a copy that is to
+	// replace it.
+	wasFetched := slices.ContainsFunc(f.Indexes, func(i Index) bool { return i.Fetched > 0 && i.Predicate == f.Index(claims).Predicate })
+	return Queue{HasIndexes: true, NeverPublished: !f.Adoption.HasBatches && !wasFetched}, nil
 }
 
 func queueInRows(ctx context.Context, db *Session, f Facts) (Queue, error) {

@@ -177,8 +177,10 @@ func sequenceBehind(ctx context.Context, db *facts.Session, f facts.Facts) ([]Fi
 }
 
 // isSequenceBehind reads only a sample if the relays' own query cannot run, or would read the table once per shard.
+// A periodic check also leaves that query to the store, unless the primary key bounds it.
 func isSequenceBehind(ctx context.Context, db *facts.Session, f facts.Facts) (bool, error) {
-	searchesAll := len(f.Planned) == 0
+	isBounded := f.Mapping.ByShard() && !numbersMayRepeat(f.Mapping)
+	searchesAll := len(f.Planned) == 0 && (isBounded || !f.Caller.IsPeriodic())
 	if searchesAll && f.Mapping.ByShard() {
 		claims, err := facts.FindEquivalentIndex(ctx, db, f, f.StoreSQL().Indexes(f.Layout)[0])
 		if err != nil {
@@ -273,4 +275,54 @@ func ReusedSequence(ctx context.Context, db *facts.Session, f facts.Facts) ([]Fi
 		Advice:     "move it above the highest id",
 		Statements: []string{fmt.Sprintf("SELECT setval(%s, GREATEST(nextval(%[1]s), %s));", literal(sequence.Name), highest)},
 	}}, nil
+}
+
+// SequenceRange warns when four fifths of a column's numbers are used. An outbox is almost empty,
+// so nobody else would notice before the application's inserts fail.
+func SequenceRange(ctx context.Context, db *facts.Session, f facts.Facts) (found []Finding, _ error) {
+	for _, n := range f.Numbers {
+		isUsed, err := isMostlyUsed(ctx, db, f, n)
+		if err != nil {
+			return nil, err
+		}
+		if !isUsed {
+			continue
+		}
+		end, bound := n.Max, "MAXVALUE"
+		if n.Sequence.Increment < 0 {
+			end, bound = n.Min, "MINVALUE"
+		}
+		var statements []string
+		advice := "widen the sequence"
+		if f.Layout.Columns[n.Column].Type != "bigint" {
+			statements = []string{fmt.Sprintf("ALTER TABLE %s ALTER %s TYPE bigint;", f.Relation.Root, quoted(n.Column))}
+			advice = "change the column and its sequence to bigint; that rewrites the table under a lock, so do it while the table is small"
+		}
+		found = append(found, Finding{
+			Code: problem.SequenceRunsOut, Severity: Warning, Advice: advice,
+			Message: fmt.Sprintf("sequence %s has used four fifths of the numbers of column %s: the application's inserts will fail after %d",
+				n.Sequence.Name, quoted(n.Column), end),
+			Statements: append(statements, fmt.Sprintf("ALTER SEQUENCE %s AS bigint NO %s;", n.Sequence.Name, bound)),
+		})
+	}
+	return found, nil
+}
+
+func isMostlyUsed(ctx context.Context, db *facts.Session, f facts.Facts, n facts.Number) (bool, error) {
+	s, fifth := n.Sequence, n.Max/5-n.Min/5
+	if s.Cycles && s.Min == n.Min && s.Max == n.Max { // It starts again before the column overflows.
+		return false, nil
+	}
+	search := facts.Fragments{"Relation": s.Name, "Column": "last_value", "Comparison": ">=", "Limit": n.Max - fifth}
+	if s.Increment < 0 {
+		search["Comparison"], search["Limit"] = "<=", n.Min+fifth
+	}
+	switch {
+	case s.Readable:
+	case n.Column == f.Mapping.ID && n.IsNarrow() && f.Usable(n.Column) && hasUniqueID(f):
+		search["Relation"], search["Column"] = f.Target(), quoted(n.Column)
+	default:
+		return false, nil
+	}
+	return db.Search(ctx, f.Render("check_sequence_used", search))
 }

@@ -81,7 +81,11 @@ func ZeroSentTimes(ctx context.Context, db *facts.Session, f facts.Facts) ([]Fin
 		return nil, nil
 	}
 	isZero := facts.And(f.Layout.Columns.Time(m.SentAt)+" < '1970-01-02 00:00+00'", f.Filter())
-	if exist, err := db.Search(ctx, f.Render("check_unset_sent_times", facts.Fragments{"Column": quoted(m.ID), "Condition": isZero})); !exist {
+	search := facts.Fragments{"Column": quoted(m.ID), "Condition": isZero, "Position": ""}
+	if f.Caller.IsPeriodic() && f.Layout.Sequence.HasPosition() && m.Order() == m.ID {
+		search["Position"] = f.SequencePosition()
+	}
+	if exist, err := db.Search(ctx, f.Render("check_unset_sent_times", search)); !exist {
 		return nil, err
 	}
 	return []Finding{{
@@ -92,17 +96,20 @@ func ZeroSentTimes(ctx context.Context, db *facts.Session, f facts.Facts) ([]Fin
 }
 
 // VanishingRows detects an application written for CDC, which inserts and deletes a row in one transaction. A poller never sees
-// such rows. last are the counters of the previous check, or nil.
-func VanishingRows(last *facts.Counters) Rule {
-	return func(f facts.Facts) []Finding {
+// such rows. last are comparable counters of the previous check, or nil.
+func VanishingRows(last *facts.Counters) Query {
+	return func(ctx context.Context, db *facts.Session, f facts.Facts) ([]Finding, error) {
 		relaysDelete := f.Use.Retention != nil && !f.Queue.NeverPublished
-		if last == nil || !f.Queue.IsEmpty || relaysDelete {
-			return nil
+		if last == nil || relaysDelete {
+			return nil, nil
 		}
 		now := f.Counters()
 		inserted, updated, deleted := now.Inserted-last.Inserted, now.Updated-last.Updated, now.Deleted-last.Deleted
-		if inserted <= 0 || updated != 0 || deleted*10 < inserted*9 {
-			return nil
+		if inserted <= 0 || updated != 0 || deleted*10 < inserted*9 || deleted*10 > inserted*11 { // More deletes are a purge of old rows.
+			return nil, nil
+		}
+		if isEmpty, err := isQueueEmpty(ctx, db, f); !isEmpty {
+			return nil, err
 		}
 		verb := "were"
 		if inserted == 1 {
@@ -113,6 +120,15 @@ func VanishingRows(last *facts.Counters) Rule {
 			Message: fmt.Sprintf("since the last check %s %s inserted and %d deleted, none was ever claimed, and none waits: the application deletes the rows that it inserts",
 				countRows(inserted, ""), verb, deleted),
 			Advice: "configure the application to keep its rows; outbox libraries for CDC delete them in the inserting transaction",
-		}}
+		}}, nil
 	}
+}
+
+func isQueueEmpty(ctx context.Context, db *facts.Session, f facts.Facts) (bool, error) {
+	if !f.Queue.HasIndexes {
+		return f.Queue.IsEmpty, nil
+	}
+	f.Caller.IsRelay = false // A sample of the table could miss the waiting rows.
+	queued, err := facts.HasRow(ctx, db, f, f.Waiting())
+	return !queued && err == nil, err
 }

@@ -443,10 +443,19 @@ var rowCases = []ruleCase{
 	},
 	{name: "eight rows of ten vanish", rule: vanishingRows, change: ofTenRows(0, 8)},
 	{name: "rows are updated before they vanish", rule: vanishingRows, change: ofTenRows(1, 10)},
-	{name: "rows vanish before the first check", rule: rules.VanishingRows(nil), change: ofTenRows(0, 10)},
+	{name: "rows vanish before the first check", rule: vanishingSince(nil), change: ofTenRows(0, 10)},
+	{name: "old rows are purged", rule: vanishingRows, change: ofTenRows(0, 12)},
 }
 
-var vanishingRows = rules.VanishingRows(&facts.Counters{})
+var vanishingRows = vanishingSince(&facts.Counters{})
+
+// vanishingSince needs no database for claims in rows.
+func vanishingSince(last *facts.Counters) rules.Rule {
+	return func(f facts.Facts) []rules.Finding {
+		found, _ := rules.VanishingRows(last)(context.Background(), nil, f)
+		return found
+	}
+}
 
 // ofTenRows describes an empty queue that has had ten inserts, and whose relays delete nothing.
 func ofTenRows(updated, deleted int64) func(*facts.Facts) {

@@ -134,8 +134,8 @@ func Autovacuum(f facts.Facts) []Finding {
 	}}
 }
 
-// Truncation only suggests the option, because tables of earlier versions lack it and serve well. Of
-// the own tables, only the journal and the crash table gather enough dead rows to be truncated.
+// Truncation only suggests the option, because tables of earlier versions lack it and serve well.
+// Of the own tables, only the journal and the crash table gather enough dead rows to be truncated.
 func Truncation(f facts.Facts) []Finding {
 	var statements []string
 	for _, l := range f.Leaves {

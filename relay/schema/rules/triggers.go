@@ -36,10 +36,14 @@ func RefusingTriggers(ctx context.Context, db *facts.Session, f facts.Facts) ([]
 	if len(f.MissingIndexes) > 0 || len(f.Related.UpdateTriggers) == 0 {
 		return nil, nil
 	}
-	if f.Queue.IsEmpty {
+	isEmpty, err := isQueueEmpty(ctx, db, f)
+	if err != nil {
+		return nil, err
+	}
+	if isEmpty {
 		return untriedTriggers(ctx, db, f)
 	}
-	_, err := db.Try(ctx, rowTrial(f)...)
+	_, err = db.Try(ctx, rowTrial(f)...)
 	switch {
 	case facts.IsContention(err):
 		return untried(err), nil

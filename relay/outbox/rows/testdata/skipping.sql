@@ -343,7 +343,8 @@ SELECT q.seqrelid AS oid,
        format('%s.%I', c.relnamespace::regnamespace, c.relname) AS name,
        has_schema_privilege(c.relnamespace, 'USAGE') AND has_sequence_privilege(q.seqrelid, 'SELECT') AS readable,
        c.relnamespace::regnamespace::text AS schema,
-       r.is_root AS of_root, s.automatic, s.computed, q.seqcache AS cache, q.seqincrement AS increment, q.seqcycle AS cycles
+       r.is_root AS of_root, s.automatic, s.computed, q.seqcache AS cache, q.seqincrement AS increment, q.seqcycle AS cycles,
+       q.seqmin AS min, q.seqmax AS max
 FROM (SELECT '"public"."outbox"'::regclass AS relation, true AS is_root
       UNION ALL
       SELECT l.relid, false FROM pg_partition_tree('"public"."outbox"'::regclass) AS l

@@ -9,10 +9,12 @@ SELECT i.relname::text AS name,
        COALESCE(pg_get_expr(x.indpred, x.indrelid), 'true') AS predicate,
        ARRAY(SELECT a.attname::text FROM pg_attribute AS a
              WHERE a.attrelid = x.indrelid AND a.attnum = ANY ((x.indkey::int2[])[0:x.indnkeyatts - 1])) AS columns,
-       s.scans, s.fetched
+       s.scans, s.fetched,
+       concat_ws(' ', s.oids, pg_stat_get_db_stat_reset_time((SELECT d.oid FROM pg_database AS d WHERE d.datname = current_database()))) AS statistics_id
 FROM pg_index AS x
 CROSS JOIN LATERAL (
-    SELECT sum(pg_stat_get_numscans(p.oid))::int8 AS scans, sum(pg_stat_get_tuples_fetched(p.oid))::int8 AS fetched
+    SELECT sum(pg_stat_get_numscans(p.oid))::int8 AS scans, sum(pg_stat_get_tuples_fetched(p.oid))::int8 AS fetched,
+           array_agg(p.oid ORDER BY p.oid) AS oids
     FROM (
         -- pg_partition_tree would lock every index of every partition.
         WITH RECURSIVE tree AS (

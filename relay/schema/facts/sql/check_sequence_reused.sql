@@ -1,3 +1,4 @@
--- With ordering by key: tests whether the sequence is below the highest id. It uses the primary key.
+-- With ordering by key: tests whether the sequence is below an id. It reads the primary key only
+-- from the sequence's position on.
 /* relayfleet:check_sequence_reused */
-SELECT ({{.Position}} < (SELECT max({{.Sequence}}) FROM {{.Table}})) IS TRUE AS found;
+SELECT (SELECT {{.Sequence}} FROM {{.WholeTable}} WHERE {{.Sequence}} > {{.Position}} ORDER BY 1 LIMIT 1) IS NOT NULL AS found;

@@ -8,6 +8,7 @@ WITH leaf AS (
 SELECT n.nspname::text AS schema,
        c.relname::text AS name,
        l.level,
+       COALESCE(pg_relation_size(c.oid), 0) / current_setting('block_size')::int8 AS pages,
        COALESCE(o.enabled::boolean, true) AND current_setting('autovacuum')::boolean AS vacuumed,
        COALESCE(o.scale, current_setting('autovacuum_vacuum_scale_factor'))::float8 AS scale,
        COALESCE(o.threshold, current_setting('autovacuum_vacuum_threshold'))::float8 AS threshold,
