@@ -53,7 +53,7 @@ func (p *pooler) refusal() error {
 	if !p.isRefused.Load() {
 		return nil
 	}
-	text := sharedSessionText(p.byShard) + "; this process sets, locks and claims nothing until its URI changes or it restarts"
+	text := sharedSessionText(p.byShard) + "; this process sets, locks and claims nothing there until its URI changes or it restarts"
 	if p.wasUsed.Load() {
 		text += "; its timeouts, planner settings, advisory locks, prepared statements and LISTEN may remain in backends " +
 			"that other clients now use, so make the pooler replace its backends (RECONNECT in PgBouncer)"

@@ -114,7 +114,10 @@ func TestBackendOfAnotherClientIsLeftAlone(t *testing.T) {
 			return s.db.Reader(s.pooled.Conn()).ReadAhead(ctx, postgres.NewRead(takeLock))
 		}},
 		"prepared statement": {ofPool: true, use: func(ctx context.Context, s switched) error {
-			return s.db.HandleError(s.pooled.QueryRow(ctx, "SELECT 1").Scan(nil))
+			if err := s.pooled.QueryRow(ctx, "SELECT 1").Scan(nil); err != nil {
+				return s.db.HandleError(err)
+			}
+			return s.db.Flush(ctx, s.pooled, &pgx.Batch{}) // A newer PgBouncer prepares the statement again.
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
