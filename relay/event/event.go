@@ -83,9 +83,6 @@ type ClaimRequest struct {
 	Bytes int64
 	// Idle is set for a poll after several empty ones. A store may then first ask whether anything was inserted.
 	Idle bool
-	// InTurn serves shards in turn, not oldest first. A relay that sends one small batch at a time would else starve all
-	// shards but the one with the oldest backlog.
-	InTurn bool
 	// SuspectedPoison claims only rows whose lease expired after two or more attempts; other claims skip them. The batch
 	// shrinks to one row as the attempts of the oldest row rise.
 	SuspectedPoison bool

@@ -104,7 +104,6 @@ func (c *claimer) claim(ctx context.Context, request event.ClaimRequest) (event.
 	if request.Rows = c.mode.limitRows(c.allowedRows(ctx)); request.Rows == 0 {
 		return event.Batch{}, false
 	}
-	request.InTurn = c.config.RateLimit != nil
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), claimTimeout)
 	defer cancel()
 	begin := time.Now()

@@ -135,8 +135,8 @@ func (c *connection) buildBatch(ctx context.Context, claim *claim) (event.Batch,
 	if isFull { // The shards after the last row were not scanned.
 		last := &claim.rows[len(claim.rows)-1]
 		claim.keepForNextScan(last)
-		unscanned := claim.scans[slices.Index(claim.scans, claim.scanOf(last.keyHash))+1:]
-		c.planner.keepTurn(unscanned)
+		unscanned := claim.scansAfter(last)
+		c.planner.keepTurn(&claim.plan, unscanned)
 		claim.free(unscanned)
 	}
 	if err := c.prepareRows(ctx, claim); err != nil {
@@ -399,6 +399,7 @@ func (c *connection) settleAndClaim(ctx context.Context, previous *claim) (next 
 	claim := &claim{plan: plan, session: c.session}
 	claim.reuseMemoryOf(previous)
 	if done, _ := c.settleByCTID(ctx, previous, rowsWhere(previous.rows, func(int) bool { return true }), claim); !done {
+		c.planner.keepTurn(&claim.plan, claim.scans)
 		claim.free(claim.scans)
 		c.store.signal() // The plan has cleared schedule.skipped, but its rows are not used.
 		return next, false

@@ -11,7 +11,7 @@ import (
 
 // claimInTurn claims one row at a time, as under a rate limit, and counts the claims until one has an event.
 func (r relay) claimInTurn(t *testing.T) (published string, claims int) {
-	r.Request.Rows, r.Request.InTurn = 1, true
+	r.Request.Rows = 1
 	for ; claims < 50; claims++ {
 		_, err := r.store.MarkBlocked(t.Context(), 500)
 		require.NoError(t, err)

@@ -156,7 +156,20 @@ func (c *claim) limitBytes() {
 		bytes += r.bytes
 		return c.request.Bytes > 0 && bytes > c.request.Bytes && r != &c.rows[0]
 	})
-	c.session.planner.resize(listed, len(c.rows), c.request.Rows)
+	c.resize(listed, len(c.rows))
+}
+
+// resize follows a cut after the first fit of the listed rows.
+func (c *claim) resize(listed, fit int) {
+	c.session.planner.resize(listed, fit, c.request.Rows)
+	if 0 < fit && fit < listed {
+		c.session.planner.keepTurn(&c.plan, c.scansAfter(&c.rows[fit-1]))
+	}
+}
+
+// scansAfter are the scans that follow the one which has listed r.
+func (c *claim) scansAfter(r *row) []*scan {
+	return c.scans[slices.Index(c.scans, c.scanOf(r.keyHash))+1:]
 }
 
 // remove takes rows out of the batch. Those without a recorded outcome are claimed again.
@@ -332,7 +345,7 @@ func (c *connection) read(ctx context.Context, claim *claim) error {
 		claim.events[i].ID = cmp.Or(claim.events[i].ID, claim.rows[i].eventID)
 	}
 	if len(reader.Rows) < len(claim.rows) {
-		c.planner.resize(len(claim.rows), len(reader.Rows), claim.request.Rows)
+		claim.resize(len(claim.rows), len(reader.Rows))
 	}
 	changed := map[int64]bool{}
 	claim.remove(func(r *row) bool {

@@ -194,12 +194,13 @@ func (p *planner) reserved(next *plan, shard int64) {
 	next.scans = append(next.scans, &scan{shard: shard, resumeAt: last, crashes: lane.crashes, waitingSince: lane.claimedAt})
 }
 
-// keepTurn follows a claim that was full before it reached some shards. They stay ahead of the shards that it has served.
-func (p *planner) keepTurn(unscanned []*scan) {
+// keepTurn follows a claim that had no room for some of its shards, or whose rows were not used.
+// These shards stay ahead of those that have been served.
+func (p *planner) keepTurn(of *plan, unserved []*scan) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, scan := range unscanned {
-		p.shards[scan.shard].queued.claimedAt = scan.waitingSince
+	for _, scan := range unserved {
+		p.shards[scan.shard].lane(of.isRetry).claimedAt = scan.waitingSince
 	}
 }
 
@@ -276,14 +277,12 @@ func (p *planner) freeShards(previous *plan) (free []int64) {
 	return free
 }
 
-// chooseQueued stops at the first shard that fills a batch, and leaves the others to other workers.
+// chooseQueued lets the shards take turns, so that no backlog of one shard keeps another waiting. It
+// stops at the first shard that fills a batch, and leaves the others to other workers.
 func (p *planner) chooseQueued(view *cursor.View, free []int64, request event.ClaimRequest) []int64 {
 	suspected := request.SuspectedPoison
 	chosen := slices.DeleteFunc(slices.Clone(free), func(id int64) bool { return p.shards[id].queued.isSuspected() != suspected })
-	slices.SortStableFunc(chosen, func(a, b int64) int { return cmp.Compare(view.Priority(a), view.Priority(b)) })
-	if request.InTurn {
-		slices.SortStableFunc(chosen, func(a, b int64) int { return p.shards[a].queued.claimedAt.Compare(p.shards[b].queued.claimedAt) })
-	}
+	slices.SortStableFunc(chosen, func(a, b int64) int { return p.shards[a].queued.claimedAt.Compare(p.shards[b].queued.claimedAt) })
 	if suspected { // Healthy shards of a crashed batch must not wait until the poison event has failed.
 		slices.SortStableFunc(chosen, func(a, b int64) int {
 			x, y := &p.shards[a].queued, &p.shards[b].queued

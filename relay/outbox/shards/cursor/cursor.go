@@ -35,8 +35,6 @@ type shard struct {
 	rewinds  int
 	// searchFrom is where searches and samples of the backlog start, also in a shard of another relay. Claims never rely on it.
 	searchFrom int64
-	// priority orders the shards: claims serve the lowest first.
-	priority int64
 	// stoppedAt is the lowest number that the last scan has left, and hasMore says that another scan should follow.
 	stoppedAt int64
 	hasMore   bool
@@ -73,9 +71,6 @@ func (v *View) Range(shard int64) (first, last int64) {
 	}
 	return s.position, from + max((highest-from)>>(3*s.timeouts), minScanRange)
 }
-
-// Priority is lowest for the shard that has waited longest.
-func (v *View) Priority(shard int64) int64 { return v.shards[shard].priority }
 
 // HasMore says whether the last scan of a shard has left rows.
 func (v *View) HasMore(shard int64) bool { return v.shards[shard].hasMore }
@@ -143,28 +138,24 @@ func (c *Cursor) Advance(planned *View, p Progress) {
 
 // Advance changes only this copy. A claim that shares a transaction with a settle is planned as if that had succeeded.
 func (v *View) Advance(planned *View, p Progress) {
-	s, highest := &v.shards[p.Shard], v.watermark.highest
+	s := &v.shards[p.Shard]
 	if s.rewinds != planned.shards[p.Shard].rewinds {
 		return
 	}
 	s.position = max(s.position, min(p.ResumeAt, planned.watermark.value))
-	s.priority, s.hasMore = min(p.ResumeAt, highest), p.ResumeAt != End
-	if s.hasMore && p.ResumeAt == s.stoppedAt { // A shard without progress goes behind all others, or it would starve them.
-		s.priority, s.hasMore = highest+1, false
-	}
+	s.hasMore = p.ResumeAt != End && p.ResumeAt != s.stoppedAt // Without progress, claims would spin.
 	s.stoppedAt = p.ResumeAt
 	if p.ResumeAt == End || p.FoundRows {
 		s.timeouts = 0
 	}
 }
 
-// TimedOut narrows the next scan of a shard, and lets all other shards go first.
+// TimedOut narrows the next scan of a shard.
 func (c *Cursor) TimedOut(shard int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s := &c.state.shards[shard]
 	s.timeouts, s.hasMore = s.timeouts+1, true
-	s.priority = max(s.priority, c.state.watermark.highest) + 1
 }
 
 // Rescan makes the next scan of a shard start at the beginning.
@@ -190,7 +181,7 @@ func (v *View) rewindAll(to int64) {
 }
 
 func (s *shard) rewind(to int64) {
-	s.position, s.searchFrom, s.priority = min(s.position, to), min(s.searchFrom, to), min(s.priority, to)
+	s.position, s.searchFrom = min(s.position, to), min(s.searchFrom, to)
 	s.rewinds++
 }
 
