@@ -1,6 +1,8 @@
 package relay
 
 import (
+	"context"
+
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/observe"
 	"github.com/relayfleet/relayfleet/relay/outbox/destination"
@@ -18,6 +20,7 @@ import (
 type store interface {
 	pipeline.Store
 	NewProbe() event.Probe
+	Purge(ctx context.Context) (deleted int, more bool, err error)
 }
 
 // openStore chooses the way of claiming: by shard if the table has no status column.

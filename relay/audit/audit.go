@@ -173,7 +173,7 @@ func (h *oldestRows) update(now time.Time, snapshot event.QueueSnapshot, mayWait
 		if next[i].isSlow = known >= 0; !next[i].isSlow {
 			continue
 		}
-		if !mayWait && !slices.Contains(snapshot.LeftToOwners, row.Shard) && !slices.ContainsFunc(served, next[i].waitsFor) {
+		if !mayWait && !slices.ContainsFunc(served, next[i].waitsFor) {
 			next[i].since = h.waiting[known].since
 		}
 	}

@@ -84,9 +84,6 @@ func TestProgressIsNoStall(t *testing.T) {
 		"heads that dead rows hide": func(int64, pipeline.Observer) (event.QueueSnapshot, error) {
 			return event.QueueSnapshot{OldestRows: []event.OldestRow{stuck}}, nil
 		},
-		"a shard of another relay, whose other shards are unread": func(int64, pipeline.Observer) (event.QueueSnapshot, error) {
-			return event.QueueSnapshot{HasOldestRows: true, OldestRows: []event.OldestRow{stuck}, LeftToOwners: []int64{6, 7}}, nil
-		},
 		"a broker that only this relay cannot reach": func(n int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
 			notify(tripped(pipeline.Broker, problem.Unreachable))
 			return heads(event.OldestRow{Number: n})
@@ -105,9 +102,6 @@ func TestStallIsReportedWithItsCause(t *testing.T) {
 		"newer rows overtake": {func(n int64, notify pipeline.Observer) (event.QueueSnapshot, error) {
 			notify(claimed)
 			return heads(stuck, event.OldestRow{Number: 2000 + n})
-		}, unknown},
-		"shards of other relays are unread": {func(int64, pipeline.Observer) (event.QueueSnapshot, error) {
-			return event.QueueSnapshot{HasOldestRows: true, OldestRows: []event.OldestRow{stuck}, LeftToOwners: []int64{6, 8}}, nil
 		}, unknown},
 		"only retries move": {func(n int64, _ pipeline.Observer) (event.QueueSnapshot, error) {
 			return heads(stuck, event.OldestRow{IsRetry: true, Number: n})

@@ -16,9 +16,6 @@ type QueueSnapshot struct {
 	OldestRows []OldestRow
 	// HasBlockedRowsFirst is set if blocked rows precede the oldest eligible row. Claims in rows then visit the keys in turn, not oldest first.
 	HasBlockedRowsFirst bool
-	// LeftToOwners are the shards of other relays, if the probe could not read all of them. The first rows of these shards may wait
-	// for older rows that the probe has not seen. The probes of their owners see those.
-	LeftToOwners []int64
 	// RowsHidden is set if the catalog says that row security may hide rows from the role.
 	RowsHidden bool
 	// FreeShards have no owner.

@@ -85,6 +85,7 @@ func TestProbesDoNotReadDeadRowsOfAHeldSnapshotAgain(t *testing.T) {
 	probe := r.store.NewProbe()
 	outboxtest.Eventually(t, "a probe reads all heads", func() bool { return look(t, probe).HasOldestRows })
 	q.Insert("a1")
+	require.NoError(t, r.store.FindLowRows(t.Context()))
 	w := q.measure(func() { require.Len(t, look(t, probe).OldestRows, 1) })
 	require.Less(t, w.Tuples, 1000)
 }

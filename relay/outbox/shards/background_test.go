@@ -1,7 +1,6 @@
 package shards_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -16,10 +15,10 @@ import (
 // The rows of these tests have no key unless they say so. The shard of such a row is its id modulo 32.
 
 const (
-	// costlyRows cost a search of all shards three times its budget.
-	costlyRows = 3 * shards.BackgroundPages
-	// pagesOfOneTurn allows for the shard that exceeds the budget, and for the indexes.
-	pagesOfOneTurn = shards.BackgroundPages + costlyRows/shards.Count + 1000
+	// costlyRows take the sweep three calls.
+	costlyRows = 3 * shards.SearchRange
+	// pagesOfOneSearch has 25 rows in a page, and allows for the indexes.
+	pagesOfOneSearch = (shards.Lookback+shards.SearchRange)/25 + 1000
 )
 
 // leaveCostlyRows is leaveDeadRows with rows so wide that those of a shard share no page.
@@ -67,78 +66,91 @@ func TestProbeReadsFewRowsBehindASettleInFlight(t *testing.T) {
 	}
 }
 
+// Each of these rows is behind the dead rows of its shard that have lower numbers.
+const lowRowPerShard = "INSERT INTO outbox (id, payload) OVERRIDING SYSTEM VALUE SELECT $1::int8 + n, 'low' FROM generate_series(1, 32) AS n"
+
 func TestSearchesKeepTheirBudgetAndFindEveryLowRowUnderLoad(t *testing.T) {
 	q := newMeasuredQueue(t)
 	r := q.relay()
 	q.leaveCostlyRows(r)
-	// These rows are behind all dead rows of their shards.
-	q.Exec("INSERT INTO outbox (id, payload) OVERRIDING SYSTEM VALUE SELECT $1 + n, 'low' FROM generate_series(-31, 0) AS n", costlyRows)
+	firsts := []int{-1_000_000, 0, costlyRows / 2, costlyRows - 32}
+	for _, first := range firsts {
+		q.Exec(lowRowPerShard, first)
+	}
 	var published string
-	for searches := 0; strings.Count(published, "low") < shards.Count; searches++ {
-		require.Less(t, searches, shards.Count, "each search covers another shard")
+	for searches := 0; strings.Count(published, "low") < len(firsts)*shards.Count; searches++ {
+		require.Less(t, searches, 8, "each search covers another range")
 		q.Exec(rowPerShard)
 		w := q.measure(func() { require.NoError(t, r.store.FindLowRows(t.Context())) })
-		require.Less(t, w.Buffers, pagesOfOneTurn)
+		require.Less(t, w.Buffers, pagesOfOneSearch)
 		published += r.Drain()
 	}
 }
 
-func TestProbeBeyondItsBudgetSeesTheHeadsOfItsOwnShards(t *testing.T) {
+func TestOneSearchFindsEveryLowRowOfATableWithoutDeadRows(t *testing.T) {
 	q := newMeasuredQueue(t)
-	r := q.relay()
-	q.leaveCostlyRows(r)
-	probe := r.store.NewRescanningProbe()
-	for range 4 {
-		q.Exec(rowPerShard)
-		var snapshot event.QueueSnapshot
-		outboxtest.Eventually(t, "a probe reads all heads", func() bool {
-			require.Less(t, q.measure(func() { snapshot = look(t, probe) }).Buffers, pagesOfOneTurn)
-			return snapshot.HasOldestRows
-		})
-		require.Len(t, snapshot.OldestRows, shards.Count)
-		require.Empty(t, snapshot.LeftToOwners)
-		require.ElementsMatch(t, snapshot.OldestRows, lookAtAll(t, probe).OldestRows, "rows that are not served stay the heads")
-		r.Drain()
+	r := q.idleRelay()
+	q.Exec("SELECT setval('outbox_id_seq', 5000000000)")
+	for _, first := range []int{4_000_000_000, 1000, -50} {
+		q.Insert("a1")
+		require.Equal(t, "a1", r.Drain())
+		q.Exec(lowRowPerShard, first)
+		require.Empty(t, r.Drain())
+		require.NoError(t, r.store.FindLowRows(t.Context()))
+		require.Len(t, strings.Fields(r.Drain()), shards.Count)
+	}
+	w := q.measure(func() { require.NoError(t, r.store.FindLowRows(t.Context())) })
+	require.Less(t, w.Buffers, 200, "one range covers all old numbers")
+}
+
+func TestSweepDoesNotReadTheBacklogOfAStuckShard(t *testing.T) {
+	q := newMeasuredQueue(t)
+	r := q.idleRelay()
+	q.fill("'a'", "NULL", "NULL")
+	r.Claim() // The batch stays in flight.
+	q.Exec("SELECT setval('outbox_id_seq', 10000000)")
+	require.Empty(t, r.Drain())
+	for range 3 {
+		w := q.measure(func() { require.NoError(t, r.store.FindLowRows(t.Context())) })
+		require.Less(t, w.Tuples, 100)
 	}
 }
 
-func TestProbeBeyondItsBudgetFindsAndKeepsRowsThatClaimsHavePassed(t *testing.T) {
-	q := newMeasuredQueue(t)
-	r := q.relay()
-	q.leaveCostlyRows(r)
-	probe := r.store.NewRescanningProbe()
-	lookAtAll(t, probe)
-	q.Exec("INSERT INTO outbox (id, payload) OVERRIDING SYSTEM VALUE SELECT $1 + n, 'low' FROM generate_series(-31, 0) AS n", costlyRows)
-	var seen []event.OldestRow
-	for probes := 0; len(seen) < shards.Count; probes++ {
-		require.Less(t, probes, shards.Count, "each probe rescans another shard")
-		q.Exec(rowPerShard)
-		require.NotContains(t, r.Drain(), "low")
-		heads := lookAtAll(t, probe).OldestRows
-		require.Subset(t, heads, seen)
-		seen = heads
-	}
-}
-
-func TestProbeBeyondItsBudgetReadsTheShardsOfOthersInTurn(t *testing.T) {
+func TestProbeSeesTheHeadsOfAllShardsBehindDeadRows(t *testing.T) {
 	q := newMeasuredQueue(t)
 	relays := []relay{q.relay(), q.relay()}
 	rebalance(t, relays, 16, 16)
+	require.Empty(t, relays[0].Drain())
+	probe := relays[0].store.NewProbe()
+	lookAtAll(t, probe)
+	relays[0].Backlog()
 	q.leaveCostlyRows(relays...)
-	q.Exec(rowPerShard)
-	probe := relays[0].store.NewRescanningProbe()
-	snapshot := lookAtAll(t, probe)
-	if len(snapshot.OldestRows) < shards.Count { // A busy machine may have repeated the probe until it had read all.
-		require.ElementsMatch(t, relays[1].store.Owned(), snapshot.LeftToOwners)
+	for _, pages := range []int{costlyRows/25 + 2000, 1000, 1000} { // The first passes the rows of the other relay.
+		q.Exec(rowPerShard)
+		require.NoError(t, relays[0].store.FindLowRows(t.Context()))
+		var snapshot event.QueueSnapshot
+		require.Less(t, q.measure(func() { snapshot = look(t, probe) }).Buffers, pages)
+		require.Len(t, snapshot.OldestRows, shards.Count)
+		require.ElementsMatch(t, snapshot.OldestRows, lookAtAll(t, probe).OldestRows, "rows that are not served stay the heads")
+		relays[0].Drain()
+		relays[1].Drain()
 	}
-	for probes := 0; len(snapshot.OldestRows) < shards.Count; probes++ {
-		require.Less(t, probes, shards.Count)
-		for _, shard := range relays[0].store.Owned() {
-			require.True(t, slices.ContainsFunc(snapshot.OldestRows, func(h event.OldestRow) bool { return h.Shard == shard }), "shard %d", shard)
-		}
-		snapshot = lookAtAll(t, probe)
+}
+
+func TestProbeFindsAndKeepsRowsThatClaimsHavePassed(t *testing.T) {
+	q := newMeasuredQueue(t)
+	r := q.relay()
+	q.leaveCostlyRows(r)
+	probe := r.store.NewProbe()
+	lookAtAll(t, probe)
+	q.Exec(lowRowPerShard, costlyRows/2)
+	require.Empty(t, r.Drain())
+	for probes := 0; len(lookAtAll(t, probe).OldestRows) < shards.Count; probes++ {
+		require.Less(t, probes, 8, "each probe searches another range")
 	}
-	require.Empty(t, snapshot.LeftToOwners)
+	for range 3 {
+		require.Len(t, lookAtAll(t, probe).OldestRows, shards.Count)
+	}
 }
 
 func TestGoodSampleOfPagesSparesTheCountOfALargeBacklog(t *testing.T) {

@@ -1,38 +1,38 @@
 package shards_test
 
 import (
-	"strings"
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/outbox/shards"
-	"github.com/relayfleet/relayfleet/relay/outbox/shards/cursor"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
 
-// eligible samples the backlog after a search of that many shards.
-func (r relay) eligible(searched int) int {
-	r.store.SearchNext(searched)
-	return r.Backlog().Eligible
+// eligible samples the backlog without a search for low rows.
+func (r relay) eligible(t *testing.T) int {
+	backlog, err := r.store.Backlog(t.Context())
+	require.NoError(t, err)
+	return backlog.Eligible
 }
 
 // skipLookback advances the sequence, so that samples may pass all existing rows.
 func (q *queue) skipLookback() {
-	q.Exec("SELECT setval('outbox_id_seq', nextval('outbox_id_seq') + $1)", cursor.Lookback)
+	q.Exec("SELECT setval('outbox_id_seq', nextval('outbox_id_seq') + $1)", shards.Lookback)
 }
 
-// timeOut makes a search or claim_state.sql time out, until repair is called. It hides built-in functions that they call,
+// timeOut makes a statement time out, until repair is called. It hides built-in functions that they call,
 // because a change of the table would reset the positions.
 func (q *queue) timeOut(statement string) (repair func()) {
-	for function, result := range map[string]string{"clock_timestamp": "timestamptz", "pg_current_snapshot": "pg_snapshot"} {
-		q.Exec(`CREATE FUNCTION ` + function + `() RETURNS ` + result + ` LANGUAGE plpgsql AS $$ BEGIN
+	for _, f := range []struct{ name, parameter, argument, result string }{
+		{"statement_timestamp", "", "", "timestamptz"}, {"pg_stat_get_xact_blocks_fetched", "oid", "$1", "int8"},
+	} {
+		q.Exec(`CREATE FUNCTION ` + f.name + `(` + f.parameter + `) RETURNS ` + f.result + ` LANGUAGE plpgsql STABLE AS $$ BEGIN
 			IF current_query() LIKE '%relayfleet:` + statement + ` %' THEN RAISE query_canceled; END IF;
-			RETURN pg_catalog.` + function + `(); END $$`)
+			RETURN pg_catalog.` + f.name + `(` + f.argument + `); END $$`)
 	}
 	setPath := func(path string) {
 		q.Exec("ALTER DATABASE " + q.Name + " SET search_path = " + path)
@@ -56,8 +56,8 @@ func (q *queue) leaveDeadRows(relays ...relay) {
 
 func (q *queue) requireCheapSample(r relay) {
 	q.Insert("a1 b1 c1")
-	w := q.measure(func() { require.Equal(q.t, 3, r.eligible(1)) })
-	require.Less(q.t, w.Tuples, 2*manyRows/shards.Count, "only the searched shard's dead rows are read")
+	w := q.measure(func() { require.Equal(q.t, 3, r.eligible(q.t)) })
+	require.Less(q.t, w.Tuples, 100)
 }
 
 func TestSamplesDoNotReadDeadRowsOfAHeldSnapshotAgain(t *testing.T) {
@@ -65,7 +65,7 @@ func TestSamplesDoNotReadDeadRowsOfAHeldSnapshotAgain(t *testing.T) {
 	relays := []relay{q.relay(), q.relay()}
 	rebalance(t, relays, 16, 16)
 	q.leaveDeadRows(relays...)
-	require.Zero(t, relays[0].eligible(0))
+	require.Zero(t, relays[0].eligible(t))
 	q.requireCheapSample(relays[0])
 }
 
@@ -83,29 +83,29 @@ func TestSampleStartsWhereClaimsAreWithoutASearch(t *testing.T) {
 	require.Less(t, w.Tuples, 1000)
 }
 
-func TestSearchesGiveANewSessionItsSamplePositions(t *testing.T) {
+func TestRelayWithoutShardsPassesDeadRowsOnce(t *testing.T) {
 	q := newMeasuredQueue(t)
-	r := q.relay()
-	q.leaveDeadRows(r)
-	for range shards.Count {
-		r.store.SearchNext(1)
-		require.NoError(t, r.store.SearchOldNumbers(t.Context()))
-	}
-	q.requireCheapSample(r)
+	q.leaveDeadRows(q.relay())
+	watcher := q.relay()
+	require.Zero(t, watcher.eligible(t))
+	q.requireCheapSample(watcher)
 }
 
-func TestSampleThatTimesOutContinuesWhereClaimsAre(t *testing.T) {
+func TestSearchThatTimesOutCostsNoSample(t *testing.T) {
 	q := newMeasuredQueue(t)
-	r := q.relay()
-	q.leaveDeadRows(r)
-	repair := q.timeOut("search_recent")
+	relays := []relay{q.relay(), q.relay()}
+	rebalance(t, relays, 16, 16)
+	require.Empty(t, relays[0].Drain())
+	relays[0].Backlog()
+	q.leaveDeadRows(relays...)
+	repair := q.timeOut("search")
 	q.Insert("a1")
-	r.store.SearchNext(0)
-	require.Error(t, r.store.FindLowRows(t.Context()))
+	require.Error(t, relays[0].store.FindLowRows(t.Context()))
+	require.Equal(t, 1, relays[0].eligible(t))
 	repair()
 	q.Exec("DELETE FROM outbox")
-	w := q.measure(func() { require.Zero(t, r.eligible(0)) })
-	require.Less(t, w.Tuples, 1000)
+	require.Zero(t, relays[0].eligible(t))
+	q.requireCheapSample(relays[0])
 }
 
 func TestSampleCountsALongWriterThatNoClaimHasSeenEnd(t *testing.T) {
@@ -118,21 +118,21 @@ func TestSampleCountsALongWriterThatNoClaimHasSeenEnd(t *testing.T) {
 	require.Equal(t, "b1", r.Drain())
 	time.Sleep(time.Second)
 	require.Empty(t, r.Drain())
-	require.Zero(t, r.eligible(0))
+	require.Zero(t, r.eligible(t))
 	database.Exec(t, long, "COMMIT")
-	require.Equal(t, 1, r.eligible(0))
+	require.Equal(t, 1, r.eligible(t))
 }
 
-func TestSampleFindsANumberOfARecentBlockWithoutASearch(t *testing.T) {
+func TestSearchFindsANumberOfARecentBlock(t *testing.T) {
 	q := newQueue(t)
 	r := q.idleRelay()
 	q.Exec("SELECT setval('outbox_id_seq', 1000000)")
 	q.Insert("b1")
 	require.Equal(t, "b1", r.Drain())
-	require.Zero(t, r.eligible(0))
+	require.Zero(t, r.eligible(t))
 	q.Exec(outboxtest.InsertWithIDSQL(995_000, "a1"))
 	require.Empty(t, r.Drain())
-	require.Equal(t, 1, r.eligible(0))
+	require.Equal(t, 1, r.Backlog().Eligible)
 	require.Equal(t, "a1", r.Drain())
 }
 
@@ -145,68 +145,15 @@ func TestSamplePositionPassesNoRowThatWaits(t *testing.T) {
 	q.skipLookback()
 	q.Insert("c1")
 	require.Equal(t, "c1", r.Drain())
-	require.Equal(t, 1, r.eligible(0))
+	require.Equal(t, 1, r.eligible(t))
 	database.Exec(t, late, "COMMIT")
-	require.Equal(t, 2, r.eligible(0), "a late commit is counted")
+	require.Equal(t, 2, r.eligible(t), "a late commit is counted")
 	require.Equal(t, "b1", r.Drain())
-	for _, searched := range []int{0, 0, shards.Count, 0} {
-		require.Equal(t, 1, r.eligible(searched), "a row below the watermark is counted while it is queued")
+	for range 4 {
+		require.Equal(t, 1, r.Backlog().Eligible, "a row below the watermark is counted while it is queued")
 	}
 	r.Publish(inFlight)
-	require.Zero(t, r.eligible(0))
-}
-
-// relayPastLowRows has positions above zero, so that only a search finds a negative number.
-func (q *queue) relayPastLowRows() relay {
-	r := q.idleRelay()
-	q.skipLookback()
-	q.Insert("a1")
-	require.Equal(q.t, "a1", r.Drain())
-	require.Zero(q.t, r.eligible(shards.Count))
-	return r
-}
-
-const lowRowPerShard = "INSERT INTO outbox (id, payload) OVERRIDING SYSTEM VALUE SELECT n, 'x' FROM generate_series(-32, -1) AS n"
-
-func TestShardsTakeTurnsInTheSearchForLowRows(t *testing.T) {
-	q := newQueue(t)
-	r := q.relayPastLowRows()
-	q.Exec(lowRowPerShard)
-	for _, searched := range []int{1, 20, 11} {
-		r.store.SearchNext(searched)
-		require.NoError(t, r.store.SearchOldNumbers(t.Context()))
-		require.Len(t, strings.Fields(r.Drain()), searched)
-	}
-	require.Empty(t, q.Unsent())
-}
-
-func TestSearchThatTimesOutCostsNoSampleAndShrinks(t *testing.T) {
-	q := newQueue(t)
-	r := q.relayPastLowRows()
-	repair := q.timeOut("search_below")
-	q.Exec(lowRowPerShard)
-	q.Insert("a2")
-	require.Equal(t, 1, r.eligible(shards.Count))
-	repair()
-	require.Equal(t, 2, r.Backlog().Eligible, "the next search covers one shard")
-}
-
-func TestSearchSizeFollowsItsTime(t *testing.T) {
-	for _, test := range []struct {
-		searched int
-		took     time.Duration
-		want     int
-	}{
-		{32, time.Millisecond, 32},
-		{32, 100 * time.Millisecond, 8},
-		{32, 5 * time.Second, 1},
-		{1, time.Second, 1},
-		{4, 20 * time.Millisecond, 5},
-		{4, 0, 8},
-		{4, -time.Hour, 8},
-	} {
-		assert.Equal(t, test.want, shards.ShardsThatFit(test.searched, test.took), "%d shards in %s", test.searched, test.took)
-	}
+	require.Zero(t, r.eligible(t))
 }
 
 func TestRowsCountAsBlockedOnlyWhileAnEventBlocksThem(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -99,6 +100,7 @@ func (tx *transaction) queueClaim(c *claim) {
 	name, args := "claim", c.listArgs()
 	if c.isRetry {
 		name = "claim_retries"
+		maps.Copy(args, tx.store.retryArgs(c.view, c.shards()))
 		if tx.store.config.Order.ByKey {
 			tx.queueExec("block_retries", args, &c.blocked)
 		}
@@ -108,13 +110,15 @@ func (tx *transaction) queueClaim(c *claim) {
 	tx.queue(name, args).Query(func(result pgx.Rows) error {
 		return c.collect(result, &tx.store.config.Mapping, tx.store.ColumnTypes())
 	})
-	tx.queue("claim_state", args).Query(func(result pgx.Rows) (err error) {
+	state := pgx.NamedArgs{"long_writers": c.view.LongWriters(), "has_dead_rows": tx.store.deadDelayedRows.exist()}
+	tx.queue("claim_state", state).Query(func(result pgx.Rows) (err error) {
 		c.table, err = pgx.CollectOneRow(result, pgx.RowToStructByName[tableState])
 		if c.isListed = err == nil; c.table.ReadOnly {
 			return pgconn.ErrReadOnlyConnection
 		}
 		return err
 	})
+	tx.queueWriters(c.view, &c.writers)
 }
 
 func (c *claim) listArgs() pgx.NamedArgs {
@@ -125,7 +129,6 @@ func (c *claim) listArgs() pgx.NamedArgs {
 	}
 	return pgx.NamedArgs{
 		"shards": ids, "firsts": firsts, "lasts": lasts, "limit": c.limit, "max_bytes": c.inlineBytes(), "pending_removal": c.skip,
-		"long_writers": c.view.LongWriters(),
 	}
 }
 
@@ -188,12 +191,16 @@ var errRescan = errors.New("rows may have appeared below the scan position")
 
 // checkPositions fails unless the scans have seen every row that must precede those of the claim.
 func (c *connection) checkPositions(ctx context.Context, claim *claim) error {
-	if c.cursor.RewindForEndedWriters(claim.view, claim.table.OpenWriters) {
+	if c.cursor.RewindForEndedWriters(claim.view, claim.table.OpenWriters, claim.writers) {
 		return errRescan
 	}
 	highest := cursor.Start
 	for i := range claim.rows {
-		highest = max(highest, claim.rows[i].number)
+		r := &claim.rows[i]
+		highest = max(highest, r.number)
+		if claim.isRetry && r.number < claim.view.DelayedFrom(r.keyHash) { // It was republished, or inserted by hand.
+			c.cursor.ForgetDelayed()
+		}
 	}
 	if position := claim.table.SequencePosition; position != nil {
 		var err error

@@ -67,7 +67,7 @@ func (c *connection) markBlocked(ctx context.Context, claim *claim) error {
 
 func (c *connection) findBlocked(ctx context.Context, claim *claim) (isBlocked func(*row) bool, err error) {
 	type blocker struct{ KeyHash, Number int64 }
-	args := pgx.NamedArgs{"keys": claim.keys(), "pending_removal": claim.skip}
+	args := c.store.keyArgs(claim.view, claim.keys(), claim.skip)
 	found, err := commitWith(ctx, c.begin(), pgx.RowToStructByName[blocker], "blocked_keys", args)
 	first := make(map[int64]int64, len(found))
 	for _, b := range found {
@@ -145,9 +145,17 @@ func (p *planner) newUnblocking(keys []int64) unblocking {
 	return u
 }
 
-func (tx *transaction) queueUnblock(u unblocking, unblocked *int) {
+func (tx *transaction) queueUnblock(u unblocking, unblocked *[]int64) {
 	if len(u.keys) > 0 {
-		tx.queueExec("unblock", pgx.NamedArgs{"keys": u.keys, "pending_removal": u.pending}, unblocked)
+		queueAll(tx, unblocked, pgx.RowTo[int64], "unblock", tx.store.keyArgs(tx.cursor.View(), u.keys, u.pending))
+	}
+}
+
+// rescanForKeys follows the unblocking of keys whose blocking row has gone. The user may have queued
+// that row again by clearing its columns.
+func (c *connection) rescanForKeys(keys []int64) {
+	for _, key := range keys {
+		c.cursor.RescanForKey(key)
 	}
 }
 
@@ -212,12 +220,11 @@ func (c *connection) unblock(ctx context.Context, claim *claim) error {
 	if len(own.keys) == 0 {
 		return nil
 	}
-	tx, unblocked := c.begin(), 0
-	tx.queueUnblock(own, new(int))
+	var unblocked []int64
+	tx := c.begin()
+	tx.queueUnblock(own, new([]int64))
 	tx.queueUnblock(others, &unblocked)
 	err := tx.commit(ctx)
-	if unblocked > 0 { // The user may have queued the blocking row again by clearing its columns.
-		c.cursor.Rescan(claim.scans[0].shard)
-	}
+	c.rescanForKeys(unblocked)
 	return err
 }

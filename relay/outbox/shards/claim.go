@@ -29,6 +29,8 @@ type claim struct {
 	// isListing is set once the guards have passed. isListed is set once the scans have run to their end, and table is known.
 	isListing, isListed bool
 	table               tableState
+	// writers are listed only if the view has a long writer without an XID.
+	writers []cursor.Writer
 	// rows and events belong together by index.
 	rows   []row
 	events []event.Event

@@ -1,9 +1,6 @@
 package shards
 
-import (
-	"context"
-	"time"
-)
+import "time"
 
 // ComparisonWait is the time between two comparisons of the sequence.
 var ComparisonWait = comparisonWait
@@ -35,16 +32,19 @@ func (s *Store) Elapse(d time.Duration) {
 	}
 }
 
-// ShardsThatFit is the size of the next search of old numbers.
-var ShardsThatFit = shardsThatFit
+// The limits of searches and probes.
+const (
+	Lookback      = lookback
+	SearchRange   = searchRange
+	MaxPassedRows = maxPendingRemoval
+	MaxListedKeys = maxListedKeys
+)
 
-// SearchNext sets how many shards the next search of old numbers covers, which otherwise depends on the speed of the machine.
-func (s *Store) SearchNext(shards int) { s.session.Load().lowRows.pass(0, shards) }
+// KnowsDeadDelayedRows says whether scans of delayed and FAILED rows keep positions.
+func (s *Store) KnowsDeadDelayedRows() bool { return s.deadDelayedRows.exist() }
 
-// SearchOldNumbers is the first step of FindLowRows. It is all that has an effect while the second times out.
-func (s *Store) SearchOldNumbers(ctx context.Context) error {
-	return s.searchOldNumbers(ctx, s.session.Load())
-}
+// AllowSearchForKeys ends the pause after the last search, which depends on the speed of the machine.
+func (s *Store) AllowSearchForKeys() { s.watchingSession().survey.nextSearch.reset(0) }
 
 // DoubtEvent puts an event in doubt, as a settle does that finds its row changed.
 func (s *Store) DoubtEvent(shard int64, eventID string) {

@@ -5,12 +5,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/relayfleet/relayfleet/relay/outbox/shards/cursor"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/poison"
 )
 
 // Two claims can read the crash table for the same new shard. The slower one has a result from before the other's batch.
 func TestLateReadOfTheCrashTableLosesNoCrash(t *testing.T) {
-	var p planner
+	p := planner{cursor: cursor.New()}
 	read := poison.Load(nil, 10)
 	p.loadCrashes(0, read, read)
 	p.shards[0].queued.crashes.Failed(0, 10)

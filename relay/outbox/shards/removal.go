@@ -216,14 +216,6 @@ func (p *planner) leftToNextSession() (left pendingRemoval) {
 	return left
 }
 
-// viewAndSkip is what a statement outside a claim needs to scan queued rows.
-func (p *planner) viewAndSkip() (*cursor.View, []int64) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	view := p.cursor.View()
-	return view, p.pendingNumbers(view)
-}
-
 // pendingNumbers leaves out earlier epochs: a number from before a TRUNCATE may belong to a new event.
 func (p *planner) pendingNumbers(view *cursor.View) []int64 {
 	numbers := []int64{}
@@ -315,7 +307,7 @@ func (c *connection) notBehind(some, stuck []*row) []*row {
 // PendingRemoval returns the numbers of the rows that the relay has published and could not remove yet.
 func (s *Store) PendingRemoval() (numbers []int64) {
 	if session := s.liveSession(); session != nil {
-		_, numbers = session.planner.viewAndSkip()
+		_, numbers = session.viewAndSkip()
 	}
 	return numbers
 }

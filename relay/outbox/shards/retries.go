@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/relayfleet/relayfleet/relay/event"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
@@ -50,6 +51,8 @@ type retrySearch struct {
 	hasDelayed atomic.Bool
 	// lastKey is where the search for unblocked keys goes on; nil: at the first key.
 	lastKey atomic.Pointer[int64]
+	// hasTooManyKeys is set while the survey cannot list the keys of delayed rows.
+	hasTooManyKeys atomic.Bool
 }
 
 // keysPerSearch takes about two milliseconds.
@@ -61,6 +64,10 @@ func (s *Store) findRetries(ctx context.Context, session *session) error {
 	if !session.retries.hasDelayed.Load() {
 		return nil
 	}
+	// Among dead rows, claims only assume delayed ones. An idle relay then looks once for each claim.
+	if s.deadDelayedRows.exist() {
+		session.retries.hasDelayed.Store(false)
+	}
 	return s.withConnection(ctx, session, func(ctx context.Context, c *connection) error {
 		keys, err := c.nextDelayedKeys(ctx)
 		if err != nil {
@@ -68,34 +75,62 @@ func (s *Store) findRetries(ctx context.Context, session *session) error {
 		}
 		defer c.owner.Hold()()
 		shards, tx, unblocking := c.owner.Shards(), c.begin(), c.planner.beginUnblocking(keys)
-		_, skip := c.planner.viewAndSkip()
-		var unblocked int
+		var unblocked []int64
 		tx.queueUnblock(unblocking, &unblocked)
-		due, err := commitWith(ctx, tx, pgx.RowTo[int64], "due_shards", pgx.NamedArgs{"pending_removal": skip})
-		for _, id := range due {
-			if id = shardOf(id); !shards[id].Owned {
-				continue
+		found, err := c.findDueShards(ctx, tx)
+		c.rescanForKeys(unblocked)
+		var isDue bool
+		for _, shard := range found {
+			if shard.HasRetry && shards[shard.Shard].Owned {
+				c.retries.hasDelayed.Store(true)
 			}
-			if unblocked > 0 { // The user may have queued the blocking row again by clearing its columns.
-				c.cursor.Rescan(id)
+			if shard.IsDue && shards[shard.Shard].Owned {
+				c.planner.setRetriesDue(shard.Shard, true)
+				isDue = true
 			}
-			c.planner.setRetriesDue(id, true)
 		}
-		if c.planner.endUnblocking(unblocking) || slices.ContainsFunc(due, func(id int64) bool { return shards[shardOf(id)].Owned }) {
+		if c.planner.endUnblocking(unblocking) || isDue {
 			s.signal()
 		}
 		return err
 	})
 }
 
-func (c *connection) nextDelayedKeys(ctx context.Context) ([]int64, error) {
+// dueShard is a row of due_shards.sql.
+type dueShard struct {
+	Shard           int64
+	HasRetry, IsDue bool
+	DueFrom         pgtype.Timestamptz
+}
+
+// findDueShards ends tx. Among dead rows it also moves the positions of retries.
+func (c *connection) findDueShards(ctx context.Context, tx *transaction) ([]dueShard, error) {
+	before, skip := c.viewAndSkip()
+	args := pgx.NamedArgs{"due_from": dueFrom(before), "pending_removal": skip}
+	found, err := commitWith(ctx, tx, pgx.RowToStructByName[dueShard], "due_shards", args)
+	for i := range found {
+		shard := &found[i]
+		shard.Shard = shardOf(shard.Shard)
+		if c.store.deadDelayedRows.exist() {
+			c.cursor.SetDueFrom(before, shard.Shard, shard.DueFrom.Time)
+		}
+	}
+	return found, err
+}
+
+func (c *connection) nextDelayedKeys(ctx context.Context) (keys []int64, err error) {
 	after := int64(math.MinInt64)
 	if last := c.retries.lastKey.Load(); last != nil {
 		after = *last
 	}
-	keys, err := commitWith(ctx, c.begin(), pgx.RowTo[int64], "delayed_keys", pgx.NamedArgs{"after": after, "limit": keysPerSearch})
+	if c.store.deadDelayedRows.exist() && !c.retries.hasTooManyKeys.Load() {
+		keys = c.cursor.View().BlockedKeys(after, keysPerSearch)
+	} else {
+		keys, err = commitWith(ctx, c.begin(), pgx.RowTo[int64], "delayed_keys", pgx.NamedArgs{"after": after, "limit": keysPerSearch})
+	}
 	if len(keys) == keysPerSearch {
 		c.retries.lastKey.Store(new(slices.Max(keys)))
+		c.retries.hasDelayed.Store(true)
 	} else if err == nil {
 		c.retries.lastKey.Store(nil)
 	}

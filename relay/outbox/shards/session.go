@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -20,7 +21,7 @@ import (
 )
 
 // session is all that a relay knows about its shards. It ends with the database session that holds them. Each part guards
-// its own state.
+// its own state. Store.withoutShards has no owner and no planner.
 type session struct {
 	owner   *owner.Session
 	cursor  *cursor.Cursor
@@ -28,14 +29,35 @@ type session struct {
 	// journal is nil unless delivery is exactly once.
 	journal *journal.Journal
 	retries retrySearch
-	lowRows lowRowSearch
-	lagCost lagCost
+	survey  survey
+	sweep   sweep
+	// readingWriters gives the reads of pg_locks an order.
+	readingWriters sync.Mutex
+	lagCost        lagCost
 	// nextComparison is when a claim compares the sequence with all unpublished rows again.
 	nextComparison timer
 	// ctidPause suspends settle_sent.sql after it has missed rows.
 	ctidPause timer
 	// firstStarted is the database's time at the start of the relay's first session.
 	firstStarted time.Time
+}
+
+func (s *session) owned() []int64 {
+	if s.owner == nil {
+		return nil
+	}
+	return owner.Owned(s.owner.Shards())
+}
+
+// viewAndSkip is what a statement outside a claim needs to scan queued rows.
+func (s *session) viewAndSkip() (*cursor.View, []int64) {
+	if s.planner == nil {
+		return s.cursor.View(), []int64{}
+	}
+	s.planner.mu.Lock()
+	defer s.planner.mu.Unlock()
+	view := s.cursor.View()
+	return view, s.planner.pendingNumbers(view)
 }
 
 // timer is safe for concurrent use. The zero timer has expired.
@@ -97,6 +119,7 @@ func (s *Store) connect(ctx context.Context) (*session, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.withoutShards.cursor.Forget() // The next time without a session may follow a failover.
 	s.firstSession = cmp.Or(s.firstSession, p.owner.Started())
 	s.session.Store(&session{owner: p.owner, cursor: p.cursor, planner: p, journal: p.journal, firstStarted: s.firstSession})
 	return s.session.Load(), nil
@@ -124,7 +147,7 @@ type connection struct {
 }
 
 func (s *Store) withConnection(ctx context.Context, session *session, fn func(context.Context, *connection) error) error {
-	if session.owner.Ended() {
+	if session.owner != nil && session.owner.Ended() {
 		return errSessionEnded
 	}
 	return s.WithConnection(ctx, func(ctx context.Context, conn *pgxpool.Conn, stmts *sqlstore.Statements) error {
@@ -143,6 +166,9 @@ func (c *connection) begin() *transaction { return c.beginWithLockTimeout(nil) }
 
 func (c *connection) beginWithLockTimeout(timeout *string) *transaction {
 	tx := &transaction{connection: c}
+	if c.owner == nil {
+		return tx
+	}
 	key, id := c.owner.Lock()
 	tx.queue("guard", pgx.NamedArgs{"session_key": key, "session_id": id, "lock_timeout": timeout}).QueryRow(func(row pgx.Row) error {
 		err := row.Scan(nil, nil, nil, nil)
@@ -173,12 +199,25 @@ func (tx *transaction) commit(ctx context.Context) error {
 	return tx.store.CommitIfSameTable(ctx, tx.conn, &tx.batch, tx.stmts)
 }
 
-// commitWith appends a query to tx, commits, and returns the query's rows.
-func commitWith[T any](ctx context.Context, tx *transaction, scan pgx.RowToFunc[T], name string, args pgx.NamedArgs) (found []T, err error) {
+// queueAll queues a query, whose rows are in found after the commit.
+func queueAll[T any](tx *transaction, found *[]T, scan pgx.RowToFunc[T], name string, args pgx.NamedArgs) {
 	tx.queue(name, args).Query(func(result pgx.Rows) (err error) {
-		found, err = pgx.CollectRows(result, scan)
+		*found, err = pgx.CollectRows(result, scan)
 		return err
 	})
+}
+
+// queueOne is queueAll for a query that returns one row, whose columns are named like the fields of T.
+func queueOne[T any](tx *transaction, found *T, name string, args pgx.NamedArgs) {
+	tx.queue(name, args).Query(func(result pgx.Rows) (err error) {
+		*found, err = pgx.CollectExactlyOneRow(result, pgx.RowToStructByName[T])
+		return err
+	})
+}
+
+// commitWith appends a query to tx, commits, and returns the query's rows.
+func commitWith[T any](ctx context.Context, tx *transaction, scan pgx.RowToFunc[T], name string, args pgx.NamedArgs) (found []T, err error) {
+	queueAll(tx, &found, scan, name, args)
 	if err := tx.commit(ctx); err != nil {
 		return nil, err
 	}

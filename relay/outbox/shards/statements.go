@@ -33,6 +33,7 @@ func (c Config) sqlValues(l sqlstore.Layout) sqlstore.Values {
 	return sqlstore.Config(c).Values(l).With(c.shardValues(l, func(column string) string { return "o." + sqlstore.Quoted(column) })).With(sqlstore.Values{
 		"LastShard": Count - 1, "KeyColumns": postgres.Literal(m.ID + "," + m.PartitionKey), "Halt": c.Order.Halt, "KeepsRows": c.keepsRows(),
 		"JournalTableName":    postgres.Literal(l.OwnSchemas.Table(c.Table, sqlstore.JournalTableName).SQL()),
+		"AuditTableName":      postgres.Literal(l.OwnSchemas.Table(c.Table, sqlstore.AuditTableName).SQL()),
 		"SequenceHasPosition": l.Sequence.HasPosition(), "EventIDIsReusable": c.hasReusableEventIDs(l),
 		"OrderIsUnique": m.Order() == m.ID && m.PartitionKey == "",
 	})
@@ -75,6 +76,7 @@ func (c Config) Probes(l sqlstore.Layout) []sqlstore.Probe {
 	one := []int64{0}
 	args := pgx.NamedArgs{
 		"shards": one, "firsts": one, "lasts": one, "keys": one, "pending_removal": []int64{}, "limit": 500, "max_bytes": sqlstore.ChunkBytes,
+		"key_firsts": one, "unlisted_from": 0, "due_from": dueFrom(beginning),
 	}
 	probe := func(name string, indexes ...string) sqlstore.Probe {
 		for i, suffix := range indexes {
@@ -108,11 +110,13 @@ func (c Config) Statements(l sqlstore.Layout, batchSize int) []sqlstore.Statemen
 		use("journal_read", c.ExactlyOnce), use("journal_rows", c.ExactlyOnce, key), use("journal_write", c.ExactlyOnce),
 		use("journal_in_doubt", c.ExactlyOnce),
 		use("unreadable_find", true, "shards", "due"), use("unreadable_convert", true), use("unreadable_fail", true),
-		use("backlog", true, "shards", "due", "failed"), use("backlog_capacity", true), use("search_below", true, "shards"), use("search_recent", true, "shards"),
+		use("survey_state", true), use("search_begin", true), use("search", true, "shards"), use("search_head", true, "shards"),
+		use("delayed_heads", true, "delayed", "halted"),
+		use("backlog", true, "shards", "due", "failed", "delayed", "halted"), use("backlog_capacity", true),
 		use("backlog_blockers", c.Order.ByKey && c.Order.Halt, "due", "halted", "failed", "delayed"),
-		use("backlog_estimate", true), use("backlog_recount", true, "shards", "due"),
+		use("backlog_estimate", true), use("backlog_recount", true, "shards", "due", "delayed"),
 		use("audit_heads", true, "shards", "due"), use("audit_access", true),
 		use("sequence_source", c.Order.ByKey), use("sequence_position", hasPosition), use("sequence_behind", hasPosition, "shards", "delayed", "halted"),
-		use("retention", purges, "sent", key), use("foreign_keys", purges),
+		use("retention_start", purges, "sent"), use("retention", purges, "sent", key), use("foreign_keys", purges),
 	}, sqlstore.ReplayUsages(true)...), c.Indexes(l))
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/journal"
 	"github.com/relayfleet/relayfleet/relay/outbox"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards/cursor"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/owner"
 	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
 	"github.com/relayfleet/relayfleet/relay/postgres"
@@ -36,8 +37,15 @@ type Store struct {
 	connecting   sync.Mutex
 	firstSession time.Time
 	session      atomic.Pointer[session]
-	survivals    survivals
-	history      journal.History
+	// withoutShards has the positions of samples and probes while there is no session.
+	withoutShards *session
+	// deadDelayedRows is about the indexes of delayed and FAILED rows.
+	deadDelayedRows deadRows
+	// searches counts the calls of FindLowRows.
+	searches  atomic.Int64
+	purged    purgePosition
+	survivals survivals
+	history   journal.History
 	// keyFormatHash is a part of the digest of each row in the journal.
 	keyFormatHash int64
 }
@@ -45,6 +53,7 @@ type Store struct {
 // New validates the mapping without connecting. Run must accompany the claims.
 func New(db *postgres.DB, config Config) (s *Store, err error) {
 	s = &Store{config: config, changed: make(chan struct{}, 1), keyFormatHash: journal.KeyFormatHash(config.KeyFormat)}
+	s.withoutShards = &session{cursor: cursor.New()}
 	if s.Table, err = sqlstore.NewTable(db, sqlstore.Config(config), config.dialect(), s.forgetPositions); err != nil {
 		return nil, err
 	}
@@ -52,6 +61,7 @@ func New(db *postgres.DB, config Config) (s *Store, err error) {
 }
 
 func (s *Store) forgetPositions() {
+	s.withoutShards.cursor.Forget()
 	if session := s.session.Load(); session != nil {
 		session.cursor.Forget()
 	}
@@ -66,10 +76,7 @@ func (s *Store) End() {
 
 // Owned returns the shards that the relay holds.
 func (s *Store) Owned() []int64 {
-	if session := s.liveSession(); session != nil {
-		return owner.Owned(session.owner.Shards())
-	}
-	return nil
+	return s.watchingSession().owned()
 }
 
 // Renew restarts the lease of all shards. The events of b count as stale if their session has ended.

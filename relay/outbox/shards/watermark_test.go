@@ -70,6 +70,46 @@ func TestWatermarkPassesALongWriterAndReturnsForIt(t *testing.T) {
 	require.Equal(t, "a1 a2", r.Drain())
 }
 
+// pg_dump and the view pg_sequences lock the sequence as a writer does, and an ORM draws numbers before it writes.
+func TestWatermarkPassesALongTransactionThatHasWrittenNothing(t *testing.T) {
+	t.Parallel()
+	insert := outboxtest.InsertWithIDSQL(2, "a1")
+	for name, steps := range map[string][]string{
+		"writes and commits at once": {insert + "; COMMIT"},
+		"writes and stays open":      {insert, "COMMIT"},
+		"writes and is prepared":     {insert + "; PREPARE TRANSACTION 'unwritten'", "COMMIT PREPARED 'unwritten'"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			q := newMeasuredQueue(t)
+			r := q.idleRelay()
+			q.Insert("b1") // Only the first nextval assigns a transaction id.
+			long := q.Begin("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT nextval('outbox_id_seq')")
+			require.False(t, database.Query[bool](t, long, "SELECT pg_current_xact_id_if_assigned() IS NOT NULL"))
+			q.Insert(series("c", 1, 300))
+			r.Request.Rows = 1000
+			outboxtest.Eventually(t, "claims start above the dead rows", func() bool { return q.measure(func() { r.Drain() }).Tuples < 100 })
+			for _, step := range steps {
+				require.Empty(t, r.Drain())
+				database.Exec(t, long, step)
+			}
+			q.Insert("a2")
+			require.Equal(t, "a1 a2", r.Drain())
+		})
+	}
+}
+
+// No snapshot lists the newest transaction.
+func TestWatermarkPassesALongWriterInAnIdleDatabase(t *testing.T) {
+	t.Parallel()
+	q := newMeasuredQueue(t)
+	r := q.idleRelay()
+	long := q.Begin(outboxtest.InsertSQL(series("a", 1, 300)))
+	outboxtest.Eventually(t, "claims start above the uncommitted rows", func() bool { return q.measure(func() { r.Drain() }).Tuples < 100 })
+	database.Exec(t, long, "COMMIT")
+	require.Equal(t, series("a", 1, 300), r.Drain())
+}
+
 func TestSequenceBehindStopsClaimsUntilItIsRepaired(t *testing.T) {
 	q := newQueue(t)
 	r := q.idleRelay()
@@ -111,9 +151,8 @@ func TestClaimsAfterTimeoutsSkipNoRow(t *testing.T) {
 	timesOut = false
 	require.Equal(t, []string{"b1"}, r.Publish(r.Claim()), "the slow shard does not go first again")
 	require.NoError(t, r.store.FollowTable(t.Context()))
-	require.Equal(t, []string{"c1"}, r.Publish(r.Claim()))
-	require.Equal(t, []string{"a1"}, r.Publish(r.Claim()), "its scan ends early")
-	require.Equal(t, "a2", r.Drain())
+	require.Equal(t, []string{"a1"}, r.Publish(r.Claim()), "its scan ends early, like that of c")
+	require.Equal(t, "a2 c1", r.Drain())
 }
 
 func TestClaimThatTimesOutAfterSomeRowsScansLessNextTime(t *testing.T) {

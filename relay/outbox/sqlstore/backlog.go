@@ -2,6 +2,7 @@ package sqlstore
 
 import (
 	"context"
+	"maps"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -37,7 +38,9 @@ func (s *Table) ExplainBacklog(ctx context.Context, conn *pgxpool.Conn, stmts *S
 		}
 	}
 	if b.Failed > 0 && b.Blocked > 0 && s.config.Order.Halt {
-		b.BlockedBy, _ = QueryAll(ctx, s, conn, pgx.RowTo[string], stmts.Get("backlog_blockers"), pgx.NamedArgs{"limit": report.MaxBlockedBy})
+		limited := pgx.NamedArgs{"limit": report.MaxBlockedBy}
+		maps.Copy(limited, args)
+		b.BlockedBy, _ = QueryAll(ctx, s, conn, pgx.RowTo[string], stmts.Get("backlog_blockers"), limited)
 	}
 }
 

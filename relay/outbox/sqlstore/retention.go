@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/relayfleet/relayfleet/relay/postgres"
@@ -29,6 +30,11 @@ const purgeRows = 1000
 // deleted while another relay does it. The error is ErrReferenced
 // when a foreign key references the table: nothing is deleted then.
 func (s *Table) Purge(ctx context.Context) (deleted int, more bool, err error) {
+	return s.PurgeFrom(ctx, pgtype.Timestamptz{})
+}
+
+// PurgeFrom is Purge for a store that knows a time before which no published row is left.
+func (s *Table) PurgeFrom(ctx context.Context, from pgtype.Timestamptz) (deleted int, more bool, err error) {
 	if s.config.Retention == nil {
 		return 0, false, nil
 	}
@@ -38,7 +44,7 @@ func (s *Table) Purge(ctx context.Context) (deleted int, more bool, err error) {
 		}
 		stmt := stmts.Get("retention")
 		return RetryOnConflict(func() error {
-			tag, err := s.RunIn(ctx, conn, postgres.AsynchronousBatch(), stmt, pgx.NamedArgs{"window": s.config.Retention.Window})
+			tag, err := s.RunIn(ctx, conn, postgres.AsynchronousBatch(), stmt, pgx.NamedArgs{"window": s.config.Retention.Window, "sent_from": from})
 			deleted = int(tag.RowsAffected())
 			return err
 		})

@@ -27,6 +27,21 @@ type model struct {
 	// claims are in flight, at most one per shard. watching is the View of a watermark task that has not read the writers yet.
 	claims   [shards]*claim
 	watching *cursor.View
+	// delayed are the rows that have left the queue, but still block their keys.
+	delayed   []int64
+	searching *search
+	listing   *listing
+}
+
+type search struct {
+	view   *cursor.View
+	result *cursor.Search
+}
+
+type listing struct {
+	view     *cursor.View
+	heads    []cursor.Head
+	searched bool
 }
 
 type claim struct {
@@ -61,18 +76,79 @@ func (m *model) commit(t *rapid.T) {
 	delete(m.writers, xid)
 }
 
+// openWriters have no XID while they have drawn one number at most.
+func (m *model) openWriters() (open []cursor.Writer) {
+	for xid, rows := range m.writers {
+		writer := cursor.Writer{Name: strconv.Itoa(int(xid))}
+		if len(rows) > 1 {
+			writer.XID = xid
+		}
+		open = append(open, writer)
+	}
+	return open
+}
+
+// search is planned, reads a range and reports in three steps.
+func (m *model) search(t *rapid.T) {
+	switch s := m.searching; {
+	case s == nil:
+		m.searching = &search{view: m.cursor.View()}
+	case s.result == nil:
+		first := rapid.SampledFrom([]int64{cursor.Start, m.sequence - 10, m.sequence - 3}).Draw(t, "first")
+		s.result = &cursor.Search{Shard: rapid.Int64Range(0, shards-1).Draw(t, "shard"), First: first, Last: m.sequence - 1, Found: cursor.End}
+		for _, number := range m.queued[s.result.Shard] {
+			if first <= number && number <= s.result.Last {
+				s.result.Found = min(s.result.Found, number)
+			}
+		}
+	default:
+		m.cursor.Searched(s.view, *s.result)
+		m.searching = nil
+	}
+}
+
+// delay takes a shard's first row out of the queue, or removes a delayed row. Each row has one of a few keys.
+func (m *model) delay(t *rapid.T) {
+	shard := rapid.Int64Range(0, shards-1).Draw(t, "shard")
+	if len(m.queued[shard]) > 0 && m.claims[shard] == nil {
+		m.delayed, m.queued[shard] = append(m.delayed, m.queued[shard][0]), m.queued[shard][1:]
+	} else if len(m.delayed) > 0 {
+		i := rapid.IntRange(0, len(m.delayed)-1).Draw(t, "delayed row")
+		m.delayed = slices.Delete(m.delayed, i, i+1)
+	}
+}
+
+func keyOf(number int64) int64 { return number%shards + 32*(number%3) }
+
+// listKeys is planned, reads the delayed rows and reports in three steps.
+func (m *model) listKeys(t *rapid.T) {
+	switch l := m.listing; {
+	case l == nil:
+		m.listing = &listing{view: m.cursor.View()}
+	case l.heads == nil:
+		l.heads, l.searched = []cursor.Head{}, l.view.ListedKeys() == nil || rapid.Bool().Draw(t, "search")
+		for _, number := range slices.Sorted(slices.Values(m.delayed)) {
+			key := keyOf(number)
+			_, isListed := l.view.ListedKeys()[key]
+			isKnown := slices.ContainsFunc(l.heads, func(h cursor.Head) bool { return h.KeyHash == key })
+			if (isListed || l.searched) && !isKnown && number >= l.view.DelayedFrom(key) {
+				l.heads = append(l.heads, cursor.Head{KeyHash: key, Number: number})
+			}
+		}
+	default:
+		m.cursor.Listed(l.view, l.heads, l.searched)
+		m.listing = nil
+	}
+}
+
 func (m *model) watch(t *rapid.T) {
 	if m.watching == nil {
 		m.watching = m.cursor.View()
 		return
 	}
-	var open []cursor.Writer
-	for xid := range m.writers {
-		open = append(open, cursor.Writer{Name: strconv.Itoa(int(xid)), XID: xid})
-	}
 	m.now = m.now.Add(rapid.SampledFrom([]time.Duration{0, time.Second}).Draw(t, "time passes"))
 	if m.watching.WatermarkIsBehind() {
-		m.cursor.AdvanceWatermark(m.watching, open, m.now)
+		m.cursor.AdvanceWatermark(m.watching, m.openWriters(), m.now, true)
 	}
 	m.watching = nil
 }
@@ -90,7 +166,8 @@ func (m *model) step(t *rapid.T) {
 	}
 }
 
-// list requires the property: an accepted scan starts with the first committed row of its shard.
+// list requires the property: an accepted scan starts with the first committed row of its shard,
+// and its lookups by key start below every delayed row.
 func (m *model) list(t *rapid.T, shard int64, c *claim) {
 	const limit = 2
 	first, last := c.view.Range(shard)
@@ -103,12 +180,17 @@ func (m *model) list(t *rapid.T, shard int64, c *claim) {
 	if len(c.rows) == limit {
 		c.resumeAt = c.rows[limit-1]
 	}
-	if m.cursor.RewindForEndedWriters(c.view, slices.Collect(maps.Keys(m.writers))) || !m.cursor.Accept(c.view, m.sequence) {
+	if m.cursor.RewindForEndedWriters(c.view, slices.Collect(maps.Keys(m.writers)), m.openWriters()) || !m.cursor.Accept(c.view, m.sequence) {
 		m.claims[shard] = nil
 		return
 	}
 	want := m.queued[shard][:min(limit, len(m.queued[shard]))]
 	require.True(t, slices.Equal(want, c.rows), "the scan from %d lists %v of %v", first, c.rows, m.queued[shard])
+	for _, number := range m.delayed {
+		if number%shards == shard && number < c.view.DelayedFrom(keyOf(number)) {
+			require.Fail(t, "a lookup misses a delayed row", "row %d is below %d", number, c.view.DelayedFrom(keyOf(number)))
+		}
+	}
 }
 
 func (m *model) finish(shard int64, c *claim, published int) {
@@ -123,7 +205,7 @@ func (m *model) finish(shard int64, c *claim, published int) {
 // truncate restarts the numbers. The store notices that as a change of the table.
 func (m *model) truncate(t *rapid.T) {
 	if len(m.writers) == 0 && rapid.IntRange(0, 9).Draw(t, "truncate") == 9 {
-		m.queued, m.sequence = [shards][]int64{}, 0
+		m.queued, m.delayed, m.sequence = [shards][]int64{}, nil, 0
 		m.cursor.Forget()
 	}
 }
@@ -131,8 +213,10 @@ func (m *model) truncate(t *rapid.T) {
 func TestNoScanSkipsACommittedRow(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := &model{cursor: cursor.New(), writers: map[uint32][]int64{}}
-		steps := []func(*rapid.T){m.insert, m.commit, m.watch, m.watch, m.step, m.step, m.step, m.step, m.step, m.truncate}
-		for range 1500 {
+		steps := []func(*rapid.T){
+			m.insert, m.insert, m.commit, m.watch, m.watch, m.step, m.step, m.step, m.step, m.step, m.truncate, m.search, m.delay, m.listKeys, m.listKeys,
+		}
+		for range 2000 {
 			steps[rapid.IntRange(0, 1<<16).Draw(t, "step")%len(steps)](t)
 		}
 	})
@@ -143,7 +227,7 @@ func drainedTo(t *testing.T, number int64) *cursor.Cursor {
 	t.Helper()
 	c := cursor.New()
 	require.True(t, c.Accept(c.View(), number))
-	c.AdvanceWatermark(c.View(), nil, time.Time{})
+	c.AdvanceWatermark(c.View(), nil, time.Time{}, false)
 	c.Advance(c.View(), cursor.Progress{ResumeAt: cursor.End})
 	return c
 }
@@ -163,15 +247,15 @@ func TestPositionFollowsTheWatermark(t *testing.T) {
 func TestLowRowRewindsItsShardForGood(t *testing.T) {
 	c := drainedTo(t, 70)
 	inFlight := c.View()
-	require.False(t, c.Searched(c.View(), cursor.Search{First: 70}))
-	require.True(t, c.Searched(c.View(), cursor.Search{First: 5}))
+	require.False(t, c.Searched(c.View(), cursor.Search{Last: 70, Found: 70}))
+	require.True(t, c.Searched(c.View(), cursor.Search{Last: 70, Found: 5}))
 	c.Advance(inFlight, cursor.Progress{ResumeAt: cursor.End})
 	require.EqualValues(t, 5, position(c), "a scan from before the rewind has not seen the row")
 }
 
 func TestAdvancingAViewLeavesTheCursor(t *testing.T) {
 	c := drainedTo(t, 70)
-	c.Rescan(0)
+	c.RescanForKey(0)
 	view := c.View()
 	view.Advance(c.View(), cursor.Progress{ResumeAt: 30})
 	first, _ := view.Range(0)
@@ -181,7 +265,7 @@ func TestAdvancingAViewLeavesTheCursor(t *testing.T) {
 
 func TestEachTimeoutNarrowsTheRange(t *testing.T) {
 	c := drainedTo(t, 64_000_000)
-	c.Rescan(0)
+	c.RescanForKey(0)
 	for _, want := range []int64{cursor.End, 8_000_000, 1_000_000, 125_000, 100_000} {
 		_, last := c.View().Range(0)
 		require.Equal(t, want, last)

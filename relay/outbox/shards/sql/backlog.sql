@@ -1,7 +1,7 @@
 -- Measures the backlog with bounded work: a count at its limit means "or more". Each shard is scanned from the
--- position that claims or searches have reached. Its age is that of its first row with a usable time.
+-- position that claims or the survey have reached. Its age is that of its first row with a usable time.
 -- Blocked rows keep their mark until they are claimed. If no retry and no FAILED row is left to block them, as after a replay,
--- they count as eligible.
+-- they count as eligible. dead_work is what the scans of delayed and FAILED rows have read in vain.
 /* relayfleet:backlog */
 WITH heads AS MATERIALIZED (
     SELECT s.shard, h.number AS first, s.last
@@ -26,14 +26,20 @@ WITH heads AS MATERIALIZED (
         {{template "fromDueRows" .}} LIMIT {{.BacklogCap}}) AS d
     LIMIT {{.BacklogCap}}
 ), delayed AS MATERIALIZED (
-    SELECT {{.CreatedOrNull}} AS created FROM {{.Table}} AS o WHERE {{template "isDelayed" .}} LIMIT {{.BacklogCap}}
+    {{template "allDelayedRows" .}}
+    LIMIT {{.BacklogCap}}
 ), marked AS MATERIALIZED (
-    SELECT FROM {{.Table}} AS o
-    WHERE {{template "isDelayed" .}}
-      AND {{.Shard}} = ANY (ARRAY(SELECT generate_series(0::int8, {{.LastShard}}))) AND o.{{.NextAttemptAt}} = 'infinity'
+    SELECT FROM ({{template "allBlockedRows" .}}) AS b
     LIMIT {{.BacklogCap}}
 ), failed AS MATERIALIZED (
-    SELECT FROM {{.Table}} AS o WHERE {{template "isFailed" .}} LIMIT {{.BacklogCap}}
+    {{template "allFailedRows" .}}
+    LIMIT {{.BacklogCap}}
+), before AS MATERIALIZED (
+    SELECT {{template "indexWork" .}} AS work
+), counted AS MATERIALIZED (
+    SELECT before.work, (SELECT count(*) FROM delayed) + (SELECT count(*) FROM failed) AS live FROM before
+), wasted AS MATERIALIZED (
+    SELECT {{template "indexWork" .}} - counted.work - counted.live - counted.live / 50 AS work FROM counted
 ), blocked AS MATERIALIZED (
     SELECT FROM marked WHERE EXISTS (SELECT FROM marked) AND ({{if .Halt}}EXISTS (SELECT FROM failed) OR {{end}}(
         SELECT true FROM {{.Table}} AS o
@@ -50,4 +56,6 @@ SELECT statement_timestamp() AS sampled_at,
        (SELECT count(*) FROM failed) AS failed,
        (SELECT count(*) FROM (SELECT shard FROM heads UNION SELECT shard FROM due) AS a) AS active_shards,
        (SELECT COALESCE(sum(s.n_tup_ins), 0)::int8 FROM pg_stat_user_tables AS s
-        WHERE s.relid = ANY ({{template "tableAndPartitions" .}})) AS inserted;
+        WHERE s.relid = ANY ({{template "tableAndPartitions" .}})) AS inserted,
+       wasted.work AS dead_work
+FROM wasted;

@@ -4,23 +4,24 @@
 WITH sampled AS (
     SELECT f.id, f.number, k.blocked
     FROM (
-        SELECT b.key_hash, count(*) AS blocked FROM (
-            SELECT {{.KeyHash}} AS key_hash FROM {{.Table}} AS o
-            WHERE {{template "isDelayed" .}}
-              AND {{.Shard}} = ANY (ARRAY(SELECT generate_series(0::int8, {{.LastShard}}))) AND o.{{.NextAttemptAt}} = 'infinity'
-            LIMIT {{.BacklogCap}}) AS b
-        GROUP BY b.key_hash ORDER BY blocked DESC, b.key_hash LIMIT 100
+        SELECT b.key_hash, b.first, count(*) AS blocked FROM (
+    {{template "allBlockedRows" .}}
+    LIMIT {{.BacklogCap}}) AS b
+        GROUP BY b.key_hash, b.first ORDER BY blocked DESC, b.key_hash LIMIT 100
     ) AS k
     CROSS JOIN LATERAL (
         SELECT encode(convert_to(o.{{.ID}}::text, getdatabaseencoding()), 'escape') AS id, o.{{.Order}} AS number
-        FROM {{.Table}} AS o
-        WHERE {{template "isFailed" .}} AND {{.KeyHash}} BETWEEN k.key_hash AND k.key_hash
-        ORDER BY {{.KeyHash}}, o.{{.Order}} LIMIT 1) AS f
+        {{template "fromFailedRows" .}} LIMIT 1) AS f
 ), oldest AS (
     SELECT k.id, k.number, 0 AS blocked
     FROM (
-        SELECT encode(convert_to(o.{{.ID}}::text, getdatabaseencoding()), 'escape') AS id, o.{{.Order}} AS number, {{.KeyHash}} AS key_hash
-        FROM {{.Table}} AS o WHERE {{template "isFailed" .}} ORDER BY o.{{.FailedAt}}, o.{{.Order}} LIMIT 100
+        (SELECT encode(convert_to(o.{{.ID}}::text, getdatabaseencoding()), 'escape') AS id, o.{{.Order}} AS number, {{.KeyHash}} AS key_hash
+         FROM {{.Table}} AS o WHERE @listed_keys::int8[] IS NULL AND {{template "isFailed" .}} ORDER BY o.{{.FailedAt}}, o.{{.Order}} LIMIT 100)
+        UNION ALL
+        (SELECT f.id, f.number, k.key_hash FROM {{template "listedKeys" .}} CROSS JOIN LATERAL (
+             SELECT encode(convert_to(o.{{.ID}}::text, getdatabaseencoding()), 'escape') AS id, o.{{.Order}} AS number, o.{{.FailedAt}} AS failed_at
+             {{template "fromFailedRows" .}} LIMIT 1) AS f
+         ORDER BY f.failed_at, f.number LIMIT 100)
     ) AS k
     CROSS JOIN LATERAL (
         {{template "rowsBehindK" .}} LIMIT 1) AS behind

@@ -6,7 +6,7 @@ SELECT count(*) FROM (
         SELECT
         {{template "fromQueuedRows" .}} LIMIT {{.Limit}}) AS q
     UNION ALL
-    SELECT FROM {{.Table}} AS o
-    WHERE {{template "isDelayed" .}} AND (o.{{.NextAttemptAt}} <= statement_timestamp() OR o.{{.NextAttemptAt}} = 'infinity') IS TRUE
+    SELECT FROM ({{template "allDelayedRows" .}}) AS d
+    WHERE (d.due <= statement_timestamp() OR d.due = 'infinity') IS TRUE
     LIMIT {{.Limit}}
 ) AS counted;

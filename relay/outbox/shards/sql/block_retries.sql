@@ -9,7 +9,7 @@ WITH due AS MATERIALIZED (
     SELECT k.key_hash, LEAST((
         SELECT o.{{.Order}}
         {{template "fromUnpublishedDelayedRows" .}} LIMIT 1), {{template "haltedAt" .}}) AS number
-    FROM (SELECT DISTINCT key_hash FROM due) AS k
+    FROM ({{template "keysOfDueRows" .}}) AS k
 )
 UPDATE {{.Table}} AS o SET {{.NextAttemptAt}} = 'infinity'
 FROM due AS c

@@ -5,13 +5,14 @@ SELECT b.key_hash, b.number FROM (
     SELECT k.key_hash, LEAST((
         SELECT o.{{.Order}}
         {{template "fromUnpublishedDelayedRows" .}} LIMIT 1), {{template "haltedAt" .}})::int8 AS number
-    FROM unnest(@keys::int8[]) AS k (key_hash)
-    WHERE (SELECT true FROM {{.Table}} AS o
+    FROM unnest(@keys::int8[], @key_firsts::int8[]) AS k (key_hash, first)
+    WHERE k.first < @unlisted_from::int8
+       OR (SELECT true FROM {{.Table}} AS o
            WHERE {{template "isDelayed" .}}
-             AND {{.KeyHash}} = ANY (@keys::int8[]) ORDER BY {{.KeyHash}} LIMIT 1){{if .Halt}}
+             AND {{.KeyHash}} = ANY (@keys::int8[]) AND o.{{.Order}} >= @unlisted_from::int8 ORDER BY {{.KeyHash}} LIMIT 1){{if .Halt}}
        OR (SELECT true FROM {{.Table}} AS o
            WHERE {{template "isFailed" .}}
-             AND {{.KeyHash}} = ANY (@keys::int8[]) ORDER BY {{.KeyHash}} LIMIT 1){{end}}
+             AND {{.KeyHash}} = ANY (@keys::int8[]) AND o.{{.Order}} >= @unlisted_from::int8 ORDER BY {{.KeyHash}} LIMIT 1){{end}}
     OFFSET 0
 ) AS b
 WHERE b.number IS NOT NULL;

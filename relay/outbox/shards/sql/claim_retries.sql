@@ -6,8 +6,8 @@
 WITH s AS MATERIALIZED (
     SELECT * FROM unnest(@shards::int8[], @firsts::int8[], @lasts::int8[]) AS s (shard, first, last)
 ), due AS MATERIALIZED (
-    SELECT DISTINCT d.key_hash FROM s CROSS JOIN LATERAL (
-        SELECT {{.KeyHash}} AS key_hash
+    SELECT d.* FROM s CROSS JOIN LATERAL (
+        SELECT {{.KeyHash}} AS key_hash, o.{{.Order}} AS number
         {{template "fromUnpublishedDueRows" .}}
         LIMIT @limit::int8) AS d
 ), queued AS MATERIALIZED (
@@ -17,8 +17,8 @@ WITH s AS MATERIALIZED (
         LIMIT 1), s.last) AS number
     FROM s
 ), keys AS MATERIALIZED (
-    SELECT k.key_hash, LEAST((SELECT number FROM queued), {{template "haltedAt" .}}) AS below
-    FROM due AS k
+    SELECT k.key_hash, k.first, LEAST((SELECT number FROM queued), {{template "haltedAt" .}}) AS below
+    FROM ({{template "keysOfDueRows" .}}) AS k
 )
 SELECT e.id, e.partition, e.event_id, e.number, e.key_hash, e.tid, e.version, e.attempts, e.bytes
 FROM keys AS k

@@ -1,8 +1,14 @@
--- The shards that have a due retry.
+-- For each shard, whether it has a retry, whether that is due, and the time at which its next scan may start.
+-- That time leaves two seconds for a replay to commit. delayed_heads.sql finds a slower one.
 /* relayfleet:due_shards */
-SELECT s.shard
+SELECT s.shard, d.due IS NOT NULL AS has_retry, (d.due <= statement_timestamp()) IS TRUE AS is_due,
+       NULLIF(GREATEST(LEAST(d.due::timestamptz, statement_timestamp() - interval '2 s'), 'epoch'), 'epoch') AS due_from
 FROM generate_series(0::int8, {{.LastShard}}) AS s (shard)
-CROSS JOIN LATERAL (
-        SELECT
-        {{template "fromUnpublishedDueRows" .}} LIMIT 1
-) AS d;
+LEFT JOIN LATERAL (
+        SELECT o.{{.NextAttemptAt}} AS due
+        FROM {{.Table}} AS o
+        WHERE {{template "isDelayed" .}}
+          AND {{.Shard}} = ANY (ARRAY[s.shard]) AND o.{{.NextAttemptAt}} >= {{template "dueFrom" .}} AND o.{{.NextAttemptAt}} < 'infinity'
+          AND o.{{.Order}} <> ALL (@pending_removal::int8[])
+        ORDER BY {{.Shard}}, o.{{.NextAttemptAt}} LIMIT 1
+) AS d ON true;

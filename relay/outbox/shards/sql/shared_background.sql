@@ -1,23 +1,20 @@
--- Whether the statement has fetched fewer than @pages pages of the table when it comes to shard p. A scan fetches a page
--- for nearly each deleted row that no scan has passed before, and no LIMIT counts those. The first sum names p, so that it
--- is taken anew for each shard. The second is taken once, before the first scan.
-{{define "hasPagesLeft" -}}
-(SELECT sum(pg_stat_get_xact_blocks_fetched(t)) FROM unnest({{template "tableAndPartitions" .}}) AS t WHERE p.nth > 0)
-         - (SELECT sum(pg_stat_get_xact_blocks_fetched(t)) FROM unnest({{template "tableAndPartitions" .}}) AS t) < @pages::int8
+-- The pages and entries that this transaction has read in the table's indexes. No LIMIT counts dead entries, but this does.
+-- A statement takes it before and after its scans.
+{{define "indexWork" -}}
+(SELECT sum(pg_stat_get_xact_blocks_fetched(i.indexrelid) + pg_stat_get_xact_tuples_returned(i.indexrelid))::int8
+     FROM pg_index AS i WHERE i.indrelid = ANY ({{template "tableAndPartitions" .}}))
 {{- end}}
 
--- The result of a search: the first queued row of each shard, how many shards it has covered, and how long that took.
--- The time is the server's, so that a slow network does not count.
-{{define "searchResult" -}}
-COALESCE(jsonb_object_agg(s.shard, h.number) FILTER (WHERE h.number IS NOT NULL), '{}') AS first_numbers,
-       count(*) AS shards, clock_timestamp() - statement_timestamp() AS took
+-- The dead rows that vacuum has not removed, by the table's statistics.
+{{define "deadRows" -}}
+(SELECT sum(pg_stat_get_dead_tuples(t))::int8 FROM unnest({{template "tableAndPartitions" .}}) AS t)
 {{- end}}
 
-{{define "joinFirstQueuedRow" -}}
-LEFT JOIN LATERAL (
-        SELECT o.{{.Order}}::int8 AS number
-        {{template "fromQueuedRows" .}} LIMIT 1
-) AS h ON true
+-- Those of the known long transactions that are still open. A snapshot lists only those that are older than one that has ended.
+{{define "openWriters" -}}
+ARRAY(SELECT w FROM unnest(@long_writers::xid[]) AS w
+             WHERE age(w) <= age(pg_snapshot_xmax(pg_current_snapshot())::xid)
+                OR w = ANY (ARRAY(SELECT x::xid FROM pg_snapshot_xip(pg_current_snapshot()) AS x)))
 {{- end}}
 
 -- An open transaction locks row o. The row's xmax names a transaction, a savepoint or a group of lockers (a multixact).

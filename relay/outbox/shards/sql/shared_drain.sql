@@ -10,7 +10,7 @@ SELECT q.id, '-infinity'::timestamptz AS due
     SELECT k.id, CASE WHEN k.due = 'infinity' THEN '-infinity' ELSE k.due END
     FROM (
         SELECT {{if .ByKey}}DISTINCT ON ({{.KeyHash}}) {{end}}o.{{.ID}} AS id, {{.KeyHash}} AS key_hash, o.{{.Order}} AS number,
-               o.{{.NextAttemptAt}} AS due
+               o.{{.NextAttemptAt}} AS due, -9223372036854775807 - 1 AS first
         FROM {{.Table}} AS o
         WHERE {{template "isDelayed" .}}
           AND o.{{.Order}} <= @highest::int8 AND o.{{.Order}} <> ALL (@pending_removal::int8[])

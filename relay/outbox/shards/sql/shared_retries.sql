@@ -3,7 +3,7 @@
 {{define "fromUnpublishedDueRows" -}}
 FROM {{.Table}} AS o
         WHERE {{template "isDelayed" .}}
-          AND {{.Shard}} = ANY (ARRAY[s.shard]) AND o.{{.NextAttemptAt}} <= statement_timestamp()
+          AND {{.Shard}} = ANY (ARRAY[s.shard]) AND o.{{.NextAttemptAt}} BETWEEN {{template "dueFrom" .}} AND statement_timestamp()
           AND o.{{.Order}} <> ALL (@pending_removal::int8[])
         ORDER BY {{.Shard}}, o.{{.NextAttemptAt}}
 {{- end}}
@@ -11,7 +11,7 @@ FROM {{.Table}} AS o
 {{define "fromUnpublishedDelayedRows" -}}
 FROM {{.Table}} AS o
         WHERE {{template "isDelayed" .}}
-          AND {{.KeyHash}} BETWEEN k.key_hash AND k.key_hash
+          AND {{.KeyHash}} BETWEEN k.key_hash AND k.key_hash AND o.{{.Order}} >= k.first
           AND o.{{.Order}} <> ALL (@pending_removal::int8[])
         ORDER BY {{.KeyHash}}, o.{{.Order}}
 {{- end}}

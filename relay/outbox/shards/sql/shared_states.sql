@@ -21,7 +21,7 @@ o.{{.FailedAt}} IS NOT NULL AND o.{{.IsUnsent}}{{template "andInFilter" .}}
 {{define "fromDueRows" -}}
 FROM {{.Table}} AS o
         WHERE {{template "isDelayed" .}}
-          AND {{.Shard}} = ANY (ARRAY[s.shard]) AND o.{{.NextAttemptAt}} <= statement_timestamp()
+          AND {{.Shard}} = ANY (ARRAY[s.shard]) AND o.{{.NextAttemptAt}} BETWEEN {{template "dueFrom" .}} AND statement_timestamp()
         ORDER BY {{.Shard}}, o.{{.NextAttemptAt}}
 {{- end}}
 
@@ -35,21 +35,26 @@ FROM {{.Table}} AS o
         ORDER BY {{.Shard}}, o.{{.Order}}
 {{- end}}
 
--- The delayed rows of key k.key_hash.
+-- The delayed rows of key k.key_hash, which has none below the number k.first.
 {{define "fromDelayedRows" -}}
 FROM {{.Table}} AS o
         WHERE {{template "isDelayed" .}}
-          AND {{.KeyHash}} BETWEEN k.key_hash AND k.key_hash
+          AND {{.KeyHash}} BETWEEN k.key_hash AND k.key_hash AND o.{{.Order}} >= k.first
+        ORDER BY {{.KeyHash}}, o.{{.Order}}
+{{- end}}
+
+{{define "fromFailedRows" -}}
+FROM {{.Table}} AS o
+        WHERE {{template "isFailed" .}}
+          AND {{.KeyHash}} BETWEEN k.key_hash AND k.key_hash AND o.{{.Order}} >= k.first
         ORDER BY {{.KeyHash}}, o.{{.Order}}
 {{- end}}
 
 -- The number of the first FAILED row that halts key k.key_hash, or NULL.
 {{define "haltedAt" -}}
 {{if .Halt}}(
-        SELECT o.{{.Order}} FROM {{.Table}} AS o
-        WHERE {{template "isFailed" .}}
-          AND {{.KeyHash}} BETWEEN k.key_hash AND k.key_hash
-        ORDER BY {{.KeyHash}}, o.{{.Order}} LIMIT 1){{else}}NULL::int8{{end}}
+        SELECT o.{{.Order}}
+        {{template "fromFailedRows" .}} LIMIT 1){{else}}NULL::int8{{end}}
 {{- end}}
 
 -- The rows that wait behind number k.number of key k.key_hash.

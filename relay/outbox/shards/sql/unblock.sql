@@ -2,8 +2,8 @@
 -- Without ordering it takes only due rows, so the rows that an earlier configuration has blocked become due a batch at a time.
 /* relayfleet:unblock */
 WITH heads AS MATERIALIZED (
-    SELECT h.id, h.partition
-    FROM unnest(@keys::int8[]) AS k (key_hash)
+    SELECT h.id, h.partition, k.key_hash
+    FROM unnest(@keys::int8[], @key_firsts::int8[]) AS k (key_hash, first)
     CROSS JOIN LATERAL (
         SELECT o.{{.ID}} AS id, {{.PartitionText}} AS partition, o.{{.Order}} AS number, o.{{.NextAttemptAt}} AS due
         {{template "fromUnpublishedDelayedRows" .}} LIMIT {{if .ByKey}}1{{else}}500{{end}}
@@ -16,4 +16,5 @@ WITH heads AS MATERIALIZED (
 )
 UPDATE {{.Table}} AS o SET {{.NextAttemptAt}} = statement_timestamp()
 FROM locked AS c
-WHERE {{template "hasPrimaryKeyOfC" .}};
+WHERE {{template "hasPrimaryKeyOfC" .}}
+RETURNING c.key_hash;

@@ -114,11 +114,11 @@ LIMIT @limit::int8;
 WITH s AS MATERIALIZED (
     SELECT * FROM unnest(@shards::int8[], @firsts::int8[], @lasts::int8[]) AS s (shard, first, last)
 ), due AS MATERIALIZED (
-    SELECT DISTINCT d.key_hash FROM s CROSS JOIN LATERAL (
-        SELECT COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash
+    SELECT d.* FROM s CROSS JOIN LATERAL (
+        SELECT COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, o."id" AS number
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY[s.shard]) AND o."next_attempt_at" <= statement_timestamp()
+          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY[s.shard]) AND o."next_attempt_at" BETWEEN COALESCE((@due_from::timestamptz[])[s.shard + 1], '-infinity') AND statement_timestamp()
           AND o."id" <> ALL (@pending_removal::int8[])
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at"
         LIMIT @limit::int8) AS d
@@ -134,12 +134,14 @@ WITH s AS MATERIALIZED (
         LIMIT 1), s.last) AS number
     FROM s
 ), keys AS MATERIALIZED (
-    SELECT k.key_hash, LEAST((SELECT number FROM queued), (
-        SELECT o."id" FROM ONLY "public"."outbox" AS o
+    SELECT k.key_hash, k.first, LEAST((SELECT number FROM queued), (
+        SELECT o."id"
+        FROM ONLY "public"."outbox" AS o
         WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
-          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
         ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1)) AS below
-    FROM due AS k
+    FROM (SELECT key_hash, LEAST(min(number), @unlisted_from::int8, (@listed_firsts::int8[])[array_position(@listed_keys::int8[], key_hash)]) AS first
+    FROM due GROUP BY key_hash) AS k
 )
 SELECT e.id, e.partition, e.event_id, e.number, e.key_hash, e.tid, e.version, e.attempts, e.bytes
 FROM keys AS k
@@ -151,7 +153,7 @@ CROSS JOIN LATERAL (
                o."next_attempt_at" <= statement_timestamp() OR o."next_attempt_at" = 'infinity' AS ready
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
           AND o."id" <> ALL (@pending_removal::int8[])
         ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id"
         LIMIT (SELECT @limit::int8 / count(*) FROM keys)) AS r
@@ -160,14 +162,15 @@ WHERE e.follows AND e.number < k.below;
 
 -- Runs after each claim, so that it sees every change that the claim saw: whether any row can block others, the position
 -- of the sequence, and which of the known long transactions are still open. An idle relay writes nothing, so only
--- read_only shows it a switchover.
+-- read_only shows it a switchover. With @has_dead_rows it assumes rows that block others, and steps over no dead row.
 /* relayfleet:claim_state */
 SELECT statement_timestamp() AS now, current_setting('transaction_read_only')::bool AS read_only,
-       EXISTS (SELECT FROM ONLY "public"."outbox" AS o WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL) AS has_delayed,
-       EXISTS (SELECT FROM ONLY "public"."outbox" AS o WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL) AS has_halted,
+       CASE WHEN @has_dead_rows::bool THEN true ELSE EXISTS (SELECT FROM ONLY "public"."outbox" AS o WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL) END AS has_delayed,
+       CASE WHEN @has_dead_rows::bool THEN true ELSE EXISTS (SELECT FROM ONLY "public"."outbox" AS o WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL) END AS has_halted,
        (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s) AS sequence_position,
-       ARRAY(SELECT x::xid FROM pg_snapshot_xip(pg_current_snapshot()) AS x
-             WHERE x::xid = ANY (@long_writers::xid[])) AS open_writers;
+       ARRAY(SELECT w FROM unnest(@long_writers::xid[]) AS w
+             WHERE age(w) <= age(pg_snapshot_xmax(pg_current_snapshot())::xid)
+                OR w = ANY (ARRAY(SELECT x::xid FROM pg_snapshot_xip(pg_current_snapshot()) AS x))) AS open_writers;
 
 -- Reads the content of claimed rows that the claim has left out. OFFSET 0 makes PostgreSQL convert each value only once.
 /* relayfleet:read */
@@ -206,12 +209,12 @@ FROM unnest(@ids::int8[], @partitions::text[], @events::text[], @versions::xid[]
                THEN COALESCE(o."event_id"::text, '') = c.event END;
 
 -- The transactions that may have drawn a number and not yet committed: each holds this lock from before it draws until it
--- ends. xid is 0 until the transaction shows in snapshots. pg_locks needs no grant.
+-- ends. xid is 0 until the transaction writes; the younger ids are those of its savepoints. pg_locks needs no grant.
+-- A transaction loses its name when its commit becomes visible, so one that is listed is invisible to every earlier snapshot.
 /* relayfleet:writers */
 SELECT l.virtualtransaction AS name, bool_or(l.pid IS NULL) AS prepared,
-       COALESCE((array_agg(l.transactionid) FILTER (
-           WHERE l.mode = 'ExclusiveLock' AND l.granted
-             AND l.transactionid = ANY (ARRAY(SELECT x::xid FROM pg_snapshot_xip(pg_current_snapshot()) AS x))))[1], '0') AS xid
+       COALESCE((array_agg(l.transactionid ORDER BY age(l.transactionid) DESC) FILTER (
+           WHERE l.locktype = 'transactionid' AND l.mode = 'ExclusiveLock' AND l.granted))[1], '0') AS xid
 FROM pg_locks AS l
 GROUP BY l.virtualtransaction
 HAVING bool_or(l.mode = 'RowExclusiveLock'
@@ -330,20 +333,22 @@ SELECT b.key_hash, b.number FROM (
         SELECT o."id"
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
           AND o."id" <> ALL (@pending_removal::int8[])
         ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1), (
-        SELECT o."id" FROM ONLY "public"."outbox" AS o
+        SELECT o."id"
+        FROM ONLY "public"."outbox" AS o
         WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
-          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
         ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1))::int8 AS number
-    FROM unnest(@keys::int8[]) AS k (key_hash)
-    WHERE (SELECT true FROM ONLY "public"."outbox" AS o
+    FROM unnest(@keys::int8[], @key_firsts::int8[]) AS k (key_hash, first)
+    WHERE k.first < @unlisted_from::int8
+       OR (SELECT true FROM ONLY "public"."outbox" AS o
            WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-             AND COALESCE(hashtextextended(o."key"::text, 0), o."id") = ANY (@keys::int8[]) ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id") LIMIT 1)
+             AND COALESCE(hashtextextended(o."key"::text, 0), o."id") = ANY (@keys::int8[]) AND o."id" >= @unlisted_from::int8 ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id") LIMIT 1)
        OR (SELECT true FROM ONLY "public"."outbox" AS o
            WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
-             AND COALESCE(hashtextextended(o."key"::text, 0), o."id") = ANY (@keys::int8[]) ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id") LIMIT 1)
+             AND COALESCE(hashtextextended(o."key"::text, 0), o."id") = ANY (@keys::int8[]) AND o."id" >= @unlisted_from::int8 ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id") LIMIT 1)
     OFFSET 0
 ) AS b
 WHERE b.number IS NOT NULL;
@@ -371,7 +376,7 @@ WITH due AS MATERIALIZED (
         SELECT o."id" AS id, NULL::text AS partition, COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, o."id" AS number
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY[s.shard]) AND o."next_attempt_at" <= statement_timestamp()
+          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY[s.shard]) AND o."next_attempt_at" BETWEEN COALESCE((@due_from::timestamptz[])[s.shard + 1], '-infinity') AND statement_timestamp()
           AND o."id" <> ALL (@pending_removal::int8[])
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at"
         LIMIT @limit::int8 FOR NO KEY UPDATE SKIP LOCKED) AS d
@@ -380,14 +385,16 @@ WITH due AS MATERIALIZED (
         SELECT o."id"
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
           AND o."id" <> ALL (@pending_removal::int8[])
         ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1), (
-        SELECT o."id" FROM ONLY "public"."outbox" AS o
+        SELECT o."id"
+        FROM ONLY "public"."outbox" AS o
         WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
-          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
         ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1)) AS number
-    FROM (SELECT DISTINCT key_hash FROM due) AS k
+    FROM (SELECT key_hash, LEAST(min(number), @unlisted_from::int8, (@listed_firsts::int8[])[array_position(@listed_keys::int8[], key_hash)]) AS first
+    FROM due GROUP BY key_hash) AS k
 )
 UPDATE ONLY "public"."outbox" AS o SET "next_attempt_at" = 'infinity'
 FROM due AS c
@@ -398,20 +405,21 @@ WHERE o."id" = ANY (ARRAY[c.id])
 -- Without ordering it takes only due rows, so the rows that an earlier configuration has blocked become due a batch at a time.
 /* relayfleet:unblock */
 WITH heads AS MATERIALIZED (
-    SELECT h.id, h.partition
-    FROM unnest(@keys::int8[]) AS k (key_hash)
+    SELECT h.id, h.partition, k.key_hash
+    FROM unnest(@keys::int8[], @key_firsts::int8[]) AS k (key_hash, first)
     CROSS JOIN LATERAL (
         SELECT o."id" AS id, NULL::text AS partition, o."id" AS number, o."next_attempt_at" AS due
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
           AND o."id" <> ALL (@pending_removal::int8[])
         ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1
     ) AS h
     WHERE h.due = 'infinity' AND (h.number > (
-        SELECT o."id" FROM ONLY "public"."outbox" AS o
+        SELECT o."id"
+        FROM ONLY "public"."outbox" AS o
         WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
-          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
         ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1)) IS NOT TRUE
 ), locked AS MATERIALIZED (
     SELECT c.* FROM heads AS c JOIN ONLY "public"."outbox" AS o ON o."id" = ANY (ARRAY[c.id])
@@ -419,7 +427,8 @@ WITH heads AS MATERIALIZED (
 )
 UPDATE ONLY "public"."outbox" AS o SET "next_attempt_at" = statement_timestamp()
 FROM locked AS c
-WHERE o."id" = ANY (ARRAY[c.id]);
+WHERE o."id" = ANY (ARRAY[c.id])
+RETURNING c.key_hash;
 
 -- The next keys that have delayed rows, with one index lookup per key however many rows it has.
 /* relayfleet:delayed_keys */
@@ -434,18 +443,20 @@ WITH RECURSIVE keys AS (
 )
 SELECT key_hash FROM keys WHERE nth > 0;
 
--- The shards that have a due retry.
+-- For each shard, whether it has a retry, whether that is due, and the time at which its next scan may start.
+-- That time leaves two seconds for a replay to commit. delayed_heads.sql finds a slower one.
 /* relayfleet:due_shards */
-SELECT s.shard
+SELECT s.shard, d.due IS NOT NULL AS has_retry, (d.due <= statement_timestamp()) IS TRUE AS is_due,
+       NULLIF(GREATEST(LEAST(d.due::timestamptz, statement_timestamp() - interval '2 s'), 'epoch'), 'epoch') AS due_from
 FROM generate_series(0::int8, 31) AS s (shard)
-CROSS JOIN LATERAL (
-        SELECT
+LEFT JOIN LATERAL (
+        SELECT o."next_attempt_at" AS due
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY[s.shard]) AND o."next_attempt_at" <= statement_timestamp()
+          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY[s.shard]) AND o."next_attempt_at" >= COALESCE((@due_from::timestamptz[])[s.shard + 1], '-infinity') AND o."next_attempt_at" < 'infinity'
           AND o."id" <> ALL (@pending_removal::int8[])
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at" LIMIT 1
-) AS d;
+) AS d ON true;
 
 -- What the previous owners of shards have recorded. A batch that is still marked as being sent counts as a crash, unless
 -- this relay has lost its own session since: the database was unreachable then. A time in the future tells nothing:
@@ -669,10 +680,107 @@ SET "next_attempt_at" = statement_timestamp(),
 WHERE o.ctid = ANY (@tids::tid[]) AND convert_to(concat(o."id", ' ', o."event_id", ' ', NULL::text), getdatabaseencoding()) = ANY (@identities::bytea[])
   AND (o."failed_at" IS NULL AND o."sent_at" IS NULL) IS TRUE;
 
+-- Begins each survey. It reads no row of the table: only the sequence, the snapshot and statistics.
+/* relayfleet:survey_state */
+SELECT (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s) AS sequence_position,
+       ARRAY(SELECT w FROM unnest(@long_writers::xid[]) AS w
+             WHERE age(w) <= age(pg_snapshot_xmax(pg_current_snapshot())::xid)
+                OR w = ANY (ARRAY(SELECT x::xid FROM pg_snapshot_xip(pg_current_snapshot()) AS x))) AS open_writers,
+       (SELECT sum(pg_stat_get_dead_tuples(t))::int8 FROM unnest('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p)) AS t) AS dead_rows,
+       (SELECT sum(pg_stat_get_tuples_updated(t))::int8 FROM unnest('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p)) AS t) AS updates,
+       0::int8 AS replayed;
+
+-- Lets search.sql use a bitmap, which fetches each page once. A scan in the order of the index would fetch one for each dead row.
+/* relayfleet:search_begin */
+SELECT set_config('enable_bitmapscan', 'on', true), set_config('enable_indexscan', 'off', true);
+
+-- The first queued row of each shard within a range of numbers. It reads the whole range, whose size is its bound.
+-- It undoes search_begin.sql for the rest of the transaction.
+/* relayfleet:search */
+WITH before AS MATERIALIZED (
+    SELECT (SELECT sum(pg_stat_get_xact_blocks_fetched(i.indexrelid) + pg_stat_get_xact_tuples_returned(i.indexrelid))::int8
+     FROM pg_index AS i WHERE i.indrelid = ANY ('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p))) AS work,
+           set_config('enable_bitmapscan', 'off', true), set_config('enable_indexscan', 'on', true)
+), found AS MATERIALIZED (
+    SELECT before.work, (
+        SELECT COALESCE(jsonb_object_agg(f.shard, f.number), '{}') FROM (
+            SELECT (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) AS shard, min(o."id") AS number
+            FROM ONLY "public"."outbox" AS o
+            WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+              AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (@shards::int8[]) AND o."id" BETWEEN @first::int8 AND @last::int8
+              AND o."id" <> ALL (@pending_removal::int8[])
+            GROUP BY 1) AS f) AS first_numbers
+    FROM before
+)
+SELECT found.first_numbers, (SELECT sum(pg_stat_get_xact_blocks_fetched(i.indexrelid) + pg_stat_get_xact_tuples_returned(i.indexrelid))::int8
+     FROM pg_index AS i WHERE i.indrelid = ANY ('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p))) - found.work AS work FROM found;
+
+-- The first queued row of a shard from its position on. It serves where search.sql would need too many ranges.
+/* relayfleet:search_head */
+SELECT h.number
+FROM (SELECT @shard::int8 AS shard, @first::int8 AS first, 9223372036854775807 AS last) AS s
+CROSS JOIN LATERAL (
+        SELECT o."id"::int8 AS number
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.first)
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, s.last)
+          AND o."id" <> ALL (@pending_removal::int8[])
+        ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 1
+) AS h;
+
+-- Lists the first delayed or FAILED row of each key, with one index lookup per key however many rows it has. It reads the
+-- keys that were listed before, and with @search the other keys from the number @unlisted_from on. The index alone rules
+-- out the dead rows below that number.
+/* relayfleet:delayed_heads */
+WITH RECURSIVE delayed AS (
+    SELECT -9223372036854775807 - 1 AS key_hash, 0 AS nth WHERE @search::bool
+    UNION ALL
+    SELECT n.key_hash, k.nth + 1 FROM delayed AS k CROSS JOIN LATERAL (
+        SELECT COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL AND COALESCE(hashtextextended(o."key"::text, 0), o."id") > k.key_hash AND o."id" >= @unlisted_from::int8
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1) AS n
+    WHERE k.nth < @limit::int8
+), failed AS (
+    SELECT -9223372036854775807 - 1 AS key_hash, 0 AS nth WHERE @search::bool
+    UNION ALL
+    SELECT n.key_hash, k.nth + 1 FROM failed AS k CROSS JOIN LATERAL (
+        SELECT COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash FROM ONLY "public"."outbox" AS o
+        WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL AND COALESCE(hashtextextended(o."key"::text, 0), o."id") > k.key_hash AND o."id" >= @unlisted_from::int8
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1) AS n
+    WHERE k.nth < @limit::int8
+), keys AS MATERIALIZED (
+    SELECT k.key_hash, min(k.first) AS first FROM (
+        SELECT * FROM unnest(@listed_keys::int8[], @listed_firsts::int8[]) AS k (key_hash, first)
+        UNION ALL
+        SELECT key_hash, @unlisted_from::int8 FROM delayed WHERE nth > 0
+        UNION ALL
+        SELECT key_hash, @unlisted_from::int8 FROM failed WHERE nth > 0) AS k
+    GROUP BY k.key_hash
+)
+SELECT k.key_hash, LEAST(d.number, f.number) AS number,
+       CASE WHEN d.due < 'infinity' THEN GREATEST(d.due::timestamptz, 'epoch') END AS due,
+       COALESCE(d.due = 'infinity' AND (f.number < d.number) IS NOT TRUE, false) AS is_blocked
+FROM keys AS k
+LEFT JOIN LATERAL (
+        SELECT o."id"::int8 AS number, o."next_attempt_at" AS due
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1) AS d ON true
+LEFT JOIN LATERAL (
+        SELECT o."id"::int8 AS number
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1) AS f ON true
+WHERE d.number IS NOT NULL OR f.number IS NOT NULL
+LIMIT @limit::int8;
+
 -- Measures the backlog with bounded work: a count at its limit means "or more". Each shard is scanned from the
--- position that claims or searches have reached. Its age is that of its first row with a usable time.
+-- position that claims or the survey have reached. Its age is that of its first row with a usable time.
 -- Blocked rows keep their mark until they are claimed. If no retry and no FAILED row is left to block them, as after a replay,
--- they count as eligible.
+-- they count as eligible. dead_work is what the scans of delayed and FAILED rows have read in vain.
 /* relayfleet:backlog */
 WITH heads AS MATERIALIZED (
     SELECT s.shard, h.number AS first, s.last
@@ -711,18 +819,52 @@ WITH heads AS MATERIALIZED (
         SELECT o."next_attempt_at" AS since, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY[s.shard]) AND o."next_attempt_at" <= statement_timestamp()
+          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY[s.shard]) AND o."next_attempt_at" BETWEEN COALESCE((@due_from::timestamptz[])[s.shard + 1], '-infinity') AND statement_timestamp()
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at" LIMIT 10000) AS d
     LIMIT 10000
 ), delayed AS MATERIALIZED (
-    SELECT CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created FROM ONLY "public"."outbox" AS o WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL LIMIT 10000
+    SELECT o."next_attempt_at" AS due, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created
+    FROM ONLY "public"."outbox" AS o WHERE @listed_keys::int8[] IS NULL AND o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+    UNION ALL
+    SELECT d.* FROM unnest(@listed_keys::int8[], @listed_firsts::int8[]) AS k (key_hash, first) CROSS JOIN LATERAL (
+        SELECT o."next_attempt_at", CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id") AS d
+    LIMIT 10000
 ), marked AS MATERIALIZED (
-    SELECT FROM ONLY "public"."outbox" AS o
-    WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+    SELECT FROM (SELECT COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, -9223372036854775807 - 1 AS first
+    FROM ONLY "public"."outbox" AS o
+    WHERE @listed_keys::int8[] IS NULL AND o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
       AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY(SELECT generate_series(0::int8, 31))) AND o."next_attempt_at" = 'infinity'
+    UNION ALL
+    SELECT k.* FROM unnest(@listed_keys::int8[], @listed_firsts::int8[]) AS k (key_hash, first) CROSS JOIN LATERAL (
+        SELECT o."next_attempt_at" AS due
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" OFFSET 0) AS d
+    WHERE d.due = 'infinity') AS b
     LIMIT 10000
 ), failed AS MATERIALIZED (
-    SELECT FROM ONLY "public"."outbox" AS o WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL LIMIT 10000
+    SELECT FROM ONLY "public"."outbox" AS o WHERE @listed_keys::int8[] IS NULL AND o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
+    UNION ALL
+    SELECT FROM unnest(@listed_keys::int8[], @listed_firsts::int8[]) AS k (key_hash, first) CROSS JOIN LATERAL (
+        SELECT
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id") AS f
+    LIMIT 10000
+), before AS MATERIALIZED (
+    SELECT (SELECT sum(pg_stat_get_xact_blocks_fetched(i.indexrelid) + pg_stat_get_xact_tuples_returned(i.indexrelid))::int8
+     FROM pg_index AS i WHERE i.indrelid = ANY ('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p))) AS work
+), counted AS MATERIALIZED (
+    SELECT before.work, (SELECT count(*) FROM delayed) + (SELECT count(*) FROM failed) AS live FROM before
+), wasted AS MATERIALIZED (
+    SELECT (SELECT sum(pg_stat_get_xact_blocks_fetched(i.indexrelid) + pg_stat_get_xact_tuples_returned(i.indexrelid))::int8
+     FROM pg_index AS i WHERE i.indrelid = ANY ('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p))) - counted.work - counted.live - counted.live / 50 AS work FROM counted
 ), blocked AS MATERIALIZED (
     SELECT FROM marked WHERE EXISTS (SELECT FROM marked) AND (EXISTS (SELECT FROM failed) OR (
         SELECT true FROM ONLY "public"."outbox" AS o
@@ -739,7 +881,9 @@ SELECT statement_timestamp() AS sampled_at,
        (SELECT count(*) FROM failed) AS failed,
        (SELECT count(*) FROM (SELECT shard FROM heads UNION SELECT shard FROM due) AS a) AS active_shards,
        (SELECT COALESCE(sum(s.n_tup_ins), 0)::int8 FROM pg_stat_user_tables AS s
-        WHERE s.relid = ANY ('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p))) AS inserted;
+        WHERE s.relid = ANY ('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p))) AS inserted,
+       wasted.work AS dead_work
+FROM wasted;
 
 -- The size of the table with indexes and partitions, and how many more connections server, database and role allow.
 /* relayfleet:backlog_capacity */
@@ -764,64 +908,47 @@ CROSS JOIN LATERAL (
 ) AS s
 WHERE d.datname = current_database();
 
--- Searches some shards for queued rows below the numbers that search_recent.sql covers. It begins no shard after @pages pages.
-/* relayfleet:search_below */
-SELECT COALESCE(jsonb_object_agg(s.shard, h.number) FILTER (WHERE h.number IS NOT NULL), '{}') AS first_numbers,
-       count(*) AS shards, clock_timestamp() - statement_timestamp() AS took
-FROM (
-    SELECT p.* FROM unnest(@shards::int8[], @firsts::int8[], @lasts::int8[]) WITH ORDINALITY AS p (shard, first, last, nth)
-    WHERE (SELECT sum(pg_stat_get_xact_blocks_fetched(t)) FROM unnest('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p)) AS t WHERE p.nth > 0)
-         - (SELECT sum(pg_stat_get_xact_blocks_fetched(t)) FROM unnest('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p)) AS t) < @pages::int8
-    OFFSET 0
-) AS s
-LEFT JOIN LATERAL (
-        SELECT o."id"::int8 AS number
-        FROM ONLY "public"."outbox" AS o
-        WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.first)
-          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, s.last)
-          AND o."id" <> ALL (@pending_removal::int8[])
-        ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 1
-) AS h ON true;
-
--- Searches all shards for queued rows from a little below the low watermark. One below a claim's position was inserted late.
-/* relayfleet:search_recent */
-SELECT COALESCE(jsonb_object_agg(s.shard, h.number) FILTER (WHERE h.number IS NOT NULL), '{}') AS first_numbers,
-       count(*) AS shards, clock_timestamp() - statement_timestamp() AS took
-FROM unnest(@shards::int8[], @firsts::int8[], @lasts::int8[]) AS s (shard, first, last)
-LEFT JOIN LATERAL (
-        SELECT o."id"::int8 AS number
-        FROM ONLY "public"."outbox" AS o
-        WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.first)
-          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, s.last)
-          AND o."id" <> ALL (@pending_removal::int8[])
-        ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 1
-) AS h ON true;
-
 -- FAILED rows that block others: first those that block the most of a sample of the blocked rows, then the oldest.
 -- The escape makes every id readable.
 /* relayfleet:backlog_blockers */
 WITH sampled AS (
     SELECT f.id, f.number, k.blocked
     FROM (
-        SELECT b.key_hash, count(*) AS blocked FROM (
-            SELECT COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash FROM ONLY "public"."outbox" AS o
-            WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-              AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY(SELECT generate_series(0::int8, 31))) AND o."next_attempt_at" = 'infinity'
-            LIMIT 10000) AS b
-        GROUP BY b.key_hash ORDER BY blocked DESC, b.key_hash LIMIT 100
+        SELECT b.key_hash, b.first, count(*) AS blocked FROM (
+    SELECT COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, -9223372036854775807 - 1 AS first
+    FROM ONLY "public"."outbox" AS o
+    WHERE @listed_keys::int8[] IS NULL AND o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+      AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY(SELECT generate_series(0::int8, 31))) AND o."next_attempt_at" = 'infinity'
+    UNION ALL
+    SELECT k.* FROM unnest(@listed_keys::int8[], @listed_firsts::int8[]) AS k (key_hash, first) CROSS JOIN LATERAL (
+        SELECT o."next_attempt_at" AS due
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" OFFSET 0) AS d
+    WHERE d.due = 'infinity'
+    LIMIT 10000) AS b
+        GROUP BY b.key_hash, b.first ORDER BY blocked DESC, b.key_hash LIMIT 100
     ) AS k
     CROSS JOIN LATERAL (
         SELECT encode(convert_to(o."id"::text, getdatabaseencoding()), 'escape') AS id, o."id" AS number
         FROM ONLY "public"."outbox" AS o
-        WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash
+        WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
         ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1) AS f
 ), oldest AS (
     SELECT k.id, k.number, 0 AS blocked
     FROM (
-        SELECT encode(convert_to(o."id"::text, getdatabaseencoding()), 'escape') AS id, o."id" AS number, COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash
-        FROM ONLY "public"."outbox" AS o WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL ORDER BY o."failed_at", o."id" LIMIT 100
+        (SELECT encode(convert_to(o."id"::text, getdatabaseencoding()), 'escape') AS id, o."id" AS number, COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash
+         FROM ONLY "public"."outbox" AS o WHERE @listed_keys::int8[] IS NULL AND o."failed_at" IS NOT NULL AND o."sent_at" IS NULL ORDER BY o."failed_at", o."id" LIMIT 100)
+        UNION ALL
+        (SELECT f.id, f.number, k.key_hash FROM unnest(@listed_keys::int8[], @listed_firsts::int8[]) AS k (key_hash, first) CROSS JOIN LATERAL (
+             SELECT encode(convert_to(o."id"::text, getdatabaseencoding()), 'escape') AS id, o."id" AS number, o."failed_at" AS failed_at
+             FROM ONLY "public"."outbox" AS o
+        WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1) AS f
+         ORDER BY f.failed_at, f.number LIMIT 100)
     ) AS k
     CROSS JOIN LATERAL (
         SELECT FROM ONLY "public"."outbox" AS o
@@ -861,19 +988,24 @@ SELECT count(*) FROM (
           AND o."id" <> ALL (@pending_removal::int8[])
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 100000) AS q
     UNION ALL
-    SELECT FROM ONLY "public"."outbox" AS o
-    WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL AND (o."next_attempt_at" <= statement_timestamp() OR o."next_attempt_at" = 'infinity') IS TRUE
+    SELECT FROM (SELECT o."next_attempt_at" AS due, CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END AS created
+    FROM ONLY "public"."outbox" AS o WHERE @listed_keys::int8[] IS NULL AND o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+    UNION ALL
+    SELECT d.* FROM unnest(@listed_keys::int8[], @listed_firsts::int8[]) AS k (key_hash, first) CROSS JOIN LATERAL (
+        SELECT o."next_attempt_at", CASE WHEN o."created_at" BETWEEN '1970-01-02 00:00+00' AND statement_timestamp() + interval '48 hours' THEN o."created_at" END
+        FROM ONLY "public"."outbox" AS o
+        WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
+        ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id") AS d) AS d
+    WHERE (d.due <= statement_timestamp() OR d.due = 'infinity') IS TRUE
     LIMIT 100000
 ) AS counted;
 
--- Part of the audit of progress: the first queued row and the first due retry of each shard. A scan starts at the beginning
--- while that is cheap, and otherwise where the previous one ended. After half a second the other shards are left out.
--- Once @pages pages are fetched, a scan looks only at the row where the previous one ended, and then continues where the
--- relay's claims are. It has no such place in a shard of another relay.
+-- Part of the audit of progress: the first queued row and the first due retry of each shard, from the positions of the survey.
 -- A row that an open transaction locks is passed over, and so are the later rows of its key: relays publish them, and
 -- remove them later. A relay stops claiming at @max_passed such rows, so the last of that many is not passed over.
 /* relayfleet:audit_heads */
-SELECT s.shard, s.first, s.is_in_budget, f.number AS oldest, d.number AS retry, d.due::text AS due,
+SELECT s.shard, d.number AS retry, d.due::text AS due,
        CASE WHEN f.is_locked THEN (
            SELECT min(o.number) FROM (
                SELECT w.*, row_number() OVER (ORDER BY w.number) AS nth, min(w.number) OVER (PARTITION BY w.key_hash) AS first_of_key
@@ -897,21 +1029,8 @@ SELECT s.shard, s.first, s.is_in_budget, f.number AS oldest, d.number AS retry, 
               WHERE CASE WHEN age(locker.xid) <= age(newest::xid) THEN true
                          WHEN age(locker.xid) <= age(pg_snapshot_xmin(pg_current_snapshot())::xid)
                          THEN pg_xact_status((newest::text::int8 - age(locker.xid) + age(newest::xid))::text::xid8) = 'in progress' END)) END
-       ) ELSE f.number END AS queued,
-       (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq AS s) AS sequence_position
-FROM (
-    SELECT p.shard, p.claims_at, p.is_in_budget,
-           CASE WHEN p.nth > 1 AND clock_timestamp() - statement_timestamp() > interval '500 ms' THEN NULL
-                WHEN @rescan::bool AND p.is_in_budget AND (p.nth = 1 OR clock_timestamp() - statement_timestamp() < interval '50 ms')
-                THEN '-9223372036854775808'::int8
-                ELSE p.position END AS first
-    FROM (
-        SELECT p.*, (SELECT sum(pg_stat_get_xact_blocks_fetched(t)) FROM unnest('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p)) AS t WHERE p.nth > 0)
-         - (SELECT sum(pg_stat_get_xact_blocks_fetched(t)) FROM unnest('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p)) AS t) < @pages::int8 AS is_in_budget
-        FROM unnest(@shards::int8[], @positions::int8[], @claims_at::int8[]) WITH ORDINALITY AS p (shard, position, claims_at, nth)
-        OFFSET 0) AS p
-    OFFSET 0
-) AS s
+       ) ELSE f.number END AS queued
+FROM (SELECT n AS shard, (@firsts::int8[])[n + 1] AS first, 9223372036854775807 AS last FROM generate_series(0::int8, 31) AS n) AS s
 LEFT JOIN LATERAL (
     SELECT o.number, (NOT o.xmax = '0' AND EXISTS (
               SELECT FROM (
@@ -923,26 +1042,21 @@ LEFT JOIN LATERAL (
               ) AS locker, pg_snapshot_xmax(pg_current_snapshot()) AS newest
               WHERE CASE WHEN age(locker.xid) <= age(newest::xid) THEN true
                          WHEN age(locker.xid) <= age(pg_snapshot_xmin(pg_current_snapshot())::xid)
-                         THEN pg_xact_status((newest::text::int8 - age(locker.xid) + age(newest::xid))::text::xid8) = 'in progress' END)) AS is_locked
-    FROM (VALUES (s.first, CASE WHEN s.is_in_budget THEN 9223372036854775807 ELSE s.first END),
-                 (CASE WHEN NOT s.is_in_budget THEN s.claims_at END, 9223372036854775807)) AS r (first, last)
-    CROSS JOIN LATERAL (
+                         THEN pg_xact_status((newest::text::int8 - age(locker.xid) + age(newest::xid))::text::xid8) = 'in progress' END)) AS is_locked FROM (
         SELECT o."id"::int8 AS number, o.xmax, o.tableoid
         FROM ONLY "public"."outbox" AS o
-        WHERE s.first IS NOT NULL AND r.first IS NOT NULL AND o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, r.first)
-          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, r.last)
+        WHERE o."next_attempt_at" IS NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") >= (s.shard, s.first)
+          AND ((COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id") <= (s.shard, s.last)
+          AND o."id" <> ALL (@pending_removal::int8[])
         ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."id" LIMIT 1) AS o
-    LIMIT 1
 ) AS f ON true
 LEFT JOIN LATERAL (
-    SELECT r.* FROM (
         SELECT o."id"::int8 AS number, o."next_attempt_at" AS due
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
-          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY[s.shard]) AND o."next_attempt_at" <= statement_timestamp()
-        ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at" LIMIT 1) AS r
-    WHERE s.first IS NOT NULL
+          AND (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31) = ANY (ARRAY[s.shard]) AND o."next_attempt_at" BETWEEN COALESCE((@due_from::timestamptz[])[s.shard + 1], '-infinity') AND statement_timestamp()
+        ORDER BY (COALESCE(hashtextextended(o."key"::text, 0), o."id") & 31), o."next_attempt_at" LIMIT 1
 ) AS d ON true;
 
 -- Part of the audit of progress: whether row security may hide rows from the role, and which shards have no owner.
@@ -1262,15 +1376,16 @@ WITH waiting AS MATERIALIZED (
     SELECT k.id, CASE WHEN k.due = 'infinity' THEN '-infinity' ELSE k.due END
     FROM (
         SELECT DISTINCT ON (COALESCE(hashtextextended(o."key"::text, 0), o."id")) o."id" AS id, COALESCE(hashtextextended(o."key"::text, 0), o."id") AS key_hash, o."id" AS number,
-               o."next_attempt_at" AS due
+               o."next_attempt_at" AS due, -9223372036854775807 - 1 AS first
         FROM ONLY "public"."outbox" AS o
         WHERE o."next_attempt_at" IS NOT NULL AND o."failed_at" IS NULL AND o."sent_at" IS NULL
           AND o."id" <= @highest::int8 AND o."id" <> ALL (@pending_removal::int8[])
         ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id") AS k
     WHERE (k.number > (
-        SELECT o."id" FROM ONLY "public"."outbox" AS o
+        SELECT o."id"
+        FROM ONLY "public"."outbox" AS o
         WHERE o."failed_at" IS NOT NULL AND o."sent_at" IS NULL
-          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash
+          AND COALESCE(hashtextextended(o."key"::text, 0), o."id") BETWEEN k.key_hash AND k.key_hash AND o."id" >= k.first
         ORDER BY COALESCE(hashtextextended(o."key"::text, 0), o."id"), o."id" LIMIT 1)) IS NOT TRUE
 ), due AS MATERIALIZED (
     SELECT w.id FROM waiting AS w WHERE w.due <= statement_timestamp() LIMIT 10000

@@ -1,0 +1,119 @@
+package cursor
+
+import (
+	"slices"
+	"time"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
+
+// This file has the positions among delayed and FAILED rows. They stay at the beginning until the
+// store lists the keys of these rows, which it does only while their indexes are full of dead rows.
+
+// delayedKeys is the latest listing. Views share its map and slice, which never change.
+type delayedKeys struct {
+	// first has the lowest number of each key that has delayed or FAILED rows. It is nil without a listing.
+	first map[int64]int64
+	// blocked are the keys whose first row is marked as blocked, in order.
+	blocked []int64
+	// resets tells a listing that began before forgetDelayed from a later one.
+	resets int
+}
+
+func shardOf(key int64) int64 { return key & (settings.Shards - 1) }
+
+// ListedKeys returns the keys that had delayed or FAILED rows at the latest listing, or nil
+// without one. The caller must not change the map.
+func (v *View) ListedKeys() map[int64]int64 { return v.delayed.first }
+
+// BlockedKeys returns the next listed keys above after that wait for a row which has gone.
+func (v *View) BlockedKeys(after int64, limit int) []int64 {
+	next, _ := slices.BinarySearch(v.delayed.blocked, after+1)
+	return v.delayed.blocked[next:min(next+limit, len(v.delayed.blocked))]
+}
+
+// UnlistedFrom is the number below which only listed keys have delayed or FAILED rows in a shard.
+func (v *View) UnlistedFrom(shard int64) int64 { return v.shards[shard].delayedFrom }
+
+// DelayedFrom is the number below which a key has no delayed or FAILED row.
+func (v *View) DelayedFrom(key int64) int64 {
+	from := v.UnlistedFrom(shardOf(key))
+	if first, isListed := v.delayed.first[key]; isListed {
+		return min(from, first)
+	}
+	return from
+}
+
+// DueFrom is the time before which no retry of a shard is due. The zero time stands for the beginning.
+func (v *View) DueFrom(shard int64) time.Time { return v.shards[shard].dueFrom }
+
+// Head is the first delayed or FAILED row of a key.
+type Head struct {
+	KeyHash, Number int64
+	// Due is the time of the key's first delayed row, unless that row is blocked.
+	Due *time.Time
+	// IsBlocked is set if the row is marked as blocked, although no row before it is delayed or FAILED.
+	IsBlocked bool
+}
+
+// Listed notes a listing that was planned from before. It has read the keys that were listed then,
+// and with searched also all other keys from UnlistedFrom on.
+func (c *Cursor) Listed(before *View, heads []Head, searched bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.state.delayed.resets != before.delayed.resets {
+		return
+	}
+	first := make(map[int64]int64, len(heads))
+	var blocked []int64
+	for _, head := range heads {
+		first[head.KeyHash] = head.Number
+		if head.IsBlocked { // RescanForKey has to find the row that blocked it.
+			first[head.KeyHash] = min(head.Number, before.DelayedFrom(head.KeyHash))
+			blocked = append(blocked, head.KeyHash)
+		}
+		// The row was replayed by a slow transaction, or repaired by hand.
+		if s := &c.state.shards[shardOf(head.KeyHash)]; head.Due != nil && head.Due.Before(s.dueFrom) {
+			s.dueFrom = time.Time{}
+		}
+	}
+	slices.Sort(blocked)
+	c.state.delayed.first, c.state.delayed.blocked = first, blocked
+	for i := range c.state.shards {
+		// A row that is delayed after the listing's snapshot was queued until then.
+		if s, then := &c.state.shards[i], &before.shards[i]; searched && s.rewinds == then.rewinds {
+			s.delayedFrom = then.position
+		}
+	}
+}
+
+// SetDueFrom follows a scan of a shard's retries that was planned from before.
+func (c *Cursor) SetDueFrom(before *View, shard int64, from time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if s := &c.state.shards[shard]; c.state.delayed.resets == before.delayed.resets && s.dueFrom.Equal(before.DueFrom(shard)) {
+		s.dueFrom = from
+	}
+}
+
+// RescanForKey makes the next scan of a key's shard start where the key's delayed and FAILED rows
+// did, because the user may have queued one of them again.
+func (c *Cursor) RescanForKey(key int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.state.shards[shardOf(key)].rewind(c.state.DelayedFrom(key))
+}
+
+// ForgetDelayed returns all positions among delayed and FAILED rows to the beginning.
+func (c *Cursor) ForgetDelayed() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.state.forgetDelayed()
+}
+
+func (v *View) forgetDelayed() {
+	v.delayed = delayedKeys{resets: v.delayed.resets + 1}
+	for i := range v.shards {
+		v.shards[i].delayedFrom, v.shards[i].dueFrom = Start, time.Time{}
+	}
+}

@@ -1,0 +1,210 @@
+package shards_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/relayfleet/relayfleet/relay/event"
+	"github.com/relayfleet/relayfleet/relay/outbox/shards"
+	"github.com/relayfleet/relayfleet/relay/outbox/sqlstore"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest"
+	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
+)
+
+// These tests run behind dead retries and dead FAILED rows of the keys a and b, which an old snapshot keeps.
+
+const deadPerKind = 1000
+
+// leaveDeadDelayedRows returns the end of the snapshot.
+func (q *queue) leaveDeadDelayedRows() (release func()) {
+	snapshot := q.Begin("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT")
+	q.Exec(`INSERT INTO outbox (key, payload, next_attempt_at, failed_at)
+		SELECT key, 'dead', due, failed FROM generate_series(1, $1::int), (VALUES
+			('a', now() - interval '1 min', NULL), ('b', 'infinity', NULL), ('a', now(), now())) AS kind (key, due, failed)`, deadPerKind)
+	q.Exec("DELETE FROM outbox WHERE payload = 'dead'; SELECT pg_stat_force_next_flush()")
+	return func() { database.Exec(q.t, snapshot, "COMMIT") }
+}
+
+// survey lets the relay see the latest statistics, and samples the table.
+func (q *queue) survey(r relay) event.Backlog {
+	q.totalWork()
+	r.store.AllowSearchForKeys()
+	return r.Backlog()
+}
+
+// relayPastDeadRows has positions among the delayed and FAILED rows.
+func (q *queue) relayPastDeadRows() relay {
+	r := q.relay()
+	require.Empty(q.t, r.Drain())
+	q.survey(r)
+	require.True(q.t, r.store.KnowsDeadDelayedRows())
+	return r
+}
+
+func TestNoStatementStepsOverDeadDelayedRows(t *testing.T) {
+	t.Parallel()
+	q := newMeasuredQueue(t)
+	q.Insert("f1 f2")
+	q.Exec("UPDATE outbox SET next_attempt_at = now(), failed_at = now() WHERE payload = 'f1'") // It stays, below all dead rows.
+	q.leaveDeadDelayedRows()
+	r := q.relayPastDeadRows()
+	probe := r.store.NewProbe()
+	require.NoError(t, r.store.FindLowRows(t.Context()))
+	w := q.measure(func() {
+		q.Insert("a1 a2 b1 b2 f3")
+		r.Refuse["a1"], r.Refuse["b1"] = event.Settlement{Action: event.Retry}, event.Settlement{Action: event.Retry}
+		require.Equal(t, "a1 a2 b1 b2", r.Drain())
+		backlog, err := r.store.Backlog(t.Context())
+		require.NoError(t, err)
+		require.Equal(t, []int{0, 2, 1}, []int{backlog.Eligible, backlog.Blocked, backlog.Failed})
+		require.Equal(t, []string{"1"}, backlog.BlockedBy)
+		require.Empty(t, look(t, probe).OldestRows)
+	})
+	require.Less(t, w.Tuples, deadPerKind/2)
+}
+
+func TestRowHoldsBackItsKeyAtOnceBehindDeadRows(t *testing.T) {
+	t.Parallel()
+	const later = "UPDATE outbox SET failed_at = NULL, next_attempt_at = now() + interval '1 hour' WHERE payload = 'a1'"
+	for name, change := range map[string]func(*queue, relay) relay{
+		"marked as FAILED long ago": func(q *queue, r relay) relay {
+			q.Insert("a1")
+			q.Exec("UPDATE outbox SET failed_at = '2001-01-01', next_attempt_at = '2001-01-01'")
+			require.Empty(q.t, r.Drain())
+			q.survey(r)
+			return r
+		},
+		"FAILED and then delayed": func(q *queue, r relay) relay {
+			q.Insert("a1")
+			r.Refuse["a1"] = outboxtest.Fail
+			require.Empty(q.t, r.Drain())
+			q.skipLookback()
+			require.Empty(q.t, r.Drain())
+			require.Equal(q.t, 1, q.survey(r).Failed)
+			q.Exec(later)
+			return r
+		},
+		"committed by a long writer": func(q *queue, r relay) relay {
+			long := q.Begin(outboxtest.InsertSQL("a1") + ";" + later)
+			q.Insert("c1")
+			require.Equal(q.t, "c1", r.Drain())
+			time.Sleep(time.Second)
+			q.Insert("c2")
+			require.Equal(q.t, "c2", r.Drain())
+			q.Exec("UPDATE outbox SET attempts = 1; INSERT INTO outbox (payload, failed_at) VALUES ('z', now()); UPDATE outbox SET attempts = 1")
+			q.survey(r)
+			database.Exec(q.t, long, "COMMIT")
+			return r
+		},
+		"a low row that the previous owner has refused": func(q *queue, r relay) relay {
+			other := q.relay()
+			rebalance(q.t, []relay{r, other}, 16, 16)
+			q.survey(r)
+			q.Exec(outboxtest.InsertWithIDSQL(7, "a1") + ";" + later)
+			other.store.End()
+			rebalance(q.t, []relay{r}, shards.Count)
+			return r
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			q := newMeasuredQueue(t)
+			q.leaveDeadDelayedRows()
+			r := change(q, q.relayPastDeadRows())
+			q.Insert("a2 b1")
+			require.Equal(t, "b1", r.Drain())
+			q.Exec("UPDATE outbox SET failed_at = NULL, next_attempt_at = '2001-01-01' WHERE payload = 'a1'")
+			q.survey(r)
+			r.Await("a1 a2")
+		})
+	}
+}
+
+func TestRepairResumesAHaltedKeyBehindDeadRows(t *testing.T) {
+	t.Parallel()
+	for repair, want := range map[string]string{
+		clearFailure: "a1 a2 a3",
+		"DELETE FROM outbox WHERE failed_at IS NOT NULL":                                  "a2 a3",
+		"UPDATE outbox SET failed_at = NULL, next_attempt_at = NULL WHERE payload = 'a1'": "a1 a2 a3",
+	} {
+		t.Run(repair, func(t *testing.T) {
+			t.Parallel()
+			q := newMeasuredQueue(t)
+			q.leaveDeadDelayedRows()
+			r := q.relayPastDeadRows()
+			q.halt(r)
+			require.Equal(t, 2, q.survey(r).Blocked)
+			q.Exec(repair)
+			r.eligible(t) // No search for low rows helps the relay.
+			require.Equal(t, want, r.Drain())
+		})
+	}
+}
+
+func TestRepublishedRowHoldsBackItsKeyBehindDeadRows(t *testing.T) {
+	t.Parallel()
+	q := newMeasuredQueue(t)
+	q.StoreConfig.Retention = nil
+	q.Insert("a1")
+	q.Exec("UPDATE outbox SET sent_at = now()")
+	q.leaveDeadDelayedRows()
+	r := q.relayPastDeadRows()
+	require.Equal(t, 1, r.Replay(sqlstore.Selection{Republish: true}))
+	q.Insert("a2")
+	r.Refuse["a1"] = outboxtest.Fail
+	require.Empty(t, r.Drain())
+	require.Equal(t, 1, q.survey(r).Failed)
+}
+
+func TestMoreKeysThanAreListedAreCountedAndResumed(t *testing.T) {
+	t.Parallel()
+	q := newMeasuredQueue(t)
+	q.leaveDeadDelayedRows()
+	r := q.relayPastDeadRows()
+	q.halt(r)
+	q.Exec("INSERT INTO outbox (key, payload, failed_at) SELECT n, 'many', now() FROM generate_series(0, $1::int) AS n", shards.MaxListedKeys)
+	require.Equal(t, sqlstore.BacklogCap, q.survey(r).Failed)
+	q.Exec("DELETE FROM outbox WHERE payload = 'a1'")
+	require.Equal(t, "a2 a3", r.Drain())
+	q.Exec("DELETE FROM outbox WHERE id % 1000 > 0")
+	require.Equal(t, len(strings.Fields(q.Where("true"))), q.survey(r).Failed)
+	require.Less(t, q.measure(func() { r.eligible(t) }).Tuples, deadPerKind/2)
+}
+
+func TestScansReturnToTheBeginningAfterVacuum(t *testing.T) {
+	q := newMeasuredQueue(t)
+	release := q.leaveDeadDelayedRows()
+	r := q.relayPastDeadRows()
+	q.Exec("INSERT INTO outbox (id, key, payload, next_attempt_at) OVERRIDING SYSTEM VALUE VALUES (-1, 'c', 'c1', '2001-01-01')")
+	release()
+	outboxtest.Eventually(t, "vacuum removes the dead rows", func() bool {
+		q.Exec("VACUUM (INDEX_CLEANUP) outbox")
+		q.survey(r)
+		return !r.store.KnowsDeadDelayedRows()
+	})
+	require.Equal(t, "c1", r.Drain())
+}
+
+func TestPurgeDoesNotStepOverTheRowsThatItHasDeleted(t *testing.T) {
+	t.Parallel()
+	q := newMeasuredQueue(t)
+	q.StoreConfig.Retention = &sqlstore.Retention{Window: time.Hour}
+	q.Exec("CREATE INDEX IF NOT EXISTS outbox_sent ON outbox (sent_at) WHERE sent_at IS NOT NULL")
+	q.Exec("INSERT INTO outbox (payload, sent_at) SELECT 'x', now() - interval '1 day' + n * interval '1 s' FROM generate_series(1, 5500) AS n")
+	q.Begin("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT")
+	r := q.relay()
+	purge := func() (more bool) {
+		_, more, err := r.store.Purge(t.Context())
+		require.NoError(t, err)
+		return more
+	}
+	for more := true; more; {
+		require.Less(t, q.measure(func() { more = purge() }).Tuples, 3500)
+	}
+	require.Empty(t, q.Where("true"))
+	purge()
+	require.Less(t, q.measure(func() { purge() }).Tuples, 10)
+}

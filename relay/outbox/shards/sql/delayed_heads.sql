@@ -1,0 +1,41 @@
+-- Lists the first delayed or FAILED row of each key, with one index lookup per key however many rows it has. It reads the
+-- keys that were listed before, and with @search the other keys from the number @unlisted_from on. The index alone rules
+-- out the dead rows below that number.
+/* relayfleet:delayed_heads */
+WITH RECURSIVE delayed AS (
+    SELECT -9223372036854775807 - 1 AS key_hash, 0 AS nth WHERE @search::bool
+    UNION ALL
+    SELECT n.key_hash, k.nth + 1 FROM delayed AS k CROSS JOIN LATERAL (
+        SELECT {{.KeyHash}} AS key_hash FROM {{.Table}} AS o
+        WHERE {{template "isDelayed" .}} AND {{.KeyHash}} > k.key_hash AND o.{{.Order}} >= @unlisted_from::int8
+        ORDER BY {{.KeyHash}}, o.{{.Order}} LIMIT 1) AS n
+    WHERE k.nth < @limit::int8
+), failed AS (
+    SELECT -9223372036854775807 - 1 AS key_hash, 0 AS nth WHERE @search::bool
+    UNION ALL
+    SELECT n.key_hash, k.nth + 1 FROM failed AS k CROSS JOIN LATERAL (
+        SELECT {{.KeyHash}} AS key_hash FROM {{.Table}} AS o
+        WHERE {{template "isFailed" .}} AND {{.KeyHash}} > k.key_hash AND o.{{.Order}} >= @unlisted_from::int8
+        ORDER BY {{.KeyHash}}, o.{{.Order}} LIMIT 1) AS n
+    WHERE k.nth < @limit::int8
+), keys AS MATERIALIZED (
+    SELECT k.key_hash, min(k.first) AS first FROM (
+        SELECT * FROM {{template "listedKeys" .}}
+        UNION ALL
+        SELECT key_hash, @unlisted_from::int8 FROM delayed WHERE nth > 0
+        UNION ALL
+        SELECT key_hash, @unlisted_from::int8 FROM failed WHERE nth > 0) AS k
+    GROUP BY k.key_hash
+)
+SELECT k.key_hash, LEAST(d.number, f.number) AS number,
+       CASE WHEN d.due < 'infinity' THEN GREATEST(d.due::timestamptz, 'epoch') END AS due,
+       COALESCE(d.due = 'infinity' AND {{if .Halt}}(f.number < d.number) IS NOT TRUE{{else}}true{{end}}, false) AS is_blocked
+FROM keys AS k
+LEFT JOIN LATERAL (
+        SELECT o.{{.Order}}::int8 AS number, o.{{.NextAttemptAt}} AS due
+        {{template "fromDelayedRows" .}} LIMIT 1) AS d ON true
+LEFT JOIN LATERAL (
+        SELECT o.{{.Order}}::int8 AS number
+        {{template "fromFailedRows" .}} LIMIT 1) AS f ON true
+WHERE d.number IS NOT NULL OR f.number IS NOT NULL
+LIMIT @limit::int8;

@@ -1,0 +1,15 @@
+-- Where retention.sql starts: at the oldest published row from @sent_from on, and at the latest where the window begins.
+/* relayfleet:retention_start */
+WITH before AS MATERIALIZED (
+    SELECT {{template "indexWork" .}} AS work
+), found AS MATERIALIZED (
+    SELECT before.work, (
+        SELECT o.{{.SentTime}}::timestamptz FROM {{.Table}} AS o
+        WHERE o.{{.SentTime}} >= COALESCE(@sent_from::timestamptz, '-infinity')
+          AND o.{{.SentTime}} < (statement_timestamp() - @window::interval) AND o.{{.IsSent}}{{template "andInFilter" .}}
+        ORDER BY o.{{.SentTime}} LIMIT 1) AS oldest
+    FROM before
+)
+SELECT COALESCE(found.oldest, statement_timestamp() - @window::interval - interval '1 min') AS sent_from,
+       {{template "indexWork" .}} - found.work AS work, {{template "deadRows" .}} AS dead_rows
+FROM found;

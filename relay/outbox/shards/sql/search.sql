@@ -1,0 +1,18 @@
+-- The first queued row of each shard within a range of numbers. It reads the whole range, whose size is its bound.
+-- It undoes search_begin.sql for the rest of the transaction.
+/* relayfleet:search */
+WITH before AS MATERIALIZED (
+    SELECT {{template "indexWork" .}} AS work,
+           set_config('enable_bitmapscan', 'off', true), set_config('enable_indexscan', 'on', true)
+), found AS MATERIALIZED (
+    SELECT before.work, (
+        SELECT COALESCE(jsonb_object_agg(f.shard, f.number), '{}') FROM (
+            SELECT {{.Shard}} AS shard, min(o.{{.Order}}) AS number
+            FROM {{.Table}} AS o
+            WHERE {{template "isQueued" .}}
+              AND {{.Shard}} = ANY (@shards::int8[]) AND o.{{.Order}} BETWEEN @first::int8 AND @last::int8
+              AND o.{{.Order}} <> ALL (@pending_removal::int8[])
+            GROUP BY 1) AS f) AS first_numbers
+    FROM before
+)
+SELECT found.first_numbers, {{template "indexWork" .}} - found.work AS work FROM found;
