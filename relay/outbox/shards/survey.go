@@ -133,9 +133,9 @@ const (
 	// FAILED rows start at the beginning.
 	maxListedKeys = 10_000
 	// A search for delayed keys reads two indexes whole, though not the rows below its position. It runs
-	// after updates of the table, for at most a hundredth of the time. searchKeysEvery is for rows that
-	// are inserted as delayed or FAILED.
-	searchKeysPause = 100
+	// after updates of the table, and then pauses for a hundred times as long, up to maxSearchPause.
+	searchPause, maxSearchPause = 100, 15 * time.Second
+	// searchKeysEvery is for rows that are inserted as delayed or FAILED.
 	searchKeysEvery = 5 * time.Minute
 )
 
@@ -172,7 +172,7 @@ func (c *connection) listDelayedKeys(ctx context.Context, state surveyState) err
 	begun := time.Now()
 	heads, err := commitWith(ctx, c.begin(), pgx.RowToStructByName[cursor.Head], "delayed_heads", args)
 	if search {
-		last.nextSearch.reset(searchKeysPause * time.Since(begun))
+		last.nextSearch.reset(min(searchPause*time.Since(begun), maxSearchPause))
 	}
 	if err != nil {
 		return err
