@@ -1,6 +1,10 @@
 package cost
 
-import "github.com/relayfleet/relayfleet/relay/settings"
+import (
+	"slices"
+
+	"github.com/relayfleet/relayfleet/relay/settings"
+)
 
 // budget has the limits of one way of claiming and delivery. They are about 15 % above the counts on PostgreSQL 15 and 18.
 // Raise one only with a reason in the commit, and lower it when the count has fallen.
@@ -39,7 +43,24 @@ var budgets = []budget{
 	},
 }
 
+func budgetOf(preset settings.Preset, delivery settings.Delivery) budget {
+	return budgets[slices.IndexFunc(budgets, func(b budget) bool { return b.preset == preset && b.delivery == delivery })]
+}
+
 // backgroundShare limits the buffers of one run of every background statement, as a share of what claims and settles have read
 // for two thirds of the drain. A relay that drains 16,000 events a second by shard does that much between two runs.
 // The share is at most 0.12, and less if one run has spared the next some dead rows.
 const backgroundShare = 0.14
+
+// fleetBackgroundShare limits all that two relays read in the background, during a drain and for one round of their
+// statements after it, as a share of what their claims and settles read.
+const fleetBackgroundShare = 0.2
+
+// The bounds of bad days.
+const (
+	// maxGrowth limits the buffers per event and per idle second at ten times the dead rows.
+	maxGrowth = 2.0
+	// maxPassesPerRelay limits what a start, a takeover and the end of a transaction cost, in scans of all dead rows. One scan
+	// is allowed. The rest is for the schema check and the like, and is too little for a second scan.
+	maxPassesPerRelay = 1.5
+)

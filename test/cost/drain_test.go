@@ -1,16 +1,21 @@
 package cost
 
 import (
+	"maps"
+	"regexp"
 	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/relayfleet/relayfleet/relay/pipeline"
+	"github.com/relayfleet/relayfleet/relay/settings"
+	"github.com/relayfleet/relayfleet/test/kit/effort"
 	"github.com/relayfleet/relayfleet/test/kit/outboxtest/database"
 )
 
@@ -27,9 +32,6 @@ func TestDrainKeepsItsBudgets(t *testing.T) {
 			if f.settings.Mapping.ByShard() { // Until the watermark has risen, claims step over the rows that they have deleted.
 				f.await("the watermark rises", func() bool { return f.usage()["writers"].calls > 0 })
 			}
-
-			// The schema check tries the settles, and pg_stat_statements would keep them under its name.
-			database.Exec(t, f.admin, "SELECT pg_stat_statements_reset($1::text::regrole)", f.Role)
 
 			// The first batch of each shard takes the longer path of the crash table.
 			start := f.drainTo(g, b.events)
@@ -56,6 +58,47 @@ func TestDrainKeepsItsBudgets(t *testing.T) {
 		})
 	}
 }
+
+// A relay does not see the positions of the other, so its background statements could step over all that the other has deleted.
+func TestDrainOfTwoRelaysKeepsTheBackgroundSmall(t *testing.T) {
+	t.Parallel()
+	binary, backlog := program(t), effort.Pick(200_000, 600_000)
+	for name, fillAndStart := range map[string]func(*fleet){
+		"a backlog at the start": func(f *fleet) {
+			f.commit(backlog)
+			database.Exec(f.t, f.Owner, "VACUUM ANALYZE outbox")
+			f.startRelays(2)
+		},
+		"one large INSERT": func(f *fleet) {
+			f.startRelays(2)
+			f.awaitRelays()
+			f.commit(backlog)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			// Each has its own server, because the open INSERT of the other would keep its dead rows.
+			f := newFleet(t, startServer(t), binary, budgetOf(settings.PresetQueue, settings.ExactlyOnce), "")
+			fillAndStart(f)
+			f.awaitEvents()
+			drained := time.Now()
+			time.Sleep(idleFor)
+			f.awaitSample(drained)
+			used := f.usage()
+			background := maps.Clone(used)
+			maps.DeleteFunc(background, func(name string, _ counts) bool { return isOnPathOfBatch(name) })
+			work := used.buffers() - background.buffers()
+			require.Greater(t, work, backlog, "buffers of claims and settles")
+			share := float64(background.buffers()) / float64(work)
+			t.Logf("share of the background: %.3f of %d buffers. Calls x buffers per call:%s", share, work, background.table())
+			assert.LessOrEqual(t, share, fleetBackgroundShare, "share of the background")
+			f.requireExpectedEvents()
+		})
+	}
+}
+
+// isOnPathOfBatch names the work, so that a statement with a new name counts as background.
+var isOnPathOfBatch = regexp.MustCompile(`^(claim|read|settle|guard|journal_write|crashes_write)`).MatchString
 
 // totals are the counts at one point of a drain.
 type totals struct {

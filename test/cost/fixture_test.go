@@ -1,9 +1,13 @@
 package cost
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
+	"maps"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -49,12 +53,19 @@ type fixture struct {
 
 func newFixture(t *testing.T, server *pgserver.Server, b budget) *fixture {
 	t.Helper()
-	f := &fixture{Database: database.NewEmptyOn(t, server, outbox.Table{Schema: "public", Name: "outbox"}), t: t, budget: b}
+	f := newFixtureWithoutTable(t, server, b)
 	ddl, err := schema.Print(string(b.preset), f.Table, f.Role, schema.Use{ExactlyOnce: b.delivery == settings.ExactlyOnce})
 	require.NoError(t, err)
 	database.Exec(t, f.Owner, ddl)
+	return f
+}
+
+func newFixtureWithoutTable(t *testing.T, server *pgserver.Server, b budget) *fixture {
+	t.Helper()
+	f := &fixture{Database: database.NewEmptyOn(t, server, outbox.Table{Schema: "public", Name: "outbox"}), t: t, budget: b}
 	f.admin = f.Connect(t, "postgres")
 	database.Exec(t, f.admin, "CREATE EXTENSION pg_stat_statements")
+	var err error
 	f.broker, err = kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(4, topic))
 	require.NoError(t, err)
 	t.Cleanup(f.broker.Close)
@@ -94,7 +105,12 @@ func (f *fixture) logFailure(notice pipeline.Notice) {
 
 func (f *fixture) await(what string, done func() bool) {
 	f.t.Helper()
-	for end := time.Now().Add(patience); !done(); time.Sleep(50 * time.Millisecond) {
+	f.awaitEvery(50*time.Millisecond, what, done)
+}
+
+func (f *fixture) awaitEvery(interval time.Duration, what string, done func() bool) {
+	f.t.Helper()
+	for end := time.Now().Add(patience); !done(); time.Sleep(interval) {
 		require.True(f.t, time.Now().Before(end), "timeout: %s", what)
 	}
 }
@@ -104,9 +120,13 @@ var isBackground = regexp.MustCompile(
 	`^(audit_|backlog|search_|check_|table_columns|writers|wake_trigger|shards_(heartbeat|owners)|ownership_(heartbeat|locks|stalled|other_fleet)|destination_|journal_in_doubt)`).MatchString
 
 // usage is what pg_stat_statements has counted, by the names of statements.
-type usage map[string]struct{ calls, buffers int }
+type usage map[string]counts
 
-var statementName = regexp.MustCompile(`relayfleet:(\w+)`)
+type counts struct{ calls, buffers int }
+
+// statementName takes the last name, because the schema check tries a settle with its own name in front,
+// and pg_stat_statements keeps the first text that it has seen.
+var statementName = regexp.MustCompile(`(?s).*relayfleet:(\w+)`)
 
 func (f *fixture) usage() usage {
 	rows, err := f.admin.Query(f.t.Context(),
@@ -153,4 +173,31 @@ func (u usage) buffersOfOneCallEach() (buffers int) {
 		buffers += used.buffers / used.calls
 	}
 	return buffers
+}
+
+func (u usage) buffers() (buffers int) {
+	for _, used := range u {
+		buffers += used.buffers
+	}
+	return buffers
+}
+
+// mostRead returns the names of the few statements that have read most.
+func (u usage) mostRead() []string {
+	names := slices.SortedFunc(maps.Keys(u), func(a, b string) int { return cmp.Compare(u[b].buffers, u[a].buffers) })
+	return names[:min(len(names), 6)]
+}
+
+// describe gives the calls of a statement, and its buffers per call.
+func (u usage) describe(name string) string {
+	return fmt.Sprintf("%d x %d", u[name].calls, u[name].buffers/max(u[name].calls, 1))
+}
+
+// table has a line for each statement that has read most.
+func (u usage) table() string {
+	var text strings.Builder
+	for _, name := range u.mostRead() {
+		fmt.Fprintf(&text, "\n    %-20s %s", name, u.describe(name))
+	}
+	return text.String()
 }
