@@ -194,10 +194,7 @@ func (d badDay) run(t *testing.T, binary string, b budget) {
 
 // begin opens the transaction and leaves the dead rows behind it.
 func (d badDay) begin(f *fleet, rows int) (commit func()) {
-	f.awaitRelays()
-	// The first batch of each shard takes a longer path.
-	f.commit(1000)
-	f.awaitEvents()
+	f.warmUp()
 	if d.transaction.open != nil {
 		conn := f.Connect(f.t, database.Owner)
 		written := d.transaction.open(f, conn, rows)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -32,6 +33,8 @@ func TestDrainKeepsItsBudgets(t *testing.T) {
 			if f.settings.Mapping.ByShard() { // Until the watermark has risen, claims step over the rows that they have deleted.
 				f.await("the watermark rises", func() bool { return f.usage()["writers"].calls > 0 })
 			}
+
+			f.resetUsage()
 
 			// The first batch of each shard takes the longer path of the crash table.
 			start := f.drainTo(g, b.events)
@@ -63,23 +66,22 @@ func TestDrainKeepsItsBudgets(t *testing.T) {
 func TestDrainOfTwoRelaysKeepsTheBackgroundSmall(t *testing.T) {
 	t.Parallel()
 	binary, backlog := program(t), effort.Pick(200_000, 600_000)
-	for name, fillAndStart := range map[string]func(*fleet){
+	for name, fill := range map[string]func(*fleet){
 		"a backlog at the start": func(f *fleet) {
+			f.stopRelays(syscall.SIGTERM, 2)
 			f.commit(backlog)
 			database.Exec(f.t, f.Owner, "VACUUM ANALYZE outbox")
 			f.startRelays(2)
 		},
-		"one large INSERT": func(f *fleet) {
-			f.startRelays(2)
-			f.awaitRelays()
-			f.commit(backlog)
-		},
+		"one large INSERT": func(f *fleet) { f.commit(backlog) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			// Each has its own server, because the open INSERT of the other would keep its dead rows.
 			f := newFleet(t, startServer(t), binary, budgetOf(settings.PresetQueue, settings.ExactlyOnce), "")
-			fillAndStart(f)
+			f.startRelays(2)
+			f.warmUp()
+			fill(f)
 			f.awaitEvents()
 			drained := time.Now()
 			time.Sleep(idleFor)
@@ -98,7 +100,7 @@ func TestDrainOfTwoRelaysKeepsTheBackgroundSmall(t *testing.T) {
 }
 
 // isOnPathOfBatch names the work, so that a statement with a new name counts as background.
-var isOnPathOfBatch = regexp.MustCompile(`^(claim|read|settle|guard|journal_write|crashes_write)`).MatchString
+var isOnPathOfBatch = regexp.MustCompile(`^(claim|read|settle|guard|version|journal_write|crashes_write)`).MatchString
 
 // totals are the counts at one point of a drain.
 type totals struct {

@@ -124,9 +124,13 @@ type usage map[string]counts
 
 type counts struct{ calls, buffers int }
 
-// statementName takes the last name, because the schema check tries a settle with its own name in front,
-// and pg_stat_statements keeps the first text that it has seen.
-var statementName = regexp.MustCompile(`(?s).*relayfleet:(\w+)`)
+var statementName = regexp.MustCompile(`relayfleet:(\w+)`)
+
+// resetUsage follows the schema check, which tries the settles. pg_stat_statements would keep them
+// under the text of that trial.
+func (f *fixture) resetUsage() {
+	database.Exec(f.t, f.admin, "SELECT pg_stat_statements_reset($1::text::regrole)", f.Role)
+}
 
 func (f *fixture) usage() usage {
 	rows, err := f.admin.Query(f.t.Context(),

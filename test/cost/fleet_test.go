@@ -148,6 +148,14 @@ func (f *fleet) awaitRelays() {
 	}
 }
 
+// warmUp gives each shard its first batch, which takes a longer path than later ones.
+func (f *fleet) warmUp() {
+	f.awaitRelays()
+	f.resetUsage()
+	f.commit(1000)
+	f.awaitEvents()
+}
+
 func (p process) ownsShards(count int) bool {
 	response, err := (&http.Client{Timeout: patience}).Get("http://" + p.metricsAddress + "/metrics")
 	if err != nil {
