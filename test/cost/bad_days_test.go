@@ -245,7 +245,7 @@ func (f *fleet) requireOnePass(what string, steady window, change func()) {
 	for nth := 0; nth < maxWindows && !hasReturned; nth++ {
 		parts = measure(f)[0].against(steady)
 		for _, part := range parts {
-			extra += max(0, part.measured.buffers()-part.baseline())
+			extra += max(0, part.measured.buffers()-int(part.baseline()))
 		}
 		hasReturned = !slices.ContainsFunc(parts, comparison.exceedsBound)
 	}

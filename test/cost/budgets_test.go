@@ -61,6 +61,6 @@ const (
 	// maxGrowth limits the buffers per event and per idle second at ten times the dead rows.
 	maxGrowth = 2.0
 	// maxPassesPerRelay limits what a start, a takeover and the end of a transaction cost, in scans of all dead rows. One scan
-	// is allowed. The rest is for the schema check and the like, and is too little for a second scan.
+	// is allowed, and the margin is too small for a second.
 	maxPassesPerRelay = 1.5
 )

@@ -124,6 +124,8 @@ type usage map[string]counts
 
 type counts struct{ calls, buffers int }
 
+func (c counts) perCall() float64 { return float64(c.buffers) / float64(max(c.calls, 1)) }
+
 var statementName = regexp.MustCompile(`relayfleet:(\w+)`)
 
 // resetUsage follows the schema check, which tries the settles. pg_stat_statements would keep them
@@ -194,7 +196,7 @@ func (u usage) mostRead() []string {
 
 // describe gives the calls of a statement, and its buffers per call.
 func (u usage) describe(name string) string {
-	return fmt.Sprintf("%d x %d", u[name].calls, u[name].buffers/max(u[name].calls, 1))
+	return fmt.Sprintf("%d x %.0f", u[name].calls, u[name].perCall())
 }
 
 // table has a line for each statement that has read most.

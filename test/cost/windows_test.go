@@ -1,6 +1,7 @@
 package cost
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"testing"
@@ -81,21 +82,23 @@ func (w window) against(reference window) []comparison {
 
 // baseline is what the reference has read, plus what it would have read for the calls that it had
 // fewer of. So it decides nothing that a window has more polls, or meets one more audit.
-func (c comparison) baseline() int {
-	buffers := c.reference.buffers()
-	for name, measured := range c.measured {
-		known, had := c.reference[name], c.reference[name].calls
-		if had == 0 {
-			known = c.otherPart[name]
+// A statement that has become cheaper counts at its lower price, so that it hides no other's growth.
+func (c comparison) baseline() (buffers float64) {
+	for name, known := range c.reference {
+		if c.measured[name].calls == 0 {
+			buffers += float64(known.buffers)
 		}
-		if further := min(measured.calls, pollTolerance*known.calls) - had; further > 0 {
-			buffers += further * known.buffers / known.calls
+	}
+	for name, measured := range c.measured {
+		if known := cmp.Or(c.reference[name], c.otherPart[name]); known.calls > 0 {
+			calls := max(c.reference[name].calls, min(measured.calls, pollTolerance*known.calls))
+			buffers += float64(calls) * min(known.perCall(), measured.perCall())
 		}
 	}
 	return buffers
 }
 
-func (c comparison) growth() float64 { return float64(c.measured.buffers()) / float64(c.baseline()) }
+func (c comparison) growth() float64 { return float64(c.measured.buffers()) / c.baseline() }
 
 func (c comparison) String() string {
 	var text strings.Builder
@@ -117,4 +120,5 @@ func TestGrowthIgnoresTheNumberOfPolls(t *testing.T) {
 	assert.InDelta(t, 10, growth(usage{"claim": {10, 1000}}), 0.01, "more buffers per call")
 	assert.Greater(t, growth(usage{"claim": {100, 1000}}), maxGrowth, "ten times the calls")
 	assert.Greater(t, growth(usage{"claim": {10, 100}, "search": {1, 500}}), maxGrowth, "a new statement")
+	assert.Greater(t, growth(usage{"claim": {10, 10}, "audit": {1, 1100}}), maxGrowth, "growth beside a cheaper statement")
 }
