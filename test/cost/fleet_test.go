@@ -151,9 +151,14 @@ func (f *fleet) awaitRelays() {
 // warmUp gives each shard its first batch, which takes a longer path than later ones.
 func (f *fleet) warmUp() {
 	f.awaitRelays()
-	f.resetUsage()
-	f.commit(1000)
-	f.awaitEvents()
+	f.await("the schema check has tried its statements", func() bool {
+		f.resetUsage()
+		f.commit(1000)
+		f.awaitEvents()
+		used := f.usage()
+		// PostgreSQL 18 drops both names of a trial, which leaves the statement's first word.
+		return used["check_trial"].calls+used["WITH"].calls+used["UPDATE"].calls+used["DELETE"].calls == 0
+	})
 }
 
 func (p process) ownsShards(count int) bool {
