@@ -130,7 +130,7 @@ var workers = map[bool]int{false: 3, true: 4}
 func (f *fixture) awaitBackground(before usage) (since usage) {
 	last := []string{"audit_head", "backlog_capacity"}
 	if f.settings.Mapping.ByShard() {
-		last = []string{"audit_heads", "backlog_estimate", "search_below", "search_recent"}
+		last = []string{"audit_heads", "backlog_estimate", "survey_state", "search"}
 	}
 	f.await("the background statements run", func() bool {
 		since = f.usage().since(before)
