@@ -70,4 +70,14 @@ var roundTripMutations = []mutation{
 		overlay.Change{File: "relay/postgres/backend.go", Old: `err.Where == "" && `},
 		test{"relay/postgres", "TestLostBackendsAndErrorsOfTriggersAreNoMismatch"},
 	},
+	{
+		"a wake lock that is taken in any backend of a pooler",
+		overlay.Change{File: "relay/outbox/wakeup/waker.go", Old: `postgres.Guard(s.conn).QueryRow(ctx, lockSQL`, New: `s.conn.QueryRow(ctx, lockSQL`},
+		test{"relay/outbox/wakeup", "TestWakerLeavesBackendsOfOtherClientsAlone"},
+	},
+	{
+		"a schema apply that leaves its lock in a pooler's session",
+		overlay.Change{File: "relay/schema/apply.go", Old: `defer postgres.CloseSession(ctx, conn)`, New: `defer conn.Close(ctx)`},
+		test{schemaCheck, "TestApplyLeavesNothingInAPoolersSession"},
+	},
 }

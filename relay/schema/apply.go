@@ -33,7 +33,7 @@ func (c *Checker) Apply(ctx context.Context, changes Changes) (Report, error) {
 		return Report{}, c.db.HandleError(err)
 	}
 	conn := pooled.Hijack() // The lock and the timeouts end with the session.
-	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }()
+	defer postgres.CloseSession(ctx, conn)
 	if !changes.DryRun {
 		if err := ddl.Lock(ctx, conn); err != nil {
 			return Report{}, fmt.Errorf("wait for another schema apply: %w", c.db.HandleError(err))

@@ -177,7 +177,7 @@ func (w *Waker) findTrigger(ctx context.Context) error {
 		w.config.Listening(errNoTrigger)
 		return nil
 	}
-	if _, err := s.conn.Exec(ctx, listenSQL(table)); err != nil {
+	if _, err := postgres.Guard(s.conn).Exec(ctx, listenSQL(table)); err != nil {
 		return err
 	}
 	s.table = table
@@ -189,7 +189,7 @@ func (w *Waker) tryLock(ctx context.Context) error {
 	s := &w.session
 	var holder string
 	args := pgx.StrictNamedArgs{"table_oid": s.table, "timeout": fmt.Sprintf("%dms", w.config.IdleTimeout.Milliseconds())}
-	if err := s.conn.QueryRow(ctx, lockSQL, args).Scan(&holder, nil); err != nil {
+	if err := postgres.Guard(s.conn).QueryRow(ctx, lockSQL, args).Scan(&holder, nil); err != nil {
 		return err
 	}
 	s.holdsLock, s.load = holder == "this relay", load{}
@@ -240,7 +240,8 @@ func (w *Waker) letGo(ctx context.Context) error {
 	}
 	s.holdsLock = false
 	// The lock is released before the commit, which may time out behind the writers' commits.
-	_, err := s.conn.Exec(ctx, unlockSQL, pgx.StrictNamedArgs{"table_oid": s.table, "payload": pausePrefix + w.pause.length.String()})
+	args := pgx.StrictNamedArgs{"table_oid": s.table, "payload": pausePrefix + w.pause.length.String()}
+	_, err := postgres.Guard(s.conn).Exec(ctx, unlockSQL, args)
 	if err != nil && !postgres.IsLockTimeout(err) {
 		return w.endSession(ctx, err)
 	}
@@ -249,6 +250,6 @@ func (w *Waker) letGo(ctx context.Context) error {
 
 // endSession frees the lock after an error that leaves it, or a transaction, in an unknown state.
 func (w *Waker) endSession(ctx context.Context, cause error) error {
-	_ = w.session.conn.Close(ctx) // The socket is closed even on an error.
+	postgres.CloseSession(ctx, w.session.conn)
 	return cause
 }

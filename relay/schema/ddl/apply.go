@@ -28,7 +28,7 @@ const (
 func Lock(ctx context.Context, conn *pgx.Conn) error {
 	for {
 		var locked bool
-		if err := conn.QueryRow(ctx, templates.Render("apply_lock", nil)).Scan(&locked); err != nil || locked {
+		if err := postgres.Guard(conn).QueryRow(ctx, templates.Render("apply_lock", nil)).Scan(&locked); err != nil || locked {
 			return err
 		}
 		select {
@@ -87,15 +87,13 @@ func lockTimeoutOf(statement string) time.Duration {
 }
 
 func execute(ctx context.Context, conn *pgx.Conn, statement string, lockTimeout time.Duration) error {
-	for _, sql := range []string{
-		templates.Render("apply_lock_timeout", facts.Fragments{"Milliseconds": lockTimeout.Milliseconds()}),
-		templates.Render("apply", facts.Fragments{"Statement": statement}),
-	} {
-		if _, err := conn.Exec(ctx, sql, pgx.QueryExecModeSimpleProtocol); err != nil {
-			return err
-		}
+	setTimeout := templates.Render("apply_lock_timeout", facts.Fragments{"Milliseconds": lockTimeout.Milliseconds()})
+	if _, err := postgres.Guard(conn).Exec(ctx, setTimeout); err != nil {
+		return err
 	}
-	return nil
+	// The statement has no guard, because CREATE INDEX CONCURRENTLY must be alone in its request.
+	_, err := conn.Exec(ctx, templates.Render("apply", facts.Fragments{"Statement": statement}), pgx.QueryExecModeSimpleProtocol)
+	return err
 }
 
 // addWakeTrigger tries briefly and often, because writers queue behind it. A long writer must not fail a deployment that
