@@ -18,7 +18,7 @@ var auditMutations = []mutation{
 	},
 	{
 		"a probe that never returns to the beginning",
-		overlay.Change{File: sqlstore + "/audit.go", Old: `queueHeads(tx, stmts, rescan)`, New: `queueHeads(tx, stmts, false)`},
+		overlay.Change{File: shards + "/audit.go", Old: `p.store.searches.Load() == p.searches`, New: `false`},
 		test{shards, "TestConformance/plain table/a probe sees a row below the positions of claims"},
 	},
 	{
@@ -34,18 +34,18 @@ var auditMutations = []mutation{
 	},
 	{
 		"a search for low rows without a budget",
-		overlay.Change{File: shards + "/sql/search_below.sql", Old: `WHERE {{template "hasPagesLeft" .}}`},
+		overlay.Change{File: shards + "/search.go", Old: `r.Work > searchRange/rangeGrowth/2`, New: `false`},
 		test{shards, "TestSearchesKeepTheirBudgetAndFindEveryLowRowUnderLoad"},
 	},
 	{
-		"a probe that stops at its budget",
-		overlay.Change{File: shards + "/sql/audit_heads.sql", Old: `THEN s.claims_at END`, New: `THEN NULL::int8 END`},
-		test{shards, "TestProbeBeyondItsBudgetSeesTheHeadsOfItsOwnShards"},
+		"a search that fetches a page for each dead row",
+		overlay.Change{File: shards + "/search.go", Old: `tx.queue("search_begin", nil)`},
+		test{shards, "TestSearchesKeepTheirBudgetAndFindEveryLowRowUnderLoad"},
 	},
 	{
-		"a probe that always rescans the same shards",
-		overlay.Change{File: shards + "/audit.go", Old: `*turn = shardOf(found[next].Shard)`, New: `*turn = 0`},
-		test{shards, "TestProbeBeyondItsBudgetFindsAndKeepsRowsThatClaimsHavePassed"},
+		"a probe that steps over the dead rows of other relays",
+		overlay.Change{File: shards + "/audit.go", Old: `err := p.store.survey(ctx, session)`, New: `var err error`},
+		test{shards, "TestProbeSeesTheHeadsOfAllShardsBehindDeadRows"},
 	},
 	{
 		"a probe that overlooks restrictive policies",

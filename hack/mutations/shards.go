@@ -48,17 +48,17 @@ var shardMutations = []mutation{
 	},
 	{
 		"a shard that is not rescanned after a long writer",
-		overlay.Change{File: shards + "/cursor/cursor.go", Old: `rewindAll(below)`, New: `rewindAll(max(below, c.state.watermark.value))`},
+		overlay.Change{File: shards + "/cursor/watermark.go", Old: `rewindAll(below)`, New: `rewindAll(max(below, c.state.watermark.value))`},
 		test{shards, "TestWatermarkPassesALongWriterAndReturnsForIt"},
 	},
 	{
 		"a cursor that rises to a watermark from after its scan",
-		overlay.Change{File: shards + "/cursor/cursor.go", Old: `min(p.ResumeAt, planned.watermark.value)`, New: `min(p.ResumeAt, v.watermark.value)`},
+		overlay.Change{File: shards + "/cursor/cursor.go", Old: `min(to, planned.watermark.value)`, New: `min(to, v.watermark.value)`},
 		test{shards + "/cursor", "TestNoScanSkipsACommittedRow"},
 	},
 	{
 		"a cursor that rises after a rewind",
-		overlay.Change{File: shards + "/cursor/cursor.go", Old: `s.rewinds != planned.shards[p.Shard].rewinds`, New: `false`},
+		overlay.Change{File: shards + "/cursor/cursor.go", Old: `s.rewinds != planned.shards[shard].rewinds`, New: `false`},
 		test{shards + "/cursor", "TestNoScanSkipsACommittedRow"},
 	},
 	{
@@ -68,23 +68,63 @@ var shardMutations = []mutation{
 	},
 	{
 		"a shard sample that reads all dead rows each time",
-		overlay.Change{File: shards + "/positions.go", Old: `cursor.End, v.SearchLimit()}`, New: `cursor.End, v.SampleFrom(shard)}`},
-		test{shards, "TestSamplesDoNotReadDeadRowsOfAHeldSnapshotAgain"},
+		overlay.Change{File: shards + "/survey.go", Old: `err = s.followOtherRelays(ctx, session)`, New: `err = nil`},
+		test{shards, "TestRelayWithoutShardsPassesDeadRowsOnce"},
 	},
 	{
-		"a shard sample that passes an open writer",
-		overlay.Change{File: shards + "/cursor/cursor.go", Old: `limit := v.watermark.value`, New: `limit := v.watermark.highest`},
+		"a shard search that passes an open writer",
+		overlay.Change{File: shards + "/cursor/cursor.go", Old: `min(to, planned.watermark.value)`, New: `min(to, planned.watermark.highest)`},
 		test{shards, "TestSamplePositionPassesNoRowThatWaits"},
 	},
 	{
+		"a shard search that raises a position which it has not covered",
+		overlay.Change{File: shards + "/cursor/cursor.go", Old: `s.First <= position`, New: `true`},
+		test{shards + "/cursor", "TestNoScanSkipsACommittedRow"},
+	},
+	{
 		"a shard sample that passes a long writer",
-		overlay.Change{File: shards + "/cursor/cursor.go", Old: `min(limit, below)`, New: `max(limit, below)`},
+		overlay.Change{File: shards + "/survey.go", Old: `RewindForEndedWriters(before, state.OpenWriters,`, New: `RewindForEndedWriters(before, before.LongWriters(),`},
 		test{shards, "TestSampleCountsALongWriterThatNoClaimHasSeenEnd"},
 	},
 	{
-		"a shard sample that repeats a scan that has timed out",
-		overlay.Change{File: shards + "/cursor/cursor.go", Old: `max(s.searchFrom, min(s.position, v.SearchLimit()))`, New: `s.searchFrom`},
-		test{shards, "TestSampleThatTimesOutContinuesWhereClaimsAre"},
+		"a shard watermark that waits for a transaction which has written nothing",
+		overlay.Change{File: shards + "/cursor/watermark.go", Old: `(tx.XID != 0 || passWithoutXID)`, New: `tx.XID != 0`},
+		test{shards, "TestWatermarkPassesALongTransactionThatHasWrittenNothing/writes and commits at once"},
+	},
+	{
+		"a shard watermark that loses a long writer when it is prepared",
+		overlay.Change{File: shards + "/cursor/watermark.go", Old: `w.lower(below)`, New: `_ = below`},
+		test{shards, "TestWatermarkPassesALongTransactionThatHasWrittenNothing/writes and is prepared"},
+	},
+	{
+		"a shard claim that steps over dead retries",
+		overlay.Change{File: shards + "/batch.go", Old: `"has_dead_rows": tx.store.deadDelayedRows.exist()`, New: `"has_dead_rows": false`},
+		test{shards, "TestNoStatementStepsOverDeadDelayedRows"},
+	},
+	{
+		"a position among delayed rows that a rewind leaves",
+		overlay.Change{File: shards + "/cursor/cursor.go", Old: `min(s.delayedFrom, to)`, New: `s.delayedFrom`},
+		test{shards + "/cursor", "TestNoScanSkipsACommittedRow"},
+	},
+	{
+		"a position among delayed rows from after the listing",
+		overlay.Change{File: shards + "/cursor/delayed.go", Old: `s.delayedFrom = then.position`, New: `s.delayedFrom = s.position`},
+		test{shards + "/cursor", "TestNoScanSkipsACommittedRow"},
+	},
+	{
+		"a position among delayed rows that outlasts a takeover",
+		overlay.Change{File: shards + "/plan.go", Old: `p.cursor.ForgetDelayed()`},
+		test{shards, "TestRowHoldsBackItsKeyAtOnceBehindDeadRows/a low row"},
+	},
+	{
+		"a lookup by key that passes a republished row",
+		overlay.Change{File: shards + "/position_args.go", Old: `if s.config.keepsRows() {`, New: `if false {`},
+		test{shards, "TestRepublishedRowHoldsBackItsKeyBehindDeadRows"},
+	},
+	{
+		"shards that do not take turns",
+		overlay.Change{File: shards + "/plan.go", Old: `lane.claimedAt = now`, New: `_ = now`},
+		test{shards, "TestEveryShardIsServedWithinABoundedNumberOfBatches"},
 	},
 	{
 		"a shard claim that repeats a scan that has timed out after some rows",
@@ -92,9 +132,9 @@ var shardMutations = []mutation{
 		test{shards, "TestClaimThatTimesOutAfterSomeRowsScansLessNextTime"},
 	},
 	{
-		"a shard search for low rows that always starts with the same shard",
-		overlay.Change{File: shards + "/positions.go", Old: `rotated(owner.All(), l.next)`, New: `owner.All()`},
-		test{shards, "TestShardsTakeTurnsInTheSearchForLowRows"},
+		"a shard search for low rows that always starts at the top",
+		overlay.Change{File: shards + "/search.go", Old: `below = min(*w.below, top)`, New: `below = top`},
+		test{shards, "TestSearchesKeepTheirBudgetAndFindEveryLowRowUnderLoad"},
 	},
 	{
 		"a shard sequence that is compared only once",
@@ -163,7 +203,7 @@ var shardMutations = []mutation{
 	},
 	{
 		"a shard that times out and goes first again",
-		overlay.Change{File: shards + "/cursor/cursor.go", Old: `max(s.priority, c.state.watermark.highest) + 1`, New: `s.priority + 1`},
+		overlay.Change{File: shards + "/claim.go", Old: `c.cursor.TimedOut(scan.shard)`, New: `c.cursor.TimedOut(scan.shard); c.planner.keepTurn(&claim.plan, claim.scans)`},
 		test{shards, "TestShardThatTimesOutGoesBehindAllOthers"},
 	},
 	{

@@ -180,8 +180,8 @@ func (h *oldestRows) update(now time.Time, snapshot event.QueueSnapshot, mayWait
 	h.waiting, h.readAt = next, now
 }
 
-// waitsFor says whether a row that was served shows a backlog that drains. Claims take the oldest rows first, or, under a
-// rate limit and for retries, the shards in turn: then the other rows are slow too. Newer rows that overtake at once show nothing.
+// waitsFor says whether a row that was served shows a backlog that drains. Claims in rows take the oldest rows first.
+// Claims by shard take the shards in turn, so the other rows are slow too. Newer rows that overtake at once show nothing.
 func (w waiting) waitsFor(served waiting) bool {
 	return served.isSlow || !served.IsRetry && served.Number <= w.Number
 }

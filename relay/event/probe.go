@@ -29,7 +29,7 @@ type QueueSnapshot struct {
 type OldestRow struct {
 	Shard   int64
 	IsRetry bool
-	// Number orders the rows of all shards. Claims serve the lowest first.
+	// Number orders the rows of all shards by age.
 	Number int64
 	// Version tells a row from the next one, and from its own next attempt.
 	Version string

@@ -9,7 +9,7 @@
 // pendingRemoval passes to the next session, which confirms each row. With a journal, the table keeps that list.
 //
 //	owner.Session  which shards the relay holds, until when, and which of them a batch has reserved
-//	cursor.Cursor  where the next scan of each shard may start
+//	cursor.Cursor  where the next scan of each shard may start, whoever owns it
 //	planner        what the next claim reads (plan.go); it keeps each shard's poison.Record, and the rows that claims skip
 //	claim          the rows of one batch (claim.go)
 //
@@ -30,7 +30,14 @@
 // (journal.go). A shard gets no claim before its entries are repeated (journal_takeover.go). Package journal has the protocol.
 //
 // Four jobs run beside the batches (Store.Run): Balance keeps the shards, FollowTable finds due retries and, by need, raises
-// the low watermark (positions.go), FindLowRows searches below the positions, and TakeBackCrashes corrects the crash table.
+// the low watermark (positions.go), FindLowRows searches below the positions (search.go), and TakeBackCrashes corrects the crash table.
+//
+// # Dead rows
+//
+// An old snapshot keeps every row that relays have deleted or updated, and a scan has to step over
+// them, as over the rows of an open transaction. So every scan starts at a position of the cursor,
+// or covers a limited range of numbers. Claims move the positions in their shards. The survey
+// (survey.go) moves all others before each sample of the backlog and each probe of the audit.
 //
 // On a partitioned table the statements skip the empty partitions. sqlstore.Partitions says why that hides no row.
 //
@@ -43,7 +50,7 @@
 // # Invariants
 //
 //  1. No relay makes a row queued again. That is why a position may rise; package cursor says how far. A row that the user
-//     queues again by hand is found like a low row (positions.go).
+//     queues again by hand is found like a low row (search.go).
 //  2. A row leaves the queue only by a write that has committed. A row without one keeps its shard's position below it
 //     (claim.keepForNextScan), or is in pendingRemoval. So no event is skipped (I1).
 //  3. A shard has one owner, and is in one batch at a time. Its rows are listed by number, and a row behind a delayed or
@@ -70,13 +77,14 @@
 // The others may have counted a crash meanwhile, which it takes back.
 //
 // The relay may freeze in the middle of a request, whose first statements have locked rows. That transaction ends with the
-// lease too; outbox/stalled.go says how.
+// lease too; ownership/stalled.go says how.
 //
 // # The order of locks
 //
 //	Store.connecting ─▶ owner's talking ─▶ owner.Hold ─▶ planner.mu ─▶ owner's mu, cursor's mu
 //
-// No mu is held during a statement. Balance only tries owner.Hold, so a slow table cannot delay a heartbeat.
+// No mu is held during a statement, except those of the survey and the sweep, for which no claim waits.
+// Balance only tries owner.Hold, so a slow table cannot delay a heartbeat.
 //
 // # Fields that prevent one failure
 //

@@ -141,15 +141,14 @@ const (
 
 // followDelayedRows lists the keys of delayed and FAILED rows while dead rows are among them.
 func (s *Store) followDelayedRows(ctx context.Context, session *session, state surveyState) error {
-	last, hadDeadRows := &session.survey, s.deadDelayedRows.exist()
 	s.deadDelayedRows.followVacuum(state.DeadRows)
-	// A republished row is delayed below every position.
-	if hadDeadRows && !s.deadDelayedRows.exist() || state.Replayed != last.searched.Replayed {
-		session.cursor.ForgetDelayed()
-		last.searched.Replayed = state.Replayed
-	}
 	if !s.deadDelayedRows.exist() {
+		session.cursor.ForgetDelayed()
 		return nil
+	}
+	if last := &session.survey.searched; state.Replayed != last.Replayed {
+		session.cursor.ForgetDelayed() // A republished row is delayed below every position.
+		last.Replayed = state.Replayed
 	}
 	return s.withConnection(ctx, session, func(ctx context.Context, c *connection) error {
 		if _, err := c.findDueShards(ctx, c.begin()); err != nil {

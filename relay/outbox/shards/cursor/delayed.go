@@ -50,7 +50,8 @@ func (v *View) DueFrom(shard int64) time.Time { return v.shards[shard].dueFrom }
 // Head is the first delayed or FAILED row of a key.
 type Head struct {
 	KeyHash, Number int64
-	// Due is the time of the key's first delayed row, unless that row is blocked.
+	// Due is the time of the key's first delayed row, unless that row is blocked. It is the zero
+	// time for one that is unset or before 1970.
 	Due *time.Time
 	// IsBlocked is set if the row is marked as blocked, although no row before it is delayed or FAILED.
 	IsBlocked bool
@@ -74,7 +75,7 @@ func (c *Cursor) Listed(before *View, heads []Head, searched bool) {
 		}
 		// The row was replayed by a slow transaction, or repaired by hand.
 		if s := &c.state.shards[shardOf(head.KeyHash)]; head.Due != nil && head.Due.Before(s.dueFrom) {
-			s.dueFrom = time.Time{}
+			s.dueFrom = *head.Due
 		}
 	}
 	slices.Sort(blocked)

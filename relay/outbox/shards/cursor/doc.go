@@ -11,17 +11,34 @@
 //
 //  1. No queued row is below its shard's position, except the rows of long writers and low rows (both below).
 //  2. Every number up to the low watermark belongs to a transaction that has ended, or to a long writer.
-//  3. Only Advance raises a position: to the first row that the scan has left, and at most to the low watermark of the View,
-//     which was taken before the scan's snapshot. The scan has therefore seen every row that it passes.
+//  3. Only a scan from the position raises it (Advance, Searched): to the first row that the scan has left, and at most to the
+//     low watermark of the View, which was taken before the scan's snapshot. The scan has therefore seen every row that it passes.
 //  4. Only rewind lowers a position. A scan that was planned before a rewind does not raise the position again.
 //  5. The rows of a scan are used only if Accept confirms its View.
 //
 // A long writer is a transaction that stays open for more than a second. The watermark passes it, and each claim checks
-// that it is still open. When it has ended, RewindForEndedWriters sends all shards back for its rows before any later row is used.
+// that it is still open: by its snapshot, or by the list of locks if the transaction has no XID.
+// When it has ended, RewindForEndedWriters sends all shards back for its rows before any later row is used.
 //
 // A low row has a number that its transaction has not drawn from the sequence, such as an explicit id. It has no place in
 // the order of its key. A periodic search finds it and rewinds its shard (Searched). If the sequence cannot be read, the
 // search lowers the watermark too; the positions of other shards can then be above it until their own low rows are found.
+//
+// # Delayed and FAILED rows
+//
+// Their indexes are ordered by key, so one position cannot pass their dead rows. The store lists
+// the keys that have such rows, and each listed key gets a position of its own (delayed.go).
+//
+//  6. No delayed or FAILED row is below DelayedFrom of its key. A row that was delayed after a listing
+//     was queued at that listing, and so was at or above its shard's position. UnlistedFrom is that
+//     position, and a rewind lowers both.
+//
+// Invariant 6 needs no clock and no notice from whoever changes a row. It does not hold for a row
+// that was published and is republished, or that is inserted as delayed with a low number. The store
+// calls ForgetDelayed when it meets one, and orders a table that keeps its rows without these positions.
+//
+// DueFrom is where the search for due retries starts. It has no part in the order of a key: a retry
+// below it is only late, until the next listing finds it.
 //
 // # Three counters
 //

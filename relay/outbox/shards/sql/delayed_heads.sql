@@ -28,7 +28,7 @@ WITH RECURSIVE delayed AS (
     GROUP BY k.key_hash
 )
 SELECT k.key_hash, LEAST(d.number, f.number) AS number,
-       CASE WHEN d.due < 'infinity' THEN GREATEST(d.due::timestamptz, 'epoch') END AS due,
+       CASE WHEN d.due <= 'epoch' THEN '0001-01-01 00:00+00' WHEN d.due < 'infinity' THEN d.due::timestamptz END AS due,
        COALESCE(d.due = 'infinity' AND {{if .Halt}}(f.number < d.number) IS NOT TRUE{{else}}true{{end}}, false) AS is_blocked
 FROM keys AS k
 LEFT JOIN LATERAL (
