@@ -113,7 +113,7 @@ var shardMutations = []mutation{
 	},
 	{
 		"a position among delayed rows that outlasts a takeover",
-		overlay.Change{File: shards + "/plan.go", Old: `p.cursor.ForgetDelayed()`},
+		overlay.Change{File: shards + "/plan.go", Old: `p.cursor.ShardsTaken(shards)`},
 		test{shards, "TestRowHoldsBackItsKeyAtOnceBehindDeadRows/a low row"},
 	},
 	{

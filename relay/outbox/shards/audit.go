@@ -33,7 +33,7 @@ type shardHeads struct {
 }
 
 func (p *probe) look(ctx context.Context) (event.QueueSnapshot, error) {
-	session := p.store.watchingSession()
+	session := p.store.awaitFirstClaim(ctx)
 	if err := p.updatePositions(ctx, session); err != nil {
 		return event.QueueSnapshot{}, p.store.HandleError("probe the table", err)
 	}

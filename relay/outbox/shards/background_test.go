@@ -103,6 +103,21 @@ func TestOneSearchFindsEveryLowRowOfATableWithoutDeadRows(t *testing.T) {
 	require.Less(t, w.Buffers, 200, "one range covers all old numbers")
 }
 
+func TestSearchReadsOnlyQueuedRowsWhateverTheStatistics(t *testing.T) {
+	q := newMeasuredQueue(t)
+	q.Exec("ALTER TABLE outbox SET (autovacuum_enabled = off)")
+	r := q.idleRelay()
+	q.Insert("a1")
+	require.Equal(t, "a1", r.Drain())
+	for _, statistics := range []string{"SELECT", "ANALYZE outbox", "DELETE FROM outbox; ANALYZE outbox"} {
+		q.Exec(statistics)
+		require.NoError(t, r.store.FindLowRows(t.Context()))
+		q.Exec("INSERT INTO outbox (payload, sent_at) SELECT 'x', now() FROM generate_series(1, 2000)")
+		require.Empty(t, r.Drain())
+		require.Less(t, q.measure(func() { require.NoError(t, r.store.FindLowRows(t.Context())) }).Tuples, 100, statistics)
+	}
+}
+
 func TestSweepDoesNotReadTheBacklogOfAStuckShard(t *testing.T) {
 	q := newMeasuredQueue(t)
 	r := q.idleRelay()

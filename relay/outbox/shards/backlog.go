@@ -14,7 +14,7 @@ import (
 // Backlog measures all shards; backlog.sql has the limits. Events in flight count as eligible, because the table does not
 // show them.
 func (s *Store) Backlog(ctx context.Context) (event.Backlog, error) {
-	session := s.watchingSession()
+	session := s.awaitFirstClaim(ctx)
 	found, metDeadRows, err := s.sample(ctx, session)
 	// A scan marks the dead entries that no snapshot needs, so only a second one shows whether they stay.
 	if err == nil && metDeadRows {

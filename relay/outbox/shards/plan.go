@@ -392,7 +392,7 @@ func (p *planner) shardsTaken(shards []int64) {
 		p.shards[id] = schedule{}
 	}
 	p.journal.Forget(shards)
-	p.cursor.ForgetDelayed() // The previous owner may have delayed a low row that this relay has never seen.
+	p.cursor.ShardsTaken(shards)
 }
 
 // withUnknownCrashes lists the shards that get no claim until loadCrashes.

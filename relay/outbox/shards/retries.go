@@ -123,7 +123,8 @@ func (c *connection) nextDelayedKeys(ctx context.Context) (keys []int64, err err
 	if last := c.retries.lastKey.Load(); last != nil {
 		after = *last
 	}
-	if c.store.deadDelayedRows.exist() && !c.retries.hasTooManyKeys.Load() {
+	isListed := c.store.deadDelayedRows.exist() && !c.retries.hasTooManyKeys.Load()
+	if isListed {
 		keys = c.cursor.View().BlockedKeys(after, keysPerSearch)
 	} else {
 		keys, err = commitWith(ctx, c.begin(), pgx.RowTo[int64], "delayed_keys", pgx.NamedArgs{"after": after, "limit": keysPerSearch})
@@ -133,6 +134,7 @@ func (c *connection) nextDelayedKeys(ctx context.Context) (keys []int64, err err
 		c.retries.hasDelayed.Store(true)
 	} else if err == nil {
 		c.retries.lastKey.Store(nil)
+		c.retries.hasTooManyKeys.CompareAndSwap(!isListed, false) // The next survey counts them again.
 	}
 	return keys, err
 }

@@ -121,8 +121,10 @@ func (s *Store) connect(ctx context.Context) (*session, error) {
 	}
 	s.withoutShards.cursor.Forget() // The next time without a session may follow a failover.
 	s.firstSession = cmp.Or(s.firstSession, p.owner.Started())
-	s.session.Store(&session{owner: p.owner, cursor: p.cursor, planner: p, journal: p.journal, firstStarted: s.firstSession})
-	return s.session.Load(), nil
+	opened := &session{owner: p.owner, cursor: p.cursor, planner: p, journal: p.journal, firstStarted: s.firstSession}
+	s.prepareForDeadRows(ctx, opened)
+	s.session.Store(opened)
+	return opened, nil
 }
 
 // Changed signals that a claim may find events that the last one could not take.

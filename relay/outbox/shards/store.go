@@ -41,6 +41,8 @@ type Store struct {
 	withoutShards *session
 	// deadDelayedRows is about the indexes of delayed and FAILED rows.
 	deadDelayedRows deadRows
+	// startingUntil ends the time in which surveys wait for the first claim.
+	startingUntil timer
 	// searches counts the calls of FindLowRows.
 	searches  atomic.Int64
 	purged    purgePosition
@@ -149,6 +151,7 @@ const (
 
 // Run repeats the background tasks until ctx ends, and then frees the shards. Errors go to failed.
 func (s *Store) Run(ctx context.Context, failed func(task string, err error)) {
+	s.startingUntil.reset(firstClaimWait)
 	context.AfterFunc(ctx, s.End) // It interrupts a heartbeat too.
 	var jobs []job.Job            // Each task is a job of its own, because a slow table must not delay the heartbeat.
 	for _, task := range []struct {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/relayfleet/relayfleet/relay/job"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/cursor"
 	"github.com/relayfleet/relayfleet/relay/outbox/shards/owner"
 )
@@ -43,6 +44,41 @@ func (s *Store) watchingSession() *session {
 	return s.withoutShards
 }
 
+// manyDeadRows are more than the default DDL lets gather before autovacuum runs.
+const manyDeadRows = 25_000
+
+// prepareForDeadRows lets a new session step over many dead rows only once. Its first scans can
+// raise a position only if the watermark is known, so it waits a second for open writers.
+// It only saves work, and leaves all errors to the first claim.
+func (s *Store) prepareForDeadRows(ctx context.Context, session *session) {
+	before := session.cursor.View()
+	state, _, err := s.readSurveyState(ctx, session, before)
+	if err != nil || state.DeadRows < manyDeadRows || state.SequencePosition == nil {
+		return
+	}
+	if state.Updates > 0 { // Without an update, no row was ever delayed.
+		s.deadDelayedRows.noteFound()
+	}
+	session.cursor.NoteSequence(before, *state.SequencePosition)
+	const poll = cursor.LongWriterAfter / 10
+	for range 12 {
+		if s.advanceWatermark(ctx, session) != nil || !session.cursor.View().WatermarkIsBehind() || job.Sleep(ctx, poll) != nil {
+			return
+		}
+	}
+}
+
+// firstClaimWait is how long after the start of a relay a survey waits for the first claim.
+const firstClaimWait = 5 * time.Second
+
+// awaitFirstClaim keeps a starting relay from stepping over the same dead rows with and without a session.
+func (s *Store) awaitFirstClaim(ctx context.Context) *session {
+	for s.watchingSession().cursor.View().IsFresh() && !s.startingUntil.hasExpired() && ctx.Err() == nil {
+		_ = job.Sleep(ctx, 20*time.Millisecond) // The loop notices the end of ctx.
+	}
+	return s.watchingSession()
+}
+
 // survey passes over a statement that times out, because its caller may still succeed from the old positions.
 func (s *Store) survey(ctx context.Context, session *session) error {
 	session.survey.mu.Lock()
@@ -60,16 +96,20 @@ func (s *Store) survey(ctx context.Context, session *session) error {
 // toleratedLag is how many numbers a position may be behind before the survey moves it.
 const toleratedLag = 500
 
-// followWriters does for the watermark what claims do, because the relay may not be claiming.
-func (s *Store) followWriters(ctx context.Context, session *session) (state surveyState, err error) {
-	before := session.cursor.View()
-	var writers []cursor.Writer
+func (s *Store) readSurveyState(ctx context.Context, session *session, view *cursor.View) (state surveyState, writers []cursor.Writer, err error) {
 	err = s.withConnection(ctx, session, func(ctx context.Context, c *connection) error {
 		tx := c.begin()
-		queueOne(tx, &state, "survey_state", pgx.NamedArgs{"long_writers": before.LongWriters()})
-		tx.queueWriters(before, &writers)
+		queueOne(tx, &state, "survey_state", pgx.NamedArgs{"long_writers": view.LongWriters()})
+		tx.queueWriters(view, &writers)
 		return tx.commit(ctx)
 	})
+	return state, writers, err
+}
+
+// followWriters does for the watermark what claims do, because the relay may not be claiming.
+func (s *Store) followWriters(ctx context.Context, session *session) (surveyState, error) {
+	before := session.cursor.View()
+	state, writers, err := s.readSurveyState(ctx, session, before)
 	if err != nil {
 		return state, err
 	}

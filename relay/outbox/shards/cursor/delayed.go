@@ -16,7 +16,7 @@ type delayedKeys struct {
 	first map[int64]int64
 	// blocked are the keys whose first row is marked as blocked, in order.
 	blocked []int64
-	// resets tells a listing that began before forgetDelayed from a later one.
+	// resets tells a listing that began before ForgetDelayed or ShardsTaken from a later one.
 	resets int
 }
 
@@ -103,6 +103,17 @@ func (c *Cursor) RescanForKey(key int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.state.shards[shardOf(key)].rewind(c.state.DelayedFrom(key))
+}
+
+// ShardsTaken returns UnlistedFrom to the beginning, because the previous owner may have delayed a
+// low row that this relay has never seen.
+func (c *Cursor) ShardsTaken(shards []int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.state.delayed.resets++
+	for _, shard := range shards {
+		c.state.shards[shard].delayedFrom = Start
+	}
 }
 
 // ForgetDelayed returns all positions among delayed and FAILED rows to the beginning.

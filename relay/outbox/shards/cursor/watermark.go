@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// longWriterAfter is how long a transaction may delay the watermark.
-const longWriterAfter = time.Second
+// LongWriterAfter is how long a transaction may delay the watermark.
+const LongWriterAfter = time.Second
 
 // watermark tells how far positions may rise. A transaction can commit a low number late, and a claim that started
 // above that number would publish later events of its key first.
@@ -81,7 +81,7 @@ func (w *watermark) await(open []Writer, now time.Time, passWithoutXID bool) {
 	for _, tx := range open {
 		switch _, isLong := w.longWriters[tx.identity()]; {
 		case isLong:
-		case (tx.XID != 0 || passWithoutXID) && now.Sub(w.awaitedSince) >= longWriterAfter:
+		case (tx.XID != 0 || passWithoutXID) && now.Sub(w.awaitedSince) >= LongWriterAfter:
 			w.longWriters[tx.identity()] = w.value
 		default:
 			w.awaited = append(w.awaited, tx)

@@ -3,7 +3,8 @@
 /* relayfleet:search */
 WITH before AS MATERIALIZED (
     SELECT {{template "indexWork" .}} AS work,
-           set_config('enable_bitmapscan', 'off', true), set_config('enable_indexscan', 'on', true)
+           set_config('enable_bitmapscan', 'off', true), set_config('enable_indexscan', NULL, true),
+           set_config('random_page_cost', NULL, true), set_config('cpu_operator_cost', NULL, true), set_config('cpu_index_tuple_cost', NULL, true)
 ), found AS MATERIALIZED (
     SELECT before.work, (
         SELECT COALESCE(jsonb_object_agg(f.shard, f.number), '{}') FROM (

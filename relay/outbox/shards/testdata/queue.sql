@@ -691,8 +691,11 @@ SELECT (SELECT s.last_value - (NOT s.is_called)::int4 FROM public.outbox_id_seq 
        0::int8 AS replayed;
 
 -- Lets search.sql use a bitmap, which fetches each page once. A scan in the order of the index would fetch one for each dead row.
+-- With these costs at zero, the planner takes the index of queued rows. By the statistics of an empty outbox it would take the
+-- primary key, which also has the published, delayed and FAILED rows.
 /* relayfleet:search_begin */
-SELECT set_config('enable_bitmapscan', 'on', true), set_config('enable_indexscan', 'off', true);
+SELECT set_config('enable_bitmapscan', 'on', true), set_config('enable_indexscan', 'off', true),
+       set_config('random_page_cost', '0', true), set_config('cpu_operator_cost', '0', true), set_config('cpu_index_tuple_cost', '0', true);
 
 -- The first queued row of each shard within a range of numbers. It reads the whole range, whose size is its bound.
 -- It undoes search_begin.sql for the rest of the transaction.
@@ -700,7 +703,8 @@ SELECT set_config('enable_bitmapscan', 'on', true), set_config('enable_indexscan
 WITH before AS MATERIALIZED (
     SELECT (SELECT sum(pg_stat_get_xact_blocks_fetched(i.indexrelid) + pg_stat_get_xact_tuples_returned(i.indexrelid))::int8
      FROM pg_index AS i WHERE i.indrelid = ANY ('"public"."outbox"'::regclass::oid || ARRAY(SELECT p.relid::oid FROM pg_partition_tree('"public"."outbox"'::regclass) AS p))) AS work,
-           set_config('enable_bitmapscan', 'off', true), set_config('enable_indexscan', 'on', true)
+           set_config('enable_bitmapscan', 'off', true), set_config('enable_indexscan', NULL, true),
+           set_config('random_page_cost', NULL, true), set_config('cpu_operator_cost', NULL, true), set_config('cpu_index_tuple_cost', NULL, true)
 ), found AS MATERIALIZED (
     SELECT before.work, (
         SELECT COALESCE(jsonb_object_agg(f.shard, f.number), '{}') FROM (
@@ -759,7 +763,7 @@ WITH RECURSIVE delayed AS (
     GROUP BY k.key_hash
 )
 SELECT k.key_hash, LEAST(d.number, f.number) AS number,
-       CASE WHEN d.due < 'infinity' THEN GREATEST(d.due::timestamptz, 'epoch') END AS due,
+       CASE WHEN d.due <= 'epoch' THEN '0001-01-01 00:00+00' WHEN d.due < 'infinity' THEN d.due::timestamptz END AS due,
        COALESCE(d.due = 'infinity' AND (f.number < d.number) IS NOT TRUE, false) AS is_blocked
 FROM keys AS k
 LEFT JOIN LATERAL (
