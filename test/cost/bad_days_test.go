@@ -20,13 +20,14 @@ import (
 )
 
 const (
-	// fewRows is the smaller amount of dead rows. It fills the fixed limits of the relays' scans, such
-	// as the 10,000 rows that a sample counts, so that only unbounded work can grow.
+	// fewRows is the smaller amount of dead rows. It fills the fixed limits of the relays' scans,
+	// such as the 10,000 rows that a sample counts, so that only unbounded work can grow.
 	fewRows  = 10_000
 	manyRows = 10 * fewRows
 	// daysAtOnce keeps the full run short, since a case mostly waits.
 	daysAtOnce = 12
-	// inRowsVariable, if 1, measures claims in rows instead. Their guide says where they miss the bound.
+	// inRowsVariable, if 1, measures claims in rows instead. Their guide says where they miss the
+	// bound.
 	inRowsVariable = "COST_IN_ROWS"
 )
 
@@ -112,7 +113,8 @@ func (f *fleet) awaitDelayed(prefix string) {
 	}
 }
 
-// TestBadDays fails if the relays' work grows with dead rows, or with the rows of an open transaction.
+// TestBadDays fails if the relays' work grows with dead rows, or with the rows of an open
+// transaction.
 func TestBadDays(t *testing.T) {
 	t.Parallel()
 	binary, b := program(t), budgetOf(settings.PresetQueue, settings.ExactlyOnce)
@@ -146,28 +148,29 @@ func (d badDay) isMain() bool {
 
 // badDays returns the longest cases first.
 func badDays(b budget) []badDay {
-	var main, others []badDay
+	var long, others []badDay
 	for _, tx := range transactions {
 		for _, h := range histories {
 			switch d := (badDay{tx, h}); {
 			case !effort.Full() && d.name() != "snapshot/retried" && d.name() != "writer/published":
 			case d.isMain():
-				main = append(main, d)
+				long = append(long, d)
 			case b.preset == settings.PresetQueue:
 				others = append(others, d)
 			}
 		}
 	}
-	return slices.Concat(main, others)
+	return slices.Concat(long, others)
 }
 
-// run compares two fleets that differ only in the amount of dead rows. Each case has its own server,
-// because an open writer keeps the dead rows of all databases.
+// run compares two fleets that differ only in the amount of dead rows. Each case has its own
+// server, because an open writer keeps the dead rows of all databases.
 func (d badDay) run(t *testing.T, binary string, b budget) {
+	t.Helper()
 	server := startServer(t)
 	few, many := newFleet(t, server, binary, b, d.history.retention), newFleet(t, server, binary, b, d.history.retention)
-	few.startRelays(2)
-	many.startRelays(2)
+	few.startTwoRelays()
+	many.startTwoRelays()
 	commitWriter := d.begin(many, manyRows)
 	d.begin(few, fewRows)
 	for _, f := range []*fleet{few, many} {
@@ -185,7 +188,7 @@ func (d badDay) run(t *testing.T, binary string, b budget) {
 		many.requireOnePass("a takeover", steady, func() { many.stopRelays(syscall.SIGKILL, 1) })
 		many.requireOnePass("a start", steady, func() {
 			many.stopRelays(syscall.SIGTERM, 1)
-			many.startRelays(2)
+			many.startTwoRelays()
 		})
 		many.requireOnePass("the end of the transaction", steady, commitWriter)
 	}

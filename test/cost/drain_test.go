@@ -62,7 +62,8 @@ func TestDrainKeepsItsBudgets(t *testing.T) {
 	}
 }
 
-// A relay does not see the positions of the other, so its background statements could step over all that the other has deleted.
+// A relay does not see the positions of the other, so its background statements could step over all
+// that the other has deleted.
 func TestDrainOfTwoRelaysKeepsTheBackgroundSmall(t *testing.T) {
 	t.Parallel()
 	binary, backlog := program(t), effort.Pick(200_000, 600_000)
@@ -71,15 +72,16 @@ func TestDrainOfTwoRelaysKeepsTheBackgroundSmall(t *testing.T) {
 			f.stopRelays(syscall.SIGTERM, 2)
 			f.commit(backlog)
 			database.Exec(f.t, f.Owner, "VACUUM ANALYZE outbox")
-			f.startRelays(2)
+			f.startTwoRelays()
 		},
 		"one large INSERT": func(f *fleet) { f.commit(backlog) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			// Each has its own server, because the open INSERT of the other would keep its dead rows.
+			// Each has its own server, because the open INSERT of the other would keep its dead
+			// rows.
 			f := newFleet(t, startServer(t), binary, budgetOf(settings.PresetQueue, settings.ExactlyOnce), "")
-			f.startRelays(2)
+			f.startTwoRelays()
 			f.warmUp()
 			fill(f)
 			f.awaitEvents()

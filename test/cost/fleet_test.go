@@ -97,8 +97,8 @@ func (f *fleet) command(args ...string) string {
 	return string(output)
 }
 
-func (f *fleet) startRelays(count int) {
-	for range count {
+func (f *fleet) startTwoRelays() {
+	for range 2 {
 		port, err := service.FreePorts(1)
 		require.NoError(f.t, err)
 		f.started++
@@ -176,7 +176,8 @@ func (p process) ownsShards(count int) bool {
 	return false
 }
 
-// awaitSample waits for a sample of the backlog that is newer than since, and agrees with the table.
+// awaitSample waits for a sample of the backlog that is newer than since, and agrees with the
+// table.
 func (f *fleet) awaitSample(since time.Time) {
 	isRight := func(b *report.Backlog) bool {
 		return b != nil && b.SampledAt.After(since) && b.Eligible == 0 && b.Blocked >= min(int64(f.blocked), b.Cap) && b.Blocked <= int64(f.blocked)
@@ -239,7 +240,8 @@ func (f *fleet) records() (count int) {
 	return count
 }
 
-// awaitEvents asks the broker, so that it leaves the table alone. It waits for as long as records arrive.
+// awaitEvents asks the broker, so that it leaves the table alone. It waits for as long as records
+// arrive.
 func (f *fleet) awaitEvents() {
 	for arrived := f.records(); arrived < f.expected; arrived = f.records() {
 		interval := min(5*time.Millisecond*time.Duration(f.expected-arrived), 100*time.Millisecond)

@@ -14,8 +14,9 @@ import (
 )
 
 const (
-	// idleFor includes each statement that follows the clock, except the schema check. The rarest is
-	// the comparison with the sequence: it is due every 15 s, and waits up to 2 s for an idle claim.
+	// idleFor includes each statement that follows the clock, except the schema check. The rarest
+	// is the comparison with the sequence: it is due every 15 s, and waits up to 2 s for an idle
+	// claim.
 	idleFor = 17 * time.Second
 	// commitEvery is longer than a settle waits for the next claim, so that each event costs the
 	// same statements however fast the machine is.
@@ -25,7 +26,8 @@ const (
 	pollTolerance = 3
 )
 
-// commitsPerWindow last for one round of the searches and samples, or in full for as long as idleFor.
+// commitsPerWindow last for one round of the searches and samples, or in full for as long as
+// idleFor.
 var commitsPerWindow = effort.Pick(64, 212)
 
 // window is what a fleet has read while it was idle, and then while it published single events.
@@ -81,8 +83,8 @@ func (w window) against(reference window) []comparison {
 }
 
 // baseline is what the reference has read, plus what it would have read for the calls that it had
-// fewer of. So it decides nothing that a window has more polls, or meets one more audit.
-// A statement that has become cheaper counts at its lower price, so that it hides no other's growth.
+// fewer of. More polls in a window, or one more audit, therefore do not count as growth. A
+// statement that has become cheaper counts at its lower price, so that it hides no other's growth.
 func (c comparison) baseline() (buffers float64) {
 	for name, known := range c.reference {
 		if c.measured[name].calls == 0 {
