@@ -82,7 +82,7 @@ func (f *fleet) leaveRetried(rows int) {
 // repairFailed inserts rows that are FAILED already, which saves the relays two updates of each.
 func (f *fleet) repairFailed(repair string, rows int) numbers {
 	failed := f.write(f.Owner, events{count: rows, prefix: "failed", keys: 1000, isFailed: true})
-	f.command("failed", repair, "--execute", "--failed-before", time.Now().Add(time.Second).UTC().Format(time.RFC3339Nano),
+	f.command("failed", repair, "--execute", "--failed-before", time.Now().UTC().Format(time.RFC3339Nano),
 		"--limit", strconv.Itoa(rows), "--rows-per-second", "100000", "--reason", "a test", "--requested-by", "a test")
 	return failed
 }
