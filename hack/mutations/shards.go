@@ -68,7 +68,7 @@ var shardMutations = []mutation{
 	},
 	{
 		"a shard sample that reads all dead rows each time",
-		overlay.Change{File: shards + "/survey.go", Old: `err = s.followOtherRelays(ctx, session)`, New: `err = nil`},
+		overlay.Change{File: shards + "/survey.go", Old: `err = s.followQueuedRows(ctx, session)`, New: `err = nil`},
 		test{shards, "TestRelayWithoutShardsPassesDeadRowsOnce"},
 	},
 	{

@@ -42,13 +42,6 @@ type session struct {
 	firstStarted time.Time
 }
 
-func (s *session) owned() []int64 {
-	if s.owner == nil {
-		return nil
-	}
-	return owner.Owned(s.owner.Shards())
-}
-
 // viewAndSkip is what a statement outside a claim needs to scan queued rows.
 func (s *session) viewAndSkip() (*cursor.View, []int64) {
 	if s.planner == nil {

@@ -78,7 +78,10 @@ func (s *Store) End() {
 
 // Owned returns the shards that the relay holds.
 func (s *Store) Owned() []int64 {
-	return s.watchingSession().owned()
+	if session := s.liveSession(); session != nil {
+		return owner.Owned(session.owner.Shards())
+	}
+	return nil
 }
 
 // Renew restarts the lease of all shards. The events of b count as stale if their session has ended.

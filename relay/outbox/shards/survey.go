@@ -48,8 +48,7 @@ func (s *Store) watchingSession() *session {
 const manyDeadRows = 25_000
 
 // prepareForDeadRows lets a new session step over many dead rows only once. Its first scans can
-// raise a position only if the watermark is known, so it waits a second for open writers.
-// It only saves work, and leaves all errors to the first claim.
+// raise a position only if the watermark is known. This only saves work, so errors are left to the first claim.
 func (s *Store) prepareForDeadRows(ctx context.Context, session *session) {
 	before := session.cursor.View()
 	state, _, err := s.readSurveyState(ctx, session, before)
@@ -60,12 +59,23 @@ func (s *Store) prepareForDeadRows(ctx context.Context, session *session) {
 		s.deadDelayedRows.noteFound()
 	}
 	session.cursor.NoteSequence(before, *state.SequencePosition)
+	_ = s.awaitWatermark(ctx, session)
+}
+
+// awaitWatermark lets the watermark reach the numbers that are known to be drawn. If a writer stays
+// open, that takes until it counts as a long writer.
+func (s *Store) awaitWatermark(ctx context.Context, session *session) error {
 	const poll = cursor.LongWriterAfter / 10
+	drawn := session.cursor.View().Highest()
 	for range 12 {
-		if s.advanceWatermark(ctx, session) != nil || !session.cursor.View().WatermarkIsBehind() || job.Sleep(ctx, poll) != nil {
-			return
+		if err := s.advanceWatermark(ctx, session); err != nil || session.cursor.View().Watermark() >= drawn {
+			return err
+		}
+		if err := job.Sleep(ctx, poll); err != nil {
+			return err
 		}
 	}
+	return nil
 }
 
 // firstClaimWait is how long after the start of a relay a survey waits for the first claim.
@@ -85,7 +95,7 @@ func (s *Store) survey(ctx context.Context, session *session) error {
 	defer session.survey.mu.Unlock()
 	state, err := s.followWriters(ctx, session)
 	if err == nil {
-		err = s.followOtherRelays(ctx, session)
+		err = s.followQueuedRows(ctx, session)
 	}
 	if err == nil {
 		err = s.followDelayedRows(ctx, session, state)
@@ -124,18 +134,18 @@ func (s *Store) followWriters(ctx context.Context, session *session) (surveyStat
 		session.cursor.NoteSequence(before, *position)
 	}
 	if session.cursor.View().WatermarkLag() > toleratedLag {
-		err = s.advanceWatermark(ctx, session)
+		err = s.awaitWatermark(ctx, session)
 	}
 	return state, err
 }
 
-// followOtherRelays moves the position of each shard that the relay does not own to its first row.
+// followQueuedRows moves the position of each shard to its first row, or to the watermark.
 // It goes range by range while the numbers are dense, which fetches each page once for all shards.
-func (s *Store) followOtherRelays(ctx context.Context, session *session) error {
-	view, owned := session.cursor.View(), session.owned()
+func (s *Store) followQueuedRows(ctx context.Context, session *session) error {
+	view := session.cursor.View()
 	watermark := view.Watermark()
 	behind := slices.DeleteFunc(owner.All(), func(shard int64) bool {
-		return slices.Contains(owned, shard) || cursor.Distance(view.Position(shard), watermark) <= toleratedLag
+		return cursor.Distance(view.Position(shard), watermark) <= toleratedLag
 	})
 	for len(behind) > 0 {
 		view = session.cursor.View()
@@ -156,7 +166,8 @@ func (s *Store) followOtherRelays(ctx context.Context, session *session) error {
 			_, hasRow := found.FirstNumbers[shard]
 			return hasRow || last >= watermark
 		})
-		if !found.isCostly() || view.Watermark() < watermark {
+		inAllShards := searchResult{Work: found.Work * Count / int64(len(inRange))}
+		if !inAllShards.isCostly() || view.Watermark() < watermark {
 			break
 		}
 	}
