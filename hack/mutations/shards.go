@@ -114,7 +114,7 @@ var shardMutations = []mutation{
 	{
 		"a position among delayed rows that outlasts a takeover",
 		overlay.Change{File: shards + "/plan.go", Old: `p.cursor.ShardsTaken(shards)`},
-		test{shards, "TestRowHoldsBackItsKeyAtOnceBehindDeadRows/a low row"},
+		test{shards, "TestRowHoldsBackItsKeyAtOnceBehindDeadRows/a low row that the previous owner has refused"},
 	},
 	{
 		"a lookup by key that passes a republished row",
